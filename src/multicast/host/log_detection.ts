@@ -17,7 +17,10 @@ export async function looksLikeLog(file: string, name: string): Promise<boolean>
   if (NON_LOG_PATTERN.test(name)) return false;
   if (COMPRESSED_LOG_PATTERN.test(name)) return true;
   const chunks = await readHead(file).catch(fallbackUnlessTransient([]));
-  if (isJsonWithEvents(await new Blob(chunks).text())) return true;
+  const head = await new Blob(chunks).text();
+  if (isJsonWithEvents(head)) return true;
+  // Many JSON files hold a list of pairs, so such a list needs a name like `logfile0.json`.
+  if (/^\s*\[\s*\[/.test(head) && !/\d|log/i.test(name)) return false;
   const log = await parseLog(ReadableStream.from(chunks), file, new ProcessNumbering(), "?")
     .catch(fallbackUnlessTransient(null));
   // Any JSON file may hold an empty list.

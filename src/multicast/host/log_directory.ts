@@ -79,26 +79,14 @@ export async function readRuns(dir: string, order: string | null = null): Promis
     );
   }
   if (runs.length > 0) return numberRuns(runs);
-  const fallbackLogs = await findFallbackLogs(dir, files);
+  const fallbackLogs = files.filter((name) =>
+ FALLBACK_LOG_PATTERN.test(name) && !COMPANION_FILE_PATTERN.test(name));
   if (fallbackLogs.length === 0) throw new Error(await describeMissingLogs(dir, files));
   return numberRuns(await readFolder(dir, order, fallbackLogs));
 }
 
-/**
- * Returns the `.log` and `.txt` files. Beside `.log` files, a `.txt` file must be numbered or look
- * like a log, because an assignment's folder also has files such as `machines.txt`.
- */
-async function findFallbackLogs(dir: string, files: readonly string[]): Promise<string[]> {
-  const candidates = files.filter((name) => FALLBACK_LOG_PATTERN.test(name));
-  const isText = (name: string) => /\.txt(\.gz)?$/i.test(name);
-  if (candidates.every(isText)) return candidates;
-  const logs: string[] = [];
-  for (const name of candidates) {
-    const mayBeLog = !isText(name) || /\d/.test(name) || await isUnrecognizedLog(dir, name);
-    if (mayBeLog) logs.push(name);
-  }
-  return logs;
-}
+/** Matches the text files that an assignment's folder has beside its logs. */
+const COMPANION_FILE_PATTERN = /^(?:machines|peers|hosts|requirements|readme)\.txt$/i;
 
 /** Adds a problem for each subfolder that is skipped because the folder directly contains logs. */
 async function withSkippedFolderProblems(dir: string, runs: LoggedRun[]): Promise<LoggedRun[]> {

@@ -36,6 +36,19 @@ ioTest("the classroom peers' logs are checked in the folder that they ran in", a
   assert.equal(await check("[]"), 1);
 });
 
+ioTest("a text file that can't be read keeps the logs beside it from passing", async () => {
+  const log = "[(0, 0), (1, 0)]";
+  const files = { "0.log": log, "1.log": log, "cem.txt": "ben 0\nada 0\n" };
+  assert.equal((await judge(files, "--check", "total")).code, 1);
+});
+
+ioTest("a JSON list of pairs is taken for a log only if it is named like one", async () => {
+  const check = async (name: string) =>
+    (await judge({ "a.csv": AGREEING, [name]: "[[0,12],[1,15]]" }, "--check", "total")).code;
+  assert.equal(await check("latencies.json"), 0);
+  assert.equal(await check("logfile2.json"), 1);
+});
+
 ioTest("deliveries alone are enough for the properties that --check names", async () => {
   const right = await judge({ "a.csv": AGREEING }, "--check", "total,fifo,agreement");
   assert.equal(right.code, 0);
