@@ -49,6 +49,7 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
     commandLine: {
       knobs: GOSSIP_KNOBS,
       shrinkMinimums: GOSSIP_SHRINK_MINIMUMS,
+      peersField: "nodes",
       describe: ({ nodes }) => `${nodes} nodes`,
       check: checkProbeTimeout,
       otherOptions: ({ reaction }) => ({ swarm: true, plain: true, [reaction]: true }),

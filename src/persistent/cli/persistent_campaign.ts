@@ -67,6 +67,7 @@ export function planPersistentCampaign(
     commandLine: {
       knobs: PERSISTENT_KNOBS,
       shrinkMinimums: PERSISTENT_SHRINK_MINIMUMS,
+      peersField: "participants",
       describe: ({ participants, messages }) =>
         `${plural(participants, "participant")}, ${plural(messages, "message")} each`,
       plan: (overrides) =>

@@ -97,6 +97,8 @@ export interface RunCommandLine<Run extends FinishedRun> {
    * always written out on the command line.
    */
   readonly shrinkMinimums: Readonly<Record<string, number>>;
+  /** The JSON field for the value of `--peers` in a shrunk run, if it isn't `peers`. */
+  readonly peersField?: string;
   /** Returns the options of a run that aren't knobs. */
   otherOptions?(run: Run["options"]): OptionValues;
   /** Returns the links between regions, if the run has any. */

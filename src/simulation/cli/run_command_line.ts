@@ -34,14 +34,15 @@ export function createShrinkRules<Run extends FinishedRun>(
 
 /** Returns the run's size knobs that are plain counts, for JSON output. */
 export function readSizeCounts<Run extends FinishedRun>(
-  { knobs, shrinkMinimums }: RunCommandLine<Run>,
+  { knobs, shrinkMinimums, peersField = "peers" }: RunCommandLine<Run>,
   run: Run["options"],
 ): Readonly<Record<string, number>> {
   const values = Object.entries(knobs.read(run) as Readonly<Record<string, number>>);
   const counts = values.filter(([flag, value]) =>
     flag in shrinkMinimums && knobs.isCount(flag, value)
   );
-  return Object.fromEntries(counts.map(([flag, value]) => [flag.slice(2), value]));
+  const fieldOf = (flag: string) => flag === "--peers" ? peersField : flag.slice(2);
+  return Object.fromEntries(counts.map(([flag, value]) => [fieldOf(flag), value]));
 }
 
 /** Returns all options of a run, including those that have their default. */

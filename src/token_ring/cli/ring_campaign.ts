@@ -44,6 +44,7 @@ export function planRingCampaign(options: SimulateTokenringOptions): CampaignPla
     commandLine: {
       knobs: RING_KNOBS,
       shrinkMinimums: RING_SHRINK_MINIMUMS,
+      peersField: "nodes",
       describe: ({ nodes }) => plural(nodes, "node"),
       plan: (knobValues) =>
         planRingCampaign({ ...options, swarm: false, ...RING_KNOBS.unsetAll(), ...knobValues }),

@@ -30,14 +30,15 @@ const RING = new SimulateCommand("simulate", "tokenring");
 const GOSSIP = new SimulateCommand("simulate", "gossip", "--swarm");
 
 /**
- * For each protocol, a bug that is caught quickly, and an option that conflicts with a saved run.
+ * For each protocol: a bug that is caught quickly, an option that conflicts with a saved run, and
+ * the released JSON field for the size of the group.
  */
 const CASES = [
-  [ORDER, "no-tie-break", "--peers 9"],
-  [MEMBER, "silent-bootstrap", "--peers 9"],
-  [PERSISTENT, "dedup-forgotten", "--td 7ms"],
-  [RING, "start-twice", "--nodes 9"],
-  [GOSSIP, "greets-again", "--blind"],
+  [ORDER, "no-tie-break", "--peers 9", "peers"],
+  [MEMBER, "silent-bootstrap", "--peers 9", "peers"],
+  [PERSISTENT, "dedup-forgotten", "--td 7ms", "participants"],
+  [RING, "start-twice", "--nodes 9", "nodes"],
+  [GOSSIP, "greets-again", "--blind", "nodes"],
 ] as const;
 
 /** The plan of a swarm of each protocol. */
@@ -69,7 +70,7 @@ for (const [name, plan] of Object.entries(SWARMS)) {
   });
 }
 
-for (const [command, bug, other] of CASES) {
+for (const [command, bug, other, sizeField] of CASES) {
   const name = command.words.slice(0, 2).join(" ");
 
   ioTest(
@@ -80,6 +81,7 @@ for (const [command, bug, other] of CASES) {
         const first = await command.run(`--bug ${bug} --seed 1 --shrink --save ${file}`);
         assert.deepEqual([first.code, first.stderr], [3, ""]);
         const { seed, property, witness, replay } = only(first, "shrunk");
+        assert.equal(typeof only(first, "shrunk")[sizeField], "number");
         assert.deepEqual(only(first, "saved"), { event: "saved", file, seed });
         assert.ok(!String(replay).includes(" --swarm --seed") || command === GOSSIP);
         await command.failsAgain({ event: "shrunk", seed, property, witness, replay });
