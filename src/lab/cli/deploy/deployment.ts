@@ -57,7 +57,7 @@ export class Deployment {
     const deployments = await this.#hosts.inspect();
     const run = deployments.get(compare)?.run;
     let exitCode = run?.exitCode ?? EXIT_FAILURE;
-    if (run?.fetchState === "leaving" && run.commandLine === this.#runs.runCommandLine) {
+    if (run?.fetchState === "leaving" && this.#runs.isThisRun(run.commandLine)) {
       this.#hosts.printNotice(
         compare,
         "the results have already been fetched; only the cleanup remains",

@@ -38,7 +38,7 @@ export class DeploymentRuns {
     const { run = null, running } = deployments.get(compare) ?? {};
     const isRunning = running?.has("compare");
     if (run?.fetchState === "unfetched") checkRunOwnership(compare, deployments);
-    if (run?.fetchState === "unfetched" && run.commandLine === this.runCommandLine) {
+    if (run?.fetchState === "unfetched" && this.isThisRun(run.commandLine)) {
       const statusPhrase = isRunning
         ? "is in progress: showing its output"
         : "has ended in the meantime";
@@ -124,11 +124,16 @@ export class DeploymentRuns {
       [compare],
       (deployed) => deployed.startRun(id, this.#buildRunArgs(), secret),
     );
-    this.#hosts.printNotice(compare, `the run has started: ${this.runCommandLine}`);
+    this.#hosts.printNotice(compare, `the run has started: ${this.#runCommandLine}`);
+  }
+
+  /** Whether a stored command line is this run's, whichever names it uses for the options. */
+  isThisRun(storedCommandLine: string | undefined): boolean {
+    return withFormerNames(storedCommandLine?.split(" ") ?? []).join(" ") === this.#runCommandLine;
   }
 
   /** The comparison server's command line, which the compare host stores to identify the run. */
-  get runCommandLine(): string {
+  get #runCommandLine(): string {
     return commandLine(this.#buildRunArgs());
   }
 
