@@ -96,7 +96,7 @@ export function describeSummary(summary: GossipSummary): string[] {
   const subject = followed === 1 ? "Your last rumor" : `Your last ${followed} rumors`;
   const reach = residue === 0 ? "all nodes" : `${formatPercent(1 - residue)} of the other nodes`;
   const missingNote = missing === 0 ? "" : `; ${formatPercent(missing)} haven't confirmed receipt`;
-  lines.push(`${subject} reached ${reach} directly (without anti-entropy)${missingNote}`);
+  lines.push(`${subject} reached ${reach} without anti-entropy${missingNote}`);
   if (lastMs === null || lastHops === null) return lines;
   const worstCase = `${lastMs.max} ms and ${plural(lastHops.max, "hop")}`;
   lines.push(

@@ -66,12 +66,16 @@ export function findViolations(
 function describeUnfinished({ process, state, waitingFor }: UnfinishedProcess): string {
   const waitPhrase = waitingFor.length === 0
     ? "isn't waiting for anybody"
-    : `is waiting for process ${waitingFor.join(", ")}`;
+    : `is waiting for ${listProcesses(waitingFor)}`;
   return `process ${process} didn't finish in time after the network had healed: its state is ` +
     `"${state}", and it ${waitPhrase}`;
 }
 
 function describeOtherUnfinished(otherUnfinished: readonly UnfinishedProcess[]): string {
   if (otherUnfinished.length === 0) return "";
-  return `; nor did process ${otherUnfinished.map(({ process }) => process).join(", ")}`;
+  return `; ${listProcesses(otherUnfinished.map(({ process }) => process))} didn't finish either`;
+}
+
+function listProcesses(processes: readonly number[]): string {
+  return `${processes.length === 1 ? "process" : "processes"} ${processes.join(", ")}`;
 }

@@ -281,7 +281,7 @@ Deno.test("the measures follow from what a node counts", () => {
     "Rumors: 4, sent 10 times (2.5 per rumor); 5 duplicates received, 1 arrived by " +
     "anti-entropy; 7.75 messages per rumor in total",
     "Hops to this node: 2.25 on average, 4 at most",
-    "Your last 3 rumors reached 72 % of the other nodes directly (without anti-entropy); 24 % " +
+    "Your last 3 rumors reached 72 % of the other nodes without anti-entropy; 24 % " +
     "haven't confirmed receipt",
     "Reaching the last node took 175 ms and 4 hops on average, 250 ms and 5 hops at most",
   ]);

@@ -128,7 +128,7 @@ function createWitnessLink(text: string, showViolation: (() => void) | undefined
 
 /** Lists the non-zero counts. */
 function countList(counts: ReportedRun["counts"]): HTMLElement {
-  const nonZero = counts.filter((_, i) => hasNonZeroCount(counts, i));
+  const nonZero = counts.filter(([, count]) => count > 0);
   return h(
     "details",
     { open: true },
@@ -146,17 +146,6 @@ function countList(counts: ReportedRun["counts"]): HTMLElement {
       ),
     ),
   );
-}
-
-/** Whether a row or any of its sub-rows has a non-zero count. */
-function hasNonZeroCount(counts: ReportedRun["counts"], row: number): boolean {
-  const [name, count] = counts[row]!;
-  if (count > 0) return true;
-  for (const [subRowName, subRowCount] of counts.slice(row + 1)) {
-    if (indentLevel(subRowName) <= indentLevel(name)) return false;
-    if (subRowCount > 0) return true;
-  }
-  return false;
 }
 
 /** Returns the nesting level of a row, which is indented by two spaces per level. */
