@@ -104,7 +104,7 @@ const ERRORS: readonly (readonly [page: string, from: RegExp, to: string])[] = [
   ["README.md", /(?<=^causal order +violated +violated +)\* holds/m, "holds"],
   ["README.md", /(?<=^total order +violated +)violated/m, "holds"],
   ["README.md", /(?<=^lost +)0/m, "17"],
-  ["docs/lesson/handout.md", /--seed \d+ --order/, "--seed 999 --order"],
+  ["docs/lesson/handout.md", /2 processes, 1 message/, "9 processes, 1 message"],
   ["docs/lesson/handout.md", /of 30 rounds/, "of 99 rounds"],
   ["docs/lesson/handout.md", /disagreed in 30/, "disagreed in 0"],
   ["docs/lesson/handout.md", /(?<=^total order +violated +violated +)violated/m, "holds"],

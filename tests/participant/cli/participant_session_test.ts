@@ -97,7 +97,7 @@ Deno.test("an unknown command gets a suggestion", async () => {
   );
   assert.match(
     await refusalOf("morning"),
-    /^morning: no command "morning": use join \[port\], .*, quit$/,
+    /^morning: no command "morning": use register \[PORT\], .*, quit$/,
   );
   assert.equal(await refusalOf("quit now"), "quit: quit takes no arguments");
 });
@@ -106,7 +106,7 @@ Deno.test("help describes each command", async () => {
   const { session, streams } = makeSession();
   await session.executeLine("help");
   assert.deepEqual(streams.events, [{ event: "ok", command: "help" }]);
-  assert.match(streams.err, /^join \[port\] +become a member[^]*^quit +disconnect/m);
+  assert.match(streams.err, /^register \[PORT\] +\w[^]*^join \[PORT\] +\w[^]*^quit +disconnect/m);
   assert.doesNotMatch(streams.err, /undefined/);
 });
 
