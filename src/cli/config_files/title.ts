@@ -20,7 +20,8 @@
 import type { FileSchema } from "./file_schema.ts";
 
 /** Matches what only a value has: a port, a dotted name, an assignment, or a mistyped number. */
-const VALUE_PATTERN = /:\S|:\s*\d+$|[=@[\]]|\w\.\w|localhost|(?<![\p{L}\d])\d{3,}\p{L}|\d\p{L}\d|(?:\s\d+){3}/iu;
+const VALUE_PATTERN =
+  /:\S|:\s*\d+$|[=@[\]]|\w\.\w|localhost|(?<![\p{L}\d])\d{3,}\p{L}|\d\p{L}\d|(?:\s\d+){3}/iu;
 
 const MAX_TITLE_LENGTH = 200;
 

@@ -299,7 +299,9 @@ export class SimulatedMember implements MemberProcess {
         return;
       case "waiting":
       case "blocked":
-        if (event.names.length > 0) world.note(`waits for ${event.names.join(", ")} (${event.reason})`, this);
+        if (event.names.length > 0) {
+          world.note(`waits for ${event.names.join(", ")} (${event.reason})`, this);
+        }
         return;
       case "outside":
         return world.note("learns that the group continued without it", this);

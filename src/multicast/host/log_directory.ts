@@ -80,7 +80,8 @@ export async function readRuns(dir: string, order: string | null = null): Promis
   }
   if (runs.length > 0) return numberRuns(runs);
   const fallbackLogs = files.filter((name) =>
- FALLBACK_LOG_PATTERN.test(name) && !COMPANION_FILE_PATTERN.test(name));
+    FALLBACK_LOG_PATTERN.test(name) && !COMPANION_FILE_PATTERN.test(name)
+  );
   if (fallbackLogs.length === 0) throw new Error(await describeMissingLogs(dir, files));
   return numberRuns(await readFolder(dir, order, fallbackLogs));
 }

@@ -30,7 +30,10 @@ ioTest(
     }
     assert.deepEqual(row("FIFO order").slice(1), Array(4).fill("* holds"));
     assert.deepEqual(row("causal order").slice(2), Array(3).fill("* holds"));
-    assert.deepEqual(row("total order"), [...Array(3).fill("violated"), ...Array(2).fill("* holds")]);
+    assert.deepEqual(row("total order"), [
+      ...Array(3).fill("violated"),
+      ...Array(2).fill("* holds"),
+    ]);
     for (const name of ["latency p50", "latency p99"]) {
       assert.equal(row(name).length, 5);
       for (const cell of row(name)) assert.match(cell, /^\d+\.\d ms$/);
