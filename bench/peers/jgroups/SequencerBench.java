@@ -44,6 +44,8 @@ public final class SequencerBench extends ReceiverAdapter {
   /** Longer than any repair that is worth waiting for. */
   private static final int IDLE_SECONDS = 30;
   private static final int ANNOUNCE_MS = 200;
+  /** With its headers, a bundle fits an MTU of 1500, like the datagrams of the other systems. */
+  private static final int MAX_BUNDLE_BYTES = 1420;
 
   private static final BlockingQueue<String> INPUT = new LinkedBlockingQueue<>();
 
@@ -108,6 +110,7 @@ public final class SequencerBench extends ReceiverAdapter {
     new Thread(SequencerBench::readInput).start();
     SequencerBench bench = new SequencerBench(args);
     JChannel channel = new JChannel(args[0]);
+    channel.getProtocolStack().getTransport().setMaxBundleSize(MAX_BUNDLE_BYTES);
     channel.setReceiver(bench);
     channel.connect("bench");
     out.println("connected");
