@@ -16,6 +16,7 @@ import { installed } from "./peers/installed.ts";
 import { enterNamespaces } from "./peers/machines/machines.ts";
 import { type Measurement, median, type Outcome, type Result } from "./peers/measurement.ts";
 import { MEASUREMENTS as BY_NAME } from "./peers/measurements.ts";
+import { DEFAULT_BUNDLE_BYTES, PACKET_BUNDLE_BYTES } from "./peers/machines/jgroups.ts";
 import { corosync, jgroups, mpcomm } from "./peers/ordered/contenders.ts";
 import { type Contender, measure } from "./peers/ordered/course.ts";
 import {
@@ -90,7 +91,9 @@ async function contenders(systems: readonly string[]): Promise<Contender[]> {
   return [
     ...(present.includes("mpcomm") ? [mpcomm("lamport"), mpcomm("sequencer")] : []),
     ...(present.includes("corosync") ? [corosync()] : []),
-    ...(present.includes("jgroups") ? [jgroups()] : []),
+    ...(present.includes("jgroups")
+      ? [PACKET_BUNDLE_BYTES, DEFAULT_BUNDLE_BYTES].map(jgroups)
+      : []),
   ];
 }
 
@@ -99,7 +102,7 @@ function print(scores: readonly Score[]): void {
   const others = scores.filter(({ contender }) => contender.system !== "mpcomm");
   const compared = lamport === undefined ? [] : others;
   table(
-    ["", ...scores.map(titleOf), ...compared.map(({ contender }) => `ratio, ${contender.system}`)],
+    ["", ...scores.map(titleOf), ...compared.map((score) => `ratio, ${titleOf(score)}`)],
     ROWS.map((row) => [
       `${row.measurement.name}: ${row.unit}`,
       ...scores.map((score) => cell(row, score)),

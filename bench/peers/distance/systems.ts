@@ -6,7 +6,7 @@ import { regionOf } from "../../../src/net/emulation/topology.ts";
 import type { RunSummary } from "../../../src/report/run_event.ts";
 import { startCorosync } from "../machines/corosync.ts";
 import type { Group, Load } from "../machines/group.ts";
-import { startJgroups } from "../machines/jgroups.ts";
+import { DEFAULT_BUNDLE_BYTES, PACKET_BUNDLE_BYTES, startJgroups } from "../machines/jgroups.ts";
 import { FOLDER, Machines } from "../machines/machines.ts";
 import { startPeers } from "../machines/mpcomm.ts";
 import { within } from "../measurement.ts";
@@ -54,11 +54,11 @@ export const CONTENDERS: readonly Contender[] = [
     title: "corosync, largest windows",
     rate: async (...group) => slowest(await startCorosync(...group, { totem: LARGEST_WINDOWS })),
   },
-  {
+  ...[PACKET_BUNDLE_BYTES, DEFAULT_BUNDLE_BYTES].map((bundleBytes): Contender => ({
     system: "jgroups",
-    title: "JGroups, sequencer.xml",
-    rate: async (...group) => slowest(await startJgroups(...group)),
-  },
+    title: `JGroups, bundles of ${bundleBytes} B`,
+    rate: async (...group) => slowest(await startJgroups(...group, bundleBytes)),
+  })),
 ];
 
 /** The most that corosync.conf(5) advises, with an MTU of 1500. */

@@ -23,7 +23,7 @@ import org.jgroups.View;
 /**
  * One member of a JGroups cluster: multicasts, checks the order, says how fast it was.
  *
- * <pre>java -cp ... SequencerBench CONFIG NUMBER MEMBERS SENDERS MESSAGES BYTES OUTSTANDING
+ * <pre>java -DbundleBytes=N -cp ... SequencerBench CONFIG NUMBER MEMBERS SENDERS MESSAGES BYTES OUTSTANDING
  * [SECONDS INTERVAL_MS]</pre>
  *
  * Prints "connected" when it has found the others, or that there are none: the first member should be
@@ -44,8 +44,6 @@ public final class SequencerBench extends ReceiverAdapter {
   /** Longer than any repair that is worth waiting for. */
   private static final int IDLE_SECONDS = 30;
   private static final int ANNOUNCE_MS = 200;
-  /** With its headers, a bundle fits an MTU of 1500, like the datagrams of the other systems. */
-  private static final int MAX_BUNDLE_BYTES = 1420;
 
   private static final BlockingQueue<String> INPUT = new LinkedBlockingQueue<>();
 
@@ -110,7 +108,7 @@ public final class SequencerBench extends ReceiverAdapter {
     new Thread(SequencerBench::readInput).start();
     SequencerBench bench = new SequencerBench(args);
     JChannel channel = new JChannel(args[0]);
-    channel.getProtocolStack().getTransport().setMaxBundleSize(MAX_BUNDLE_BYTES);
+    channel.getProtocolStack().getTransport().setMaxBundleSize(Integer.getInteger("bundleBytes"));
     channel.setReceiver(bench);
     channel.connect("bench");
     out.println("connected");

@@ -11,14 +11,20 @@ import { addressOf, type Machines } from "./machines.ts";
 /** The library. */
 export const JAR = "/usr/share/java/jgroups.jar";
 
+/** With its headers, such a bundle fits an MTU of 1500, like the other systems' datagrams. */
+export const PACKET_BUNDLE_BYTES = 1420;
+/** The bundle size of `sequencer.xml`. IP splits such a datagram into packets. */
+export const DEFAULT_BUNDLE_BYTES = 64_000;
+
 /** Starts a group; resolves when all members have connected. */
 export async function startJgroups(
   machines: Machines,
   folder: string,
   { members: count, payloadBytes, seconds, intervalMs }: Load,
+  bundleBytes = PACKET_BUNDLE_BYTES,
 ): Promise<Group> {
   const load = [count, 0, payloadBytes, 0, seconds, intervalMs];
-  const members = await startMembers(machines, folder, count, load);
+  const members = await startMembers(machines, folder, count, load, bundleBytes);
   return {
     kill: (member) => members[member - 1]!.process.kill("SIGKILL"),
     reports: (victim) =>
@@ -39,6 +45,7 @@ export async function startMembers(
   folder: string,
   count: number,
   load: readonly number[],
+  bundleBytes: number,
 ): Promise<Member[]> {
   const source = fileURLToPath(new URL("../jgroups/SequencerBench.java", import.meta.url));
   await runTool("javac", ["-nowarn", "-cp", JAR, "-d", folder, source]);
@@ -49,6 +56,7 @@ export async function startMembers(
     const node = members.length + 1;
     const member = new Member(machines.spawn(node, "java", [
       ...["-Xms256m", "-Xmx512m", "-Djava.net.preferIPv4Stack=true"],
+      `-DbundleBytes=${bundleBytes}`,
       `-Djgroups.bind_addr=${addressOf(node)}`,
       `-Djava.util.logging.config.file=${folder}/logging.properties`,
       ...["-cp", `${folder}:${JAR}`, "SequencerBench", "sequencer.xml"],

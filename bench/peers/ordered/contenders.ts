@@ -2,7 +2,7 @@
 
 import type { RunSummary } from "../../../src/report/run_event.ts";
 import { type Cluster, reportOf, startDaemons } from "../machines/corosync.ts";
-import { startMembers } from "../machines/jgroups.ts";
+import { PACKET_BUNDLE_BYTES, startMembers } from "../machines/jgroups.ts";
 import { startPeers } from "../machines/mpcomm.ts";
 import { combine, type MemberResult } from "../measurement.ts";
 import { loadOptions, resultOf } from "../mpcomm.ts";
@@ -35,13 +35,15 @@ export function corosync(options: Pick<Cluster, "keyFile"> = {}): Contender {
  * The supplied stack `sequencer.xml`, over UDP with IP multicast. Its bundling raises the
  * throughput but holds messages back for up to 30 ms, so it is off when latency is measured.
  */
-export function jgroups(): Contender {
+export function jgroups(bundleBytes: number): Contender {
   return {
     system: "JGroups",
-    setup: "sequencer.xml",
+    setup: `bundles of ${bundleBytes} B`,
+    // Latency is measured without bundling, so once is enough.
+    skips: ({ of }) => of === "latency" && bundleBytes !== PACKET_BUNDLE_BYTES,
     async start(machines, folder, members) {
       const oneMessageEach = [members, 1, 64, 0];
-      const group = await startMembers(machines, folder, members, oneMessageEach);
+      const group = await startMembers(machines, folder, members, oneMessageEach, bundleBytes);
       const readAll = () => Promise.all(group.map((member) => member.line()));
       const tellAll = (line: string) => Promise.all(group.map((member) => member.tell(line)));
       await readAll();
