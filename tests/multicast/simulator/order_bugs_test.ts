@@ -27,7 +27,7 @@ import { actionsOf } from "../checkers/script.ts";
 const OPPOSITE = /^process \d delivered \d:\d+ before (\d:\d+), but process \d delivered \1 first$/;
 const EFFECT_FIRST =
   /^process \d delivered (\d):\d+ before \d:\d+, which process \1 had delivered before it multicast \1:\d+$/;
-const STUCK = /^process \d didn't finish .* waiting for process \d/;
+const STUCK = /^process \d didn't finish .* waiting for process(?:es)? \d/;
 const WITNESSES: ReadonlyMap<string, RegExp> = new Map([
   ["no-tie-break", OPPOSITE],
   ["clock-never-merged", /^process \d (multicast|received) \d:\d+ at time \d+, (but|then) .* time/],

@@ -466,7 +466,7 @@ test("invalid arguments are refused in one line, before connecting", 1, async (s
     "up now": 'up takes no argument, got "now"',
     "logs a b": /b/,
     "logs b": "the inventory has no host b",
-    "run --out x": /--out/,
+    "run --report x": /--report/,
     "all --manager=x": /--manager/,
     "run --live": /--live/,
     "all --names a,b": /--names/,
