@@ -22,7 +22,8 @@ const MAX_COLUMN_PX = 64;
 /** With more processes, two matrices don't fit on a screen one above the other. */
 const MAX_STACKED_PROCESSES = 12;
 
-const HINT = "A round is a position in the delivery logs, and 2:5 is message 5 of process 2. " +
+const HINT =
+  "A round is a position in the delivery logs, and cell 2:5 means message 5 of process 2. " +
   "Click a cell, or use the arrow keys and Enter, to find it in the space-time diagram.";
 
 const TOO_MANY_ROUNDS = "There are more rounds than pixels; widen the columns to see each one.";
