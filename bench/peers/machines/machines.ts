@@ -13,11 +13,12 @@ import { linesOf } from "../persistent/lines.ts";
 
 /** Returns why this machine can't have namespaces, or null if it can. */
 export async function whyNoMachines(): Promise<string | null> {
-  const absent = await missing(["gcc", "ip", "nft", "nsenter", "unshare"], ["/dev/net/tun"]);
+  const programs = ["ethtool", "gcc", "ip", "nft", "nsenter", "unshare"];
+  const absent = await missing(programs, ["/dev/net/tun"]);
   if (absent.length > 0) {
     return `Missing ${
       absent.join(", ")
-    }: apt-get install gcc libc6-dev iproute2 nftables util-linux`;
+    }: apt-get install ethtool gcc libc6-dev iproute2 nftables util-linux`;
   }
   return Deno.uid() === 0 ? null : "Network namespaces need root";
 }
@@ -142,47 +143,52 @@ export class Machines implements AsyncDisposable {
     return all;
   }
 
-  /** Starts machines on a bridge of the kernel, which adds no delay and has an MTU of 1500. */
+  /**
+   * Starts machines on a bridge of the kernel, which adds no delay and has an MTU of 1500. The
+   * sender's kernel segments a batch (GSO), single packets cross the bridge, and the receiver's
+   * kernel coalesces them (GRO), for TCP and UDP alike.
+   */
   static async startOnBridge(count: number): Promise<Machines> {
     const [bridge, ...machines] = await boot(count + 1);
     const commands = [
-      "link add name bridge0 up type bridge mcast_snooping 0",
-      // Without gso_max_segs, a batch of datagrams would cross the bridge as one large packet.
-      ...machines.map(({ pid }, i) =>
-        `link add name wire${i} master bridge0 up type veth ` +
-        `peer name eth0 gso_max_segs 1 netns ${pid}`
-      ),
+      "ip link add name bridge0 up type bridge mcast_snooping 0",
+      ...machines.flatMap(({ pid }, i) => [
+        // Without gso_max_segs, a batch of datagrams would cross the bridge as one large packet.
+        `ip link add name wire${i} master bridge0 up type veth ` +
+        `peer name eth0 gso_max_segs 1 netns ${pid}`,
+        // veth coalesces only what comes from an interface without TSO.
+        `ethtool -K wire${i} tso off`,
+      ]),
     ];
-    for (const command of commands) {
-      await runTool("nsenter", [
-        "--target",
-        `${bridge!.pid}`,
-        "--net",
-        "ip",
-        ...command.split(" "),
-      ]);
-    }
+    await configure(bridge!, commands);
     const all = new Machines(machines, bridge!, []);
     await all.#configureInterfaces();
+    await all.#configureAll(["ethtool -K eth0 gro on"]);
     return all;
   }
 
   async #configureInterfaces(): Promise<void> {
-    for (let machine = 1; machine <= this.#machines.length; machine++) {
-      // The queue is as long as a network card's and that of the system before it.
-      const commands = [
-        "link set lo up",
-        "link set eth0 txqueuelen 10000 up",
-        `address add ${addressOf(machine)}/24 dev eth0`,
+    for (const [i, machine] of this.#machines.entries()) {
+      await configure(machine, [
+        "ip link set lo up",
+        // The queue is as long as a network card's and that of the system before it.
+        "ip link set eth0 txqueuelen 10000 up",
+        `ip address add ${addressOf(i + 1)}/24 dev eth0`,
         // TCP as Linux ships it, whatever this machine prefers; ip-route(8). The sysctl refuses it in
         // a namespace, unless every user may choose it.
-        "route replace 10.77.0.0/24 dev eth0 congctl cubic",
-        "route add default dev eth0",
-      ];
-      for (const command of commands) {
-        if (!await this.run(machine, "ip", command.split(" "))) throw new Error(`ip ${command}`);
-      }
+        "ip route replace 10.77.0.0/24 dev eth0 congctl cubic",
+        "ip route add default dev eth0",
+      ]);
     }
+  }
+
+  async #configureAll(commands: readonly string[]): Promise<void> {
+    for (const machine of this.#machines) await configure(machine, commands);
+  }
+
+  /** From now on, every packet travels alone from the sender's kernel to the receiver's socket. */
+  async disableOffloads(): Promise<void> {
+    await this.#configureAll(["ethtool -K eth0 tso off tx-udp-segmentation off gro off"]);
   }
 
   /**
@@ -216,21 +222,19 @@ export class Machines implements AsyncDisposable {
     return { bytes: counters[8]!, frames: counters[9]! };
   }
 
-  /** From now on, every machine drops this share of the UDP datagrams that reach it. */
+  /**
+   * From now on, the bridge drops this share of the UDP packets on their way to each machine. A rule
+   * on the machine would drop whole batches, after GRO.
+   */
   async dropIncoming(lossRate: number): Promise<void> {
     const rules = lossRate === 0 ? "" : `
-      table ip loss {
-        chain input {
-          type filter hook input priority 0
-          iifname eth0 ip protocol udp numgen random mod 10000 < ${
-      Math.round(lossRate * 10_000)
-    } drop
+      table bridge loss {
+        chain forward {
+          type filter hook forward priority 0
+          ip protocol udp numgen random mod 10000 < ${Math.round(lossRate * 10_000)} drop
         }
       }`;
-    for (let machine = 1; machine <= this.#machines.length; machine++) {
-      const script = `echo 'flush ruleset; ${rules}' | nft -f -`;
-      if (!await this.run(machine, "sh", ["-c", script])) throw new Error("nft failed");
-    }
+    await configure(this.#wires, [`echo 'flush ruleset; ${rules}' | nft -f -`]);
   }
 
   /** From now on a machine hears nobody, and nobody hears it. */
@@ -267,6 +271,11 @@ async function boot(count: number): Promise<Deno.ChildProcess[]> {
     }).spawn());
   await Promise.all(machines.map(firstOutput));
   return machines;
+}
+
+/** Runs shell commands in the network namespace of a process. */
+async function configure({ pid }: Deno.ChildProcess, commands: readonly string[]): Promise<void> {
+  await runTool("nsenter", ["--target", String(pid), "--net", "sh", "-ec", commands.join("\n")]);
 }
 
 /** A machine's address. */

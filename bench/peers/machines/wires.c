@@ -12,6 +12,11 @@
  * kernel has.) At SIGUSR1 it prints for each bottleneck how many bytes of TCP have passed it, and how
  * many others.
  *
+ * The interfaces have the offloads of a network card, for TCP and UDP alike. A batch of packets that
+ * the sender's card would segment (TSO, USO) and the receiver would coalesce (GRO) travels as one frame
+ * with one delay, as in `tc netem`; the kernel still limits each packet to the MTU. Loss and queues
+ * must act on single packets, so a machine with such a link gets no offloads.
+ *
  * It runs with real-time priority, as a network doesn't wait for processors. Ends when it is killed.
  */
 
@@ -20,6 +25,7 @@
 #include <inttypes.h>
 #include <linux/if.h>
 #include <linux/if_tun.h>
+#include <linux/virtio_net.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -33,15 +39,26 @@
 #include <unistd.h>
 
 #define MAX_PORTS 64
-#define MAX_FRAME 1536
+/* Each frame begins with this header, which describes its offloads. */
+#define HEADER_BYTES ((ssize_t)sizeof(struct virtio_net_hdr))
+/* The largest batch, with all headers. */
+#define MAX_FRAME (65536 + 64)
 /* So many frames may be on their way; more are lost. */
-#define MAX_FRAMES (1 << 16)
+#define MAX_FRAMES (1 << 18)
 /* Frames from one machine before the next one's are looked at. */
 #define BURST 32
 #define ADDRESS_BYTES 6
 /* Where the headers of Ethernet and IPv4 say what is in them. */
-#define ETHERTYPE_AT 12
-#define PROTOCOL_AT 23
+#define DESTINATION_AT HEADER_BYTES
+#define SOURCE_AT (HEADER_BYTES + ADDRESS_BYTES)
+#define ETHERTYPE_AT (HEADER_BYTES + 12)
+#define PROTOCOL_AT (HEADER_BYTES + 23)
+
+/* Headers before Linux 6.2 lack these. */
+#ifndef TUN_F_USO4
+#define TUN_F_USO4 0x20
+#define TUN_F_USO6 0x40
+#endif
 
 struct bottleneck {
   uint64_t kbit_per_s, queue_bytes;
@@ -58,10 +75,10 @@ struct link {
 struct frame {
   ssize_t length;
   int to;
-  uint8_t bytes[MAX_FRAME];
+  uint8_t bytes[];
 };
 
-/* Those on their way are a heap: the first one is due first. Behind them are the free ones. */
+/* Those on their way are a heap: the first one is due first. */
 struct place {
   uint64_t due_ns;
   struct frame *frame;
@@ -98,7 +115,7 @@ static uint64_t random_below(uint64_t limit) {
 /* The interface belongs to the namespace in which the device is opened. */
 static int plug_in(const char *pid) {
   char path[64];
-  struct ifreq request = {.ifr_name = "eth0", .ifr_flags = IFF_TAP | IFF_NO_PI};
+  struct ifreq request = {.ifr_name = "eth0", .ifr_flags = IFF_TAP | IFF_NO_PI | IFF_VNET_HDR};
   snprintf(path, sizeof path, "/proc/%s/ns/net", pid);
   int namespace = open(path, O_RDONLY);
   if (namespace < 0 || setns(namespace, CLONE_NEWNET) != 0) fail(path);
@@ -108,10 +125,20 @@ static int plug_in(const char *pid) {
   return port;
 }
 
+static void enable_offloads(int from) {
+  for (int to = 0; to < port_count; to++) {
+    if (links[from][to].loss_ppm > 0 || links[from][to].bottleneck != NULL) return;
+  }
+  unsigned long offloads = TUN_F_CSUM | TUN_F_TSO4 | TUN_F_TSO6 | TUN_F_USO4 | TUN_F_USO6;
+  /* A kernel that can't offload UDP refuses all of them, so that TCP has no advantage. */
+  if (ioctl(ports[from].fd, TUNSETOFFLOAD, offloads) != 0) perror("wires: no offloads");
+}
+
 static void put_under_way(const uint8_t *bytes, ssize_t length, int to, uint64_t due_ns) {
   if (under_way == MAX_FRAMES) return;
   uint32_t i = under_way++;
-  struct frame *frame = places[i].frame;
+  struct frame *frame = malloc(sizeof *frame + (size_t)length);
+  if (frame == NULL) fail("malloc");
   frame->length = length;
   frame->to = to;
   memcpy(frame->bytes, bytes, (size_t)length);
@@ -135,13 +162,14 @@ static void deliver_first(void) {
     i = child;
   }
   places[i] = last;
-  places[under_way].frame = frame;
+  free(frame);
 }
 
 /* When a frame that comes now has passed; 0 if it finds no place in the queue. */
 static uint64_t pass(struct bottleneck *bottleneck, const uint8_t *bytes, ssize_t length) {
   uint64_t now = now_ns();
   if (bottleneck == NULL) return now;
+  length -= HEADER_BYTES;
   if (bottleneck->free_ns < now) bottleneck->free_ns = now;
   uint64_t queued = (bottleneck->free_ns - now) * bottleneck->kbit_per_s / 8000000u;
   if (queued + (uint64_t)length > bottleneck->queue_bytes) return 0;
@@ -161,9 +189,9 @@ static void send_frame(int from, int to, const uint8_t *bytes, ssize_t length) {
 /* To the machine that has its address, or to all others. */
 static void switch_frame(int from, const uint8_t *bytes, ssize_t length) {
   int to = -1;
-  memcpy(addresses[from], bytes + ADDRESS_BYTES, ADDRESS_BYTES);
+  memcpy(addresses[from], bytes + SOURCE_AT, ADDRESS_BYTES);
   for (int i = 0; i < port_count; i++) {
-    if (memcmp(bytes, addresses[i], ADDRESS_BYTES) == 0) to = i;
+    if (memcmp(bytes + DESTINATION_AT, addresses[i], ADDRESS_BYTES) == 0) to = i;
   }
   for (int i = 0; i < port_count; i++) {
     if (i != from && (to < 0 || i == to)) send_frame(from, i, bytes, length);
@@ -200,8 +228,7 @@ int main(int argc, char **argv) {
     int number = atoi(*next++);
     link->bottleneck = number == 0 ? NULL : &bottlenecks[number - 1];
   }
-  struct frame *frames = calloc(MAX_FRAMES, sizeof *frames);
-  for (int i = 0; i < MAX_FRAMES; i++) places[i].frame = &frames[i];
+  for (int i = 0; i < count; i++) enable_offloads(i);
   struct sched_param priority = {sched_get_priority_max(SCHED_FIFO)};
   if (sched_setscheduler(0, SCHED_FIFO, &priority) != 0) fail("real-time priority");
   prctl(PR_SET_TIMERSLACK, 1);
@@ -229,7 +256,7 @@ int main(int argc, char **argv) {
       for (int n = 0; n < BURST; n++) {
         uint8_t bytes[MAX_FRAME];
         ssize_t length = read(ports[i].fd, bytes, MAX_FRAME);
-        if (length < 2 * ADDRESS_BYTES) break;
+        if (length < ETHERTYPE_AT) break;
         switch_frame(i, bytes, length);
       }
     }
