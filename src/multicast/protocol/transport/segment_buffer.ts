@@ -1,6 +1,10 @@
 /** A growable ring buffer of segments, indexed by sequence number, with one array per field. */
 
-const INITIAL_CAPACITY = 64;
+/**
+ * Each view has several buffers per member. V8 keeps a typed array of up to 64 bytes on its heap,
+ * which is far cheaper than allocating a larger one.
+ */
+const INITIAL_CAPACITY = 8;
 
 /**
  * Holds segments whose sequence numbers lie within a window, without allocating an object for each.
@@ -14,7 +18,7 @@ export class SegmentBuffer {
   #kinds = new Uint8Array(INITIAL_CAPACITY);
   #payloads = new Array<Uint8Array | undefined>(INITIAL_CAPACITY).fill(undefined);
 
-  /** @param maxCapacity In segments; a power of two. */
+  /** @param maxCapacity In segments. */
   constructor(maxCapacity: number) {
     this.#maxCapacity = maxCapacity;
   }
@@ -59,7 +63,7 @@ export class SegmentBuffer {
     const oldMask = this.#mask;
     let capacity = oldMask + 1;
     while (seq - firstSeq >= capacity) capacity *= 2;
-    if (capacity > this.#maxCapacity) {
+    if (seq - firstSeq >= this.#maxCapacity) {
       throw new RangeError(`Segment ${seq} is beyond the window of ${this.#maxCapacity}`);
     }
     const seqs = this.#seqs;
