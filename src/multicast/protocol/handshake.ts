@@ -10,6 +10,7 @@
  */
 
 import { Backoff } from "../../base/backoff.ts";
+import { indicesWhere } from "../../base/indices.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { TRANSPORT_COVERAGE } from "./coverage.ts";
 import { Frame, FrameFlag, FrameKind, type FrameOutbox } from "./frame.ts";
@@ -61,7 +62,7 @@ export class Handshake {
    * aren't ready yet.
    */
   get awaitedProcesses(): ProcessId[] {
-    const missingProcesses = this.#hasHelloFrom.flatMap((hasHello, p) => hasHello ? [] : [p]);
+    const missingProcesses = indicesWhere(this.#hasHelloFrom, (hasHello) => !hasHello);
     return missingProcesses.length > 0 ? missingProcesses : this.#unreadyProcesses();
   }
 
@@ -121,7 +122,7 @@ export class Handshake {
   }
 
   #unreadyProcesses(): ProcessId[] {
-    return this.#isPeerReady.flatMap((isReady, p) => isReady ? [] : [p]);
+    return indicesWhere(this.#isPeerReady, (isReady) => !isReady);
   }
 
   #sendHello(to: ProcessId, replyRequested: boolean, now: Millis, echoedSentAt: Millis): void {

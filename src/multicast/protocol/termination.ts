@@ -4,6 +4,7 @@
  * processes are finished.
  */
 
+import { indicesWhere } from "../../base/indices.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { BestEffortMulticast } from "./ordering/best_effort.ts";
 
@@ -103,6 +104,6 @@ export class TerminationDetector {
   }
 
   #selectOthers(condition: (p: ProcessId) => boolean): ProcessId[] {
-    return this.#isPeerFinished.flatMap((_, p) => p !== this.#self && condition(p) ? [p] : []);
+    return indicesWhere(this.#isPeerFinished, (_, p) => p !== this.#self && condition(p));
   }
 }

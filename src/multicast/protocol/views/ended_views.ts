@@ -82,9 +82,9 @@ export class EndedViews {
 
   /** Returns when to call `tick` next. Applies until all members have installed this view. */
   deadlineFor({ number: viewNumber }: View): Millis {
-    const flushDeadlines = [...this.#flushes.values()].map(({ deadline }) => deadline);
-    const reminderAt = this.#successors.has(viewNumber - 1) ? this.#reminderTimer.dueAt : Infinity;
-    return Math.min(reminderAt, ...flushDeadlines);
+    let deadline = this.#successors.has(viewNumber - 1) ? this.#reminderTimer.dueAt : Infinity;
+    for (const flush of this.#flushes.values()) deadline = Math.min(deadline, flush.deadline);
+    return deadline;
   }
 
   /** Drives the retained flushes, and resends the decision to the lagging members. */

@@ -10,6 +10,7 @@
  * both. A suspicion lets a majority exclude the member. Only a proof of death reduces the quorum.
  */
 
+import { indicesWhere } from "../../../base/indices.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { ViewMessageBody } from "./view_messages.ts";
 
@@ -71,8 +72,7 @@ export class FailureDetector {
   readonly #failureTimeoutMs: Millis;
   readonly #send: (to: ProcessId, body: ViewMessageBody) => void;
   readonly #peers: readonly PeerState[];
-  /** The members that this one monitors, and those that monitor it. */
-  readonly #monitored: readonly ProcessId[];
+  /** The members that monitor this one. */
   readonly #monitors: readonly ProcessId[];
   #heartbeatAt: Millis;
   /** The earliest time at which a heartbeat or a timeout is due. */
@@ -105,12 +105,12 @@ export class FailureDetector {
     this.#self = self;
     this.#failureTimeoutMs = failureTimeoutMs;
     this.#send = send;
-    this.#peers = initialGraceMs.map((ms) => new PeerState(now + ms));
     const neighbourOffsets = Array.from(
       { length: Math.min(MONITORS_PER_MEMBER, size - 1) },
       (_, i) => i + 1,
     );
-    this.#monitored = neighbourOffsets.map((offset) => (self + size - offset) % size);
+    const monitored = neighbourOffsets.map((offset) => (self + size - offset) % size);
+    this.#peers = initialGraceMs.map((ms, p) => new PeerState(p, monitored.includes(p), now + ms));
     this.#monitors = neighbourOffsets.map((offset) => (self + offset) % size);
     this.#heartbeatAt = this.#checkAt = size > 1 && failureTimeoutMs < Infinity ? now : Infinity;
   }
@@ -132,6 +132,20 @@ export class FailureDetector {
   /** The members that this one can't reach, or that are isolated. */
   get unreachable(): ProcessId[] {
     return this.#selectMembers(({ isUnreachable }) => isUnreachable);
+  }
+
+  /** The number of members that aren't unreachable, including this one. */
+  get reachableCount(): number {
+    let count = 0;
+    for (const peer of this.#peers) if (!peer.isUnreachable) count++;
+    return count;
+  }
+
+  /** The number of members that are proven dead. */
+  get deadCount(): number {
+    let count = 0;
+    for (const peer of this.#peers) if (peer.isDead) count++;
+    return count;
   }
 
   /** Whether this member or another one suspects p. */
@@ -203,9 +217,10 @@ export class FailureDetector {
     crashedMembers: readonly ProcessId[],
     now: Millis,
   ): void {
-    const reachableCount =
-      this.#peers.filter((_, p) => !silentMembers.includes(p) && !crashedMembers.includes(p))
-        .length;
+    let reachableCount = 0;
+    for (let p = 0; p < this.#peers.length; p++) {
+      if (!silentMembers.includes(p) && !crashedMembers.includes(p)) reachableCount++;
+    }
     const sender = this.#peers[from]!;
     const senderHasNoQuorum = silentMembers.includes(this.#self) &&
       2 * reachableCount <= this.#peers.length;
@@ -243,8 +258,8 @@ export class FailureDetector {
    * repeats each ping until a reply arrives.
    */
   ping(neededMembers: readonly ProcessId[], now: Millis): void {
-    for (const [p, peer] of this.#peers.entries()) {
-      const isNeeded = neededMembers.includes(p) && !this.#monitored.includes(p) && !peer.isDead;
+    for (const peer of this.#peers) {
+      const isNeeded = !peer.isMonitored && !peer.isDead && neededMembers.includes(peer.position);
       if (isNeeded) peer.ping(PING_AFTER_FRACTION * this.#failureTimeoutMs, now);
       else if (!peer.isSilent) peer.isPinged = false;
     }
@@ -255,10 +270,10 @@ export class FailureDetector {
    * to a different coordinator.
    */
   expectMonitoredOnly(): void {
-    for (const [p, peer] of this.#peers.entries()) {
+    for (const peer of this.#peers) {
       if (!peer.isReplyExpected) continue;
       peer.isReplyExpected = false;
-      if (!this.#monitored.includes(p)) peer.isSilent = false;
+      if (!peer.isMonitored) peer.isSilent = false;
     }
   }
 
@@ -279,14 +294,13 @@ export class FailureDetector {
       // that they have to continue without it.
       if (this.#isIsolated) this.#isReportSent = false;
       for (const p of this.#monitors) this.#send(p, { type: "alive" });
-      for (const [p, { isPinged }] of this.#peers.entries()) {
-        if (isPinged) this.#send(p, { type: "ask" });
+      for (const peer of this.#peers) {
+        if (peer.isPinged) this.#send(peer.position, { type: "ask" });
       }
     }
-    for (const [p, peer] of this.#peers.entries()) {
+    for (const peer of this.#peers) {
       if (now >= peer.isolatedUntil) peer.isIsolated = false;
-      if (p === this.#self || peer.isSilent || !this.#expectsDatagramFrom(p)) continue;
-      if (now < peer.timeoutAt(this.#failureTimeoutMs)) continue;
+      if (!this.#canTimeOut(peer) || now < peer.timeoutAt(this.#failureTimeoutMs)) continue;
       peer.isSilent = true;
       this.#isReportSent = false;
     }
@@ -303,10 +317,10 @@ export class FailureDetector {
    */
   trackContact(isViewStable: boolean, now: Millis): void {
     if (isViewStable && now >= this.#staleUntil && !this.isAnySuspected) {
-      const oldestReceivedAt = Math.min(
-        now,
-        ...this.#monitored.map((p) => this.#peers[p]!.receivedAt),
-      );
+      let oldestReceivedAt = now;
+      for (const peer of this.#peers) {
+        if (peer.isMonitored) oldestReceivedAt = Math.min(oldestReceivedAt, peer.receivedAt);
+      }
       this.lastContactAt = Math.max(this.lastContactAt, oldestReceivedAt);
     }
     if (now - this.lastContactAt >= this.#recentContactMs) return;
@@ -324,8 +338,8 @@ export class FailureDetector {
    * Whether this member can't reach a majority, and some of the unreachable members may be alive.
    */
   get #isIsolated(): boolean {
-    const reachableCount = this.#peers.filter(({ isUnreachable }) => !isUnreachable).length;
-    return this.#peers.some(({ isSilent }) => isSilent) && 2 * reachableCount <= this.#peers.length;
+    return 2 * this.reachableCount <= this.#peers.length &&
+      this.#peers.some(({ isSilent }) => isSilent);
   }
 
   #sendReport(): void {
@@ -342,27 +356,29 @@ export class FailureDetector {
       ),
       ended: this.#selectMembers(isReportedCrashed),
     };
-    for (const [p, peer] of this.#peers.entries()) {
-      if (p !== this.#self && !isReportedCrashed(peer)) this.#send(p, report);
+    for (const peer of this.#peers) {
+      if (peer.position === this.#self || isReportedCrashed(peer)) continue;
+      this.#send(peer.position, report);
     }
   }
 
-  #expectsDatagramFrom(p: ProcessId): boolean {
-    const { isReplyExpected, isPinged } = this.#peers[p]!;
-    return this.#monitored.includes(p) || isReplyExpected || isPinged;
+  /** Whether a datagram is expected from a member that hasn't timed out yet. */
+  #canTimeOut(peer: PeerState): boolean {
+    if (peer.position === this.#self || peer.isSilent) return false;
+    return peer.isMonitored || peer.isReplyExpected || peer.isPinged;
   }
 
   #nextCheckAt(): Millis {
     let checkAt = this.#peers.length > 1 ? this.#heartbeatAt : Infinity;
-    for (const [p, peer] of this.#peers.entries()) {
-      if (p === this.#self || peer.isSilent || !this.#expectsDatagramFrom(p)) continue;
+    for (const peer of this.#peers) {
+      if (!this.#canTimeOut(peer)) continue;
       checkAt = Math.min(checkAt, peer.timeoutAt(this.#failureTimeoutMs));
     }
     return checkAt;
   }
 
   #selectMembers(condition: (peer: PeerState) => boolean): ProcessId[] {
-    return this.#peers.flatMap((peer, p) => condition(peer) ? [p] : []);
+    return indicesWhere(this.#peers, condition);
   }
 }
 
@@ -383,6 +399,10 @@ class PeerState {
   #meanIntervalMs: Millis = 0;
   #deviationMs: Millis = 0;
 
+  /** The member's position in the view. */
+  readonly position: ProcessId;
+  /** Whether the member sends its heartbeats to this process. */
+  readonly isMonitored: boolean;
   /** Whether this detector has timed the member out. */
   isSilent = false;
   isSuspectedByOthers = false;
@@ -405,7 +425,9 @@ class PeerState {
   /** Whether the member has been pinged and hasn't replied. */
   isPinged = false;
 
-  constructor(graceEndsAt: Millis) {
+  constructor(position: ProcessId, isMonitored: boolean, graceEndsAt: Millis) {
+    this.position = position;
+    this.isMonitored = isMonitored;
     this.#silentSince = graceEndsAt;
   }
 

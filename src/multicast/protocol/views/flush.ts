@@ -140,8 +140,9 @@ export class Flush {
 
   /** When to call `tick` next. */
   get deadline(): Millis {
-    const transferDeadlines = this.#transfers().map(({ deadline }) => deadline);
-    return Math.min(this.#request?.retryTimer.dueAt ?? Infinity, ...transferDeadlines);
+    let deadline = this.#request?.retryTimer.dueAt ?? Infinity;
+    for (const transfer of this.#transfers()) deadline = Math.min(deadline, transfer.deadline);
+    return deadline;
   }
 
   /** Drives the transfers, and repeats the outstanding request. */
@@ -156,7 +157,8 @@ export class Flush {
       }
       this.#endRequest();
     } else if (retryTimer.fireIfDue(now)) {
-      this.#outbox.sendViewMessage(from, { type: "want", run: transfer.run, held: this.#heldSeqs });
+      const held = [...this.#heldSeqs];
+      this.#outbox.sendViewMessage(from, { type: "want", run: transfer.run, held });
     }
   }
 
@@ -195,9 +197,8 @@ export class Flush {
   }
 
   #transfers(): Transfer[] {
-    return [
-      ...(this.#request === null ? [] : [this.#request.transfer]),
-      ...this.#outgoingTransfers.values(),
-    ];
+    const transfers = this.#request === null ? [] : [this.#request.transfer];
+    for (const transfer of this.#outgoingTransfers.values()) transfers.push(transfer);
+    return transfers;
   }
 }

@@ -56,7 +56,9 @@ export class StateTransfers {
 
   /** When to call `tick` next. */
   get deadline(): Millis {
-    return Math.min(...this.#transfers.map(({ deadline }) => deadline));
+    let deadline = Infinity;
+    for (const transfer of this.#transfers) deadline = Math.min(deadline, transfer.deadline);
+    return deadline;
   }
 
   /** Handles a frame. Returns undefined if no transfer has this run number. */

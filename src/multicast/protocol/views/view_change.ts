@@ -19,6 +19,7 @@
 
 import { assert } from "../../../base/assert.ts";
 import { RetryTimer } from "../../../base/backoff.ts";
+import { indicesWhere } from "../../../base/indices.ts";
 import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../../base/process.ts";
 import { sum } from "../../../base/sum.ts";
 import { isQuorum, positionOf, type Successor, type View } from "./view.ts";
@@ -128,7 +129,7 @@ export class ViewChange {
   get awaitedMembers(): ProcessId[] {
     if (!this.isCoordinating) return [];
     const responders = this.#proposal === null ? this.#promises : this.#acceptors;
-    return this.#memberPositions().filter((p) => !responders.has(p));
+    return indicesWhere(this.#view.members, (_, p) => !responders.has(p));
   }
 
   /** When to call `tick` next. */
@@ -196,7 +197,7 @@ export class ViewChange {
     if (this.#isProposalOutdated) this.start();
     if (!this.#retryTimer.fireIfDue(now)) return;
     const body = this.#currentRequest();
-    for (const p of this.#memberPositions()) {
+    for (let p = 0; p < this.#view.members.length; p++) {
       if (p !== this.#self) this.#context.sendViewMessage(p, body);
     }
   }
@@ -224,9 +225,17 @@ export class ViewChange {
   }
 
   #freeze(ballot: number): FrozenPromise {
-    const state = this.#context.freeze();
+    const { held, time, unheard, hasState } = this.#context.freeze();
     this.#promisedBallot = ballot;
-    return { type: "frozen", ballot, ...state, accepted: this.#acceptedProposal };
+    return {
+      type: "frozen",
+      ballot,
+      held,
+      time,
+      unheard,
+      hasState,
+      accepted: this.#acceptedProposal,
+    };
   }
 
   #receiveProposal(proposal: AcceptedProposal & { readonly from: ProcessId }): void {
@@ -324,9 +333,7 @@ export class ViewChange {
 
   /** Returns the members of this view that are also in the next one. */
   #stayingMembers({ members }: Successor): ProcessId[] {
-    return this.#memberPositions().filter((p) =>
-      positionOf(this.#view.members[p]!, members) !== -1
-    );
+    return indicesWhere(this.#view.members, (member) => positionOf(member, members) !== -1);
   }
 
   /**
@@ -335,16 +342,18 @@ export class ViewChange {
    * had would be missing.
    */
   protected hasQuorum(responders: { has(p: ProcessId): boolean }): boolean {
-    const dead = this.#memberPositions().filter((p) => this.#detector.isDead(p));
-    const alive = this.#memberPositions().filter((p) =>
-      responders.has(p) && !this.#detector.hasCrashed(p)
+    const { members } = this.#view;
+    const dead = indicesWhere(members, (_, p) => this.#detector.isDead(p));
+    const alive = indicesWhere(
+      members,
+      (_, p) => responders.has(p) && !this.#detector.hasCrashed(p),
     );
-    const size = this.#view.members.length;
-    return isQuorum(size, alive.length, dead.length, () => this.#context.mayContinue(alive));
-  }
-
-  #memberPositions(): ProcessId[] {
-    return this.#view.members.map((_, p) => p);
+    return isQuorum(
+      members.length,
+      alive.length,
+      dead.length,
+      () => this.#context.mayContinue(alive),
+    );
   }
 }
 

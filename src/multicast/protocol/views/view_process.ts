@@ -3,6 +3,7 @@
  * flush and state transfers.
  */
 
+import { indicesWhere } from "../../../base/indices.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import { type Frame, FrameKind, type FrameOutbox, type GroupOutbox } from "../frame.ts";
 import { GroupProcess } from "../group_process.ts";
@@ -268,7 +269,7 @@ export class ViewProcess implements GroupOutbox {
   /** The unsuspected members, and those that are proven dead. */
   get minority(): Minority {
     return this.#describeMinority(
-      [...this.view.members.keys()].filter((p) => !this.#detector.isSuspected(p)),
+      indicesWhere(this.view.members, (_, p) => !this.#detector.isSuspected(p)),
     );
   }
 
@@ -437,7 +438,7 @@ export class ViewProcess implements GroupOutbox {
 
   /** Runs the failure detector, the view change and the transfers. */
   #tickMembership(now: Millis): void {
-    for (const p of this.#newSuspects.splice(0)) this.#detector.suspect(p, now);
+    while (this.#newSuspects.length > 0) this.#detector.suspect(this.#newSuspects.shift()!, now);
     if (this.#detector.tick(now)) {
       this.process.collectGarbage();
       if (this.frozenAt === Infinity) this.#detector.ping(this.process.neededProcesses, now);
@@ -445,7 +446,7 @@ export class ViewProcess implements GroupOutbox {
         // The coordinator may have no quorum, and this member can find that out only by pinging the
         // suspected members itself. If this member has no quorum either, it pings all members, so
         // that it can report which ones are unreachable.
-        const otherMembers = [...this.view.members.keys()].filter((p) => p !== this.self);
+        const otherMembers = indicesWhere(this.view.members, (_, p) => p !== this.self);
         this.#detector.ping(
           this.#canReachQuorum
             ? otherMembers.filter((p) => this.#detector.isSuspected(p))
@@ -493,14 +494,11 @@ export class ViewProcess implements GroupOutbox {
 
   get #canReachQuorum(): boolean {
     const { members } = this.view;
-    const reachable = [...members.keys()].filter((p) => !this.#detector.isUnreachable(p));
-    const minority = this.#describeMinority(reachable);
-    return isQuorum(
-      members.length,
-      reachable.length,
-      minority.dead.length,
-      () => this.#mayContinue(minority),
-    );
+    const { reachableCount, deadCount } = this.#detector;
+    return isQuorum(members.length, reachableCount, deadCount, () => {
+      const reachable = indicesWhere(members, (_, p) => !this.#detector.isUnreachable(p));
+      return this.#mayContinue(this.#describeMinority(reachable));
+    });
   }
 
   #describeMinority(survivors: readonly ProcessId[]): Minority {
@@ -514,9 +512,7 @@ export class ViewProcess implements GroupOutbox {
 
   /** Returns the members of this view that are also in the next one. */
   #stayingMembers({ members }: Successor): ProcessId[] {
-    return [...this.view.members.keys()].filter((p) =>
-      positionOf(this.view.members[p]!, members) !== -1
-    );
+    return indicesWhere(this.view.members, (member) => positionOf(member, members) !== -1);
   }
 
   /** Starts coordinating if a view change is needed and no preceding member has started one. */
