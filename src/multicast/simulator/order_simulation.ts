@@ -6,6 +6,7 @@
  * all outstanding messages must be delivered within a bound (liveness).
  */
 
+import { indicesWhere } from "../../base/indices.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { sampleProcesses, scheduleFaults } from "../../simulation/simulator/fault_schedule.ts";
@@ -77,6 +78,7 @@ export function simulateOrder(
 export class OrderSimulation extends Simulation {
   readonly #options: OrderSimulationOptions;
   readonly #membershipOptions: MembershipOptions & FaultPlans;
+  readonly #hasFixedMembership: boolean;
   readonly #observer: GroupObserver | null;
   readonly #network: SimulatedNetwork;
   /** All processes, by number. */
@@ -112,6 +114,7 @@ export class OrderSimulation extends Simulation {
     const membershipOptions = this.#membershipOptions = resolveMembershipOptions(options);
     const slotCount = countSlots(size, membershipOptions);
     this.#options = options;
+    this.#hasFixedMembership = membershipOptions.failureTimeoutMs === null;
     this.#observer = observer;
     // With small protocol limits, the load needs many round trips, so allow time for them.
     const roundTripsMs = 2 * faults.delayMeanMs * estimateRoundTrips(options);
@@ -171,7 +174,7 @@ export class OrderSimulation extends Simulation {
     );
     for (const [at, event] of membershipEvents) this.#schedule(at, event);
     this.#schedule(Math.round(faultPeriodMs * 1000), { kind: "heal" });
-    if (membershipOptions.failureTimeoutMs !== null) {
+    if (!this.#hasFixedMembership) {
       this.#schedule(Math.round((lastFaultMs + QUORUM_CHECK_DELAY_MS) * 1000), {
         kind: "check-quorum",
       });
@@ -235,16 +238,26 @@ export class OrderSimulation extends Simulation {
   #addNode(slot: number): SimulatedNode {
     const number = this.#nodes.length;
     const { failureTimeoutMs } = this.#membershipOptions;
+    const options = this.#options;
+    // Spreading `options` would give each run's processes options of another shape, and V8 reads
+    // those several times more slowly.
     const process = new SimulatedProcess({
-      ...this.#options,
+      order: options.order,
+      messages: options.messages,
+      intervalMinMs: options.intervalMinMs,
+      intervalMaxMs: options.intervalMaxMs,
+      payloadBytes: options.payloadBytes,
+      maxDatagramBytes: options.maxDatagramBytes,
+      mtuBytes: options.mtuBytes,
+      makeGroup: options.makeGroup,
       member: createMember(slot, number),
-      size: this.#options.processes,
+      size: options.processes,
       failureTimeoutMs: failureTimeoutMs ?? Infinity,
-      limits: pickLimitOverrides(this.#options),
+      limits: pickLimitOverrides(options),
       datagrams: this.#datagrams,
-      random: randomStream(this.#options, STREAMS.workload, number),
+      random: randomStream(options, STREAMS.workload, number),
       time: this.time,
-      faultTargets: this.#options.faultTargets ?? [],
+      faultTargets: options.faultTargets ?? [],
       transmit: (to, bytes, isTarget) => this.#traffic.send(node, to, bytes, isTarget),
       listener: {
         onConnect: (...connection) => this.#faultInjector.onConnect(...connection),
@@ -323,10 +336,9 @@ export class OrderSimulation extends Simulation {
   protected get isOver(): boolean {
     const areAllDone = this.#doneCount === this.#nodes.length && this.#pendingStarts === 0 &&
       this.time.now >= this.#earliestEndAt;
-    const hasFixedMembership = this.#membershipOptions.failureTimeoutMs === null;
     if (
       areAllDone &&
-      (hasFixedMembership || this.#viewTracker.areInSameView(this.#reachableProcesses))
+      (this.#hasFixedMembership || this.#viewTracker.areInSameView(this.#reachableProcesses))
     ) return true;
     return this.time.nextDue > this.#endAt;
   }
@@ -344,7 +356,7 @@ export class OrderSimulation extends Simulation {
     crashed: ReadonlySet<ProcessId>,
     unfinished: readonly UnfinishedProcess[],
   ): readonly UnfinishedProcess[] {
-    if (this.#membershipOptions.failureTimeoutMs === null) {
+    if (this.#hasFixedMembership) {
       return excludeBlockedByCrash(crashed, unfinished);
     }
     if (!this.#canMakeProgress) return [];
@@ -383,8 +395,7 @@ export class OrderSimulation extends Simulation {
    */
   #updateDone(node: SimulatedNode): void {
     const { hasCrashed, process: { group } } = node;
-    const hasFixedMembership = this.#membershipOptions.failureTimeoutMs === null;
-    if (hasFixedMembership && node.isDone) return;
+    if (this.#hasFixedMembership && node.isDone) return;
     if (group.hasLeft && !node.hasExited) {
       node.hasExited = true;
       this.#faultInjector.notifyExit(node);
@@ -394,7 +405,7 @@ export class OrderSimulation extends Simulation {
     if (isDone === node.isDone) return;
     node.isDone = isDone;
     this.#doneCount += isDone ? 1 : -1;
-    if (hasFixedMembership) {
+    if (this.#hasFixedMembership) {
       node.hasExited ||= this.#nodes.some(({ process }) => !process.group.isFinished);
     }
   }
@@ -527,7 +538,7 @@ export class OrderSimulation extends Simulation {
   // --- helpers
 
   #selectProcesses(condition: (node: SimulatedNode) => boolean): ProcessId[] {
-    return this.#nodes.flatMap((node, p) => condition(node) ? [p] : []);
+    return indicesWhere(this.#nodes, condition);
   }
 
   #schedule(at: Micros, event: ScheduledEvent): void {

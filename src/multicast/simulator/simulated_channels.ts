@@ -5,7 +5,7 @@ import { BumpAllocator } from "../../codec/bump_allocator.ts";
 import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import { Frame, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
 import type { Member } from "../protocol/views/view.ts";
-import type { ViewMessage } from "../protocol/views/view_messages.ts";
+import type { ViewMessage, ViewMessageBody } from "../protocol/views/view_messages.ts";
 import { DatagramReader } from "../wire/datagram_reader.ts";
 import { DatagramWriter } from "../wire/datagram_writer.ts";
 import { decodeViewMessage, encodeViewMessage } from "../wire/view_messages.ts";
@@ -17,7 +17,7 @@ import { type FaultTarget, isTargetedFrame } from "./fault_targets.ts";
  */
 export class SharedDatagramBuffers {
   readonly allocator = new BumpAllocator();
-  readonly viewMessageCache = new ViewMessageCache();
+  readonly viewMessageCache = new ViewMessageCache(this.allocator);
 }
 
 /**
@@ -119,51 +119,52 @@ interface EncodedMessage {
 
 /**
  * Encodes and decodes view messages with the real codec, but caches the results: many messages go
- * to several members, and heartbeats repeat constantly.
+ * to several members, and heartbeats, reports and requests repeat constantly.
  */
 class ViewMessageCache {
-  /** The latest encoded message for each cache key. */
-  readonly #encoded = new WeakMap<object, EncodedMessage>();
+  readonly #allocator: BumpAllocator;
+  /** The latest encoded message of each type, by the sender's ID. */
+  readonly #encoded: Map<ViewMessageBody["type"], EncodedMessage>[] = [];
   readonly #decoded = new WeakMap<Uint8Array, ViewMessage>();
 
+  constructor(allocator: BumpAllocator) {
+    this.#allocator = allocator;
+  }
+
   encode(message: ViewMessage): Uint8Array {
-    const key = cacheKey(message);
-    const cached = this.#encoded.get(key);
-    if (cached !== undefined && hasSameHeader(cached.message, message)) return cached.bytes;
-    const bytes = encodeViewMessage(message);
-    this.#encoded.set(key, { message, bytes });
+    const latestMessages = this.#encoded[message.from.id] ??= new Map<
+      ViewMessageBody["type"],
+      EncodedMessage
+    >();
+    const cached = latestMessages.get(message.body.type);
+    if (cached !== undefined && isRepeat(message, cached.message)) return cached.bytes;
+    const bytes = this.#allocator.copy(encodeViewMessage(message));
+    latestMessages.set(message.body.type, { message, bytes });
     return bytes;
   }
 
   decode(bytes: Uint8Array): ViewMessage {
-    let message = this.#decoded.get(bytes);
-    if (message === undefined) {
-      message = decodeViewMessage(bytes);
-      this.#decoded.set(bytes, message);
-    }
-    return message;
+    return this.#decoded.getOrInsertComputed(bytes, decodeViewMessage);
   }
 }
 
-/** Returns an immutable object that, together with the message's type, determines its body. */
-function cacheKey(message: ViewMessage): object {
-  const body = message.body;
-  switch (body.type) {
-    case "alive":
-      return message.from;
-    case "decided":
-      return body.successor;
-    case "inside":
-      return body.members;
-    default:
-      return body;
-  }
+/** Returns whether a message is known to equal an earlier one. Messages are immutable. */
+function isRepeat(message: ViewMessage, earlier: ViewMessage): boolean {
+  const { group, view, from, body } = message;
+  if (group !== earlier.group || view !== earlier.view || from !== earlier.from) return false;
+  return body === earlier.body || (hasFields(body, earlier.body) && hasFields(earlier.body, body));
 }
 
-/**
- * Returns whether two messages have the same header. If they also have the same cache key, they are
- * equal.
- */
-function hasSameHeader(a: ViewMessage, b: ViewMessage): boolean {
-  return a.group === b.group && a.view === b.view && a.from === b.from;
+/** Returns whether `body` has all the `fields`. Lists are compared by their elements. */
+function hasFields(body: ViewMessageBody, fields: ViewMessageBody): boolean {
+  for (const name in fields) {
+    const key = name as keyof ViewMessageBody;
+    if (body[key] !== fields[key] && !areEqualLists(body[key], fields[key])) return false;
+  }
+  return true;
+}
+
+function areEqualLists(a: unknown, b: unknown): boolean {
+  return Array.isArray(a) && Array.isArray(b) && a.length === b.length &&
+    a.every((element, i) => element === b[i]);
 }

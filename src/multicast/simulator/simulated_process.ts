@@ -63,7 +63,7 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   readonly payloadBytes: number;
   readonly maxDatagramBytes: number;
   /** The largest packet that links carry; undefined if unlimited. */
-  readonly mtuBytes?: number;
+  readonly mtuBytes?: number | undefined;
   /** The failure timeout; Infinity if membership is fixed. */
   readonly failureTimeoutMs: Millis;
   readonly makeGroup?: MakeGroup | undefined;
@@ -289,7 +289,17 @@ export class SimulatedProcess implements ViewSyncOutbox {
   // --- outbox
 
   open(run: number, members: readonly Member[], self: ProcessId): FrameOutbox {
-    const channel = new SimulatedChannel({ ...this.#options, run, members, self });
+    const { order, faultTargets, maxDatagramBytes, datagrams, transmit } = this.#options;
+    const channel = new SimulatedChannel({
+      run,
+      members,
+      self,
+      order,
+      faultTargets,
+      maxDatagramBytes,
+      datagrams,
+      transmit,
+    });
     this.#channels = [channel, ...this.#channels];
     this.#options.listener.onConnect(this.#self, members);
     return channel;
