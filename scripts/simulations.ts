@@ -29,6 +29,8 @@ export const WITH_BASELINE: readonly (readonly string[])[] = [
 export const SIMULATED: readonly (readonly string[])[] = [
   ...WITH_BASELINE,
   ["persistent", "--coordinators", "3"],
+  ["order", "--order", "sequencer", "--sequencer", "mixed"],
+  ["member", "--order", "sequencer", "--sequencer", "mixed"],
 ];
 
 /**

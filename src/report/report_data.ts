@@ -206,6 +206,11 @@ export interface LatencyReport {
    * unknown.
    */
   readonly lowerBoundMs: number | null;
+  /**
+   * For each sender, the minimum latency of the last delivery in any order with uniform delivery,
+   * in ascending order. Null if a link's delay is unknown.
+   */
+  readonly uniformFloorsMs: readonly number[] | null;
 }
 
 /** The latencies from one region or process to another. */

@@ -57,6 +57,12 @@ export interface RunSummary {
    * all processes multicast.
    */
   readonly senders?: number;
+  /** The sequencer at the end of the run; only present with `--sequencer`. */
+  readonly sequencer?: {
+    readonly process: number;
+    readonly name: string;
+    readonly region: string | null;
+  };
   /** Only present if no logs were kept. Unknown counts are then null. */
   readonly log?: "none";
   /** The number of messages that were multicast. */

@@ -98,7 +98,13 @@ export function formatRuns(
   const legend = `${asteriskNote}; latency ${describeLatency(runs)}${
     describeUncounted(runs)
   }${unknownNote}`;
-  const notes = [describeViews, describeBottleneck, describeOverflow, describeClockJump]
+  const notes = [
+    describeSequencer,
+    describeViews,
+    describeBottleneck,
+    describeOverflow,
+    describeClockJump,
+  ]
     .flatMap((describe) => runs.flatMap(describe));
   return [table, styles.dim(legend), ...formatPaths(runs, styles, maxWidth), ...notes].join("\n");
 }
@@ -153,6 +159,17 @@ export function describeOverflow(run: RunSummary): string[] {
       formatRunTitle(run)
     }: the machine was too busy: ${droppedText} dropped on arrival, because the ` +
     "processes couldn't read fast enough. Use fewer processes, or a longer --interval.",
+  ];
+}
+
+/** Names the sequencer, if the user asked for its placement. */
+export function describeSequencer(run: RunSummary): string[] {
+  if (run.sequencer === undefined) return [];
+  const { process, name, region } = run.sequencer;
+  const when = run.views === undefined ? "" : "in the last view, ";
+  const where = region === null ? "" : ` in ${region}`;
+  return [
+    `${formatRunTitle(run)}: ${when}process ${process} (${name})${where} ordered the messages.`,
   ];
 }
 

@@ -5,6 +5,7 @@ import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { formatOrderList } from "../../cli/values/order.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
+import { checkSequencerOrder } from "../../multicast/cli/sequencer_option.ts";
 import { type CompareOptions, compareOptions, withRunDefaults } from "./compare_options.ts";
 import { checkLiveOptions, checkLogOptions, checkSenders } from "./experiment_options.ts";
 
@@ -65,6 +66,10 @@ export const command: Command<CompareOptions> = {
       const peerCount = options.names?.length ?? options.peers;
       checkSenders(options.senders, peerCount);
       checkFaults({ ...options, messages: options.messages ?? 0 }, peerCount);
+      // At the prompt, an answer may still ask for the order sequencer.
+      if (options.messages !== undefined) {
+        checkSequencerOrder(options.sequencer, options.order ?? []);
+      }
       checkLogOptions(options.log, options.out);
       checkLiveOptions(options);
     }

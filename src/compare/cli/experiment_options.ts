@@ -9,6 +9,7 @@ import { word } from "../../cli/values/keywords.ts";
 import { wholeNumber } from "../../cli/values/numbers.ts";
 import { directory, file } from "../../cli/values/path.ts";
 import { byteSize, duration, interval } from "../../cli/values/quantities.ts";
+import { sequencerOption } from "../../multicast/cli/sequencer_option.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { optionArgs } from "../../os/shell_quote.ts";
 
@@ -42,6 +43,11 @@ export function checkLogOptions(log: typeof LOG_MODES[number], out: string | und
 /** Returns the options of a run. This is a function because each parser needs its own instances. */
 export function experimentOptions() {
   return {
+    sequencer: sequencerOption(
+      "With the order sequencer: the process that orders the messages, by its name, number or " +
+        "region, or 'auto' for the one that makes delivery fastest, by measured round trips " +
+        "(default: process 0)",
+    ),
     interval: defaulted(
       "--interval",
       interval(HOUR_MS),

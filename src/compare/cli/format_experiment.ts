@@ -15,6 +15,7 @@ export interface Experiment extends
   Pick<
     CompareRunOptions,
     | "order"
+    | "sequencer"
     | "interval"
     | "payloadBytes"
     | "outstanding"
@@ -46,6 +47,7 @@ export function experimentArgs(
     "--peers": names === undefined ? peers ?? undefined : undefined,
     "--messages": experiment.messages,
     "--order": order.join(","),
+    "--sequencer": experiment.sequencer,
     "--interval": formatInterval(interval),
     "--payload": experiment.payloadBytes,
     "--timeout": formatDuration(timeoutMs),
@@ -81,13 +83,14 @@ const FAULT_LABELS: Readonly<Record<string, string>> = {
 /** Formats the options as label and value pairs for a report. */
 export function experimentFacts(experiment: Experiment): (readonly [string, string])[] {
   const { peers, messages, order, interval, payloadBytes, log } = experiment;
-  const { outstanding, senders, warmUp, seed, faults } = experiment;
+  const { sequencer, outstanding, senders, warmUp, seed, faults } = experiment;
   const faultOptionValues = faults === undefined ? {} : formatFaultOptions(faults);
   return [
     ["Processes", String(peers)],
     ["Messages per sender", String(messages)],
     ...(senders === undefined ? [] : [["Senders", `the first ${senders}`]] as const),
     ["Orders", formatOrderList(order).replaceAll(",", ", ")],
+    ...(sequencer === undefined ? [] : [["Sequencer", sequencer]] as const),
     ["Interval", interval.maxMs === 0 ? "none: as fast as possible" : formatInterval(interval)],
     ["Payload", payloadBytes === 1 ? "1 byte" : `${payloadBytes} bytes`],
     ...(outstanding === undefined ? [] : [["Outstanding messages", String(outstanding)]] as const),

@@ -32,6 +32,7 @@ import {
   type RunResult,
   withCorruption,
 } from "../../multicast/cli/run_verdicts.ts";
+import { resolveSequencer } from "../../multicast/cli/sequencer_option.ts";
 import { summarizeRuns } from "../../multicast/report/run_summary.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
@@ -245,7 +246,13 @@ class ComparisonServer {
       names,
       this.#authenticator,
     );
-    await this.#checkFaultPlan(comparison);
+    try {
+      this.#checkFaultPlan(comparison);
+      resolveSequencer(this.#options.sequencer, comparison.members);
+    } catch (error) {
+      await comparison.close();
+      throw error;
+    }
     this.#printExperimentSize(comparison.size, messages, seed);
     await warnAboutLoopbackMembers(comparison.members, this.#options.manager, this.#terminal);
     const savedRuns = this.#createSavedRuns(comparison, request, seed, paths);
@@ -319,18 +326,12 @@ class ComparisonServer {
   }
 
   /** @throws {UsageError} if the processes can't carry out the fault plan. */
-  async #checkFaultPlan(comparison: Comparison): Promise<void> {
+  #checkFaultPlan(comparison: Comparison): void {
     const option = firstFaultOption(this.#options);
     if (option === null) return;
-    try {
-      checkPlanFits(this.#options, comparison.size);
-      const outdatedName = findOutdated(comparison.members);
-      if (outdatedName === null) return;
-      throw new UsageError(`${option}: ${describeOutdated(outdatedName)}`);
-    } catch (error) {
-      await comparison.close();
-      throw error;
-    }
+    checkPlanFits(this.#options, comparison.size);
+    const outdatedName = findOutdated(comparison.members);
+    if (outdatedName !== null) throw new UsageError(`${option}: ${describeOutdated(outdatedName)}`);
   }
 
   #createSavedRuns(
@@ -345,6 +346,7 @@ class ComparisonServer {
         ...this.#options,
         peers: comparison.size,
         order: orders,
+        sequencer: orders.includes("sequencer") ? this.#options.sequencer : undefined,
         messages,
         seed,
         faults: this.#options,
@@ -403,8 +405,10 @@ class ComparisonServer {
     const { interval, payloadBytes, outstanding = null, log, timeoutMs, failureTimeoutMs } =
       this.#options;
     const senders = this.#countSenders(comparison.size);
+    const sequencer = resolveSequencer(this.#options.sequencer, comparison.members);
     const spec = {
       order,
+      ...(order === "sequencer" && sequencer !== undefined ? { sequencer } : {}),
       messages,
       senders,
       outstanding,
@@ -488,6 +492,7 @@ class ComparisonServer {
       overflowed: overflowDrops,
       paths,
       busyRates,
+      sequencer: describeSequencer(comparedRun),
       measuresRate: this.#options.interval.maxMs === 0,
     }, checkResult);
     this.#terminal.event({ ...summary });
@@ -523,6 +528,11 @@ class ComparisonServer {
     await comparison.quit();
     this.#terminal.print(`Stopped ${plural(members.length, "process", "processes")}`);
   }
+}
+
+function describeSequencer({ sequencer, names, regions }: ComparedRun): RunSummary["sequencer"] {
+  if (sequencer === null || sequencer >= names.length) return undefined;
+  return { process: sequencer, name: names[sequencer]!, region: regions[sequencer]! };
 }
 
 /** Explains why a group with an outdated peer can't survive a failure. */

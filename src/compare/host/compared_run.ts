@@ -42,6 +42,8 @@ export interface ComparedRun {
   /** The number of corrupted deliveries, for each process that had any. */
   readonly corrupted: ReadonlyMap<ProcessId, number>;
   readonly retransmitted: number;
+  /** The sequencer at the end of the run; null unless one was requested, and a process finished. */
+  readonly sequencer: ProcessId | null;
   /** The processes that exited during the run. */
   readonly exitedProcesses: ReadonlySet<ProcessId>;
   /** The crashes, pauses and partitions, with their times; null if there were none. */
@@ -101,6 +103,7 @@ export function collectRun(groupRun: GroupRun, hasLogs: boolean): ComparedRun {
         .map(({ process, corrupted }) => [process, corrupted]),
     ),
     retransmitted: sum((report) => report.retransmitted),
+    sequencer: finalReports.find(({ complete }) => complete)?.sequencer ?? null,
     exitedProcesses: crashedProcesses(faults.recorded),
     trace: faultTrace(faults.recorded),
     problems: links.filter(({ process }) => !replacedProcesses.has(process))

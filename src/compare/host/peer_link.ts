@@ -193,9 +193,11 @@ export class PeerLink {
           this.region = reply.region;
           this.delaysMs = reply.delaysMs;
           viewer?.onJoined(this.process, reply.region, reply.machine);
-          if (!options.requiresFaultInjection || reply.plays === true) return;
-          this.#failure = "doesn't support the planned faults";
-          this.memberConnection.connection!.close();
+          if (options.requiresFaultInjection && reply.plays !== true) {
+            this.#dismiss("doesn't support the planned faults");
+          } else if (startRequest.sequencer !== undefined && reply.placesSequencer !== true) {
+            this.#dismiss("runs an older version of mpcomm, which doesn't support --sequencer");
+          }
           return;
         case "progress":
           this.progress = { ...this.#lastPathsField, ...reply };
@@ -233,6 +235,12 @@ export class PeerLink {
     } catch (error) {
       this.#failure = `sent malformed data (${(error as Error).message})`;
     }
+  }
+
+  /** Takes the process out of the run. */
+  #dismiss(reason: string): void {
+    this.#failure = reason;
+    this.memberConnection.connection!.close();
   }
 
   /**

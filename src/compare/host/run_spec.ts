@@ -16,6 +16,8 @@ export interface RunSpec extends RunWorkload {
   /** How long a process may be silent before the others remove it, if they support view changes. */
   readonly failureTimeoutMs: Millis;
   readonly plan: FaultPlan;
+  /** In sequencer order: the name of the process that should be the sequencer, or "auto". */
+  readonly sequencer?: string;
 }
 
 export interface RunProgress {

@@ -36,6 +36,7 @@ export const command: Command<LabOptions> = {
     "lab --peers 3 --messages 1000000 --interval 0ms --topology lan --log-mode none":
       "millions of messages in little memory",
     "lab --peers 5 --cut 0,1/2,3,4@2s-8s": "partition the group, then heal it",
+    "lab --order sequencer --sequencer auto": "put the sequencer where delivery is fastest",
     "lab --out logs --json": "keep the logs, and print JSON",
     "lab --inventory hosts.txt --check-hosts": "check that cloud hosts can reach each other",
   },

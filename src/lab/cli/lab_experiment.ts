@@ -28,6 +28,7 @@ import {
   messagesToOutlast,
 } from "../../multicast/cli/fault_options.ts";
 import { prepareLogFolder } from "../../multicast/cli/protect_logs.ts";
+import { checkSequencerOrder } from "../../multicast/cli/sequencer_option.ts";
 import { formatLinkOverride, type LinkSpec } from "../../net/emulation/link_spec.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
@@ -51,6 +52,7 @@ export async function resolveLabOptions(
   const { out, report } = options;
   const hasFaultPlan = firstFaultOption(options) !== null;
   const order = options.order ?? (hasFaultPlan ? ["lamport"] : ORDERS);
+  checkSequencerOrder(options.sequencer, order);
   const messages = options.messages ?? messagesToOutlast(options) ?? DEFAULT_MESSAGES;
   if (out !== undefined) await prepareLogFolder(out, order, terminal);
   if (report !== undefined) await checkOutputFile(report);

@@ -12,6 +12,7 @@ import { catchSignals, type Signals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkSenders } from "../../compare/cli/experiment_options.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
+import { resolveSequencer } from "../../multicast/cli/sequencer_option.ts";
 import { newSecret } from "../../net/secret_file.ts";
 import { announceReport } from "../../report/cli/write_report.ts";
 import { LabProcesses, type OutputReader } from "../host/lab_processes.ts";
@@ -51,6 +52,7 @@ export async function runInventoryLab(
     (text) => terminal.warn(text),
   );
   checkSenders(rawOptions.senders, inventory.peers.length);
+  resolveSequencer(rawOptions.sequencer, inventory.peers);
   checkFaults(rawOptions, inventory.peers.length);
   checkLiveAddress(rawOptions.liveListen);
   const options = await resolveLabOptions(rawOptions, inventory.peers.length, terminal);

@@ -3,6 +3,7 @@
  * separate process on this machine.
  */
 
+import type { ProcessId } from "../../base/process.ts";
 import { inputError } from "../../cli/exit_codes.ts";
 import { nameList } from "../../cli/quote.ts";
 import { LAB_SECRET_VARIABLE, loadSecretLine } from "../../cli/secret_option.ts";
@@ -10,6 +11,7 @@ import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkTopologyRereadable, loadTopology } from "../../cli/topology_file.ts";
 import { START_PORT_VARIABLE, StartSignalListener } from "../../compare/cli/lab_messages.ts";
+import { resolveSequencer } from "../../multicast/cli/sequencer_option.ts";
 import { regionOf, type Topology } from "../../net/emulation/topology.ts";
 import { LabProcesses } from "../host/lab_processes.ts";
 import {
@@ -33,8 +35,14 @@ type LocalLabOptions = ResolvedLabOptions & { readonly topology: string };
 export async function runLab(rawOptions: LabOptions, terminal: Terminal): Promise<number> {
   const { topology: topologyName = DEFAULT_TOPOLOGY, peers = DEFAULT_PEERS } = rawOptions;
   const topology = await readTopology(topologyName, terminal);
+  // The comparison server doesn't know the regions that the processes take round-robin.
+  const sequencer = resolveSequencer(
+    rawOptions.sequencer,
+    Array.from({ length: peers }, (_, p) => ({ name: peerName(p), region: regionOf(topology, p) })),
+  );
   const options = {
     ...await resolveLabOptions(rawOptions, peers, terminal),
+    sequencer,
     topology: topologyName,
   };
   const secret = await loadSecretLine(rawOptions, terminal);
@@ -63,6 +71,10 @@ export async function runLab(rawOptions: LabOptions, terminal: Terminal): Promis
   }
 }
 
+function peerName(process: ProcessId): string {
+  return `p${process}`;
+}
+
 async function readTopology(name: string, terminal: Terminal): Promise<Topology> {
   await checkTopologyRereadable(name);
   try {
@@ -83,7 +95,7 @@ async function startPeers(
   let startedCount = 0;
   await Promise.all(Array.from({ length: options.peers }, async (_, process) => {
     const crashCount = countCrashes(options, process);
-    const name = `p${process}`;
+    const name = peerName(process);
     const args = [
       "peer",
       "--manager",

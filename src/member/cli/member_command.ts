@@ -12,6 +12,7 @@ import { linkOption } from "../../cli/values/link.ts";
 import { file } from "../../cli/values/path.ts";
 import { duration } from "../../cli/values/quantities.ts";
 import { refuseOnWindows } from "../../cli/windows.ts";
+import { checkSequencerOrder, sequencerOption } from "../../multicast/cli/sequencer_option.ts";
 import type { MemberOptions } from "./run_member.ts";
 
 /** Matches the prefix of a Windows named pipe: `\\.\pipe\`. */
@@ -55,6 +56,11 @@ const parser = merge(
       }),
       "lamport",
       "The order of messages, the same for all members; see 'mpcomm help order'",
+    ),
+    sequencer: sequencerOption(
+      "With --order sequencer: the member that orders the messages while it is in the group, or " +
+        "'auto' for the one that makes delivery fastest, by measured round trips (default: the " +
+        "first member)",
     ),
     failureTimeoutMs: defaulted(
       renamed("--failure-timeout", "--patience"),
@@ -173,6 +179,9 @@ export const command: Command<MemberOptions> = {
       ["--listen", "The UDP address to listen on"],
       ["--secret-file", "The group's secret, from mpcomm secret"],
     ],
+  },
+  check({ sequencer, order }) {
+    checkSequencerOrder(sequencer, [order]);
   },
   async run(options, terminal) {
     // On Windows, node:net treats the path as a named pipe.

@@ -6,6 +6,7 @@ import type { Millis, Order } from "../../base/process.ts";
 import { AUTHENTICATOR_METRICS } from "../../cli/common_metrics.ts";
 import { EXIT_FAILURE, EXIT_USAGE, UsageError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
+import { nameList } from "../../cli/quote.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import { serveMetrics, type ServiceOptions } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
@@ -27,6 +28,7 @@ import { MemberNotices } from "./member_notices.ts";
 
 interface CommonOptions extends SecretOptions, ServiceOptions, OutputOptions {
   readonly order: Exclude<Order, "none">;
+  readonly sequencer: string | undefined;
   readonly failureTimeoutMs: Millis;
   readonly fromNowOn: boolean;
   readonly bootstrap: BootstrapPolicy;
@@ -68,6 +70,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     );
   }
   const groupSource = await loadGroupSource(options, name, terminal);
+  checkSequencerName(options.sequencer, groupSource);
   const authenticator = await createAuthenticator(options, terminal);
   const notices = new MemberNotices(name, !options.fromNowOn, terminal);
   serveMetrics(terminal, AUTHENTICATOR_METRICS, () => authenticator);
@@ -84,6 +87,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     title: options.group,
     authenticator,
     order: options.order,
+    sequencer: options.sequencer,
     failureTimeoutMs: options.failureTimeoutMs,
     format: options.format,
     listen,
@@ -138,6 +142,16 @@ async function loadGroupSource(
     name,
     (text) => terminal.warn(text),
     advertise,
+  );
+}
+
+/** @throws {UsageError} if there is a members file, and it doesn't list the sequencer. */
+function checkSequencerName(sequencer: string | undefined, groupSource: GroupSource): void {
+  if (sequencer === undefined || sequencer === "auto" || groupSource.kind === "manager") return;
+  const names = groupSource.members.map(({ name }) => name);
+  if (names.includes(sequencer)) return;
+  throw new UsageError(
+    `--sequencer: no member is called "${sequencer}"; the file lists ${nameList(names)}`,
   );
 }
 

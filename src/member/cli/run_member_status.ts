@@ -57,6 +57,8 @@ export async function runMemberStatus(
     ));
   }
   terminal.result(describeHealth(survey));
+  const sequencers = listSequencers(survey);
+  if (sequencers.length > 0) terminal.result(`Sequencer: ${nameList(sequencers)}`);
   if (survey.joiners.length > 0) terminal.result(`Asking to join: ${nameList(survey.joiners)}`);
   return EXIT_CODES[survey.health];
 }
@@ -83,6 +85,16 @@ export function describeHealth({ health, views, missingNames, probeResults }: Gr
   }
 }
 
+/** Returns the sequencers that the members report: several only while the sequencer moves. */
+function listSequencers({ probeResults }: GroupSurvey): string[] {
+  const names = probeResults.flatMap((result) =>
+    result.kind === "answered" && result.status.state === "member"
+      ? result.status.sequencer ?? []
+      : []
+  );
+  return [...new Set(names)];
+}
+
 function describeView(view: ReportedView): string {
   return `view ${view.number} with ${nameList(listMemberNames(view))}`;
 }
@@ -100,6 +112,7 @@ function probeResultToJson(result: ProbeResult): Record<string, unknown> {
     group: status?.view?.group ?? null,
     view: status?.view?.number ?? null,
     position: status?.position ?? null,
+    ...(status?.sequencer === undefined ? {} : { sequencer: status.sequencer }),
     waitingFor: status?.waitingFor ?? [],
     reason: status?.reason ?? null,
     error: result.kind === "answered" ? null : result.detail,

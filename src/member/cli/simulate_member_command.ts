@@ -1,6 +1,7 @@
 /** `mpcomm simulate member`: simulates a group of `mpcomm member` processes. */
 
 import type { Command } from "../../cli/command.ts";
+import { checkSequencerOrder } from "../../multicast/cli/sequencer_option.ts";
 import {
   campaignHelpParagraphs,
   runSimulateCommand,
@@ -50,7 +51,10 @@ export const command: Command<SimulateMemberOptions> = {
       "--crashes",
     ],
   },
-  check: checkDelays,
+  check(options) {
+    checkDelays(options);
+    checkSequencerOrder(options["--sequencer"], [options["--order"] ?? "lamport"]);
+  },
   async run(options, terminal) {
     return await runSimulateCommand(command, MEMBER_BUGS, options, terminal, async (options) => {
       const { planMemberCampaign } = await import("./member_campaign.ts");

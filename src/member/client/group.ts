@@ -52,6 +52,11 @@ interface MemberOptions {
    *
    * @default {"lamport"} */
   readonly order?: "lamport" | "sequencer" | "causal" | "fifo";
+  /**
+   * With the order `sequencer`: the name of the member that orders the messages, or `auto` for the
+   * one that makes delivery fastest. By default it is the first member.
+   */
+  readonly sequencer?: string;
   /** How long a member may be silent before the others remove it from the group.
    *
    * @default {"1s"} */
@@ -242,6 +247,7 @@ const OPTION_NAMES: Readonly<
   members: "--members",
   name: "--name",
   order: "--order",
+  sequencer: "--sequencer",
   // Older executables don't accept --failure-timeout.
   failureTimeout: "--patience",
   listen: "--listen",

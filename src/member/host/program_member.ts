@@ -66,6 +66,8 @@ export interface ProgramMemberOptions
   extends Pick<HostOptions, "name" | "group" | "title" | "listen" | "link" | "replace"> {
   readonly authenticator: HostOptions["authenticator"];
   readonly order: Exclude<Order, "none">;
+  /** The name of the preferred sequencer, or "auto". Members may differ in this. */
+  readonly sequencer?: string | undefined;
   /** How long a member may be silent before the others remove it. */
   readonly failureTimeoutMs: number;
   /** Whether joiners get the messages that were multicast before they joined. */
@@ -361,7 +363,7 @@ export class ProgramMember implements Program, RequestHandler {
   }
 
   async #openHost(): Promise<void> {
-    const { order, failureTimeoutMs, keepsLog, logBytes, name } = this.#options;
+    const { order, sequencer, failureTimeoutMs, keepsLog, logBytes, name } = this.#options;
     await NamedGroupHost.open<ProgramGroup>({
       ...this.#options,
       sharedSettings: [order, keepsLog ? "kept" : "from now on"],
@@ -371,7 +373,7 @@ export class ProgramMember implements Program, RequestHandler {
       signal: this.#openController.signal,
       makeGroup: (context, network, now) =>
         new ProgramGroup(
-          { ...context, order, failureTimeoutMs, keepsLog, logBytes, codec: stateCodec },
+          { ...context, order, sequencer, failureTimeoutMs, keepsLog, logBytes, codec: stateCodec },
           this,
           network,
           now,

@@ -7,6 +7,7 @@ import type { Millis } from "../../base/process.ts";
 import type { Contact } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { View } from "../../multicast/protocol/views/view.ts";
 import { HOST_NAME_SUFFIX, type Machine } from "./machine_network.ts";
+import { memberName } from "./member_options.ts";
 import type { MemberWorld } from "./member_world.ts";
 import { SimulatedMember } from "./simulated_member.ts";
 
@@ -124,8 +125,7 @@ export class Deployment {
 
   #allocateName(): Pick<Slot, "name" | "index"> {
     const index = this.#nameCount++;
-    const letter = String.fromCharCode("a".charCodeAt(0) + index % 26);
-    return { name: index < 26 ? letter : `${letter}${Math.floor(index / 26)}`, index };
+    return { name: memberName(index), index };
   }
 
   #createContact({ name, index, machine }: Slot): Contact {

@@ -1,5 +1,6 @@
 /** The options of a simulated member group: its deployment, its load and its faults. */
 
+import { SEQUENCER_KNOB } from "../../multicast/simulator/sequencer_knob.ts";
 import {
   DELIVERY_KNOBS,
   DISORDER_KNOBS,
@@ -78,6 +79,7 @@ export const MEMBER_LOAD_KNOBS = {
     "lamport",
     "The order of messages: lamport or sequencer",
   ),
+  sequencer: SEQUENCER_KNOB,
   failureTimeoutMs: setting(
     ["--failure-timeout", "--patience"],
     duration(200, 60_000),
@@ -278,6 +280,12 @@ export function defaultMemberRun(seed: number): MemberSimulationOptions {
     ...settingDefaults(MEMBER_FAULT_KNOBS),
     faults: NO_MEMBER_FAULTS,
   };
+}
+
+/** Returns the name of the member with this index: a to z, then a1 and so on. */
+export function memberName(index: number): string {
+  const letter = String.fromCharCode("a".charCodeAt(0) + index % 26);
+  return index < 26 ? letter : `${letter}${Math.floor(index / 26)}`;
 }
 
 export function zeroMemberCounts() {

@@ -14,6 +14,7 @@ import type {
 import type { NamedGroupOutbox } from "../../multicast/protocol/discovery/named_group_options.ts";
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
 import type { ViewMessage } from "../../multicast/protocol/views/view_messages.ts";
+import { preferredSequencer } from "../../multicast/simulator/sequencer_knob.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import type { ExitKind, ProcessNumber } from "../history/member_history.ts";
 import type { ProgramGroup } from "../protocol/program_group.ts";
@@ -26,6 +27,7 @@ import {
   type Machine,
   type Socket,
 } from "./machine_network.ts";
+import { memberName } from "./member_options.ts";
 import type { DatagramCodec } from "./member_parts.ts";
 import type { ContactList, MemberProcess, MemberWorld } from "./member_world.ts";
 import { SimulatedProgram } from "./simulated_program.ts";
@@ -351,6 +353,11 @@ export class SimulatedMember implements MemberProcess {
         settingsHash: SETTINGS_HASH,
         isAddressForwarded: options.addressing === "forwarded",
         order: options.order,
+        sequencer: preferredSequencer(
+          options.sequencer,
+          this.number,
+          (p) => memberName(p % options.members),
+        ),
         failureTimeoutMs: options.failureTimeoutMs,
         fragmentBytes: codec.fragmentBytes,
         random: randomStream(options, PROTOCOL_STREAM, this.number),

@@ -16,7 +16,7 @@ import {
   type ViolatingDelivery,
 } from "../../report/report_data.ts";
 import { formatRunTitle, REPORTED_PROPERTIES, type RunSummary } from "../../report/run_event.ts";
-import { describeClockJump, describeOverflow } from "../../report/run_table.ts";
+import { describeClockJump, describeOverflow, describeSequencer } from "../../report/run_table.ts";
 import { describeViews } from "../../report/view_text.ts";
 import { promised } from "../checkers/check_run.ts";
 import type { Witness } from "../checkers/verdict.ts";
@@ -76,6 +76,7 @@ export function buildMulticastReport(
       ...summarizeRuns(summaries, new Set(interruptedRuns.map(({ summary }) => summary))),
       ...runReports.flatMap((runReport) => [
         ...describeProblems(runReport),
+        ...describeSequencer(runReport.summary),
         ...describeViewChanges(runReport),
         ...describeUnfinished(runReport),
         ...describeBottleneck(runReport.summary),

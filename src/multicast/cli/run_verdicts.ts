@@ -38,6 +38,7 @@ export interface RunDescription {
   readonly messagesPerPeer: number;
   /** The number of peers that multicast; absent if all of them do. */
   readonly senders?: number;
+  readonly sequencer?: RunSummary["sequencer"];
   /** Whether logs were kept; "full" if absent. */
   readonly log?: "full" | "none";
   readonly latencyOf: LatencyEndpoint;
@@ -118,6 +119,7 @@ export function buildRunSummary(description: RunDescription, result: RunResult):
     peers: details.peers,
     messagesPerPeer: details.messagesPerPeer,
     ...(details.senders === undefined ? {} : { senders: details.senders }),
+    ...(details.sequencer === undefined ? {} : { sequencer: details.sequencer }),
     ...(details.log === "none" ? { log: details.log } : {}),
     messages: measures.messages,
     rounds: measures.rounds,

@@ -9,6 +9,7 @@ import {
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { ORDER_BUGS } from "../simulator/order_bugs.ts";
 import { checkFaultPlans, parser, type SimulateOrderOptions } from "./order_knobs.ts";
+import { checkSequencerOrder } from "./sequencer_option.ts";
 
 export const command: Command<SimulateOrderOptions> = {
   usage: ["simulate order [OPTIONS]", "simulate order --bug list"],
@@ -65,6 +66,9 @@ export const command: Command<SimulateOrderOptions> = {
         `--bug: ${selectedBug.name} is a bug in ${selectedBug.order}, not in ${requestedOrder}`,
       );
     }
+    checkSequencerOrder(options["--sequencer"], [
+      requestedOrder ?? selectedBug?.order ?? "lamport",
+    ]);
     checkDelays(options);
     checkFaultPlans(options);
   },

@@ -51,6 +51,7 @@ function buildStatus(
     waitingFor: status?.waitingFor ?? [],
     reason: status?.reason ?? null,
     joiners: status?.joiners ?? [],
+    ...(group?.view && group.sequencer ? { sequencer: group.sequencer.name } : {}),
   };
 }
 

@@ -39,5 +39,7 @@ export function seqAt(payload: Uint8Array, i: number): number {
 }
 
 function readUint32(bytes: Uint8Array, offset: number): number {
-  return new DataView(bytes.buffer, bytes.byteOffset).getUint32(offset);
+  // Creating a DataView would cost more than the rest of a position's handling.
+  return (bytes[offset]! << 24 | bytes[offset + 1]! << 16 | bytes[offset + 2]! << 8 |
+    bytes[offset + 3]!) >>> 0;
 }

@@ -1,9 +1,10 @@
 /**
  * The latencies of a run's messages: until the last delivery, until the sender's own delivery, and
- * between pairs of locations. Also computes the lower bound that the known link delays impose.
+ * between pairs of locations. Also computes the lower bounds that the known link delays impose.
  */
 
-import type { Millis, ProcessId } from "../../base/process.ts";
+import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../base/process.ts";
+import { uniformDeliveryMs } from "../../base/uniform_delivery.ts";
 import type { LatencyEndpoint, Run } from "../../history/run.ts";
 import { MULTICAST, RECEIVE } from "../../report/event_columns.ts";
 import type { LatencyReport, MulticastRunReport, PairLatency } from "../../report/report_data.ts";
@@ -40,6 +41,7 @@ export function buildLatencyReport(source: LatencySource): LatencyReport | null 
   const lastDeliveryMs = computePercentiles(lastLatencies);
   const pairs = sharesClock ? pairLatencies(source, index) : [];
   if (ownDeliveryMs === null && lastDeliveryMs === null && pairs.length === 0) return null;
+  const senders = findSenders(index);
   return {
     of: latencyOf,
     lastDeliveryMs,
@@ -47,7 +49,8 @@ export function buildLatencyReport(source: LatencySource): LatencyReport | null 
     lastCount: lastLatencies.length,
     ownCount: ownLatencies.length,
     pairs,
-    lowerBoundMs: delays === null ? null : latencyLowerBound(delays, findSenders(index)),
+    lowerBoundMs: delays === null ? null : latencyLowerBound(delays, senders),
+    uniformFloorsMs: delays === null ? null : uniformFloors(delays, senders),
   };
 }
 
@@ -134,6 +137,14 @@ export function latencyLowerBound(delays: LinkDelays, senders: Iterable<ProcessI
     });
   }
   return boundMs;
+}
+
+/** Returns `LatencyReport.uniformFloorsMs`. */
+export function uniformFloors(delays: LinkDelays, senders: readonly ProcessId[]): Millis[] | null {
+  if (delays.length < 2 || delays.length > MAX_GROUP_SIZE || senders.length === 0) return null;
+  const matrix = delays.map((row, from) => row.map((delay, to) => from === to ? 0 : delay ?? NaN));
+  if (matrix.some((row) => row.some(Number.isNaN))) return null;
+  return senders.map((sender) => uniformDeliveryMs(matrix, sender)).sort((a, b) => a - b);
 }
 
 function maxDelay(row: readonly (Millis | null)[]): Millis | null {

@@ -16,7 +16,7 @@ import {
   GroupProcess,
 } from "../protocol/group_process.ts";
 import type { Ordering } from "../protocol/ordering/ordering.ts";
-import { SEQUENCER } from "../protocol/ordering/sequencer.ts";
+import { INITIAL_SEQUENCER } from "../protocol/ordering/sequencer_choice.ts";
 import { positionCount, processAt, seqAt, writePositions } from "../protocol/positions.ts";
 
 type AcceptedSegment = Parameters<GroupProcess["accept"]>;
@@ -99,11 +99,15 @@ export class DoubleNumberingGroup extends RedeliveringGroup {
   override accept(...segment: AcceptedSegment): void {
     super.accept(...segment);
     const [sender, , , kind, payload] = segment;
-    if (sender === SEQUENCER && kind === SegmentKind.order) this.#redeliverRenumbered(payload);
+    if (sender === INITIAL_SEQUENCER && kind === SegmentKind.order) {
+      this.#redeliverRenumbered(payload);
+    }
   }
 
   override receive(frame: Frame, now: Millis): boolean {
-    if (this.#self === SEQUENCER && frame.kind === FrameKind.data) this.#numberDuplicates(frame);
+    if (this.#self === INITIAL_SEQUENCER && frame.kind === FrameKind.data) {
+      this.#numberDuplicates(frame);
+    }
     return super.receive(frame, now);
   }
 

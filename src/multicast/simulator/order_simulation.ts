@@ -42,6 +42,7 @@ import {
   zeroOrderCounts,
 } from "./order_simulation_options.ts";
 import { OrderTraffic, type TrafficWorld } from "./order_traffic.ts";
+import { preferredSequencer } from "./sequencer_knob.ts";
 import { createMember, SharedDatagramBuffers } from "./simulated_channels.ts";
 import {
   excludeBlockedByCrash,
@@ -251,6 +252,7 @@ export class OrderSimulation extends Simulation {
       mtuBytes: options.mtuBytes,
       makeGroup: options.makeGroup,
       member: createMember(slot, number),
+      sequencer: preferredSequencer(options.sequencer, number, (p) => createMember(p, p).name),
       size: options.processes,
       failureTimeoutMs: failureTimeoutMs ?? Infinity,
       limits: pickLimitOverrides(options),

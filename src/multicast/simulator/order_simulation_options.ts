@@ -49,6 +49,7 @@ import { MAX_GAPS_PER_FRAME, MAX_POSITIONS_PER_SEGMENT } from "../protocol/frame
 import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
 import { FAILURE_TIMEOUT_MS } from "../protocol/views/failure_detector.ts";
 import { FAULT_TARGETS } from "./fault_targets.ts";
+import { SEQUENCER_KNOB } from "./sequencer_knob.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 
 /** All messages must be delivered within this time after the network heals. */
@@ -68,6 +69,7 @@ const LOAD_KNOBS = {
     "Time between a process's multicasts: a range to draw from, such as 5-20ms, or a fixed " +
       "time; 0ms means as fast as flow control allows",
   ),
+  sequencer: SEQUENCER_KNOB,
   payloadBytes: PAYLOAD_KNOB,
   maxDatagramBytes: setting(
     "--datagram",

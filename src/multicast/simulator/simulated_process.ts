@@ -60,6 +60,8 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   /** The initial size of the group. */
   readonly size: number;
   readonly order: Order;
+  /** See `ViewOptions.sequencer`. */
+  readonly sequencer?: string | undefined;
   readonly payloadBytes: number;
   readonly maxDatagramBytes: number;
   /** The largest packet that links carry; undefined if unlimited. */
@@ -128,6 +130,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
       Math.max(MIN_FRAGMENT_BYTES, maxDatagramBytes - maxHeaderBytes(size));
     this.#group = makeGroup(member, {
       order,
+      sequencer: options.sequencer,
       fragmentBytes,
       limits,
       failureTimeoutMs,

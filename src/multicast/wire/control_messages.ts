@@ -108,6 +108,11 @@ export interface StartRequest extends RunWorkload {
    * faults may still be injected. Valid only with `patienceMs`.
    */
   readonly stays?: boolean;
+  /**
+   * In sequencer order: the name of the process that should be the sequencer, or "auto". The
+   * processes multicast only once it is appointed.
+   */
+  readonly sequencer?: string;
 }
 
 export type ControlRequest =
@@ -159,6 +164,8 @@ export interface AcceptedReply {
    * field.
    */
   readonly plays?: boolean;
+  /** Whether the peer understands `sequencer` in the start request. Older peers omit this field. */
+  readonly placesSequencer?: boolean;
 }
 
 /** A process's measurements of its network path to another process. */
@@ -247,6 +254,8 @@ export interface EndReply {
   readonly dropped?: number;
   /** The fraction of the run in which the peer was busy. Older peers omit it. */
   readonly busyRate?: number;
+  /** The sequencer at the end of the run; only present if the start request had `sequencer`. */
+  readonly sequencer?: ProcessId;
 }
 
 export type ControlReply =
@@ -351,6 +360,7 @@ const decodeRequest = messages<ControlRequest>({
     probes: optional(boolean),
     joins: optional(boolean),
     stays: optional(boolean),
+    sequencer: optional(processName),
   },
   alive: {},
   crash: {},
@@ -393,6 +403,7 @@ export const decodeControlReply: (value: unknown) => ControlReply = messages<Con
     delaysMs: nullable(array(nullable(number(0, Number.MAX_VALUE)), MAX_GROUP_SIZE)),
     hearsAlive: optional(boolean),
     plays: optional(boolean),
+    placesSequencer: optional(boolean),
   },
   refused: { reason },
   progress: {
@@ -439,6 +450,7 @@ export const decodeControlReply: (value: unknown) => ControlReply = messages<Con
     paths: optional(paths),
     dropped: optional(count),
     busyRate: optional(number(0, 1)),
+    sequencer: optional(processId),
   },
   error: { reason },
 });

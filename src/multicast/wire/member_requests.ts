@@ -72,6 +72,8 @@ export interface StatusReply extends Omit<GroupStatus, "view"> {
   readonly view: ReportedView | null;
   /** The number of the group's messages that the process has; null if it doesn't count them. */
   readonly position: number | null;
+  /** The name of the sequencer. Omitted in the other orders, and by older members. */
+  readonly sequencer?: string;
 }
 
 export type MemberReply =
@@ -125,6 +127,7 @@ export const decodeMemberReply: (value: unknown) => MemberReply = messages<Membe
     reason: nullable(oneOf(["unreachable", "name-conflict", "outdated", "admission"])),
     joiners: array(name, MAX_LIST_LENGTH),
     position: nullable(count),
+    sequencer: optional(name),
   },
   outcome: { outcome: oneOf(["removed", "reachable", "unknown"]) },
   ok: {},

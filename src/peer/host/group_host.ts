@@ -79,6 +79,8 @@ export interface GroupHostOptions extends RunWorkload {
    * @default {false}
    */
   readonly stays?: boolean | undefined;
+  /** The name of the process that should be the sequencer, or "auto". */
+  readonly sequencer?: string | undefined;
   /** Called on view changes and on loss of quorum. */
   readonly onEvent?: (event: ViewSyncEvent) => void;
   /** Detects the exit of other members. */
@@ -188,6 +190,8 @@ export class GroupHost {
       members[self]!,
       {
         order,
+        sequencer: options.sequencer,
+        awaitsSequencer: true,
         fragmentBytes,
         failureTimeoutMs,
         datagramBytes: maxDatagramBytes,
@@ -205,7 +209,12 @@ export class GroupHost {
   get group(): Readonly<
     Pick<
       ViewSyncGroup,
-      "state" | "waitingFor" | "multicastCount" | "deliveredCount" | "retransmittedCount"
+      | "state"
+      | "waitingFor"
+      | "multicastCount"
+      | "deliveredCount"
+      | "retransmittedCount"
+      | "sequencer"
     >
   > {
     return this.#group;

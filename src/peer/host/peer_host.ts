@@ -379,18 +379,19 @@ export class PeerHost implements DatagramHandler {
         delaysMs: computeMinDelays(links, process, size),
         hearsAlive: true,
         plays: true,
+        placesSequencer: true,
       } satisfies ControlReply,
     );
-    void this.#reportUntilEnd(run, start.liveEvents ?? 0);
+    void this.#reportUntilEnd(run, start);
   }
 
   /**
    * Reports progress until the run ends, and then sends the journal. The first `liveEvents` events
    * are streamed during the run.
    */
-  async #reportUntilEnd(run: CurrentRun, liveEvents: number): Promise<void> {
+  async #reportUntilEnd(run: CurrentRun, start: StartRequest): Promise<void> {
     const { host, transfer, owner: { connection: ownerConnection } } = run;
-    const liveStream = transfer?.stream(liveEvents);
+    const liveStream = transfer?.stream(start.liveEvents ?? 0);
     let reportCount = 0;
     const timer = setInterval(() => {
       const { state, multicastCount: multicast, deliveredCount: delivered, waitingFor } =
@@ -422,6 +423,7 @@ export class PeerHost implements DatagramHandler {
     const waitingFor = isComplete ? [] : host.group.waitingFor;
     const ports = [this.udp.port, ...this.#socket.sidePorts];
     const paths = buildPathReport(run);
+    const sequencer = start.sequencer === undefined ? null : host.group.sequencer;
     const load = run.loadMeter.read(ports);
     // If the run was aborted, leave the group now: the journal must not grow during the transfer.
     if (!isComplete) host.close();
@@ -446,6 +448,7 @@ export class PeerHost implements DatagramHandler {
         digest: host.digest?.summary() ?? null,
         clockJumpMs: host.clockJumpMs,
         ...paths,
+        ...(sequencer === null ? {} : { sequencer: sequencer.id }),
         ...await load,
       } satisfies ControlReply,
     );

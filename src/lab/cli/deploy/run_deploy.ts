@@ -5,6 +5,7 @@ import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
 import { catchSignals } from "../../../cli/signals.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { checkSenders } from "../../../compare/cli/experiment_options.ts";
+import { checkSequencerOrder, resolveSequencer } from "../../../multicast/cli/sequencer_option.ts";
 import { makeOutputFolder } from "../../../report/cli/write_report.ts";
 import { createClaim } from "../../host/deploy/claims.ts";
 import type { DeployOptions } from "../deploy_options.ts";
@@ -24,6 +25,8 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
     (text) => terminal.warn(text),
   );
   checkSenders(options.senders, inventory.peers.length);
+  checkSequencerOrder(options.sequencer, options.order);
+  resolveSequencer(options.sequencer, inventory.peers);
   if (["all", "run", "fetch", "stop"].includes(verb)) {
     await makeOutputFolder(results, "--out", terminal);
   }

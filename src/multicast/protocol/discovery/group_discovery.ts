@@ -362,6 +362,7 @@ export class GroupDiscovery {
   #makeGroup(self: Member): ViewSyncGroup {
     const {
       order,
+      sequencer,
       fragmentBytes,
       failureTimeoutMs = FAILURE_TIMEOUT_MS,
       pathHints,
@@ -370,6 +371,7 @@ export class GroupDiscovery {
     } = this.#options;
     return new ViewSyncGroup(self, {
       order,
+      sequencer,
       fragmentBytes,
       failureTimeoutMs,
       isAddressForwarded,

@@ -41,6 +41,9 @@ const POLL_INTERVAL_MS: Millis = 100;
  */
 const DISCOVERY_TIMEOUT_MS: Millis = 5000;
 
+/** A warning follows if the sequencer can't be placed for this long. */
+const PLACEMENT_TIMEOUT_MS: Millis = 5000;
+
 export class NamedGroup {
   readonly #options: NamedGroupOptions;
   readonly #application: Application;
@@ -65,6 +68,8 @@ export class NamedGroup {
    * yet.
    */
   #stateReceivers: readonly string[] = [];
+  /** When to check that this view's sequencer has been placed; Infinity once that is done. */
+  #placementCheckAt: Millis = Infinity;
 
   constructor(
     options: NamedGroupOptions,
@@ -138,6 +143,11 @@ export class NamedGroup {
 
   get members(): readonly Member[] {
     return this.view?.members ?? [];
+  }
+
+  /** The current sequencer; null in the other orders, and while the process isn't a member. */
+  get sequencer(): Member | null {
+    return this.#group.sequencer;
   }
 
   /** The number of messages passed to `multicast`. */
@@ -318,6 +328,7 @@ export class NamedGroup {
       this.#notifier.reportNoQuorum(this.#discovery.awaitedMembers(now));
     }
     this.#notifier.tick(now, this.#discovery.isNonMember);
+    if (now >= this.#placementCheckAt) this.#checkPlacement();
     if (this.members.length > 1) {
       this.#replicatedCount = Math.max(this.#replicatedCount, this.#queue.settledCount);
     }
@@ -338,6 +349,22 @@ export class NamedGroup {
     if (this.#discovery.isNonMember) return "joining";
     if (this.view === null) return "receiving-state";
     return this.#roster.unreachable.length > 0 ? "cut-off" : "member";
+  }
+
+  /** Warns if the option `sequencer` has no effect in this view. */
+  #checkPlacement(): void {
+    this.#placementCheckAt = Infinity;
+    const { sequencer: current, unreportedMembers } = this.#group;
+    const { sequencer: preferred } = this.#options;
+    if (current === null || current.name === preferred) return;
+    const warn = (reason: string) =>
+      this.#notifier.warn(`the sequencer is ${current.name}: ${reason}`);
+    if (preferred !== "auto" && !this.members.some(({ name }) => name === preferred)) {
+      warn(`the group has no member called ${preferred}`);
+    } else if (unreportedMembers.length > 0) {
+      const names = unreportedMembers.map(({ name }) => name).join(", ");
+      warn(`it can't move without ${names}, which may run an older version of mpcomm`);
+    } else if (preferred !== "auto") warn(`another member prefers it to ${preferred}`);
   }
 
   #sendQueuedMessages(now: Millis): void {
@@ -463,6 +490,9 @@ export class NamedGroup {
       this.#notifier.emit({ type: "warning", reason, isMinority: true });
     }
     this.#roster.unreachable = [];
+    if (this.#options.sequencer !== undefined) {
+      this.#placementCheckAt = Math.max(this.#tickedAt, this.#startedAt) + PLACEMENT_TIMEOUT_MS;
+    }
     // A joiner that has left no longer needs the state.
     this.#stateReceivers = this.#stateReceivers.filter((name) =>
       !departures.some(({ member, why }) => member.name === name && why === "left")

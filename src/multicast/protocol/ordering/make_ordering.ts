@@ -17,6 +17,6 @@ export function makeOrdering(order: Order, context: OrderingContext): Ordering {
     case "lamport":
       return new LamportOrdering(context);
     case "sequencer":
-      return new SequencerOrdering(context);
+      return new SequencerOrdering(context, context.placement!);
   }
 }

@@ -4,6 +4,7 @@ import type { ProcessId } from "../../../base/process.ts";
 import type { AckMatrix } from "../ack_matrix.ts";
 import type { SegmentHandler } from "../transport/incoming_stream.ts";
 import type { ReliableMulticast } from "../transport/reliable_multicast.ts";
+import type { SequencerPlacement } from "./sequencer_placement.ts";
 
 /** Receives segments in delivery order. */
 export interface SegmentSink {
@@ -34,6 +35,8 @@ export interface OrderingContext {
   readonly ackMatrix: AckMatrix;
   readonly transport: ReliableMulticast;
   readonly sink: SegmentSink;
+  /** Decides which process is the sequencer; null in the other orders. */
+  readonly placement: SequencerPlacement | null;
 }
 
 /** One process's part of a delivery order, one of {@linkcode ORDERS}. */

@@ -1,6 +1,7 @@
 /**
- * Total order by a fixed sequencer, process 0 (Birman, Schiper and Stephenson 1991, section 6.2;
- * Kaashoek et al. 1989, method BB).
+ * Total order by a fixed sequencer (Birman, Schiper and Stephenson 1991, section 6.2; Kaashoek et
+ * al. 1989, method BB). The sequencer is process 0, until it appoints another process; see
+ * `sequencer_placement.ts`.
  *
  * The sequencer's stream defines the order. It carries the sequencer's own messages, and between
  * them positions that order the others' messages: ⟨p, n⟩ means "next come p's segments up to n".
@@ -37,12 +38,12 @@ import { SegmentKind } from "../frame.ts";
 import { positionCount, processAt, seqAt, writePositions } from "../positions.ts";
 import { SegmentQueue } from "./holdback_queue.ts";
 import type { Ordering, OrderingContext } from "./ordering.ts";
-
-export const SEQUENCER: ProcessId = 0;
+import type { SequencerPlacement } from "./sequencer_placement.ts";
 
 /** Delivers in the order in which the sequencer received the segments. */
 export class SequencerOrdering implements Ordering {
   readonly #context: OrderingContext;
+  readonly #placement: SequencerPlacement;
   readonly #holdback: readonly SegmentQueue[];
   /** At the sequencer: the last sequenced segment of each process. */
   readonly #lastSequencedSeqs: number[];
@@ -52,9 +53,10 @@ export class SequencerOrdering implements Ordering {
   readonly time = NaN;
   readonly isUniform: boolean;
 
-  constructor(context: OrderingContext) {
+  constructor(context: OrderingContext, placement: SequencerPlacement) {
     const { size, holdbackLimit, hasViewChanges } = context;
     this.#context = context;
+    this.#placement = placement;
     this.#holdback = Array.from({ length: size }, () => new SegmentQueue(holdbackLimit));
     this.#lastSequencedSeqs = new Array(size).fill(0);
     this.#lastSafeSeqs = new Array(size).fill(hasViewChanges ? 0 : Infinity);
@@ -81,23 +83,29 @@ export class SequencerOrdering implements Ordering {
 
   accept(sender: ProcessId, seq: number, time: number, kind: number, payload: Uint8Array): void {
     this.#holdback[sender]!.push(seq, time, kind, payload);
+    if (kind === SegmentKind.order) this.#placement.receive(sender, payload);
   }
 
   advance(): void {
-    if (this.#context.self === SEQUENCER) this.#assignPositions();
+    const { isSequencing: wasSequencing, isPending } = this.#placement;
+    if (wasSequencing) this.#assignPositions();
+    if (isPending) this.#multicastPlacement();
     this.#deliverSequenced();
+    if (!wasSequencing && this.#placement.isSequencing) this.advance();
   }
 
   collectAwaited(awaited: ProcessId[]): void {
-    const sequencerQueue = this.#holdback[SEQUENCER]!;
+    const { sequencer } = this.#placement;
+    const sequencerQueue = this.#holdback[sequencer]!;
     if (sequencerQueue.count === 0) {
-      if (this.#holdback.some(({ count }) => count > 0)) awaited.push(SEQUENCER);
+      if (this.#holdback.some(({ count }) => count > 0)) awaited.push(sequencer);
       return;
     }
-    this.#collectUnacknowledged(SEQUENCER, sequencerQueue.seq, awaited);
+    this.#collectUnacknowledged(sequencer, sequencerQueue.seq, awaited);
     if (sequencerQueue.kind !== SegmentKind.order) return;
     for (let i = 0; i < positionCount(sequencerQueue.payload); i++) {
       const p = processAt(sequencerQueue.payload, i);
+      if (p === sequencer) continue; // A code of the placement, not a position.
       const seq = seqAt(sequencerQueue.payload, i);
       const isReceived = this.#holdback[p]!.lastSeq >= seq;
       if (isReceived) this.#collectUnacknowledged(p, seq, awaited);
@@ -114,7 +122,7 @@ export class SequencerOrdering implements Ordering {
     this.#lastSafeSeqs.fill(Infinity);
     this.#deliverSequenced();
     for (const [p, queue] of this.#holdback.entries()) {
-      if (p !== SEQUENCER) this.#deliverUpTo(p, queue.lastSeq);
+      if (p !== this.#placement.sequencer) this.#deliverUpTo(p, queue.lastSeq);
     }
   }
 
@@ -130,20 +138,31 @@ export class SequencerOrdering implements Ordering {
     }
   }
 
+  /** Multicasts this process's report, or its appointment, as far as the queues have room. */
+  #multicastPlacement(): void {
+    // If the send queue has room, `#assignPositions` has left nothing unsequenced.
+    while (this.#context.transport.freeSlots > 0 && this.freeSlots > 0) {
+      const payload = this.#placement.takeSegment(this.isUniform);
+      if (payload === null) return;
+      this.multicast(SegmentKind.order, payload);
+    }
+  }
+
   /** Returns the last segment of each process that has unsequenced segments. */
   #unsequencedPositions(): [ProcessId, number][] {
+    const { self } = this.#context;
     return this.#holdback.flatMap(({ count, lastSeq }, p) =>
-      p === SEQUENCER || count === 0 || lastSeq === this.#lastSequencedSeqs[p] ? [] : [[p, lastSeq]]
+      p === self || count === 0 || lastSeq === this.#lastSequencedSeqs[p] ? [] : [[p, lastSeq]]
     );
   }
 
   /** Follows the sequencer's stream, as far as its segments have been received and are safe. */
   #deliverSequenced(): void {
-    const sequencerQueue = this.#holdback[SEQUENCER]!;
     const { sink } = this.#context;
-    while (
-      !sink.isBudgetSpent && sequencerQueue.count > 0 && this.#isSafe(SEQUENCER, sequencerQueue.seq)
-    ) {
+    while (!sink.isBudgetSpent) {
+      const { sequencer } = this.#placement;
+      const sequencerQueue = this.#holdback[sequencer]!;
+      if (sequencerQueue.count === 0 || !this.#isSafe(sequencer, sequencerQueue.seq)) return;
       const { kind, payload } = sequencerQueue;
       if (kind === SegmentKind.order) {
         if (!this.#deliverPositions(payload)) {
@@ -151,9 +170,10 @@ export class SequencerOrdering implements Ordering {
           return;
         }
         sequencerQueue.pop();
+        this.#placement.follow(payload);
       } else {
         sequencerQueue.pop();
-        sink.deliverSegment(SEQUENCER, kind, payload);
+        sink.deliverSegment(sequencer, kind, payload);
       }
     }
   }
@@ -165,8 +185,9 @@ export class SequencerOrdering implements Ordering {
   #deliverPositions(payload: Uint8Array): boolean {
     for (let i = 0; i < positionCount(payload); i++) {
       const p = processAt(payload, i);
-      // The sequencer's own messages need no position; only a forged segment assigns one to them.
-      if (p !== SEQUENCER && !this.#deliverUpTo(p, seqAt(payload, i))) return false;
+      // The sequencer's own messages need no position, so that is a code of the placement.
+      if (p === this.#placement.sequencer) continue;
+      if (!this.#deliverUpTo(p, seqAt(payload, i))) return false;
     }
     return true;
   }
@@ -178,7 +199,7 @@ export class SequencerOrdering implements Ordering {
       if (this.#context.sink.isBudgetSpent || !this.#isSafe(p, queue.seq)) return false;
       const { kind, payload } = queue;
       queue.pop();
-      // An `order` segment from any process but the sequencer is forged.
+      // An `order` segment from any process but the sequencer is part of a report.
       if (kind !== SegmentKind.order) this.#context.sink.deliverSegment(p, kind, payload);
     }
     return queue.lastSeq >= seq;

@@ -117,6 +117,17 @@ export function hasTakenPort(joiner: Member, isForwarded: boolean, earlier: Memb
   return isIpAddress(joiner.host) && !isForwarded && hasSameAddress(joiner, earlier);
 }
 
+/**
+ * Moves a member with the group's state to the front of the next view. Any other member is left in
+ * its place.
+ */
+export function withFirstMember(successor: Successor, first: Member): Successor {
+  const p = positionOf(first, successor.members);
+  if (p <= 0 || successor.joiners.includes(p)) return successor;
+  // The joiners come last, so their positions don't change.
+  return { ...successor, members: [successor.members[p]!, ...successor.members.toSpliced(p, 1)] };
+}
+
 /** Returns the member's position, or -1. */
 export function positionOf(member: Member, members: readonly Member[]): ProcessId {
   return members.findIndex((other) => isSameMember(other, member));

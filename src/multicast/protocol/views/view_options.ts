@@ -11,6 +11,16 @@ import { planSuccessor } from "./view_proposal.ts";
 
 export interface ViewOptions extends Omit<NetworkPathOptions, "fragmentBytes"> {
   readonly order: Order;
+  /**
+   * In sequencer order: the name of the member that should be the sequencer, or "auto" for the one
+   * with the lowest latency. By default this member has no preference.
+   */
+  readonly sequencer?: string | undefined;
+  /**
+   * Whether the first view is ready only once its sequencer is appointed, so that the messages of
+   * an experiment all take the same route. All members must support appointments.
+   */
+  readonly awaitsSequencer?: boolean;
   /** Returns the maximum fragment size for a group of this size. */
   readonly fragmentBytes: (groupSize: number) => number;
   /** Overrides of the default limits. */

@@ -7,6 +7,7 @@ import { indicesWhere } from "../../../base/indices.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import { type Frame, FrameKind, type FrameOutbox, type GroupOutbox } from "../frame.ts";
 import { GroupProcess } from "../group_process.ts";
+import type { SequencerPreference } from "../ordering/sequencer_choice.ts";
 import { CoordinatorTimer } from "./coordinator_timer.ts";
 import { FailureDetector, NEW_MEMBER_GRACE_MS } from "./failure_detector.ts";
 import { Flush } from "./flush.ts";
@@ -20,6 +21,7 @@ import {
   type Successor,
   type View,
   viewRunNumber,
+  withFirstMember,
 } from "./view.ts";
 import { coordinatorOf, type FrozenState, ViewChange } from "./view_change.ts";
 import type { ViewMessageBody } from "./view_messages.ts";
@@ -173,7 +175,10 @@ export class ViewProcess implements GroupOutbox {
           leaving: [...this.#leavingMembers].filter((p) => p !== self || !this.#areAllLeaving),
           hasCrashed: (p: ProcessId) => this.#detector.hasCrashed(p),
         };
-        return factories.planSuccessor(view, promises, departures, joiners, chooseCut);
+        const successor = factories.planSuccessor(view, promises, departures, joiners, chooseCut);
+        // Each view starts with its first member as the sequencer, so the sequencer keeps its role.
+        const { sequencer } = this;
+        return successor && sequencer ? withFirstMember(successor, sequencer) : successor;
       },
       fetchUpToCut: (successor, sources, fetchTime) => {
         // In Lamport order all staying members already have the segments up to the cut, so a
@@ -195,6 +200,7 @@ export class ViewProcess implements GroupOutbox {
         self,
         size,
         order,
+        sequencer: toPreference(options.sequencer, view),
         limits,
         fragmentBytes: fragmentBytes(size),
         initialTime,
@@ -213,6 +219,12 @@ export class ViewProcess implements GroupOutbox {
   get successor(): Successor | null {
     const { decision } = this.#viewChange;
     return decision !== null && this.#isReadyToEndView ? decision : null;
+  }
+
+  /** The current sequencer; null in the other orders. */
+  get sequencer(): Member | null {
+    const { placement } = this.process;
+    return placement && this.view.members[placement.sequencer]!;
   }
 
   /** Whether this member has the group's state. */
@@ -610,4 +622,12 @@ export class ViewProcess implements GroupOutbox {
       payload,
     );
   }
+}
+
+/** Translates `ViewOptions.sequencer` for a view. A name that isn't in the view has no effect. */
+function toPreference(sequencer: string | undefined, { members }: View): SequencerPreference {
+  if (sequencer === undefined) return null;
+  if (sequencer === "auto") return sequencer;
+  const position = members.findIndex(({ name }) => name === sequencer);
+  return position === -1 ? null : position;
 }

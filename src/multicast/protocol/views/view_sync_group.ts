@@ -167,7 +167,26 @@ export class ViewSyncGroup {
   /** Whether the current view's handshake is complete, and this process has the group's state. */
   get isReady(): boolean {
     return this.#viewProcess !== null && this.#viewProcess.hasState &&
-      this.#viewProcess.process.isReady;
+      this.#viewProcess.process.isReady && !this.#isAwaitingSequencer;
+  }
+
+  /** The current sequencer; null in the other orders, and while this process isn't a member. */
+  get sequencer(): Member | null {
+    return this.#viewProcess?.sequencer ?? null;
+  }
+
+  /** The members whose reports are needed before a sequencer can be appointed in this view. */
+  get unreportedMembers(): Member[] {
+    const viewProcess = this.#viewProcess;
+    if (viewProcess === null || !viewProcess.isOpen || !viewProcess.process.isReady) return [];
+    const awaited = viewProcess.process.placement?.awaitedProcesses ?? [];
+    return awaited.map((p) => viewProcess.view.members[p]!);
+  }
+
+  /** See `ViewOptions.awaitsSequencer`. */
+  get #isAwaitingSequencer(): boolean {
+    return this.#options.awaitsSequencer === true && this.#viewProcess?.view.number === 1 &&
+      this.#viewProcess.process.placement?.isPending === true;
   }
 
   /** Whether the application may multicast now. If not, check again after a later tick. */
@@ -188,6 +207,7 @@ export class ViewSyncGroup {
 
   get state(): Phase {
     if (this.#viewProcess === null || !this.#viewProcess.hasState) return "handshake";
+    if (this.#isAwaitingSequencer) return "handshake";
     const { state } = this.#viewProcess.process;
     if (this.areAllFinished) return "finished";
     if (this.#messages.isStopping) return "waiting";
@@ -236,6 +256,8 @@ export class ViewSyncGroup {
   get waitingFor(): number[] {
     const viewProcess = this.#viewProcess;
     if (viewProcess === null) return this.#joinClient.contacts.map(({ id }) => id);
+    const unreportedMembers = this.#isAwaitingSequencer ? this.unreportedMembers : [];
+    if (unreportedMembers.length > 0) return unreportedMembers.map(({ id }) => id);
     return viewProcess.waitingFor.map((p) => viewProcess.view.members[p]!.id);
   }
 

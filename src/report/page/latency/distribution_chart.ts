@@ -1,6 +1,7 @@
 /** The distribution of latencies, with a curve for each run. */
 
 import * as Plot from "@observablehq/plot";
+import { sum } from "../../../base/sum.ts";
 import { formatCount, formatMs } from "../../model/formats.ts";
 import { type Chart, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
 import { h } from "../elements.ts";
@@ -50,27 +51,32 @@ export function createDistributionChart(
   });
   if (curves.length === 0) return null;
   const lowerBounds = kind === "own" ? [] : latencyLowerBounds(curves);
+  const floors = kind === "own" ? null : findUniformFloors(curves);
   const describeMedian = ({ name, quantiles }: Curve) => `${name} ${formatMs(quantiles[50])}`;
   return createChart({
     title: TITLES[kind],
     description: `Median latency: ${curves.map(describeMedian).join(", ")}.${
       lowerBounds.map((lowerBound) => ` Dotted line: ${lowerBoundLabel(lowerBound)}.`).join("")
-    }${describeUncounted(curves, kind).map((text) => ` ${text}`).join("")}`,
-    draw: (width) => draw(curves, lowerBounds, width, kind),
+    }${floors === null ? "" : ` Shaded: ${floorLabel(floors)}.`}${
+      describeUncounted(curves, kind).map((text) => ` ${text}`).join("")
+    }`,
+    draw: (width) => draw(curves, lowerBounds, floors, width, kind),
     header: h(
       "div",
       {},
       createLegend(curves),
+      floors === null ? null : createFloorNote(floors),
       lowerBounds.length === 0 ? null : createLowerBoundNote(),
       createNotes(curves, kind),
     ),
-    table: () => createTable(curves, lowerBounds, TITLES[kind]),
+    table: () => createTable(curves, lowerBounds, floors, TITLES[kind]),
   });
 }
 
 function createTable(
   curves: readonly Curve[],
   lowerBounds: readonly number[],
+  floors: readonly number[] | null,
   title: string,
 ): HTMLElement {
   return dataTable(title, ["", "messages", ...TABLE_PERCENTILES.map((percent) => `${percent} %`)], [
@@ -79,6 +85,13 @@ function createTable(
       count < total ? `${formatCount(count)} of ${formatCount(total)}` : formatCount(count),
       ...TABLE_PERCENTILES.map((percent) => formatMs(quantiles[percent])),
     ]),
+    ...(floors === null ? [] : [[
+      "physical floor",
+      "",
+      ...TABLE_PERCENTILES.map((percent) =>
+        formatMs(floors[Math.ceil(floors.length * percent / 100) - 1])
+      ),
+    ]]),
     ...lowerBounds.map((lowerBound) => [lowerBoundLabel(lowerBound)]),
   ]);
 }
@@ -94,6 +107,7 @@ interface Curve extends StyledRun {
 function draw(
   curves: readonly Curve[],
   lowerBounds: readonly number[],
+  floors: readonly number[] | null,
   width: number,
   kind: LatencyKind,
 ): Element {
@@ -118,7 +132,7 @@ function draw(
           tickFormat: logTickFormat(curves, width),
         }
         : {
-          domain: [0, Math.max(maxLatencyMs(curves), ...lowerBounds)],
+          domain: [0, Math.max(maxLatencyMs(curves), ...lowerBounds, ...floors ?? [])],
           nice: true,
           ticks: width / 80,
         }),
@@ -132,6 +146,7 @@ function draw(
       grid: true,
     },
     marks: [
+      ...(floors === null ? [] : floorMarks(floors, isLogScale ? minLogLatencyMs(curves) : 0)),
       Plot.ruleY([0], { stroke: "var(--line)" }),
       ...lowerBounds.flatMap((lowerBound) =>
         lowerBoundMarks(lowerBound, lowerBound / maxLatencyMs(curves), width)
@@ -210,8 +225,7 @@ function joinWithAnd(names: readonly string[]): string {
  * power.
  */
 function logTickFormat(curves: readonly Curve[], width: number): (ms: number) => string {
-  const min = Math.min(...curves.map(({ quantiles }) => Math.max(quantiles[0]!, MIN_LOG_MS)));
-  const decades = Math.max(1, Math.log10(maxLatencyMs(curves) / min));
+  const decades = Math.max(1, Math.log10(maxLatencyMs(curves) / minLogLatencyMs(curves)));
   const labelledDigits = width / decades > MIN_WIDE_DECADE_PX ? ["1", "2", "5"] : ["1"];
   return (ms) => {
     if (!labelledDigits.includes(ms.toExponential()[0]!)) return "";
@@ -236,6 +250,61 @@ function lowerBoundMarks(lowerBound: number, fraction: number, width: number): P
       fill: "var(--fg)",
     }),
   ];
+}
+
+/**
+ * Returns the senders' floors for uniform delivery, if a run has a total order and kept its members.
+ * Estimated delays differ between runs, and the lowest are the most accurate.
+ */
+function findUniformFloors(curves: readonly Curve[]): readonly number[] | null {
+  const candidates = curves.flatMap(({ report: { summary, views, latency } }) => {
+    const floors = latency?.uniformFloorsMs ?? null;
+    return floors !== null && views === undefined && summary.promised.includes("total")
+      ? [floors]
+      : [];
+  });
+  return candidates.toSorted((a, b) => sum(a) - sum(b))[0] ?? null;
+}
+
+/** Shades the latencies from `minMs` up to the floor, with a step for each sender. */
+function floorMarks(floors: readonly number[], minMs: number): Plot.Markish[] {
+  const corners = floors.flatMap((ms, i) =>
+    [i, i + 1].map((step) => ({ ms: Math.max(ms, minMs), percent: 100 * step / floors.length }))
+  );
+  return [
+    Plot.areaX(corners, {
+      x1: minMs,
+      x2: "ms",
+      y: "percent",
+      fill: "var(--fg)",
+      fillOpacity: 0.08,
+    }),
+    Plot.line(corners, {
+      x: "ms",
+      y: "percent",
+      stroke: "var(--fg)",
+      strokeOpacity: 0.45,
+      strokeWidth: 1,
+    }),
+  ];
+}
+
+function floorLabel(floors: readonly number[]): string {
+  return `below the physical floor, whose mean is ${formatMs(sum(floors) / floors.length)}`;
+}
+
+function createFloorNote(floors: readonly number[]): HTMLElement {
+  return h(
+    "p",
+    { class: "muted legend" },
+    `Shaded: ${floorLabel(floors)}. A delivery that survives crashes must wait until the process ` +
+      "knows that half of the group has the message. Each step is one sender.",
+  );
+}
+
+/** Returns the left end of a logarithmic axis. */
+function minLogLatencyMs(curves: readonly Curve[]): number {
+  return Math.min(...curves.map(({ quantiles }) => Math.max(quantiles[0]!, MIN_LOG_MS)));
 }
 
 function maxLatencyMs(curves: readonly Curve[]): number {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../../src/base/process.ts";
-import { SEQUENCER } from "../../../../src/multicast/protocol/ordering/sequencer.ts";
+import { INITIAL_SEQUENCER as SEQUENCER } from "../../../../src/multicast/protocol/ordering/sequencer_choice.ts";
 import {
   deliveries,
   faultyNetwork,

@@ -14,6 +14,7 @@ import type {
   Ordering,
   SegmentSink,
 } from "../../../../src/multicast/protocol/ordering/ordering.ts";
+import { SequencerPlacement } from "../../../../src/multicast/protocol/ordering/sequencer_placement.ts";
 import {
   positionCount,
   processAt,
@@ -34,6 +35,7 @@ export type SegmentSpec = string | readonly Position[];
 export class LoneProcess implements SegmentSink {
   readonly isBudgetSpent = false;
   readonly ordering: Ordering;
+  readonly placement: SequencerPlacement;
   /** The segments that this process has multicast, in order. */
   readonly sentSegments: SegmentSpec[] = [];
   /** The deliveries: `1:a` is the text `a` from process 1. */
@@ -49,6 +51,13 @@ export class LoneProcess implements SegmentSink {
     transport.sentSegments = this.sentSegments;
     this.#self = self;
     this.#lastReceivedSeqs = new Array(size).fill(0);
+    this.placement = new SequencerPlacement({
+      self,
+      size,
+      preference: null,
+      positionLimit: MAX_POSITIONS_PER_SEGMENT,
+      ping() {},
+    });
     this.ordering = makeOrdering(order, {
       self,
       size,
@@ -59,6 +68,7 @@ export class LoneProcess implements SegmentSink {
       ackMatrix,
       transport,
       sink: this,
+      placement: this.placement,
     });
   }
 

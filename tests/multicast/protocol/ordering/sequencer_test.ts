@@ -11,7 +11,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { MAX_POSITIONS_PER_SEGMENT } from "../../../../src/multicast/protocol/frame.ts";
-import { SEQUENCER } from "../../../../src/multicast/protocol/ordering/sequencer.ts";
+import { INITIAL_SEQUENCER as SEQUENCER } from "../../../../src/multicast/protocol/ordering/sequencer_choice.ts";
 import { LoneProcess, type Position, type SegmentSpec } from "./lone_process.ts";
 
 Deno.test("BB: a sender multicasts its message, and the sequencer multicasts only its position", () => {
