@@ -47,11 +47,23 @@ export function createGroupCipher(secret: Uint8Array): GroupCipher {
         secret,
         send,
         session: crypto.getRandomValues(new Uint8Array(SESSION_BYTES)),
-        addressKey: ({ hostname, port }) => `${hostname} ${port}`,
+        addressKey,
       }),
     connect: (stream, onTampered) => connect(stream, key, onTampered),
     accept: (stream, onTampered) => accept(stream, key, onTampered),
   };
+}
+
+/** Building and hashing a key for each datagram would cost a third as much as sealing it. */
+const addressKeys = new WeakMap<Deno.NetAddr, string>();
+
+function addressKey(address: Deno.NetAddr): string {
+  let key = addressKeys.get(address);
+  if (key === undefined) {
+    key = `${address.hostname} ${address.port}`;
+    addressKeys.set(address, key);
+  }
+  return key;
 }
 
 async function connect(

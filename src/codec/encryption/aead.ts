@@ -11,21 +11,37 @@
  * console.assert(open(key, 8, new Uint8Array([1, 2]), sealed) === null);
  * ```
  *
- * In `node:crypto`, it is several times faster than AES-256-GCM for large datagrams.
- * `@noble/ciphers` is faster for 100 bytes, but hardly helps a running group, and lowers a
- * coordinator's throughput. This module is loaded only with a secret, because `node:crypto` is slow
- * to load.
+ * Each message goes to the fastest implementation that is available for its size: the system's
+ * libsodium, libsodium as WebAssembly, or `node:crypto`. This module is loaded only with a secret,
+ * because `node:crypto` is slow to load.
  */
 
-import { createCipheriv, createDecipheriv } from "node:crypto";
+import {
+  type Aead,
+  KEY_BYTES,
+  loadSystemSodium,
+  loadWasmSodium,
+  MAX_WASM_BYTES,
+  NODE_AEAD,
+  NONCE_BYTES,
+  TAG_BYTES,
+} from "./aead_implementations.ts";
 
-export const KEY_BYTES = 32;
+export { KEY_BYTES, TAG_BYTES };
 
-/** The overhead of the authentication tag. */
-export const TAG_BYTES = 16;
+/**
+ * WebAssembly is loaded after this many small messages. By then `node:crypto` has cost about as much
+ * as loading does, and processes with little traffic save the time and the memory.
+ */
+const MESSAGES_BEFORE_WASM = 1000;
 
-const ALGORITHM = "chacha20-poly1305";
-const CIPHER_OPTIONS = { authTagLength: TAG_BYTES };
+/** Undefined until the first message, and null if the system has no libsodium. */
+let systemSodium: Aead | null | undefined;
+let wasmSodium: Aead | null = null;
+let smallMessageCount = 0;
+
+const nonce = new Uint8Array(NONCE_BYTES);
+const nonceView = new DataView(nonce.buffer);
 
 /**
  * Encrypts `plaintext` and authenticates it together with `header`.
@@ -56,11 +72,9 @@ export function sealInto(
   header: Uint8Array,
   plaintext: Uint8Array,
 ): void {
-  const cipher = createCipheriv(ALGORITHM, key, encodeNonce(counter), CIPHER_OPTIONS);
-  cipher.setAAD(header, { plaintextLength: plaintext.length });
-  target.set(cipher.update(plaintext));
-  cipher.final();
-  target.set(cipher.getAuthTag(), plaintext.length);
+  checkLengths(key, plaintext, target);
+  const aead = selectAead(header.length + plaintext.length);
+  aead.seal(target, key, encodeNonce(counter), header, plaintext);
 }
 
 /** Decrypts the result of {@linkcode seal}. Returns null if authentication fails. */
@@ -70,28 +84,52 @@ export function open(
   header: Uint8Array,
   sealed: Uint8Array,
 ): Uint8Array | null {
-  const plaintextLength = sealed.length - TAG_BYTES;
-  if (plaintextLength < 0) return null;
-  const decipher = createDecipheriv(ALGORITHM, key, encodeNonce(counter), CIPHER_OPTIONS);
-  decipher.setAAD(header, { plaintextLength });
-  decipher.setAuthTag(sealed.subarray(plaintextLength));
-  const plaintext = decipher.update(sealed.subarray(0, plaintextLength));
-  try {
-    decipher.final();
-  } catch {
-    return null;
+  if (sealed.length < TAG_BYTES) return null;
+  const plaintext = new Uint8Array(sealed.length - TAG_BYTES);
+  return openInto(plaintext, key, counter, header, sealed) ? plaintext : null;
+}
+
+/**
+ * Like {@linkcode open}, but writes into `target`, which must be {@linkcode TAG_BYTES} shorter than
+ * `sealed`. Returns false if authentication fails.
+ */
+export function openInto(
+  target: Uint8Array,
+  key: Uint8Array,
+  counter: number,
+  header: Uint8Array,
+  sealed: Uint8Array,
+): boolean {
+  checkLengths(key, target, sealed);
+  const aead = selectAead(header.length + target.length);
+  return aead.open(target, key, encodeNonce(counter), header, sealed);
+}
+
+/** Native code would read or write past the end of a buffer that is too short. */
+function checkLengths(key: Uint8Array, plaintext: Uint8Array, sealed: Uint8Array): void {
+  if (key.length !== KEY_BYTES) throw new RangeError(`A key must have ${KEY_BYTES} bytes`);
+  if (sealed.length !== plaintext.length + TAG_BYTES) {
+    throw new RangeError(`A sealed message must be ${TAG_BYTES} bytes longer than its plaintext`);
   }
-  return new Uint8Array(plaintext.buffer, plaintext.byteOffset, plaintext.length);
+}
+
+function selectAead(sizeBytes: number): Aead {
+  if (systemSodium === undefined) systemSodium = loadSystemSodium();
+  if (systemSodium !== null) return systemSodium;
+  if (sizeBytes > MAX_WASM_BYTES) return NODE_AEAD;
+  if (wasmSodium !== null) return wasmSodium;
+  if (++smallMessageCount === MESSAGES_BEFORE_WASM) {
+    void loadWasmSodium().then((aead) => wasmSodium = aead);
+  }
+  return NODE_AEAD;
 }
 
 /**
  * The nonce format of the Noise framework (section 12.3): four zero bytes, then a 64-bit
- * little-endian counter.
+ * little-endian counter. The next call overwrites the result.
  */
 function encodeNonce(counter: number): Uint8Array {
-  const nonce = new Uint8Array(12);
-  const view = new DataView(nonce.buffer);
-  view.setUint32(4, counter >>> 0, true);
-  view.setUint32(8, Math.floor(counter / 2 ** 32), true);
+  nonceView.setUint32(4, counter >>> 0, true);
+  nonceView.setUint32(8, Math.floor(counter / 2 ** 32), true);
   return nonce;
 }

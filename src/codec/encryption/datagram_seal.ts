@@ -26,7 +26,7 @@ import { hkdfSync } from "node:crypto";
 import type { Millis } from "../../base/process.ts";
 import { BumpAllocator } from "../bump_allocator.ts";
 import type { Refusal } from "../refusals.ts";
-import { KEY_BYTES, open, sealInto, TAG_BYTES } from "./aead.ts";
+import { KEY_BYTES, openInto, sealInto, TAG_BYTES } from "./aead.ts";
 import { SEALED_MARKER } from "./envelope.ts";
 import { ReplayWindow } from "./replay_window.ts";
 
@@ -51,7 +51,8 @@ type DatagramKind = typeof DatagramKind[keyof typeof DatagramKind];
  * receiver's session.
  */
 const SEQ_BYTES = 6;
-const SEQ_OFFSET = 2 + SESSION_BYTES;
+const SENDER_OFFSET = 2;
+const SEQ_OFFSET = SENDER_OFFSET + SESSION_BYTES;
 const RECEIVER_OFFSET = SEQ_OFFSET + SEQ_BYTES;
 const HEADER_BYTES = RECEIVER_OFFSET + SESSION_BYTES;
 
@@ -142,11 +143,15 @@ interface Destination<Address> {
 export class DatagramCipher<Address> {
   readonly #options: DatagramCipherOptions<Address>;
   readonly #key: Uint8Array;
-  readonly #ownSessionHex: string;
   #lastSeq = 0;
   /** Sessions that have proved their freshness, and sessions that may be replays. */
   readonly #verifiedSessions = new Map<string, PeerSession>();
   readonly #unverifiedSessions = new Map<string, PeerSession>();
+  /**
+   * The verified session that sent the last datagram, which saves a lookup during a burst.
+   * Invariant: it is in `#verifiedSessions`.
+   */
+  #lastSender: PeerSession | undefined;
   readonly #destinations = new Map<string, Destination<Address>>();
   /** Addresses that this socket has received from, but that aren't destinations. */
   readonly #sources = new Map<string, Destination<Address>>();
@@ -156,10 +161,10 @@ export class DatagramCipher<Address> {
    */
   readonly #challenges = new Map<number, { readonly to: Address; readonly at: Millis }>();
   /**
-   * Caches the ciphertext of broadcasts. It is cleared after each handshake, because a newly
+   * The last broadcast and its ciphertext. It is cleared after each handshake, because a newly
    * verified peer would reject older sequence numbers.
    */
-  #broadcastCache = new WeakMap<Uint8Array, Uint8Array>();
+  #lastBroadcast: { readonly plaintext: Uint8Array; readonly sealed: Uint8Array } | null = null;
   readonly #allocator = new BumpAllocator();
   readonly #defences: ReplayDefences;
   /** The token bucket for unknown sessions. */
@@ -170,7 +175,6 @@ export class DatagramCipher<Address> {
     this.#defences = defences;
     this.#options = options;
     this.#key = deriveKey(options.secret, options.session);
-    this.#ownSessionHex = options.session.toHex();
   }
 
   /**
@@ -178,8 +182,8 @@ export class DatagramCipher<Address> {
    * and sends the datagram once the handshake completes. The caller must not modify the datagram
    * afterwards.
    *
-   * @param isBroadcast Whether the same bytes go to other peers too. If so, the datagram is sealed
-   * only once.
+   * @param isBroadcast Whether the same bytes go to other peers too. If so, consecutive calls with
+   * this datagram seal it only once.
    */
   seal(datagram: Uint8Array, to: Address, now: Millis, isBroadcast = false): Uint8Array | null {
     const destination = this.#getDestination(to);
@@ -201,19 +205,21 @@ export class DatagramCipher<Address> {
     if (datagram[0] !== SEALED_MARKER) return "open";
     const kind = datagram[1] as DatagramKind;
     if (datagram.length < HEADER_BYTES + TAG_BYTES || kind > DatagramKind.confirm) return "changed";
-    const sessionHex = datagram.subarray(2, SEQ_OFFSET).toHex();
-    if (sessionHex === this.#ownSessionHex && this.#defences.rejectsReflections) return "returned";
-    const knownSession = this.#verifiedSessions.get(sessionHex) ??
-      this.#unverifiedSessions.get(sessionHex);
+    const isOwn = matchesAt(datagram, SENDER_OFFSET, this.#options.session);
+    if (isOwn && this.#defences.rejectsReflections) return "returned";
+    const knownSession = this.#findSender(datagram);
     if (knownSession === undefined && !this.#takeToken(now)) return "flood";
     const sender = knownSession ??
-      newPeerSession(this.#options.secret, datagram.slice(2, SEQ_OFFSET));
+      newPeerSession(this.#options.secret, datagram.slice(SENDER_OFFSET, SEQ_OFFSET));
     const seq = readSeq(datagram, SEQ_OFFSET);
     const header = datagram.subarray(0, HEADER_BYTES);
-    const plaintext = open(sender.key, seq, header, datagram.subarray(HEADER_BYTES));
-    if (plaintext === null) return knownSession === undefined ? "foreign" : "changed";
+    const sealed = datagram.subarray(HEADER_BYTES);
+    const plaintext = this.#allocator.allocate(sealed.length - TAG_BYTES);
+    if (!openInto(plaintext, sender.key, seq, header, sealed)) {
+      return knownSession === undefined ? "foreign" : "changed";
+    }
     if (knownSession === undefined) {
-      putBounded(this.#unverifiedSessions, sessionHex, sender, MAX_UNVERIFIED_ENTRIES);
+      putBounded(this.#unverifiedSessions, sender.session.toHex(), sender, MAX_UNVERIFIED_ENTRIES);
     }
     if (!this.#defences.verifiesFreshness) sender.window ??= new ReplayWindow(0);
 
@@ -230,6 +236,15 @@ export class DatagramCipher<Address> {
       return "unmet";
     }
     return sender.window.accept(seq) ? plaintext : "repeated";
+  }
+
+  /** Returns the session that a datagram names as its sender, if that session is known. */
+  #findSender(datagram: Uint8Array): PeerSession | undefined {
+    const last = this.#lastSender;
+    if (last !== undefined && matchesAt(datagram, SENDER_OFFSET, last.session)) return last;
+    const sessionHex = datagram.subarray(SENDER_OFFSET, SEQ_OFFSET).toHex();
+    this.#lastSender = this.#verifiedSessions.get(sessionHex);
+    return this.#lastSender ?? this.#unverifiedSessions.get(sessionHex);
   }
 
   /** Starts a handshake with an address, unless one was started recently. */
@@ -266,6 +281,7 @@ export class DatagramCipher<Address> {
       const sessionHex = sender.session.toHex();
       this.#unverifiedSessions.delete(sessionHex);
       putBounded(this.#verifiedSessions, sessionHex, sender);
+      this.#lastSender = sender; // The previous one may just have been evicted.
     }
     const { send } = this.#options;
     if (kind === DatagramKind.answer) {
@@ -273,7 +289,7 @@ export class DatagramCipher<Address> {
     }
     const destination = this.#getDestination(address);
     destination.session = sender.session;
-    this.#broadcastCache = new WeakMap();
+    this.#lastBroadcast = null;
     for (const { datagram, isBroadcast, at } of destination.queue.splice(0)) {
       if (now < at + QUEUE_TIMEOUT_MS) {
         send(this.seal(datagram, address, now, isBroadcast)!, address);
@@ -295,7 +311,7 @@ export class DatagramCipher<Address> {
     const sealed = this.#allocator.allocate(HEADER_BYTES + plaintext.length + TAG_BYTES);
     sealed[0] = SEALED_MARKER;
     sealed[1] = kind;
-    sealed.set(this.#options.session, 2);
+    sealed.set(this.#options.session, SENDER_OFFSET);
     writeSeq(sealed, SEQ_OFFSET, ++this.#lastSeq);
     sealed.set(receiverSession, RECEIVER_OFFSET);
     const header = sealed.subarray(0, HEADER_BYTES);
@@ -303,13 +319,12 @@ export class DatagramCipher<Address> {
     return sealed;
   }
 
-  #sealBroadcast(datagram: Uint8Array): Uint8Array {
-    let sealed = this.#broadcastCache.get(datagram);
-    if (sealed === undefined) {
-      sealed = this.#seal(DatagramKind.text, ANY_SESSION, datagram);
-      this.#broadcastCache.set(datagram, sealed);
+  #sealBroadcast(plaintext: Uint8Array): Uint8Array {
+    if (this.#lastBroadcast?.plaintext !== plaintext) {
+      const sealed = this.#seal(DatagramKind.text, ANY_SESSION, plaintext);
+      this.#lastBroadcast = { plaintext, sealed };
     }
-    return sealed;
+    return this.#lastBroadcast.sealed;
   }
 
   #getDestination(address: Address): Destination<Address> {
