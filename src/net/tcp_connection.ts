@@ -241,7 +241,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
           this.#hasReceived = true;
           onMessage(this.#readBuffer.subarray(HEADER_BYTES, byteCount));
         } else {
-          this.#reader.push(this.#readBuffer.subarray(0, byteCount));
+          this.#handleRead(byteCount);
           this.#dispatchAll(onMessage);
         }
       }
@@ -354,7 +354,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   #handleRead(byteCount: number | null): void {
     if (byteCount === null) return this.#handleEndOfStream();
     this.#reader.push(this.#readBuffer.subarray(0, byteCount));
-    if (byteCount === INITIAL_READ_BUFFER_BYTES) {
+    if (byteCount === this.#readBuffer.length && byteCount < READ_BUFFER_BYTES) {
       this.#readBuffer = new Uint8Array(READ_BUFFER_BYTES);
     }
   }

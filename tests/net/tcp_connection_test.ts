@@ -330,3 +330,25 @@ ioTest("both ends know each other's address, on IPv6 too", async () => {
     assert.deepEqual(both.ours.local, { host: hostname, port: both.theirs.remoteAddr.port });
   }
 });
+
+ioTest("receiveAll switches to a large read buffer under load, and loses nothing", async () => {
+  using listener = Deno.listen(LOOPBACK);
+  const [theirs, accepted] = await Promise.all([
+    Deno.connect({ hostname: listener.addr.hostname, port: listener.addr.port }),
+    listener.accept(),
+  ]);
+  const bufferSizes = new Set<number>();
+  const read = accepted.read.bind(accepted);
+  accepted.read = (buffer) => {
+    bufferSizes.add(buffer.length);
+    return read(buffer);
+  };
+  using ours = new TcpConnection(accepted);
+  const sent = Array.from({ length: 30 }, (_, i) => String(i).repeat(500));
+  await writeAll(theirs, joined(...sent.map((message) => encodeFrame(message))));
+  theirs.close();
+  const received: unknown[] = [];
+  await ours.receiveAll((body) => received.push(ours.decode(body)));
+  assert.deepEqual(received, sent);
+  assert.deepEqual([...bufferSizes], [4096, 65_536]);
+});
