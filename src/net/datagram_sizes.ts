@@ -15,29 +15,20 @@ export const SAFE_DATAGRAM_BYTES = 1232;
  */
 const LOOPBACK_DATAGRAM_BYTES = [16_000, 9216] as const;
 
-/**
- * Encryption costs nearly the same for any datagram size, so groups that encrypt their traffic try
- * this size first.
- */
-const ENCRYPTED_DATAGRAM_BYTES = 60_000;
-
 /** The IPv6 and UDP headers. */
 const HEADER_BYTES = 48;
 
 /** The MTU of Ethernet, and that of jumbo frames, which many clouds use. */
 const COMMON_MTUS = [1500, 9000] as const;
 
-const loopbackSizeCache = new Map<boolean, Promise<number>>();
+let loopbackSize: Promise<number> | undefined;
 
 /**
  * Returns the largest datagram size worth using over loopback. The first call finds the size by
  * probing.
  */
-export function loopbackDatagramBytes(isEncrypted: boolean): Promise<number> {
-  const sizes = isEncrypted
-    ? [ENCRYPTED_DATAGRAM_BYTES, ...LOOPBACK_DATAGRAM_BYTES]
-    : LOOPBACK_DATAGRAM_BYTES;
-  return loopbackSizeCache.getOrInsertComputed(isEncrypted, () => probeLoopback(sizes));
+export function loopbackDatagramBytes(): Promise<number> {
+  return loopbackSize ??= probeLoopback();
 }
 
 /**
@@ -68,7 +59,7 @@ function findMtu(host: string): number {
   }
 }
 
-async function probeLoopback(sizes: readonly number[]): Promise<number> {
+async function probeLoopback(): Promise<number> {
   let socket: Deno.DatagramConn;
   try {
     socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
@@ -76,7 +67,7 @@ async function probeLoopback(sizes: readonly number[]): Promise<number> {
     return SAFE_DATAGRAM_BYTES; // This machine has no IPv4.
   }
   try {
-    for (const size of sizes) {
+    for (const size of LOOPBACK_DATAGRAM_BYTES) {
       if (await canSend(socket, size)) return size;
     }
     return SAFE_DATAGRAM_BYTES;

@@ -390,7 +390,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     list: GroupList,
     isAddressForwarded: boolean,
   ): Promise<void> {
-    const { order, authenticator, largerDatagrams = false, link, makeGroup } = this.#options;
+    const { order, largerDatagrams = false, link, makeGroup } = this.#options;
     const { contacts } = list;
     const staticContacts = kind === "static" ? contacts : [];
     const routes = new MemberRoutes(staticContacts);
@@ -398,9 +398,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const isLocal = largerDatagrams && link === undefined && isLoopback(self.host);
     const payloadCapacity = (bytes: number) => this.#socket.payloadCapacity(bytes);
     const datagramBytes = payloadCapacity(
-      isLocal
-        ? await loopbackDatagramBytes((authenticator?.cipher ?? null) !== null)
-        : SAFE_DATAGRAM_BYTES,
+      isLocal ? await loopbackDatagramBytes() : SAFE_DATAGRAM_BYTES,
     );
     const largerSizes = largerDatagrams && !isLocal
       ? largerDatagramBytes(self.host).map(payloadCapacity)

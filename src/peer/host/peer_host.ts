@@ -316,9 +316,7 @@ export class PeerHost implements DatagramHandler {
     let links: ReturnType<typeof buildLinks>;
     let loadMeter: LoadMeter;
     try {
-      const loopbackBytes = await loopbackDatagramBytes(
-        (this.#options.authenticator?.cipher ?? null) !== null,
-      );
+      const loopbackBytes = await loopbackDatagramBytes();
       const members = await this.#resolveMembers(start);
       loadMeter = await LoadMeter.start();
       // Another comparison server may start a run during any of these awaits.
