@@ -2,9 +2,9 @@
  * A process's stdout and stderr. All `Terminal` objects write through this class, in order and
  * without waiting for the reader.
  *
- * A synchronous write to a full pipe or a stalled terminal would block the event loop. So writes
- * are asynchronous, one at a time, and run on another of Deno's threads. A write that hangs on that
- * thread doesn't keep the program from working or exiting.
+ * A synchronous write to a full pipe or a stalled terminal would block the event loop. So a write
+ * that could block runs on another of Deno's threads. A write that hangs on that thread doesn't keep
+ * the program from working or exiting.
  */
 
 import type { Millis } from "../../base/process.ts";

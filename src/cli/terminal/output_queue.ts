@@ -1,14 +1,21 @@
-/** An output queue, so that a slow reader never blocks the program. */
+/**
+ * An output queue, so that a slow reader never blocks the program.
+ *
+ * A sink that can be written to without blocking gets its output at the end of each turn of the
+ * event loop. Otherwise another thread writes it, in batches.
+ */
 
+import { setImmediate } from "node:timers";
 import type { Millis } from "../../base/process.ts";
+import { ATOMIC_WRITE_BYTES } from "../../os/nonblocking_write.ts";
 import { waitAtMost } from "../../os/pause.ts";
 import type { ByteSink } from "./write_fully.ts";
 
 /**
- * Short writes are batched up to PIPE_BUF bytes. Linux writes that many bytes to a pipe atomically,
- * so lines stay whole even if several processes share the pipe.
+ * Short writes are batched up to this size, so lines stay whole even if several processes share a
+ * pipe.
  */
-const CHUNK_BYTES = 4096;
+const CHUNK_BYTES = ATOMIC_WRITE_BYTES;
 
 /**
  * Rapid writes are batched for up to this long, because waking the writer thread usually costs more
@@ -35,6 +42,8 @@ export class OutputQueue {
   /** Chunks to write, and actions to run between them. */
   #entries: (Chunk | (() => void))[] = [];
   #isWriting = false;
+  /** Whether the last chunk was written without the writer thread. */
+  #wasDirect = false;
   /** The total bytes queued so far, and how many of them have been written or dropped. */
   #enqueuedBytes = 0;
   #completedBytes = 0;
@@ -67,9 +76,8 @@ export class OutputQueue {
       last.length += bytes.length;
     } else {
       // A chunk that is written immediately needs no spare capacity.
-      const chunk = new Uint8Array(
-        this.#isWriting ? Math.max(CHUNK_BYTES, bytes.length) : bytes.length,
-      );
+      const isDelayed = this.#isWriting || this.#wasDirect;
+      const chunk = new Uint8Array(isDelayed ? Math.max(CHUNK_BYTES, bytes.length) : bytes.length);
       chunk.set(bytes);
       this.#entries.push({ sink, bytes: chunk, length: bytes.length });
     }
@@ -111,7 +119,8 @@ export class OutputQueue {
     this.#isWriting = true;
     while (this.#entries.length > 0) {
       if (++this.#writeCount % WRITES_PER_PROBE === 0) this.#batchDelayMs ||= 1;
-      if (this.#batchDelayMs > 0) await this.#waitForBatch();
+      if (this.#wasDirect) await new Promise((resolve) => setImmediate(resolve));
+      else if (this.#batchDelayMs > 0) await this.#waitForBatch();
       // Swap the array, because shifting entries off a long one takes quadratic time.
       const entries = this.#entries;
       this.#entries = [];
@@ -121,7 +130,9 @@ export class OutputQueue {
           continue;
         }
         const { sink, bytes, length } = entry;
-        await this.#write(sink, bytes.subarray(0, length));
+        const written = sink.tryWrite?.(bytes.subarray(0, length)) ?? 0;
+        this.#wasDirect = written === length;
+        if (!this.#wasDirect) await this.#write(sink, bytes.subarray(written, length));
         this.#completedBytes += length;
         this.#nextCompletion.resolve();
         this.#nextCompletion = Promise.withResolvers();

@@ -1,5 +1,6 @@
 /** The standard streams of a process. */
 
+import { tryWrite } from "../../os/nonblocking_write.ts";
 import type { ByteSource } from "./line_reader.ts";
 import type { ByteSink } from "./write_fully.ts";
 
@@ -31,8 +32,8 @@ export interface Streams {
 
 export const STANDARD_STREAMS: Streams = {
   stdin: Deno.stdin,
-  stdout: Deno.stdout,
-  stderr: Deno.stderr,
+  stdout: standardSink(Deno.stdout, 1),
+  stderr: standardSink(Deno.stderr, 2),
   columns() {
     try {
       return Deno.consoleSize().columns;
@@ -50,3 +51,12 @@ export const STANDARD_STREAMS: Streams = {
     }
   },
 };
+
+function standardSink(stream: typeof Deno.stdout, descriptor: number): ByteSink & MaybeTerminal {
+  return {
+    isTerminal: () => stream.isTerminal(),
+    writeSync: (bytes) => stream.writeSync(bytes),
+    write: (bytes) => stream.write(bytes),
+    tryWrite: (bytes) => tryWrite(descriptor, bytes),
+  };
+}

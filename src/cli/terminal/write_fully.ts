@@ -8,6 +8,8 @@ export interface ByteSink {
   writeSync(bytes: Uint8Array): number;
   /** The asynchronous variant of `writeSync`; absent if unsupported. */
   write?(bytes: Uint8Array): Promise<number>;
+  /** Writes what it can without blocking, and returns the number of bytes. Never throws. */
+  tryWrite?(bytes: Uint8Array): number;
 }
 
 const RETRY_MS = 2;

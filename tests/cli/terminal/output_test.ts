@@ -133,6 +133,47 @@ Deno.test("rapid writes are batched, and awaited writes aren't delayed", async (
   assert.ok(streams.sizes.length < 1600, `${streams.sizes.length} writes`);
 });
 
+/** Streams whose stdout takes up to `room.bytes` without blocking. */
+function withRoom(streams: SlowStreams, room: { bytes: number }): Streams {
+  const tryWrite = (bytes: Uint8Array) => {
+    const taken = Math.min(room.bytes, bytes.length);
+    room.bytes -= taken;
+    streams.read.stdout += new TextDecoder().decode(bytes.subarray(0, taken));
+    if (taken > 0) streams.sizes.push(taken);
+    return taken;
+  };
+  const { stdin, stdout, stderr } = streams;
+  return { stdin, stdout: { ...stdout, tryWrite }, stderr };
+}
+
+Deno.test("a reader with room gets each reply in one write, in the same turn", async () => {
+  const streams = new SlowStreams(false);
+  const terminal = terminalOn(withRoom(streams, { bytes: Infinity }));
+  terminal.print("ready");
+  for (let reply = 1; reply <= 300; reply++) {
+    for (const line of ["ok", "unlocked", "free"]) terminal.print(line);
+    await new Promise((resolve) => setImmediate(resolve));
+    assert.equal(streams.sizes.length, 1 + reply);
+  }
+  assert.equal(streams.read.stdout, `ready\n${"ok\nunlocked\nfree\n".repeat(300)}`);
+});
+
+Deno.test("output stays in order when the reader runs out of room, and has room again", async () => {
+  const streams = new SlowStreams(false);
+  const room = { bytes: 6 };
+  const terminal = terminalOn(withRoom(streams, room));
+  terminal.print("one");
+  terminal.print("two");
+  await new Promise((resolve) => setImmediate(resolve));
+  room.bytes = Infinity;
+  terminal.print("three");
+  await new Promise((resolve) => setImmediate(resolve));
+  assert.equal(streams.read.stdout, "one\ntw");
+  streams.open("stdout");
+  await terminal.drain();
+  assert.equal(streams.read.stdout, "one\ntwo\nthree\n");
+});
+
 for (const json of [true, false]) {
   const how = json ? "an event" : "a line";
   Deno.test(`with a full queue, lines are dropped, and ${how} reports how many`, async () => {
