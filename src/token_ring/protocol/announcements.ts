@@ -1,6 +1,10 @@
 /**
  * Schedules the messages that a node repeats until they take effect: `want` while it waits for the
  * token, and `hello` while it is in no view.
+ *
+ * A `want` goes to every node, so it costs more than a hop of the token. A node whose user locks in
+ * a loop avoids it: the node adds itself to the token's waiting list before the next request is
+ * made. A wrong prediction costs one rotation of the token.
  */
 
 import { Backoff } from "../../base/backoff.ts";
@@ -12,11 +16,14 @@ export class Announcements {
   /** When to send `want` next; Infinity if no request is waiting. */
   wantAt: Millis = Infinity;
   readonly #wantBackoff: Backoff;
-  /**
-   * Until this time, the token will probably arrive without a `want`, because other nodes are
-   * waiting for it too.
-   */
+  /** Until this time, the token will probably arrive without a `want`. */
   #tokenExpectedUntil: Millis = -Infinity;
+  /** When the lock was last released here. */
+  #releasedAt: Millis = -Infinity;
+  /** Whether the latest request came within `repeatMs` of a release. */
+  #isLooping = false;
+  /** Until this time, another request is predicted. */
+  #requestExpectedUntil: Millis = -Infinity;
   /** When to send `hello` next, if the node is in no view. */
   helloAt: Millis;
 
@@ -29,6 +36,18 @@ export class Announcements {
   lockRequested(now: Millis): void {
     this.wantAt = Math.max(now, this.#tokenExpectedUntil);
     this.#wantBackoff.reset();
+    this.#isLooping = now < this.#releasedAt + this.#timing.repeatMs;
+    this.#requestExpectedUntil = -Infinity;
+  }
+
+  lockReleased(now: Millis): void {
+    this.#releasedAt = now;
+    if (this.#isLooping) this.#requestExpectedUntil = now + this.#timing.repeatMs;
+  }
+
+  /** Returns whether the lock will probably be requested here before the token has gone around. */
+  expectsRequest(now: Millis): boolean {
+    return now < this.#requestExpectedUntil;
   }
 
   /** Called when the token has arrived, or no request is waiting. */
@@ -37,11 +56,14 @@ export class Announcements {
   }
 
   /**
-   * Called after passing the token on. If other nodes are waiting for the token, it will return
-   * soon.
+   * Called after passing the token on. It will return if this node expects a request, and may
+   * return soon if other nodes are waiting.
    */
   tokenPassed(areOthersWaiting: boolean, isWaiting: boolean, now: Millis): void {
-    if (areOthersWaiting) this.#tokenExpectedUntil = now + this.#timing.rotationMs;
+    const { wantFirstMs, rotationMs } = this.#timing;
+    if (this.expectsRequest(now)) this.#tokenExpectedUntil = now + wantFirstMs;
+    else this.#tokenExpectedUntil = areOthersWaiting ? now + rotationMs : -Infinity;
+    this.#requestExpectedUntil = -Infinity;
     if (isWaiting) this.wantAt = now + this.#wantBackoff.delayMs;
   }
 

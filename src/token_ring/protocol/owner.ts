@@ -175,14 +175,14 @@ export class TokenOwner {
     return null;
   }
 
-  /** Passes the token on. If there is no other member, returns the token, which stays here. */
-  pass({ view, to }: NextHop, now: Millis): Token | null {
+  /**
+   * Passes the token on. If there is no other member, returns the token, which stays here.
+   *
+   * @param wantsItBack Whether to add this node to the token's waiting list.
+   */
+  pass({ view, to }: NextHop, wantsItBack: boolean, now: Millis): Token | null {
     const token = this.#token;
-    const waiting = this.#membership.waitingAmong(
-      view.members,
-      this.#grants.hasWaitingRequests,
-      now,
-    );
+    const waiting = this.#membership.waitingAmong(view.members, wantsItBack, now);
     const nextToken = { ...token, sequence: token.sequence + 1, view, waiting };
     if (to === null) return nextToken;
     this.#membership.clearTokenRequests(waiting);

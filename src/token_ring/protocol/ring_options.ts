@@ -145,6 +145,8 @@ export function computeRingTiming(leaseMs: Millis) {
      * high.
      */
     rotationMs: 10,
+    /** A request within this time of a release suggests that the user locks in a loop. */
+    repeatMs: 50,
     /** A token request (`want`) expires unless it is repeated within this time. */
     wantExpiryMs: 600,
   };

@@ -7,7 +7,7 @@
  * and its owner uses the lock only while it also holds a lease from a majority. The rules are in
  * `acceptor.ts` and `lease.ts`.
  *
- * - Getters: `deadline`, `status`, `listWait`, `hasListMajority`.
+ * - Getters: `deadline`, `status`, `isStarted`, `listWait`, `hasListMajority`.
  * - Network input: `receive`, `onOtherList`, `onOlderRing`.
  * - Input from the disk: `addStoppedMachine`.
  * - User commands: `start`, `lock`, `unlock`, `leave`.
@@ -157,15 +157,17 @@ export class TokenRing {
     return Math.min(
       deadline,
       tokenDeadline,
-      this.#isStarted ? this.#announcements.wantAt : Infinity,
+      this.isStarted ? this.#announcements.wantAt : Infinity,
       this.#membership.isMember || this.#isLeaving ? Infinity : this.#announcements.helloAt,
     );
   }
 
   get status(): TokenRingStatus {
+    const { epoch, sequence } = this.#location.latestVersion;
     return {
-      isStarted: this.#isStarted,
-      ...this.#location.latestVersion,
+      isStarted: this.isStarted,
+      epoch,
+      sequence,
       view: this.#membership.view,
       owner: this.#location.owner,
       fence: this.#grants.fence ?? this.#location.fence,
@@ -188,7 +190,8 @@ export class TokenRing {
     return this.#listChange.hasMajorityReported;
   }
 
-  get #isStarted(): boolean {
+  /** Whether a token is known to exist or has been requested. */
+  get isStarted(): boolean {
     // The epoch floor doesn't show that this ring has started, since it may come from another ring
     // on this machine.
     return this.#election.isStarted || this.#acceptor.vote.epoch > 0 ||
@@ -200,7 +203,7 @@ export class TokenRing {
   }
 
   get #mayCampaign(): boolean {
-    return this.#isStarted && !this.#isLeaving && !this.#grants.isInUse;
+    return this.isStarted && !this.#isLeaving && !this.#grants.isInUse;
   }
 
   // --- user commands
@@ -221,7 +224,10 @@ export class TokenRing {
   /** Releases the lock, or cancels a waiting request. */
   unlock(request: LockRequestId, now: Millis): void {
     const wasHolder = this.#grants.release(request);
-    if (wasHolder) this.#owner.holdUntil = now + this.#options.idleHoldMs;
+    if (wasHolder) {
+      this.#owner.holdUntil = now + this.#options.idleHoldMs;
+      this.#announcements.lockReleased(now);
+    }
     this.#advance(now);
   }
 
@@ -559,7 +565,7 @@ export class TokenRing {
     // A ring that was already running continues without a `start` command. A node that has just
     // seen the token waits for the next heartbeat.
     if (epochFloor > 0) this.#election.start(now);
-    if (this.#isStarted) this.#quorum.start(now);
+    if (this.isStarted) this.#quorum.start(now);
   }
 
   /** Takes ownership of a token that was received or created here. */
@@ -581,7 +587,8 @@ export class TokenRing {
 
   /** Passes the token on. Without other members, the token comes straight back. */
   #passToken(hop: NextHop, now: Millis): void {
-    const keptToken = this.#owner.pass(hop, now);
+    const wantsItBack = this.#grants.hasWaitingRequests || this.#announcements.expectsRequest(now);
+    const keptToken = this.#owner.pass(hop, wantsItBack, now);
     if (keptToken === null) {
       const areOthersWaiting = this.#location.handover!.token.waiting.length > 0;
       this.#election.resetTimer(now);
@@ -664,7 +671,7 @@ export class TokenRing {
     if (this.#location.here !== null || this.#hasLeft || this.#owner.isSteppingDown) return;
     const { incarnation, next } = this.#options;
     if (!this.#grants.hasWaitingRequests) this.#announcements.stopWanting();
-    else if (now >= this.#announcements.wantAt && this.#isStarted) {
+    else if (now >= this.#announcements.wantAt && this.isStarted) {
       this.#announcements.sentWant(now);
       this.#broadcast({ type: "want", incarnation, next });
     }

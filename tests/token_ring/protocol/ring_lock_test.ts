@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ProcessId } from "../../../src/base/process.ts";
+import type { Millis, ProcessId } from "../../../src/base/process.ts";
 import { fencingNumber, GRANTS_PER_EPOCH } from "../../../src/token_ring/protocol/messages.ts";
 import { safeLeaseMs } from "../../../src/token_ring/protocol/ring_options.ts";
 import { epochsOf, hold, LEASE_MS, startedRing } from "./started_ring.ts";
@@ -15,6 +15,54 @@ function relockForever(ring: VirtualRing, node: ProcessId, holdMs: number): void
   };
   look();
 }
+
+/** Makes every node lock in a loop until `endAt`, pausing briefly after each release. */
+function lockInLoops(ring: VirtualRing, endAt: Millis): void {
+  const loop = (node: ProcessId) => {
+    const request = ring.lock(node);
+    const look = () => {
+      if (!ring.isGranted(node, request)) return ring.after(0.5, look);
+      ring.unlock(node, request);
+      if (ring.now < endAt) ring.after(0.2, () => loop(node));
+    };
+    look();
+  };
+  for (const node of ring.running) loop(node);
+}
+
+Deno.test("nodes that lock in a loop take turns without requesting the token", () => {
+  for (const size of [2, 5, 20]) {
+    const ring = startedRing(size, 60_000);
+    lockInLoops(ring, Infinity);
+    ring.run(200);
+    const [wantsBefore, grantsBefore] = [ring.sent.get("want"), ring.grants.length];
+    ring.run(100);
+    const grants = ring.grants.slice(grantsBefore);
+    assert.equal(ring.sent.get("want"), wantsBefore);
+    assert.ok(grants.length >= 50, `${grants.length} grants`);
+    assert.deepEqual(grants, grants.map((_, i) => (grants[0]! + i) % size));
+  }
+});
+
+Deno.test("the token comes to rest within a rotation after the loops have ended", () => {
+  const ring = startedRing(5, 60_000);
+  lockInLoops(ring, ring.now + 100);
+  ring.run(1000);
+  const lastGrantAt = ring.of("granted").at(-1)!.at;
+  const idleHops = ring.of("arrived").filter(({ at }) => at > lastGrantAt).length;
+  assert.ok(idleHops <= 5, `${idleHops} hops`);
+});
+
+Deno.test("a node that locks only now and then doesn't get the token back", () => {
+  const ring = startedRing(3, 60_000);
+  const first = hold(ring, 1);
+  const second = ring.lock(2, 1);
+  ring.run(100);
+  ring.unlock(1, first);
+  ring.run(1000);
+  assert.ok(ring.isGranted(2, second));
+  assert.deepEqual(ring.owners, [2]);
+});
 
 Deno.test("a waiter's request wakes an idle ring: it has the lock within a rotation of hops", () => {
   for (const size of [1, 2, 5, 20]) {
