@@ -93,6 +93,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    clearTimeout(this.#flushTimer);
     this.flush();
   }
 
@@ -101,7 +102,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     if (this.terminal.json) {
       this.lines.text(`{"event":"token","value":${value},"epoch":${epoch}}\n`);
       if (now - this.#flushedAt >= FLUSH_INTERVAL_MS) this.flush();
-      else this.#flushTimer ??= setTimeout(() => this.flush(), FLUSH_INTERVAL_MS);
+      else this.#flushTimer ??= setTimeout(this.#onFlushTimer, FLUSH_INTERVAL_MS);
     } else if (now - this.#tokenPrintedAt >= TOKEN_PRINT_INTERVAL_MS) {
       this.#tokenPrintedAt = now;
       this.terminal.result(`Token ${value} ${this.terminal.dim(`(epoch ${epoch})`)}`);
@@ -136,9 +137,13 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     }
   }
 
-  protected override flush(): void {
-    clearTimeout(this.#flushTimer);
+  /** Other flushes leave the timer running, which costs less than setting it for each token. */
+  readonly #onFlushTimer = (): void => {
     this.#flushTimer = undefined;
+    this.flush();
+  };
+
+  protected override flush(): void {
     this.#flushedAt = performance.now();
     super.flush();
   }

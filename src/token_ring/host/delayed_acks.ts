@@ -11,8 +11,8 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { TokenAck } from "../protocol/messages.ts";
 
-/** A quarter of the token's retransmission timeout. */
-const ACK_DELAY_MS: Millis = 5;
+/** Half of the token's retransmission timeout. */
+const ACK_DELAY_MS: Millis = 10;
 
 type SendAck = (to: ProcessId, ack: TokenAck) => void;
 

@@ -300,7 +300,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   /** Whether a token is known to exist or has been requested. */
   get isStarted(): boolean {
-    return this.#ring.status.isStarted;
+    return this.#ring.isStarted;
   }
 
   /**
@@ -588,7 +588,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     if (this.#isClosed) return;
     input();
     this.#callbacks.runAll();
-    this.#socket.scheduleTurn();
+    if (this.needsTurn() || this.#ring.listWait !== null) this.#socket.scheduleTurn();
   }
 
   #emit(event: RingHostEvent): void {
