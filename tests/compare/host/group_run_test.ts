@@ -228,6 +228,15 @@ ioTest("planned faults are sent to the processes concerned", async () => {
   assert.deepEqual(events.map(({ type }) => type).sort(), ["cut", "stop"]);
 });
 
+ioTest("a peer that doesn't know --sequencer is named as the problem", async () => {
+  await using stack = new AsyncDisposableStack();
+  const peers = await open(stack, [(say) => say(PLAYS)]);
+  const { compared } = await run(peers, { order: "sequencer", sequencer: "auto" });
+  assert.deepEqual(compared.problems.map(({ reason }) => reason), [
+    "runs an older version of mpcomm, which doesn't support --sequencer",
+  ]);
+});
+
 ioTest("an excluded process isn't waited for once the others have finished", async () => {
   await using stack = new AsyncDisposableStack();
   const finish: PeerScript = async (say, { process }) => {

@@ -15,6 +15,7 @@ export interface StatusRow {
   readonly name: string;
   readonly state: string;
   readonly position: number | null;
+  readonly sequencer?: string;
   readonly waitingFor: readonly string[];
   readonly reason: string | null;
 }

@@ -25,6 +25,12 @@ Deno.test("forty groups keep what is promised whatever goes wrong", () => {
   for (let seed = 1; seed <= 40; seed++) MEMBER.real(seed);
 });
 
+Deno.test("groups keep what is promised while their sequencers move", () => {
+  for (let seed = 1; seed <= effort(15); seed++) {
+    MEMBER.runClean({ ...drawMemberRun(seed), order: "sequencer", sequencer: "mixed" });
+  }
+});
+
 MEMBER.testOtherSeeds(effort(10));
 MEMBER.testRepetition([1, 2, 3, 4]);
 

@@ -7,6 +7,7 @@ import {
   estimateDelays,
   latencyLowerBound,
   reportedLinks,
+  uniformFloors,
   withCommonLowerBound,
 } from "../../../src/multicast/report/latency_report.ts";
 import type { MulticastRunReport } from "../../../src/report/report_data.ts";
@@ -203,4 +204,12 @@ Deno.test("an estimated floor is the lowest of all runs, an emulated one each ru
     7,
     null,
   ]);
+});
+
+Deno.test("the floor of uniform delivery has a step for each sender, and needs all delays", () => {
+  const delays = [[null, 10, 100], [10, null, 90], [100, 90, null]];
+  assert.deepEqual(uniformFloors(delays, [0, 1, 2]), [90, 100, 180]);
+  assert.deepEqual(uniformFloors(delays, [2]), [180]);
+  assert.equal(uniformFloors(delays, []), null);
+  assert.equal(uniformFloors(delays.with(1, [10, null, null]), [0]), null);
 });

@@ -73,3 +73,12 @@ Deno.test("varying seeds pass as well", () => {
   const seed = firstSeed();
   for (const order of ORDERS) runSwarm(order, seed, effort(10));
 });
+
+Deno.test("the order sequencer keeps its guarantees under all faults while the sequencer moves", () => {
+  for (let seed = 1; seed <= effort(60); seed++) {
+    const result = simulateOrder({ ...drawOrderRun(seed, "sequencer"), sequencer: "mixed" });
+    const replay =
+      `mpcomm simulate order --seed ${seed} --order sequencer --sequencer mixed --swarm`;
+    assert.deepEqual(findViolations("sequencer", result), [], replay);
+  }
+});

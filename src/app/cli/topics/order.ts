@@ -62,8 +62,9 @@ export const blocks = [
     ],
     [
       "sequencer",
-      "The message, the position that process 0 assigns to it, and enough members having both " +
-      "to survive a crash. Every message waits for process 0, so its location matters.",
+      "The message, the position that the sequencer assigns to it, and enough members having " +
+      "both to survive a crash. The sequencer's location matters. It is process 0, unless " +
+      "--sequencer names another, or is 'auto' to choose by measured round trips.",
     ],
   ),
   heading("What is not guaranteed"),
@@ -76,7 +77,7 @@ export const blocks = [
     ["causal", "Order between concurrent messages."],
     [
       "sequencer",
-      "Progress without process 0: if it fails, the others wait until a new sequencer takes over.",
+      "Progress without the sequencer: if it fails, the others wait until a new one takes over.",
     ],
     [
       "lamport",

@@ -12,7 +12,7 @@
  * ```
  *
  * The appointment is part of the total order, so the members agree on the sequencer for the same
- * reason that they agree on the messages, whatever their preferences and whoever crashes.
+ * reason that they agree on the messages, despite crashes and differing preferences.
  *
  * All of these are `order` segments that older releases skip: positions outside the sequencer's
  * stream, or positions that name the sequencer. A report therefore also proves that its sender can

@@ -49,7 +49,8 @@ export class Peer implements ViewSyncOutbox {
     const self = { id, incarnation: 0, name: `p${id}`, host: "10.0.0.1", port };
     const { failureTimeoutMs, survivorsMayContinue } = world;
     const mayContinue = () => survivorsMayContinue;
-    const options = { order, fragmentBytes: () => 100, failureTimeoutMs, mayContinue };
+    const sequencer = world.preferenceOf(id);
+    const options = { order, sequencer, fragmentBytes: () => 100, failureTimeoutMs, mayContinue };
     this.group = new ViewSyncGroup(self, options, this);
   }
 
@@ -139,6 +140,8 @@ export class World {
   /** Decide whether a datagram arrives, and how long it takes. */
   filter: MessageFilter = () => true;
   delayOf: (from: Peer, to: Peer) => Millis = () => this.#random.between(1, 2);
+  /** Returns the option `sequencer` of the process that is being added. */
+  preferenceOf: (id: number) => string | undefined = () => undefined;
 
   constructor(
     readonly order: Order = "lamport",
