@@ -14,6 +14,7 @@ import {
   buildCommit,
   buildWorkingTree,
   hasCommand,
+  LAST_RELEASE,
   resolveCommit,
 } from "./against/build.ts";
 import { MIN_RUNS } from "./against/comparison.ts";
@@ -21,8 +22,6 @@ import { type Experiment, EXPERIMENTS } from "./against/experiments.ts";
 import { type FigureResult, runSeries, type Sample, type Side } from "./against/results.ts";
 import { Workspace } from "./against/workspace.ts";
 import { complain, table, write } from "./peers/output.ts";
-
-const LAST_RELEASE = "9f4620cf";
 
 /** A run takes a few seconds; after this long, it hangs. */
 const RUN_TIMEOUT_MS = 90_000;

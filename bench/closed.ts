@@ -93,7 +93,7 @@ function experimentsOf(systems: readonly string[]): Experiment[] {
     rows: [{ what: "acknowledgements/s", better: "higher" }],
     measure: async (isClosed) => [await acknowledgements(isClosed)],
   };
-  const ours = [ordered(mpcomm("lamport"), mpcomm("lamport", secretFile)), persistent];
+  const ours = [ordered(mpcomm("lamport"), mpcomm("lamport", { secretFile })), persistent];
   return [
     ...(systems.includes("mpcomm") ? ours : []),
     ...(systems.includes("corosync") ? [ordered(corosync(), corosync({ keyFile }))] : []),

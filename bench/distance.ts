@@ -5,7 +5,7 @@
  *
  * The systems (`tcp`, `mpcomm`, `corosync`, `jgroups`) run on emulated machines that are as far
  * apart as the first three regions of `aws-2020`, with an MTU of 1500. All start cold and multicast
- * for 12 s as fast as flow control allows. The emulated network's own CPU time limits plain TCP.
+ * for 12 s as fast as flow control allows.
  *
  * The cases in `peers/distance/cases.ts` measure mpcomm alone. Those that run `mpcomm lab` also work
  * without root. For each run of mpcomm, its paths and what limited them go to stderr.

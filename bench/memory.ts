@@ -14,6 +14,7 @@
 
 import { ORDERS } from "../src/base/process.ts";
 import { selfCommand } from "../src/os/self_command.ts";
+import { peakKiB } from "./peers/measurement.ts";
 import { write } from "./peers/output.ts";
 
 const POLL_MS = 100;
@@ -102,9 +103,8 @@ async function look(lab: number): Promise<Map<number, Peak>> {
     const [, id, role] = /^ *(\d+) .*?(?:main\.ts|mpcomm\S*) (\w+) /.exec(`${line} `) ?? [];
     if (role === undefined) continue;
     // The process may have ended since it was listed.
-    const status = await Deno.readTextFile(`/proc/${id}/status`).catch(() => "");
-    const kib = /^VmHWM:\s*(\d+) kB/m.exec(status)?.[1];
-    if (kib !== undefined) found.set(Number(id), { role, kib: Number(kib) });
+    const kib = await peakKiB(Number(id));
+    if (kib !== null) found.set(Number(id), { role, kib });
   }
   return found;
 }

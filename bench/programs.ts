@@ -6,7 +6,7 @@
  */
 
 import { parseArgs } from "node:util";
-import type { Result } from "./peers/measurement.ts";
+import type { Figure, Result } from "./peers/measurement.ts";
 import { MEASUREMENTS } from "./peers/measurements.ts";
 import { measureLab } from "./peers/mpcomm.ts";
 import { complain, medianAndRange, table } from "./peers/output.ts";
@@ -29,7 +29,7 @@ for (let run = 1; run <= Number(values.runs); run++) {
 
 const throughProgram = (figure: keyof Report) =>
   medianAndRange(reports.map((each) => each[figure]));
-const withoutProgram = (figure: keyof Result) => medianAndRange(bare.map((each) => each[figure]));
+const withoutProgram = (figure: Figure) => medianAndRange(bare.map((each) => each[figure]));
 table(["", "through a program", "without a program"], [
   ["latency p50, µs", throughProgram("p50"), withoutProgram("p50Us")],
   ["latency p99, µs", throughProgram("p99"), withoutProgram("p99Us")],

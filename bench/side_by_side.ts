@@ -14,7 +14,7 @@
 import { parseArgs } from "node:util";
 import { installed } from "./peers/installed.ts";
 import { enterNamespaces } from "./peers/machines/machines.ts";
-import { type Measurement, median, type Outcome, type Result } from "./peers/measurement.ts";
+import { type Figure, type Measurement, median, type Outcome } from "./peers/measurement.ts";
 import { MEASUREMENTS as BY_NAME } from "./peers/measurements.ts";
 import { DEFAULT_BUNDLE_BYTES, PACKET_BUNDLE_BYTES } from "./peers/machines/jgroups.ts";
 import { corosync, jgroups, mpcomm } from "./peers/ordered/contenders.ts";
@@ -35,7 +35,7 @@ const MEASUREMENTS: readonly Measurement[] = Object.values(BY_NAME);
 interface Row {
   readonly measurement: Measurement;
   readonly unit: string;
-  readonly figure: keyof Result;
+  readonly figure: Figure;
   readonly better: Better;
 }
 

@@ -1,12 +1,16 @@
 /**
- * Builds the executables that are compared, each with its own `deno task compile`, outside the
- * repository.
+ * Builds the executables that are compared, each with its own `deno task compile`. Builds of
+ * commits are kept in `dist/commits`.
  */
 
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { UsageError } from "../../scripts/command_line.ts";
+import { missing } from "../peers/measurement.ts";
 import { CommandError, type Workspace } from "./workspace.ts";
+
+/** The commit of the last release. */
+export const LAST_RELEASE = "9f4620cf";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -33,17 +37,22 @@ export async function resolveCommit(workspace: Workspace, revision: string): Pro
 
 /** Builds the working tree, uncommitted changes included. */
 export function buildWorkingTree(workspace: Workspace): Promise<Build> {
-  return compile(workspace, "today", ROOT);
+  return compile(workspace, "today", ROOT, join(workspace.folder, "today"));
 }
 
-/** Builds a commit from an exported copy. */
+/** Builds a commit from an exported copy, unless this version of Deno has built it before. */
 export async function buildCommit(workspace: Workspace, commit: string): Promise<Build> {
-  const source = join(workspace.folder, "source");
+  const folder = join(ROOT, "dist", "commits", `${commit}-deno-${Deno.version.deno}`);
+  const executable = join(folder, "start");
+  if ((await missing([], [executable])).length === 0) {
+    return await unpack(workspace, commit, executable);
+  }
+  const source = join(workspace.folder, commit);
   const archive = `${source}.tar`;
   await Deno.mkdir(source);
   await workspace.run("git", ["-C", ROOT, "archive", "--output", archive, commit], TIMEOUT);
   await workspace.run("tar", ["-xf", archive, "-C", source], TIMEOUT);
-  return await compile(workspace, commit, source);
+  return await compile(workspace, commit, source, folder);
 }
 
 /** Whether a build knows a subcommand, such as "simulate order". */
@@ -61,8 +70,12 @@ export async function hasCommand(
   }
 }
 
-async function compile(workspace: Workspace, name: string, source: string): Promise<Build> {
-  const folder = join(workspace.folder, name);
+async function compile(
+  workspace: Workspace,
+  name: string,
+  source: string,
+  folder: string,
+): Promise<Build> {
   const product = join(folder, "mpcomm");
   const executable = join(folder, "start");
   // This kind contains the Deno that is running, so both builds get the same runtime, offline too.
@@ -70,11 +83,19 @@ async function compile(workspace: Workspace, name: string, source: string): Prom
   try {
     await workspace.run(Deno.execPath(), task, { ...TIMEOUT, cwd: source });
     await Deno.writeTextFile(executable, START_SCRIPT, { mode: 0o755 });
-    // The first start unpacks it.
-    await workspace.run(executable, ["--version"], TIMEOUT);
   } catch (error) {
     throw new Error(`building ${name} failed: ${(error as Error).message}`);
   }
+  return await unpack(workspace, name, executable);
+}
+
+/** Starts an executable once, because the first start unpacks it. */
+export async function unpack(
+  workspace: Workspace,
+  name: string,
+  executable: string,
+): Promise<Build> {
+  await workspace.run(executable, ["--version"], TIMEOUT);
   return { name, executable };
 }
 

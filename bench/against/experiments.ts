@@ -171,7 +171,10 @@ function runLab(executable: string, measurement: Measurement): Promise<Result> {
 }
 
 /** Times the whole command, because versions differ in what their own figures include. */
-async function secondsToSimulate(executable: string, options: readonly string[]): Promise<number> {
+export async function secondsToSimulate(
+  executable: string,
+  options: readonly string[],
+): Promise<number> {
   const since = performance.now();
   await runTool(executable, ["simulate", "order", "--seed", "1", "--quiet", ...options]);
   return (performance.now() - since) / 1000;

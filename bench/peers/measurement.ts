@@ -29,7 +29,12 @@ export interface Result {
    */
   readonly p50Us: number;
   readonly p99Us: number;
+  /** The most memory that a member has had; only known for mpcomm's peers on machines. */
+  readonly peakMiB?: number;
 }
+
+/** A figure that every system has. */
+export type Figure = "perSecond" | "p50Us" | "p99Us";
 
 /** `failed`: the reason is on stderr; `skipped`: it makes no sense with this setup. */
 export type Outcome = Result | "failed" | "skipped";
@@ -93,6 +98,13 @@ export async function runTool(command: string, args: readonly string[]): Promise
   const { success } = await new Deno.Command(command, { args: [...args], stderr: "inherit" })
     .output();
   if (!success) throw new Error(`${command} failed`);
+}
+
+/** The largest resident set that a process has had, in KiB; null if it has ended. Linux only. */
+export async function peakKiB(pid: number): Promise<number | null> {
+  const status = await Deno.readTextFile(`/proc/${pid}/status`).catch(() => "");
+  const kib = /^VmHWM:\s*(\d+) kB/m.exec(status)?.[1];
+  return kib === undefined ? null : Number(kib);
 }
 
 /** Which of some programs and files are not on this machine. */

@@ -28,7 +28,7 @@ async function start(
   order: string,
 ): Promise<Group> {
   const logOptions = (node: number) => ["--log", `${folder}/${node}.jsonl`];
-  const { peers, compare } = await startPeers(machines, members, logOptions);
+  const { peers, compare } = await startPeers(machines, members, { optionsOf: logOptions });
   const messages = intervalMs === 0 ? FULL_RATE_MESSAGES : Math.ceil(seconds * 1000 / intervalMs);
   const comparison = compare(...[
     ...["--order", order, "--messages", String(messages), "--payload", String(payloadBytes)],

@@ -25,7 +25,7 @@ let firstAt = NaN;
 let lastAt = NaN;
 await Promise.all([...connections.map(receive), send()]);
 const perSecond = bytes / payloadBytes * 1000 / (lastAt - firstAt);
-Deno.stdout.writeSync(new TextEncoder().encode(`{"node":${node},"perSecond":${perSecond}}\n`));
+Deno.stdout.writeSync(new TextEncoder().encode(`${JSON.stringify({ node, bytes, perSecond })}\n`));
 
 /** Connects to the members before this one, and waits for those behind it. */
 async function connect(): Promise<Deno.TcpConn[]> {

@@ -10,6 +10,9 @@ import type { Machines } from "./machines.ts";
 /** Over long distances they take 20 s. */
 const FAILURE_TIMEOUT_MS = 60_000;
 
+/** The most that corosync.conf(5) advises, with an MTU of 1500. */
+export const LARGEST_WINDOWS = "  window_size: 300\n  max_messages: 170";
+
 /** Departures from corosync's defaults. */
 export interface Cluster {
   /** Who is killed: a daemon, with which its client ends, or only a client. */
@@ -67,6 +70,8 @@ export async function startDaemons(
       env: { CLUSTER_KEY: keyFile },
     }).output();
     await Deno.writeFile(`${folder}/${node}.conf`, stdout);
+    // Unless the host has the name of its node, corosync looks up all names, which takes seconds.
+    if (!await machines.run(node, "hostname", [`n${node}`])) throw new Error("hostname failed");
     return machines.spawn(node, "corosync", ["-f", "-c", `${folder}/${node}.conf`]);
   }));
   for (const node of numbers) await joined(machines, node, members);

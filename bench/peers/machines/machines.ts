@@ -94,6 +94,21 @@ const BOOT = `
   exec cat
 `;
 
+/**
+ * Lets a corosync on each machine share one network: its clients find it through a socket file
+ * instead of an abstract socket. Debian keeps those files in /tmp.
+ */
+function sharedNetworkScript(machine: number): string {
+  return `
+    mount -t tmpfs tmpfs /tmp
+    mkdir /run/upper /run/work
+    mount -t overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work overlay /etc
+    mkdir -p /etc/libqb
+    touch /etc/libqb/force-filesystem-sockets
+    ip address add ${addressOf(machine)}/32 dev lo
+  `;
+}
+
 /** Some machines on one switch, numbered from 1. */
 export class Machines implements AsyncDisposable {
   readonly #machines: readonly Deno.ChildProcess[];
@@ -167,6 +182,19 @@ export class Machines implements AsyncDisposable {
     return all;
   }
 
+  /** Starts machines that share one loopback interface, like the processes of one host. */
+  static async startOnLoopback(count: number): Promise<Machines> {
+    const [host] = await boot(1);
+    await configure(host!, ["ip link set lo up"]);
+    const all = new Machines(await boot(count, host), host!, []);
+    for (let machine = 1; machine <= count; machine++) {
+      if (!await all.run(machine, "sh", ["-ec", sharedNetworkScript(machine)])) {
+        throw new Error("a machine could not share the loopback interface");
+      }
+    }
+    return all;
+  }
+
   async #configureInterfaces(): Promise<void> {
     for (const [i, machine] of this.#machines.entries()) {
       await configure(machine, [
@@ -215,10 +243,11 @@ export class Machines implements AsyncDisposable {
     return { tcpBytes: bytes[at]!, otherBytes: bytes[at + 1]! };
   }
 
-  /** What a machine has sent so far, with Ethernet headers. */
+  /** What a machine has sent so far, with Ethernet headers; on loopback, what all have sent. */
   async sent(machine: number): Promise<{ readonly bytes: number; readonly frames: number }> {
     const text = await Deno.readTextFile(`/proc/${this.#machines[machine - 1]!.pid}/net/dev`);
-    const counters = /eth0: *(.*)/.exec(text)![1]!.split(/ +/).map(Number);
+    const line = /eth0: *(.*)/.exec(text) ?? /lo: *(.*)/.exec(text);
+    const counters = line![1]!.split(/ +/).map(Number);
     return { bytes: counters[8]!, frames: counters[9]! };
   }
 
@@ -254,18 +283,19 @@ export class Machines implements AsyncDisposable {
   ): Deno.Command {
     const { pid } = this.#machines[machine - 1]!;
     return new Deno.Command("nsenter", {
-      args: ["--target", String(pid), "--mount", "--net", command, ...args],
+      args: ["--target", String(pid), "--mount", "--net", "--uts", command, ...args],
       stdin,
       stdout: "piped",
     });
   }
 }
 
-/** Starts processes that each hold a network namespace and a mount namespace. */
-async function boot(count: number): Promise<Deno.ChildProcess[]> {
+/** Starts processes that each hold namespaces of their own, but share the network of a `host`. */
+async function boot(count: number, host?: Deno.ChildProcess): Promise<Deno.ChildProcess[]> {
+  const network = host === undefined ? ["--net"] : ["nsenter", "--target", `${host.pid}`, "--net"];
   const machines = Array.from({ length: count }, () =>
     new Deno.Command("unshare", {
-      args: ["--mount", "--net", "sh", "-c", BOOT],
+      args: ["--mount", "--uts", ...network, "sh", "-c", BOOT],
       stdin: "piped",
       stdout: "piped",
     }).spawn());

@@ -4,6 +4,7 @@
  */
 
 import { selfCommand } from "../../../src/os/self_command.ts";
+import type { Launcher } from "../launcher.ts";
 import { linesOf } from "../persistent/lines.ts";
 import { addressOf, type Machines } from "./machines.ts";
 
@@ -14,17 +15,25 @@ export interface Peers {
   compare(...words: string[]): Program;
 }
 
-/** Starts a peer on each of the first machines, with some options of its own. All commands get `commonOptions`. */
+/** How the commands are started. */
+export interface PeerSetup {
+  /** Options for one peer. */
+  readonly optionsOf?: (node: number) => readonly string[];
+  /** Options for all commands. */
+  readonly commonOptions?: readonly string[];
+  readonly launch?: Launcher;
+}
+
+/** Starts a peer on each of the first machines. */
 export async function startPeers(
   machines: Machines,
   members: number,
-  optionsOf: (node: number) => readonly string[] = () => [],
-  commonOptions: readonly string[] = [],
+  { optionsOf = () => [], commonOptions = [], launch = selfCommand }: PeerSetup = {},
 ): Promise<Peers> {
   const server = members + 1;
   const manager = `${addressOf(server)}:5678`;
   const spawn = (machine: number, ...words: string[]) => {
-    const { command, args } = selfCommand([...words, ...commonOptions]);
+    const { command, args } = launch([...words, ...commonOptions]);
     return new Program(machines.spawn(machine, command, args));
   };
   await spawn(server, "manager", "--listen", manager, "--json", "--quiet").until("listening");

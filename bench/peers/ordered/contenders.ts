@@ -1,10 +1,12 @@
 /** The systems whose ordered multicast is compared. */
 
+import { selfCommand } from "../../../src/os/self_command.ts";
 import type { RunSummary } from "../../../src/report/run_event.ts";
+import type { Launcher } from "../launcher.ts";
 import { type Cluster, reportOf, startDaemons } from "../machines/corosync.ts";
 import { PACKET_BUNDLE_BYTES, startMembers } from "../machines/jgroups.ts";
 import { startPeers } from "../machines/mpcomm.ts";
-import { combine, type MemberResult } from "../measurement.ts";
+import { combine, type MemberResult, peakKiB } from "../measurement.ts";
 import { loadOptions, resultOf } from "../mpcomm.ts";
 import type { Contender } from "./course.ts";
 
@@ -13,7 +15,7 @@ import type { Contender } from "./course.ts";
  * real-time priority and starve their own clients if there are few cores, so they get normal
  * priority here.
  */
-export function corosync(options: Pick<Cluster, "keyFile"> = {}): Contender {
+export function corosync(options: Pick<Cluster, "keyFile" | "totem"> = {}): Contender {
   return {
     system: "corosync",
     setup: "normal priority",
@@ -58,22 +60,33 @@ export function jgroups(bundleBytes: number): Contender {
   };
 }
 
+/** Which mpcomm runs, and whether its group is closed. */
+interface MpcommSetup {
+  readonly secretFile?: string;
+  readonly launch?: Launcher;
+}
+
 /** `mpcomm peer` on each machine and `mpcomm compare`, with journals and checkers on. */
-export function mpcomm(order: "lamport" | "sequencer", secretFile?: string): Contender {
-  const secret = secretFile === undefined ? [] : ["--secret-file", secretFile];
+export function mpcomm(
+  order: "lamport" | "sequencer",
+  { secretFile, launch = selfCommand }: MpcommSetup = {},
+): Contender {
+  const commonOptions = secretFile === undefined ? [] : ["--secret-file", secretFile];
   return {
     system: "mpcomm",
     setup: order,
     // A lone sender would be the sequencer itself, whose messages have a shorter way.
     skips: ({ senders, members }) => order === "sequencer" && senders < members,
     async start(machines, _folder, members) {
-      const { compare } = await startPeers(machines, members, () => [], secret);
+      const { peers, compare } = await startPeers(machines, members, { commonOptions, launch });
       return async (measurement) => {
         const comparison = compare("--json", "--order", order, ...loadOptions(measurement));
         const summary = await comparison.until<RunSummary>("run");
         const { code } = await comparison.process.status;
         if (code !== 0) throw new Error(`compare exited with code ${code}`);
-        return resultOf(summary, measurement);
+        const peaks = await Promise.all(peers.map(({ process }) => peakKiB(process.pid)));
+        const peakMiB = Math.max(...peaks.map((kib) => kib ?? NaN)) / 1024;
+        return { ...resultOf(summary, measurement), peakMiB };
       };
     },
   };

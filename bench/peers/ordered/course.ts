@@ -60,12 +60,22 @@ async function warmUpAndRun(
   measurement: Measurement,
 ): Promise<Result> {
   for (let i = 0; i < WARM_UP_RUNS; i++) await within(TIMEOUT_MS, run(measurement));
+  const result = await runOnce(machines, run, measurement);
+  complain(`  ${measurement.name}: ${JSON.stringify(result)}`);
+  return result;
+}
+
+/** Runs a measurement with its loss. `frameBytes` is the mean size of the first member's frames. */
+export async function runOnce(
+  machines: Machines,
+  run: Run,
+  measurement: Measurement,
+): Promise<Result & { readonly frameBytes: number }> {
   await machines.dropIncoming(measurement.lossRate);
   const before = await machines.sent(1);
   const result = await within(TIMEOUT_MS, run(measurement));
   const after = await machines.sent(1);
   await machines.dropIncoming(0);
   const frameBytes = Math.round((after.bytes - before.bytes) / (after.frames - before.frames));
-  complain(`  ${measurement.name}: ${JSON.stringify({ ...result, frameBytes })}`);
-  return result;
+  return { ...result, frameBytes };
 }

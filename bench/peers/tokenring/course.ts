@@ -52,6 +52,12 @@ export async function measure(service: Service, sizes: Sizes): Promise<Measured>
   };
 }
 
+/** The grants a second under contention, without a warm-up. Stops the service. */
+export async function measureContention(service: Service, ms: Millis): Promise<number> {
+  await using running = service;
+  return await contend(running.clients, new Watch(), ms);
+}
+
 /** Grants to one client after the other, while nobody else waits. */
 async function grantTimes(
   clients: readonly Client[],

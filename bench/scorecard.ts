@@ -1,0 +1,179 @@
+/**
+ * Prints mpcomm's speed beside that of plain TCP, corosync, JGroups and earlier releases, and says
+ * which targets it meets. Needs root.
+ *
+ * `deno run -A bench/scorecard.ts [--runs N] [--only ROW,...]`
+ *
+ * It compiles the working tree, so mpcomm starts as it does for users. Each run of each system gets
+ * fresh processes and no warm-up, and the systems take turns. `scorecard/rows.ts` has the targets,
+ * and `scorecard/experiments.ts` the loads and configurations.
+ */
+
+import { resolve } from "node:path";
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+import { readOptions, runScript, UsageError } from "../scripts/command_line.ts";
+import {
+  type Build,
+  buildCommit,
+  buildWorkingTree,
+  LAST_RELEASE,
+  resolveCommit,
+  unpack,
+} from "./against/build.ts";
+import { Workspace } from "./against/workspace.ts";
+import { installed } from "./peers/installed.ts";
+import { whyNoMachines } from "./peers/machines/machines.ts";
+import { complain, table, write } from "./peers/output.ts";
+import { EXPERIMENTS } from "./scorecard/experiments.ts";
+import { allRows, type Row, type Trial } from "./scorecard/rows.ts";
+import { COLUMNS, nameOf, type Outcome, runTrials, scoreOf, trialsOf } from "./scorecard/scores.ts";
+
+/** A run takes less than half a minute; after this long, it hangs. */
+const RUN_TIMEOUT_MS = 90_000;
+
+/** In the first line of /proc/stat; see proc_stat(5). */
+const STEAL_FIELD = 8;
+const TICKS_PER_SECOND = 100;
+
+const EXPERIMENT_PROGRAM = fileURLToPath(new URL("scorecard/experiments.ts", import.meta.url));
+const NAMES = [...new Set(allRows([LAST_RELEASE]).map(({ name }) => name))];
+
+const HELP = `Usage: scorecard.ts [OPTIONS]
+
+Compares mpcomm with plain TCP, corosync, JGroups and earlier releases, from a cold start, and says
+which targets it meets. Needs root. The figures of each run go to stderr.
+
+  --runs N                       runs of each system (default: 5)
+  --only ROW,...                 measure only these rows
+  --executable FILE              measure this mpcomm (default: compile the working tree)
+  --memory-against REVISION,...  compare peak memory with these git revisions (default: ${LAST_RELEASE})
+  --no-offloads                  emulate networks without TSO, USO and GRO, for all systems
+
+Rows: ${NAMES.slice(0, 5).join(", ")},
+${NAMES.slice(5).join(", ")}
+
+Exit code 1 if a run failed or a system isn't installed. A missed target doesn't change it.`;
+
+interface Options {
+  readonly rows: readonly Row[];
+  readonly runs: number;
+  readonly executable: string | undefined;
+  readonly hasOffloads: boolean;
+}
+
+/** The builds by git revision; that of the working tree has none. */
+type Builds = ReadonlyMap<string | undefined, Build>;
+
+/** Returns null if the command line asks for help. */
+function parseOptions(args: readonly string[]): Options | null {
+  const values = readOptions(args, {
+    "runs": { type: "string", default: "5" },
+    "only": { type: "string", default: NAMES.join() },
+    "executable": { type: "string" },
+    "memory-against": { type: "string", default: LAST_RELEASE },
+    "no-offloads": { type: "boolean", default: false },
+    "help": { type: "boolean", short: "h" },
+  });
+  if (values.help) return null;
+  if (!/^[1-9]\d?$/.test(values.runs)) throw new UsageError("--runs must be between 1 and 99");
+  const only = values.only.split(",");
+  const unknown = only.find((name) => !NAMES.includes(name));
+  if (unknown !== undefined) {
+    throw new UsageError(`--only: "${unknown}" is not one of ${NAMES.join(", ")}`);
+  }
+  return {
+    rows: allRows(values["memory-against"].split(",")).filter(({ name }) => only.includes(name)),
+    runs: Number(values.runs),
+    executable: values.executable,
+    hasOffloads: !values["no-offloads"],
+  };
+}
+
+async function main(args: readonly string[]): Promise<number> {
+  const options = parseOptions(args);
+  if (options === null) {
+    write(HELP);
+    return 0;
+  }
+  const obstacle = await whyNoMachines();
+  if (obstacle !== null) throw new Error(obstacle);
+  const since = performance.now();
+  using workspace = new Workspace();
+  const trials = trialsOf(options.rows);
+  const systemOf = ({ experiment }: Trial) => EXPERIMENTS[experiment].system;
+  const systems = await installed([...new Set(trials.map(systemOf))]);
+  const builds = await buildAll(workspace, trials, options);
+  const outcomes = await runTrials(trials, options.runs, async (trial, run) => {
+    if (!systems.includes(systemOf(trial))) return "not installed";
+    const title = `run ${run} of ${options.runs}: ${nameOf(trial)}`;
+    return await runTrial(workspace, title, trial, builds.get(trial.revision)!, options);
+  });
+  const scores = options.rows.map((row) => scoreOf(row, outcomes));
+  table(COLUMNS, scores.map(({ cells }) => cells));
+  write(
+    `\nMedians and ranges; runs: ${options.runs}. A ratio is mpcomm's median divided by the reference's.`,
+  );
+  write(
+    `The emulated networks have an MTU of 1500, ${
+      options.hasOffloads ? "with" : "without"
+    } offloads.`,
+  );
+  complain(`took ${secondsSince(since)} s`);
+  return scores.every(({ isComplete }) => isComplete) ? 0 : 1;
+}
+
+async function buildAll(
+  workspace: Workspace,
+  trials: readonly Trial[],
+  { executable }: Options,
+): Promise<Builds> {
+  const builds = new Map<string | undefined, Build>();
+  for (const revision of new Set(trials.flatMap(({ revision }) => revision ?? []))) {
+    const commit = await resolveCommit(workspace, revision);
+    complain(`building ${commit}`);
+    builds.set(revision, await buildCommit(workspace, commit));
+  }
+  if (executable !== undefined) {
+    return builds.set(undefined, await unpack(workspace, "today", resolve(executable)));
+  }
+  complain("building the working tree");
+  return builds.set(undefined, await buildWorkingTree(workspace));
+}
+
+/** Runs a trial once, in a new process, and prints what became of it on stderr. */
+async function runTrial(
+  workspace: Workspace,
+  title: string,
+  { experiment }: Trial,
+  { executable }: Build,
+  { hasOffloads }: Options,
+): Promise<Outcome> {
+  const [since, stolenBefore] = [performance.now(), stolenSeconds()];
+  const report = (text: string) => {
+    const stolen = (stolenSeconds() - stolenBefore).toFixed(1);
+    complain(`${title} (${secondsSince(since)} s, steal time ${stolen} s): ${text}`);
+  };
+  const args = ["run", "--quiet", "-A", EXPERIMENT_PROGRAM, experiment, executable];
+  if (!hasOffloads) args.push("--no-offloads");
+  try {
+    const line = await workspace.run(Deno.execPath(), args, { timeoutMs: RUN_TIMEOUT_MS });
+    report(line.trim());
+    return JSON.parse(line);
+  } catch (error) {
+    report(`FAILED: ${(error as Error).message}`);
+    return "failed";
+  }
+}
+
+/** How long the hypervisor has withheld the CPUs from this machine, which inflates latencies. */
+function stolenSeconds(): number {
+  const ticks = Deno.readTextFileSync("/proc/stat").split(/\s+/)[STEAL_FIELD];
+  return Number(ticks) / TICKS_PER_SECOND;
+}
+
+function secondsSince(since: number): string {
+  return ((performance.now() - since) / 1000).toFixed(1);
+}
+
+if (import.meta.main) process.exitCode = await runScript("scorecard", () => main(Deno.args));

@@ -1,0 +1,263 @@
+/**
+ * What `scorecard.ts` measures. An experiment is one run of one system, in fresh processes and
+ * without a warm-up. It fails unless the order and the completeness of the deliveries are verified.
+ *
+ * As a program, it runs one experiment in namespaces of its own, and prints its figures as JSON:
+ * `deno run -A bench/scorecard/experiments.ts NAME EXECUTABLE [--no-offloads]`
+ */
+
+import { newSecret } from "../../src/net/secret_file.ts";
+import type { RunSummary } from "../../src/report/run_event.ts";
+import { secondsToSimulate } from "../against/experiments.ts";
+import { MEMBERS } from "../peers/distance/lab.ts";
+import { runMpcomm, runTcp, slowest, startRegions } from "../peers/distance/systems.ts";
+import { launcherOf } from "../peers/launcher.ts";
+import { LARGEST_WINDOWS, startCorosync } from "../peers/machines/corosync.ts";
+import type { Load } from "../peers/machines/group.ts";
+import {
+  DEFAULT_BUNDLE_BYTES,
+  PACKET_BUNDLE_BYTES,
+  startJgroups,
+} from "../peers/machines/jgroups.ts";
+import { enterNamespaces, FOLDER, Machines } from "../peers/machines/machines.ts";
+import type { Measurement, Result } from "../peers/measurement.ts";
+import { MEASUREMENTS } from "../peers/measurements.ts";
+import { measureLab } from "../peers/mpcomm.ts";
+import { corosync, jgroups, mpcomm } from "../peers/ordered/contenders.ts";
+import { type Contender, runOnce } from "../peers/ordered/course.ts";
+import { complain, write } from "../peers/output.ts";
+import { measureContention } from "../peers/tokenring/course.ts";
+import { mpcomm as ring } from "../peers/tokenring/mpcomm.ts";
+
+/** What came out of one run. Rates are per second, unless their names say otherwise. */
+export interface Figures extends Partial<Result> {
+  readonly p50Ms?: number;
+  readonly perMinute?: number;
+  /** Of plain TCP: how many messages of 64 B the same bytes are. */
+  readonly smallPerSecond?: number;
+}
+
+/** What all experiments get. */
+interface Setup {
+  /** The mpcomm to measure. */
+  readonly executable: string;
+  /** Whether the emulated networks have a network card's offloads. */
+  readonly hasOffloads: boolean;
+}
+
+/** One system with one configuration, network and load. */
+export interface Experiment {
+  readonly system: "mpcomm" | "tcp" | "corosync" | "jgroups";
+  /** The system and its configuration, for the table. */
+  readonly title: string;
+  measure(setup: Setup): Promise<Figures>;
+}
+
+/** Long enough for slow start not to dominate, with round trips of up to 180 ms. */
+const REGIONS_SECONDS = 8;
+const LOCK_MS = 2000;
+const SWARM_RUNS = 400;
+
+/** The numbers of messages keep the fastest system busy for more than a second on two cores. */
+const BRIDGE_LARGE = { ...MEASUREMENTS.large, messages: 45_000 };
+const BRIDGE_SMALL = { ...MEASUREMENTS.small, messages: 150_000 };
+const LOOPBACK_LARGE = { ...MEASUREMENTS.large, messages: 60_000 };
+const LOOPBACK_SIX = { ...MEASUREMENTS.six, messages: 35_000 };
+
+/** Without it, knet starts with small packets, and needs a while to discover the MTU. */
+const LOOPBACK_MTU = "  knet_mtu: 65535";
+
+/**
+ * All experiments. Where `distance.ts` and `side_by_side.ts` find one configuration of a system
+ * several times faster than the other, only that one runs.
+ */
+export const EXPERIMENTS = {
+  "regions-1000": mpcommOverRegions(1000),
+  "regions-64": mpcommOverRegions(64),
+  "regions-tcp": {
+    system: "tcp",
+    title: "plain TCP",
+    measure: (setup) =>
+      overRegions(setup, 1000, async (machines, load) => {
+        const perSecond = Math.min(...await runTcp(machines, load, load.members));
+        // Its members write and read 64 KiB at a time, whatever the size of a message.
+        return { perSecond, smallPerSecond: perSecond * load.payloadBytes / 64 };
+      }),
+  },
+  "regions-corosync": {
+    system: "corosync",
+    title: "corosync, largest windows",
+    measure: (setup) =>
+      overRegions(setup, 1000, async (machines, load) => {
+        const group = await startCorosync(machines, FOLDER, load, { totem: LARGEST_WINDOWS });
+        return { perSecond: await slowest(group) };
+      }),
+  },
+  "regions-jgroups": {
+    system: "jgroups",
+    title: "JGroups, bundles of 64 kB",
+    measure: (setup) =>
+      overRegions(setup, 1000, async (machines, load) => {
+        const group = await startJgroups(machines, FOLDER, load, DEFAULT_BUNDLE_BYTES);
+        return { perSecond: await slowest(group) };
+      }),
+  },
+  "bridge-1000": mpcommOnBridge(BRIDGE_LARGE, "open"),
+  "bridge-1000-jgroups": {
+    system: "jgroups",
+    title: "JGroups, bundles of 64 kB",
+    measure: (setup) => onBridge(setup, jgroups(DEFAULT_BUNDLE_BYTES), BRIDGE_LARGE),
+  },
+  "bridge-64": mpcommOnBridge(BRIDGE_SMALL, "open"),
+  "bridge-64-closed": mpcommOnBridge(BRIDGE_SMALL, "closed"),
+  "loopback-1000": mpcommOnLoopback(LOOPBACK_LARGE),
+  "loopback-1000-corosync": corosyncOnLoopback(LOOPBACK_LARGE, "default"),
+  "loopback-1000-corosync-windows": corosyncOnLoopback(LOOPBACK_LARGE, "largest"),
+  "loopback-64": mpcommOnLoopback(LOOPBACK_SIX),
+  "loopback-64-corosync": corosyncOnLoopback(LOOPBACK_SIX, "default"),
+  "loopback-64-corosync-windows": corosyncOnLoopback(LOOPBACK_SIX, "largest"),
+  "latency": mpcommOnBridge(MEASUREMENTS.one, "open"),
+  "latency-closed": mpcommOnBridge(MEASUREMENTS.one, "closed"),
+  "latency-corosync": corosyncOnBridge(MEASUREMENTS.one),
+  "latency-jgroups": {
+    system: "jgroups",
+    title: "JGroups, no bundling",
+    measure: (setup) => onBridge(setup, jgroups(PACKET_BUNDLE_BYTES), MEASUREMENTS.one),
+  },
+  "loss": mpcommOnBridge(MEASUREMENTS.lossy, "open"),
+  "loss-corosync": corosyncOnBridge(MEASUREMENTS.lossy),
+  "lock": {
+    system: "mpcomm",
+    title: "mpcomm",
+    async measure({ executable }) {
+      const service = await ring(launcherOf(executable)).start!(
+        await Deno.makeTempDir({ dir: FOLDER }),
+      );
+      return { perSecond: await measureContention(service, LOCK_MS) };
+    },
+  },
+  "swarm": {
+    system: "mpcomm",
+    title: "mpcomm",
+    async measure({ executable }) {
+      const seconds = await secondsToSimulate(executable, ["--swarm", "--runs", `${SWARM_RUNS}`]);
+      return { perMinute: 60 * SWARM_RUNS / seconds };
+    },
+  },
+  "last-delivery": { system: "mpcomm", title: "mpcomm", measure: lastDelivery },
+} as const satisfies Readonly<Record<string, Experiment>>;
+
+/** The name of an experiment. */
+export type ExperimentName = keyof typeof EXPERIMENTS;
+
+function mpcommOverRegions(payloadBytes: number): Experiment {
+  return {
+    system: "mpcomm",
+    title: "mpcomm",
+    measure: (setup) =>
+      overRegions(setup, payloadBytes, async (machines, load) => {
+        const summary = await runMpcomm(machines, load, launcherOf(setup.executable));
+        return { perSecond: summary.deliveredPerSecond ?? NaN };
+      }),
+  };
+}
+
+function mpcommOnBridge(measurement: Measurement, group: "open" | "closed"): Experiment {
+  return {
+    system: "mpcomm",
+    title: `mpcomm, ${group}`,
+    async measure(setup) {
+      const launch = launcherOf(setup.executable);
+      const secretFile = `${FOLDER}/group.key`;
+      await Deno.writeTextFile(secretFile, newSecret(null), { mode: 0o600 });
+      const contender = mpcomm("lamport", group === "closed" ? { launch, secretFile } : { launch });
+      return await onBridge(setup, contender, measurement);
+    },
+  };
+}
+
+function corosyncOnBridge(measurement: Measurement): Experiment {
+  return {
+    system: "corosync",
+    title: "corosync",
+    measure: (setup) => onBridge(setup, corosync(), measurement),
+  };
+}
+
+function mpcommOnLoopback(measurement: Measurement): Experiment {
+  return {
+    system: "mpcomm",
+    title: "mpcomm",
+    measure: ({ executable }) => measureLab(measurement, { launch: launcherOf(executable) }),
+  };
+}
+
+function corosyncOnLoopback(measurement: Measurement, windows: "default" | "largest"): Experiment {
+  const totem = windows === "largest" ? `${LOOPBACK_MTU}\n${LARGEST_WINDOWS}` : LOOPBACK_MTU;
+  return {
+    system: "corosync",
+    title: `corosync, ${windows} windows`,
+    async measure() {
+      await using machines = await Machines.startOnLoopback(measurement.members);
+      const run = await corosync({ totem }).start(machines, FOLDER, measurement.members);
+      return await runOnce(machines, run, measurement);
+    },
+  };
+}
+
+async function overRegions(
+  { hasOffloads }: Setup,
+  payloadBytes: number,
+  measure: (machines: Machines, load: Load) => Promise<Figures>,
+): Promise<Figures> {
+  await using machines = await startRegions(FOLDER);
+  if (!hasOffloads) await machines.disableOffloads();
+  const load = { members: MEMBERS, payloadBytes, seconds: REGIONS_SECONDS, intervalMs: 0 };
+  return await measure(machines, load);
+}
+
+async function onBridge(
+  { hasOffloads }: Setup,
+  contender: Contender,
+  measurement: Measurement,
+): Promise<Figures> {
+  // The extra machine is for systems that need a process to start the run.
+  await using machines = await Machines.startOnBridge(measurement.members + 1);
+  if (!hasOffloads) await machines.disableOffloads();
+  const run = await contender.start(machines, FOLDER, measurement.members);
+  return await runOnce(machines, run, measurement);
+}
+
+/** The default lab, which has six processes in six regions, with the best place for the sequencer. */
+async function lastDelivery({ executable }: Setup): Promise<Figures> {
+  const { code, stdout } = await new Deno.Command(executable, {
+    args: [
+      ...["lab", "--json", "--quiet", "--topology", "aws-2020", "--seed", "1"],
+      ...["--order", "sequencer", "--sequencer", "auto"],
+    ],
+    stderr: "inherit",
+  }).output();
+  // The exit code is 0 only if all promised properties hold.
+  if (code !== 0) throw new Error(`lab exited with code ${code}`);
+  const summary: RunSummary = JSON.parse(new TextDecoder().decode(stdout));
+  return { p50Ms: summary.latencyMs?.p50 ?? NaN };
+}
+
+if (import.meta.main) {
+  const [name = "", executable, option] = Deno.args;
+  const hasOffloads = option !== "--no-offloads";
+  const argumentCount = hasOffloads ? 2 : 3;
+  if (!Object.hasOwn(EXPERIMENTS, name) || Deno.args.length !== argumentCount) {
+    complain("usage: experiments.ts NAME EXECUTABLE [--no-offloads]");
+    Deno.exit(2);
+  }
+  await enterNamespaces();
+  try {
+    const experiment: Experiment = EXPERIMENTS[name as ExperimentName];
+    write(JSON.stringify(await experiment.measure({ executable: executable!, hasOffloads })));
+    Deno.exit(0);
+  } catch (error) {
+    complain((error as Error).message);
+    Deno.exit(1);
+  }
+}

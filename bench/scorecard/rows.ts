@@ -1,0 +1,140 @@
+/** The rows of the scorecard: what is compared with what, and the targets. */
+
+import { LAST_RELEASE } from "../against/build.ts";
+import type { Better } from "../peers/output.ts";
+import type { ExperimentName, Figures } from "./experiments.ts";
+
+/** The commit whose lock is the reference. */
+const FIRST_RELEASE = "b6ae84b";
+
+/** An experiment with one build. Rows that name the same trial share its runs. */
+export interface Trial {
+  readonly experiment: ExperimentName;
+  /** A git revision; by default, the working tree. */
+  readonly revision?: string;
+}
+
+/** A trial that mpcomm is compared with. */
+export interface Reference extends Trial {
+  /** By default, the row's figure. */
+  readonly figure?: keyof Figures;
+}
+
+/** A bound for the ratio or, in a row without a reference, for the figure itself. */
+export type Target = readonly [relation: "over" | "under" | "at most", bound: number];
+
+/** A line of the table. Its ratio is mpcomm's median divided by the reference's. */
+export interface Row {
+  /** Its name for `--only`, which closely related rows share. */
+  readonly name: string;
+  readonly what: string;
+  readonly figure: keyof Figures;
+  readonly better: Better;
+  readonly ours: Trial;
+  /** The one with the best median counts. */
+  readonly references: readonly Reference[];
+  /** Null if the row is only for information. */
+  readonly target: Target | null;
+}
+
+/** What rows with different references have in common. */
+type Subject = Pick<Row, "name" | "what" | "figure" | "better" | "ours">;
+
+function rate(name: string, what: string, experiment: ExperimentName): Subject {
+  return { name, what, figure: "perSecond", better: "higher", ours: { experiment } };
+}
+
+function latency(
+  name: string,
+  what: string,
+  experiment: ExperimentName,
+  percentile: "p50" | "p99",
+): Subject {
+  return {
+    name,
+    what: `${what}: ${percentile}, µs`,
+    figure: `${percentile}Us`,
+    better: "lower",
+    ours: { experiment },
+  };
+}
+
+function row(subject: Subject, target: Target | null, ...references: Reference[]): Row {
+  return { ...subject, references, target };
+}
+
+const REGIONS_LARGE = rate(
+  "regions-1000",
+  "three hosts, `aws-2020`, 1000 B: messages/s",
+  "regions-1000",
+);
+const REGIONS_SMALL = rate("regions-64", "three hosts, `aws-2020`, 64 B: messages/s", "regions-64");
+const BRIDGE = rate("bridge", "three hosts on a bridge, 1000 B: messages/s", "bridge-1000");
+const LOOPBACK_LARGE = rate("loopback-1000", "loopback, 3 × 1000 B: messages/s", "loopback-1000");
+const LOOPBACK_SMALL = rate("loopback-64", "loopback, 6 × 64 B: messages/s", "loopback-64");
+const P50 = latency("latency", "one message at a time", "latency", "p50");
+const P99 = latency("latency", "one message at a time", "latency", "p99");
+const LOSS = latency("loss", "one message at a time from each, 1 % loss", "loss", "p50");
+const CLOSED_P50 = latency(
+  "closed",
+  "closed group, one message at a time",
+  "latency-closed",
+  "p50",
+);
+const CLOSED_RATE = rate("closed", "closed group, 64 B: messages/s", "bridge-64-closed");
+const LOCK = rate("lock", "lock: sections/s", "lock");
+const SWARM: Subject = {
+  ...rate("swarm", "`simulate order --swarm`: runs/min", "swarm"),
+  figure: "perMinute",
+};
+const LAST_DELIVERY: Subject = {
+  name: "last-delivery",
+  what: "last delivery over `aws-2020`, six regions, `--sequencer auto`: p50, ms",
+  figure: "p50Ms",
+  better: "lower",
+  ours: { experiment: "last-delivery" },
+};
+const MEMORY: Subject = {
+  name: "memory",
+  what: "peak memory of a peer on the bridge, 1000 B: MiB",
+  figure: "peakMiB",
+  better: "lower",
+  ours: { experiment: "bridge-1000" },
+};
+
+/** All rows, with one for the peak memory against each of these git revisions. */
+export function allRows(memoryRevisions: readonly string[]): Row[] {
+  return [
+    row(REGIONS_LARGE, ["over", 0.8], { experiment: "regions-tcp" }),
+    row(REGIONS_LARGE, ["over", 2], { experiment: "regions-corosync" }),
+    row(REGIONS_LARGE, null, { experiment: "regions-jgroups" }),
+    row(REGIONS_SMALL, ["over", 0.5], { experiment: "regions-tcp", figure: "smallPerSecond" }),
+    row(BRIDGE, ["over", 3], { experiment: "bridge-1000", revision: LAST_RELEASE }),
+    row(BRIDGE, null, { experiment: "bridge-1000-jgroups" }),
+    row(
+      LOOPBACK_LARGE,
+      ["over", 2],
+      { experiment: "loopback-1000-corosync" },
+      { experiment: "loopback-1000-corosync-windows" },
+    ),
+    row(
+      LOOPBACK_SMALL,
+      ["over", 2.5],
+      { experiment: "loopback-64-corosync" },
+      { experiment: "loopback-64-corosync-windows" },
+    ),
+    row(P50, ["under", 0.8], { experiment: "latency-corosync" }),
+    row(P99, ["under", 1.5], { experiment: "latency-corosync" }),
+    row(P50, null, { experiment: "latency-jgroups" }),
+    row(P99, null, { experiment: "latency-jgroups" }),
+    row(LOSS, ["under", 1.2], { experiment: "loss-corosync" }),
+    row(CLOSED_P50, ["under", 1.2], { experiment: "latency" }),
+    row(CLOSED_RATE, ["over", 0.92], { experiment: "bridge-64" }),
+    row(LOCK, ["over", 1.2], { experiment: "lock", revision: FIRST_RELEASE }),
+    row(SWARM, ["over", 4], { experiment: "swarm", revision: LAST_RELEASE }),
+    row(LAST_DELIVERY, ["under", 145]),
+    ...memoryRevisions.map((revision) =>
+      row(MEMORY, ["at most", 1], { experiment: "bridge-1000", revision })
+    ),
+  ];
+}

@@ -1,0 +1,114 @@
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+import { EXPERIMENTS } from "../../bench/scorecard/experiments.ts";
+import { allRows } from "../../bench/scorecard/rows.ts";
+import {
+  nameOf,
+  type Outcome,
+  runTrials,
+  scoreOf,
+  trialsOf,
+} from "../../bench/scorecard/scores.ts";
+import { ioTest } from "../permissions.ts";
+
+const ROWS = allRows(["9f4620cf"]);
+
+/** Scores the first row with this name. The cells leave out the row's description. */
+function score(name: string, outcomes: Record<string, Outcome[]>) {
+  const row = ROWS.find((each) => each.name === name)!;
+  const { cells, isComplete } = scoreOf(row, new Map(Object.entries(outcomes)));
+  return { line: cells.slice(1).join(" | "), isComplete };
+}
+
+function rates(...values: number[]): Outcome[] {
+  return values.map((perSecond) => ({ perSecond }));
+}
+
+Deno.test("a row compares mpcomm's median with that of the best configuration", () => {
+  const outcomes = {
+    "loopback-1000": rates(90, 30, 60),
+    "loopback-1000-corosync": rates(10, 99, 20),
+    "loopback-1000-corosync-windows": rates(25, 24, 26),
+  };
+  assert.deepEqual(score("loopback-1000", outcomes), {
+    line: "60 (30-90) | corosync, largest windows | 25 (24-26) | 2.40 | over 2 | yes",
+    isComplete: true,
+  });
+});
+
+Deno.test("a ratio of times is below 1 if mpcomm is faster", () => {
+  const line = (p50Us: number) =>
+    score("latency", { "latency": [{ p50Us }], "latency-corosync": [{ p50Us: 100 }] }).line;
+  assert.equal(line(70), "70 | corosync | 100 | 0.70 | under 0.8 | yes");
+  assert.equal(line(80), "80 | corosync | 100 | 0.80 | under 0.8 | **no**");
+});
+
+Deno.test("without a reference, the target is for the figure itself", () => {
+  const line = (p50Ms: number) => score("last-delivery", { "last-delivery": [{ p50Ms }] }).line;
+  assert.equal(line(140), "140 | - | - | - | under 145 | yes");
+  assert.equal(line(170), "170 | - | - | - | under 145 | **no**");
+});
+
+Deno.test("peak memory may stay the same, but not grow", () => {
+  const line = (peakMiB: number) =>
+    score("memory", { "bridge-1000": [{ peakMiB }], "bridge-1000 of 9f4620cf": [{ peakMiB: 100 }] })
+      .line;
+  assert.equal(line(100), "100 | `9f4620cf` | 100 | 1.00 | at most 1 | yes");
+  assert.equal(line(101), "101 | `9f4620cf` | 100 | 1.01 | at most 1 | **no**");
+});
+
+Deno.test("a run that fails or lacks its figure is shown, and leaves the row without a verdict", () => {
+  for (const bad of ["failed", {}, { perSecond: NaN }, { perSecond: 0 }] as const) {
+    assert.deepEqual(
+      score("lock", { "lock": [...rates(9), bad], "lock of b6ae84b": rates(3, 3) }),
+      {
+        line: "9, failed runs: 1 | `b6ae84b` | 3 (3-3) | 3.00 | over 1.2 | **incomplete**",
+        isComplete: false,
+      },
+    );
+  }
+});
+
+Deno.test("a configuration that failed is shown beside the best one", () => {
+  const { line } = score("loopback-64", {
+    "loopback-64": rates(90),
+    "loopback-64-corosync": ["failed"],
+    "loopback-64-corosync-windows": rates(30),
+  });
+  assert.match(line, /30; corosync, default windows: failed runs: 1 .* \*\*incomplete\*\*$/);
+});
+
+Deno.test("a system that isn't installed is shown", () => {
+  assert.deepEqual(score("loss", { "loss": [{ p50Us: 5 }], "loss-corosync": ["not installed"] }), {
+    line: "5 | corosync | not installed | - | under 1.2 | **incomplete**",
+    isComplete: false,
+  });
+});
+
+Deno.test("rows share their trials, which take turns in alternating directions", async () => {
+  const trials = trialsOf(ROWS.filter(({ name }) => name === "latency"));
+  const turns: string[] = [];
+  const outcomes = await runTrials(trials, 2, (trial, run) => {
+    turns.push(nameOf(trial));
+    return Promise.resolve({ p50Us: run });
+  });
+  const names = ["latency", "latency-corosync", "latency-jgroups"];
+  assert.deepEqual(turns, [...names, ...names.toReversed()]);
+  assert.deepEqual(outcomes.get("latency"), [{ p50Us: 1 }, { p50Us: 2 }]);
+});
+
+Deno.test("every experiment belongs to a row", () => {
+  const used = new Set(trialsOf(ROWS).map(({ experiment }) => experiment));
+  assert.deepEqual(used, new Set(Object.keys(EXPERIMENTS)));
+});
+
+ioTest("an unknown row or a bad number of runs is wrong usage", async () => {
+  const program = fileURLToPath(new URL("../../bench/scorecard.ts", import.meta.url));
+  for (const args of [["--only", "lock,other"], ["--runs", "0"]]) {
+    const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+      args: ["run", "--quiet", "-A", program, ...args],
+    }).output();
+    assert.deepEqual([code, stdout.length], [2, 0]);
+    assert.ok(new TextDecoder().decode(stderr).startsWith(`scorecard: ${args[0]}`));
+  }
+});
