@@ -159,7 +159,7 @@ export async function loadWasmSodium(): Promise<Aead | null> {
     const sodium: SodiumModule = await instantiate({ getRandomValue });
     return sodium._sodium_init() >= 0 ? wrapWasmSodium(sodium) : null;
   } catch {
-    // WebAssembly reserves gigabytes of address space, which `ulimit -v` may deny.
+    // V8 runs without WebAssembly (`--jitless`), or cannot allocate its memory.
     return null;
   }
 }
