@@ -31,6 +31,12 @@ const MIN_DELAY_MS: Millis = 1;
  */
 export const MAX_ACK_DELAY_MS: Millis = 25;
 
+/**
+ * After this many delayed acknowledgements, the round trips are measured again. A process that only
+ * receives would otherwise rely on the handshake's samples, which include start-up time.
+ */
+const DELAYS_BEFORE_REMEASURING = 16;
+
 /** The receiver's acknowledgement timer. */
 export class AckTimer {
   /**
@@ -39,6 +45,8 @@ export class AckTimer {
    */
   readonly maxAckDelayMs: Millis;
   #deadline: Millis = Infinity;
+  /** How many acknowledgements were delayed by a fraction of the round trip. */
+  #delayedCount = 0;
 
   constructor(maxAckDelayMs: Millis) {
     this.maxAckDelayMs = maxAckDelayMs;
@@ -57,11 +65,15 @@ export class AckTimer {
   /**
    * Schedules the acknowledgement of a segment. `slowestRoundTripMs` is called only if needed, and
    * returns 0 if any round trip is unknown.
+   *
+   * @returns Whether the round trips should be measured again.
    */
-  schedule(now: Millis, slowestRoundTripMs: () => Millis): void {
-    if (this.#deadline !== Infinity) return;
+  schedule(now: Millis, slowestRoundTripMs: () => Millis): boolean {
+    if (this.#deadline !== Infinity) return false;
     this.#deadline = now +
       (this.maxAckDelayMs > 0 ? this.maxAckDelayMs : ackDelayMs(slowestRoundTripMs()));
+    if (this.maxAckDelayMs > 0 || this.#deadline === now) return false;
+    return ++this.#delayedCount === DELAYS_BEFORE_REMEASURING;
   }
 
   /** Makes an acknowledgement to all members due immediately. */

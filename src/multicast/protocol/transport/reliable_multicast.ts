@@ -388,7 +388,10 @@ export class ReliableMulticast {
     this.#hasNewAcks = true;
     this.#handler.accept(q, seq, time, kind, payload);
     this.#links[q]!.isAckPending = true;
-    this.#ackTimer.schedule(this.#now, this.#slowestRoundTripMs);
+    const shouldRemeasure = this.#ackTimer.schedule(this.#now, this.#slowestRoundTripMs);
+    if (shouldRemeasure && this.#outgoing.lastSentSeq === 0) {
+      for (const link of this.#links) link.needsRemeasuring = true;
+    }
   }
 
   /** The slowest round trip; 0 until all are measured. */

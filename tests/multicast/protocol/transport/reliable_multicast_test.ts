@@ -78,8 +78,12 @@ class Link {
   }
 
   /** A hello has measured the round trip. */
-  measure(ms: number): void {
-    this.#multicast.sampleRoundTrip(1, ms, ms / 2, 0);
+  measure(ms: number, now = 0): void {
+    this.#multicast.sampleRoundTrip(1, ms, ms / 2, now);
+  }
+
+  shouldMeasure(now: number): boolean {
+    return this.#multicast.shouldMeasure(1, now);
   }
 
   resume(now: number): void {
@@ -195,6 +199,29 @@ Deno.test("acknowledgements aren't delayed because the first hello was answered 
   link.receive(100, 1, 1);
   link.tick(100);
   assert.equal(link.sent.length, 1);
+});
+
+Deno.test("a process that only receives corrects the handshake's slow samples", () => {
+  const link = new Link();
+  link.measure(64);
+  const measuredAfter: number[] = [];
+  for (let seq = 1; seq <= 40; seq++) {
+    const now = 100 * seq;
+    const sentBefore = link.sent.length;
+    link.receive(now, seq, seq);
+    link.tick(now);
+    assert.equal(
+      link.sent.length > sentBefore,
+      seq > 16,
+      `is segment ${seq} acknowledged at once?`,
+    );
+    if (link.shouldMeasure(now)) {
+      measuredAfter.push(seq);
+      link.measure(1, now + 1);
+    }
+    link.tick(now + 2);
+  }
+  assert.deepEqual(measuredAfter, [16]);
 });
 
 Deno.test("no frame announces a segment that waits for the window", () => {
