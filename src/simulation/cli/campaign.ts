@@ -19,6 +19,7 @@ import { compareCosts } from "./compare_costs.ts";
 import { printCosts } from "./cost_table.ts";
 import { type FinishedRun, simulateRun } from "./finished_run.ts";
 import { loadBaselineCosts, readCosts } from "./reference_costs.ts";
+import { simulateBatch } from "./run_worker.ts";
 import { SAVED_RUN_FILE_KIND } from "./save_run.ts";
 import { SimulationTally } from "./simulation_tally.ts";
 import { WorkerPool } from "./worker_pool.ts";
@@ -86,8 +87,7 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
   failedRun: FinishedRun | null = null;
   lastRun: FinishedRun | null = null;
   /**
-   * The runs that the main thread simulated. They have full results, whereas workers send only
-   * summaries.
+   * The runs that have full results, whereas batches hold only summaries.
    */
   readonly #fullRuns = new WeakSet<FinishedRun>();
 
@@ -149,6 +149,7 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
     const getSeed = (i: number) => nthSeed(this.seed, i);
     using pool = new WorkerPool({ source, getSeed, runs: runCount, jobs, stop });
     while (await yielder.maybeYield()) {
+      if (await pool.workAhead((seeds) => simulateBatch(this.plan, seeds, yielder))) continue;
       const batch = pool.takeBatch();
       if (batch === undefined) {
         const seed = pool.claimSeed();

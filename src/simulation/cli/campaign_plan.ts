@@ -117,7 +117,7 @@ export interface RunCommandLine<Run extends FinishedRun> {
 export interface CampaignOptions {
   readonly seed?: number | undefined;
   readonly runs?: number | undefined;
-  /** The number of worker threads; one for each core by default. */
+  /** The number of simulating threads, including the main thread; one for each core by default. */
   readonly jobs?: number | undefined;
   /** Whether to print each run. */
   readonly each: boolean;

@@ -22,6 +22,8 @@ export interface RunResponse {
    * The error that aborted the batch, if any. `runs` holds the runs that finished before the error.
    */
   readonly error?: unknown;
+  /** The real time that the batch took. */
+  readonly elapsedMs: number;
 }
 
 /** The part of a worker's global scope that is used here. */
@@ -43,27 +45,36 @@ export function serveRuns<Data, Run extends FinishedRun>(
 ): void {
   const scope = globalThis as unknown as WorkerScope;
   if (scope.name !== WORKER_NAME) return;
-  scope.onmessage = async ({ data: { data, seeds } }) => {
-    scope.postMessage(await simulateAll(createPlan(data as Data), seeds));
-  };
-  // An empty response signals that the worker is ready.
-  scope.postMessage({ runs: [] });
-}
-
-async function simulateAll<Run extends FinishedRun>(
-  plan: CampaignPlan<Run>,
-  seeds: readonly number[],
-): Promise<RunResponse> {
-  const runs: FinishedRun[] = [];
   // Yield regularly: the main thread's `terminate` only takes effect when the worker yields.
   const yielder = new Yielder(new AbortController().signal, () => {});
+  // Serve one request at a time, because all runs count their hits in the same coverage points.
+  let served = Promise.resolve();
+  scope.onmessage = ({ data: { data, seeds } }) => {
+    served = served.then(async () => {
+      scope.postMessage(await simulateBatch(createPlan(data as Data), seeds, yielder));
+    });
+  };
+  // An empty response signals that the worker is ready.
+  scope.postMessage({ runs: [], elapsedMs: 0 });
+}
+
+/** Simulates and summarizes runs, until one throws or `yielder` interrupts them. */
+export async function simulateBatch<Run extends FinishedRun>(
+  plan: CampaignPlan<Run>,
+  seeds: readonly number[],
+  yielder: Yielder,
+): Promise<RunResponse> {
+  const runs: FinishedRun[] = [];
+  const startedAt = performance.now();
   try {
     for (const seed of seeds) {
-      runs.push(summarizeRun((await simulateRun(plan, plan.getRunOptions(seed), yielder))!));
+      const run = await simulateRun(plan, plan.getRunOptions(seed), yielder);
+      if (run === null) break;
+      runs.push(summarizeRun(run));
     }
-    return { runs };
+    return { runs, elapsedMs: performance.now() - startedAt };
   } catch (error) {
-    return { runs, error };
+    return { runs, error, elapsedMs: performance.now() - startedAt };
   }
 }
 

@@ -1,6 +1,7 @@
 /**
  * The worker pool of a campaign. Workers simulate runs ahead of the consumer, which receives them
- * in seed order.
+ * in seed order. The main thread simulates too instead of waiting: every thread compiles the
+ * simulator anew, which takes seconds.
  */
 
 import type { RunSource } from "./campaign_plan.ts";
@@ -16,22 +17,27 @@ const TARGET_BATCH_MS = 50;
 /** The maximum number of runs in a batch. */
 const MAX_BATCH_SIZE = 1000;
 /**
- * The maximum number of batches per worker that have been assigned but not yet taken by the
+ * The maximum number of batches that a worker has been sent but hasn't finished. They keep it busy
+ * while the main thread simulates and can't send more.
+ */
+const MAX_QUEUED_BATCHES = 4;
+/**
+ * The maximum number of batches per thread that have been assigned but not yet taken by the
  * consumer.
  */
-const MAX_PENDING_BATCHES = 4;
+const MAX_PENDING_BATCHES = 8;
 
 interface WorkerState {
   readonly worker: Worker;
-  /** The batch in progress; null if the worker is idle. */
-  batch: Batch | null;
+  /** The unfinished batches, oldest first. */
+  readonly batches: Batch[];
   /** Whether the worker has loaded its module. */
   isReady: boolean;
 }
 
 interface Batch extends PromiseWithResolvers<RunResponse> {
-  readonly size: number;
-  readonly startedAt: number;
+  readonly seeds: readonly number[];
+  isFinished: boolean;
 }
 
 /** The workers of one campaign. Disposing of the pool terminates them. */
@@ -39,14 +45,16 @@ export class WorkerPool implements Disposable {
   readonly #source: RunSource;
   readonly #getSeed: (i: number) => number;
   readonly #runCount: number;
-  readonly #maxWorkers: number;
+  readonly #jobs: number;
   readonly #stop: AbortSignal;
   readonly #startTimer: ReturnType<typeof setTimeout> | undefined;
   readonly #threads: WorkerState[] = [];
   /** The batches not yet taken, in seed order. */
   readonly #batches: Batch[] = [];
   readonly #onStop = () => {
-    for (const { batch } of this.#threads) batch?.resolve({ runs: [] });
+    for (const { batches } of this.#threads) {
+      for (const batch of batches) batch.resolve({ runs: [], elapsedMs: 0 });
+    }
   };
   /** The index of the first unassigned run. */
   #nextRunIndex = 0;
@@ -55,7 +63,7 @@ export class WorkerPool implements Disposable {
   /**
    * Starts the workers once the campaign has run for `WORKER_DELAY_MS`.
    *
-   * @param jobs The number of workers; with 1, the main thread does all the work.
+   * @param jobs The number of threads, including the main thread.
    * @param stop Resolves all pending batches when aborted.
    */
   constructor(
@@ -70,7 +78,7 @@ export class WorkerPool implements Disposable {
     this.#source = source;
     this.#getSeed = getSeed;
     this.#runCount = runs;
-    this.#maxWorkers = jobs;
+    this.#jobs = jobs;
     this.#stop = stop;
     this.#stop.addEventListener("abort", this.#onStop);
     if (jobs > 1 && runs > 1) {
@@ -78,16 +86,28 @@ export class WorkerPool implements Disposable {
     }
   }
 
-  /** Returns the next batch, or undefined if no worker has been assigned one. */
+  /**
+   * If the next batch isn't finished, lets the main thread simulate a later one. Returns whether it
+   * did so.
+   */
+  async workAhead(simulate: (seeds: readonly number[]) => Promise<RunResponse>): Promise<boolean> {
+    const [nextBatch] = this.#batches;
+    if (nextBatch === undefined || nextBatch.isFinished || !this.#mayAddBatch) return false;
+    const batch = this.#addBatch();
+    this.#finishBatch(batch, await simulate(batch.seeds));
+    return true;
+  }
+
+  /** Returns the next batch, or undefined if none has been assigned. */
   takeBatch(): Promise<RunResponse> | undefined {
     const batch = this.#batches.shift();
-    for (const thread of this.#threads) this.#assignBatch(thread);
+    for (const thread of this.#threads) this.#assignBatches(thread);
     return batch?.promise;
   }
 
   /** Reserves the next run for the main thread, and returns its seed; null if no run is left. */
   claimSeed(): number | null {
-    return this.#nextRunIndex < this.#runCount ? this.#getSeed(this.#nextRunIndex++) : null;
+    return this.#remainingCount > 0 ? this.#getSeed(this.#nextRunIndex++) : null;
   }
 
   [Symbol.dispose](): void {
@@ -97,11 +117,11 @@ export class WorkerPool implements Disposable {
   }
 
   #startWorkers(): void {
-    this.#batchSize = Math.ceil(this.#nextRunIndex * TARGET_BATCH_MS / WORKER_DELAY_MS);
-    const workerCount = Math.min(this.#maxWorkers, this.#runCount - this.#nextRunIndex);
+    this.#adaptBatchSize(this.#nextRunIndex, WORKER_DELAY_MS);
+    const workerCount = Math.min(this.#jobs - 1, this.#remainingCount);
     for (let i = 0; i < workerCount; i++) {
       const worker = new Worker(this.#source.module, { type: "module", name: WORKER_NAME });
-      const thread: WorkerState = { worker, batch: null, isReady: false };
+      const thread: WorkerState = { worker, batches: [], isReady: false };
       this.#threads.push(thread);
       worker.onmessage = ({ data }: MessageEvent<RunResponse>) => this.#onResponse(thread, data);
       worker.onerror = (event) => {
@@ -112,36 +132,61 @@ export class WorkerPool implements Disposable {
   }
 
   #onResponse(thread: WorkerState, response: RunResponse): void {
-    const { batch } = thread;
-    if (batch !== null) {
-      const scaleFactor = TARGET_BATCH_MS / (performance.now() - batch.startedAt);
-      this.#batchSize = Math.min(MAX_BATCH_SIZE, Math.max(1, Math.round(batch.size * scaleFactor)));
-      batch.resolve(response);
-    }
-    thread.batch = null;
+    const batch = thread.batches.shift();
+    if (batch !== undefined) this.#finishBatch(batch, response);
     thread.isReady = true;
-    this.#assignBatch(thread);
+    this.#assignBatches(thread);
   }
 
-  /** Assigns a batch to an idle worker, unless too many batches are already waiting. */
-  #assignBatch(thread: WorkerState): void {
-    const remaining = this.#runCount - this.#nextRunIndex;
-    const isTooFarAhead = this.#batches.length >= MAX_PENDING_BATCHES * this.#threads.length;
-    if (!thread.isReady || thread.batch !== null || remaining <= 0 || isTooFarAhead) return;
-    const size = Math.min(this.#batchSize, Math.ceil(remaining / this.#threads.length));
+  #assignBatches(thread: WorkerState): void {
+    while (thread.isReady && this.#mayAddBatch && thread.batches.length < this.#queueLimit) {
+      const batch = this.#addBatch();
+      thread.batches.push(batch);
+      const request: RunRequest = { data: this.#source.data, seeds: batch.seeds };
+      thread.worker.postMessage(request);
+    }
+  }
+
+  /** The number of unassigned runs. */
+  get #remainingCount(): number {
+    return this.#runCount - this.#nextRunIndex;
+  }
+
+  /** A worker's share of the remaining batches, so that no run waits while a thread is idle. */
+  get #queueLimit(): number {
+    return Math.min(MAX_QUEUED_BATCHES, this.#remainingCount / this.#jobs / this.#batchSize);
+  }
+
+  get #mayAddBatch(): boolean {
+    return this.#remainingCount > 0 && this.#batches.length < MAX_PENDING_BATCHES * this.#jobs;
+  }
+
+  #addBatch(): Batch {
+    const size = Math.min(this.#batchSize, Math.ceil(this.#remainingCount / this.#jobs));
     const seeds = Array.from({ length: size }, () => this.#getSeed(this.#nextRunIndex++));
-    thread.batch = { ...Promise.withResolvers(), size, startedAt: performance.now() };
-    this.#batches.push(thread.batch);
-    const request: RunRequest = { data: this.#source.data, seeds };
-    thread.worker.postMessage(request);
+    const batch: Batch = { ...Promise.withResolvers(), seeds, isFinished: false };
+    this.#batches.push(batch);
+    return batch;
+  }
+
+  #finishBatch(batch: Batch, response: RunResponse): void {
+    this.#adaptBatchSize(batch.seeds.length, response.elapsedMs);
+    batch.isFinished = true;
+    batch.resolve(response);
+  }
+
+  #adaptBatchSize(runCount: number, elapsedMs: number): void {
+    const size = Math.round(runCount * TARGET_BATCH_MS / elapsedMs);
+    this.#batchSize = Math.min(MAX_BATCH_SIZE, Math.max(1, size));
   }
 
   /**
-   * Fails the worker's batch. A worker that never started has no batch, so its failure only slows
+   * Fails the worker's batches. A worker that never started has no batch, so its failure only slows
    * the campaign down.
    */
   #onWorkerError(thread: WorkerState, reason: string): void {
     thread.isReady = false;
-    thread.batch?.resolve({ runs: [], error: new Error(`Worker thread failed: ${reason}`) });
+    const error = new Error(`Worker thread failed: ${reason}`);
+    for (const batch of thread.batches) batch.resolve({ runs: [], error, elapsedMs: 0 });
   }
 }
