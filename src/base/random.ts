@@ -70,7 +70,9 @@ export class Random {
     for (;;) {
       const sample = this.#generator.next();
       const result = sample % bound;
-      if (sample - result <= TWO_POW_32 - bound) return result;
+      // The shift changes no value. Without it V8 returns a float, and from then on boxes every field
+      // that has held one, such as a process number.
+      if (sample - result <= TWO_POW_32 - bound) return result >>> 0;
     }
   }
 
