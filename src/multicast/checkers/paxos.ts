@@ -218,11 +218,20 @@ function incarnationKey({ id, incarnation }: Member): string {
 }
 
 function isSameValue(a: Successor, b: Successor): boolean {
-  return a === b || serializeValue(a) === serializeValue(b);
+  return a.time === b.time && isSameList(a.cut, b.cut) && isSameList(a.joiners, b.joiners) &&
+    isSameList(a.left, b.left) && isSameList(a.members, b.members, isSameIncarnation);
 }
 
-function serializeValue({ members, joiners, left, cut, time }: Successor): string {
-  return [members.map(incarnationKey), joiners, left, cut, time].join(" ");
+function isSameIncarnation(a: Member, b: Member): boolean {
+  return a.id === b.id && a.incarnation === b.incarnation;
+}
+
+function isSameList<T>(
+  a: readonly T[],
+  b: readonly T[],
+  isSame: (a: T, b: T) => boolean = Object.is,
+): boolean {
+  return a.length === b.length && a.every((item, i) => isSame(item, b[i]!));
 }
 
 function describeProposal(ballot: number): string {
