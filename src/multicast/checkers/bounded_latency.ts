@@ -30,7 +30,7 @@ export function checkLatencyBounds(
   bounds: LatencyBounds,
   isReliable: boolean,
 ): LatencyBoundViolation | null {
-  if (bounds.faultFreePeriods.every(({ from, to }) => to - from <= bounds.maxDeliveryMs)) {
+  if (bounds.faultFreePeriods.every(({ since, until }) => until - since <= bounds.maxDeliveryMs)) {
     return null;
   }
   const processColumns = [...run.journals].map(([process, journal]) => ({
@@ -85,9 +85,9 @@ function findDeadline(
   faultFreePeriods: readonly FaultFreePeriod[],
   boundMs: Millis,
 ): Millis {
-  for (const { from, to } of faultFreePeriods) {
-    const dueAt = Math.max(startedAt, from) + boundMs;
-    if (dueAt < to) return dueAt;
+  for (const { since, until } of faultFreePeriods) {
+    const dueAt = Math.max(startedAt, since) + boundMs;
+    if (dueAt < until) return dueAt;
   }
   return Infinity;
 }
@@ -128,12 +128,14 @@ function findLateFinish(
   multicastTimesByProcess: readonly Millis[][],
   { faultFreePeriods, maxFinishMs }: LatencyBounds,
 ): string | null {
-  const { from, to } = faultFreePeriods.at(-1)!;
+  const { since, until } = faultFreePeriods.at(-1)!;
   // A process that never finishes is a liveness violation, which is reported separately.
   if (incomplete.size > 0) return null;
-  const startedAt = Math.max(from, ...multicastTimesByProcess.map((times) => times.at(-1) ?? 0));
-  if (to - startedAt <= maxFinishMs) return null;
-  return `the last process finished ${formatSeconds(to - startedAt)} after the last multicast, ` +
+  const startedAt = Math.max(since, ...multicastTimesByProcess.map((times) => times.at(-1) ?? 0));
+  if (until - startedAt <= maxFinishMs) return null;
+  return `the last process finished ${
+    formatSeconds(until - startedAt)
+  } after the last multicast, ` +
     "although there was no fault in that time, and the bound for this network is " +
     `${formatSeconds(maxFinishMs)}`;
 }

@@ -4,8 +4,8 @@ import type { Millis } from "../../base/process.ts";
 
 /** A period in which every datagram arrived and every process was running. */
 export interface FaultFreePeriod {
-  readonly from: Millis;
-  readonly to: Millis;
+  readonly since: Millis;
+  readonly until: Millis;
 }
 
 export interface LatencyBounds {

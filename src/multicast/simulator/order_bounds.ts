@@ -63,7 +63,7 @@ export class FaultFreeTracker {
   computeBounds(options: OrderSimulationOptions, now: Micros): LatencyBounds {
     const currentPeriod = this.#activeFaultCount > 0
       ? []
-      : [{ from: this.#periodStart / 1000, to: now / 1000 }];
+      : [{ since: this.#periodStart / 1000, until: now / 1000 }];
     const roundTripMs = 2 * this.#longestDelay / 1000;
     const { faults: { crashes }, silentCrashRate = 0 } = options;
     const crashDetectionMs = crashes > 0 && silentCrashRate > 0 ? NEW_MEMBER_GRACE_MS : 0;
@@ -81,7 +81,7 @@ export class FaultFreeTracker {
   /** Records the fault-free period that ends now, unless it is too short to check any bound. */
   #closePeriod(now: Micros): void {
     if (this.#activeFaultCount > 0 || now - this.#periodStart < RETRY_ALLOWANCE_MS * 1000) return;
-    this.#periods.push({ from: this.#periodStart / 1000, to: now / 1000 });
+    this.#periods.push({ since: this.#periodStart / 1000, until: now / 1000 });
   }
 }
 

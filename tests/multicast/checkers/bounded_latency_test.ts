@@ -16,7 +16,7 @@ function runWithLatency(latencyMs: number) {
 }
 
 const BOUNDS = {
-  faultFreePeriods: [{ from: 0, to: 10_000 }],
+  faultFreePeriods: [{ since: 0, until: 10_000 }],
   maxDeliveryMs: 2000,
   maxStartMs: 2000,
   maxFinishMs: 2000,
@@ -29,7 +29,7 @@ Deno.test("a delivery is late only after a long enough fault-free period", () =>
   assert.deepEqual(late.witnessEvents, [{ process: 1, position: 0, message: "0:1" }]);
   const interrupted = {
     ...BOUNDS,
-    faultFreePeriods: [{ from: 0, to: 2500 }, { from: 2600, to: 9000 }],
+    faultFreePeriods: [{ since: 0, until: 2500 }, { since: 2600, until: 9000 }],
   };
   assert.equal(checkLatencyBounds(runWithLatency(2500), interrupted, true), null);
   assert.equal(
