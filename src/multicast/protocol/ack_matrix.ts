@@ -31,6 +31,7 @@ export class AckMatrix {
    */
   readonly #pendingSeq: Float64Array;
   readonly #pendingClock: Float64Array;
+  readonly #scratchColumn: Uint32Array;
 
   constructor(self: ProcessId, groupSize: number) {
     this.#self = self;
@@ -40,6 +41,7 @@ export class AckMatrix {
     this.#completeTimes[self] = Infinity;
     this.#pendingSeq = new Float64Array(groupSize);
     this.#pendingClock = new Float64Array(groupSize);
+    this.#scratchColumn = new Uint32Array(groupSize);
   }
 
   /** This process's own row, which every frame carries. */
@@ -116,8 +118,9 @@ export class AckMatrix {
    * of two, either member may continue alone, so both must have it.
    */
   lastSafeSeq(p: ProcessId): number {
-    const sortedSeqs = Uint32Array.from(this.#rows, (row) => row[p]!).sort();
-    return sortedSeqs[this.#groupSize === 2 ? 0 : Math.floor(this.#groupSize / 2)]!;
+    const column = this.#scratchColumn;
+    for (let q = 0; q < column.length; q++) column[q] = this.#rows[q]![p]!;
+    return column.sort()[this.#groupSize === 2 ? 0 : Math.floor(this.#groupSize / 2)]!;
   }
 
   /** Returns the last segment of p that any member is known to have. */

@@ -150,10 +150,15 @@ export class SequencerOrdering implements Ordering {
 
   /** Returns the last segment of each process that has unsequenced segments. */
   #unsequencedPositions(): [ProcessId, number][] {
-    const { self } = this.#context;
-    return this.#holdback.flatMap(({ count, lastSeq }, p) =>
-      p === self || count === 0 || lastSeq === this.#lastSequencedSeqs[p] ? [] : [[p, lastSeq]]
-    );
+    const { self, size } = this.#context;
+    const positions: [ProcessId, number][] = [];
+    for (let p = 0; p < size; p++) {
+      const { count, lastSeq } = this.#holdback[p]!;
+      if (p !== self && count > 0 && lastSeq !== this.#lastSequencedSeqs[p]) {
+        positions.push([p, lastSeq]);
+      }
+    }
+    return positions;
   }
 
   /** Follows the sequencer's stream, as far as its segments have been received and are safe. */
