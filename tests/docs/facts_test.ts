@@ -42,7 +42,7 @@ const NOT_PROMISED: Readonly<Record<string, readonly string[]>> = {
   none: ["or order: it is plain UDP"],
   fifo: ["between senders: an answer may arrive before its question"],
   causal: ["between concurrent messages"],
-  sequencer: ["without process 0: if it fails, the others wait until a new sequencer takes over"],
+  sequencer: ["without the sequencer: if it fails, the others wait until a new one takes over"],
   lamport: ["while a member is silent: the others wait until it returns or is excluded"],
 };
 

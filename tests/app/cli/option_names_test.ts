@@ -18,6 +18,8 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "--out": ["DIR", "FILE"],
   // A simulation needs `off` to override what a seed has chosen.
   "--replace": ["", "SWITCH"],
+  // A simulation sets the preferences of all processes at once.
+  "--sequencer": ["NAME|auto", "WHICH"],
   // Both take `60` and `2m`. The coordinator's help says SECONDS, as the assignment does.
   "--td": ["DURATION", "SECONDS"],
 };

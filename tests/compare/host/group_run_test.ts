@@ -230,7 +230,7 @@ ioTest("planned faults are sent to the processes concerned", async () => {
 
 ioTest("a peer that doesn't know --sequencer is named as the problem", async () => {
   await using stack = new AsyncDisposableStack();
-  const peers = await open(stack, [(say) => say(PLAYS)]);
+  const peers = await open(stack, [async (say) => void await say(PLAYS)]);
   const { compared } = await run(peers, { order: "sequencer", sequencer: "auto" });
   assert.deepEqual(compared.problems.map(({ reason }) => reason), [
     "runs an older version of mpcomm, which doesn't support --sequencer",
