@@ -4,8 +4,7 @@
  *
  * `deno run -A bench/closed.ts [--runs 3] [--only corosync,mpcomm]`
  *
- * Ordered multicast runs as in `side_by_side.ts`, with an MTU of 1500. Loopback would be unfair,
- * because closed groups use larger datagrams there than open ones.
+ * Ordered multicast runs as in `side_by_side.ts`, with an MTU of 1500.
  */
 
 import { parseArgs } from "node:util";

@@ -56,13 +56,13 @@ export interface Experiment {
 /** Long enough for slow start not to dominate, with round trips of up to 180 ms. */
 const REGIONS_SECONDS = 8;
 const LOCK_MS = 2000;
-const SWARM_RUNS = 400;
+const SWARM_RUNS = 300;
 
 /** The numbers of messages keep the fastest system busy for more than a second on two cores. */
-const BRIDGE_LARGE = { ...MEASUREMENTS.large, messages: 45_000 };
-const BRIDGE_SMALL = { ...MEASUREMENTS.small, messages: 150_000 };
+const BRIDGE_LARGE = { ...MEASUREMENTS.large, messages: 35_000 };
+const BRIDGE_SMALL = { ...MEASUREMENTS.small, messages: 120_000 };
 const LOOPBACK_LARGE = { ...MEASUREMENTS.large, messages: 60_000 };
-const LOOPBACK_SIX = { ...MEASUREMENTS.six, messages: 35_000 };
+const LOOPBACK_SIX = { ...MEASUREMENTS.six, messages: 30_000 };
 
 /** Without it, knet starts with small packets, and needs a while to discover the MTU. */
 const LOOPBACK_MTU = "  knet_mtu: 65535";
