@@ -16,6 +16,12 @@ import { type ByteSink, writeFully, writeFullyAsync } from "./write_fully.ts";
 /** The abort reason of {@linkcode Output.closed} when the terminal was closed. */
 export const HANG_UP = "the terminal is gone";
 
+/**
+ * A stderr with its own destination is written to at most this often. It carries no replies, so no
+ * program waits for it, and each write wakes its reader.
+ */
+const LOG_INTERVAL_MS: Millis = 50;
+
 const SIGHUP = 1;
 const SIGPIPE = 13;
 
@@ -152,10 +158,14 @@ export class Output {
     const existingQueue = this.#queues.get(sink);
     if (existingQueue !== undefined) return existingQueue;
     const [otherSinkQueue] = this.#queues.values();
+    const isLog = sink === this.#streams.stderr && this.#hasSharedDestination === false;
     // Share one queue if a reader may see both streams, to preserve their order.
     const queue = otherSinkQueue !== undefined && this.#hasSharedDestination !== false
       ? otherSinkQueue
-      : new OutputQueue((sink, bytes) => this.#writeToSink(sink, bytes));
+      : new OutputQueue(
+        (sink, bytes) => this.#writeToSink(sink, bytes),
+        isLog ? LOG_INTERVAL_MS : 0,
+      );
     this.#queues.set(sink, queue);
     return queue;
   }

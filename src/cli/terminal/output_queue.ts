@@ -39,6 +39,9 @@ interface Chunk {
 /** Writes chunks in order, one at a time. */
 export class OutputQueue {
   readonly #write: (sink: ByteSink, bytes: Uint8Array) => Promise<void>;
+  readonly #minIntervalMs: Millis;
+  /** When `#minIntervalMs` allows the next direct write. */
+  #nextWriteAt: Millis = 0;
   /** Chunks to write, and actions to run between them. */
   #entries: (Chunk | (() => void))[] = [];
   #isWriting = false;
@@ -57,9 +60,14 @@ export class OutputQueue {
   #writeCount = 0;
   #enqueueCount = 0;
 
-  /** `write` must not reject. */
-  constructor(write: (sink: ByteSink, bytes: Uint8Array) => Promise<void>) {
+  /**
+   * @param write Writes on the other thread, and must not reject.
+   * @param minIntervalMs The minimum time between two direct writes, unless a chunk is full or a
+   * caller is waiting for the queue to drain.
+   */
+  constructor(write: (sink: ByteSink, bytes: Uint8Array) => Promise<void>, minIntervalMs: Millis) {
     this.#write = write;
+    this.#minIntervalMs = minIntervalMs;
   }
 
   /** The number of queued bytes. */
@@ -119,7 +127,7 @@ export class OutputQueue {
     this.#isWriting = true;
     while (this.#entries.length > 0) {
       if (++this.#writeCount % WRITES_PER_PROBE === 0) this.#batchDelayMs ||= 1;
-      if (this.#wasDirect) await new Promise((resolve) => setImmediate(resolve));
+      if (this.#wasDirect) await this.#waitForDirectWrite();
       else if (this.#batchDelayMs > 0) await this.#waitForBatch();
       // Swap the array, because shifting entries off a long one takes quadratic time.
       const entries = this.#entries;
@@ -141,11 +149,22 @@ export class OutputQueue {
     this.#isWriting = false;
   }
 
-  async #waitForBatch(): Promise<void> {
-    const countBefore = this.#enqueueCount;
+  async #waitForDirectWrite(): Promise<void> {
+    if (this.#minIntervalMs === 0) return await new Promise((resolve) => setImmediate(resolve));
+    const delayMs = this.#nextWriteAt - performance.now();
+    if (delayMs > 0) await this.#delay(delayMs);
+    this.#nextWriteAt = performance.now() + this.#minIntervalMs;
+  }
+
+  async #delay(ms: Millis): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#cancelDelay = resolve;
-    await waitAtMost(this.#batchDelayMs, promise);
+    await waitAtMost(ms, promise);
+  }
+
+  async #waitForBatch(): Promise<void> {
+    const countBefore = this.#enqueueCount;
+    await this.#delay(this.#batchDelayMs);
     const newEnqueues = this.#enqueueCount - countBefore;
     if (newEnqueues === 0) this.#batchDelayMs = 0;
     else if (newEnqueues > 1) {

@@ -174,6 +174,22 @@ Deno.test("output stays in order when the reader runs out of room, and has room 
   assert.equal(streams.read.stdout, "one\ntwo\nthree\n");
 });
 
+Deno.test("rapid notices on a stderr of their own are batched, and a drain writes the rest", async () => {
+  const streams = new SlowStreams(false);
+  // The sink with room serves as stderr here.
+  const { stdin, stdout: stderr, stderr: stdout } = withRoom(streams, { bytes: Infinity });
+  const terminal = terminalOn({ stdin, stdout, stderr, isMerged: () => false });
+  const startedAt = performance.now();
+  for (let i = 0; i < 300; i++) {
+    terminal.notice("free");
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  await terminal.drain();
+  const maxWrites = 4 + (performance.now() - startedAt) / 25;
+  assert.ok(streams.sizes.length <= maxWrites, `${streams.sizes.length} writes`);
+  assert.equal(streams.read.stdout, "free\n".repeat(300));
+});
+
 for (const json of [true, false]) {
   const how = json ? "an event" : "a line";
   Deno.test(`with a full queue, lines are dropped, and ${how} reports how many`, async () => {
