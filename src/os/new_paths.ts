@@ -1,6 +1,5 @@
 /** Creates files and folders in a way that can be rolled back. */
 
-import { rmdirSync } from "node:fs";
 import { dirname, normalize } from "node:path";
 
 /**
@@ -72,7 +71,8 @@ function isMissing(path: string): boolean {
 
 function removeEmptyFolder(folder: string): void {
   try {
-    rmdirSync(folder);
+    // node:fs has rmdirSync, but loading it would slow down every start.
+    if (Deno.lstatSync(folder).isDirectory) Deno.removeSync(folder);
   } catch {
     // The folder isn't empty, or was never created.
   }
