@@ -48,7 +48,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
   printEvent(event: RingHostEvent, isWaiting: boolean): void {
     switch (event.type) {
       case "token":
-        return this.#printToken(event.value, event.epoch);
+        return this.#printToken(event.value, event.epoch, isWaiting);
       case "view":
         this.event({ event: "view", number: event.number, members: event.members });
         return this.notice(`In the ring: ${nameList(event.members)}`);
@@ -97,11 +97,12 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     this.flush();
   }
 
-  #printToken(value: number, epoch: number): void {
+  #printToken(value: number, epoch: number, isWaiting: boolean): void {
     const now = performance.now();
     if (this.terminal.json) {
       this.lines.text(`{"event":"token","value":${value},"epoch":${epoch}}\n`);
-      if (now - this.#flushedAt >= FLUSH_INTERVAL_MS) this.flush();
+      // If the user is waiting, a grant follows, and both go out in one write.
+      if (isWaiting || now - this.#flushedAt >= FLUSH_INTERVAL_MS) this.flush();
       else this.#flushTimer ??= setTimeout(this.#onFlushTimer, FLUSH_INTERVAL_MS);
     } else if (now - this.#tokenPrintedAt >= TOKEN_PRINT_INTERVAL_MS) {
       this.#tokenPrintedAt = now;

@@ -1,10 +1,11 @@
 /**
  * A fast path for encoding and decoding the ring's token, which is sent on every hop.
  *
- * A token differs from the previous one in three numbers, and its view hardly ever changes. So the
- * other bytes are kept as a template, to be copied when writing and compared when reading. Any
- * other datagram goes through the msgpack library and full validation, and only validated datagrams
- * become templates.
+ * A token differs from the previous one in three numbers. Its view hardly ever changes, and its
+ * waiting list stays the same both in an idle ring and under steady contention. So the other bytes
+ * are kept as a template, to be copied when writing and compared when reading. Any other datagram
+ * goes through the msgpack library and full validation, and only validated datagrams become
+ * templates.
  */
 
 import type { ProcessId } from "../../base/process.ts";
@@ -42,9 +43,10 @@ interface TokenTemplate {
   readonly from: ProcessId;
   readonly to: number;
   readonly view: RingView;
+  readonly waiting: readonly ProcessId[];
   /** The bytes up to and including the receiver's incarnation. */
   readonly head: Uint8Array;
-  /** The bytes from the `waiting` list, which is empty, to the end. */
+  /** The bytes from the `waiting` list to the end. */
   readonly tail: Uint8Array;
 }
 
@@ -63,16 +65,14 @@ export class RingTemplates {
   /** Writes a token to `target` at `offset`, and returns the offset after the token. */
   writeToken(message: TokenMessage, self: ProcessId, target: Uint8Array, offset: number): number {
     const { toIncarnation, token } = message;
-    const { epoch, sequence, grants, view } = token;
+    const { epoch, sequence, grants, view, waiting } = token;
     const template = this.#writeTemplate;
     if (
       template === null || template.view !== view || template.to !== toIncarnation ||
-      token.waiting.length > 0 || sequence > MAX_NUMBER
+      !isSameList(template.waiting, waiting) || sequence > MAX_NUMBER
     ) {
       const bytes = this.#encodeFully(message);
-      if (token.waiting.length === 0 && sequence <= MAX_NUMBER) {
-        this.#writeTemplate = createTokenTemplate(bytes, self, message);
-      }
+      if (sequence <= MAX_NUMBER) this.#writeTemplate = createTokenTemplate(bytes, self, message);
       target.set(bytes, offset);
       return offset + bytes.length;
     }
@@ -87,16 +87,14 @@ export class RingTemplates {
 
   /** Keeps a validated datagram as the template for reading. */
   rememberTemplate(bytes: Uint8Array, { from, message }: RingDatagram): void {
-    if (message.type === "token" && message.token.waiting.length === 0) {
-      this.#readTemplate = createTokenTemplate(bytes, from, message);
-    }
+    if (message.type === "token") this.#readTemplate = createTokenTemplate(bytes, from, message);
   }
 
   /** Reads a token that differs from the template only in its numbers, or returns null. */
   read(bytes: Uint8Array): RingDatagram | null {
     const template = this.#readTemplate;
     if (template === null || !matchesAt(bytes, template.head, 0)) return null;
-    const { head, tail, from, to: toIncarnation, view } = template;
+    const { head, tail, from, to: toIncarnation, view, waiting } = template;
     const end = bytes.length - tail.length;
     if (end < head.length || !matchesAt(bytes, tail, end)) return null;
     const reader = this.#reader.reset(bytes, head.length, end);
@@ -105,7 +103,7 @@ export class RingTemplates {
     const grants = reader.count();
     if (!reader.isDone || sequence > MAX_NUMBER) return null;
     if (epoch < 1 || epoch > MAX_EPOCH || grants > GRANTS_PER_EPOCH) return null;
-    const token: Token = { epoch, sequence, grants, view, waiting: [] };
+    const token: Token = { epoch, sequence, grants, view, waiting };
     return { from, message: { type: "token", toIncarnation, token } };
   }
 }
@@ -120,7 +118,12 @@ function createTokenTemplate(
   const head = bytes.slice(0, reader.position);
   for (let i = 0; i < VARYING_FIELD_COUNT; i++) reader.count();
   if (!reader.isOk) return null;
-  return { from, to: toIncarnation, view: token.view, head, tail: bytes.slice(reader.position) };
+  const { view, waiting } = token;
+  return { from, to: toIncarnation, view, waiting, head, tail: bytes.slice(reader.position) };
+}
+
+function isSameList(a: readonly ProcessId[], b: readonly ProcessId[]): boolean {
+  return a.length === b.length && a.every((node, i) => node === b[i]);
 }
 
 function matchesAt(bytes: Uint8Array, part: Uint8Array, offset: number): boolean {

@@ -29,6 +29,21 @@ for (const message of Object.values(RING_MESSAGES)) {
   });
 }
 
+Deno.test("a series of tokens is read as it was written, whether or not the waiting list changes", () => {
+  const [sender, receiver] = [0, 2].map((self) =>
+    new RingDatagramCodec({ group: GROUP, self, size: SIZE })
+  );
+  const lists = [[], [], [1, 2], [1, 2], [2, 1], [0, 1], [0, 1], [0], [], [0, 1, 2], [0, 1, 2]];
+  for (const [hop, waiting] of lists.entries()) {
+    const token = { ...RING_MESSAGES.token.token, sequence: 120 + hop, grants: 50 * hop, waiting };
+    const message = { ...RING_MESSAGES.token, token };
+    const bytes = sender!.encode(message);
+    const firstUse = new RingDatagramCodec({ group: GROUP, self: 0, size: SIZE });
+    assert.deepEqual(bytes, firstUse.encode(message));
+    assert.deepEqual(receiver!.decode(bytes), { from: 0, message });
+  }
+});
+
 Deno.test("the largest numbers and views of a ring are read as they were written", () => {
   const members = Array.from({ length: MAX_NODES }, (_, node) => ({
     node,
