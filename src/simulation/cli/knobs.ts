@@ -21,6 +21,7 @@ import {
   percentage,
 } from "../../cli/values/quantities.ts";
 import { valueParser } from "../../cli/values/value_parser.ts";
+import { parseDuration } from "../../os/parse_quantity.ts";
 import {
   HOUR_MS,
   type Knob,
@@ -31,6 +32,9 @@ import {
   type ValueOf,
   type ValueSyntax,
 } from "../simulator/knob.ts";
+
+/** Smaller numbers are printed with an exponent, which a duration must not have. */
+const NANOSECOND_MS = 1e-6;
 
 /** The part of a run that all simulators share. */
 interface AnyRun {
@@ -177,10 +181,21 @@ export class KnobSet<Run extends AnyRun> {
 
   /** Returns the command-line arguments that set the given knobs. */
   toArgs(options: OptionValues): string[] {
-    return [...this.#entries].flatMap(([flag, { parser }]) =>
-      options[flag] === undefined ? [] : [flag, parser.format(options[flag])]
+    return [...this.#entries].flatMap(([flag, entry]) =>
+      options[flag] === undefined ? [] : [flag, formatExactly(entry, options[flag])]
     );
   }
+}
+
+/**
+ * Formats a knob's value so that it reads back unchanged. Durations are usually rounded to the
+ * nanosecond, but the last bit of a computed one can change a run.
+ */
+function formatExactly({ knob: { kind }, parser }: KnobEntry, value: unknown): string {
+  const text = parser.format(value);
+  const isDuration = kind.type === "duration" || kind.type === "seconds";
+  if (!isDuration || typeof value !== "number" || parseDuration(text) === value) return text;
+  return value < NANOSECOND_MS ? text : `${value}ms`;
 }
 
 /**

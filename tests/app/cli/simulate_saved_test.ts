@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import type { Command } from "../../../src/cli/command.ts";
+import type { OutputOptions } from "../../../src/cli/options.ts";
 import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { planGossipCampaign } from "../../../src/gossip/cli/gossip_campaign.ts";
 import type { GossipSwarmOptions } from "../../../src/gossip/cli/gossip_knobs.ts";
@@ -16,6 +18,7 @@ import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
 import {
   findMinimalOptions,
   readAllOptions,
+  toOptionArgs,
 } from "../../../src/simulation/cli/run_command_line.ts";
 import { planRingCampaign } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { command as ringCommand } from "../../../src/token_ring/cli/simulate_tokenring_command.ts";
@@ -41,34 +44,34 @@ const CASES = [
   [GOSSIP, "greets-again", "--blind", "nodes"],
 ] as const;
 
-/** The plan of a swarm of each protocol. */
-const SWARMS = {
-  order: () => OrderPlan.from(parseOptions(orderCommand, ["--swarm"])),
-  path: () => planPathCampaign(parseOptions(pathCommand, ["--swarm"])),
-  member: () => planMemberCampaign(parseOptions(memberCommand, ["--swarm"])),
-  persistent: () => planPersistentCampaign(parseOptions(persistentCommand, ["--swarm"])),
-  tokenring: () => planRingCampaign(parseOptions(ringCommand, ["--swarm"])),
-  gossip: () => planGossipCampaign(parseOptions(gossipCommand, ["--swarm"]) as GossipSwarmOptions),
-};
-
-/** Whether the options of a run say all that its seed drew. */
-function checkStated<Run extends FinishedRun>(plan: CampaignPlan<Run>): void {
-  const { commandLine } = plan;
-  for (let seed = 0; seed < 40; seed++) {
-    const drawn = plan.getRunOptions(seed);
-    for (
-      const options of [readAllOptions(commandLine, drawn), findMinimalOptions(commandLine, drawn)]
-    ) {
-      assert.deepEqual(commandLine.plan(options).getRunOptions(seed), drawn);
-    }
-  }
-}
-
-for (const [name, plan] of Object.entries(SWARMS)) {
+/** Tests that a run's command line states exactly what its seed drew. */
+function testStated<Options extends OutputOptions, Run extends FinishedRun>(
+  name: string,
+  command: Command<Options>,
+  createPlan: (options: Options) => CampaignPlan<Run> | Promise<CampaignPlan<Run>>,
+): void {
   Deno.test(`options can state whatever a swarm of simulate ${name} draws`, async () => {
-    checkStated(await plan() as CampaignPlan<FinishedRun>);
+    const plan = await createPlan(parseOptions(command, ["--swarm"]));
+    const { commandLine } = plan;
+    for (let seed = 0; seed < 40; seed++) {
+      const drawn = plan.getRunOptions(seed);
+      const allOptions = readAllOptions(commandLine, drawn);
+      for (const options of [allOptions, findMinimalOptions(commandLine, drawn)]) {
+        assert.deepEqual(commandLine.plan(options).getRunOptions(seed), drawn);
+      }
+      const savedArgs = toOptionArgs(commandLine, allOptions).map((option) => option.join("="));
+      const replayPlan = await createPlan(parseOptions(command, savedArgs));
+      assert.deepEqual(replayPlan.getRunOptions(seed), drawn);
+    }
   });
 }
+
+testStated("order", orderCommand, (options) => OrderPlan.from(options));
+testStated("path", pathCommand, planPathCampaign);
+testStated("member", memberCommand, planMemberCampaign);
+testStated("persistent", persistentCommand, planPersistentCampaign);
+testStated("tokenring", ringCommand, planRingCampaign);
+testStated("gossip", gossipCommand, (options) => planGossipCampaign(options as GossipSwarmOptions));
 
 for (const [command, bug, other, sizeField] of CASES) {
   const name = command.words.slice(0, 2).join(" ");
@@ -109,6 +112,16 @@ for (const [command, bug, other, sizeField] of CASES) {
       }),
   );
 }
+
+ioTest(
+  "a saved run is repeated exactly if its seed drew a duration with a rounding error",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/run.json`;
+      await GOSSIP.run(`--seed 7 --save ${file}`);
+      assert.equal(only(await GOSSIP.run(`--replay ${file}`), "replayed").same, true);
+    }),
+);
 
 ioTest(
   "a run that goes another way than when it was saved says from when on",
