@@ -5,6 +5,7 @@
 
 import { setImmediate } from "node:timers";
 import { type Address, unmapHost } from "../base/address.ts";
+import type { Millis } from "../base/process.ts";
 import type { DatagramCipher } from "../codec/encryption/datagram_seal.ts";
 import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../codec/encryption/envelope.ts";
 import {
@@ -14,21 +15,13 @@ import {
   type Refusal,
 } from "./authenticator.ts";
 import { bind } from "./bind.ts";
+import { openDriver } from "./udp/open_driver.ts";
+import type { UdpDriver, UdpMode } from "./udp/udp_driver.ts";
 
 /**
- * Datagrams are received back to back into blocks of this size, and payloads are views of these
- * blocks. Nothing is copied, and a block is freed once none of its payloads is in use.
+ * While datagrams keep arriving, a receive loop lets timers and other input run at this interval.
  */
-const BLOCK_BYTES = 1024 * 1024;
-
-/** The largest UDP payload. A block needs this much free space to receive another datagram. */
-const MAX_RECEIVED_BYTES = 65_536;
-
-/**
- * A turn ends after this many datagrams even if more are waiting, so that timers and
- * acknowledgements aren't starved.
- */
-const MAX_DATAGRAMS_PER_TURN = 128;
+const YIELD_INTERVAL_MS: Millis = 1;
 
 /**
  * The maximum number of side sockets, which are additional sockets for receiving. If file
@@ -36,6 +29,9 @@ const MAX_DATAGRAMS_PER_TURN = 128;
  */
 const MAX_SIDE_SOCKETS = 7;
 const RESERVED_DESCRIPTORS = 4;
+
+/** A receive buffer of this size holds as much as all side sockets would with Linux's default. */
+const LARGE_RECEIVE_BUFFER_BYTES = (1 + MAX_SIDE_SOCKETS) * 212_992;
 
 /** With this many pending sends, the sender should back off. */
 const CONGESTED_PENDING_SENDS = 256;
@@ -69,19 +65,25 @@ export interface DatagramCounts {
   unsent: number;
 }
 
+/** An additional socket for receiving. */
+interface SideSocket {
+  readonly port: number;
+  readonly driver: UdpDriver;
+}
+
 export class DatagramSocket {
-  readonly #socket: Deno.DatagramConn;
+  readonly #driver: UdpDriver;
   readonly #handler: DatagramHandler;
   readonly #authenticator: Authenticator;
   /** Null in an open group. */
   readonly #cipher: DatagramCipher<Deno.NetAddr> | null;
   readonly #counts: DatagramCounts = { datagrams: 0, bytes: 0, unsent: 0 };
   readonly #receiveLoops: Promise<void>[];
-  #sideSockets: readonly Deno.DatagramConn[] = [];
+  #sideSockets: readonly SideSocket[] = [];
   #isClosed = false;
-  #pendingSends = 0;
   #isTurnScheduled = false;
-  #datagramsInTurn = 0;
+  /** Whether the handler has received a datagram that requires a turn. */
+  #needsTurn = false;
 
   /** The bound address, with the actual port. */
   readonly address: Address;
@@ -110,7 +112,7 @@ export class DatagramSocket {
     handler: DatagramHandler,
     authenticator: Authenticator,
   ) {
-    this.#socket = socket;
+    this.#driver = openDriver(socket, this.#onDatagram);
     this.#handler = handler;
     this.#authenticator = authenticator;
     this.#cipher =
@@ -118,11 +120,21 @@ export class DatagramSocket {
         null;
     const { hostname, port } = socket.addr as Deno.NetAddr;
     this.address = { host: hostname, port };
-    this.#receiveLoops = [this.#runReceiveLoop(socket)];
+    this.#receiveLoops = [this.#runReceiveLoop(this.#driver)];
   }
 
   get counts(): Readonly<DatagramCounts> {
-    return this.#counts;
+    return { ...this.#counts, unsent: this.#counts.unsent + this.#driver.failedSends };
+  }
+
+  /** Which system calls move the datagrams. */
+  get mode(): UdpMode {
+    return this.#driver.mode;
+  }
+
+  /** The size of the kernel's receive buffer, including its own overhead; null if unknown. */
+  get receiveBufferBytes(): number | null {
+    return this.#driver.receiveBufferBytes;
   }
 
   /** Returns the payload capacity of a datagram of this size, after the overhead of encryption. */
@@ -132,25 +144,28 @@ export class DatagramSocket {
 
   /** The ports of the side sockets. */
   get sidePorts(): readonly number[] {
-    return this.#sideSockets.map(({ addr }) => (addr as Deno.NetAddr).port);
+    return this.#sideSockets.map(({ port }) => port);
   }
 
   /**
    * Opens the side ports, unless they are open already: additional receive ports, each with its own
    * kernel buffer. Returns the port numbers. There may be fewer than `MAX_SIDE_SOCKETS` if file
-   * descriptors run out.
+   * descriptors run out, and there are none if the main port's buffer is large.
    */
   openSidePorts(): readonly number[] {
-    if (this.#sideSockets.length === 0 && !this.#isClosed) {
+    const isBufferLarge = (this.receiveBufferBytes ?? 0) >= LARGE_RECEIVE_BUFFER_BYTES;
+    if (this.#sideSockets.length === 0 && !this.#isClosed && !isBufferLarge) {
       this.#sideSockets = this.#openSideSockets();
-      for (const socket of this.#sideSockets) this.#receiveLoops.push(this.#runReceiveLoop(socket));
+      for (const { driver } of this.#sideSockets) {
+        this.#receiveLoops.push(this.#runReceiveLoop(driver));
+      }
     }
     return this.sidePorts;
   }
 
   /** Whether the sender should wait for another turn, because too many sends are pending. */
   get isCongested(): boolean {
-    return this.#pendingSends >= CONGESTED_PENDING_SENDS;
+    return this.#driver.pendingSends >= CONGESTED_PENDING_SENDS;
   }
 
   /**
@@ -175,23 +190,22 @@ export class DatagramSocket {
   }
 
   #transmit(bytes: Uint8Array, to: Deno.NetAddr): void {
-    if (this.#isClosed || this.#pendingSends >= MAX_PENDING_SENDS) {
+    if (this.#isClosed || this.#driver.pendingSends >= MAX_PENDING_SENDS) {
       this.#counts.unsent++;
       return;
     }
-    this.#pendingSends++;
     this.#counts.datagrams++;
     this.#counts.bytes += bytes.length;
-    this.#socket.send(bytes, to).then(this.#onSent, this.#onSendFailed);
+    this.#driver.send(bytes, to);
   }
 
   /** Sends a datagram from every port, so that stateful firewalls admit replies to each. */
   sendFromAllPorts(bytes: Uint8Array, to: Deno.NetAddr): void {
     this.send(bytes, to);
     if (this.#isClosed) return;
-    for (const socket of this.#sideSockets) {
+    for (const { driver } of this.#sideSockets) {
       const datagram = this.#encrypt(bytes, to);
-      if (datagram !== null) socket.send(datagram, to).catch(() => {});
+      if (datagram !== null) driver.send(datagram, to);
     }
   }
 
@@ -205,27 +219,31 @@ export class DatagramSocket {
   async close(): Promise<void> {
     if (!this.#isClosed) {
       this.#isClosed = true;
-      for (const socket of [this.#socket, ...this.#sideSockets]) socket.close();
+      this.#driver.close();
+      for (const { driver } of this.#sideSockets) driver.close();
     }
     await Promise.all(this.#receiveLoops);
   }
 
-  readonly #onSent = (): void => {
-    this.#pendingSends--;
-  };
-
-  readonly #onSendFailed = (): void => {
-    this.#pendingSends--;
-    this.#counts.unsent++;
-  };
+  /** Reads the waiting datagrams, and calls the handler's `endTurn` now. */
+  runTurn(): void {
+    if (!this.#isClosed) this.#driver.receiveWaiting();
+    this.#endTurn();
+  }
 
   readonly #onTurn = (): void => {
     this.#isTurnScheduled = false;
-    this.#datagramsInTurn = 0;
-    if (!this.#isClosed) this.#handler.endTurn();
+    this.runTurn();
   };
 
-  #openSideSockets(): Deno.DatagramConn[] {
+  #endTurn(): void {
+    if (this.#isClosed) return;
+    this.#needsTurn = false;
+    this.#handler.endTurn();
+    this.#driver.flush();
+  }
+
+  #openSideSockets(): SideSocket[] {
     const sockets: Deno.DatagramConn[] = [];
     const address = { transport: "udp", hostname: this.address.host, port: 0 } as const;
     try {
@@ -233,8 +251,17 @@ export class DatagramSocket {
     } catch {
       for (const socket of sockets.splice(-RESERVED_DESCRIPTORS)) socket.close();
     }
-    return sockets;
+    return sockets.map((socket) => ({
+      port: (socket.addr as Deno.NetAddr).port,
+      driver: openDriver(socket, this.#onDatagram),
+    }));
   }
+
+  readonly #onDatagram = (bytes: Uint8Array, from: Deno.NetAddr): void => {
+    if (this.#isClosed) return;
+    this.#handleDatagram(bytes, from);
+    this.#needsTurn ||= this.#handler.needsTurn?.() ?? true;
+  };
 
   #handleDatagram(bytes: Uint8Array, from: Deno.NetAddr): void {
     const refusal = decodeRefusalNotice(bytes);
@@ -256,28 +283,22 @@ export class DatagramSocket {
     }
   }
 
-  async #runReceiveLoop(socket: Deno.DatagramConn): Promise<void> {
-    let block = new Uint8Array(BLOCK_BYTES);
-    let usedBytes = 0;
+  async #runReceiveLoop(driver: UdpDriver): Promise<void> {
+    let yieldAt: Millis = 0;
     while (!this.#isClosed) {
-      if (BLOCK_BYTES - usedBytes < MAX_RECEIVED_BYTES) {
-        block = new Uint8Array(BLOCK_BYTES);
-        usedBytes = 0;
-      }
       try {
         // While datagrams are waiting, this loop stays in the same turn of the event loop.
-        const target = block.subarray(usedBytes, usedBytes + MAX_RECEIVED_BYTES);
-        const [bytes, from] = await socket.receive(target);
-        if (this.#isClosed) return;
-        usedBytes += bytes.length;
-        this.#handleDatagram(bytes, from as Deno.NetAddr);
+        await driver.receive();
       } catch (error) {
         if (this.#isClosed) return;
-        if (!(error instanceof Deno.errors.ConnectionReset)) throw error;
-        // Windows reports here that an earlier datagram hit a closed port.
+        throw error;
       }
-      if (this.#handler.needsTurn?.() ?? true) this.scheduleTurn();
-      if (++this.#datagramsInTurn >= MAX_DATAGRAMS_PER_TURN) await nextTurn();
+      // A batch holds everything that was waiting. Single datagrams may be followed by more.
+      if (this.#needsTurn && driver.mode === "batched") this.#endTurn();
+      else if (this.#needsTurn) this.scheduleTurn();
+      if (performance.now() < yieldAt) continue;
+      await nextTurn();
+      yieldAt = performance.now() + YIELD_INTERVAL_MS;
     }
   }
 }

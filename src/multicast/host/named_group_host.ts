@@ -146,7 +146,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   #view: View | null = null;
   readonly #liveness: LivenessMonitor;
   #registration: GroupRegistration | null = null;
-  readonly #timer = new WakeUpTimer(() => this.endTurn());
+  readonly #timer = new WakeUpTimer(() => this.#socket.runTurn());
   readonly #id = randomId();
   /** The hash of the title and the shared settings. It is called `terms` on the wire. */
   readonly #settingsHash: number;

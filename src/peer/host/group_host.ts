@@ -115,7 +115,7 @@ export class GroupHost {
   #now: Millis = this.#startedAt;
   /** `#now` on the wall clock. */
   #wallNow: Millis = this.#clock.at(this.#now);
-  readonly #timer = new WakeUpTimer(() => this.endTurn());
+  readonly #timer = new WakeUpTimer(() => this.#socket.runTurn());
   readonly #closeController = new AbortController();
   #nextRttProbeAt: Millis = Infinity;
   #isWaitingForStop: boolean;

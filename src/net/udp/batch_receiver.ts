@@ -1,0 +1,99 @@
+/**
+ * Reads waiting datagrams with one call of `recvmmsg`, and splits the messages that the kernel has
+ * coalesced from several datagrams (generic receive offload, GRO; see udp(7)).
+ */
+
+import { BumpAllocator } from "../../codec/bump_allocator.ts";
+import { Errno, type LinuxSocket } from "./linux_socket.ts";
+import { MessageVector } from "./message_vector.ts";
+import { decodeSocketAddress, SOCKET_ADDRESS_BYTES } from "./socket_address.ts";
+import type { DatagramCallback } from "./udp_driver.ts";
+
+const MAX_MESSAGES = 16;
+
+/** Room for the largest datagram, and for the most that the kernel coalesces. */
+const MESSAGE_BYTES = 65_536;
+
+/** The cache of senders is emptied when it has this many. */
+const MAX_SENDERS = 1024;
+
+interface Sender {
+  readonly socketAddress: Int32Array;
+  readonly address: Deno.NetAddr;
+}
+
+export class BatchReceiver {
+  readonly #socket: Pick<LinuxSocket, "receiveMessages">;
+  readonly #onDatagram: DatagramCallback;
+  readonly #vector = new MessageVector(MAX_MESSAGES, 1, MAX_MESSAGES * MESSAGE_BYTES);
+  /** Each message's socket address, as words. */
+  readonly #socketAddresses: Int32Array[] = [];
+  readonly #allocator = new BumpAllocator();
+  /** Recent senders by a hash of their address, because decoding an address is slow. */
+  readonly #senders = new Map<number, Sender>();
+
+  /** Whether the latest `read` may have left datagrams waiting. */
+  hasMore = false;
+  /** Whether reading has failed for another reason than an empty buffer. */
+  hasFailed = false;
+
+  constructor(socket: Pick<LinuxSocket, "receiveMessages">, onDatagram: DatagramCallback) {
+    this.#socket = socket;
+    this.#onDatagram = onDatagram;
+    for (let message = 0; message < MAX_MESSAGES; message++) {
+      this.#vector.setPart(message, 0, message * MESSAGE_BYTES, MESSAGE_BYTES);
+      this.#vector.prepareReceive(message);
+      const { buffer, byteOffset } = this.#vector.address(message);
+      this.#socketAddresses.push(new Int32Array(buffer, byteOffset, SOCKET_ADDRESS_BYTES / 4));
+    }
+  }
+
+  /** Passes some of the waiting datagrams to the callback, and returns their number. */
+  read(): number {
+    const messageCount = this.#socket.receiveMessages(this.#vector.headers, MAX_MESSAGES);
+    this.hasMore = messageCount === MAX_MESSAGES;
+    this.hasFailed = messageCount < 0 && messageCount !== -Errno.EAGAIN;
+    let datagramCount = 0;
+    for (let message = 0; message < messageCount; message++) {
+      datagramCount += this.#handleMessage(message);
+    }
+    return datagramCount;
+  }
+
+  #handleMessage(message: number): number {
+    const vector = this.#vector;
+    const length = Math.min(vector.receivedBytes(message), MESSAGE_BYTES);
+    const segmentBytes = vector.receivedSegmentBytes(message) || length;
+    vector.prepareReceive(message);
+    const from = this.#findSender(message);
+    const start = message * MESSAGE_BYTES;
+    const bytes = this.#allocator.copy(vector.data.subarray(start, start + length));
+    if (segmentBytes >= length) {
+      this.#onDatagram(bytes, from);
+      return 1;
+    }
+    for (let offset = 0; offset < length; offset += segmentBytes) {
+      this.#onDatagram(bytes.subarray(offset, offset + segmentBytes), from);
+    }
+    return Math.ceil(length / segmentBytes);
+  }
+
+  #findSender(message: number): Deno.NetAddr {
+    const words = this.#socketAddresses[message]!;
+    let hash = 0;
+    for (let i = 0; i < words.length; i++) hash = (Math.imul(hash, 31) + words[i]!) | 0;
+    const known = this.#senders.get(hash);
+    if (known !== undefined && areEqual(known.socketAddress, words)) return known.address;
+    if (this.#senders.size === MAX_SENDERS) this.#senders.clear();
+    const address = decodeSocketAddress(this.#vector.address(message))!;
+    this.#senders.set(hash, { socketAddress: words.slice(), address });
+    return address;
+  }
+}
+
+function areEqual(a: Int32Array, b: Int32Array): boolean {
+  for (let i = 0; i < a.length; i++) {
+    if (a[i] !== b[i]) return false;
+  }
+  return true;
+}

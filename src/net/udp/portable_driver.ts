@@ -1,0 +1,57 @@
+/** Sends and receives datagrams one at a time with Deno's API, which works on every system. */
+
+import { BumpAllocator } from "../../codec/bump_allocator.ts";
+import { type DatagramCallback, MAX_UDP_BYTES, type UdpDriver } from "./udp_driver.ts";
+
+export class PortableDriver implements UdpDriver {
+  readonly #socket: Deno.DatagramConn;
+  readonly #onDatagram: DatagramCallback;
+  readonly #receiveBuffer = new Uint8Array(MAX_UDP_BYTES);
+  readonly #allocator = new BumpAllocator();
+
+  readonly mode = "portable";
+  readonly receiveBufferBytes = null;
+  pendingSends = 0;
+  failedSends = 0;
+
+  constructor(socket: Deno.DatagramConn, onDatagram: DatagramCallback) {
+    this.#socket = socket;
+    this.#onDatagram = onDatagram;
+  }
+
+  send(bytes: Uint8Array, to: Deno.NetAddr): void {
+    this.pendingSends++;
+    this.#socket.send(this.#allocator.copy(bytes), to).then(this.#onSent, this.#onSendFailed);
+  }
+
+  flush(): void {
+    // Nothing is queued.
+  }
+
+  async receive(): Promise<void> {
+    try {
+      const [bytes, from] = await this.#socket.receive(this.#receiveBuffer);
+      this.#onDatagram(this.#allocator.copy(bytes), from as Deno.NetAddr);
+    } catch (error) {
+      // Windows reports here that an earlier datagram hit a closed port.
+      if (!(error instanceof Deno.errors.ConnectionReset)) throw error;
+    }
+  }
+
+  receiveWaiting(): void {
+    // The event loop completes a pending receive before it runs anything that was scheduled.
+  }
+
+  close(): void {
+    this.#socket.close();
+  }
+
+  readonly #onSent = (): void => {
+    this.pendingSends--;
+  };
+
+  readonly #onSendFailed = (): void => {
+    this.pendingSends--;
+    this.failedSends++;
+  };
+}

@@ -1,0 +1,35 @@
+/** The interface between a datagram socket and the system calls that move its datagrams. */
+
+/** The largest UDP payload. */
+export const MAX_UDP_BYTES = 65_535;
+
+/** Called for each datagram. Its bytes are never reused. */
+export type DatagramCallback = (bytes: Uint8Array, from: Deno.NetAddr) => void;
+
+/** `batched` uses Linux's batching system calls and offloads; `portable` uses only Deno's API. */
+export type UdpMode = "batched" | "portable";
+
+export interface UdpDriver {
+  readonly mode: UdpMode;
+  /** The size of the kernel's receive buffer, including its own overhead; null if unknown. */
+  readonly receiveBufferBytes: number | null;
+  /** The number of datagrams that wait for room in the kernel's send buffer. */
+  readonly pendingSends: number;
+  /** The number of datagrams that the operating system has rejected. */
+  readonly failedSends: number;
+  /** Sends a datagram at the next `flush` at the latest. The caller may then reuse the bytes. */
+  send(bytes: Uint8Array, to: Deno.NetAddr): void;
+  /** Sends the queued datagrams. It is called anyway once the current task ends. */
+  flush(): void;
+  /**
+   * Waits for datagrams, and passes a bounded number of them to the callback. It may return without
+   * any.
+   *
+   * @throws {Error} if the socket is closed meanwhile.
+   */
+  receive(): Promise<void>;
+  /** Passes on the datagrams that a pending `receive` would be late for. Never waits. */
+  receiveWaiting(): void;
+  /** Sends the queued datagrams, and closes the socket. */
+  close(): void;
+}
