@@ -16,12 +16,14 @@ import {
 } from "./authenticator.ts";
 import { bind } from "./bind.ts";
 import { openDriver } from "./udp/open_driver.ts";
-import type { UdpDriver, UdpMode } from "./udp/udp_driver.ts";
+import type { BlockingPolicy, UdpDriver, UdpMode } from "./udp/udp_driver.ts";
 
 /**
  * While datagrams keep arriving, a receive loop lets timers and other input run at this interval.
  */
 const YIELD_INTERVAL_MS: Millis = 1;
+/** The same, if the handler has no other urgent input. */
+const EXCLUSIVE_YIELD_INTERVAL_MS: Millis = 5;
 
 /**
  * The maximum number of side sockets, which are additional sockets for receiving. If file
@@ -52,6 +54,11 @@ export interface DatagramHandler {
    * datagram does. A turn costs about a tenth as much as handling a datagram.
    */
   needsTurn?(): boolean;
+  /**
+   * Whether this socket is the thread's only urgent input, so that timers and other input may be a
+   * few milliseconds late while datagrams keep arriving. That shortens the time to each reply.
+   */
+  readonly isExclusive?: boolean;
 }
 
 export interface DatagramCounts {
@@ -84,6 +91,8 @@ export class DatagramSocket {
   #isTurnScheduled = false;
   /** Whether the handler has received a datagram that requires a turn. */
   #needsTurn = false;
+  /** When the current batch of datagrams was read; null until somebody asks. */
+  #receivedAt: Millis | null = null;
 
   /** The bound address, with the actual port. */
   readonly address: Address;
@@ -125,6 +134,11 @@ export class DatagramSocket {
 
   get counts(): Readonly<DatagramCounts> {
     return { ...this.#counts, unsent: this.#counts.unsent + this.#driver.failedSends };
+  }
+
+  /** When the datagram that is being handled was read, on the clock of `performance.now`. */
+  get receivedAt(): Millis {
+    return this.#receivedAt ??= performance.now();
   }
 
   /** Which system calls move the datagrams. */
@@ -169,7 +183,7 @@ export class DatagramSocket {
   }
 
   /**
-   * Sends a datagram without waiting. The bytes must not change afterwards. A failed send is
+   * Sends a datagram without waiting. The bytes may be reused afterwards. A failed send is
    * counted, and otherwise treated as a loss.
    *
    * @param isBroadcast Whether the same bytes go to other peers too, so that they are encrypted
@@ -239,6 +253,7 @@ export class DatagramSocket {
   #endTurn(): void {
     if (this.#isClosed) return;
     this.#needsTurn = false;
+    this.#receivedAt = null;
     this.#handler.endTurn();
     this.#driver.flush();
   }
@@ -267,7 +282,7 @@ export class DatagramSocket {
     const refusal = decodeRefusalNotice(bytes);
     if (refusal !== null) return this.#authenticator.onRefusedBy(unmapHost(from.hostname), refusal);
     const plaintext = this.#cipher !== null
-      ? this.#cipher.receive(bytes, from, performance.now())
+      ? this.#cipher.receive(bytes, from, this.receivedAt)
       : bytes[0] === SEALED_MARKER && bytes.length >= SEALED_OVERHEAD_BYTES
       ? "sealed"
       : bytes;
@@ -286,20 +301,29 @@ export class DatagramSocket {
   async #runReceiveLoop(driver: UdpDriver): Promise<void> {
     let yieldAt: Millis = 0;
     while (!this.#isClosed) {
+      const blocking = this.#blockingPolicy;
+      let count: number;
       try {
         // While datagrams are waiting, this loop stays in the same turn of the event loop.
-        await driver.receive();
+        count = await driver.receive(blocking);
       } catch (error) {
         if (this.#isClosed) return;
         throw error;
       }
-      // A batch holds everything that was waiting. Single datagrams may be followed by more.
+      this.#receivedAt = null;
+      // A batch holds everything that was waiting, whereas a single datagram may be one of many.
       if (this.#needsTurn && driver.mode === "batched") this.#endTurn();
       else if (this.#needsTurn) this.scheduleTurn();
-      if (performance.now() < yieldAt) continue;
+      if (count > 0 && performance.now() < yieldAt) continue;
       await nextTurn();
-      yieldAt = performance.now() + YIELD_INTERVAL_MS;
+      yieldAt = performance.now() +
+        (blocking === "busy" ? EXCLUSIVE_YIELD_INTERVAL_MS : YIELD_INTERVAL_MS);
     }
+  }
+
+  get #blockingPolicy(): BlockingPolicy {
+    if (this.#isTurnScheduled || this.#sideSockets.length > 0) return "never";
+    return this.#handler.isExclusive ? "busy" : "bulk";
   }
 }
 

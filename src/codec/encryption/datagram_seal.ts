@@ -24,7 +24,7 @@
 
 import { hkdfSync } from "node:crypto";
 import type { Millis } from "../../base/process.ts";
-import { BumpAllocator } from "../bump_allocator.ts";
+import { BumpAllocator } from "../../base/bump_allocator.ts";
 import type { Refusal } from "../refusals.ts";
 import { KEY_BYTES, openInto, sealInto, TAG_BYTES } from "./aead.ts";
 import { SEALED_MARKER } from "./envelope.ts";
@@ -191,7 +191,7 @@ export class DatagramCipher<Address> {
       if (isBroadcast) return this.#sealBroadcast(datagram);
       return this.#seal(DatagramKind.text, destination.session, datagram);
     }
-    destination.queue.push({ datagram, isBroadcast, at: now });
+    destination.queue.push({ datagram: new Uint8Array(datagram), isBroadcast, at: now });
     if (destination.queue.length > MAX_QUEUED_DATAGRAMS) destination.queue.shift();
     this.#startHandshake(destination, now);
     return null;

@@ -5,7 +5,6 @@
 
 import type { PathState } from "../../base/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
-import { BumpAllocator } from "../../codec/bump_allocator.ts";
 import { SAFE_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
 import type { DatagramCounts } from "../../net/datagram_socket.ts";
 import { Frame, FrameKind, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
@@ -28,7 +27,7 @@ export interface GroupNetworkOptions {
    */
   readonly maxDatagramBytes?: number;
   /**
-   * Sends a datagram. Its bytes aren't modified after the call. `isMulticastOrParity` is false for
+   * Sends a datagram. Its bytes are reused after the call. `isMulticastOrParity` is false for
    * all other datagrams, which may be retransmissions.
    */
   readonly send: (to: Member, datagram: Uint8Array, isMulticastOrParity?: boolean) => void;
@@ -57,7 +56,6 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
   readonly #maxDatagramBytes: number;
   /** Newest first, because nearly all frames belong to the newest channel. */
   #channels: readonly Channel[] = [];
-  readonly #bufferPool = new BumpAllocator();
 
   /** The number of malformed datagrams received. */
   malformed = 0;
@@ -103,13 +101,12 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
     const { send } = this.#options;
     const otherMembers = members.filter((_, p) => p !== self);
     const sendToAll = (datagram: Uint8Array): void => {
-      const copy = this.#bufferPool.copy(datagram);
-      for (const member of otherMembers) send(member, copy, true);
+      for (const member of otherMembers) send(member, datagram, true);
     };
     return {
       send: (to, frame) => {
         const isParity = frame.kind === FrameKind.parity;
-        writer.write(frame, (bytes) => send(members[to]!, this.#bufferPool.copy(bytes), isParity));
+        writer.write(frame, (bytes) => send(members[to]!, bytes, isParity));
       },
       multicast: (frame) => writer.write(frame, sendToAll),
     };

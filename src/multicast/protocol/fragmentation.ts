@@ -1,5 +1,6 @@
 /** Fragmentation: a message that is larger than a datagram is sent as consecutive segments. */
 
+import { BumpAllocator } from "../../base/bump_allocator.ts";
 import { MAX_MESSAGE_BYTES, SegmentKind } from "./frame.ts";
 
 /**
@@ -19,7 +20,8 @@ export function* splitIntoFragments(
 
 /** Reassembles one sender's messages from its segments in FIFO order. */
 export class Reassembler {
-  #fragments: Uint8Array[] = [];
+  readonly #allocator = new BumpAllocator();
+  readonly #fragments: Uint8Array[] = [];
   #sizeBytes = 0;
 
   /**
@@ -33,9 +35,12 @@ export class Reassembler {
       this.#sizeBytes += payload.length;
     }
     if (kind === SegmentKind.more) return null;
-    const message = concatBytes(this.#fragments, this.#sizeBytes);
-    this.#fragments = [];
-    this.#sizeBytes = 0;
+    const message = this.#allocator.allocate(this.#sizeBytes);
+    while (this.#fragments.length > 0) {
+      const fragment = this.#fragments.pop()!;
+      this.#sizeBytes -= fragment.length;
+      message.set(fragment, this.#sizeBytes);
+    }
     return message;
   }
 }

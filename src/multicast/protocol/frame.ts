@@ -59,6 +59,9 @@ export const SegmentKind = {
   order: 3,
 } as const;
 
+/** The size that is reserved for a segment in a datagram, in addition to its payload. */
+export const SEGMENT_OVERHEAD_BYTES = 16;
+
 /** The highest segment kind allowed in this order. */
 export function highestSegmentKind(order: Order): number {
   return order === "causal" || order === "sequencer" ? SegmentKind.order : SegmentKind.stop;
@@ -195,13 +198,10 @@ export class Frame {
   /** Removes all segments and gaps. */
   clear(): void {
     this.firstSeq = 0;
-    // Most frames carry neither segments nor gaps, and setting `length` is slow even for an empty
-    // array.
-    if (this.gaps.length > 0) this.gaps.length = 0;
-    if (this.payloads.length === 0) return;
-    this.timestamps.length = 0;
-    this.kinds.length = 0;
-    this.payloads.length = 0;
+    empty(this.gaps);
+    empty(this.timestamps);
+    empty(this.kinds);
+    empty(this.payloads);
   }
 
   /** Appends the next consecutive segment. */
@@ -210,6 +210,11 @@ export class Frame {
     this.kinds.push(kind);
     this.payloads.push(payload);
   }
+}
+
+/** Empties an array. Setting its `length` would be slower, and would free its storage. */
+function empty(array: unknown[]): void {
+  while (array.length > 0) array.pop();
 }
 
 // --- Outboxes. An outbox enqueues and returns; it never calls back into the protocol.

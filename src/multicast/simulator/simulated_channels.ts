@@ -1,7 +1,7 @@
 /** Converts a simulated process's frames to and from datagrams, using the real codecs. */
 
 import type { Order, ProcessId } from "../../base/process.ts";
-import { BumpAllocator } from "../../codec/bump_allocator.ts";
+import { BumpAllocator } from "../../base/bump_allocator.ts";
 import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import { Frame, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
 import type { Member } from "../protocol/views/view.ts";

@@ -4,11 +4,14 @@
  *
  * The encoder is hand-written because this is the hot path. A library would allocate an array and
  * an object for every segment.
+ *
+ * The kernel can send datagrams as one batch only if they have the same size. So a frame's full
+ * datagrams are padded to the largest of them, by encoding some numbers in a longer format.
  */
 
-import { MsgpackWriter } from "../../codec/msgpack_writer.ts";
+import { binaryHeaderBytes, MsgpackWriter, uintBytes } from "../../codec/msgpack_writer.ts";
 import { DATAGRAM_VERSION, MAX_DATAGRAM_BYTES } from "../../codec/tuples.ts";
-import { type Frame, FrameKind } from "../protocol/frame.ts";
+import { type Frame, FrameKind, SEGMENT_OVERHEAD_BYTES, SegmentKind } from "../protocol/frame.ts";
 import { encodeFeedback } from "./feedback_datagram.ts";
 import { ParityEncoder } from "./parity.ts";
 import { encodeMtuProbe } from "./probe_datagram.ts";
@@ -27,14 +30,25 @@ export function maxHeaderBytes(groupSize: number): number {
  */
 const writer = new MsgpackWriter(MAX_DATAGRAM_BYTES);
 
-/** The maximum size of a segment without its payload. */
-const SEGMENT_HEADER_BYTES = 9 + 1 + 5;
+/** The size of the segment list's header, which always has the format array 16. */
+const LIST_HEADER_BYTES = 3;
+
+const MAX_BINARY_HEADER_BYTES = 5;
 
 /**
- * The fraction of a datagram reserved for the parity's overhead, since a parity is longer than the
- * datagrams that it protects.
+ * A fraction of a datagram and a few more bytes are reserved for the parity's overhead, since a
+ * parity is longer than the datagrams that it protects.
  */
 const PARITY_OVERHEAD_FRACTION = 1 / 16;
+const PARITY_OVERHEAD_BYTES = 12;
+
+/** The part of a data frame that goes into one datagram. */
+interface DatagramPlan {
+  readonly firstIndex: number;
+  readonly endIndex: number;
+  /** The datagram's size without padding. */
+  readonly sizeBytes: number;
+}
 
 /** Writes frames as datagrams of a bounded size. */
 export class DatagramWriter {
@@ -108,54 +122,83 @@ export class DatagramWriter {
   }
 
   #writeData(frame: Frame, transmit: (datagram: Uint8Array) => void): void {
-    let nextIndex = 0;
-    do {
-      this.#writeHeader(frame, 11);
-      writer.uint(frame.clock);
-      writer.uint(frame.lastSentSeq);
-      writer.array(frame.acks.length);
-      for (let p = 0; p < frame.acks.length; p++) writer.uint(frame.acks[p]!);
-      // Only the first datagram carries the gaps. They fit, since a frame with gaps has no
-      // segments.
-      const gaps = nextIndex === 0 ? frame.gaps : NO_GAPS;
-      writer.array(gaps.length);
-      for (let i = 0; i < gaps.length; i++) writer.uint(gaps[i]!);
-      writer.uint(frame.firstSeq + nextIndex);
-      nextIndex = this.#writeSegments(frame, nextIndex);
+    this.#writeHeader(frame, 11);
+    writer.uint(frame.clock);
+    writer.uint(frame.lastSentSeq);
+    writer.array(frame.acks.length);
+    for (let p = 0; p < frame.acks.length; p++) writer.uint(frame.acks[p]!);
+    // The gaps fit into one datagram, since a frame with gaps has no segments.
+    writer.array(frame.gaps.length);
+    for (let i = 0; i < frame.gaps.length; i++) writer.uint(frame.gaps[i]!);
+    const headerBytes = writer.length;
+    const plans = this.#planDatagrams(frame, headerBytes);
+    let fullBytes = 0;
+    for (let i = 0; i < plans.length; i++) fullBytes = Math.max(fullBytes, plans[i]!.sizeBytes);
+    for (let i = 0; i < plans.length; i++) {
+      const plan = plans[i]!;
+      // Padding would make the parity too long.
+      const isPadded = i < plans.length - 1 && frame.stripe === 0;
+      writer.length = headerBytes;
+      writer.uint(frame.firstSeq + plan.firstIndex);
+      this.#writeSegments(frame, plan, isPadded ? fullBytes - plan.sizeBytes : 0);
       transmit(writer.buffer.subarray(0, writer.length));
-    } while (nextIndex < frame.timestamps.length);
+    }
   }
 
-  /**
-   * Writes as many segments as fit, but at least one if there are any. Returns the index of the
-   * first segment that wasn't written.
-   */
-  #writeSegments(frame: Frame, firstIndex: number): number {
-    const { firstSeq, stripe } = frame;
+  /** Distributes the segments over datagrams. Each gets as many as fit, but at least one. */
+  #planDatagrams(frame: Frame, headerBytes: number): DatagramPlan[] {
+    const { firstSeq, timestamps, kinds, payloads } = frame;
     const maxBytes = Math.max(this.#maxDatagramBytes, frame.datagramBytes);
-    const limitBytes = stripe === 0 ? maxBytes : (1 - PARITY_OVERHEAD_FRACTION) * maxBytes;
-    const countOffset = writer.length;
-    writer.length += 3;
-    let i = firstIndex;
-    for (; i < frame.timestamps.length; i++) {
+    const limitBytes = frame.stripe === 0 ? maxBytes : (1 - PARITY_OVERHEAD_FRACTION) * maxBytes - PARITY_OVERHEAD_BYTES;
+    const filledBytes = maxBytes - maxHeaderBytes(frame.acks.length) + SEGMENT_OVERHEAD_BYTES;
+    const plans: DatagramPlan[] = [];
+    let i = 0;
+    do {
+      const firstIndex = i;
+      let sizeBytes = headerBytes + uintBytes(firstSeq + i) + LIST_HEADER_BYTES;
+      let packedBytes = 0;
+      while (i < payloads.length) {
+        const { length } = payloads[i]!;
+        const segmentBytes = uintBytes(timestamps[i]!) + 1 + binaryHeaderBytes(length) + length;
+        if (i > firstIndex && sizeBytes + segmentBytes > limitBytes) break;
+        sizeBytes += segmentBytes;
+        checkFits(sizeBytes, length);
+        packedBytes += length + SEGMENT_OVERHEAD_BYTES;
+        // A fragment that `DatagramPacker` has cut to fill a datagram is that datagram's last.
+        if (kinds[i++] === SegmentKind.more && packedBytes === filledBytes) break;
+      }
+      plans.push({ firstIndex, endIndex: i, sizeBytes });
+    } while (i < payloads.length);
+    return plans;
+  }
+
+  /** Writes a datagram's segment list, with as much of `paddingBytes` as its formats allow. */
+  #writeSegments(frame: Frame, plan: DatagramPlan, paddingBytes: number): void {
+    const { firstIndex, endIndex } = plan;
+    const listOffset = writer.length;
+    writer.buffer[listOffset] = 0xdc;
+    writer.view.setUint16(listOffset + 1, 3 * (endIndex - firstIndex));
+    writer.length += LIST_HEADER_BYTES;
+    let spareBytes = paddingBytes;
+    for (let i = firstIndex; i < endIndex; i++) {
       const payload = frame.payloads[i]!;
-      const end = writer.length + SEGMENT_HEADER_BYTES + payload.length;
-      if (i > firstIndex && end > limitBytes) break;
       writer.uint(frame.timestamps[i]!);
-      writer.uint(frame.kinds[i]!);
-      this.#writeBinary(payload);
+      const wideningBytes = MAX_BINARY_HEADER_BYTES - binaryHeaderBytes(payload.length);
+      const isWidened = spareBytes >= wideningBytes;
+      if (isWidened) spareBytes -= wideningBytes;
+      const kindOffset = writer.length;
+      writer.paddedUint(frame.kinds[i]!, spareBytes);
+      spareBytes -= writer.length - kindOffset - 1;
+      if (isWidened) writer.binary32(payload);
+      else writer.binary(payload);
     }
-    writer.buffer[countOffset] = 0xdc;
-    writer.view.setUint16(countOffset + 1, 3 * (i - firstIndex));
-    if (stripe > 0) {
-      this.#parityEncoder.add(
-        stripe,
-        firstSeq + firstIndex,
-        i - firstIndex,
-        writer.buffer.subarray(countOffset, writer.length),
-      );
-    }
-    return i;
+    if (frame.stripe === 0) return;
+    this.#parityEncoder.add(
+      frame.stripe,
+      frame.firstSeq + firstIndex,
+      endIndex - firstIndex,
+      writer.buffer.subarray(listOffset, writer.length),
+    );
   }
 
   #writeHeader(frame: Frame, elementCount: number): void {
@@ -169,11 +212,12 @@ export class DatagramWriter {
   }
 
   #writeBinary(bytes: Uint8Array): void {
-    if (writer.length + 5 + bytes.length > MAX_DATAGRAM_BYTES) {
-      throw new RangeError(`A segment of ${bytes.length} bytes does not fit into a datagram`);
-    }
+    checkFits(writer.length + MAX_BINARY_HEADER_BYTES + bytes.length, bytes.length);
     writer.binary(bytes);
   }
 }
 
-const NO_GAPS: readonly number[] = [];
+function checkFits(datagramBytes: number, payloadBytes: number): void {
+  if (datagramBytes <= MAX_DATAGRAM_BYTES) return;
+  throw new RangeError(`A segment of ${payloadBytes} bytes does not fit into a datagram`);
+}

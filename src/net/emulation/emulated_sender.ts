@@ -34,7 +34,7 @@ export class EmulatedSender {
   }
 
   /**
-   * Sends a datagram, whose bytes must not change afterwards. Returns false if it is dropped
+   * Sends a datagram, whose bytes may be reused afterwards. Returns false if it is dropped
    * because the address isn't resolved yet.
    *
    * @param isBroadcast See {@linkcode DatagramSocket.send}.

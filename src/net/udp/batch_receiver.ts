@@ -3,8 +3,8 @@
  * coalesced from several datagrams (generic receive offload, GRO; see udp(7)).
  */
 
-import { BumpAllocator } from "../../codec/bump_allocator.ts";
-import { Errno, type LinuxSocket } from "./linux_socket.ts";
+import { BumpAllocator } from "../../base/bump_allocator.ts";
+import type { LinuxSocket } from "./linux_socket.ts";
 import { MessageVector } from "./message_vector.ts";
 import { decodeSocketAddress, SOCKET_ADDRESS_BYTES } from "./socket_address.ts";
 import type { DatagramCallback } from "./udp_driver.ts";
@@ -34,8 +34,6 @@ export class BatchReceiver {
 
   /** Whether the latest `read` may have left datagrams waiting. */
   hasMore = false;
-  /** Whether reading has failed for another reason than an empty buffer. */
-  hasFailed = false;
 
   constructor(socket: Pick<LinuxSocket, "receiveMessages">, onDatagram: DatagramCallback) {
     this.#socket = socket;
@@ -52,7 +50,6 @@ export class BatchReceiver {
   read(): number {
     const messageCount = this.#socket.receiveMessages(this.#vector.headers, MAX_MESSAGES);
     this.hasMore = messageCount === MAX_MESSAGES;
-    this.hasFailed = messageCount < 0 && messageCount !== -Errno.EAGAIN;
     let datagramCount = 0;
     for (let message = 0; message < messageCount; message++) {
       datagramCount += this.#handleMessage(message);

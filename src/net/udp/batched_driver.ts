@@ -5,9 +5,9 @@
  * Deno can't wait for a socket without reading from it. So the driver waits in one of two ways:
  *
  * - Normally the portable driver waits for the first datagram, and the rest are read in batches.
- *   This has the lowest latency, but GRO must be off, because Deno would take a coalesced message
- *   for one datagram.
- * - While datagrams arrive in bulk, GRO is on, and another thread waits in `poll`.
+ *   GRO must be off then, because Deno would take a coalesced message for one datagram.
+ * - Under load the thread blocks briefly in `poll`, and GRO is on. This also saves a trip through
+ *   the event loop for each datagram. Waiting on another thread would cost more than GRO saves.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -15,7 +15,7 @@ import { BatchReceiver } from "./batch_receiver.ts";
 import { BatchSender } from "./batch_sender.ts";
 import { LinuxSocket, SO_RCVBUF, SO_SNDBUF, UDP_GRO } from "./linux_socket.ts";
 import { PortableDriver } from "./portable_driver.ts";
-import type { DatagramCallback, UdpDriver } from "./udp_driver.ts";
+import type { BlockingPolicy, DatagramCallback, UdpDriver } from "./udp_driver.ts";
 
 /**
  * The size to request for each of the kernel's buffers, which take memory only while they are
@@ -27,14 +27,13 @@ const SOCKET_BUFFER_BYTES = 4 * 1024 * 1024;
 const MAX_DATAGRAMS_PER_RECEIVE = 256;
 
 /** Traffic counts as bulk for `BULK_TIMEOUT_MS` after this many datagrams were waiting at once. */
-const BULK_DATAGRAMS = Number(Deno.env.get("BULK") ?? 16);
+const BULK_DATAGRAMS = 16;
 const BULK_TIMEOUT_MS: Millis = 20;
 
-/**
- * The longest wait in `poll`, and so the longest that closing takes. After GRO is turned off, the
- * driver also polls for this long, since the kernel may be about to queue a coalesced message.
- */
-const POLL_TIMEOUT_MS: Millis = 10;
+/** The socket counts as busy while the pauses between datagrams are shorter than this. */
+const BUSY_PAUSE_MS: Millis = 2;
+
+const POLL_TIMEOUT_MS: Millis = 1;
 
 export class BatchedDriver implements UdpDriver {
   readonly #socket: LinuxSocket;
@@ -43,10 +42,9 @@ export class BatchedDriver implements UdpDriver {
   readonly #receiver: BatchReceiver;
   #isClosed = false;
   #isGroOn = false;
-  /** Whether a coalesced message may be waiting. */
-  #isPolling = false;
-  /** When GRO is turned off, or, if it is off already, when polling may end. */
-  #nextChangeAt: Millis = Infinity;
+  #lastDatagramAt: Millis = -Infinity;
+  /** When to turn GRO off, unless the load continues. */
+  #groEndsAt: Millis = -Infinity;
 
   readonly mode = "batched";
   readonly receiveBufferBytes: number | null;
@@ -81,15 +79,18 @@ export class BatchedDriver implements UdpDriver {
     if (!this.#isClosed && !this.#sender.isEmpty) this.#sender.flush();
   };
 
-  async receive(): Promise<void> {
-    if (!this.#isPolling) await this.#portable.receive();
-    else if (this.#read() > 0) return;
-    else if (this.#isPolling) await this.#socket.untilReadable(POLL_TIMEOUT_MS);
-    this.#read();
+  async receive(blocking: BlockingPolicy): Promise<number> {
+    let count = 0;
+    if (!this.#isGroOn) count = await this.#portable.receive() + this.#read();
+    else if (blocking === "never" || this.#socket.isReadableWithin(POLL_TIMEOUT_MS)) {
+      count = this.#read();
+    }
+    if (!this.#isClosed) this.#adaptToLoad(count, blocking);
+    return count;
   }
 
   receiveWaiting(): void {
-    if (this.#isPolling) this.#read();
+    if (this.#isGroOn) this.#recordLoad(this.#read(), "bulk", performance.now());
   }
 
   close(): void {
@@ -104,24 +105,30 @@ export class BatchedDriver implements UdpDriver {
     // The descriptor of a closed socket may belong to another file, and a callback may close it.
     while (!this.#isClosed) {
       count += this.#receiver.read();
-      if (this.#receiver.hasMore && count < MAX_DATAGRAMS_PER_RECEIVE) continue;
-      if (!this.#isClosed && (this.#isPolling || count >= BULK_DATAGRAMS)) this.#adaptToLoad(count);
-      break;
+      if (!this.#receiver.hasMore || count >= MAX_DATAGRAMS_PER_RECEIVE) break;
     }
     return count;
   }
 
-  #adaptToLoad(datagramCount: number): void {
+  #recordLoad(datagramCount: number, blocking: BlockingPolicy, now: Millis): void {
+    if (datagramCount === 0) return;
+    const isBulk = blocking !== "never" && datagramCount >= BULK_DATAGRAMS;
+    const isBusy = blocking === "busy" && now < this.#lastDatagramAt + BUSY_PAUSE_MS;
+    this.#lastDatagramAt = now;
+    if (isBulk) this.#groEndsAt = now + BULK_TIMEOUT_MS;
+    else if (isBusy) this.#groEndsAt = Math.max(this.#groEndsAt, now + BUSY_PAUSE_MS);
+  }
+
+  #adaptToLoad(datagramCount: number, blocking: BlockingPolicy): void {
     const now = performance.now();
-    if (datagramCount >= BULK_DATAGRAMS) {
+    this.#recordLoad(datagramCount, blocking, now);
+    if (now < this.#groEndsAt) {
       this.#isGroOn ||= this.#socket.setOption(UDP_GRO, 1);
-      this.#isPolling ||= this.#isGroOn;
-      this.#nextChangeAt = now + BULK_TIMEOUT_MS;
-    } else if (now < this.#nextChangeAt) {
-      // It is too early for a change.
     } else if (this.#isGroOn) {
-      this.#isGroOn = !this.#socket.setOption(UDP_GRO, 0);
-      this.#nextChangeAt = now + POLL_TIMEOUT_MS;
-    } else this.#isPolling = false;
+      // Once GRO is off, the kernel no longer says which waiting messages are coalesced. So it stays
+      // off only if none are waiting.
+      this.#socket.setOption(UDP_GRO, 0);
+      this.#isGroOn = this.#socket.isReadableWithin(0) && this.#socket.setOption(UDP_GRO, 1);
+    }
   }
 }

@@ -11,7 +11,7 @@ const SYMBOLS = {
   setsockopt: { parameters: ["i32", "i32", "i32", "buffer", "u32"], result: "i32" },
   sendmmsg: { parameters: ["i32", "buffer", "u32", "i32"], result: "i32" },
   recvmmsg: { parameters: ["i32", "buffer", "u32", "i32", "pointer"], result: "i32" },
-  poll: { parameters: ["buffer", "u64", "i32"], result: "i32", nonblocking: true },
+  poll: { parameters: ["buffer", "u64", "i32"], result: "i32" },
   __errno_location: { parameters: [], result: "pointer" },
 } as const;
 
@@ -104,9 +104,9 @@ export class LinuxSocket {
     return result >= 0 ? result : -this.#errno.getInt32();
   }
 
-  /** Waits on another thread until a datagram is waiting, or the time is up. */
-  async untilReadable(timeoutMs: number): Promise<void> {
-    await this.#libc.poll(this.#pollRequest, 1n, timeoutMs);
+  /** Blocks the thread until a datagram is waiting or the time is up, and returns true in the first case. */
+  isReadableWithin(timeoutMs: number): boolean {
+    return this.#libc.poll(this.#pollRequest, 1n, timeoutMs) !== 0;
   }
 }
 

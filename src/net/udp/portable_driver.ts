@@ -1,6 +1,6 @@
 /** Sends and receives datagrams one at a time with Deno's API, which works on every system. */
 
-import { BumpAllocator } from "../../codec/bump_allocator.ts";
+import { BumpAllocator } from "../../base/bump_allocator.ts";
 import { type DatagramCallback, MAX_UDP_BYTES, type UdpDriver } from "./udp_driver.ts";
 
 export class PortableDriver implements UdpDriver {
@@ -28,13 +28,15 @@ export class PortableDriver implements UdpDriver {
     // Nothing is queued.
   }
 
-  async receive(): Promise<void> {
+  async receive(): Promise<number> {
     try {
       const [bytes, from] = await this.#socket.receive(this.#receiveBuffer);
       this.#onDatagram(this.#allocator.copy(bytes), from as Deno.NetAddr);
+      return 1;
     } catch (error) {
       // Windows reports here that an earlier datagram hit a closed port.
       if (!(error instanceof Deno.errors.ConnectionReset)) throw error;
+      return 0;
     }
   }
 

@@ -9,6 +9,13 @@ export type DatagramCallback = (bytes: Uint8Array, from: Deno.NetAddr) => void;
 /** `batched` uses Linux's batching system calls and offloads; `portable` uses only Deno's API. */
 export type UdpMode = "batched" | "portable";
 
+/**
+ * When a driver may block the thread for a millisecond to wait for datagrams, which is faster than
+ * waiting in the event loop but delays all other input: never, while datagrams arrive in bulk, or
+ * whenever they arrive in quick succession.
+ */
+export type BlockingPolicy = "never" | "bulk" | "busy";
+
 export interface UdpDriver {
   readonly mode: UdpMode;
   /** The size of the kernel's receive buffer, including its own overhead; null if unknown. */
@@ -22,12 +29,12 @@ export interface UdpDriver {
   /** Sends the queued datagrams. It is called anyway once the current task ends. */
   flush(): void;
   /**
-   * Waits for datagrams, and passes a bounded number of them to the callback. It may return without
-   * any.
+   * Waits for datagrams, passes a bounded number of them to the callback, and returns that number.
+   * After a result of 0, the caller must let the event loop run.
    *
    * @throws {Error} if the socket is closed meanwhile.
    */
-  receive(): Promise<void>;
+  receive(blocking: BlockingPolicy): Promise<number>;
   /** Passes on the datagrams that a pending `receive` would be late for. Never waits. */
   receiveWaiting(): void;
   /** Sends the queued datagrams, and closes the socket. */

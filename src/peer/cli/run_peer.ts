@@ -56,6 +56,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
   let exitCode = 0;
   const listen = options.listen ?? await defaultListenAddress(manager, { authenticator });
   const peer = await PeerHost.open({
+ownsThread: true,
     listen,
     controlPort: options.controlPort ?? listen.port,
     topology,

@@ -120,6 +120,7 @@ export class GroupHost {
   #nextRttProbeAt: Millis = Infinity;
   #isWaitingForStop: boolean;
   #isComplete = false;
+  #isClosed = false;
   /** How many of its own messages this process has delivered. */
   #ownDeliveredCount = 0;
   /** The number of deliveries received by state transfer. It is recorded with the next view. */
@@ -168,13 +169,14 @@ export class GroupHost {
         links,
         // Older versions don't support side ports, and side ports don't help on one machine.
         roundTripMs: (id) => usesProbes ? this.#roundTripMs(id) : null,
+        now: () => this.#now,
       },
       socket,
     );
     this.#network = new GroupNetwork({
       order,
       maxDatagramBytes,
-      send: (...datagram) => this.#links.send(...datagram),
+      send: (to, datagram, isForAllMembers) => this.#links.send(to, datagram, isForAllMembers),
       accepts: (from, message) => this.#accepts(from, message),
     });
     this.#payloads = new Payloads(payloadBytes);
@@ -243,6 +245,11 @@ export class GroupHost {
     return this.#isComplete;
   }
 
+  /** Whether datagrams pass through the link emulator, which needs punctual timers. */
+  get emulatesLinks(): boolean {
+    return this.#options.links !== null;
+  }
+
   /** The number of invalid datagrams and frames. */
   get malformed(): number {
     return this.#network.malformed;
@@ -302,6 +309,7 @@ export class GroupHost {
 
   /** Leaves the run. The journal or digest remains available. */
   close(): void {
+    this.#isClosed = true;
     this.#closeController.abort();
     this.#options.liveness?.unwatch();
     this.#links.close();
@@ -310,15 +318,16 @@ export class GroupHost {
 
   /** Handles a datagram. Datagrams of other runs are ignored. */
   receive(bytes: Uint8Array): void {
-    if (this.#closeController.signal.aborted || this.#links.receive(bytes)) return;
-    this.#updateClock();
+    if (this.#isClosed || this.#links.receive(bytes)) return;
+    const { receivedAt } = this.#socket;
+    if (receivedAt > this.#now) this.#setClock(receivedAt);
     this.#network.receive(bytes, this.#group, this.#now);
   }
 
   /** Runs the work that is due, and sets the timer for the next deadline. */
   endTurn(): void {
-    if (this.#closeController.signal.aborted) return;
-    this.#updateClock();
+    if (this.#isClosed) return;
+    this.#setClock(performance.now());
     // Deliver first and multicast afterwards, so that acknowledgements are piggybacked.
     const isDue = this.#group.deadline <= this.#now;
     if (isDue) this.#group.advance(this.#now);
@@ -334,8 +343,8 @@ export class GroupHost {
     return this.#group.paths.find(({ to }) => to.id === id)?.path.roundTripMs ?? null;
   }
 
-  #updateClock(): void {
-    this.#now = performance.now();
+  #setClock(now: Millis): void {
+    this.#now = now;
     this.#wallNow = this.#clock.at(this.#now);
   }
 

@@ -1,5 +1,6 @@
 /** The links from one process of a run to the others: addresses, link emulation, and partitions. */
 
+import { BumpAllocator } from "../../base/bump_allocator.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import { PROBE_FIRST_BYTE } from "../../multicast/wire/probe_datagram.ts";
@@ -18,6 +19,8 @@ export interface MemberLinksOptions {
   readonly links: ((to: ProcessId) => LinkSpec) | null;
   /** Returns the minimum round-trip time to a member, or null if it is unknown. */
   readonly roundTripMs: (id: number) => Millis | null;
+  /** Returns the time of the current turn. */
+  readonly now: () => Millis;
 }
 
 type Socket = Pick<DatagramSocket, "send" | "sendFromAllPorts" | "openSidePorts">;
@@ -30,11 +33,9 @@ export class MemberLinks {
   readonly #addresses = new Map<number, Deno.NetAddr>();
   /** Maps each member to the original process whose emulated links it uses. */
   readonly #originalProcesses = new Map<number, ProcessId>();
-  /**
-   * The datagrams that may use side ports. All others, including retransmissions, use the main
-   * port, because they must arrive even if the side ports are blocked.
-   */
-  readonly #sidePortEligible = new WeakSet<Uint8Array>();
+  readonly #allocator = new BumpAllocator();
+  /** The datagrams in the emulator that are for all members. */
+  readonly #emulatedMulticasts = new WeakSet<Uint8Array>();
   /** When the partition from each member ends. */
   readonly #partitionEndTimes = new Map<number, Millis>();
 
@@ -50,21 +51,23 @@ export class MemberLinks {
     this.#emulator = links === null ? null : new LinkEmulator({
       seed,
       process: self,
-      transmit: this.#transmit,
+      transmit: (to, datagram) =>
+ this.#transmit(to, datagram, this.#emulatedMulticasts.has(datagram)),
       areDatagramsImmutable: true,
       links: (to) => links(this.#originalProcesses.get(to)!),
     });
   }
 
-  /** Sends a datagram, whose bytes must not change afterwards. */
+  /** Sends a datagram, whose bytes may be reused afterwards. */
   send(to: Member, datagram: Uint8Array, isForAllMembers = false): void {
     if (!this.#addresses.has(to.id)) this.#addMember(to);
     if (this.isPartitionedFrom(to)) return;
-    if (isForAllMembers) this.#sidePortEligible.add(datagram);
     const { members, self } = this.#options;
     const isSelf = to.id === members[self]!.id;
-    if (this.#emulator === null || isSelf) this.#transmit(to.id, datagram);
-    else this.#emulator.send(to.id, datagram);
+    if (this.#emulator === null || isSelf) return this.#transmit(to.id, datagram, isForAllMembers);
+    const copy = this.#allocator.copy(datagram);
+    if (isForAllMembers) this.#emulatedMulticasts.add(copy);
+    this.#emulator.send(to.id, copy);
   }
 
   /** Handles a side-port datagram and returns true; returns false for any other datagram. */
@@ -115,11 +118,14 @@ export class MemberLinks {
     this.#addresses.set(id, { transport: "udp", hostname, port });
   }
 
-  readonly #transmit = (to: number, datagram: Uint8Array): void => {
+  /**
+   * Only datagrams for all members may use side ports. The others, including retransmissions, must
+   * arrive even if the side ports are blocked.
+   */
+  #transmit(to: number, datagram: Uint8Array, isForAllMembers: boolean): void {
     const address = this.#addresses.get(to)!;
-    if (!this.#sidePortEligible.has(datagram)) return this.#socket.send(datagram, address);
-    const length = datagram.length;
-    const destination = this.#sidePorts.choose(to, address, length, performance.now());
+    if (!isForAllMembers) return this.#socket.send(datagram, address);
+    const destination = this.#sidePorts.choose(to, address, datagram.length, this.#options.now());
     this.#socket.send(datagram, destination, true);
-  };
+  }
 }

@@ -4,10 +4,14 @@
  */
 
 import { Buffer } from "node:buffer";
+import { BumpAllocator } from "../../base/bump_allocator.ts";
 import type { ProcessId } from "../../base/process.ts";
 import { MAX_MESSAGE_BYTES } from "../../multicast/protocol/frame.ts";
 
 const FILLER_TEXT = "the quick brown fox jumps over the lazy dog and the lamp goes on and on; ";
+
+/** Room for the longest `SENDER:SEQ `. */
+const MAX_HEADER_BYTES = 32;
 
 const encoder = new TextEncoder();
 
@@ -16,6 +20,10 @@ export class Payloads {
   readonly #sizeBytes: number;
   /** The filler text, repeated so that a payload can start at any offset. */
   readonly #filler: Uint8Array;
+  /** Views of `#filler`, by header length and text offset. */
+  readonly #texts = new Array<Uint8Array | null>(MAX_HEADER_BYTES * FILLER_TEXT.length).fill(null);
+  readonly #header: Uint8Array;
+  readonly #allocator = new BumpAllocator();
 
   /**
    * @param sizeBytes The exact size of payloads; below about 20 bytes the header is truncated.
@@ -26,6 +34,7 @@ export class Payloads {
       throw new RangeError(`A payload can't have ${sizeBytes} bytes`);
     }
     this.#sizeBytes = sizeBytes;
+    this.#header = new Uint8Array(Math.min(sizeBytes, MAX_HEADER_BYTES));
     this.#filler = encoder.encode(
       FILLER_TEXT.repeat(Math.ceil(sizeBytes / FILLER_TEXT.length) + 2),
     );
@@ -33,27 +42,31 @@ export class Payloads {
 
   /** Returns the payload of message `seq` of `sender`: `3:17 fox jumps over...`. */
   create(sender: ProcessId, seq: number): Uint8Array {
-    const payload = new Uint8Array(this.#sizeBytes);
-    const at = writeHeader(payload, sender, seq);
-    const offset = textOffset(sender, seq);
-    payload.set(this.#filler.subarray(offset, offset + payload.length - at), at);
+    const payload = this.#allocator.allocate(this.#sizeBytes);
+    const headerBytes = writeHeader(payload, sender, seq);
+    payload.set(this.#text(sender, seq, headerBytes), headerBytes);
     return payload;
   }
 
   /** Returns whether this is exactly the payload of message `seq` of `sender`. */
   verify(sender: ProcessId, seq: number, payload: Uint8Array): boolean {
     if (payload.length !== this.#sizeBytes) return false;
-    const at = writeHeader(this.#headerBuffer.subarray(0, payload.length), sender, seq);
-    for (let i = 0; i < at; i++) {
-      if (payload[i] !== this.#headerBuffer[i]) return false;
+    const headerBytes = writeHeader(this.#header, sender, seq);
+    for (let i = 0; i < headerBytes; i++) {
+      if (payload[i] !== this.#header[i]) return false;
     }
-    const offset = textOffset(sender, seq);
-    const text = this.#filler.subarray(offset, offset + payload.length - at);
     // A byte loop would take ten times as long.
-    return Buffer.compare(payload.subarray(at), text) === 0;
+    return Buffer.compare(payload.subarray(headerBytes), this.#text(sender, seq, headerBytes)) === 0;
   }
 
-  readonly #headerBuffer = new Uint8Array(32);
+  /** Returns the text that follows the message's header. */
+  #text(sender: ProcessId, seq: number, headerBytes: number): Uint8Array {
+    const offset = textOffset(sender, seq);
+    return this.#texts[headerBytes * FILLER_TEXT.length + offset] ??= this.#filler.subarray(
+      offset,
+      offset + this.#sizeBytes - headerBytes,
+    );
+  }
 }
 
 /**
@@ -73,10 +86,10 @@ function writeHeader(buffer: Uint8Array, sender: ProcessId, seq: number): number
 }
 
 function writeDecimal(buffer: Uint8Array, at: number, value: number): number {
-  let power = 1;
-  while (power * 10 <= value) power *= 10;
-  for (; power >= 1 && at < buffer.length; power /= 10) {
-    buffer[at++] = 0x30 + Math.floor(value / power) % 10;
+  let end = at + 1;
+  for (let power = 10; power <= value; power *= 10) end++;
+  for (let i = end - 1, rest = value; i >= at; i--, rest = rest / 10 >>> 0) {
+    if (i < buffer.length) buffer[i] = 0x30 + rest % 10;
   }
-  return at;
+  return Math.min(end, buffer.length);
 }

@@ -118,6 +118,12 @@ export interface PeerHostOptions extends LinkSettings {
   readonly controlPort: number;
   /** Authenticates other processes. By default all are accepted. */
   readonly authenticator?: Authenticator | undefined;
+  /**
+   * Whether the peer is the only work of its thread, which it may then block briefly.
+   *
+   * @default {false}
+   */
+  readonly ownsThread?: boolean;
   readonly onEvent?: (event: PeerEvent) => void;
 }
 
@@ -241,6 +247,11 @@ export class PeerHost implements DatagramHandler {
     if (bytes[0] === PROBE_FIRST_BYTE && this.#replyToProbe(bytes, from)) return;
     if (this.#run === null) this.strayDatagrams++;
     else this.#run.host.receive(bytes);
+  }
+
+  /** @ignore */
+  get isExclusive(): boolean {
+    return this.#options.ownsThread === true && this.#run?.host.emulatesLinks === false;
   }
 
   /** @ignore */

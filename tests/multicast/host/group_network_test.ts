@@ -24,7 +24,7 @@ class Wire {
     this.nodes = MEMBERS.map((self) => {
       const network = new GroupNetwork({
         order: "lamport",
-        send: (to, bytes) => this.#sent.push({ to: to.id, bytes }),
+        send: (to, bytes) => this.#sent.push({ to: to.id, bytes: bytes.slice() }),
       });
       const { fragmentBytes } = network;
       const group = new ViewSyncGroup(self, {

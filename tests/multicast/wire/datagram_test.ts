@@ -209,14 +209,14 @@ Deno.test("a frame of many segments is cut into datagrams without a gap between 
 
     let next = firstSeq;
     const found: Segment[] = [];
-    for (const [i, datagram] of datagramsOf(frame, maxDatagramBytes).entries()) {
+    for (const datagram of datagramsOf(frame, maxDatagramBytes)) {
       const [result, part] = read(datagram, { size });
       assert.equal(result, "frame");
       assert.deepEqual(decodeValue(datagram), decoded(documentedArray(part)));
       assert.equal(part.firstSeq, next);
       assert.equal(part.lastSentSeq, frame.lastSentSeq);
       assert.deepEqual([...part.acks], acks);
-      assert.deepEqual(part.gaps, i === 0 ? gaps : []);
+      assert.deepEqual(part.gaps, gaps);
       assert.ok(datagram.length <= maxDatagramBytes || part.timestamps.length <= 1);
       part.timestamps.forEach((time, k) => found.push([time, part.kinds[k]!, part.payloads[k]!]));
       next += part.timestamps.length;

@@ -104,6 +104,7 @@ Deno.test("repairs always go to the main port", () => {
     members,
     links: null,
     roundTripMs: () => 40,
+    now: () => performance.now(),
   }, {
     openSidePorts: () => [],
     sendFromAllPorts() {},

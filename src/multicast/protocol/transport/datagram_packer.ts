@@ -1,17 +1,17 @@
 /**
- * Datagram packing: if a message doesn't fit into a datagram's free space and that space is large,
- * the message is split to fill the datagram. Otherwise, with messages of 1000 bytes, a third of
- * each Ethernet datagram would stay empty, and a datagram costs the same however full it is.
+ * Datagram packing: a large message that doesn't fit into a datagram's free space is split to fill
+ * the datagram. Otherwise, with messages of 1000 bytes, a third of each Ethernet datagram would stay
+ * empty, and a datagram costs the same however full it is. Full datagrams are also alike in size,
+ * which lets the kernel send them in batches.
  *
  * Without pacing, a full window must open by a quarter before sending resumes, since one message
  * per acknowledgement would swamp a slow neighbour.
  */
 
-/** The minimum size of a segment on the wire, without its payload. */
-export const SEGMENT_OVERHEAD_BYTES = 16;
+import { SEGMENT_OVERHEAD_BYTES } from "../frame.ts";
 
-/** A message is split only if more than this fraction of the datagram is free. */
-const MIN_FREE_FRACTION = 1 / 8;
+/** A message is split only if it takes more than this fraction of a datagram. */
+const MIN_SPLIT_FRACTION = 1 / 8;
 
 /** Predicts how a sequence of segments is distributed over datagrams. */
 export class DatagramPacker {
@@ -47,8 +47,8 @@ export class DatagramPacker {
    */
   nextFragmentBytes(payloadBytes: number): number {
     const freeBytes = this.capacityBytes - this.#usedBytes - SEGMENT_OVERHEAD_BYTES;
-    const isWorthFilling = this.#usedBytes > 0 &&
-      freeBytes > MIN_FREE_FRACTION * this.capacityBytes;
+    const isWorthFilling = this.#usedBytes > 0 && freeBytes > 0 &&
+      payloadBytes > MIN_SPLIT_FRACTION * this.capacityBytes;
     return isWorthFilling ? Math.min(payloadBytes, freeBytes) : payloadBytes;
   }
 }

@@ -10,8 +10,7 @@
 
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import { sum } from "../../../base/sum.ts";
-import { Frame, FrameKind, type FrameOutbox } from "../frame.ts";
-import { SEGMENT_OVERHEAD_BYTES } from "./datagram_packer.ts";
+import { Frame, FrameKind, type FrameOutbox, SEGMENT_OVERHEAD_BYTES } from "../frame.ts";
 
 /** The delay is measured at this interval, if enough bytes have arrived since the last probe. */
 const PROBE_INTERVAL_MS: Millis = 25;

@@ -4,10 +4,10 @@
  */
 
 import type { Millis, ProcessId } from "../../../base/process.ts";
-import { type Frame, MAX_SEQ } from "../frame.ts";
+import { type Frame, MAX_SEQ, SEGMENT_OVERHEAD_BYTES } from "../frame.ts";
 import type { GroupLimits } from "../limits.ts";
 import { CongestionWindow } from "./congestion_control.ts";
-import { DatagramPacker, SEGMENT_OVERHEAD_BYTES } from "./datagram_packer.ts";
+import { DatagramPacker } from "./datagram_packer.ts";
 import { Pacer } from "./pacer.ts";
 import { SegmentBuffer } from "./segment_buffer.ts";
 

@@ -52,7 +52,7 @@ export class VirtualProcess<Group extends NamedGroup> {
     const { kind, order } = world;
     const network = new GroupNetwork({
       order,
-      send: (to, bytes) => world.transmit(self.port, to.port, bytes),
+      send: (to, bytes) => world.transmit(self.port, to.port, bytes.slice()),
     });
     this.#network = network;
     const random = new Random([world.seed, self.id]);

@@ -3,24 +3,31 @@
  * than most of the work of processing it.
  */
 
-/** From about this size on, the cost of allocating a block is negligible. */
-const BLOCK_BYTES = 256 * 1024;
+/**
+ * Blocks double from the first size to the second, from which on the cost of allocating one is
+ * negligible. A short-lived allocator then takes little memory.
+ */
+const MIN_BLOCK_BYTES = 4 * 1024;
+const MAX_BLOCK_BYTES = 64 * 1024;
 
 /**
  * Allocates memory that is never reused. A block is garbage-collected once none of its slices is
  * referenced.
  */
 export class BumpAllocator {
-  #block = new Uint8Array(0);
+  #block = new ArrayBuffer(0);
+  #blockBytes = 0;
   #usedBytes = 0;
 
   /** Returns `length` zeroed bytes. */
   allocate(length: number): Uint8Array {
-    if (this.#usedBytes + length > this.#block.length) {
-      this.#block = new Uint8Array(Math.max(BLOCK_BYTES, length));
+    if (this.#usedBytes + length > this.#blockBytes) {
+      const doubledBytes = Math.min(2 * this.#blockBytes, MAX_BLOCK_BYTES);
+      this.#blockBytes = Math.max(MIN_BLOCK_BYTES, doubledBytes, length);
+      this.#block = new ArrayBuffer(this.#blockBytes);
       this.#usedBytes = 0;
     }
-    const slice = this.#block.subarray(this.#usedBytes, this.#usedBytes + length);
+    const slice = new Uint8Array(this.#block, this.#usedBytes, length);
     this.#usedBytes += length;
     return slice;
   }
