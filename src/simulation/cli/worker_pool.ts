@@ -1,7 +1,7 @@
 /**
  * The worker pool of a campaign. Workers simulate runs ahead of the consumer, which receives them
  * in seed order. The main thread simulates too instead of waiting: every thread compiles the
- * simulator anew, which takes seconds.
+ * simulator from scratch, which takes seconds.
  */
 
 import type { RunSource } from "./campaign_plan.ts";
