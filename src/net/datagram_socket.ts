@@ -8,6 +8,7 @@ import { type Address, unmapHost } from "../base/address.ts";
 import type { Millis } from "../base/process.ts";
 import type { DatagramCipher } from "../codec/encryption/datagram_seal.ts";
 import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../codec/encryption/envelope.ts";
+import { MAX_FALLBACK_REASON_LENGTH, type UdpStatus } from "../codec/udp_status.ts";
 import {
   Authenticator,
   decodeRefusalNotice,
@@ -16,7 +17,7 @@ import {
 } from "./authenticator.ts";
 import { bind } from "./bind.ts";
 import { openDriver } from "./udp/open_driver.ts";
-import type { BlockingPolicy, UdpDriver, UdpMode } from "./udp/udp_driver.ts";
+import type { BlockingPolicy, UdpDriver, UdpPreference } from "./udp/udp_driver.ts";
 
 /**
  * While datagrams keep arriving, a receive loop lets timers and other input run at this interval.
@@ -80,6 +81,7 @@ interface SideSocket {
 
 export class DatagramSocket {
   readonly #driver: UdpDriver;
+  readonly #preference: UdpPreference;
   readonly #handler: DatagramHandler;
   readonly #authenticator: Authenticator;
   /** Null in an open group. */
@@ -110,18 +112,21 @@ export class DatagramSocket {
     address: Address,
     handler: DatagramHandler,
     authenticator = new Authenticator(),
+    preference: UdpPreference = "auto",
   ): Promise<DatagramSocket> {
     const { port } = address;
     const listen = (hostname: string) => Deno.listenDatagram({ transport: "udp", hostname, port });
-    return new DatagramSocket(await bind(address, listen), handler, authenticator);
+    return new DatagramSocket(await bind(address, listen), handler, authenticator, preference);
   }
 
   private constructor(
     socket: Deno.DatagramConn,
     handler: DatagramHandler,
     authenticator: Authenticator,
+    preference: UdpPreference,
   ) {
-    this.#driver = openDriver(socket, this.#onDatagram);
+    this.#driver = openDriver(socket, this.#onDatagram, preference);
+    this.#preference = preference;
     this.#handler = handler;
     this.#authenticator = authenticator;
     this.#cipher =
@@ -142,13 +147,13 @@ export class DatagramSocket {
   }
 
   /** Which system calls move the datagrams. */
-  get mode(): UdpMode {
-    return this.#driver.mode;
-  }
-
-  /** The size of the kernel's receive buffer, including its own overhead; null if unknown. */
-  get receiveBufferBytes(): number | null {
-    return this.#driver.receiveBufferBytes;
+  get status(): UdpStatus {
+    const { mode, fallbackReason, receiveBufferBytes } = this.#driver;
+    return {
+      mode,
+      fallbackReason: fallbackReason?.slice(0, MAX_FALLBACK_REASON_LENGTH) ?? null,
+      receiveBufferBytes,
+    };
   }
 
   /** Returns the payload capacity of a datagram of this size, after the overhead of encryption. */
@@ -167,7 +172,7 @@ export class DatagramSocket {
    * descriptors run out, and there are none if the main port's buffer is large.
    */
   openSidePorts(): readonly number[] {
-    const isBufferLarge = (this.receiveBufferBytes ?? 0) >= LARGE_RECEIVE_BUFFER_BYTES;
+    const isBufferLarge = (this.#driver.receiveBufferBytes ?? 0) >= LARGE_RECEIVE_BUFFER_BYTES;
     if (this.#sideSockets.length === 0 && !this.#isClosed && !isBufferLarge) {
       this.#sideSockets = this.#openSideSockets();
       for (const { driver } of this.#sideSockets) {
@@ -268,7 +273,7 @@ export class DatagramSocket {
     }
     return sockets.map((socket) => ({
       port: (socket.addr as Deno.NetAddr).port,
-      driver: openDriver(socket, this.#onDatagram),
+      driver: openDriver(socket, this.#onDatagram, this.#preference),
     }));
   }
 

@@ -204,7 +204,8 @@ class Sockets implements AsyncDisposable {
       },
       endTurn() {},
     };
-    const socket = await DatagramSocket.open(LOOPBACK, handler, authenticator);
+    // The batched mode opens no side ports if it gets a large buffer.
+    const socket = await DatagramSocket.open(LOOPBACK, handler, authenticator, "portable");
     this.#sockets.push(socket);
     return socket;
   }

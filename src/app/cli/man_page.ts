@@ -7,6 +7,7 @@ import type { Command, CommandTable, Examples } from "../../cli/command.ts";
 import { EXIT_CODES } from "../../cli/exit_codes.ts";
 import { SECRET_VARIABLE } from "../../cli/secret_option.ts";
 import type { Block, TermDefinition } from "../../cli/topics/topic.ts";
+import { UDP_VARIABLE } from "../../cli/udp_option.ts";
 import { CERTIFICATE_VARIABLES } from "../../os/runtime_variables.ts";
 import { DATA_VARIABLE } from "../../tester/protocol/messages.ts";
 import { FENCE_VARIABLE } from "../../token_ring/host/guard/guard_entry.ts";
@@ -46,6 +47,7 @@ export const ENVIRONMENT_VARIABLES: readonly TermDefinition[] = [
     SECRET_VARIABLE,
     "The file with the secret of a closed group, as with --secret-file.",
   ],
+  [UDP_VARIABLE, "How datagrams are sent and received, as with --udp: auto or portable."],
   [
     "NATS_USER",
     "The user name for a coordinator's NATS login, with NATS_PASSWORD, unless the URL contains a " +

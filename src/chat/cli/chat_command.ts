@@ -7,6 +7,7 @@ import { givenName, machinesOption, nameArgument, nameOption } from "../../cli/n
 import { maybe, outputOptions, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
+import { udpOptions } from "../../cli/udp_option.ts";
 import { connectAddress, listenAddress } from "../../cli/values/address.ts";
 import { generateRate } from "../../cli/values/generate_rate.ts";
 import { linkOption } from "../../cli/values/link.ts";
@@ -56,6 +57,7 @@ const parser = merge(
     ),
     link: linkOption("Emulate a bad network for outgoing datagrams"),
   }),
+  udpOptions,
   secretOptions,
   serviceOptions,
   outputOptions,

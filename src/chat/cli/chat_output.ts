@@ -31,7 +31,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
     switch (event.type) {
       case "listening": {
         const address = formatAddress(event.address);
-        this.event({ event: "listening", address });
+        this.event({ event: "listening", address, udp: event.udp });
         return this.notice(`${this.self} is listening on ${address} (UDP)`);
       }
       case "waiting":

@@ -11,6 +11,7 @@ import { serve, type ServiceOptions } from "../../cli/service.ts";
 import type { Signals } from "../../cli/signals.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { resolveUdpPreference, type UdpOptions } from "../../cli/udp_option.ts";
 import { describeMalformed, hintIfAlone } from "../../cli/warnings.ts";
 import { GROUP_METRICS } from "../../multicast/cli/group_metrics.ts";
 import {
@@ -26,7 +27,8 @@ import { type ChatEvent, ChatHost } from "../host/chat_host.ts";
 import { ChatOutput } from "./chat_output.ts";
 import { ChatSession } from "./chat_session.ts";
 
-export interface ChatOptions extends NodeNameOptions, SecretOptions, ServiceOptions, OutputOptions {
+export interface ChatOptions
+  extends NodeNameOptions, SecretOptions, UdpOptions, ServiceOptions, OutputOptions {
   readonly machines: string | undefined;
   readonly manager: Address | undefined;
   readonly listen: Address | undefined;
@@ -130,7 +132,7 @@ async function chooseMembership(
  * only its error.
  */
 async function openHost(
-  { listen, link }: ChatOptions,
+  { listen, link, udp }: ChatOptions,
   { name, group }: Membership,
   authenticator: Authenticator,
   onEvent: (event: ChatEvent) => void,
@@ -141,6 +143,7 @@ async function openHost(
     name,
     group,
     authenticator,
+    udpPreference: resolveUdpPreference({ udp }),
     ...(listen === undefined ? {} : { listen }),
     ...(link === undefined ? {} : { link }),
     onEvent: (event) => emit(event),

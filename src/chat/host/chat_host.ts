@@ -1,6 +1,7 @@
 /** A chat member on a real socket and a real clock. */
 
 import type { Address } from "../../base/address.ts";
+import type { UdpStatus } from "../../codec/udp_status.ts";
 import {
   hashNames,
   NamedGroupHost,
@@ -20,11 +21,17 @@ import {
   type LegacyGreeting,
 } from "../wire/legacy_greeting.ts";
 
-export type ChatEvent = { readonly type: "listening"; readonly address: Address } | ChatGroupEvent;
+export type ChatEvent = {
+  readonly type: "listening";
+  readonly address: Address;
+  readonly udp: UdpStatus;
+} | ChatGroupEvent;
 
-export interface ChatHostOptions
-  extends
-    Pick<NamedGroupHostOptions<ChatGroup>, "name" | "group" | "listen" | "link" | "authenticator"> {
+export interface ChatHostOptions extends
+  Pick<
+    NamedGroupHostOptions<ChatGroup>,
+    "name" | "group" | "listen" | "link" | "authenticator" | "udpPreference"
+  > {
   /** Called with each event, `listening` first. */
   readonly onEvent: (event: ChatEvent) => void;
 }
@@ -53,7 +60,7 @@ export class ChatHost {
       order: "lamport",
       makeGroup: (context, network, now) =>
         new ChatGroup({ ...context, codec: chatCodec }, { ...network, onEvent }, now),
-      onListening: (address) => onEvent({ type: "listening", address }),
+      onListening: (address, udp) => onEvent({ type: "listening", address, udp }),
       onWarning: (reason) => onEvent({ type: "warning", reason }),
       onStart: (contacts, host) => chat.#start(contacts, host),
       receiveLegacy: (bytes) => isLegacyGreeting(bytes) && chat.#receiveLegacyGreeting(bytes),

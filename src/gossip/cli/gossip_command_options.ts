@@ -6,6 +6,7 @@ import { machinesOption, nameArgument, nameOption } from "../../cli/node_options
 import { defaulted, maybe, outputOptions, renamed } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
+import { udpOptions } from "../../cli/udp_option.ts";
 import { listenAddress } from "../../cli/values/address.ts";
 import { generateRate } from "../../cli/values/generate_rate.ts";
 import { names } from "../../cli/values/keywords.ts";
@@ -93,6 +94,7 @@ export const parser = merge(
     ),
     link: linkOption("Emulate a bad network for outgoing datagrams"),
   }),
+  udpOptions,
   secretOptions,
   serviceOptions,
   outputOptions,

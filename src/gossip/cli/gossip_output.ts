@@ -7,6 +7,7 @@ import { type Address, formatAddress } from "../../base/address.ts";
 import { escapeControls, nameList } from "../../cli/quote.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { describeUdp } from "../../cli/udp_option.ts";
 import { describeRefusals } from "../../cli/warnings.ts";
 import {
   formatRumorId,
@@ -59,7 +60,7 @@ export class GossipOutput extends SessionOutput {
   /** Prints the response to the `status` command. */
   printStatus(report: GossipNodeReport): void {
     const { peers, up, down, storedCount, hot, messagesSent, datagrams, frames, bytes } = report;
-    const { unsent, malformed, unansweredContacts, refused } = report;
+    const { unsent, malformed, unansweredContacts, refused, udp } = report;
     this.ok("status", "", {
       name: this.self,
       up,
@@ -76,6 +77,7 @@ export class GossipOutput extends SessionOutput {
       unsent,
       malformed,
       refused,
+      udp,
     });
     const upNames = peers.filter(isUp).map(({ name }) => name);
     const downNames = peers.filter((peer) => !isUp(peer)).map(({ name }) => name);
@@ -91,6 +93,7 @@ export class GossipOutput extends SessionOutput {
     const unsentNote = unsent === 0 ? "" : `, ${unsent} couldn't be sent`;
     const malformedNote = malformed === 0 ? "" : `; malformed messages received: ${malformed}`;
     this.#printLine(`Messages sent: ${messagesSent} (${bytes} bytes)${unsentNote}${malformedNote}`);
+    this.#printLine(`UDP: ${describeUdp(udp)}`);
   }
 
   /** Prints the final summary. */

@@ -11,6 +11,7 @@ import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { resolveUdpPreference } from "../../cli/udp_option.ts";
 import {
   describeMalformed,
   hintIfAlone,
@@ -99,7 +100,8 @@ function printSummary(node: GossipHost, output: GossipOutput, terminal: Terminal
 }
 
 function openNode(
-  { mode, blind, stop, k, fanout, interval, antiEntropy, link, listen, advertise }: GossipOptions,
+  { mode, blind, stop, k, fanout, interval, antiEntropy, link, listen, advertise, udp }:
+    GossipOptions,
   { self }: SelfAndPeers,
   authenticator: Authenticator,
   onEvent: GossipHostOptions["onEvent"],
@@ -116,6 +118,7 @@ function openNode(
     antiEntropyMs: antiEntropy,
     reaction: selectedReaction({ blind }),
     ...(link === undefined ? {} : { link }),
+    udpPreference: resolveUdpPreference({ udp }),
     authenticator,
     onEvent,
   });

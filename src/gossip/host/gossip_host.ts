@@ -8,8 +8,10 @@ import {
 } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
+import type { UdpStatus } from "../../codec/udp_status.ts";
 import type { Authenticator, Refusals } from "../../net/authenticator.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
+import type { UdpPreference } from "../../net/udp/udp_driver.ts";
 import { CallbackQueue } from "../../os/callback_queue.ts";
 import { pause } from "../../os/pause.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
@@ -67,6 +69,8 @@ export interface GossipHostOptions
   readonly link?: Partial<LinkSpec>;
   /** Authenticates peers; by default all are admitted. */
   readonly authenticator?: Authenticator | undefined;
+  /** @default {"auto"} */
+  readonly udpPreference?: UdpPreference | undefined;
   /** Called with each event, after the node has handled the event. */
   readonly onEvent: (event: GossipEvent) => void;
 }
@@ -85,6 +89,7 @@ export interface GossipNodeReport extends GossipStatus, GossipTraffic {
   readonly unansweredContacts: readonly Contact[];
   /** Counts of the traffic that the authenticator has rejected. */
   readonly refused: Refusals;
+  readonly udp: UdpStatus;
 }
 
 export class GossipHost implements GossipOutbox {
@@ -115,6 +120,7 @@ export class GossipHost implements GossipOutbox {
       },
       options.link,
       options.authenticator,
+      options.udpPreference,
     );
     host = new GossipHost(options, transport);
     transport.scheduleTurn();
@@ -162,6 +168,7 @@ export class GossipHost implements GossipOutbox {
       peers,
       unansweredContacts: this.#node.unansweredContacts,
       refused: this.#options.authenticator?.refusalCounts ?? {},
+      udp: this.#transport.udpStatus,
     };
   }
 

@@ -5,6 +5,7 @@
 
 import { type Address, formatAddress, readAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import type { UdpStatus } from "../../codec/udp_status.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { SAFE_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
 import { DatagramSocket } from "../../net/datagram_socket.ts";
@@ -13,6 +14,7 @@ import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { openTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
+import type { UdpPreference } from "../../net/udp/udp_driver.ts";
 import { waitAtMost } from "../../os/pause.ts";
 import type { GossipMessage } from "../protocol/messages.ts";
 import {
@@ -86,10 +88,11 @@ export class GossipTransport {
     handler: GossipHandler,
     link: Partial<LinkSpec> = {},
     authenticator?: Authenticator,
+    udpPreference?: UdpPreference,
   ): Promise<GossipTransport> {
     for (let attempt = 1;; attempt++) {
       try {
-        return await GossipTransport.#bind(address, handler, link, authenticator);
+        return await GossipTransport.#bind(address, handler, link, authenticator, udpPreference);
       } catch (error) {
         // The port that was free for UDP may be taken for TCP.
         if (address.port !== 0 || attempt === BIND_ATTEMPTS) throw error;
@@ -102,13 +105,19 @@ export class GossipTransport {
     handler: GossipHandler,
     link: Partial<LinkSpec>,
     authenticator: Authenticator | undefined,
+    udpPreference: UdpPreference | undefined,
   ): Promise<GossipTransport> {
     let transport: GossipTransport | null = null;
-    const socket = await DatagramSocket.open(address, {
-      receive: (bytes) => transport?.receiveDatagram(bytes),
-      endTurn: () => handler.endTurn(),
-      needsTurn: () => handler.needsTurn(),
-    }, authenticator);
+    const socket = await DatagramSocket.open(
+      address,
+      {
+        receive: (bytes) => transport?.receiveDatagram(bytes),
+        endTurn: () => handler.endTurn(),
+        needsTurn: () => handler.needsTurn(),
+      },
+      authenticator,
+      udpPreference,
+    );
     try {
       const server = await TcpServer.listen(
         { host: address.host, port: socket.address.port },
@@ -147,6 +156,10 @@ export class GossipTransport {
 
   get address(): Address {
     return this.#socket.address;
+  }
+
+  get udpStatus(): UdpStatus {
+    return this.#socket.status;
   }
 
   get traffic(): GossipTraffic {

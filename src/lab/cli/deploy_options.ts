@@ -13,6 +13,7 @@ import {
   required,
   toggle,
 } from "../../cli/options.ts";
+import { udpOptions } from "../../cli/udp_option.ts";
 import { word } from "../../cli/values/keywords.ts";
 import { orderList } from "../../cli/values/order.ts";
 import { directory, file } from "../../cli/values/path.ts";
@@ -66,6 +67,7 @@ export const deployOptions = merge(
     ...sharedExperimentOptions,
   }),
   object("Emulated network", networkOptions("none")),
+  udpOptions,
   object("Hosts", {
     inventory: required(
       "--inventory",

@@ -5,6 +5,7 @@ import type { InferValue } from "@optique/core/parser";
 import { ORDERS } from "../../base/process.ts";
 import { maybe, outputOptions, renamed, toggle } from "../../cli/options.ts";
 import { secretOption } from "../../cli/secret_option.ts";
+import { udpOptions } from "../../cli/udp_option.ts";
 import { linkOption } from "../../cli/values/link.ts";
 import { seconds, wholeNumber } from "../../cli/values/numbers.ts";
 import { orderList } from "../../cli/values/order.ts";
@@ -106,6 +107,7 @@ export const labOptions = merge(
       "Only check that the hosts are ready and can reach each other, and list the ports to open",
     ),
   }),
+  udpOptions,
   object(
     "Closed group",
     secretOption("any user of this machine can, or with --inventory only the lab's processes"),

@@ -6,6 +6,7 @@ import type { Command } from "../../cli/command.ts";
 import { defaulted, maybe, outputOptions, renamed, required, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
+import { udpOptions } from "../../cli/udp_option.ts";
 import { connectAddress, listenAddress } from "../../cli/values/address.ts";
 import { name, word } from "../../cli/values/keywords.ts";
 import { linkOption } from "../../cli/values/link.ts";
@@ -110,6 +111,7 @@ const parser = merge(
     ),
     link: linkOption("Emulate a bad network for outgoing datagrams"),
   }),
+  udpOptions,
   secretOptions,
   serviceOptions,
   outputOptions,

@@ -11,6 +11,7 @@ import { createAuthenticator, type SecretOptions } from "../../cli/secret_option
 import { serveMetrics, type ServiceOptions } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { resolveUdpPreference, type UdpOptions } from "../../cli/udp_option.ts";
 import { describeMalformed } from "../../cli/warnings.ts";
 import {
   createManagerSource,
@@ -26,7 +27,7 @@ import { RunMarker } from "../host/run_marker.ts";
 import { MEMBER_METRICS, READINESS_METRICS } from "./member_metrics.ts";
 import { MemberNotices } from "./member_notices.ts";
 
-interface CommonOptions extends SecretOptions, ServiceOptions, OutputOptions {
+interface CommonOptions extends SecretOptions, UdpOptions, ServiceOptions, OutputOptions {
   readonly order: Exclude<Order, "none">;
   readonly sequencer: string | undefined;
   readonly failureTimeoutMs: Millis;
@@ -69,6 +70,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
       `--group and --name can have at most ${MAX_NAME_LENGTH - 1} characters combined`,
     );
   }
+  const udpPreference = resolveUdpPreference(options);
   const groupSource = await loadGroupSource(options, name, terminal);
   checkSequencerName(options.sequencer, groupSource);
   const authenticator = await createAuthenticator(options, terminal);
@@ -92,6 +94,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     format: options.format,
     listen,
     link: options.link,
+    udpPreference,
     replace: options.replace,
     keepsLog: !options.fromNowOn,
     bootstrap: options.bootstrap,

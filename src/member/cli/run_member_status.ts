@@ -8,6 +8,7 @@ import type { OutputOptions } from "../../cli/options.ts";
 import { escapeControls, nameList } from "../../cli/quote.ts";
 import type { SecretOptions } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { describeUdp } from "../../cli/udp_option.ts";
 import type {
   GroupHealth,
   GroupSurvey,
@@ -59,6 +60,7 @@ export async function runMemberStatus(
   terminal.result(describeHealth(survey));
   const sequencers = listSequencers(survey);
   if (sequencers.length > 0) terminal.result(`Sequencer: ${nameList(sequencers)}`);
+  for (const line of describeUdpModes(survey)) terminal.result(line);
   if (survey.joiners.length > 0) terminal.result(`Asking to join: ${nameList(survey.joiners)}`);
   return EXIT_CODES[survey.health];
 }
@@ -95,6 +97,16 @@ function listSequencers({ probeResults }: GroupSurvey): string[] {
   return [...new Set(names)];
 }
 
+/** Returns a line for each UDP status that is reported, with the processes that report it. */
+function describeUdpModes({ probeResults }: GroupSurvey): string[] {
+  const namesByText = new Map<string, string[]>();
+  for (const result of probeResults) {
+    if (result.kind !== "answered" || result.status.udp === undefined) continue;
+    namesByText.getOrInsert(describeUdp(result.status.udp), []).push(result.name);
+  }
+  return [...namesByText].map(([text, names]) => `UDP at ${nameList(names)}: ${text}`);
+}
+
 function describeView(view: ReportedView): string {
   return `view ${view.number} with ${nameList(listMemberNames(view))}`;
 }
@@ -113,6 +125,7 @@ function probeResultToJson(result: ProbeResult): Record<string, unknown> {
     view: status?.view?.number ?? null,
     position: status?.position ?? null,
     ...(status?.sequencer === undefined ? {} : { sequencer: status.sequencer }),
+    ...(status?.udp === undefined ? {} : { udp: status.udp }),
     waitingFor: status?.waitingFor ?? [],
     reason: status?.reason ?? null,
     error: result.kind === "answered" ? null : result.detail,

@@ -62,8 +62,11 @@ export type BootstrapPolicy = "always" | "first" | "never";
 
 type HostOptions = NamedGroupHostOptions<ProgramGroup>;
 
-export interface ProgramMemberOptions
-  extends Pick<HostOptions, "name" | "group" | "title" | "listen" | "link" | "replace"> {
+export interface ProgramMemberOptions extends
+  Pick<
+    HostOptions,
+    "name" | "group" | "title" | "listen" | "link" | "replace" | "udpPreference"
+  > {
   readonly authenticator: HostOptions["authenticator"];
   readonly order: Exclude<Order, "none">;
   /** The name of the preferred sequencer, or "auto". Members may differ in this. */

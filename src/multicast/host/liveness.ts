@@ -25,6 +25,7 @@ import { type DatagramHandler, DatagramSocket } from "../../net/datagram_socket.
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
+import type { UdpPreference } from "../../net/udp/udp_driver.ts";
 import { pause, waitAtMost } from "../../os/pause.ts";
 import {
   hasExited,
@@ -64,6 +65,8 @@ export interface LivenessOptions {
   /** Called when a watched member's kernel proves that its process has exited. */
   readonly onExit: (member: Member) => void;
   readonly authenticator?: Authenticator | undefined;
+  /** @default {"auto"} */
+  readonly udpPreference?: UdpPreference | undefined;
   /**
    * The number of members to watch. Each costs one connection. This process can't prove the exit of
    * a member that it doesn't watch.
@@ -101,8 +104,9 @@ export class LivenessMonitor {
    * @throws {Error} in the same cases as `DatagramSocket.open`.
    */
   async open(udp: Address, handler: DatagramHandler): Promise<DatagramSocket> {
+    const { authenticator, udpPreference } = this.#options;
     for (let attempt = 1;; attempt++) {
-      const socket = await DatagramSocket.open(udp, handler, this.#options.authenticator);
+      const socket = await DatagramSocket.open(udp, handler, authenticator, udpPreference);
       const isLastAttempt = udp.port !== 0 || attempt === MAX_PORT_ATTEMPTS;
       if (await this.listen(socket.address) || isLastAttempt) return socket;
       await socket.close();

@@ -11,7 +11,10 @@ import type {
 } from "../wire/member_requests.ts";
 
 /** The fields of a status reply that come from the host rather than the protocol. */
-export type HostStatusFields = Pick<StatusReply, "name" | "id" | "title" | "terms" | "position">;
+export type HostStatusFields = Pick<
+  StatusReply,
+  "name" | "id" | "title" | "terms" | "position" | "udp"
+>;
 
 /**
  * Executes a request, and returns the reply.

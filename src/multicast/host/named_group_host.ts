@@ -4,6 +4,7 @@ import { type Address, formatAddress, isLoopback, unmapHost } from "../../base/a
 import { fnv1a } from "../../base/fnv.ts";
 import { MAX_GROUP_SIZE, type Millis, type Order } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
+import type { UdpStatus } from "../../codec/udp_status.ts";
 import { type RetryOptions, retryWhileUnavailable } from "../../manager/host/manager_client.ts";
 import {
   largerDatagramBytes,
@@ -14,6 +15,7 @@ import type { DatagramHandler, DatagramSocket } from "../../net/datagram_socket.
 import { EmulatedSender } from "../../net/emulation/emulated_sender.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { resolveHost } from "../../net/resolve.ts";
+import type { UdpPreference } from "../../net/udp/udp_driver.ts";
 import { pause, waitAtMost } from "../../os/pause.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import { GroupNumbers } from "../protocol/discovery/group_numbers.ts";
@@ -96,6 +98,8 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
   readonly sharedSettings?: readonly string[];
   /** The emulated link to each other member. */
   readonly link?: Partial<LinkSpec> | undefined;
+  /** @default {"auto"} */
+  readonly udpPreference?: UdpPreference | undefined;
   /**
    * Whether all members support datagrams larger than the default size.
    *
@@ -120,7 +124,7 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
   /** Returns the member's position in the group's message sequence, for `member status`. */
   readonly getPosition?: (group: Group) => number;
   /** Called once the socket is bound. */
-  readonly onListening?: (address: Address) => void;
+  readonly onListening?: (address: Address, udp: UdpStatus) => void;
   readonly onWarning: (reason: string) => void;
   /** Called once this process starts to request admission. */
   readonly onStart?: (contacts: readonly Contact[], host: NamedGroupHost<Group>) => void;
@@ -207,6 +211,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       onExit: (member) => this.act((group) => group.markDead(member)),
       handleRequest: (request) => this.#handleRequest(request),
       authenticator,
+      udpPreference: options.udpPreference,
       ...(requiresLiveness && { watchedCount: SPLIT_BRAIN_WATCH_COUNT }),
     });
   }
@@ -214,6 +219,10 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   /** The bound UDP address. */
   get address(): Address {
     return this.#socket.address;
+  }
+
+  get udpStatus(): UdpStatus {
+    return this.#socket.status;
   }
 
   /** The protocol state. Use {@linkcode act} to change it. */
@@ -328,7 +337,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   async #start(): Promise<void> {
     const { group: source, name, link, onListening, replace } = this.#options;
     this.#sender = new EmulatedSender(this.#socket, link ?? {}, this.#id);
-    onListening?.(this.address);
+    onListening?.(this.address, this.udpStatus);
     if (source.kind === "manager") await this.#register(source.manager);
     else {
       const contacts = source.members.map(({ name, address }) => ({ name, ...address }));
@@ -486,7 +495,8 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const { name, title = null, getPosition } = this.#options;
     const group = this.#group;
     const position = group === null ? null : getPosition?.(group) ?? null;
-    const hostFields = { name, id: this.#id, title, terms: this.#settingsHash, position };
+    const udp = this.udpStatus;
+    const hostFields = { name, id: this.#id, title, terms: this.#settingsHash, position, udp };
     const reply = handleMemberRequest(
       decodeMemberRequest(request),
       hostFields,

@@ -4,6 +4,7 @@
  */
 
 import type { Address } from "../../base/address.ts";
+import { type UdpStatus, udpStatus } from "../../codec/udp_status.ts";
 import {
   address,
   array,
@@ -74,6 +75,8 @@ export interface StatusReply extends Omit<GroupStatus, "view"> {
   readonly position: number | null;
   /** The name of the sequencer. Omitted in the other orders, and by older members. */
   readonly sequencer?: string;
+  /** Omitted by older members. */
+  readonly udp?: UdpStatus | undefined;
 }
 
 export type MemberReply =
@@ -128,6 +131,7 @@ export const decodeMemberReply: (value: unknown) => MemberReply = messages<Membe
     joiners: array(name, MAX_LIST_LENGTH),
     position: nullable(count),
     sequencer: optional(name),
+    udp: udpStatus,
   },
   outcome: { outcome: oneOf(["removed", "reachable", "unknown"]) },
   ok: {},

@@ -31,6 +31,8 @@ export class BatchReceiver {
   readonly #allocator = new BumpAllocator();
   /** Recent senders by a hash of their address, because decoding an address is slow. */
   readonly #senders = new Map<number, Sender>();
+  /** The number of headers that the kernel has written to since they were prepared. */
+  #usedMessages = MAX_MESSAGES;
 
   /** Whether the latest `read` may have left datagrams waiting. */
   hasMore = false;
@@ -40,16 +42,21 @@ export class BatchReceiver {
     this.#onDatagram = onDatagram;
     for (let message = 0; message < MAX_MESSAGES; message++) {
       this.#vector.setPart(message, 0, message * MESSAGE_BYTES, MESSAGE_BYTES);
-      this.#vector.prepareReceive(message);
       const { buffer, byteOffset } = this.#vector.address(message);
       this.#socketAddresses.push(new Int32Array(buffer, byteOffset, SOCKET_ADDRESS_BYTES / 4));
     }
   }
 
-  /** Passes some of the waiting datagrams to the callback, and returns their number. */
+  /**
+   * Passes some of the waiting datagrams to the callback. Returns their number, or the negated error
+   * number. The callback must not call this method.
+   */
   read(): number {
+    for (let i = 0; i < this.#usedMessages; i++) this.#vector.prepareReceive(i);
     const messageCount = this.#socket.receiveMessages(this.#vector.headers, MAX_MESSAGES);
     this.hasMore = messageCount === MAX_MESSAGES;
+    this.#usedMessages = messageCount;
+    if (messageCount < 0) return messageCount;
     let datagramCount = 0;
     for (let message = 0; message < messageCount; message++) {
       datagramCount += this.#handleMessage(message);
@@ -61,7 +68,6 @@ export class BatchReceiver {
     const vector = this.#vector;
     const length = Math.min(vector.receivedBytes(message), MESSAGE_BYTES);
     const segmentBytes = vector.receivedSegmentBytes(message) || length;
-    vector.prepareReceive(message);
     const from = this.#findSender(message);
     const start = message * MESSAGE_BYTES;
     const bytes = this.#allocator.copy(vector.data.subarray(start, start + length));

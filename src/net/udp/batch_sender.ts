@@ -6,7 +6,14 @@
  * as late as possible (generic segmentation offload, GSO; see udp(7)).
  */
 
-import { Errno, type LinuxSocket, MESSAGE_HEADER_BYTES, UDP_SEGMENT } from "./linux_socket.ts";
+import {
+  describeFailure,
+  Errno,
+  isFailure,
+  type LinuxSocket,
+  MESSAGE_HEADER_BYTES,
+  UDP_SEGMENT,
+} from "./linux_socket.ts";
 import { MessageVector } from "./message_vector.ts";
 import { encodeSocketAddress } from "./socket_address.ts";
 import type { UdpDriver } from "./udp_driver.ts";
@@ -27,6 +34,8 @@ interface Destination {
   readonly address: Deno.NetAddr;
   /** Null if only Deno can send to this address, such as a host name. */
   readonly socketAddress: Uint8Array | null;
+  /** The largest datagram that may share a message on the route; 0 without GSO. */
+  maxSegmentBytes: number;
   /** The queued message that may take further datagrams. */
   openMessage: Message | null;
 }
@@ -50,15 +59,17 @@ export class BatchSender {
   #destinationCount = 0;
   #messages: Message[] = [];
   #usedBytes = 0;
-  /** The largest datagram that may share a message; 0 without GSO. */
-  #maxSegmentBytes: number;
+  readonly #hasGso: boolean;
+
+  /** Set once `sendmmsg` itself turns out to be unavailable. */
+  failure: string | null = null;
 
   /** @param fallback Takes the datagrams that can't be sent right away, or that fail. */
   constructor(socket: Socket, fallback: Pick<UdpDriver, "send">) {
     this.#socket = socket;
     this.#fallback = fallback;
     // A kernel without GSO would ignore the control message, and send one large datagram.
-    this.#maxSegmentBytes = socket.getOption(UDP_SEGMENT) === null ? 0 : MAX_MESSAGE_BYTES;
+    this.#hasGso = socket.getOption(UDP_SEGMENT) !== null;
   }
 
   get isEmpty(): boolean {
@@ -84,7 +95,7 @@ export class BatchSender {
     if (message.segmentCount === 2) {
       this.#vector.setSegmentBytes(message.index, message.segmentBytes);
     }
-    const hasRoom = length === message.segmentBytes && length <= this.#maxSegmentBytes &&
+    const hasRoom = length === message.segmentBytes && length <= destination.maxSegmentBytes &&
       message.segmentCount < MAX_SEGMENTS &&
       (message.segmentCount + 1) * length <= MAX_MESSAGE_BYTES;
     destination.openMessage = hasRoom ? message : null;
@@ -126,9 +137,13 @@ export class BatchSender {
    */
   #handleFailure(message: Message, errno: number): void {
     const { index, destination, segmentBytes, segmentCount } = message;
-    if (segmentCount > 1 && errno === Errno.EIO) this.#maxSegmentBytes = 0;
+    if (segmentCount > 1 && errno === Errno.EIO) destination.maxSegmentBytes = 0;
     if (segmentCount > 1 && (errno === Errno.EINVAL || errno === Errno.EMSGSIZE)) {
-      this.#maxSegmentBytes = Math.min(this.#maxSegmentBytes, segmentBytes - 1);
+      destination.maxSegmentBytes = Math.min(destination.maxSegmentBytes, segmentBytes - 1);
+    }
+    // A firewall and a sandbox both cause EPERM, but only a sandbox rejects a call without messages.
+    if (isFailure(-errno) && isFailure(this.#socket.sendMessages(this.#vector.headers, 0))) {
+      this.failure = describeFailure("sendmmsg", -errno);
     }
     for (let i = 0; i < segmentCount; i++) {
       this.#fallback.send(this.#vector.part(index, i), destination.address);
@@ -143,7 +158,12 @@ export class BatchSender {
       this.#destinations.clear();
       this.#destinationCount = 0;
     }
-    const destination = { address, socketAddress: encodeSocketAddress(address), openMessage: null };
+    const destination = {
+      address,
+      socketAddress: encodeSocketAddress(address),
+      maxSegmentBytes: this.#hasGso ? MAX_MESSAGE_BYTES : 0,
+      openMessage: null,
+    };
     this.#destinations.getOrInsert(hostname, new Map()).set(port, destination);
     this.#destinationCount++;
     return destination;

@@ -13,9 +13,16 @@
 import type { Millis } from "../../base/process.ts";
 import { BatchReceiver } from "./batch_receiver.ts";
 import { BatchSender } from "./batch_sender.ts";
-import { LinuxSocket, SO_RCVBUF, SO_SNDBUF, UDP_GRO } from "./linux_socket.ts";
+import {
+  describeFailure,
+  isFailure,
+  type LinuxSocket,
+  SO_RCVBUF,
+  SO_SNDBUF,
+  UDP_GRO,
+} from "./linux_socket.ts";
 import { PortableDriver } from "./portable_driver.ts";
-import type { BlockingPolicy, DatagramCallback, UdpDriver } from "./udp_driver.ts";
+import type { BlockingPolicy, DatagramCallback, UdpDriver, UdpMode } from "./udp_driver.ts";
 
 /**
  * The size to request for each of the kernel's buffers, which take memory only while they are
@@ -35,31 +42,43 @@ const BUSY_PAUSE_MS: Millis = 2;
 
 const POLL_TIMEOUT_MS: Millis = 1;
 
+/** The portable driver takes over for good once a call has failed this many times in a row. */
+const MAX_FAILURES = 3;
+
 export class BatchedDriver implements UdpDriver {
   readonly #socket: LinuxSocket;
   readonly #portable: PortableDriver;
   readonly #sender: BatchSender;
   readonly #receiver: BatchReceiver;
+  /** The number of consecutive failures of each call. */
+  readonly #failures = { poll: 0, recvmmsg: 0 };
+  #receiveFailure: string | null = null;
   #isClosed = false;
+  #isReading = false;
   #isGroOn = false;
   #lastDatagramAt: Millis = -Infinity;
   /** When to turn GRO off, unless the load continues. */
   #groEndsAt: Millis = -Infinity;
 
-  readonly mode = "batched";
   readonly receiveBufferBytes: number | null;
 
-  /** @throws {Error} if this system doesn't offer the system calls. The socket remains usable. */
-  constructor(socket: Deno.DatagramConn, onDatagram: DatagramCallback) {
-    this.#socket = LinuxSocket.find(socket);
+  /** @param linuxSocket The system calls on `socket`. */
+  constructor(socket: Deno.DatagramConn, linuxSocket: LinuxSocket, onDatagram: DatagramCallback) {
+    this.#socket = linuxSocket;
     this.#portable = new PortableDriver(socket, onDatagram);
     this.#sender = new BatchSender(this.#socket, this.#portable);
     this.#receiver = new BatchReceiver(this.#socket, onDatagram);
-    for (const option of [SO_RCVBUF, SO_SNDBUF]) {
-      const isSmall = (this.#socket.getOption(option) ?? 0) < SOCKET_BUFFER_BYTES;
-      if (isSmall) this.#socket.setOption(option, SOCKET_BUFFER_BYTES);
-    }
+    this.#socket.growBuffer(SO_RCVBUF, SOCKET_BUFFER_BYTES);
+    this.#socket.growBuffer(SO_SNDBUF, SOCKET_BUFFER_BYTES);
     this.receiveBufferBytes = this.#socket.getOption(SO_RCVBUF);
+  }
+
+  get mode(): UdpMode {
+    return this.fallbackReason === null ? "batched" : "portable";
+  }
+
+  get fallbackReason(): string | null {
+    return this.#receiveFailure ?? this.#sender.failure;
   }
 
   get pendingSends(): number {
@@ -71,6 +90,10 @@ export class BatchedDriver implements UdpDriver {
   }
 
   send(bytes: Uint8Array, to: Deno.NetAddr): void {
+    if (!this.#canBatch) {
+      this.flush();
+      return this.#portable.send(bytes, to);
+    }
     if (this.#sender.isEmpty) void Promise.resolve().then(this.flush);
     this.#sender.add(bytes, to);
   }
@@ -80,12 +103,17 @@ export class BatchedDriver implements UdpDriver {
   };
 
   async receive(blocking: BlockingPolicy): Promise<number> {
+    if (!this.#canBatch) {
+      if (this.#isGroOn && !this.#isClosed) this.#socket.setOption(UDP_GRO, 0);
+      this.#isGroOn = false;
+      return await this.#portable.receive();
+    }
     let count = 0;
     if (!this.#isGroOn) count = await this.#portable.receive() + this.#read();
-    else if (blocking === "never" || this.#socket.isReadableWithin(POLL_TIMEOUT_MS)) {
+    else if (blocking === "never" || this.#mayBeReadableWithin(POLL_TIMEOUT_MS)) {
       count = this.#read();
     }
-    if (!this.#isClosed) this.#adaptToLoad(count, blocking);
+    if (this.#canBatch) this.#adaptToLoad(count, blocking);
     return count;
   }
 
@@ -99,15 +127,41 @@ export class BatchedDriver implements UdpDriver {
     this.#portable.close();
   }
 
+  /** The descriptor of a closed socket may belong to another file, and any callback may close it. */
+  get #canBatch(): boolean {
+    return !this.#isClosed && this.fallbackReason === null;
+  }
+
   /** Reads the waiting datagrams, and returns their number. */
   #read(): number {
+    // A call from the callback would overwrite the rest of the batch.
+    if (this.#isReading) return 0;
+    this.#isReading = true;
     let count = 0;
-    // The descriptor of a closed socket may belong to another file, and a callback may close it.
-    while (!this.#isClosed) {
-      count += this.#receiver.read();
-      if (!this.#receiver.hasMore || count >= MAX_DATAGRAMS_PER_RECEIVE) break;
+    try {
+      while (!this.#isClosed) {
+        const result = this.#receiver.read();
+        this.#recordResult("recvmmsg", result);
+        count += Math.max(result, 0);
+        if (!this.#receiver.hasMore || count >= MAX_DATAGRAMS_PER_RECEIVE) break;
+      }
+    } finally {
+      this.#isReading = false;
     }
     return count;
+  }
+
+  #mayBeReadableWithin(timeoutMs: Millis): boolean {
+    const result = this.#socket.poll(timeoutMs);
+    this.#recordResult("poll", result);
+    return result !== 0;
+  }
+
+  #recordResult(call: "poll" | "recvmmsg", result: number): void {
+    if (!isFailure(result)) this.#failures[call] = 0;
+    else if (++this.#failures[call] === MAX_FAILURES) {
+      this.#receiveFailure = describeFailure(call, result);
+    }
   }
 
   #recordLoad(datagramCount: number, blocking: BlockingPolicy, now: Millis): void {
@@ -128,7 +182,7 @@ export class BatchedDriver implements UdpDriver {
       // Once GRO is off, the kernel no longer says which waiting messages are coalesced. So it stays
       // off only if none are waiting.
       this.#socket.setOption(UDP_GRO, 0);
-      this.#isGroOn = this.#socket.isReadableWithin(0) && this.#socket.setOption(UDP_GRO, 1);
+      this.#isGroOn = this.#mayBeReadableWithin(0) && this.#socket.setOption(UDP_GRO, 1);
     }
   }
 }

@@ -6,6 +6,8 @@
 import { decodeSocketAddress, SOCKET_ADDRESS_BYTES } from "./socket_address.ts";
 
 const SYMBOLS = {
+  socket: { parameters: ["i32", "i32", "i32"], result: "i32" },
+  close: { parameters: ["i32"], result: "i32" },
   getsockname: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
   getsockopt: { parameters: ["i32", "i32", "i32", "buffer", "buffer"], result: "i32" },
   setsockopt: { parameters: ["i32", "i32", "i32", "buffer", "u32"], result: "i32" },
@@ -26,9 +28,11 @@ export const SO_RCVBUF: SocketOption = [1, 8];
 export const UDP_SEGMENT: SocketOption = [17, 103];
 export const UDP_GRO: SocketOption = [17, 104];
 
-export const Errno = { EIO: 5, EAGAIN: 11, EINVAL: 22, EMSGSIZE: 90 } as const;
+export const Errno = { EINTR: 4, EIO: 5, EAGAIN: 11, EINVAL: 22, EMSGSIZE: 90 } as const;
 
+const AF_INET = 2;
 const SOCK_DGRAM = 2;
+const SOCK_CLOEXEC = 0x80000;
 const MSG_DONTWAIT = 0x40;
 const POLLIN = 1;
 
@@ -50,18 +54,21 @@ export class LinuxSocket {
   /**
    * Finds the descriptor of an open socket. The result must not be used once that socket is closed.
    *
-   * @throws {Error} on another system, or without permission to load native code.
+   * @throws {Error} on another system, without permission to load native code, or if a sandbox
+   * denies one of the system calls.
    */
   static find(socket: Deno.DatagramConn): LinuxSocket {
     const { os, arch } = Deno.build;
     if (os !== "linux" || !["x86_64", "aarch64"].includes(arch)) {
-      throw new Error(`No batched system calls on ${os} for ${arch}`);
+      throw new Error(`Batching isn't supported on ${os} for ${arch}`);
     }
     loadedLibc ??= Deno.dlopen("libc.so.6", SYMBOLS).symbols;
     for (let descriptor = 0; descriptor < MAX_DESCRIPTOR; descriptor++) {
       if (!isBoundTo(loadedLibc, descriptor, socket.addr as Deno.NetAddr)) continue;
       const candidate = new LinuxSocket(loadedLibc, descriptor);
-      if (candidate.getOption(SO_TYPE) === SOCK_DGRAM) return candidate;
+      if (candidate.getOption(SO_TYPE) !== SOCK_DGRAM) continue;
+      candidate.#checkCalls();
+      return candidate;
     }
     throw new Error("The socket's descriptor wasn't found");
   }
@@ -88,6 +95,20 @@ export class LinuxSocket {
   }
 
   /**
+   * Enlarges `SO_RCVBUF` or `SO_SNDBUF` as far as the system allows. The limit may be lower than the
+   * default size, and a change can't be undone, so the request is tried on another socket first.
+   */
+  growBuffer(option: SocketOption, bytes: number): void {
+    const descriptor = this.#libc.socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (descriptor < 0) return;
+    const trial = new LinuxSocket(this.#libc, descriptor);
+    trial.setOption(option, bytes);
+    const grantedBytes = trial.getOption(option) ?? 0;
+    this.#libc.close(descriptor);
+    if (grantedBytes > (this.getOption(option) ?? 0)) this.setOption(option, bytes);
+  }
+
+  /**
    * Sends the first `count` messages, up to the first that fails. Returns the number sent, or the
    * negated error number if that is none.
    */
@@ -104,10 +125,37 @@ export class LinuxSocket {
     return result >= 0 ? result : -this.#errno.getInt32();
   }
 
-  /** Blocks the thread until a datagram is waiting or the time is up, and returns true in the first case. */
-  isReadableWithin(timeoutMs: number): boolean {
-    return this.#libc.poll(this.#pollRequest, 1n, timeoutMs) !== 0;
+  /**
+   * Blocks the thread until a datagram is waiting. Returns 1 then, 0 if the time is up first, or the
+   * negated error number.
+   */
+  poll(timeoutMs: number): number {
+    const result = this.#libc.poll(this.#pollRequest, 1n, timeoutMs);
+    return result >= 0 ? result : -this.#errno.getInt32();
   }
+
+  /** Makes each call in a form that has no effect, and so fails only if the call is unavailable. */
+  #checkCalls(): void {
+    const headers = new Uint8Array(MESSAGE_HEADER_BYTES);
+    const results = {
+      sendmmsg: this.sendMessages(headers, 0),
+      recvmmsg: this.receiveMessages(headers, 0),
+      poll: this.poll(0),
+    };
+    for (const [call, result] of Object.entries(results)) {
+      if (isFailure(result)) throw new Error(describeFailure(call, result));
+    }
+  }
+}
+
+/** Whether a call's result is an error, other than a request to try again. */
+export function isFailure(result: number): boolean {
+  return result < 0 && result !== -Errno.EAGAIN && result !== -Errno.EINTR;
+}
+
+/** Describes a call's negative result. */
+export function describeFailure(call: string, result: number): string {
+  return `${call} failed with errno ${-result}`;
 }
 
 function isBoundTo(libc: Libc, descriptor: number, { hostname, port }: Deno.NetAddr): boolean {

@@ -1,16 +1,20 @@
 /** Chooses the system calls that a datagram socket uses. */
 
-import { ownVariable } from "../../os/environment.ts";
 import { BatchedDriver } from "./batched_driver.ts";
+import { LinuxSocket } from "./linux_socket.ts";
 import { PortableDriver } from "./portable_driver.ts";
-import type { DatagramCallback, UdpDriver } from "./udp_driver.ts";
+import type { DatagramCallback, UdpDriver, UdpPreference } from "./udp_driver.ts";
 
-/** Returns the batched driver if this system supports it, and otherwise the portable one. */
-export function openDriver(socket: Deno.DatagramConn, onDatagram: DatagramCallback): UdpDriver {
-  if (ownVariable("MPCOMM_UDP") === "portable") return new PortableDriver(socket, onDatagram);
+/** Returns the batched driver if it is wanted and this system supports it, or the portable one. */
+export function openDriver(
+  socket: Deno.DatagramConn,
+  onDatagram: DatagramCallback,
+  preference: UdpPreference,
+): UdpDriver {
+  if (preference === "portable") return new PortableDriver(socket, onDatagram);
   try {
-    return new BatchedDriver(socket, onDatagram);
-  } catch {
-    return new PortableDriver(socket, onDatagram);
+    return new BatchedDriver(socket, LinuxSocket.find(socket), onDatagram);
+  } catch (error) {
+    return new PortableDriver(socket, onDatagram, (error as Error).message);
   }
 }

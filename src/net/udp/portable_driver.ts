@@ -10,13 +10,19 @@ export class PortableDriver implements UdpDriver {
   readonly #allocator = new BumpAllocator();
 
   readonly mode = "portable";
+  readonly fallbackReason: string | null;
   readonly receiveBufferBytes = null;
   pendingSends = 0;
   failedSends = 0;
 
-  constructor(socket: Deno.DatagramConn, onDatagram: DatagramCallback) {
+  constructor(
+    socket: Deno.DatagramConn,
+    onDatagram: DatagramCallback,
+    fallbackReason: string | null = null,
+  ) {
     this.#socket = socket;
     this.#onDatagram = onDatagram;
+    this.fallbackReason = fallbackReason;
   }
 
   send(bytes: Uint8Array, to: Deno.NetAddr): void {
@@ -29,15 +35,17 @@ export class PortableDriver implements UdpDriver {
   }
 
   async receive(): Promise<number> {
+    let datagram: [Uint8Array, Deno.Addr];
     try {
-      const [bytes, from] = await this.#socket.receive(this.#receiveBuffer);
-      this.#onDatagram(this.#allocator.copy(bytes), from as Deno.NetAddr);
-      return 1;
+      datagram = await this.#socket.receive(this.#receiveBuffer);
     } catch (error) {
       // Windows reports here that an earlier datagram hit a closed port.
       if (!(error instanceof Deno.errors.ConnectionReset)) throw error;
       return 0;
     }
+    const [bytes, from] = datagram;
+    this.#onDatagram(this.#allocator.copy(bytes), from as Deno.NetAddr);
+    return 1;
   }
 
   receiveWaiting(): void {

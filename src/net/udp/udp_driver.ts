@@ -1,5 +1,7 @@
 /** The interface between a datagram socket and the system calls that move its datagrams. */
 
+export type { UdpStatus } from "../../codec/udp_status.ts";
+
 /** The largest UDP payload. */
 export const MAX_UDP_BYTES = 65_535;
 
@@ -9,6 +11,9 @@ export type DatagramCallback = (bytes: Uint8Array, from: Deno.NetAddr) => void;
 /** `batched` uses Linux's batching system calls and offloads; `portable` uses only Deno's API. */
 export type UdpMode = "batched" | "portable";
 
+/** `auto` selects the batched mode wherever it works. */
+export type UdpPreference = "auto" | "portable";
+
 /**
  * When a driver may block the thread for a millisecond to wait for datagrams, which is faster than
  * waiting in the event loop but delays all other input: never, while datagrams arrive in bulk, or
@@ -17,14 +22,20 @@ export type UdpMode = "batched" | "portable";
 export type BlockingPolicy = "never" | "bulk" | "busy";
 
 export interface UdpDriver {
+  /** May change from `batched` to `portable`, if a system call stops working. */
   readonly mode: UdpMode;
+  /** Why the batched mode isn't used although it was wanted; otherwise null. */
+  readonly fallbackReason: string | null;
   /** The size of the kernel's receive buffer, including its own overhead; null if unknown. */
   readonly receiveBufferBytes: number | null;
   /** The number of datagrams that wait for room in the kernel's send buffer. */
   readonly pendingSends: number;
   /** The number of datagrams that the operating system has rejected. */
   readonly failedSends: number;
-  /** Sends a datagram at the next `flush` at the latest. The caller may then reuse the bytes. */
+  /**
+   * Sends a datagram at the next `flush` at the latest. The caller may then reuse the bytes.
+   * Datagrams keep their order, unless Deno defers them, as it does in a long burst.
+   */
   send(bytes: Uint8Array, to: Deno.NetAddr): void;
   /** Sends the queued datagrams. It is called anyway once the current task ends. */
   flush(): void;

@@ -5,6 +5,7 @@ import type { Command } from "../../cli/command.ts";
 import { maybe, outputOptions } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
+import { udpOptions } from "../../cli/udp_option.ts";
 import { connectAddress, listenAddress } from "../../cli/values/address.ts";
 import { name } from "../../cli/values/keywords.ts";
 import { linkOption } from "../../cli/values/link.ts";
@@ -60,6 +61,7 @@ const parser = merge(
         "assigned round-robin)",
     ),
   }),
+  udpOptions,
   secretOptions,
   serviceOptions,
   outputOptions,

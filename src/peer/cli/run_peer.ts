@@ -10,6 +10,7 @@ import { catchSignals } from "../../cli/signals.ts";
 import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { loadTopology } from "../../cli/topology_file.ts";
+import { resolveUdpPreference, type UdpOptions } from "../../cli/udp_option.ts";
 import { warnAboutMalformed, warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
 import { LOCAL_MANAGER, WAITING_FOR_MANAGER } from "../../manager/cli/local_manager.ts";
 import {
@@ -26,7 +27,7 @@ import { JournalFile } from "../host/journal_file.ts";
 import { type PeerEvent, PeerHost } from "../host/peer_host.ts";
 import { PEER_METRICS } from "./peer_metrics.ts";
 
-export interface PeerOptions extends SecretOptions, ServiceOptions, OutputOptions {
+export interface PeerOptions extends SecretOptions, UdpOptions, ServiceOptions, OutputOptions {
   readonly manager: Address | undefined;
   readonly listen: Address | undefined;
   readonly controlPort: number | undefined;
@@ -41,6 +42,7 @@ export interface PeerOptions extends SecretOptions, ServiceOptions, OutputOption
 /** Runs a peer until it is stopped, and returns the exit code. */
 export async function runPeer(options: PeerOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals({ terminal });
+  const udpPreference = resolveUdpPreference(options);
   const topology = await readTopology(options, terminal);
   const authenticator = await createAuthenticator(options, terminal);
   const log = await openLog(options, terminal);
@@ -56,12 +58,13 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
   let exitCode = 0;
   const listen = options.listen ?? await defaultListenAddress(manager, { authenticator });
   const peer = await PeerHost.open({
-ownsThread: true,
+    ownsThread: true,
     listen,
     controlPort: options.controlPort ?? listen.port,
     topology,
     region: options.region ?? null,
     link: options.link ?? null,
+    udpPreference,
     authenticator,
     onEvent: (event) => {
       if (log !== null) logRunEvent(event, log, terminal);
@@ -91,6 +94,7 @@ ownsThread: true,
         address: formatAddress(peer.udp),
         control: formatAddress(peer.control),
         name,
+        udp: peer.udpStatus,
       });
       terminal.print(
         `${name} receives at ${formatAddress(peer.udp)} (UDP) and waits for a comparison server ` +

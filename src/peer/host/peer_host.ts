@@ -6,6 +6,7 @@
 import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
 import { isThrottled } from "../../base/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
+import type { UdpStatus } from "../../codec/udp_status.ts";
 import type { Journal } from "../../history/journal.ts";
 import type { GroupTraffic } from "../../multicast/host/group_network.ts";
 import { LivenessMonitor } from "../../multicast/host/liveness.ts";
@@ -26,6 +27,7 @@ import { isIPv6 } from "../../net/resolve.ts";
 import { resolveReachable } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
+import type { UdpPreference } from "../../net/udp/udp_driver.ts";
 import { LoadMeter } from "../../os/process_load.ts";
 import { startProgram } from "../../os/subprocess.ts";
 import { GroupHost } from "./group_host.ts";
@@ -118,6 +120,8 @@ export interface PeerHostOptions extends LinkSettings {
   readonly controlPort: number;
   /** Authenticates other processes. By default all are accepted. */
   readonly authenticator?: Authenticator | undefined;
+  /** @default {"auto"} */
+  readonly udpPreference?: UdpPreference | undefined;
   /**
    * Whether the peer is the only work of its thread, which it may then block briefly.
    *
@@ -167,12 +171,12 @@ export class PeerHost implements DatagramHandler {
    */
   static async open(options: PeerHostOptions): Promise<PeerHost> {
     const peer = new PeerHost(options);
-    const { listen, controlPort, authenticator } = options;
+    const { listen, controlPort, authenticator, udpPreference } = options;
     peer.#machineId = await computeMachineId();
     // If both ports have the same number, liveness connections share the control port.
     const sharesControlPort = controlPort !== 0 && controlPort === listen.port;
     peer.#socket = sharesControlPort
-      ? await DatagramSocket.open(listen, peer, authenticator)
+      ? await DatagramSocket.open(listen, peer, authenticator, udpPreference)
       : await peer.#liveness.open(listen, peer);
     try {
       const control = { host: listen.host, port: controlPort };
@@ -193,12 +197,17 @@ export class PeerHost implements DatagramHandler {
       onSuspect: (member) => void this.#run?.host.suspect(member),
       onExit: (member) => void this.#run?.host.markDead(member),
       authenticator: options.authenticator,
+      udpPreference: options.udpPreference,
     });
   }
 
   /** The UDP address for multicasts. */
   get udp(): Address {
     return this.#socket.address;
+  }
+
+  get udpStatus(): UdpStatus {
+    return this.#socket.status;
   }
 
   /** The TCP control address. */

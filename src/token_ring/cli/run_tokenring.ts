@@ -5,6 +5,7 @@ import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { describeUdp, resolveUdpPreference } from "../../cli/udp_option.ts";
 import { hintIfAlone, warnIfBoundToLoopback, warnIfExposed } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { openPermanentNode } from "../host/permanent_node.ts";
@@ -87,7 +88,7 @@ export async function runTokenring(
  * subscribes.
  */
 async function openNode(
-  { lease, pace, state, listen, dead: deadNames }: TokenringOptions,
+  { lease, pace, state, listen, dead: deadNames, udp }: TokenringOptions,
   authenticator: Authenticator,
   machines: readonly RingMachine[],
   position: RingPosition,
@@ -108,6 +109,7 @@ async function openNode(
     listen,
     deadNames,
     authenticator,
+    udpPreference: resolveUdpPreference({ udp }),
     onEvent: (event: RingHostEvent) => onEvent(event),
   };
   const node = await openPermanentNode(options, stop).catch((error) => {
@@ -164,6 +166,7 @@ export async function runTokenringStatus(
     const status = await client.status();
     terminal.event({ event: "status", ...status });
     terminal.result(describeStatus(status, null));
+    if (status.udp !== undefined) terminal.result(`UDP: ${describeUdp(status.udp)}`);
   } finally {
     client.close();
   }

@@ -4,6 +4,7 @@ import { escapeControls } from "../../cli/quote.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { resolveUdpPreference } from "../../cli/udp_option.ts";
 import { checkEnvironmentIsInheritable } from "../../cli/user_command.ts";
 import { CommandError } from "../../os/find_command.ts";
 import { GuardedCommand } from "../host/guard/guarded_command.ts";
@@ -73,6 +74,7 @@ async function loadNodeOptions(
     stateFile: state,
     listen: await resolveListenAddress(options, machines[self]!, terminal),
     deadNames: options.dead,
+    udpPreference: resolveUdpPreference(options),
     authenticator: await createAuthenticator(options, terminal),
     onEvent: (event) => {
       if (event.type === "warning") terminal.warn(event.reason);

@@ -10,6 +10,7 @@ import { machinesOption } from "../../cli/node_options.ts";
 import { defaulted, maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
+import { udpOptions } from "../../cli/udp_option.ts";
 import { listenAddress } from "../../cli/values/address.ts";
 import { name, names } from "../../cli/values/keywords.ts";
 import { file } from "../../cli/values/path.ts";
@@ -106,6 +107,7 @@ export const parser = merge(
       "With lock: how long to wait for the lock (default: forever)",
     ),
   }),
+  udpOptions,
   secretOptions,
   serviceOptions,
   outputOptions,

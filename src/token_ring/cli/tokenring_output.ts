@@ -6,6 +6,7 @@
 import { type Address, formatAddress } from "../../base/address.ts";
 import { nameList } from "../../cli/quote.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
+import { describeUdp } from "../../cli/udp_option.ts";
 import { describeRefusals } from "../../cli/warnings.ts";
 import type { RingHostEvent, RingNodeStatus } from "../host/ring_node.ts";
 
@@ -90,6 +91,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
   /** Prints the reply to the `status` command. */
   status(status: RingNodeStatus, state: string): void {
     this.ok("status", describeStatus(status, state), { ...status, state });
+    if (status.udp !== undefined) this.notice(`UDP: ${describeUdp(status.udp)}`);
   }
 
   [Symbol.dispose](): void {

@@ -5,6 +5,7 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { type DatagramCounts, DatagramSocket } from "../../net/datagram_socket.ts";
+import type { UdpPreference } from "../../net/udp/udp_driver.ts";
 import { CallbackQueue } from "../../os/callback_queue.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import type { RingMessage, RingView, Token, Vote } from "../protocol/messages.ts";
@@ -55,6 +56,8 @@ export interface TokenRingHostOptions {
   readonly isTemporary?: boolean;
   /** Authenticates peers; by default all are admitted. */
   readonly authenticator?: Authenticator | undefined;
+  /** @default {"auto"} */
+  readonly udpPreference?: UdpPreference | undefined;
   /** Called for each event, after the node has handled it. */
   readonly onEvent: (event: RingHostEvent) => void;
 }
@@ -160,11 +163,16 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     const { name, address } = machines[self]!;
     const { ring, list, group } = await identifyRing(machines, leaseMs);
     let host: TokenRingHost | null = null;
-    const socket = await DatagramSocket.open(options.listen ?? address, {
-      receive: (bytes, from) => host?.receive(bytes, from),
-      endTurn: () => host?.endTurn(),
-      needsTurn: () => host?.needsTurn() ?? false,
-    }, options.authenticator);
+    const socket = await DatagramSocket.open(
+      options.listen ?? address,
+      {
+        receive: (bytes, from) => host?.receive(bytes, from),
+        endTurn: () => host?.endTurn(),
+        needsTurn: () => host?.needsTurn() ?? false,
+      },
+      options.authenticator,
+      options.udpPreference,
+    );
     const fileLock = new DisposableStack();
     try {
       const boundAddress = formatAddress(socket.address);
@@ -335,6 +343,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       isTemporary: this.#options.isTemporary ?? false,
       ...(waitsFor && { waitsFor }),
       refused: this.#options.authenticator?.refusalCounts,
+      udp: this.#socket.status,
     };
   }
 

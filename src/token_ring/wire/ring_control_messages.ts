@@ -16,6 +16,7 @@
 
 import type { Millis } from "../../base/process.ts";
 import { type Refusals, refusals } from "../../codec/refusals.ts";
+import { type UdpStatus, udpStatus } from "../../codec/udp_status.ts";
 import {
   address,
   array,
@@ -143,6 +144,7 @@ export interface RingNodeStatus {
   readonly waitsFor?: string | undefined;
   /** Counts of the traffic that the authenticator has rejected. */
   readonly refused?: Refusals | undefined;
+  readonly udp?: UdpStatus | undefined;
 }
 
 /** Every reply a node may send. */
@@ -258,6 +260,7 @@ export const decodeRingReply: (value: unknown) => RingReply = messages<RingReply
     takesCommands: optional(boolean),
     waitsFor: optional(reason),
     refused: refusals,
+    udp: udpStatus,
   },
   done: { story: reason, fence: nullable(fence), willRepeat: optional(boolean) },
   error: { reason },

@@ -8,8 +8,10 @@ import { Terminal, type TerminalOptions } from "../../../src/cli/terminal/termin
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import { ioTest } from "../../permissions.ts";
 
+const UDP = { mode: "batched", fallbackReason: null, receiveBufferBytes: 425_984 };
+
 const EVENTS: readonly ChatEvent[] = [
-  { type: "listening", address: { host: "::1", port: 7001 } },
+  { type: "listening", address: { host: "::1", port: 7001 }, udp: UDP },
   { type: "waiting", names: ["bob"] },
   { type: "waiting", names: [] },
   { type: "unanswered", names: ["dave", "erin"] },
@@ -73,7 +75,7 @@ Deno.test("--quiet prints only chat lines and warnings", () => {
 Deno.test("with --json every event is an object on stdout, and text goes to stderr", () => {
   const { out, err } = printed({ json: true });
   assert.deepEqual(out.trimEnd().split("\n").map((line) => JSON.parse(line)), [
-    { event: "listening", address: "[::1]:7001" },
+    { event: "listening", address: "[::1]:7001", udp: UDP },
     { event: "waiting", for: ["bob"] },
     { event: "waiting", for: [] },
     { event: "unanswered", names: ["dave", "erin"] },

@@ -19,6 +19,7 @@ import { ioTest } from "../../permissions.ts";
 import { Waiter } from "../../waiter.ts";
 
 const REPORT: GossipNodeReport = {
+  udp: { mode: "portable", fallbackReason: null, receiveBufferBytes: null },
   unconfirmedCount: 0,
   seenCount: 0,
   storedCount: 0,

@@ -27,7 +27,7 @@ ioTest(
   async () => {
     await using network = Gossips.of("a", "b", "c");
     const a = network.start("a");
-    const b = network.start("b");
+    const b = network.start("b", "--udp", "portable");
     const c = network.startProcess("c");
     const { address, name } = await a.event("listening");
     assert.deepEqual({ address, name }, { address: network.addresses[0], name: "a" });
@@ -60,6 +60,7 @@ ioTest(
 
     const status = await ask(b, "status");
     assert.deepEqual([status.up, status.down, status.rumors, status.kept], [2, 0, 2, 2]);
+    assert.equal((status.udp as { mode: string }).mode, "portable");
     const peers = status.peers as { name: string; state: string }[];
     // A node that doesn't answer immediately is briefly a suspect.
     assert.match(

@@ -134,13 +134,18 @@ Deno.test("only members of the run get a process's side ports", () => {
   assert.equal(pair.ports.receive(new TextEncoder().encode("mpcomm probe 1 2"), 0), false);
 });
 
-ioTest("a socket receives at its side ports too, until it is closed", async () => {
+ioTest("a socket with a small buffer receives at its side ports too", async () => {
   const changed = new Waiter();
   const received: string[] = [];
-  const socket = await DatagramSocket.open({ host: "127.0.0.1", port: 0 }, {
-    receive: (bytes) => void received.push(new TextDecoder().decode(bytes)),
-    endTurn: () => changed.notify(),
-  });
+  const socket = await DatagramSocket.open(
+    { host: "127.0.0.1", port: 0 },
+    {
+      receive: (bytes) => void received.push(new TextDecoder().decode(bytes)),
+      endTurn: () => changed.notify(),
+    },
+    undefined,
+    "portable",
+  );
   assert.deepEqual(socket.sidePorts, []);
   const ports = socket.openSidePorts();
   assert.equal(new Set([socket.address.port, ...ports]).size, 8);

@@ -4,6 +4,7 @@ import { formatAddress } from "../../../base/address.ts";
 import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
 import { catchSignals } from "../../../cli/signals.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
+import { resolveUdpPreference } from "../../../cli/udp_option.ts";
 import { checkSenders } from "../../../compare/cli/experiment_options.ts";
 import { checkSequencerOrder, resolveSequencer } from "../../../multicast/cli/sequencer_option.ts";
 import { makeOutputFolder } from "../../../report/cli/write_report.ts";
@@ -27,6 +28,7 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
   checkSenders(options.senders, inventory.peers.length);
   checkSequencerOrder(options.sequencer, options.order);
   resolveSequencer(options.sequencer, inventory.peers);
+  resolveUdpPreference(options);
   if (["all", "run", "fetch", "stop"].includes(verb)) {
     await makeOutputFolder(results, "--out", terminal);
   }

@@ -5,6 +5,7 @@ import { plural } from "../../../base/plural.ts";
 import type { ProcessId } from "../../../base/process.ts";
 import { nameList } from "../../../cli/quote.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
+import { resolveUdpPreference, type UdpOptions } from "../../../cli/udp_option.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../../net/emulation/topologies.ts";
 import { shellQuote } from "../../../os/shell_quote.ts";
 import type { LabProcesses } from "../../host/lab_processes.ts";
@@ -32,7 +33,7 @@ export async function startManager(
   });
 }
 
-export interface StartOptions extends NetworkOptions {
+export interface StartOptions extends NetworkOptions, UdpOptions {
   readonly live?: boolean;
   /**
    * Returns the number of planned crashes of a process. The process is restarted after each crash.
@@ -50,6 +51,8 @@ export async function startPeers(
 ): Promise<void> {
   const link = formatLinkOption(options);
   const { countCrashes = () => 0 } = options;
+  // Older executables on the hosts don't know the option, so the default isn't passed.
+  const udpArgs = resolveUdpPreference(options) === "auto" ? [] : ["--udp", "portable"];
   let startedCount = 0;
   await forEachHost(peers, async (host) => {
     const { ssh, launcher } = labHosts.getReadyHost(host);
@@ -67,6 +70,7 @@ export async function startPeers(
       "--region",
       host.region,
       ...topologyArgs,
+      ...udpArgs,
       ...(link === null ? [] : ["--link", link]),
     ];
     await processes.superviseServer(args, countCrashes(peers.indexOf(host)), (reason) => {
