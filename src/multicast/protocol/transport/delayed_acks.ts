@@ -32,10 +32,11 @@ const MIN_DELAY_MS: Millis = 1;
 export const MAX_ACK_DELAY_MS: Millis = 25;
 
 /**
- * After this many delayed acknowledgements, the round trips are measured again. A process that only
- * receives would otherwise rely on the handshake's samples, which include start-up time.
+ * After this many delayed acknowledgements, and whenever their number has doubled, the round trips
+ * are measured again. A process that only receives would otherwise rely on its first samples, which
+ * include start-up time.
  */
-const DELAYS_BEFORE_REMEASURING = 16;
+const DELAYS_BEFORE_REMEASURING = 8;
 
 /** The receiver's acknowledgement timer. */
 export class AckTimer {
@@ -47,6 +48,7 @@ export class AckTimer {
   #deadline: Millis = Infinity;
   /** How many acknowledgements were delayed by a fraction of the round trip. */
   #delayedCount = 0;
+  #remeasureAtCount = DELAYS_BEFORE_REMEASURING;
 
   constructor(maxAckDelayMs: Millis) {
     this.maxAckDelayMs = maxAckDelayMs;
@@ -73,7 +75,9 @@ export class AckTimer {
     this.#deadline = now +
       (this.maxAckDelayMs > 0 ? this.maxAckDelayMs : ackDelayMs(slowestRoundTripMs()));
     if (this.maxAckDelayMs > 0 || this.#deadline === now) return false;
-    return ++this.#delayedCount === DELAYS_BEFORE_REMEASURING;
+    if (++this.#delayedCount < this.#remeasureAtCount) return false;
+    this.#remeasureAtCount *= 2;
+    return true;
   }
 
   /** Makes an acknowledgement to all members due immediately. */

@@ -86,6 +86,7 @@ export class ReliableMulticast {
   #needsTick = false;
   /** Whether a segment has been accepted since the last acknowledgement to all members. */
   #hasNewAcks = false;
+  #sentSeqAtRemeasuring = 0;
 
   /**
    * @param maxAckDelayMs Must be the same at all members; 0 if deliveries depend on
@@ -388,10 +389,16 @@ export class ReliableMulticast {
     this.#hasNewAcks = true;
     this.#handler.accept(q, seq, time, kind, payload);
     this.#links[q]!.isAckPending = true;
-    const shouldRemeasure = this.#ackTimer.schedule(this.#now, this.#slowestRoundTripMs);
-    if (shouldRemeasure && this.#outgoing.lastSentSeq === 0) {
+    if (this.#ackTimer.schedule(this.#now, this.#slowestRoundTripMs)) this.#remeasureIfSilent();
+  }
+
+  /** Requests new round-trip samples, unless this process's own segments have provided some. */
+  #remeasureIfSilent(): void {
+    const { lastSentSeq } = this.#outgoing;
+    if (lastSentSeq === this.#sentSeqAtRemeasuring) {
       for (const link of this.#links) link.needsRemeasuring = true;
     }
+    this.#sentSeqAtRemeasuring = lastSentSeq;
   }
 
   /** The slowest round trip; 0 until all are measured. */

@@ -217,11 +217,12 @@ Deno.test("a process that only receives corrects the handshake's slow samples", 
     );
     if (link.shouldMeasure(now)) {
       measuredAfter.push(seq);
-      link.measure(1, now + 1);
+      // The machine is still busy at the first attempt.
+      link.measure(seq === 8 ? 64 : 1, seq === 8 ? now + 64 : now + 1);
     }
-    link.tick(now + 2);
+    link.tick(now + 70);
   }
-  assert.deepEqual(measuredAfter, [16]);
+  assert.deepEqual(measuredAfter, [8, 16]);
 });
 
 Deno.test("no frame announces a segment that waits for the window", () => {
