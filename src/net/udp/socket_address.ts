@@ -1,6 +1,6 @@
 /** Converts between Deno's addresses and Linux's `sockaddr_in` and `sockaddr_in6`. */
 
-import { isIP } from "node:net";
+import { isIP } from "../resolve.ts";
 
 /** The size of `sockaddr_in6`, which is the larger one. */
 export const SOCKET_ADDRESS_BYTES = 28;
