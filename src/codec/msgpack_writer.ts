@@ -152,6 +152,13 @@ export class MsgpackWriter {
     this.buffer[this.length++] = value;
   }
 
+  /** Writes a number below 2^32 in the format uint 32. */
+  uint32(value: number): void {
+    this.buffer[this.length] = 0xce;
+    this.view.setUint32(this.length + 1, value);
+    this.length += 5;
+  }
+
   /** Writes bytes in the longest format, bin 32. */
   binary32(bytes: Uint8Array): void {
     this.buffer[this.length] = 0xc6;

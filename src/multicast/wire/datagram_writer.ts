@@ -34,6 +34,7 @@ const writer = new MsgpackWriter(MAX_DATAGRAM_BYTES);
 const LIST_HEADER_BYTES = 3;
 
 const MAX_BINARY_HEADER_BYTES = 5;
+const UINT32_BYTES = 5;
 
 /**
  * A fraction of a datagram and a few more bytes are reserved for the parity's overhead, since a
@@ -149,7 +150,9 @@ export class DatagramWriter {
   #planDatagrams(frame: Frame, headerBytes: number): DatagramPlan[] {
     const { firstSeq, timestamps, kinds, payloads } = frame;
     const maxBytes = Math.max(this.#maxDatagramBytes, frame.datagramBytes);
-    const limitBytes = frame.stripe === 0 ? maxBytes : (1 - PARITY_OVERHEAD_FRACTION) * maxBytes - PARITY_OVERHEAD_BYTES;
+    const limitBytes = frame.stripe === 0
+      ? maxBytes
+      : (1 - PARITY_OVERHEAD_FRACTION) * maxBytes - PARITY_OVERHEAD_BYTES;
     const filledBytes = maxBytes - maxHeaderBytes(frame.acks.length) + SEGMENT_OVERHEAD_BYTES;
     const plans: DatagramPlan[] = [];
     let i = 0;
@@ -182,7 +185,12 @@ export class DatagramWriter {
     let spareBytes = paddingBytes;
     for (let i = firstIndex; i < endIndex; i++) {
       const payload = frame.payloads[i]!;
-      writer.uint(frame.timestamps[i]!);
+      const timestamp = frame.timestamps[i]!;
+      const timestampPaddingBytes = UINT32_BYTES - uintBytes(timestamp);
+      if (timestampPaddingBytes > 0 && spareBytes >= timestampPaddingBytes) {
+        writer.uint32(timestamp);
+        spareBytes -= timestampPaddingBytes;
+      } else writer.uint(timestamp);
       const wideningBytes = MAX_BINARY_HEADER_BYTES - binaryHeaderBytes(payload.length);
       const isWidened = spareBytes >= wideningBytes;
       if (isWidened) spareBytes -= wideningBytes;
