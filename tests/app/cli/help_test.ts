@@ -14,6 +14,9 @@ import { assertCommandLine } from "./command_lines.ts";
 const PLAIN = { width: 80, colors: false };
 const COMMON = ["--json", "--quiet", "--no-color", "-h, --help", "--help-all"];
 
+/** The commands that open datagram sockets, or start processes that do. */
+const UDP_USERS = new Set(["lab", "deploy", "peer", "chat", "member", "tokenring", "gossip"]);
+
 /** What all campaigns have beside the options on record. */
 const CAMPAIGN = [
   "--jobs N",
@@ -382,6 +385,7 @@ function expectedOf(name: string): ReadonlySet<string> {
   return new Set([
     ...[...names, ...BESIDE[name] ?? [], ...COMMON],
     ...(MEMBERS.has(name) ? ["--secret-file FILE"] : []),
+    ...(UDP_USERS.has(name) ? ["--udp MODE"] : []),
     ...(SERVICES.has(name) ? ["--metrics HOST:PORT", "--log-format FORMAT"] : []),
   ]);
 }
