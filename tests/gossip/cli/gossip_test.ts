@@ -211,8 +211,9 @@ ioTest("in text output a rumor is one line, with its origin and hops", async () 
   const line = "a: me too (hops 0)\n";
   await a.output(new RegExp(`${RegExp.escape(line)}b: .*\\n${RegExp.escape(line)}`));
   await a.output(
-    /^Up: a and b\nRumors stored: 2 \(\d still spreading\)\nRumors: 2, sent \d+ times/m,
+    /^Up: a and b\nRumors stored: 2 \(\d still spreading\)\nRumors: 2, sent \d+ times?/m,
   );
+  await a.output(/^UDP: (batched|portable)/m);
   await a.output(/^say TEXT {2}spread a rumor to all nodes\n/m);
   for (
     const complaint of [
