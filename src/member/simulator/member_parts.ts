@@ -43,5 +43,6 @@ export interface DatagramCodec extends NamedGroupOutbox {
  */
 export type DatagramCodecClass = new (options: {
   readonly order: Order;
+  /** Sends a datagram. Its bytes are reused after the call. */
   readonly send: (to: Member, datagram: Uint8Array) => void;
 }) => DatagramCodec;

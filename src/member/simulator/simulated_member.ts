@@ -4,6 +4,7 @@
  */
 
 import { type Address, formatAddress } from "../../base/address.ts";
+import { BumpAllocator } from "../../base/bump_allocator.ts";
 import { fnv1a } from "../../base/fnv.ts";
 import type { Millis } from "../../base/process.ts";
 import { MemberRoutes } from "../../multicast/protocol/discovery/member_routes.ts";
@@ -76,6 +77,7 @@ export class SimulatedMember implements MemberProcess {
   readonly #dnsCache: DnsCache;
   readonly #routes: MemberRoutes;
   readonly #codec: DatagramCodec;
+  readonly #allocator = new BumpAllocator();
   readonly #registration: SimulatedRegistration | null;
   /** The virtual time at which the process started, which is time 0 on its clock. */
   readonly #startedAt: Millis;
@@ -116,7 +118,7 @@ export class SimulatedMember implements MemberProcess {
     this.#dnsCache = new DnsCache(world.network);
     this.#codec = new world.Codec({
       order: world.options.order,
-      send: (to, bytes) => this.#send(this.#routes.addressOf(to), bytes),
+      send: (to, bytes) => this.#send(this.#routes.addressOf(to), this.#allocator.copy(bytes)),
     });
     this.number = world.processes.push(this) - 1;
     // The high 16 bits of an ID are random. The low 16 bits hold the process number plus 1, which
