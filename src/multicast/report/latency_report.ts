@@ -142,6 +142,8 @@ export function latencyLowerBound(delays: LinkDelays, senders: Iterable<ProcessI
 /** Returns `LatencyReport.uniformFloorsMs`. */
 export function uniformFloors(delays: LinkDelays, senders: readonly ProcessId[]): Millis[] | null {
   if (delays.length < 2 || delays.length > MAX_GROUP_SIZE || senders.length === 0) return null;
+  // The delays of a process that joined during the run may be unknown.
+  if (senders.some((sender) => sender >= delays.length)) return null;
   const matrix = delays.map((row, from) => row.map((delay, to) => from === to ? 0 : delay ?? NaN));
   if (matrix.some((row) => row.some(Number.isNaN))) return null;
   return senders.map((sender) => uniformDeliveryMs(matrix, sender)).sort((a, b) => a - b);

@@ -212,4 +212,5 @@ Deno.test("the floor of uniform delivery has a step for each sender, and needs a
   assert.deepEqual(uniformFloors(delays, [2]), [180]);
   assert.equal(uniformFloors(delays, []), null);
   assert.equal(uniformFloors(delays.with(1, [10, null, null]), [0]), null);
+  assert.equal(uniformFloors(delays, [0, 3]), null, "process 3 joined later");
 });
