@@ -52,7 +52,7 @@ export class MemberLinks {
       seed,
       process: self,
       transmit: (to, datagram) =>
- this.#transmit(to, datagram, this.#emulatedMulticasts.has(datagram)),
+        this.#transmit(to, datagram, this.#emulatedMulticasts.has(datagram)),
       areDatagramsImmutable: true,
       links: (to) => links(this.#originalProcesses.get(to)!),
     });

@@ -55,8 +55,9 @@ export class Payloads {
     for (let i = 0; i < headerBytes; i++) {
       if (payload[i] !== this.#header[i]) return false;
     }
+    const text = this.#text(sender, seq, headerBytes);
     // A byte loop would take ten times as long.
-    return Buffer.compare(payload.subarray(headerBytes), this.#text(sender, seq, headerBytes)) === 0;
+    return Buffer.compare(payload.subarray(headerBytes), text) === 0;
   }
 
   /** Returns the text that follows the message's header. */
