@@ -137,10 +137,13 @@ export class DatagramWriter {
     for (let i = 0; i < plans.length; i++) fullBytes = Math.max(fullBytes, plans[i]!.sizeBytes);
     for (let i = 0; i < plans.length; i++) {
       const plan = plans[i]!;
-      // Padding would make the parity too long.
-      const isPadded = i < plans.length - 1 && frame.stripe === 0;
+      const firstSeq = frame.firstSeq + plan.firstIndex;
+      // A receiver combines a parity with whichever copy of a datagram it has. So the segments of a
+      // stripe are never padded, not even when they are retransmitted.
+      const mayBeInStripe = frame.stripe > 0 || firstSeq < this.#parityEncoder.nextSeq;
+      const isPadded = i < plans.length - 1 && !mayBeInStripe;
       writer.length = headerBytes;
-      writer.uint(frame.firstSeq + plan.firstIndex);
+      writer.uint(firstSeq);
       this.#writeSegments(frame, plan, isPadded ? fullBytes - plan.sizeBytes : 0);
       transmit(writer.buffer.subarray(0, writer.length));
     }

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
 import { MsgpackWriter } from "../../../src/codec/msgpack_writer.ts";
+import { Frame, FrameKind, SegmentKind } from "../../../src/multicast/protocol/frame.ts";
+import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
+import { DatagramWriter } from "../../../src/multicast/wire/datagram_writer.ts";
 import { RecordedMember } from "../protocol/recorded_member.ts";
 
 const SETTINGS = { run: 1, size: 2, order: "fifo", maxDatagramBytes: 1452 } as const;
@@ -53,6 +56,35 @@ for (const [name, sizeOf] of Object.entries(MESSAGE_SIZES)) {
     assert.equal(receiver!.deliveredCount, sender!.multicastCount);
   });
 }
+
+Deno.test("a parity recovers a lost datagram from the retransmissions of the others", () => {
+  const writer = new DatagramWriter(1, 1452);
+  const write = (frame: Frame): Uint8Array[] => {
+    const datagrams: Uint8Array[] = [];
+    writer.write(frame, (bytes) => datagrams.push(bytes.slice()));
+    return datagrams;
+  };
+  const payloads = [990, 1000, 800].map((length, i) => new Uint8Array(length).fill(i + 1));
+  const frame = new Frame(2);
+  frame.kind = FrameKind.data;
+  frame.firstSeq = frame.stripe = 1;
+  frame.lastSentSeq = frame.clock = payloads.length;
+  for (const [i, payload] of payloads.entries()) frame.push(i + 1, SegmentKind.last, payload);
+  write(frame);
+  frame.kind = FrameKind.parity;
+  const [parity] = write(frame);
+  frame.kind = FrameKind.data;
+  frame.stripe = 0;
+  const [first, second] = write(frame);
+
+  const reader = new DatagramReader(1, 1, 2);
+  const received = new Frame(2);
+  // A receiver retains datagrams only after it has seen a parity.
+  for (const bytes of [parity!, first!, second!, parity!]) {
+    assert.equal(reader.read(bytes, received), "frame");
+  }
+  assert.deepEqual([received.firstSeq, received.payloads], [3, [payloads[2]]]);
+});
 
 Deno.test("a padded number takes as many spare bytes as a format allows, and keeps its value", () => {
   for (const [spareBytes, lengthBytes] of [1, 2, 3, 3, 5, 5].entries()) {
