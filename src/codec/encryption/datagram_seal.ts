@@ -179,8 +179,7 @@ export class DatagramCipher<Address> {
 
   /**
    * Seals a datagram for an address. If the session at that address isn't known yet, returns null
-   * and sends the datagram once the handshake completes. The caller must not modify the datagram
-   * afterwards.
+   * and sends the datagram once the handshake completes. The bytes may be reused afterwards.
    *
    * @param isBroadcast Whether the same bytes go to other peers too. If so, consecutive calls with
    * this datagram seal it only once.

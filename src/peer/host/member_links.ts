@@ -36,6 +36,7 @@ export class MemberLinks {
   readonly #allocator = new BumpAllocator();
   /** The datagrams in the emulator that are for all members. */
   readonly #emulatedMulticasts = new WeakSet<Uint8Array>();
+  #lastMulticast: { readonly datagram: Uint8Array; readonly copy: Uint8Array } | null = null;
   /** When the partition from each member ends. */
   readonly #partitionEndTimes = new Map<number, Millis>();
 
@@ -65,9 +66,17 @@ export class MemberLinks {
     const { members, self } = this.#options;
     const isSelf = to.id === members[self]!.id;
     if (this.#emulator === null || isSelf) return this.#transmit(to.id, datagram, isForAllMembers);
-    const copy = this.#allocator.copy(datagram);
-    if (isForAllMembers) this.#emulatedMulticasts.add(copy);
+    const copy = isForAllMembers ? this.#copyMulticast(datagram) : this.#allocator.copy(datagram);
     this.#emulator.send(to.id, copy);
+  }
+
+  /** Returns one copy for all consecutive calls with this datagram. */
+  #copyMulticast(datagram: Uint8Array): Uint8Array {
+    if (this.#lastMulticast?.datagram !== datagram) {
+      this.#lastMulticast = { datagram, copy: this.#allocator.copy(datagram) };
+      this.#emulatedMulticasts.add(this.#lastMulticast.copy);
+    }
+    return this.#lastMulticast.copy;
   }
 
   /** Handles a side-port datagram and returns true; returns false for any other datagram. */

@@ -123,9 +123,8 @@ export class OutgoingStream {
     this.#isLocal = isLocal;
     this.#queuedPacker = new DatagramPacker(fragmentBytes + SEGMENT_OVERHEAD_BYTES);
     this.#sendingPacker = new DatagramPacker(fragmentBytes + SEGMENT_OVERHEAD_BYTES);
-    // The kernel's receive buffer is small, can't be resized from here, and drops datagrams when it
-    // is full. All senders share one half; the other half is for the kernel's overhead and
-    // acknowledgements.
+    // A member's receive buffer may be small, and drops datagrams when it is full. All senders share
+    // one half; the other half is for the kernel's overhead and acknowledgements.
     const halfBufferBytes = Math.max(1, sharedBufferBytes / 2);
     const bufferShareBytes = Math.max(
       Math.min(MIN_SHARE_BYTES, halfBufferBytes),
