@@ -17,7 +17,7 @@ export type UdpPreference = "auto" | "portable";
 /**
  * When a driver may block the thread for a millisecond to wait for datagrams, which is faster than
  * waiting in the event loop but delays all other input: never, while datagrams arrive in bulk, or
- * whenever they arrive in quick succession.
+ * whenever they arrive at short intervals.
  */
 export type BlockingPolicy = "never" | "bulk" | "busy";
 
