@@ -43,6 +43,12 @@ const UINT32_BYTES = 5;
 const PARITY_OVERHEAD_FRACTION = 1 / 16;
 const PARITY_OVERHEAD_BYTES = 12;
 
+/**
+ * A frame with fewer datagrams isn't padded. Such frames are typical of slow paths, where bytes are
+ * scarcer than CPU time.
+ */
+const MIN_PADDED_DATAGRAMS = 9;
+
 /** The part of a data frame that goes into one datagram. */
 interface DatagramPlan {
   readonly firstIndex: number;
@@ -141,7 +147,8 @@ export class DatagramWriter {
       // A receiver combines a parity with whichever copy of a datagram it has. So the segments of a
       // stripe are never padded, not even when they are retransmitted.
       const mayBeInStripe = frame.stripe > 0 || firstSeq < this.#parityEncoder.nextSeq;
-      const isPadded = i < plans.length - 1 && !mayBeInStripe;
+      const isPadded = plans.length >= MIN_PADDED_DATAGRAMS && i < plans.length - 1 &&
+        !mayBeInStripe;
       writer.length = headerBytes;
       writer.uint(firstSeq);
       this.#writeSegments(frame, plan, isPadded ? fullBytes - plan.sizeBytes : 0);
