@@ -403,6 +403,16 @@ Deno.test("none: a run with losses ends by itself, and what is lost stays lost",
   assert.deepEqual(deliveries(group)[1], ["1:1", "1:2", "1:3", "1:4"]);
 });
 
+Deno.test("a member that blocks the send window is awaited, as well as the sequencer", () => {
+  const group = readyGroup({ size: 3, order: "sequencer", networkModel: PERFECT_NETWORK });
+  group.members[0]!.isPaused = true;
+  group.members[1]!.isPaused = true;
+  const { process } = group.members[2]!;
+  for (let i = 0; i < 1000; i++) process.multicast(new Uint8Array(500), group.now);
+  group.runUntil(() => false, 1000);
+  assert.deepEqual(process.waitingFor, [0, 1]);
+});
+
 Deno.test("no process multicasts before all have heard from all", () => {
   // Process 0 hears all and is heard by all, but 2 never hears 1.
   let isLinkDown = true;
