@@ -11,8 +11,8 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { TokenAck } from "../protocol/messages.ts";
 
-/** Half of the token's retransmission timeout. */
-const ACK_DELAY_MS: Millis = 10;
+/** A quarter of the token's retransmission timeout, which leaves the rest for the round trip. */
+const ACK_DELAY_MS: Millis = 5;
 
 type SendAck = (to: ProcessId, ack: TokenAck) => void;
 
