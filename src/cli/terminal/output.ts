@@ -18,9 +18,10 @@ export const HANG_UP = "the terminal is gone";
 
 /**
  * A stderr with its own destination is written to at most this often. It carries no replies, so no
- * program waits for it, and each write wakes its reader.
+ * program waits for it, and each write wakes its reader. A process that is killed loses the lines
+ * that are still queued, so this is no longer than the queue's delay for any other stream.
  */
-const LOG_INTERVAL_MS: Millis = 50;
+const LOG_INTERVAL_MS: Millis = 8;
 
 const SIGHUP = 1;
 const SIGPIPE = 13;

@@ -185,7 +185,7 @@ Deno.test("rapid notices on a stderr of their own are batched, and a drain write
     await new Promise((resolve) => setImmediate(resolve));
   }
   await terminal.drain();
-  const maxWrites = 4 + (performance.now() - startedAt) / 25;
+  const maxWrites = 4 + (performance.now() - startedAt) / 4;
   assert.ok(streams.sizes.length <= maxWrites, `${streams.sizes.length} writes`);
   assert.equal(streams.read.stdout, "free\n".repeat(300));
 });
