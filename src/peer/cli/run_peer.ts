@@ -25,6 +25,7 @@ import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { checkRegion, type Topology } from "../../net/emulation/topology.ts";
 import { JournalFile } from "../host/journal_file.ts";
 import { type PeerEvent, PeerHost } from "../host/peer_host.ts";
+import { warmUp } from "../host/warm_up.ts";
 import { PEER_METRICS } from "./peer_metrics.ts";
 
 export interface PeerOptions extends SecretOptions, UdpOptions, ServiceOptions, OutputOptions {
@@ -57,6 +58,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
   const replaced = Promise.withResolvers<void>();
   let exitCode = 0;
   const listen = options.listen ?? await defaultListenAddress(manager, { authenticator });
+  const warmUpController = new AbortController();
   const peer = await PeerHost.open({
     ownsThread: true,
     listen,
@@ -67,6 +69,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
     udpPreference,
     authenticator,
     onEvent: (event) => {
+      warmUpController.abort();
       if (log !== null) logRunEvent(event, log, terminal);
       printEvent(event, terminal);
     },
@@ -106,6 +109,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
       warnIfExposed(peer.udp.host, authenticator, terminal);
       if (options.listen !== undefined) warnIfUnreachable(udp.host, manager, terminal);
       serve(terminal, authenticator, PEER_METRICS, () => peer.stats);
+      void warmUp({ cipher: authenticator.cipher, udpPreference }, warmUpController.signal);
       const exitOnReplacement = replaced.promise.then(() => peer.untilIdle()).then(() =>
         exitCode = 1
       );
@@ -119,6 +123,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
       await registration.close();
     }
   } finally {
+    warmUpController.abort();
     await peer.close();
     await log?.close();
   }
