@@ -11,6 +11,13 @@ import { childVariables, type Variables } from "./environment.ts";
 import { startChild } from "./subprocess.ts";
 
 /**
+ * By default, V8's TurboFan recompiles a function after 3,000 calls. In a process's first seconds
+ * that costs more CPU time than it saves, and delays messages. Until this later threshold, the code
+ * of the faster Maglev compiler runs.
+ */
+export const TIERING_FLAG = "--v8-flags=--invocation-count-for-turbofan=300000";
+
+/**
  * The flags with which `deno run` starts the bundle. They keep Deno from downloading modules or
  * using a stray configuration file. Restricting permissions would protect nothing, since mpcomm
  * runs other programs, and it would make Deno deny access to files in /dev, /proc and /sys.
@@ -25,6 +32,7 @@ export const BUNDLE_FLAGS: readonly string[] = [
   // Otherwise Deno would read every dynamically imported module at each start.
   "--unstable-lazy-dynamic-imports",
   "--allow-all",
+  TIERING_FLAG,
 ];
 
 export interface SelfCommand {
