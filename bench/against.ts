@@ -21,6 +21,7 @@ import { MIN_RUNS } from "./against/comparison.ts";
 import { type Experiment, EXPERIMENTS } from "./against/experiments.ts";
 import { type FigureResult, runSeries, type Sample, type Side } from "./against/results.ts";
 import { Workspace } from "./against/workspace.ts";
+import { parseOnly, parseRuns } from "./peers/options.ts";
 import { complain, table, write } from "./peers/output.ts";
 
 /** A run takes a few seconds; after this long, it hangs. */
@@ -77,16 +78,11 @@ function parseOptions(args: string[]): Options | null {
   const { values, positionals } = parsed;
   if (values.help) return null;
   if (positionals.length > 1) throw new UsageError("give at most one revision");
-  if (!/^[1-9]\d?$/.test(values.runs)) throw new UsageError("--runs must be between 1 and 99");
-  const only = values.only.split(",");
-  const unknown = only.find((name) => !NAMES.includes(name));
-  if (unknown !== undefined) {
-    throw new UsageError(`--only: "${unknown}" is not one of ${NAMES.join(", ")}`);
-  }
+  const only = parseOnly(values.only, NAMES);
   return {
     revision: positionals[0] ?? LAST_RELEASE,
     experiments: EXPERIMENTS.filter(({ name }) => only.includes(name)),
-    runs: Number(values.runs),
+    runs: parseRuns(values.runs),
     json: values.json,
   };
 }

@@ -12,7 +12,8 @@
 import { resolve } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
-import { readOptions, runScript, UsageError } from "../scripts/command_line.ts";
+import { readOptions, runScript } from "../scripts/command_line.ts";
+import { loadSystemSodium } from "../src/codec/encryption/aead_implementations.ts";
 import {
   type Build,
   buildCommit,
@@ -24,6 +25,7 @@ import {
 import { Workspace } from "./against/workspace.ts";
 import { installed } from "./peers/installed.ts";
 import { whyNoMachines } from "./peers/machines/machines.ts";
+import { parseOnly, parseRuns } from "./peers/options.ts";
 import { complain, table, write } from "./peers/output.ts";
 import { EXPERIMENTS } from "./scorecard/experiments.ts";
 import { allRows, type Row, type Trial } from "./scorecard/rows.ts";
@@ -76,15 +78,10 @@ function parseOptions(args: readonly string[]): Options | null {
     "help": { type: "boolean", short: "h" },
   });
   if (values.help) return null;
-  if (!/^[1-9]\d?$/.test(values.runs)) throw new UsageError("--runs must be between 1 and 99");
-  const only = values.only.split(",");
-  const unknown = only.find((name) => !NAMES.includes(name));
-  if (unknown !== undefined) {
-    throw new UsageError(`--only: "${unknown}" is not one of ${NAMES.join(", ")}`);
-  }
+  const only = parseOnly(values.only, NAMES);
   return {
     rows: allRows(values["memory-against"].split(",")).filter(({ name }) => only.includes(name)),
-    runs: Number(values.runs),
+    runs: parseRuns(values.runs),
     executable: values.executable,
     hasOffloads: !values["no-offloads"],
   };
@@ -114,13 +111,19 @@ async function main(args: readonly string[]): Promise<number> {
   write(
     `\nMedians and ranges; runs: ${options.runs}. A ratio is mpcomm's median divided by the reference's.`,
   );
-  write(
-    `The emulated networks have an MTU of 1500, ${
-      options.hasOffloads ? "with" : "without"
-    } offloads.`,
-  );
+  write(describeConditions(options));
   complain(`took ${secondsSince(since)} s`);
   return scores.every(({ isComplete }) => isComplete) ? 0 : 1;
+}
+
+/** The properties of this machine and its networks on which mpcomm's figures depend. */
+function describeConditions({ hasOffloads }: Options): string {
+  const maxBufferBytes = Deno.readTextFileSync("/proc/sys/net/core/rmem_max").trim();
+  return [
+    `The emulated networks have an MTU of 1500, ${hasOffloads ? "with" : "without"} offloads.`,
+    `net.core.rmem_max is ${maxBufferBytes}.`,
+    `The system's libsodium is ${loadSystemSodium() === null ? "missing" : "installed"}.`,
+  ].join(" ");
 }
 
 async function buildAll(
