@@ -8,37 +8,71 @@
  */
 
 import type { Millis } from "../../base/process.ts";
+import type { RunWorkload } from "../../multicast/wire/control_messages.ts";
 import { Authenticator, type GroupCipher } from "../../net/authenticator.ts";
 import { DatagramSocket } from "../../net/datagram_socket.ts";
 import type { UdpPreference } from "../../net/udp/udp_driver.ts";
 import { pause } from "../../os/pause.ts";
 import { GroupHost } from "./group_host.ts";
 
+type Load = Pick<RunWorkload, "messages" | "payloadBytes" | "outstanding">;
+
+/**
+ * V8 discards compiled code when it meets a case that it hasn't seen. So a short burst comes first,
+ * in which buffers grow, datagrams fill and the group closes. The second run gets the code compiled.
+ */
+const LOADS: readonly Load[] = [
+  { messages: 20, payloadBytes: 1000, outstanding: null },
+  { messages: 200, payloadBytes: 100, outstanding: 1 },
+];
+
 const GROUP_SIZE = 3;
-const MESSAGES_PER_MEMBER = 200;
-const PAYLOAD_BYTES = 100;
 
 /** On a busy machine, a longer warm-up would slow the start of other processes. */
 const MAX_DURATION_MS: Millis = 400;
 
+/** As large as a real run's random ID, which V8 stores differently from a small integer. */
+const RUN_ID = 2 ** 32 - 1;
+
 const FAILURE_TIMEOUT_MS: Millis = 60_000;
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
+
+/**
+ * The closed hosts stay referenced, because V8 discards the code that it compiled for a class once
+ * the last instance has been garbage-collected.
+ */
+let latestHosts: readonly GroupHost[] = [];
 
 /** The settings of the peer's own socket, so that the warm-up runs the same code. */
 export interface WarmUpOptions {
   /** Null in an open group. */
   readonly cipher: GroupCipher | null;
   readonly udpPreference: UdpPreference;
-  /** @default {400} */
-  readonly maxDurationMs?: Millis;
 }
 
 /**
- * Runs the warm-up until it is done or `signal` is aborted. Returns the number of messages that its
- * first member delivered.
+ * Runs the warm-up until it is done, its time is up, or `signal` is aborted. Returns whether it was
+ * done.
  */
-export async function warmUp(options: WarmUpOptions, signal: AbortSignal): Promise<number> {
-  const { cipher, udpPreference, maxDurationMs = MAX_DURATION_MS } = options;
+export async function warmUp(
+  options: WarmUpOptions,
+  signal: AbortSignal,
+  maxDurationMs = MAX_DURATION_MS,
+): Promise<boolean> {
+  const endsAt = performance.now() + maxDurationMs;
+  for (const load of LOADS) {
+    if (!await runGroup(load, options, endsAt, signal)) return false;
+  }
+  return true;
+}
+
+/** Runs a private group, and returns whether all members delivered all messages. */
+async function runGroup(
+  load: Load,
+  { cipher, udpPreference }: WarmUpOptions,
+  endsAt: Millis,
+  signal: AbortSignal,
+): Promise<boolean> {
   const sockets: DatagramSocket[] = [];
   const hosts: GroupHost[] = [];
   try {
@@ -51,23 +85,24 @@ export async function warmUp(options: WarmUpOptions, signal: AbortSignal): Promi
         .open(LOOPBACK, handler, new Authenticator(cipher), udpPreference)
         .catch(() => null);
       // Without IPv4 loopback or free descriptors, the first run merely starts cold.
-      if (socket === null) return 0;
+      if (socket === null) return false;
       sockets.push(socket);
     }
-    hosts.push(...sockets.map((_, self) => startMember(self, sockets)));
+    hosts.push(...sockets.map((_, self) => startMember(self, sockets, load)));
+    latestHosts = hosts;
     const completion = new AbortController();
     void Promise.all(hosts.map((host) => host.completed)).then(() => completion.abort());
-    await pause(maxDurationMs, AbortSignal.any([signal, completion.signal]));
-    return hosts[0]!.group.deliveredCount;
+    await pause(endsAt - performance.now(), AbortSignal.any([signal, completion.signal]));
+    return latestHosts.every((host) => host.isComplete);
   } finally {
     for (const host of hosts) host.close();
     await Promise.all(sockets.map((socket) => socket.close()));
   }
 }
 
-function startMember(self: number, sockets: readonly DatagramSocket[]): GroupHost {
+function startMember(self: number, sockets: readonly DatagramSocket[], load: Load): GroupHost {
   return new GroupHost({
-    run: 1,
+    run: RUN_ID,
     self,
     members: sockets.map(({ address }, id) => ({ id, incarnation: 0, name: `${id}`, ...address })),
     links: null,
@@ -75,10 +110,8 @@ function startMember(self: number, sockets: readonly DatagramSocket[]): GroupHos
     order: "lamport",
     seed: 1,
     log: true,
-    messages: MESSAGES_PER_MEMBER,
-    payloadBytes: PAYLOAD_BYTES,
     intervalMinMs: 0,
     intervalMaxMs: 0,
-    outstanding: 1,
+    ...load,
   }, sockets[self]!);
 }

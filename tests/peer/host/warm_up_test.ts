@@ -3,8 +3,8 @@ import { cipherFromSecretLine, newSecret } from "../../../src/net/secret_file.ts
 import { warmUp } from "../../../src/peer/host/warm_up.ts";
 import { ioTest } from "../../permissions.ts";
 
-const ALL_MESSAGES = 600;
-const UNHURRIED = { cipher: null, udpPreference: "auto", maxDurationMs: 600_000 } as const;
+const OPEN_GROUP = { cipher: null, udpPreference: "auto" } as const;
+const AMPLE_MS = 600_000;
 const NEVER = new AbortController().signal;
 
 /** Records the UDP sockets that are opened, and refuses those beyond `limit`. */
@@ -30,7 +30,7 @@ for (const udpPreference of ["auto", "portable"] as const) {
     `the warm-up delivers all messages, and closes its sockets (${udpPreference})`,
     async () => {
       using sockets = watchSockets();
-      assert.equal(await warmUp({ ...UNHURRIED, udpPreference }, NEVER), ALL_MESSAGES);
+      assert.ok(await warmUp({ ...OPEN_GROUP, udpPreference }, NEVER, AMPLE_MS));
       assert.equal(sockets.open.size, 0);
     },
   );
@@ -44,19 +44,19 @@ ioTest("the warm-up of a closed group is encrypted", async () => {
     cipherCount++;
     return createDatagramCipher(send);
   };
-  assert.equal(await warmUp({ ...UNHURRIED, cipher }, NEVER), ALL_MESSAGES);
-  assert.equal(cipherCount, 3);
+  assert.ok(await warmUp({ ...OPEN_GROUP, cipher }, NEVER, AMPLE_MS));
+  assert.ok(cipherCount > 0);
 });
 
 ioTest("the warm-up ends early when it is aborted, or when its time is up", async () => {
   using sockets = watchSockets();
-  assert.equal(await warmUp(UNHURRIED, AbortSignal.abort()), 0);
-  assert.ok(await warmUp({ ...UNHURRIED, maxDurationMs: 0 }, NEVER) < ALL_MESSAGES);
+  assert.equal(await warmUp(OPEN_GROUP, AbortSignal.abort(), AMPLE_MS), false);
+  assert.equal(await warmUp(OPEN_GROUP, NEVER, 0), false);
   assert.equal(sockets.open.size, 0);
 });
 
 ioTest("the warm-up is skipped if it can't open its sockets", async () => {
   using sockets = watchSockets(2);
-  assert.equal(await warmUp(UNHURRIED, NEVER), 0);
+  assert.equal(await warmUp(OPEN_GROUP, NEVER, AMPLE_MS), false);
   assert.equal(sockets.open.size, 0);
 });
