@@ -89,7 +89,7 @@ export class DatagramReader {
     if ((feedback !== null && feedback.run !== this.#runNumber) || from >= this.#groupSize) {
       return "other run";
     }
-    frame.from = from;
+    frame.from = from | 0; // Otherwise V8 would switch this field of all frames to floating point.
     if (feedback === null) frame.kind = FrameKind.mtuProbe;
     else frame.kind = feedback.kind === "pace" ? FrameKind.rateLimit : FrameKind.lossReport;
     frame.bytesPerSecond = feedback?.value ?? 0;
