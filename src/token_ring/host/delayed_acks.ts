@@ -10,22 +10,29 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { TokenAck } from "../protocol/messages.ts";
+import { RESEND_FIRST_MS } from "../protocol/token_location.ts";
 
-/** A quarter of the token's retransmission timeout, which leaves the rest for the round trip. */
-const ACK_DELAY_MS: Millis = 5;
+/**
+ * Returns the delay of an ack, given how long the token's last rotation took. If the token returns
+ * within the retransmission timeout, no ack is needed at all. Otherwise the ack must leave most of
+ * the timeout for the round trip.
+ */
+export function ackDelayMs(rotationMs: Millis): Millis {
+  return RESEND_FIRST_MS / (rotationMs < RESEND_FIRST_MS ? 2 : 4);
+}
 
 type SendAck = (to: ProcessId, ack: TokenAck) => void;
 
 interface PendingAck {
-  ack: TokenAck;
-  /** When the latest token from this sender arrived. */
-  receivedAt: Millis;
+  readonly ack: TokenAck;
+  readonly dueAt: Millis;
 }
 
 export class DelayedAcks {
   readonly #send: SendAck;
   readonly #pending = new Map<ProcessId, PendingAck>();
   #timer: ReturnType<typeof setTimeout> | undefined;
+  #lastTokenAt: Millis = -Infinity;
 
   constructor(send: SendAck) {
     this.#send = send;
@@ -33,13 +40,10 @@ export class DelayedAcks {
 
   /** Schedules the ack for a token received from `to`. */
   add(to: ProcessId, ack: TokenAck, now: Millis): void {
-    const pending = this.#pending.get(to);
-    if (pending === undefined) this.#pending.set(to, { ack, receivedAt: now });
-    else {
-      pending.ack = ack;
-      pending.receivedAt = now;
-    }
-    this.#timer ??= setTimeout(this.#onTimer, ACK_DELAY_MS);
+    const delayMs = ackDelayMs(now - this.#lastTokenAt);
+    this.#lastTokenAt = now;
+    this.#pending.set(to, { ack, dueAt: now + delayMs });
+    this.#timer ??= setTimeout(this.#onTimer, delayMs);
   }
 
   /** Sends all pending acks. */
@@ -60,8 +64,7 @@ export class DelayedAcks {
   readonly #onTimer = (): void => {
     const now = performance.now();
     let nextDueAt = Infinity;
-    for (const [to, { ack, receivedAt }] of this.#pending) {
-      const dueAt = receivedAt + ACK_DELAY_MS;
+    for (const [to, { ack, dueAt }] of this.#pending) {
       if (dueAt > now) nextDueAt = Math.min(nextDueAt, dueAt);
       else {
         this.#pending.delete(to);

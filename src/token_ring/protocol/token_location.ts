@@ -3,7 +3,8 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { RingMember, Token, TokenVersion } from "./messages.ts";
 
-const RESEND_FIRST_MS: Millis = 20;
+/** The first retransmission timeout of a token. It doubles up to `RESEND_MAX_MS`. */
+export const RESEND_FIRST_MS: Millis = 20;
 const RESEND_MAX_MS: Millis = 200;
 
 /**

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { DelayedAcks } from "../../../src/token_ring/host/delayed_acks.ts";
+import { ackDelayMs, DelayedAcks } from "../../../src/token_ring/host/delayed_acks.ts";
 import type { TokenAck } from "../../../src/token_ring/protocol/messages.ts";
 
 /** Delayed acks, and the ones that were sent. */
@@ -59,4 +59,8 @@ Deno.test("flushing sends all pending acks immediately", () => {
   assert.deepEqual(all.sent, ["5 to 1", "7 to 2"]);
   all.acks.flush();
   assert.equal(all.sent.length, 2);
+});
+
+Deno.test("an ack waits longer only if the token is likely to return before it is retransmitted", () => {
+  assert.deepEqual([1, 19, 20, Infinity].map(ackDelayMs), [10, 10, 5, 5]);
 });
