@@ -78,15 +78,12 @@ ioTest("A participant whose log can't be written can be ended", WITH_MOUNT, asyn
   }
 });
 
-ioTest("A coordinator that quits while its store fails says so", WITH_MOUNT, async () => {
+ioTest("A coordinator that quits while its store fails says so", async () => {
   using folder = new TemporaryFolder();
-  using disk = new TemporaryFolder();
-  await using coordinator = RunningProcess.start([...COORDINATOR, "--store", `${disk}/s.db`], {
-    prefix: onTmpfs(`${disk}`, "size=256k"),
-  });
+  await using coordinator = RunningProcess.start([...COORDINATOR, "--store", `${folder}/s.db`]);
   const address = String((await coordinator.event("listening")).address);
-  const ballast = `/proc/${coordinator.pid}/root${disk}/ballast`;
-  await assert.rejects(Deno.writeFile(ballast, new Uint8Array(256 * 1024)));
+  // A full disk wouldn't do: the store may recover by itself, with the space that it has reserved.
+  await Deno.rename(`${folder}/s.db`, `${folder}/moved.db`);
   await using _participant = startHere(
     ["participant", "--id", "a", "--coordinator", address, "--log", `${folder}/a`, "--exec=join"],
   );
