@@ -42,6 +42,12 @@ const BUSY_PAUSE_MS: Millis = 2;
 
 const POLL_TIMEOUT_MS: Millis = 1;
 
+/**
+ * After this long with GRO, the driver waits in the event loop once. An event loop that never waits
+ * checks other sockets, pipes and signals only every 61 turns (Tokio's `event_interval`).
+ */
+const MAX_GRO_PERIOD_MS: Millis = 10;
+
 /** The portable driver takes over for good once a call has failed this many times in a row. */
 const MAX_FAILURES = 3;
 
@@ -57,8 +63,9 @@ export class BatchedDriver implements UdpDriver {
   #isReading = false;
   #isGroOn = false;
   #lastDatagramAt: Millis = -Infinity;
-  /** When to turn GRO off, unless the load continues. */
-  #groEndsAt: Millis = -Infinity;
+  #groStartedAt: Millis = -Infinity;
+  /** When the socket no longer counts as loaded, unless further datagrams arrive. */
+  #loadEndsAt: Millis = -Infinity;
 
   readonly receiveBufferBytes: number | null;
 
@@ -108,6 +115,7 @@ export class BatchedDriver implements UdpDriver {
       this.#isGroOn = false;
       return await this.#portable.receive();
     }
+    if (this.#isGroOn && performance.now() >= this.#groEndsAt && this.#tryTurnGroOff()) return 0;
     let count = 0;
     if (!this.#isGroOn) count = await this.#portable.receive() + this.#read();
     else if (blocking === "never" || this.#mayBeReadableWithin(POLL_TIMEOUT_MS)) {
@@ -130,6 +138,10 @@ export class BatchedDriver implements UdpDriver {
   /** The descriptor of a closed socket may belong to another file, and any callback may close it. */
   get #canBatch(): boolean {
     return !this.#isClosed && this.fallbackReason === null;
+  }
+
+  get #groEndsAt(): Millis {
+    return Math.min(this.#loadEndsAt, this.#groStartedAt + MAX_GRO_PERIOD_MS);
   }
 
   /** Reads the waiting datagrams, and returns their number. */
@@ -169,20 +181,26 @@ export class BatchedDriver implements UdpDriver {
     const isBulk = blocking !== "never" && datagramCount >= BULK_DATAGRAMS;
     const isBusy = blocking === "busy" && now < this.#lastDatagramAt + BUSY_PAUSE_MS;
     this.#lastDatagramAt = now;
-    if (isBulk) this.#groEndsAt = now + BULK_TIMEOUT_MS;
-    else if (isBusy) this.#groEndsAt = Math.max(this.#groEndsAt, now + BUSY_PAUSE_MS);
+    if (isBulk) this.#loadEndsAt = now + BULK_TIMEOUT_MS;
+    else if (isBusy) this.#loadEndsAt = Math.max(this.#loadEndsAt, now + BUSY_PAUSE_MS);
   }
 
   #adaptToLoad(datagramCount: number, blocking: BlockingPolicy): void {
     const now = performance.now();
     this.#recordLoad(datagramCount, blocking, now);
-    if (now < this.#groEndsAt) {
-      this.#isGroOn ||= this.#socket.setOption(UDP_GRO, 1);
-    } else if (this.#isGroOn) {
-      // Once GRO is off, the kernel no longer says which waiting messages are coalesced. So it stays
-      // off only if none are waiting.
-      this.#socket.setOption(UDP_GRO, 0);
-      this.#isGroOn = this.#mayBeReadableWithin(0) && this.#socket.setOption(UDP_GRO, 1);
-    }
+    if (this.#isGroOn || now >= this.#loadEndsAt) return;
+    this.#isGroOn = this.#socket.setOption(UDP_GRO, 1);
+    this.#groStartedAt = now;
+  }
+
+  /**
+   * Once GRO is off, the kernel no longer says which waiting messages are coalesced. So it stays off
+   * only if none are waiting.
+   */
+  #tryTurnGroOff(): boolean {
+    if (this.#mayBeReadableWithin(0)) return false;
+    this.#socket.setOption(UDP_GRO, 0);
+    this.#isGroOn = this.#mayBeReadableWithin(0) && this.#socket.setOption(UDP_GRO, 1);
+    return !this.#isGroOn;
   }
 }

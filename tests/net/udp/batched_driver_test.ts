@@ -62,6 +62,18 @@ linuxTest("GRO turns on under load and off when idle, and nothing is merged or l
   }
 });
 
+linuxTest("under lasting load, the driver regularly waits in the event loop", async () => {
+  using loop = new Loop();
+  await loop.turnGroOn();
+  // Each round blocks the thread for at least a millisecond.
+  for (let round = 0; round < 15 && loop.isGroOn; round++) {
+    await loop.exchange(BURST);
+    await loop.receive();
+  }
+  assert.ok(!loop.isGroOn);
+  await loop.turnGroOn();
+});
+
 linuxTest("GRO stays on if a coalesced message arrives just before it is turned off", async () => {
   using loop = new Loop();
   await loop.turnGroOn();
