@@ -41,7 +41,7 @@ const LOOPBACK = { host: "127.0.0.1", port: 0 };
  * The closed hosts stay referenced, because V8 discards the code that it compiled for a class once
  * the last instance has been garbage-collected.
  */
-let latestHosts: readonly GroupHost[] = [];
+const retained: { hosts: readonly GroupHost[] } = { hosts: [] };
 
 /** The settings of the peer's own socket, so that the warm-up runs the same code. */
 export interface WarmUpOptions {
@@ -61,7 +61,7 @@ export async function warmUp(
 ): Promise<boolean> {
   const endsAt = performance.now() + maxDurationMs;
   for (const load of LOADS) {
-    if (!await runGroup(load, options, endsAt, signal)) return false;
+    if (signal.aborted || !await runGroup(load, options, endsAt, signal)) return false;
   }
   return true;
 }
@@ -89,11 +89,11 @@ async function runGroup(
       sockets.push(socket);
     }
     hosts.push(...sockets.map((_, self) => startMember(self, sockets, load)));
-    latestHosts = hosts;
+    retained.hosts = hosts;
     const completion = new AbortController();
     void Promise.all(hosts.map((host) => host.completed)).then(() => completion.abort());
     await pause(endsAt - performance.now(), AbortSignal.any([signal, completion.signal]));
-    return latestHosts.every((host) => host.isComplete);
+    return hosts.every((host) => host.isComplete);
   } finally {
     for (const host of hosts) host.close();
     await Promise.all(sockets.map((socket) => socket.close()));

@@ -14,7 +14,7 @@ import { RESEND_FIRST_MS } from "../protocol/token_location.ts";
 
 /**
  * Returns the delay of an ack, given how long the token's last rotation took. If the token returns
- * within the retransmission timeout, no ack is needed at all. Otherwise the ack must leave most of
+ * within the retransmission timeout, a late ack does no harm. Otherwise the ack must leave most of
  * the timeout for the round trip.
  */
 export function ackDelayMs(rotationMs: Millis): Millis {

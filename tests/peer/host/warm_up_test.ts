@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { setImmediate } from "node:timers";
 import { cipherFromSecretLine, newSecret } from "../../../src/net/secret_file.ts";
 import { warmUp } from "../../../src/peer/host/warm_up.ts";
 import { ioTest } from "../../permissions.ts";
@@ -51,6 +52,11 @@ ioTest("the warm-up of a closed group is encrypted", async () => {
 ioTest("the warm-up ends early when it is aborted, or when its time is up", async () => {
   using sockets = watchSockets();
   assert.equal(await warmUp(OPEN_GROUP, AbortSignal.abort(), AMPLE_MS), false);
+  const controller = new AbortController();
+  const running = warmUp(OPEN_GROUP, controller.signal, AMPLE_MS);
+  while (sockets.open.size < 3) await new Promise((resolve) => setImmediate(resolve));
+  controller.abort();
+  assert.equal(await running, false);
   assert.equal(await warmUp(OPEN_GROUP, NEVER, 0), false);
   assert.equal(sockets.open.size, 0);
 });
