@@ -46,7 +46,9 @@ const POLL_TIMEOUT_MS: Millis = 1;
  * After this long with GRO, the driver waits in the event loop once. An event loop that never waits
  * checks other sockets, pipes and signals only every 61 turns (Tokio's `event_interval`).
  */
-const MAX_GRO_PERIOD_MS: Millis = 10;
+const GRO_PERIOD_MS: Millis = 10;
+/** The same, if the thread has no other urgent input. Each such wait costs throughput. */
+const BUSY_GRO_PERIOD_MS: Millis = 50;
 
 /** The portable driver takes over for good once a call has failed this many times in a row. */
 const MAX_FAILURES = 3;
@@ -63,7 +65,7 @@ export class BatchedDriver implements UdpDriver {
   #isReading = false;
   #isGroOn = false;
   #lastDatagramAt: Millis = -Infinity;
-  #groStartedAt: Millis = -Infinity;
+  #groPeriodEndsAt: Millis = -Infinity;
   /** When the socket no longer counts as loaded, unless further datagrams arrive. */
   #loadEndsAt: Millis = -Infinity;
 
@@ -141,7 +143,7 @@ export class BatchedDriver implements UdpDriver {
   }
 
   get #groEndsAt(): Millis {
-    return Math.min(this.#loadEndsAt, this.#groStartedAt + MAX_GRO_PERIOD_MS);
+    return Math.min(this.#loadEndsAt, this.#groPeriodEndsAt);
   }
 
   /** Reads the waiting datagrams, and returns their number. */
@@ -190,7 +192,7 @@ export class BatchedDriver implements UdpDriver {
     this.#recordLoad(datagramCount, blocking, now);
     if (this.#isGroOn || now >= this.#loadEndsAt) return;
     this.#isGroOn = this.#socket.setOption(UDP_GRO, 1);
-    this.#groStartedAt = now;
+    this.#groPeriodEndsAt = now + (blocking === "busy" ? BUSY_GRO_PERIOD_MS : GRO_PERIOD_MS);
   }
 
   /**
