@@ -29,6 +29,9 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
   checkSequencerOrder(options.sequencer, options.order);
   resolveSequencer(options.sequencer, inventory.peers);
   resolveUdpPreference(options);
+  if (verb === "run" && options.udp !== undefined) {
+    terminal.warn('--udp has no effect on "run": the peers keep the mode that "up" gave them');
+  }
   if (["all", "run", "fetch", "stop"].includes(verb)) {
     await makeOutputFolder(results, "--out", terminal);
   }

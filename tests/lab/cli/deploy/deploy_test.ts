@@ -72,7 +72,8 @@ test("nothing changes during a run, and every follower gets its results", 2, asy
   assert.equal(number(), before);
 
   // It is followed by one set of words, by as many as like.
-  const another = await site.deploy(1, "run", "--seed", "0");
+  const another = await site.deploy(1, "run", "--seed", "0", "--udp", "portable");
+  assert.match(another.stderr, /--udp has no effect on "run"/);
   assert.match(another.stderr, /another run is in progress \("stop" ends it\): .* --seed 9$/m);
   await using second = site.start("run", ...WAITING);
   await second.complaint(/in progress: showing its output/);
