@@ -5,7 +5,7 @@
  * `deno run -A bench/scorecard.ts [--runs N] [--only ROW,...]`
  *
  * It compiles the working tree, so mpcomm starts as it does for users. Each run of each system gets
- * fresh processes and no warm-up, and the systems take turns. `scorecard/rows.ts` has the targets,
+ * fresh processes and no warm-up run, and the systems take turns. `scorecard/rows.ts` has the targets,
  * and `scorecard/experiments.ts` the loads and configurations.
  */
 

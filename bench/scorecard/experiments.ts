@@ -1,6 +1,6 @@
 /**
  * What `scorecard.ts` measures. An experiment is one run of one system, in fresh processes and
- * without a warm-up. It fails unless the order and the completeness of the deliveries are verified.
+ * without a warm-up run. It fails unless the order and completeness of the deliveries are verified.
  *
  * As a program, it runs one experiment in namespaces of its own, and prints its figures as JSON:
  * `deno run -A bench/scorecard/experiments.ts NAME EXECUTABLE [--no-offloads]`
