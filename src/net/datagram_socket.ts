@@ -17,7 +17,7 @@ import {
 } from "./authenticator.ts";
 import { bind } from "./bind.ts";
 import { openDriver } from "./udp/open_driver.ts";
-import type { BlockingPolicy, UdpDriver, UdpPreference } from "./udp/udp_driver.ts";
+import type { UdpDriver, UdpPreference } from "./udp/udp_driver.ts";
 
 /**
  * While datagrams keep arriving, a receive loop lets timers and other input run at this interval.
@@ -56,8 +56,9 @@ export interface DatagramHandler {
    */
   needsTurn?(): boolean;
   /**
-   * Whether this socket is the thread's only urgent input, so that timers and other input may be a
-   * few milliseconds late while datagrams keep arriving. That shortens the time to each reply.
+   * Whether this socket is the thread's only urgent input, so that timers may be a few milliseconds
+   * late while datagrams keep arriving, and other input some tens. That shortens the time to each
+   * reply, and allows receive offload.
    */
   readonly isExclusive?: boolean;
 }
@@ -306,11 +307,11 @@ export class DatagramSocket {
   async #runReceiveLoop(driver: UdpDriver): Promise<void> {
     let yieldAt: Millis = 0;
     while (!this.#isClosed) {
-      const blocking = this.#blockingPolicy;
+      const mayBlock = this.#mayBlock;
       let count: number;
       try {
         // While datagrams are waiting, this loop stays in the same turn of the event loop.
-        count = await driver.receive(blocking);
+        count = await driver.receive(mayBlock);
       } catch (error) {
         if (this.#isClosed) return;
         throw error;
@@ -322,13 +323,13 @@ export class DatagramSocket {
       if (count > 0 && performance.now() < yieldAt) continue;
       await nextTurn();
       yieldAt = performance.now() +
-        (blocking === "busy" ? EXCLUSIVE_YIELD_INTERVAL_MS : YIELD_INTERVAL_MS);
+        (mayBlock ? EXCLUSIVE_YIELD_INTERVAL_MS : YIELD_INTERVAL_MS);
     }
   }
 
-  get #blockingPolicy(): BlockingPolicy {
-    if (this.#isTurnScheduled || this.#sideSockets.length > 0) return "never";
-    return this.#handler.isExclusive ? "busy" : "bulk";
+  get #mayBlock(): boolean {
+    return this.#handler.isExclusive === true && !this.#isTurnScheduled &&
+      this.#sideSockets.length === 0;
   }
 }
 

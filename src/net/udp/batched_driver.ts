@@ -6,8 +6,9 @@
  *
  * - Normally the portable driver waits for the first datagram, and the rest are read in batches.
  *   GRO must be off then, because Deno would take a coalesced message for one datagram.
- * - Under load the thread blocks briefly in `poll`, and GRO is on. This also saves a trip through
- *   the event loop for each datagram. Waiting on another thread would cost more than GRO saves.
+ * - Under load, if the caller allows it, the thread blocks briefly in `poll`, and GRO is on. This
+ *   also saves a trip through the event loop for each datagram. Waiting on another thread would cost
+ *   more than GRO saves.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -22,7 +23,7 @@ import {
   UDP_GRO,
 } from "./linux_socket.ts";
 import { PortableDriver } from "./portable_driver.ts";
-import type { BlockingPolicy, DatagramCallback, UdpDriver, UdpMode } from "./udp_driver.ts";
+import type { DatagramCallback, UdpDriver, UdpMode } from "./udp_driver.ts";
 
 /**
  * The size to request for each of the kernel's buffers, which take memory only while they are
@@ -46,9 +47,7 @@ const POLL_TIMEOUT_MS: Millis = 1;
  * After this long with GRO, the driver waits in the event loop once. An event loop that never waits
  * checks other sockets, pipes and signals only every 61 turns (Tokio's `event_interval`).
  */
-const GRO_PERIOD_MS: Millis = 10;
-/** The same, if the thread has no other urgent input. Each such wait costs throughput. */
-const BUSY_GRO_PERIOD_MS: Millis = 50;
+const GRO_PERIOD_MS: Millis = 50;
 
 /** The portable driver takes over for good once a call has failed this many times in a row. */
 const MAX_FAILURES = 3;
@@ -111,7 +110,7 @@ export class BatchedDriver implements UdpDriver {
     if (!this.#isClosed && !this.#sender.isEmpty) this.#sender.flush();
   };
 
-  async receive(blocking: BlockingPolicy): Promise<number> {
+  async receive(mayBlock: boolean): Promise<number> {
     if (!this.#canBatch) {
       if (this.#isGroOn && !this.#isClosed) this.#socket.setOption(UDP_GRO, 0);
       this.#isGroOn = false;
@@ -120,15 +119,15 @@ export class BatchedDriver implements UdpDriver {
     if (this.#isGroOn && performance.now() >= this.#groEndsAt && this.#tryTurnGroOff()) return 0;
     let count = 0;
     if (!this.#isGroOn) count = await this.#portable.receive() + this.#read();
-    else if (blocking === "never" || this.#mayBeReadableWithin(POLL_TIMEOUT_MS)) {
+    else if (!mayBlock || this.#mayBeReadableWithin(POLL_TIMEOUT_MS)) {
       count = this.#read();
     }
-    if (this.#canBatch) this.#adaptToLoad(count, blocking);
+    if (mayBlock && this.#canBatch) this.#adaptToLoad(count);
     return count;
   }
 
   receiveWaiting(): void {
-    if (this.#isGroOn) this.#recordLoad(this.#read(), "bulk", performance.now());
+    if (this.#isGroOn) this.#recordLoad(this.#read(), performance.now());
   }
 
   close(): void {
@@ -178,21 +177,21 @@ export class BatchedDriver implements UdpDriver {
     }
   }
 
-  #recordLoad(datagramCount: number, blocking: BlockingPolicy, now: Millis): void {
+  #recordLoad(datagramCount: number, now: Millis): void {
     if (datagramCount === 0) return;
-    const isBulk = blocking !== "never" && datagramCount >= BULK_DATAGRAMS;
-    const isBusy = blocking === "busy" && now < this.#lastDatagramAt + BUSY_PAUSE_MS;
+    const isBulk = datagramCount >= BULK_DATAGRAMS;
+    const isBusy = now < this.#lastDatagramAt + BUSY_PAUSE_MS;
     this.#lastDatagramAt = now;
     if (isBulk) this.#loadEndsAt = now + BULK_TIMEOUT_MS;
     else if (isBusy) this.#loadEndsAt = Math.max(this.#loadEndsAt, now + BUSY_PAUSE_MS);
   }
 
-  #adaptToLoad(datagramCount: number, blocking: BlockingPolicy): void {
+  #adaptToLoad(datagramCount: number): void {
     const now = performance.now();
-    this.#recordLoad(datagramCount, blocking, now);
+    this.#recordLoad(datagramCount, now);
     if (this.#isGroOn || now >= this.#loadEndsAt) return;
     this.#isGroOn = this.#socket.setOption(UDP_GRO, 1);
-    this.#groPeriodEndsAt = now + (blocking === "busy" ? BUSY_GRO_PERIOD_MS : GRO_PERIOD_MS);
+    this.#groPeriodEndsAt = now + GRO_PERIOD_MS;
   }
 
   /**

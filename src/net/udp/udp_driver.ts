@@ -14,13 +14,6 @@ export type UdpMode = "batched" | "portable";
 /** `auto` selects the batched mode wherever it works. */
 export type UdpPreference = "auto" | "portable";
 
-/**
- * When a driver may block the thread for a millisecond to wait for datagrams, which is faster than
- * waiting in the event loop but delays all other input: never, while datagrams arrive in bulk, or
- * whenever they arrive at short intervals.
- */
-export type BlockingPolicy = "never" | "bulk" | "busy";
-
 export interface UdpDriver {
   /** May change from `batched` to `portable`, if a system call stops working. */
   readonly mode: UdpMode;
@@ -43,9 +36,11 @@ export interface UdpDriver {
    * Waits for datagrams, passes a bounded number of them to the callback, and returns that number.
    * After a result of 0, the caller must let the event loop run.
    *
+   * @param mayBlock Whether the driver may block the thread for a millisecond under load. That is
+   * faster than waiting in the event loop, but delays all other input.
    * @throws {Error} if the socket is closed meanwhile.
    */
-  receive(blocking: BlockingPolicy): Promise<number>;
+  receive(mayBlock: boolean): Promise<number>;
   /** Passes on the datagrams that a pending `receive` would be late for. Never waits. */
   receiveWaiting(): void;
   /** Sends the queued datagrams, and closes the socket. */

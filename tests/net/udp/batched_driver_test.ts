@@ -18,6 +18,7 @@ class Loop implements Disposable {
   });
   received: Uint8Array[] = [];
   onDatagram = () => {};
+  mayBlock = true;
   #isClosed = false;
 
   get isGroOn(): boolean {
@@ -30,7 +31,7 @@ class Loop implements Disposable {
   }
 
   async receive(): Promise<void> {
-    await inTime(this.driver.receive("bulk"), () => "datagram");
+    await inTime(this.driver.receive(this.mayBlock), () => "datagram");
   }
 
   /** Sends datagrams, and asserts that exactly these arrive. */
@@ -62,11 +63,18 @@ linuxTest("GRO turns on under load and off when idle, and nothing is merged or l
   }
 });
 
+linuxTest("GRO stays off if the thread must not block", async () => {
+  using loop = new Loop();
+  loop.mayBlock = false;
+  await loop.exchange(BURST);
+  assert.ok(!loop.isGroOn);
+});
+
 linuxTest("under lasting load, the driver regularly waits in the event loop", async () => {
   using loop = new Loop();
   await loop.turnGroOn();
   // Each round blocks the thread for at least a millisecond.
-  for (let round = 0; round < 15 && loop.isGroOn; round++) {
+  for (let round = 0; round < 60 && loop.isGroOn; round++) {
     await loop.exchange(BURST);
     await loop.receive();
   }
