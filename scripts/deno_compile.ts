@@ -1,6 +1,5 @@
 /** `deno compile`, which needs a runtime archive that isn't available everywhere. */
 
-import { TIERING_FLAG } from "../src/os/self_command.ts";
 import { reason, runCommand } from "./command.ts";
 
 /** Options for {@linkcode denoCompile}. */
@@ -25,14 +24,7 @@ export async function denoCompile(
 ): Promise<string | null> {
   const flags = ["--quiet", "--no-check", "--no-config", "--no-lock", "--no-remote", "--no-npm"];
   // The executable would keep its code cache in the temporary folder, where any user can put one.
-  const args = [
-    "compile",
-    ...flags,
-    "--no-code-cache",
-    "--unstable-net",
-    "--allow-all",
-    TIERING_FLAG,
-  ];
+  const args = ["compile", ...flags, "--no-code-cache", "--unstable-net", "--allow-all"];
   if (target !== undefined) args.push("--target", target);
   const outcome = await runCommand(
     Deno.execPath(),

@@ -11,13 +11,6 @@ import { childVariables, type Variables } from "./environment.ts";
 import { startChild } from "./subprocess.ts";
 
 /**
- * By default, V8's TurboFan recompiles a function after 3,000 calls. In a process's first seconds
- * that costs more CPU time than it saves, and delays messages. Until this later threshold, the code
- * of the faster Maglev compiler runs.
- */
-export const TIERING_FLAG = "--v8-flags=--invocation-count-for-turbofan=300000";
-
-/**
  * The flags with which `deno run` starts the bundle. They keep Deno from downloading modules or
  * using a stray configuration file. Restricting permissions would protect nothing, since mpcomm
  * runs other programs, and it would make Deno deny access to files in /dev, /proc and /sys.
@@ -32,7 +25,17 @@ export const BUNDLE_FLAGS: readonly string[] = [
   // Otherwise Deno would read every dynamically imported module at each start.
   "--unstable-lazy-dynamic-imports",
   "--allow-all",
-  TIERING_FLAG,
+];
+
+/**
+ * The further flags for `mpcomm peer`; `scripts/start.sh` has the same. By default, V8's TurboFan
+ * recompiles a function after 3,000 calls. In a run of a few seconds that costs more CPU time than it
+ * saves, and delays messages. Long-running commands are faster with the default. The code cache only
+ * fits the default flags.
+ */
+export const PEER_FLAGS: readonly string[] = [
+  "--no-code-cache",
+  "--v8-flags=--invocation-count-for-turbofan=300000",
 ];
 
 export interface SelfCommand {
@@ -68,7 +71,8 @@ export function selfCommand(args: readonly string[], runtime = currentRuntimeInf
   const { standalone, execPath, moduleUrl, mainUrl } = runtime;
   if (standalone) return { command: execPath, args: [...args] };
   if (!moduleUrl.endsWith(SOURCE_PATH)) {
-    return { command: execPath, args: ["run", ...BUNDLE_FLAGS, fileURLToPath(mainUrl), ...args] };
+    const flags = args[0] === "peer" ? [...BUNDLE_FLAGS, ...PEER_FLAGS] : BUNDLE_FLAGS;
+    return { command: execPath, args: ["run", ...flags, fileURLToPath(mainUrl), ...args] };
   }
   const config = fileURLToPath(new URL("../../deno.json", moduleUrl));
   const main = fileURLToPath(new URL("../../main.ts", moduleUrl));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import config from "../../deno.json" with { type: "json" };
-import { BUNDLE_FLAGS, selfCommand } from "../../src/os/self_command.ts";
+import { BUNDLE_FLAGS, PEER_FLAGS, selfCommand } from "../../src/os/self_command.ts";
 import { ioTest } from "../permissions.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 
@@ -34,6 +34,10 @@ Deno.test("the bundle is started as it is, also from a path with spaces", () => 
     command: "/cache/mpcomm",
     args: ["run", ...BUNDLE_FLAGS, "/my cache/mpcomm.js", "lab", "--", "x"],
   });
+  assert.deepEqual(
+    selfCommand(["peer"], form).args,
+    ["run", ...BUNDLE_FLAGS, ...PEER_FLAGS, "/my cache/mpcomm.js", "peer"],
+  );
 });
 
 Deno.test("a deno compile executable is started with the bare arguments", () => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { readStart } from "../../scripts/shell_template.ts";
+import { PEER_FLAGS } from "../../src/os/self_command.ts";
 import { effort } from "../effort.ts";
 import { writeExecutable } from "../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
@@ -409,6 +410,7 @@ ioTest("only participants, coordinators and copies of a store get a small heap",
   for (
     const [line, flags] of [
       ["participant a.conf --exec join", /no-turbofan/],
+      ["peer --name a", new RegExp(`^${PEER_FLAGS.join(" ")}$`)],
       ["coordinator c.conf", /max-semi-space-size/],
       ["coordinator backup b.db", /pretenuring/],
       ["participant a.conf msend --stdin", /^$/],
