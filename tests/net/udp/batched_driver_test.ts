@@ -70,7 +70,7 @@ linuxTest("GRO stays off if the thread must not block", async () => {
   assert.ok(!loop.isGroOn);
 });
 
-linuxTest("under lasting load, the driver regularly waits in the event loop", async () => {
+linuxTest("under sustained load, the driver regularly waits in the event loop", async () => {
   using loop = new Loop();
   await loop.turnGroOn();
   // Each round blocks the thread for at least a millisecond.
