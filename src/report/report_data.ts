@@ -31,6 +31,8 @@ export interface ReportData {
   readonly listedRun?: ListedRun;
   /** The test run of a user's program; only present in a report of `mpcomm test`. */
   readonly testRun?: object;
+  /** The judged histories; only present in a report of `mpcomm judge`. */
+  readonly historyReport?: object;
 }
 
 /** A run as a list of events. The texts have no full stop. */
