@@ -11,6 +11,7 @@ import {
   injectedFaults,
   type InterimVerdict,
   type Request,
+  type Rules,
   type RunRecord,
   type WorkloadName,
 } from "../history/run_history.ts";
@@ -83,6 +84,8 @@ export interface Claims {
   /** The fraction of requests that must succeed within `timeoutMs`. */
   readonly availability: number;
   readonly timeoutMs: Millis;
+  /** Whose rules decide the verdict. The default is mpcomm's. */
+  readonly rules?: Rules;
 }
 
 /**
@@ -98,6 +101,8 @@ export interface CheckResult {
   readonly findings: readonly Finding[];
   /** The finding that decided the verdict; null if the program passed. */
   readonly reason: Finding | null;
+  /** Under Maelstrom's rules, what only mpcomm's rules reject; otherwise empty. */
+  readonly warnings: readonly Finding[];
 }
 
 const PROTOCOL = {
@@ -119,6 +124,18 @@ const STILL_CONVERGING_ADVICE =
 
 /** Checks a finished test run. */
 export function checkRun(record: RunRecord, claims: Claims): CheckResult {
+  const result = applyRules(record, claims);
+  if (claims.rules !== "maelstrom") return { ...result, warnings: [] };
+  const passed = new Set(
+    result.findings.filter(({ outcome }) => outcome === "holds").map(({ property }) => property),
+  );
+  const warnings = applyRules(record, { ...claims, rules: "mpcomm" }).findings.filter((finding) =>
+    finding.isPromised && finding.outcome !== "holds" && passed.has(finding.property)
+  );
+  return { ...result, warnings };
+}
+
+function applyRules(record: RunRecord, claims: Claims): Omit<CheckResult, "warnings"> {
   const { nodeError, endedAt } = record;
   // After a node error, missing data may simply not have arrived yet, so check nothing else.
   const findings = nodeError === null
@@ -153,7 +170,7 @@ export function checkRun(record: RunRecord, claims: Claims): CheckResult {
 
 /** Returns the verdict that the run would get if it ended now. */
 export function interimVerdict(record: RunRecord, claims: Claims): InterimVerdict {
-  const { verdict, reason } = checkRun(record, claims);
+  const { verdict, reason } = applyRules(record, claims);
   return verdict !== "wrong" ? "right" : reason!.mayResolve ? "unsettled" : "wrong";
 }
 
@@ -175,7 +192,7 @@ function checkWorkload(record: RunRecord, claims: Claims): Finding[] {
     case "kafka":
       return checkLogs(record, uniform);
     case "lin-kv":
-      return checkRegisters(record);
+      return checkRegisters(record, claims.rules ?? "mpcomm");
     case "txn-rw-register":
       return checkIsolation(record, "registers", isolation);
     case "txn-list-append":

@@ -2,7 +2,7 @@
 
 import { checkLinearizability } from "../../judge/checkers/linearizability.ts";
 import type { Operation } from "../../judge/history/operation.ts";
-import type { Finding, Request, RunRecord } from "../history/run_history.ts";
+import type { Finding, Request, Rules, RunRecord } from "../history/run_history.ts";
 import { explainRestart } from "./advice.ts";
 import { createFinding, inconclusiveFinding } from "./finding.ts";
 
@@ -14,8 +14,12 @@ const LINEARIZABILITY = {
 
 const KEY_DOES_NOT_EXIST_CODE = 20;
 
-export function checkRegisters(record: RunRecord): Finding[] {
-  const requests = new Map(record.requests.map((request) => [toOperation(request), request]));
+export function checkRegisters(record: RunRecord, rules: Rules): Finding[] {
+  // To Maelstrom, the errors 20 and 22 say only that the request had no effect.
+  const checked = record.requests.filter(({ outcome, answer }) =>
+    rules === "mpcomm" || outcome !== "ok" || answer!.type !== "error"
+  );
+  const requests = new Map(checked.map((request) => [toOperation(request), request]));
   const { outcome, violations: [violation], undecidedKeys } = checkLinearizability(requests.keys());
   if (outcome === "inconclusive") {
     const reason = `the requests for ${undecidedKeys[0]} allow too many orders to try them all`;

@@ -6,7 +6,7 @@ import type { FaultSpan } from "../../history/network_trace.ts";
 import { linksBetween } from "../../multicast/history/fault_trace.ts";
 import type { Flight, Request, RunRecord } from "../protocol/run_record.ts";
 
-export type { Body, WorkloadName } from "../protocol/messages.ts";
+export type { Body, Rules, WorkloadName } from "../protocol/messages.ts";
 export type { InterimVerdict } from "../protocol/convergence.ts";
 export type * from "../protocol/run_record.ts";
 

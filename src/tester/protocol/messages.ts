@@ -38,6 +38,9 @@ export const WORKLOADS = [
 
 export type WorkloadName = (typeof WORKLOADS)[number];
 
+/** Whose rules a program is held to. Maelstrom's accept some programs that mpcomm's reject. */
+export type Rules = "mpcomm" | "maelstrom";
+
 /** The topologies that `broadcast` can suggest to nodes. */
 export const NEIGHBOURHOODS = ["grid", "line", "tree2", "tree3", "tree4", "total"] as const;
 

@@ -2,7 +2,13 @@
 
 import { canonicalJson } from "../../../base/json_text.ts";
 import type { Random } from "../../../base/random.ts";
-import { ErrorCode, type Neighbourhood, nodeName, type WorkloadName } from "../messages.ts";
+import {
+  ErrorCode,
+  type Neighbourhood,
+  nodeName,
+  type Rules,
+  type WorkloadName,
+} from "../messages.ts";
 import { createKafkaWorkload } from "./kafka.ts";
 import { computeNeighbours } from "./neighbours.ts";
 import { RotatingKeys } from "./rotating_keys.ts";
@@ -19,6 +25,8 @@ export interface WorkloadSettings {
   readonly workload: WorkloadName;
   readonly nodes: number;
   readonly neighbours: Neighbourhood;
+  /** Whose rules the clients follow. The default is mpcomm's. */
+  readonly rules?: Rules;
 }
 
 const READ = singleRequest({ type: "read" });
