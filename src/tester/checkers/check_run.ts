@@ -4,6 +4,7 @@
  */
 
 import { briefJson, canonicalJson } from "../../base/json_text.ts";
+import type { IsolationLevel } from "../../judge/checkers/isolation/levels.ts";
 import { formatInteger, plural } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
 import {
@@ -26,12 +27,11 @@ import {
   successfulRequests,
   type Violation,
 } from "./finding.ts";
-import { checkIsolation } from "./isolation/isolation.ts";
-import type { IsolationLevel } from "./isolation/transactions.ts";
 import { checkLogs } from "./logs.ts";
 import { checkMulticast, type ClaimedOrder } from "./multicast.ts";
 import { checkRegisters } from "./registers.ts";
 import { checkSet, SET_SCHEMAS } from "./sets.ts";
+import { checkTransactions } from "./transactions.ts";
 
 const ECHO = { property: "echo", description: "An answer echoes its request" };
 const UNIQUENESS = { property: "uniqueness", description: "No id is issued twice" };
@@ -194,9 +194,9 @@ function checkWorkload(record: RunRecord, claims: Claims): Finding[] {
     case "lin-kv":
       return checkRegisters(record, claims.rules ?? "mpcomm");
     case "txn-rw-register":
-      return checkIsolation(record, "registers", isolation);
+      return checkTransactions(record, "registers", isolation);
     case "txn-list-append":
-      return checkIsolation(record, "lists", isolation);
+      return checkTransactions(record, "lists", isolation);
   }
 }
 

@@ -31,7 +31,7 @@ import { anyText, valueParser } from "../../cli/values/value_parser.ts";
 import { faultListOption } from "../../multicast/cli/fault_options.ts";
 import { formatLinkOverride } from "../../net/emulation/link_spec.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
-import { ISOLATION_LEVELS } from "../checkers/isolation/transactions.ts";
+import { ISOLATION_LEVELS } from "../../judge/checkers/isolation/levels.ts";
 import { CLAIMED_ORDERS } from "../checkers/multicast.ts";
 import {
   MAX_CLIENTS,

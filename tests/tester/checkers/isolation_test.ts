@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import { checkIsolation } from "../../../src/tester/checkers/isolation/isolation.ts";
-import { ISOLATION_LEVELS } from "../../../src/tester/checkers/isolation/transactions.ts";
+import { checkTransactions } from "../../../src/tester/checkers/transactions.ts";
+import { ISOLATION_LEVELS } from "../../../src/judge/checkers/isolation/levels.ts";
 import { effort } from "../../effort.ts";
 import { Script } from "./scripted.ts";
 
 /** The weakest level that is violated, or "none". */
 function weakest(script: Script, data: "registers" | "lists"): string {
-  const findings = checkIsolation(script.record, data, "strict-serializable");
+  const findings = checkTransactions(script.record, data, "strict-serializable");
   return findings.find(({ outcome }) => outcome === "violated")?.property ?? "none";
 }
 
@@ -188,7 +188,7 @@ for (const data of ["registers", "lists"] as const) {
     let missed = 0;
     for (let seed = 0; seed < effort(400); seed++) {
       const script = simulate(ISOLATION_LEVELS[1 + seed % 3]!, data, 6, new Random(seed));
-      const findings = checkIsolation(script.record, data, "strict-serializable");
+      const findings = checkTransactions(script.record, data, "strict-serializable");
       for (const isStrict of [false, true]) {
         const holds = findings.at(isStrict ? -1 : -2)!.outcome === "holds";
         if (hasOrder(script.requests, isStrict)) assert.ok(holds, `seed ${seed}`);

@@ -4,29 +4,27 @@
  * Each value is written to a key only once, so a read identifies its writer.
  */
 
-import { briefJson } from "../../../base/json_text.ts";
-import type { Request } from "../../history/run_history.ts";
-import { formatAt, type Violation } from "../finding.ts";
+import { briefJson, canonicalJson } from "../../../base/json_text.ts";
+import type { MicroOp, Transaction } from "../../history/transaction.ts";
 import type { Dependency, DependencyKind } from "./dependencies.ts";
+import type { IsolationLevel } from "./levels.ts";
 
-/** From weakest to strongest. Each level forbids everything that the earlier ones do. */
-export const ISOLATION_LEVELS = [
-  "read-uncommitted",
-  "read-committed",
-  "snapshot-isolation",
-  "serializable",
-  "strict-serializable",
-] as const;
+export type Key = MicroOp[1];
 
-export type IsolationLevel = (typeof ISOLATION_LEVELS)[number];
-
-/** A micro-operation of a transaction: a read or a write. */
-export type MicroOp = readonly [kind: string, key: number, value: unknown];
+/** Something that an isolation level forbids. */
+export interface Anomaly<T extends Transaction = Transaction> {
+  /** Such as "A lost update (P4)". */
+  readonly name: string;
+  /** What happened, in terms of T1, T2 and so on, without a final full stop. */
+  readonly sentence: string;
+  /** T1 comes first. */
+  readonly transactions: readonly T[];
+}
 
 /** The write that produced a value. */
 export interface Write {
   readonly transaction: number;
-  readonly key: number;
+  readonly key: Key;
   readonly value: unknown;
   /** The same transaction's previous write to the key. */
   readonly previous: Write | null;
@@ -34,24 +32,26 @@ export interface Write {
   isLast: boolean;
 }
 
-/** The transactions of a test run, numbered in request order. */
+/** The transactions of a history, numbered in the order of their start times. */
 export class Transactions {
-  readonly requests: readonly Request[];
+  readonly requests: readonly Transaction[];
+  /** A write of a value that the key has had before. */
+  repeatedWrite: Write | null = null;
   readonly dependencies: Dependency[] = [];
   /**
    * For each level, the first anomaly found without a cycle search. An anomaly is stored under the
    * weakest level that forbids it.
    */
-  readonly anomalies = new Map<IsolationLevel, Violation>();
+  readonly anomalies = new Map<IsolationLevel, Anomaly>();
   /** All writes, by key and then by value. */
-  readonly #writes = new Map<number, Map<unknown, Write>>();
+  readonly #writes = new Map<Key, Map<unknown, Write>>();
   readonly #observedWriters = new Set<number>();
 
-  constructor(requests: readonly Request[]) {
-    this.requests = requests;
-    for (const [transaction, { body }] of requests.entries()) {
-      const latestWriteByKey = new Map<number, Write>();
-      for (const [kind, key, value] of body.txn as readonly MicroOp[]) {
+  constructor(transactions: readonly Transaction[]) {
+    this.requests = transactions.toSorted((a, b) => a.start - b.start);
+    for (const [transaction, { steps }] of this.requests.entries()) {
+      const latestWriteByKey = new Map<Key, Write>();
+      for (const [kind, key, value] of steps) {
         if (kind === "r") continue;
         const write: Write = {
           transaction,
@@ -62,15 +62,16 @@ export class Transactions {
         };
         if (write.previous !== null) write.previous.isLast = false;
         latestWriteByKey.set(key, write);
-        this.#writes.getOrInsertComputed(key, () => new Map()).set(value, write);
+        const writes = this.#writes.getOrInsertComputed(key, () => new Map());
+        if (writes.getOrInsert(canonicalJson(value), write) !== write) this.repeatedWrite ??= write;
       }
     }
   }
 
   /** Yields the number and the completed steps of each successful transaction. */
   *succeeded(): Generator<readonly [number, readonly MicroOp[]]> {
-    for (const [transaction, { outcome, answer }] of this.requests.entries()) {
-      if (outcome === "ok") yield [transaction, answer!.txn as readonly MicroOp[]];
+    for (const [transaction, { steps }] of this.requests.entries()) {
+      if (this.endTime(transaction) < Infinity) yield [transaction, steps];
     }
   }
 
@@ -78,9 +79,9 @@ export class Transactions {
    * Returns the writes to a key that are known to have committed. Call this only after all reads
    * have been processed.
    */
-  committedWrites(key: number): Write[] {
+  committedWrites(key: Key): Write[] {
     return [...this.#writes.get(key)?.values() ?? []].filter(({ transaction }) =>
-      this.requests[transaction]!.outcome === "ok" || this.#observedWriters.has(transaction)
+      this.endTime(transaction) < Infinity || this.#observedWriters.has(transaction)
     );
   }
 
@@ -88,19 +89,17 @@ export class Transactions {
    * Returns the write that produced the value that `reader` read. If there is no such write, or if
    * its transaction aborted, records an anomaly and returns null.
    */
-  resolveWrite(reader: number, key: number, value: unknown): Write | null {
-    const write = this.#writes.get(key)?.get(value);
+  resolveWrite(reader: number, key: Key, value: unknown): Write | null {
+    const write = this.#writes.get(key)?.get(canonicalJson(value));
     const readText = `read ${briefJson(value)} from key ${key}`;
     if (
-      write === undefined || this.requests[write.transaction]!.requestedAt > this.endTime(reader)
+      write === undefined || this.requests[write.transaction]!.start > this.endTime(reader)
     ) {
       const describe = (a: string) => `${a} ${readText}, which no transaction had written`;
-      // Written values start at 1, so a 0 is the default value of the program's language.
-      const advice = value === 0 ? "A key without a value must be read as null" : undefined;
-      this.addAnomaly("read-uncommitted", [reader], describe, advice);
+      this.addAnomaly("read-uncommitted", [reader], describe, "A read of an unwritten value");
       return null;
     }
-    if (this.requests[write.transaction]!.outcome === "failed") {
+    if (this.requests[write.transaction]!.failed) {
       const describe = (a: string, b: string) =>
         `${b} ${readText}, although ${a}, which wrote it, aborted`;
       this.addAnomaly(
@@ -132,8 +131,8 @@ export class Transactions {
 
   /** Returns the time by which a transaction is known to have ended. */
   endTime(transaction: number): number {
-    const { outcome, answeredAt } = this.requests[transaction]!;
-    return outcome === "ok" ? answeredAt : Infinity;
+    const { failed, end } = this.requests[transaction]!;
+    return failed ? Infinity : end;
   }
 
   addDependency(
@@ -154,28 +153,23 @@ export class Transactions {
     level: IsolationLevel,
     involved: readonly number[],
     describe: (...names: string[]) => string,
-    anomalyName?: string,
+    anomalyName = "An inconsistent read",
   ): void {
     if (!this.anomalies.has(level)) {
-      this.anomalies.set(level, this.createViolation(involved, describe, anomalyName));
+      this.anomalies.set(level, this.createAnomaly(involved, describe, anomalyName));
     }
   }
 
-  /** Creates a violation that names the transactions T1, T2, and so on. */
-  createViolation(
+  /** Creates an anomaly that names the transactions T1, T2, and so on. */
+  createAnomaly(
     involved: readonly number[],
     describe: (...names: string[]) => string,
-    anomalyName?: string,
-  ): Violation {
-    const requests = involved.map((transaction) => this.requests[transaction]!);
-    const legend = requests.map(({ node, body, answer, outcome, requestedAt }, i) => {
-      const steps = briefJson((outcome === "ok" ? answer! : body).txn, 120);
-      return `T${i + 1} is ${steps}, sent to n${node} ${formatAt(requestedAt)}`;
-    });
+    name: string,
+  ): Anomaly {
     return {
+      name,
       sentence: describe(...involved.map((_, i) => `T${i + 1}`)),
-      advice: [...anomalyName === undefined ? [] : [anomalyName], ...legend].join(". "),
-      requests,
+      transactions: involved.map((transaction) => this.requests[transaction]!),
     };
   }
 }

@@ -7,7 +7,6 @@
  * problem (Papadimitriou 1979).
  */
 
-import { formatAt } from "../finding.ts";
 import type { Dependency } from "./dependencies.ts";
 import type { Transactions, Write } from "./transactions.ts";
 
@@ -82,10 +81,9 @@ function addForcedOrder(
   follower: number,
 ): void {
   const { write: { transaction, key, value }, readers } = earlier;
-  const { node, requestedAt } = history.requests[follower]!;
   const reason = `(other reads put the write of ${value} before the ${
     follower === later.transaction ? "write" : "read"
-  } of ${later.value} that n${node} was asked for ${formatAt(requestedAt)})`;
+  } of ${later.value})`;
   const explainOverwrite = (a: string, b: string) =>
     `${b} replaced the ${value} of ${a} in key ${key} with ${later.value} ${reason}`;
   const explainRead = (a: string, b: string) =>

@@ -10,9 +10,10 @@
  * anomaly, but never reports a false one.
  */
 
-import { briefJson } from "../../../base/json_text.ts";
+import { briefJson, canonicalJson } from "../../../base/json_text.ts";
 import { inferForcedOrders } from "./forced_orders.ts";
-import type { MicroOp, Transactions, Write } from "./transactions.ts";
+import type { MicroOp } from "../../history/transaction.ts";
+import type { Key, Transactions, Write } from "./transactions.ts";
 
 /** A value of a key, and the transactions that read it. */
 interface Version {
@@ -24,17 +25,18 @@ interface Version {
 }
 
 /** Records the dependencies, and the anomalies that can be detected without a cycle search. */
-export function inferFromRegisters(history: Transactions): void {
-  const versionsByKey = new Map<number, Map<Write | null, Version>>();
-  const getOrCreateVersion = (key: number, write: Write | null) =>
+export function inferFromRegisters(history: Transactions, initial: unknown): void {
+  const versionsByKey = new Map<Key, Map<Write | null, Version>>();
+  const getOrCreateVersion = (key: Key, write: Write | null) =>
     versionsByKey.getOrInsertComputed(key, () => new Map())
       .getOrInsertComputed(write, () => ({ write, readers: [], overwriters: new Set() }));
   for (const [transaction, steps] of history.succeeded()) {
     for (const [index, [kind, key, value]] of steps.entries()) {
       getOrCreateVersion(key, null);
       if (kind !== "r" || checkReadOfOwnWrite(history, transaction, steps, index)) continue;
-      const write = value === null ? null : history.resolveWrite(transaction, key, value);
-      if (value !== null && write === null) continue;
+      const isInitial = canonicalJson(value) === canonicalJson(initial);
+      const write = isInitial ? null : history.resolveWrite(transaction, key, value);
+      if (!isInitial && write === null) continue;
       if (write !== null) history.recordRead(transaction, write);
       if (write?.isLast === false || write?.transaction === transaction) continue;
       const { readers, overwriters } = getOrCreateVersion(key, write);
@@ -78,7 +80,7 @@ function checkReadOfOwnWrite(
     );
   }
   if (previousStep === undefined) return false;
-  if (previousStep[2] === value) return previousStep[0] === "w";
+  if (canonicalJson(previousStep[2]) === canonicalJson(value)) return previousStep[0] === "w";
   const previousAction = `${previousStep[0] === "w" ? "written" : "read"} ${
     briefJson(previousStep[2])
   }`;
@@ -93,7 +95,7 @@ function checkReadOfOwnWrite(
 /** Orders a version and its readers before the writes that are known to follow it. */
 function orderVersion(
   history: Transactions,
-  key: number,
+  key: Key,
   version: Version,
   writes: readonly Write[],
 ): void {
@@ -115,13 +117,13 @@ function orderVersion(
     history.endTime(write.transaction),
   );
   const lastReadAt = readers.reduce(
-    (max, reader) => Math.max(max, history.requests[reader]!.requestedAt),
-    -1,
+    (max, reader) => Math.max(max, history.requests[reader]!.start),
+    -Infinity,
   );
   for (const { transaction, value } of writes) {
     if (transaction === write?.transaction) continue;
     const isKnownSuccessor = write === null || overwriters.has(transaction);
-    if (isKnownSuccessor || firstObservedAt < history.requests[transaction]!.requestedAt) {
+    if (isKnownSuccessor || firstObservedAt < history.requests[transaction]!.start) {
       const explain = (a: string, b: string) =>
         `${a} ${readText}, which ${b} replaced with ${value}`;
       for (const reader of readers) {

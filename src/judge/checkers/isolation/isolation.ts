@@ -1,77 +1,94 @@
 /**
- * Checks the isolation levels of `txn-rw-register` and `txn-list-append`.
+ * Checks the isolation levels of transactions on registers or lists.
  *
  * Each level forbids some anomalies that are visible in one or two transactions, and cycles of
  * certain kinds of dependency. A cycle means that no order of the transactions explains what they
  * read.
  */
 
-import type { Finding, RunRecord } from "../../history/run_history.ts";
-import { createFinding, type Violation } from "../finding.ts";
+import { briefJson } from "../../../base/json_text.ts";
+import type { Transaction } from "../../history/transaction.ts";
 import { type Dependency, type DependencyKind, findCycle } from "./dependencies.ts";
 import { inferFromLists } from "./list_versions.ts";
 import { inferFromRegisters } from "./register_versions.ts";
-import { ISOLATION_LEVELS, type IsolationLevel, Transactions } from "./transactions.ts";
+import { ISOLATION_LEVELS, type IsolationLevel } from "./levels.ts";
+import { type Anomaly, Transactions } from "./transactions.ts";
+
+export type { Anomaly };
+
+export interface IsolationOptions {
+  readonly dataType: "registers" | "lists";
+  /** A register's initial value. The default is null. */
+  readonly initial?: unknown;
+  /** The levels to check. The default is all of them. */
+  readonly levels?: readonly IsolationLevel[];
+}
+
+export interface IsolationResult<T extends Transaction = Transaction> {
+  /** For each level that was checked: an anomaly that it forbids, or null if none was found. */
+  readonly anomalies: ReadonlyMap<IsolationLevel, Anomaly<T> | null>;
+  /** If not null, why a level without an anomaly can't be said to hold. */
+  readonly undecided: string | null;
+  /** For each level whose search for anomalies reached a limit: what was left out. */
+  readonly limits: ReadonlyMap<IsolationLevel, string>;
+}
 
 /**
- * An isolation level: its description, the kinds of dependency that must not form a cycle, and the
+ * An isolation level: the kinds of dependency that must not form a cycle, and the
  * name of the anomaly if they do.
  */
 interface Level {
-  readonly description: string;
   readonly kinds: readonly DependencyKind[];
   readonly cycleName: string;
 }
 
 const LEVELS: Readonly<Record<IsolationLevel, Level>> = {
   "read-uncommitted": {
-    description:
-      "Reads return only values that were written, and writes have one order across all keys",
     kinds: ["ww"],
     cycleName: "A cycle of writes (G0)",
   },
   "read-committed": {
-    description: "Reads return only committed values",
     kinds: ["ww", "wr"],
     cycleName: "A circular flow of information (G1c)",
   },
   "snapshot-isolation": {
-    description: "A transaction reads from one state, and no update is lost",
     kinds: ["ww", "wr", "rw"],
     cycleName: "A read skew (G-single, G-nonadjacent)",
   },
   "serializable": {
-    description: "Transactions appear to run one after the other",
     kinds: ["ww", "wr", "rw", "forced"],
     cycleName: "A cycle with anti-dependencies (G2), such as a write skew",
   },
   "strict-serializable": {
-    description:
-      "Transactions appear to run one after the other, each between its request and its answer",
     kinds: ["ww", "wr", "rw", "time", "survival", "forced"],
     cycleName: "A stale read or write",
   },
 };
 
-/** Checks all isolation levels. Only `claimedLevel` and the weaker levels are required to hold. */
-export function checkIsolation(
-  { requests }: RunRecord,
-  dataType: "registers" | "lists",
-  claimedLevel: IsolationLevel,
-): Finding[] {
-  const history = new Transactions(requests);
+export function checkIsolation<T extends Transaction>(
+  transactions: readonly T[],
+  { dataType, initial = null, levels = ISOLATION_LEVELS }: IsolationOptions,
+): IsolationResult<T> {
+  const history = new Transactions(transactions);
+  const anomalies = new Map<IsolationLevel, Anomaly<T> | null>(
+    levels.map((level) => [level, null]),
+  );
+  if (history.repeatedWrite !== null) {
+    const { key, value } = history.repeatedWrite;
+    const undecided = `${
+      briefJson(value)
+    } is written to key ${key} more than once, so a read doesn't identify its writer`;
+    return { anomalies, undecided, limits: new Map() };
+  }
   if (dataType === "lists") inferFromLists(history);
-  else inferFromRegisters(history);
+  else inferFromRegisters(history, initial);
   addRealTimeDependencies(history);
-  let violation: Violation | null = null;
-  return ISOLATION_LEVELS.map((property, index) => {
-    violation ??= history.anomalies.get(property) ?? findForbiddenCycle(property, history);
-    const isPromised = index <= ISOLATION_LEVELS.indexOf(claimedLevel);
-    return createFinding(
-      { property, description: LEVELS[property].description, isPromised },
-      violation,
-    );
-  });
+  let anomaly: Anomaly | null = null;
+  for (const level of ISOLATION_LEVELS) {
+    anomaly ??= history.anomalies.get(level) ?? findForbiddenCycle(level, history);
+    if (anomalies.has(level)) anomalies.set(level, anomaly as Anomaly<T> | null);
+  }
+  return { anomalies, undecided: null, limits: new Map() };
 }
 
 /**
@@ -93,8 +110,8 @@ function addRealTimeDependencies(history: Transactions): void {
     history.addDependency(chainStart + index, chainStart + index + 1, "time", null);
   }
   let endedCount = 0;
-  for (const [transaction, { requestedAt }] of history.requests.entries()) {
-    while (endedCount < byEndTime.length && history.endTime(byEndTime[endedCount]!) < requestedAt) {
+  for (const [transaction, { start }] of history.requests.entries()) {
+    while (endedCount < byEndTime.length && history.endTime(byEndTime[endedCount]!) < start) {
       endedCount++;
     }
     if (endedCount > 0) {
@@ -103,7 +120,7 @@ function addRealTimeDependencies(history: Transactions): void {
   }
 }
 
-function findForbiddenCycle(level: IsolationLevel, history: Transactions): Violation | null {
+function findForbiddenCycle(level: IsolationLevel, history: Transactions): Anomaly | null {
   const { kinds, cycleName: name } = LEVELS[level];
   const dependencies = history.dependencies.filter(({ kind }) => kinds.includes(kind));
   const anyCycle = findCycle(dependencies, level === "snapshot-isolation");
@@ -120,5 +137,5 @@ function findForbiddenCycle(level: IsolationLevel, history: Transactions): Viola
       cycle.map(({ explain }: Dependency, i) => explain!(names[i]!, names[(i + 1) % names.length]!))
         .join("; ")
     }`;
-  return history.createViolation(cycle.map(({ from }) => from), describe, name);
+  return history.createAnomaly(cycle.map(({ from }) => from), describe, name);
 }

@@ -4,8 +4,9 @@
  * later.
  */
 
-import { briefJson } from "../../../base/json_text.ts";
-import type { MicroOp, Transactions, Write } from "./transactions.ts";
+import { briefJson, canonicalJson } from "../../../base/json_text.ts";
+import type { MicroOp } from "../../history/transaction.ts";
+import type { Key, Transactions, Write } from "./transactions.ts";
 
 interface Read {
   readonly reader: number;
@@ -18,7 +19,7 @@ interface Read {
 
 /** Records the dependencies, and the anomalies that can be detected without a cycle search. */
 export function inferFromLists(history: Transactions): void {
-  const readsByKey = new Map<number, Read[]>();
+  const readsByKey = new Map<Key, Read[]>();
   for (const [reader, steps] of history.succeeded()) {
     for (const [index, [kind, key, value]] of steps.entries()) {
       if (kind !== "r") continue;
@@ -77,10 +78,11 @@ function isInternallyConsistent(
     ? (earlierSteps[lastReadIndex]![2] ?? []) as readonly unknown[]
     : writes.filter((write) => write.transaction !== reader).map(({ value }) => value);
   const expected = [...expectedPrefix, ...laterAppends];
-  return list.length === expected.length && list.every((item, i) => item === expected[i]);
+  return list.length === expected.length &&
+    list.every((item, i) => canonicalJson(item) === canonicalJson(expected[i]));
 }
 
-function orderAppends(history: Transactions, key: number, reads: readonly Read[]): void {
+function orderAppends(history: Transactions, key: Key, reads: readonly Read[]): void {
   const longestRead = reads.reduce((a, b) => b.writes.length > a.writes.length ? b : a);
   const formatList = ({ writes }: Read) => briefJson(writes.map(({ value }) => value));
   const unreadWrites = history.committedWrites(key).filter((write) =>
