@@ -21,13 +21,21 @@ export interface IntervalFault {
 /** A temporary network partition. */
 export interface PlannedPartition {
   /**
-   * The sides of the partition: at least two disjoint sets, each cut off from the others. A process
-   * that isn't listed can reach every process.
+   * Without a shape, there are at least two parts, each cut off from the others.
+   *
+   * - `one-way`: there are two parts, and only the messages from the first to the second are dropped.
+   * - `ring`: there is one part, in the order of the ring. Each process reaches just enough of its
+   *   nearest neighbours to see a majority, so no two see the same one (Jepsen's majorities-ring).
    */
+  readonly shape?: "one-way" | "ring";
+  /** Disjoint sets of processes. A process that isn't listed is a bridge: it reaches all others. */
   readonly parts: readonly (readonly ProcessId[])[];
   readonly fromMs: Millis;
   readonly untilMs: Millis;
 }
+
+/** In a smaller ring, all processes would be neighbours. */
+export const MIN_RING_SIZE = 4;
 
 export type PlannedFault = PointFault | IntervalFault | PlannedPartition;
 
@@ -51,9 +59,33 @@ export function restartAfter(
   return restarts.find(({ process, atMs }) => process === crash.process && atMs >= crash.atMs);
 }
 
-/** Whether a partition separates two processes. */
-export function separates({ parts }: PlannedPartition, a: ProcessId, b: ProcessId): boolean {
-  const sideOfA = parts.find((part) => part.includes(a));
-  const sideOfB = parts.find((part) => part.includes(b));
-  return sideOfA !== undefined && sideOfB !== undefined && sideOfA !== sideOfB;
+/** Whether a partition drops the messages from one process to another. */
+export function blocks(
+  { shape, parts }: PlannedPartition,
+  from: ProcessId,
+  to: ProcessId,
+): boolean {
+  if (shape === "ring") return areFarApart(parts[0]!, from, to);
+  const senderSide = parts.findIndex((part) => part.includes(from));
+  const receiverSide = parts.findIndex((part) => part.includes(to));
+  if (senderSide < 0 || receiverSide < 0) return false;
+  return shape === "one-way" ? senderSide < receiverSide : senderSide !== receiverSide;
+}
+
+/** Whether both processes are in a ring, and beyond the neighbours that complete a majority. */
+function areFarApart(ring: readonly ProcessId[], a: ProcessId, b: ProcessId): boolean {
+  const positionOfA = ring.indexOf(a);
+  const positionOfB = ring.indexOf(b);
+  if (positionOfA < 0 || positionOfB < 0) return false;
+  const distance = Math.abs(positionOfA - positionOfB);
+  const neighboursPerSide = Math.ceil(Math.floor(ring.length / 2) / 2);
+  return Math.min(distance, ring.length - distance) > neighboursPerSide;
+}
+
+/** Returns the one-way links on which a partition drops messages. */
+export function blockedLinks(partition: PlannedPartition): { from: ProcessId; to: ProcessId }[] {
+  const processes = partition.parts.flat();
+  return processes.flatMap((from) =>
+    processes.filter((to) => blocks(partition, from, to)).map((to) => ({ from, to }))
+  );
 }

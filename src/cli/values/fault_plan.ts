@@ -1,14 +1,15 @@
 /**
  * Parses scheduled faults: `2@3s`, `2@3s-5s` and `0,1/2,3,4@2s-8s`, or comma-separated lists of one
- * kind.
+ * kind. For `test`, a partition may have a shape: `one-way:0/1,2@2s-8s` or `ring:0,1,2,3,4@2s-8s`.
  */
 
 import type { ValueParser } from "@optique/core/valueparser";
-import type {
-  FaultPlan,
-  IntervalFault,
-  PlannedPartition,
-  PointFault,
+import {
+  type FaultPlan,
+  type IntervalFault,
+  MIN_RING_SIZE,
+  type PlannedPartition,
+  type PointFault,
 } from "../../base/fault_plan.ts";
 import type { ProcessId } from "../../base/process.ts";
 import { formatDuration, parseDuration, parseDurationRange } from "../../os/parse_quantity.ts";
@@ -20,6 +21,9 @@ import { valueParser } from "./value_parser.ts";
  * fault.
  */
 const FAULT_PATTERN = /([\d,/]+)@([^@,]+)(?:,(?=[^@]*@)|$)/y;
+/** Like `FAULT_PATTERN`, with an optional `SHAPE:` before the processes. */
+const PARTITION_PATTERN = /((?:[a-z-]+:)?[\d,/]+)@([^@,]+)(?:,(?=[^@]*@)|$)/y;
+const PARTITION_EXAMPLE = "0,1/2,3,4@2s-8s";
 const PROCESS_PATTERN = /^\d{1,3}$/;
 
 /** The option for each kind of fault. */
@@ -52,16 +56,31 @@ export function intervalFaults(): ValueParser<"sync", readonly IntervalFault[]> 
   });
 }
 
-/** A value parser for partitions: `0,1/2,3,4@2s-8s`. */
+/** A value parser for partitions without a shape: `0,1/2,3,4@2s-8s`. */
 export function plannedPartitions(): ValueParser<"sync", readonly PlannedPartition[]> {
+  return partitionParser((text) => {
+    const partitions = parsePartitions(text);
+    const shape = partitions.find(({ shape }) => shape !== undefined)?.shape;
+    if (shape === undefined) return partitions;
+    throw new SyntaxError(
+      `only 'mpcomm test' makes ${shape} cuts: specify sides, such as ${PARTITION_EXAMPLE}`,
+    );
+  });
+}
+
+/** A value parser for partitions of any shape. */
+export function shapedPartitions(): ValueParser<"sync", readonly PlannedPartition[]> {
+  return partitionParser(parsePartitions);
+}
+
+function partitionParser(
+  parse: (text: string) => readonly PlannedPartition[],
+): ValueParser<"sync", readonly PlannedPartition[]> {
   return valueParser({
     metavar: "PART/PART@FROM-UNTIL,...",
-    example: "0,1/2,3,4@2s-8s",
-    parse: parsePartitions,
-    format: (partitions) =>
-      partitions.map((partition) =>
-        `${partition.parts.map(String).join("/")}@${formatInterval(partition)}`
-      ).join(","),
+    example: PARTITION_EXAMPLE,
+    parse,
+    format: (partitions) => partitions.map(formatPartition).join(","),
   });
 }
 
@@ -85,24 +104,45 @@ export function parseIntervalFaults(text: string): readonly IntervalFault[] {
 
 /** @throws {SyntaxError} quoting the text, if it is malformed or puts a process on two sides. */
 export function parsePartitions(text: string): readonly PlannedPartition[] {
-  const example = "0,1/2,3,4@2s-8s";
-  const partitions = splitFaults(text, example).map(([processText, timeText]) => {
-    const parts = processText.split("/").map(parseProcessList);
-    if (parts.length < 2) {
-      throw new SyntaxError(
-        `${quote(processText)} has only one side: specify two, such as ${example}`,
-      );
-    }
-    const allProcesses = parts.flat();
-    const duplicate = allProcesses.find((process, index) =>
-      allProcesses.indexOf(process) !== index
-    );
-    if (duplicate !== undefined) {
-      throw new SyntaxError(`Process ${duplicate} appears twice in ${quote(processText)}`);
-    }
-    return { parts, ...parseInterval(timeText) };
-  });
+  const partitions = splitFaults(text, PARTITION_EXAMPLE, PARTITION_PATTERN).map(
+    ([processText, timeText]) => ({ ...parseParts(processText), ...parseInterval(timeText) }),
+  );
   return partitions.sort((a, b) => a.fromMs - b.fromMs);
+}
+
+/** Parses the text before a partition's `@`. */
+function parseParts(text: string): Pick<PlannedPartition, "shape" | "parts"> {
+  const colon = text.indexOf(":");
+  const shape = colon < 0 ? undefined : text.slice(0, colon);
+  const parts = text.slice(colon + 1).split("/").map(parseProcessList);
+  const allProcesses = parts.flat();
+  const duplicate = allProcesses.find((process, index) => allProcesses.indexOf(process) !== index);
+  if (duplicate !== undefined) {
+    throw new SyntaxError(`Process ${duplicate} appears twice in ${quote(text)}`);
+  }
+  switch (shape) {
+    case undefined:
+      if (parts.length >= 2) return { parts };
+      throw new SyntaxError(
+        `${quote(text)} has only one side: specify two, such as ${PARTITION_EXAMPLE}`,
+      );
+    case "one-way":
+      if (parts.length === 2) return { shape, parts };
+      throw new SyntaxError(
+        `${quote(text)} needs two sides, senders and receivers, such as one-way:0/1,2@2s-8s`,
+      );
+    case "ring":
+      if (parts.length === 1 && allProcesses.length >= MIN_RING_SIZE) return { shape, parts };
+      throw new SyntaxError(
+        `${quote(text)} needs one list of at least ${MIN_RING_SIZE} processes, such as ` +
+          "ring:0,1,2,3,4@2s-8s",
+      );
+    default:
+      throw new SyntaxError(
+        `unknown shape ${quote(shape)}: expected one-way or ring; for a bridge, leave a process ` +
+          "out, as in 0,1/3,4@2s-8s",
+      );
+  }
 }
 
 /**
@@ -154,15 +194,16 @@ function affectedProcesses(plan: FaultPlan, kind: keyof FaultPlan): readonly Pro
 function splitFaults(
   text: string,
   example: string,
+  pattern = FAULT_PATTERN,
 ): (readonly [processText: string, timeText: string])[] {
   const faults: [string, string][] = [];
-  FAULT_PATTERN.lastIndex = 0;
-  for (let position = 0; position < text.length; position = FAULT_PATTERN.lastIndex) {
-    const [, processText, timeText] = FAULT_PATTERN.exec(text) ?? [];
+  pattern.lastIndex = 0;
+  for (let position = 0; position < text.length; position = pattern.lastIndex) {
+    const [, processText, timeText] = pattern.exec(text) ?? [];
     if (processText === undefined || timeText === undefined) break;
     faults.push([processText, timeText]);
   }
-  if (faults.length > 0 && FAULT_PATTERN.lastIndex === text.length) return faults;
+  if (faults.length > 0 && pattern.lastIndex === text.length) return faults;
   throw new SyntaxError(`expected processes and a time such as ${example}, got ${quote(text)}`);
 }
 
@@ -177,6 +218,11 @@ function parseInterval(text: string): Omit<IntervalFault, "process"> {
   const { minMs: fromMs, maxMs: untilMs } = parseDurationRange(text);
   if (fromMs < untilMs) return { fromMs, untilMs };
   throw new SyntaxError(`${quote(text)} is a single point in time: write a range such as 3s-5s`);
+}
+
+function formatPartition(partition: PlannedPartition): string {
+  const prefix = partition.shape === undefined ? "" : `${partition.shape}:`;
+  return `${prefix}${partition.parts.map(String).join("/")}@${formatInterval(partition)}`;
 }
 
 function formatInterval({ fromMs, untilMs }: Omit<IntervalFault, "process">): string {

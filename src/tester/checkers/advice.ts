@@ -3,7 +3,7 @@
  * program failed to survive them, so the advice is phrased as questions.
  */
 
-import { separates } from "../../base/fault_plan.ts";
+import { blocks } from "../../base/fault_plan.ts";
 import { plural } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
 import { crashedNodes, type RunRecord } from "../history/run_history.ts";
@@ -26,7 +26,7 @@ export function explainMissing(record: RunRecord, from: number, to: number, sinc
       `from n${from}, and does n${from} wait for their acknowledgements where necessary?`;
   }
   const cut = plan.cuts.find((candidate) =>
-    separates(candidate, from, to) && candidate.fromMs - IN_FLIGHT_MS <= since &&
+    blocks(candidate, from, to) && candidate.fromMs - IN_FLIGHT_MS <= since &&
     since <= candidate.untilMs
   );
   const retransmitHint = "is a message retransmitted until it is acknowledged?";
@@ -36,7 +36,10 @@ export function explainMissing(record: RunRecord, from: number, to: number, sinc
     const lossNote = traffic.lost === 0
       ? ""
       : `, and the network lost ${plural(traffic.lost, "message")}`;
-    return `n${from} and n${to} were cut off from each other from ${start} to ${end}${lossNote}: ${retransmitHint}`;
+    const effect = cut.shape === "one-way"
+      ? `Messages from n${from} to n${to} were dropped`
+      : `n${from} and n${to} were cut off from each other`;
+    return `${effect} from ${start} to ${end}${lossNote}: ${retransmitHint}`;
   }
   const dropped = traffic.lost + traffic.cut;
   if (dropped > 0) return `The network dropped ${plural(dropped, "message")}: ${retransmitHint}`;

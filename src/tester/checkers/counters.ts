@@ -3,6 +3,7 @@
  * adds plus some subset of the indeterminate ones.
  */
 
+import { blocks } from "../../base/fault_plan.ts";
 import { plural } from "../../base/plural.ts";
 import { sumBy } from "../../base/sum.ts";
 import type { Finding, Request, RunRecord } from "../history/run_history.ts";
@@ -110,8 +111,8 @@ function explainWrongSum(
   const isGrowOnly = adds.every((add) => deltaOf(add) > 0);
   const mayBeMissing = lost + cut + restarts.length > 0;
   if (isGrowOnly ? isTooHigh : duplicated > 0 && !mayBeMissing) return explainDuplicate(record);
-  const part = cuts[0]?.parts.find((side) => !side.includes(node));
-  const from = restarts[0]?.process ?? part?.[0] ?? (node + 1) % record.nodes;
+  const cutOff = cuts[0]?.parts.flat().find((other) => blocks(cuts[0]!, other, node));
+  const from = restarts[0]?.process ?? cutOff ?? (node + 1) % record.nodes;
   const since = restarts.length > 0 ? 0 : cuts[0]?.fromMs ?? 0;
   if (mayBeMissing || record.traffic.messages === 0) {
     return explainMissing(record, from, node, since);

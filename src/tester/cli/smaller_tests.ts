@@ -1,6 +1,13 @@
 /** Generates the candidates for shrinking: tests with fewer faults, nodes or requests. */
 
-import { EMPTY_FAULT_PLAN, type FaultPlan, restartAfter } from "../../base/fault_plan.ts";
+import {
+  blocks,
+  EMPTY_FAULT_PLAN,
+  type FaultPlan,
+  MIN_RING_SIZE,
+  type PlannedPartition,
+  restartAfter,
+} from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { firstFaultOption } from "../../multicast/cli/fault_options.ts";
@@ -77,6 +84,7 @@ export function generateSmallerTests(
   // Tried late, because fixed delays make a run more reproducible.
   addCandidate("no regions", test.topology !== undefined, { topology: undefined });
   for (const [name, plan] of withoutOneFault(test)) addCandidate(name, true, plan);
+  for (const [name, plan] of withPartOfRing(test)) addCandidate(name, true, plan);
   for (const node of nodes <= FEW_NODES ? nodesCrashingLast : []) {
     addCandidate(
       `no node ${node}`,
@@ -164,7 +172,12 @@ function restrictTo(test: SeededTest, nodes: readonly number[]): Partial<SeededT
   const renumber = <Fault extends { process: number }>(faults: readonly Fault[]) =>
     faults.map((fault) => ({ ...fault, process: keptNodes.indexOf(fault.process) }))
       .filter(({ process }) => process >= 0);
-  const cuts = test.cuts.map((cut) => ({
+  const isKept = (node: number) => keptNodes.includes(node);
+  const cuts = test.cuts.flatMap((cut) =>
+    cut.shape === "ring" && cut.parts[0]!.filter(isKept).length < MIN_RING_SIZE
+      ? splitsOfRing(cut)
+      : [cut]
+  ).map((cut) => ({
     ...cut,
     parts: cut.parts.map((part) =>
       part.map((node) => keptNodes.indexOf(node)).filter((n) => n >= 0)
@@ -173,11 +186,31 @@ function restrictTo(test: SeededTest, nodes: readonly number[]): Partial<SeededT
   }));
   return {
     nodes: keptNodes.length,
-    cuts: cuts.filter(({ parts }) => parts.length > 1),
+    cuts: cuts.filter(({ shape, parts }) => shape === "ring" || parts.length > 1),
     crashes: renumber(test.crashes),
     restarts: renumber(test.restarts),
     stops: renumber(test.stops),
   };
+}
+
+/** Returns two-sided cuts that together block the same links as a ring. */
+function splitsOfRing(cut: PlannedPartition): PlannedPartition[] {
+  const { parts: [ring = []], fromMs, untilMs } = cut;
+  return ring.flatMap((node) => {
+    const farNodes = ring.filter((other) => other > node && blocks(cut, node, other));
+    const parts = [[node], farNodes.sort((a, b) => a - b)];
+    return farNodes.length === 0 ? [] : [{ parts, fromMs, untilMs }];
+  });
+}
+
+/** Replaces a ring with a cut of only some of its links. */
+function* withPartOfRing({ cuts }: FaultPlan): Generator<[string, Partial<FaultPlan>]> {
+  for (const [i, cut] of cuts.entries()) {
+    if (cut.shape !== "ring") continue;
+    for (const [j, split] of splitsOfRing(cut).slice(0, FEW_NODES).entries()) {
+      yield [`part ${j} of ring ${i}`, { cuts: cuts.with(i, split) }];
+    }
+  }
 }
 
 function* withoutOneFault(plan: FaultPlan): Generator<[string, Partial<FaultPlan>]> {

@@ -14,7 +14,7 @@ import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
 import { maybe, maybeArgument, outputOptions, renamed, toggle } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
-import { intervalFaults, plannedPartitions, pointFaults } from "../../cli/values/fault_plan.ts";
+import { intervalFaults, pointFaults, shapedPartitions } from "../../cli/values/fault_plan.ts";
 import { keywordList, word } from "../../cli/values/keywords.ts";
 import { link, linkOption } from "../../cli/values/link.ts";
 import { parseSeconds, wholeNumber } from "../../cli/values/numbers.ts";
@@ -83,7 +83,7 @@ const OPTION_PARSERS = {
   settleMs: ["--settle", duration({ minMs: 0, maxMs: HOUR_MS })],
   topology: ["--topology", topology()],
   link: ["--link", { ...link(), format: formatLinkOverride }],
-  cuts: ["--cut", withNodeNames(plannedPartitions())],
+  cuts: ["--cut", withNodeNames(shapedPartitions())],
   crashes: ["--crash", withNodeNames(pointFaults())],
   restarts: ["--restart", withNodeNames(pointFaults())],
   stops: ["--stop", withNodeNames(intervalFaults())],
@@ -176,7 +176,9 @@ export const faultOptions = object("Faults", {
   link: linkOption("Delay, loss and other faults of the links between nodes"),
   cuts: faultListOption(
     ...OPTION_PARSERS.cuts,
-    "Partition the nodes: with 0,1/2,3,4@2s-4s, n0 and n1 can't reach the others. This option " +
+    "Partition the nodes: with 0,1/2,3,4@2s-4s, n0 and n1 can't reach the others. A node that " +
+      "isn't listed is a bridge. one-way:0/1,2@2s-4s drops only what n0 sends to n1 and n2. In " +
+      "ring:0,1,2,3,4@2s-4s, each node reaches only the nearest majority. This option " +
       "and the next three accept lists, and can be repeated",
   ),
   crashes: faultListOption(...OPTION_PARSERS.crashes, "Kill a node, as by kill -9, such as 2@3s"),
@@ -188,7 +190,7 @@ export const faultOptions = object("Faults", {
   faults: declareOption(
     OPTION_PARSERS.faults,
     "Generate random faults of these kinds from each seed: cut, stop, crash (of a minority, " +
-      "permanently), restart",
+      "permanently), restart. For cuts of one shape: split, bridge, ring, one-way",
   ),
 });
 

@@ -15,7 +15,7 @@ import { formatDuration } from "../../os/parse_quantity.ts";
 import { type Claims, interimVerdict } from "../checkers/check_run.ts";
 import type { TestRunSettings } from "../host/test_run_host.ts";
 import { MAX_REQUESTS, NEIGHBOURHOODS, type WorkloadName } from "../protocol/messages.ts";
-import { generateFaults } from "./draw_faults.ts";
+import { generateFaults, minNodeCount } from "./draw_faults.ts";
 import {
   DEFAULTS,
   ECHO_DEFAULTS,
@@ -110,6 +110,10 @@ export function checkTest(test: TestSpec): void {
   }
   if (faults !== undefined && firstFaultOption(test) !== null) {
     reject(`--faults: can't be used with ${firstFaultOption(test)}`);
+  }
+  for (const kind of faults ?? []) {
+    if (nodes >= minNodeCount(kind)) continue;
+    reject(`--faults: ${kind} needs at least ${minNodeCount(kind)} nodes, got ${nodes}`);
   }
   if (workload === "multicast" && (test.restarts.length > 0 || faults?.includes("restart"))) {
     reject(`${faults ? "--faults" : "--restart"}: in multicast, a node that crashes stays dead`);

@@ -1,9 +1,8 @@
 /** The history of a test run, and the queries that checkers and reports share. */
 
-import { restartAfter } from "../../base/fault_plan.ts";
+import { blockedLinks, restartAfter } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
 import type { FaultSpan } from "../../history/network_trace.ts";
-import { linksBetween } from "../../multicast/history/fault_trace.ts";
 import type { Flight, Request, RunRecord } from "../protocol/run_record.ts";
 
 export type { Body, Rules, WorkloadName } from "../protocol/messages.ts";
@@ -92,7 +91,7 @@ export function injectedFaults(record: RunRecord): FaultSpan[] {
     ...stops.map(({ process, fromMs, untilMs }) => createSpan("pause", process, fromMs, untilMs)),
     ...cuts.map((cut) => ({
       ...createSpan("cut", null, cut.fromMs, cut.untilMs),
-      links: linksBetween(cut.parts),
+      links: blockedLinks(cut),
     })),
   ];
   // A run that failed before its first request may never have injected its faults.

@@ -6,7 +6,7 @@
  */
 
 import { DueQueue } from "../../base/due_queue.ts";
-import { type PlannedPartition, separates } from "../../base/fault_plan.ts";
+import { blocks, type PlannedPartition } from "../../base/fault_plan.ts";
 import { truncate } from "../../base/json_text.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Message } from "./messages.ts";
@@ -144,7 +144,7 @@ export class Network {
 
   #isBlockedByPartition({ from, to, sentAt }: Packet): boolean {
     for (const [partition, endedAt] of this.#partitionEnds) {
-      if (sentAt < endedAt && separates(partition, from, to)) return true;
+      if (sentAt < endedAt && blocks(partition, from, to)) return true;
     }
     return false;
   }

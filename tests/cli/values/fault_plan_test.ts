@@ -8,6 +8,7 @@ import {
   parsePointFaults,
   plannedPartitions,
   pointFaults,
+  shapedPartitions,
 } from "../../../src/cli/values/fault_plan.ts";
 import { refuses } from "./refuses.ts";
 
@@ -46,6 +47,7 @@ Deno.test("a formatted plan reads back as the same one", () => {
       [pointFaults(), "2@3s,3@3s,0@70.5s"],
       [intervalFaults(), "2@500ms-1s,2@3s-5s"],
       [plannedPartitions(), "0,1/2,3,4@2s-8s,0/1@9s-1m"],
+      [shapedPartitions(), "one-way:2/0,1@1s-2s,0/1@2s-3s,ring:3,0,2,1@3s-4s"],
     ] as const
   ) {
     const value = kind.parse(text);
@@ -72,7 +74,20 @@ Deno.test("what is not a plan is refused with the reason", () => {
   refuses(parsePartitions, {
     "0,1@2s-3s": '"0,1" has only one side: specify two, such as 0,1/2,3,4@2s-8s',
     "0/1,0@2s-3s": 'Process 0 appears twice in "0/1,0"',
+    "ring:0,1,2,1@2s-3s": 'Process 1 appears twice in "ring:0,1,2,1"',
+    "ring:0,1,2@2s-3s":
+      '"ring:0,1,2" needs one list of at least 4 processes, such as ring:0,1,2,3,4@2s-8s',
+    "one-way:0/1/2@2s-3s":
+      '"one-way:0/1/2" needs two sides, senders and receivers, such as one-way:0/1,2@2s-8s',
+    "bridge:0/2@2s-3s": 'unknown shape "bridge": expected one-way or ring; for a bridge, leave a ' +
+      "process out, as in 0,1/3,4@2s-8s",
   });
+});
+
+Deno.test("commands that only cut between sides refuse the other shapes", () => {
+  for (const text of ["0/1@1s-2s,one-way:0/1@2s-3s", "ring:0,1,2,3@2s-3s"]) {
+    assert.match(JSON.stringify(plannedPartitions().parse(text)), /only 'mpcomm test' makes/);
+  }
 });
 
 Deno.test("a plan must fit the group", () => {
