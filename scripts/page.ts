@@ -24,7 +24,7 @@ const ENTRY = fileURLToPath(new URL("../src/app/report/page/main.ts", import.met
 const STYLES = fileURLToPath(new URL("../src/report/page/", import.meta.url));
 
 /** Styles that only one capability's section needs. */
-const OWN_STYLES = ["../../tester/report/page/tester.css"];
+const OWN_STYLES = ["../../tester/report/page/tester.css", "../../judge/report/page/history.css"];
 
 /** The style of all parts; those of single ones, beside their scripts, follow it. */
 const STYLE = "style.css";

@@ -48,6 +48,16 @@ export function sectionElement(
   return h("section", { id, "aria-labelledby": heading.id }, heading, ...children);
 }
 
+/** Calls back once, when the element is in the document and has a size, so that it can scroll. */
+export function whenLaidOut(element: HTMLElement, callback: () => void): void {
+  const observer = new ResizeObserver(() => {
+    if (element.clientWidth === 0) return;
+    observer.disconnect();
+    callback();
+  });
+  observer.observe(element);
+}
+
 /** The maximum number of pixels in a canvas. Larger canvases get a lower resolution. */
 const MAX_PIXELS = 12e6;
 

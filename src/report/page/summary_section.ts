@@ -7,8 +7,9 @@ import { createViolationBanner, describeViolation } from "./verdict/violation_ba
 
 /** Creates the section; null if a protocol's own section shows the findings. */
 export function summarySection({ report }: PageContext): HTMLElement | null {
-  const { runs, ring, gossip, persistent, testRun = null, listedRun, summary } = report;
-  const hasOwnSection = runs.length > 0 || (ring ?? gossip ?? persistent ?? testRun) !== null;
+  const { runs, ring, gossip, persistent, testRun, historyReport, listedRun, summary } = report;
+  const hasOwnSection = runs.length > 0 ||
+    (ring ?? gossip ?? persistent ?? testRun ?? historyReport) !== undefined;
   if (hasOwnSection || summary.length === 0) return null;
   const sentences = summary.map((sentence) => h("p", { class: "prose" }, sentence));
   const banners = (listedRun?.violations ?? []).map(({ property, sentence }) =>

@@ -18,6 +18,7 @@ import "./coinciding_events.ts";
 import "./diagram_page.ts";
 import "./first_screen_page.ts";
 import "./group_page.ts";
+import "./history_page.ts";
 import "./live_page.ts";
 import "./simulated_page.ts";
 import "./tester_page.ts";

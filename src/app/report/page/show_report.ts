@@ -1,6 +1,7 @@
 /** Builds the sections of a report and puts them into the page. */
 
 import { gossipSection } from "../../../gossip/report/page/gossip_section.ts";
+import { historySection } from "../../../judge/report/page/history_section.ts";
 import { persistentSection } from "../../../persistent/report/page/persistent_section.ts";
 import { chooseInitialRun, findFailures } from "../../../report/model/featured_runs.ts";
 import { diagramSection } from "../../../report/page/diagram/diagram_section.ts";
@@ -30,6 +31,7 @@ function listSections({ runs }: ReportData): Section[] {
     summarySection,
     eventListSection,
     ...TESTER_SECTIONS,
+    historySection,
     ringSection,
     gossipSection,
     persistentSection,

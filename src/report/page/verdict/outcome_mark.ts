@@ -10,12 +10,16 @@ const MARKS: Readonly<Record<ReportedOutcome, string>> = {
 };
 
 /** Shows an outcome with its mark, emphasised if `isPromised` is true. */
-export function createOutcomeMark(outcome: ReportedOutcome, isPromised: boolean): HTMLElement {
+export function createOutcomeMark(
+  outcome: ReportedOutcome,
+  isPromised: boolean,
+  text: string = outcome,
+): HTMLElement {
   const className = `outcome ${outcome}${isPromised ? " promised" : ""}`;
   return h(
     "span",
     { class: className },
     h("span", { class: "sign", "aria-hidden": "true" }, MARKS[outcome]),
-    h("span", { class: "word" }, ` ${outcome}`),
+    h("span", { class: "word" }, ` ${text}`),
   );
 }
