@@ -95,6 +95,7 @@ const OPTION_PARSERS = {
       "cut",
     ),
   ],
+  cutIntervalMs: ["--cut-interval", duration({ minMs: 1, maxMs: HOUR_MS })],
   seed: ["--seed", wholeNumber("SEED", { min: 0, max: 0xffff_ffff })],
   runs: [
     "--runs",
@@ -191,6 +192,11 @@ export const faultOptions = object("Faults", {
     OPTION_PARSERS.faults,
     "Generate random faults of these kinds from each seed: cut, stop, crash (of a minority, " +
       "permanently), restart. For cuts of one shape: split, bridge, ring, one-way",
+  ),
+  cutIntervalMs: declareOption(
+    OPTION_PARSERS.cutIntervalMs,
+    "With --faults cut, draw the cuts as Maelstrom does: the first one starts at once, and cuts " +
+      "and the gaps between them last this long on average",
   ),
 });
 

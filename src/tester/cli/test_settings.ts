@@ -15,7 +15,7 @@ import { formatDuration } from "../../os/parse_quantity.ts";
 import { type Claims, interimVerdict } from "../checkers/check_run.ts";
 import type { TestRunSettings } from "../host/test_run_host.ts";
 import { MAX_REQUESTS, NEIGHBOURHOODS, type WorkloadName } from "../protocol/messages.ts";
-import { generateFaults, minNodeCount } from "./draw_faults.ts";
+import { generateFaults, generateNemesisFaults, minNodeCount } from "./draw_faults.ts";
 import {
   DEFAULTS,
   ECHO_DEFAULTS,
@@ -35,6 +35,9 @@ const Stream = { links: 10, faults: 11 } as const;
 
 /** How long clients continue after the last planned fault, unless `--time` is given. */
 const AFTER_FAULTS_MS = 500;
+
+/** With more intervals, the cuts wouldn't fit in the command line that repeats the run. */
+const MAX_CUT_INTERVALS = 4000;
 
 const EVENTUALLY_CONSISTENT: readonly WorkloadName[] = [
   "broadcast",
@@ -111,6 +114,15 @@ export function checkTest(test: TestSpec): void {
   if (faults !== undefined && firstFaultOption(test) !== null) {
     reject(`--faults: can't be used with ${firstFaultOption(test)}`);
   }
+  if (test.cutIntervalMs !== undefined && faults?.join() !== "cut") {
+    reject("--cut-interval: needs --faults cut, without other kinds of faults");
+  }
+  if (timeMs > MAX_CUT_INTERVALS * (test.cutIntervalMs ?? Infinity)) {
+    reject(
+      `--cut-interval: a run has at most ${MAX_CUT_INTERVALS} intervals: use a longer one, or a ` +
+        "shorter --time",
+    );
+  }
   for (const kind of faults ?? []) {
     if (nodes >= minNodeCount(kind)) continue;
     reject(`--faults: ${kind} needs at least ${minNodeCount(kind)} nodes, got ${nodes}`);
@@ -146,8 +158,11 @@ export function withSeed(test: TestSpec, seed: number): SeededTest {
   const run = { ...test, seed, runs: undefined, maxTimeMs: undefined, faults: undefined };
   if (test.faults === undefined) return run;
   const { nodes, timeMs } = resolveTestSize(test);
-  const plan = generateFaults(test.faults, nodes, timeMs, new Random([seed, Stream.faults]));
-  return { ...run, ...plan, timeMs };
+  const random = new Random([seed, Stream.faults]);
+  const plan = test.cutIntervalMs === undefined
+    ? generateFaults(test.faults, nodes, timeMs, random)
+    : generateNemesisFaults(nodes, timeMs, test.cutIntervalMs, random);
+  return { ...run, ...plan, timeMs, cutIntervalMs: undefined };
 }
 
 /** Returns the guarantees that the program is checked against. */

@@ -125,3 +125,14 @@ Deno.test("Maelstrom's partitions have Jepsen's shapes, and can be written as op
     if (nodes > 1) assert.deepEqual(parsePartitions(shapedPartitions().format(cuts)), cuts);
   }
 });
+
+Deno.test("--cut-interval draws Maelstrom's partitions, and their options repeat the run", () => {
+  const test = draw("--faults cut --cut-interval 10s --time 2s", 1);
+  assert.equal(test.cuts[0]!.fromMs, 0);
+  assert.doesNotMatch(formatFlags(test).join(" "), /--faults|--cut-interval/);
+  assert.deepEqual(parse(formatFlags(test).join(" ")), test);
+  for (const faults of ["", " --faults cut,stop"]) {
+    assert.throws(() => checkTest(parse(`--cut-interval 1s${faults}`)), /needs --faults cut/);
+  }
+  assert.throws(() => checkTest(parse("--faults cut --cut-interval 1ms")), /at most 4000/);
+});
