@@ -5,11 +5,9 @@
 
 import { briefJson, canonicalJson } from "../../base/json_text.ts";
 import type { IsolationLevel } from "../../judge/checkers/isolation/levels.ts";
-import { formatInteger, plural } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
 import {
   type Finding,
-  injectedFaults,
   type InterimVerdict,
   type Request,
   type Rules,
@@ -17,12 +15,12 @@ import {
   type WorkloadName,
 } from "../history/run_history.ts";
 import { explainRestart } from "./advice.ts";
+import { checkAvailability } from "./availability.ts";
 import { checkCounter } from "./counters.ts";
 import { isStillConverging } from "./eventual.ts";
 import {
   createFinding,
   formatAt,
-  formatSeconds,
   inconclusiveFinding,
   successfulRequests,
   type Violation,
@@ -101,7 +99,10 @@ export interface CheckResult {
   readonly findings: readonly Finding[];
   /** The finding that decided the verdict; null if the program passed. */
   readonly reason: Finding | null;
-  /** Under Maelstrom's rules, what only mpcomm's rules reject; otherwise empty. */
+  /**
+   * Under Maelstrom's rules, the faults that didn't fail the run: what only mpcomm's rules reject,
+   * and extra fields in answers. Otherwise empty.
+   */
   readonly warnings: readonly Finding[];
 }
 
@@ -110,13 +111,14 @@ const PROTOCOL = {
   description: "Nodes keep running, print only messages, and give well-formed answers",
 };
 
-/**
- * The error codes for a request that the program doesn't understand: not supported, and malformed.
- */
-const UNSUPPORTED_CODES: readonly unknown[] = [10, 12];
+const NO_EXTRA_FIELDS = {
+  property: "fields",
+  description: "Answers have only the fields that Maelstrom expects",
+};
 
-/** The minimum fraction of requests that must succeed. Below it, the run has tested too little. */
-const MIN_SUCCESS_FRACTION = 0.1;
+const STALE_STORE_ADVICE =
+  "Each node was read once, and seq-kv and lww-kv may answer with old values: does the program " +
+  "make sure that it reads the latest ones, and that no update overwrites another?";
 
 const STILL_CONVERGING_ADVICE =
   "Nodes were still changing when the settling time ended: if they just need longer to converge, " +
@@ -124,35 +126,86 @@ const STILL_CONVERGING_ADVICE =
 
 /** Checks a finished test run. */
 export function checkRun(record: RunRecord, claims: Claims): CheckResult {
-  const result = applyRules(record, claims);
-  if (claims.rules !== "maelstrom") return { ...result, warnings: [] };
-  const passed = new Set(
-    result.findings.filter(({ outcome }) => outcome === "holds").map(({ property }) => property),
-  );
-  const warnings = applyRules(record, { ...claims, rules: "mpcomm" }).findings.filter((finding) =>
-    finding.isPromised && finding.outcome !== "holds" && passed.has(finding.property)
-  );
-  return { ...result, warnings };
+  const { rules = "mpcomm" } = claims;
+  const findings = collectFindings(record, claims, rules);
+  return {
+    ...decideVerdict(record, findings),
+    warnings: rules === "maelstrom" ? collectWarnings(record, claims, findings) : [],
+  };
 }
 
-function applyRules(record: RunRecord, claims: Claims): Omit<CheckResult, "warnings"> {
+function collectFindings(record: RunRecord, claims: Claims, rules: Rules): Finding[] {
   const { nodeError, endedAt } = record;
   // After a node error, missing data may simply not have arrived yet, so check nothing else.
-  const findings = nodeError === null
-    ? [
-      createFinding(PROTOCOL, null),
-      checkAvailability(record, claims),
-      ...checkWorkload(record, claims),
-    ]
-    : [
-      createFinding(PROTOCOL, { ...nodeError, requests: [], nodes: [nodeError.node], at: endedAt }),
-    ];
-  const promised = findings.filter(({ isPromised }) => isPromised);
-  const violated = promised.filter(({ outcome }) => outcome === "violated");
+  if (nodeError !== null) {
+    const violation = { ...nodeError, requests: [], nodes: [nodeError.node], at: endedAt };
+    return [createFinding(PROTOCOL, violation)];
+  }
+  return [
+    checkAnswers(record, rules),
+    checkAvailability(record, requiredAvailability(claims, rules), claims.timeoutMs, rules),
+    ...checkWorkload(record, claims, rules),
+  ];
+}
+
+function requiredAvailability({ workload, availability }: Claims, rules: Rules): number {
+  // Maelstrom's echo checker expects an answer to every request, whatever the options say.
+  return rules === "maelstrom" && workload === "echo" ? 1 : availability;
+}
+
+/** Under mpcomm's rules, a malformed answer ends the run. Maelstrom's clients ignore it. */
+function checkAnswers({ requests }: RunRecord, rules: Rules): Finding {
+  const request = requests.find(({ malformedAnswer }) => malformedAnswer !== undefined);
+  if (request === undefined) return createFinding(PROTOCOL, null);
+  const { sentence, advice } = request.malformedAnswer!;
+  return createFinding({ ...PROTOCOL, isPromised: rules === "mpcomm" }, {
+    sentence: `n${request.node} ${sentence}`,
+    advice,
+    requests: [request],
+  });
+}
+
+/** Returns the faults that the findings under Maelstrom's rules don't hold against the program. */
+function collectWarnings(
+  record: RunRecord,
+  claims: Claims,
+  findings: readonly Finding[],
+): Finding[] {
+  const reported = new Set(findings.filter(isUnmet).map(({ property }) => property));
+  const hasEndedEarly = findings.some(isPermanentViolation);
+  const warnings = collectFindings(record, claims, "mpcomm").filter((finding) =>
+    isUnmet(finding) && !reported.has(finding.property) && !(hasEndedEarly && finding.mayResolve)
+  );
+  const request = record.requests.find(({ extraField }) => extraField !== undefined);
+  if (request === undefined) return warnings;
+  return [
+    ...warnings,
+    createFinding(NO_EXTRA_FIELDS, {
+      sentence: `n${request.node} answered ${request.body.type} with the extra field ` +
+        `${briefJson(request.extraField)}, which mpcomm ignores but Maelstrom itself rejects`,
+      requests: [request],
+    }),
+  ];
+}
+
+/** Whether a finding keeps the program from passing. */
+function isUnmet({ isPromised, outcome }: Finding): boolean {
+  return isPromised && outcome !== "holds";
+}
+
+function isPermanentViolation({ isPromised, outcome, mayResolve }: Finding): boolean {
+  return isPromised && outcome === "violated" && !mayResolve;
+}
+
+function decideVerdict(
+  record: RunRecord,
+  findings: readonly Finding[],
+): Omit<CheckResult, "warnings"> {
+  const unmet = findings.filter(isUnmet);
+  const violated = unmet.filter(({ outcome }) => outcome === "violated");
   // A run ends at the first permanent violation, when the nodes may not have caught up yet.
-  const permanent = violated.find(({ mayResolve }) => !mayResolve);
-  const reason = permanent ?? violated[0] ?? promised.find(({ outcome }) => outcome !== "holds") ??
-    null;
+  const permanent = findings.find(isPermanentViolation);
+  const reason = permanent ?? violated[0] ?? unmet[0] ?? null;
   return {
     verdict: reason === null ? "right" : violated.length > 0 ? "wrong" : "inconclusive",
     findings: permanent === undefined
@@ -162,19 +215,27 @@ function applyRules(record: RunRecord, claims: Claims): Omit<CheckResult, "warni
           ? inconclusiveFinding(result, "the run ended before nodes had caught up")
           : result
       ),
-    reason: reason?.mayResolve && isStillConverging(record)
-      ? { ...reason, advice: STILL_CONVERGING_ADVICE }
-      : reason,
+    reason: reason?.mayResolve ? adviseOnSettling(record, reason) : reason,
   };
 }
 
-/** Returns the verdict that the run would get if it ended now. */
-export function interimVerdict(record: RunRecord, claims: Claims): InterimVerdict {
-  const { verdict, reason } = applyRules(record, claims);
-  return verdict !== "wrong" ? "right" : reason!.mayResolve ? "unsettled" : "wrong";
+/** Replaces a finding's advice if the nodes might have been right had they been read for longer. */
+function adviseOnSettling(record: RunRecord, finding: Finding): Finding {
+  if (record.isReadOnce) return { ...finding, advice: STALE_STORE_ADVICE };
+  return isStillConverging(record) ? { ...finding, advice: STILL_CONVERGING_ADVICE } : finding;
 }
 
-function checkWorkload(record: RunRecord, claims: Claims): Finding[] {
+/**
+ * Returns the verdict that the run would get if it ended now. The run also waits for warnings to
+ * resolve, so that they aren't about nodes that were still catching up.
+ */
+export function interimVerdict(record: RunRecord, claims: Claims): InterimVerdict {
+  const { verdict, reason, warnings } = checkRun(record, claims);
+  if (verdict === "wrong") return reason!.mayResolve ? "unsettled" : "wrong";
+  return warnings.some(({ mayResolve }) => mayResolve) ? "unsettled" : "right";
+}
+
+function checkWorkload(record: RunRecord, claims: Claims, rules: Rules): Finding[] {
   const { workload, order, uniform, isolation } = claims;
   switch (workload) {
     case "echo":
@@ -183,87 +244,19 @@ function checkWorkload(record: RunRecord, claims: Claims): Finding[] {
       return checkUniqueIds(record);
     case "broadcast":
     case "g-set":
-      return checkSet(record, SET_SCHEMAS[workload], uniform);
+      return checkSet(record, SET_SCHEMAS[workload], uniform, rules);
     case "multicast":
       return checkMulticast(record, order, uniform);
     case "g-counter":
     case "pn-counter":
-      return checkCounter(record, uniform);
+      return checkCounter(record, uniform, rules);
     case "kafka":
-      return checkLogs(record, uniform);
+      return checkLogs(record, uniform, rules);
     case "lin-kv":
-      return checkRegisters(record, claims.rules ?? "mpcomm");
+      return checkRegisters(record, rules);
     case "txn-rw-register":
       return checkTransactions(record, "registers", isolation);
     case "txn-list-append":
       return checkTransactions(record, "lists", isolation);
   }
-}
-
-/**
- * Checks that enough requests succeeded. Otherwise, a program could pass by rejecting every
- * request, since it would never give a wrong reply.
- */
-function checkAvailability(record: RunRecord, { availability, timeoutMs }: Claims): Finding {
-  const shareText = `${Number((100 * availability).toFixed(3))}%`;
-  const property = {
-    property: "availability",
-    description: availability > 0
-      ? `${shareText} of the requests to running nodes succeed in time`
-      : "A tenth of the requests succeed, and some of each type",
-  };
-  const nodeFaults = injectedFaults(record).filter(({ process }) => process !== null);
-  const eligible = record.requests.filter(({ isFinal, node, requestedAt, answeredAt }) =>
-    !isFinal &&
-    !nodeFaults.some(({ process, at, end }) =>
-      process === node && at <= Math.min(answeredAt, requestedAt + timeoutMs) &&
-      requestedAt <= (end ?? Infinity)
-    )
-  );
-  const unsuccessful = eligible.filter(({ outcome, requestedAt, answeredAt }) =>
-    outcome !== "ok" || answeredAt - requestedAt > timeoutMs
-  );
-  if (eligible.length - unsuccessful.length < availability * eligible.length - 1e-9) {
-    const sentence =
-      `${formatInteger(unsuccessful.length)} of ${plural(eligible.length, "request")} didn't ` +
-      `succeed in time, but ${shareText} must succeed; first failure: ` +
-      `${describeOutcome(unsuccessful[0]!)}`;
-    return createFinding(property, { sentence, requests: [unsuccessful[0]!] });
-  }
-  if (record.requests.every(({ isFinal }) => isFinal)) {
-    return inconclusiveFinding(property, "no request was sent");
-  }
-  for (const [type, ofSameType] of Map.groupBy(record.requests, ({ body }) => body.type)) {
-    if (ofSameType.some(({ outcome }) => outcome === "ok")) continue;
-    const sentence = `no ${type} succeeded; the last of ${ofSameType.length}: ${
-      describeOutcome(ofSameType.at(-1)!)
-    }`;
-    const isUnsupported = ofSameType.every(({ answer }) =>
-      UNSUPPORTED_CODES.includes(answer?.code)
-    );
-    if (!isUnsupported) return inconclusiveFinding(property, sentence);
-    const advice = "Is this the workload that the program was written for?";
-    return createFinding(property, { sentence, advice, requests: [ofSameType.at(-1)!] });
-  }
-  const successCount = eligible.filter(({ outcome }) => outcome === "ok").length;
-  if (successCount < MIN_SUCCESS_FRACTION * eligible.length) {
-    const successText = `only ${successCount} of ${plural(eligible.length, "request")} succeeded`;
-    return inconclusiveFinding(
-      property,
-      `${successText}; last failure: ${describeOutcome(unsuccessful.at(-1)!)}`,
-    );
-  }
-  return createFinding(property, null);
-}
-
-function describeOutcome(
-  { node, body, answer, outcome, requestedAt, answeredAt }: Request,
-): string {
-  const requestText = `n${node} was asked ${briefJson(body)} ${formatAt(requestedAt)}`;
-  if (answer === null) return `${requestText}, and never answered`;
-  if (outcome === "ok") {
-    return `${requestText}, and didn't answer until ${formatSeconds(answeredAt)}`;
-  }
-  const text = answer.text === undefined ? "" : `: ${briefJson(answer.text)}`;
-  return `${requestText}, and answered with error ${answer.code}${text}`;
 }

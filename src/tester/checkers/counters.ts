@@ -6,7 +6,7 @@
 import { blocks } from "../../base/fault_plan.ts";
 import { plural } from "../../base/plural.ts";
 import { sumBy } from "../../base/sum.ts";
-import type { Finding, Request, RunRecord } from "../history/run_history.ts";
+import type { Finding, Request, Rules, RunRecord } from "../history/run_history.ts";
 import { explainDuplicate, explainMissing } from "./advice.ts";
 import { collectFinalAnswers, formatRunEnd, requiredWritePredicate } from "./eventual.ts";
 import {
@@ -34,17 +34,20 @@ const AGREEMENT = {
 const deltaOf = ({ body }: Request) => body.delta as number;
 const valueOf = ({ answer }: Request) => answer!.value as number;
 
-export function checkCounter(record: RunRecord, isUniform: boolean): Finding[] {
-  const adds = requestsOfType(record.requests, "add").filter(({ outcome }) => outcome !== "failed");
-  const { latest, unanswered } = collectFinalAnswers(record, "read");
+export function checkCounter(record: RunRecord, isUniform: boolean, rules: Rules): Finding[] {
+  // Maelstrom checks each final read by itself, and lets even a refused add take effect.
+  const isPromised = rules === "mpcomm";
+  const adds = requestsOfType(record.requests, "add")
+    .filter(({ outcome }) => outcome !== "failed" || rules === "maelstrom");
+  const { latest, unanswered } = collectFinalAnswers(record, "read", rules);
   const isRequired = requiredWritePredicate(record, isUniform);
   return [
-    createFinding(INTEGRITY, firstViolation(findOutOfRange(record, adds))),
+    createFinding({ ...INTEGRITY, isPromised }, firstViolation(findOutOfRange(record, adds))),
     createFinding(
       VALIDITY,
       unanswered ?? firstViolation(findWrongSums(record, adds, isRequired, latest)),
     ),
-    createFinding(AGREEMENT, findDisagreement(record, latest)),
+    createFinding({ ...AGREEMENT, isPromised }, findDisagreement(record, latest)),
   ];
 }
 

@@ -4,7 +4,13 @@
  */
 
 import { canonicalJson } from "../../base/json_text.ts";
-import { allNodes, crashedNodes, type Request, type RunRecord } from "../history/run_history.ts";
+import {
+  allNodes,
+  crashedNodes,
+  type Request,
+  type Rules,
+  type RunRecord,
+} from "../history/run_history.ts";
 import { formatSeconds, type Violation } from "./finding.ts";
 
 /**
@@ -27,8 +33,11 @@ export interface FinalAnswers {
   readonly unanswered: Violation | null;
 }
 
-/** Collects the replies to the final requests of one type. */
-export function collectFinalAnswers(record: RunRecord, type: string): FinalAnswers {
+/**
+ * Collects the replies to the final requests of one type. Maelstrom ignores those that fail, so
+ * under its rules one node's reply is enough.
+ */
+export function collectFinalAnswers(record: RunRecord, type: string, rules: Rules): FinalAnswers {
   const lastRequests = new Map<number, Request>();
   const lastSuccesses = new Map<number, Request>();
   for (const request of record.requests) {
@@ -38,13 +47,16 @@ export function collectFinalAnswers(record: RunRecord, type: string): FinalAnswe
   }
   const latest = allNodes(record).flatMap((node) => lastSuccesses.get(node) ?? []);
   const pending = lastRequests.values().find(({ node }) => !lastSuccesses.has(node));
-  if (pending === undefined) return { latest, unanswered: null };
+  if (pending === undefined || rules === "maelstrom" && latest.length > 0) {
+    return { latest, unanswered: null };
+  }
   const replyText = pending.answer === null ? "no" : "only an error to a";
   return {
     latest,
     unanswered: {
       sentence: `n${pending.node} answered ${replyText} ${type} ${formatRunEnd(record)}`,
-      advice: "Is the node still waiting for a message that was lost?",
+      advice: pending.malformedAnswer?.advice ??
+        "Is the node still waiting for a message that was lost?",
       requests: [pending],
       mayResolve: true,
     },

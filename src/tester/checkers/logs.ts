@@ -3,14 +3,15 @@
  * gaps, and a poll may be arbitrarily short and stale, but it must not skip messages.
  */
 
-import { briefJson } from "../../base/json_text.ts";
-import type { Finding, Request, RunRecord } from "../history/run_history.ts";
+import { briefJson, canonicalJson } from "../../base/json_text.ts";
+import type { Finding, Request, Rules, RunRecord } from "../history/run_history.ts";
 import { explainDuplicate, explainMissing } from "./advice.ts";
 import { collectFinalAnswers, formatRunEnd, requiredWritePredicate } from "./eventual.ts";
 import {
   createFinding,
   firstViolation,
   formatAt,
+  formatSeconds,
   requestsOfType,
   successfulRequests,
   type Violation,
@@ -23,6 +24,13 @@ const PROPERTIES = {
   completeness: "A poll skips no message between its start offset and its last message",
   resumption: "A consumer that starts at the committed offset skips no uncommitted message",
   validity: "Eventually, every acknowledged message can be polled at every node",
+} as const;
+
+/** Maelstrom's properties. It never uses a committed offset, so `resumption` isn't required. */
+const MAELSTROM_PROPERTIES = {
+  ...PROPERTIES,
+  completeness: "A poll skips no message, within itself or after the client's previous poll",
+  validity: "Eventually, some poll returns every acknowledged message",
 } as const;
 
 type Entry = readonly [offset: number, message: unknown];
@@ -41,7 +49,7 @@ interface Observation {
  */
 type Logs = ReadonlyMap<string, readonly Observation[]>;
 
-export function checkLogs(record: RunRecord, isUniform: boolean): Finding[] {
+export function checkLogs(record: RunRecord, isUniform: boolean, rules: Rules): Finding[] {
   const { requests } = record;
   const observations = requests.flatMap(extractObservations);
   const isRequired = requiredWritePredicate(record, isUniform);
@@ -51,15 +59,39 @@ export function checkLogs(record: RunRecord, isUniform: boolean): Finding[] {
     integrity: firstViolation(findUnsent(record, observations)) ??
       firstViolation(findDuplicates(record, requiredObservations)),
     uniqueness: firstViolation(findOffsetConflicts(requiredObservations)),
-    order: firstViolation(findOutOfOrder(requests)),
-    completeness: firstViolation(findGaps(requests.filter(isRequired), logs)),
+    order: firstViolation(findPollsOutOfOrder(requests)) ??
+      firstViolation(findSendsOutOfOrder(requests, requiredObservations)),
+    completeness: firstViolation(findGaps(requests.filter(isRequired), logs, rules)),
     resumption: firstViolation(findSkippedOnResume(requests, logs)),
-    validity: collectFinalAnswers(record, "poll").unanswered ??
-      firstViolation(findMissingMessages(record, logs)),
+    validity: collectFinalAnswers(record, "poll", rules).unanswered ??
+      firstViolation(findMissingMessages(record, logs, rules)),
   };
-  return Object.entries(PROPERTIES).map(([property, description]) =>
-    createFinding({ property, description }, violations[property as keyof typeof PROPERTIES])
-  );
+  const properties = rules === "mpcomm" ? PROPERTIES : MAELSTROM_PROPERTIES;
+  return Object.entries(properties).map(([property, description]) => {
+    const isPromised = rules === "mpcomm" || property !== "resumption";
+    const violation = violations[property as keyof typeof PROPERTIES];
+    return createFinding({ property, description, isPromised }, violation);
+  });
+}
+
+/** Identifies a message. Different logs may have equal messages. */
+function messageId(key: unknown, message: unknown): string {
+  return canonicalJson([key, message]);
+}
+
+/** Iterates over the part of a log from offset `start` up to, but not including, offset `end`. */
+function* logRange(
+  log: readonly Observation[] = [],
+  start: number,
+  end: number,
+): Generator<Observation> {
+  let low = 0;
+  for (let high = log.length; low < high;) {
+    const middle = (low + high) >> 1;
+    if (log[middle]!.offset < start) low = middle + 1;
+    else high = middle;
+  }
+  for (; low < log.length && log[low]!.offset < end; low++) yield log[low]!;
 }
 
 function polledEntries({ answer }: Request): [key: string, entries: readonly Entry[]][] {
@@ -106,15 +138,24 @@ function* findUnsent(
   observations: readonly Observation[],
 ): Generator<Violation> {
   const sends = new Map(
-    requestsOfType(record.requests, "send").map((send) => [send.body.msg, send]),
+    requestsOfType(record.requests, "send").map((
+      send,
+    ) => [messageId(send.body.key, send.body.msg), send]),
   );
   for (const observation of observations) {
     const { key, message, request } = observation;
-    const send = sends.get(message);
-    if (send?.body.key !== key) {
+    const send = sends.get(messageId(key, message));
+    if (send === undefined) {
       yield {
         sentence: `${describeObservation(observation)}, but no client sent it there`,
         requests: [request],
+      };
+    } else if (send.requestedAt > request.answeredAt) {
+      yield {
+        sentence: `${describeObservation(observation)}, but it wasn't sent until ${
+          formatSeconds(send.requestedAt)
+        }`,
+        requests: [request, send],
       };
     } else if (send.outcome === "failed") {
       yield {
@@ -131,9 +172,10 @@ function* findDuplicates(
   record: RunRecord,
   observations: readonly Observation[],
 ): Generator<Violation> {
-  const firstObservations = new Map<unknown, Observation>();
+  const firstObservations = new Map<string, Observation>();
   for (const observation of observations) {
-    const earlier = firstObservations.getOrInsert(observation.message, observation);
+    const id = messageId(observation.key, observation.message);
+    const earlier = firstObservations.getOrInsert(id, observation);
     if (earlier.offset === observation.offset) continue;
     yield {
       sentence: `one message has two offsets: ${describeObservation(earlier)}, and ${
@@ -163,7 +205,7 @@ function* findOffsetConflicts(observations: readonly Observation[]): Generator<V
   }
 }
 
-function* findOutOfOrder(requests: readonly Request[]): Generator<Violation> {
+function* findPollsOutOfOrder(requests: readonly Request[]): Generator<Violation> {
   for (const poll of successfulRequests(requests, "poll")) {
     for (const [key, entries] of polledEntries(poll)) {
       const startOffset = readOffsets(poll.body)[key] ?? -Infinity;
@@ -179,32 +221,49 @@ function* findOutOfOrder(requests: readonly Request[]): Generator<Violation> {
       yield { sentence, requests: [poll] };
     }
   }
+}
+
+function* findSendsOutOfOrder(
+  requests: readonly Request[],
+  observations: readonly Observation[],
+): Generator<Violation> {
+  const offsets = new Map(
+    observations.map(({ key, message, offset }) => [messageId(key, message), offset]),
+  );
   const latestSends = new Map<string, Observation>();
-  for (const send of successfulRequests(requests, "send").flatMap(extractObservations)) {
-    const { request } = send;
-    const earlier = latestSends.get(`${request.client} ${send.key}`);
-    latestSends.set(`${request.client} ${send.key}`, send);
+  for (const request of requestsOfType(requests, "send")) {
+    const { client, body } = request;
+    const [acknowledged] = extractObservations(request);
+    // A poll may show where an unacknowledged message ended up.
+    const offset = acknowledged?.offset ?? offsets.get(messageId(body.key, body.msg));
+    const earlier = latestSends.get(`${client} ${body.key}`);
+    if (acknowledged !== undefined) latestSends.set(`${client} ${body.key}`, acknowledged);
     if (earlier === undefined || earlier.request.answeredAt > request.requestedAt) continue;
-    if (earlier.offset <= send.offset) continue;
+    if (offset === undefined || earlier.offset <= offset) continue;
     yield {
-      sentence: `${
-        describeObservation(earlier)
-      }, but the same client's next message at ${send.offset}`,
+      sentence: `${describeObservation(earlier)}, but the same client's next message at ${offset}`,
       requests: [earlier.request, request],
     };
   }
 }
 
-function* findGaps(requests: readonly Request[], logs: Logs): Generator<Violation> {
+function* findGaps(requests: readonly Request[], logs: Logs, rules: Rules): Generator<Violation> {
+  /** The offset after each client's last poll of each log. */
+  const positions = new Map<string, number>();
   for (const poll of successfulRequests(requests, "poll")) {
     for (const [key, entries] of polledEntries(poll)) {
-      const startOffset = readOffsets(poll.body)[key];
-      const lastOffset = entries.at(-1)?.[0];
-      if (startOffset === undefined || lastOffset === undefined) continue;
+      if (entries.length === 0) continue;
+      const lastOffset = entries.at(-1)![0];
+      const requestedOffset = readOffsets(poll.body)[key];
+      const isContinuation = positions.get(`${poll.client} ${key}`) === requestedOffset;
+      positions.set(`${poll.client} ${key}`, lastOffset + 1);
+      // Maelstrom compares a poll with the client's previous one, not with the request.
+      const startOffset = requestedOffset !== undefined && (rules === "mpcomm" || isContinuation)
+        ? requestedOffset
+        : entries[0]![0];
       const polledOffsets = new Set(entries.map(([offset]) => offset));
-      const skipped = logs.get(key)?.find(({ offset }) =>
-        offset >= startOffset && offset < lastOffset && !polledOffsets.has(offset)
-      );
+      const skipped = logRange(logs.get(key), startOffset, lastOffset)
+        .find(({ offset }) => !polledOffsets.has(offset));
       if (skipped === undefined) continue;
       yield {
         sentence:
@@ -240,9 +299,7 @@ function* findSkippedOnResume(requests: readonly Request[], logs: Logs): Generat
     }
     for (const [key, listedOffset] of Object.entries(readOffsets(listRequest.answer))) {
       const committedUpTo = highestCommits.get(key) ?? -Infinity;
-      const skipped = logs.get(key)?.find(({ offset }) =>
-        offset > committedUpTo && offset < listedOffset
-      );
+      const [skipped] = logRange(logs.get(key), committedUpTo + 1, listedOffset);
       if (skipped === undefined) continue;
       yield {
         sentence:
@@ -256,13 +313,24 @@ function* findSkippedOnResume(requests: readonly Request[], logs: Logs): Generat
   }
 }
 
-function* findMissingMessages(record: RunRecord, logs: Logs): Generator<Violation> {
-  const finalPolls = successfulRequests(record.requests, "poll").filter(({ isFinal }) => isFinal);
-  for (const [node, polls] of Map.groupBy(finalPolls, ({ node }) => node)) {
+/** Each node's final polls must return every message. For Maelstrom, any poll will do. */
+function* findMissingMessages(record: RunRecord, logs: Logs, rules: Rules): Generator<Violation> {
+  const allPolls = successfulRequests(record.requests, "poll");
+  const finalPolls = allPolls.filter(({ isFinal }) => isFinal);
+  const messages = [...logs.values()].flat();
+  const groups = rules === "mpcomm"
+    ? Map.groupBy(finalPolls, ({ node }) => node).values()
+    : finalPolls.length > 0
+    ? [allPolls]
+    : [];
+  for (const polls of groups) {
+    const { node } = polls.at(-1)!;
     const polledMessages = new Set(
-      polls.flatMap(extractObservations).map(({ message }) => message),
+      polls.flatMap(extractObservations).map(({ key, message }) => messageId(key, message)),
     );
-    const missing = [...logs.values()].flat().find(({ message }) => !polledMessages.has(message));
+    const missing = messages.find(({ key, message }) =>
+      !polledMessages.has(messageId(key, message))
+    );
     if (missing === undefined) continue;
     const { request } = missing;
     yield {

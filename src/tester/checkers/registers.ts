@@ -15,10 +15,7 @@ const LINEARIZABILITY = {
 const KEY_DOES_NOT_EXIST_CODE = 20;
 
 export function checkRegisters(record: RunRecord, rules: Rules): Finding[] {
-  // To Maelstrom, the errors 20 and 22 say only that the request had no effect.
-  const checked = record.requests.filter(({ outcome, answer }) =>
-    rules === "mpcomm" || outcome !== "ok" || answer!.type !== "error"
-  );
+  const checked = rules === "mpcomm" ? record.requests : withoutEmptyAnswers(record.requests);
   const requests = new Map(checked.map((request) => [toOperation(request), request]));
   const { outcome, violations: [violation], undecidedKeys } = checkLinearizability(requests.keys());
   if (outcome === "inconclusive") {
@@ -39,6 +36,22 @@ export function checkRegisters(record: RunRecord, rules: Rules): Finding[] {
         "Can a node answer from a stale copy, or before enough other nodes have a write?",
     requests: involved,
   })];
+}
+
+/**
+ * Omits the answers that Maelstrom doesn't check: the errors 20 and 22, and reads of null. It fails
+ * a program that has no other answer to a type of request, so in that case they are kept.
+ */
+function withoutEmptyAnswers(requests: readonly Request[]): Request[] {
+  const isEmpty = ({ body, outcome, answer }: Request) =>
+    outcome === "ok" &&
+    (answer!.type === "error" || body.type === "read" && answer!.value === null);
+  const succeededTypes = new Set(
+    requests.filter((request) => request.outcome === "ok" && !isEmpty(request)).map(({ body }) =>
+      body.type
+    ),
+  );
+  return requests.filter((request) => !isEmpty(request) || !succeededTypes.has(request.body.type));
 }
 
 /**

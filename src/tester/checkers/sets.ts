@@ -7,13 +7,14 @@
 import { briefJson } from "../../base/json_text.ts";
 import { plural } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
-import type { Finding, Request, RunRecord } from "../history/run_history.ts";
+import type { Finding, Request, Rules, RunRecord } from "../history/run_history.ts";
 import { explainDuplicate, explainMissing } from "./advice.ts";
 import { collectFinalAnswers, formatRunEnd, requiredWritePredicate } from "./eventual.ts";
 import {
   createFinding,
   firstViolation,
   formatAt,
+  inconclusiveFinding,
   requestsOfType,
   successfulRequests,
   type Violation,
@@ -45,15 +46,7 @@ const AGREEMENT = {
   property: "agreement",
   description: "Eventually, all nodes have every element that any node returned",
 };
-/**
- * This property is optional, because Maelstrom allows duplicates, and programs written for
- * Maelstrom return them.
- */
-const UNIQUENESS = {
-  property: "uniqueness",
-  description: "No read contains duplicates",
-  isPromised: false,
-};
+const UNIQUENESS = { property: "uniqueness", description: "No read contains duplicates" };
 
 /** A set, as clients observed it. */
 class ObservedSet {
@@ -74,10 +67,15 @@ class ObservedSet {
   }
 }
 
-export function checkSet(record: RunRecord, schema: SetSchema, isUniform: boolean): Finding[] {
+export function checkSet(
+  record: RunRecord,
+  schema: SetSchema,
+  isUniform: boolean,
+  rules: Rules,
+): Finding[] {
   const set = new ObservedSet(record, schema);
   const isRequired = requiredWritePredicate(record, isUniform);
-  const { latest, unanswered } = collectFinalAnswers(record, "read");
+  const { latest, unanswered } = collectFinalAnswers(record, "read", rules);
   const acknowledgedAdds = new Map([...set.adds].filter(([, add]) => isRequired(add)));
   const firstReads = new Map<unknown, Request>();
   for (const read of set.reads.filter(isRequired)) {
@@ -87,11 +85,16 @@ export function checkSet(record: RunRecord, schema: SetSchema, isUniform: boolea
   }
   const firstMissing = (required: ReadonlyMap<unknown, Request>, verb: string) =>
     firstViolation(findMissing(record, set, latest, required, verb));
+  const lost = unanswered ?? firstMissing(acknowledgedAdds, "acknowledged");
+  // Maelstrom looks only for lost elements. Its test for duplicates exists, but never finds one.
+  const isPromised = rules === "mpcomm";
   return [
-    createFinding(INTEGRITY, firstViolation(findUnexpectedElements(set))),
-    createFinding(VALIDITY, unanswered ?? firstMissing(acknowledgedAdds, "acknowledged")),
+    createFinding({ ...INTEGRITY, isPromised }, firstViolation(findUnexpectedElements(set))),
+    lost === null && set.adds.size === 0
+      ? inconclusiveFinding(VALIDITY, "no element was added")
+      : createFinding(VALIDITY, lost),
     createFinding(AGREEMENT, firstMissing(firstReads, "showed")),
-    createFinding(UNIQUENESS, firstViolation(findDuplicates(record, set))),
+    createFinding({ ...UNIQUENESS, isPromised }, firstViolation(findDuplicates(record, set))),
   ];
 }
 

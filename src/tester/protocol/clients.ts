@@ -9,8 +9,8 @@
 import { DueQueue } from "../../base/due_queue.ts";
 import { briefJson } from "../../base/json_text.ts";
 import type { Millis } from "../../base/process.ts";
-import type { Body } from "./messages.ts";
-import { classifyReply, type Diagnostic, validateReply } from "./replies.ts";
+import type { Body, Rules } from "./messages.ts";
+import { classifyReply, type Diagnostic, findExtraField, validateReply } from "./replies.ts";
 import type { Delivery, Request } from "./run_record.ts";
 import type {
   ClientOperation,
@@ -31,11 +31,16 @@ interface Task {
   readonly timeoutMs: Millis;
 }
 
+interface PendingRequest {
+  readonly request: Request;
+  readonly purpose: RequestPurpose;
+}
+
 interface Client {
   readonly name: string;
   readonly node: number;
   /** The requests that have no reply yet, by `msg_id`. */
-  readonly pending: Map<number, { readonly request: Request; readonly purpose: RequestPurpose }>;
+  readonly pending: Map<number, PendingRequest>;
   /** The `msg_id` of the latest request, which the current task is waiting for. */
   lastId: number;
   /** Replies up to this `msg_id` are no longer expected, but still count if they arrive. */
@@ -45,6 +50,7 @@ interface Client {
 
 export interface ClientContext {
   readonly workload: Workload;
+  readonly rules: Rules;
   readonly deliveries: readonly Delivery[];
   send(client: string, node: number, body: Body): void;
 }
@@ -146,18 +152,32 @@ export class Clients {
    * Handles a message for a client.
    *
    * @returns The request if this is its first reply, a diagnostic if the reply is malformed, or
-   * null if the message matches no pending request.
+   * null if the message is ignored.
    */
   handleReply(name: string, reply: Body, now: Millis): Request | Diagnostic | null {
     const client = this.#byName.get(name);
     if (client === undefined) return null;
     const id = reply.in_reply_to as number;
     const pending = client.pending.get(id);
-    if (pending === undefined) return checkUnmatchedReply(client, reply);
+    if (pending === undefined) {
+      const diagnostic = checkUnmatchedReply(client, reply);
+      return diagnostic &&
+        this.#handleMalformedReply(client.pending.get(client.lastId)!, diagnostic);
+    }
     const { request, purpose } = pending;
-    const { workload } = this.#context;
+    const { workload, rules } = this.#context;
     const diagnostic = validateReply(request.body, reply, workload, purpose !== "set-up");
-    if (diagnostic !== null) return diagnostic;
+    if (diagnostic !== null) {
+      if (this.#handleMalformedReply(pending, diagnostic) !== null) return diagnostic;
+      client.pending.delete(id);
+      this.#repliedTypes.add(request.body.type);
+      if (client.lastId === id) this.#advance(client, null, now);
+      return null;
+    }
+    const extraField = rules === "maelstrom"
+      ? findExtraField(request.body, reply, workload)
+      : undefined;
+    if (extraField !== undefined) request.extraField = extraField;
     client.pending.delete(id);
     this.#repliedTypes.add(request.body.type);
     request.outcome = classifyReply(request.body, reply, workload);
@@ -175,6 +195,19 @@ export class Clients {
       const [client, id] = this.#timeouts.pop()!;
       if (client.lastId === id) this.#advance(client, null, now);
     }
+  }
+
+  /**
+   * Returns the diagnostic if it ends the run. Under Maelstrom's rules, the request's outcome just
+   * remains unknown.
+   */
+  #handleMalformedReply(
+    { request, purpose }: PendingRequest,
+    diagnostic: Diagnostic,
+  ): Diagnostic | null {
+    if (this.#context.rules === "mpcomm" || purpose === "set-up") return diagnostic;
+    request.malformedAnswer ??= diagnostic;
+    return null;
   }
 
   *#outstanding(): Generator<Request> {

@@ -19,6 +19,8 @@ export interface ConvergenceOptions {
   readonly endsAt: Millis;
   /** The longest delay of a link. */
   readonly delayMs: Millis;
+  /** Whether there is only one round, at `endsAt`. */
+  readonly isReadOnce: boolean;
   /** Whether the network is idle, with no messages in flight. */
   isQuiet(): boolean;
   startRound(): void;
@@ -41,16 +43,18 @@ export class ConvergencePoller {
   readonly #backoff = new Backoff(MIN_PAUSE_MS, MAX_PAUSE_MS);
   /** When the next round starts; Infinity during a round. */
   #nextRoundAt: Millis;
-  #isFirstRound = true;
+  /** Whether the next round starts as soon as the network is idle. */
+  #startsWhenQuiet: boolean;
   #isLastRound = false;
   #lastVerdict: InterimVerdict = "unsettled";
 
   constructor(options: ConvergenceOptions, now: Millis) {
     this.#options = options;
-    this.#nextRoundAt = Math.min(
-      options.endsAt,
-      now + MAX_INITIAL_WAIT_IN_DELAYS * options.delayMs,
-    );
+    const { endsAt, delayMs, isReadOnce } = options;
+    this.#startsWhenQuiet = !isReadOnce;
+    this.#nextRoundAt = isReadOnce
+      ? endsAt
+      : Math.min(endsAt, now + MAX_INITIAL_WAIT_IN_DELAYS * delayMs);
   }
 
   get deadline(): Millis {
@@ -60,8 +64,8 @@ export class ConvergencePoller {
   /** Runs the work that is due. Returns whether the test run is over. */
   tick(now: Millis): boolean {
     const { endsAt, delayMs, isQuiet, startRound, isRoundComplete, interimVerdict } = this.#options;
-    if (now >= this.#nextRoundAt || this.#isFirstRound && isQuiet()) {
-      this.#isFirstRound = false;
+    if (now >= this.#nextRoundAt || this.#startsWhenQuiet && isQuiet()) {
+      this.#startsWhenQuiet = false;
       this.#nextRoundAt = Infinity;
       this.#isLastRound = now >= endsAt;
       startRound();

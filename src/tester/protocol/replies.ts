@@ -22,6 +22,19 @@ export function classifyReply(
   return DEFINITE_FAILURE_CODES.has(reply.code) ? "failed" : "unknown";
 }
 
+const COMMON_FIELDS: readonly string[] = ["type", "in_reply_to", "msg_id"];
+
+/** Returns a field of a successful reply that its type doesn't have, if there is one. */
+export function findExtraField(
+  request: RequestBody,
+  reply: Body,
+  workload: Workload,
+): string | undefined {
+  if (reply.type === "error") return undefined;
+  const ownField = workload.fields[request.type]?.name;
+  return Object.keys(reply).find((name) => name !== ownField && !COMMON_FIELDS.includes(name));
+}
+
 /**
  * Validates a reply. Returns null if it is well formed. Extra fields are allowed.
  *

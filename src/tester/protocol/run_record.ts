@@ -30,6 +30,13 @@ export interface Request {
   answer: Body | null;
   /** Infinity if and only if there is no reply. */
   answeredAt: Millis;
+  /**
+   * What is wrong with a reply that the client ignored, as it does only under Maelstrom's rules. The
+   * sentence omits its subject, the node.
+   */
+  malformedAnswer?: Pick<NodeError, "sentence" | "advice">;
+  /** A field of the reply that Maelstrom doesn't expect. It is recorded only under its rules. */
+  extraField?: string;
 }
 
 /** A delivery that a node reported. */
@@ -113,5 +120,7 @@ export interface RunRecord {
   readonly skipped: number;
   /** Whether the clients stopped early because the stored replies reached their size limit. */
   readonly hitReplyLimit: boolean;
+  /** Whether the nodes' final state was read once, instead of until it converged. */
+  readonly isReadOnce: boolean;
   readonly nodeError: NodeError | null;
 }

@@ -114,6 +114,8 @@ export class TestRun {
   #poller: ConvergencePoller | null = null;
   #replyCharacters = 0;
   #unsolicitedCount = 0;
+  /** Whether a node has called a service that may answer with old values, before settling. */
+  #usesStaleStore = false;
   #nodeError: NodeError | null = null;
 
   constructor(settings: TestRunSettings, outbox: TestRunOutbox) {
@@ -131,6 +133,7 @@ export class TestRun {
     });
     this.#clients = new Clients(nodes, settings.clients, {
       workload: this.#workload,
+      rules: settings.rules ?? "mpcomm",
       deliveries: this.#deliveries,
       send: (client, node, body) => this.#router.sendRequest(client, node, body, this.#hostNow),
     });
@@ -187,6 +190,7 @@ export class TestRun {
       healedAt: this.#healedAt,
       endedAt: this.#now,
       hitReplyLimit: this.#replyCharacters > MAX_REPLY_CHARS,
+      isReadOnce: this.#isReadOnce,
       nodeError: this.#nodeError,
     };
   }
@@ -202,6 +206,9 @@ export class TestRun {
     this.#setTime(hostNow);
     const diagnostic = this.#router.validateAddresses(message);
     if (diagnostic !== null) return this.#fail(node, "output", diagnostic);
+    if (this.#phase !== "settle" && (message.dest === "seq-kv" || message.dest === "lww-kv")) {
+      this.#usesStaleStore = true;
+    }
     this.#router.send(node, message, hostNow);
     if (this.#router.network.isFlooded) this.#fail(node, "excess", NETWORK_FLOOD);
   }
@@ -231,6 +238,15 @@ export class TestRun {
     this.#phase = "over";
     this.#nodeError = nodeError;
     this.#router.network.close(hostNow);
+  }
+
+  /**
+   * Maelstrom reads a set or a counter once, after a pause. Reading until the nodes converge would
+   * hide stale reads from a store, because each one brings its node closer to the latest state.
+   */
+  get #isReadOnce(): boolean {
+    const { rules, workload } = this.#settings;
+    return rules === "maelstrom" && workload !== "kafka" && this.#usesStaleStore;
   }
 
   get #hostNow(): Millis {
@@ -371,6 +387,7 @@ export class TestRun {
     this.#poller = new ConvergencePoller({
       endsAt: this.#healedAt + settleMs,
       delayMs,
+      isReadOnce: this.#isReadOnce,
       startRound: () =>
         liveNodes.forEach((node) =>
           this.#clients.addFinal(node, finalOperation, timeoutMs, this.#now)

@@ -33,7 +33,8 @@ Deno.test("a set may or may not have indeterminate elements, but all nodes must 
     new Script().ask(0, add(1)).ask(0, add(2), null).ask(0, add(3), 11).finally()
       .ask(0, READ, { value: one }).ask(1, READ, { value: other }).verdict("g-set");
   assert.equal(ending([1], [1]), "right");
-  assert.equal(ending([1, 2], [2, 1, 1]), "right");
+  assert.equal(ending([1, 2], [2, 1]), "right");
+  assert.match(ending([1, 2], [2, 1, 1]), /^uniqueness: n1 showed 1 twice/);
   assert.match(ending([1], []), /^validity: n0 acknowledged 1 at 0.015 s, but n1 is missing it/);
   assert.match(ending([1, 2], [1]), /^agreement: n0 showed 2 .* but n1 is missing it/);
   assert.match(ending([1, 3], [1, 3]), /^integrity: n0 showed 3 .* refused it with error 11/);

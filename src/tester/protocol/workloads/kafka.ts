@@ -2,7 +2,12 @@
 
 import type { Random } from "../../../base/random.ts";
 import type { Body } from "../messages.ts";
-import { RotatingKeys } from "./rotating_keys.ts";
+import {
+  type KeyLimits,
+  type KeySettings,
+  resolveKeyLimits,
+  RotatingKeys,
+} from "./rotating_keys.ts";
 import {
   type ClientOperation,
   integerField,
@@ -13,16 +18,16 @@ import {
   type Workload,
 } from "./workload.ts";
 
-const ACTIVE_KEYS = 4;
-const SENDS_PER_KEY = 32;
+const KEY_LIMITS: KeyLimits = { keyCount: 4, writesPerKey: 32 };
 
 const KEYS_PER_FINAL_POLL = 8;
 
 /** The next offset that a client polls, by key. */
 type Offsets = Map<string, number>;
 
-export function createKafkaWorkload(random: Random): Workload {
-  const keys = new RotatingKeys(random, ACTIVE_KEYS, SENDS_PER_KEY);
+export function createKafkaWorkload(settings: KeySettings, random: Random): Workload {
+  const limits = resolveKeyLimits(settings, KEY_LIMITS);
+  const keys = new RotatingKeys(random, limits);
   const consumers = new Map<string, Offsets>();
   const finalOffsets = new Map<number, Offsets>();
   /**
@@ -30,13 +35,16 @@ export function createKafkaWorkload(random: Random): Workload {
    * names any other log.
    */
   const usedKeys = new Set<string>();
-  let nextMessage = 0;
+  let sendCount = 0;
 
   function send(): ClientOperation {
     const activeKey = keys.draw();
     activeKey.writeCount++;
     const key = String(activeKey.key);
-    const msg = nextMessage++;
+    // Unique messages expose a program that mixes up its logs. Messages that repeat from log to log
+    // expose one that takes them for duplicates.
+    const msg = activeKey.key % 2 === 0 ? sendCount : activeKey.writeCount;
+    sendCount++;
     return function* () {
       usedKeys.add(key);
       yield { type: "send", key, msg };
@@ -69,7 +77,8 @@ export function createKafkaWorkload(random: Random): Workload {
     const allKeys = [...usedKeys];
     for (let first = 0; first < allKeys.length; first += KEYS_PER_FINAL_POLL) {
       // No log has more messages than were sent, so stop even if a node keeps returning more.
-      for (let polls = 0; polls <= KEYS_PER_FINAL_POLL * SENDS_PER_KEY; polls++) {
+      const maxMessages = Math.min(sendCount, KEYS_PER_FINAL_POLL * limits.writesPerKey);
+      for (let polls = 0; polls <= maxMessages; polls++) {
         const polled = yield* poll(offsets, allKeys.slice(first, first + KEYS_PER_FINAL_POLL));
         if (polled === NO_REPLY) return;
         if (polled.size === 0) break;

@@ -11,7 +11,7 @@ import {
 } from "../messages.ts";
 import { createKafkaWorkload } from "./kafka.ts";
 import { computeNeighbours } from "./neighbours.ts";
-import { RotatingKeys } from "./rotating_keys.ts";
+import { type KeySettings, resolveKeyLimits, RotatingKeys } from "./rotating_keys.ts";
 import {
   anyField,
   integerField,
@@ -21,12 +21,14 @@ import {
   type Workload,
 } from "./workload.ts";
 
-export interface WorkloadSettings {
+export interface WorkloadSettings extends KeySettings {
   readonly workload: WorkloadName;
   readonly nodes: number;
   readonly neighbours: Neighbourhood;
   /** Whose rules the clients follow. The default is mpcomm's. */
-  readonly rules?: Rules;
+  readonly rules?: Rules | undefined;
+  /** The maximum number of reads and writes in a transaction. */
+  readonly maxTransactionSteps?: number | undefined;
 }
 
 const READ = singleRequest({ type: "read" });
@@ -86,13 +88,13 @@ export function createWorkload(settings: WorkloadSettings, random: Random): Work
         })),
       };
     case "kafka":
-      return createKafkaWorkload(random);
+      return createKafkaWorkload(settings, random);
     case "lin-kv":
       return createRegisterWorkload(random);
     case "txn-rw-register":
-      return createTransactionWorkload(random, "w");
+      return createTransactionWorkload(settings, random, "w");
     case "txn-list-append":
-      return createTransactionWorkload(random, "append");
+      return createTransactionWorkload(settings, random, "append");
   }
 }
 
@@ -111,8 +113,18 @@ function createMulticastWorkload(): Workload {
   return { fields: {}, draw: () => operation, finalOperation: function* () {}, isSequential: true };
 }
 
+/**
+ * Returns the value of a register's nth write. Values go up and down, and include 0, to expose a
+ * program that keeps the larger of two values or takes 0 for a missing one. A key's values are
+ * distinct, which exposes most stale reads, except that every third key has only five values.
+ */
+function registerValue(key: number, writeNumber: number): number {
+  // The multiplier is coprime to both moduli.
+  return (7 * writeNumber + 3) % (key % 3 === 2 ? 5 : WRITES_PER_KEY + 1);
+}
+
 function createRegisterWorkload(random: Random): Workload {
-  const keys = new RotatingKeys(random, 2, WRITES_PER_KEY);
+  const keys = new RotatingKeys(random, { keyCount: 2, writesPerKey: WRITES_PER_KEY });
   const { keyDoesNotExist, preconditionFailed } = ErrorCode;
   return {
     fields: { read: anyField("value") },
@@ -121,22 +133,28 @@ function createRegisterWorkload(random: Random): Workload {
       const activeKey = keys.draw();
       const { key, writeCount } = activeKey;
       if (random.chance(1 / 2)) return singleRequest({ type: "read", key });
-      const value = ++activeKey.writeCount;
+      const value = registerValue(key, ++activeKey.writeCount);
       if (random.chance(1 / 2)) return singleRequest({ type: "write", key, value });
       // Expect one of the latest two values, so that some compare-and-set requests succeed and some
       // fail.
       return singleRequest({
         type: "cas",
         key,
-        from: Math.max(0, writeCount - random.below(2)),
+        from: registerValue(key, Math.max(0, writeCount - random.below(2))),
         to: value,
       });
     },
   };
 }
 
-function createTransactionWorkload(random: Random, writeKind: "w" | "append"): Workload {
-  const keys = new RotatingKeys(random, 4, WRITES_PER_KEY);
+function createTransactionWorkload(
+  settings: WorkloadSettings,
+  random: Random,
+  writeKind: "w" | "append",
+): Workload {
+  const { maxTransactionSteps = MAX_TRANSACTION_STEPS } = settings;
+  const limits = resolveKeyLimits(settings, { keyCount: 4, writesPerKey: WRITES_PER_KEY });
+  const keys = new RotatingKeys(random, limits);
   const drawStep = () => {
     const activeKey = keys.draw();
     return random.chance(1 / 2)
@@ -166,7 +184,7 @@ function createTransactionWorkload(random: Random, writeKind: "w" | "append"): W
     draw: () =>
       singleRequest({
         type: "txn",
-        txn: Array.from({ length: 1 + random.below(MAX_TRANSACTION_STEPS) }, drawStep),
+        txn: Array.from({ length: 1 + random.below(maxTransactionSteps) }, drawStep),
       }),
   };
 }

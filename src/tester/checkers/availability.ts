@@ -1,0 +1,135 @@
+/**
+ * Checks that enough requests succeeded. Otherwise, a program could pass by rejecting every
+ * request, since it would never give a wrong reply.
+ */
+
+import { briefJson } from "../../base/json_text.ts";
+import { formatInteger, plural } from "../../base/plural.ts";
+import type { Millis } from "../../base/process.ts";
+import {
+  type Finding,
+  injectedFaults,
+  type Request,
+  type Rules,
+  type RunRecord,
+} from "../history/run_history.ts";
+import {
+  createFinding,
+  formatAt,
+  formatSeconds,
+  inconclusiveFinding,
+  type Property,
+} from "./finding.ts";
+
+/**
+ * The error codes for a request that the program doesn't understand: not supported, and malformed.
+ */
+const UNSUPPORTED_CODES: readonly unknown[] = [10, 12];
+
+/** The minimum fraction of requests that must succeed. Below it, the run has tested too little. */
+const MIN_SUCCESS_FRACTION = 0.1;
+
+const DESCRIPTIONS: Readonly<Record<Rules, string>> = {
+  mpcomm: "A tenth of the requests succeed, and some of each type",
+  maelstrom: "Some requests of each type succeed in time",
+};
+
+/** @param availability The fraction of requests that must succeed within `timeoutMs`. */
+export function checkAvailability(
+  record: RunRecord,
+  availability: number,
+  timeoutMs: Millis,
+  rules: Rules,
+): Finding {
+  const shareText = `${Number((100 * availability).toFixed(3))}%`;
+  const property = {
+    property: "availability",
+    description: availability > 0
+      ? `${shareText} of the requests to running nodes succeed in time`
+      : DESCRIPTIONS[rules],
+  };
+  const nodeFaults = injectedFaults(record).filter(({ process }) => process !== null);
+  const eligible = record.requests.filter(({ isFinal, node, requestedAt, answeredAt }) =>
+    !isFinal &&
+    !nodeFaults.some(({ process, at, end }) =>
+      process === node && at <= Math.min(answeredAt, requestedAt + timeoutMs) &&
+      requestedAt <= (end ?? Infinity)
+    )
+  );
+  const unsuccessful = eligible.filter((request) => !hasSucceededWithin(request, timeoutMs));
+  if (eligible.length - unsuccessful.length < availability * eligible.length - 1e-9) {
+    const sentence =
+      `${formatInteger(unsuccessful.length)} of ${plural(eligible.length, "request")} didn't ` +
+      `succeed in time, but ${shareText} must succeed; first failure: ` +
+      `${describeOutcome(unsuccessful[0]!)}`;
+    return createFinding(property, {
+      sentence,
+      advice: unsuccessful[0]!.malformedAnswer?.advice ?? null,
+      requests: [unsuccessful[0]!],
+    });
+  }
+  if (rules === "maelstrom") return checkEachType(property, record.requests, timeoutMs, rules);
+  if (record.requests.every(({ isFinal }) => isFinal)) {
+    return inconclusiveFinding(property, "no request was sent");
+  }
+  const eachType = checkEachType(property, record.requests, Infinity, rules);
+  if (eachType.outcome !== "holds") return eachType;
+  const successCount = eligible.filter(({ outcome }) => outcome === "ok").length;
+  if (successCount < MIN_SUCCESS_FRACTION * eligible.length) {
+    const successText = `only ${successCount} of ${plural(eligible.length, "request")} succeeded`;
+    return inconclusiveFinding(
+      property,
+      `${successText}; last failure: ${describeOutcome(unsuccessful.at(-1)!)}`,
+    );
+  }
+  return createFinding(property, null);
+}
+
+function hasSucceededWithin(
+  { outcome, requestedAt, answeredAt }: Request,
+  timeoutMs: Millis,
+): boolean {
+  return outcome === "ok" && answeredAt - requestedAt <= timeoutMs;
+}
+
+/** Checks that some request of each type succeeded. */
+function checkEachType(
+  property: Property,
+  requests: readonly Request[],
+  timeoutMs: Millis,
+  rules: Rules,
+): Finding {
+  for (const [type, ofSameType] of Map.groupBy(requests, ({ body }) => body.type)) {
+    if (ofSameType.some((request) => hasSucceededWithin(request, timeoutMs))) continue;
+    const last = ofSameType.at(-1)!;
+    const sentence = `no ${type} succeeded; the last of ${ofSameType.length}: ${
+      describeOutcome(last)
+    }`;
+    const isUnsupported = ofSameType.every(({ answer }) =>
+      UNSUPPORTED_CODES.includes(answer?.code)
+    );
+    if (!isUnsupported && rules === "mpcomm") return inconclusiveFinding(property, sentence);
+    const advice = isUnsupported
+      ? "Is this the workload that the program was written for?"
+      : last.malformedAnswer?.advice ?? null;
+    // A final request may yet succeed, once the nodes have recovered.
+    const mayResolve = !isUnsupported && last.isFinal;
+    return createFinding(property, { sentence, advice, requests: [last], mayResolve });
+  }
+  return createFinding(property, null);
+}
+
+function describeOutcome(
+  { node, body, answer, malformedAnswer, outcome, requestedAt, answeredAt }: Request,
+): string {
+  const requestText = `n${node} was asked ${briefJson(body)} ${formatAt(requestedAt)}`;
+  if (answer === null && malformedAnswer !== undefined) {
+    return `n${node} ${malformedAnswer.sentence}`;
+  }
+  if (answer === null) return `${requestText}, and never answered`;
+  if (outcome === "ok") {
+    return `${requestText}, and didn't answer until ${formatSeconds(answeredAt)}`;
+  }
+  const text = answer.text === undefined ? "" : `: ${briefJson(answer.text)}`;
+  return `${requestText}, and answered with error ${answer.code}${text}`;
+}
