@@ -76,7 +76,7 @@ export function checkLogs(record: RunRecord, isUniform: boolean, rules: Rules): 
 
 /** Identifies a message. Different logs may have equal messages. */
 function messageId(key: unknown, message: unknown): string {
-  return canonicalJson([key, message]);
+  return `${canonicalJson(message)} ${key}`;
 }
 
 /** Iterates over the part of a log from offset `start` up to, but not including, offset `end`. */
@@ -225,20 +225,24 @@ function* findPollsOutOfOrder(requests: readonly Request[]): Generator<Violation
 
 function* findSendsOutOfOrder(
   requests: readonly Request[],
-  observations: readonly Observation[],
+  requiredObservations: readonly Observation[],
 ): Generator<Violation> {
   const offsets = new Map(
-    observations.map(({ key, message, offset }) => [messageId(key, message), offset]),
+    requiredObservations.map(({ key, message, offset }) => [messageId(key, message), offset]),
   );
   const latestSends = new Map<string, Observation>();
   for (const request of requestsOfType(requests, "send")) {
     const { client, body } = request;
     const [acknowledged] = extractObservations(request);
-    // A poll may show where an unacknowledged message ended up.
-    const offset = acknowledged?.offset ?? offsets.get(messageId(body.key, body.msg));
     const earlier = latestSends.get(`${client} ${body.key}`);
     if (acknowledged !== undefined) latestSends.set(`${client} ${body.key}`, acknowledged);
     if (earlier === undefined || earlier.request.answeredAt > request.requestedAt) continue;
+    // A poll may show where an unacknowledged message ended up. It may have taken the place of an
+    // earlier one that was allowed to be lost.
+    if (acknowledged === undefined && !offsets.has(messageId(earlier.key, earlier.message))) {
+      continue;
+    }
+    const offset = acknowledged?.offset ?? offsets.get(messageId(body.key, body.msg));
     if (offset === undefined || earlier.offset <= offset) continue;
     yield {
       sentence: `${describeObservation(earlier)}, but the same client's next message at ${offset}`,

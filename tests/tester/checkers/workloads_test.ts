@@ -118,6 +118,11 @@ const WRONG_LOGS: [script: Script, verdict: RegExp][] = [
   [log().ask(1, poll(0), msgs([20, 2], [10, 1])), /^order: .* after offset 20/],
   [log().ask(1, poll(11), msgs([10, 1])), /^order: .* asked to start at 11/],
   [log().ask(0, send(5), { offset: 15 }), /^order: .* next message at 15/],
+  [log().ask(0, send(5), null).ask(1, poll(11), msgs([16, 5])), /^order: .* next message at 16/],
+  [
+    log().ask(1, { type: "poll", offsets: {} }, msgs([10, 1], [21, 3])),
+    /^completeness: n0 put 2 at offset 20/,
+  ],
   [log().ask(1, poll(0), msgs([20, 2])), /^completeness: n0 put 1 at offset 10 .* n1 omitted it/],
   [
     log().ask(1, COMMIT).ask(2, LIST, { offsets: { 0: 21 } }),
@@ -214,6 +219,12 @@ Deno.test("log entries that only a crashed node returned may be lost", () => {
     script.verdict("kafka", { uniform: true }),
     /^integrity: one message has two offsets/,
   );
+});
+
+Deno.test("a crashed node's last send may take the place of its lost ones", () => {
+  const script = new Script().ask(0, send(1), { offset: 5 }).ask(0, send(2), null).crash(0)
+    .finally().ask(1, poll(0), msgs([0, 2]));
+  assert.equal(script.verdict("kafka"), "right");
 });
 
 Deno.test("a crashed node's delivery proves no multicast, but is a cause of its own messages", () => {
