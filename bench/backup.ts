@@ -10,7 +10,7 @@
  */
 
 import { parseArgs } from "node:util";
-import { formatTable } from "../src/base/table.ts";
+import { formatTable } from "../src/text/table.ts";
 import { pause } from "../src/os/pause.ts";
 import { RequestStream } from "../src/participant/host/request_stream.ts";
 import { NatsCluster } from "../tests/persistent/nats_cluster.ts";

@@ -8,7 +8,7 @@
  * these are counts, and the same on every machine. Calls that are made side by side are one round trip.
  */
 
-import { formatTable } from "../src/base/table.ts";
+import { formatTable } from "../src/text/table.ts";
 import { COORDINATOR_LIMITS } from "../src/persistent/protocol/limits.ts";
 import type { MemberRecord } from "../src/persistent/protocol/message_log.ts";
 import type {

@@ -113,6 +113,7 @@ for (const [path, code] of ALLOWED) {
 
 /** Forbidden imports: first between layers, then between folders. */
 const FORBIDDEN: [path: string, code: string][] = [
+  ["src/chat/protocol/a.ts", `import { formatTable } from "../../text/table.ts";`],
   ["src/chat/cli/a.ts", `import { a } from "../wire/a.ts";`],
   ["src/chat/cli/a.ts", `import { a } from "../protocol/a.ts";`],
   ["src/chat/cli/a.ts", `import { a } from "../history/a.ts";`],

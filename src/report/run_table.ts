@@ -2,7 +2,7 @@
 
 import { formatInteger } from "../base/plural.ts";
 import { propertyTitle } from "../base/property_title.ts";
-import { formatTable } from "../base/table.ts";
+import { formatTable } from "../text/table.ts";
 import { describeBottleneck, formatPathCells, PATH_COLUMNS } from "./path_text.ts";
 import {
   formatRunTitle,

@@ -1,6 +1,6 @@
 /** A minimal terminal emulator that shows what a user would see. */
 
-import { displayWidth } from "../../src/cli/terminal/text_layout.ts";
+import { displayWidth } from "../../src/text/display_width.ts";
 
 // deno-lint-ignore no-control-regex
 const TOKEN = /\x1b\[([?0-9;]*)([A-Za-z])|[\r\n]|[^\x1b\r\n]/gu;

@@ -8,8 +8,9 @@
 
 import { createInterface, emitKeypressEvents, type Interface, type Key } from "node:readline";
 import { PassThrough } from "node:stream";
+import { displayWidth } from "../../text/display_width.ts";
 import type { Footer, Terminal } from "./terminal.ts";
-import { displayWidth, type InputLayout, layOutInput } from "./text_layout.ts";
+import { type InputLayout, layOutInput } from "./text_layout.ts";
 
 const HISTORY_LINES = 200;
 

@@ -17,6 +17,7 @@
 
 import { styleText } from "node:util";
 import type { Millis } from "../../base/process.ts";
+import { truncateToWidth } from "../../text/display_width.ts";
 import { relayedStreams } from "../lab_relay.ts";
 import { oneLine, redactCredentials } from "../quote.ts";
 import { type ByteSource, LineReader, unlessAborted } from "./line_reader.ts";
@@ -264,12 +265,7 @@ export class Terminal {
     if (text === this.#progressText) return;
     this.#clearProgress();
     if (text === "" || this.#output.queuedBytes(stderr) > HIGH_WATER_BYTES) return;
-    const maxWidth = this.width - 1;
-    const characters = [...oneLine(text)];
-    const truncated = characters.length <= maxWidth
-      ? characters.join("")
-      : `${characters.slice(0, maxWidth - 1).join("")}…`;
-    this.#emit(stderr, truncated);
+    this.#emit(stderr, truncateToWidth(oneLine(text), this.width - 1));
     this.#progressText = text;
   }
 

@@ -1,15 +1,6 @@
-/**
- * Measures text in terminal columns, and wraps it: between words for output, or at the last column
- * for input.
- *
- * Terminals disagree on rare characters. This approximation is good enough for wrapping: East Asian
- * characters and emoji take two columns, and combining characters take zero.
- */
+/** Wraps text for a terminal: between words for output, or at the last column for input. */
 
-const ZERO_WIDTH = /^[\p{Mn}\p{Me}\u200b-\u200d\u2060\ufeff]$/u;
-const WIDE =
-  /^[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\ua960-\ua97c\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff01-\uff60\uffe0-\uffe6\u{1f300}-\u{1faff}\u{20000}-\u{3fffd}\p{Emoji_Presentation}]$/u;
-const ASCII_END = "\x7f";
+import { displayWidth, graphemes } from "../../text/display_width.ts";
 
 /** On narrower terminals, wrapping would leave about one word per line. */
 const MIN_WRAP_COLUMNS = 40;
@@ -19,20 +10,6 @@ const MAX_INPUT_ROWS = 6;
 
 // deno-lint-ignore no-control-regex
 const CONTROL = /[\u0000-\u001f\u007f]/g;
-
-/** Returns the width of printable text in columns. */
-export function displayWidth(text: string): number {
-  let width = 0;
-  for (const character of text) width += characterWidth(character);
-  return width;
-}
-
-/** Returns the width of one printable code point: 0, 1 or 2. */
-function characterWidth(character: string): number {
-  if (character < ASCII_END) return 1;
-  if (ZERO_WIDTH.test(character)) return 0;
-  return WIDE.test(character) ? 2 : 1;
-}
 
 /**
  * Wraps printable text between words. A word longer than a line stays whole, so that it can still
@@ -79,9 +56,11 @@ export function layOutInput(
   const maxWidth = Math.max(columns - 1, 2);
   const rows = [""];
   let column = 0;
+  // A long line is laid out again for each key, so measure each distinct character only once.
+  const widths = new Map<string, number>();
   const append = (text: string) => {
-    for (const character of text) {
-      const width = characterWidth(character);
+    for (const character of graphemes(text)) {
+      const width = widths.getOrInsertComputed(character, displayWidth);
       if (column + width > maxWidth) {
         rows.push("");
         column = 0;

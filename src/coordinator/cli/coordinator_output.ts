@@ -1,7 +1,7 @@
 /** The coordinator's output, as text and as JSON events. */
 
 import { formatAddress } from "../../base/address.ts";
-import { formatTable } from "../../base/table.ts";
+import { formatTable } from "../../text/table.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatSeconds } from "../../cli/values/numbers.ts";

@@ -4,7 +4,7 @@
  */
 
 import { formatInteger, plural } from "../../base/plural.ts";
-import { formatTable } from "../../base/table.ts";
+import { formatTable } from "../../text/table.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatNumberRange, type NumberRange } from "../../cli/values/numbers.ts";

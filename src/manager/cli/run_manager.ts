@@ -1,7 +1,7 @@
 /** Runs `mpcomm manager` and `mpcomm manager list`. */
 
 import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
-import { formatTable } from "../../base/table.ts";
+import { formatTable } from "../../text/table.ts";
 import { inputError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";

@@ -2,7 +2,7 @@
 
 import { formatAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
-import { formatTable } from "../../base/table.ts";
+import { formatTable } from "../../text/table.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import { escapeControls, nameList } from "../../cli/quote.ts";

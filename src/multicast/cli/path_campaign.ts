@@ -1,6 +1,6 @@
 /** The campaign plan of `simulate path`. */
 
-import { formatTable } from "../../base/table.ts";
+import { formatTable } from "../../text/table.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatBitRate } from "../../cli/values/bit_rate.ts";

@@ -1,7 +1,7 @@
 /** The parts that all `simulate` commands share: campaign options, `--bug list` and `--replay`. */
 
 import { propertyTitle } from "../../base/property_title.ts";
-import { formatTable } from "../../base/table.ts";
+import { formatTable } from "../../text/table.ts";
 import type { Command } from "../../cli/command.ts";
 import { maybe, type OutputOptions, toggle } from "../../cli/options.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";

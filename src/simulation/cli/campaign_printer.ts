@@ -4,7 +4,7 @@
 
 import { formatInteger } from "../../base/plural.ts";
 import { propertyTitle } from "../../base/property_title.ts";
-import { formatTable } from "../../base/table.ts";
+import { formatTable } from "../../text/table.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { FaultCounts } from "../simulator/faults.ts";

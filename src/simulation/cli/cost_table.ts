@@ -1,7 +1,7 @@
 /** Prints the costs of a campaign next to those of an earlier campaign or the baseline. */
 
 import { sumBy } from "../../base/sum.ts";
-import { formatTable } from "../../base/table.ts";
+import { formatTable } from "../../text/table.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { wrapWords } from "../../cli/terminal/text_layout.ts";
 import { compareCosts } from "./compare_costs.ts";

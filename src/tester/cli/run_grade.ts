@@ -9,7 +9,7 @@ import { rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { plural } from "../../base/plural.ts";
 import { propertyTitle } from "../../base/property_title.ts";
-import { formatTable } from "../../base/table.ts";
+import { formatTable } from "../../text/table.ts";
 import { EXIT_FAILURE, inputError } from "../../cli/exit_codes.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";

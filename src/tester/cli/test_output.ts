@@ -7,7 +7,7 @@
 import { briefJson, truncate } from "../../base/json_text.ts";
 import { plural } from "../../base/plural.ts";
 import { propertyTitle } from "../../base/property_title.ts";
-import { formatTable } from "../../base/table.ts";
+import { formatTable } from "../../text/table.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";

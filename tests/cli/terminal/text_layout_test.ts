@@ -2,15 +2,8 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { nameList } from "../../../src/cli/quote.ts";
 import { NameColors } from "../../../src/cli/terminal/name_colors.ts";
-import { displayWidth, layOutInput, wrapWords } from "../../../src/cli/terminal/text_layout.ts";
-
-Deno.test("columns are counted as terminals do", () => {
-  assert.equal(displayWidth("abc"), 3);
-  assert.equal(displayWidth("日本"), 4);
-  assert.equal(displayWidth("e\u0301"), 1);
-  assert.equal(displayWidth("👋"), 2);
-  assert.equal(displayWidth("Größe–"), 6);
-});
+import { layOutInput, wrapWords } from "../../../src/cli/terminal/text_layout.ts";
+import { displayWidth } from "../../../src/text/display_width.ts";
 
 Deno.test("long lines are broken between words, and nothing is lost", () => {
   const text = "one two three four five six seven eight nine ten";
@@ -44,6 +37,11 @@ Deno.test("a line that is typed is laid out in rows, with its cursor", () => {
     rows: ["> 日本", "語日本"],
     cursorRow: 1,
     cursorColumn: 6,
+  });
+  assert.deepEqual(layOutInput("> ", "a👩‍🔬👍🏽b", 10, 8), {
+    rows: ["> a👩‍🔬👍🏽", "b"],
+    cursorRow: 0,
+    cursorColumn: 7,
   });
   assert.deepEqual(layOutInput("> ", "a\tb\x1b\x7f", 0, 80).rows, ["> a␉b␛␡"]);
 });

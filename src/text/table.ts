@@ -11,6 +11,8 @@
  * ```
  */
 
+import { displayWidth } from "./display_width.ts";
+
 export interface TableOptions {
   /** Columns, counted from 0, whose cells are right-aligned, such as numbers. */
   readonly alignRight?: readonly number[];
@@ -25,14 +27,11 @@ export interface TableOptions {
 }
 
 const COLUMN_GAP = "  ";
-// ANSI styles take no space on the screen.
-// deno-lint-ignore no-control-regex
-const ANSI_STYLE = /\x1b\[[\d;]*m/g;
 
 /**
  * Formats a table: one line for the header and one for each row, with two spaces between columns
- * and none at the end of a line. Cells may contain ANSI styles; every other code point counts as
- * one column. Rows may be shorter than the header.
+ * and none at the end of a line. Cells may contain ANSI styles and wide characters. Rows may be
+ * shorter than the header.
  *
  * @throws {RangeError} If a row is longer than the header, or a cell has a line break in it.
  */
@@ -81,8 +80,4 @@ function splitColumns(widths: readonly number[], maxWidth: number): number[][] {
     usedWidth += neededWidth;
   }
   return groups;
-}
-
-function displayWidth(cell: string): number {
-  return [...cell.replace(ANSI_STYLE, "")].length;
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { formatTable } from "../../src/base/table.ts";
+import { formatTable } from "../../src/text/table.ts";
 
 Deno.test("columns are as wide as their widest cell and lines have no blanks at their ends", () => {
   const table = formatTable(["order", "rounds", ""], [["none", "300", "bad"], ["lamport", "7"]], {
@@ -20,6 +20,11 @@ Deno.test("styles take no space", () => {
     table,
     "\x1b[1ma\x1b[22m      \x1b[1mb\x1b[22m\n\x1b[32mholds\x1b[39m  1\nno     2",
   );
+});
+
+Deno.test("wide characters and combining marks line up", () => {
+  const table = formatTable(["name", "n"], [["山田太郎", "1"], ["Zoe\u0308", "2"], ["👩‍🔬", "3"]]);
+  assert.equal(table, "name      n\n山田太郎  1\nZoe\u0308       2\n👩‍🔬        3");
 });
 
 Deno.test("a table that is too wide continues below, with its first column", () => {
