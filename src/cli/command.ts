@@ -43,6 +43,8 @@ export interface Command<Options extends OutputOptions = OutputOptions> {
    * name.
    */
   readonly foreignOptions?: Readonly<Record<string, string>>;
+  /** Rewrites arguments in another program's syntax before they are parsed. */
+  normalize?(args: readonly string[]): readonly string[];
   readonly parser: Parser<"sync", Options, unknown>;
   /**
    * Rejects conflicting options with a UsageError that names them. `args` are the raw arguments.

@@ -20,7 +20,7 @@ export function parseOptions<Options extends OutputOptions>(
   args: readonly string[],
   subcommands: readonly string[] = [],
 ): Options {
-  const result = parse(command.parser, args);
+  const result = parse(command.parser, command.normalize?.(args) ?? args);
   if (!result.success) {
     const knownNames = [...documentedNames(command), ...subcommands];
     const message = formatParseError(result.error, knownNames, command.foreignOptions ?? {});

@@ -20,6 +20,13 @@ const FULL_HELP_OPTION = "--help-all";
 const HELP_OPTIONS = ["-h", "--help", FULL_HELP_OPTION];
 const OUTPUT_OPTIONS = ["--json", "--quiet", "--no-color"];
 
+/** Hints for Maelstrom's other commands, which arrive here through `alias maelstrom=mpcomm`. */
+const MAELSTROM_COMMANDS: Readonly<Record<string, string>> = {
+  serve: "no server is needed: add --report run.html to 'mpcomm test', and open that file",
+  doc: "see 'mpcomm test --help-all', and docs/workloads.md for the messages",
+  demo: "test one program at a time, as in 'mpcomm test -w echo --bin demo/ruby/echo.rb'",
+};
+
 /** How long a stopped or failed command waits for its output to be read if the reader stalls. */
 const DRAIN_TIMEOUT_MS = 2000;
 
@@ -234,6 +241,9 @@ async function runWithoutCommand(
     throw new UsageError(`${arg} goes after the command, as in 'mpcomm lab ${arg}'`);
   }
   if (arg.startsWith("-")) throw new UsageError(`unknown option ${quote(arg)}`);
+  if (Object.hasOwn(MAELSTROM_COMMANDS, arg)) {
+    throw new UsageError(`${quote(arg)} is a command of Maelstrom only; ${MAELSTROM_COMMANDS[arg]}`);
+  }
   const { didYouMean } = await import("../../cli/parse_options.ts");
   const { findTopic } = await import("./topics.ts");
   const hint = findTopic(arg) !== undefined

@@ -169,24 +169,34 @@ function* findDuplicates(record: RunRecord, set: ObservedSet): Generator<Violati
 }
 
 /**
- * Returns, for each acknowledged element, the time from its acknowledgement to the start of the
- * last read that didn't return it. Maelstrom calls this the stable latency. Final reads are
- * excluded, because they are sent in batches.
+ * Returns each element's stable latency, as Jepsen's `set-full` checker defines it: the time from
+ * the element's acknowledgement, or from an earlier read that returned it, to the start of the last
+ * read that didn't return it. Final reads are excluded, because they are sent in batches.
  */
 export function computeStaleTimes(record: RunRecord, schema: SetSchema): Millis[] {
   const set = new ObservedSet(record, schema);
-  const adds = [...set.adds].filter(([, add]) => add.outcome === "ok");
+  const reads = set.reads.filter(({ isFinal }) => !isFinal);
+  const knownAt = new Map<unknown, Millis>();
+  for (const [element, { outcome, answeredAt }] of set.adds) {
+    knownAt.set(element, outcome === "ok" ? answeredAt : Infinity);
+  }
+  for (const read of reads) {
+    for (const element of set.elementsOf(read)) {
+      if (read.answeredAt < (knownAt.get(element) ?? 0)) knownAt.set(element, read.answeredAt);
+    }
+  }
+  const known = [...knownAt].filter(([, at]) => at < Infinity);
   const staleMsByElement = new Map<unknown, Millis>();
   // Iterate backwards from the last read, so that each element is examined only until a read is
   // found that doesn't contain it.
-  let remaining = adds;
-  for (const read of set.reads.filter(({ isFinal }) => !isFinal).reverse()) {
+  let remaining = known;
+  for (const read of reads.toReversed()) {
     const present = new Set(set.elementsOf(read));
-    remaining = remaining.filter(([element, { answeredAt }]) => {
-      if (answeredAt >= read.requestedAt) return false;
-      if (!present.has(element)) staleMsByElement.set(element, read.requestedAt - answeredAt);
+    remaining = remaining.filter(([element, at]) => {
+      if (at >= read.requestedAt) return false;
+      if (!present.has(element)) staleMsByElement.set(element, read.requestedAt - at);
       return present.has(element);
     });
   }
-  return adds.map(([element]) => staleMsByElement.get(element) ?? 0);
+  return known.map(([element]) => staleMsByElement.get(element) ?? 0);
 }

@@ -2,7 +2,9 @@
 
 import type { Topology } from "../../net/emulation/topology.ts";
 import { type CheckResult, checkRun } from "../checkers/check_run.ts";
-import { executeRun, type RunHooks, type RunResult } from "../host/test_run_host.ts";
+import { checkLimits } from "../checkers/limits.ts";
+import { executeRun, type RunHooks, type RunRecord, type RunResult } from "../host/test_run_host.ts";
+import { measureCosts, summarizeRun } from "./run_costs.ts";
 import { DEFAULTS } from "./test_options.ts";
 import { buildRunSettings, type SeededTest, testClaims } from "./test_settings.ts";
 
@@ -14,15 +16,43 @@ export interface CheckedRun extends RunResult, CheckResult {
 /** Runs and checks a test. Returns null if `stop` is aborted. */
 export type Runner = (test: SeededTest, stop: AbortSignal) => Promise<CheckedRun | null>;
 
+/** Keeps the files of one run. */
+export interface RunKeeper extends Disposable {
+  addStderr(node: number, bytes: Uint8Array): void;
+  /** @param run Null if the run was stopped before its end. */
+  save(record: RunRecord, run: CheckedRun | null): Promise<void>;
+}
+
 /** Creates the runner for all runs of one test. */
-export function createRunner(topology: Topology | null, hooks: Omit<RunHooks, "stop">): Runner {
+export function createRunner(
+  topology: Topology | null,
+  hooks: Omit<RunHooks, "stop">,
+  keep?: (test: SeededTest) => RunKeeper,
+): Runner {
   return async (test, stop) => {
+    if (stop.aborted) return null;
     const { command, memoryBytes = DEFAULTS.memoryBytes } = test;
     // Shrinking may have removed the topology.
     const settings = buildRunSettings(test, test.topology === undefined ? null : topology);
-    const run = await executeRun(settings, { command, memoryBytes }, { ...hooks, stop });
-    return run && { ...run, ...checkRun(run.record, testClaims(test)), test };
+    using keeper = keep?.(test);
+    let partialRecord: RunRecord | undefined;
+    const run = await executeRun(settings, { command, memoryBytes }, {
+      ...hooks,
+      stop,
+      onStderr: keeper?.addStderr,
+      onStopped: (record) => partialRecord = record,
+    });
+    const checkedRun = run && { ...run, ...checkRunAndLimits(test, run.record), test };
+    await keeper?.save(run?.record ?? partialRecord!, checkedRun);
+    return checkedRun;
   };
+}
+
+function checkRunAndLimits(test: SeededTest, record: RunRecord): CheckResult {
+  const result = checkRun(record, testClaims(test));
+  const hasLimits = (test.maxMsgsPerOp ?? test.maxMedianLatencyMs ?? test.maxLatencyMs) !== undefined;
+  if (!hasLimits || record.nodeError !== null) return result;
+  return checkLimits(result, record, test, measureCosts(test, record, summarizeRun({ test, record })));
 }
 
 /**

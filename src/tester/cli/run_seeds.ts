@@ -15,6 +15,7 @@ import { commandLine } from "../../os/shell_quote.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import { capitalize } from "../../report/model/formats.ts";
 import type { Verdict } from "../checkers/check_run.ts";
+import { isLimit } from "../checkers/limits.ts";
 import type { Phase, RunRecord } from "../host/test_run_host.ts";
 import { type CheckedRun, createRunner, findInParallel, type Runner } from "./checked_run.ts";
 import { shrink, type ShrinkResult } from "./shrink.ts";
@@ -22,14 +23,17 @@ import type { TestOptions, TestSpec } from "./test_options.ts";
 import {
   createTracer,
   describeSize,
+  describeWarnings,
   explainFailure,
+  isTraced,
+  printWarning,
   printTables,
   reasonFields,
   styleVerdict,
   testCommandLine,
   testRunEvent,
 } from "./test_output.ts";
-import { checkTest, loadTestTopology, testClaims, withSeed } from "./test_settings.ts";
+import { checkTest, describeIneffectiveFlags, loadTestTopology, testClaims, withSeed } from "./test_settings.ts";
 
 /** The exit code of each verdict. */
 export const EXIT_CODES: Readonly<Record<Verdict, number>> = {
@@ -46,6 +50,8 @@ interface Tally {
    * inconclusive run.
    */
   representative: CheckedRun | null;
+  /** The first warning about each property, from any run. */
+  readonly warnings: Map<string, string>;
 }
 
 /** Returns a random seed that is short enough to type. */
@@ -55,19 +61,28 @@ export function newSeed(): number {
 
 /** Tests a program and returns the exit code. */
 export async function runTest(options: TestOptions, terminal: Terminal): Promise<number> {
-  const { runs = 1, jobs = navigator.hardwareConcurrency, seed = newSeed(), report } = options;
+  const { runs = 1, jobs = navigator.hardwareConcurrency, seed = newSeed(), report, out } = options;
   const [program, ...args] = options.command;
   const command = [program!, ...args] as const;
   const test = { ...options, workload: options.workload!, command, seed };
   checkTest(test);
+  for (const text of describeIneffectiveFlags(test)) printWarning(text, terminal);
   await checkCommandExists(test.command[0]);
+  const topology = await loadTestTopology(test, (text) => terminal.warn(text));
+  // The folder comes first, because the report may be inside it.
+  using outFolder = out === undefined
+    ? null
+    : await (await import("./out_folder.ts")).OutFolder.open(out, terminal);
   if (report !== undefined) await checkOutputFile(report);
-  let isSingleRun = runs === 1;
-  const runner = createRunner(await loadTestTopology(test, (text) => terminal.warn(text)), {
-    isTranscribed: report !== undefined,
-    createListener: options.trace ? (timeOf) => createTracer(terminal, timeOf) : undefined,
-    onProgress: (phase, record) => isSingleRun && terminal.progress(describePhase(phase, record)),
-  });
+  outFolder?.clear();
+  const isTranscribed = report !== undefined;
+  const runner = createRunner(topology, {
+    isTranscribed,
+    createListener: isTraced(options)
+      ? (timeOf) => createTracer(options, terminal, timeOf)
+      : undefined,
+    onProgress: (phase, record) => runs === 1 && terminal.progress(describePhase(phase, record)),
+  }, outFolder === null ? undefined : (run) => outFolder.keep(run, runs > 1));
   using signals = catchSignals({ terminal });
   void waitForEndOfLabInput().then(() => signals.interrupt()); // Only happens under --grade.
   using timeLimit = startTimeLimit(test.maxTimeMs);
@@ -78,7 +93,9 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
       `${describeSize(test)}, ${seedsText}.`,
   );
 
-  const { counts, representative } = await trySeeds(test, runner, jobs, stop, terminal);
+  // The traces of parallel runs would be mixed up.
+  const seedJobs = isTraced(options) ? 1 : jobs;
+  const { counts, representative, warnings } = await trySeeds(test, runner, seedJobs, stop, terminal);
   const completedRuns = counts.right + counts.wrong + counts.inconclusive;
   const isInterrupted = counts.wrong === 0 && completedRuns < runs;
   const verdict = isInterrupted ? "inconclusive" : representative!.verdict;
@@ -86,6 +103,7 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
     ? [describeInterruption(test, completedRuns, signals.caught === null)]
     : describeVerdict(representative!, counts);
   if (representative !== null) printTables(representative, terminal);
+  for (const text of warnings.values()) printWarning(text, terminal);
   terminal.result(
     [`${styleVerdict(verdict, terminal, capitalize(verdict))}: ${firstLine}`, ...moreLines].join(
       "\n",
@@ -97,8 +115,8 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
 
   let shrunk: ShrinkResult | null = null;
   if (verdict === "wrong" && options.runs !== undefined && !options.noShrink) {
-    isSingleRun = false;
-    shrunk = await shrinkAndPrint(representative!, runner, jobs, stop, terminal);
+    const quietRunner = createRunner(topology, { isTranscribed });
+    shrunk = await shrinkAndPrint(representative!, quietRunner, jobs, stop, terminal);
   }
   terminal.event({
     event: "verdict",
@@ -117,6 +135,7 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
       failures: shrunk.failures,
     },
   });
+  outFolder?.announce();
   const reportedRun = shrunk?.smallest ?? representative;
   if (report !== undefined && reportedRun !== null) {
     const { buildTestReport } = await import("./test_report.ts");
@@ -125,7 +144,7 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
     }`;
     await writeReport(report, await buildTestReport(reportedRun, [summary], report), terminal);
   }
-  return signals.exitCode(EXIT_CODES[verdict]);
+  return signals.exitCode(outFolder?.hasFailed ? EXIT_FAILURE : EXIT_CODES[verdict]);
 }
 
 /** Throws a `UsageError` with advice if the program doesn't exist. */
@@ -157,7 +176,7 @@ async function trySeeds(
   terminal: Terminal,
 ): Promise<Tally> {
   const { runs = 1 } = test;
-  const tally: Tally = { counts: { right: 0, wrong: 0, inconclusive: 0 }, representative: null };
+  const tally: Tally = { counts: { right: 0, wrong: 0, inconclusive: 0 }, representative: null, warnings: new Map() };
   const displayPriority: readonly (Verdict | undefined)[] = [
     undefined,
     "inconclusive",
@@ -174,6 +193,9 @@ async function trySeeds(
     if (checkedRun === null) return null;
     if (terminal.json) terminal.event(testRunEvent(checkedRun));
     tally.counts[checkedRun.verdict]++;
+    for (const [property, text] of describeWarnings(checkedRun)) {
+      tally.warnings.getOrInsert(property, text);
+    }
     if (
       displayPriority.indexOf(checkedRun.verdict) >
         displayPriority.indexOf(tally.representative?.verdict)
@@ -255,6 +277,8 @@ async function shrinkAndPrint(
 ): Promise<ShrinkResult | null> {
   // A failure before the first request can't be shrunk.
   if (failedRun.record.requests.length === 0) return null;
+  // A limit is meant for a run of the given size.
+  if (isLimit(failedRun.reason!.property)) return null;
   terminal.print("\nLooking for a smaller run that also fails; Ctrl-C stops the search.");
   const shrunk = await shrink(failedRun, {
     run: runner,

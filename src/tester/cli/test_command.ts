@@ -6,15 +6,16 @@ import { quote } from "../../cli/quote.ts";
 import { checkEnvironmentIsInheritable, findStrayArgument } from "../../cli/user_command.ts";
 import { refuseOnWindows } from "../../cli/windows.ts";
 import { WORKLOADS } from "../protocol/messages.ts";
+import { normalizeMaelstromArgs } from "./maelstrom_args.ts";
 import { FOREIGN_OPTIONS, type TestOptions, testParser } from "./test_options.ts";
 
 const USAGE = "test WORKLOAD [OPTIONS] -- COMMAND [ARG...]";
 
 export const command: Command<TestOptions> = {
-  usage: [USAGE, "test [WORKLOAD] --grade FILE [OPTIONS]"],
+  usage: [USAGE, "test -w WORKLOAD --bin FILE [OPTIONS] [ARG...]", "test [WORKLOAD] --grade FILE [OPTIONS]"],
   description: [
     "Starts copies of a program in any language, acts as the network between them and as their " +
-    "clients, and checks their answers. Programs written for Maelstrom run unchanged.",
+    "clients, and checks their answers. Maelstrom's programs and command lines run unchanged.",
     "A node reads one JSON object per line from stdin, prints its messages to stdout in the same " +
     "format, and flushes them. Everything else goes to stderr. The first message gives the node " +
     "its name:",
@@ -28,8 +29,9 @@ export const command: Command<TestOptions> = {
     'reports each delivery to "dest": "app" as {"type": "deliver", "message": M}. ' +
     "docs/workloads.md describes all workloads.",
     "Exit code 3: the program is wrong. Exit code 1: the result is inconclusive. With --json, " +
-    "stdout has the events trial, verdict, grade, message, stderr and report.",
+    "stdout has the events trial, verdict, grade, warning, message, stderr, out and report.",
   ],
+  normalize: (args) => normalizeMaelstromArgs(args, testParser.usage),
   parser: testParser,
   foreignOptions: FOREIGN_OPTIONS,
   examples: {
@@ -41,12 +43,14 @@ export const command: Command<TestOptions> = {
     "test lin-kv --faults cut,stop,crash --time 30s --runs 50 -- ./raft":
       "look for a failing run, and shrink it",
     "test --grade class.txt --runs 5 --report pages": "grade all the programs in a class",
+    "test -w broadcast --bin ./node --node-count 5 --nemesis partition":
+      "Maelstrom's command line, with its defaults and its verdict",
   },
   shortHelp: {
     description: [
       "Starts copies of a program in any language, acts as their network and their clients, and " +
-      "checks their answers. Nodes read and print one JSON object per line. Programs written " +
-      "for Maelstrom run unchanged.",
+      "checks their answers. Nodes read and print one JSON object per line. Maelstrom's " +
+      "programs and command lines run unchanged.",
       "Exit code 3: the program is wrong. Exit code 1: the result is inconclusive.",
     ],
     options: [
@@ -61,8 +65,9 @@ export const command: Command<TestOptions> = {
       ["--grade", "Test all programs listed in a file"],
     ],
   },
-  check({ workload, command, grade, trace, runs = 1 }, args) {
-    const strayArgument = findStrayArgument(command, args);
+  check({ workload, workloadOption, bin, command, grade, trace, runs = 1 }, args) {
+    const isMaelstromForm = bin !== undefined || workloadOption !== undefined;
+    const strayArgument = isMaelstromForm ? undefined : findStrayArgument(command, args);
     if (strayArgument !== undefined) {
       throw new UsageError(
         `unexpected ${quote(strayArgument)} before --: put the whole command after --`,
@@ -72,14 +77,19 @@ export const command: Command<TestOptions> = {
       throw new UsageError(`--trace: can't be used with ${grade ? "--grade" : "--runs"}`);
     }
     if (grade !== undefined) {
-      if (command.length > 0) throw new UsageError("--grade: the commands come from the file");
+      if (command.length > 0 || bin !== undefined) throw new UsageError("--grade: the commands come from the file");
     } else if (workload === undefined) {
       throw new UsageError(`WORKLOAD is missing: one of ${WORKLOADS.join(", ")}`);
-    } else if (!command[0]) throw new UsageError(`COMMAND is missing: ${USAGE}`);
+    } else if (bin === undefined && !command[0]) {
+      throw new UsageError(isMaelstromForm ? "--bin is missing" : `COMMAND is missing: ${USAGE}`);
+    }
   },
-  async run(options, terminal) {
+  async run(typedOptions, terminal) {
     refuseOnWindows("test");
     checkEnvironmentIsInheritable();
+    const { applyMaelstromOptions } = await import("./maelstrom_form.ts");
+    const { printWarning } = await import("./test_output.ts");
+    const options = await applyMaelstromOptions(typedOptions, (text) => printWarning(text, terminal));
     const { grade } = options;
     return grade === undefined
       ? await (await import("./run_seeds.ts")).runTest(options, terminal)

@@ -17,11 +17,12 @@ import { quote } from "../../cli/quote.ts";
 import { intervalFaults, pointFaults, shapedPartitions } from "../../cli/values/fault_plan.ts";
 import { keywordList, word } from "../../cli/values/keywords.ts";
 import { link, linkOption } from "../../cli/values/link.ts";
-import { parseSeconds, wholeNumber } from "../../cli/values/numbers.ts";
-import { file } from "../../cli/values/path.ts";
+import { parseSeconds, parseWholeNumber, wholeNumber } from "../../cli/values/numbers.ts";
+import { directory, file } from "../../cli/values/path.ts";
 import {
   byteSize,
   duration,
+  durationOrSeconds,
   formatRate,
   parseRate,
   percentage,
@@ -36,15 +37,17 @@ import { CLAIMED_ORDERS } from "../checkers/multicast.ts";
 import {
   MAX_CLIENTS,
   MAX_NODES,
+  MAX_RUNS,
   NEIGHBOURHOODS,
   type WorkloadName,
   WORKLOADS,
 } from "../protocol/messages.ts";
 import { FAULT_KINDS } from "./draw_faults.ts";
+import { maelstromOptions } from "./maelstrom_options.ts";
 
 const HOUR_MS = 3_600_000;
 const MAX_RATE = 100_000;
-const MAX_RUNS = 1_000_000;
+const MAX_LATENCY_MS = 60_000;
 
 export const DEFAULTS = {
   nodes: 5,
@@ -58,21 +61,36 @@ export const DEFAULTS = {
   order: ["total"],
   isolation: "strict-serializable",
   neighbours: "grid",
+  nemesisIntervalMs: 10_000,
 } as const;
 
 /** `echo` is a first smoke test, in which every request must be answered. */
 export const ECHO_DEFAULTS = { nodes: 1, timeMs: 300, availability: 1 } as const;
 
+/** A number of clients: in total, or for each node. */
+export interface Concurrency {
+  readonly count: number;
+  readonly isPerNode: boolean;
+}
+
+const LATENCY_DISTRIBUTIONS = ["constant", "uniform", "exponential"] as const;
+
+export type LatencyDistribution = (typeof LATENCY_DISTRIBUTIONS)[number];
+
 /** The name and the value parser of each option, by field. */
 const OPTION_PARSERS = {
   nodes: ["--peers", wholeNumber("N", { min: 1, max: MAX_NODES })],
   clients: ["--clients", wholeNumber("N", { min: 1, max: MAX_CLIENTS })],
+  concurrency: ["--concurrency", concurrencyParser()],
   rate: ["--rate", requestRateParser()],
   timeMs: ["--time", loadDurationParser()],
   neighbours: [
     "--neighbours",
     word({ metavar: "SHAPE", noun: "shape of neighbours", keywords: NEIGHBOURHOODS }),
   ],
+  keyCount: ["--key-count", wholeNumber("N", { min: 1, max: 10_000 })],
+  maxTransactionSteps: ["--max-txn-length", wholeNumber("N", { min: 1, max: 1000 })],
+  writesPerKey: ["--max-writes-per-key", wholeNumber("N", { min: 1, max: 1_000_000_000 })],
   order: ["--order", keywordList({ metavar: "ORDER", noun: "order", keywords: CLAIMED_ORDERS })],
   isolation: [
     "--isolation",
@@ -81,8 +99,17 @@ const OPTION_PARSERS = {
   availability: ["--availability", withSynonym(percentage(), "total", "100%")],
   timeoutMs: ["--timeout", duration({ minMs: 10, maxMs: HOUR_MS })],
   settleMs: ["--settle", duration({ minMs: 0, maxMs: HOUR_MS })],
+  rules: ["--rules", word({ metavar: "RULES", noun: "rule set", keywords: ["mpcomm", "maelstrom"] })],
+  maxMsgsPerOp: ["--max-msgs-per-op", messageLimitParser()],
+  maxMedianLatencyMs: ["--max-median-latency", latencyParser(HOUR_MS)],
+  maxLatencyMs: ["--max-latency", latencyParser(HOUR_MS)],
   topology: ["--topology", topology()],
   link: ["--link", { ...link(), format: formatLinkOverride }],
+  latencyMs: ["--latency", latencyParser(MAX_LATENCY_MS)],
+  latencyDistribution: [
+    "--latency-dist",
+    word({ metavar: "DISTRIBUTION", noun: "distribution", keywords: LATENCY_DISTRIBUTIONS }),
+  ],
   cuts: ["--cut", withNodeNames(shapedPartitions())],
   crashes: ["--crash", withNodeNames(pointFaults())],
   restarts: ["--restart", withNodeNames(pointFaults())],
@@ -95,7 +122,8 @@ const OPTION_PARSERS = {
       "cut",
     ),
   ],
-  cutIntervalMs: ["--cut-interval", duration({ minMs: 1, maxMs: HOUR_MS })],
+  nemesis: ["--nemesis", keywordList({ metavar: "FAULT", noun: "nemesis", keywords: ["partition"] })],
+  nemesisIntervalMs: ["--nemesis-interval", durationOrSeconds({ minMs: 1, maxMs: 24 * HOUR_MS })],
   seed: ["--seed", wholeNumber("SEED", { min: 0, max: 0xffff_ffff })],
   runs: [
     "--runs",
@@ -115,28 +143,45 @@ function declareOption<T>(
 /** The options, grouped as in the help. */
 export const loadOptions = object("Requests", {
   nodes: maybe(
-    renamed(OPTION_PARSERS.nodes[0], "--nodes"),
+    renamed(OPTION_PARSERS.nodes[0], "--nodes", "--node-count"),
     OPTION_PARSERS.nodes[1],
-    "How many copies of the program to run (default: 5; for echo, 1)",
+    "How many copies of the program to run; also --node-count (default: 5; for echo, 1)",
   ),
   clients: declareOption(
     OPTION_PARSERS.clients,
     "Number of clients, each sending one request at a time (default: two for each node; " +
       "multicast uses one)",
   ),
+  concurrency: declareOption(
+    OPTION_PARSERS.concurrency,
+    "Like --clients, but 2n means two for each node",
+  ),
   rate: declareOption(
     OPTION_PARSERS.rate,
     "Rate of requests, across all clients, such as 10/s or 30/min (default: 100/s)",
   ),
-  timeMs: declareOption(
-    OPTION_PARSERS.timeMs,
-    "How long clients send requests (default: 5s, or until the last planned fault; for echo, " +
-      "300ms)",
+  timeMs: maybe(
+    renamed(OPTION_PARSERS.timeMs[0], "--time-limit"),
+    OPTION_PARSERS.timeMs[1],
+    "How long clients send requests; also --time-limit (default: 5s, or until the last planned " +
+      "fault; for echo, 300ms)",
   ),
   neighbours: declareOption(
     OPTION_PARSERS.neighbours,
     `With broadcast, the neighbours suggested to nodes: ${NEIGHBOURHOODS.join(", ")} (default: ` +
       "grid)",
+  ),
+  keyCount: declareOption(
+    OPTION_PARSERS.keyCount,
+    "With transactions or kafka, how many keys are in use at a time",
+  ),
+  maxTransactionSteps: declareOption(
+    OPTION_PARSERS.maxTransactionSteps,
+    "The maximum number of reads and writes in a transaction (default: 4)",
+  ),
+  writesPerKey: declareOption(
+    OPTION_PARSERS.writesPerKey,
+    "With transactions or kafka, how many times a key is written before a new one replaces it",
   ),
 });
 
@@ -167,6 +212,20 @@ export const claimOptions = object("What the program claims", {
     OPTION_PARSERS.settleMs,
     "How long nodes may still differ after requests and faults have ended (default: 10s)",
   ),
+  rules: declareOption(
+    OPTION_PARSERS.rules,
+    "Whose rules decide the verdict: mpcomm, or maelstrom, which only warns where mpcomm is " +
+      "stricter (default: mpcomm; with -w or --bin, maelstrom)",
+  ),
+  maxMsgsPerOp: declareOption(
+    OPTION_PARSERS.maxMsgsPerOp,
+    "Fail if there are more messages between nodes per request, counted as Maelstrom does",
+  ),
+  maxMedianLatencyMs: declareOption(
+    OPTION_PARSERS.maxMedianLatencyMs,
+    "With broadcast, g-set or multicast: fail if the median value takes longer to reach all nodes",
+  ),
+  maxLatencyMs: declareOption(OPTION_PARSERS.maxLatencyMs, "The same, for the slowest value"),
 });
 
 export const faultOptions = object("Faults", {
@@ -175,6 +234,14 @@ export const faultOptions = object("Faults", {
     "Assign the nodes to regions in turn: aws-2020, lan or a file",
   ),
   link: linkOption("Delay, loss and other faults of the links between nodes"),
+  latencyMs: declareOption(
+    OPTION_PARSERS.latencyMs,
+    "The mean delay of a message; a plain number is milliseconds (default: 0)",
+  ),
+  latencyDistribution: declareOption(
+    OPTION_PARSERS.latencyDistribution,
+    `How delays vary around their mean: ${LATENCY_DISTRIBUTIONS.join(", ")} (default: constant)`,
+  ),
   cuts: faultListOption(
     ...OPTION_PARSERS.cuts,
     "Partition the nodes: with 0,1/2,3,4@2s-4s, n0 and n1 can't reach the others. A node that " +
@@ -193,10 +260,13 @@ export const faultOptions = object("Faults", {
     "Generate random faults of these kinds from each seed: cut, stop, crash (of a minority, " +
       "permanently), restart. For cuts of one shape: split, bridge, ring, one-way",
   ),
-  cutIntervalMs: declareOption(
-    OPTION_PARSERS.cutIntervalMs,
-    "With --faults cut, draw the cuts as Maelstrom does: the first one starts at once, and cuts " +
-      "and the gaps between them last this long on average",
+  nemesis: declareOption(
+    OPTION_PARSERS.nemesis,
+    "With partition, generate random partitions as Maelstrom does",
+  ),
+  nemesisIntervalMs: declareOption(
+    OPTION_PARSERS.nemesisIntervalMs,
+    "The mean length of those partitions, and of the gaps between them (default: 10s)",
   ),
 });
 
@@ -247,6 +317,11 @@ export const testParser = merge(
       file(),
       "Write an HTML report with all messages and stderr; with --grade, a folder of reports",
     ),
+    out: maybe(
+      "--out",
+      directory(),
+      "Keep the history in Jepsen's format, each node's stderr and the verdict in this folder",
+    ),
     grade: maybe(
       "--grade",
       file(),
@@ -254,34 +329,20 @@ export const testParser = merge(
         "if you give a workload here",
     ),
   }),
+  maelstromOptions,
   outputOptions,
 );
 
 /** The options of `mpcomm test`. */
 export type TestOptions = InferValue<typeof testParser>;
 
-const EXAMPLE = "as in 'mpcomm test echo -- python3 echo.py'";
-
-/** Hints for options that this command doesn't have: Maelstrom's, and other likely guesses. */
+/** Hints for likely guesses, and for Maelstrom's options that a roster's lines can't have. */
 export const FOREIGN_OPTIONS: Readonly<Record<string, string>> = {
-  "-w": `the workload comes first, ${EXAMPLE}`,
-  "--workload": `the workload comes first, ${EXAMPLE}`,
-  "--bin": `the program comes last, after --, ${EXAMPLE}`,
-  "--node-count": "write --peers",
-  "--time-limit": "write --time",
-  "--concurrency": "write --clients with the total number of clients",
-  "--latency": "write --link delay=100ms",
-  "--latency-dist": "write --link delay=100ms,jitter=100ms",
-  "--nemesis": "write --faults cut",
-  "--nemesis-interval": "specify each cut, as in --cut 0,1/2,3,4@2s-4s",
+  "-w": "the workload has its own column",
+  "--workload": "the workload has its own column",
+  "--bin": "the program comes last, after --",
   "--consistency-models": "write --isolation",
-  "--key-count": "omit it: transactions use four keys at a time",
-  "--max-txn-length": "omit it: a transaction has up to four steps",
-  "--max-writes-per-key": "omit it: a key is written 16 times",
   "--test-count": "write --runs",
-  "--log-stderr": "write --trace",
-  "--log-net-send": "write --trace",
-  "--log-net-recv": "write --trace",
   "--neighbors": "write --neighbours",
   "--shrink": "with --runs, the run that fails is shrunk by default",
 };
@@ -335,6 +396,39 @@ function withSynonym<T>(
   canonical: string,
 ) {
   return { ...parser, parse: (text: string) => parser.parse(text.replace(synonym, canonical)) };
+}
+
+/** Parses `10`, or `2n` for two clients per node. */
+function concurrencyParser(): ValueParser<"sync", Concurrency> {
+  return valueParser({
+    metavar: "CLIENTS",
+    example: "2n",
+    parse(text) {
+      const [, digits, suffix] = /^(\d+)(n?)$/.exec(text) ?? [];
+      if (digits === undefined) {
+        throw new SyntaxError(`expected a number such as 10, or 2n, got ${quote(text)}`);
+      }
+      return { count: parseWholeNumber(digits, { min: 1, max: MAX_CLIENTS }), isPerNode: !!suffix };
+    },
+    format: ({ count, isPerNode }) => `${count}${isPerNode ? "n" : ""}`,
+  });
+}
+
+/** Parses a duration, or plain milliseconds as in Maelstrom. */
+function latencyParser(maxMs: number): ValueParser<"sync", number> {
+  return withSynonym(duration({ minMs: 0, maxMs }), /^\d+(?:\.\d+)?$/, "$&ms");
+}
+
+function messageLimitParser(): ValueParser<"sync", number> {
+  return valueParser({
+    metavar: "NUMBER",
+    example: "30",
+    parse(text) {
+      if (/^\d{1,9}(?:\.\d{1,3})?$/.test(text)) return Number(text);
+      throw new RangeError(`expected a number such as 30 or 2.5, got ${quote(text)}`);
+    },
+    format: String,
+  });
 }
 
 /** Parses `100`, as in Maelstrom, `100/s`, or a rate per minute or per hour. */

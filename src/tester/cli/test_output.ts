@@ -12,19 +12,19 @@ import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { commandLine } from "../../os/shell_quote.ts";
+import { capitalize } from "../../report/model/formats.ts";
 import type { Verdict } from "../checkers/check_run.ts";
-import { lastDeliveryLatencies } from "../checkers/multicast.ts";
-import { computeStaleTimes, SET_SCHEMAS } from "../checkers/sets.ts";
+import { describeReading, readLimits } from "../checkers/limits.ts";
 import type { Finding, TranscriptListener } from "../host/test_run_host.ts";
 import { nodeName } from "../protocol/messages.ts";
 import {
   describeSummary,
   requestTable,
-  summarize,
   type TestRunStats,
 } from "../report/run_summary.ts";
 import type { CheckedRun } from "./checked_run.ts";
-import { testArgs, type TestSpec } from "./test_options.ts";
+import { measureCosts, summarizeRun } from "./run_costs.ts";
+import { testArgs, type TestOptions, type TestSpec } from "./test_options.ts";
 import { resolveTestSize } from "./test_settings.ts";
 
 const MAX_TRACED_LENGTH = 400;
@@ -42,18 +42,31 @@ export function describeSize(test: TestSpec): string {
   }`;
 }
 
-/** Computes the statistics of a run. */
-export function summarizeRun({ test: { workload }, record }: CheckedRun): TestRunStats {
-  if (workload === "multicast") {
-    return summarize(record, { delivered: lastDeliveryLatencies(record) });
-  }
-  if (workload !== "broadcast" && workload !== "g-set") return summarize(record);
-  return summarize(record, { stale: computeStaleTimes(record, SET_SCHEMAS[workload]) });
+/** Returns the sentences that follow the table of requests. */
+export function describeStats(run: CheckedRun, stats: TestRunStats): string[] {
+  const readings = readLimits(run.test, measureCosts(run.test, run.record, stats));
+  return [
+    ...describeSummary(stats, run.record.hitReplyLimit),
+    ...readings.map((reading) => `${capitalize(describeReading(reading))}.`),
+  ];
+}
+
+/** Describes the faults that didn't fail a run under Maelstrom's rules, by property. */
+export function describeWarnings({ warnings }: CheckedRun): Map<string, string> {
+  return new Map(warnings.map((finding) => [
+    finding.property,
+    // Only about extra fields is Maelstrom the stricter one.
+    finding.property === "fields"
+      ? withFullStop(finding.sentence!)
+      : `this passes in Maelstrom, but not with --rules mpcomm: ${describeFinding(finding)}`,
+  ]));
 }
 
 /** Builds the `trial` JSON event for a run. */
 export function testRunEvent(run: CheckedRun): Readonly<Record<string, unknown>> {
-  const { test, verdict, findings } = run;
+  const { test, record, verdict, findings, warnings } = run;
+  const stats = summarizeRun(run);
+  const costs = measureCosts(test, record, stats);
   return {
     event: "trial",
     workload: test.workload,
@@ -64,7 +77,10 @@ export function testRunEvent(run: CheckedRun): Readonly<Record<string, unknown>>
     properties: findings.map(({ property, isPromised, outcome, sentence }) => (
       { property, promised: isPromised, outcome, sentence }
     )),
-    ...summarizeRun(run),
+    warnings: warnings.map(({ property, sentence }) => ({ property, sentence })),
+    ...stats,
+    msgsPerOp: costs.msgsPerOp,
+    limits: readLimits(test, costs),
     command: testCommandLine(test),
   };
 }
@@ -115,10 +131,16 @@ export function printTables(run: CheckedRun, terminal: Terminal): void {
   ]);
   const blocks = [
     rows.length > 0 && formatTable(header, rows, { ...style, alignRight: [1, 2, 3, 4, 5, 6, 7] }),
-    describeSummary(summary, run.record.hitReplyLimit).join("\n"),
+    describeStats(run, summary).join("\n"),
     formatTable(["property", "verdict"], verdicts, style),
   ];
   terminal.print(`\n${blocks.filter(Boolean).join("\n\n")}\n`);
+}
+
+/** Prints a warning on stderr and, with `--json`, as an event. */
+export function printWarning(text: string, terminal: Terminal): void {
+  terminal.warn(text);
+  terminal.event({ event: "warning", text });
 }
 
 /** Colours a verdict. */
@@ -161,11 +183,16 @@ function withFullStop(sentence: string): string {
   return sentence.endsWith("?") ? sentence : `${sentence}.`;
 }
 
-/**
- * Creates a listener that prints each message when it arrives or is dropped, and each line of
- * stderr.
- */
+/** The options that select what is traced. */
+export type TraceOptions = Pick<TestOptions, "trace" | "logStderr" | "logNetSend" | "logNetRecv">;
+
+export function isTraced({ trace, logStderr, logNetSend, logNetRecv }: TraceOptions): boolean {
+  return trace || logStderr || logNetSend || logNetRecv;
+}
+
+/** Creates a listener that prints messages when they arrive or are dropped, and lines of stderr. */
 export function createTracer(
+  { trace, logStderr, logNetSend, logNetRecv }: TraceOptions,
   terminal: Terminal,
   toRunTime: (at: number) => number | null,
 ): TranscriptListener {
@@ -177,11 +204,13 @@ export function createTracer(
   };
   return {
     onFlight({ from, to, body, endedAt, outcome, isDuplicate }) {
+      if (!(trace || logNetSend && !isDuplicate || logNetRecv && outcome === "arrived")) return;
       const suffix = outcome !== "arrived" ? ` (${outcome})` : isDuplicate ? " (again)" : "";
       const event = { event: "message", from, to, body, fate: outcome, duplicate: isDuplicate };
       print(endedAt, `${from} -> ${to}${suffix} ${briefJson(body, MAX_TRACED_LENGTH)}`, event);
     },
     onStderrLine({ node, at, text }) {
+      if (!(trace || logStderr)) return;
       const name = nodeName(node);
       print(at, `${name} stderr: ${text}`, { event: "stderr", node: name, text });
     },

@@ -12,10 +12,10 @@ import {
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
 import { checkDeliveries } from "../checkers/multicast.ts";
 import { nodeName } from "../protocol/messages.ts";
-import { describeSummary } from "../report/run_summary.ts";
 import { buildTestRunReport } from "../report/test_run_report.ts";
 import type { CheckedRun } from "./checked_run.ts";
-import { describeSize, stderrLines, summarizeRun, testCommandLine } from "./test_output.ts";
+import { summarizeRun } from "./run_costs.ts";
+import { describeSize, describeStats, describeWarnings, stderrLines, testCommandLine } from "./test_output.ts";
 
 /** Builds the report. `verdictText` holds the sentences that state the verdict. */
 export async function buildTestReport(
@@ -34,7 +34,7 @@ export async function buildTestReport(
       command: testCommandLine(test, "--report", file),
       facts: [["Run", describeSize(test)], ["Seed", String(test.seed)]],
     },
-    summary: verdictText,
+    summary: [...verdictText, ...describeWarnings(run).values()],
     runs: hasDeliveries ? [await buildDeliveryReport(run)] : [],
     ring: null,
     gossip: null,
@@ -43,7 +43,7 @@ export async function buildTestReport(
       ...run,
       stderrExcerpt: stderrLines(run),
       summary,
-      statsText: describeSummary(summary, record.hitReplyLimit),
+      statsText: describeStats(run, summary),
     }),
   };
 }

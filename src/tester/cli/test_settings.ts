@@ -14,12 +14,13 @@ import { regionOf, type Topology } from "../../net/emulation/topology.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { type Claims, interimVerdict } from "../checkers/check_run.ts";
 import type { TestRunSettings } from "../host/test_run_host.ts";
-import { MAX_REQUESTS, NEIGHBOURHOODS, type WorkloadName } from "../protocol/messages.ts";
+import { MAX_CLIENTS, MAX_REQUESTS, NEIGHBOURHOODS, type WorkloadName } from "../protocol/messages.ts";
 import { generateFaults, generateNemesisFaults, minNodeCount } from "./draw_faults.ts";
 import {
   DEFAULTS,
   ECHO_DEFAULTS,
   isGiven,
+  type LatencyDistribution,
   optionName,
   type TestFlags,
   type TestSpec,
@@ -31,13 +32,29 @@ export interface SeededTest extends TestSpec {
 }
 
 /** The ids of the random streams. They come after the ids that `TestRun` uses. */
-const Stream = { links: 10, faults: 11 } as const;
+const Stream = { links: 10, faults: 11, delays: 12 } as const;
 
 /** How long clients continue after the last planned fault, unless `--time` is given. */
 const AFTER_FAULTS_MS = 500;
 
-/** With more intervals, the cuts wouldn't fit in the command line that repeats the run. */
-const MAX_CUT_INTERVALS = 4000;
+/** The command that repeats a run lists each partition, and must fit on a command line. */
+const MAX_NEMESIS_INTERVALS = 4000;
+
+/** How each distribution draws a delay, and the longest usual delay as a multiple of the mean. */
+const DELAY_DISTRIBUTIONS: Readonly<
+  Record<LatencyDistribution, { draw(meanMs: Millis, random: Random): Millis; maxFactor: number }>
+> = {
+  constant: { draw: (meanMs) => meanMs, maxFactor: 1 },
+  uniform: { draw: (meanMs, random) => random.between(0, 2 * meanMs), maxFactor: 2 },
+  exponential: { draw: (meanMs, random) => meanMs && random.exponential(meanMs), maxFactor: 5 },
+};
+
+/** How long Maelstrom waits before its final reads. It counts the messages of that time too. */
+const MAELSTROM_RECOVERY_MS = 10_000;
+
+const TRANSACTIONAL: readonly WorkloadName[] = ["txn-rw-register", "txn-list-append"];
+
+const SPREADING_VALUES: readonly WorkloadName[] = ["broadcast", "g-set", "multicast"];
 
 const EVENTUALLY_CONSISTENT: readonly WorkloadName[] = [
   "broadcast",
@@ -52,7 +69,12 @@ const EVENTUALLY_CONSISTENT: readonly WorkloadName[] = [
 const APPLICABLE_WORKLOADS: Readonly<Partial<Record<keyof TestFlags, readonly WorkloadName[]>>> = {
   order: ["multicast"],
   neighbours: ["broadcast"],
-  isolation: ["txn-rw-register", "txn-list-append"],
+  isolation: TRANSACTIONAL,
+  keyCount: [...TRANSACTIONAL, "kafka"],
+  maxTransactionSteps: TRANSACTIONAL,
+  writesPerKey: [...TRANSACTIONAL, "kafka"],
+  maxMedianLatencyMs: SPREADING_VALUES,
+  maxLatencyMs: SPREADING_VALUES,
   uniform: EVENTUALLY_CONSISTENT,
 };
 
@@ -67,7 +89,9 @@ export function resolveTestSize(
   test: TestSpec,
 ): { nodes: number; clients: number; rate: number; timeMs: Millis } {
   const defaults = test.workload === "echo" ? ECHO_DEFAULTS : DEFAULTS;
-  const { nodes = defaults.nodes, clients = DEFAULTS.clientsPerNode * nodes } = test;
+  const { nodes = defaults.nodes, concurrency } = test;
+  const { count = DEFAULTS.clientsPerNode, isPerNode = true } = concurrency ?? {};
+  const { clients = isPerNode ? count * nodes : Math.max(count, nodes) } = test;
   const faultsEndMs = planEndMs(test);
   const {
     timeMs = faultsEndMs < defaults.timeMs ? defaults.timeMs : faultsEndMs + AFTER_FAULTS_MS,
@@ -101,6 +125,11 @@ export function checkTest(test: TestSpec): void {
   if (clients < nodes) {
     reject(`--clients: each of the ${nodes} nodes needs a client, got ${clients}`);
   }
+  if (clients > MAX_CLIENTS) reject(`--concurrency: at most ${MAX_CLIENTS} clients, got ${clients}`);
+  if (test.latencyMs !== undefined && test.link?.delayMs !== undefined) {
+    reject("--latency: can't be used with a delay in --link");
+  }
+  if (test.nemesis !== undefined) checkNemesis(test, timeMs);
   if (rate * timeMs / 1000 > MAX_REQUESTS) {
     reject(
       `--rate: a run has at most ${MAX_REQUESTS} requests: use a lower rate, or a shorter --time`,
@@ -113,15 +142,6 @@ export function checkTest(test: TestSpec): void {
   }
   if (faults !== undefined && firstFaultOption(test) !== null) {
     reject(`--faults: can't be used with ${firstFaultOption(test)}`);
-  }
-  if (test.cutIntervalMs !== undefined && faults?.join() !== "cut") {
-    reject("--cut-interval: needs --faults cut, without other kinds of faults");
-  }
-  if (timeMs > MAX_CUT_INTERVALS * (test.cutIntervalMs ?? Infinity)) {
-    reject(
-      `--cut-interval: a run has at most ${MAX_CUT_INTERVALS} intervals: use a longer one, or a ` +
-        "shorter --time",
-    );
   }
   for (const kind of faults ?? []) {
     if (nodes >= minNodeCount(kind)) continue;
@@ -141,6 +161,34 @@ export function checkTest(test: TestSpec): void {
   }
 }
 
+function checkNemesis(test: TestSpec, timeMs: Millis): void {
+  const otherFaults = test.faults === undefined ? firstFaultOption(test) : "--faults";
+  if (otherFaults !== null) throw new UsageError(`--nemesis: can't be used with ${otherFaults}`);
+  const minIntervalMs = Math.ceil(timeMs / MAX_NEMESIS_INTERVALS);
+  if ((test.nemesisIntervalMs ?? DEFAULTS.nemesisIntervalMs) >= minIntervalMs) return;
+  throw new UsageError(
+    `--nemesis-interval: a run of this length needs at least ${formatDuration(minIntervalMs)}`,
+  );
+}
+
+/** Describes the options of a valid test that can't take effect as they were given. */
+export function describeIneffectiveFlags(test: TestSpec): string[] {
+  const { concurrency, nemesis, latencyDistribution = "constant" } = test;
+  const { nodes } = resolveTestSize(test);
+  const hasDelay = !!(test.latencyMs || test.link?.delayMs || test.topology);
+  return [
+    concurrency !== undefined && test.clients !== undefined &&
+    "--concurrency has no effect with --clients",
+    concurrency?.isPerNode === false && concurrency.count < nodes && test.clients === undefined &&
+    `--concurrency ${concurrency.count} is raised to ${nodes}, because each node needs a client`,
+    nemesis !== undefined && nodes === 1 && "--nemesis has no effect on a single node",
+    nemesis === undefined && test.nemesisIntervalMs !== undefined &&
+    "--nemesis-interval has no effect without --nemesis",
+    latencyDistribution !== "constant" && !hasDelay &&
+    "--latency-dist has no effect without --latency",
+  ].filter((text) => text !== false);
+}
+
 /** @throws {UsageError} If the test names a topology that doesn't exist. */
 export async function loadTestTopology(
   { topology }: Pick<TestSpec, "topology">,
@@ -155,22 +203,23 @@ export async function loadTestTopology(
 
 /** Returns the test for one seed, with its random faults generated. */
 export function withSeed(test: TestSpec, seed: number): SeededTest {
-  const run = { ...test, seed, runs: undefined, maxTimeMs: undefined, faults: undefined };
-  if (test.faults === undefined) return run;
+  const run = { ...test, seed, runs: undefined, maxTimeMs: undefined, faults: undefined, nemesis: undefined, nemesisIntervalMs: undefined };
+  if (test.faults === undefined && test.nemesis === undefined) return run;
   const { nodes, timeMs } = resolveTestSize(test);
+  const { faults, nemesisIntervalMs = DEFAULTS.nemesisIntervalMs } = test;
   const random = new Random([seed, Stream.faults]);
-  const plan = test.cutIntervalMs === undefined
-    ? generateFaults(test.faults, nodes, timeMs, random)
-    : generateNemesisFaults(nodes, timeMs, test.cutIntervalMs, random);
-  return { ...run, ...plan, timeMs, cutIntervalMs: undefined };
+  const plan = faults === undefined
+    ? generateNemesisFaults(nodes, timeMs, nemesisIntervalMs, random)
+    : generateFaults(faults, nodes, timeMs, random);
+  return { ...run, ...plan, timeMs };
 }
 
 /** Returns the guarantees that the program is checked against. */
 export function testClaims(test: TestSpec): Claims {
   const { workload, uniform, order = DEFAULTS.order, isolation = DEFAULTS.isolation } = test;
   const { availability = workload === "echo" ? ECHO_DEFAULTS.availability : 0 } = test;
-  const { timeoutMs = DEFAULTS.timeoutMs } = test;
-  return { workload, order, uniform, isolation, availability, timeoutMs };
+  const { timeoutMs = DEFAULTS.timeoutMs, rules = "mpcomm" } = test;
+  return { workload, order, uniform, isolation, availability, timeoutMs, rules };
 }
 
 /** Returns the settings of a run. Services are in the region of the first node. */
@@ -178,18 +227,20 @@ export function buildRunSettings(test: SeededTest, topology: Topology | null): T
   const { workload, seed, neighbours = DEFAULTS.neighbours, settleMs = DEFAULTS.settleMs } = test;
   const size = resolveTestSize(test);
   const claims = testClaims(test);
+  const distribution = DELAY_DISTRIBUTIONS[test.latencyDistribution ?? "constant"];
+  const linkOverride = { ...test.link, ...test.latencyMs !== undefined && { delayMs: test.latencyMs } };
   const linkSpec = (from: number, to: number) => {
     const [a, b] = [from, to].map((endpoint) =>
       topology && regionOf(topology, endpoint < size.nodes ? endpoint : 0)
     );
-    return combineLinks(topology?.link(a!, b!) ?? PERFECT_LINK, test.link ?? {});
+    return combineLinks(topology?.link(a!, b!) ?? PERFECT_LINK, linkOverride);
   };
   let delayMs = 0;
   for (let from = 0; from < size.nodes; from++) {
     for (let to = 0; to < size.nodes; to++) {
       const spec = linkSpec(from, to);
       const heldMs = spec.reorderRate > 0 ? holdBackMs(spec) : 0;
-      delayMs = Math.max(delayMs, spec.delayMs + spec.jitterMs + heldMs);
+      delayMs = Math.max(delayMs, distribution.maxFactor * spec.delayMs + spec.jitterMs + heldMs);
     }
   }
   return {
@@ -199,13 +250,28 @@ export function buildRunSettings(test: SeededTest, topology: Topology | null): T
     settleMs,
     delayMs,
     ...size,
+    rules: claims.rules,
+    keyCount: test.keyCount,
+    maxTransactionSteps: test.maxTransactionSteps,
+    writesPerKey: test.writesPerKey,
+    minSettleMs: test.maxMsgsPerOp === undefined ? 0 : Math.min(settleMs, MAELSTROM_RECOVERY_MS),
     plan: pickPlan(test),
     timeoutMs: claims.timeoutMs,
     awaitsAllReplies: claims.availability > 0,
     linkOf(from, to) {
       const spec = linkSpec(from, to);
       const linkModel = new LinkModel(spec, new Random([seed, Stream.links, from, to]));
-      return { delayMs: spec.delayMs, next: () => linkModel.next() };
+      if (distribution === DELAY_DISTRIBUTIONS.constant) {
+        return { delayMs: spec.delayMs, next: () => linkModel.next() };
+      }
+      const random = new Random([seed, Stream.delays, from, to]);
+      const drawDelay = () => distribution.draw(spec.delayMs, random);
+      return {
+        get delayMs() {
+          return drawDelay();
+        },
+        next: () => linkModel.next().map((ms) => Math.max(0, ms - spec.delayMs + drawDelay())),
+      };
     },
     interimVerdict: (record) => interimVerdict(record, claims),
   };

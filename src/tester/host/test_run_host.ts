@@ -1,5 +1,6 @@
 /** Executes a test run with real processes, in real time. */
 
+import { EMPTY_FAULT_PLAN } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import type { TranscriptData } from "../history/run_history.ts";
@@ -26,6 +27,10 @@ export interface RunHooks {
   readonly createListener?:
     | ((toRunTime: (at: Millis) => Millis | null) => TranscriptListener)
     | undefined;
+  /** Receives everything that the nodes write to stderr. */
+  readonly onStderr?: ((node: number, bytes: Uint8Array) => void) | undefined;
+  /** Receives the history so far, if the run is stopped after it has started. */
+  readonly onStopped?: ((record: RunRecord) => void) | undefined;
   /** Called four times a second. */
   readonly onProgress?: ((phase: Phase, record: RunRecord) => void) | undefined;
 }
@@ -140,11 +145,18 @@ class TestRunHost {
       await Promise.all(this.#allProcesses.map((process) => process.close()));
     }
     this.#transcript.close(this.#now());
+    if (record === null) this.#hooks.onStopped?.(this.#partialRecord());
     return record && {
       record,
       transcript: this.#transcript.relativeTo(this.#testRun.loadStartedAt ?? 0),
       stderrExcerpt: this.#transcript.stderrExcerpt(record.nodeError?.node ?? null),
     };
+  }
+
+  /** Returns the history of a stopped run. Before the load phase, no fault has been injected. */
+  #partialRecord(): RunRecord {
+    const { record, loadStartedAt } = this.#testRun;
+    return loadStartedAt === null ? { ...record, plan: EMPTY_FAULT_PLAN } : record;
   }
 
   #now(): Millis {
@@ -162,7 +174,10 @@ class TestRunHost {
       for (const message of messages) this.#testRun.handleMessage(node, message, now);
       this.#step();
     },
-    onStderr: (node, bytes) => this.#transcript.addStderr(node, bytes, this.#now()),
+    onStderr: (node, bytes) => {
+      this.#hooks.onStderr?.(node, bytes);
+      this.#transcript.addStderr(node, bytes, this.#now());
+    },
     onNodeError: (nodeError: NodeError) => {
       this.#testRun.end(nodeError, this.#now());
       this.#finished.resolve();

@@ -86,5 +86,8 @@ export const MAX_NODES = 200;
 export const MAX_CLIENTS = 2000;
 export const MAX_REQUESTS = 1_000_000;
 
+/** The maximum number of runs in a test. */
+export const MAX_RUNS = 1_000_000;
+
 /** The maximum length of a node's output line, in characters. */
 export const MAX_LINE_LENGTH = 16 * 2 ** 20;

@@ -14,7 +14,7 @@ import type { FlightOutcome, Traffic } from "./run_record.ts";
 
 /** A one-way link between two nodes. */
 export interface Link {
-  /** The delay without faults. */
+  /** The delay without faults. It is read once for each message, and may vary. */
   readonly delayMs: Millis;
   /**
    * Returns a delay for each copy of the next message that will arrive. There are zero, one or two

@@ -45,6 +45,8 @@ export interface TestRunSettings extends WorkloadSettings {
   readonly timeoutMs: Millis;
   /** How long nodes may still differ after the faults have ended. */
   readonly settleMs: Millis;
+  /** How long nodes keep running after the faults have ended, even if they converge sooner. */
+  readonly minSettleMs?: Millis;
   /**
    * Whether requests without a reply count against the program. If so, the run waits for all
    * replies.
@@ -228,7 +230,7 @@ export class TestRun {
     const { expiredSetUp } = this.#nodes;
     if (expiredSetUp !== null) this.#failOnTimeout(expiredSetUp);
     if (this.#phase === "drain") this.#drain();
-    if (this.#phase === "settle" && this.#poller!.tick(this.#now)) this.end(null, hostNow);
+    if (this.#phase === "settle" && this.#poller?.tick(this.#now)) this.#endSettling();
   }
 
   /** Ends the run, normally or because of a node error. */
@@ -377,6 +379,14 @@ export class TestRun {
       });
     } else if (finalOperation === undefined) this.end(null, this.#hostNow);
     else this.#startSettling(finalOperation);
+  }
+
+  #endSettling(): void {
+    const endsAt = this.#healedAt + (this.#settings.minSettleMs ?? 0);
+    const end = () => this.end(null, this.#hostNow);
+    this.#poller = null;
+    if (this.#now < endsAt) this.#schedule.push(endsAt, end);
+    else end();
   }
 
   #startSettling(finalOperation: ClientOperation): void {

@@ -41,7 +41,7 @@ export interface TestRunStats {
   readonly lost: number;
   readonly cut: number;
   readonly duplicated: number;
-  /** For sets: how long after an element was acknowledged a read still missed it. */
+  /** For sets: how long after an element was acknowledged or first read another read still missed it. */
   readonly staleMs: Percentiles | null;
   /** For multicast: how long it took until all nodes had delivered a message. */
   readonly deliveredMs: Percentiles | null;
@@ -129,7 +129,7 @@ export function requestTable({ requests }: TestRunStats): [string[], string[][]]
 }
 
 /** If messages are at least this late, latencies reflect the machine more than the program. */
-const LATENESS_WARNING_MS = 20;
+export const LATENESS_WARNING_MS = 20;
 
 /** Describes the statistics that aren't in the request table, as sentences. */
 export function describeSummary(summary: TestRunStats, hitReplyLimit: boolean): string[] {
@@ -147,7 +147,7 @@ export function describeSummary(summary: TestRunStats, hitReplyLimit: boolean): 
     `Messages between nodes: ${formatCount(messages)}${perRequest}${
       faultCounts.length === 0 ? "" : `; ${faultCounts.join(", ")}`
     }.`,
-    staleMs !== null && `Stale reads after an acknowledgement: ${format(staleMs)}.`,
+    staleMs !== null && `Stable latency, until no read missed a value: ${format(staleMs)}.`,
     deliveredMs !== null && `Time until all nodes had delivered: ${format(deliveredMs)}.`,
     skipped > 0 && `Requests skipped because clients were still waiting: ${formatCount(skipped)}.`,
     hitReplyLimit && "Clients stopped early: their answers had reached 256 MiB.",

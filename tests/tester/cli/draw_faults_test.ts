@@ -126,13 +126,14 @@ Deno.test("Maelstrom's partitions have Jepsen's shapes, and can be written as op
   }
 });
 
-Deno.test("--cut-interval draws Maelstrom's partitions, and their options repeat the run", () => {
-  const test = draw("--faults cut --cut-interval 10s --time 2s", 1);
+Deno.test("--nemesis draws Maelstrom's partitions, and their options repeat the run", () => {
+  const test = draw("--nemesis partition --time 2s", 1);
   assert.equal(test.cuts[0]!.fromMs, 0);
-  assert.doesNotMatch(formatFlags(test).join(" "), /--faults|--cut-interval/);
+  assert.doesNotMatch(formatFlags(test).join(" "), /--nemesis/);
   assert.deepEqual(parse(formatFlags(test).join(" ")), test);
-  for (const faults of ["", " --faults cut,stop"]) {
-    assert.throws(() => checkTest(parse(`--cut-interval 1s${faults}`)), /needs --faults cut/);
-  }
-  assert.throws(() => checkTest(parse("--faults cut --cut-interval 1ms")), /at most 4000/);
+  assert.throws(() => checkTest(parse("--nemesis partition --faults stop")), /with --faults/);
+  assert.throws(
+    () => checkTest(parse("--nemesis partition --nemesis-interval 1ms")),
+    /needs at least 2ms/,
+  );
 });

@@ -333,7 +333,7 @@ const WRONG_USAGE: Readonly<Record<string, RegExp>> = {
   "echo": /COMMAND is missing/,
   "brodcast -- cat": /did you mean broadcast/,
   "echo -- no-such-program": /Command not found: no-such-program/,
-  "echo --node-count 3 -- cat": /unknown option "--node-count": write --peers/,
+  "echo --neighbors line -- cat": /unknown option "--neighbors": write --neighbours/,
   "broadcast --topology tree4 -- cat": /use --neighbours tree4/,
   "broadcast --topology nowhere -- cat": /--topology: No topology "nowhere"/,
   "echo --order fifo -- cat": /--order: applies only to multicast, not to echo/,

@@ -1,0 +1,174 @@
+/**
+ * Turns the options that only Maelstrom has into mpcomm's, and applies Maelstrom's defaults and
+ * rules if the command line has its form. The defaults are from `maelstrom.core` and `jepsen.cli`.
+ */
+
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { plural } from "../../base/plural.ts";
+import { nameList, quote } from "../../cli/quote.ts";
+import {
+  implies,
+  ISOLATION_LEVELS,
+  type IsolationLevel,
+} from "../../judge/checkers/isolation/levels.ts";
+import { readTextFile } from "../../os/files.ts";
+import { findCommand } from "../../os/find_command.ts";
+import { MAX_NODES, nodeName } from "../protocol/messages.ts";
+import { CONSISTENCY_MODELS, IGNORED_OPTIONS } from "./maelstrom_options.ts";
+import { optionName, type TestOptions } from "./test_options.ts";
+import { inapplicableFlags } from "./test_settings.ts";
+
+type Warn = (text: string) => void;
+
+const MAELSTROM_DEFAULTS = {
+  nodes: 5,
+  concurrency: { count: 1, isPerNode: true },
+  rate: 5,
+  timeMs: 60_000,
+} as const;
+
+/** The options that Maelstrom accepts with every workload, although only some use them. */
+const WORKLOAD_OPTIONS = {
+  neighbours: "--topology",
+  isolation: "--consistency-models",
+  keyCount: "--key-count",
+  maxTransactionSteps: "--max-txn-length",
+  writesPerKey: "--max-writes-per-key",
+} as const;
+
+const LOG_OPTIONS = {
+  logStderr: "--log-stderr",
+  logNetSend: "--log-net-send",
+  logNetRecv: "--log-net-recv",
+} as const;
+
+const MAX_NODES_FILE_BYTES = 2 ** 16;
+
+/**
+ * Returns the options with Maelstrom's replaced, and warns about each one that has no effect.
+ *
+ * @throws {UsageError} If two options conflict.
+ */
+export async function applyMaelstromOptions(
+  options: TestOptions,
+  warn: Warn,
+): Promise<TestOptions> {
+  const { bin, testCount, models, ignored, workloadOption } = options;
+  for (const [name, reason] of Object.entries(IGNORED_OPTIONS)) {
+    if (ignored[name]) warn(`${name} has no effect: ${reason}`);
+  }
+  for (const [field, name] of Object.entries(LOG_OPTIONS)) {
+    if (options.grade === undefined || !options[field as keyof typeof LOG_OPTIONS]) continue;
+    warn(`${name} has no effect with --grade: use --out or --report`);
+  }
+  if (testCount !== undefined && options.runs !== undefined) {
+    throw new UsageError("--test-count: can't be used with --runs");
+  }
+  if (models !== undefined && options.isolation !== undefined) {
+    throw new UsageError("--consistency-models: can't be used with --isolation");
+  }
+  const isolation = models && chooseIsolation(models);
+  const translated: TestOptions = {
+    ...options,
+    command: bin === undefined ? options.command : [await findBin(bin, warn), ...options.command],
+    nodes: await countNodes(options, warn),
+    runs: testCount ?? options.runs,
+    noShrink: options.noShrink || testCount !== undefined,
+    isolation: isolation ?? options.isolation,
+  };
+  const isMaelstromForm = bin !== undefined || workloadOption !== undefined;
+  const result = isMaelstromForm ? withDefaults(withoutUnused(translated, warn)) : translated;
+  const unchecked = models?.filter((model) => result.isolation && !covers(result.isolation, model));
+  if (unchecked?.length) {
+    warn(`--consistency-models: only ${isolation} is checked, not ${nameList(unchecked)}`);
+  }
+  return result;
+}
+
+function withDefaults(options: TestOptions): TestOptions {
+  const { nodes, clients, concurrency, rate, timeMs, rules } = options;
+  return {
+    ...options,
+    nodes: nodes ?? MAELSTROM_DEFAULTS.nodes,
+    concurrency: clients === undefined ? concurrency ?? MAELSTROM_DEFAULTS.concurrency : concurrency,
+    rate: rate ?? MAELSTROM_DEFAULTS.rate,
+    timeMs: timeMs ?? MAELSTROM_DEFAULTS.timeMs,
+    rules: rules ?? "maelstrom",
+  };
+}
+
+/** Removes Maelstrom's options that the workload doesn't use. mpcomm's own remain errors. */
+function withoutUnused(options: TestOptions, warn: Warn): TestOptions {
+  const { workload, models } = options;
+  const unusedFields = inapplicableFlags(options, workload!)
+    .filter((field): field is keyof typeof WORKLOAD_OPTIONS => field in WORKLOAD_OPTIONS);
+  for (const field of unusedFields) {
+    const isOwnName = field === "isolation" && models === undefined;
+    warn(`${isOwnName ? optionName(field) : WORKLOAD_OPTIONS[field]} has no effect in ${workload}`);
+  }
+  return { ...options, ...Object.fromEntries(unusedFields.map((field) => [field, undefined])) };
+}
+
+/** Maelstrom takes `--bin` for a path, even without a slash. The search path is a fallback. */
+async function findBin(bin: string, warn: Warn): Promise<string> {
+  if (bin.includes("/")) return bin;
+  if (await Deno.lstat(bin).then(() => true, () => false)) return `./${bin}`;
+  const path = await findCommand(bin).catch(() => null);
+  if (path !== null) warn(`--bin: there is no file ${quote(bin)} here, so ${path} is used`);
+  return bin;
+}
+
+/** Returns the number of nodes. `--node`, `--nodes` and `--nodes-file` add up, as in Jepsen. */
+async function countNodes(
+  { nodes, nodeNames, nodesFile }: TestOptions,
+  warn: Warn,
+): Promise<number | undefined> {
+  if (nodeNames.length === 0 && nodesFile === undefined) return nodes;
+  if (nodes !== undefined) {
+    warn("--node, --nodes and --nodes-file have no effect with --node-count");
+    return nodes;
+  }
+  const names = [...nodeNames, ...nodesFile === undefined ? [] : await readNames(nodesFile)];
+  const count = names.length;
+  if (count > MAX_NODES) throw new UsageError(`--nodes: at most ${MAX_NODES} nodes, got ${count}`);
+  if (new Set(names).size < count) throw new UsageError("--nodes: a node is named twice");
+  if (names.some((name, node) => name !== nodeName(node))) {
+    const range = count === 1 ? "n0" : `n0 to ${nodeName(count - 1)}`;
+    warn(`--nodes: the names have no effect: running ${plural(count, "node")}, named ${range}`);
+  }
+  return count;
+}
+
+async function readNames(file: string): Promise<string[]> {
+  const text = await readTextFile(file, MAX_NODES_FILE_BYTES)
+    .catch((error) => Promise.reject(inputError(error, "--nodes-file")));
+  const lines = text.split(/\r\n|\n|\r/).map((line) => line.trim());
+  const invalidLine = lines.findIndex((line) => !/^[\p{L}\p{N}._:-]*$/u.test(line));
+  if (invalidLine >= 0) {
+    throw new UsageError(
+      `--nodes-file: ${file}:${invalidLine + 1}: expected one name per line, got ${
+        quote(lines[invalidLine]!)
+      }`,
+    );
+  }
+  const names = lines.filter(Boolean);
+  if (names.length === 0) throw new UsageError(`--nodes-file: ${file} lists no nodes`);
+  return names;
+}
+
+/** Returns the strongest isolation level that one of the models implies. */
+function chooseIsolation(models: readonly string[]): IsolationLevel {
+  const levels = models.map((model) => lookUpModel(model).level);
+  return ISOLATION_LEVELS.findLast((level) => levels.includes(level))!;
+}
+
+/** Whether a run that has an isolation level also satisfies a model. */
+function covers(isolation: IsolationLevel, model: string): boolean {
+  const { level, isExact } = lookUpModel(model);
+  return isolation === "strict-serializable" || isExact && implies(isolation, level);
+}
+
+function lookUpModel(model: string): (typeof CONSISTENCY_MODELS)[string] {
+  const level = ISOLATION_LEVELS.find((level) => level === model);
+  return level === undefined ? CONSISTENCY_MODELS[model]! : { level, isExact: true };
+}

@@ -1,0 +1,113 @@
+/**
+ * The options of `mpcomm test` that exist only so that Maelstrom's command lines run. Those that
+ * define a test, such as `--nemesis`, are in test_options.ts.
+ */
+
+import { object } from "@optique/core/constructs";
+import { text } from "@optique/core/message";
+import { map, multiple, optional } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
+import type { OptionName } from "@optique/core/usage";
+import { maybe, toggle } from "../../cli/options.ts";
+import { keywordList, name, word } from "../../cli/values/keywords.ts";
+import { wholeNumber } from "../../cli/values/numbers.ts";
+import { file } from "../../cli/values/path.ts";
+import { anyText } from "../../cli/values/value_parser.ts";
+import { ISOLATION_LEVELS, type IsolationLevel } from "../../judge/checkers/isolation/levels.ts";
+import { MAX_RUNS, WORKLOADS } from "../protocol/messages.ts";
+
+const NO_SSH = "the nodes run on this machine";
+
+/** Jepsen's options that mean nothing here, each with the reason. */
+export const IGNORED_OPTIONS: Readonly<Record<string, string>> = {
+  "--username": NO_SSH,
+  "--password": NO_SSH,
+  "--ssh-private-key": NO_SSH,
+  "--strict-host-key-checking": NO_SSH,
+  "--no-ssh": NO_SSH,
+  "--leave-db-running": "the nodes are always stopped; --out keeps their logs",
+  "--logging-json": "for JSON output, use --json",
+};
+
+const IGNORED_WITH_VALUE = ["--username", "--password", "--ssh-private-key"];
+
+const same = (level: IsolationLevel) => ({ level, isExact: true });
+const above = (level: IsolationLevel) => ({ level, isExact: false });
+
+/**
+ * Elle's other consistency models (`elle.consistency-model`), each with the strongest isolation
+ * level that it implies.
+ */
+export const CONSISTENCY_MODELS: Readonly<
+  Record<string, { readonly level: IsolationLevel; readonly isExact: boolean }>
+> = {
+  "PL-1": same("read-uncommitted"),
+  "PL-2": same("read-committed"),
+  "PL-SI": same("snapshot-isolation"),
+  "PL-3": same("serializable"),
+  "conflict-serializable": same("serializable"),
+  "PL-SS": same("strict-serializable"),
+  "strong-serializable": same("strict-serializable"),
+  "strong-read-uncommitted": above("read-uncommitted"),
+  "strong-session-read-uncommitted": above("read-uncommitted"),
+  "causal-cerone": above("read-committed"),
+  "consistent-view": above("read-committed"),
+  "cursor-stability": above("read-committed"),
+  "forward-consistent-view": above("read-committed"),
+  "monotonic-atomic-view": above("read-committed"),
+  "monotonic-snapshot-read": above("read-committed"),
+  "monotonic-view": above("read-committed"),
+  "parallel-snapshot-isolation": above("read-committed"),
+  "prefix": above("read-committed"),
+  "read-atomic": above("read-committed"),
+  "repeatable-read": above("read-committed"),
+  "strong-read-committed": above("read-committed"),
+  "strong-session-read-committed": above("read-committed"),
+  "update-atomic": above("read-committed"),
+  "update-serializable": above("read-committed"),
+  "strong-session-snapshot-isolation": above("snapshot-isolation"),
+  "strong-snapshot-isolation": above("snapshot-isolation"),
+  "strong-session-serializable": above("serializable"),
+};
+
+function modelListParser() {
+  const keywords = [...new Set([...ISOLATION_LEVELS, ...Object.keys(CONSISTENCY_MODELS)])];
+  const parser = keywordList({ metavar: "MODEL", noun: "consistency model", keywords });
+  return { ...parser, parse: (list: string) => parser.parse(list.replace(/\s*,\s*/g, ",")) };
+}
+
+/** Declares an option that is accepted but not documented. Its value is whether it was given. */
+function ignoredOption(name: OptionName) {
+  return IGNORED_WITH_VALUE.includes(name)
+    ? map(optional(option(name, anyText("TEXT"), { hidden: true })), (value) => value !== undefined)
+    : option(name, { hidden: true });
+}
+
+export const maelstromOptions = object("Maelstrom's form", {
+  workloadOption: optional(
+    option("-w", "--workload", word({ metavar: "WORKLOAD", noun: "workload", keywords: WORKLOADS }), {
+      description: [text(
+        "The workload (default: lin-kv). This option or --bin selects Maelstrom's rules and " +
+          "defaults: 5 nodes with a client each, and 5 requests a second for 60s. Then --topology " +
+          "also means --neighbours, --nodes takes names, and --availability takes 0.9",
+      )],
+    }),
+  ),
+  bin: maybe("--bin", file(), "The program. All words that aren't options are its arguments"),
+  nodeNames: multiple(option("-n", "--node", name(), { hidden: true })),
+  nodesFile: optional(option("--nodes-file", file(), { hidden: true })),
+  testCount: maybe(
+    "--test-count",
+    wholeNumber("K", { min: 1, max: MAX_RUNS }),
+    "The same as --runs with --no-shrink",
+  ),
+  models: maybe("--consistency-models", modelListParser(), "Like --isolation, with Elle's names"),
+  logStderr: toggle(["--log-stderr"], "Print each line of the nodes' stderr"),
+  logNetSend: toggle(["--log-net-send"], "Print each message that is sent"),
+  logNetRecv: toggle(["--log-net-recv"], "Print each message that arrives"),
+  ignored: object(
+    Object.fromEntries(
+      Object.keys(IGNORED_OPTIONS).map((name) => [name, ignoredOption(name as OptionName)]),
+    ),
+  ),
+});

@@ -1,0 +1,186 @@
+/**
+ * The folder of `mpcomm test --out`, which keeps each run's history, verdict and logs.
+ *
+ * A marker file shows that files with our names are from an earlier test, which may be replaced.
+ * The marker is locked during a test, so that two tests never mix their files.
+ */
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { describeFileError, writeChunks } from "../../os/files.ts";
+import { makeOutputFolder } from "../../report/cli/write_report.ts";
+import { formatHistory } from "../host/jepsen_history.ts";
+import { MAX_LOG_BYTES, NodeLogs } from "../host/node_logs.ts";
+import type { RunRecord } from "../host/test_run_host.ts";
+import type { CheckedRun, RunKeeper } from "./checked_run.ts";
+import { printWarning, testCommandLine, testRunEvent } from "./test_output.ts";
+import { resolveTestSize, type SeededTest } from "./test_settings.ts";
+
+const MARKER_FILE = ".mpcomm-test";
+const HISTORY_FILE = "history.edn";
+const VERDICT_FILE = "verdict.json";
+const LOG_FOLDER = "node-logs";
+
+const RUN_FILES = [HISTORY_FILE, VERDICT_FILE];
+const LOG_FILE_PATTERN = /^n\d+\.log$/;
+const SEED_FOLDER_PATTERN = /^seed-\d+$/;
+
+/**
+ * Locks a folder's marker, and creates it if necessary.
+ *
+ * @throws {UsageError} If the folder is in use, or has foreign files in the way.
+ */
+function lockMarker(folder: string): Deno.FsFile {
+  const markerPath = join(folder, MARKER_FILE);
+  const isOurs = existsSync(markerPath);
+  const obstacle = [...Deno.readDirSync(folder)].find(({ name, isFile, isDirectory }) =>
+    RUN_FILES.includes(name) ? !(isOurs && isFile) : isRunFolder(name) && !(isOurs && isDirectory)
+  );
+  if (obstacle !== undefined) {
+    throw new UsageError(
+      `--out: ${join(folder, obstacle.name)} already exists and is not from mpcomm test, so it ` +
+        "won't be overwritten",
+    );
+  }
+  const marker = Deno.openSync(markerPath, { write: true, create: true });
+  if (marker.tryLockSync(true)) return marker;
+  marker.close();
+  throw new UsageError(`--out: another test is writing to ${folder}`);
+}
+
+function isRunFolder(name: string): boolean {
+  return name === LOG_FOLDER || SEED_FOLDER_PATTERN.test(name);
+}
+
+/** Calls `prepare`, and reports a file error as a problem with the option. */
+function preparing<T>(folder: string, prepare: () => T): T {
+  try {
+    return prepare();
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    throw inputError(error, "--out", `Cannot write to ${folder}: ${describeFileError(error)}`);
+  }
+}
+
+/** Removes the files that a test writes, and the subfolders that this leaves empty. */
+function removeRunFiles(folder: string, isLogFolder = false): void {
+  for (const { name, isFile, isDirectory } of [...Deno.readDirSync(folder)]) {
+    const path = join(folder, name);
+    if (isFile && (isLogFolder ? LOG_FILE_PATTERN.test(name) : RUN_FILES.includes(name))) {
+      Deno.removeSync(path);
+    } else if (isDirectory && isRunFolder(name)) {
+      removeRunFiles(path, name === LOG_FOLDER);
+      if ([...Deno.readDirSync(path)].length === 0) Deno.removeSync(path);
+    }
+  }
+}
+
+/** Writes runs to a folder. A failure to write is reported, and doesn't end the run. */
+export class OutFolder implements Disposable {
+  #hasFailed = false;
+  #hasRuns = false;
+  readonly #folder: string;
+  readonly #marker: Deno.FsFile;
+  readonly #terminal: Terminal;
+
+  /**
+   * Creates and locks the folder.
+   *
+   * @throws {UsageError} If the folder isn't writable, is in use, or has foreign files in the way.
+   */
+  static async open(folder: string, terminal: Terminal): Promise<OutFolder> {
+    await makeOutputFolder(folder, "--out", terminal);
+    return new OutFolder(folder, preparing(folder, () => lockMarker(folder)), terminal);
+  }
+
+  private constructor(folder: string, marker: Deno.FsFile, terminal: Terminal) {
+    this.#folder = folder;
+    this.#marker = marker;
+    this.#terminal = terminal;
+  }
+
+  /** Whether a file couldn't be written. */
+  get hasFailed(): boolean {
+    return this.#hasFailed;
+  }
+
+  /** Removes the files of an earlier test. */
+  clear(): void {
+    preparing(this.#folder, () => removeRunFiles(this.#folder));
+  }
+
+  /** Prints the folder's path, if it has all that it should. */
+  announce(): void {
+    if (this.#hasFailed || !this.#hasRuns) return;
+    this.#terminal.event({ event: "out", folder: this.#folder });
+    this.#terminal.print(`History and logs: ${this.#folder}`);
+  }
+
+  /** Unlocks the folder. The marker stays only with the files that it vouches for. */
+  [Symbol.dispose](): void {
+    try {
+      const names = [...Deno.readDirSync(this.#folder)].map(({ name }) => name);
+      if (!names.some((name) => RUN_FILES.includes(name) || isRunFolder(name))) {
+        Deno.removeSync(join(this.#folder, MARKER_FILE));
+      }
+    } catch {
+      // The folder was removed during the test.
+    }
+    this.#marker.close();
+  }
+
+  /** Starts to keep a run. One of several runs gets a subfolder. */
+  keep(test: SeededTest, isOneOfSeveral: boolean): RunKeeper {
+    const folder = isOneOfSeveral ? join(this.#folder, `seed-${test.seed}`) : this.#folder;
+    this.#hasRuns = true;
+    const logs = new NodeLogs(join(folder, LOG_FOLDER), resolveTestSize(test).nodes, {
+      onTruncated: (path) =>
+        printWarning(`--out: ${path} has only the first ${MAX_LOG_BYTES / 2 ** 20} MiB`, this.#terminal),
+      onError: (error) => this.#fail(error.message),
+    });
+    return {
+      addStderr: (node, bytes) => logs.append(node, bytes),
+      save: (record, run) => this.#save(folder, test, record, run),
+      [Symbol.dispose]: () => logs[Symbol.dispose](),
+    };
+  }
+
+  async #save(
+    folder: string,
+    test: SeededTest,
+    record: RunRecord,
+    run: CheckedRun | null,
+  ): Promise<void> {
+    const event = run === null ? stoppedRunEvent(test) : testRunEvent(run);
+    await this.#write(join(folder, HISTORY_FILE), formatHistory(record, test.workload));
+    await this.#write(join(folder, VERDICT_FILE), [`${JSON.stringify(event)}\n`]);
+  }
+
+  async #write(path: string, chunks: Iterable<string>): Promise<void> {
+    try {
+      await writeChunks(path, chunks);
+    } catch (error) {
+      // A history without its end could get a different verdict.
+      await Deno.remove(path).catch(() => {});
+      this.#fail(`Cannot write ${path}: ${describeFileError(error)}`);
+    }
+  }
+
+  #fail(message: string): void {
+    if (!this.#hasFailed) this.#terminal.error(`--out: ${message}`);
+    this.#hasFailed = true;
+  }
+}
+
+function stoppedRunEvent(test: SeededTest): Readonly<Record<string, unknown>> {
+  return {
+    event: "trial",
+    workload: test.workload,
+    seed: test.seed,
+    verdict: "inconclusive",
+    sentence: "the run was stopped before its end, and wasn't checked",
+    command: testCommandLine(test),
+  };
+}

@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { checkLimits } from "../../../src/tester/checkers/limits.ts";
+import { computeStaleTimes, SET_SCHEMAS } from "../../../src/tester/checkers/sets.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
+import { Script } from "../checkers/scripted.ts";
+import { LONG_TIMEOUT, PYTHON, pythonTest, test } from "./python.ts";
+
+const LIMITS = { maxMsgsPerOp: 30, maxMedianLatencyMs: 400, maxLatencyMs: 600 };
+
+function verdict(costs, echo = "a"): string {
+  const script = new Script().ask(0, { type: "echo", echo: "a" }, { echo });
+  const allCosts = {
+    msgsPerOp: 30,
+    latencyMs: { p50: 400, max: 600 },
+    latencyErrorMs: 0,
+    ...costs,
+  };
+  const { verdict, reason } = checkLimits(script.check("echo"), script.record, LIMITS, allCosts);
+  return `${verdict} ${reason?.property ?? ""}`.trim();
+}
+
+Deno.test("each limit fails a run that exceeds it", () => {
+  assert.equal(verdict({}), "right");
+  assert.equal(verdict({ msgsPerOp: 30.1 }), "wrong msgs-per-op");
+  assert.equal(verdict({ latencyMs: { p50: 401, max: 600 } }), "wrong median-latency");
+  assert.equal(verdict({ latencyMs: { p50: 0, max: 601 } }), "wrong max-latency");
+  assert.equal(verdict({ msgsPerOp: 99 }, "b"), "wrong echo");
+});
+
+Deno.test("a limit is inconclusive without a measurement, or if a busy machine explains it", () => {
+  assert.equal(verdict({ latencyMs: null }), "inconclusive median-latency");
+  const busy = (max) => verdict({ latencyMs: { p50: 0, max }, latencyErrorMs: 200 });
+  assert.deepEqual([busy(700), busy(900)], ["inconclusive max-latency", "wrong max-latency"]);
+});
+
+Deno.test("delaying the acknowledgement doesn't hide a value's stable latency", () => {
+  const read = { type: "read" };
+  const { record } = new Script().ask(0, { type: "add", element: 1 }, {}, { answeredAt: 100 })
+    .ask(0, read, { value: [1] }).ask(1, read, { value: [] }).ask(1, read, { value: [1] });
+  assert.deepEqual(computeStaleTimes(record, SET_SCHEMAS["g-set"]), [5]);
+});
+
+/** Sends each value to the other node, and a heartbeat every 20 ms. */
+const CHATTY = `
+import json, os, sys, threading, time
+values = []
+def send(dest, **body):
+    os.write(1, (json.dumps({"src": me, "dest": dest, "body": body}) + "\\n").encode())
+def beat():
+    while True:
+        time.sleep(0.02)
+        send(other, type="beat")
+for line in sys.stdin:
+    request = json.loads(line)
+    body = request["body"]
+    if body["type"] == "init":
+        me = body["node_id"]
+        other = "n1" if me == "n0" else "n0"
+        threading.Thread(target=beat, daemon=True).start()
+    if "element" in body: values.append(body["element"])
+    if body["type"] == "add": send(other, type="copy", element=body["element"])
+    if "msg_id" in body:
+        result = {"value": values} if body["type"] == "read" else {}
+        send(request["src"], type=body["type"] + "_ok", in_reply_to=body["msg_id"], **result)`;
+
+pythonTest("limits decide the verdict, and appear in JSON and in the report", async () => {
+  using folder = new TemporaryFolder();
+  const { code, events, verdict } = await test(
+    `g-set --peers 2 --time 500ms --latency 100 --settle 3s --seed 1 --runs 1 ${LONG_TIMEOUT} ` +
+      `--max-msgs-per-op 0.4 --max-latency 10m --report ${folder}/r.html`,
+    ...PYTHON,
+    "-c",
+    CHATTY,
+  );
+  assert.deepEqual([code, verdict.property, verdict.smallest], [3, "msgs-per-op", null]);
+  // The messages are counted until the settling time is over, although the nodes agree sooner.
+  assert.ok(verdict.witness.atMs >= 3500, `${verdict.witness.atMs}`);
+  const { limits, messages, requests, staleMs } = events.find(({ event }) => event === "trial");
+  const operations = requests[0].asked + requests[1].asked + 4;
+  assert.deepEqual(limits, [
+    { property: "msgs-per-op", limit: 0.4, measured: Number((messages / operations).toFixed(3)) },
+    { property: "max-latency", limit: 600_000, measured: staleMs.max },
+  ]);
+  assert.match(Deno.readTextFileSync(`${folder}/r.html`), /but the limit is 0\.4/);
+});
