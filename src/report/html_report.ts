@@ -58,6 +58,18 @@ export function renderLiveHtml(): string {
   });
 }
 
+/** Renders a page without scripts, in the style of a report. `style` and `body` aren't escaped. */
+export function renderStaticHtml(title: string, style: string, body: string): string {
+  return [
+    renderHead(`${title} - mpcomm`, [], `${PAGE_STYLE}${style}`),
+    "<body>",
+    body,
+    "</body>",
+    "</html>",
+    "",
+  ].join("\n");
+}
+
 interface DocumentOptions {
   readonly title: string;
   /** Data for the page's script: JSON text, keyed by the ID of the element that holds it. */
@@ -73,24 +85,12 @@ interface DocumentOptions {
  * content security policy allows only the page's own script to run.
  */
 function renderDocument({ title, data, noscript, mayConnect }: DocumentOptions): string {
-  // The policy in `HTML_PREFIX` forbids loading anything. These directives complete the policy with
-  // the exceptions.
-  const policy = [
+  const permissions = [
     `script-src 'sha256-${createHash("sha256").update(PAGE_SCRIPT).digest("base64")}'`,
-    "style-src 'unsafe-inline'",
-    "img-src data:",
     ...(mayConnect ? ["connect-src 'self'"] : []),
-    "base-uri 'none'",
-    "form-action 'none'",
-  ].join("; ");
+  ];
   return [
-    `${HTML_PREFIX}${policy}">`,
-    '<meta name="viewport" content="width=device-width, initial-scale=1">',
-    '<meta name="color-scheme" content="light dark">',
-    '<link rel="icon" href="data:,">',
-    `<title>${escapeHtml(title)}</title>`,
-    `<style>${PAGE_STYLE}</style>`,
-    "</head>",
+    renderHead(title, permissions, PAGE_STYLE),
     "<body>",
     '<div id="page"></div>',
     `<noscript>${noscript}</noscript>`,
@@ -104,7 +104,30 @@ function renderDocument({ title, data, noscript, mayConnect }: DocumentOptions):
   ].join("\n");
 }
 
-function escapeHtml(text: string): string {
+/**
+ * Renders the document up to the end of its head. The policy in `HTML_PREFIX` forbids loading
+ * anything, and `permissions` are the page's own exceptions.
+ */
+function renderHead(title: string, permissions: readonly string[], style: string): string {
+  const policy = [
+    ...permissions,
+    "style-src 'unsafe-inline'",
+    "img-src data:",
+    "base-uri 'none'",
+    "form-action 'none'",
+  ].join("; ");
+  return [
+    `${HTML_PREFIX}${policy}">`,
+    '<meta name="viewport" content="width=device-width, initial-scale=1">',
+    '<meta name="color-scheme" content="light dark">',
+    '<link rel="icon" href="data:,">',
+    `<title>${escapeHtml(title)}</title>`,
+    `<style>${style}</style>`,
+    "</head>",
+  ].join("\n");
+}
+
+export function escapeHtml(text: string): string {
   return text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 }
 

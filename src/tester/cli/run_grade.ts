@@ -1,36 +1,45 @@
 /**
  * Runs `mpcomm test --grade`: tests all programs in a roster, and prints a table of the verdicts.
+ * With `--report`, it also writes the reports, their index page and a CSV file.
  *
  * Each test runs in a separate `mpcomm test` process, so a program that floods its network doesn't
  * delay the others.
  */
 
 import { rm } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
+import { truncate } from "../../base/json_text.ts";
 import { plural } from "../../base/plural.ts";
 import { propertyTitle } from "../../base/property_title.ts";
-import { formatTable } from "../../text/table.ts";
 import { EXIT_FAILURE, inputError } from "../../cli/exit_codes.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import { LAB_VARIABLE } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkTopologyRereadable } from "../../cli/topology_file.ts";
+import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../net/emulation/topologies.ts";
-import { describeFileError } from "../../os/files.ts";
+import { describeFileError, makeTemporaryFolder } from "../../os/files.ts";
 import { spawnSelf } from "../../os/self_command.ts";
+import { commandLine, optionArgs } from "../../os/shell_quote.ts";
 import { isTransient } from "../../os/transient_error.ts";
 import { checkOutputFile, makeOutputFolder } from "../../report/cli/write_report.ts";
+import { formatTable } from "../../text/table.ts";
 import type { Verdict } from "../checkers/check_run.ts";
+import { type ClassResults, countVerdicts, type TestResult } from "../report/class_results.ts";
 import { findInParallel } from "./checked_run.ts";
 import { loadRoster, type Submission } from "./roster.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
-import { testArgs, type TestOptions } from "./test_options.ts";
+import { formatFlags, testArgs, type TestOptions } from "./test_options.ts";
 import { styleVerdict } from "./test_output.ts";
+import { STUDENT_VARIABLE } from "./test_report.ts";
 import { loadTestTopology } from "./test_settings.ts";
 
 /** The default time limit for one program with one workload. */
 const DEFAULT_MAX_TIME_MS = 600_000;
+
+/** A longer name is truncated in the title of a report. */
+const MAX_TITLE_NAME_LENGTH = 200;
 
 /** The result of a submission: the relevant fields of its `verdict` event. */
 interface Grade {
@@ -65,9 +74,15 @@ export async function runGrade(
     if (topology !== undefined) await checkTopologyRereadable(topology);
     await loadTestTopology({ topology }, warn);
   }
+  // Every test needs a temporary folder. Without one, fail before the old results are removed.
+  await Deno.remove(makeTemporaryFolder());
   if (options.report !== undefined) await makeOutputFolder(options.report, "--report", terminal);
   const reportPaths = assignReportPaths(submissions, options.report);
   for (const reportPath of reportPaths.values()) await checkOutputFile(reportPath);
+  const classFiles = options.report === undefined
+    ? null
+    : new (await import("./class_files.ts")).ClassFiles(options.report, file, terminal);
+  await classFiles?.clear();
   using signals = catchSignals({ terminal });
   terminal.print(
     `Grading ${plural(submissions.length, "test")}, ${jobs} at a time, all from seed ${seed}.`,
@@ -84,7 +99,12 @@ export async function runGrade(
     showProgress();
     return null;
   });
-  terminal.result(formatGrades(submissions, grades, terminal));
+  const results = collectResults(submissions, grades);
+  terminal.result(formatResults(results, terminal));
+  // If no test could even start, the machine is at fault: write nothing, and keep the old reports.
+  if (!grades.values().some(({ seed, verdict }) => seed !== null || verdict !== "inconclusive")) {
+    return signals.exitCode(EXIT_FAILURE);
+  }
   await removeStaleReports(reportPaths, grades);
   const missingReports = [...reportPaths].filter(([submission]) =>
     isReportMissing(grades.get(submission))
@@ -93,21 +113,37 @@ export async function runGrade(
     terminal.error(`--report: Cannot write ${reportPath}`);
   }
   if (missingReports.length > 0) return signals.exitCode(EXIT_FAILURE);
-  if (options.report !== undefined) terminal.print(`Reports: ${options.report}`);
+  if (classFiles === null) {
+    terminal.print(
+      "\nFor a report on each test, an index page and a CSV file, add --report FOLDER.",
+    );
+  } else {
+    terminal.print(`Reports: ${options.report}`);
+    const command = gradingCommandLine(file, { ...options, seed });
+    await classFiles.write(results, { version: BUILD_DESCRIPTION, command });
+  }
   const verdicts = new Set(grades.values().map(({ verdict }) => verdict));
   const worst = (["wrong", "inconclusive"] as const).find((verdict) => verdicts.has(verdict));
   return signals.exitCode(EXIT_CODES[worst ?? "right"]);
 }
 
-/**
- * Removes old reports that this grading didn't overwrite, because they would contradict the table.
- * If no test could even start, all reports are kept.
- */
+/** Returns the command line that grades a class again, with the same seeds. */
+function gradingCommandLine(file: string, options: TestOptions): string {
+  const { workload, report } = options;
+  return commandLine([
+    "mpcomm",
+    "test",
+    ...workload === undefined ? [] : [workload],
+    ...optionArgs({ "--grade": file, "--report": report }),
+    ...formatFlags(options),
+  ]);
+}
+
+/** Removes old reports that this grading didn't overwrite: they would contradict the table. */
 async function removeStaleReports(
   reportPaths: ReadonlyMap<Submission, string>,
   grades: ReadonlyMap<Submission, Grade>,
 ): Promise<void> {
-  if (!grades.values().some(({ runs, verdict }) => runs > 0 || verdict !== "inconclusive")) return;
   for (const [submission, reportPath] of reportPaths) {
     if (grades.get(submission)?.report !== reportPath) await rm(reportPath, { force: true });
   }
@@ -128,15 +164,17 @@ function assignReportPaths(
     folder === undefined ? [] : submissions.map((submission) => {
       const name = [...submission.name.replace(/[^\p{L}\p{N}]+/gu, "_")].slice(0, 50).join("");
       const stem = `${name}-${submission.test.workload}`;
-      const count = (counts.get(stem.toLowerCase()) ?? 0) + 1;
-      counts.set(stem.toLowerCase(), count);
+      // Going through upper case also equates letters such as ß and ss, or σ and ς.
+      const foldedStem = stem.toLowerCase().toUpperCase().normalize();
+      const count = (counts.get(foldedStem) ?? 0) + 1;
+      counts.set(foldedStem, count);
       return [submission, join(folder, `${stem}${count === 1 ? "" : `-${count}`}.html`)];
     }),
   );
 }
 
 async function gradeSubmission(
-  { test, folder }: Submission,
+  { name, test, folder }: Submission,
   reportPath: string | null,
   stop: AbortSignal,
 ): Promise<Grade> {
@@ -177,8 +215,11 @@ async function gradeSubmission(
   const child = spawnSelf(args, {
     cwd: folder,
     signal: stop,
-    // Like a process started by `mpcomm lab`, the child exits whenever this process exits.
-    ownEnv: { [LAB_VARIABLE]: "1" },
+    ownEnv: {
+      // Like a process started by `mpcomm lab`, the child exits whenever this process exits.
+      [LAB_VARIABLE]: "1",
+      [STUDENT_VARIABLE]: truncate(escapeControls(name), MAX_TITLE_NAME_LENGTH).toWellFormed(),
+    },
     stdin: "piped",
     stdout: "piped",
     stderr: "piped",
@@ -219,45 +260,58 @@ async function gradeSubmission(
   };
 }
 
-/** Formats the table, followed by the reason for each verdict other than "right". */
-function formatGrades(
+function collectResults(
   submissions: readonly Submission[],
   grades: ReadonlyMap<Submission, Grade>,
-  terminal: Terminal,
-): string {
-  const columns = [...new Set(submissions.map(({ column }) => column))];
-  const rows = [...Map.groupBy(submissions, ({ name }) => name)].map(
-    ([name, studentSubmissions]) => {
-      const verdicts = new Map(
-        studentSubmissions.map((
-          submission,
-        ) => [submission.column, grades.get(submission)?.verdict]),
-      );
-      const passedCount = [...verdicts.values()].filter((verdict) => verdict === "right").length;
-      const cells = columns.map((column) => {
-        const verdict = verdicts.get(column);
-        if (verdict !== undefined) return styleVerdict(verdict, terminal);
-        return verdicts.has(column) ? "not graded" : "-";
-      });
-      return [escapeControls(name), ...cells, `${passedCount} of ${studentSubmissions.length}`];
-    },
-  );
+): ClassResults {
+  return {
+    columns: [...new Set(submissions.map(({ column }) => column))],
+    students: [...Map.groupBy(submissions, ({ name }) => name)].map(([name, ownSubmissions]) => ({
+      name,
+      results: new Map(ownSubmissions.map((each) => [each.column, toResult(grades.get(each))])),
+    })),
+  };
+}
+
+function toResult(grade: Grade | undefined): TestResult {
+  if (grade === undefined) return { verdict: "not graded", reason: null, page: null };
+  const { verdict, report } = grade;
+  return {
+    verdict,
+    reason: verdict === "right" ? null : describeReason(grade),
+    page: report && basename(report),
+  };
+}
+
+function describeReason({ verdict, property, sentence, stderr }: Grade): string {
+  const prefix = verdict === "wrong" && property && property !== "protocol"
+    ? `${propertyTitle(property)} was violated: `
+    : "";
+  const stderrNote = property === "protocol" && stderr.length > 0
+    ? ` Last line of its stderr: ${stderr.at(-1)}`
+    : "";
+  return escapeControls(`${prefix}${sentence}.${stderrNote}`);
+}
+
+/** Formats the table, followed by the reason for each verdict other than "right". */
+function formatResults({ columns, students }: ClassResults, terminal: Terminal): string {
+  const rows = students.map((student) => {
+    const cells = columns.map((column) => {
+      const verdict = student.results.get(column)?.verdict;
+      if (verdict === undefined) return "-";
+      return verdict === "not graded" ? verdict : styleVerdict(verdict, terminal);
+    });
+    const score = `${countVerdicts(student, "right")} of ${student.results.size}`;
+    return [escapeControls(student.name), ...cells, score];
+  });
   const table = formatTable(["name", ...columns.map(escapeControls), "right"], rows, {
     styleHeader: terminal.bold,
     maxWidth: terminal.tableWidth,
   });
-  const reasons = submissions.flatMap((submission) => {
-    const { verdict = "right", property, sentence, stderr = [] } = grades.get(submission) ?? {};
-    if (verdict === "right") return [];
-    const prefix = verdict === "wrong" && property && property !== "protocol"
-      ? `${propertyTitle(property)} was violated: `
-      : "";
-    const stderrNote = property === "protocol" && stderr.length > 0
-      ? ` Last line of its stderr: ${stderr.at(-1)}`
-      : "";
-    return escapeControls(
-      `${submission.name}, ${submission.column}: ${prefix}${sentence}.${stderrNote}`,
-    );
-  });
+  const reasons = students.flatMap(({ name, results }) =>
+    [...results].flatMap(([column, { reason }]) =>
+      reason === null ? [] : `${escapeControls(`${name}, ${column}`)}: ${reason}`
+    )
+  );
   return [table, reasons.join("\n")].filter(Boolean).join("\n\n");
 }

@@ -315,7 +315,8 @@ export const testParser = merge(
     report: maybe(
       "--report",
       file(),
-      "Write an HTML report with all messages and stderr; with --grade, a folder of reports",
+      "Write an HTML report with all messages and stderr; with --grade, a folder of reports " +
+        "with an index page and a CSV file",
     ),
     out: maybe(
       "--out",

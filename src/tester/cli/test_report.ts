@@ -3,6 +3,7 @@
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { buildRunReport } from "../../multicast/cli/multicast_report.ts";
 import { buildRunSummary } from "../../multicast/cli/run_verdicts.ts";
+import { ownVariable } from "../../os/environment.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import {
   type MulticastRunReport,
@@ -17,6 +18,9 @@ import type { CheckedRun } from "./checked_run.ts";
 import { summarizeRun } from "./run_costs.ts";
 import { describeSize, describeStats, describeWarnings, stderrLines, testCommandLine } from "./test_output.ts";
 
+/** With `--grade`, tells the process of a test whose program it is testing. */
+export const STUDENT_VARIABLE = "MPCOMM_STUDENT";
+
 /** Builds the report. `verdictText` holds the sentences that state the verdict. */
 export async function buildTestReport(
   run: CheckedRun,
@@ -26,12 +30,15 @@ export async function buildTestReport(
   const { test, record } = run;
   const summary = summarizeRun(run);
   const hasDeliveries = record.nodeError === null && record.deliveries.length > 0;
+  const student = ownVariable(STUDENT_VARIABLE);
+  const title = `${test.workload}: ${commandLine(test.command)}`;
   return {
     format: REPORT_FORMAT,
-    title: `${test.workload}: ${commandLine(test.command)}`,
+    title: student === undefined ? title : `${student}, ${title}`,
     provenance: {
       version: BUILD_DESCRIPTION,
-      command: testCommandLine(test, "--report", file),
+      // A student's command must not overwrite the graded report.
+      command: testCommandLine(test, ...student === undefined ? ["--report", file] : []),
       facts: [["Run", describeSize(test)], ["Seed", String(test.seed)]],
     },
     summary: [...verdictText, ...describeWarnings(run).values()],

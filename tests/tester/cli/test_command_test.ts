@@ -219,7 +219,7 @@ pythonTest(
     assert.match(stderr, /^cem, echo: Command not found: \.\/nothing\.$/m);
     assert.deepEqual(
       [...Deno.readDirSync(`${folder}/pages`)].map(({ name }) => name).sort(),
-      ["Ada_Lovelace-echo.html", "Ada_Lovelace-unique-ids.html"],
+      ["Ada_Lovelace-echo.html", "Ada_Lovelace-unique-ids.html", "grades.csv", "index.html"],
     );
     assert.equal(code, 3);
   },

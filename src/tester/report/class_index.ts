@@ -1,0 +1,109 @@
+/** Renders the index page of a class: the table of verdicts, with links to the reports. */
+
+import { plural } from "../../base/plural.ts";
+import { sum } from "../../base/sum.ts";
+import { escapeHtml, renderStaticHtml } from "../../report/html_report.ts";
+import type { ReportData } from "../../report/report_data.ts";
+import {
+  type ClassResults,
+  countVerdicts,
+  type StudentResults,
+  type TestResult,
+} from "./class_results.ts";
+
+export interface ClassIndex extends ClassResults {
+  readonly title: string;
+  /** The name of the CSV file beside the page; null if there is none. */
+  readonly csvFile: string | null;
+  readonly provenance: Pick<ReportData["provenance"], "version" | "command">;
+}
+
+const STYLE = `
+.grades tbody tr + tr > *, .grades tfoot tr > * { border-top: 1px solid var(--line); }
+.grades tr > * { padding-right: 28px; }
+.grades tbody th { min-width: 12ch; max-width: 40ch; overflow-wrap: anywhere; }
+.grades td { white-space: nowrap; }
+.grades a { color: inherit; }
+.grades .right { color: var(--good); }
+.grades .wrong { color: var(--bad); font-weight: 700; }
+.grades .inconclusive { color: var(--warn); }
+`;
+
+export function renderClassIndex(index: ClassIndex): string {
+  const { title, students, provenance: { version, command } } = index;
+  const reasons = students.flatMap(renderReasons);
+  const body = [
+    `<header><h1>${escapeHtml(title)}</h1></header>`,
+    "<main>",
+    `<section>${renderSummary(index)}<div class="scroll">${renderTable(index)}</div></section>`,
+    ...reasons.length === 0 ? [] : ["<section><h2>Reasons</h2>", ...reasons, "</section>"],
+    "<section><h2>Reproduce this</h2>",
+    `<div class="command"><pre><code>${escapeHtml(command ?? "")}</code></pre></div>`,
+    `<p class="muted">mpcomm ${escapeHtml(version)}</p>`,
+    "</section>",
+    "</main>",
+  ];
+  return renderStaticHtml(title, STYLE, body.join("\n"));
+}
+
+function renderSummary({ students, csvFile }: ClassIndex): string {
+  const testCount = sum(students.map(({ results }) => results.size));
+  const count = (verdict: TestResult["verdict"]) =>
+    sum(students.map((student) => countVerdicts(student, verdict)));
+  const banner = count("not graded") === 0
+    ? ""
+    : '<p class="violation-banner"><strong>Incomplete:</strong> grading was interrupted after ' +
+      `${testCount - count("not graded")} of ${plural(testCount, "test")}.</p>`;
+  const download = csvFile === null ? "" : ` For a spreadsheet: ${renderLink(csvFile, csvFile)}.`;
+  return `${banner}<p class="prose">${plural(students.length, "student")}, ` +
+    `${plural(testCount, "test")}: ${count("right")} right, ${count("wrong")} wrong, ` +
+    `${count("inconclusive")} inconclusive.${download}</p>`;
+}
+
+function renderTable({ columns, students }: ClassResults): string {
+  const header = ["name", ...columns, "right"].map((text) =>
+    `<th scope="col">${escapeHtml(text)}</th>`
+  );
+  const rows = students.map((student) => {
+    const cells = columns.map((column) => renderCell(student.results.get(column)));
+    const score = `${countVerdicts(student, "right")} of ${student.results.size}`;
+    return `<tr><th scope="row">${renderName(student)}</th>${cells.join("")}<td>${score}</td></tr>`;
+  });
+  const totals = columns.map((column) => {
+    const results = students.flatMap(({ results }) => results.get(column) ?? []);
+    const rightCount = results.filter(({ verdict }) => verdict === "right").length;
+    return `<td>${rightCount} of ${results.length}</td>`;
+  });
+  return [
+    '<table class="grades">',
+    `<thead><tr>${header.join("")}</tr></thead>`,
+    `<tbody>${rows.join("\n")}</tbody>`,
+    `<tfoot class="muted"><tr><th scope="row">right</th>${totals.join("")}<td></td></tr></tfoot>`,
+    "</table>",
+  ].join("\n");
+}
+
+function renderCell(result: TestResult | undefined): string {
+  if (result === undefined) return '<td class="muted">-</td>';
+  const { verdict, page } = result;
+  const style = verdict === "not graded" ? "muted" : verdict;
+  return `<td class="${style}">${renderLink(verdict, page)}</td>`;
+}
+
+function renderReasons(student: StudentResults): string[] {
+  const paragraphs = [...student.results].flatMap(([column, { reason, page }]) =>
+    reason === null ? [] : `<p class="prose">${renderLink(column, page)}: ${escapeHtml(reason)}</p>`
+  );
+  return paragraphs.length === 0 ? [] : [`<h3>${renderName(student)}</h3>`, ...paragraphs];
+}
+
+/** Isolates a name, which may be written from right to left. */
+function renderName({ name }: StudentResults): string {
+  return `<bdi>${escapeHtml(name)}</bdi>`;
+}
+
+/** Links to a file in the page's folder. Without a file, returns only the text. */
+function renderLink(text: string, file: string | null): string {
+  if (file === null) return escapeHtml(text);
+  return `<a href="${escapeHtml(encodeURIComponent(file))}">${escapeHtml(text)}</a>`;
+}

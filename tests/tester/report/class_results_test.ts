@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { CSV_PREFIX, formatClassCsv } from "../../../src/tester/report/class_csv.ts";
+import { renderClassIndex } from "../../../src/tester/report/class_index.ts";
+
+/** A class with one student and one test. */
+function classOf(name: string, column = "echo", reason = "", page: string | null = null) {
+  const results = new Map([[column, { verdict: "wrong" as const, reason, page }]]);
+  return { columns: [column], students: [{ name, results }] };
+}
+
+function assertCell(name: string, cell: string): void {
+  assert.equal(formatClassCsv(classOf(name)), `${CSV_PREFIX}"echo"\r\n${cell},0,1,"wrong"\r\n`);
+}
+
+Deno.test("a name that a spreadsheet would evaluate or convert gets an apostrophe", () => {
+  const formulas = ["=1+1", "+x", "-x", "@x", "\tx", "\rx", " =x", "＝x"];
+  const values = ["007", "1e5", "1/2", "3.10", "12:30", "5%", "Mar 1", "123456789012", "TRUE"];
+  for (const name of [...formulas, ...values, "#N/A", "#DIV/0!"]) assertCell(name, `"'${name}"`);
+});
+
+Deno.test("other names are only quoted", () => {
+  for (
+    const name of ["Lovelace, Ada", "a;=b", "a\r\nb", "山田", "May", "Team 1", "1234567", "#3"]
+  ) {
+    assertCell(name, `"${name}"`);
+  }
+  assertCell('Ada "A" L', '"Ada ""A"" L"');
+});
+
+Deno.test("everything that comes from a roster or a program is text in the index page", () => {
+  const text = `"><x-tag>&lt;`;
+  const page = renderClassIndex({
+    ...classOf(text, text, text, "a#b?.html"),
+    title: text,
+    csvFile: text,
+    provenance: { version: text, command: text },
+  });
+  assert.doesNotMatch(page, /<x-tag|&lt;|<script/);
+  assert.ok(page.includes("<bdi>&#34;&#62;&#60;x-tag&#62;&#38;lt;</bdi>"));
+  assert.ok(page.includes('<a href="a%23b%3F.html">wrong</a>'));
+});
