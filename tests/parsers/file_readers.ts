@@ -249,7 +249,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "a history of operations",
-    sources: ["judge/host/operation_files.ts"],
+    sources: ["judge/host/history_files.ts"],
     samples: [[
       "json lines",
       `{"client":"c1","op":"put","key":"x","value":1,"start":1,"end":2}

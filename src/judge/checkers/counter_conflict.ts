@@ -9,14 +9,15 @@
 
 import type { Operation } from "../history/operation.ts";
 import { findFirstTrue } from "./binary_search.ts";
+import type { Conflict } from "./conflict.ts";
 import {
   describeEarlierOperation,
   describeOperation,
+  formatClient,
   formatInterval,
   formatTime,
   formatValue,
 } from "./describe_operation.ts";
-import type { Conflict } from "./register_conflict.ts";
 import { ADD, ANY, type KeyHistory, MISS, PUT, READ, type Step, SWAP } from "./steps.ts";
 
 /** Up to this many additions are listed individually. For more, only their sum is given. */
@@ -31,6 +32,7 @@ const MAX_EXAMPLES = 10;
 export function findCounterConflict(history: KeyHistory): Conflict | null {
   const { steps, values } = history;
   if (steps.some(({ kind }) => kind === MISS || kind === PUT || kind === SWAP)) return null;
+  const initialSum = values.numericValue(history.initial);
   const adds = steps.filter(({ kind }) => kind === ADD);
   const sumsByStart = new PrefixSums(adds, ({ start }) => start);
   const sumsByEnd = new PrefixSums(adds.filter(({ end }) => end < Infinity), ({ end }) => end);
@@ -43,8 +45,8 @@ export function findCounterConflict(history: KeyHistory): Conflict | null {
     const ownDecrement = Math.min(read.amount, 0);
     const certainSums = sumsByEnd.sumBefore(read.start);
     const possibleSums = sumsByStart.sumUpTo(read.end);
-    const lowerBound = certainSums.positive + ownIncrement + possibleSums.negative;
-    const upperBound = possibleSums.positive + certainSums.negative + ownDecrement;
+    const lowerBound = initialSum + certainSums.positive + ownIncrement + possibleSums.negative;
+    const upperBound = initialSum + possibleSums.positive + certainSums.negative + ownDecrement;
     if (sum >= lowerBound && sum <= upperBound) continue;
     const { operation } = read;
     if (Number.isNaN(sum)) {
@@ -90,7 +92,7 @@ function describeTooHigh(adds: readonly Operation[], upperBound: number, read: O
   const boundText = `it can't have been more than ${upperBound} by ${formatTime(read.end)}`;
   if (adds.length > MAX_LISTED_ADDS) return boundText;
   return `${boundText}: ${
-    adds.map(({ client, value }) => `${formatValue(client)} added ${formatValue(value)}`).join(", ")
+    adds.map(({ client, value }) => `${formatClient(client)} added ${formatValue(value)}`).join(", ")
   }`;
 }
 

@@ -18,22 +18,31 @@
  * );
  * ```
  *
- * A history is linearizable if the operations on each key are, so each key is checked separately.
+ * Each key is checked separately (see `subhistory.ts`).
  * That can take very long in theory, but almost never does (see `search.ts`). The search has a
  * budget that counts steps rather than time, so the same history always gets the same verdict.
  */
 
 import type { Outcome } from "../../multicast/checkers/verdict.ts";
 import type { Operation } from "../history/operation.ts";
+import { type Conflict, isConflict } from "./conflict.ts";
 import { findCounterConflict } from "./counter_conflict.ts";
-import { type Conflict, findRegisterConflict } from "./register_conflict.ts";
-import { type Budget, hasLinearization } from "./search.ts";
-import { findSmallestConflict } from "./smallest_conflict.ts";
-import { type KeyHistory, toKeyHistory } from "./steps.ts";
+import { findRegisterConflict } from "./register_conflict.ts";
+import type { Budget } from "./search.ts";
+import { type Explanation, findSmallestConflict } from "./smallest_conflict.ts";
+import { toKeyHistory } from "./steps.ts";
+import { linearize, splitHistory, type StoreOptions, type Subhistory } from "./subhistory.ts";
 
 /** Why the operations on a key aren't linearizable. */
-export interface Violation extends Conflict {
+export interface Violation extends Explanation {
   readonly key: string;
+}
+
+export interface CheckOptions extends StoreOptions {
+  /** The search budget. */
+  readonly effort?: number;
+  /** Whether to explain violations. @default {true} */
+  readonly explains?: boolean;
 }
 
 export interface LinearizabilityVerdict {
@@ -60,79 +69,90 @@ const FIRST_PASS_BUDGET_PER_OPERATION = 100;
 /** Explaining a violation costs more than finding it, and a few are enough. */
 const MAX_EXPLAINED_VIOLATIONS = 5;
 
+/** A subhistory without a linearization, and its simple conflict if it has one. */
+interface Violated {
+  readonly subhistory: Subhistory;
+  readonly conflict: Conflict | null;
+}
+
 /** Checks a history, whose operations may be in any order. */
 export function checkLinearizability(
   operations: Iterable<Operation>,
-  { effort = DEFAULT_BUDGET }: { readonly effort?: number } = {},
+  options: CheckOptions = {},
 ): LinearizabilityVerdict {
+  const { effort = DEFAULT_BUDGET, explains = true } = options;
   const totalBudget: Budget = { remaining: effort };
-  const violated: { key: string; conflict: Conflict | null }[] = [];
-  let undecided: string[] = [];
-  const operationsByKey = groupByKey(operations);
-  const checkKey = (key: string, limit: number): void => {
-    const history = toKeyHistory(operationsByKey.get(key)!);
-    const keyBudget: Budget = { remaining: limit };
-    const isKeyLinearizable = hasLinearization(history, keyBudget);
-    totalBudget.remaining -= limit - keyBudget.remaining;
-    if (isKeyLinearizable === true) return;
-    const conflict = findSimpleConflict(history);
-    if (isKeyLinearizable === false || conflict !== null) violated.push({ key, conflict });
-    else undecided.push(key);
+  const violated: Violated[] = [];
+  let undecided: Subhistory[] = [];
+  const check = (subhistory: Subhistory, limit: number): void => {
+    const budget: Budget = { remaining: limit };
+    const result = linearize(subhistory, budget);
+    totalBudget.remaining -= limit - budget.remaining;
+    if (result) return;
+    const conflict = findSimpleConflict(subhistory);
+    if (result === false || conflict !== null) violated.push({ subhistory, conflict });
+    else undecided.push(subhistory);
   };
-  for (const [key, keyOperations] of operationsByKey) {
-    checkKey(key, FIRST_PASS_BUDGET + FIRST_PASS_BUDGET_PER_OPERATION * keyOperations.length);
+  for (const subhistory of splitHistory(operations, options)) {
+    check(subhistory, FIRST_PASS_BUDGET + budgetForSize(subhistory));
   }
-  const hardKeys = undecided;
+  const hardOnes = undecided;
   undecided = [];
-  hardKeys.forEach((key, i) => {
+  hardOnes.forEach((subhistory, i) => {
     // A key's unused budget goes to the remaining keys.
-    const budgetShare = totalBudget.remaining / (hardKeys.length - i);
-    if (budgetShare > FIRST_PASS_BUDGET) checkKey(key, budgetShare);
-    else undecided.push(key);
+    const budgetShare = totalBudget.remaining / (hardOnes.length - i);
+    if (budgetShare > FIRST_PASS_BUDGET) check(subhistory, budgetShare);
+    else undecided.push(subhistory);
   });
   return {
     outcome: violated.length > 0 ? "violated" : undecided.length > 0 ? "inconclusive" : "holds",
-    violations: explainViolations(violated, operationsByKey),
-    violatedKeys: violated.map(({ key }) => key),
-    undecidedKeys: undecided,
+    violations: explains ? explainViolations(violated) : [],
+    violatedKeys: violated.map(({ subhistory }) => subhistory.key),
+    undecidedKeys: undecided.map(({ key }) => key),
   };
 }
 
-function groupByKey(operations: Iterable<Operation>): Map<string, Operation[]> {
-  const operationsByKey = new Map<string, Operation[]>();
-  for (const operation of operations) {
-    const keyOperations = operationsByKey.get(operation.key);
-    if (keyOperations === undefined) operationsByKey.set(operation.key, [operation]);
-    else keyOperations.push(operation);
-  }
-  return operationsByKey;
+function budgetForSize({ operations }: Subhistory): number {
+  return FIRST_PASS_BUDGET_PER_OPERATION * operations.length;
 }
 
-function findSimpleConflict(history: KeyHistory): Conflict | null {
+/** Returns a budget for explaining one violation. */
+export function explanationBudget(subhistory: Subhistory): Budget {
+  return { remaining: DEFAULT_BUDGET / MAX_EXPLAINED_VIOLATIONS + budgetForSize(subhistory) };
+}
+
+function findSimpleConflict({ key, operations, type, initial }: Subhistory): Conflict | null {
+  if (type === "lock" || type === "string" || type === "transactions") return null;
+  const history = toKeyHistory(operations, type, initial(key));
   return history.hasAdds ? findCounterConflict(history) : findRegisterConflict(history);
 }
 
-function explainViolations(
-  violated: readonly { readonly key: string; readonly conflict: Conflict | null }[],
-  operationsByKey: ReadonlyMap<string, readonly Operation[]>,
-): Violation[] {
-  const simpleViolations = violated.flatMap(({ key, conflict }) =>
-    conflict === null ? [] : [{ key, ...conflict }]
-  );
-  const unexplained = violated.filter(({ conflict }) => conflict === null)
-    .slice(0, Math.max(1, MAX_EXPLAINED_VIOLATIONS - simpleViolations.length));
-  const searchedViolations = unexplained.map(({ key }) => ({
-    key,
-    ...findSmallestConflict(toKeyHistory(operationsByKey.get(key)!), {
-      remaining: DEFAULT_BUDGET / MAX_EXPLAINED_VIOLATIONS,
-    }),
-  }));
-  const latestStart = ({ operations }: Violation) =>
-    Math.max(...operations.map(({ start }) => start));
-  return [...simpleViolations, ...searchedViolations].sort((one, other) =>
-    latestStart(one) - latestStart(other)
-  ).slice(
-    0,
-    MAX_EXPLAINED_VIOLATIONS,
-  );
+function explainViolations(violated: readonly Violated[]): Violation[] {
+  const simpleOnes = violated.filter(({ conflict }) => conflict !== null)
+    .sort((one, other) => latestStart(one.conflict!) - latestStart(other.conflict!))
+    .slice(0, MAX_EXPLAINED_VIOLATIONS);
+  const others = violated.filter(({ conflict }) => conflict === null)
+    .slice(0, Math.max(1, MAX_EXPLAINED_VIOLATIONS - simpleOnes.length));
+  return [...simpleOnes, ...others]
+    .map((one) => ({ key: one.subhistory.key, ...explain(one) }))
+    .sort((one, other) => latestStart(one) - latestStart(other))
+    .slice(0, MAX_EXPLAINED_VIOLATIONS);
+}
+
+function latestStart({ operations }: Conflict): number {
+  return operations.reduce((latest, { start }) => Math.max(latest, start), -Infinity);
+}
+
+/** Prefers a simple conflict, whose sentence is the clearest, if its operations prove it. */
+function explain({ subhistory, conflict }: Violated): Explanation {
+  const budget = explanationBudget(subhistory);
+  if (conflict === null) return findSmallestConflict(subhistory, budget);
+  if (isConflict(subhistory, conflict.operations, budget)) {
+    return { ...conflict, selfContained: true };
+  }
+  // A wrong sum involves all additions, and its bounds explain it best.
+  const smallest = subhistory.type === "counter"
+    ? null
+    : findSmallestConflict(subhistory, explanationBudget(subhistory));
+  return smallest?.selfContained ? smallest : { ...conflict, selfContained: false };
 }

@@ -11,10 +11,10 @@
  *   since this write may be the reason.
  * - **Values that are never read or expected** are interchangeable, so they become one value.
  *
- * None of this holds for keys with additions, whose values can arise in many ways.
+ * None of this holds for keys with additions or appends, whose values can arise in many ways.
  */
 
-import { ANY, type KeyHistory, MISS, type Step } from "./steps.ts";
+import { ANY, computesValues, type KeyHistory, MISS, type Step } from "./steps.ts";
 
 /**
  * Each pass may show that another unanswered `cas` did or didn't happen. The result is correct
@@ -27,7 +27,7 @@ const MAX_PASSES = 8;
  */
 export function narrowIntervals(history: KeyHistory): readonly Step[] | null {
   let { steps } = history;
-  if (history.hasAdds) return steps;
+  if (computesValues(history)) return steps;
   for (let pass = 0; pass < MAX_PASSES; pass++) {
     const narrowed = narrowOnce(steps, history);
     if (narrowed === null) return null;

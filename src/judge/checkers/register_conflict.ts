@@ -12,23 +12,18 @@
 
 import type { Operation } from "../history/operation.ts";
 import { findFirstTrue } from "./binary_search.ts";
+import type { Conflict } from "./conflict.ts";
 import {
   describeEarlierOperation,
   describeOperation,
+  formatClient,
   formatInterval,
+  formatKey,
   formatTime,
   formatValue,
 } from "./describe_operation.ts";
 import { narrowIntervals } from "./narrow_intervals.ts";
 import { ANY, type KeyHistory, MISS, type Step } from "./steps.ts";
-
-/** Operations that no linearization explains. */
-export interface Conflict {
-  /** A human-readable explanation, without a full stop. The name is part of the JSON output. */
-  readonly sentence: string;
-  /** Sorted by start. */
-  readonly operations: readonly Operation[];
-}
 
 /**
  * Returns the first operation with an impossible result, and an explanation; null if there is no
@@ -169,7 +164,7 @@ function explainStaleRead(
   ) => other.end > one.end ? other : one);
   const period = laterWrite === undefined ? "after that" : "in between";
   const restoringAction = observed === null
-    ? `deleted ${formatValue(operation.key)}`
+    ? `deleted ${formatKey(operation.key)}`
     : `wrote ${formatValue(observed)}`;
   return {
     sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ` +
@@ -197,11 +192,11 @@ function explainUnwrittenRead(
   const reason = relatedWrite === undefined
     ? `nobody ever wrote ${valueText}`
     : relatedWrite === failedWrite
-    ? `${formatValue(relatedWrite.client)}'s attempt to write ${valueText} failed`
+    ? `${formatClient(relatedWrite.client)}'s attempt to write ${valueText} failed`
     : relatedWrite === laterWrite
-    ? `nobody wrote ${valueText} until ${formatValue(relatedWrite.client)} did, starting at ` +
+    ? `nobody wrote ${valueText} until ${formatClient(relatedWrite.client)} did, starting at ` +
       formatTime(relatedWrite.start)
-    : `${formatValue(relatedWrite.client)} wrote ${valueText} as a ${typeof relatedWrite
+    : `${formatClient(relatedWrite.client)} wrote ${valueText} as a ${typeof relatedWrite
       .value}, not as a ${typeof observed}`;
   return {
     sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ${reason}`,

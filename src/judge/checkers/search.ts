@@ -31,9 +31,10 @@
  * and counters, and is no faster on those histories.
  */
 
+import type { Operation } from "../history/operation.ts";
 import { findFirstTrue } from "./binary_search.ts";
 import { narrowIntervals } from "./narrow_intervals.ts";
-import { ADD, ANY, type KeyHistory, MISS, READ, type Step, SWAP } from "./steps.ts";
+import { ADD, ANY, APPEND, computesValues, type KeyHistory, MISS, READ, type Step, SWAP } from "./steps.ts";
 
 /** The remaining work budget, counted in examined steps and in characters of memoized states. */
 export interface Budget {
@@ -43,8 +44,13 @@ export interface Budget {
 /** Sorting one step is charged to the budget like examining this many steps. */
 const SORT_COST = 8;
 
-/** Returns whether a linearization exists, or null if the budget runs out first. */
-export function hasLinearization(history: KeyHistory, budget: Budget): boolean | null {
+/**
+ * The operations in an order that explains all results, without those that had no effect and no
+ * result. False if there is no such order, and null if the budget ran out first.
+ */
+export type SearchResult = readonly Operation[] | false | null;
+
+export function findLinearization(history: KeyHistory, budget: Budget): SearchResult {
   budget.remaining -= history.steps.length;
   const steps = narrowIntervals(history);
   return steps !== null && new LinearizationSearch(steps, history, budget).run();
@@ -68,6 +74,7 @@ interface ChoicePoint {
 interface UnansweredClass {
   readonly step: Step;
   readonly starts: number[];
+  readonly operations: Operation[];
   takenCount: number;
 }
 
@@ -105,6 +112,8 @@ class LinearizationSearch {
    */
   readonly #lastSeenInPart: Float64Array;
   #partId = 0;
+  /** Whether the steps name all values that they write. */
+  readonly #isRegister: boolean;
   /** Whether the value is only read and added to. */
   readonly #isCounter: boolean;
   /** 1 if a counter only grows, -1 if it only shrinks, otherwise 0. */
@@ -140,13 +149,15 @@ class LinearizationSearch {
     this.#classes = new Int32Array(size);
     this.#next = new Int32Array(size);
     this.#previous = new Int32Array(size);
-    const valueCount = history.hasAdds ? 0 : history.values.size + 1;
+    this.#isRegister = !computesValues(history);
+    const valueCount = this.#isRegister ? history.values.size + 1 : 0;
     this.#writerCounts = new Int32Array(valueCount);
     this.#readerCounts = new Int32Array(valueCount);
     this.#lastSeenInPart = new Float64Array(valueCount);
     const classes = new Map<string, number>();
-    const classify = ({ kind, expectedValue, newValue, amount }: Step) => {
-      const key = `${kind} ${expectedValue} ${newValue} ${amount}`;
+    const classify = ({ kind, expectedValue, newValue, amount, operation }: Step) => {
+      const change = kind === APPEND ? operation.value : amount;
+      const key = `${kind} ${expectedValue} ${newValue} ${change}`;
       let stepClass = classes.get(key);
       if (stepClass === undefined) {
         classes.set(key, stepClass = classes.size);
@@ -176,22 +187,23 @@ class LinearizationSearch {
       if (step.end < Infinity) continue;
       const stepClass = classify(step);
       if (this.#unanswered[stepClass] === null) {
-        this.#unanswered[stepClass] = { step, starts: [], takenCount: 0 };
+        this.#unanswered[stepClass] = { step, starts: [], operations: [], takenCount: 0 };
         this.#unansweredClasses.push(stepClass);
       }
       this.#unanswered[stepClass]!.starts.push(step.start);
+      this.#unanswered[stepClass]!.operations.push(step.operation);
       this.#updateCounts(step, 1);
     }
     this.#bestStepByClass = new Int32Array(this.#unanswered.length);
     this.#lastScanByClass = new Float64Array(this.#unanswered.length);
-    this.#isCounter = steps.every(({ kind }) => kind === READ || kind === ADD);
+    this.#isCounter = history.hasAdds && steps.every(({ kind }) => kind === READ || kind === ADD);
     this.#direction = this.#isCounter ? counterDirection(steps) : 0;
   }
 
-  run(): boolean | null {
+  run(): SearchResult {
     for (;;) {
       const isStuck = !this.#takeReads();
-      if (this.#remainingCount === 0) return true;
+      if (this.#remainingCount === 0) return this.#takenOperations();
       if (!isStuck && this.#lastUnansweredStep() === 0) this.#dropClosedChoices();
       if (this.#budget.remaining < 0) return null;
       const options = isStuck ? [] : this.#listOptions();
@@ -199,6 +211,15 @@ class LinearizationSearch {
       else if (options.length === 1) this.#take(options[0]!);
       else if (!this.#backtrack()) return false;
     }
+  }
+
+  #takenOperations(): Operation[] {
+    const takenByClass = new Int32Array(this.#unanswered.length);
+    return this.#takenSteps.map((stepId) =>
+      stepId > 0
+        ? this.#stepAt(stepId).operation
+        : this.#unanswered[~stepId]!.operations[takenByClass[~stepId]!++]!
+    );
   }
 
   /**
@@ -288,7 +309,7 @@ class LinearizationSearch {
     const last = this.#lastUnansweredStep();
     if (last === 0) return true;
     const { kind, newValue } = this.#stepAt(stepId);
-    if (!this.#history.hasAdds) return kind === SWAP;
+    if (this.#isRegister) return kind === SWAP;
     return !this.#isCounter || (stepId < 0 ? stepId <= last : newValue !== ANY);
   }
 
@@ -311,6 +332,7 @@ class LinearizationSearch {
   #valueAfter(step: Step): number {
     const { kind, expectedValue, newValue, amount } = step;
     const value = this.#value;
+    if (kind === APPEND) return this.#history.valueAfterAppend!(value, step);
     if (kind === ADD) {
       const { values } = this.#history;
       const sum = values.numericValue(value) + amount;
@@ -319,7 +341,7 @@ class LinearizationSearch {
       return newValue === ANY || newValue === sumId ? sumId : ANY;
     }
     if (kind === SWAP && expectedValue !== value) return ANY;
-    if (this.#history.hasAdds || newValue === value) return newValue;
+    if (!this.#isRegister || newValue === value) return newValue;
     const readerCount = this.#readerCounts[value]! - (kind === SWAP && step.end < Infinity ? 1 : 0);
     return readerCount > 0 && this.#writerCounts[value] === 0 ? ANY : newValue;
   }
@@ -359,7 +381,7 @@ class LinearizationSearch {
   }
 
   #updateCounts({ kind, expectedValue, newValue, end }: Step, change: 1 | -1): void {
-    if (this.#history.hasAdds) return;
+    if (!this.#isRegister) return;
     if (newValue !== ANY) this.#writerCounts[newValue]! += change;
     if (expectedValue !== ANY && kind !== MISS && end < Infinity) {
       this.#readerCounts[expectedValue]! += change;
@@ -373,7 +395,7 @@ class LinearizationSearch {
       if (takenCount < choice.recheckAt) return;
       choice.recheckAt = takenCount + Math.ceil((takenCount - choice.takenCount) / 4);
       // If the steps since this choice aren't closed, neither are those since an earlier one.
-      if (this.#history.hasAdds) {
+      if (!this.#isRegister) {
         if (!this.#isCounter || !this.#isCounterClosed(choice)) return;
       } else if (!this.#isClosed(choice)) return;
       this.#choices.pop();

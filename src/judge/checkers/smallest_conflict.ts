@@ -1,92 +1,189 @@
 /**
- * Finds a minimal set of operations whose results contradict each other, for violations that the
- * register and counter checks can't explain.
+ * Finds a few operations that explain why a subhistory has no linearization.
  *
- * The method drops results. A read without a result constrains nothing, and a write without a
- * result may have taken effect at any time after its start, or never. So dropping results keeps a
- * linearizable history linearizable. First keep only the results up to the first one that breaks
- * linearizability. Then search backwards for further necessary results, until the ones found are a
- * violation on their own.
+ * Most violations have a small conflict in the sense of `conflict.ts`. The search for it widens a
+ * window that ends at the first impossible response until the window's results contradict each
+ * other, and then drops all results that aren't needed.
+ *
+ * Some have none. Whether a lock is free depends on every earlier operation, for example. Such a
+ * violation is explained by the state that the earlier operations leave, and the last operations.
  */
 
-import type { Operation } from "../history/operation.ts";
-import { findFirstTrue } from "./binary_search.ts";
+import { plural } from "../../base/plural.ts";
+import { isAnswered, isWrite, keysOf, type Operation } from "../history/operation.ts";
+import { type Conflict, contradicts, since, withoutResult } from "./conflict.ts";
 import { describeOperation, formatInterval, formatValue } from "./describe_operation.ts";
-import type { Conflict } from "./register_conflict.ts";
-import { type Budget, hasLinearization } from "./search.ts";
-import { ADD, ANY, type KeyHistory, MISS, READ, type Step, SWAP } from "./steps.ts";
+import { describeState } from "./describe_state.ts";
+import { findLongestOrder, type LongestOrder } from "./longest_order.ts";
+import type { Budget } from "./search.ts";
+import { stateAfter } from "./state.ts";
+import { allowsUnknownState, linearize, type Subhistory } from "./subhistory.ts";
 
-/**
- * Limits the size of a conflict, because a longer list of operations is useless as an explanation.
- */
-const MAX_CONFLICT_OPERATIONS = 12;
+export interface Explanation extends Conflict {
+  /**
+   * Whether the operations' results contradict each other whatever the other operations returned.
+   * If not, the conflict couldn't be made small, and the operations are only its last part.
+   */
+  readonly selfContained: boolean;
+}
 
-/**
- * Explains why a history isn't linearizable. If the budget runs out, the explanation may not be
- * minimal.
- */
-export function findSmallestConflict(history: KeyHistory, budget: Budget): Conflict {
-  const answered = history.steps.filter(({ end }) => end < Infinity)
-    .sort((one, other) => one.end - other.end);
-  const isViolated = (answeredSteps: readonly Step[]) =>
-    hasLinearization(keepOnlyResultsOf(history, answeredSteps), budget) === false;
-  const violatingPrefixLength = findFirstTrue(
-    answered.length,
-    (length) => isViolated(answered.slice(0, length)),
-  );
-  const necessarySteps = [answered[violatingPrefixLength - 1]!];
-  let candidates = answered.slice(0, violatingPrefixLength - 1).reverse();
-  while (
-    necessarySteps.length < MAX_CONFLICT_OPERATIONS && budget.remaining > 0 &&
-    !isViolated(necessarySteps)
-  ) {
-    const length = findFirstTrue(
-      candidates.length,
-      (length) => isViolated([...necessarySteps, ...candidates.slice(0, length)]),
-    );
-    if (length === 0) break;
-    necessarySteps.push(candidates[length - 1]!);
-    candidates = candidates.slice(0, length - 1);
+/** A larger conflict is harder to follow than the state before the last operations. */
+const MAX_CONFLICT_SIZE = 6;
+/** The limit on the operations that an explanation lists. */
+const MAX_LISTED_OPERATIONS = 12;
+/** Windows grow by one operation up to this size, and then by half. */
+const LINEAR_WINDOW_SIZE = 8;
+
+/** The subhistory must be known to have no linearization. */
+export function findSmallestConflict(subhistory: Subhistory, budget: Budget): Explanation {
+  const longest = findLongestOrder(subhistory, budget);
+  // Keep half of the budget, in case there is no small conflict.
+  const operations = findSmallConflict(subhistory, longest, { remaining: budget.remaining /= 2 });
+  if (operations !== null) {
+    const sentence = listResults(operations) + explainSources(subhistory, operations);
+    return { sentence, operations, selfContained: true };
   }
-  const operations = necessarySteps.map(({ operation }) => operation)
-    .sort((one, other) => one.start - other.start);
-  return {
-    sentence: explainOperations(operations) + explainSources(history, necessarySteps),
-    operations,
+  return explainByState(subhistory, longest, budget) ?? {
+    sentence: `no order explains all results up to this one: ${describe(longest.blocked)}`,
+    operations: [longest.blocked],
+    selfContained: false,
   };
+}
+
+/** Returns a minimal conflict, or null if there is no small one or the budget runs out. */
+function findSmallConflict(
+  subhistory: Subhistory,
+  { blocked, answered }: LongestOrder,
+  budget: Budget,
+): Operation[] | null {
+  const byStart = answered.toSorted(byStartTime);
+  const blockedIndex = byStart.indexOf(blocked);
+  for (let size = 0; budget.remaining > 0; size += size < LINEAR_WINDOW_SIZE ? 1 : size >> 1) {
+    const first = Math.max(0, blockedIndex - size);
+    const window = first > 0 && allowsUnknownState(subhistory.type)
+      ? since(subhistory, byStart[first]!.start)
+      : subhistory;
+    const candidates = byStart.slice(first);
+    if (contradicts(window, candidates, budget)) return minimize(window, candidates, budget);
+    if (first === 0) break;
+  }
+  return null;
+}
+
+/** Drops the results that a conflict doesn't need, by halves and the earliest first. */
+function minimize(
+  window: Subhistory,
+  candidates: readonly Operation[],
+  budget: Budget,
+): Operation[] | null {
+  const needed: Operation[] = [];
+  let dropCount = Math.ceil(candidates.length / 2);
+  for (let next = 0; next < candidates.length;) {
+    if (budget.remaining < 0 || needed.length > MAX_CONFLICT_SIZE) return null;
+    if (contradicts(window, [...needed, ...candidates.slice(next + dropCount)], budget)) {
+      next += dropCount;
+    } else if (dropCount > 1) {
+      dropCount = Math.ceil(dropCount / 2);
+    } else {
+      needed.push(candidates[next++]!);
+      dropCount = Math.ceil((candidates.length - next) / 2);
+    }
+  }
+  return needed.length > MAX_CONFLICT_SIZE ? null : needed;
+}
+
+/**
+ * Explains a violation by the end of the longest order, and the state before that end. Returns null
+ * if the budget runs out.
+ */
+function explainByState(
+  subhistory: Subhistory,
+  { blocked, answered, order }: LongestOrder,
+  budget: Budget,
+): Explanation | null {
+  if (order === null) return null;
+  const cut = findCut(subhistory, order, blocked, budget);
+  const earlier = new Set(order.slice(0, cut));
+  const state = stateAfter(subhistory.initial, order.slice(0, cut));
+  const rest: Subhistory = {
+    ...subhistory,
+    operations: subhistory.operations.filter((operation) => !earlier.has(operation)),
+    initial: state,
+  };
+  let last = answered.filter((operation) => !earlier.has(operation));
+  if (!contradicts(rest, last, budget)) return null;
+  for (const read of last.filter((operation) => !isWrite(operation))) {
+    const others = last.filter((operation) => operation !== read);
+    if (budget.remaining > 0 && contradicts(rest, others, budget)) last = others;
+  }
+  // An unanswered write in the order is a part of the story, although it has no result.
+  const operations = [...new Set([...last, ...order.slice(cut).filter(isWrite)])].sort(byStartTime);
+  if (cut === 0) {
+    const selfContained = operations.length <= MAX_LISTED_OPERATIONS;
+    return { sentence: listResults(operations), operations, selfContained };
+  }
+  const stateText = describeState(subhistory.type, state, keysOf(blocked));
+  return {
+    sentence: `after ${plural(cut, "earlier operation")}, which can leave ${stateText}, ` +
+      listResults(operations),
+    operations,
+    selfContained: false,
+  };
+}
+
+/**
+ * Returns how many operations of the order to summarize as a state. The others include the writes
+ * that overlap the blocked operation, and the write before those. If a few more make them a
+ * violation even as a history of their own, those are included too.
+ */
+function findCut(
+  subhistory: Subhistory,
+  order: readonly Operation[],
+  blocked: Operation,
+  budget: Budget,
+): number {
+  const writeIndices = order.flatMap((operation, i) => isWrite(operation) ? [i] : []);
+  const firstOverlap = writeIndices.findIndex((i) =>
+    isAnswered(order[i]!) && order[i]!.end >= blocked.start
+  );
+  const earlierWrites = firstOverlap < 0 ? writeIndices : writeIndices.slice(0, firstOverlap);
+  const cuts = earlierWrites.slice(-MAX_CONFLICT_SIZE).reverse();
+  const isViolatedAlone = (cut: number) => {
+    const last = order.slice(cut).map((operation) =>
+      operation.end > blocked.end ? withoutResult(operation) : operation
+    );
+    return linearize({ ...subhistory, operations: [...last, blocked] }, budget) === false;
+  };
+  return cuts.find(isViolatedAlone) ?? cuts[0] ?? 0;
 }
 
 /**
  * For each observed value that only one `cas` wrote, describes that `cas`. It is part of the
  * explanation even if it was unanswered.
  */
-function explainSources({ steps }: KeyHistory, necessarySteps: readonly Step[]): string {
-  const isObserved = (value: number) =>
-    necessarySteps.some(({ kind, expectedValue }) => kind !== MISS && expectedValue === value);
-  return steps.filter((step) =>
-    step.kind === SWAP && isObserved(step.newValue) && !necessarySteps.includes(step) &&
-    steps.every((other) => other === step || other.newValue !== step.newValue)
-  ).map(({ operation }) =>
-    `; ${formatValue(operation.value)} was only written when ${describeOperation(operation)}`
-  )
-    .join("");
+function explainSources({ operations }: Subhistory, conflict: readonly Operation[]): string {
+  const observedValues = conflict.flatMap(({ op, value, old, result }) =>
+    op === "get" ? [value] : op === "cas" && result === true ? [old] : []
+  );
+  return [...new Set(observedValues)].flatMap((value) => {
+    const [writer, other] = operations.filter((write) => isWrite(write) && write.value === value);
+    if (writer?.op !== "cas" || other !== undefined || conflict.includes(writer)) return [];
+    return [`; ${formatValue(value)} was only written when ${describeOperation(writer)}`];
+  }).join("");
 }
 
-function explainOperations(operations: readonly Operation[]): string {
-  const parts = operations.map((operation) =>
-    `${describeOperation(operation)} ${formatInterval(operation)}`
-  );
-  if (parts.length === 1) return `${parts[0]}, which matches no write`;
+function listResults(operations: readonly Operation[]): string {
+  const parts = operations.slice(-MAX_LISTED_OPERATIONS).map(describe);
+  if (parts.length === 1) return `no order of the writes explains that ${parts[0]}`;
+  const omittedCount = operations.length - parts.length;
+  if (omittedCount > 0) parts.unshift(plural(omittedCount, "other operation"));
   return `no order explains all of these results: ${parts.join("; ")}`;
 }
 
-/** Returns the history as if only these steps had been answered. */
-function keepOnlyResultsOf(history: KeyHistory, answeredSteps: readonly Step[]): KeyHistory {
-  const answeredSet = new Set(answeredSteps);
-  const steps = history.steps.flatMap((step) => {
-    if (answeredSet.has(step) || step.end === Infinity) return [step];
-    if (step.kind === READ || step.kind === MISS) return [];
-    return [{ ...step, end: Infinity, newValue: step.kind === ADD ? ANY : step.newValue }];
-  });
-  return { ...history, steps };
+function describe(operation: Operation): string {
+  return `${describeOperation(operation)} ${formatInterval(operation)}`;
+}
+
+function byStartTime(one: Operation, other: Operation): number {
+  return one.start - other.start;
 }

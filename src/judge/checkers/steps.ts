@@ -1,12 +1,12 @@
 /**
  * Translates the operations on one key into numeric steps, the form in which they are checked.
  *
- * Each value gets a numeric ID, and each operation becomes one of five kinds of step. Failed
+ * Each value gets a numeric ID, and each operation becomes one of six kinds of step. Failed
  * operations and reads without a response constrain nothing, and get no step.
  */
 
 import { canonicalJson } from "../../base/json_text.ts";
-import type { Operation } from "../history/operation.ts";
+import { HELD, type Operation } from "../history/operation.ts";
 
 /** Observes `expectedValue`. */
 export const READ = 0;
@@ -18,13 +18,15 @@ export const PUT = 2;
 export const SWAP = 3;
 /** Adds `amount`, and then observes `newValue`, unless that is {@linkcode ANY}. */
 export const ADD = 4;
+/** Appends the operation's value to a string. */
+export const APPEND = 5;
 
 /** The value ID that means "not applicable" or "any value". */
 export const ANY = -1;
 
 export interface Step {
   readonly operation: Operation;
-  readonly kind: typeof READ | typeof MISS | typeof PUT | typeof SWAP | typeof ADD;
+  readonly kind: typeof READ | typeof MISS | typeof PUT | typeof SWAP | typeof ADD | typeof APPEND;
   readonly expectedValue: number;
   readonly newValue: number;
   readonly amount: number;
@@ -48,6 +50,16 @@ export interface KeyHistory {
   readonly failed: readonly Operation[];
   /** Whether the history has additions, which can produce values that no operation names. */
   readonly hasAdds: boolean;
+  /**
+   * Returns the value after an APPEND step, or ANY if the step can't follow that value. Null if
+   * there are no such steps.
+   */
+  readonly valueAfterAppend: ((value: number, step: Step) => number) | null;
+}
+
+/** Whether steps compute values from earlier ones, instead of naming all values that they write. */
+export function computesValues({ hasAdds, valueAfterAppend }: KeyHistory): boolean {
+  return hasAdds || valueAfterAppend !== null;
 }
 
 /** Interns a key's values as numeric IDs. */
@@ -90,34 +102,49 @@ export class ValueTable {
 /** An integer as a string, as it comes out of an HTTP response. */
 const INTEGER_PATTERN = /^-?(0|[1-9]\d{0,15})$/;
 
-export function toKeyHistory(operations: readonly Operation[]): KeyHistory {
-  let hasAdds = false;
-  let isRegister = false;
-  for (const { op } of operations) {
-    if (op === "add") hasAdds = true;
-    else if (op !== "get") isRegister = true;
-  }
+/**
+ * What a key holds. That decides which values are equal:
+ *
+ * - In a `register`, only identical ones.
+ * - In a `number`, which is also added to, an integer equals the string of its digits.
+ * - In a `counter`, which is only added to, the missing value also equals 0.
+ */
+export type ScalarType = "register" | "number" | "counter";
+
+export function toKeyHistory(
+  operations: readonly Operation[],
+  type: ScalarType,
+  initialValue: unknown = null,
+): KeyHistory {
   const values = new ValueTable();
   const idOf = (value: unknown = null) => {
-    if (isRegister && !hasAdds) return values.intern(value);
+    if (type === "register") return values.intern(value);
     // An untouched counter reads as 0 in some stores, and as absent in others.
-    if (value === null && !isRegister) return values.intern(0);
+    if (value === null && type === "counter") return values.intern(0);
     return values.intern(
       typeof value === "string" && INTEGER_PATTERN.test(value) ? Number(value) : value,
     );
   };
-  const initial = idOf(null);
+  const initial = idOf(initialValue);
+  const steps = toSteps(operations, idOf);
+  return {
+    steps,
+    values,
+    initial,
+    failed: operations.filter(({ failed }) => failed),
+    hasAdds: steps.some(({ kind }) => kind === ADD),
+    valueAfterAppend: null,
+  };
+}
+
+/** Returns the steps, sorted by start. `idOf` returns the ID of a value. */
+export function toSteps(operations: readonly Operation[], idOf: (value: unknown) => number): Step[] {
   const steps: Step[] = [];
-  const failed: Operation[] = [];
   for (const operation of operations) {
-    if (operation.failed) failed.push(operation);
-    else {
-      const step = toStep(operation, idOf);
-      if (step !== null) steps.push(step);
-    }
+    const step = operation.failed ? null : toStep(operation, idOf);
+    if (step !== null) steps.push(step);
   }
-  steps.sort((one, other) => one.start - other.start);
-  return { steps, values, initial, failed, hasAdds };
+  return steps.sort((one, other) => one.start - other.start);
 }
 
 /** Returns an operation's step, or null if it neither changes nor observes anything. */
@@ -147,6 +174,18 @@ function toStep(operation: Operation, idOf: (value: unknown) => number): Step | 
       if (isAnswered && result !== undefined && result !== null) newValue = idOf(result);
       break;
     }
+    case "append":
+      if (operation.value === "") return null;
+      kind = APPEND;
+      break;
+    case "acquire":
+    case "release":
+      expectedValue = idOf(op === "acquire" ? null : HELD);
+      kind = isAnswered && operation.result === false ? MISS : SWAP;
+      if (kind === SWAP) newValue = idOf(op === "acquire" ? HELD : null);
+      break;
+    case "txn":
+      throw new TypeError("A transaction isn't a step on one key");
     case "cas":
       expectedValue = idOf(operation.old);
       if (isAnswered && operation.result !== true) {

@@ -8,21 +8,46 @@
  * ```
  */
 
-export const OPERATION_KINDS = ["get", "put", "delete", "cas", "add"] as const;
+import type { MicroOp } from "./transaction.ts";
 
-/** Read, write, remove, compare and swap, or add to a number. */
+export const OPERATION_KINDS = [
+  "get",
+  "put",
+  "delete",
+  "cas",
+  "add",
+  "append",
+  "acquire",
+  "release",
+  "txn",
+] as const;
+
+/**
+ * Read, write, remove, compare and swap, add to a number, append to a string, acquire or release a
+ * lock, or run a transaction.
+ */
 export type OperationKind = typeof OPERATION_KINDS[number];
+
+/** The operations whose `result` says whether they had an effect. */
+export const CONDITIONAL_KINDS: readonly OperationKind[] = ["cas", "acquire", "release"];
+
+/** The value of a lock that is held. A free lock has the value null. */
+export const HELD = "held";
 
 /** One request on one key. A key that was never written has the value null. */
 export interface Operation {
   readonly client: string;
   readonly op: OperationKind;
+  /** Empty for a transaction, whose steps name their keys. */
   readonly key: string;
-  /** The JSON value that a `get` returned, a `put` or `cas` wrote, or an `add` added. */
+  /**
+   * The JSON value that a `get` returned, a `put` or `cas` wrote, or an `add` or `append` added; or
+   * the steps of a transaction.
+   */
   readonly value?: unknown;
   /** The value that a `cas` expects. */
   readonly old?: unknown;
-  /** Whether a `cas` succeeded, or the new total after an `add`, if known. */
+  /** Whether a `cas` or an operation on a lock succeeded, or the total after an `add`. */
   readonly result?: unknown;
   /** The time of the request, in any unit, on a clock that all clients share. */
   readonly start: number;
@@ -33,4 +58,28 @@ export interface Operation {
   readonly end: number;
   /** Whether the operation certainly had no effect. */
   readonly failed?: boolean;
+}
+
+/** Returns the steps of an operation that is a transaction. */
+export function stepsOf({ value }: Operation): readonly MicroOp[] {
+  return value as readonly MicroOp[];
+}
+
+/** Returns the keys that an operation reads or writes. */
+export function keysOf(operation: Operation): string[] {
+  if (operation.op !== "txn") return [operation.key];
+  return [...new Set(stepsOf(operation).map(([, key]) => String(key)))];
+}
+
+/** Whether an operation has a response that constrains the history. */
+export function isAnswered({ end, failed }: Operation): boolean {
+  return end < Infinity && !failed;
+}
+
+/** Whether an operation may have changed a value. */
+export function isWrite(operation: Operation): boolean {
+  const { op, result, end, failed } = operation;
+  if (failed || op === "get") return false;
+  if (op === "txn") return stepsOf(operation).some(([kind]) => kind !== "r");
+  return !CONDITIONAL_KINDS.includes(op) || result !== false || end === Infinity;
 }

@@ -13,15 +13,13 @@
  */
 
 import { findDuplicateKey } from "../../history/duplicate_key.ts";
-import { MAX_PROBLEMS, type Problem, readLines } from "../../history/json_lines.ts";
-import { isIntegerIn, type JsonObject } from "../../history/json_values.ts";
+import { type Problem, readLines } from "../../history/json_lines.ts";
+import type { JsonObject } from "../../history/json_values.ts";
 import { parseRecord, parseTruncatedRecord } from "../../history/line_fields.ts";
-import { type Operation, OPERATION_KINDS, type OperationKind } from "./operation.ts";
+import { CONDITIONAL_KINDS, type Operation, OPERATION_KINDS, type OperationKind, stepsOf } from "./operation.ts";
+import { ProblemList } from "./problem_list.ts";
+import { isAmount, isExact, MAX_AMOUNT, toMicroOps } from "./values.ts";
 
-/** The limit for `add`, which keeps sums of millions of amounts exact. */
-const MAX_AMOUNT = 2 ** 31;
-/** Values nested more deeply than this aren't compared. */
-const MAX_DEPTH = 100;
 /** Placeholder values for the fields that are missing from a truncated line. */
 const PLACEHOLDER_FIELDS = { client: "", op: "delete", key: "", value: 0, old: 0, start: 0 };
 /** Field names that clients may use by accident instead of `end`. */
@@ -37,12 +35,8 @@ export interface TruncatedLine {
 }
 
 /** Reads the files of one history, one after the other. */
-export class OperationReader {
+export class OperationReader extends ProblemList {
   readonly operations: Operation[] = [];
-  /** The first unreadable lines. */
-  readonly problems: Problem[] = [];
-  /** The total number of unreadable lines. */
-  problemCount = 0;
   /** At most one per file. */
   readonly truncatedLines: TruncatedLine[] = [];
   /** Maps each request that has no response yet to its index in `operations`. */
@@ -63,16 +57,11 @@ export class OperationReader {
         const reason = this.#readLine(text, file, line);
         if (reason === null) continue;
         const isTruncated = !isTerminated && text !== null && this.#readTruncated(text, file, line);
-        if (!isTruncated) this.#addProblem({ file, line, reason });
+        if (!isTruncated) this.addProblem({ file, line, reason });
       }
     }
-    for (const problem of this.#resultsWithoutEnd.values()) this.#addProblem(problem);
+    for (const problem of this.#resultsWithoutEnd.values()) this.addProblem(problem);
     this.#resultsWithoutEnd.clear();
-  }
-
-  #addProblem(problem: Problem): void {
-    this.problemCount++;
-    if (this.problems.length < MAX_PROBLEMS) this.problems.push(problem);
   }
 
   /**
@@ -104,14 +93,14 @@ export class OperationReader {
   }
 
   #add(operation: Operation): void {
-    const { client, op, key, value, old, start, end, failed } = operation;
+    const { client, op, key, old, start, end, failed } = operation;
     const isPending = end === Infinity && !failed;
     if (isPending || this.#pendingRequests.size > 0) {
       const requestKey = JSON.stringify([
         client,
         op,
         key,
-        op === "get" ? null : value,
+        requestedValue(operation),
         old,
         start,
       ]);
@@ -154,11 +143,21 @@ export class OperationReader {
   }
 }
 
+/** Returns the part of an operation's value that its request has too. */
+function requestedValue(operation: Operation): unknown {
+  if (operation.op !== "txn") return operation.op === "get" ? null : operation.value;
+  return stepsOf(operation).map(([kind, key, value]) => [kind, key, kind === "r" ? null : value]);
+}
+
 /** Returns the field that holds a result although the operation has no `end`, or null. */
-function findResultFieldWithoutEnd({ op, value, result, end, failed }: Operation): string | null {
+function findResultFieldWithoutEnd(operation: Operation): string | null {
+  const { op, value, result, end, failed } = operation;
   if (end !== Infinity || failed) return null;
+  if (op === "txn") {
+    return stepsOf(operation).some(([kind, , read]) => kind === "r" && read !== null) ? "value" : null;
+  }
   if (op === "get") return (value ?? null) === null ? null : "value";
-  const hasResult = op === "cas" ? result === true : op === "add" && isNumber(result);
+  const hasResult = op === "add" ? isNumber(result) : CONDITIONAL_KINDS.includes(op) && result === true;
   return hasResult ? "result" : null;
 }
 
@@ -179,7 +178,7 @@ function toOperation(fields: JsonObject): Operation {
     throwFieldError("op", fields, `not one of ${OPERATION_KINDS.join(", ")}`);
   }
   const client = toName("client", fields);
-  const key = toName("key", fields);
+  const key = op === "txn" ? "" : toName("key", fields);
   if (!isNumber(start)) throwFieldError("start", fields, "not a number");
   if (end !== null && !isNumber(end)) throwFieldError("end", fields, "not a number");
   if (end !== null && end < start) throwFieldError("end", fields, `before "start": ${start}`);
@@ -192,10 +191,16 @@ function toOperation(fields: JsonObject): Operation {
   }
   const isAnswered = end !== null && !failed;
   if (op === "add") {
-    if (!isIntegerIn(value, -MAX_AMOUNT, MAX_AMOUNT)) {
+    if (!isAmount(value)) {
       throwFieldError("value", fields, `not an integer up to ${MAX_AMOUNT}`);
     }
     if (result !== undefined) checkValue("result", fields);
+  } else if (op === "append") {
+    if (typeof value !== "string") throwFieldError("value", fields, "not a string");
+  } else if (op === "acquire" || op === "release") {
+    if (result !== undefined && typeof result !== "boolean") {
+      throwFieldError("result", fields, "neither true nor false");
+    }
   } else if (op !== "delete" && (op !== "get" || isAnswered)) checkValue("value", fields);
   if (op === "cas") {
     checkValue("old", fields);
@@ -207,7 +212,7 @@ function toOperation(fields: JsonObject): Operation {
     client,
     op,
     key,
-    value: exactOrUndefined(value),
+    value: op === "txn" ? toMicroOps(value) : exactOrUndefined(value),
     old: exactOrUndefined(old),
     result: exactOrUndefined(result),
     start,
@@ -221,7 +226,7 @@ function toOperation(fields: JsonObject): Operation {
  * validated.
  */
 function exactOrUndefined(value: unknown): unknown {
-  return isExact(value, MAX_DEPTH) ? value : undefined;
+  return isExact(value) ? value : undefined;
 }
 
 function isOperationKind(op: unknown): op is OperationKind {
@@ -245,15 +250,8 @@ function checkValue(name: string, fields: JsonObject): void {
   if (value === undefined) {
     throw new SyntaxError(`"${name}" is missing: write null if there was no value`);
   }
-  if (isExact(value, MAX_DEPTH)) return;
+  if (isExact(value)) return;
   throwFieldError(name, fields, "a number beyond 2^53 or nested too deeply: write it as a string");
-}
-
-function isExact(value: unknown, remainingDepth: number): boolean {
-  if (typeof value === "number") return !Number.isInteger(value) || Number.isSafeInteger(value);
-  if (typeof value !== "object" || value === null) return true;
-  return remainingDepth > 0 &&
-    Object.values(value).every((part) => isExact(part, remainingDepth - 1));
 }
 
 const MAX_QUOTED_LENGTH = 40;

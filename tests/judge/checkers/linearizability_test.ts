@@ -6,16 +6,21 @@ import { findCounterConflict } from "../../../src/judge/checkers/counter_conflic
 import { checkLinearizability } from "../../../src/judge/checkers/linearizability.ts";
 import { narrowIntervals } from "../../../src/judge/checkers/narrow_intervals.ts";
 import { findRegisterConflict } from "../../../src/judge/checkers/register_conflict.ts";
-import { hasLinearization } from "../../../src/judge/checkers/search.ts";
-import { findSmallestConflict } from "../../../src/judge/checkers/smallest_conflict.ts";
-import { SWAP, toKeyHistory } from "../../../src/judge/checkers/steps.ts";
+import { type ScalarType, SWAP, toKeyHistory } from "../../../src/judge/checkers/steps.ts";
+import { linearize, splitHistory } from "../../../src/judge/checkers/subhistory.ts";
 import type { Operation, OperationKind } from "../../../src/judge/history/operation.ts";
 import { effort } from "../../effort.ts";
 import { firstSeed } from "../../seeds.ts";
 import { isLinearizable } from "./linear_reference.ts";
 import { simulateStore, STORE_BUGS, type StoreBug } from "./simulated_store.ts";
 
-const AMPLE = { remaining: Infinity };
+function hasLinearization(history: readonly Operation[]): boolean {
+  return splitHistory(history).every((part) => linearize(part, { remaining: Infinity }) !== false);
+}
+
+function toSteps(history: readonly Operation[]) {
+  return toKeyHistory(history, splitHistory(history)[0]!.type as ScalarType);
+}
 
 /** The operations on one key. */
 const MIXES: readonly (readonly OperationKind[])[] = [
@@ -72,7 +77,7 @@ function tryHistories(
 
 Deno.test("the search finds an order where trying all of them does, and only there", () => {
   tryHistories(effort(10_000), (history, isRight) => {
-    assert.equal(hasLinearization(toKeyHistory(history), AMPLE), isRight);
+    assert.equal(hasLinearization(history), isRight);
   });
 });
 
@@ -88,7 +93,7 @@ Deno.test("the search agrees on the first operations of correct and faulty store
       const isRight = isLinearizable(begun);
       counts[isRight ? "right" : "wrong"]++;
       assert.equal(
-        hasLinearization(toKeyHistory(begun), AMPLE),
+        hasLinearization(begun),
         isRight,
         `seed ${seed}, ${bug}, ${key}`,
       );
@@ -99,7 +104,7 @@ Deno.test("the search agrees on the first operations of correct and faulty store
 
 Deno.test("narrowing doesn't change whether a history is linearizable", () => {
   tryHistories(effort(2000), (history, isRight) => {
-    const steps = toKeyHistory(history);
+    const steps = toSteps(history);
     const narrowed = narrowIntervals(steps);
     if (narrowed === null) return assert.ok(!isRight);
     const operations = narrowed.map(({ operation, kind, start, end }) => {
@@ -114,31 +119,12 @@ Deno.test("narrowing doesn't change whether a history is linearizable", () => {
 Deno.test("a history with a simple conflict isn't linearizable", () => {
   let found = 0;
   tryHistories(effort(5000), (history, isRight) => {
-    const steps = toKeyHistory(history);
+    const steps = toSteps(history);
     const conflict = steps.hasAdds ? findCounterConflict(steps) : findRegisterConflict(steps);
     if (conflict !== null) found++;
     if (isRight) assert.equal(conflict, null);
   });
   assert.ok(found > effort(5000) / 4, `only ${found}`);
-});
-
-Deno.test("a smallest conflict needs all of its answers, and no others", () => {
-  tryHistories(effort(1000), (history, isRight) => {
-    if (isRight) return;
-    const { operations, sentence } = findSmallestConflict(toKeyHistory(history), {
-      remaining: 1e6,
-    });
-    assert.doesNotMatch(sentence, /undefined|NaN|Infinity/);
-    const keep = (kept: readonly Operation[]) =>
-      history.map((operation): Operation => {
-        if (kept.includes(operation)) return operation;
-        return { ...operation, end: Infinity, failed: operation.result === false };
-      });
-    assert.equal(isLinearizable(keep(operations)), false);
-    for (const each of operations) {
-      assert.ok(isLinearizable(keep(operations.filter((other) => other !== each))));
-    }
-  });
 });
 
 Deno.test("a correct store passes, despite its crashes", () => {
@@ -210,7 +196,8 @@ Deno.test("a sentence names the operations, and what came between them", () => {
       "c2 get null 5-6",
     ],
     [
-      "c4 read x = 1 from 7 to 8, but c3 had read 2 by 6, and nobody wrote 1 after that",
+      "no order explains all of these results: c2 read x = 1 from 2 to 3; c3 read x = 2 from 4 to 6; " +
+      "c4 read x = 1 from 7 to 8",
       "c1 put 1 1-9",
       "c2 put 2 1-9",
       "c2 get 1 2-3",

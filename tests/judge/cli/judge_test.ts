@@ -40,8 +40,12 @@ ioTest("several files are one history, and a violation gives exit code 3", async
 ioTest("--json prints one object, with the operations as they were logged", async () => {
   const { code, stdout, stderr } = await judge([ONE + TWO + STALE], "--json", "--quiet");
   assert.deepEqual([code, stderr], [3, ""]);
-  assert.deepEqual(JSON.parse(stdout), {
+  const { files, ...judgement } = JSON.parse(stdout);
+  assert.match(files.join(), /c0\.jsonl$/);
+  assert.deepEqual(judgement, {
     event: "judgement",
+    model: "store",
+    property: "linearizable",
     operations: 3,
     clients: 2,
     keys: 1,
@@ -54,6 +58,7 @@ ioTest("--json prints one object, with the operations as they were logged", asyn
     violations: [{
       key: "x",
       sentence: SENTENCE,
+      selfContained: true,
       operations: [ONE, TWO, STALE].map((line) => JSON.parse(line)),
     }],
   });
@@ -78,7 +83,7 @@ ioTest("an unreadable line may explain anything, so the verdict is inconclusive"
 });
 
 ioTest("a missing file or argument is a usage error", async () => {
-  await refuses(["judge"], "mpcomm judge: FILE is missing: the clients' operation log");
+  await refuses(["judge"], "mpcomm judge: FILE is missing: the history to check");
   await refuses(["judge", "none.jsonl"], "mpcomm judge: none.jsonl: no such file or folder");
 });
 

@@ -91,7 +91,10 @@ Deno.test("unreadable lines are reported with file and line", async () => {
     ["{", "An operation spans several lines: put each on one line, as jq -c does"],
     [`# ${PUT}`, "JSON has no comments: remove the line, or the text before the operation"],
     ["{}", '"op" is missing'],
-    [PUT.replace("put", "write"), '"op" is "write", not one of get, put, delete, cas, add'],
+    [
+      PUT.replace("put", "write"),
+      '"op" is "write", not one of get, put, delete, cas, add, append, acquire, release, txn',
+    ],
     [PUT.replace('"c1"', "[1]"), '"client" is a list, neither a string nor a number'],
     [PUT.replace('"value":1,', ""), '"value" is missing: write null if there was no value'],
     [GET.replace('"value":1,', ""), '"value" is missing: write null if there was no value'],

@@ -1,0 +1,65 @@
+/** A history as it was read from its files, in any format. */
+
+import type { Problem } from "../../history/json_lines.ts";
+import type { HistoryFormat, JepsenFormat } from "./history_format.ts";
+import { JepsenReader } from "./jepsen_events.ts";
+import { toOperations } from "./jepsen_operations.ts";
+import type { Operation } from "./operation.ts";
+import type { OperationReader, TruncatedLine } from "./parse_operations.ts";
+
+export interface History {
+  readonly files: readonly string[];
+  readonly format: HistoryFormat;
+  readonly operations: readonly Operation[];
+  /** The first unreadable parts, and the number of all. */
+  readonly problems: readonly Problem[];
+  readonly problemCount: number;
+  /** At most one per file. */
+  readonly truncatedLines: readonly TruncatedLine[];
+  /** Each failed `cas` that may have failed because it found another value. */
+  readonly failedComparisons: ReadonlySet<Operation>;
+  /** Whether transactions spell their steps out, as Knossos's `:read` and `:write`. */
+  readonly hasKnossosSteps: boolean;
+  /** What was read but isn't an operation: injected faults, and a log's other lines. */
+  readonly nemesisEventCount: number;
+  readonly otherLineCount: number;
+}
+
+/** Returns the history of the files that a reader has read. */
+export function fromOperationLogs(files: readonly string[], reader: OperationReader): History {
+  const { operations, problems, problemCount, truncatedLines } = reader;
+  return {
+    files,
+    format: "operations",
+    operations,
+    problems,
+    problemCount,
+    truncatedLines,
+    failedComparisons: new Set(),
+    hasKnossosSteps: false,
+    nemesisEventCount: 0,
+    otherLineCount: 0,
+  };
+}
+
+/** Reads a UTF-8 file; `file` is its name in error reports. */
+export async function readJepsenHistory(
+  bytes: AsyncIterable<Uint8Array>,
+  format: JepsenFormat,
+  file: string,
+): Promise<History> {
+  const reader = new JepsenReader(file);
+  await reader.read(bytes, format);
+  const { calls, problems, truncatedLine: line, nemesisEventCount, otherLineCount } = reader;
+  return {
+    files: [file],
+    format,
+    ...toOperations(calls, file, problems),
+    problems: problems.problems.toSorted((one, other) => one.line - other.line),
+    problemCount: problems.problemCount,
+    // Events are in the order of time, so the missing ones can't explain an earlier violation.
+    truncatedLines: line === null ? [] : [{ file, line, mayExplainViolation: false }],
+    nemesisEventCount,
+    otherLineCount,
+  };
+}

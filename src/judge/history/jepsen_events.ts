@@ -1,0 +1,228 @@
+/**
+ * Reads a Jepsen history: a sequence of events, each the invocation or the completion of a call.
+ * Here is an event in EDN, one in JSON, and one in a log:
+ *
+ * ```text
+ * {:process 0, :type :invoke, :f :read, :value nil}
+ * {"process":0,"type":"ok","f":"read","value":3}
+ * INFO  jepsen.util - 1  :invoke  :cas  [3 4]
+ * ```
+ *
+ * An event's position is its time. As in Knossos and Elle, `:time` and `:index` aren't used.
+ */
+
+import { briefJson } from "../../base/json_text.ts";
+import { findDuplicateKey } from "../../history/duplicate_key.ts";
+import { readLines } from "../../history/json_lines.ts";
+import { isObject, type JsonObject, parseObject } from "../../history/json_values.ts";
+import { LosslessDecoder } from "../../history/lossless_decoder.ts";
+import { parseEdn } from "./edn.ts";
+import type { JepsenFormat } from "./history_format.ts";
+import { ProblemList } from "./problem_list.ts";
+import { FormScanner, RecordSplitter } from "./record_splitter.ts";
+
+/** An invocation and its completion. */
+export interface Call {
+  readonly process: string;
+  /** The name of the function; Elle's examples omit it for transactions. */
+  readonly f: string | null;
+  /** The `:key` of Porcupine's key-value histories. */
+  readonly key: unknown;
+  readonly argument: unknown;
+  readonly start: number;
+  /** The line of the last event, for error messages. */
+  line: number;
+  /** `info` means that the outcome is unknown, also if there is no completion. */
+  outcome: "ok" | "fail" | "info";
+  /** Undefined if the completion has no `:value`. */
+  result: unknown;
+  error: unknown;
+  end: number;
+}
+
+const EVENT_TYPES: readonly unknown[] = ["invoke", "ok", "fail", "info"];
+
+/** An event in a log, with or without the logger's prefix. */
+const TEXT_EVENT = /(?:^|\s)(\d+|:nemesis)\s+:(invoke|ok|fail|info)\s+(\S+)\s+(\S.*)$/s;
+/** The start of an event, after the name of the logger that writes events. */
+const TEXT_EVENT_START = /(?:^\s*|jepsen\.util[\s:-]+)\d+\s+:/;
+/** Logs repeat a few short values, which are parsed only once. */
+const MAX_CACHED_VALUES = 10_000;
+
+/** Reads one file. */
+export class JepsenReader {
+  /** In the order of their invocations. */
+  readonly calls: Call[] = [];
+  readonly problems = new ProblemList();
+  eventCount = 0;
+  /** The events of the nemesis, the process that injects faults. They aren't operations. */
+  nemesisEventCount = 0;
+  /** The lines of a log that aren't events. */
+  otherLineCount = 0;
+  /** The line at which the file ends prematurely, or null. */
+  truncatedLine: number | null = null;
+  readonly #file: string;
+  readonly #openCalls = new Map<string, Call>();
+  readonly #cachedValues = new Map<string, unknown>();
+
+  /** `file` is the name in error reports. */
+  constructor(file: string) {
+    this.#file = file;
+  }
+
+  async read(bytes: AsyncIterable<Uint8Array>, format: JepsenFormat): Promise<void> {
+    if (format === "text") return await this.#readLog(bytes);
+    const splitter = new RecordSplitter((text) => {
+      if (text.startsWith("#_")) return; // EDN's way to comment a form out.
+      const parse = format === "edn" ? parseEdnEvent : parseJsonEvent;
+      const reason = catchSyntaxError(() => this.#addEvent(parse(text), splitter.line));
+      if (reason !== null) this.#addProblem(splitter.line, reason);
+    });
+    for await (const text of decodeWithLineFeeds(bytes)) {
+      const reason = catchSyntaxError(() => splitter.push(text));
+      if (reason === null) continue;
+      return this.#addProblem(splitter.line, `${reason}. The rest of the file can't be read`);
+    }
+    if (splitter.isIncomplete) this.truncatedLine = splitter.line;
+  }
+
+  async #readLog(bytes: AsyncIterable<Uint8Array>): Promise<void> {
+    let line = 0;
+    for await (const { lines, isTerminated } of readLines(bytes)) {
+      for (const text of lines) {
+        line++;
+        const reason = text === null
+          ? "Line too long"
+          : catchSyntaxError(() => this.#readLogLine(text, line));
+        if (reason === null) continue;
+        if (isTerminated || text === null) this.#addProblem(line, reason);
+        else this.truncatedLine = line;
+      }
+    }
+  }
+
+  #readLogLine(text: string, line: number): void {
+    const [, process, type, f, rest] = TEXT_EVENT.exec(text) ?? [];
+    if (rest === undefined) {
+      if (TEXT_EVENT_START.test(text)) {
+        throw new SyntaxError("An event needs a process, a type, a function and a value");
+      }
+      if (text.trim() !== "") this.otherLineCount++;
+      return;
+    }
+    if (process === ":nemesis") return this.#addEvent({ process, type }, line);
+    // The value may be followed by an error, which is free text.
+    const end = /^[[({"#]/.test(rest) ? new FormScanner().scan(rest) : rest.search(/\s|$/);
+    if (end < 0) throw new SyntaxError("The value's brackets or quotes aren't closed");
+    const value = this.#parseLogValue(rest.slice(0, end));
+    const error = rest.slice(end).trim() || undefined;
+    this.#addEvent({ process, type, f: f === "nil" ? null : f, value, error }, line);
+  }
+
+  #parseLogValue(text: string): unknown {
+    if (this.#cachedValues.has(text)) return this.#cachedValues.get(text);
+    if (!/^[[({"#]/.test(text)) new FormScanner().scan(text); // Rejects stray brackets.
+    const value = parseEdn(text);
+    if (this.#cachedValues.size < MAX_CACHED_VALUES) this.#cachedValues.set(text, value);
+    return value;
+  }
+
+  #addProblem(line: number, reason: string): void {
+    this.problems.addProblem({ file: this.#file, line, reason });
+  }
+
+  /** @throws {SyntaxError} if the event is invalid, or doesn't fit the events before it. */
+  #addEvent(event: JsonObject, line: number): void {
+    const position = this.eventCount++;
+    const process = toName(event.process, "process");
+    if (process === "nemesis") {
+      this.nemesisEventCount++;
+      return;
+    }
+    const type = toName(event.type, "type");
+    if (!EVENT_TYPES.includes(type)) {
+      throw new SyntaxError(`The type ${briefJson(type)} isn't invoke, ok, fail or info`);
+    }
+    const f = (event.f ?? null) === null ? null : toName(event.f, "f");
+    const open = this.#openCalls.get(process);
+    if (type === "invoke") {
+      const call: Call = {
+        process,
+        f,
+        key: event.key,
+        argument: event.value ?? null,
+        start: position,
+        line,
+        outcome: "info",
+        result: undefined,
+        error: undefined,
+        end: Infinity,
+      };
+      this.calls.push(call);
+      this.#openCalls.set(process, call);
+      if (open === undefined) return;
+      throw new SyntaxError(
+        `Process ${process} makes a call, but its call on line ${open.line} hasn't completed`,
+      );
+    }
+    if (open === undefined) {
+      throw new SyntaxError(`Process ${process} completes a call that it didn't invoke`);
+    }
+    this.#openCalls.delete(process);
+    if (f !== open.f || (event.key !== undefined && briefJson(event.key) !== briefJson(open.key))) {
+      throw new SyntaxError(`The completion doesn't match the invocation on line ${open.line}`);
+    }
+    open.line = line;
+    open.outcome = type as Call["outcome"];
+    open.result = event.value;
+    open.error = event.error ?? event.exception;
+    open.end = position;
+  }
+}
+
+function parseEdnEvent(text: string): JsonObject {
+  const event = parseEdn(text);
+  if (!isObject(event)) throw new SyntaxError("An event must be a map");
+  return event;
+}
+
+function parseJsonEvent(text: string): JsonObject {
+  const event = parseObject(text);
+  const key = findDuplicateKey(text, event);
+  if (key !== null) throw new SyntaxError(`${briefJson(key)} occurs twice: write it once`);
+  return event;
+}
+
+/** Some converters to JSON keep the colon of a keyword. */
+function toName(value: unknown, field: string): string {
+  if (typeof value === "number") return String(value);
+  if (typeof value === "string") return value.startsWith(":") ? value.slice(1) : value;
+  const problem = value === undefined ? "is missing" : `is ${briefJson(value, 40)}, not a name`;
+  throw new SyntaxError(`The event's ${field} ${problem}`);
+}
+
+/** Returns the message of the action's SyntaxError, or null if it succeeds. */
+export function catchSyntaxError(action: () => void): string | null {
+  try {
+    action();
+    return null;
+  } catch (error) {
+    if (error instanceof SyntaxError) return error.message;
+    throw error;
+  }
+}
+
+/** Decodes UTF-8, and replaces CRLF and CR by LF. */
+export async function* decodeWithLineFeeds(
+  bytes: AsyncIterable<Uint8Array>,
+): AsyncGenerator<string> {
+  const decoder = new LosslessDecoder();
+  let endsInCr = false;
+  for await (const chunk of bytes) {
+    const text = decoder.decode(chunk, { stream: true });
+    if (text === "") continue;
+    yield (endsInCr && text.startsWith("\n") ? text.slice(1) : text).replace(/\r\n?/g, "\n");
+    endsInCr = text.endsWith("\r");
+  }
+  yield decoder.decode();
+}
