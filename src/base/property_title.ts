@@ -86,6 +86,7 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
 
   // The workloads of `mpcomm test`
   "protocol": "protocol conformance",
+  "fields": "answer schema conformance",
   "availability": "availability",
   "echo": "echo correctness",
   "uniqueness": "uniqueness",
