@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { blockedLinks } from "../../../src/base/fault_plan.ts";
+import { parsePartitions } from "../../../src/cli/values/fault_plan.ts";
 import fc from "fast-check";
 import { formatPercent } from "../../../src/report/model/formats.ts";
 import { describeLinks, layOutLinkFaults } from "../../../src/report/model/lanes/fault_bars.ts";
@@ -214,11 +216,16 @@ Deno.test("links are described by pairs, or by the isolated process", () => {
   assert.equal(describeLinks(both(2, 1), NAMES), "b ⇄ c");
   const alone = [0, 1, 3].flatMap((other) => both(2, other));
   assert.equal(describeLinks(alone, NAMES), "c ⇄ all others");
-  const many = [[0, 1], [0, 2], [0, 3], [1, 2], [1, 3], [2, 3]].map(([from, to]) => ({
-    from: from!,
-    to: to!,
-  }));
-  assert.equal(describeLinks(many, NAMES), "a → b, a → c, a → d, b → c and 2 more");
+});
+
+Deno.test("many links are described by their sides, whatever the shape of the cut", () => {
+  const describe = (cut: string) =>
+    describeLinks(blockedLinks(parsePartitions(`${cut}@0s-1s`)[0]!), [..."abcdefghij"]);
+  assert.equal(describe("0,3/1,2,4"), "a, d ⇄ b, c, e");
+  assert.equal(describe("one-way:2,3,4/0,1"), "c, d, e → a, b");
+  assert.equal(describe("ring:0,1,2,3,4"), "a ⇄ c, d; b ⇄ d, e; c ⇄ e");
+  assert.equal(describe("0,1/2,3,4,5,6,7"), "a, b ⇄ c, d, e, f, and 2 more");
+  assert.match(describe("ring:0,1,2,3,4,5,6,7,8,9"), /^a ⇄ e, f, g; .*; and 2 more$/);
 });
 
 Deno.test("link faults get as many separate lanes as they need", () => {

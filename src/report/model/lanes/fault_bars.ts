@@ -1,5 +1,6 @@
 /** Converts faults to bars in timeline lanes. */
 
+import { sum } from "../../../base/sum.ts";
 import type { FaultSpan } from "../../../history/network_trace.ts";
 import { formatTimestamp } from "../formats.ts";
 import { assignRows, createBar, type LaneBar, type LaneRule } from "./lane_items.ts";
@@ -144,23 +145,69 @@ export function buildFaultTableRows(
   ]);
 }
 
-/** The maximum number of links to name. */
-const MAX_LINKS_NAMED = 4;
+/** The maximum number of items to name in a list of links or processes. */
+const MAX_NAMED = 4;
 
-/** Names links, as in `node 0 ⇄ all others` or `a ⇄ b, c → d`. Long lists are truncated. */
+/** Links from each of some processes to each of some others. */
+interface LinkGroup {
+  readonly sources: number[];
+  readonly arrow: "⇄" | "→";
+  readonly targets: readonly number[];
+}
+
+/**
+ * Names links, as in `node 0 ⇄ all others` or `a ⇄ b, c → d`. Many links are grouped, as in
+ * `a, b → c, d, e`, and long lists are truncated.
+ */
 export function describeLinks(links: FaultSpan["links"], names: readonly string[]): string {
-  const hasLink = (from: number, to: number) =>
-    links.some((link) => link.from === from && link.to === to);
-  const pairs = links.filter(({ from, to }) => from < to || !hasLink(to, from));
   const nameOf = (process: number) => names[process] ?? String(process);
-  const labels = pairs.map(({ from, to }) =>
-    `${nameOf(from)} ${hasLink(to, from) ? "⇄" : "→"} ${nameOf(to)}`
-  );
   const isolated = findIsolatedProcess(links, names.length);
-  if (isolated !== null && labels.length > 1) return `${nameOf(isolated)} ⇄ all others`;
-  if (labels.length <= MAX_LINKS_NAMED) return labels.join(", ");
-  return `${labels.slice(0, MAX_LINKS_NAMED).join(", ")} and ${
-    labels.length - MAX_LINKS_NAMED
+  const groups = groupLinks(links);
+  const pairCount = sum(groups.map(({ sources, targets }) => sources.length * targets.length));
+  if (isolated !== null && pairCount > 1) return `${nameOf(isolated)} ⇄ all others`;
+  if (pairCount <= MAX_NAMED) {
+    return groups.flatMap(({ sources, arrow, targets }) =>
+      sources.flatMap((from) => targets.map((to) => `${nameOf(from)} ${arrow} ${nameOf(to)}`))
+    ).join(", ");
+  }
+  const list = (processes: readonly number[]) => briefList(processes.map(nameOf), ", ");
+  return briefList(
+    groups.map(({ sources, arrow, targets }) => `${list(sources)} ${arrow} ${list(targets)}`),
+    "; ",
+  );
+}
+
+/** Groups the processes whose links go to the same others. A two-way link is in only one group. */
+function groupLinks(links: FaultSpan["links"]): LinkGroup[] {
+  const targetsOf = new Map<number, Set<number>>();
+  for (const { from, to } of links) targetsOf.getOrInsertComputed(from, () => new Set()).add(to);
+  const groups: LinkGroup[] = [];
+  const done = new Set<number>();
+  const ascending = (a: number, b: number) => a - b;
+  const sortedTargets = (from: number) => [...targetsOf.get(from)!].sort(ascending);
+  const isTwoWay = (from: number, to: number) => targetsOf.get(to)?.has(from) ?? false;
+  const keyOf = (from: number) => sortedTargets(from).map((to) => [to, isTwoWay(from, to)]).join();
+  for (const sources of Map.groupBy([...targetsOf.keys()].sort(ascending), keyOf).values()) {
+    const targets = sortedTargets(sources[0]!);
+    groups.push({
+      sources,
+      arrow: "⇄",
+      targets: targets.filter((to) => isTwoWay(sources[0]!, to) && !done.has(to)),
+    });
+    groups.push({
+      sources,
+      arrow: "→",
+      targets: targets.filter((to) => !isTwoWay(sources[0]!, to)),
+    });
+    for (const source of sources) done.add(source);
+  }
+  return groups.filter(({ targets }) => targets.length > 0);
+}
+
+function briefList(items: readonly string[], separator: string): string {
+  if (items.length <= MAX_NAMED) return items.join(separator);
+  return `${items.slice(0, MAX_NAMED).join(separator)}${separator}and ${
+    items.length - MAX_NAMED
   } more`;
 }
 

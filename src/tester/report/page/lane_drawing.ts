@@ -93,8 +93,9 @@ export class LaneDrawing {
     const firstRow = times.findIndex((time) => time >= at);
     const lastRow = times.findLastIndex((time) => time <= (end ?? Infinity));
     if (firstRow < 0 || lastRow < firstRow) return [];
-    const band = (x: number, width: number) =>
+    const band = (x: number, width: number, opacity = 1) =>
       svgElement("rect", {
+        opacity,
         x: x - width / 2,
         y: firstRow * ROW_PX,
         width,
@@ -102,9 +103,19 @@ export class LaneDrawing {
         fill: kind === "pause" ? "url(#delayed)" : "url(#stopped)",
       });
     if (process !== null) return [band(this.#laneX(process), 14)];
-    return links.filter(({ from, to }) => to === from + 1).map(({ from }) =>
-      band(this.#laneX(from + 0.5), 6)
-    );
+    const affectedLanes = new Set<number>();
+    const gaps = new Set<number>();
+    for (const { from, to } of links) {
+      affectedLanes.add(from).add(to);
+      if (Math.abs(from - to) === 1) gaps.add((from + to) / 2);
+    }
+    const left = this.#laneX(Math.min(...affectedLanes));
+    const right = this.#laneX(Math.max(...affectedLanes));
+    // A bridge or a ring may cut no link between adjacent lanes, so shade all affected lanes too.
+    return [
+      band((left + right) / 2, right - left, 0.2),
+      ...Array.from(gaps, (gap) => band(this.#laneX(gap), 6)),
+    ];
   }
 
   #drawMessage(

@@ -247,7 +247,10 @@ function createDiagramLegend(): HTMLElement {
     { icon: ICONS.dot, text: "answer" },
     { icon: ICONS.newToken, text: "delivery" },
     { icon: ICONS.tick, text: "line of stderr" },
-    { icon: ICONS.crash, text: "node is dead; between lanes: link is cut" },
+    {
+      icon: ICONS.crash,
+      text: "node is dead; between lanes: link is cut; faint: some links are cut",
+    },
     { icon: ICONS.pause, text: "stopped" },
   ]);
 }
