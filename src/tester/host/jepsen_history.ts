@@ -89,11 +89,18 @@ function* clientEvents(record: RunRecord, workload: WorkloadName): Generator<His
         rank: completedAt === request.requestedAt ? Rank.invocation : Rank.completion,
         fields: () => operationFields(request, type, process, workload),
       };
-      // The final polls of `kafka` start from offset 0, so they belong to another consumer.
-      const isNewConsumer = workload === "kafka" && next?.isFinal === true && !request.isFinal;
+      const isNewConsumer = workload === "kafka" && next !== undefined && seeks(request, next);
       if (type === "info" || completedAt > movedOnAt || isNewConsumer) nextProcess += stride;
     }
   }
+}
+
+/**
+ * Whether a `kafka` client jumps to other offsets: the committed ones, or 0 for its final polls.
+ * Jepsen expects each process to poll without jumps.
+ */
+function seeks(previous: Request, next: Request): boolean {
+  return next.body.type === "list_committed_offsets" || next.isFinal && !previous.isFinal;
 }
 
 type OperationType = "invoke" | "ok" | "fail" | "info";

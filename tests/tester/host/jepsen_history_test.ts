@@ -64,12 +64,15 @@ Deno.test("transactions and kafka have Jepsen's micro-operations", () => {
     ":ok, :process 0, :f :txn, :value [[:r 1 [1]] [:append 1 2]]",
   ]);
   const kafka = new Script().ask(0, { type: "send", key: "4", msg: 7 }, { offset: 2 })
+    .ask(0, { type: "list_committed_offsets", keys: ["4"] }, { offsets: null })
     .finally().ask(0, { type: "poll", offsets: { 4: 0 } }, { msgs: { 4: [[2, 7]] } });
   assert.deepEqual(lines(kafka, "kafka"), [
     ':invoke, :process 0, :f :send, :value [[:send "4" 7]]',
     ':ok, :process 0, :f :send, :value [[:send "4" [2 7]]]',
-    ":invoke, :process 1, :f :poll, :value [[:poll]], :final? true",
-    ':ok, :process 1, :f :poll, :value [[:poll {"4" [[2 7]]}]], :final? true',
+    ':invoke, :process 1, :f :assign, :value ["4"]',
+    ':ok, :process 1, :f :assign, :value ["4"], :offsets {}',
+    ":invoke, :process 2, :f :poll, :value [[:poll]], :final? true",
+    ':ok, :process 2, :f :poll, :value [[:poll {"4" [[2 7]]}]], :final? true',
   ]);
 });
 
