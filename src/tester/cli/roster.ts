@@ -204,9 +204,10 @@ function parseSubmissions(
   const folder = resolve(baseFolder, entry.find("folder") ?? ".");
   return workloads.filter((workload) => workload === (fixedWorkload ?? workload)).map(
     (workload) => {
-      const clearedFlags = inapplicableFlags(commonFlags, workload).map((
-        field,
-      ) => [field, undefined]);
+      // A limit stays, and is rejected: a program must not pass a limit that wasn't measured.
+      const clearedFlags = inapplicableFlags(commonFlags, workload)
+        .filter((field) => field !== "maxMedianLatencyMs" && field !== "maxLatencyMs")
+        .map((field) => [field, undefined]);
       const test: TestSpec = {
         ...commonFlags,
         ...Object.fromEntries(clearedFlags),

@@ -30,10 +30,10 @@ import { type ClassResults, countVerdicts, type TestResult } from "../report/cla
 import { findInParallel } from "./checked_run.ts";
 import { loadRoster, type Submission } from "./roster.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
-import { formatFlags, testArgs, type TestOptions } from "./test_options.ts";
-import { styleVerdict } from "./test_output.ts";
+import { formatFlags, optionName, testArgs, type TestFlags, type TestOptions } from "./test_options.ts";
+import { printWarning, styleVerdict } from "./test_output.ts";
 import { STUDENT_VARIABLE } from "./test_report.ts";
-import { loadTestTopology } from "./test_settings.ts";
+import { inapplicableFlags, loadTestTopology } from "./test_settings.ts";
 
 /** The default time limit for one program with one workload. */
 const DEFAULT_MAX_TIME_MS = 600_000;
@@ -53,6 +53,9 @@ interface Grade {
   readonly seed: number | null;
   readonly command: string | null;
   readonly report: string | null;
+  /** The folder with its histories and logs; null if there is none, or if it is incomplete. */
+  readonly out: string | null;
+  readonly warnings: readonly string[];
 }
 
 /** Grades the submissions in a roster and returns the exit code. */
@@ -70,6 +73,7 @@ export async function runGrade(
   const commonFlags = { ...options, seed, maxTimeMs };
   const submissions = await loadRoster(file, options.workload, commonFlags, warn)
     .catch((error) => Promise.reject(inputError(error)));
+  warnAboutUnusedFlags(commonFlags, submissions, terminal);
   for (const topology of new Set(submissions.map(({ test }) => test.topology))) {
     if (topology !== undefined) await checkTopologyRereadable(topology);
     await loadTestTopology({ topology }, warn);
@@ -77,11 +81,13 @@ export async function runGrade(
   // Every test needs a temporary folder. Without one, fail before the old results are removed.
   await Deno.remove(makeTemporaryFolder());
   if (options.report !== undefined) await makeOutputFolder(options.report, "--report", terminal);
-  const reportPaths = assignReportPaths(submissions, options.report);
+  const reportPaths = assignPaths(submissions, options.report, ".html");
+  const outPaths = assignPaths(submissions, options.out, "");
   for (const reportPath of reportPaths.values()) await checkOutputFile(reportPath);
   const classFiles = options.report === undefined
     ? null
     : new (await import("./class_files.ts")).ClassFiles(options.report, file, terminal);
+  await clearOutFolders([...outPaths.values()], terminal);
   await classFiles?.clear();
   using signals = catchSignals({ terminal });
   terminal.print(
@@ -91,10 +97,11 @@ export async function runGrade(
   const showProgress = () => terminal.progress(`${grades.size} of ${submissions.length} graded`);
   showProgress();
   await findInParallel(submissions, jobs, signals.stop, async (submission, stop) => {
-    const grade = await gradeSubmission(submission, reportPaths.get(submission) ?? null, stop);
+    const grade = await gradeSubmission(submission, reportPaths.get(submission) ?? null, outPaths.get(submission) ?? null, stop);
     if (stop.aborted) return null;
     const { name, column, folder, test: { workload } } = submission;
     grades.set(submission, grade);
+    for (const text of grade.warnings) terminal.warn(escapeControls(`${name}, ${column}: ${text}`));
     terminal.event({ event: "grade", name, workload, test: column, folder, ...grade });
     showProgress();
     return null;
@@ -112,6 +119,8 @@ export async function runGrade(
   for (const [, reportPath] of missingReports) {
     terminal.error(`--report: Cannot write ${reportPath}`);
   }
+  const failedOutPaths = [...outPaths].filter(([submission]) => isOutMissing(grades.get(submission)));
+  for (const [, outPath] of failedOutPaths) terminal.error(`--out: Cannot write to ${outPath}`);
   if (missingReports.length > 0) return signals.exitCode(EXIT_FAILURE);
   if (classFiles === null) {
     terminal.print(
@@ -122,9 +131,25 @@ export async function runGrade(
     const command = gradingCommandLine(file, { ...options, seed });
     await classFiles.write(results, { version: BUILD_DESCRIPTION, command });
   }
+  if (failedOutPaths.length > 0) return signals.exitCode(EXIT_FAILURE);
+  if (options.out !== undefined) terminal.print(`Histories and logs: ${options.out}`);
   const verdicts = new Set(grades.values().map(({ verdict }) => verdict));
   const worst = (["wrong", "inconclusive"] as const).find((verdict) => verdicts.has(verdict));
   return signals.exitCode(EXIT_CODES[worst ?? "right"]);
+}
+
+/** Warns about the command line's options that apply to none of the roster's workloads. */
+function warnAboutUnusedFlags(
+  flags: TestFlags,
+  submissions: readonly Submission[],
+  terminal: Terminal,
+): void {
+  const unusedFields = submissions
+    .map(({ test }) => new Set(inapplicableFlags(flags, test.workload)))
+    .reduce((common, fields) => common.intersection(fields));
+  for (const field of unusedFields) {
+    printWarning(`${optionName(field)} has no effect in any of these workloads`, terminal);
+  }
 }
 
 /** Returns the command line that grades a class again, with the same seeds. */
@@ -154,10 +179,26 @@ function isReportMissing(grade: Grade | undefined): boolean {
   return grade !== undefined && grade.runs > 0 && grade.report === null;
 }
 
-/** Assigns each test a report file. The names are unique even on case-insensitive file systems. */
-function assignReportPaths(
+function isOutMissing(grade: Grade | undefined): boolean {
+  return grade !== undefined && grade.runs > 0 && grade.out === null;
+}
+
+/** Removes an earlier grading's histories and logs, once all folders have proved usable. */
+async function clearOutFolders(paths: readonly string[], terminal: Terminal): Promise<void> {
+  if (paths.length === 0) return;
+  const { OutFolder } = await import("./out_folder.ts");
+  for (const path of paths) (await OutFolder.open(path, terminal))[Symbol.dispose]();
+  for (const path of paths) {
+    using folder = await OutFolder.open(path, terminal);
+    folder.clear();
+  }
+}
+
+/** Assigns each test a path in a folder. The names are unique even on case-insensitive file systems. */
+function assignPaths(
   submissions: readonly Submission[],
-  folder?: string,
+  folder: string | undefined,
+  extension: string,
 ): Map<Submission, string> {
   const counts = new Map<string, number>();
   return new Map(
@@ -168,7 +209,7 @@ function assignReportPaths(
       const foldedStem = stem.toLowerCase().toUpperCase().normalize();
       const count = (counts.get(foldedStem) ?? 0) + 1;
       counts.set(foldedStem, count);
-      return [submission, join(folder, `${stem}${count === 1 ? "" : `-${count}`}.html`)];
+      return [submission, join(folder, `${stem}${count === 1 ? "" : `-${count}`}${extension}`)];
     }),
   );
 }
@@ -176,6 +217,7 @@ function assignReportPaths(
 async function gradeSubmission(
   { name, test, folder }: Submission,
   reportPath: string | null,
+  outPath: string | null,
   stop: AbortSignal,
 ): Promise<Grade> {
   const gradeWithoutRun = (verdict: Verdict, sentence: string): Grade => (
@@ -189,6 +231,8 @@ async function gradeSubmission(
       seed: null,
       command: null,
       report: null,
+      out: null,
+      warnings: [],
     }
   );
   if (test.command[0] === "") return gradeWithoutRun("wrong", "there is no command");
@@ -211,6 +255,7 @@ async function gradeSubmission(
     "--quiet",
     "--no-color",
     ...reportPath === null ? [] : ["--report", resolve(reportPath)],
+    ...outPath === null ? [] : ["--out", resolve(outPath)],
   );
   const child = spawnSelf(args, {
     cwd: folder,
@@ -228,9 +273,9 @@ async function gradeSubmission(
   await child.stdin.close().catch(() => {});
   const decoder = new TextDecoder();
   const lines = decoder.decode(stdout).split("\n");
-  const verdictLine = lines.find((outputLine) =>
-    outputLine.startsWith('{"event":"verdict"') && outputLine.endsWith("}")
-  );
+  const eventLines = (event: string) =>
+    lines.filter((line) => line.startsWith(`{"event":"${event}"`) && line.endsWith("}"));
+  const [verdictLine] = eventLines("verdict");
   if (verdictLine === undefined || stop.aborted) {
     const reason = decoder.decode(stderr).trim().split("\n").at(-1)!.replace(/^mpcomm test: /, "");
     // The options were already checked, so only the program itself can be missing.
@@ -244,9 +289,6 @@ async function gradeSubmission(
     .parse(
       verdictLine,
     );
-  const report = lines.some((outputLine) => outputLine.startsWith('{"event":"report"'))
-    ? reportPath
-    : null;
   return {
     verdict,
     property,
@@ -256,7 +298,9 @@ async function gradeSubmission(
     runs,
     seed,
     command: repeatCommand,
-    report,
+    report: eventLines("report").length > 0 ? reportPath : null,
+    out: eventLines("out").length > 0 ? outPath : null,
+    warnings: eventLines("warning").map((line) => JSON.parse(line).text),
   };
 }
 

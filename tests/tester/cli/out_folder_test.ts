@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { NodeLogs } from "../../../src/tester/host/node_logs.ts";
-import { RunningProcess } from "../../cli/processes.ts";
+import { RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { refuses } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
@@ -84,6 +84,55 @@ pythonTest("a file that can't be written fails the command, after the verdict", 
   );
   assert.deepEqual([code, verdict.verdict, events.at(-1)!.event], [1, "right", "verdict"]);
   assert.match(stderr, /--out: Cannot write .*history.edn/);
+});
+
+pythonTest("--grade takes Maelstrom's options, and keeps each test in a folder", async () => {
+  using folder = new TemporaryFolder();
+  const program = `${PYTHON.join(" ")} ${PROGRAMS}/echo.py`;
+  Deno.writeTextFileSync(
+    `${folder}/class.txt`,
+    `ada ${program}\nben --nemesis partition -- ${program}\ncy ./missing\n`,
+  );
+  const line = `test -w echo --node-count 1 --time-limit 0.1 --grade ${folder}/class.txt`;
+  const { code, events, stderr } = await runToEnd(
+    `${line} ${LONG_TIMEOUT} --out ${folder}/out --json`.split(" "),
+  );
+  assert.equal(code, 3, stderr);
+  const grades = events.filter(({ event }) => event === "grade")
+    .map(({ name, verdict, out, warnings }) => [name, verdict, out, warnings.length]);
+  assert.deepEqual(grades.sort(), [
+    ["ada", "right", `${folder}/out/ada-echo`, 0],
+    ["ben", "right", `${folder}/out/ben-echo`, 1],
+    ["cy", "wrong", null, 0],
+  ]);
+  assert.match(stderr, /warning: ben, echo --nemesis partition: --nemesis has no effect/);
+  assert.deepEqual(list(`${folder}/out/ada-echo`), [".mpcomm-test", ...runFiles()]);
+  await refuses(`${line} --max-latency 1s`.split(" "), /class.txt:1: --max-latency: applies only/);
+});
+
+pythonTest("judge reads a kept history, and finds the same violation", async () => {
+  using folder = new TemporaryFolder();
+  const options =
+    `lin-kv --peers 2 --time 500ms --rate 200 --seed 1 ${LONG_TIMEOUT} --out ${folder}`;
+  const judge = async () => (await runToEnd(["judge", `${folder}/history.edn`])).code;
+  // Each node has a store of its own.
+  const program = `
+import json, sys
+store = {}
+for line in sys.stdin:
+    request = json.loads(line)
+    body = request["body"]
+    answer = {"type": body["type"] + "_ok"}
+    if body["type"] == "write": store[body["key"]] = body["value"]
+    elif "key" in body and body["key"] not in store: answer = {"type": "error", "code": 20}
+    elif body["type"] == "read": answer["value"] = store[body["key"]]
+    elif body["type"] == "cas" and store[body["key"]] == body["from"]: store[body["key"]] = body["to"]
+    elif body["type"] == "cas": answer = {"type": "error", "code": 22}
+    answer["in_reply_to"] = body["msg_id"]
+    print(json.dumps({"src": request["dest"], "dest": request["src"], "body": answer}), flush=True)`;
+  assert.deepEqual([(await test(options, ...PYTHON, "-c", program)).code, await judge()], [3, 3]);
+  const alone = await test(options.replace("--peers 2", "--peers 1"), ...PYTHON, "-c", program);
+  assert.deepEqual([alone.code, await judge()], [0, 0]);
 });
 
 ioTest("a log ends at its size limit, and says so once", () => {
