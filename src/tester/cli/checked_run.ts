@@ -16,8 +16,8 @@ export interface CheckedRun extends RunResult, CheckResult {
 /** Runs and checks a test. Returns null if `stop` is aborted. */
 export type Runner = (test: SeededTest, stop: AbortSignal) => Promise<CheckedRun | null>;
 
-/** Keeps the files of one run. */
-export interface RunKeeper extends Disposable {
+/** Writes the files of one run. */
+export interface RunWriter extends Disposable {
   addStderr(node: number, bytes: Uint8Array): void;
   /** @param run Null if the run was stopped before its end. */
   save(record: RunRecord, run: CheckedRun | null): Promise<void>;
@@ -27,23 +27,23 @@ export interface RunKeeper extends Disposable {
 export function createRunner(
   topology: Topology | null,
   hooks: Omit<RunHooks, "stop">,
-  keep?: (test: SeededTest) => RunKeeper,
+  createWriter?: (test: SeededTest) => RunWriter,
 ): Runner {
   return async (test, stop) => {
     if (stop.aborted) return null;
     const { command, memoryBytes = DEFAULTS.memoryBytes } = test;
     // Shrinking may have removed the topology.
     const settings = buildRunSettings(test, test.topology === undefined ? null : topology);
-    using keeper = keep?.(test);
+    using writer = createWriter?.(test);
     let partialRecord: RunRecord | undefined;
     const run = await executeRun(settings, { command, memoryBytes }, {
       ...hooks,
       stop,
-      onStderr: keeper?.addStderr,
+      onStderr: writer?.addStderr,
       onStopped: (record) => partialRecord = record,
     });
     const checkedRun = run && { ...run, ...checkRunAndLimits(test, run.record), test };
-    await keeper?.save(run?.record ?? partialRecord!, checkedRun);
+    await writer?.save(run?.record ?? partialRecord!, checkedRun);
     return checkedRun;
   };
 }

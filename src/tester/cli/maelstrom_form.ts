@@ -11,9 +11,10 @@ import {
   ISOLATION_LEVELS,
   type IsolationLevel,
 } from "../../judge/checkers/isolation/levels.ts";
+import { BUILT_IN_TOPOLOGIES } from "../../net/emulation/topologies.ts";
 import { readTextFile } from "../../os/files.ts";
 import { findCommand } from "../../os/find_command.ts";
-import { MAX_NODES, nodeName } from "../protocol/messages.ts";
+import { MAX_NODES, NEIGHBOURHOODS, nodeName } from "../protocol/messages.ts";
 import { CONSISTENCY_MODELS, IGNORED_OPTIONS } from "./maelstrom_options.ts";
 import { optionName, type TestOptions } from "./test_options.ts";
 import { inapplicableFlags } from "./test_settings.ts";
@@ -77,6 +78,7 @@ export async function applyMaelstromOptions(
     isolation: isolation ?? options.isolation,
   };
   const isMaelstromForm = bin !== undefined || workloadOption !== undefined;
+  if (isMaelstromForm && options.topology !== undefined) await checkTopology(options.topology);
   const result = isMaelstromForm ? withDefaults(withoutUnused(translated, warn)) : translated;
   const unchecked = models?.filter((model) => result.isolation && !covers(result.isolation, model));
   if (unchecked?.length) {
@@ -109,10 +111,22 @@ function withoutUnused(options: TestOptions, warn: Warn): TestOptions {
   return { ...options, ...Object.fromEntries(unusedFields.map((field) => [field, undefined])) };
 }
 
+/** A `--topology` that isn't one of Maelstrom's names regions, unless it is a typo. */
+async function checkTopology(topology: string): Promise<void> {
+  if (BUILT_IN_TOPOLOGIES.has(topology) || await exists(topology)) return;
+  throw new UsageError(
+    `--topology: expected ${NEIGHBOURHOODS.join(", ")}, or regions, got ${quote(topology)}`,
+  );
+}
+
+function exists(path: string): Promise<boolean> {
+  return Deno.lstat(path).then(() => true, () => false);
+}
+
 /** Maelstrom takes `--bin` for a path, even without a slash. The search path is a fallback. */
 async function findBin(bin: string, warn: Warn): Promise<string> {
   if (bin.includes("/")) return bin;
-  if (await Deno.lstat(bin).then(() => true, () => false)) return `./${bin}`;
+  if (await exists(bin)) return `./${bin}`;
   const path = await findCommand(bin).catch(() => null);
   if (path !== null) warn(`--bin: there is no file ${quote(bin)} here, so ${path} is used`);
   return bin;

@@ -14,7 +14,7 @@ import { makeOutputFolder } from "../../report/cli/write_report.ts";
 import { formatHistory } from "../host/jepsen_history.ts";
 import { MAX_LOG_BYTES, NodeLogs } from "../host/node_logs.ts";
 import type { RunRecord } from "../host/test_run_host.ts";
-import type { CheckedRun, RunKeeper } from "./checked_run.ts";
+import type { CheckedRun, RunWriter } from "./checked_run.ts";
 import { printWarning, testCommandLine, testRunEvent } from "./test_output.ts";
 import { resolveTestSize, type SeededTest } from "./test_settings.ts";
 
@@ -131,8 +131,8 @@ export class OutFolder implements Disposable {
     this.#marker.close();
   }
 
-  /** Starts to keep a run. One of several runs gets a subfolder. */
-  keep(test: SeededTest, isOneOfSeveral: boolean): RunKeeper {
+  /** Creates the writer of a run. One of several runs gets a subfolder. */
+  createWriter(test: SeededTest, isOneOfSeveral: boolean): RunWriter {
     const folder = isOneOfSeveral ? join(this.#folder, `seed-${test.seed}`) : this.#folder;
     this.#hasRuns = true;
     const logs = new NodeLogs(join(folder, LOG_FOLDER), resolveTestSize(test).nodes, {

@@ -82,7 +82,7 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
       ? (timeOf) => createTracer(options, terminal, timeOf)
       : undefined,
     onProgress: (phase, record) => runs === 1 && terminal.progress(describePhase(phase, record)),
-  }, outFolder === null ? undefined : (run) => outFolder.keep(run, runs > 1));
+  }, outFolder === null ? undefined : (run) => outFolder.createWriter(run, runs > 1));
   using signals = catchSignals({ terminal });
   void waitForEndOfLabInput().then(() => signals.interrupt()); // Only happens under --grade.
   using timeLimit = startTimeLimit(test.maxTimeMs);

@@ -62,6 +62,7 @@ export const command: Command<TestOptions> = {
       "--runs",
       "--trace",
       ["--report", "Write an HTML report with all messages"],
+      ["--out", "Keep the history and the nodes' stderr"],
       ["--grade", "Test all programs listed in a file"],
     ],
   },

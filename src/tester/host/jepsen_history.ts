@@ -115,18 +115,19 @@ function completionType({ body, outcome, answer }: Request): OperationType {
 }
 
 function operationFields(
-  { body, answer, node, isFinal }: Request,
+  request: Request,
   type: OperationType,
   process: number,
   workload: WorkloadName,
 ): Fields {
+  const { body, answer, node, isFinal } = request;
   const { f, value, ...extra } = describeOperation(body, type === "ok" ? answer : null, workload);
   return {
     type: toKeyword(type),
     process,
     f: toKeyword(f),
     value,
-    error: type === "fail" || type === "info" ? describeError(answer) : undefined,
+    error: type === "fail" || type === "info" ? describeError(request) : undefined,
     ...extra,
     node: nodeName(node),
     "final?": isFinal || undefined,
@@ -192,8 +193,8 @@ function byLog(object: unknown): EDNVal {
   return { map: Object.entries(object ?? {}).map(([key, value]) => [key, toEdn(value ?? [])]) };
 }
 
-function describeError(answer: Body | null): EDNVal {
-  if (answer === null) return toKeyword("net-timeout");
+function describeError({ answer, malformedAnswer }: Request): EDNVal {
+  if (answer === null) return toKeyword(malformedAnswer ? "malformed-answer" : "net-timeout");
   return [toKeyword(ERROR_NAMES[answer.code as number] ?? "unknown"), toEdn(answer.text)];
 }
 

@@ -138,6 +138,7 @@ const ERRORS = {
   "test --bin /bin/cat --nodes n1,n1": /--nodes: a node is named twice/,
   "test --bin /bin/cat --nodes-file no-such-file": /--nodes-file: .*no such file/,
   "test --bin /bin/cat --max-latency 600": /--max-latency: applies only to .*, not to lin-kv/,
+  "test --bin /bin/cat --topology ring": /--topology: expected grid, line, .* got "ring"/,
   "serve": /"serve" is a command of Maelstrom only; .* --report/,
 };
 
