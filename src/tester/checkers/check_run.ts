@@ -255,8 +255,8 @@ function checkWorkload(record: RunRecord, claims: Claims, rules: Rules): Finding
     case "lin-kv":
       return checkRegisters(record, rules);
     case "txn-rw-register":
-      return checkTransactions(record, "registers", isolation);
+      return checkTransactions(record, "registers", isolation, rules);
     case "txn-list-append":
-      return checkTransactions(record, "lists", isolation);
+      return checkTransactions(record, "lists", isolation, rules);
   }
 }

@@ -3,27 +3,36 @@
 import { briefJson } from "../../base/json_text.ts";
 import { type Anomaly, checkIsolation } from "../../judge/checkers/isolation/isolation.ts";
 import {
+  COMMON_LEVELS,
   implies,
   ISOLATION_LEVELS,
   type IsolationLevel,
   LEVEL_DESCRIPTIONS,
 } from "../../judge/checkers/isolation/levels.ts";
 import type { MicroOp, Transaction } from "../../judge/history/transaction.ts";
-import type { Finding, Request, RunRecord } from "../history/run_history.ts";
+import type { Finding, Request, Rules, RunRecord } from "../history/run_history.ts";
 import { createFinding, formatAt, inconclusiveFinding, type Violation } from "./finding.ts";
 
 interface RequestedTransaction extends Transaction {
   readonly request: Request;
 }
 
-/** Checks the isolation levels. Only those that `claimedLevel` implies are required to hold. */
+/** Checks the claimed level and the common ones. Only those that it implies must hold. */
 export function checkTransactions(
   { requests }: RunRecord,
   dataType: "registers" | "lists",
   claimedLevel: IsolationLevel,
+  rules: Rules = "mpcomm",
 ): Finding[] {
-  const { anomalies, undecided } = checkIsolation(requests.map(toTransaction), { dataType });
-  return ISOLATION_LEVELS.map((level) => {
+  const levels = ISOLATION_LEVELS.filter((level) =>
+    level === claimedLevel || COMMON_LEVELS.includes(level)
+  );
+  const { anomalies, undecided, limits } = checkIsolation(requests.map(toTransaction), {
+    dataType,
+    levels,
+    rules: rules === "maelstrom" ? "elle" : "mpcomm",
+  });
+  return levels.map((level) => {
     const property = {
       property: level,
       description: LEVEL_DESCRIPTIONS[level],
@@ -31,16 +40,17 @@ export function checkTransactions(
     };
     const anomaly = anomalies.get(level);
     if (anomaly) return createFinding(property, toViolation(anomaly));
-    return undecided === null
-      ? createFinding(property, null)
-      : inconclusiveFinding(property, undecided);
+    if (undecided !== null) return inconclusiveFinding(property, undecided);
+    const limit = limits.get(level);
+    const advice = limit === undefined ? null : `No anomaly was found, but ${limit}`;
+    return { ...createFinding(property, null), advice };
   });
 }
 
 function toTransaction(request: Request): RequestedTransaction {
   const { client, body, answer, outcome, requestedAt, answeredAt } = request;
   return {
-    client: String(client),
+    client,
     steps: (outcome === "ok" ? answer! : body).txn as readonly MicroOp[],
     start: requestedAt,
     end: outcome === "ok" || outcome === "failed" ? answeredAt : Infinity,

@@ -32,7 +32,7 @@ import { anyText, valueParser } from "../../cli/values/value_parser.ts";
 import { faultListOption } from "../../multicast/cli/fault_options.ts";
 import { formatLinkOverride } from "../../net/emulation/link_spec.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
-import { ISOLATION_LEVELS } from "../../judge/checkers/isolation/levels.ts";
+import { COMMON_LEVELS, ISOLATION_LEVELS } from "../../judge/checkers/isolation/levels.ts";
 import { CLAIMED_ORDERS } from "../checkers/multicast.ts";
 import {
   MAX_CLIENTS,
@@ -197,7 +197,7 @@ export const claimOptions = object("What the program claims", {
   ),
   isolation: declareOption(
     OPTION_PARSERS.isolation,
-    `With transactions: ${ISOLATION_LEVELS.join(", ")} (default: ${DEFAULTS.isolation})`,
+    `With transactions: ${COMMON_LEVELS.join(", ")} and others (default: ${DEFAULTS.isolation})`,
   ),
   availability: declareOption(
     OPTION_PARSERS.availability,

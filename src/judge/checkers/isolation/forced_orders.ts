@@ -1,129 +1,204 @@
 /**
- * Infers the order of two writes to a register when only one of the two orders is serializable. If
- * write A's transaction must precede write B's transaction, or must precede a reader of B's value,
- * then B overwrote A. Each inferred order may force further orders.
+ * Infers the order of two writes to a register when the level allows only one of the two. If write
+ * A's transaction must precede write B's transaction, or must precede a reader of B's value, then B
+ * overwrote A. Each inferred order may force further orders. Under snapshot isolation, an `rw` edge
+ * doesn't make one transaction precede another.
  *
  * Tan et al. 2020, Cobra, call this pruning. Searching all remaining orders is an NP-complete
  * problem (Papadimitriou 1979).
  */
 
-import type { Dependency } from "./dependencies.ts";
-import type { Transactions, Write } from "./transactions.ts";
-
-/** A value of a key, and the transactions that read it. */
-export interface WriteWithReaders {
-  readonly write: Write;
-  readonly readers: readonly number[];
-}
+import type { Dependencies, VersionOrder } from "./dependencies.ts";
+import { type Adjacency, Graph } from "./graph.ts";
+import type { Key, Version } from "./indexed_history.ts";
+import { externalReadsOf } from "./register_versions.ts";
 
 /**
- * The number of consecutive transactions that are analysed together. This limit keeps the running
- * time linear.
+ * The number of vertices that are analysed together, and how many of them the next window repeats.
+ * They are consecutive in a topological order, so no path between two of them leaves the window.
+ * This limit keeps the running time linear.
  */
-const WINDOW_SIZE = 2048;
-const WORDS_PER_BITSET = WINDOW_SIZE / 32;
+const WINDOW_SIZE = 4096;
+const WINDOW_OVERLAP = 256;
 const MAX_ROUNDS = 20;
+/** How many edges may be considered: this many for each step of the history, plus a constant. */
+const EDGES_PER_STEP = 8;
+const EXTRA_EDGES = 1_000_000;
 
-const windowOf = (transaction: number) => Math.floor(transaction / WINDOW_SIZE);
+/**
+ * Adds the dependencies that follow from the known ones, which must have no forbidden cycle.
+ * Returns what was left out because of a limit, or null.
+ */
+export function inferForcedOrders(dependencies: Dependencies): string | null {
+  const { graph, history, rules } = dependencies;
+  const incoming = graph.adjacency("incoming", rules.rwCycles === "all" ? null : "rw");
+  const vertices = graph.sortTopologically(incoming)!;
+  const budget = { edges: EDGES_PER_STEP * history.stepCount + EXTRA_EDGES };
+  let isComplete = true;
+  let start = 0;
+  do {
+    const window = new Window(dependencies, vertices.slice(start, start + WINDOW_SIZE), incoming);
+    isComplete = window.infer(budget) && isComplete;
+    start += WINDOW_SIZE - WINDOW_OVERLAP;
+  } while (start + WINDOW_OVERLAP < vertices.length && budget.edges > 0);
+  if (!isComplete) return "the search for indirect orders of writes stopped at its limit";
+  return vertices.length > WINDOW_SIZE
+    ? "indirect orders of writes were inferred only between nearby transactions"
+    : null;
+}
 
-/** Adds the dependencies that follow from the known ones, ignoring real time. */
-export function inferForcedOrders(
-  history: Transactions,
-  versions: readonly WriteWithReaders[],
-): void {
-  const dependenciesByWindow = Map.groupBy(
-    history.dependencies.filter(({ from, to, kind }) =>
-      kind !== "time" && kind !== "survival" && windowOf(from) === windowOf(to)
-    ),
-    ({ from }) => windowOf(from),
-  );
-  for (
-    const [window, windowVersions] of Map.groupBy(
-      versions,
-      ({ write }) => windowOf(write.transaction),
-    )
-  ) {
-    const dependencies = dependenciesByWindow.get(window) ?? [];
-    let undecidedPairs = [...Map.groupBy(windowVersions, ({ write }) => write.key).values()]
-      .flatMap((keyVersions) =>
-        keyVersions.flatMap((a) => keyVersions.flatMap((b) => a === b ? [] : [[a, b] as const]))
+/** The transactions of a window that write a key. */
+interface Writers {
+  /** By position in the window, ascending. */
+  readonly versions: Map<number, Version>;
+  /** The same positions as a bit set, of which this is the part from `firstWord` on. */
+  readonly words: number[];
+  readonly firstWord: number;
+}
+
+/** Some vertices, and which of them precede which. Its transactions have positions from 0. */
+class Window {
+  readonly #dependencies: Dependencies;
+  readonly #positions = new Map<number, number>();
+  readonly #transactions: readonly number[];
+  readonly #graph: Graph;
+  /** By position: the versions that the transaction read from others, or wrote. */
+  readonly #accesses: (readonly Version[])[] = [];
+  readonly #writers = new Map<Key, Writers>();
+  /** The orders that have been considered, each as one number. */
+  readonly #knownOrders = new Set<number>();
+  readonly #wordCount: number;
+  /** For each vertex, a bit set of the transactions that precede it. */
+  readonly #predecessors: Int32Array;
+
+  constructor(dependencies: Dependencies, vertices: readonly number[], incoming: Adjacency) {
+    const { graph } = dependencies;
+    this.#dependencies = dependencies;
+    this.#transactions = vertices.filter((vertex) => vertex < graph.transactionCount);
+    this.#graph = new Graph(this.#transactions.length);
+    this.#wordCount = Math.ceil(this.#transactions.length / 32);
+    this.#predecessors = new Int32Array(vertices.length * this.#wordCount);
+    for (const transaction of this.#transactions) this.#addTransaction(transaction);
+    for (const vertex of vertices) {
+      const to = this.#positions.getOrInsertComputed(
+        vertex,
+        () => this.#graph.addAuxiliaryVertex(),
       );
+      for (let i = incoming.offsets[vertex]!; i < incoming.offsets[vertex + 1]!; i++) {
+        const from = this.#positions.get(graph.from(incoming.edges[i]!));
+        if (from !== undefined) this.#graph.addEdge(from, to, "link");
+      }
+    }
+  }
+
+  /** Infers orders until there are no more or they form a cycle. Returns false at a limit. */
+  infer(budget: { edges: number }): boolean {
     for (let round = 0; round < MAX_ROUNDS; round++) {
-      const precedes = transitiveClosure(dependencies, window);
-      if (precedes === null) return; // One cycle is enough.
-      const previousDependencyCount = history.dependencies.length;
-      const previousUndecidedCount = undecidedPairs.length;
-      undecidedPairs = undecidedPairs.filter(([earlier, { write, readers }]) => {
-        const follower = [write.transaction, ...readers].find((transaction) =>
-          precedes(earlier.write.transaction, transaction)
-        );
-        if (follower !== undefined) addForcedOrder(history, earlier, write, follower);
-        return follower === undefined;
-      });
-      if (undecidedPairs.length === previousUndecidedCount) break;
-      for (const added of history.dependencies.slice(previousDependencyCount)) {
-        if (windowOf(added.from) === window) dependencies.push(added);
+      if (!this.#computePredecessors()) return true;
+      const previousEdgeCount = this.#graph.edgeCount;
+      for (const [position, versions] of this.#accesses.entries()) {
+        for (const later of versions) {
+          for (const earlier of this.#findLatestWritesBefore(position, later.key)) {
+            budget.edges -= this.#addOrder(earlier, later, this.#transactions[position]!);
+          }
+          if (budget.edges <= 0) return false;
+        }
       }
+      if (this.#graph.edgeCount === previousEdgeCount) return true;
+    }
+    return false;
+  }
+
+  #addTransaction(transaction: number): void {
+    const dependencies = this.#dependencies;
+    const { history } = dependencies;
+    const position = this.#positions.size;
+    this.#positions.set(transaction, position);
+    const isCommitted = (version: Version) => dependencies.isCommitted(version);
+    const reads = history.hasSucceeded(transaction) ? externalReadsOf(history, transaction) : [];
+    const writes = history.finalWritesOf(transaction).filter(isCommitted);
+    this.#accesses.push(reads.filter(isCommitted).concat(writes));
+    for (const write of writes) {
+      const { versions, words, firstWord } = this.#writers.getOrInsertComputed(
+        write.key,
+        () => ({ versions: new Map(), words: [], firstWord: position >> 5 }),
+      );
+      versions.set(position, write);
+      while (firstWord + words.length <= position >> 5) words.push(0);
+      words[words.length - 1]! |= 1 << position;
     }
   }
-}
 
-/**
- * Records that `later` overwrote `earlier`.
- *
- * @param follower The transaction that wrote or read the later value, and follows the earlier
- * write.
- */
-function addForcedOrder(
-  history: Transactions,
-  earlier: WriteWithReaders,
-  later: Write,
-  follower: number,
-): void {
-  const { write: { transaction, key, value }, readers } = earlier;
-  const reason = `(other reads put the write of ${value} before the ${
-    follower === later.transaction ? "write" : "read"
-  } of ${later.value})`;
-  const explainOverwrite = (a: string, b: string) =>
-    `${b} replaced the ${value} of ${a} in key ${key} with ${later.value} ${reason}`;
-  const explainRead = (a: string, b: string) =>
-    `${a} read ${value} from key ${key}, which ${b} replaced with ${later.value} ${reason}`;
-  history.addDependency(transaction, later.transaction, "forced", explainOverwrite);
-  for (const reader of readers) {
-    history.addDependency(reader, later.transaction, "forced", explainRead);
-  }
-}
-
-/**
- * Computes the transitive closure within a window, as a predicate for whether one transaction must
- * precede another. Returns null if there is a cycle.
- */
-function transitiveClosure(
-  dependencies: readonly Dependency[],
-  window: number,
-): ((earlier: number, later: number) => boolean) | null {
-  const incoming = Map.groupBy(dependencies, ({ to }) => to % WINDOW_SIZE);
-  const pendingSuccessorCounts = new Uint32Array(WINDOW_SIZE);
-  for (const { from } of dependencies) pendingSuccessorCounts[from % WINDOW_SIZE]!++;
-  // Each transaction has a bit set of its successors. That set is complete once the sets of all the
-  // transaction's direct successors are complete.
-  const successorBits = new Uint32Array(WINDOW_SIZE * WORDS_PER_BITSET);
-  const complete = [...pendingSuccessorCounts.keys()].filter((transaction) =>
-    pendingSuccessorCounts[transaction] === 0
-  );
-  for (const to of complete) { // `complete` grows during the iteration.
-    for (const dependency of incoming.get(to) ?? []) {
-      const from = dependency.from % WINDOW_SIZE;
-      for (let i = 0; i < WORDS_PER_BITSET; i++) {
-        successorBits[from * WORDS_PER_BITSET + i]! |= successorBits[to * WORDS_PER_BITSET + i]!;
+  /** Computes the transitive closure. Returns false if there is a cycle. */
+  #computePredecessors(): boolean {
+    const graph = this.#graph;
+    const bits = this.#predecessors;
+    const wordCount = this.#wordCount;
+    const incoming = graph.adjacency("incoming");
+    const order = graph.sortTopologically(incoming);
+    for (const to of order ?? []) {
+      for (let i = incoming.offsets[to]!; i < incoming.offsets[to + 1]!; i++) {
+        const from = graph.from(incoming.edges[i]!);
+        if (from < graph.transactionCount) bits[to * wordCount + (from >> 5)]! |= 1 << from;
+        for (let word = 0; word < wordCount; word++) {
+          bits[to * wordCount + word]! |= bits[from * wordCount + word]!;
+        }
       }
-      successorBits[from * WORDS_PER_BITSET + (to >>> 5)]! |= 1 << to;
-      if (--pendingSuccessorCounts[from]! === 0) complete.push(from);
     }
+    return order !== null;
   }
-  if (complete.length < WINDOW_SIZE) return null;
-  return (earlier, later) =>
-    windowOf(later) === window &&
-    (successorBits[earlier % WINDOW_SIZE * WORDS_PER_BITSET + (later % WINDOW_SIZE >>> 5)]! &
-        1 << later) !== 0;
+
+  /** Returns the writes to a key that precede a transaction, without those that others imply. */
+  #findLatestWritesBefore(position: number, key: Key): Version[] {
+    const writers = this.#writers.get(key);
+    if (writers === undefined) return [];
+    const bits = this.#predecessors;
+    const offsetOf = (vertex: number) => vertex * this.#wordCount + writers.firstWord;
+    const latest: Version[] = [];
+    const latestOffsets: number[] = [];
+    for (let word = writers.words.length - 1; word >= 0; word--) {
+      let candidates = writers.words[word]! & bits[offsetOf(position) + word]!;
+      for (let i = 0; i < latestOffsets.length && candidates !== 0; i++) {
+        candidates &= ~bits[latestOffsets[i]! + word]!;
+      }
+      while (candidates !== 0) {
+        const writer = 32 * (writers.firstWord + word) + 31 - Math.clz32(candidates);
+        latest.push(writers.versions.get(writer)!);
+        latestOffsets.push(offsetOf(writer));
+        candidates &= ~(1 << writer | bits[offsetOf(writer) + word]!);
+      }
+    }
+    return latest;
+  }
+
+  /**
+   * Adds the edges of an order that aren't implied yet. Returns how many it considered.
+   *
+   * @param second The transaction that wrote or read `later`, and follows the earlier write.
+   */
+  #addOrder(earlier: Version, later: Version, second: number): number {
+    const { graph, history, orders, rules } = this.#dependencies;
+    const id = earlier.id * history.stepCount * 2 + later.id;
+    if (earlier === later || this.#knownOrders.has(id)) return 0;
+    this.#knownOrders.add(id);
+    const order: VersionOrder = { earlier, later, reason: "forced", first: earlier.writer, second };
+    const to = this.#positions.get(later.writer);
+    const sources = [earlier.writer].concat(this.#dependencies.readersOf(earlier));
+    for (const source of sources) {
+      const from = this.#positions.get(source);
+      const isInside = from !== undefined && to !== undefined;
+      if (isInside && (from === to || this.#precedes(from, to))) continue;
+      if (orders.at(-1) !== order) orders.push(order);
+      const kind = source === earlier.writer ? "inferred" : "rw";
+      graph.addEdge(source, later.writer, kind, orders.length - 1);
+      if (isInside && (kind !== "rw" || rules.rwCycles === "all")) {
+        this.#graph.addEdge(from, to, "link");
+      }
+    }
+    return sources.length;
+  }
+
+  #precedes(from: number, to: number): boolean {
+    return (this.#predecessors[to * this.#wordCount + (from >> 5)]! & 1 << from) !== 0;
+  }
 }

@@ -3,16 +3,24 @@
  *
  * Each level forbids some anomalies that are visible in one or two transactions, and cycles of
  * certain kinds of dependency. A cycle means that no order of the transactions explains what they
- * read.
+ * read. Registers hide the order of their writes, so the checker may miss a rare anomaly there.
  */
 
 import { briefJson } from "../../../base/json_text.ts";
 import type { Transaction } from "../../history/transaction.ts";
-import { type Dependency, type DependencyKind, findCycle } from "./dependencies.ts";
+import {
+  addRealTimeEdges,
+  addSessionEdges,
+  inferRealTimeOrders,
+  inferSessionOrders,
+} from "./client_order.ts";
+import { Dependencies, type Rules } from "./dependencies.ts";
+import { findForbiddenCycle } from "./explain_cycle.ts";
+import { inferForcedOrders } from "./forced_orders.ts";
+import { type Anomaly, IndexedHistory } from "./indexed_history.ts";
+import { COMMON_LEVELS, implies, ISOLATION_LEVELS, type IsolationLevel } from "./levels.ts";
 import { inferFromLists } from "./list_versions.ts";
 import { inferFromRegisters } from "./register_versions.ts";
-import { ISOLATION_LEVELS, type IsolationLevel } from "./levels.ts";
-import { type Anomaly, Transactions } from "./transactions.ts";
 
 export type { Anomaly };
 
@@ -22,6 +30,10 @@ export interface IsolationOptions {
   readonly initial?: unknown;
   /** The levels to check. The default is all of them. */
   readonly levels?: readonly IsolationLevel[];
+  /** With "elle", detect and infer only what Elle does, as Maelstrom configures it. */
+  readonly rules?: "mpcomm" | "elle";
+  /** Whether a register may return a value that nobody wrote. Elle's rules imply this. */
+  readonly ignoresUnwrittenReads?: boolean;
 }
 
 export interface IsolationResult<T extends Transaction = Transaction> {
@@ -29,113 +41,89 @@ export interface IsolationResult<T extends Transaction = Transaction> {
   readonly anomalies: ReadonlyMap<IsolationLevel, Anomaly<T> | null>;
   /** If not null, why a level without an anomaly can't be said to hold. */
   readonly undecided: string | null;
-  /** For each level whose search for anomalies reached a limit: what was left out. */
+  /** For each level without an anomaly whose search reached a limit: what was left out. */
   readonly limits: ReadonlyMap<IsolationLevel, string>;
 }
 
-/**
- * An isolation level: the kinds of dependency that must not form a cycle, and the
- * name of the anomaly if they do.
- */
-interface Level {
-  readonly kinds: readonly DependencyKind[];
-  readonly cycleName: string;
+interface Outcome {
+  readonly anomaly: Anomaly | null;
+  readonly limit: string | null;
 }
 
-const LEVELS: Readonly<Record<IsolationLevel, Level>> = {
-  "read-uncommitted": {
-    kinds: ["ww"],
-    cycleName: "A cycle of writes (G0)",
-  },
-  "read-committed": {
-    kinds: ["ww", "wr"],
-    cycleName: "A circular flow of information (G1c)",
-  },
-  "snapshot-isolation": {
-    kinds: ["ww", "wr", "rw"],
-    cycleName: "A read skew (G-single, G-nonadjacent)",
-  },
-  "serializable": {
-    kinds: ["ww", "wr", "rw", "forced"],
-    cycleName: "A cycle with anti-dependencies (G2), such as a write skew",
-  },
-  "strict-serializable": {
-    kinds: ["ww", "wr", "rw", "time", "survival", "forced"],
-    cycleName: "A stale read or write",
-  },
-};
-
+/** Checks a history. In a successful transaction on lists, each read must be null or an array. */
 export function checkIsolation<T extends Transaction>(
   transactions: readonly T[],
-  { dataType, initial = null, levels = ISOLATION_LEVELS }: IsolationOptions,
+  options: IsolationOptions,
 ): IsolationResult<T> {
-  const history = new Transactions(transactions);
-  const anomalies = new Map<IsolationLevel, Anomaly<T> | null>(
-    levels.map((level) => [level, null]),
-  );
-  if (history.repeatedWrite !== null) {
-    const { key, value } = history.repeatedWrite;
-    const undecided = `${
-      briefJson(value)
-    } is written to key ${key} more than once, so a read doesn't identify its writer`;
-    return { anomalies, undecided, limits: new Map() };
+  const { dataType, initial = null, levels = ISOLATION_LEVELS } = options;
+  const history = new IndexedHistory(transactions, dataType === "lists" ? undefined : initial);
+  const outcomes = new Map<IsolationLevel, Outcome>();
+  const check = (level: IsolationLevel) =>
+    outcomes.getOrInsertComputed(level, () => {
+      const passed = outcomes.entries()
+        .find(([stronger, { anomaly }]) => anomaly === null && implies(stronger, level));
+      if (passed === undefined) return checkLevel(history, rulesOf(level, options));
+      const hasLimit = rulesOf(level, options).rwCycles !== "none";
+      return { anomaly: null, limit: hasLimit ? passed[1].limit : null };
+    });
+  // A level that holds settles all the levels that it implies, so the strongest go first.
+  for (const level of ISOLATION_LEVELS.toReversed()) {
+    if (levels.includes(level)) check(level);
   }
-  if (dataType === "lists") inferFromLists(history);
-  else inferFromRegisters(history, initial);
-  addRealTimeDependencies(history);
-  let anomaly: Anomaly | null = null;
-  for (const level of ISOLATION_LEVELS) {
-    anomaly ??= history.anomalies.get(level) ?? findForbiddenCycle(level, history);
-    if (anomalies.has(level)) anomalies.set(level, anomaly as Anomaly<T> | null);
+  const anomalies = new Map<IsolationLevel, Anomaly<T> | null>();
+  const limits = new Map<IsolationLevel, string>();
+  for (const level of levels) {
+    const { anomaly, limit } = check(level);
+    // The anomaly of a weaker level is more serious, and easier to understand.
+    const weakest = anomaly &&
+      COMMON_LEVELS.find((weaker) => implies(level, weaker) && check(weaker).anomaly !== null);
+    anomalies.set(level, check(weakest ?? level).anomaly as Anomaly<T> | null);
+    if (limit !== null) limits.set(level, limit);
   }
-  return { anomalies, undecided: null, limits: new Map() };
+  return { anomalies, undecided: describeAmbiguity(history), limits };
 }
 
-/**
- * Orders each transaction before all transactions that started after it ended. The dependencies
- * pass through a chain with one vertex for each end time, which needs far fewer edges than linking
- * each pair.
- */
-function addRealTimeDependencies(history: Transactions): void {
-  const chainStart = history.requests.length;
-  const byEndTime = [...history.succeeded()].map(([transaction]) => transaction)
-    .sort((a, b) => history.endTime(a) - history.endTime(b));
-  for (const [index, transaction] of byEndTime.entries()) {
-    history.addDependency(
-      transaction,
-      chainStart + index,
-      "time",
-      (a, b) => `${a} had ended before ${b} began`,
+function rulesOf(level: IsolationLevel, options: IsolationOptions): Rules {
+  const { dataType, rules, ignoresUnwrittenReads = false } = options;
+  const isElle = rules === "elle";
+  // Without predicates, repeatable read forbids the same cycles as serializability.
+  const isRepeatable = implies(level, "repeatable-read");
+  return {
+    dataType,
+    isElle,
+    ignoresUnwrittenReads: dataType === "registers" && (isElle || ignoresUnwrittenReads),
+    forbidsDirtyReads: implies(level, "read-committed"),
+    forbidsLostUpdates: implies(level, "cursor-stability"),
+    isAtomic: implies(level, "read-atomic") || isRepeatable && !isElle,
+    rwCycles: isRepeatable ? "all" : implies(level, "snapshot-isolation") ? "nonadjacent" : "none",
+    respectsSessions: implies(level, "strong-session-read-uncommitted"),
+    respectsRealTime: implies(level, "strong-read-uncommitted"),
+  };
+}
+
+function checkLevel(history: IndexedHistory, rules: Rules): Outcome {
+  const dependencies = new Dependencies(history, rules);
+  const isLists = rules.dataType === "lists";
+  const direct = isLists ? inferFromLists(dependencies) : inferFromRegisters(dependencies);
+  if (direct !== null) return { anomaly: direct, limit: null };
+  if (rules.respectsRealTime) addRealTimeEdges(dependencies);
+  if (rules.respectsSessions) addSessionEdges(dependencies);
+  const infersOrders = !isLists && !rules.isElle && rules.rwCycles !== "none";
+  if (infersOrders && rules.respectsSessions) {
+    dependencies.addOrders(
+      rules.respectsRealTime ? inferRealTimeOrders(dependencies) : inferSessionOrders(history),
     );
-    history.addDependency(chainStart + index, chainStart + index + 1, "time", null);
   }
-  let endedCount = 0;
-  for (const [transaction, { start }] of history.requests.entries()) {
-    while (endedCount < byEndTime.length && history.endTime(byEndTime[endedCount]!) < start) {
-      endedCount++;
-    }
-    if (endedCount > 0) {
-      history.addDependency(chainStart + endedCount - 1, transaction, "time", null);
-    }
-  }
+  const cycle = findForbiddenCycle(dependencies);
+  if (cycle !== null || !infersOrders) return { anomaly: cycle, limit: null };
+  const limit = inferForcedOrders(dependencies);
+  const anomaly = findForbiddenCycle(dependencies);
+  return { anomaly, limit: anomaly === null ? limit : null };
 }
 
-function findForbiddenCycle(level: IsolationLevel, history: Transactions): Anomaly | null {
-  const { kinds, cycleName: name } = LEVELS[level];
-  const dependencies = history.dependencies.filter(({ kind }) => kinds.includes(kind));
-  const anyCycle = findCycle(dependencies, level === "snapshot-isolation");
-  if (anyCycle === null) return null;
-  // Prefer a cycle without `survival` and `forced` dependencies, which are the hardest to
-  // understand and are seldom needed.
-  const preferredCycle = findCycle(
-    dependencies.filter(({ kind }) => kind !== "survival" && kind !== "forced"),
-    level === "snapshot-isolation",
-  );
-  const cycle = (preferredCycle ?? anyCycle).filter(({ explain }) => explain !== null);
-  const describe = (...names: string[]) =>
-    `no order explains these transactions: ${
-      cycle.map(({ explain }: Dependency, i) => explain!(names[i]!, names[(i + 1) % names.length]!))
-        .join("; ")
-    }`;
-  return history.createAnomaly(cycle.map(({ from }) => from), describe, name);
+function describeAmbiguity({ repeatedWrite }: IndexedHistory): string | null {
+  if (repeatedWrite === null) return null;
+  const { key, value } = repeatedWrite;
+  return `${key} gets the value ${briefJson(value)} more than once, so a read doesn't identify ` +
+    "its writer";
 }

@@ -1,148 +1,176 @@
 /**
- * Infers dependencies from transactions on registers.
+ * Infers dependencies from the steps of transactions on registers.
  *
- * A register doesn't show the order of its writes. Only these facts are certain:
- * - The empty state came first.
+ * A register doesn't show the order of its writes. At every level, the checker relies on these:
+ * - The initial value came first.
  * - If a transaction reads a value and then writes the key, its write follows that value.
- * - If the level respects real time, a write also follows any value observed before it started.
+ * - If a transaction writes a key and then reads a concurrent transaction's value there, that value
+ *   follows its write. `OwnWrites` has the exception.
  *
- * `forced_orders.ts` derives further orders from these facts. The checker may therefore miss a rare
- * anomaly, but never reports a false one.
+ * Two reads show no order: the levels that let them differ also let the second be the older one.
  */
 
-import { briefJson, canonicalJson } from "../../../base/json_text.ts";
-import { inferForcedOrders } from "./forced_orders.ts";
-import type { MicroOp } from "../../history/transaction.ts";
-import type { Key, Transactions, Write } from "./transactions.ts";
+import { briefJson } from "../../../base/json_text.ts";
+import { AtomicReads } from "./atomic_reads.ts";
+import { Dependencies, type VersionOrder } from "./dependencies.ts";
+import { findForbiddenCycle } from "./explain_cycle.ts";
+import {
+  type Anomaly,
+  type IndexedHistory,
+  type Key,
+  NOBODY,
+  type Version,
+} from "./indexed_history.ts";
 
-/** A value of a key, and the transactions that read it. */
-interface Version {
-  /** Null for the initial state, in which the key has no value. */
-  readonly write: Write | null;
-  readonly readers: number[];
-  /** The readers that then wrote the key. */
-  readonly overwriters: Set<number>;
-}
-
-/** Records the dependencies, and the anomalies that can be detected without a cycle search. */
-export function inferFromRegisters(history: Transactions, initial: unknown): void {
-  const versionsByKey = new Map<Key, Map<Write | null, Version>>();
-  const getOrCreateVersion = (key: Key, write: Write | null) =>
-    versionsByKey.getOrInsertComputed(key, () => new Map())
-      .getOrInsertComputed(write, () => ({ write, readers: [], overwriters: new Set() }));
-  for (const [transaction, steps] of history.succeeded()) {
-    for (const [index, [kind, key, value]] of steps.entries()) {
-      getOrCreateVersion(key, null);
-      if (kind !== "r" || checkReadOfOwnWrite(history, transaction, steps, index)) continue;
-      const isInitial = canonicalJson(value) === canonicalJson(initial);
-      const write = isInitial ? null : history.resolveWrite(transaction, key, value);
-      if (!isInitial && write === null) continue;
-      if (write !== null) history.recordRead(transaction, write);
-      if (write?.isLast === false || write?.transaction === transaction) continue;
-      const { readers, overwriters } = getOrCreateVersion(key, write);
-      readers.push(transaction);
-      const writesLater = steps.some((step, i) => i > index && step[0] === "w" && step[1] === key);
-      if (writesLater) overwriters.add(transaction);
-    }
-  }
-  for (const [key, versions] of versionsByKey) {
-    const writes = history.committedWrites(key).filter(({ isLast }) => isLast);
-    for (const write of writes) getOrCreateVersion(key, write);
-    for (const version of versions.values()) orderVersion(history, key, version, writes);
-  }
-  const versions = [...versionsByKey.values()].flatMap((keyVersions) => [...keyVersions.values()]);
-  inferForcedOrders(
-    history,
-    versions.flatMap(({ write, readers }) => write ? [{ write, readers }] : []),
-  );
+/** What a transaction has done to a key so far. */
+interface Access {
+  /** The version of its latest step, and whether that was a read. */
+  latest: Version;
+  isLatestRead: boolean;
+  /** The version that it read, if its first step was a read. */
+  readonly externalRead: Version | null;
+  latestWrite: Version | null;
 }
 
 /**
- * Whether a read returned its own transaction's write. Records an anomaly if the transaction is
- * internally inconsistent.
+ * What reads show about their own transaction's earlier writes.
+ *
+ * The weak levels allow a store to apply a transaction's writes only when it commits. There, a
+ * value that is read after a write precedes that write. So unless the history shows that writes
+ * take effect at once, the `write-read` orders count only if they form a cycle by themselves, which
+ * is a cycle in both directions.
  */
-function checkReadOfOwnWrite(
-  history: Transactions,
-  transaction: number,
-  steps: readonly MicroOp[],
-  index: number,
-): boolean {
-  const [, key, value] = steps[index]!;
-  const previousStep = steps.slice(0, index).findLast((step) => step[1] === key);
-  const readText = `read ${briefJson(value)} from key ${key}`;
-  if (
-    steps.some((step, i) => i > index && step[0] === "w" && step[1] === key && step[2] === value)
-  ) {
-    history.addAnomaly(
-      "read-uncommitted",
-      [transaction],
-      (a) => `${a} ${readText} before writing that value itself`,
-    );
-  }
-  if (previousStep === undefined) return false;
-  if (canonicalJson(previousStep[2]) === canonicalJson(value)) return previousStep[0] === "w";
-  const previousAction = `${previousStep[0] === "w" ? "written" : "read"} ${
-    briefJson(previousStep[2])
-  }`;
-  history.addAnomaly(
-    "snapshot-isolation",
-    [transaction],
-    (a) => `${a} ${readText} after it had ${previousAction} there`,
-  );
-  return false;
+interface OwnWrites {
+  readonly orders: VersionOrder[];
+  /** Whether any read returned its own transaction's write. */
+  wasSeen: boolean;
+  /** Whether any read returned a value that certainly preceded its own transaction's write. */
+  wasMissed: boolean;
 }
 
-/** Orders a version and its readers before the writes that are known to follow it. */
-function orderVersion(
-  history: Transactions,
-  key: Key,
-  version: Version,
-  writes: readonly Write[],
-): void {
-  const { write, readers, overwriters } = version;
-  const readText = write === null
-    ? `found key ${key} empty`
-    : `read ${write.value} from key ${key}`;
-  if (overwriters.size > 1) {
-    const describe = (a: string, b: string) => `${a} and ${b} both ${readText}, and both wrote it`;
-    history.addAnomaly(
-      "snapshot-isolation",
-      [...overwriters].slice(0, 2),
-      describe,
-      "A lost update (P4)",
-    );
+/** Records the dependencies. Returns the first anomaly that the steps show by themselves. */
+export function inferFromRegisters(dependencies: Dependencies): Anomaly | null {
+  const { history, rules } = dependencies;
+  const orders: VersionOrder[] = [];
+  const ownWrites: OwnWrites = { orders: [], wasSeen: false, wasMissed: false };
+  const atomicReads = new AtomicReads(dependencies);
+  for (const transaction of history.transactions.keys()) {
+    if (!history.hasSucceeded(transaction)) continue;
+    const anomaly = addSteps(dependencies, transaction, orders, ownWrites) ??
+      (rules.isAtomic ? atomicReads.add(transaction, externalReadsOf(history, transaction)) : null);
+    if (anomaly !== null) return anomaly;
   }
-  const firstObservedAt = write === null ? -Infinity : readers.reduce(
-    (min, reader) => Math.min(min, history.endTime(reader)),
-    history.endTime(write.transaction),
-  );
-  const lastReadAt = readers.reduce(
-    (max, reader) => Math.max(max, history.requests[reader]!.start),
-    -Infinity,
-  );
-  for (const { transaction, value } of writes) {
-    if (transaction === write?.transaction) continue;
-    const isKnownSuccessor = write === null || overwriters.has(transaction);
-    if (isKnownSuccessor || firstObservedAt < history.requests[transaction]!.start) {
-      const explain = (a: string, b: string) =>
-        `${a} ${readText}, which ${b} replaced with ${value}`;
-      for (const reader of readers) {
-        history.addDependency(reader, transaction, isKnownSuccessor ? "rw" : "time", explain);
+  for (const { initial, writes } of rules.rwCycles === "none" ? [] : history.keys()) {
+    if (dependencies.readersOf(initial).length === 0) continue;
+    for (const later of writes) {
+      if (later.isFinal) orders.push({ earlier: initial, later, reason: "initial" });
+    }
+  }
+  dependencies.addOrders(orders.concat(atomicReads.orders));
+  if (ownWrites.orders.length === 0) return null;
+  if (ownWrites.wasSeen && !ownWrites.wasMissed) {
+    dependencies.addOrders(ownWrites.orders);
+    return null;
+  }
+  const separate = new Dependencies(history, rules);
+  separate.addOrders(ownWrites.orders);
+  return findForbiddenCycle(separate);
+}
+
+/** Returns the versions that a successful transaction read in its first step on each key. */
+export function externalReadsOf(history: IndexedHistory, transaction: number): Version[] {
+  const reads: Version[] = [];
+  const accessedKeys = new Set<Key>();
+  for (const [kind, name, value] of history.transactions[transaction]!.steps) {
+    const key = history.key(name);
+    if (key === null || accessedKeys.has(key)) continue;
+    accessedKeys.add(key);
+    if (kind === "r") reads.push(key.versionOf(value ?? null));
+  }
+  return reads;
+}
+
+function addSteps(
+  dependencies: Dependencies,
+  transaction: number,
+  orders: VersionOrder[],
+  ownWrites: OwnWrites,
+): Anomaly | null {
+  const { history, rules } = dependencies;
+  const accesses = new Map<Key, Access>();
+  for (const [step, [kind, name, value]] of history.transactions[transaction]!.steps.entries()) {
+    const key = history.key(name);
+    if (key === null) continue;
+    const version = key.versionOf(value ?? null);
+    const isRead = kind === "r";
+    const previous = accesses.get(key);
+    const anomaly = isRead
+      ? checkRead(dependencies, transaction, step, version, previous)
+      : checkWrite(dependencies, transaction, previous);
+    if (anomaly !== null) return anomaly;
+    if (isRead && (previous === undefined || !rules.isElle)) {
+      dependencies.addRead(transaction, version);
+      const write = key.finalWriteOf(transaction);
+      const isOrdered = write !== null && write.step > step && version.writer !== transaction;
+      if (isOrdered && (version.isFinal || !rules.isElle)) {
+        orders.push({ earlier: version, later: write, reason: "read-write" });
       }
+      if (previous?.latestWrite) addReadAfterWrite(history, version, previous, ownWrites);
     }
-    if (write === null) continue;
-    if (isKnownSuccessor) {
-      history.addDependency(
-        write.transaction,
-        transaction,
-        "ww",
-        (a, b) => `${b} ${readText}, which ${a} wrote, and replaced it`,
-      );
-    } else if (history.endTime(transaction) < lastReadAt) {
-      const explain = (a: string, b: string) =>
-        `after ${a} had written ${value} and ended, another transaction ${readText}, which ${b} ` +
-        "wrote";
-      history.addDependency(transaction, write.transaction, "survival", explain);
-    }
+    accesses.set(key, {
+      latest: version,
+      isLatestRead: isRead,
+      externalRead: previous ? previous.externalRead : isRead ? version : null,
+      latestWrite: isRead ? previous?.latestWrite ?? null : version,
+    });
+  }
+  return null;
+}
+
+function checkRead(
+  dependencies: Dependencies,
+  reader: number,
+  step: number,
+  version: Version,
+  previous: Access | undefined,
+): Anomaly | null {
+  const anomaly = dependencies.checkOrigin(reader, step, version) ??
+    dependencies.checkIsFinal(reader, version);
+  if (anomaly !== null || !dependencies.rules.isAtomic) return anomaly;
+  if (previous === undefined || previous.latest === version) return null;
+  return dependencies.history.createAnomaly(
+    "An internal inconsistency",
+    (name) =>
+      `${name(reader)} read ${briefJson(version.value)} from ${version.key} after it had ` +
+      `${previous.isLatestRead ? "read" : "written"} ${briefJson(previous.latest.value)} there`,
+  );
+}
+
+function checkWrite(
+  dependencies: Dependencies,
+  writer: number,
+  previous: Access | undefined,
+): Anomaly | null {
+  if (previous === undefined || previous.latestWrite !== null) return null;
+  const basis = dependencies.rules.isElle ? previous.externalRead! : previous.latest;
+  return dependencies.addUpdate(writer, basis);
+}
+
+function addReadAfterWrite(
+  history: IndexedHistory,
+  read: Version,
+  { latestWrite, externalRead }: Access,
+  ownWrites: OwnWrites,
+): void {
+  const write = latestWrite!;
+  if (read === write) {
+    ownWrites.wasSeen = true;
+  } else if (
+    read.writer === NOBODY || read.writer === write.writer || read === externalRead ||
+    history.end(read.writer) < history.start(write.writer)
+  ) {
+    ownWrites.wasMissed = true;
+  } else {
+    ownWrites.orders.push({ earlier: write, later: read, reason: "write-read" });
   }
 }
