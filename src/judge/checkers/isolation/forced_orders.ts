@@ -14,12 +14,15 @@ import type { Key, Version } from "./indexed_history.ts";
 import { externalReadsOf } from "./register_versions.ts";
 
 /**
- * The number of vertices that are analysed together, and how many of them the next window repeats.
- * They are consecutive in a topological order, so no path between two of them leaves the window.
- * This limit keeps the running time linear.
+ * The number of vertices that are analysed together. They are consecutive in a topological order,
+ * so no path between two of them leaves the window. The time per vertex grows with the window's
+ * size, so large graphs get smaller windows.
  */
 const WINDOW_SIZE = 4096;
-const WINDOW_OVERLAP = 256;
+const LARGE_GRAPH_WINDOW_SIZE = 512;
+const LARGE_GRAPH_VERTICES = 4 * WINDOW_SIZE;
+/** How many vertices of a window the next one repeats. */
+const WINDOW_OVERLAP = 64;
 const MAX_ROUNDS = 20;
 /** How many edges may be considered: this many for each step of the history, plus a constant. */
 const EDGES_PER_STEP = 8;
@@ -34,15 +37,16 @@ export function inferForcedOrders(dependencies: Dependencies): string | null {
   const incoming = graph.adjacency("incoming", rules.rwCycles === "all" ? null : "rw");
   const vertices = graph.sortTopologically(incoming)!;
   const budget = { edges: EDGES_PER_STEP * history.stepCount + EXTRA_EDGES };
+  const size = vertices.length > LARGE_GRAPH_VERTICES ? LARGE_GRAPH_WINDOW_SIZE : WINDOW_SIZE;
   let isComplete = true;
   let start = 0;
   do {
-    const window = new Window(dependencies, vertices.slice(start, start + WINDOW_SIZE), incoming);
+    const window = new Window(dependencies, vertices.slice(start, start + size), incoming);
     isComplete = window.infer(budget) && isComplete;
-    start += WINDOW_SIZE - WINDOW_OVERLAP;
+    start += size - WINDOW_OVERLAP;
   } while (start + WINDOW_OVERLAP < vertices.length && budget.edges > 0);
   if (!isComplete) return "the search for indirect orders of writes stopped at its limit";
-  return vertices.length > WINDOW_SIZE
+  return vertices.length > size
     ? "indirect orders of writes were inferred only between nearby transactions"
     : null;
 }
@@ -70,6 +74,8 @@ class Window {
   readonly #wordCount: number;
   /** For each vertex, a bit set of the transactions that precede it. */
   readonly #predecessors: Int32Array;
+  /** How many edges of `#graph` those sets reflect. */
+  #appliedEdgeCount = 0;
 
   constructor(dependencies: Dependencies, vertices: readonly number[], incoming: Adjacency) {
     const { graph } = dependencies;
@@ -94,9 +100,10 @@ class Window {
   /** Infers orders until there are no more or they form a cycle. Returns false at a limit. */
   infer(budget: { edges: number }): boolean {
     for (let round = 0; round < MAX_ROUNDS; round++) {
-      if (!this.#computePredecessors()) return true;
-      const previousEdgeCount = this.#graph.edgeCount;
+      const hasGrown = this.#updatePredecessors();
+      if (hasGrown === null) return true;
       for (const [position, versions] of this.#accesses.entries()) {
+        if (!hasGrown[position]) continue;
         for (const later of versions) {
           for (const earlier of this.#findLatestWritesBefore(position, later.key)) {
             budget.edges -= this.#addOrder(earlier, later, this.#transactions[position]!);
@@ -104,7 +111,7 @@ class Window {
           if (budget.edges <= 0) return false;
         }
       }
-      if (this.#graph.edgeCount === previousEdgeCount) return true;
+      if (this.#graph.edgeCount === this.#appliedEdgeCount) return true;
     }
     return false;
   }
@@ -129,23 +136,42 @@ class Window {
     }
   }
 
-  /** Computes the transitive closure. Returns false if there is a cycle. */
-  #computePredecessors(): boolean {
+  /**
+   * Updates the transitive closure. Returns, by vertex, whether it has new predecessors, or null if
+   * there is a cycle.
+   */
+  #updatePredecessors(): Uint8Array | null {
     const graph = this.#graph;
-    const bits = this.#predecessors;
-    const wordCount = this.#wordCount;
     const incoming = graph.adjacency("incoming");
     const order = graph.sortTopologically(incoming);
-    for (const to of order ?? []) {
+    if (order === null) return null;
+    const hasGrown = new Uint8Array(graph.vertexCount);
+    for (const to of order) {
       for (let i = incoming.offsets[to]!; i < incoming.offsets[to + 1]!; i++) {
-        const from = graph.from(incoming.edges[i]!);
-        if (from < graph.transactionCount) bits[to * wordCount + (from >> 5)]! |= 1 << from;
-        for (let word = 0; word < wordCount; word++) {
-          bits[to * wordCount + word]! |= bits[from * wordCount + word]!;
-        }
+        const edge = incoming.edges[i]!;
+        const from = graph.from(edge);
+        const mayAdd = edge >= this.#appliedEdgeCount || hasGrown[from];
+        if (mayAdd && this.#inheritPredecessors(from, to)) hasGrown[to] = 1;
       }
     }
-    return order !== null;
+    this.#appliedEdgeCount = graph.edgeCount;
+    return hasGrown;
+  }
+
+  /** Makes `from` and its predecessors precede `to`. Returns whether that changed anything. */
+  #inheritPredecessors(from: number, to: number): boolean {
+    const bits = this.#predecessors;
+    const wordCount = this.#wordCount;
+    let addedBits = 0;
+    if (from < this.#transactions.length && !this.#precedes(from, to)) {
+      addedBits = 1 << from;
+      bits[to * wordCount + (from >> 5)]! |= addedBits;
+    }
+    for (let i = from * wordCount, j = to * wordCount; j < (to + 1) * wordCount; i++, j++) {
+      addedBits |= bits[i]! & ~bits[j]!;
+      bits[j]! |= bits[i]!;
+    }
+    return addedBits !== 0;
   }
 
   /** Returns the writes to a key that precede a transaction, without those that others imply. */
