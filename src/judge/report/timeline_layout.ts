@@ -6,7 +6,7 @@
  * label needs room. Two bars overlap horizontally exactly if their operations are concurrent.
  */
 
-import type { Timeline } from "./history_report.ts";
+import type { Timeline, TimelineOperation } from "./history_report.ts";
 
 /** Returns the width of a text in pixels. */
 export type MeasureText = (text: string) => number;
@@ -121,7 +121,8 @@ export function blockedText({ order, initialState }: Timeline): string {
 
 /**
  * Returns the scroll offset that centres the first range in a window, together with each further
- * range that still fits. If not even the first one fits, the window starts with it.
+ * range that still fits. If an earlier range doesn't fit, the window moves towards it. If not even
+ * the first one fits, the window starts with it.
  */
 export function chooseScrollOffset(ranges: readonly Range[], windowSize: number): number {
   let [from, to] = ranges[0] ?? [0, 0];
@@ -129,7 +130,10 @@ export function chooseScrollOffset(ranges: readonly Range[], windowSize: number)
     const union = [Math.min(from, range[0]), Math.max(to, range[1])] as const;
     if (union[1] - union[0] <= windowSize) [from, to] = union;
   }
-  return Math.max(0, Math.min(from, (from + to - windowSize) / 2));
+  const spare = windowSize - (to - from);
+  const hasEarlier = ranges.some((range) => range[0] < from);
+  const margin = hasEarlier ? Math.max(spare - GAP_PX, spare / 2) : spare / 2;
+  return Math.max(0, from - Math.max(0, margin));
 }
 
 /** Lists the stops from left to right. Each operation takes effect as early as the order allows. */
@@ -238,16 +242,20 @@ function layOutLanes(timeline: Timeline): { height: number; lanes: Lane[]; tops:
 
 /**
  * Sorts a few clients by name. Of many, those in the violation come first, and then the others by
- * their last activity, so that clients that were active together are neighbours.
+ * their last activity before it, so that clients that were active together are neighbours. Without
+ * a violation, they are in order of appearance.
  */
 function sortClients({ operations, order, blocked, witness }: Timeline): string[] {
-  const lastTimes = new Map(operations.map(({ client, start, end }) => [client, end ?? start]));
-  const clients = [...lastTimes.keys()].sort(new Intl.Collator("en", { numeric: true }).compare);
-  if (clients.length <= MAX_LANES_BY_NAME) return clients;
-  // A timeline opens at its violation, and otherwise at its start.
-  const direction = blocked === null && witness.length === 0 ? 1 : -1;
-  clients.sort((a, b) => direction * (lastTimes.get(a)! - lastTimes.get(b)!));
-  const involved = blocked === null ? witness : [blocked, order.at(-1)?.operation, ...witness];
-  const involvedClients = involved.flatMap((i) => i === undefined ? [] : operations[i]!.client);
-  return [...new Set([...involvedClients, ...clients])];
+  const clients = [...new Set(operations.map(({ client }) => client))];
+  if (clients.length <= MAX_LANES_BY_NAME) {
+    return clients.sort(new Intl.Collator("en", { numeric: true }).compare);
+  }
+  const lastOrdered = order.slice(-1).map(({ operation }) => operation);
+  const involved = (blocked === null ? witness : [blocked, ...lastOrdered, ...witness])
+    .map((i) => operations[i]!);
+  const lastTime = ({ start, end }: TimelineOperation) => end ?? start;
+  const violationEnd = Math.max(...involved.map(lastTime));
+  const earlier = operations.filter(({ start }) => start <= violationEnd)
+    .sort((a, b) => lastTime(b) - lastTime(a));
+  return [...new Set([...involved, ...earlier, ...operations].map(({ client }) => client))];
 }

@@ -27,6 +27,7 @@ function describeCommand(command: string): string {
   if (REAL_RUN_COMMAND.test(command)) {
     return "This command repeats the experiment; no two runs are exactly alike:";
   }
+  if (command.startsWith("mpcomm judge ")) return "This command repeats the check:";
   return REPORT_COMMAND.test(command)
     ? "This command recreates this report:"
     : "This command repeats the run:";

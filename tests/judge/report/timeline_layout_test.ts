@@ -100,7 +100,8 @@ Deno.test("a few lanes are sorted by name; many start with the violation and the
   assert.deepEqual(clientsOf(STALE_READ), ["c1", "c2", "c3", "c10"]);
   const many = manyClients(100);
   assert.deepEqual(clientsOf(many).slice(0, 5), ["reader", "p99", "p0", "p98", "p97"]);
-  assert.equal(clientsOf(many).length, 101);
+  const operations = [...many.operations, operation("latecomer", "read", 5000, 5001)];
+  assert.deepEqual(clientsOf({ ...many, operations }), [...clientsOf(many), "latecomer"]);
   assert.deepEqual(clientsOf({ ...many, blocked: null, witness: [] }).slice(0, 2), ["p0", "p1"]);
 });
 
@@ -115,6 +116,7 @@ Deno.test("a timeline may have no order, and no operations", () => {
 Deno.test("scrolling centres the first range, with the others that fit", () => {
   assert.equal(chooseScrollOffset([], 100), 0);
   assert.equal(chooseScrollOffset([[500, 520]], 100), 460);
-  assert.equal(chooseScrollOffset([[500, 520], [0, 20], [440, 460]], 100), 430);
+  assert.equal(chooseScrollOffset([[500, 520], [900, 920], [440, 460]], 100), 430);
+  assert.equal(chooseScrollOffset([[500, 520], [0, 20]], 100), 436);
   assert.equal(chooseScrollOffset([[500, 900]], 100), 500);
 });

@@ -58,7 +58,7 @@ browserTest("pointing at an operation or selecting it shows its details", async 
   await page.locator('.history-bar[tabindex="0"]').press("ArrowLeft");
   assert.match(await details(), /^c3 cas 4 → 5 from 7\. It failed/);
   await page.keyboard.press("ArrowLeft");
-  assert.match(await details(), /#3 in the order, and the state changes from 1 to 2\. .* conflict/);
+  assert.match(await details(), /#3 in the order, and the state after it is 2\. .* conflict/);
   await page.getByText("write 3", { exact: true }).hover();
   assert.match(await details(), /no response\. It isn't in the order/);
   assert.match(await page.locator("#verdict").innerText(), /shows 6 of 1,206 operations/);
@@ -67,7 +67,13 @@ browserTest("pointing at an operation or selecting it shows its details", async 
 browserTest("of several histories, only the selected one is drawn", async (browser) => {
   const transactions = timeline({ key: null, operations: [operation("c1", "T1", 1, 1)] });
   const page = await browser.openReport(reportOf(
-    history({ name: "runs/a", outcome: "holds", verdict: "Valid", timelines: [transactions] }),
+    history({
+      name: "runs/a",
+      model: "list-append",
+      outcome: "holds",
+      verdict: "Valid",
+      timelines: [transactions],
+    }),
     history({ name: "runs/b", timelines: [STALE_READ, { ...STALE_READ, key: "y" }] }),
     history({ name: "runs/c", outcome: "inconclusive", model: null, timelines: [timeline({})] }),
   ));

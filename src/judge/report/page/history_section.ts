@@ -6,12 +6,13 @@ import type { PageContext } from "../../../report/page/section.ts";
 import { createOutcomeMark } from "../../../report/page/verdict/outcome_mark.ts";
 import { createViolationBanner } from "../../../report/page/verdict/violation_banner.ts";
 import type { HistoryReport, ReportedHistory } from "../history_report.ts";
+import { withNoun } from "./timeline_drawing.ts";
 import { createTimelineFigure } from "./timeline_figure.ts";
 
 /** The report opens at the first history with the worst outcome. */
 const OUTCOMES_WORST_FIRST = ["violated", "inconclusive", "holds"] as const;
 
-const COUNTED = { violated: "violated", inconclusive: "inconclusive", holds: "valid" } as const;
+const COUNTED = { violated: "violated", inconclusive: "inconclusive", holds: "passed" } as const;
 
 export function historySection({ report }: PageContext): HTMLElement | null {
   const histories = (report.historyReport as HistoryReport | undefined)?.histories ?? [];
@@ -31,8 +32,8 @@ export function historySection({ report }: PageContext): HTMLElement | null {
 
 function createHistory(history: ReportedHistory): Child[] {
   const { outcome, verdict, notes, timeLabel, timelines } = history;
-  const headline = `${verdict}.`;
   const explanation = timelines[0]?.explanation ?? null;
+  const headline = `${verdict}${explanation === null ? "." : ":"}`;
   const prose = (text: string | null) => text === null ? null : h("p", { class: "prose" }, text);
   return [
     outcome === "violated" ? createViolationBanner({ headline, detail: explanation }) : h(
@@ -41,9 +42,13 @@ function createHistory(history: ReportedHistory): Child[] {
       createOutcomeMark(outcome, true, headline),
       explanation === null ? null : ` ${explanation}`,
     ),
-    notes.length === 0 ? null : prose(notes.join(" ")),
+    notes.length === 0 ? null : h("p", { class: "history-notes" }, notes.join(" ")),
     ...timelines.flatMap((timeline, i) => [
-      h("h3", {}, timeline.key === null ? "Operations" : `Operations on ${timeline.key}`),
+      h(
+        "h3",
+        {},
+        timeline.key === null ? "Transactions" : `Operations on ${withNoun("key", timeline.key)}`,
+      ),
       i === 0 ? null : prose(timeline.explanation),
       createTimelineFigure(timeline, timeLabel),
     ]),
@@ -56,6 +61,7 @@ function createChooser(
   show: (history: ReportedHistory) => void,
 ): HTMLElement {
   const folder = commonFolder(histories.map(({ name }) => name));
+  const hasSeveralModels = new Set(histories.flatMap(({ model }) => model ?? [])).size > 1;
   const rows = histories.map(({ name, model, outcome, verdict }, i) =>
     h(
       "tr",
@@ -65,7 +71,7 @@ function createChooser(
         { scope: "row" },
         h("button", { type: "button", class: "link" }, name.slice(folder.length)),
       ),
-      h("td", { class: "muted" }, model ?? "–"),
+      hasSeveralModels ? h("td", { class: "muted history-model" }, model ?? "–") : null,
       h("td", {}, createOutcomeMark(outcome, false, verdict)),
     )
   );
@@ -73,7 +79,8 @@ function createChooser(
     for (const [i, row] of rows.entries()) row.ariaCurrent = i === index ? "true" : null;
     show(histories[index]!);
   };
-  const header = ["history", "model", "verdict"].map((name) => h("th", { scope: "col" }, name));
+  const header = ["history", ...hasSeveralModels ? ["model"] : [], "verdict"]
+    .map((name) => h("th", { scope: "col" }, name));
   const box = h(
     "div",
     { class: "history-list" },

@@ -16,6 +16,8 @@ import {
 const FONT = "bold 12px ui-monospace, monospace";
 /** Longer texts end in an ellipsis. The details of an operation show them in full. */
 const MAX_TEXT_WIDTH_PX = 420;
+/** Transactions have long labels, and all those of a cycle should fit on the screen. */
+const MAX_TRANSACTION_WIDTH_PX = 220;
 
 export interface TimelineDrawing {
   /** The scrolling box. */
@@ -29,7 +31,8 @@ export interface TimelineDrawing {
 }
 
 export function drawTimeline(timeline: Timeline, timeLabel: string): TimelineDrawing {
-  const layout = layOutTimeline(timeline, measureText);
+  const maxWidth = timeline.initialState === null ? MAX_TRANSACTION_WIDTH_PX : MAX_TEXT_WIDTH_PX;
+  const layout = layOutTimeline(timeline, (text) => Math.min(measureText(text), maxWidth));
   const bars = timeline.operations.map((_, i) => drawBar(timeline, layout, i));
   const band = h("div", { class: "history-band" });
   const corner = h(
@@ -55,7 +58,7 @@ export function drawTimeline(timeline: Timeline, timeLabel: string): TimelineDra
     { class: "history-view", role: "group", "aria-label": "Operations by client and time" },
     h(
       "div",
-      { class: "history-sheet", style: `--width:${layout.width}px` },
+      { class: "history-sheet", style: `--width:${layout.width}px;--text:${maxWidth}px` },
       corner,
       drawHead(timeline, layout),
       drawNames(layout),
@@ -82,23 +85,32 @@ export function drawTimeline(timeline: Timeline, timeLabel: string): TimelineDra
   };
 }
 
+/** Puts a noun before a name that is only a number, as the explanations do: "client 3". */
+export function withNoun(noun: string, name: string): string {
+  return /^-?\d+$/.test(name) ? `${noun} ${name}` : name;
+}
+
 let measuringContext: CanvasRenderingContext2D | null = null;
 
 function measureText(text: string): number {
   measuringContext ??= document.createElement("canvas").getContext("2d")!;
   measuringContext.font = FONT;
-  return Math.min(measuringContext.measureText(text).width, MAX_TEXT_WIDTH_PX);
+  return measuringContext.measureText(text).width;
 }
 
 function drawBar(timeline: Timeline, layout: TimelineLayout, index: number): HTMLElement {
   const { label, end, failed } = timeline.operations[index]!;
   const { left, right, top } = layout.bars[index]!;
   const isBlocked = index === timeline.blocked;
+  const position = timeline.order.findIndex(({ operation }) => operation === index);
+  const point = isBlocked ? layout.blockedPoint : layout.points[position];
+  // While scrolling, the label slides along this track, which ends before the point.
+  const track = point ? `width:${point.x - POINT_RADIUS_PX - left}px` : "flex:1";
   const extent = end === null ? "right:0" : `width:${right - left}px`;
   const bar = h(
     "div",
     { class: "history-bar", style: `left:${left}px;top:${top}px;${extent}` },
-    drawText(label),
+    h("div", { class: "history-track", style: track }, drawText(label)),
     isBlocked
       ? h(
         "span",
@@ -173,7 +185,11 @@ function drawNames({ lanes }: TimelineLayout): HTMLElement {
     "div",
     { class: "history-names" },
     ...lanes.map(({ client, height }) =>
-      h("div", { class: "history-lane", style: `height:${height}px`, title: client }, client)
+      h(
+        "div",
+        { class: "history-lane", style: `height:${height}px`, title: client },
+        withNoun("client", client),
+      )
     ),
   );
 }

@@ -4,7 +4,7 @@ import { plural } from "../../../base/plural.ts";
 import { collapsibleTable, dataTable } from "../../../report/page/chart.ts";
 import { h, whenLaidOut } from "../../../report/page/elements.ts";
 import type { Timeline } from "../history_report.ts";
-import { drawTimeline } from "./timeline_drawing.ts";
+import { drawTimeline, withNoun } from "./timeline_drawing.ts";
 
 /** The keys that move the selection, each with the operation that it selects. */
 const MOVES: Readonly<Record<string, (selected: number) => number>> = {
@@ -81,10 +81,8 @@ function describeRole(timeline: Timeline, index: number): string {
     const predecessor = order.length === 0 ? "come first" : `follow #${order.length}`;
     sentences.push(`It can't ${predecessor}${state === null ? "" : `, in state ${state}`}.`);
   } else if (position !== -1) {
-    const before = order[position - 1]?.state ?? initialState;
-    const after = order[position]!.state;
-    const change = before === after ? `stays ${after}` : `changes from ${before} to ${after}`;
-    sentences.push(`It is #${position + 1} in the order, and the state ${change}.`);
+    const { state } = order[position]!;
+    sentences.push(`It is #${position + 1} in the order, and the state after it is ${state}.`);
   } else if (order.length > 0 && !failed) {
     sentences.push("It isn't in the order shown.");
   }
@@ -97,13 +95,14 @@ function createLegend({ operations, order, blocked, witness, explanation }: Time
   const entry = (isUsed: boolean, className: string, sign: string, text: string) =>
     isUsed ? h("li", {}, h("span", { class: className, "aria-hidden": "true" }, sign), text) : null;
   const hasOpen = operations.some(({ end, failed }) => end === null && !failed);
+  const blockedMeaning = order.length === 0 ? "can't come first" : "can't follow that order";
   const orderName = explanation === null ? "an order" : "the longest order";
   return h(
     "ul",
     { class: "legend signs history-legend" },
     entry(true, "history-bar", "", "from request to response"),
     entry(order.length > 0, "history-point", "#1", `takes effect, in ${orderName} that works`),
-    entry(blocked !== null, "history-point blocked", "✗", "can't follow that order"),
+    entry(blocked !== null, "history-point blocked", "✗", blockedMeaning),
     entry(witness.length > 0, "history-bar conflicting", "", "part of the conflict"),
     entry(hasOpen, "history-bar open", "", "no response: may take effect later, or never"),
     entry(operations.some(({ failed }) => failed), "history-bar failed", "op", "failed"),
@@ -118,7 +117,7 @@ function createWitnessLinks(
   const links = witness.map((i) => {
     const { client, label } = operations[i]!;
     const attributes = { type: "button", class: "link", onclick: () => goTo(i) };
-    return h("button", attributes, `${client}: ${label}`);
+    return h("button", attributes, `${withNoun("client", client)}: ${label}`);
   });
   return h("p", { class: "legend history-links" }, "Go to the conflict:", ...links);
 }
