@@ -3,12 +3,13 @@
 import { plural } from "../../base/plural.ts";
 import type { Outcome } from "../../multicast/checkers/verdict.ts";
 import type { History } from "../history/history.ts";
-import { findMisfit, inferModels, interpret } from "../history/model_fit.ts";
-import { getModel, type Model, type ModelName } from "../history/models.ts";
-import { isAnswered, type Operation, stepsOf } from "../history/operation.ts";
+import { HELD, isAnswered, keysOf, type Operation, stepsOf } from "../history/operation.ts";
+import { isExact } from "../history/values.ts";
 import { checkIsolation } from "./isolation/isolation.ts";
 import type { IsolationLevel } from "./isolation/levels.ts";
 import { checkLinearizability, type Violation } from "./linearizability.ts";
+import { findMisfit, inferModels, interpret } from "./model_fit.ts";
+import { getModel, type Model, type ModelName } from "./models.ts";
 import type { StoreOptions } from "./subhistory.ts";
 
 export interface JudgeSettings {
@@ -19,10 +20,21 @@ export interface JudgeSettings {
   readonly isolation?: IsolationLevel | undefined;
 }
 
-export interface Judgement {
+export interface Judgement extends Verdict {
+  readonly counts: {
+    readonly operations: number;
+    readonly clients: number;
+    readonly keys: number;
+    readonly unanswered: number;
+    readonly failed: number;
+  };
+}
+
+interface Verdict {
   /** Null if no model fits the history. */
   readonly model: Model | null;
-  readonly property: "linearizable" | IsolationLevel;
+  /** The level that was checked, or null for linearizability. */
+  readonly isolation: IsolationLevel | null;
   /** The operations as the model interprets them. */
   readonly operations: readonly Operation[];
   readonly outcome: Outcome;
@@ -32,7 +44,7 @@ export interface Judgement {
   readonly violations: readonly Violation[];
   readonly violatedKeys: readonly string[];
   readonly undecidedKeys: readonly string[];
-  /** What limits the verdict, without full stops. */
+  /** What limits the verdict, as full sentences. */
   readonly caveats: readonly string[];
 }
 
@@ -40,12 +52,28 @@ export interface Judgement {
 const DEFAULT_ISOLATION = "strict-serializable";
 
 export function judgeHistory(history: History, settings: JudgeSettings = {}): Judgement {
-  const judgement = judgeByModels(history, settings);
-  const reason = findGap(history, judgement, settings);
-  return reason === null ? judgement : { ...judgement, outcome: "inconclusive", reason };
+  const verdict = judgeByModels(history, settings);
+  const counts = countOperations(history.operations);
+  const reason = findGap(history, verdict, settings);
+  if (reason !== null) return { ...verdict, counts, outcome: "inconclusive", reason };
+  const isVacuous = verdict.outcome === "holds" && !verdict.operations.some(isAnswered);
+  const caveats = isVacuous ? ["No operation has a result to check."] : verdict.caveats;
+  return { ...verdict, counts, caveats };
 }
 
-function judgeByModels(history: History, settings: JudgeSettings): Judgement {
+function countOperations(operations: readonly Operation[]): Judgement["counts"] {
+  const keys = new Set<string>();
+  for (const operation of operations) for (const key of keysOf(operation)) keys.add(key);
+  return {
+    operations: operations.length,
+    clients: new Set(operations.map(({ client }) => client)).size,
+    keys: keys.size,
+    unanswered: operations.filter(({ end, failed }) => end === Infinity && !failed).length,
+    failed: operations.filter(({ failed }) => failed).length,
+  };
+}
+
+function judgeByModels(history: History, settings: JudgeSettings): Verdict {
   const models = settings.model === undefined ? inferModels(history) : [getModel(settings.model)];
   const [strictest, alternative] = models.map((model) => ({
     ...model,
@@ -58,21 +86,21 @@ function judgeByModels(history: History, settings: JudgeSettings): Judgement {
     return judgeTransactions(history.operations, strictest, settings.isolation);
   }
   if (alternative === undefined) return judgeLinearizability(history, strictest);
-  const strictOutcome = judgeLinearizability(history, strictest, { explains: false });
-  if (strictOutcome.outcome === "holds") return strictOutcome;
+  const strict = judgeLinearizability(history, strictest, { explains: false });
+  if (strict.outcome === "holds") return strict;
   const lenient = judgeLinearizability(history, alternative);
   if (lenient.outcome !== "holds") return lenient;
   const reason = `the verdict depends on the model: the history is linearizable with --model ` +
-    `${alternative.name}, but ${strictOutcome.outcome === "violated" ? "not" : "maybe not"} with ` +
+    `${alternative.name}, but ${strict.outcome === "violated" ? "not" : "maybe not"} with ` +
     `--model ${strictest.name}`;
   return { ...judgeLinearizability(history, strictest), outcome: "inconclusive", reason };
 }
 
 /** Returns the judgement of a history that wasn't checked. */
-function unjudged({ operations }: Pick<History, "operations">, reason: string): Judgement {
+function unjudged({ operations }: Pick<History, "operations">, reason: string): Verdict {
   return {
     model: null,
-    property: "linearizable",
+    isolation: null,
     operations,
     outcome: "inconclusive",
     reason,
@@ -89,24 +117,31 @@ export function findUnusedSetting(model: Model, settings: JudgeSettings): string
     return `--isolation applies to rw-register and list-append, not to ${model.name}`;
   }
   if (settings.initial === undefined) return null;
-  const { value } = settings.initial;
-  const expected = model.name === "list-append"
-    ? "left out"
-    : model.name === "mutex" && value !== null && value !== "held"
-    ? "held or null"
-    : model.name === "counter" && !Number.isSafeInteger(value)
-    ? "an integer"
-    : model.name === "kv" && typeof value !== "string"
-    ? "a string, in JSON's quotes if it looks like a number"
-    : null;
+  const expected = describeValidInitial(model.name, settings.initial.value);
   return expected === null ? null : `for ${model.name}, --initial must be ${expected}`;
+}
+
+/** Returns what the initial value should have been, or null if it is valid. */
+function describeValidInitial(model: ModelName, value: unknown): string | null {
+  switch (model) {
+    case "list-append":
+      return "omitted, since lists start empty";
+    case "mutex":
+      return value === null || value === HELD ? null : `${HELD} or null`;
+    case "counter":
+      return Number.isSafeInteger(value) ? null : "an integer";
+    case "kv":
+      return typeof value === "string" ? null : "a string, in JSON's quotes if it has only digits";
+    default:
+      return isExact(value) ? null : "a string if it is a number beyond 2^53";
+  }
 }
 
 export function storeOptions({ name, initial }: Model): StoreOptions {
   return { initial, readOnlyType: name === "store" || name === "counter" ? "counter" : "register" };
 }
 
-function judgeLinearizability(history: History, model: Model, { explains = true } = {}): Judgement {
+function judgeLinearizability(history: History, model: Model, { explains = true } = {}): Verdict {
   const operations = interpret(history, model);
   const verdict = checkLinearizability(operations, { ...storeOptions(model), explains });
   const [first, ...others] = verdict.undecidedKeys;
@@ -114,14 +149,14 @@ function judgeLinearizability(history: History, model: Model, { explains = true 
   const reason = verdict.outcome === "inconclusive"
     ? `the operations on ${keys} allow too many orders to try them all`
     : null;
-  return { model, property: "linearizable", operations, ...verdict, reason, caveats: [] };
+  return { model, isolation: null, operations, ...verdict, reason, caveats: [] };
 }
 
 function judgeTransactions(
   operations: readonly Operation[],
   model: Model,
   level: IsolationLevel = DEFAULT_ISOLATION,
-): Judgement {
+): Verdict {
   const { anomalies, undecided, limits } = checkIsolation(
     operations.map((operation) => {
       const { client, start, end, failed = false } = operation;
@@ -129,7 +164,7 @@ function judgeTransactions(
     }),
     { dataType: model.isolationOf!, initial: model.initial, levels: [level] },
   );
-  const judgement = { ...unjudged({ operations }, ""), model, property: level, reason: null };
+  const verdict = { ...unjudged({ operations }, ""), model, isolation: level, reason: null };
   const anomaly = anomalies.get(level) ?? null;
   if (anomaly !== null) {
     const violation = {
@@ -138,15 +173,15 @@ function judgeTransactions(
       operations: anomaly.transactions.map(({ operation }) => operation),
       selfContained: true,
     };
-    return { ...judgement, outcome: "violated", violations: [violation] };
+    return { ...verdict, outcome: "violated", violations: [violation] };
   }
-  if (undecided === null) return { ...judgement, outcome: "holds", caveats: [...limits.values()] };
+  if (undecided === null) return { ...verdict, outcome: "holds", caveats: [...limits.values()].map((limit) => `The search reached a limit: ${limit}.`) };
   const advice = model.isolationOf === "registers" ? ": --model multi-register allows that" : "";
-  return { ...judgement, reason: undecided + advice };
+  return { ...verdict, reason: undecided + advice };
 }
 
 /** Returns what is missing from a history for its verdict to stand, or null. */
-function findGap(history: History, judgement: Judgement, settings: JudgeSettings): string | null {
+function findGap(history: History, verdict: Verdict, settings: JudgeSettings): string | null {
   const { format, operations, problemCount, truncatedLines, nemesisEventCount } = history;
   if (problemCount > 0) {
     return `${plural(problemCount, "line")} can't be read, and may be the missing piece`;
@@ -164,13 +199,13 @@ function findGap(history: History, judgement: Judgement, settings: JudgeSettings
   if (mixesEncodings(operations)) {
     return "some keys or values are in UTF-8 and others aren't: save all files in UTF-8";
   }
-  if (format !== "operations" && truncatedLines.length > 0 && judgement.outcome === "holds") {
+  if (format !== "operations" && truncatedLines.length > 0 && verdict.outcome === "holds") {
     return "the file is cut off, though the part that is there has no violation";
   }
   // An operation without a response can explain a result, but can't contradict one.
   const truncatedCount =
     truncatedLines.filter(({ mayExplainViolation }) => mayExplainViolation).length;
-  if (truncatedCount === 0 || judgement.outcome !== "violated") return null;
+  if (truncatedCount === 0 || verdict.outcome !== "violated") return null;
   return `${plural(truncatedCount, "file")} ended in the middle of a line, which may be the ` +
     "missing piece";
 }

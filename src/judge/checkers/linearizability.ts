@@ -32,6 +32,7 @@ import type { Budget } from "./search.ts";
 import { type Explanation, findSmallestConflict } from "./smallest_conflict.ts";
 import { toKeyHistory } from "./steps.ts";
 import { linearize, splitHistory, type StoreOptions, type Subhistory } from "./subhistory.ts";
+import { findViolatedWindow } from "./windows.ts";
 
 /** Why the operations on a key aren't linearizable. */
 export interface Violation extends Explanation {
@@ -73,6 +74,8 @@ const MAX_EXPLAINED_VIOLATIONS = 5;
 interface Violated {
   readonly subhistory: Subhistory;
   readonly conflict: Conflict | null;
+  /** A part without a linearization, if that is how the violation was found. */
+  readonly window?: Subhistory;
 }
 
 /** Checks a history, whose operations may be in any order. */
@@ -84,24 +87,29 @@ export function checkLinearizability(
   const totalBudget: Budget = { remaining: effort };
   const violated: Violated[] = [];
   let undecided: Subhistory[] = [];
-  const check = (subhistory: Subhistory, limit: number): void => {
+  const check = (subhistory: Subhistory, limit: number, isFirstPass: boolean): void => {
     const budget: Budget = { remaining: limit };
     const result = linearize(subhistory, budget);
     totalBudget.remaining -= limit - budget.remaining;
     if (result) return;
     const conflict = findSimpleConflict(subhistory);
-    if (result === false || conflict !== null) violated.push({ subhistory, conflict });
+    if (result === false || conflict !== null) {
+      violated.push({ subhistory, conflict });
+      return;
+    }
+    const window = isFirstPass ? findViolatedWindow(subhistory, { remaining: 2 * limit }) : null;
+    if (window !== null) violated.push({ subhistory, conflict, window });
     else undecided.push(subhistory);
   };
   for (const subhistory of splitHistory(operations, options)) {
-    check(subhistory, FIRST_PASS_BUDGET + budgetForSize(subhistory));
+    check(subhistory, FIRST_PASS_BUDGET + budgetForSize(subhistory), true);
   }
   const hardOnes = undecided;
   undecided = [];
   hardOnes.forEach((subhistory, i) => {
     // A key's unused budget goes to the remaining keys.
     const budgetShare = totalBudget.remaining / (hardOnes.length - i);
-    if (budgetShare > FIRST_PASS_BUDGET) check(subhistory, budgetShare);
+    if (budgetShare > FIRST_PASS_BUDGET) check(subhistory, budgetShare, false);
     else undecided.push(subhistory);
   });
   return {
@@ -144,15 +152,15 @@ function latestStart({ operations }: Conflict): number {
 }
 
 /** Prefers a simple conflict, whose sentence is the clearest, if its operations prove it. */
-function explain({ subhistory, conflict }: Violated): Explanation {
-  const budget = explanationBudget(subhistory);
-  if (conflict === null) return findSmallestConflict(subhistory, budget);
-  if (isConflict(subhistory, conflict.operations, budget)) {
+function explain({ subhistory, conflict, window }: Violated): Explanation {
+  const budget = () => explanationBudget(subhistory);
+  const findSmallest = () =>
+    findSmallestConflict(subhistory, budget(), window ?? findViolatedWindow(subhistory, budget()));
+  if (conflict === null) return findSmallest();
+  if (isConflict(subhistory, conflict.operations, budget())) {
     return { ...conflict, selfContained: true };
   }
   // A wrong sum involves all additions, and its bounds explain it best.
-  const smallest = subhistory.type === "counter"
-    ? null
-    : findSmallestConflict(subhistory, explanationBudget(subhistory));
+  const smallest = subhistory.type === "counter" ? null : findSmallest();
   return smallest?.selfContained ? smallest : { ...conflict, selfContained: false };
 }

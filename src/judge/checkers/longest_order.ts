@@ -18,18 +18,26 @@ export interface LongestOrder {
 /** Each step of the binary search may spend this share of the remaining budget. */
 const BUDGET_SHARE = 1 / 4;
 
-/** The subhistory must be known to have no linearization. */
-export function findLongestOrder(subhistory: Subhistory, budget: Budget): LongestOrder {
-  const byEnd = subhistory.operations.filter(isAnswered).sort((one, other) => one.end - other.end);
+/**
+ * The subhistory must be known to have no linearization.
+ *
+ * @param violatedBy A time by which the responses are known to contradict each other.
+ */
+export function findLongestOrder(
+  subhistory: Subhistory,
+  budget: Budget,
+  violatedBy = Infinity,
+): LongestOrder {
+  const byEnd = subhistory.operations
+    .filter((operation) => isAnswered(operation) && operation.end <= violatedBy)
+    .sort((one, other) => one.end - other.end);
   const writes = subhistory.operations.filter(isWrite);
   const unansweredWrites = writes.map(withoutResult);
-  let longest: readonly Operation[] | null = [];
-  // `findFirstTrue` tries ever longer prefixes after each one that isn't violated.
-  const count = findFirstTrue(byEnd.length, (count) => {
-    if (count === 0) return false;
+  let longest = null as readonly Operation[] | null;
+  const isViolated = (count: number): boolean => {
     const answered = byEnd.slice(0, count);
     const isKept = new Set(answered);
-    const lastEnd = answered.at(-1)!.end;
+    const lastEnd = answered.at(-1)?.end ?? -Infinity;
     const pending = unansweredWrites.filter(({ start }, i) =>
       start <= lastEnd && !isKept.has(writes[i]!)
     );
@@ -39,7 +47,12 @@ export function findLongestOrder(subhistory: Subhistory, budget: Budget): Longes
     budget.remaining -= limit - share.remaining;
     if (order !== false) longest = order;
     return order === false;
-  });
+  };
+  // The last response is often the first impossible one. Either way, the last prefix that isn't
+  // violated is the longest one tried.
+  const count = violatedBy < Infinity && !isViolated(byEnd.length - 1)
+    ? byEnd.length
+    : findFirstTrue(byEnd.length, isViolated);
   const answered = byEnd.slice(0, count);
   const blocked = answered.at(-1)!;
   if (longest === null) return { blocked, answered, order: null };

@@ -27,6 +27,12 @@ export interface Explanation extends Conflict {
   readonly selfContained: boolean;
 }
 
+/** Returns an explanation as full sentences. */
+export function formatExplanation({ sentence, selfContained }: Explanation): string {
+  if (selfContained) return `${sentence}.`;
+  return `${sentence}. This conflict couldn't be made small: it also depends on earlier operations.`;
+}
+
 /** A larger conflict is harder to follow than the state before the last operations. */
 const MAX_CONFLICT_SIZE = 6;
 /** The limit on the operations that an explanation lists. */
@@ -34,16 +40,29 @@ const MAX_LISTED_OPERATIONS = 12;
 /** Windows grow by one operation up to this size, and then by half. */
 const LINEAR_WINDOW_SIZE = 8;
 
-/** The subhistory must be known to have no linearization. */
-export function findSmallestConflict(subhistory: Subhistory, budget: Budget): Explanation {
-  const longest = findLongestOrder(subhistory, budget);
-  // Keep half of the budget, in case there is no small conflict.
-  const operations = findSmallConflict(subhistory, longest, { remaining: budget.remaining /= 2 });
-  if (operations !== null) {
+/**
+ * The subhistory must be known to have no linearization.
+ *
+ * @param window A part of it that has none either (see `windows.ts`), if one is known.
+ */
+export function findSmallestConflict(
+  subhistory: Subhistory,
+  budget: Budget,
+  window: Subhistory | null = null,
+): Explanation {
+  const explainIfSmall = (part: Subhistory, longest: LongestOrder): Explanation | null => {
+    // Keep half of the budget, in case there is no small conflict.
+    budget.remaining /= 2;
+    const operations = findSmallConflict(part, longest, { ...budget });
+    if (operations === null) return null;
     const sentence = listResults(operations) + explainSources(subhistory, operations);
     return { sentence, operations, selfContained: true };
-  }
-  return explainByState(subhistory, longest, budget) ?? {
+  };
+  const windowOrder = window && findLongestOrder(window, budget);
+  const local = window && explainIfSmall(window, windowOrder!);
+  if (local !== null) return local;
+  const longest = findLongestOrder(subhistory, budget, windowOrder?.blocked.end);
+  return explainIfSmall(subhistory, longest) ?? explainByState(subhistory, longest, budget) ?? {
     sentence: `no order explains all results up to this one: ${describe(longest.blocked)}`,
     operations: [longest.blocked],
     selfContained: false,

@@ -10,8 +10,7 @@ import { word } from "../../cli/values/keywords.ts";
 import { completePath, file, parsePath } from "../../cli/values/path.ts";
 import { valueParser } from "../../cli/values/value_parser.ts";
 import { ISOLATION_LEVELS } from "../checkers/isolation/levels.ts";
-import { MODEL_NAMES } from "../history/models.ts";
-import { isExact } from "../history/values.ts";
+import { MODEL_NAMES } from "../checkers/models.ts";
 import type { JudgeOptions } from "./run_judge.ts";
 
 const fileOrStdin = valueParser({
@@ -25,15 +24,12 @@ const fileOrStdin = valueParser({
 /** JSON, or EDN's `nil`. A plain word is a string. */
 function parseInitialValue(text: string): { readonly value: unknown } {
   if (text === "nil") return { value: null };
-  let value: unknown;
   try {
-    value = JSON.parse(text);
+    return { value: JSON.parse(text) };
   } catch {
     if (/^[[{"]/.test(text)) throw new SyntaxError("expected JSON, such as [1,2], or a plain word");
     return { value: text.replace(/^:/, "") };
   }
-  if (!isExact(value)) throw new SyntaxError("a number beyond 2^53 must be written as a string");
-  return { value };
 }
 
 const initialValue = valueParser({

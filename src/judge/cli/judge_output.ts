@@ -6,23 +6,13 @@ import { formatTable } from "../../text/table.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeOperation, formatInterval, formatValue } from "../checkers/describe_operation.ts";
 import type { Judgement } from "../checkers/judgement.ts";
-import type { Violation } from "../checkers/linearizability.ts";
-import type { History } from "../history/history.ts";
-import { isAnswered, keysOf, type Operation } from "../history/operation.ts";
+import { type Explanation, formatExplanation } from "../checkers/smallest_conflict.ts";
+import type { History } from "../host/history_files.ts";
 
 export interface JudgedHistory {
   readonly history: History;
   readonly judgement: Judgement;
-  readonly counts: Counts;
   readonly isModelInferred: boolean;
-}
-
-interface Counts {
-  readonly operations: number;
-  readonly clients: number;
-  readonly keys: number;
-  readonly unanswered: number;
-  readonly failed: number;
 }
 
 /** What a table keeps of a history. */
@@ -34,18 +24,6 @@ export interface TableRow {
   readonly verdict: string;
 }
 
-export function countOperations({ operations }: History): Counts {
-  const keys = new Set<string>();
-  for (const operation of operations) for (const key of keysOf(operation)) keys.add(key);
-  return {
-    operations: operations.length,
-    clients: new Set(operations.map(({ client }) => client)).size,
-    keys: keys.size,
-    unanswered: operations.filter(({ end, failed }) => end === Infinity && !failed).length,
-    failed: operations.filter(({ failed }) => failed).length,
-  };
-}
-
 /** Names a history by its files, on one line. */
 export function nameOf(files: readonly string[]): string {
   const name = /\p{Cc}/u.test(files[0]!) ? JSON.stringify(files[0]) : files[0]!;
@@ -53,16 +31,16 @@ export function nameOf(files: readonly string[]): string {
 }
 
 export function toJudgementEvent(
-  { history, judgement, counts }: JudgedHistory,
+  { history, judgement }: JudgedHistory,
 ): Readonly<Record<string, unknown>> {
   const { files, truncatedLines } = history;
-  const { model, property, outcome, reason, violations, violatedKeys, undecidedKeys } = judgement;
+  const { model, isolation, outcome, reason, violations, violatedKeys, undecidedKeys } = judgement;
   return {
     event: "judgement",
     files,
     model: model?.name ?? null,
-    property,
-    ...counts,
+    ...isolation === null ? {} : { isolation },
+    ...judgement.counts,
     outcome,
     reason,
     ...(truncatedLines.length === 0
@@ -78,19 +56,19 @@ export function toJudgementEvent(
 }
 
 /** Converts an operation to the form of a line in a log of operations. */
-function toLogRecord({ end, failed, ...request }: Operation): Readonly<Record<string, unknown>> {
+function toLogRecord({ end, failed, ...request }: Explanation["operations"][number]): Readonly<Record<string, unknown>> {
   return { ...request, ...end < Infinity ? { end } : {}, ...failed ? { failed } : {} };
 }
 
 /** Returns sentences about what was read, and how. */
 export function describeHistory(judged: JudgedHistory): string[] {
-  const { history: { format, nemesisEventCount, otherLineCount }, judgement, counts } = judged;
+  const { history: { format, nemesisEventCount, otherLineCount }, judgement } = judged;
+  const { counts, model } = judgement;
   const sentences = [
     `${plural(counts.operations, "operation")} by ${plural(counts.clients, "client")} on ` +
     `${plural(counts.keys, "key")}: ${formatCount(counts.unanswered)} without an answer, ` +
     `${formatCount(counts.failed)} failed.`,
   ];
-  const { model } = judgement;
   // The operations of mpcomm's own logs say what they mean.
   if (model !== null && (model.name !== "store" || model.initial !== null)) {
     const start = model.initial === null
@@ -113,24 +91,19 @@ function formatCount(count: number): string {
 }
 
 /** Returns the verdict in a few words: "Not linearizable". */
-export function verdictTitle({ outcome, property }: Judgement): string {
+export function verdictTitle({ outcome, isolation }: Judgement): string {
   if (outcome === "inconclusive") return "Inconclusive";
-  if (property !== "linearizable") {
-    return `${outcome === "holds" ? "Satisfies" : "Violates"} ${property}`;
+  if (isolation !== null) {
+    return `${outcome === "holds" ? "Satisfies" : "Violates"} ${isolation}`;
   }
   return outcome === "holds" ? "Linearizable" : "Not linearizable";
 }
 
-export function explainViolation({ sentence, selfContained }: Violation): string {
-  if (selfContained) return `${sentence}.`;
-  return `${sentence}. This conflict couldn't be made small: it also depends on earlier operations.`;
-}
-
 export function formatVerdict(judgement: Judgement, terminal: Terminal): string {
-  const { outcome, property, reason } = judgement;
+  const { outcome, isolation, reason } = judgement;
   const title = verdictTitle(judgement);
   if (outcome === "holds") {
-    const meaning = property === "linearizable"
+    const meaning = isolation === null
       ? "all answers fit one order of the operations"
       : "no anomaly was found";
     return `${terminal.green(title)}: ${meaning}.`;
@@ -140,10 +113,10 @@ export function formatVerdict(judgement: Judgement, terminal: Terminal): string 
   return explanations.length === 0 ? `${heading}.` : [`${heading}:`, ...explanations].join("\n");
 }
 
-function listExplanations({ property, violations, violatedKeys }: Judgement): string[] {
-  if (property !== "linearizable") {
+function listExplanations({ isolation, violations, violatedKeys }: Judgement): string[] {
+  if (isolation !== null) {
     return violations.flatMap((anomaly) => [
-      explainViolation(anomaly),
+      formatExplanation(anomaly),
       ...anomaly.operations.map((transaction, i) =>
         `T${i + 1}: ${describeOperation(transaction)} ${formatInterval(transaction)}.`
       ),
@@ -151,17 +124,15 @@ function listExplanations({ property, violations, violatedKeys }: Judgement): st
   }
   const omittedCount = violatedKeys.length - violations.length;
   return [
-    ...violations.map(explainViolation),
+    ...violations.map(formatExplanation),
     ...omittedCount > 0 ? [`${plural(omittedCount, "other key")} also had inconsistent results.`] : [],
   ];
 }
 
 /** Returns sentences about what limits a verdict. */
 export function listCaveats({ history, judgement }: JudgedHistory): string[] {
-  const isVacuous = judgement.outcome === "holds" && !judgement.operations.some(isAnswered);
   return [
-    ...isVacuous ? ["No operation succeeded, so there was nothing to contradict."] : [],
-    ...judgement.caveats.map((caveat) => `Not everything was inferred: ${caveat}.`),
+    ...judgement.caveats,
     ...history.truncatedLines.map(({ file, line }) =>
       `${file}:${line}: the last line is cut off, so the verdict doesn't cover all of it.`
     ),
@@ -169,8 +140,8 @@ export function listCaveats({ history, judgement }: JudgedHistory): string[] {
 }
 
 export function toTableRow(judged: JudgedHistory): TableRow {
-  const { history, judgement, counts } = judged;
-  const { model, outcome, reason } = judgement;
+  const { history, judgement } = judged;
+  const { model, counts, outcome, reason } = judgement;
   const remark = reason ?? listCaveats(judged)[0]?.slice(0, -1);
   const title = verdictTitle(judgement).toLowerCase();
   return {

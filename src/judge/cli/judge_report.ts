@@ -6,6 +6,7 @@ import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
 import type { JudgeSettings } from "../checkers/judgement.ts";
+import { buildTimelines } from "../checkers/timelines.ts";
 import type { UnreadableHistory } from "../host/history_files.ts";
 import { buildJudgeReport } from "../report/build_report.ts";
 import type { ReportedHistory } from "../report/history_report.ts";
@@ -16,7 +17,6 @@ import {
   nameOf,
   verdictTitle,
 } from "./judge_output.ts";
-import { buildTimelines } from "./timelines.ts";
 
 /** The options that repeat the judgements. */
 interface RepeatedOptions extends JudgeSettings {

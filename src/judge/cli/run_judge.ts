@@ -15,10 +15,9 @@ import type { Outcome } from "../../multicast/checkers/verdict.ts";
 import { reportUnreadable } from "../../multicast/cli/run_verdicts.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
 import { findUnusedSetting, judgeHistory, type JudgeSettings } from "../checkers/judgement.ts";
-import { getModel } from "../history/models.ts";
+import { getModel } from "../checkers/models.ts";
 import { type History, readHistories, type UnreadableHistory } from "../host/history_files.ts";
 import {
-  countOperations,
   describeHistory,
   formatVerdict,
   formatVerdictTable,
@@ -101,7 +100,6 @@ function judge(history: History, options: JudgeOptions, terminal: Terminal): Jud
   const judged = {
     history,
     judgement: judgeHistory(history, options),
-    counts: countOperations(history),
     isModelInferred: options.model === undefined,
   };
   terminal.progress("");

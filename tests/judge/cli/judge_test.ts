@@ -45,7 +45,6 @@ ioTest("--json prints one object, with the operations as they were logged", asyn
   assert.deepEqual(judgement, {
     event: "judgement",
     model: "store",
-    property: "linearizable",
     operations: 3,
     clients: 2,
     keys: 1,

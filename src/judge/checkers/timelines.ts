@@ -1,15 +1,15 @@
 /** Chooses the operations that a report draws, and finds their order. */
 
-import { describeOperation, formatInterval, formatValue } from "../checkers/describe_operation.ts";
-import { describeState, describeValue } from "../checkers/describe_state.ts";
-import { type Judgement, storeOptions } from "../checkers/judgement.ts";
-import { explanationBudget, type Violation } from "../checkers/linearizability.ts";
-import { findLongestOrder } from "../checkers/longest_order.ts";
-import { StateTracker } from "../checkers/state.ts";
-import { linearize, splitHistory, type Subhistory } from "../checkers/subhistory.ts";
-import { keysOf, type Operation, stepsOf } from "../history/operation.ts";
-import type { OrderedOperation, Timeline, TimelineOperation } from "../report/history_report.ts";
-import { explainViolation } from "./judge_output.ts";
+import { describeOperation, formatInterval, formatValue } from "./describe_operation.ts";
+import { describeState, describeValue } from "./describe_state.ts";
+import { type Judgement, storeOptions } from "./judgement.ts";
+import { explanationBudget, type Violation } from "./linearizability.ts";
+import { findLongestOrder } from "./longest_order.ts";
+import { StateTracker } from "./state.ts";
+import { linearize, splitHistory, type Subhistory } from "./subhistory.ts";
+import { isAnswered, keysOf, type Operation, stepsOf } from "../history/operation.ts";
+import type { OrderedOperation, Timeline, TimelineOperation } from "../history/timeline.ts";
+import { formatExplanation } from "./smallest_conflict.ts";
 
 /** An excerpt has this many operations up to the violation, and this many after it. */
 const OPERATIONS_BEFORE = 200;
@@ -39,7 +39,7 @@ function drawTransactions(all: readonly Operation[], violation: Violation | null
   const excerpt = chooseExcerpt(all, witness);
   return {
     key: null,
-    explanation: violation && explainViolation(violation),
+    explanation: violation && formatExplanation(violation),
     operations: excerpt.map((operation) => {
       const drawn = toTimelineOperation(operation);
       const number = witness.indexOf(operation) + 1;
@@ -57,19 +57,24 @@ function drawSubhistory(subhistory: Subhistory, violation: Violation | null): Ti
   const budget = explanationBudget(subhistory);
   const { blocked, order } = violation === null
     ? { blocked: null, order: linearize(subhistory, budget) || null }
-    : findLongestOrder(subhistory, budget);
+    : findLongestOrder(subhistory, budget, violatedBy(violation));
   const witness = violation?.operations ?? [];
   const excerpt = chooseExcerpt(subhistory.operations, blocked ? [...witness, blocked] : witness);
   const indices = new Map(excerpt.map((operation, index) => [operation, index]));
   return {
     key: subhistory.type === "transactions" ? null : subhistory.key,
-    explanation: violation && explainViolation(violation),
+    explanation: violation && formatExplanation(violation),
     operations: excerpt.map(toTimelineOperation),
     omittedCount: subhistory.operations.length - excerpt.length,
     ...followOrder(subhistory, order, indices, blocked),
     blocked: blocked && indices.get(blocked)!,
     witness: witness.map((operation) => indices.get(operation)!),
   };
+}
+
+/** Returns the time of the last response that a violation names. */
+function violatedBy({ operations }: Violation): number {
+  return operations.filter(isAnswered).reduce((last, { end }) => Math.max(last, end), -Infinity);
 }
 
 /** Returns the focus and the operations around its end, or else the first ones, sorted by start. */

@@ -1,9 +1,9 @@
 /** Finds the models that a history may have, and interprets its operations by one of them. */
 
 import { briefJson } from "../../base/json_text.ts";
-import type { History } from "./history.ts";
+import type { History } from "../history/history.ts";
 import { getModel, type Model, type ModelName } from "./models.ts";
-import { type Operation, type OperationKind, stepsOf } from "./operation.ts";
+import { HELD, type Operation, type OperationKind, stepsOf } from "../history/operation.ts";
 
 /**
  * Returns the models that a history may have been recorded for, the strictest first. If there are
@@ -40,8 +40,18 @@ export function findMisfit(operations: readonly Operation[], model: Model): stri
     const read = operations.find(({ value = null }) => typeof value === "object" && value !== null);
     if (read !== undefined) return `a counter can't be read as ${briefJson(read.value, 40)}`;
   }
+  if (model.name === "store" && model.initial !== null) {
+    const { op } = operations.find(({ op }) => !fitsInitial(op, model.initial)) ?? {};
+    if (op !== undefined) return `${op} doesn't apply to the initial value ${briefJson(model.initial, 40)}`;
+  }
   return findMixedKey(operations, ["append"], isTextOperation, "appended to") ??
     findMixedKey(operations, ["acquire", "release"], isLockOperation, "used as a lock");
+}
+
+function fitsInitial(op: OperationKind, initial: unknown): boolean {
+  if (op === "acquire" || op === "release") return initial === HELD;
+  if (op === "add") return Number.isSafeInteger(initial);
+  return op !== "append" || typeof initial === "string";
 }
 
 function findMisfitStep(transactions: readonly Operation[], model: Model): string | null {

@@ -1,6 +1,6 @@
 /** The models: what kind of object a history is about, and the conventions of its recording. */
 
-import type { OperationKind } from "./operation.ts";
+import type { OperationKind } from "../history/operation.ts";
 
 export interface Model {
   readonly name: ModelName;
