@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
+import { EMPTY_FAULT_PLAN } from "../../../src/base/fault_plan.ts";
 import { checkLimits } from "../../../src/tester/checkers/limits.ts";
 import { computeStaleTimes, SET_SCHEMAS } from "../../../src/tester/checkers/sets.ts";
+import { measureCosts, summarizeRun } from "../../../src/tester/cli/run_costs.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { Script } from "../checkers/scripted.ts";
+import { virtualRun } from "../protocol/virtual_run.ts";
 import { LONG_TIMEOUT, PYTHON, pythonTest, test } from "./python.ts";
 
 const LIMITS = { maxMsgsPerOp: 30, maxMedianLatencyMs: 400, maxLatencyMs: 600 };
@@ -38,6 +41,46 @@ Deno.test("delaying the acknowledgement doesn't hide a value's stable latency", 
   const { record } = new Script().ask(0, { type: "add", element: 1 }, {}, { answeredAt: 100 })
     .ask(0, read, { value: [1] }).ask(1, read, { value: [] }).ask(1, read, { value: [1] });
   assert.deepEqual(computeStaleTimes(record, SET_SCHEMAS["g-set"]), [5]);
+});
+
+/** Forwards each new value to the neighbours that it didn't come from. */
+function flood() {
+  const messages = new Set();
+  let neighbours: string[] = [];
+  return ({ name, src, body, send, reply }) => {
+    if (body.type === "topology") neighbours = body.topology[name];
+    if (body.type === "read") reply({ messages: [...messages] });
+    if (body.type !== "broadcast") return;
+    if (body.msg_id !== undefined) reply();
+    if (messages.has(body.message)) return;
+    messages.add(body.message);
+    for (const dest of neighbours) {
+      if (dest !== src) send(dest, { type: "broadcast", message: body.message });
+    }
+  };
+}
+
+// The expected figures are from chapter 3 of Maelstrom's tutorial.
+Deno.test("flooding a tree of 25 nodes costs what Maelstrom measures", () => {
+  const test = {
+    ...EMPTY_FAULT_PLAN,
+    workload: "broadcast",
+    nodes: 25,
+    clients: 25,
+    timeMs: 10_000,
+  };
+  const { record } = virtualRun(flood, {
+    ...test,
+    neighbours: "tree4",
+    link: { delayMs: 100 },
+    interimVerdict: () => "right",
+  });
+  const { msgsPerOp, latencyMs } = measureCosts(test, record, summarizeRun({ test, record }));
+  for (
+    const [measured, expected] of [[msgsPerOp, 12], [latencyMs.p50, 386], [latencyMs.max, 505]]
+  ) {
+    assert.ok(Math.abs(measured / expected - 1) < 0.08, `${measured} instead of ${expected}`);
+  }
 });
 
 /** Sends each value to the other node, and a heartbeat every 20 ms. */
