@@ -3,7 +3,12 @@
 import type { Topology } from "../../net/emulation/topology.ts";
 import { type CheckResult, checkRun } from "../checkers/check_run.ts";
 import { checkLimits } from "../checkers/limits.ts";
-import { executeRun, type RunHooks, type RunRecord, type RunResult } from "../host/test_run_host.ts";
+import {
+  executeRun,
+  type RunHooks,
+  type RunRecord,
+  type RunResult,
+} from "../host/test_run_host.ts";
 import { measureCosts, summarizeRun } from "./run_costs.ts";
 import { DEFAULTS } from "./test_options.ts";
 import { buildRunSettings, type SeededTest, testClaims } from "./test_settings.ts";
@@ -50,9 +55,15 @@ export function createRunner(
 
 function checkRunAndLimits(test: SeededTest, record: RunRecord): CheckResult {
   const result = checkRun(record, testClaims(test));
-  const hasLimits = (test.maxMsgsPerOp ?? test.maxMedianLatencyMs ?? test.maxLatencyMs) !== undefined;
+  const hasLimits =
+    (test.maxMsgsPerOp ?? test.maxMedianLatencyMs ?? test.maxLatencyMs) !== undefined;
   if (!hasLimits || record.nodeError !== null) return result;
-  return checkLimits(result, record, test, measureCosts(test, record, summarizeRun({ test, record })));
+  return checkLimits(
+    result,
+    record,
+    test,
+    measureCosts(test, record, summarizeRun({ test, record })),
+  );
 }
 
 /**

@@ -7,15 +7,15 @@ import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { plural } from "../../base/plural.ts";
 import { nameList, quote } from "../../cli/quote.ts";
 import {
+  ELLE_MODELS,
   implies,
-  ISOLATION_LEVELS,
   type IsolationLevel,
 } from "../../judge/checkers/isolation/levels.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../net/emulation/topologies.ts";
 import { readTextFile } from "../../os/files.ts";
 import { findCommand } from "../../os/find_command.ts";
 import { MAX_NODES, NEIGHBOURHOODS, nodeName } from "../protocol/messages.ts";
-import { CONSISTENCY_MODELS, IGNORED_OPTIONS } from "./maelstrom_options.ts";
+import { IGNORED_OPTIONS } from "./maelstrom_options.ts";
 import { optionName, type TestOptions } from "./test_options.ts";
 import { inapplicableFlags } from "./test_settings.ts";
 
@@ -80,9 +80,9 @@ export async function applyMaelstromOptions(
   const isMaelstromForm = bin !== undefined || workloadOption !== undefined;
   if (isMaelstromForm && options.topology !== undefined) await checkTopology(options.topology);
   const result = isMaelstromForm ? withDefaults(withoutUnused(translated, warn)) : translated;
-  const unchecked = models?.filter((model) => result.isolation && !covers(result.isolation, model));
-  if (unchecked?.length) {
-    warn(`--consistency-models: only ${isolation} is checked, not ${nameList(unchecked)}`);
+  const weakened = models?.filter((model) => !ELLE_MODELS.get(model)!.isExact) ?? [];
+  if (weakened.length > 0 && result.isolation !== undefined) {
+    warn(`--consistency-models: ${isolation} is checked in place of ${nameList(weakened)}`);
   }
   return result;
 }
@@ -92,7 +92,9 @@ function withDefaults(options: TestOptions): TestOptions {
   return {
     ...options,
     nodes: nodes ?? MAELSTROM_DEFAULTS.nodes,
-    concurrency: clients === undefined ? concurrency ?? MAELSTROM_DEFAULTS.concurrency : concurrency,
+    concurrency: clients === undefined
+      ? concurrency ?? MAELSTROM_DEFAULTS.concurrency
+      : concurrency,
     rate: rate ?? MAELSTROM_DEFAULTS.rate,
     timeMs: timeMs ?? MAELSTROM_DEFAULTS.timeMs,
     rules: rules ?? "maelstrom",
@@ -170,19 +172,12 @@ async function readNames(file: string): Promise<string[]> {
   return names;
 }
 
-/** Returns the strongest isolation level that one of the models implies. */
+/** Returns the isolation level of the strongest model. */
 function chooseIsolation(models: readonly string[]): IsolationLevel {
-  const levels = models.map((model) => lookUpModel(model).level);
-  return ISOLATION_LEVELS.findLast((level) => levels.includes(level))!;
-}
-
-/** Whether a run that has an isolation level also satisfies a model. */
-function covers(isolation: IsolationLevel, model: string): boolean {
-  const { level, isExact } = lookUpModel(model);
-  return isolation === "strict-serializable" || isExact && implies(isolation, level);
-}
-
-function lookUpModel(model: string): (typeof CONSISTENCY_MODELS)[string] {
-  const level = ISOLATION_LEVELS.find((level) => level === model);
-  return level === undefined ? CONSISTENCY_MODELS[model]! : { level, isExact: true };
+  const levels = models.map((model) => ELLE_MODELS.get(model)!.level);
+  const strongest = levels.find((level) => levels.every((other) => implies(level, other)));
+  if (strongest !== undefined) return strongest;
+  throw new UsageError(
+    `--consistency-models: none of ${nameList(models)} implies the rest: test them one at a time`,
+  );
 }

@@ -13,7 +13,7 @@ import { keywordList, name, word } from "../../cli/values/keywords.ts";
 import { wholeNumber } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
 import { anyText } from "../../cli/values/value_parser.ts";
-import { ISOLATION_LEVELS, type IsolationLevel } from "../../judge/checkers/isolation/levels.ts";
+import { ELLE_MODELS } from "../../judge/checkers/isolation/levels.ts";
 import { MAX_RUNS, WORKLOADS } from "../protocol/messages.ts";
 
 const NO_SSH = "the nodes run on this machine";
@@ -31,47 +31,8 @@ export const IGNORED_OPTIONS: Readonly<Record<string, string>> = {
 
 const IGNORED_WITH_VALUE = ["--username", "--password", "--ssh-private-key"];
 
-const same = (level: IsolationLevel) => ({ level, isExact: true });
-const above = (level: IsolationLevel) => ({ level, isExact: false });
-
-/**
- * Elle's other consistency models (`elle.consistency-model`), each with the strongest isolation
- * level that it implies.
- */
-export const CONSISTENCY_MODELS: Readonly<
-  Record<string, { readonly level: IsolationLevel; readonly isExact: boolean }>
-> = {
-  "PL-1": same("read-uncommitted"),
-  "PL-2": same("read-committed"),
-  "PL-SI": same("snapshot-isolation"),
-  "PL-3": same("serializable"),
-  "conflict-serializable": same("serializable"),
-  "PL-SS": same("strict-serializable"),
-  "strong-serializable": same("strict-serializable"),
-  "strong-read-uncommitted": above("read-uncommitted"),
-  "strong-session-read-uncommitted": above("read-uncommitted"),
-  "causal-cerone": above("read-committed"),
-  "consistent-view": above("read-committed"),
-  "cursor-stability": above("read-committed"),
-  "forward-consistent-view": above("read-committed"),
-  "monotonic-atomic-view": above("read-committed"),
-  "monotonic-snapshot-read": above("read-committed"),
-  "monotonic-view": above("read-committed"),
-  "parallel-snapshot-isolation": above("read-committed"),
-  "prefix": above("read-committed"),
-  "read-atomic": above("read-committed"),
-  "repeatable-read": above("read-committed"),
-  "strong-read-committed": above("read-committed"),
-  "strong-session-read-committed": above("read-committed"),
-  "update-atomic": above("read-committed"),
-  "update-serializable": above("read-committed"),
-  "strong-session-snapshot-isolation": above("snapshot-isolation"),
-  "strong-snapshot-isolation": above("snapshot-isolation"),
-  "strong-session-serializable": above("serializable"),
-};
-
 function modelListParser() {
-  const keywords = [...new Set([...ISOLATION_LEVELS, ...Object.keys(CONSISTENCY_MODELS)])];
+  const keywords = [...ELLE_MODELS.keys()];
   const parser = keywordList({ metavar: "MODEL", noun: "consistency model", keywords });
   return { ...parser, parse: (list: string) => parser.parse(list.replace(/\s*,\s*/g, ",")) };
 }
@@ -85,13 +46,18 @@ function ignoredOption(name: OptionName) {
 
 export const maelstromOptions = object("Maelstrom's form", {
   workloadOption: optional(
-    option("-w", "--workload", word({ metavar: "WORKLOAD", noun: "workload", keywords: WORKLOADS }), {
-      description: [text(
-        "The workload (default: lin-kv). This option or --bin selects Maelstrom's rules and " +
-          "defaults: 5 nodes with a client each, and 5 requests a second for 60s. Then --topology " +
-          "also means --neighbours, --nodes takes names, and --availability takes 0.9",
-      )],
-    }),
+    option(
+      "-w",
+      "--workload",
+      word({ metavar: "WORKLOAD", noun: "workload", keywords: WORKLOADS }),
+      {
+        description: [text(
+          "The workload (default: lin-kv). This option or --bin selects Maelstrom's rules and " +
+            "defaults: 5 nodes with a client each, and 5 requests a second for 60s. Then --topology " +
+            "also means --neighbours, --nodes takes names, and --availability takes 0.9",
+        )],
+      },
+    ),
   ),
   bin: maybe("--bin", file(), "The program. All words that aren't options are its arguments"),
   nodeNames: multiple(option("-n", "--node", name(), { hidden: true })),

@@ -137,7 +137,10 @@ export class OutFolder implements Disposable {
     this.#hasRuns = true;
     const logs = new NodeLogs(join(folder, LOG_FOLDER), resolveTestSize(test).nodes, {
       onTruncated: (path) =>
-        printWarning(`--out: ${path} has only the first ${MAX_LOG_BYTES / 2 ** 20} MiB`, this.#terminal),
+        printWarning(
+          `--out: ${path} has only the first ${MAX_LOG_BYTES / 2 ** 20} MiB`,
+          this.#terminal,
+        ),
       onError: (error) => this.#fail(error.message),
     });
     return {

@@ -31,7 +31,9 @@ export function measureCosts(test: TestSpec, record: RunRecord, stats: TestRunSt
   const hasFinalReads = loadRequests.length < record.requests.length;
   const operations = loadRequests.length + (hasFinalReads ? resolveTestSize(test).clients : 0);
   // Without reads, no value is ever seen to be missing.
-  const hasReads = loadRequests.some(({ body, outcome }) => body.type === "read" && outcome === "ok");
+  const hasReads = loadRequests.some(({ body, outcome }) =>
+    body.type === "read" && outcome === "ok"
+  );
   const lateMs = stats.lateMs?.p99 ?? 0;
   return {
     msgsPerOp: loadRequests.length === 0 ? null : Number((stats.messages / operations).toFixed(3)),

@@ -30,7 +30,13 @@ import { type ClassResults, countVerdicts, type TestResult } from "../report/cla
 import { findInParallel } from "./checked_run.ts";
 import { loadRoster, type Submission } from "./roster.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
-import { formatFlags, optionName, testArgs, type TestFlags, type TestOptions } from "./test_options.ts";
+import {
+  formatFlags,
+  optionName,
+  testArgs,
+  type TestFlags,
+  type TestOptions,
+} from "./test_options.ts";
 import { printWarning, styleVerdict } from "./test_output.ts";
 import { STUDENT_VARIABLE } from "./test_report.ts";
 import { inapplicableFlags, loadTestTopology } from "./test_settings.ts";
@@ -97,7 +103,12 @@ export async function runGrade(
   const showProgress = () => terminal.progress(`${grades.size} of ${submissions.length} graded`);
   showProgress();
   await findInParallel(submissions, jobs, signals.stop, async (submission, stop) => {
-    const grade = await gradeSubmission(submission, reportPaths.get(submission) ?? null, outPaths.get(submission) ?? null, stop);
+    const grade = await gradeSubmission(
+      submission,
+      reportPaths.get(submission) ?? null,
+      outPaths.get(submission) ?? null,
+      stop,
+    );
     if (stop.aborted) return null;
     const { name, column, folder, test: { workload } } = submission;
     grades.set(submission, grade);
@@ -119,7 +130,9 @@ export async function runGrade(
   for (const [, reportPath] of missingReports) {
     terminal.error(`--report: Cannot write ${reportPath}`);
   }
-  const failedOutPaths = [...outPaths].filter(([submission]) => isOutMissing(grades.get(submission)));
+  const failedOutPaths = [...outPaths].filter(([submission]) =>
+    isOutMissing(grades.get(submission))
+  );
   for (const [, outPath] of failedOutPaths) terminal.error(`--out: Cannot write to ${outPath}`);
   if (missingReports.length > 0) return signals.exitCode(EXIT_FAILURE);
   if (classFiles === null) {

@@ -26,14 +26,20 @@ import {
   describeWarnings,
   explainFailure,
   isTraced,
-  printWarning,
   printTables,
+  printWarning,
   reasonFields,
   styleVerdict,
   testCommandLine,
   testRunEvent,
 } from "./test_output.ts";
-import { checkTest, describeIneffectiveFlags, loadTestTopology, testClaims, withSeed } from "./test_settings.ts";
+import {
+  checkTest,
+  describeIneffectiveFlags,
+  loadTestTopology,
+  testClaims,
+  withSeed,
+} from "./test_settings.ts";
 
 /** The exit code of each verdict. */
 export const EXIT_CODES: Readonly<Record<Verdict, number>> = {
@@ -95,7 +101,13 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
 
   // The traces of parallel runs would be mixed up.
   const seedJobs = isTraced(options) ? 1 : jobs;
-  const { counts, representative, warnings } = await trySeeds(test, runner, seedJobs, stop, terminal);
+  const { counts, representative, warnings } = await trySeeds(
+    test,
+    runner,
+    seedJobs,
+    stop,
+    terminal,
+  );
   const completedRuns = counts.right + counts.wrong + counts.inconclusive;
   const isInterrupted = counts.wrong === 0 && completedRuns < runs;
   const verdict = isInterrupted ? "inconclusive" : representative!.verdict;
@@ -176,7 +188,11 @@ async function trySeeds(
   terminal: Terminal,
 ): Promise<Tally> {
   const { runs = 1 } = test;
-  const tally: Tally = { counts: { right: 0, wrong: 0, inconclusive: 0 }, representative: null, warnings: new Map() };
+  const tally: Tally = {
+    counts: { right: 0, wrong: 0, inconclusive: 0 },
+    representative: null,
+    warnings: new Map(),
+  };
   const displayPriority: readonly (Verdict | undefined)[] = [
     undefined,
     "inconclusive",

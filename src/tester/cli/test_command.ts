@@ -12,7 +12,11 @@ import { FOREIGN_OPTIONS, type TestOptions, testParser } from "./test_options.ts
 const USAGE = "test WORKLOAD [OPTIONS] -- COMMAND [ARG...]";
 
 export const command: Command<TestOptions> = {
-  usage: [USAGE, "test -w WORKLOAD --bin FILE [OPTIONS] [ARG...]", "test [WORKLOAD] --grade FILE [OPTIONS]"],
+  usage: [
+    USAGE,
+    "test -w WORKLOAD --bin FILE [OPTIONS] [ARG...]",
+    "test [WORKLOAD] --grade FILE [OPTIONS]",
+  ],
   description: [
     "Starts copies of a program in any language, acts as the network between them and as their " +
     "clients, and checks their answers. Maelstrom's programs and command lines run unchanged.",
@@ -78,7 +82,9 @@ export const command: Command<TestOptions> = {
       throw new UsageError(`--trace: can't be used with ${grade ? "--grade" : "--runs"}`);
     }
     if (grade !== undefined) {
-      if (command.length > 0 || bin !== undefined) throw new UsageError("--grade: the commands come from the file");
+      if (command.length > 0 || bin !== undefined) {
+        throw new UsageError("--grade: the commands come from the file");
+      }
     } else if (workload === undefined) {
       throw new UsageError(`WORKLOAD is missing: one of ${WORKLOADS.join(", ")}`);
     } else if (bin === undefined && !command[0]) {
@@ -90,7 +96,10 @@ export const command: Command<TestOptions> = {
     checkEnvironmentIsInheritable();
     const { applyMaelstromOptions } = await import("./maelstrom_form.ts");
     const { printWarning } = await import("./test_output.ts");
-    const options = await applyMaelstromOptions(typedOptions, (text) => printWarning(text, terminal));
+    const options = await applyMaelstromOptions(
+      typedOptions,
+      (text) => printWarning(text, terminal),
+    );
     const { grade } = options;
     return grade === undefined
       ? await (await import("./run_seeds.ts")).runTest(options, terminal)

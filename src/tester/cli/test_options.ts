@@ -99,7 +99,10 @@ const OPTION_PARSERS = {
   availability: ["--availability", withSynonym(percentage(), "total", "100%")],
   timeoutMs: ["--timeout", duration({ minMs: 10, maxMs: HOUR_MS })],
   settleMs: ["--settle", duration({ minMs: 0, maxMs: HOUR_MS })],
-  rules: ["--rules", word({ metavar: "RULES", noun: "rule set", keywords: ["mpcomm", "maelstrom"] })],
+  rules: [
+    "--rules",
+    word({ metavar: "RULES", noun: "rule set", keywords: ["mpcomm", "maelstrom"] }),
+  ],
   maxMsgsPerOp: ["--max-msgs-per-op", messageLimitParser()],
   maxMedianLatencyMs: ["--max-median-latency", latencyParser(HOUR_MS)],
   maxLatencyMs: ["--max-latency", latencyParser(HOUR_MS)],
@@ -122,7 +125,10 @@ const OPTION_PARSERS = {
       "cut",
     ),
   ],
-  nemesis: ["--nemesis", keywordList({ metavar: "FAULT", noun: "nemesis", keywords: ["partition"] })],
+  nemesis: [
+    "--nemesis",
+    keywordList({ metavar: "FAULT", noun: "nemesis", keywords: ["partition"] }),
+  ],
   nemesisIntervalMs: ["--nemesis-interval", durationOrSeconds({ minMs: 1, maxMs: 24 * HOUR_MS })],
   seed: ["--seed", wholeNumber("SEED", { min: 0, max: 0xffff_ffff })],
   runs: [

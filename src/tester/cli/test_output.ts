@@ -17,11 +17,7 @@ import type { Verdict } from "../checkers/check_run.ts";
 import { describeReading, readLimits } from "../checkers/limits.ts";
 import type { Finding, TranscriptListener } from "../host/test_run_host.ts";
 import { nodeName } from "../protocol/messages.ts";
-import {
-  describeSummary,
-  requestTable,
-  type TestRunStats,
-} from "../report/run_summary.ts";
+import { describeSummary, requestTable, type TestRunStats } from "../report/run_summary.ts";
 import type { CheckedRun } from "./checked_run.ts";
 import { measureCosts, summarizeRun } from "./run_costs.ts";
 import { testArgs, type TestOptions, type TestSpec } from "./test_options.ts";

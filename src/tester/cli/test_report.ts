@@ -16,7 +16,13 @@ import { nodeName } from "../protocol/messages.ts";
 import { buildTestRunReport } from "../report/test_run_report.ts";
 import type { CheckedRun } from "./checked_run.ts";
 import { summarizeRun } from "./run_costs.ts";
-import { describeSize, describeStats, describeWarnings, stderrLines, testCommandLine } from "./test_output.ts";
+import {
+  describeSize,
+  describeStats,
+  describeWarnings,
+  stderrLines,
+  testCommandLine,
+} from "./test_output.ts";
 
 /** With `--grade`, tells the process of a test whose program it is testing. */
 export const STUDENT_VARIABLE = "MPCOMM_STUDENT";

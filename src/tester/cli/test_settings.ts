@@ -14,7 +14,12 @@ import { regionOf, type Topology } from "../../net/emulation/topology.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { type Claims, interimVerdict } from "../checkers/check_run.ts";
 import type { TestRunSettings } from "../host/test_run_host.ts";
-import { MAX_CLIENTS, MAX_REQUESTS, NEIGHBOURHOODS, type WorkloadName } from "../protocol/messages.ts";
+import {
+  MAX_CLIENTS,
+  MAX_REQUESTS,
+  NEIGHBOURHOODS,
+  type WorkloadName,
+} from "../protocol/messages.ts";
 import { generateFaults, generateNemesisFaults, minNodeCount } from "./draw_faults.ts";
 import {
   DEFAULTS,
@@ -125,7 +130,9 @@ export function checkTest(test: TestSpec): void {
   if (clients < nodes) {
     reject(`--clients: each of the ${nodes} nodes needs a client, got ${clients}`);
   }
-  if (clients > MAX_CLIENTS) reject(`--concurrency: at most ${MAX_CLIENTS} clients, got ${clients}`);
+  if (clients > MAX_CLIENTS) {
+    reject(`--concurrency: at most ${MAX_CLIENTS} clients, got ${clients}`);
+  }
   if (test.latencyMs !== undefined && test.link?.delayMs !== undefined) {
     reject("--latency: can't be used with a delay in --link");
   }
@@ -203,7 +210,15 @@ export async function loadTestTopology(
 
 /** Returns the test for one seed, with its random faults generated. */
 export function withSeed(test: TestSpec, seed: number): SeededTest {
-  const run = { ...test, seed, runs: undefined, maxTimeMs: undefined, faults: undefined, nemesis: undefined, nemesisIntervalMs: undefined };
+  const run = {
+    ...test,
+    seed,
+    runs: undefined,
+    maxTimeMs: undefined,
+    faults: undefined,
+    nemesis: undefined,
+    nemesisIntervalMs: undefined,
+  };
   if (test.faults === undefined && test.nemesis === undefined) return run;
   const { nodes, timeMs } = resolveTestSize(test);
   const { faults, nemesisIntervalMs = DEFAULTS.nemesisIntervalMs } = test;
@@ -228,7 +243,10 @@ export function buildRunSettings(test: SeededTest, topology: Topology | null): T
   const size = resolveTestSize(test);
   const claims = testClaims(test);
   const distribution = DELAY_DISTRIBUTIONS[test.latencyDistribution ?? "constant"];
-  const linkOverride = { ...test.link, ...test.latencyMs !== undefined && { delayMs: test.latencyMs } };
+  const linkOverride = {
+    ...test.link,
+    ...test.latencyMs !== undefined && { delayMs: test.latencyMs },
+  };
   const linkSpec = (from: number, to: number) => {
     const [a, b] = [from, to].map((endpoint) =>
       topology && regionOf(topology, endpoint < size.nodes ? endpoint : 0)

@@ -14,7 +14,7 @@ import { refuses } from "../../cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-import { LONG_TIMEOUT, PROGRAMS, PYTHON, pythonTest } from "./python.ts";
+import { LONG_TIMEOUT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
 
 /** Returns a command line's test, its run with seed 1, and its warnings. */
 async function read(line: string | string[]) {
@@ -113,7 +113,7 @@ const WARNINGS = {
   "--nodes n1": /names have no effect: running 1 node, named n0$/,
   "--nodes a,b --node-count 3": /have no effect with --node-count$/,
   "-w txn-list-append --consistency-models monotonic-view":
-    /only read-committed is checked, not monotonic-view$/,
+    /read-committed is checked in place of monotonic-view$/,
 };
 
 for (const [line, expected] of Object.entries(WARNINGS)) {
@@ -139,6 +139,7 @@ const ERRORS = {
   "test --bin /bin/cat --nodes-file no-such-file": /--nodes-file: .*no such file/,
   "test --bin /bin/cat --max-latency 600": /--max-latency: applies only to .*, not to lin-kv/,
   "test --bin /bin/cat --topology ring": /--topology: expected grid, line, .* got "ring"/,
+  "test --bin /bin/cat --consistency-models read-atomic,repeatable-read": /one at a time/,
   "serve": /"serve" is a command of Maelstrom only; .* --report/,
 };
 
@@ -181,4 +182,25 @@ pythonTest("--bin names a file in the current folder, and warnings are events to
   assert.deepEqual(events.map(({ event }) => event), ["warning", "stderr", "trial", "verdict"]);
   assert.equal(events[1]!.text, "got one");
   assert.match(stderr, /warning: --nodes: the names have no effect/);
+});
+
+pythonTest("a read of 0 from an empty key passes with a warning", async () => {
+  const program = `
+import json, sys
+store = {}
+for line in sys.stdin:
+    request = json.loads(line)
+    body = request["body"]
+    answer = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
+    for step in body.get("txn", []):
+        if step[0] == "w": store[step[1]] = step[2]
+        else: step[2] = store.get(step[1], 0)
+        answer["txn"] = body["txn"]
+    print(json.dumps({"src": request["dest"], "dest": request["src"], "body": answer}), flush=True)`;
+  const line = "-w txn-rw-register --node-count 1 --time-limit 0.5 --rate 200 --seed 1 " +
+    `--consistency-models read-uncommitted ${LONG_TIMEOUT}`;
+  const lenient = await test(line, ...PYTHON, "-c", program);
+  assert.equal(lenient.code, 0, lenient.stderr);
+  assert.match(lenient.stderr, /warning: this passes in Maelstrom, but not with --rules mpcomm/);
+  assert.equal((await test(`${line} --rules mpcomm`, ...PYTHON, "-c", program)).code, 3);
 });
