@@ -37,6 +37,7 @@ import { parseSavedRun } from "../../src/simulation/host/saved_run_file.ts";
 import { parseStateFile } from "../../src/manager/host/manager_state_file.ts";
 import { STATE_FORMAT_1 } from "../manager/host/manager_state_fixture.ts";
 import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
+import { parseNodeNames } from "../../src/tester/cli/nodes_file.ts";
 import { parseRoster } from "../../src/tester/cli/roster.ts";
 import { command as testCommand } from "../../src/tester/cli/test_command.ts";
 import { type Syntax, utf8 } from "./file_forms.ts";
@@ -179,6 +180,13 @@ export const FILE_READERS: readonly FileReader[] = [
       const options = parseOptions(testCommand, ["--grade", "/f"]);
       return withoutLines(await parseRoster(textOf(bytes), "/f", undefined, options, refuse));
     },
+  },
+  {
+    what: "a list of nodes",
+    sources: ["tester/cli/nodes_file.ts"],
+    // Joined names make another valid name.
+    samples: [["lines", "n1\nn2\nlab-3\n", "no newlines"]],
+    read: (bytes) => parseNodeNames(textOf(bytes), "/f", refuse),
   },
   {
     what: "a coordinator's config",

@@ -3,8 +3,9 @@
  * rules if the command line has its form. The defaults are from `maelstrom.core` and `jepsen.cli`.
  */
 
-import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { plural } from "../../base/plural.ts";
+import type { Warn } from "../../cli/config_files/config_file.ts";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { nameList, quote } from "../../cli/quote.ts";
 import {
   ELLE_MODELS,
@@ -12,14 +13,11 @@ import {
   type IsolationLevel,
 } from "../../judge/checkers/isolation/levels.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../net/emulation/topologies.ts";
-import { readTextFile } from "../../os/files.ts";
 import { findCommand } from "../../os/find_command.ts";
 import { MAX_NODES, NEIGHBOURHOODS, nodeName } from "../protocol/messages.ts";
 import { IGNORED_OPTIONS } from "./maelstrom_options.ts";
 import { optionName, type TestOptions } from "./test_options.ts";
 import { inapplicableFlags } from "./test_settings.ts";
-
-type Warn = (text: string) => void;
 
 const MAELSTROM_DEFAULTS = {
   nodes: 5,
@@ -42,8 +40,6 @@ const LOG_OPTIONS = {
   logNetSend: "--log-net-send",
   logNetRecv: "--log-net-recv",
 } as const;
-
-const MAX_NODES_FILE_BYTES = 2 ** 16;
 
 /**
  * Returns the options with Maelstrom's replaced, and warns about each one that has no effect.
@@ -144,7 +140,7 @@ async function countNodes(
     warn("--node, --nodes and --nodes-file have no effect with --node-count");
     return nodes;
   }
-  const names = [...nodeNames, ...nodesFile === undefined ? [] : await readNames(nodesFile)];
+  const names = [...nodeNames, ...nodesFile === undefined ? [] : await readNames(nodesFile, warn)];
   const count = names.length;
   if (count > MAX_NODES) throw new UsageError(`--nodes: at most ${MAX_NODES} nodes, got ${count}`);
   if (new Set(names).size < count) throw new UsageError("--nodes: a node is named twice");
@@ -155,21 +151,10 @@ async function countNodes(
   return count;
 }
 
-async function readNames(file: string): Promise<string[]> {
-  const text = await readTextFile(file, MAX_NODES_FILE_BYTES)
+async function readNames(file: string, warn: Warn): Promise<string[]> {
+  const { loadNodeNames } = await import("./nodes_file.ts");
+  return await loadNodeNames(file, warn)
     .catch((error) => Promise.reject(inputError(error, "--nodes-file")));
-  const lines = text.split(/\r\n|\n|\r/).map((line) => line.trim());
-  const invalidLine = lines.findIndex((line) => !/^[\p{L}\p{N}._:-]*$/u.test(line));
-  if (invalidLine >= 0) {
-    throw new UsageError(
-      `--nodes-file: ${file}:${invalidLine + 1}: expected one name per line, got ${
-        quote(lines[invalidLine]!)
-      }`,
-    );
-  }
-  const names = lines.filter(Boolean);
-  if (names.length === 0) throw new UsageError(`--nodes-file: ${file} lists no nodes`);
-  return names;
 }
 
 /** Returns the isolation level of the strongest model. */
