@@ -42,8 +42,8 @@ export function checkTransactions(
     if (anomaly) return createFinding(property, toViolation(anomaly));
     if (undecided !== null) return inconclusiveFinding(property, undecided);
     const limit = limits.get(level);
-    const advice = limit === undefined ? null : `No anomaly was found, but ${limit}`;
-    return { ...createFinding(property, null), advice };
+    const sentence = limit === undefined ? null : `no anomaly was found, but ${limit}`;
+    return { ...createFinding(property, null), sentence };
   });
 }
 

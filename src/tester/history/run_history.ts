@@ -38,8 +38,8 @@ export interface Finding {
   readonly isPromised: boolean;
   readonly outcome: "holds" | "violated" | "inconclusive";
   /**
-   * How the property was violated, or why the result is inconclusive; null if the property holds.
-   * The field name is part of the JSON output.
+   * How the property was violated, or why the result is inconclusive. If the property holds: what
+   * the check had to leave out, or null. The field name is part of the JSON output.
    */
   readonly sentence: string | null;
   /** The likely cause, or what to do. */

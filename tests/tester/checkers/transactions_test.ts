@@ -54,3 +54,11 @@ Deno.test("Maelstrom's rules accept a 0 from an empty key, and still find other 
   const aborted = script([30, ["w", 0, 1]], [["r", 1, 0], ["r", 0, 1]]);
   assert.equal(violated(aborted, "maelstrom")[0], "read-committed");
 });
+
+Deno.test("a level that holds says what its check left out", () => {
+  const { record } = script(...Array.from({ length: 3000 }, (_, key) => [["w", key, 1]]));
+  const findings = checkTransactions(record, "registers", "strict-serializable");
+  assert.equal(findings[0]!.sentence, null);
+  assert.equal(findings.at(-1)!.outcome, "holds");
+  assert.match(findings.at(-1)!.sentence!, /only between nearby transactions/);
+});
