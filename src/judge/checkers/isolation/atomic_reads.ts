@@ -6,14 +6,24 @@
 import type { Dependencies, VersionOrder } from "./dependencies.ts";
 import { type Anomaly, describeRead, type Key, NOBODY, type Version } from "./indexed_history.ts";
 
+/**
+ * How many writes may be compared with reads: this many for each step of the history, plus a
+ * constant. Only many long transactions on the same keys need more.
+ */
+const COMPARISONS_PER_STEP = 8;
+const EXTRA_COMPARISONS = 100_000;
+
 /** Infers the version orders that follow, and detects a read that misses a write entirely. */
 export class AtomicReads {
   readonly orders: VersionOrder[] = [];
   readonly #dependencies: Dependencies;
   /** The final writes of long transactions, which would be slow to list for each reader. */
   readonly #longWriteSets = new Map<number, readonly Version[]>();
+  #remainingComparisons: number;
 
   constructor(dependencies: Dependencies) {
+    const { stepCount } = dependencies.history;
+    this.#remainingComparisons = COMPARISONS_PER_STEP * stepCount + EXTRA_COMPARISONS;
     this.#dependencies = dependencies;
   }
 
@@ -25,6 +35,11 @@ export class AtomicReads {
     for (const [writer, seen] of new Map(reads.map((version) => [version.writer, version]))) {
       if (writer === NOBODY) continue;
       const writes = this.#finalWritesOf(writer);
+      this.#remainingComparisons -= Math.min(writes.length, reads.length);
+      if (this.#remainingComparisons < 0) {
+        this.#dependencies.limit = "the search for fractured reads stopped at its limit";
+        return null;
+      }
       // Going through the smaller set keeps a long transaction cheap for the short ones.
       const candidates = writes.length <= reads.length
         ? writes

@@ -73,6 +73,8 @@ export class Dependencies {
   /** A `wr` edge's evidence is a version's ID. That of the other data edges is in `orders`. */
   readonly graph: Graph;
   readonly orders: VersionOrder[] = [];
+  /** What an inference left out because it reached a limit. */
+  limit: string | null = null;
   /** By transaction: 1 if it is known to have committed. Reads add to this. */
   readonly #isCommitted: Uint8Array;
   /** By version: the other transactions that read it. */

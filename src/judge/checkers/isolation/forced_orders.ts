@@ -28,11 +28,8 @@ const MAX_ROUNDS = 20;
 const EDGES_PER_STEP = 8;
 const EXTRA_EDGES = 1_000_000;
 
-/**
- * Adds the dependencies that follow from the known ones, which must have no forbidden cycle.
- * Returns what was left out because of a limit, or null.
- */
-export function inferForcedOrders(dependencies: Dependencies): string | null {
+/** Adds the dependencies that follow from the known ones, which must have no forbidden cycle. */
+export function inferForcedOrders(dependencies: Dependencies): void {
   const { graph, history, rules } = dependencies;
   const incoming = graph.adjacency("incoming", rules.rwCycles === "all" ? null : "rw");
   const vertices = graph.sortTopologically(incoming)!;
@@ -45,10 +42,12 @@ export function inferForcedOrders(dependencies: Dependencies): string | null {
     isComplete = window.infer(budget) && isComplete;
     start += size - WINDOW_OVERLAP;
   } while (start + WINDOW_OVERLAP < vertices.length && budget.edges > 0);
-  if (!isComplete) return "the search for indirect orders of writes stopped at its limit";
-  return vertices.length > size
-    ? "indirect orders of writes were inferred only between nearby transactions"
-    : null;
+  if (!isComplete) {
+    dependencies.limit ??= "the search for indirect orders of writes stopped at its limit";
+  } else if (vertices.length > size) {
+    dependencies.limit ??=
+      "indirect orders of writes were inferred only between nearby transactions";
+  }
 }
 
 /** The transactions of a window that write a key. */

@@ -63,7 +63,8 @@ export function checkIsolation<T extends Transaction>(
       const passed = outcomes.entries()
         .find(([stronger, { anomaly }]) => anomaly === null && implies(stronger, level));
       if (passed === undefined) return checkLevel(history, rulesOf(level, options));
-      const hasLimit = rulesOf(level, options).rwCycles !== "none";
+      // The inferences of the weaker levels have no limits.
+      const hasLimit = rulesOf(level, options).isAtomic;
       return { anomaly: null, limit: hasLimit ? passed[1].limit : null };
     });
   // A level that holds settles all the levels that it implies, so the strongest go first.
@@ -114,11 +115,12 @@ function checkLevel(history: IndexedHistory, rules: Rules): Outcome {
       rules.respectsRealTime ? inferRealTimeOrders(dependencies) : inferSessionOrders(history),
     );
   }
-  const cycle = findForbiddenCycle(dependencies);
-  if (cycle !== null || !infersOrders) return { anomaly: cycle, limit: null };
-  const limit = inferForcedOrders(dependencies);
-  const anomaly = findForbiddenCycle(dependencies);
-  return { anomaly, limit: anomaly === null ? limit : null };
+  let anomaly = findForbiddenCycle(dependencies);
+  if (anomaly === null && infersOrders) {
+    inferForcedOrders(dependencies);
+    anomaly = findForbiddenCycle(dependencies);
+  }
+  return { anomaly, limit: anomaly === null ? dependencies.limit : null };
 }
 
 function describeAmbiguity({ repeatedWrite }: IndexedHistory): string | null {

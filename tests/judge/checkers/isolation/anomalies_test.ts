@@ -296,3 +296,13 @@ Deno.test("a cycle along a long list names few transactions", () => {
   const { anomalies } = checkIsolation(transactions, { dataType: "lists", levels: [RU] });
   assert.equal(anomalies.get(RU)!.transactions.length, 3);
 });
+
+Deno.test("many long transactions on the same keys reach a limit, which is reported", () => {
+  const keys = Array.from({ length: 120 }, (_, key) => key);
+  const writers = keys.map((first) => keys.slice(first).map((key) => ["w", key, first]));
+  const readers = keys.map(() => keys.map((key) => ["r", key, key]));
+  const options = { ...REGISTER, levels: [RA] } as const;
+  const { anomalies, limits } = checkIsolation(sequence(...writers, ...readers), options);
+  assert.equal(anomalies.get(RA), null);
+  assert.match(limits.get(RA)!, /fractured reads/);
+});
