@@ -12,6 +12,10 @@ import { LosslessDecoder } from "../../src/history/lossless_decoder.ts";
 import { parseLog } from "../../src/history/parse_log.ts";
 import { ProcessNumbering } from "../../src/history/process_numbering.ts";
 import { checkLinearizability } from "../../src/judge/checkers/linearizability.ts";
+import { judgeHistory } from "../../src/judge/checkers/judgement.ts";
+import { buildTimelines } from "../../src/judge/checkers/timelines.ts";
+import { readJepsenHistory } from "../../src/judge/history/history.ts";
+import { detectFormat } from "../../src/judge/history/history_format.ts";
 import { OperationReader } from "../../src/judge/history/parse_operations.ts";
 import { parseInventory } from "../../src/lab/cli/inventory/inventory_file.ts";
 import { parseDeploymentState } from "../../src/lab/host/deploy/deployed_state.ts";
@@ -32,6 +36,7 @@ import { formatSavedRun, parseSavedRun } from "../../src/simulation/host/saved_r
 import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
 import { STATE_FORMAT_1 } from "../manager/host/manager_state_fixture.ts";
 import type { Parser } from "./parser.ts";
+import { JEPSEN_HISTORIES } from "./jepsen_histories.ts";
 
 const encoder = new TextEncoder();
 
@@ -295,6 +300,17 @@ export const FILE_PARSERS: readonly Parser[] = [
         assert.ok(file === "c1.jsonl" && line > 0 && reason !== "");
       }
       return checkLinearizability(reader.operations, { effort: 10_000 });
+    },
+    isText: true,
+  },
+  {
+    what: "a Jepsen history",
+    samples: JEPSEN_HISTORIES.map(([, text]) => bytesOf(text)),
+    async read(input) {
+      const format = detectFormat(new TextDecoder().decode(input));
+      if (format === "operations") return null;
+      const judgement = judgeHistory(await readJepsenHistory(piecesOf(input), format, "f"));
+      return buildTimelines(judgement);
     },
     isText: true,
   },

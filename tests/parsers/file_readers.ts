@@ -20,6 +20,7 @@ import { parseInventory } from "../../src/lab/cli/inventory/inventory_file.ts";
 import { checkLoggedRun } from "../../src/multicast/cli/run_verdicts.ts";
 import { findRuns } from "../../src/multicast/history/find_runs.ts";
 import { readNetworkTrace } from "../../src/multicast/history/network_trace_file.ts";
+import { readHistories } from "../../src/judge/host/history_files.ts";
 import { OperationReader } from "../../src/judge/history/parse_operations.ts";
 import {
   parseCoordinatorConfig,
@@ -42,6 +43,7 @@ import { parseRoster } from "../../src/tester/cli/roster.ts";
 import { command as testCommand } from "../../src/tester/cli/test_command.ts";
 import { type Syntax, utf8 } from "./file_forms.ts";
 import { COSTS, fileOf, piecesOf, SAVED_RUN, TRACE, VOTE } from "./file_parsers.ts";
+import { JEPSEN_HISTORIES } from "./jepsen_histories.ts";
 
 /** A reader of one kind of file. */
 export interface FileReader {
@@ -269,6 +271,26 @@ export const FILE_READERS: readonly FileReader[] = [
       const reader = new OperationReader();
       await reader.read(asUtf8(piecesOf(bytes)), "f");
       return reader.problemCount > 0 ? refuse("inconclusive") : reader.operations;
+    },
+  },
+  {
+    what: "a Jepsen history",
+    sources: ["judge/host/history_files.ts"],
+    samples: JEPSEN_HISTORIES,
+    async read(bytes) {
+      let offset = 0;
+      const read = (buffer: Uint8Array) => {
+        const piece = bytes.subarray(offset, offset += 7);
+        buffer.set(piece);
+        return Promise.resolve(piece.length || null);
+      };
+      const [history] = await Array.fromAsync(
+        readHistories(["-"], { isSeparate: true, stdin: { read } }),
+      );
+      if ("error" in history! || history!.problemCount + history!.truncatedLines.length > 0) {
+        return refuse("inconclusive");
+      }
+      return history!.operations.length === 0 ? refuse("inconclusive") : history!.operations;
     },
   },
   {

@@ -63,6 +63,9 @@ export function describeOperation(operation: Operation): string {
       return `${clientName} added ${formatValue(value)} to ${keyName}${resultSuffix}`;
     }
     case "cas":
+      if (operation.failed) {
+        return `${clientName} tried to swap ${keyName} = ${formatValue(old)} for ${formatValue(value)}`;
+      }
       return hasResponse && result !== true
         ? `${clientName} found that ${keyName} isn't ${formatValue(old)}`
         : old === null

@@ -74,6 +74,10 @@ function countOperations(operations: readonly Operation[]): Judgement["counts"] 
 }
 
 function judgeByModels(history: History, settings: JudgeSettings): Verdict {
+  // Without some events, the others may be paired wrongly, or belong to an unknown model.
+  if (history.format !== "operations" && history.problemCount > 0) {
+    return unjudged(history, "it can't be read");
+  }
   const models = settings.model === undefined ? inferModels(history) : [getModel(settings.model)];
   const [strictest, alternative] = models.map((model) => ({
     ...model,
@@ -175,7 +179,7 @@ function judgeTransactions(
     };
     return { ...verdict, outcome: "violated", violations: [violation] };
   }
-  if (undecided === null) return { ...verdict, outcome: "holds", caveats: [...limits.values()].map((limit) => `The search reached a limit: ${limit}.`) };
+  if (undecided === null) return { ...verdict, outcome: "holds", caveats: [...limits.values()].map((limit) => `No anomaly was found, but ${limit}.`) };
   const advice = model.isolationOf === "registers" ? ": --model multi-register allows that" : "";
   return { ...verdict, reason: undecided + advice };
 }
@@ -187,7 +191,7 @@ function findGap(history: History, verdict: Verdict, settings: JudgeSettings): s
     return `${plural(problemCount, "line")} can't be read, and may be the missing piece`;
   }
   // Knossos and Porcupine accept a history in which nothing succeeded. So does `--model`, for a
-  // history in their format, since a missing response is then no mistake in the recording.
+  // history in their format, since a missing response is then expected, and not a bug in the recording.
   const acceptsVacuous = format !== "operations" && settings.model !== undefined &&
     operations.length + nemesisEventCount > 0;
   if (!acceptsVacuous && !operations.some(isAnswered)) {

@@ -69,6 +69,8 @@ const FIRST_PASS_BUDGET = 100_000;
 const FIRST_PASS_BUDGET_PER_OPERATION = 100;
 /** Explaining a violation costs more than finding it, and a few are enough. */
 const MAX_EXPLAINED_VIOLATIONS = 5;
+/** With more operations, it is cheaper to look for a conflict in windows first. */
+const LONG_SUBHISTORY = 1000;
 
 /** A subhistory without a linearization, and its simple conflict if it has one. */
 interface Violated {
@@ -154,8 +156,11 @@ function latestStart({ operations }: Conflict): number {
 /** Prefers a simple conflict, whose sentence is the clearest, if its operations prove it. */
 function explain({ subhistory, conflict, window }: Violated): Explanation {
   const budget = () => explanationBudget(subhistory);
-  const findSmallest = () =>
-    findSmallestConflict(subhistory, budget(), window ?? findViolatedWindow(subhistory, budget()));
+  const findSmallest = () => {
+    const isLong = subhistory.operations.length > LONG_SUBHISTORY;
+    const part = window ?? (isLong ? findViolatedWindow(subhistory, budget()) : null);
+    return findSmallestConflict(subhistory, budget(), part);
+  };
   if (conflict === null) return findSmallest();
   if (isConflict(subhistory, conflict.operations, budget())) {
     return { ...conflict, selfContained: true };

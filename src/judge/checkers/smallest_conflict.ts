@@ -135,7 +135,7 @@ function explainByState(
     const others = last.filter((operation) => operation !== read);
     if (budget.remaining > 0 && contradicts(rest, others, budget)) last = others;
   }
-  // An unanswered write in the order is a part of the story, although it has no result.
+  // An unanswered write in the order belongs to the explanation, although it has no result.
   const operations = [...new Set([...last, ...order.slice(cut).filter(isWrite)])].sort(byStartTime);
   if (cut === 0) {
     const selfContained = operations.length <= MAX_LISTED_OPERATIONS;

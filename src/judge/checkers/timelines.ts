@@ -5,7 +5,7 @@ import { describeState, describeValue } from "./describe_state.ts";
 import { type Judgement, storeOptions } from "./judgement.ts";
 import { explanationBudget, type Violation } from "./linearizability.ts";
 import { findLongestOrder } from "./longest_order.ts";
-import { StateTracker } from "./state.ts";
+import { stateAfter, StateTracker } from "./state.ts";
 import { linearize, splitHistory, type Subhistory } from "./subhistory.ts";
 import { isAnswered, keysOf, type Operation, stepsOf } from "../history/operation.ts";
 import type { OrderedOperation, Timeline, TimelineOperation } from "../history/timeline.ts";
@@ -59,14 +59,26 @@ function drawSubhistory(subhistory: Subhistory, violation: Violation | null): Ti
     ? { blocked: null, order: linearize(subhistory, budget) || null }
     : findLongestOrder(subhistory, budget, violatedBy(violation));
   const witness = violation?.operations ?? [];
-  const excerpt = chooseExcerpt(subhistory.operations, blocked ? [...witness, blocked] : witness);
+  // The part of the order that is drawn has no gaps, so that each state follows from the one before.
+  const first = blocked === null ? 0 : Math.max(0, (order?.length ?? 0) - OPERATIONS_BEFORE);
+  const drawnOrder = order?.slice(first, first + OPERATIONS_BEFORE) ?? [];
+  const focus = blocked === null ? [] : [...witness, blocked];
+  const excerpt = chooseExcerpt(subhistory.operations, focus, drawnOrder);
+  const remark = blocked === null || witness.includes(blocked)
+    ? ""
+    : " Another result, marked in the drawing, is the first that no order explains.";
   const indices = new Map(excerpt.map((operation, index) => [operation, index]));
   return {
     key: subhistory.type === "transactions" ? null : subhistory.key,
-    explanation: violation && formatExplanation(violation),
+    explanation: violation && formatExplanation(violation) + remark,
     operations: excerpt.map(toTimelineOperation),
     omittedCount: subhistory.operations.length - excerpt.length,
-    ...followOrder(subhistory, order, indices, blocked),
+    ...order === null ? { order: [], initialState: null } : followOrder(
+      { ...subhistory, initial: stateAfter(subhistory.initial, order.slice(0, first)) },
+      drawnOrder,
+      indices,
+      blocked,
+    ),
     blocked: blocked && indices.get(blocked)!,
     witness: witness.map((operation) => indices.get(operation)!),
   };
@@ -78,7 +90,7 @@ function violatedBy({ operations }: Violation): number {
 }
 
 /** Returns the focus and the operations around its end, or else the first ones, sorted by start. */
-function chooseExcerpt(all: readonly Operation[], focus: readonly Operation[]): Operation[] {
+function chooseExcerpt(all: readonly Operation[], focus: readonly Operation[], required: readonly Operation[] = []): Operation[] {
   const byStart = all.toSorted((one, other) => one.start - other.start);
   const focusEnd = focus.reduce(
     (last, { start, end }) => Math.max(last, end < Infinity ? end : start),
@@ -87,18 +99,17 @@ function chooseExcerpt(all: readonly Operation[], focus: readonly Operation[]): 
   const endIndex = byStart.findLastIndex(({ start }) => start <= focusEnd) + 1;
   const first = Math.max(0, endIndex - OPERATIONS_BEFORE);
   const end = focus.length === 0 ? OPERATIONS_BEFORE : endIndex + OPERATIONS_AFTER;
-  const chosen = new Set([...byStart.slice(first, end), ...focus]);
+  const chosen = new Set([...byStart.slice(first, end), ...focus, ...required]);
   return byStart.filter((operation) => chosen.has(operation));
 }
 
-/** Returns the part of an order that lies in the excerpt, with the states along it. */
+/** Returns an order in terms of the excerpt's indices, with the states along it. */
 function followOrder(
   { key, type, initial, operations }: Subhistory,
-  order: readonly Operation[] | null,
+  order: readonly Operation[],
   indices: ReadonlyMap<Operation, number>,
   blocked: Operation | null,
 ): Pick<Timeline, "order" | "initialState"> {
-  if (order === null) return { order: [], initialState: null };
   const tracker = new StateTracker(initial);
   const allKeys = [...new Set(operations.flatMap(keysOf))].sort();
   const formatState = (...relevant: (Operation | null)[]) => {
@@ -108,17 +119,13 @@ function followOrder(
       : [...new Set(relevant.flatMap((operation) => operation ? keysOf(operation) : []))];
     return describeState(type, tracker.state, keys);
   };
-  const entries: OrderedOperation[] = [];
-  let initialState: string | null = null;
-  for (const operation of order) {
-    const index = indices.get(operation);
-    if (index !== undefined) initialState ??= formatState(operation);
+  const initialState = formatState(order[0] ?? blocked);
+  const entries = order.map((operation, i): OrderedOperation => {
     tracker.apply(operation);
-    if (index === undefined) continue;
-    const next = operation === order.at(-1) ? blocked : null;
-    entries.push({ operation: index, state: formatState(operation, next) });
-  }
-  return { order: entries, initialState: initialState ?? formatState(blocked) };
+    const next = i === order.length - 1 ? blocked : null;
+    return { operation: indices.get(operation)!, state: formatState(operation, next) };
+  });
+  return { order: entries, initialState };
 }
 
 function toTimelineOperation(operation: Operation): TimelineOperation {
@@ -137,7 +144,7 @@ function toTimelineOperation(operation: Operation): TimelineOperation {
 function formatLabel(operation: Operation): string {
   const { op, value = null, old = null, result, end, failed } = operation;
   const hasResult = end < Infinity && !failed;
-  const failure = result === false ? " ✗" : "";
+  const failure = result === false ? " (refused)" : "";
   switch (op) {
     case "get":
       return hasResult ? `read ${formatValue(value)}` : "read";

@@ -4,7 +4,8 @@
  * As in `search.ts`, this is Wing and Gong's backtracking with Lowe's memoization. A transaction
  * that fits the current values is taken without a choice point if no remaining transaction that may
  * precede it touches a key that it writes: moving it to the front of a linearization then changes
- * nothing that the others observe. A value isn't overwritten while remaining transactions must read
+ * nothing that the others observe. The same holds if nobody reads what it writes or overwrites.
+ * A value isn't overwritten while remaining transactions must read
  * it and none writes it again.
  */
 
@@ -190,12 +191,12 @@ class TransactionSearch {
     return current === version || current === UNKNOWN_VERSION;
   }
 
-  #fits({ reads, writes }: Effect): boolean {
+  #fits(effect: Effect): boolean {
+    const { reads, writes } = effect;
     return reads.every((version) => this.#isReadable(version)) && writes.every((version) => {
       const current = this.#current[this.#keyOf[version]!]!;
       if (current === version || current === UNKNOWN_VERSION) return true;
-      const readerCount = this.#readerCounts[current]! - (reads.includes(current) ? 1 : 0);
-      return readerCount === 0 || this.#writerCounts[current]! > 0;
+      return this.#countOtherReaders(current, effect) === 0 || this.#writerCounts[current]! > 0;
     });
   }
 
@@ -205,7 +206,7 @@ class TransactionSearch {
     if (operation.end === Infinity) return false;
     const isUnknown = (version: number) => this.#current[this.#keyOf[version]!] === UNKNOWN_VERSION;
     if (reads.some(isUnknown)) return false;
-    if (writes.length === 0) return true;
+    if (writes.every((version) => this.#isUnobservedWrite(version, effect))) return true;
     for (const index of this.#remainingIndices()) {
       const other = this.#effects[index]!;
       if (other.operation.start > operation.end) break;
@@ -213,6 +214,17 @@ class TransactionSearch {
       if (writes.some((version) => other.keys.has(this.#keyOf[version]!))) return false;
     }
     return true;
+  }
+
+  /** Whether no other remaining transaction reads a version, or the one that it replaces. */
+  #isUnobservedWrite(version: number, writer: Effect): boolean {
+    const current = this.#current[this.#keyOf[version]!]!;
+    if (current === UNKNOWN_VERSION) return false;
+    return this.#countOtherReaders(version, writer) + this.#countOtherReaders(current, writer) === 0;
+  }
+
+  #countOtherReaders(version: number, { reads }: Effect): number {
+    return this.#readerCounts[version]! - (reads.includes(version) ? 1 : 0);
   }
 
   /** Records the current state, and returns whether it is new. */

@@ -6,10 +6,10 @@ import { multiple, optional } from "@optique/core/modifiers";
 import { argument, option } from "@optique/core/primitives";
 import type { Command } from "../../cli/command.ts";
 import { outputOptions } from "../../cli/options.ts";
-import { word } from "../../cli/values/keywords.ts";
+import { parseKeyword, word } from "../../cli/values/keywords.ts";
 import { completePath, file, parsePath } from "../../cli/values/path.ts";
 import { valueParser } from "../../cli/values/value_parser.ts";
-import { ISOLATION_LEVELS } from "../checkers/isolation/levels.ts";
+import { ELLE_MODELS, ISOLATION_LEVELS } from "../checkers/isolation/levels.ts";
 import { MODEL_NAMES } from "../checkers/models.ts";
 import type { JudgeOptions } from "./run_judge.ts";
 
@@ -39,6 +39,19 @@ const initialValue = valueParser({
   format: ({ value }) => JSON.stringify(value),
 });
 
+/** Also accepts Elle's names for the levels. */
+const isolationLevel = valueParser({
+  metavar: "LEVEL",
+  example: "serializable",
+  parse(text) {
+    const model = ELLE_MODELS.get(text);
+    if (model?.isExact) return model.level;
+    return parseKeyword(text, { noun: "isolation level", keywords: ISOLATION_LEVELS });
+  },
+  format: String,
+  complete: () => ISOLATION_LEVELS,
+});
+
 const parser = merge(
   object("Arguments", {
     files: multiple(argument(fileOrStdin, {
@@ -54,15 +67,9 @@ const parser = merge(
     initial: optional(option("--initial", initialValue, {
       description: [text("Each key's value at the start, as JSON (default: the model's)")],
     })),
-    isolation: optional(option(
-      "--isolation",
-      word({ metavar: "LEVEL", noun: "isolation level", keywords: ISOLATION_LEVELS }),
-      {
-        description: [
-          text("The level for rw-register and list-append (default: strict-serializable)"),
-        ],
-      },
-    )),
+    isolation: optional(option("--isolation", isolationLevel, {
+      description: [text("The level for rw-register and list-append (default: strict-serializable)")],
+    })),
     each: option("--each", {
       description: [text("Judge each log of operations by itself, instead of all as one history")],
     }),

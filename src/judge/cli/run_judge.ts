@@ -55,6 +55,7 @@ export async function runJudge(options: JudgeOptions, terminal: Terminal): Promi
   let exitCode = EXIT_SUCCESS;
   const histories = readHistories(options.files.length > 0 ? options.files : ["-"], {
     isSeparate: options.each,
+    stdin: terminal.input,
     onFile: (file) => terminal.progress(`Reading ${file}`),
   });
   for await (const history of histories) {

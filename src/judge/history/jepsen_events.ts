@@ -44,8 +44,9 @@ const EVENT_TYPES: readonly unknown[] = ["invoke", "ok", "fail", "info"];
 
 /** An event in a log, with or without the logger's prefix. */
 const TEXT_EVENT = /(?:^|\s)(\d+|:nemesis)\s+:(invoke|ok|fail|info)\s+(\S+)\s+(\S.*)$/s;
-/** The start of an event, after the name of the logger that writes events. */
-const TEXT_EVENT_START = /(?:^\s*|jepsen\.util[\s:-]+)\d+\s+:/;
+/** Text that belongs to an event: a process after the logger's name, or a type and a function. */
+const EVENT_FRAGMENT = /jepsen\.util[\s:-]+\d+\s|\d\s+:(?:invoke|ok|fail|info)\s+:/;
+const SEVERAL_EVENTS = "Several events on one line: put each on its own line";
 /** Logs repeat a few short values, which are parsed only once. */
 const MAX_CACHED_VALUES = 10_000;
 
@@ -63,6 +64,8 @@ export class JepsenReader {
   truncatedLine: number | null = null;
   readonly #file: string;
   readonly #openCalls = new Map<string, Call>();
+  /** Whether the next line of a log can only be an event, as in a file without a logger's prefix. */
+  #expectsEvent = false;
   readonly #cachedValues = new Map<string, unknown>();
 
   /** `file` is the name in error reports. */
@@ -102,20 +105,30 @@ export class JepsenReader {
   }
 
   #readLogLine(text: string, line: number): void {
-    const [, process, type, f, rest] = TEXT_EVENT.exec(text) ?? [];
-    if (rest === undefined) {
-      if (TEXT_EVENT_START.test(text)) {
+    if (/^[\s,;]*$/.test(text)) return; // Blank, or an empty row of a spreadsheet.
+    const match = TEXT_EVENT.exec(text);
+    if (match === null) {
+      if (this.#expectsEvent || EVENT_FRAGMENT.test(text)) {
         throw new SyntaxError("An event needs a process, a type, a function and a value");
       }
-      if (text.trim() !== "") this.otherLineCount++;
+      this.otherLineCount++;
       return;
     }
-    if (process === ":nemesis") return this.#addEvent({ process, type }, line);
-    // The value may be followed by an error, which is free text.
+    const [, process, type, f, rest = ""] = match;
+    if (EVENT_FRAGMENT.test(text.slice(0, match.index))) throw new SyntaxError(SEVERAL_EVENTS);
+    // The value may be followed by an error, which is free text and may have more lines. So may a
+    // nemesis event's value.
+    this.#expectsEvent = false;
+    if (process === ":nemesis") {
+      if (EVENT_FRAGMENT.test(rest)) throw new SyntaxError(SEVERAL_EVENTS);
+      return this.#addEvent({ process, type }, line);
+    }
     const end = /^[[({"#]/.test(rest) ? new FormScanner().scan(rest) : rest.search(/\s|$/);
     if (end < 0) throw new SyntaxError("The value's brackets or quotes aren't closed");
+    if (EVENT_FRAGMENT.test(rest.slice(end - 1))) throw new SyntaxError(SEVERAL_EVENTS);
     const value = this.#parseLogValue(rest.slice(0, end));
     const error = rest.slice(end).trim() || undefined;
+    this.#expectsEvent = error === undefined && text.slice(0, match.index).trim() === "";
     this.#addEvent({ process, type, f: f === "nil" ? null : f, value, error }, line);
   }
 

@@ -16,6 +16,7 @@ export type { History };
 
 /** The file in a folder that Jepsen, Maelstrom or `mpcomm test --out` wrote. */
 const HISTORY_IN_FOLDER = "history.edn";
+const CHUNK_BYTES = 2 ** 16;
 
 /** A history that can't be read. The message has one line, and names the file. */
 export interface UnreadableHistory {
@@ -23,9 +24,13 @@ export interface UnreadableHistory {
   readonly error: Error;
 }
 
+type ByteSource = Pick<Deno.FsFile, "read">;
+
 export interface ReadOptions {
   /** Whether each log of operations is a history of its own. A Jepsen history always is. */
   readonly isSeparate: boolean;
+  /** The file `-`. */
+  readonly stdin: ByteSource;
   /** Called with the name of each file before it is read. */
   readonly onFile?: (file: string) => void;
 }
@@ -47,15 +52,15 @@ interface LoadedFile {
  */
 export async function* readHistories(
   files: readonly string[],
-  { isSeparate, onFile }: ReadOptions,
+  { isSeparate, stdin, onFile }: ReadOptions,
 ): AsyncGenerator<History | UnreadableHistory> {
   const logs: LoadedFile[] = [];
   let logBytes = 0;
   let hasUnreadableFile = false;
   for (const file of new Set(files)) {
     onFile?.(file);
-    const loaded = await loadFile(file, MAX_HISTORY_BYTES - logBytes).catch((error) =>
-      new Error(`${file}: ${describeFileError(error)}`, { cause: error })
+    const loaded = await loadFile(file, stdin, MAX_HISTORY_BYTES - logBytes).catch((error) =>
+      new Error(`${file}: ${error instanceof RangeError ? error.message : describeFileError(error)}`, { cause: error })
     );
     if (loaded instanceof Error) {
       hasUnreadableFile = true;
@@ -68,26 +73,39 @@ export async function* readHistories(
   if (logs.length > 0 && !hasUnreadableFile) yield await parseHistory(logs);
 }
 
-async function loadFile(file: string, maxBytes: number): Promise<LoadedFile> {
-  const path = file === "-" ? "/dev/stdin" : file;
-  const info = await Deno.stat(path).catch(() => null); // Opening it reports the error.
-  if (info?.isDirectory && await exists(`${path}/${HISTORY_IN_FOLDER}`)) {
-    return { ...await loadFile(`${path}/${HISTORY_IN_FOLDER}`, maxBytes), file };
-  }
-  const tooLarge = () => new RangeError("a history may have at most 1 GiB: split it by key");
-  if (info !== null && info.size > maxBytes) throw tooLarge();
+async function loadFile(file: string, stdin: ByteSource, maxBytes: number): Promise<LoadedFile> {
+  if (file === "-") return { file, ...await loadText(stdin, maxBytes) };
+  const inFolder = `${file}/${HISTORY_IN_FOLDER}`;
+  const path = await exists(inFolder) ? inFolder : file;
+  using source = await openToRead(path);
+  const { size } = await Deno.stat(path).catch(() => ({ size: 0 })); // A pipe may have no size.
+  if (size > maxBytes) throw tooLargeError();
+  return { file, ...await loadText(source, maxBytes) };
+}
+
+async function loadText(source: ByteSource, maxBytes: number): Promise<Omit<LoadedFile, "file">> {
   const chunks: Uint8Array[] = [];
   const decoder = new TextDecoder();
   let head = "";
   let sizeBytes = 0;
-  for await (const chunk of asUtf8((await openToRead(path)).readable)) {
+  for await (const chunk of asUtf8(readChunks(source))) {
     if (sizeBytes < FORMAT_HEAD_BYTES) head += decoder.decode(chunk, { stream: true });
     sizeBytes += chunk.length;
-    if (sizeBytes > maxBytes) throw tooLarge();
-    // A short chunk may be a view of a much larger buffer.
-    chunks.push(chunk.length === chunk.buffer.byteLength ? chunk : new Uint8Array(chunk));
+    if (sizeBytes > maxBytes) throw tooLargeError();
+    chunks.push(chunk);
   }
-  return { file, format: detectFormat(head), chunks, sizeBytes };
+  return { format: detectFormat(head), chunks, sizeBytes };
+}
+
+async function* readChunks(source: ByteSource): AsyncGenerator<Uint8Array> {
+  const buffer = new Uint8Array(CHUNK_BYTES);
+  for (let length = await source.read(buffer); length !== null; length = await source.read(buffer)) {
+    yield buffer.slice(0, length);
+  }
+}
+
+function tooLargeError(): RangeError {
+  return new RangeError("a history may have at most 1 GiB: split it by key");
 }
 
 function exists(path: string): Promise<boolean> {

@@ -346,6 +346,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--log-net-recv",
   ],
   "report": ["DIR"],
+  "judge": ["--model MODEL", "--initial VALUE", "--isolation LEVEL", "--each", "--report FILE"],
   "coordinator": ["CONFIG", "--acknowledge LEVEL", "--monitor HOST:PORT", "--advertise HOST:PORT"],
   "coordinator backup": ["--store STORE", "--coordinator HOST:PORT", "--fresh"],
   "coordinator restore": ["--store STORE", "--fresh"],

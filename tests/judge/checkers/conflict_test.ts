@@ -6,6 +6,7 @@ import { checkLinearizability } from "../../../src/judge/checkers/linearizabilit
 import { findLongestOrder } from "../../../src/judge/checkers/longest_order.ts";
 import { findSmallestConflict } from "../../../src/judge/checkers/smallest_conflict.ts";
 import { linearize, splitHistory } from "../../../src/judge/checkers/subhistory.ts";
+import { findViolatedWindow } from "../../../src/judge/checkers/windows.ts";
 import type { Operation } from "../../../src/judge/history/operation.ts";
 import { effort } from "../../effort.ts";
 import { firstSeed } from "../../seeds.ts";
@@ -86,6 +87,13 @@ for (const type of HISTORY_TYPES) {
       }
     });
     assert.ok(provedCount > effort(600) / 50, `only ${provedCount}`);
+  });
+
+  Deno.test(`${type}: a violated window is part of a violated history`, () => {
+    forRandomHistories(type, effort(300), (history, isRight) => {
+      const windows = splitHistory(history).map((part) => findViolatedWindow(part, ample(), [4]));
+      assert.ok(!isRight || windows.every((window) => window === null));
+    });
   });
 
   Deno.test(`${type}: the blocked operation has the first impossible response`, () => {

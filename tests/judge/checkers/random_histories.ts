@@ -15,10 +15,10 @@ export const HISTORY_TYPES = [
 export type HistoryType = typeof HISTORY_TYPES[number];
 
 /** Runs the operations one after the other, and gives each an interval around its instant. */
-export function drawHistory(random: Random, type: HistoryType, size: number): Operation[] {
+function drawRightHistory(random: Random, type: HistoryType, size: number): Operation[] {
   const next = createStore(random, type);
   const spread = 1 + random.below(5);
-  const history = Array.from({ length: size }, (_, i): Operation => {
+  return Array.from({ length: size }, (_, i): Operation => {
     const isAnswered = random.below(8) > 0;
     const fields = next(i, isAnswered || random.chance(0.5));
     const start = i - random.below(spread);
@@ -33,6 +33,10 @@ export function drawHistory(random: Random, type: HistoryType, size: number): Op
       end,
     };
   });
+}
+
+export function drawHistory(random: Random, type: HistoryType, size: number): Operation[] {
+  const history = drawRightHistory(random, type, size);
   if (random.chance(0.3)) return history;
   // Moving an operation to another time is a violation that no single value gives away.
   const index = random.below(size);
