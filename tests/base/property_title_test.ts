@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { PROPERTY_TITLES, propertyTitle } from "../../src/base/property_title.ts";
 import { GOSSIP_PROPERTY_DESCRIPTIONS } from "../../src/gossip/history/gossip_history.ts";
+import { ISOLATION_LEVELS } from "../../src/judge/checkers/isolation/levels.ts";
 import { PROPERTIES } from "../../src/multicast/checkers/verdict.ts";
 import { PERSISTENT_PROPERTIES } from "../../src/persistent/checkers/verdict.ts";
 import { RING_PROPERTY_DESCRIPTIONS } from "../../src/token_ring/history/ring_history.ts";
@@ -12,6 +13,7 @@ Deno.test("the properties of a protocol have different titles", () => {
     const ids of [
       PROPERTIES,
       PERSISTENT_PROPERTIES,
+      ISOLATION_LEVELS,
       Object.keys(RING_PROPERTY_DESCRIPTIONS),
       Object.keys(GOSSIP_PROPERTY_DESCRIPTIONS),
     ]
