@@ -1,5 +1,6 @@
 /**
- * Writes the index page and the CSV file of a class into the folder of its reports.
+ * Writes the index page and the CSV file of a class into the folder of its reports, or else into
+ * that of its histories.
  *
  * The folder may hold a teacher's own `index.html` or `grades.csv`, or even the roster under that
  * name. Such a file stays as it is, and ours gets another name.
@@ -29,11 +30,14 @@ const CSV: FileKind = { names: ["grades.csv", "mpcomm-grades.csv"], prefix: CSV_
 
 export class ClassFiles {
   readonly #folder: string;
+  /** The option that named the folder. */
+  readonly #option: string;
   readonly #roster: string;
   readonly #terminal: Terminal;
 
-  constructor(folder: string, roster: string, terminal: Terminal) {
+  constructor(folder: string, option: string, roster: string, terminal: Terminal) {
     this.#folder = folder;
+    this.#option = option;
     this.#roster = roster;
     this.#terminal = terminal;
   }
@@ -51,7 +55,8 @@ export class ClassFiles {
       for (const path of names.map((name) => join(this.#folder, name))) {
         if (await this.#isForeign(path, prefix)) continue;
         await rm(path, { force: true }).catch((error) => {
-          throw inputError(error, "--report", `Cannot remove ${path}: ${describeFileError(error)}`);
+          const message = `Cannot remove ${path}: ${describeFileError(error)}`;
+          throw inputError(error, this.#option, message);
         });
       }
     }
@@ -99,8 +104,8 @@ export class ClassFiles {
     const paths = names.map((name) => join(this.#folder, name));
     for (const path of paths) if (!await this.#isForeign(path, prefix)) return path;
     throw new UsageError(
-      `--report: ${paths.join(" and ")} already exist and aren't mpcomm's, so they won't be ` +
-        "overwritten",
+      `${this.#option}: ${paths.join(" and ")} already exist and aren't mpcomm's, so they won't ` +
+        "be overwritten",
     );
   }
 

@@ -1,6 +1,6 @@
 /**
  * Runs `mpcomm test --grade`: tests all programs in a roster, and prints a table of the verdicts.
- * With `--report`, it also writes the reports, their index page and a CSV file.
+ * With `--report` or `--out`, it also writes an index page and a CSV file.
  *
  * Each test runs in a separate `mpcomm test` process, so a program that floods its network doesn't
  * delay the others.
@@ -28,6 +28,7 @@ import { formatTable } from "../../text/table.ts";
 import type { Verdict } from "../checkers/check_run.ts";
 import { type ClassResults, countVerdicts, type TestResult } from "../report/class_results.ts";
 import { findInParallel } from "./checked_run.ts";
+import type { ClassFiles } from "./class_files.ts";
 import { loadRoster, type Submission } from "./roster.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
 import {
@@ -90,9 +91,7 @@ export async function runGrade(
   const reportPaths = assignPaths(submissions, options.report, ".html");
   const outPaths = assignPaths(submissions, options.out, "");
   for (const reportPath of reportPaths.values()) await checkOutputFile(reportPath);
-  const classFiles = options.report === undefined
-    ? null
-    : new (await import("./class_files.ts")).ClassFiles(options.report, file, terminal);
+  const classFiles = await openClassFiles(file, options, terminal);
   await clearOutFolders([...outPaths.values()], terminal);
   await classFiles?.clear();
   using signals = catchSignals({ terminal });
@@ -135,12 +134,12 @@ export async function runGrade(
   );
   for (const [, outPath] of failedOutPaths) terminal.error(`--out: Cannot write to ${outPath}`);
   if (missingReports.length > 0) return signals.exitCode(EXIT_FAILURE);
+  if (options.report !== undefined) terminal.print(`Reports: ${options.report}`);
   if (classFiles === null) {
     terminal.print(
       "\nFor a report on each test, an index page and a CSV file, add --report FOLDER.",
     );
   } else {
-    terminal.print(`Reports: ${options.report}`);
     const command = gradingCommandLine(file, { ...options, seed });
     await classFiles.write(results, { version: BUILD_DESCRIPTION, command });
   }
@@ -149,6 +148,18 @@ export async function runGrade(
   const verdicts = new Set(grades.values().map(({ verdict }) => verdict));
   const worst = (["wrong", "inconclusive"] as const).find((verdict) => verdicts.has(verdict));
   return signals.exitCode(EXIT_CODES[worst ?? "right"]);
+}
+
+/** Returns the writer of the index page and the CSV file, or null if they have no folder. */
+async function openClassFiles(
+  roster: string,
+  { report, out }: TestOptions,
+  terminal: Terminal,
+): Promise<ClassFiles | null> {
+  const folder = report ?? out;
+  if (folder === undefined) return null;
+  const { ClassFiles } = await import("./class_files.ts");
+  return new ClassFiles(folder, report === undefined ? "--out" : "--report", roster, terminal);
 }
 
 /** Warns about the command line's options that apply to none of the roster's workloads. */
@@ -167,12 +178,12 @@ function warnAboutUnusedFlags(
 
 /** Returns the command line that grades a class again, with the same seeds. */
 function gradingCommandLine(file: string, options: TestOptions): string {
-  const { workload, report } = options;
+  const { workload, report, out } = options;
   return commandLine([
     "mpcomm",
     "test",
     ...workload === undefined ? [] : [workload],
-    ...optionArgs({ "--grade": file, "--report": report }),
+    ...optionArgs({ "--grade": file, "--report": report, "--out": out }),
     ...formatFlags(options),
   ]);
 }

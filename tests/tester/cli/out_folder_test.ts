@@ -107,6 +107,8 @@ pythonTest("--grade takes Maelstrom's options, and keeps each test in a folder",
   ]);
   assert.match(stderr, /warning: ben, echo --nemesis partition: --nemesis has no effect/);
   assert.deepEqual(list(`${folder}/out/ada-echo`), [".mpcomm-test", ...runFiles()]);
+  assert.match(Deno.readTextFileSync(`${folder}/out/grades.csv`), /^"cy",0,1,"wrong"/m);
+  assert.match(Deno.readTextFileSync(`${folder}/out/index.html`), /--out \S+\/out /);
   await refuses(`${line} --max-latency 1s`.split(" "), /class.txt:1: --max-latency: applies only/);
 });
 
