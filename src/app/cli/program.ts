@@ -242,7 +242,9 @@ async function runWithoutCommand(
   }
   if (arg.startsWith("-")) throw new UsageError(`unknown option ${quote(arg)}`);
   if (Object.hasOwn(MAELSTROM_COMMANDS, arg)) {
-    throw new UsageError(`${quote(arg)} is a command of Maelstrom only; ${MAELSTROM_COMMANDS[arg]}`);
+    throw new UsageError(
+      `${quote(arg)} is a command of Maelstrom only; ${MAELSTROM_COMMANDS[arg]}`,
+    );
   }
   const { didYouMean } = await import("../../cli/parse_options.ts");
   const { findTopic } = await import("./topics.ts");

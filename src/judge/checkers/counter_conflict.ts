@@ -92,7 +92,9 @@ function describeTooHigh(adds: readonly Operation[], upperBound: number, read: O
   const boundText = `it can't have been more than ${upperBound} by ${formatTime(read.end)}`;
   if (adds.length > MAX_LISTED_ADDS) return boundText;
   return `${boundText}: ${
-    adds.map(({ client, value }) => `${formatClient(client)} added ${formatValue(value)}`).join(", ")
+    adds.map(({ client, value }) => `${formatClient(client)} added ${formatValue(value)}`).join(
+      ", ",
+    )
   }`;
 }
 

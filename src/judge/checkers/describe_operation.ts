@@ -64,7 +64,9 @@ export function describeOperation(operation: Operation): string {
     }
     case "cas":
       if (operation.failed) {
-        return `${clientName} tried to swap ${keyName} = ${formatValue(old)} for ${formatValue(value)}`;
+        return `${clientName} tried to swap ${keyName} = ${formatValue(old)} for ${
+          formatValue(value)
+        }`;
       }
       return hasResponse && result !== true
         ? `${clientName} found that ${keyName} isn't ${formatValue(old)}`

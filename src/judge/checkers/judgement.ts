@@ -84,7 +84,8 @@ function judgeByModels(history: History, settings: JudgeSettings): Verdict {
     initial: settings.initial === undefined ? model.initial : settings.initial.value,
   }));
   if (strictest === undefined) return unjudged(history, "there are no operations");
-  const misfit = findMisfit(history.operations, strictest) ?? findUnusedSetting(strictest, settings);
+  const misfit = findMisfit(history.operations, strictest) ??
+    findUnusedSetting(strictest, settings);
   if (misfit !== null) return unjudged(history, misfit);
   if (strictest.isolationOf !== undefined) {
     return judgeTransactions(history.operations, strictest, settings.isolation);
@@ -179,7 +180,13 @@ function judgeTransactions(
     };
     return { ...verdict, outcome: "violated", violations: [violation] };
   }
-  if (undecided === null) return { ...verdict, outcome: "holds", caveats: [...limits.values()].map((limit) => `No anomaly was found, but ${limit}.`) };
+  if (undecided === null) {
+    return {
+      ...verdict,
+      outcome: "holds",
+      caveats: [...limits.values()].map((limit) => `No anomaly was found, but ${limit}.`),
+    };
+  }
   const advice = model.isolationOf === "registers" ? ": --model multi-register allows that" : "";
   return { ...verdict, reason: undecided + advice };
 }

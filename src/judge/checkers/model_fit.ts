@@ -16,7 +16,9 @@ export function inferModels(history: History): Model[] {
 function inferNames({ format, operations, hasKnossosSteps }: History): ModelName[] {
   const kinds = new Set(operations.map(({ op }) => op));
   if (kinds.has("txn")) {
-    const steps = operations.flatMap((operation) => operation.op === "txn" ? stepsOf(operation) : []);
+    const steps = operations.flatMap((operation) =>
+      operation.op === "txn" ? stepsOf(operation) : []
+    );
     if (steps.some(([kind]) => kind === "append")) return ["list-append"];
     return hasKnossosSteps ? ["multi-register"] : ["rw-register"];
   }
@@ -27,7 +29,8 @@ function inferNames({ format, operations, hasKnossosSteps }: History): ModelName
   const isText = ({ op, value }: Operation) => op === "get" && value === "";
   if (kinds.has("append") || operations.some(isText)) return ["kv"];
   // Knossos's register can't be empty, so it doesn't fit a history that relies on that.
-  const expectsEmpty = ({ op, old }: Operation) => op === "delete" || (op === "cas" && old === null);
+  const expectsEmpty = ({ op, old }: Operation) =>
+    op === "delete" || (op === "cas" && old === null);
   return ["etcd", operations.some(expectsEmpty) ? "register" : "cas-register"];
 }
 
@@ -42,7 +45,9 @@ export function findMisfit(operations: readonly Operation[], model: Model): stri
   }
   if (model.name === "store" && model.initial !== null) {
     const { op } = operations.find(({ op }) => !fitsInitial(op, model.initial)) ?? {};
-    if (op !== undefined) return `${op} doesn't apply to the initial value ${briefJson(model.initial, 40)}`;
+    if (op !== undefined) {
+      return `${op} doesn't apply to the initial value ${briefJson(model.initial, 40)}`;
+    }
   }
   return findMixedKey(operations, ["append"], isTextOperation, "appended to") ??
     findMixedKey(operations, ["acquire", "release"], isLockOperation, "used as a lock");
@@ -107,7 +112,9 @@ export function interpret(history: History, model: Model): readonly Operation[] 
 }
 
 function withoutNilReads(operation: Operation): Operation | [] {
-  if (operation.op !== "txn") return operation.op === "get" && operation.value === null ? [] : operation;
+  if (operation.op !== "txn") {
+    return operation.op === "get" && operation.value === null ? [] : operation;
+  }
   const steps = stepsOf(operation).filter(([kind, , value]) => kind !== "r" || value !== null);
   return steps.length === 0 ? [] : { ...operation, value: steps };
 }

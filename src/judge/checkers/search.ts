@@ -34,7 +34,17 @@
 import type { Operation } from "../history/operation.ts";
 import { findFirstTrue } from "./binary_search.ts";
 import { narrowIntervals } from "./narrow_intervals.ts";
-import { ADD, ANY, APPEND, computesValues, type KeyHistory, MISS, READ, type Step, SWAP } from "./steps.ts";
+import {
+  ADD,
+  ANY,
+  APPEND,
+  computesValues,
+  type KeyHistory,
+  MISS,
+  READ,
+  type Step,
+  SWAP,
+} from "./steps.ts";
 
 /** The remaining work budget, counted in examined steps and in characters of memoized states. */
 export interface Budget {

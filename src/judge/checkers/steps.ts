@@ -138,7 +138,10 @@ export function toKeyHistory(
 }
 
 /** Returns the steps, sorted by start. `idOf` returns the ID of a value. */
-export function toSteps(operations: readonly Operation[], idOf: (value: unknown) => number): Step[] {
+export function toSteps(
+  operations: readonly Operation[],
+  idOf: (value: unknown) => number,
+): Step[] {
   const steps: Step[] = [];
   for (const operation of operations) {
     const step = operation.failed ? null : toStep(operation, idOf);

@@ -90,7 +90,11 @@ function violatedBy({ operations }: Violation): number {
 }
 
 /** Returns the focus and the operations around its end, or else the first ones, sorted by start. */
-function chooseExcerpt(all: readonly Operation[], focus: readonly Operation[], required: readonly Operation[] = []): Operation[] {
+function chooseExcerpt(
+  all: readonly Operation[],
+  focus: readonly Operation[],
+  required: readonly Operation[] = [],
+): Operation[] {
   const byStart = all.toSorted((one, other) => one.start - other.start);
   const focusEnd = focus.reduce(
     (last, { start, end }) => Math.max(last, end < Infinity ? end : start),
@@ -158,7 +162,9 @@ function formatLabel(operation: Operation): string {
       return `append ${formatValue(value)}`;
     case "txn":
       return stepsOf(operation).slice(0, MAX_LABEL_STEPS).map(([kind, key, stepValue]) =>
-        `${kind} ${formatValue(key)}${kind === "r" && !hasResult ? "" : ` ${formatValue(stepValue)}`}`
+        `${kind} ${formatValue(key)}${
+          kind === "r" && !hasResult ? "" : ` ${formatValue(stepValue)}`
+        }`
       ).join(", ") + (stepsOf(operation).length > MAX_LABEL_STEPS ? ", ..." : "");
     default:
       return op + failure;

@@ -220,7 +220,8 @@ class TransactionSearch {
   #isUnobservedWrite(version: number, writer: Effect): boolean {
     const current = this.#current[this.#keyOf[version]!]!;
     if (current === UNKNOWN_VERSION) return false;
-    return this.#countOtherReaders(version, writer) + this.#countOtherReaders(current, writer) === 0;
+    return this.#countOtherReaders(version, writer) + this.#countOtherReaders(current, writer) ===
+      0;
   }
 
   #countOtherReaders(version: number, { reads }: Effect): number {

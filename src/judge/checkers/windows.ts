@@ -48,7 +48,9 @@ function* slideWindow(subhistory: Subhistory, size: number): Generator<Subhistor
     const started = byStart.slice(first, first + size);
     const windowEnd = byStart[first + size]?.start ?? Infinity;
     openWrites = openWrites.filter(({ end }) => end >= started[0]!.start);
-    const cutWrites = started.filter((operation) => operation.end >= windowEnd && isWrite(operation));
+    const cutWrites = started.filter((operation) =>
+      operation.end >= windowEnd && isWrite(operation)
+    );
     yield {
       ...subhistory,
       operations: [

@@ -55,7 +55,9 @@ const isolationLevel = valueParser({
 const parser = merge(
   object("Arguments", {
     files: multiple(argument(fileOrStdin, {
-      description: [text("A history, optionally gzipped, or a folder with history.edn; - is stdin")],
+      description: [
+        text("A history, optionally gzipped, or a folder with history.edn; - is stdin"),
+      ],
     })),
   }),
   object("Options", {
@@ -68,7 +70,9 @@ const parser = merge(
       description: [text("Each key's value at the start, as JSON (default: the model's)")],
     })),
     isolation: optional(option("--isolation", isolationLevel, {
-      description: [text("The level for rw-register and list-append (default: strict-serializable)")],
+      description: [
+        text("The level for rw-register and list-append (default: strict-serializable)"),
+      ],
     })),
     each: option("--each", {
       description: [text("Judge each log of operations by itself, instead of all as one history")],

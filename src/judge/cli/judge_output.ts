@@ -56,7 +56,9 @@ export function toJudgementEvent(
 }
 
 /** Converts an operation to the form of a line in a log of operations. */
-function toLogRecord({ end, failed, ...request }: Explanation["operations"][number]): Readonly<Record<string, unknown>> {
+function toLogRecord(
+  { end, failed, ...request }: Explanation["operations"][number],
+): Readonly<Record<string, unknown>> {
   return { ...request, ...end < Infinity ? { end } : {}, ...failed ? { failed } : {} };
 }
 
@@ -108,7 +110,9 @@ export function formatVerdict(judgement: Judgement, terminal: Terminal): string 
       : "no anomaly was found";
     return `${terminal.green(title)}: ${meaning}.`;
   }
-  const heading = outcome === "violated" ? terminal.red(title) : `${terminal.bold(title)}: ${reason}`;
+  const heading = outcome === "violated"
+    ? terminal.red(title)
+    : `${terminal.bold(title)}: ${reason}`;
   const explanations = listExplanations(judgement);
   return explanations.length === 0 ? `${heading}.` : [`${heading}:`, ...explanations].join("\n");
 }
@@ -125,7 +129,9 @@ function listExplanations({ isolation, violations, violatedKeys }: Judgement): s
   const omittedCount = violatedKeys.length - violations.length;
   return [
     ...violations.map(formatExplanation),
-    ...omittedCount > 0 ? [`${plural(omittedCount, "other key")} also had inconsistent results.`] : [],
+    ...omittedCount > 0
+      ? [`${plural(omittedCount, "other key")} also had inconsistent results.`]
+      : [],
   ];
 }
 
@@ -172,10 +178,12 @@ export function formatVerdictTable(rows: readonly TableRow[], terminal: Terminal
     ]),
     { alignRight: [2], styleHeader: terminal.bold },
   );
-  const totals = (["holds", "violated", "inconclusive", "unreadable"] as const).flatMap((outcome) => {
-    const count = rows.filter((row) => row.outcome === outcome).length;
-    return count === 0 ? [] : `${formatCount(count)} ${outcome === "holds" ? "passed" : outcome}`;
-  });
+  const totals = (["holds", "violated", "inconclusive", "unreadable"] as const).flatMap(
+    (outcome) => {
+      const count = rows.filter((row) => row.outcome === outcome).length;
+      return count === 0 ? [] : `${formatCount(count)} ${outcome === "holds" ? "passed" : outcome}`;
+    },
+  );
   const hint = rows.some(({ outcome }) => outcome === "violated")
     ? " For the violations, judge a file by itself, or use --report or --json."
     : "";

@@ -40,7 +40,9 @@ export function parseEdn(text: string): unknown {
 }
 
 function toJson(form: unknown): unknown {
-  if (typeof form === "bigint") return Number.isSafeInteger(Number(form)) ? Number(form) : `${form}`;
+  if (typeof form === "bigint") {
+    return Number.isSafeInteger(Number(form)) ? Number(form) : `${form}`;
+  }
   if (typeof form !== "object" || form === null) return form;
   if (Array.isArray(form)) return form.map(toJson);
   const { map, set, val } = form as EdnObject;

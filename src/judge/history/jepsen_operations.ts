@@ -1,7 +1,7 @@
 /** Converts the calls of a Jepsen history into operations. */
 
 import { briefJson, canonicalJson } from "../../base/json_text.ts";
-import { catchSyntaxError, type Call } from "./jepsen_events.ts";
+import { type Call, catchSyntaxError } from "./jepsen_events.ts";
 import type { Operation, OperationKind } from "./operation.ts";
 import type { ProblemList } from "./problem_list.ts";
 import type { MicroOp } from "./transaction.ts";
@@ -53,7 +53,8 @@ export function toOperations(
     if (reason !== null) problems.addProblem({ file, line: call.line, reason });
   }
   const hasKnossosSteps = calls.some(({ f, argument }) =>
-    KINDS.get(f) === "txn" && /"(?:read|write)"/.test(briefJson((argument as unknown[][])?.[0]?.[0]))
+    KINDS.get(f) === "txn" &&
+    /"(?:read|write)"/.test(briefJson((argument as unknown[][])?.[0]?.[0]))
   );
   return { operations, failedComparisons, hasKnossosSteps };
 }
@@ -159,7 +160,9 @@ function writtenValue({ outcome, argument, result = null }: Call): unknown {
 function transactionSteps({ f, outcome, argument, result }: Call): MicroOp[] {
   if (f === null && !Array.isArray(argument)) throw new SyntaxError("The event's f is missing");
   const requested = toMicroOps(argument);
-  if (outcome !== "ok") return requested.map((step) => step[0] === "r" ? ["r", step[1], null] : step);
+  if (outcome !== "ok") {
+    return requested.map((step) => step[0] === "r" ? ["r", step[1], null] : step);
+  }
   const completed = toMicroOps(result);
   const isSameStep = ([kind, key, value]: MicroOp, i: number) =>
     kind === completed[i]![0] && key === completed[i]![1] &&

@@ -16,7 +16,13 @@ import { findDuplicateKey } from "../../history/duplicate_key.ts";
 import { type Problem, readLines } from "../../history/json_lines.ts";
 import type { JsonObject } from "../../history/json_values.ts";
 import { parseRecord, parseTruncatedRecord } from "../../history/line_fields.ts";
-import { CONDITIONAL_KINDS, type Operation, OPERATION_KINDS, type OperationKind, stepsOf } from "./operation.ts";
+import {
+  CONDITIONAL_KINDS,
+  type Operation,
+  OPERATION_KINDS,
+  type OperationKind,
+  stepsOf,
+} from "./operation.ts";
 import { ProblemList } from "./problem_list.ts";
 import { isAmount, isExact, MAX_AMOUNT, toMicroOps } from "./values.ts";
 
@@ -154,10 +160,14 @@ function findResultFieldWithoutEnd(operation: Operation): string | null {
   const { op, value, result, end, failed } = operation;
   if (end !== Infinity || failed) return null;
   if (op === "txn") {
-    return stepsOf(operation).some(([kind, , read]) => kind === "r" && read !== null) ? "value" : null;
+    return stepsOf(operation).some(([kind, , read]) => kind === "r" && read !== null)
+      ? "value"
+      : null;
   }
   if (op === "get") return (value ?? null) === null ? null : "value";
-  const hasResult = op === "add" ? isNumber(result) : CONDITIONAL_KINDS.includes(op) && result === true;
+  const hasResult = op === "add"
+    ? isNumber(result)
+    : CONDITIONAL_KINDS.includes(op) && result === true;
   return hasResult ? "result" : null;
 }
 

@@ -60,7 +60,10 @@ export async function* readHistories(
   for (const file of new Set(files)) {
     onFile?.(file);
     const loaded = await loadFile(file, stdin, MAX_HISTORY_BYTES - logBytes).catch((error) =>
-      new Error(`${file}: ${error instanceof RangeError ? error.message : describeFileError(error)}`, { cause: error })
+      new Error(
+        `${file}: ${error instanceof RangeError ? error.message : describeFileError(error)}`,
+        { cause: error },
+      )
     );
     if (loaded instanceof Error) {
       hasUnreadableFile = true;
@@ -99,7 +102,11 @@ async function loadText(source: ByteSource, maxBytes: number): Promise<Omit<Load
 
 async function* readChunks(source: ByteSource): AsyncGenerator<Uint8Array> {
   const buffer = new Uint8Array(CHUNK_BYTES);
-  for (let length = await source.read(buffer); length !== null; length = await source.read(buffer)) {
+  for (
+    let length = await source.read(buffer);
+    length !== null;
+    length = await source.read(buffer)
+  ) {
     yield buffer.slice(0, length);
   }
 }
@@ -116,7 +123,9 @@ async function parseHistory(parts: readonly LoadedFile[]): Promise<History | Unr
   const files = parts.map(({ file }) => file);
   if (await hasTooManyRecords(parts)) {
     const limit = MAX_RECORDS.toLocaleString("en-US");
-    const message = `${files[0]}: a history may have at most ${limit} events or lines: split it by key`;
+    const message = `${
+      files[0]
+    }: a history may have at most ${limit} events or lines: split it by key`;
     return { files, error: new RangeError(message) };
   }
   const { file, format, chunks } = parts[0]!;
