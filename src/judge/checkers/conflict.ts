@@ -25,7 +25,10 @@ export function withoutResult(write: Operation): Operation {
   return write.end === Infinity ? write : { ...write, result: undefined, end: Infinity };
 }
 
-/** Whether the results of these operations contradict each other, whatever the others returned. */
+/**
+ * Whether the results of these operations contradict each other. Of the other operations, it uses
+ * only the requests, and which had ended before the first of these began.
+ */
 export function isConflict(
   subhistory: Subhistory,
   operations: readonly Operation[],

@@ -56,9 +56,13 @@ export function findCounterConflict(history: KeyHistory): Conflict | null {
       return { sentence, operations: [operation] };
     }
     const isTooLow = sum < lowerBound;
-    const relevantAdds = adds.filter((step) =>
-      step !== read && (isTooLow ? step.end < read.start : step.start <= read.end)
-    ).map((step) => step.operation);
+    const otherAdds = adds.filter((step) => step !== read);
+    const relevantAdds = (isTooLow
+      ? selectNeededAdds(
+        otherAdds.filter(({ end }) => end < read.start),
+        lowerBound - sum,
+      )
+      : otherAdds.filter(({ start }) => start <= read.end)).map((step) => step.operation);
     const examples = relevantAdds.length > MAX_EXAMPLES
       ? relevantAdds.slice(-MAX_EXAMPLES)
       : relevantAdds;
@@ -72,6 +76,15 @@ export function findCounterConflict(history: KeyHistory): Conflict | null {
     };
   }
   return adds.every(({ amount }) => amount >= 0) ? findDecrease(reads, history) : null;
+}
+
+/** Drops the completed additions without which a sum would still fall short, the earliest first. */
+function selectNeededAdds(completed: readonly Step[], shortfall: number): Step[] {
+  return completed.filter(({ amount }) => {
+    if (amount >= shortfall) return true;
+    shortfall -= Math.max(amount, 0);
+    return false;
+  });
 }
 
 function observedSum({ kind, expectedValue, newValue }: Step): number {

@@ -207,6 +207,10 @@ function findGap(history: History, verdict: Verdict, settings: JudgeSettings): s
       format === "operations" ? '"end"' : "completion"
     }`;
   }
+  if (history.hasFinalReads && settings.model === undefined && verdict.outcome === "violated") {
+    return "the history isn't linearizable, but its final reads suggest that it was only meant " +
+      "to be eventually consistent (--model requires linearizability)";
+  }
   if (mixesEncodings(operations)) {
     return "some keys or values are in UTF-8 and others aren't: save all files in UTF-8";
   }

@@ -21,7 +21,7 @@ import { allowsUnknownState, linearize, type Subhistory } from "./subhistory.ts"
 
 export interface Explanation extends Conflict {
   /**
-   * Whether the operations' results contradict each other whatever the other operations returned.
+   * Whether the operations' results contradict each other (see `isConflict`).
    * If not, the conflict couldn't be made small, and the operations are only its last part.
    */
   readonly selfContained: boolean;

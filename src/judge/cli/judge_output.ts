@@ -43,6 +43,7 @@ export function toJudgementEvent(
     ...judgement.counts,
     outcome,
     reason,
+    ...judgement.caveats.length === 0 ? {} : { caveats: judgement.caveats },
     ...(truncatedLines.length === 0
       ? {}
       : { cut: truncatedLines.map(({ file, line }) => ({ file, line })) }),

@@ -20,6 +20,8 @@ export interface History {
   readonly failedComparisons: ReadonlySet<Operation>;
   /** Whether transactions spell their steps out, as Knossos's `:read` and `:write`. */
   readonly hasKnossosSteps: boolean;
+  /** Whether it ends with Maelstrom's final reads, so that it needn't be linearizable. */
+  readonly hasFinalReads: boolean;
   /** What was read but isn't an operation: injected faults, and a log's other lines. */
   readonly nemesisEventCount: number;
   readonly otherLineCount: number;
@@ -37,6 +39,7 @@ export function fromOperationLogs(files: readonly string[], reader: OperationRea
     truncatedLines,
     failedComparisons: new Set(),
     hasKnossosSteps: false,
+    hasFinalReads: false,
     nemesisEventCount: 0,
     otherLineCount: 0,
   };
@@ -59,6 +62,7 @@ export async function readJepsenHistory(
     problemCount: problems.problemCount,
     // Events are in the order of time, so the missing ones can't explain an earlier violation.
     truncatedLines: line === null ? [] : [{ file, line, mayExplainViolation: false }],
+    hasFinalReads: reader.hasFinalReads,
     nemesisEventCount,
     otherLineCount,
   };

@@ -45,7 +45,9 @@ const EVENT_TYPES: readonly unknown[] = ["invoke", "ok", "fail", "info"];
 /** An event in a log, with or without the logger's prefix. */
 const TEXT_EVENT = /(?:^|\s)(\d+|:nemesis)\s+:(invoke|ok|fail|info)\s+(\S+)\s+(\S.*)$/s;
 /** Text that belongs to an event: a process after the logger's name, or a type and a function. */
-const EVENT_FRAGMENT = /jepsen\.util[\s:-]+\d+\s|\d\s+:(?:invoke|ok|fail|info)\s+:/;
+const EVENT_FRAGMENT = /jepsen\.(?:util|print)[\s:-]+\d+\s|\d\s+:(?:invoke|ok|fail|info)\s+:/;
+/** EDN's way to comment out a map or a list, which may have a tag. */
+const DISCARDED_FORM = /^#_[\s,]*(?:#[a-z][^\s{[(]*\s*)?[{[(]/i;
 const SEVERAL_EVENTS = "Several events on one line: put each on its own line";
 /** Logs repeat a few short values, which are parsed only once. */
 const MAX_CACHED_VALUES = 10_000;
@@ -60,6 +62,8 @@ export class JepsenReader {
   nemesisEventCount = 0;
   /** The lines of a log that aren't events. */
   otherLineCount = 0;
+  /** Whether a call is marked `:final?`, as the reads that end a test of eventual consistency. */
+  hasFinalReads = false;
   /** The line at which the file ends prematurely, or null. */
   truncatedLine: number | null = null;
   readonly #file: string;
@@ -76,7 +80,7 @@ export class JepsenReader {
   async read(bytes: AsyncIterable<Uint8Array>, format: JepsenFormat): Promise<void> {
     if (format === "text") return await this.#readLog(bytes);
     const splitter = new RecordSplitter((text) => {
-      if (text.startsWith("#_")) return; // EDN's way to comment a form out.
+      if (DISCARDED_FORM.test(text)) return;
       const parse = format === "edn" ? parseEdnEvent : parseJsonEvent;
       const reason = catchSyntaxError(() => this.#addEvent(parse(text), splitter.line));
       if (reason !== null) this.#addProblem(splitter.line, reason);
@@ -157,6 +161,7 @@ export class JepsenReader {
       throw new SyntaxError(`The type ${briefJson(type)} isn't invoke, ok, fail or info`);
     }
     const f = (event.f ?? null) === null ? null : toName(event.f, "f");
+    if (event["final?"] === true) this.hasFinalReads = true;
     const open = this.#openCalls.get(process);
     if (type === "invoke") {
       const call: Call = {
@@ -194,6 +199,7 @@ export class JepsenReader {
 }
 
 function parseEdnEvent(text: string): JsonObject {
+  if (text.startsWith("#_")) throw new SyntaxError("#_ must stand directly before an event");
   const event = parseEdn(text);
   if (!isObject(event)) throw new SyntaxError("An event must be a map");
   return event;

@@ -74,14 +74,17 @@ function isPair(value: unknown): value is readonly [unknown, unknown] {
  * register of pairs differs in its reads, which are invoked with nil.
  */
 function hasKeyTuples(calls: readonly Call[]): boolean {
-  return calls.every(({ f, key, argument }) =>
+  const hasTuple = ({ f, key, argument }: Call) =>
     key === undefined && KINDS.get(f) !== "txn" && isPair(argument) &&
-    (f !== "cas" || isPair(argument[1]))
-  );
+    (f !== "cas" || isPair(argument[1]));
+  const isKeyedRead = (call: Call) =>
+    KINDS.get(call.f) === "get" && hasTuple(call) && (call.argument as unknown[])[1] === null;
+  return calls.some(isKeyedRead) || calls.every(hasTuple);
 }
 
 function splitTuples(call: Call): Call {
-  const [key, argument] = call.argument as readonly [unknown, unknown];
+  if (!isPair(call.argument)) throw wrongValue(call.argument, "[KEY VALUE] as in other calls");
+  const [key, argument] = call.argument;
   const { outcome, result } = call;
   if (outcome !== "ok") return { ...call, key, argument };
   if (!isPair(result) || canonicalJson(result[0]) !== canonicalJson(key)) {
@@ -140,6 +143,9 @@ function toArguments(op: OperationKind, call: Call): Pick<Operation, "value" | "
     }
     case "txn":
       return { value: transactionSteps(call) };
+    case "acquire":
+    case "release":
+      return isOk && call.result === false ? { result: false } : {};
     default:
       return {};
   }

@@ -17,7 +17,10 @@ const KEY_DOES_NOT_EXIST_CODE = 20;
 export function checkRegisters(record: RunRecord, rules: Rules): Finding[] {
   const checked = rules === "mpcomm" ? record.requests : withoutEmptyAnswers(record.requests);
   const requests = new Map(checked.map((request) => [toOperation(request), request]));
-  const { outcome, violations: [violation], undecidedKeys } = checkLinearizability(requests.keys());
+  const { outcome, violations: [violation], undecidedKeys } = checkLinearizability(
+    requests.keys(),
+    { readOnlyType: "register" },
+  );
   if (outcome === "inconclusive") {
     const reason = `the requests for ${undecidedKeys[0]} allow too many orders to try them all`;
     return [inconclusiveFinding(LINEARIZABILITY, reason)];

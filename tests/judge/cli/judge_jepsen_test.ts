@@ -215,3 +215,29 @@ ioTest("--report writes a page with the violation, and never replaces a history"
     assert.equal(await Deno.readTextFile(`${dir}/a.edn`), RIGHT);
   });
 });
+
+ioTest("a lock call that completes with false didn't take the lock", async () => {
+  assert.equal((await judge(edn(["acquire"], ["acquire", "nil", "false"]))).outcome, "holds");
+  assert.equal((await judge(edn(["acquire", "nil", "false"], ["release"]))).outcome, "violated");
+});
+
+ioTest("a counter with final reads must be linearizable only if --model says so", async () => {
+  const history = edn(["add", "2"], ["read", "nil", "0"], ["read", "nil, :final? true", "2"]);
+  const inferred = await judge(history);
+  assert.deepEqual([inferred.code, inferred.outcome], [1, "inconclusive"]);
+  assert.match(inferred.reason, /eventually consistent/);
+  assert.equal((await judge(history, "--model", "counter")).code, 3);
+});
+
+ioTest("a counter's witness has only the additions that the read contradicts", async () => {
+  const { violations } = await judge(
+    edn(["add", "1"], ["add", "1"], ["add", "1"], ["add", "1"], ["read", "nil", "1"]),
+  );
+  const clients = violations[0].operations.map(({ client }: { client: string }) => client);
+  assert.deepEqual(clients, ["2", "3", "4"]);
+});
+
+ioTest("the JSON output has the caveats of a verdict", async () => {
+  const { outcome, caveats } = await judge(edn(["write", "1", "1", ":info"]), "--model", "etcd");
+  assert.deepEqual([outcome, caveats], ["holds", ["No operation has a result to check."]]);
+});

@@ -204,3 +204,17 @@ Deno.test("records are counted whatever their layout", async () => {
     assert.equal(await countRecords(chunksOf(text, 7), detectFormat(text)), EVENTS.length, name);
   }
 });
+
+Deno.test("what might hide an event or a key is reported", async () => {
+  const call = (f: string, argument: string, result = argument) =>
+    `{:process 0 :type :invoke :f :${f} :value ${argument}}\n` +
+    `{:process 0 :type :ok :f :${f} :value ${result}}\n`;
+  const cases = [
+    [`${call("write", "1")}#_ note ${call("write", "2")}`, /#_ must stand directly before/],
+    [call("read", "[1 nil]") + call("read", "nil", "[1 2]"), /not \[KEY VALUE\]/],
+    ["INFO jepsen.print - 0\t:invoke\t:read\tnil\nINFO jepsen.print - 0 :ok\n", /An event needs/],
+  ] as const;
+  for (const [text, reason] of cases) {
+    assert.match((await read(text)).problems[0]?.reason ?? "no problem", reason);
+  }
+});
