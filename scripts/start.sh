@@ -133,6 +133,9 @@ mpcomm_tune() {
     mpcomm_tuning='--no-code-cache --v8-flags=--min-semi-space-size=8,--max-semi-space-size=8'
     mpcomm_tuning=$mpcomm_tuning,--no-allocation-site-pretenuring,--heap-growing-percent=60,--single-threaded-gc ;;
   ' coordinator '*) mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=8' ;;
+  ' judge '*)
+    # Transactions take up to 20 times their text in memory, and V8's default limit is at most 4 GiB.
+    mpcomm_tuning='--no-code-cache --v8-flags=--max-old-space-size=32768' ;;
   *) mpcomm_tuning= ;;
   esac
 }

@@ -405,25 +405,29 @@ ioTest("a backup runs even if its priority can't be lowered", async () => {
   }
 });
 
-ioTest("only participants, coordinators and copies of a store get a small heap", async () => {
-  const start = await readStart();
-  for (
-    const [line, flags] of [
-      ["participant a.conf --exec join", /no-turbofan/],
-      ["peer --name a", new RegExp(`^${PEER_FLAGS.join(" ")}$`)],
-      ["coordinator c.conf", /max-semi-space-size/],
-      ["coordinator backup b.db", /pretenuring/],
-      ["participant a.conf msend --stdin", /^$/],
-      ["participant --help", /^$/],
-      ["coordinator status --watch", /^$/],
-      ["lab participant", /^$/],
-    ] as const
-  ) {
-    const args = ["-c", `${start}\nmpcomm_tune ${line}; printf %s "$mpcomm_tuning"`];
-    const { stdout } = await new Deno.Command("sh", { args }).output();
-    assert.match(new TextDecoder().decode(stdout), flags);
-  }
-});
+ioTest(
+  "participants, coordinators and copies of a store get a small heap, judge a large one",
+  async () => {
+    const start = await readStart();
+    for (
+      const [line, flags] of [
+        ["participant a.conf --exec join", /no-turbofan/],
+        ["peer --name a", new RegExp(`^${PEER_FLAGS.join(" ")}$`)],
+        ["coordinator c.conf", /max-semi-space-size/],
+        ["coordinator backup b.db", /pretenuring/],
+        ["judge history.edn", /max-old-space-size/],
+        ["participant a.conf msend --stdin", /^$/],
+        ["participant --help", /^$/],
+        ["coordinator status --watch", /^$/],
+        ["lab participant", /^$/],
+      ] as const
+    ) {
+      const args = ["-c", `${start}\nmpcomm_tune ${line}; printf %s "$mpcomm_tuning"`];
+      const { stdout } = await new Deno.Command("sh", { args }).output();
+      assert.match(new TextDecoder().decode(stdout), flags);
+    }
+  },
+);
 
 ioTest(
   "Deno gets none of the user's runtime variables, except those for certificates",
