@@ -134,7 +134,7 @@ mpcomm_tune() {
     mpcomm_tuning=$mpcomm_tuning,--no-allocation-site-pretenuring,--heap-growing-percent=60,--single-threaded-gc ;;
   ' coordinator '*) mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=8' ;;
   ' judge '*)
-    # Transactions take up to 20 times their text in memory, and V8's default limit is at most 4 GiB.
+    # A history takes up to 25 times its size in memory, and V8's default limit is at most 4 GiB.
     mpcomm_tuning='--no-code-cache --v8-flags=--max-old-space-size=32768' ;;
   *) mpcomm_tuning= ;;
   esac
