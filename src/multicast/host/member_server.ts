@@ -31,6 +31,9 @@ export function handleMemberRequest(
   if (request.terms !== hostFields.terms) {
     return { type: "error", reason: "This process is in another group" };
   }
+  if (request.type === "roster") {
+    return { type: "error", reason: "This group runs without --data, and has no roster" };
+  }
   if (request.type === "remove") {
     return { type: "outcome", outcome: group?.remove(request.name, now) ?? "unknown" };
   }

@@ -8,6 +8,7 @@ import { type UdpStatus, udpStatus } from "../../codec/udp_status.ts";
 import {
   address,
   array,
+  boolean,
   integer,
   messages,
   nullable,
@@ -33,6 +34,16 @@ export type MemberRequest =
     readonly type: "exited";
     readonly terms: number;
     readonly processes: readonly ExitedProcess[];
+  }
+  /**
+   * Adds a name to a durable group's roster, or removes it if `address` is null. The client repeats
+   * the request until the reply is no longer `pending`.
+   */
+  | {
+    readonly type: "roster";
+    readonly terms: number;
+    readonly name: string;
+    readonly address: Address | null;
   };
 
 /**
@@ -51,6 +62,11 @@ export interface NamedAddress {
 
 export interface ViewEntry extends NamedAddress {
   readonly id: number;
+}
+
+/** An entry of a durable group's roster. One that isn't a voter has yet to catch up. */
+export interface ReportedRosterEntry extends NamedAddress {
+  readonly isVoter: boolean;
 }
 
 /** A view as one member reports it. */
@@ -77,12 +93,15 @@ export interface StatusReply extends Omit<GroupStatus, "view"> {
   readonly sequencer?: string;
   /** Omitted by older members. */
   readonly udp?: UdpStatus | undefined;
+  /** Only a member with `--data` reports a roster. It is empty until the member has joined. */
+  readonly roster?: readonly ReportedRosterEntry[] | undefined;
 }
 
 export type MemberReply =
   | StatusReply
   | { readonly type: "outcome"; readonly outcome: RemovalResult }
   | { readonly type: "ok" }
+  | { readonly type: "pending" }
   | { readonly type: "error"; readonly reason: string };
 
 /** The limit on lists in these messages, which exceeds the size of any view. */
@@ -107,6 +126,7 @@ export const decodeMemberRequest: (value: unknown) => MemberRequest = messages<M
       MAX_LIST_LENGTH,
     ),
   },
+  roster: { terms: uint32, name, address: nullable(address) },
 });
 
 /**
@@ -132,8 +152,12 @@ export const decodeMemberReply: (value: unknown) => MemberReply = messages<Membe
     position: nullable(count),
     sequencer: optional(name),
     udp: udpStatus,
+    roster: optional(
+      array(record<ReportedRosterEntry>({ name, address, isVoter: boolean }), MAX_LIST_LENGTH),
+    ),
   },
   outcome: { outcome: oneOf(["removed", "reachable", "unknown"]) },
   ok: {},
+  pending: {},
   error: { reason: text(0, 1000) },
 });

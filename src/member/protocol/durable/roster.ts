@@ -1,0 +1,76 @@
+/**
+ * The roster of a durable group, and its views.
+ *
+ * The roster lists everybody who belongs to the group, running or not. A **voter** is a name with
+ * the disk that stores its votes and its log. A **learner** has no disk yet: it copies the log, and
+ * becomes a voter once it has caught up. Quorums count voters only.
+ */
+
+import type { Member, Successor } from "../../../multicast/protocol/views/view.ts";
+
+export interface RosterEntry {
+  readonly name: string;
+  /** Used if the members file doesn't list the name. */
+  readonly host: string;
+  readonly port: number;
+  /** The ID of the voter's data directory; null for a learner. */
+  readonly diskId: string | null;
+}
+
+export type Roster = readonly RosterEntry[];
+
+/** An operator's request to change the roster. */
+export type RosterChange =
+  | { readonly type: "add"; readonly name: string; readonly host: string; readonly port: number }
+  | { readonly type: "remove"; readonly name: string };
+
+export interface DurableView {
+  /** From 0. It keeps growing through restarts and recoveries. */
+  readonly number: number;
+  /**
+   * The processes that multicast in this view: a majority of the voters. Empty in the view that a
+   * bootstrap or a recovery creates, which only fixes the roster.
+   */
+  readonly members: readonly Member[];
+  readonly roster: Roster;
+  /** The index of the last log entry of the earlier views. The log up to here is final. */
+  readonly baseIndex: number;
+  /** The log's last index at each `member recover`; see `positionAt`. */
+  readonly recoveries: readonly number[];
+}
+
+/** The decision of a view change. `cut` has one element: the next view's `baseIndex`. */
+export interface DurableSuccessor extends Successor {
+  readonly roster: Roster;
+}
+
+/** A recovery raises positions by this much, so that those of lost messages aren't used again. */
+const RECOVERY_POSITION_GAP = 1e12;
+
+/** Converts an index of the log to the position that programs and operators see. */
+export function positionAt(index: number, recoveries: readonly number[]): number {
+  let position = index;
+  for (const recovery of recoveries) if (index > recovery) position += RECOVERY_POSITION_GAP;
+  return position;
+}
+
+export function votersOf(roster: Roster): RosterEntry[] {
+  return roster.filter(({ diskId }) => diskId !== null);
+}
+
+/** Whether `count` voters are a majority of the roster. */
+export function isMajority(count: number, roster: Roster): boolean {
+  return 2 * count > votersOf(roster).length;
+}
+
+/** Whether the roster already reflects the change. */
+export function isApplied(change: RosterChange, roster: Roster): boolean {
+  return roster.some(({ name }) => name === change.name) === (change.type === "add");
+}
+
+/** Returns the roster after the change. An added member starts as a learner. */
+export function applyChange(change: RosterChange, roster: Roster): Roster {
+  if (isApplied(change, roster)) return roster;
+  if (change.type === "remove") return roster.filter(({ name }) => name !== change.name);
+  return [...roster, { name: change.name, host: change.host, port: change.port, diskId: null }];
+}
