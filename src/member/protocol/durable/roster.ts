@@ -8,6 +8,9 @@
 
 import type { Member, Successor } from "../../../multicast/protocol/views/view.ts";
 
+/** Every process sends heartbeats to every other, and a proposal must fit into a few packets. */
+export const MAX_ROSTER_SIZE = 15;
+
 export interface RosterEntry {
   readonly name: string;
   /** Used if the members file doesn't list the name. */

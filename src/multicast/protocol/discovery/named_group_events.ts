@@ -68,8 +68,11 @@ export type NamedGroupEvent =
    * part of the JSON output.
    */
   | { readonly type: "outside" }
-  /** This process has left, because it had delivered messages that the group is missing. */
-  | { readonly type: "failed"; readonly reason: string }
+  /**
+   * This process has left, for example because it had delivered messages that the group is missing.
+   * `isPermanent` means that starting it again wouldn't help.
+   */
+  | { readonly type: "failed"; readonly reason: string; readonly isPermanent?: boolean }
   | {
     readonly type: "warning";
     readonly reason: string;

@@ -13,9 +13,11 @@ const STAGGER_MS: Millis = 50;
 /** If a coordinator is silent for this long, plus a few round trips, another member takes over. */
 const TAKEOVER_TIMEOUT_MS: Millis = 600;
 
+type Detector = Pick<FailureDetector, "hasCrashed" | "isSuspected" | "isUnreachable">;
+
 export class CoordinatorTimer {
   readonly #self: ProcessId;
-  readonly #detector: FailureDetector;
+  readonly #detector: Detector;
   /** The coordinator that this member defers to; -1 if there is none. */
   #coordinator: ProcessId = -1;
   #lastAttemptAt: Millis = -Infinity;
@@ -26,7 +28,7 @@ export class CoordinatorTimer {
    */
   startAt: Millis = Infinity;
 
-  constructor(self: ProcessId, detector: FailureDetector) {
+  constructor(self: ProcessId, detector: Detector) {
     this.#self = self;
     this.#detector = detector;
   }

@@ -29,6 +29,11 @@ import { hasBrokenLink } from "./view_proposal.ts";
 /** The state that a member reports when it freezes. */
 export type FrozenState = Pick<FrozenPromise, "held" | "time" | "unheard" | "hasState">;
 
+export interface AcceptorState {
+  readonly promisedBallot: number;
+  readonly accepted: AcceptedProposal | null;
+}
+
 /**
  * What a view change needs from its member. The methods must not call back into the view change.
  */
@@ -71,7 +76,7 @@ const MAX_RETRY_MS: Millis = 250;
 
 /** One member's part in a view change, as both acceptor and coordinator. */
 export class ViewChange {
-  readonly #view: View;
+  readonly #view: Pick<View, "members">;
   readonly #self: ProcessId;
   readonly #context: ViewChangeContext;
   readonly #detector: FailureDetectorQueries;
@@ -104,7 +109,7 @@ export class ViewChange {
   isDecider = false;
 
   constructor(
-    view: View,
+    view: Pick<View, "members">,
     self: ProcessId,
     context: ViewChangeContext,
     detector: FailureDetectorQueries,
@@ -115,8 +120,28 @@ export class ViewChange {
     this.#detector = detector;
   }
 
+  /** The acceptor's state, which a member with a disk stores before it sends a message. */
+  get vote(): AcceptorState {
+    return { promisedBallot: this.#promisedBallot, accepted: this.#acceptedProposal };
+  }
+
+  /** Takes over the stored vote of an earlier process. */
+  restoreVote({ promisedBallot, accepted }: AcceptorState): void {
+    this.#promisedBallot = promisedBallot;
+    this.#acceptedProposal = accepted;
+  }
+
   get isFrozen(): boolean {
     return this.#promisedBallot > 0;
+  }
+
+  protected get memberCount(): number {
+    return this.#view.members.length;
+  }
+
+  /** The members that have accepted this coordinator's proposal. */
+  protected get acceptors(): ReadonlySet<ProcessId> {
+    return this.#acceptors;
   }
 
   /** Whether this member's ballot is the highest that it knows of. */

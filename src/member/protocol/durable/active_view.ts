@@ -1,0 +1,157 @@
+/**
+ * One view of a durable group at one of its members: order, store, commit.
+ *
+ * ```text
+ * when Lamport's order yields m:   append m to the log
+ * at the end of the turn:          sync the log; send stored ⟨last index⟩ to all
+ * entry i is committed when        every member has sent stored ⟨j⟩ with j ≥ i
+ * ```
+ *
+ * Ordering before storing costs one more network delay than acknowledging segments once they are
+ * stored. In return all logs are prefixes of one sequence, so a cut is one number, catching up is
+ * copying, and a slow disk doesn't look like a congested path to the transport. Derecho separates
+ * delivery from persistence in the same way (Jha et al. 2019).
+ */
+
+import { Backoff } from "../../../base/backoff.ts";
+import { BumpAllocator } from "../../../base/bump_allocator.ts";
+import type { Millis, ProcessId } from "../../../base/process.ts";
+import type { PathHints } from "../../../multicast/protocol/discovery/named_group_options.ts";
+import type { FrameOutbox } from "../../../multicast/protocol/frame.ts";
+import { GroupProcess } from "../../../multicast/protocol/group_process.ts";
+import type { Member } from "../../../multicast/protocol/views/view.ts";
+import type { DurableLog } from "./durable_log.ts";
+import { isValidEntry } from "./log_entry.ts";
+import type { Stored } from "./messages.ts";
+import type { DurableView } from "./roster.ts";
+
+/** The backoff for asking again for a missing acknowledgement, after two round trips. */
+const FIRST_RETRY_MS: Millis = 10;
+const MAX_RETRY_MS: Millis = 250;
+
+/** Stands for the stored index of a member that hasn't acknowledged the view. */
+const NOT_INSTALLED = -1;
+
+export interface ActiveViewContext {
+  readonly self: Member;
+  readonly log: DurableLog;
+  readonly fragmentBytes: number;
+  readonly pathHints: PathHints;
+  readonly frames: FrameOutbox;
+  send(to: Member, message: Stored): void;
+  /** Called with each entry that is appended to the log. */
+  onAppend(entry: Uint8Array): void;
+}
+
+export class ActiveView {
+  readonly #context: ActiveViewContext;
+  readonly #self: ProcessId;
+  /** By position: the index up to which each member has synced its log. Never decreases. */
+  readonly #storedIndices: number[];
+  readonly #backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
+  #retryAt: Millis = Infinity;
+
+  readonly view: DurableView;
+  readonly process: GroupProcess;
+  /** Whether all members have stored the view and its history. */
+  isRunning = false;
+
+  /** The view must be on disk. */
+  constructor(view: DurableView, context: ActiveViewContext) {
+    const { self, log, fragmentBytes, pathHints, frames, onAppend } = context;
+    this.view = view;
+    this.#context = context;
+    this.#self = view.members.findIndex(({ id }) => id === self.id);
+    this.#storedIndices = view.members.map(() => NOT_INSTALLED);
+    const allocator = new BumpAllocator();
+    const size = view.members.length;
+    this.process = new GroupProcess(
+      { ...pathHints, self: this.#self, size, order: "lamport", fragmentBytes },
+      {
+        send: (to, frame) => frames.send(to, frame),
+        multicast: (frame) => frames.multicast(frame),
+        onMulticast: () => {},
+        onReceive: () => {},
+        deliver: (_sender, _seq, _time, payload) => {
+          if (!isValidEntry(payload)) return; // All members ignore it.
+          const entry = allocator.copy(payload);
+          log.append(entry, view.number);
+          onAppend(entry);
+        },
+      },
+    );
+  }
+
+  /** Whether the log has entries that this member hasn't acknowledged. */
+  get hasUnacknowledged(): boolean {
+    return this.#storedIndices[this.#self]! < this.#context.log.lastIndex;
+  }
+
+  /** When to call `tick` next. */
+  get deadline(): Millis {
+    return Math.min(this.process.deadline, this.#retryAt);
+  }
+
+  receive({ fromId, index, wantsReply }: Stored, now: Millis): void {
+    const from = this.view.members.findIndex(({ id }) => id === fromId);
+    if (from === -1 || from === this.#self) return;
+    if (wantsReply) this.#sendStored(from, false);
+    if (index <= this.#storedIndices[from]!) return;
+    this.#storedIndices[from] = index;
+    this.#updateCommit(now);
+  }
+
+  /** Acknowledges the whole log, which must be synced. */
+  acknowledge(now: Millis): void {
+    this.#storedIndices[this.#self] = this.#context.log.lastIndex;
+    for (let p = 0; p < this.#storedIndices.length; p++) {
+      // A member that installs the view later would have missed the first acknowledgement.
+      if (p !== this.#self) this.#sendStored(p, this.#storedIndices[p] === NOT_INSTALLED);
+    }
+    this.#updateCommit(now);
+  }
+
+  tick(now: Millis): void {
+    this.process.tick(now);
+    if (now < this.#retryAt) return;
+    const ownIndex = this.#storedIndices[this.#self]!;
+    for (const [p, index] of this.#storedIndices.entries()) {
+      if (index < ownIndex) this.#sendStored(p, true);
+    }
+    this.#scheduleRetry(now);
+  }
+
+  /** Returns the last entry that may be delivered, given what each member has stored. */
+  protected findCommitted(storedIndices: readonly number[]): number {
+    let committed = Infinity;
+    for (const index of storedIndices) committed = Math.min(committed, index);
+    return committed;
+  }
+
+  #updateCommit(now: Millis): void {
+    const { log } = this.#context;
+    const committed = this.findCommitted(this.#storedIndices);
+    const hasProgressed = committed > log.committedIndex;
+    this.isRunning = committed !== NOT_INSTALLED;
+    log.commit(committed);
+    if (hasProgressed) this.#backoff.reset();
+    if (committed >= this.#storedIndices[this.#self]!) this.#retryAt = Infinity;
+    else if (hasProgressed || this.#retryAt === Infinity) this.#scheduleRetry(now);
+  }
+
+  #scheduleRetry(now: Millis): void {
+    this.#retryAt = now + 2 * this.process.roundTripMs + this.#backoff.next();
+  }
+
+  #sendStored(to: ProcessId, wantsReply: boolean): void {
+    const index = this.#storedIndices[this.#self]!;
+    if (index === NOT_INSTALLED) return; // The first acknowledgement follows in this turn.
+    this.#context.send(this.view.members[to]!, {
+      type: "stored",
+      fromId: this.#context.self.id,
+      view: this.view.number,
+      index,
+      wantsReply,
+    });
+  }
+}

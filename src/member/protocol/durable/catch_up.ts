@@ -1,0 +1,225 @@
+/**
+ * Copies the log, and a snapshot if necessary, from the most advanced process in reach. A process
+ * does so whenever it isn't a member of a running view, so no view waits for more than the tail.
+ *
+ * Requests are pulled one at a time and stand alone, so a broken connection or a restart on either
+ * side loses one request at most.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import type { Member } from "../../../multicast/protocol/views/view.ts";
+import { type DurableLog, viewAt } from "./durable_log.ts";
+import type { FetchReply, FetchRequest, Heartbeat, LogReply } from "./messages.ts";
+import type { DurableView } from "./roster.ts";
+import type { SnapshotInfo } from "./store.ts";
+
+/**
+ * The size of a reply doubles while replies take less than `TARGET_REPLY_MS`, and halves otherwise.
+ * The maximum bounds how long one request blocks the provider.
+ */
+const MIN_FETCH_BYTES = 64 * 1024;
+export const MAX_FETCH_BYTES = 2 * 2 ** 20;
+const TARGET_REPLY_MS: Millis = 500;
+
+const FETCH_TIMEOUT_MS: Millis = 30_000;
+
+/** After a failure, a provider isn't asked again for this long. */
+const RETRY_MS: Millis = 250;
+
+/** After this many failures in a row, a download gives way to one from another provider. */
+const MAX_DOWNLOAD_FAILURES = 8;
+
+/** A process counts as caught up for this long after it has reached the end of a provider's log. */
+const CAUGHT_UP_MS: Millis = 1000;
+
+export interface CatchUpContext {
+  readonly log: DurableLog;
+  /** Sends a request, which replaces any earlier one. */
+  fetch(to: Member, requestId: number, request: FetchRequest): void;
+  /** Called with a later view, once the log has its history. */
+  installView(view: DurableView, now: Millis): void;
+  /** Overrides the size of replies, so that small simulated runs need several. */
+  readonly fetchBytes?: number | undefined;
+}
+
+interface PendingFetch {
+  readonly provider: Member;
+  readonly request: FetchRequest;
+  readonly sentAt: Millis;
+}
+
+interface Download {
+  readonly providerName: string;
+  readonly snapshot: SnapshotInfo;
+  offset: number;
+  failureCount: number;
+}
+
+export class CatchUp {
+  readonly #context: CatchUpContext;
+  readonly #log: DurableLog;
+  #requestId = 0;
+  #pending: PendingFetch | null = null;
+  #download: Download | null = null;
+  /** Where to continue, if the end of this log is known to differ from the provider's. */
+  #mismatch: { readonly providerId: number; readonly index: number } | null = null;
+  #fetchBytes = MIN_FETCH_BYTES;
+  #lastFailure: { readonly providerId: number; readonly at: Millis } | null = null;
+  #reachedEndAt: Millis = -Infinity;
+
+  /** Whether the process lacks nothing, or only what has been written a moment ago. */
+  isCaughtUp = false;
+
+  constructor(context: CatchUpContext) {
+    this.#context = context;
+    this.#log = context.log;
+  }
+
+  get isDownloading(): boolean {
+    return this.#download !== null;
+  }
+
+  /** Drops the request in flight, because the log has changed in another way. */
+  cancel(): void {
+    this.#pending = this.#download = this.#mismatch = null;
+  }
+
+  /** Sends the next request, if any process is ahead of this one. */
+  tick(reachable: readonly Heartbeat[], now: Millis): void {
+    const providers = reachable.filter((peer) => this.#isAhead(peer));
+    this.isCaughtUp = providers.length === 0 || now - this.#reachedEndAt < CAUGHT_UP_MS;
+    if (this.#pending !== null) {
+      const { provider, sentAt } = this.#pending;
+      const isReachable = reachable.some(({ from }) => from.id === provider.id);
+      if (isReachable && now - sentAt < FETCH_TIMEOUT_MS) return;
+      this.receive(this.#requestId, null, now);
+    }
+    const provider = this.#chooseProvider(providers, now);
+    if (provider === undefined) return;
+    this.#pending = { provider, request: this.#nextRequest(provider), sentAt: now };
+    this.#context.fetch(provider, ++this.#requestId, this.#pending.request);
+  }
+
+  /** Handles a reply; null if the request has failed. */
+  receive(requestId: number, reply: FetchReply | null, now: Millis): void {
+    if (this.#pending === null || requestId !== this.#requestId) return;
+    const { provider, request, sentAt } = this.#pending;
+    this.#pending = null;
+    this.#fetchBytes = now - sentAt < TARGET_REPLY_MS
+      ? Math.min(2 * this.#fetchBytes, MAX_FETCH_BYTES)
+      : Math.max(this.#fetchBytes / 2, MIN_FETCH_BYTES);
+    if (reply !== null && this.#apply(provider, request, reply, now)) return;
+    const mayResume = reply === null && this.#download !== null &&
+      ++this.#download.failureCount < MAX_DOWNLOAD_FAILURES;
+    if (!mayResume) this.cancel();
+    this.#lastFailure = { providerId: provider.id, at: now };
+  }
+
+  #isAhead({ status, addressee }: Heartbeat): boolean {
+    const log = this.#log;
+    if (status.groupId !== log.state.groupId || status.phase === "copying") return false;
+    if (addressee === null || status.view < log.lastView) return false;
+    return status.view > log.viewNumber ||
+      (status.view === log.viewNumber && status.lastIndex > log.lastIndex);
+  }
+
+  /**
+   * Prefers the provider of an unfinished download, since another one has a different snapshot.
+   * Otherwise takes the most advanced one that hasn't just failed.
+   */
+  #chooseProvider(providers: readonly Heartbeat[], now: Millis): Member | undefined {
+    const { providerId: failedId = 0, at: failedAt = -Infinity } = this.#lastFailure ?? {};
+    const scoreOf = ({ from }: Heartbeat) =>
+      from.name === this.#download?.providerName ? 1 : from.id === failedId ? -1 : 0;
+    const [best] = providers.toSorted((a, b) =>
+      scoreOf(b) - scoreOf(a) || b.status.view - a.status.view ||
+      b.status.lastIndex - a.status.lastIndex
+    );
+    return best?.from.id === failedId && now - failedAt < RETRY_MS ? undefined : best?.from;
+  }
+
+  #nextRequest(provider: Member): FetchRequest {
+    const log = this.#log;
+    const { groupId, name } = log.state;
+    const common = {
+      groupId: groupId!,
+      name,
+      maxBytes: this.#context.fetchBytes ?? this.#fetchBytes,
+    };
+    if (this.#download?.providerName === provider.name) {
+      const { snapshot: { index, checksum }, offset } = this.#download;
+      return { type: "fetch-snapshot", ...common, index, checksum, offset };
+    }
+    this.#download = null;
+    const after = this.#mismatch?.providerId === provider.id
+      ? Math.max(this.#mismatch.index, log.finalIndex)
+      : log.lastIndex;
+    return { type: "fetch-log", ...common, after, afterView: log.viewAt(after) };
+  }
+
+  /** Returns whether the reply was of use. */
+  #apply(provider: Member, request: FetchRequest, reply: FetchReply, now: Millis): boolean {
+    this.#mismatch = null;
+    if (request.type === "fetch-snapshot") {
+      return reply.type === "snapshot-part" && this.#appendPart(reply.bytes);
+    }
+    switch (reply.type) {
+      case "log":
+        return this.#appendEntries(provider, request.after, reply, now);
+      case "mismatch":
+        this.#mismatch = { providerId: provider.id, index: reply.index };
+        return reply.index < request.after && reply.index >= this.#log.finalIndex;
+      case "snapshot":
+        return this.#startDownload(provider, reply.snapshot);
+      default:
+        return false;
+    }
+  }
+
+  #appendEntries(provider: Member, after: number, reply: LogReply, now: Millis): boolean {
+    const log = this.#log;
+    const { entries, viewStarts, view, lastIndex } = reply;
+    if (view.number < Math.max(log.viewNumber, log.lastView)) return false;
+    let index = after;
+    for (const entry of entries) {
+      const entryView = viewAt(viewStarts, ++index);
+      const isPresent = index <= log.finalIndex ||
+        (index <= log.lastIndex && log.viewAt(index) === entryView);
+      if (isPresent) continue;
+      // Only a conflict proves that an entry was cut. Until then, a vote may depend on it.
+      log.truncate(index - 1);
+      log.append(entry, entryView);
+    }
+    if (index >= lastIndex) this.#reachedEndAt = now;
+    if (view.number > log.viewNumber && index >= view.baseIndex) {
+      if (log.viewAt(index + 1) < view.number) log.truncate(index);
+      this.#context.installView(view, now);
+    } else if (index < log.lastIndex) this.#mismatch = { providerId: provider.id, index };
+    return true;
+  }
+
+  #startDownload({ name }: Member, snapshot: SnapshotInfo): boolean {
+    if (snapshot.index <= this.#log.finalIndex) return false;
+    const offset = this.#log.store.resumeDownload(snapshot);
+    this.#download = { providerName: name, snapshot, offset, failureCount: 0 };
+    return this.#finishIfComplete(this.#download);
+  }
+
+  #appendPart(bytes: Uint8Array): boolean {
+    const download = this.#download!;
+    const { snapshot, offset } = download;
+    if (bytes.length === 0 || offset + bytes.length > snapshot.sizeBytes) return false;
+    this.#log.store.appendDownload(bytes);
+    download.offset += bytes.length;
+    download.failureCount = 0;
+    return this.#finishIfComplete(download);
+  }
+
+  #finishIfComplete({ snapshot, offset }: Download): boolean {
+    if (offset < snapshot.sizeBytes) return true;
+    this.#download = null;
+    if (!this.#log.store.finishDownload()) return false;
+    this.#log.installSnapshot(snapshot, "download");
+    return true;
+  }
+}

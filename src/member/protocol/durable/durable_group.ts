@@ -1,0 +1,591 @@
+/**
+ * The group that `mpcomm member --data` uses. A message is delivered only when it is on the disk of
+ * every member of a view, and every view is a majority of the roster. So any majority resumes by
+ * itself, with everything that any program has read.
+ *
+ * `ActiveView` orders and stores messages, `Membership` replaces views, `ProgramFeed` delivers the
+ * log, and `LogProvider` serves it to others.
+ *
+ * Methods by role:
+ *
+ * - input: `receive`, `receiveFrame` and `receiveFetchReply` for messages, `serve` for requests, and
+ *   `suspect` for crashes;
+ * - commands: `submit`, `acceptSnapshot`, `setLagging`, `requestChange`, `leave` and `abandon`;
+ * - time: `tick` does the work that is due, `commit` syncs it, and `deadline` says when to call them
+ *   next.
+ *
+ * At the end of each turn the host calls `tick`, sends the output, and then calls `commit` if
+ * `needsCommit`. Any of these methods may throw a `StorageError`, after which none may be called.
+ */
+
+import { formatAddress } from "../../../base/address.ts";
+import type { Millis } from "../../../base/process.ts";
+import type { GroupStatus } from "../../../multicast/protocol/discovery/group_status.ts";
+import type {
+  NamedGroupOutbox,
+  PathHints,
+} from "../../../multicast/protocol/discovery/named_group_options.ts";
+import { type Frame, MAX_SEQ } from "../../../multicast/protocol/frame.ts";
+import type { GroupStats } from "../../../multicast/protocol/views/group_stats.ts";
+import {
+  type Member,
+  memberPaths,
+  type View,
+  viewRunNumber,
+} from "../../../multicast/protocol/views/view.ts";
+import { ActiveView } from "./active_view.ts";
+import { DurableLog } from "./durable_log.ts";
+import { EventReporter, type Wait } from "./event_reporter.ts";
+import { startingState } from "./identity.ts";
+import { LogProvider } from "./log_provider.ts";
+import { type ChangeResult, Membership, type MembershipOptions } from "./membership.ts";
+import type { DurableMessage, FetchReply, FetchRequest } from "./messages.ts";
+import { OwnMessages } from "./own_messages.ts";
+import { type DurableProgram, ProgramFeed } from "./program_feed.ts";
+import { type DurableView, positionAt, type Roster, type RosterChange } from "./roster.ts";
+import { RosterViewChange } from "./roster_view_change.ts";
+import type { DurableStore, SnapshotFile } from "./store.ts";
+import { planView } from "./view_plan.ts";
+
+const DEFAULT_LOG_BYTES = 4 * 2 ** 20;
+
+/** The interval of the checks that aren't urgent: garbage, timeouts and reports. */
+const POLL_INTERVAL_MS: Millis = 100;
+
+/** How often a member stores what the others have stored; see `MemberState.progress`. */
+const PROGRESS_INTERVAL_MS: Millis = 1000;
+
+/** How long a leaving member with undelivered messages waits for a view. */
+const LEAVE_TIMEOUT_MS: Millis = 5000;
+
+/** How long a member with a full log may pause the group while its program reads nothing. */
+const STALL_TIMEOUT_MS: Millis = 60_000;
+
+export interface DurableGroupOptions extends MembershipOptions {
+  /** This process, with a new random ID. Its incarnation comes from the store. */
+  readonly self: Omit<Member, "incarnation">;
+  readonly store: DurableStore;
+  /** Returns the maximum fragment size for a view of this size. */
+  readonly fragmentBytes: (memberCount: number) => number;
+  readonly pathHints?: PathHints;
+  /**
+   * A snapshot is requested once the log exceeds both this size and the last snapshot.
+   *
+   * Trade-off: a lower value makes programs spend more time on snapshots; a higher one makes
+   * restarts slower.
+   *
+   * @default {4 MiB}
+   */
+  readonly logBytes?: number | undefined;
+}
+
+/** The network. A member whose `id` is 0 stands for whichever process has that name. */
+export interface DurableOutbox extends Pick<NamedGroupOutbox, "open" | "close"> {
+  /** Sends a datagram. */
+  send(to: Member, message: DurableMessage): void;
+  /**
+   * Sends a request to `serve` of another process, and passes the reply or the failure to
+   * `receiveFetchReply`. An earlier request may be dropped.
+   */
+  fetch(to: Member, requestId: number, request: FetchRequest): void;
+}
+
+/** Factories for the components of a member. The simulator replaces them to plant bugs. */
+export interface DurableFactories {
+  makeLog(...args: ConstructorParameters<typeof DurableLog>): DurableLog;
+  makeActiveView(...args: ConstructorParameters<typeof ActiveView>): ActiveView;
+  makeViewChange(...args: ConstructorParameters<typeof RosterViewChange>): RosterViewChange;
+  planView: typeof planView;
+}
+
+export const DEFAULT_DURABLE_FACTORIES: DurableFactories = {
+  makeLog: (...args) => new DurableLog(...args),
+  makeActiveView: (...args) => new ActiveView(...args),
+  makeViewChange: (...args) => new RosterViewChange(...args),
+  planView,
+};
+
+export class DurableGroup {
+  readonly #options: DurableGroupOptions;
+  readonly #program: DurableProgram;
+  readonly #outbox: DurableOutbox;
+  readonly #factories: DurableFactories;
+  readonly #log: DurableLog;
+  readonly #membership: Membership;
+  readonly #provider: LogProvider;
+  readonly #feed: ProgramFeed;
+  readonly #messages: OwnMessages;
+  readonly #reporter: EventReporter;
+  /** The view in which this process multicasts, and its channel; null between views. */
+  #active: ActiveView | null = null;
+  #view: View | null = null;
+  /** Whether the program has been told of the active view, and so has everything before it. */
+  #isViewReported = false;
+  /** Whether the program has had no room at some point of its replay in this view. */
+  #hasReplayStalled = false;
+  #isLagging = false;
+  #laggingNames: readonly string[] = [];
+  #isLeaving = false;
+  #leaveStartedAt: Millis = Infinity;
+  #pollAt: Millis = -Infinity;
+  #progressAt: Millis = -Infinity;
+  #ranAt: Millis;
+  #stall = { index: 0, since: Infinity };
+  #roundTripMs: Millis = 0;
+  #retransmittedCount = 0;
+
+  readonly self: Member;
+  /** Whether the process has left the group. It then has nothing more to do. */
+  hasLeft = false;
+  /** While this is set, the program's messages stay in the queue. */
+  isSendingPaused = false;
+  /** The data is on disk, so leaving never loses the only copy. */
+  readonly hasOtherCopy = true;
+
+  /** Counts the start in the store, and syncs it. */
+  constructor(
+    options: DurableGroupOptions,
+    program: DurableProgram,
+    outbox: DurableOutbox,
+    now: Millis,
+    factories = DEFAULT_DURABLE_FACTORIES,
+  ) {
+    const { self, store, randomId, logBytes = DEFAULT_LOG_BYTES } = options;
+    this.#options = options;
+    this.#program = program;
+    this.#outbox = outbox;
+    this.#factories = factories;
+    this.#ranAt = now;
+    const log = this.#log = factories.makeLog(store, startingState(store, self.name, randomId()));
+    this.self = { ...self, incarnation: log.state.startCount };
+    this.#provider = new LogProvider(log);
+    this.#feed = new ProgramFeed(this.self, log, program, logBytes);
+    this.#messages = new OwnMessages(this.self);
+    this.#reporter = new EventReporter((event) => program.onEvent(event));
+    this.#membership = new Membership(options, {
+      self: this.self,
+      log,
+      activity: () => this.#active && (this.#active.isRunning ? "running" : "starting"),
+      isLagging: () => this.#isBlockingGroup,
+      roundTripMs: () => this.#roundTripMs,
+      send: (to, message) => outbox.send(to, message),
+      fetch: (...request) => outbox.fetch(...request),
+      startView: (view) => this.#startView(view),
+      stopView: () => this.#stopView(),
+      mayBootstrap: () => {
+        program.onEvent({ type: "bootstrap" }); // The host may call `refuseBootstrap`.
+        return !this.hasLeft;
+      },
+      warn: (reason) => this.#reporter.warn(reason),
+      refuse: (reason) => this.#fail(reason, true),
+      makeViewChange: factories.makeViewChange,
+      planView: factories.planView,
+    }, now);
+  }
+
+  /** The view in which this process is a member; null between views. */
+  get view(): View | null {
+    return this.#view;
+  }
+
+  get roster(): Roster {
+    return this.#log.state.view?.roster ?? [];
+  }
+
+  /** The position of the last entry in this member's log. */
+  get position(): number {
+    return positionAt(this.#log.lastIndex, this.#log.state.view?.recoveries ?? []);
+  }
+
+  get submittedCount(): number {
+    return this.#messages.submittedCount;
+  }
+
+  get queuedCount(): number {
+    return this.#messages.waitingCount;
+  }
+
+  get queuedBytes(): number {
+    return this.#messages.waitingBytes;
+  }
+
+  /** The size of the log since the latest snapshot. */
+  get logSizeBytes(): number {
+    return this.#log.bytesSinceSnapshot;
+  }
+
+  get maxLogBytes(): number {
+    return this.#feed.maxLogBytes;
+  }
+
+  get isSnapshotRequested(): boolean {
+    return this.#feed.isSnapshotRequested;
+  }
+
+  get isSnapshotOverdue(): boolean {
+    return this.#feed.isSnapshotOverdue;
+  }
+
+  /** Whether the log has reached its limit, so that the group waits for a snapshot. */
+  get needsSnapshot(): boolean {
+    return this.logSizeBytes >= this.maxLogBytes;
+  }
+
+  get isLogFull(): boolean {
+    return this.needsSnapshot && this.isSnapshotOverdue;
+  }
+
+  /** Whether the program is being given stored messages, as fast as it reads them. */
+  get isReplaying(): boolean {
+    return !this.#isViewReported && this.#feed.isBehind;
+  }
+
+  /** The names of the members that have paused the group, in view order. */
+  get laggingNames(): readonly string[] {
+    return this.#laggingNames;
+  }
+
+  /** Describes what may have been lost by leaving; null if nothing, or if the process is here. */
+  get leaveFailure(): string | null {
+    const count = this.#messages.undeliveredCount;
+    if (!this.hasLeft || count === 0) return null;
+    const messages = count === 1 ? "1 message" : `${count} messages`;
+    return `the member has left while the group wasn't delivering: ${messages} of the program may ` +
+      "be lost";
+  }
+
+  get stats(): GroupStats {
+    const process = this.#active?.process;
+    return {
+      multicastCount: this.#messages.multicastCount,
+      deliveredCount: this.#feed.deliveredCount,
+      retransmittedCount: this.#retransmittedCount + (process?.retransmittedCount ?? 0),
+      viewNumber: this.#view?.number ?? 0,
+      memberCount: this.#view?.members.length ?? 0,
+      hasNoQuorum: this.#reporter.isCutOff || !this.#reporter.hasReportedView,
+      undeliveredCount: (process?.undeliveredCount ?? 0) + this.queuedCount +
+        (this.#active?.isRunning ? this.#log.lastIndex - this.#log.committedIndex : 0),
+      paths: process ? memberPaths(this.#view!, process.paths) : [],
+    };
+  }
+
+  get status(): GroupStatus {
+    const { names, reason } = this.#wait;
+    const isWaiting = !this.#active?.isRunning && names.length > 0;
+    return {
+      state: this.#state,
+      view: this.#active?.isRunning ? this.#view : null,
+      waitingFor: isWaiting ? names : [],
+      reason: isWaiting ? reason : null,
+      joiners: this.#membership.peers.reachable.map(({ from }) => from)
+        .filter(({ id }) => this.#view?.members.every((member) => member.id !== id))
+        .map(({ name }) => name),
+    };
+  }
+
+  /** Whether there is something to sync or to acknowledge. */
+  get needsCommit(): boolean {
+    return !this.hasLeft && (this.#log.needsSync || this.#active?.hasUnacknowledged === true);
+  }
+
+  /** When to call `tick` next; -Infinity for "at the end of this turn". */
+  get deadline(): Millis {
+    if (this.hasLeft) return Infinity;
+    const mayLeave = this.#isLeaving && this.#messages.undeliveredCount === 0;
+    if (this.#canMulticast || mayLeave || (this.isReplaying && this.#program.hasRoom)) {
+      return -Infinity;
+    }
+    return Math.min(this.#membership.deadline, this.#active?.deadline ?? Infinity, this.#pollAt);
+  }
+
+  // --- Input
+
+  receive(message: DurableMessage, now: Millis): void {
+    if (this.hasLeft) return;
+    if (message.type === "heartbeat") this.#membership.receiveHeartbeat(message, now);
+    else if (message.type === "paxos") this.#membership.receivePaxos(message, now);
+    else if (message.view === this.#active?.view.number) this.#active.receive(message, now);
+  }
+
+  /** Handles a frame that arrived on the given channel. Returns false if the frame is invalid. */
+  receiveFrame(channelId: number, frame: Frame, now: Millis): boolean {
+    if (this.hasLeft || this.#view === null || channelId !== viewRunNumber(this.#view)) return true;
+    return this.#active!.process.receive(frame, now);
+  }
+
+  /** Handles the outcome of `DurableOutbox.fetch`; null if the request has failed. */
+  receiveFetchReply(requestId: number, reply: FetchReply | null, now: Millis): void {
+    if (!this.hasLeft) this.#membership.receiveFetchReply(requestId, reply, now);
+  }
+
+  /** Answers another process's `fetch`. */
+  serve(request: FetchRequest, now: Millis): FetchReply {
+    return this.hasLeft ? { type: "unavailable" } : this.#provider.serve(request, now);
+  }
+
+  /** Reports that a process seems to have crashed, so that no timeout is needed. */
+  suspect({ id }: Member, now: Millis): void {
+    this.#membership.peers.suspect(id, now);
+    this.#membership.wake();
+  }
+
+  // --- Commands
+
+  /**
+   * Queues a message of the program for multicast.
+   *
+   * @throws {Error} This process is leaving.
+   */
+  submit(isText: boolean, content: Uint8Array): void {
+    if (this.#isLeaving) throw new Error("A member that is leaving can't send anything");
+    this.#messages.submit(isText, content);
+  }
+
+  /** Skips the sequence number of a rejected message. */
+  skipSeq(): void {
+    this.#messages.skip();
+  }
+
+  /** Drops the queued messages, and returns how many there were. */
+  discardQueue(): number {
+    return this.#messages.discardWaiting();
+  }
+
+  /** Stores the requested snapshot, whose file the host has synced. */
+  acceptSnapshot(file: SnapshotFile): void {
+    this.#feed.acceptSnapshot(file);
+    this.#pollAt = -Infinity;
+  }
+
+  /** Records that the program's snapshot was unusable. Returns whether one had been requested. */
+  rejectSnapshot(): boolean {
+    return this.#feed.rejectSnapshot();
+  }
+
+  /** Requests a snapshot again, after an unusable one. */
+  requestSnapshot(): void {
+    this.#feed.resumeRequests();
+  }
+
+  /** The log's limit holds for the whole group, so a program's exit doesn't lift it. */
+  expectNoSnapshot(): void {}
+
+  /** Notifies the other members that this program is lagging, or has caught up. */
+  setLagging(isLagging: boolean): void {
+    this.#isLagging = isLagging;
+    this.#membership.wake();
+  }
+
+  requestChange(change: RosterChange, now: Millis): ChangeResult {
+    return this.hasLeft ? "pending" : this.#membership.requestChange(change, now);
+  }
+
+  /** Handles the `bootstrap` event by stopping the member. */
+  refuseBootstrap(): void {
+    this.abandon();
+  }
+
+  /** Leaves once the program's messages are delivered. The member keeps its place in the roster. */
+  leave(): void {
+    this.#isLeaving = true;
+  }
+
+  /** Stops immediately, without notifying the others. */
+  abandon(): void {
+    this.hasLeft = true;
+  }
+
+  // --- Time
+
+  tick(now: Millis): void {
+    if (this.hasLeft) return;
+    this.#deliver();
+    if (now >= this.#membership.deadline) {
+      this.#membership.tick(now);
+      this.#updateLaggingNames();
+    }
+    if (this.hasLeft) return;
+    while (this.#canMulticast) this.#active!.process.multicast(this.#messages.take(), now);
+    this.#active?.tick(now);
+    if (now >= this.#pollAt) this.#poll(now);
+    if (this.#isLeaving && !this.hasLeft) this.#continueLeave(now);
+  }
+
+  /** Syncs the turn's changes, acknowledges them, and delivers what that has committed. */
+  commit(now: Millis): void {
+    this.#log.sync();
+    if (this.#active?.hasUnacknowledged) this.#active.acknowledge(now);
+    this.#deliver();
+  }
+
+  // --- Private
+
+  get #isBlockingGroup(): boolean {
+    return this.#isLagging || this.needsSnapshot;
+  }
+
+  get #canMulticast(): boolean {
+    return this.#isViewReported && this.#messages.waitingCount > 0 && !this.isSendingPaused &&
+      this.#laggingNames.length === 0 && this.#active!.process.isWritable;
+  }
+
+  get #wait(): Wait {
+    const { runningPeers, missingNames } = this.#membership;
+    if (runningPeers.length === 0) return { names: missingNames, reason: "unreachable" };
+    return { names: runningPeers.map(({ from }) => from.name).sort(), reason: "admission" };
+  }
+
+  get #state(): GroupStatus["state"] {
+    if (this.hasLeft) return "left";
+    if (this.#isLeaving) return "leaving";
+    if (this.#active?.isRunning) return "member";
+    if (this.#membership.isDownloading) return "receiving-state";
+    return this.#reporter.isCutOff ? "cut-off" : "joining";
+  }
+
+  #startView(view: DurableView): void {
+    const { number, members } = view;
+    const { fragmentBytes, pathHints = {} } = this.#options;
+    // The first 48 bits of the group's ID keep its frames apart from those of other groups.
+    const group = Number.parseInt(this.#log.state.groupId!.slice(0, 12), 16) || 1;
+    this.#view = { group, number, members, joiners: [] };
+    const position = members.findIndex(({ id }) => id === this.self.id);
+    this.#active = this.#factories.makeActiveView(view, {
+      self: this.self,
+      log: this.#log,
+      fragmentBytes: fragmentBytes(members.length),
+      pathHints,
+      frames: this.#outbox.open(viewRunNumber(this.#view), members, position),
+      send: (to, message) => this.#outbox.send(to, message),
+      onAppend: (entry) => {
+        if (this.#isViewReported) this.#feed.onAppend(entry);
+      },
+    });
+    this.#hasReplayStalled = false;
+    this.#progressAt = -Infinity;
+    this.#provider.release(members.map(({ name }) => name));
+  }
+
+  #stopView(): void {
+    const active = this.#active;
+    if (active === null) return;
+    this.#deliver();
+    this.#recordProgress();
+    this.#outbox.close(viewRunNumber(this.#view!));
+    this.#roundTripMs = Math.min(active.process.roundTripMs, this.#options.failureTimeoutMs);
+    this.#retransmittedCount += active.process.retransmittedCount;
+    this.#active = this.#view = null;
+    this.#isViewReported = false;
+    this.#feed.dropBuffer();
+  }
+
+  /**
+   * Delivers the committed entries. The view is reported at its boundary or, to a program that has
+   * much to replay, once it has caught up. Only then is it known which of the program's messages the
+   * earlier views have delivered, so that the others can be multicast again.
+   */
+  #deliver(): void {
+    const active = this.#active;
+    const feed = this.#feed;
+    const { committedIndex } = this.#log;
+    if (active?.isRunning && !this.#isViewReported) {
+      const index = this.#hasReplayStalled ? committedIndex : active.view.baseIndex;
+      if (feed.deliverUpTo(index, true)) this.#reportView(active.view);
+      else this.#hasReplayStalled = true;
+    }
+    if (feed.isBehind) feed.deliverUpTo(committedIndex, !this.#isViewReported);
+    this.#messages.settle(feed.lastOwnSeq);
+  }
+
+  #reportView(view: DurableView): void {
+    this.#messages.settle(this.#feed.lastOwnSeq);
+    this.#messages.rewind();
+    this.#isViewReported = true;
+    this.#membership.wake();
+    this.#reporter.reportView(view, this.#membership);
+  }
+
+  #updateLaggingNames(): void {
+    const isLagging = ({ id }: Member) =>
+      id === this.self.id
+        ? this.#isBlockingGroup
+        : this.#membership.peers.find(id)?.status.isLagging;
+    this.#laggingNames = (this.#view?.members ?? []).filter(isLagging).map(({ name }) => name);
+  }
+
+  #poll(now: Millis): void {
+    const feed = this.#feed;
+    const hasMoreGarbage = this.#provider.collectGarbage(
+      feed.snapshotsInUse,
+      this.maxLogBytes,
+      now,
+    );
+    this.#pollAt = hasMoreGarbage ? now + 1 : now + POLL_INTERVAL_MS;
+    const active = this.#active;
+    if (!active?.isRunning) return this.#reportWait(now);
+    this.#ranAt = now;
+    if (now >= this.#progressAt) {
+      this.#progressAt = now + PROGRESS_INTERVAL_MS;
+      this.#recordProgress();
+    }
+    // A new view starts the segments' sequence numbers again, long before they run out.
+    if (active.process.heldSeqs.some((seq) => seq > MAX_SEQ / 2)) this.#stopView();
+    if (!this.needsSnapshot || !this.isReplaying || feed.deliveredIndex !== this.#stall.index) {
+      this.#stall = { index: feed.deliveredIndex, since: now };
+    } else if (now - this.#stall.since >= STALL_TIMEOUT_MS) {
+      this.#fail(
+        `the program hasn't read its input for ${
+          STALL_TIMEOUT_MS / 1000
+        } s and is blocking the group`,
+        false,
+      );
+    }
+  }
+
+  #reportWait(now: Millis): void {
+    const { runningPeers } = this.#membership;
+    if (runningPeers.length > 0 && runningPeers.every(({ addressee }) => addressee === null)) {
+      const { name } = this.self;
+      const address = formatAddress(this.self);
+      this.#reporter.warn(
+        `${name} isn't in the group's roster: run mpcomm member add ${name} ${address}`,
+      );
+    }
+    this.#reporter.reportWait(this.#wait, now);
+  }
+
+  /** Records that the other members of the running view have stored all committed entries. */
+  #recordProgress(): void {
+    if (!this.#active?.isRunning) return;
+    const { number: view, members, roster } = this.#active.view;
+    const { committedIndex: index, state: { progress } } = this.#log;
+    const diskIds = roster
+      .filter(({ name }) => name !== this.self.name && members.some((other) => other.name === name))
+      .map(({ diskId }) => diskId!);
+    const isCurrent = (diskId: string) =>
+      progress.some((disk) => disk.diskId === diskId && disk.view === view && disk.index === index);
+    if (diskIds.every(isCurrent)) return;
+    this.#log.update({
+      progress: [
+        ...progress.filter(({ diskId }) => !diskIds.includes(diskId)),
+        ...diskIds.map((diskId) => ({ diskId, view, index })),
+      ],
+    });
+  }
+
+  #continueLeave(now: Millis): void {
+    if (this.#messages.undeliveredCount > 0) {
+      this.#leaveStartedAt = Math.min(this.#leaveStartedAt, now);
+      if (now - Math.max(this.#ranAt, this.#leaveStartedAt) < LEAVE_TIMEOUT_MS) return;
+    }
+    this.#stopView();
+    this.#log.sync();
+    this.#membership.announceLeave();
+    this.hasLeft = true;
+  }
+
+  #fail(reason: string, isPermanent: boolean): void {
+    this.hasLeft = true;
+    this.#program.onEvent({ type: "failed", reason, isPermanent });
+  }
+}

@@ -1,0 +1,171 @@
+/**
+ * A member's log, view and snapshot, on top of its store.
+ *
+ * Invariant: the log is the group's final history up to the stored view's `baseIndex`, followed by a
+ * prefix of that view's total order. So two logs that have the same view at an index agree up to
+ * that index, as with Raft's terms (Ongaro and Ousterhout 2014, section 5.3). A member that is
+ * catching up may also have entries of later views; it is then `isCopying`.
+ */
+
+import { assert } from "../../../base/assert.ts";
+import { NO_VIEW } from "./messages.ts";
+import type { DurableView } from "./roster.ts";
+import {
+  type DurableStore,
+  type MemberState,
+  NO_VOTE,
+  type SnapshotInfo,
+  type ViewStart,
+} from "./store.ts";
+
+/** Returns the view of the entry at `index`; 0 for index 0. */
+export function viewAt(viewStarts: readonly ViewStart[], index: number): number {
+  return viewStarts.findLast((start) => start.index <= index)?.view ?? 0;
+}
+
+export class DurableLog {
+  #state: MemberState;
+  #needsSync = false;
+  #bytesSinceSnapshot: number;
+  #committedIndex = 0;
+
+  readonly store: DurableStore;
+
+  /** Saves and syncs the state with which a process starts. */
+  constructor(store: DurableStore, state: MemberState) {
+    this.store = store;
+    this.#state = state;
+    this.#bytesSinceSnapshot = store.bytesAfter(this.snapshotIndex);
+    this.update({});
+    this.sync();
+  }
+
+  get state(): MemberState {
+    return this.#state;
+  }
+
+  get viewNumber(): number {
+    return this.#state.view?.number ?? NO_VIEW;
+  }
+
+  get lastIndex(): number {
+    return this.store.lastIndex;
+  }
+
+  /** The view of the last entry. */
+  get lastView(): number {
+    return this.#state.viewStarts.at(-1)?.view ?? 0;
+  }
+
+  get snapshotIndex(): number {
+    return this.#state.snapshot?.index ?? 0;
+  }
+
+  /** The last index that this process has seen on the disks of all members of a view. */
+  get committedIndex(): number {
+    return this.#committedIndex;
+  }
+
+  /** The log up to here is known to be part of the group's history for good. */
+  get finalIndex(): number {
+    return Math.max(this.#committedIndex, this.snapshotIndex, this.#state.view?.baseIndex ?? 0);
+  }
+
+  /** Whether the member has no view yet, or entries of a view that it hasn't installed. */
+  get isCopying(): boolean {
+    return this.lastView > this.viewNumber;
+  }
+
+  get bytesSinceSnapshot(): number {
+    return this.#bytesSinceSnapshot;
+  }
+
+  get needsSync(): boolean {
+    return this.#needsSync;
+  }
+
+  viewAt(index: number): number {
+    return viewAt(this.#state.viewStarts, index);
+  }
+
+  update(changes: Partial<MemberState>): void {
+    this.#state = { ...this.#state, ...changes };
+    this.store.saveState(this.#state);
+    this.#needsSync = true;
+  }
+
+  append(entry: Uint8Array, view: number): void {
+    if (view !== this.lastView) {
+      this.update({ viewStarts: [...this.#state.viewStarts, { view, index: this.lastIndex + 1 }] });
+    }
+    this.store.append(entry);
+    this.#bytesSinceSnapshot += entry.length;
+    this.#needsSync = true;
+  }
+
+  /** Removes the entries after `index`, which a view change has left out of the history. */
+  truncate(index: number): void {
+    if (index >= this.lastIndex) return;
+    assert(index >= this.finalIndex, "final entries must not be truncated");
+    this.store.truncate(index);
+    this.update({ viewStarts: this.#state.viewStarts.filter((start) => start.index <= index) });
+    this.#bytesSinceSnapshot = this.store.bytesAfter(this.snapshotIndex);
+  }
+
+  commit(index: number): void {
+    this.#committedIndex = Math.max(this.#committedIndex, index);
+  }
+
+  sync(): void {
+    if (!this.#needsSync) return;
+    this.store.sync();
+    this.#needsSync = false;
+  }
+
+  /** Stores a view in one transaction with its history, which must be in the log. */
+  installView(view: DurableView): void {
+    assert(view.baseIndex <= this.lastIndex, "a view needs its history");
+    const { diskId, hasBeenVoter, progress } = this.#state;
+    const isVoter = (id: string) => view.roster.some((entry) => entry.diskId === id);
+    this.update({
+      view,
+      vote: NO_VOTE,
+      hasBeenVoter: hasBeenVoter || isVoter(diskId),
+      progress: progress.filter((disk) => isVoter(disk.diskId)),
+    });
+    this.sync();
+  }
+
+  /**
+   * Makes a synced file the member's snapshot. The log is kept if it leads up to the snapshot, and
+   * otherwise starts again after it.
+   */
+  installSnapshot(snapshot: SnapshotInfo, source: "download" | "program"): void {
+    const { index, view } = snapshot;
+    this.store.publishSnapshot(snapshot, source);
+    this.store.syncFolder();
+    if (index > this.lastIndex || this.viewAt(index) !== view) {
+      this.store.reset(index);
+      this.update({ viewStarts: [{ view, index }] });
+    }
+    this.update({ snapshot });
+    this.sync();
+    this.#bytesSinceSnapshot = this.store.bytesAfter(index);
+  }
+
+  /**
+   * Removes some of the entries up to `index`, which the snapshot must cover. Returns whether
+   * another call would remove more.
+   */
+  prune(index: number): boolean {
+    assert(index <= this.snapshotIndex, "only a snapshot replaces entries");
+    const { store } = this;
+    const firstBefore = store.firstIndex;
+    const hasMore = store.prune(index);
+    if (store.firstIndex === firstBefore) return hasMore;
+    const { viewStarts } = this.#state;
+    const oldestNeeded = viewStarts.findLastIndex((start) => start.index < store.firstIndex);
+    this.update({ viewStarts: viewStarts.slice(Math.max(0, oldestNeeded)) });
+    return hasMore;
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * Which disk and which group a process speaks for: the first start, the bootstrap of a group, and
+ * the checks that keep a disk from voting once it has forgotten what it had acknowledged.
+ */
+
+import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
+import type { DurableLog } from "./durable_log.ts";
+import { type Heartbeat, type KnownEntry, NO_VIEW } from "./messages.ts";
+import { type DurableView, votersOf } from "./roster.ts";
+import { type DurableStore, type MemberState, NO_VOTE } from "./store.ts";
+
+/** Returns the state with which a process starts. `newDiskId` is used if the store is empty. */
+export function startingState(store: DurableStore, name: string, newDiskId: string): MemberState {
+  const { state, isCopy } = store;
+  if (state !== null) {
+    const isUnconfirmedCopy = state.isUnconfirmedCopy || (isCopy && state.groupId !== null);
+    return { ...state, startCount: state.startCount + 1, isUnconfirmedCopy };
+  }
+  return {
+    name,
+    diskId: newDiskId,
+    startCount: 1,
+    groupId: null,
+    view: null,
+    vote: NO_VOTE,
+    hasBeenVoter: false,
+    isUnconfirmedCopy: false,
+    viewStarts: [],
+    snapshot: null,
+    progress: [],
+  };
+}
+
+/**
+ * Returns the view that starts a group. It has no members, so the first real view is decided like
+ * any other.
+ */
+export function bootstrapView(
+  contacts: readonly Contact[],
+  diskIdOf: (name: string) => string,
+): DurableView {
+  const roster = contacts.map(({ name, host, port }) => ({
+    name,
+    host,
+    port,
+    diskId: diskIdOf(name),
+  }));
+  return { number: 0, members: [], roster, baseIndex: 0, recoveries: [] };
+}
+
+/**
+ * Whether an empty disk should join the sender's group. A group that isn't running may be one that
+ * a recovery has replaced, and couldn't admit anybody anyway.
+ */
+export function invitesEmptyDisk({ status, addressee }: Heartbeat, diskId: string): boolean {
+  return addressee !== null && (status.phase === "running" || addressee.diskId === diskId);
+}
+
+/** Returns what this member knows about the voter or learner with this name. */
+export function describeEntry({ view, progress }: MemberState, name: string): KnownEntry | null {
+  const entry = view?.roster.find((each) => each.name === name);
+  if (entry === undefined) return null;
+  return progress.find(({ diskId }) => diskId === entry.diskId) ??
+    { diskId: entry.diskId, view: NO_VIEW, index: 0 };
+}
+
+/** Whether the sender has seen this disk store more than it holds now. */
+export function provesRollback({ addressee }: Heartbeat, log: DurableLog): boolean {
+  return addressee?.diskId === log.state.diskId &&
+    (addressee.view > log.viewNumber || addressee.index > log.lastIndex);
+}
+
+/** Whether the sender's group runs with a roster in which this disk has lost its vote. */
+export function provesRemoval({ status, addressee }: Heartbeat, log: DurableLog): boolean {
+  const { hasBeenVoter, diskId } = log.state;
+  return hasBeenVoter && status.phase === "running" && status.view >= log.viewNumber &&
+    addressee?.diskId !== diskId;
+}
+
+/**
+ * Whether enough voters have had the chance to expose a copied directory as outdated: one from each
+ * majority that the disk can have been part of.
+ */
+export function isCopyConfirmed(
+  { view, diskId }: MemberState,
+  peers: readonly Heartbeat[],
+): boolean {
+  if (view === null) return false;
+  const voters = votersOf(view.roster);
+  const others = voters.filter((voter) => voter.diskId !== diskId);
+  const witnesses = others.filter((voter) =>
+    peers.some(({ status }) => status.diskId === voter.diskId && status.groupId !== null)
+  );
+  return witnesses.length >= Math.min(others.length, Math.ceil(voters.length / 2));
+}

@@ -1,0 +1,126 @@
+/**
+ * Serves the log and the snapshot to processes that are catching up, and deletes what neither they
+ * nor this member need any more.
+ *
+ * The log is kept back to the previous snapshot, so a member that was briefly away gets only the
+ * entries that it lacks.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import { MAX_FETCH_BYTES } from "./catch_up.ts";
+import type { DurableLog } from "./durable_log.ts";
+import type { FetchReply, FetchRequest } from "./messages.ts";
+import type { SnapshotInfo } from "./store.ts";
+
+/** What a process has asked for is kept for this long, so that it can resume after a break. */
+const HOLD_MS: Millis = 60_000;
+
+/** The entries after `index`, and possibly a snapshot, that a process still needs. */
+interface Hold {
+  readonly index: number;
+  readonly snapshot: SnapshotInfo | null;
+  readonly until: Millis;
+}
+
+export class LogProvider {
+  readonly #log: DurableLog;
+  /** By the name of the process. */
+  readonly #holds = new Map<string, Hold>();
+  #snapshotIndex: number;
+  #previousSnapshotIndex = 0;
+  #prunedIndex = 0;
+  #keptSnapshots: readonly SnapshotInfo[] | null = null;
+
+  constructor(log: DurableLog) {
+    this.#log = log;
+    this.#snapshotIndex = log.snapshotIndex;
+  }
+
+  serve(request: FetchRequest, now: Millis): FetchReply {
+    const { groupId, view } = this.#log.state;
+    const isListed = view?.roster.some(({ name }) => name === request.name) ?? false;
+    if (request.groupId !== groupId || !isListed || this.#log.isCopying) {
+      return { type: "unavailable" };
+    }
+    const maxBytes = Math.min(request.maxBytes, MAX_FETCH_BYTES);
+    return request.type === "fetch-log"
+      ? this.#serveLog({ ...request, maxBytes }, now)
+      : this.#serveSnapshot({ ...request, maxBytes }, now);
+  }
+
+  /**
+   * Deletes obsolete snapshots, and some of the obsolete entries. Returns whether there are more.
+   *
+   * @param inUse The snapshots that the program may still be reading.
+   * @param maxLogBytes A process that needs a longer log than this has to start over.
+   */
+  collectGarbage(inUse: readonly SnapshotInfo[], maxLogBytes: number, now: Millis): boolean {
+    const log = this.#log;
+    const { store, snapshotIndex, state: { snapshot, view } } = log;
+    if (snapshotIndex !== this.#snapshotIndex) {
+      this.#previousSnapshotIndex = this.#snapshotIndex;
+      this.#snapshotIndex = snapshotIndex;
+    }
+    for (const [name, { index, until }] of this.#holds) {
+      const isObsolete = now >= until || index < store.firstIndex - 1 ||
+        (index < snapshotIndex && store.bytesAfter(index) > maxLogBytes) ||
+        !view?.roster.some((entry) => entry.name === name);
+      if (isObsolete) this.#holds.delete(name);
+    }
+    const holds = [...this.#holds.values()];
+    this.#keepSnapshots([snapshot, ...inUse, ...holds.map((hold) => hold.snapshot)]);
+    const index = Math.min(this.#previousSnapshotIndex, ...holds.map((hold) => hold.index));
+    if (index <= this.#prunedIndex) return false;
+    if (log.prune(index)) return true;
+    this.#prunedIndex = index;
+    return false;
+  }
+
+  /** Drops the holds of processes that have joined the view. */
+  release(names: readonly string[]): void {
+    for (const name of names) this.#holds.delete(name);
+  }
+
+  #serveLog(request: FetchRequest & { type: "fetch-log" }, now: Millis): FetchReply {
+    const { name, after, afterView, maxBytes } = request;
+    const log = this.#log;
+    const { store, lastIndex, state: { view, viewStarts, snapshot } } = log;
+    // The logs can't agree beyond this log's last entry from `afterView` or before.
+    const nextStart = viewStarts.find((start) => start.view > afterView);
+    const agreedIndex = Math.min(after, (nextStart?.index ?? lastIndex + 1) - 1);
+    if (agreedIndex < store.firstIndex - 1) return this.#offer(name, snapshot!, now);
+    if (agreedIndex < after || log.viewAt(after) !== afterView) {
+      return { type: "mismatch", index: Math.min(agreedIndex, after - 1) };
+    }
+    this.#holds.set(name, { index: after, snapshot: null, until: now + HOLD_MS });
+    const entries = after < lastIndex ? store.read(after + 1, maxBytes) : [];
+    return { type: "log", entries, viewStarts, view: view!, lastIndex };
+  }
+
+  /** Offers the snapshot that the process had started to download, or else the latest one. */
+  #offer(name: string, latest: SnapshotInfo, now: Millis): FetchReply {
+    const snapshot = this.#holds.get(name)?.snapshot ?? latest;
+    this.#holds.set(name, { index: snapshot.index, snapshot, until: now + HOLD_MS });
+    return { type: "snapshot", snapshot };
+  }
+
+  #serveSnapshot(request: FetchRequest & { type: "fetch-snapshot" }, now: Millis): FetchReply {
+    const { name, index, checksum, offset, maxBytes } = request;
+    const snapshot = [this.#holds.get(name)?.snapshot, this.#log.state.snapshot]
+      .find((known) => known?.index === index && known.checksum === checksum);
+    if (!snapshot || offset >= snapshot.sizeBytes) return { type: "unavailable" };
+    this.#holds.set(name, { index, snapshot, until: now + HOLD_MS });
+    return {
+      type: "snapshot-part",
+      bytes: this.#log.store.readSnapshot(snapshot, offset, maxBytes),
+    };
+  }
+
+  #keepSnapshots(needed: readonly (SnapshotInfo | null)[]): void {
+    const snapshots = [...new Set(needed)].filter((snapshot) => snapshot !== null);
+    const kept = this.#keptSnapshots;
+    if (kept?.length === snapshots.length && snapshots.every((each) => kept.includes(each))) return;
+    this.#keptSnapshots = snapshots;
+    this.#log.store.keepSnapshots(snapshots);
+  }
+}

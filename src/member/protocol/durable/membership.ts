@@ -1,0 +1,503 @@
+/**
+ * The membership of a durable group at one process: heartbeats, bootstrap, catching up, and the
+ * change from one view to the next.
+ *
+ * A restart is an ordinary end of a view. The new process has its predecessor's log and votes, but
+ * isn't a member of the stored view, and never sends or acknowledges anything in it.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
+import type { Member } from "../../../multicast/protocol/views/view.ts";
+import { CatchUp, type CatchUpContext } from "./catch_up.ts";
+import type { DurableLog } from "./durable_log.ts";
+import {
+  bootstrapView,
+  describeEntry,
+  invitesEmptyDisk,
+  isCopyConfirmed,
+  provesRemoval,
+  provesRollback,
+} from "./identity.ts";
+import type {
+  DurableMessage,
+  FetchReply,
+  Heartbeat,
+  PaxosBody,
+  PaxosMessage,
+  Phase,
+  ProcessStatus,
+} from "./messages.ts";
+import { Peers } from "./peers.ts";
+import {
+  applyChange,
+  type DurableSuccessor,
+  type DurableView,
+  isApplied,
+  MAX_ROSTER_SIZE,
+  type RosterChange,
+  votersOf,
+} from "./roster.ts";
+import { RosterViewChange } from "./roster_view_change.ts";
+import { NO_VOTE } from "./store.ts";
+import { type Candidate, isInStep, planMembers, planView, type ViewPlan } from "./view_plan.ts";
+
+const HEARTBEATS_PER_TIMEOUT = 10;
+
+/** Heartbeats also repair a lost announcement of a restart or a view, so they are never rarer than this. */
+const MAX_HEARTBEAT_MS: Millis = 100;
+
+/** A view ends if a member hasn't installed it within this time, plus the failure timeout. */
+const INSTALL_TIMEOUT_MS: Millis = 2000;
+
+/** An operator's request expires after this long, unless it is repeated. */
+const CHANGE_TTL_MS: Millis = 5000;
+
+export interface MembershipOptions {
+  /** The entries of the members file, including this member's. */
+  readonly contacts: readonly Contact[];
+  /** See `Heartbeat`. */
+  readonly settingsHash: number;
+  readonly listHash: number;
+  readonly failureTimeoutMs: Millis;
+  /** Returns 32 random hexadecimal digits, for a disk or a group. */
+  readonly randomId: () => string;
+  readonly fetchBytes?: number | undefined;
+}
+
+/** What the membership needs from the rest of its member. */
+export interface MembershipContext extends Pick<CatchUpContext, "log" | "fetch"> {
+  readonly self: Member;
+  /** The state of the view in which this process multicasts; null if there is none. */
+  activity(): "starting" | "running" | null;
+  isLagging(): boolean;
+  roundTripMs(): Millis;
+  /** `to.id` is 0 if no process of that name is known. */
+  send(to: Member, message: DurableMessage): void;
+  /** Starts multicasting in a stored view. */
+  startView(view: DurableView, now: Millis): void;
+  /** Stops multicasting and acknowledging, until the next `startView`. */
+  stopView(): void;
+  /** Asks whether this member agrees to start the group with an empty state. */
+  mayBootstrap(): boolean;
+  warn(reason: string): void;
+  /** Stops the member, because its directory is of no more use in this group. */
+  refuse(reason: string): void;
+  makeViewChange(...args: ConstructorParameters<typeof RosterViewChange>): RosterViewChange;
+  planView: typeof planView;
+}
+
+export type ChangeResult = "done" | "pending" | { readonly refusal: string };
+
+export class Membership {
+  readonly #options: MembershipOptions;
+  readonly #context: MembershipContext;
+  readonly #self: Member;
+  readonly #log: DurableLog;
+  readonly #catchUp: CatchUp;
+  /** Null while this disk isn't a voter. */
+  #viewChange: RosterViewChange | null = null;
+  /** The successor of the stored view, once it is known. */
+  #decision: DurableSuccessor | null = null;
+  #installedAt: Millis;
+  #agreesToBootstrap = false;
+  #hasBeenMember = false;
+  #change: { readonly change: RosterChange; readonly until: Millis } | null = null;
+  #serial = 0;
+  #heartbeatAt: Millis = -Infinity;
+  /** The last status sent, in a form that can be compared. */
+  #announcedStatus = "";
+  #isWoken = true;
+
+  readonly peers: Peers;
+
+  constructor(options: MembershipOptions, context: MembershipContext, now: Millis) {
+    this.#options = options;
+    this.#context = context;
+    this.#self = context.self;
+    this.#log = context.log;
+    this.#installedAt = now;
+    this.peers = new Peers(context.self.id, options.failureTimeoutMs);
+    this.#catchUp = new CatchUp({
+      log: context.log,
+      fetch: context.fetch,
+      installView: (view, at) => this.#installView(view, at),
+      fetchBytes: options.fetchBytes,
+    });
+    this.#resetViewChange();
+  }
+
+  /** When to call `tick` next. */
+  get deadline(): Millis {
+    if (this.#isWoken) return -Infinity;
+    return Math.min(this.#heartbeatAt, this.#mayVote ? this.#viewChange!.deadline : Infinity);
+  }
+
+  get isDownloading(): boolean {
+    return this.#catchUp.isDownloading;
+  }
+
+  /** The processes in reach that run a view without this one. */
+  get runningPeers(): Heartbeat[] {
+    if (this.#context.activity() !== null) return [];
+    return this.peers.reachable.filter(({ status }) =>
+      status.phase === "running" && status.view >= this.#log.viewNumber
+    );
+  }
+
+  /** The names without which this process can't start or continue the group; empty if it can. */
+  get missingNames(): string[] {
+    const { view, diskId } = this.#log.state;
+    const { reachable } = this.peers;
+    if (view === null) {
+      return this.#otherContacts.map(({ name }) => name)
+        .filter((name) => !reachable.some(({ from }) => from.name === name));
+    }
+    if (this.#mayVote && this.#plan() !== null) return [];
+    return votersOf(view.roster)
+      .filter((voter) => voter.diskId !== diskId)
+      .filter((voter) => !reachable.some(({ status }) => status.diskId === voter.diskId))
+      .map(({ name }) => name);
+  }
+
+  /** Makes the next tick check the membership. */
+  wake(): void {
+    this.#isWoken = true;
+  }
+
+  receiveHeartbeat(heartbeat: Heartbeat, now: Millis): void {
+    const { from, status, settingsHash } = heartbeat;
+    const log = this.#log;
+    if (from.id === this.#self.id) return;
+    if (settingsHash !== this.#options.settingsHash) {
+      return this.#context.warn(`${from.name} is ignored: it has another --group`);
+    }
+    const { groupId } = log.state;
+    if (groupId !== null && status.groupId !== null && status.groupId !== groupId) {
+      this.peers.forget(from.id);
+      return this.#context.warn(
+        `${from.name} is ignored: its data directory belongs to another group. After member ` +
+          "recover, all other members must start with empty directories",
+      );
+    }
+    if (!this.peers.record(heartbeat, now)) return;
+    this.wake();
+    if (groupId === null && invitesEmptyDisk(heartbeat, log.state.diskId)) {
+      this.#joinGroup(status.groupId!);
+    }
+    if (provesRollback(heartbeat, log)) this.#handleRollback(from.name);
+    if (provesRemoval(heartbeat, log)) this.#refuseRemoved(heartbeat);
+  }
+
+  receivePaxos({ fromId, view, body }: PaxosMessage, now: Millis): void {
+    // The sender's heartbeat comes first, since it may show that this disk must not vote.
+    const sender = this.peers.find(fromId);
+    if (sender?.status.groupId !== this.#log.state.groupId || view !== this.#log.viewNumber) return;
+    this.wake();
+    if (body.type === "decided") this.#decision = body.successor as DurableSuccessor;
+    else if (this.#mayVote) {
+      this.peers.update(now);
+      this.#observe(this.#plan());
+      this.#viewChange!.receive(sender.status.diskId, body, now);
+    }
+  }
+
+  receiveFetchReply(requestId: number, reply: FetchReply | null, now: Millis): void {
+    this.#catchUp.receive(requestId, reply, now);
+    this.wake();
+  }
+
+  /** Handles an operator's request, which the operator repeats while the result is `pending`. */
+  requestChange(change: RosterChange, now: Millis): ChangeResult {
+    const { view } = this.#log.state;
+    if (view === null || this.#context.activity() !== "running") {
+      const { missingNames } = this;
+      if (missingNames.length === 0 || this.runningPeers.length > 0) return "pending";
+      return { refusal: `the group has no majority: it waits for ${missingNames.join(", ")}` };
+    }
+    const refusal = this.#findRefusal(change, view);
+    if (refusal !== null) return { refusal };
+    if (isApplied(change, view.roster)) return "done";
+    this.#change ??= { change, until: now + CHANGE_TTL_MS };
+    this.wake();
+    return "pending";
+  }
+
+  /** Tells the others that this process is exiting, so that they needn't wait for a timeout. */
+  announceLeave(): void {
+    this.#sendHeartbeats({ ...this.#status(), phase: "leaving" });
+  }
+
+  tick(now: Millis): void {
+    if (now < this.deadline) return;
+    this.#isWoken = false;
+    const log = this.#log;
+    this.peers.update(now);
+    if (log.state.groupId === null) this.#tryBootstrap(now);
+    if (log.state.isUnconfirmedCopy && isCopyConfirmed(log.state, this.peers.reachable)) {
+      log.update({ isUnconfirmedCopy: false });
+    }
+    if (this.#change !== null && now >= this.#change.until) this.#change = null;
+    if (this.#context.activity() !== null && this.#hasViewEnded(now)) this.#context.stopView();
+    if (this.#mayVote) this.#tickViewChange(now);
+    if (this.#decision !== null) this.#installDecision(this.#decision, now);
+    if (this.#context.activity() === null) this.#catchUp.tick(this.peers.reachable, now);
+    this.#announce(now);
+  }
+
+  get #otherContacts(): Contact[] {
+    return this.#options.contacts.filter(({ name }) => name !== this.#self.name);
+  }
+
+  get #mayVote(): boolean {
+    return this.#viewChange !== null && !this.#log.isCopying && !this.#log.state.isUnconfirmedCopy;
+  }
+
+  get #phase(): Phase {
+    if (this.#log.state.groupId === null) {
+      return this.#agreesToBootstrap ? "bootstrapping" : "empty";
+    }
+    return this.#context.activity() ?? (this.#log.isCopying ? "copying" : "stopped");
+  }
+
+  #status(): ProcessStatus {
+    const { viewNumber, lastIndex, state } = this.#log;
+    return {
+      diskId: state.diskId,
+      groupId: state.groupId,
+      phase: this.#phase,
+      view: viewNumber,
+      lastIndex,
+      hasBeenVoter: state.hasBeenVoter,
+      isUnconfirmedCopy: state.isUnconfirmedCopy,
+      isCaughtUp: this.#context.activity() !== null || this.#catchUp.isCaughtUp,
+      isLagging: this.#context.isLagging(),
+      hears: this.peers.alive.map(({ from }) => from.id),
+      change: this.#change?.change ?? null,
+    };
+  }
+
+  /** This process, followed by those that it can reach. */
+  #processes(): Candidate[] {
+    return [{ from: this.#self, status: this.#status() }, ...this.peers.reachable];
+  }
+
+  #plan(): ViewPlan | null {
+    return this.#context.planView(this.#log.state.view!, this.#processes());
+  }
+
+  // --- Heartbeats
+
+  #announce(now: Millis): void {
+    const status = this.#status();
+    // In a running view the log grows all the time, and nobody needs each new length.
+    const isActive = this.#context.activity() !== null;
+    const summary = JSON.stringify(isActive ? { ...status, lastIndex: 0 } : status);
+    if (summary === this.#announcedStatus && now < this.#heartbeatAt) return;
+    this.#announcedStatus = summary;
+    const { failureTimeoutMs } = this.#options;
+    this.#heartbeatAt = now + Math.min(failureTimeoutMs / HEARTBEATS_PER_TIMEOUT, MAX_HEARTBEAT_MS);
+    this.#sendHeartbeats(status);
+  }
+
+  #sendHeartbeats(status: ProcessStatus): void {
+    const { state } = this.#log;
+    const { settingsHash, listHash } = this.#options;
+    const recipients = this.peers.alive.map(({ from }) => from);
+    for (const { name, host, port } of [...this.#otherContacts, ...state.view?.roster ?? []]) {
+      const isCovered = name === state.name || recipients.some((other) => other.name === name);
+      if (!isCovered) recipients.push({ name, host, port, id: 0, incarnation: 0 });
+    }
+    const serial = ++this.#serial;
+    for (const to of recipients) {
+      const addressee = describeEntry(state, to.name);
+      this.#context.send(to, {
+        type: "heartbeat",
+        from: this.#self,
+        serial,
+        settingsHash,
+        listHash,
+        status,
+        addressee,
+      });
+    }
+  }
+
+  // --- Identity
+
+  /**
+   * A group starts only when everybody in the file is there, is empty, and agrees. The member with
+   * the first name then creates it, so there is one group even if heartbeats are late.
+   */
+  #tryBootstrap(now: Millis): void {
+    const { contacts, listHash, randomId } = this.#options;
+    const peers = this.#otherContacts.map(({ name }) =>
+      this.peers.reachable.find(({ from }) => from.name === name)
+    );
+    const dissenter = peers.find((peer) =>
+      peer?.status.groupId === null && peer.listHash !== listHash
+    );
+    if (dissenter !== undefined) {
+      return this.#context.warn(
+        `the group can't start: the members file of ${dissenter.from.name} lists other names`,
+      );
+    }
+    if (!peers.every((peer) => peer?.status.groupId === null)) return;
+    this.#agreesToBootstrap ||= this.#context.mayBootstrap();
+    const isCreator = contacts.every(({ name }) => name >= this.#self.name);
+    if (!isCreator || !this.#agreesToBootstrap) return;
+    if (!peers.every((peer) => peer!.status.phase === "bootstrapping")) return;
+    const diskIdOf = (name: string) =>
+      peers.find((peer) => peer!.from.name === name)?.status.diskId ?? this.#log.state.diskId;
+    this.#log.update({ groupId: randomId() });
+    this.#installView(bootstrapView(contacts, diskIdOf), now);
+  }
+
+  #joinGroup(groupId: string): void {
+    this.#log.update({ groupId });
+    this.#log.sync();
+    for (const { from, status } of this.peers.alive) {
+      if (status.groupId !== null && status.groupId !== groupId) this.peers.forget(from.id);
+    }
+  }
+
+  /** The disk may have forgotten votes, so it gives up its identity. Its log is still of use. */
+  #handleRollback(witness: string): void {
+    if (this.#hasBeenMember) {
+      return this.#context.refuse(
+        `${witness} has seen another process use a copy of this member's data directory`,
+      );
+    }
+    this.#context.warn(
+      `the data directory is older than ${witness} has seen it, as after restoring a backup: this ` +
+        "member votes again once it has caught up with a majority of the others",
+    );
+    const diskId = this.#options.randomId();
+    this.#log.update({ diskId, vote: NO_VOTE, hasBeenVoter: false, isUnconfirmedCopy: false });
+    this.#log.sync();
+    this.#resetViewChange();
+  }
+
+  #refuseRemoved({ addressee }: Heartbeat): void {
+    const { name } = this.#self;
+    this.#context.refuse(
+      addressee === null
+        ? `${name} has been removed from the group; to bring it back, run mpcomm member add, and ` +
+          "start it with an empty data directory"
+        : `this data directory no longer counts for ${name}, which has been replaced or added ` +
+          "anew; to use this machine again, start it with an empty data directory",
+    );
+  }
+
+  // --- View changes
+
+  /** Whether a member has failed or stopped, or a better view is possible. */
+  #hasViewEnded(now: Millis): boolean {
+    const view = this.#log.state.view!;
+    const { reachable } = this.peers;
+    const isActive = ({ id }: Member) => {
+      const status = reachable.find(({ from }) => from.id === id)?.status;
+      return id === this.#self.id ||
+        (status !== undefined && (status.view < view.number || isInView(status)));
+    };
+    if (!view.members.every(isActive)) return true;
+    if (reachable.some(({ status }) => status.view > view.number)) return true;
+    if (this.#context.activity() === "starting") {
+      return now - this.#installedAt > INSTALL_TIMEOUT_MS + this.#options.failureTimeoutMs;
+    }
+    const plan = this.#plan();
+    if (plan === null) return false; // Some members' heartbeats are from before this view.
+    const staying = view.members.filter(({ id }) => plan.members.some((other) => other.id === id));
+    return plan.roster !== view.roster ||
+      (staying.length === view.members.length && plan.members.length > staying.length);
+  }
+
+  #observe(plan: ViewPlan | null): void {
+    const roundTripMs = this.#context.roundTripMs();
+    this.#viewChange!.observe({ reachable: this.peers.reachable, plan, roundTripMs });
+  }
+
+  #tickViewChange(now: Millis): void {
+    const viewChange = this.#viewChange!;
+    const view = this.#log.state.view!;
+    const { reachable } = this.peers;
+    // Only its members end a view, so a voter that can reach just some of them disturbs nobody.
+    const isOver = this.#context.activity() === null &&
+      !reachable.some(({ status }) =>
+        status.view > view.number || (status.view === view.number && isInView(status))
+      );
+    // A new group's first view waits a moment for all who have agreed to start it.
+    const awaitsFounders = view.number === 0 && now - this.#installedAt < INSTALL_TIMEOUT_MS &&
+      reachable.some((peer) => peer.status.view < 0 && peer.status.phase !== "empty");
+    this.#observe(this.#context.activity() === null ? this.#plan() : null);
+    viewChange.tick(isOver && !awaitsFounders, now);
+    if (viewChange.decision === null || this.#decision !== null) return;
+    this.#decision = viewChange.decision;
+    // Store the view first: this voter's acceptance counts towards the decision.
+    this.#installDecision(viewChange.decision, now);
+    const body: PaxosBody = { type: "decided", successor: viewChange.decision };
+    for (const { from } of reachable) this.#sendPaxos(from, view.number, body);
+  }
+
+  /** Installs the next view if the log reaches the cut. Otherwise this process catches up first. */
+  #installDecision({ members, roster, cut }: DurableSuccessor, now: Millis): void {
+    const log = this.#log;
+    const baseIndex = cut[0]!;
+    this.#context.stopView();
+    if (log.isCopying || log.lastIndex < baseIndex) return;
+    const { number, recoveries } = log.state.view!;
+    log.truncate(baseIndex);
+    this.#installView({ number: number + 1, members, roster, baseIndex, recoveries }, now);
+  }
+
+  #installView(view: DurableView, now: Millis): void {
+    this.#log.installView(view);
+    this.#installedAt = now;
+    this.#decision = null;
+    this.#resetViewChange();
+    if (this.#change !== null && isApplied(this.#change.change, view.roster)) this.#change = null;
+    const isMember = view.members.some(({ id }) => id === this.#self.id);
+    // A download goes on while the group changes its view; only its index matters.
+    if (isMember || !this.#catchUp.isDownloading) this.#catchUp.cancel();
+    if (!isMember) return;
+    this.#hasBeenMember = true;
+    this.#context.startView(view, now);
+  }
+
+  #resetViewChange(): void {
+    const { view, diskId } = this.#log.state;
+    const isVoter = view?.roster.some((entry) => entry.diskId === diskId) ?? false;
+    this.#viewChange = !isVoter ? null : this.#context.makeViewChange(view!, {
+      log: this.#log,
+      freeze: () => this.#context.stopView(),
+      send: (to, body) => this.#sendPaxos(to, view!.number, body),
+    });
+  }
+
+  #sendPaxos(to: Member, view: number, body: PaxosBody): void {
+    this.#context.send(to, { type: "paxos", fromId: this.#self.id, view, body });
+  }
+
+  #findRefusal(change: RosterChange, view: DurableView): string | null {
+    const entry = view.roster.find(({ name }) => name === change.name);
+    if (change.type === "add") {
+      if (entry === undefined) {
+        const isFull = view.roster.length >= MAX_ROSTER_SIZE;
+        return isFull ? `a durable group has at most ${MAX_ROSTER_SIZE} members` : null;
+      }
+      const isSame = entry.host === change.host && entry.port === change.port;
+      return isSame ? null : `${change.name} is already a member, at another address`;
+    }
+    const roster = applyChange(change, view.roster);
+    if (votersOf(roster).length === 0) return `${change.name} is the last member with the data`;
+    const candidates = this.#processes().filter((process) => isInStep(process, view));
+    // Just after a view change, the members' heartbeats may be from before it.
+    const isSettled = view.members.every(({ id }) => candidates.some(({ from }) => from.id === id));
+    if (!isSettled || planMembers(view, roster, candidates) !== null) return null;
+    return `without ${change.name}, the running members wouldn't be a majority`;
+  }
+}
+
+function isInView({ phase }: ProcessStatus): boolean {
+  return phase === "starting" || phase === "running";
+}

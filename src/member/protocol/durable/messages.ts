@@ -1,0 +1,135 @@
+/** The messages between the members of a durable group, before encoding. */
+
+import type { Member } from "../../../multicast/protocol/views/view.ts";
+import type { ViewMessageBody } from "../../../multicast/protocol/views/view_messages.ts";
+import type { DurableView, RosterChange } from "./roster.ts";
+import type { SnapshotInfo, ViewStart } from "./store.ts";
+
+/**
+ * - `empty`: the process belongs to no group yet.
+ * - `bootstrapping`: it is empty, sees that all the others are, and agrees to start a new group.
+ * - `copying`: its log is ahead of its view, so it can neither vote nor serve its log.
+ * - `stopped`: it isn't a member of its view, or the view has ended.
+ * - `starting`: it has installed a view as a member, and waits for the other members to do so.
+ * - `running`: all members have installed the view.
+ * - `leaving`: it is exiting.
+ */
+export type Phase =
+  | "empty"
+  | "bootstrapping"
+  | "copying"
+  | "stopped"
+  | "starting"
+  | "running"
+  | "leaving";
+
+/** Stands for the view number of a process that has no view. */
+export const NO_VIEW = -1;
+
+/** What a process says about itself in its heartbeats. */
+export interface ProcessStatus {
+  readonly diskId: string;
+  readonly groupId: string | null;
+  readonly phase: Phase;
+  readonly view: number;
+  readonly lastIndex: number;
+  /** See `MemberState`. */
+  readonly hasBeenVoter: boolean;
+  readonly isUnconfirmedCopy: boolean;
+  /** Whether the process lacks so little of the log that a view may wait for it. */
+  readonly isCaughtUp: boolean;
+  /** Backpressure: whether the other members must stop multicasting. */
+  readonly isLagging: boolean;
+  /** The IDs of the processes whose heartbeats arrive. */
+  readonly hears: readonly number[];
+  /** The change that an operator has asked this process for. */
+  readonly change: RosterChange | null;
+}
+
+/** The addressee's entry in the sender's roster, and what that disk is known to have stored. */
+export interface KnownEntry {
+  readonly diskId: string | null;
+  readonly view: number;
+  readonly index: number;
+}
+
+/** Sent to everybody at intervals, and whenever the status changes. */
+export interface Heartbeat {
+  readonly type: "heartbeat";
+  /** `incarnation` is the directory's count of starts. */
+  readonly from: Member;
+  /** Counts the sender's heartbeats, so that late ones can be ignored. */
+  readonly serial: number;
+  /** The hashes of the settings that all members share, and of the names in the members file. */
+  readonly settingsHash: number;
+  readonly listHash: number;
+  readonly status: ProcessStatus;
+  /** Null if the sender's roster doesn't have the addressee's name. */
+  readonly addressee: KnownEntry | null;
+}
+
+/** Acknowledges that the sender has synced the view, and the log up to `index`. */
+export interface Stored {
+  readonly type: "stored";
+  readonly fromId: number;
+  readonly view: number;
+  readonly index: number;
+  readonly wantsReply: boolean;
+}
+
+export type PaxosBody = Extract<
+  ViewMessageBody,
+  { readonly type: "freeze" | "frozen" | "propose" | "accept" | "outbid" | "decided" }
+>;
+
+/** A message of the change that ends `view`. */
+export interface PaxosMessage {
+  readonly type: "paxos";
+  readonly fromId: number;
+  readonly view: number;
+  readonly body: PaxosBody;
+}
+
+/** A datagram, which may be lost, duplicated and reordered. */
+export type DurableMessage = Heartbeat | Stored | PaxosMessage;
+
+/** A request of a process that is catching up. `name` is that process's name. */
+export type FetchRequest =
+  /** For the entries after `after`, if the provider's entry there is from the same view. */
+  | {
+    readonly type: "fetch-log";
+    readonly groupId: string;
+    readonly name: string;
+    readonly after: number;
+    readonly afterView: number;
+    readonly maxBytes: number;
+  }
+  | {
+    readonly type: "fetch-snapshot";
+    readonly groupId: string;
+    readonly name: string;
+    readonly index: number;
+    readonly checksum: number;
+    readonly offset: number;
+    readonly maxBytes: number;
+  };
+
+export interface LogReply {
+  readonly type: "log";
+  readonly entries: readonly Uint8Array[];
+  /** The views of the entries. */
+  readonly viewStarts: readonly ViewStart[];
+  /** The provider's view, and the end of its log. */
+  readonly view: DurableView;
+  readonly lastIndex: number;
+}
+
+export type FetchReply =
+  | LogReply
+  /** The logs differ at `after`, and can agree up to `index` at most. */
+  | { readonly type: "mismatch"; readonly index: number }
+  /** The entries have been pruned, and this snapshot replaces them. */
+  | { readonly type: "snapshot"; readonly snapshot: SnapshotInfo }
+  | { readonly type: "snapshot-part"; readonly bytes: Uint8Array }
+  /** The provider no longer has the snapshot, or is catching up itself. */
+  | { readonly type: "unavailable" };

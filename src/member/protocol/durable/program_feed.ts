@@ -1,0 +1,249 @@
+/**
+ * Delivers the committed part of the log to the program, and asks it for snapshots.
+ *
+ * A program that is up to date gets each entry from memory as soon as it is committed. One that is
+ * replaying, after a restart or a join, gets entries from the disk as fast as it reads them, so its
+ * backlog takes no memory and the group doesn't wait for it.
+ */
+
+import type { NamedGroupEvent } from "../../../multicast/protocol/discovery/named_group_events.ts";
+import type { Member } from "../../../multicast/protocol/views/view.ts";
+import type { DurableLog } from "./durable_log.ts";
+import {
+  isTextEntry,
+  readContent,
+  readIncarnation,
+  readSenderId,
+  readSenderName,
+  readSeq,
+} from "./log_entry.ts";
+import { positionAt } from "./roster.ts";
+import type { SenderProgress, SnapshotFile, SnapshotInfo } from "./store.ts";
+
+const READ_BYTES = 256 * 1024;
+
+/** A snapshot is overdue once this multiple of `minLogBytes` has been delivered since the request. */
+const OVERDUE_LOG_FACTOR = 16;
+
+/** The log is full at these multiples of `minLogBytes` and of the snapshot's size. */
+const FULL_LOG_FACTOR = 128;
+const FULL_SNAPSHOT_FACTOR = 16;
+
+/** The number of names whose latest message a snapshot records: the most recent ones. */
+export const MAX_SENDERS = 256;
+
+/** The callbacks to a program. They must not call back into the group. */
+export interface DurableProgram {
+  /** Whether the program has read enough to be given more of a replay. */
+  readonly hasRoom: boolean;
+  /** As in `Program`, with the message's position. */
+  deliver(
+    sender: string,
+    programSeq: number,
+    isText: boolean,
+    content: Uint8Array,
+    isSelf: boolean,
+    position: number,
+  ): void;
+  /** Resets the program to a snapshot, which includes the program's first `ownCount` messages. */
+  restoreStored(snapshot: SnapshotInfo, ownCount: number, position: number): void;
+  /** Requests a snapshot of the program's state, which is that at `position`. */
+  requestSnapshot(position: number): void;
+  onEvent(event: NamedGroupEvent): void;
+}
+
+type SnapshotMark = Omit<SnapshotInfo, keyof SnapshotFile>;
+type Sender = Omit<SenderProgress, "seq"> & { seq: number };
+
+export class ProgramFeed {
+  readonly #self: Member;
+  readonly #log: DurableLog;
+  readonly #program: DurableProgram;
+  readonly #minLogBytes: number;
+  /** By process ID, oldest first; one for each name. */
+  #senders = new Map<number, Sender>();
+  /** From `#bufferOffset` on, the entries that follow `deliveredIndex`. */
+  #buffer: Uint8Array[] = [];
+  #bufferOffset = 0;
+  /** The size of all entries delivered, and its values at the last snapshot and the next request. */
+  #deliveredBytes = 0;
+  #bytesAtSnapshot = 0;
+  #bytesAtFirstRequest = Infinity;
+  #request: { readonly mark: SnapshotMark; readonly deliveredBytes: number } | null = null;
+  #areRequestsSuspended = false;
+
+  deliveredIndex = 0;
+  deliveredCount = 0;
+  /** The `seq` of the latest delivered message that this program sent. */
+  lastOwnSeq = 0;
+  /** The snapshots that the program has been given, and may still be reading. */
+  snapshotsInUse: readonly SnapshotInfo[] = [];
+
+  /** @param minLogBytes See `DurableGroupOptions.logBytes`. */
+  constructor(self: Member, log: DurableLog, program: DurableProgram, minLogBytes: number) {
+    this.#self = self;
+    this.#log = log;
+    this.#program = program;
+    this.#minLogBytes = minLogBytes;
+  }
+
+  /** The size of the log since the snapshot at which the member pauses the group. */
+  get maxLogBytes(): number {
+    return Math.max(
+      FULL_LOG_FACTOR * this.#minLogBytes,
+      FULL_SNAPSHOT_FACTOR * this.#snapshotBytes,
+    );
+  }
+
+  get isSnapshotRequested(): boolean {
+    return this.#request !== null;
+  }
+
+  get isSnapshotOverdue(): boolean {
+    return this.#deliveredBytes - this.#bytesAtFirstRequest >=
+      OVERDUE_LOG_FACTOR * this.#minLogBytes;
+  }
+
+  /** Whether there are committed entries to deliver. */
+  get isBehind(): boolean {
+    const { committedIndex, snapshotIndex } = this.#log;
+    return this.deliveredIndex < committedIndex && snapshotIndex <= committedIndex;
+  }
+
+  /** Keeps the log's newest entry in memory, unless the program is far from it. */
+  onAppend(entry: Uint8Array): void {
+    const bufferedCount = this.#buffer.length - this.#bufferOffset;
+    if (this.deliveredIndex + bufferedCount + 1 === this.#log.lastIndex) this.#buffer.push(entry);
+  }
+
+  /** Must be called when a view ends, since its uncommitted entries may then be replaced. */
+  dropBuffer(): void {
+    this.#buffer = [];
+    this.#bufferOffset = 0;
+  }
+
+  /**
+   * Delivers up to `index`, which must be committed. Returns false if it has stopped early, because
+   * it `isPaced` and the program has no room.
+   */
+  deliverUpTo(index: number, isPaced: boolean): boolean {
+    const { snapshot } = this.#log.state;
+    if (snapshot !== null && this.deliveredIndex < snapshot.index) {
+      if (snapshot.index > index) return false;
+      this.#restore(snapshot);
+    }
+    while (this.deliveredIndex < index) {
+      if (isPaced && !this.#program.hasRoom) break;
+      this.#deliver(this.#nextEntry(index));
+      this.#requestSnapshotIfDue();
+    }
+    if (2 * this.#bufferOffset > this.#buffer.length) {
+      this.#buffer = this.#buffer.slice(this.#bufferOffset);
+      this.#bufferOffset = 0;
+    }
+    if (this.deliveredIndex >= index) return true;
+    // The buffer must not grow with the log while the program reads nothing.
+    if (this.deliveredIndex + this.#buffer.length - this.#bufferOffset > index) this.dropBuffer();
+    return false;
+  }
+
+  /** Stores the requested snapshot, whose file the host has synced. */
+  acceptSnapshot(file: SnapshotFile): void {
+    const { mark, deliveredBytes } = this.#request!;
+    this.#request = null;
+    this.#bytesAtFirstRequest = Infinity;
+    this.#bytesAtSnapshot = Math.max(this.#bytesAtSnapshot, deliveredBytes);
+    this.snapshotsInUse = this.snapshotsInUse.filter(({ index }) => index > mark.index);
+    // A download may have overtaken it.
+    if (mark.index > this.#log.snapshotIndex) {
+      this.#log.installSnapshot({ ...mark, ...file }, "program");
+    }
+    this.#requestSnapshotIfDue();
+  }
+
+  /** Records that the program's snapshot was unusable. Returns whether one had been requested. */
+  rejectSnapshot(): boolean {
+    if (this.#request === null) return false;
+    this.#request = null;
+    this.#areRequestsSuspended = true;
+    return true;
+  }
+
+  /** Requests a snapshot again, after an unusable one. */
+  resumeRequests(): void {
+    this.#areRequestsSuspended = false;
+    this.#requestSnapshotIfDue();
+  }
+
+  get #snapshotBytes(): number {
+    return this.#log.state.snapshot?.sizeBytes ?? 0;
+  }
+
+  #positionAt(index: number): number {
+    return positionAt(index, this.#log.state.view!.recoveries);
+  }
+
+  #nextEntry(committedIndex: number): Uint8Array {
+    if (this.#bufferOffset === this.#buffer.length) {
+      const entries = this.#log.store.read(this.deliveredIndex + 1, READ_BYTES);
+      this.#buffer = entries.slice(0, committedIndex - this.deliveredIndex);
+      this.#bufferOffset = 0;
+    }
+    return this.#buffer[this.#bufferOffset++]!;
+  }
+
+  #deliver(entry: Uint8Array): void {
+    const sender = this.#senderOf(entry);
+    const isSelf = this.#isSelf(sender);
+    sender.seq = readSeq(entry);
+    if (isSelf) this.lastOwnSeq = sender.seq;
+    this.#deliveredBytes += entry.length;
+    this.deliveredCount++;
+    const position = this.#positionAt(++this.deliveredIndex);
+    const content = readContent(entry);
+    this.#program.deliver(sender.name, sender.seq, isTextEntry(entry), content, isSelf, position);
+  }
+
+  #senderOf(entry: Uint8Array): Sender {
+    const id = readSenderId(entry);
+    const incarnation = readIncarnation(entry);
+    const known = this.#senders.get(id);
+    if (known?.incarnation === incarnation) return known;
+    const sender = { name: readSenderName(entry), id, incarnation, seq: 0 };
+    const others = [...this.#senders].filter(([, { name }]) => name !== sender.name);
+    this.#senders = new Map([...others.slice(1 - MAX_SENDERS), [id, sender]]);
+    return sender;
+  }
+
+  #isSelf({ id, incarnation }: Sender): boolean {
+    return id === this.#self.id && incarnation === this.#self.incarnation;
+  }
+
+  #restore(snapshot: SnapshotInfo): void {
+    this.dropBuffer();
+    this.deliveredIndex = snapshot.index;
+    this.#bytesAtSnapshot = this.#deliveredBytes;
+    this.#senders = new Map(snapshot.senders.map((sender) => [sender.id, { ...sender }]));
+    this.lastOwnSeq = snapshot.senders.find((sender) => this.#isSelf(sender))?.seq ?? 0;
+    if (snapshot.format === "file") this.snapshotsInUse = [...this.snapshotsInUse, snapshot];
+    this.#program.restoreStored(snapshot, this.lastOwnSeq, this.#positionAt(snapshot.index));
+  }
+
+  /**
+   * The threshold grows with the snapshot, which keeps the cost of snapshots proportional to that of
+   * messages. It differs between members, so that their programs don't all pause at once.
+   */
+  #requestSnapshotIfDue(): void {
+    if (this.#request !== null || this.#areRequestsSuspended) return;
+    const staggerFactor = 1 + this.#self.id % 100 / 200;
+    const thresholdBytes = staggerFactor * Math.max(this.#minLogBytes, this.#snapshotBytes);
+    if (this.#deliveredBytes - this.#bytesAtSnapshot < thresholdBytes) return;
+    const index = this.deliveredIndex;
+    if (index <= this.#log.snapshotIndex) return;
+    const senders = [...this.#senders.values()].map((sender) => ({ ...sender }));
+    const mark = { index, view: this.#log.viewAt(index), senders };
+    this.#request = { mark, deliveredBytes: this.#deliveredBytes };
+    this.#bytesAtFirstRequest = Math.min(this.#bytesAtFirstRequest, this.#deliveredBytes);
+    this.#program.requestSnapshot(this.#positionAt(index));
+  }
+}

@@ -1,0 +1,166 @@
+/**
+ * The change that ends one view of a durable group. It is the Paxos of `ViewChange`, with three
+ * differences:
+ *
+ * - The acceptors are the roster's voters, in the view or not, and a quorum is always a majority of
+ *   them. The dead don't reduce it, since they return with their votes.
+ * - A promise or an acceptance is on disk, with the log that it refers to, before it is sent.
+ * - The cut is the longest log among the promises. The view was a majority too, so one promise is
+ *   from a member of it, whose log has everything that was delivered.
+ */
+
+import type { Millis, ProcessId } from "../../../base/process.ts";
+import { CoordinatorTimer } from "../../../multicast/protocol/views/coordinator_timer.ts";
+import type { Member } from "../../../multicast/protocol/views/view.ts";
+import { coordinatorOf, ViewChange } from "../../../multicast/protocol/views/view_change.ts";
+import type { FrozenPromise } from "../../../multicast/protocol/views/view_messages.ts";
+import type { DurableLog } from "./durable_log.ts";
+import type { PaxosBody } from "./messages.ts";
+import { type DurableSuccessor, type DurableView, type RosterEntry, votersOf } from "./roster.ts";
+import type { Vote } from "./store.ts";
+import { type Candidate, isInStep, type ViewPlan } from "./view_plan.ts";
+
+export interface RosterViewChangeContext {
+  readonly log: DurableLog;
+  /** Stops ordering and acknowledging in the view, for good. */
+  freeze(): void;
+  send(to: Member, body: PaxosBody): void;
+}
+
+/** What this process currently knows about the group. */
+export interface Surroundings {
+  readonly reachable: readonly Candidate[];
+  /** The view that this process would propose; null if it can't reach a majority. */
+  readonly plan: ViewPlan | null;
+  readonly roundTripMs: Millis;
+}
+
+/** Single-decree Paxos in which only a majority of all acceptors counts. */
+class MajorityViewChange extends ViewChange {
+  protected override hasQuorum(responders: { has(p: ProcessId): boolean }): boolean {
+    let count = 0;
+    for (let p = 0; p < this.memberCount; p++) if (responders.has(p)) count++;
+    return 2 * count > this.memberCount;
+  }
+
+  protected override isDecided(): boolean {
+    return this.hasQuorum(this.acceptors);
+  }
+}
+
+/** One voter's part in the change. Its process number is its position among the voters. */
+export class RosterViewChange {
+  readonly #view: DurableView;
+  readonly #voters: readonly RosterEntry[];
+  readonly #self: ProcessId;
+  readonly #context: RosterViewChangeContext;
+  readonly #paxos: ViewChange;
+  readonly #coordinatorTimer: CoordinatorTimer;
+  /** By position: the other voters that this one can reach, and that can vote in this view. */
+  #peers: readonly (Candidate | undefined)[] = [];
+  #plan: ViewPlan | null = null;
+  #roundTripMs: Millis = 0;
+
+  constructor(view: DurableView, context: RosterViewChangeContext) {
+    const { log } = context;
+    this.#view = view;
+    this.#voters = votersOf(view.roster);
+    this.#self = this.#voters.findIndex(({ diskId }) => diskId === log.state.diskId);
+    this.#context = context;
+    const isUnreachable = (p: ProcessId) => p !== this.#self && this.#peers[p] === undefined;
+    const detector = {
+      isUnreachable,
+      hasCrashed: isUnreachable,
+      isDead: () => false,
+      isSuspected: (p: ProcessId) => (this.#peers[p]?.status.lastIndex ?? -1) < log.lastIndex,
+      heartbeatMs: 0,
+    };
+    // The acceptors are disks rather than processes, so they have no process IDs.
+    const members = this.#voters.map((voter) => ({ ...voter, id: 0, incarnation: 0 }));
+    this.#coordinatorTimer = new CoordinatorTimer(this.#self, detector);
+    this.#paxos = new MajorityViewChange({ members }, this.#self, {
+      freeze: () => {
+        context.freeze();
+        return { held: [log.lastIndex], time: 0, unheard: [], hasState: true };
+      },
+      sendViewMessage: (to, body) => this.#send(to, body as PaxosBody),
+      planProposal: (promises) => this.#planProposal(promises),
+      // A process outside a running view always copies from the most advanced one.
+      fetchUpToCut: ({ cut }) => log.lastIndex >= cut[0]!,
+      mayContinue: () => false,
+    }, detector);
+    this.#paxos.restoreVote(log.state.vote);
+  }
+
+  /** The decision; null until this voter makes it. The decisions of others bypass this class. */
+  get decision(): DurableSuccessor | null {
+    return this.#paxos.decision as DurableSuccessor | null;
+  }
+
+  /** When to call `tick` next. */
+  get deadline(): Millis {
+    if (this.#plan === null) return Infinity;
+    return Math.min(this.#paxos.deadline, this.#coordinatorTimer.startAt);
+  }
+
+  receive(diskId: string, body: PaxosBody, now: Millis): void {
+    const from = this.#voters.findIndex((voter) => voter.diskId === diskId);
+    if (from === -1 || from === this.#self) return;
+    const wasCoordinating = this.#paxos.isCoordinating;
+    this.#paxos.receive(from, body);
+    if (this.#paxos.isCoordinating) return;
+    if (body.type === "freeze" || body.type === "propose") {
+      if (this.#peers[from]) this.#coordinatorTimer.deferTo(from, this.#roundTripMs, now);
+    } else if (body.type === "outbid" && wasCoordinating) {
+      this.#coordinatorTimer.deferToIndirect(coordinatorOf(body.ballot), this.#roundTripMs, now);
+    }
+  }
+
+  /** Must be called before `receive` and `tick` whenever the surroundings may have changed. */
+  observe({ reachable, plan, roundTripMs }: Surroundings): void {
+    this.#peers = this.#voters.map(({ diskId }) =>
+      reachable.find((peer) => peer.status.diskId === diskId && isInStep(peer, this.#view))
+    );
+    this.#plan = plan;
+    this.#roundTripMs = roundTripMs;
+  }
+
+  tick(isChangeNeeded: boolean, now: Millis): void {
+    // The voter with the longest log coordinates, since it has nothing to fetch first.
+    const { lastIndex } = this.#context.log;
+    const isBehind = this.#peers.some((peer) => (peer?.status.lastIndex ?? 0) > lastIndex);
+    const mayStart = isChangeNeeded && this.#plan !== null && !isBehind &&
+      !this.#paxos.isCoordinating;
+    if (this.#coordinatorTimer.shouldStart(mayStart, this.#roundTripMs, now)) this.#paxos.start();
+    // A coordinator without a majority keeps silent, or the others would keep deferring to it.
+    if (this.#plan !== null || !this.#paxos.isCoordinating) this.#paxos.tick(now);
+  }
+
+  /** Returns the index at which the view ends, given the length of each promiser's log. */
+  protected chooseCut(lastIndices: readonly number[]): number {
+    return Math.max(...lastIndices);
+  }
+
+  /** Syncs the vote and the log, before a message refers to them. */
+  protected storeVote(vote: Vote): void {
+    const { log } = this.#context;
+    const stored = log.state.vote;
+    const isStored = vote.promisedBallot === stored.promisedBallot &&
+      vote.accepted?.ballot === stored.accepted?.ballot;
+    if (!isStored) log.update({ vote });
+    log.sync();
+  }
+
+  #planProposal(promises: ReadonlyMap<ProcessId, FrozenPromise>): DurableSuccessor | null {
+    if (this.#plan === null) return null;
+    const cut = this.chooseCut([...promises.values()].map(({ held }) => held[0]!));
+    return { ...this.#plan, cut: [cut], joiners: [], left: [], time: 0 };
+  }
+
+  #send(to: ProcessId, body: PaxosBody): void {
+    const peer = this.#peers[to];
+    if (peer === undefined) return; // The request is repeated once both can reach each other.
+    this.storeVote(this.#paxos.vote as Vote);
+    this.#context.send(peer.from, body);
+  }
+}
