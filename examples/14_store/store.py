@@ -2,6 +2,7 @@
 """A key-value store with replicas: each answers over HTTP, and goes on when others are killed.
 
     store.py 127.0.0.1:8001 --manager 127.0.0.1:5678 --group store
+    store.py 127.0.0.1:8001 --machines machines.txt --name ada --data ada.data
 
     curl -X PUT -d blue http://127.0.0.1:8001/sky
     curl -i http://127.0.0.1:8001/sky
@@ -10,6 +11,12 @@
 Each value has an ETag. With `If-Match: ETAG`, PUT and DELETE change only what nobody has changed since,
 and with `If-None-Match: *`, PUT writes only what isn't there; otherwise the answer is 412. After 503,
 nothing has changed; after 504, this replica can't know whether the request takes effect.
+
+A PUT or DELETE with an `Idempotency-Key` header is safe to retry at any replica: it takes effect once,
+and each retry gets the first answer. The last 100,000 keys are remembered. Using one of them for a
+different request gets 422.
+
+With `--data`, the values survive when all replicas stop. If the member fails, the store exits with its code.
 
 All requests are multicast, reads too, and answered when they are delivered. So all replicas do the same
 in the same order, and a read sees every write before it. What comes at the same time travels together.
@@ -20,73 +27,40 @@ from __future__ import annotations
 import asyncio
 import json
 import re
+import signal
 import sys
-from collections import deque
-from http import HTTPStatus
 from typing import Any
 
 import mpcomm
 
 LONGEST = 900_000  # A message has at most 1,000,000 bytes.
-HEADER = re.compile(rb"\r\n(connection|content-length|expect|if-match|if-none-match|transfer-encoding)"
-                    rb":[ \t]*([^\r]*)", re.I)
-STATUS = {status.value: f"HTTP/1.1 {status.value} {status.phrase}\r\n" for status in HTTPStatus}
+HEADER = re.compile(rb"\r\n(connection|content-length|expect|idempotency-key|if-match|if-none-match"
+                    rb"|transfer-encoding):[ \t]*([^\r]*)", re.I)
+PHRASES = {100: "Continue", 200: "OK", 204: "No Content", 400: "Bad Request", 404: "Not Found",
+           412: "Precondition Failed", 413: "Content Too Large", 422: "Unprocessable Content",
+           500: "Internal Server Error", 501: "Not Implemented", 503: "Service Unavailable",
+           504: "Gateway Timeout"}
+STATUS = {status: f"HTTP/1.1 {status} {phrase}\r\n" for status, phrase in PHRASES.items()}
+CALL_ERROR_STATUS = {"failed": 500, "id-reused": 422, "result-unknown": 504}
 
 
-class Store:
-    """The values, which are the same in all replicas, and the requests to this one."""
+class Values:
+    """The replicated state."""
 
     def __init__(self) -> None:
         self.values: dict[str, tuple[int, str]] = {}  # by key, each with the number of its change
         self.changes = 0
-        self.is_open = False
-        self.asked: deque[tuple[Client, str]] = deque()
-        self.has_asked = asyncio.Event()
-        self.waiting: dict[int, list[tuple[Client, str]]] = {}  # by the number of their message
 
-    def ask(self, client: Client, *request: str | None) -> None:
-        text = json.dumps(request)
-        if not self.is_open:
-            client.answer(503, "This replica is cut off from the others\n")
-        elif len(text) > LONGEST:
-            client.answer(413, "This is too long\n")
-        else:
-            self.asked.append((client, text))
-            self.has_asked.set()
+    def apply(self, message: dict[str, Any]) -> list[tuple[int, str, int]]:
+        return [self.execute(*request) for request in json.loads(message["text"])]
 
-    async def multicast(self, group: mpcomm.Group) -> None:
-        while await self.has_asked.wait():
-            batch, size = [], 0
-            while self.asked and size + len(self.asked[0][1]) <= LONGEST:
-                batch.append(self.asked.popleft())
-                size += len(batch[-1][1]) + 1
-            if not self.asked:
-                self.has_asked.clear()
-            requests = ",".join([text for _, text in batch])
-            self.waiting[await group.multicast(f"[{requests}]")] = batch
+    def snapshot(self) -> Any:
+        return [self.changes, self.values]
 
-    async def follow(self, group: mpcomm.Group) -> None:
-        async for event in group:
-            kind = event["event"]
-            if kind == "deliver":
-                answers = [self.apply(*request) for request in json.loads(event["text"])]
-                if event.get("self"):
-                    for (client, _), answer in zip(self.waiting.pop(event["seq"], ()), answers):
-                        client.answer(*answer)
-            elif kind == "snapshot-wanted":
-                group.snapshot([self.changes, self.values])
-            elif kind == "restore":
-                self.changes, self.values = event["snapshot"] or (0, {})
-                self.give_up()
-            elif kind == "view":
-                self.is_open = True
-                print("Replicas:", *sorted(event["members"]), flush=True)
-            elif kind == "cut-off":
-                self.is_open = False
-                self.give_up()
-        raise ConnectionError("this replica has left the group")
+    def restore(self, snapshot: Any) -> None:
+        self.changes, self.values = snapshot
 
-    def apply(self, method: str, key: str, value: str, match: str | None) -> tuple[int, str, int]:
+    def execute(self, method: str, key: str, value: str, match: str | None) -> tuple[int, str, int]:
         number, present = self.values.get(key, (0, ""))
         if method == "GET":
             return (200, present, number) if number else (404, "", 0)
@@ -98,11 +72,77 @@ class Store:
             return 204, "", self.changes
         return 204 if self.values.pop(key, None) else 404, "", 0
 
-    def give_up(self) -> None:
-        for batch in self.waiting.values():
-            for client, _ in batch:
-                client.answer(504, "This replica was cut off: this may take effect, or not\n")
-        self.waiting.clear()
+
+class Store:
+    """The requests to this replica."""
+
+    group: mpcomm.Group
+
+    def __init__(self) -> None:
+        self.loop = asyncio.get_running_loop()
+        self.is_open = self.is_leaving = False
+        self.batch: list[tuple[Client, str]] = []
+        self.batch_bytes = 0
+        self.waiting: dict[asyncio.Future[Any], list[tuple[Client, str]]] = {}  # by their call
+
+    def ask(self, client: Client, id: str | None, *request: str | None) -> None:
+        text = json.dumps(request)
+        if self.is_leaving:
+            client.answer(503, "This replica is stopping\n")
+        elif not self.is_open:
+            client.answer(503, "This replica is cut off from the others\n")
+        elif len(text) > LONGEST:
+            client.answer(413, "This is too long\n")
+        elif id is not None:
+            try:
+                self.call([(client, text)], id)  # An ID stands for a whole message.
+            except ValueError:
+                client.answer(400, "An Idempotency-Key has 1 to 255 printable ASCII characters\n")
+        else:
+            if self.batch_bytes + len(text) > LONGEST:
+                self.send_batch()
+            if not self.batch:
+                self.loop.call_soon(self.send_batch)
+            self.batch.append((client, text))
+            self.batch_bytes += len(text) + 1
+
+    def send_batch(self) -> None:
+        if self.batch:
+            self.call(self.batch)
+            self.batch, self.batch_bytes = [], 0
+
+    def call(self, batch: list[tuple[Client, str]], id: str | None = None) -> None:
+        requests = ",".join([text for _, text in batch])
+        call = self.group.call(f"[{requests}]", id)
+        self.waiting[call] = batch
+        call.add_done_callback(self.answer)
+
+    def answer(self, call: asyncio.Future[Any]) -> None:
+        batch = self.waiting.pop(call)
+        try:
+            answers = call.result()
+        except mpcomm.CallError as error:
+            answers = [(CALL_ERROR_STATUS[error.code], f"{error.code}\n")] * len(batch)
+        except (asyncio.CancelledError, ConnectionError):
+            answers = [(504, "This replica was cut off: this may take effect, or not\n")] * len(batch)
+        for (client, _), answer in zip(batch, answers):
+            client.answer(*answer)
+
+    def leave(self) -> None:
+        self.loop.remove_signal_handler(signal.SIGTERM)  # A second signal ends the store at once.
+        self.is_leaving = True
+        self.send_batch()
+        self.group.leave()
+
+    async def follow(self) -> None:
+        async for event in self.group:
+            if event["event"] == "view":
+                self.is_open = True
+                print("Replicas:", *sorted(event["members"]), flush=True)
+            elif event["event"] == "cut-off":
+                self.is_open = False
+                for call in self.waiting:
+                    call.cancel()
 
 
 class Client(asyncio.Protocol):
@@ -141,7 +181,8 @@ class Client(asyncio.Protocol):
         self.is_waiting = True
         self.is_last = version == "HTTP/1.0" or headers.get(b"connection", "").lower() == "close"
         match = "0" if b"if-none-match" in headers else headers.get(b"if-match", "").strip('"') or None
-        self.store.ask(self, method, key, body[:length].decode("latin-1"), match)
+        id = None if method == "GET" else headers.get(b"idempotency-key")
+        self.store.ask(self, id, method, key, body[:length].decode("latin-1"), match)
 
     def refuse(self, status: int) -> None:
         self.received, self.is_last = b"", True
@@ -158,21 +199,25 @@ class Client(asyncio.Protocol):
             self.read()
 
 
-async def main(address: str, *options: str) -> None:
+async def main(address: str, *options: str) -> int:
     store, (host, port) = Store(), address.rsplit(":", 1)
-    await asyncio.get_running_loop().create_server(lambda: Client(store), host, int(port))
-    group = await mpcomm.join(*options)
-    try:
-        await asyncio.gather(store.follow(group), store.multicast(group))
-    finally:
-        store.give_up()
+    await store.loop.create_server(lambda: Client(store), host, int(port))
+    store.group = await mpcomm.join(*options, state=Values())
+    store.loop.add_signal_handler(signal.SIGTERM, store.leave)
+    await store.follow()
+    if not store.is_leaving:
+        raise ConnectionError("this replica has left the group")
+    return 128 + signal.SIGTERM
 
 
 if __name__ == "__main__":
     if len(sys.argv) < 3 or not sys.argv[1].rpartition(":")[2].isdigit():
         sys.exit("Usage: store.py HOST:PORT OPTIONS, with the options of mpcomm member")
     try:
-        asyncio.run(main(*sys.argv[1:]))
+        sys.exit(asyncio.run(main(*sys.argv[1:])))
+    except mpcomm.MemberError as error:
+        print(f"store.py: {error}", file=sys.stderr)
+        sys.exit(max(error.exit_code, 1))
     except OSError as error:
         sys.exit(f"store.py: {error}")
     except KeyboardInterrupt:
