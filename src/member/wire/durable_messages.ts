@@ -11,17 +11,13 @@ import {
   array,
   boolean,
   bytes,
-  type Check,
   integer,
   invalidField,
   messages,
   nullable,
   oneOf,
   record,
-  requireUtf8,
-  text,
 } from "../../codec/validation.ts";
-import type { Member, Successor } from "../../multicast/protocol/views/view.ts";
 import type { AcceptedProposal } from "../../multicast/protocol/views/view_messages.ts";
 import type {
   DurableMessage,
@@ -34,55 +30,32 @@ import type {
   ProcessStatus,
   Stored,
 } from "../protocol/durable/messages.ts";
-import type {
-  DurableSuccessor,
-  DurableView,
-  RosterChange,
-  RosterEntry,
-} from "../protocol/durable/roster.ts";
-import type { SenderProgress, SnapshotInfo, ViewStart } from "../protocol/durable/store.ts";
+import type { RosterChange } from "../protocol/durable/roster.ts";
+import {
+  ballot,
+  count,
+  durableView,
+  emptyList,
+  host,
+  MAX_LIST_LENGTH,
+  MAX_PROCESSES,
+  member,
+  name,
+  oneIndex,
+  port,
+  randomId,
+  snapshotInfo,
+  successor,
+  uint32,
+  viewOrNone,
+  viewStarts,
+} from "./durable_fields.ts";
 
 /** The codes of the datagrams, distinct from those of other protocols. */
 export const DurableMessageCode = { stored: 112, membership: 113 } as const;
 
 /** The largest reply to a fetch: the requested size, one more entry, and their encoding. */
 export const MAX_FETCH_REPLY_BYTES = 8 * 2 ** 20;
-
-/** Limits on lists, far above what any member sends. */
-const MAX_PROCESSES = 256;
-const MAX_LIST_LENGTH = 2 ** 20;
-
-const count = integer(0, Number.MAX_SAFE_INTEGER);
-const uint32 = integer(0, 2 ** 32 - 1);
-const viewOrNone = integer(-1, 2 ** 32 - 1);
-const ballot = integer(1, Number.MAX_SAFE_INTEGER);
-const name = requireUtf8(text(1, 64));
-const port = integer(1, 65_535);
-const host = matching(/^[\w.:%-]{1,253}$/, "a host");
-const randomId = matching(/^[\da-f]{32}$/, "32 hexadecimal digits");
-const emptyList = array(uint32, 0);
-
-const oneIndex: Check<readonly number[]> = (value, field) => {
-  const indices = array(count, 1)(value, field);
-  if (indices.length === 1) return indices;
-  throw invalidField(field, "one index");
-};
-
-const member = record<Member>({ id: uint32, incarnation: uint32, name, host, port });
-const members = array(member, MAX_PROCESSES);
-const roster = array(
-  record<RosterEntry>({ name, host, port, diskId: nullable(randomId) }),
-  MAX_PROCESSES,
-);
-
-const successor: Check<Successor> = record<DurableSuccessor>({
-  members,
-  roster,
-  cut: oneIndex,
-  joiners: emptyList,
-  left: emptyList,
-  time: count,
-});
 
 const decodeMembershipMessage = messages<Heartbeat | PaxosMessage>({
   heartbeat: {
@@ -201,37 +174,12 @@ export const decodeFetchRequest: (value: unknown) => FetchRequest = messages<Fet
 export const decodeFetchReply: (value: unknown) => FetchReply = messages<FetchReply>({
   log: {
     entries: array(bytes(MAX_FETCH_REPLY_BYTES), MAX_LIST_LENGTH),
-    viewStarts: array(record<ViewStart>({ view: uint32, index: count }), MAX_LIST_LENGTH),
-    view: record<DurableView>({
-      number: uint32,
-      members,
-      roster,
-      baseIndex: count,
-      recoveries: array(count, MAX_LIST_LENGTH),
-    }),
+    viewStarts,
+    view: durableView,
     lastIndex: count,
   },
   mismatch: { index: count },
-  snapshot: {
-    snapshot: record<SnapshotInfo>({
-      format: oneOf(["json", "bytes", "file"]),
-      sizeBytes: count,
-      checksum: uint32,
-      index: count,
-      view: uint32,
-      senders: array(
-        record<SenderProgress>({ name, id: uint32, incarnation: uint32, seq: count }),
-        MAX_PROCESSES,
-      ),
-    }),
-  },
+  snapshot: { snapshot: snapshotInfo },
   "snapshot-part": { bytes: bytes(MAX_FETCH_REPLY_BYTES) },
   unavailable: {},
 });
-
-function matching(pattern: RegExp, expected: string): Check<string> {
-  return (value, field) => {
-    if (typeof value === "string" && pattern.test(value)) return value;
-    throw invalidField(field, expected);
-  };
-}

@@ -7,7 +7,7 @@
  */
 
 import type { Column } from "../sqlite/row_checksum.ts";
-import { NO_WAL, PAGE_BYTES, readAt, readWal, type WalIndex } from "./sqlite_wal.ts";
+import { NO_WAL, PAGE_BYTES, readAt, readWal, type WalIndex } from "../../../os/sqlite_wal.ts";
 
 /** A row on a page. */
 export interface Cell {

@@ -9,7 +9,7 @@ import type { CachedReply } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import { MAX_LOAD_BYTES, takeMessages } from "../../../persistent/protocol/page_cache.ts";
 import { encodeAnswers, encodeMessages } from "../../../persistent/wire/stored_data.ts";
-import { PAGE_BYTES } from "../repair/sqlite_wal.ts";
+import { PAGE_BYTES } from "../../../os/sqlite_wal.ts";
 import { damagedError, formatRepairCommand, StoreError } from "./sqlite_errors.ts";
 
 /** The path of an in-memory store. */

@@ -20,7 +20,7 @@
 import { existsSync, statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
-import { PAGE_BYTES, WAL_MAGIC } from "../repair/sqlite_wal.ts";
+import { PAGE_BYTES, WAL_MAGIC } from "../../../os/sqlite_wal.ts";
 import {
   type Incompleteness,
   isAccessError,

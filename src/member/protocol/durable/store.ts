@@ -129,7 +129,8 @@ export interface DurableStore {
 
   /**
    * Returns part of a published snapshot: at least one byte, and about `maxBytes` at most. `offset`
-   * is 0, the end of an earlier part, or a result of `resumeDownload`.
+   * is 0, the end of an earlier part, or a result of `resumeDownload`. The bytes are valid until
+   * the next call.
    */
   readSnapshot(snapshot: SnapshotInfo, offset: number, maxBytes: number): Uint8Array;
   /**

@@ -3,7 +3,7 @@
 import { hash } from "node:crypto";
 import { gunzipSync } from "node:zlib";
 import type { Random } from "../../../../src/base/random.ts";
-import { PAGE_BYTES } from "../../../../src/coordinator/host/repair/sqlite_wal.ts";
+import { PAGE_BYTES } from "../../../../src/os/sqlite_wal.ts";
 import { SqliteMessageLog } from "../../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
 import type { CachedReply, MemberRecord } from "../../../../src/persistent/protocol/message_log.ts";
 import type { Message } from "../../../../src/persistent/protocol/messages.ts";

@@ -11,7 +11,7 @@ import { Random } from "../../../../src/base/random.ts";
 import { checkFile } from "../../../../src/coordinator/host/repair/file_check.ts";
 import { repairFile } from "../../../../src/coordinator/host/repair/file_repair.ts";
 import { isIntact, type LostData } from "../../../../src/coordinator/host/repair/findings.ts";
-import { PAGE_BYTES } from "../../../../src/coordinator/host/repair/sqlite_wal.ts";
+import { PAGE_BYTES } from "../../../../src/os/sqlite_wal.ts";
 import { SqliteMessageLog } from "../../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
 import { MAX_DELETIONS } from "../../../../src/persistent/protocol/store_history.ts";
 import { ioTest, optionalEnv } from "../../../permissions.ts";

@@ -1,0 +1,50 @@
+/**
+ * A small file beside the database that counts its commits. SQLite takes a deleted or shortened
+ * write-ahead log for a crash, and an empty file for a new database; a database that is behind its
+ * marker exposes both.
+ *
+ * The marker is written after the commit and never synced, so it is never ahead of an intact
+ * database. One that is missing or torn proves nothing.
+ */
+
+import { readFileSync } from "node:fs";
+import { crc32 } from "node:zlib";
+
+/** The count as a 64-bit float, then its checksum. */
+const COUNT_BYTES = 8;
+const MARKER_BYTES = 12;
+
+/** Returns the number of commits that the database is known to have had. */
+export function readCommitMarker(path: string): number {
+  let bytes;
+  try {
+    bytes = readFileSync(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return 0;
+    throw error;
+  }
+  const isValid = bytes.length === MARKER_BYTES &&
+    crc32(bytes.subarray(0, COUNT_BYTES)) === bytes.readUInt32BE(COUNT_BYTES);
+  return isValid ? bytes.readDoubleBE(0) : 0;
+}
+
+export class CommitMarker {
+  readonly #file: Deno.FsFile;
+  readonly #bytes = new Uint8Array(MARKER_BYTES);
+  readonly #view = new DataView(this.#bytes.buffer);
+
+  constructor(path: string) {
+    this.#file = Deno.openSync(path, { write: true, create: true });
+  }
+
+  write(commitCount: number): void {
+    this.#view.setFloat64(0, commitCount);
+    this.#view.setUint32(COUNT_BYTES, crc32(this.#bytes.subarray(0, COUNT_BYTES)));
+    this.#file.seekSync(0, Deno.SeekMode.Start);
+    this.#file.writeSync(this.#bytes);
+  }
+
+  close(): void {
+    this.#file.close();
+  }
+}

@@ -1,0 +1,224 @@
+/** The directory of `mpcomm member --data`. Its format is in docs/PROTOCOL.md. */
+
+import { existsSync, mkdirSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import type { Millis } from "../../../base/process.ts";
+import { syncFolderSync } from "../../../os/durable_file.ts";
+import type {
+  DurableStore,
+  MemberState,
+  SnapshotFile,
+  SnapshotInfo,
+} from "../../protocol/durable/store.ts";
+import { CommitMarker } from "./commit_marker.ts";
+import {
+  DATABASE_FILE,
+  lockDirectory,
+  MARKER_FILE,
+  verifyDirectory,
+} from "./directory_contents.ts";
+import { LogDatabase } from "./log_database.ts";
+import { BadSnapshotError, SnapshotFiles } from "./snapshot_files.ts";
+import { Damage, toStorageError } from "./storage_errors.ts";
+
+/** How often a running member checks that its files haven't been deleted or replaced. */
+const FILE_CHECK_INTERVAL_MS: Millis = 100;
+
+export class DataDirectory implements DurableStore {
+  /** As the user gave it, for messages. */
+  readonly #name: string;
+  readonly #path: string;
+  readonly #lock: Deno.FsFile;
+  readonly #database: LogDatabase;
+  readonly #marker: CommitMarker;
+  readonly #snapshots: SnapshotFiles;
+  readonly #fileIdentity: string;
+  readonly #walIdentity: string;
+  #checkedAt: Millis = -Infinity;
+
+  readonly isCopy: boolean;
+
+  /**
+   * Creates the directory if necessary, locks it, and verifies all that it holds.
+   *
+   * @throws {StorageError} with a one-line message that names the directory.
+   */
+  static open(name: string): DataDirectory {
+    const path = resolve(name);
+    let lock: Deno.FsFile | undefined;
+    try {
+      createFolder(path);
+      lock = lockDirectory(path);
+      return new DataDirectory(name, path, lock);
+    } catch (error) {
+      lock?.close();
+      throw toStorageError(name, error);
+    }
+  }
+
+  private constructor(name: string, path: string, lock: Deno.FsFile) {
+    this.#name = name;
+    this.#path = path;
+    this.#lock = lock;
+    this.#snapshots = new SnapshotFiles(path);
+    verifyDirectory(path, this.#snapshots);
+    this.#snapshots.cleanUp();
+    this.#marker = new CommitMarker(join(path, MARKER_FILE));
+    try {
+      this.#database = new LogDatabase(join(path, DATABASE_FILE), false);
+    } catch (error) {
+      this.#marker.close();
+      throw error;
+    }
+    syncFolderSync(path);
+    this.#fileIdentity = this.#identify(DATABASE_FILE);
+    this.#walIdentity = this.#identify(`${DATABASE_FILE}-wal`);
+    const { stored } = this.#database;
+    this.isCopy = stored !== null && stored.fileIdentity !== this.#fileIdentity;
+  }
+
+  get state(): MemberState | null {
+    return this.#database.stored?.state ?? null;
+  }
+
+  get firstIndex(): number {
+    return this.#database.firstIndex;
+  }
+
+  get lastIndex(): number {
+    return this.#database.lastIndex;
+  }
+
+  saveState(state: MemberState): void {
+    this.#database.saveState({ state, fileIdentity: this.#fileIdentity });
+  }
+
+  append(entry: Uint8Array): void {
+    this.#attempt(() => this.#database.append(entry));
+  }
+
+  read(index: number, maxBytes: number): Uint8Array[] {
+    return this.#attempt(() => this.#database.read(index, maxBytes));
+  }
+
+  bytesAfter(index: number): number {
+    return this.#attempt(() => this.#database.bytesAfter(index));
+  }
+
+  truncate(index: number): void {
+    this.#attempt(() => this.#database.truncate(index));
+  }
+
+  prune(index: number): boolean {
+    return this.#attempt(() => this.#database.prune(index));
+  }
+
+  reset(index: number): void {
+    this.#attempt(() => this.#database.reset(index));
+  }
+
+  sync(): void {
+    this.#attempt(() => {
+      if (!this.#database.commit()) return;
+      this.#marker.write(this.#database.commitCount);
+      this.#checkFiles();
+    });
+  }
+
+  readSnapshot(snapshot: SnapshotInfo, offset: number, maxBytes: number): Uint8Array {
+    return this.#attempt(() => this.#snapshots.read(snapshot, offset, maxBytes));
+  }
+
+  resumeDownload(snapshot: SnapshotInfo): number {
+    return this.#attempt(() => this.#snapshots.resumeDownload(snapshot));
+  }
+
+  appendDownload(bytes: Uint8Array): void {
+    this.#attempt(() => this.#snapshots.appendDownload(bytes));
+  }
+
+  finishDownload(): boolean {
+    return this.#attempt(() => this.#snapshots.finishDownload());
+  }
+
+  publishSnapshot(snapshot: SnapshotInfo, source: "download" | "program"): void {
+    this.#attempt(() => this.#snapshots.publish(snapshot, source));
+  }
+
+  syncFolder(): void {
+    this.#attempt(() => syncFolderSync(this.#path));
+  }
+
+  keepSnapshots(snapshots: readonly SnapshotInfo[]): void {
+    this.#attempt(() => this.#snapshots.keep(snapshots));
+  }
+
+  /** Returns the absolute path of a published snapshot. */
+  snapshotPath(snapshot: SnapshotInfo): string {
+    return this.#snapshots.pathOf(snapshot);
+  }
+
+  /** Returns the absolute path at which the program may write its next snapshot. */
+  newSnapshotPath(): string {
+    return this.#attempt(() => this.#snapshots.newPath());
+  }
+
+  /**
+   * Checksums and syncs the next snapshot in the background, so that it can be published.
+   *
+   * @param content Null if the program has written the file itself.
+   * @throws {BadSnapshotError} if it hasn't.
+   */
+  async prepareSnapshot(
+    format: SnapshotFile["format"],
+    content: Uint8Array | null,
+  ): Promise<SnapshotFile> {
+    try {
+      return await this.#snapshots.prepare(format, content);
+    } catch (error) {
+      throw error instanceof BadSnapshotError ? error : toStorageError(this.#name, error);
+    }
+  }
+
+  /** Drops what hasn't been synced, and releases the lock. */
+  async close(): Promise<void> {
+    await this.#snapshots.close();
+    this.#database.close();
+    this.#marker.close();
+    this.#lock.close();
+  }
+
+  #attempt<Result>(action: () => Result): Result {
+    try {
+      return action();
+    } catch (error) {
+      throw toStorageError(this.#name, error);
+    }
+  }
+
+  /** Device numbers change between boots, so they aren't part of a file's identity. */
+  #identify(name: string): string {
+    const path = join(this.#path, name);
+    if (!existsSync(path)) return "";
+    const { ino, birthtime } = Deno.statSync(path);
+    return `${ino}:${birthtime?.getTime() ?? ""}`;
+  }
+
+  /** SQLite would keep committing to deleted files, which no later process can read. */
+  #checkFiles(): void {
+    const now = performance.now();
+    if (now - this.#checkedAt < FILE_CHECK_INTERVAL_MS) return;
+    this.#checkedAt = now;
+    const isInPlace = this.#identify(DATABASE_FILE) === this.#fileIdentity &&
+      this.#identify(`${DATABASE_FILE}-wal`) === this.#walIdentity;
+    if (!isInPlace) throw new Damage("its files were deleted, moved or replaced while in use");
+  }
+}
+
+/** Creates a folder and its parents, and syncs each new entry. */
+function createFolder(path: string): void {
+  if (existsSync(path)) return;
+  createFolder(dirname(path));
+  mkdirSync(path, { recursive: true, mode: 0o700 });
+  syncFolderSync(dirname(path));
+}
