@@ -85,6 +85,10 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     description: "a replicated store in Python, in 1,000 runs with kills and stops",
     args: [...RUN, "tests/member/cli/store_storm.ts"],
   },
+  durable: {
+    description: "that store with --data, with 200 kills of some or all of its replicas",
+    args: [...RUN, "tests/member/cli/durable_storm.ts"],
+  },
   programs: {
     description: "each correct program of examples/16_test under faults, with 50 seeds",
     args: [...TEST, "tests/tester/cli/right_programs_test.ts"],

@@ -229,6 +229,11 @@ export class DatagramSocket {
     }
   }
 
+  /** Sends the batched datagrams now, rather than at the end of the turn. */
+  flush(): void {
+    if (!this.#isClosed) this.#driver.flush();
+  }
+
   /** Calls the handler's `endTurn` after all other events of this turn. */
   scheduleTurn(): void {
     if (this.#isTurnScheduled) return;

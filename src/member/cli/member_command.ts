@@ -3,6 +3,7 @@
 import { merge, object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import type { Command } from "../../cli/command.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
 import { defaulted, maybe, outputOptions, renamed, required, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
@@ -10,7 +11,7 @@ import { udpOptions } from "../../cli/udp_option.ts";
 import { connectAddress, listenAddress } from "../../cli/values/address.ts";
 import { name, word } from "../../cli/values/keywords.ts";
 import { linkOption } from "../../cli/values/link.ts";
-import { file } from "../../cli/values/path.ts";
+import { directory, file } from "../../cli/values/path.ts";
 import { duration } from "../../cli/values/quantities.ts";
 import { refuseOnWindows } from "../../cli/windows.ts";
 import { checkSequencerOrder, sequencerOption } from "../../multicast/cli/sequencer_option.ts";
@@ -48,6 +49,12 @@ const parser = merge(
     errors: { noMatch: [text("--manager or --machines is missing")] },
   }),
   object("Options", {
+    data: maybe(
+      "--data",
+      directory(),
+      "Keep the group's messages and snapshots in this directory, so that they survive a power cut " +
+        "of all machines. Needs --machines, and a majority of the members to run",
+    ),
     order: defaulted(
       "--order",
       word({
@@ -120,7 +127,7 @@ const parser = merge(
 export const command: Command<MemberOptions> = {
   usage: [
     "member --group NAME --manager HOST:PORT",
-    "member --machines FILE --name NAME",
+    "member --machines FILE --name NAME [--data DIR]",
   ],
   description: [
     "Joins a group on behalf of another program, written in any language. The program starts " +
@@ -146,10 +153,14 @@ export const command: Command<MemberOptions> = {
     "are unreachable; delivery resumes with the next view), pause and resume, warning, error and " +
     "left. Ignore those that you don't need. docs/programs.md has more about each, and clients " +
     "for Python, Go and Deno.",
-    "The group continues while more than half of its members can reach each other, or if the " +
+    "Without --data, the group continues while more than half of its members can reach each other, or if the " +
     "others are proven dead. Otherwise it waits: mpcomm member status shows for whom, and mpcomm " +
     "member remove NAME declares a member dead. The state is in memory, and is lost if all " +
     "members exit.",
+    "With --data, a message is delivered only when it is on the disks of a majority, and any " +
+    "majority resumes by itself, also after all members have stopped. Each deliver event then has " +
+    "a position, which grows for the life of the group. See docs/durable.md, and mpcomm member " +
+    "add, remove, inspect and recover.",
     "The exit code is 1 if the member leaves with undelivered messages, or if it holds the only " +
     "copy of the state and leaves before a joiner has received it.",
   ],
@@ -158,6 +169,8 @@ export const command: Command<MemberOptions> = {
   examples: {
     "member --manager 127.0.0.1:5678 --group counter":
       "join or start the group counter, with JSON on stdin and stdout",
+    "member --machines machines.txt --name a --data /var/lib/counter":
+      "a durable group, which survives a power cut",
     "member --machines machines.txt --name a --format msgpack":
       "with the members from a file, and binary messages",
   },
@@ -176,14 +189,16 @@ export const command: Command<MemberOptions> = {
       "--group",
       "--name",
       "--machines",
+      ["--data", "Keep the group's state in this directory"],
       "--order",
       ["--format", "The format on stdin and stdout: json or msgpack"],
       ["--listen", "The UDP address to listen on"],
       ["--secret-file", "The group's secret, from mpcomm secret"],
     ],
   },
-  check({ sequencer, order }) {
-    checkSequencerOrder(sequencer, [order]);
+  check(options) {
+    checkSequencerOrder(options.sequencer, [options.order]);
+    if (options.data !== undefined) checkDurable(options);
   },
   async run(options, terminal) {
     // On Windows, node:net treats the path as a named pipe.
@@ -192,3 +207,21 @@ export const command: Command<MemberOptions> = {
     return await (await import("./run_member.ts")).runMember(options, terminal);
   },
 };
+
+/** @throws {UsageError} if an option can't be combined with `--data`. */
+function checkDurable(options: MemberOptions): void {
+  if (!("members" in options)) {
+    throw new UsageError(
+      "--data needs --machines instead of --manager: a majority is of a fixed list",
+    );
+  }
+  if (options.order !== "lamport") throw new UsageError("--data needs --order lamport");
+  if (options.fromNowOn) {
+    throw new UsageError("--data keeps the group's state, so it can't be used with --from-now-on");
+  }
+  if (options.replace) {
+    throw new UsageError(
+      "--replace isn't needed with --data: a new disk takes over its name by itself",
+    );
+  }
+}

@@ -19,17 +19,20 @@ const STATUS_BY_PHASE: Readonly<Record<MemberPhase, string>> = {
 
 const STATUS_HINT = "see mpcomm member status";
 
+/** Where a group keeps its state. */
+export type StateKind = "none" | "memory" | "durable";
+
 /** Reports events to operators, who don't see the events that the program receives. */
 export class MemberNotices {
   readonly #selfName: string;
-  readonly #isStateful: boolean;
+  readonly #stateKind: StateKind;
   readonly #terminal: Terminal;
   #phase: MemberPhase = "joining";
   #isBlocked = false;
 
-  constructor(selfName: string, isStateful: boolean, terminal: Terminal) {
+  constructor(selfName: string, stateKind: StateKind, terminal: Terminal) {
     this.#selfName = selfName;
-    this.#isStateful = isStateful;
+    this.#stateKind = stateKind;
     this.#terminal = terminal;
   }
 
@@ -49,7 +52,7 @@ export class MemberNotices {
    * was lost.
    */
   reportBootstrap(origin: StateOrigin): void {
-    if (origin !== "after-loss" || !this.#isStateful) return;
+    if (origin !== "after-loss" || this.#stateKind === "none") return;
     this.#terminal.notice(
       "The group has run before, but its state is lost: starting with an empty state " +
         "(--bootstrap first would refuse that)",
@@ -61,10 +64,13 @@ export class MemberNotices {
    */
   report(event: ProgramEvent): void {
     const terminal = this.#terminal;
+    const isDurable = this.#stateKind === "durable";
     switch (event.event) {
       case "waiting":
+        if (isDurable) return this.#reportBlocked(describeDurableWait(event.for, event.reason));
         return this.#reportBlocked(describeWaiting(event, this.#selfName));
       case "cut-off":
+        if (isDurable) return this.#reportBlocked(describeDurableWait(event.from, event.reason));
         return this.#reportBlocked(describeCutOff(event, this.#selfName));
       case "view":
         if (this.#isBlocked) terminal.notice(describeView(event.members, this.#selfName));
@@ -85,6 +91,14 @@ export class MemberNotices {
     this.#terminal.notice(text);
     if (this.#phase === "joining" || this.#phase === "cut-off") this.setPhase(this.#phase, text);
   }
+}
+
+function describeDurableWait(names: readonly string[], reason: string): string {
+  if (reason === "admission") return `Catching up, to join the group of ${nameList(names)}`;
+  return `Waiting for ${
+    nameList(names)
+  }: a new group needs all its members, and an existing one a ` +
+    `majority with their data; ${STATUS_HINT}`;
 }
 
 function describeWaiting(

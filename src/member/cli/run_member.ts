@@ -25,9 +25,10 @@ import { type BootstrapPolicy, ProgramMember } from "../host/program_member.ts";
 import { openStreams } from "../host/program_streams.ts";
 import { RunMarker } from "../host/run_marker.ts";
 import { MEMBER_METRICS, READINESS_METRICS } from "./member_metrics.ts";
-import { MemberNotices } from "./member_notices.ts";
+import { MemberNotices, type StateKind } from "./member_notices.ts";
 
 interface CommonOptions extends SecretOptions, UdpOptions, ServiceOptions, OutputOptions {
+  readonly data: string | undefined;
   readonly order: Exclude<Order, "none">;
   readonly sequencer: string | undefined;
   readonly failureTimeoutMs: Millis;
@@ -74,7 +75,10 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
   const groupSource = await loadGroupSource(options, name, terminal);
   checkSequencerName(options.sequencer, groupSource);
   const authenticator = await createAuthenticator(options, terminal);
-  const notices = new MemberNotices(name, !options.fromNowOn, terminal);
+  await using data = options.data === undefined
+    ? null
+    : await (await import("./member_data.ts")).openMemberData(options.data, name, groupSource);
+  const notices = new MemberNotices(name, stateKindOf(options), terminal);
   serveMetrics(terminal, AUTHENTICATOR_METRICS, () => authenticator);
   serveMetrics(terminal, READINESS_METRICS, () => notices.isReady);
   if (options.socket !== undefined) notices.setPhase("joining", "Waiting for a program to connect");
@@ -97,6 +101,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     udpPreference,
     replace: options.replace,
     keepsLog: !options.fromNowOn,
+    directory: data?.directory,
     bootstrap: options.bootstrap,
     hasRunBefore: runMarker.existed,
     ...streams,
@@ -119,10 +124,14 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
   if (isProgramAttached) await waitAtMost(STOP_GRACE_MS, member.stopRequested);
   await member.close();
   // The failure, if any, has already been printed.
-  if (member.failure instanceof UsageError) return EXIT_USAGE;
+  if (member.failure instanceof UsageError || member.isFailurePermanent) return EXIT_USAGE;
   if (member.failure !== null) return EXIT_FAILURE;
   if (member.malformedCount > 0) terminal.warn(describeMalformed(member.malformedCount));
   return signals.exitCode(0);
+}
+
+function stateKindOf({ data, fromNowOn }: MemberOptions): StateKind {
+  return data !== undefined ? "durable" : fromNowOn ? "none" : "memory";
 }
 
 /** Returns a name that is unique among running processes: the host name and the PID. */

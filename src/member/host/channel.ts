@@ -8,8 +8,8 @@ export const MAX_REQUEST_BYTES = 256 * 2 ** 20;
 export interface RequestHandler {
   /** Multicasts a message. The caller must not modify `content` afterwards. */
   multicast(isText: boolean, content: Uint8Array): void;
-  /** Handles the program's reply to `snapshot-wanted`. */
-  snapshot(snapshot: Snapshot): void;
+  /** Handles the program's reply to `snapshot-wanted`; null if it has written the offered file. */
+  snapshot(snapshot: Snapshot | null): void;
   leave(): void;
   /**
    * Handles an invalid request.
@@ -31,10 +31,20 @@ export interface Channel {
   receive(bytes: Uint8Array): void;
   /** Signals the end of the input from the program. */
   end(): void;
-  /** Encodes a delivered message. `isSelf` is true if this program sent it. */
-  deliver(sender: string, seq: number, isText: boolean, content: Uint8Array, isSelf: boolean): void;
+  /**
+   * Encodes a delivered message. `isSelf` is true if this program sent it. Only a durable group has
+   * positions.
+   */
+  deliver(
+    sender: string,
+    seq: number,
+    isText: boolean,
+    content: Uint8Array,
+    isSelf: boolean,
+    position?: number,
+  ): void;
   /** Encodes a `restore` event. The state includes this program's first `ownCount` messages. */
-  restore(snapshot: Snapshot | null, ownCount: number): void;
+  restore(snapshot: Snapshot | null, ownCount: number, position?: number): void;
   writeEvent(event: ChannelEvent): void;
   readonly bufferedBytes: number;
   /** Removes and returns the buffered output. */

@@ -90,6 +90,7 @@ export class JsonChannel implements Channel {
     isText: boolean,
     content: Uint8Array,
     isSelf: boolean,
+    position?: number,
   ): void {
     const output = this.#output;
     let prefix = this.#deliverPrefixes.get(sender);
@@ -100,6 +101,10 @@ export class JsonChannel implements Channel {
     output.text(prefix);
     output.number(seq);
     if (isSelf) output.text(',"self":true');
+    if (position !== undefined) {
+      output.text(',"position":');
+      output.number(position);
+    }
     if (!isText) {
       return output.text(`,"base64":"${Buffer.from(content).toString("base64")}"}\n`);
     }
@@ -108,13 +113,13 @@ export class JsonChannel implements Channel {
     else output.text(`${JSON.stringify(decoder.decode(content)).slice(1)}}\n`);
   }
 
-  restore(snapshot: Snapshot | null, ownCount: number): void {
+  restore(snapshot: Snapshot | null, ownCount: number, position?: number): void {
     const output = this.#output;
     output.text('{"event":"restore",');
     if (snapshot === null) output.text('"snapshot":null');
     else if (snapshot.isJson) output.text(`"snapshot":${decoder.decode(snapshot.content)}`);
     else output.text(`"base64":"${Buffer.from(snapshot.content).toString("base64")}"`);
-    output.text(`,"own":${ownCount}}\n`);
+    output.text(`,"own":${ownCount}${position === undefined ? "" : `,"position":${position}`}}\n`);
   }
 
   writeEvent(event: ChannelEvent): void {
@@ -161,8 +166,8 @@ export class JsonChannel implements Channel {
         intent,
       );
     }
-    const { multicast, snapshot, leave } = Object(value);
-    if ([multicast, snapshot, leave].filter((field) => field !== undefined).length > 1) {
+    const { multicast, snapshot, "snapshot-written": isWritten, leave } = Object(value);
+    if ([multicast, snapshot, isWritten, leave].filter((field) => field !== undefined).length > 1) {
       const intent = multicast === undefined ? "snapshot" : "message";
       this.#reject("a line may have only one request", intent);
     } else if (typeof multicast === "string") {
@@ -177,6 +182,8 @@ export class JsonChannel implements Channel {
     } else if (snapshot !== undefined) {
       const content = encoder.encode(JSON.stringify(snapshot));
       this.#handler.snapshot({ isJson: true, content });
+    } else if (isWritten === true) {
+      this.#handler.snapshot(null);
     } else if (leave === true) {
       this.#handler.leave();
     } else this.#reject(`one of these is expected: ${VALID_REQUESTS}`);

@@ -9,8 +9,8 @@
  * Pausing the group indefinitely would let one listener stop all writers.
  */
 
-import type { ProgramGroup } from "../protocol/program_group.ts";
 import { DelayedFaultReporter } from "./delayed_fault_reporter.ts";
+import type { MemberGroup } from "./member_host.ts";
 import type { MemberPhase } from "./program_readiness.ts";
 
 /**
@@ -42,7 +42,7 @@ export class LogLimit {
   }
 
   /** Must be called after each iteration of the host's event loop. */
-  check(group: ProgramGroup, phase: MemberPhase): void {
+  check(group: MemberGroup, phase: MemberPhase): void {
     if (!group.isSnapshotOverdue) this.#hasWarned = false;
     // A program that is still loading hasn't seen the snapshot request yet.
     else if (!this.#hasWarned && phase === "ready") {
@@ -69,7 +69,7 @@ export class LogLimit {
 }
 
 /** Returns whether this member is the next to leave, and another member has the state. */
-function mayLeave({ hasOtherCopy, laggingNames, self }: ProgramGroup): boolean {
+function mayLeave({ hasOtherCopy, laggingNames, self }: MemberGroup): boolean {
   return hasOtherCopy && laggingNames.at(-1) === self.name;
 }
 

@@ -64,18 +64,21 @@ export class MsgpackChannel implements Channel {
     isText: boolean,
     content: Uint8Array,
     isSelf: boolean,
+    position?: number,
   ): void {
     const body = isText ? { text: decoder.decode(content) } : { bytes: content };
-    this.#write({ event: "deliver", sender, seq, ...(isSelf ? { self: true } : {}), ...body });
+    const event = { event: "deliver", sender, seq, ...(isSelf ? { self: true } : {}), ...body };
+    this.#write(position === undefined ? event : { ...event, position });
   }
 
-  restore(snapshot: Snapshot | null, ownCount: number): void {
+  restore(snapshot: Snapshot | null, ownCount: number, position?: number): void {
     const value = snapshot === null
       ? null
       : snapshot.isJson
       ? JSON.parse(decoder.decode(snapshot.content))
       : snapshot.content;
-    this.#write({ event: "restore", snapshot: value, own: ownCount });
+    const event = { event: "restore", snapshot: value, own: ownCount };
+    this.#write(position === undefined ? event : { ...event, position });
   }
 
   writeEvent(event: ChannelEvent): void {
@@ -118,12 +121,13 @@ export class MsgpackChannel implements Channel {
     } catch (error) {
       return this.#handler.rejectRequest((error as Error).message);
     }
-    const { multicast, snapshot, leave } = Object(value);
+    const { multicast, snapshot, "snapshot-written": isWritten, leave } = Object(value);
     if (typeof multicast === "string") this.#multicastText(multicast, frame);
     else if (multicast instanceof Uint8Array) this.#handler.multicast(false, multicast);
     else if (snapshot instanceof Uint8Array) {
       this.#handler.snapshot({ isJson: false, content: snapshot });
     } else if (snapshot !== undefined) this.#handleSnapshot(snapshot);
+    else if (isWritten === true) this.#handler.snapshot(null);
     else if (leave === true) this.#handler.leave();
     else {
       const intent = multicast === undefined ? undefined : "message";

@@ -16,16 +16,21 @@ import type {
   NamedGroupEvent,
 } from "../../multicast/protocol/discovery/named_group_events.ts";
 import { waitAtMost } from "../../os/pause.ts";
+import type { DurableProgram } from "../protocol/durable/program_feed.ts";
+import type { SnapshotInfo } from "../protocol/durable/store.ts";
 import { type Program, ProgramGroup } from "../protocol/program_group.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
 import { stateCodec } from "../wire/replica_state.ts";
 import type { Channel, RequestHandler } from "./channel.ts";
 import { DelayedFaultReporter } from "./delayed_fault_reporter.ts";
+import type { SnapshotExchange } from "./durable/snapshot_exchange.ts";
 import { JsonChannel } from "./json_channel.ts";
 import { LogLimit } from "./log_limit.ts";
+import type { MemberGroup, MemberHost } from "./member_host.ts";
 import { MsgpackChannel } from "./msgpack_channel.ts";
 import { ProgramOutput } from "./program_output.ts";
 import { type MemberPhase, ProgramReadiness, type StateOrigin } from "./program_readiness.ts";
+import type { DataDirectory } from "./storage/data_directory.ts";
 
 const MAX_MESSAGE_BYTES = 1_000_000;
 
@@ -42,6 +47,9 @@ const STOP_READING_BYTES = 64 * 2 ** 20;
  * member must keep reading input to get a snapshot.
  */
 const MAX_QUEUED_BYTES = 2 ** 30;
+
+/** A replay from disk pauses while the program has this much to read. */
+const REPLAY_BACKLOG_BYTES = 2 ** 19;
 
 /** The delay before the program gets a `waiting` event. */
 const WAITING_EVENT_DELAY_MS = 1000;
@@ -75,6 +83,8 @@ export interface ProgramMemberOptions extends
   readonly failureTimeoutMs: number;
   /** Whether joiners get the messages that were multicast before they joined. */
   readonly keepsLog: boolean;
+  /** Makes the group durable, which requires a members file. The caller closes the directory. */
+  readonly directory?: DataDirectory | undefined;
   /** @default {"always"} */
   readonly bootstrap?: BootstrapPolicy;
   /**
@@ -115,7 +125,7 @@ export interface ProgramMemberOptions extends
   readonly onPhase?: (phase: MemberPhase) => void;
 }
 
-export type ProgramStats = NamedGroupHost<ProgramGroup>["stats"] & {
+export type ProgramStats = MemberHost["stats"] & {
   /** The number of bytes that the program hasn't read yet. */
   readonly unreadBytes: number;
   /** The size of the messages kept for joiners since the latest snapshot. */
@@ -143,9 +153,11 @@ export type ProgramEvent =
   | { readonly event: "warning"; readonly reason: string }
   /** If `fatal` is set, the member is stopping, and this is the program's last event. */
   | { readonly event: "error"; readonly reason: string; readonly fatal?: true }
-  | { readonly event: "snapshot-wanted" | "pause" | "resume" | "left" };
+  /** Only a durable group offers a file. */
+  | { readonly event: "snapshot-wanted"; readonly file?: string; readonly position?: number }
+  | { readonly event: "pause" | "resume" | "left" };
 
-export class ProgramMember implements Program, RequestHandler {
+export class ProgramMember implements Program, DurableProgram, RequestHandler {
   readonly #options: ProgramMemberOptions;
   readonly #channel: Channel;
   readonly #output: ProgramOutput;
@@ -155,7 +167,10 @@ export class ProgramMember implements Program, RequestHandler {
    * Null until the manager has replied. Until then, the program's messages wait in
    * `#earlyMessages`.
    */
-  #host: NamedGroupHost<ProgramGroup> | null = null;
+  #host: MemberHost | null = null;
+  /** Where snapshots go once the group exists: into its memory, or into files. */
+  #memoryGroup: ProgramGroup | null = null;
+  #snapshotFiles: SnapshotExchange | null = null;
   readonly #earlyMessages = new EarlyMessageQueue();
   #openPromise: Promise<void> = Promise.resolve();
   readonly #openController = new AbortController();
@@ -183,6 +198,8 @@ export class ProgramMember implements Program, RequestHandler {
 
   /** Why the member failed or couldn't leave gracefully. The program has already been notified. */
   failure: Error | null = null;
+  /** Whether the member would fail in the same way if it were started again. */
+  isFailurePermanent = false;
 
   /**
    * Opens the sockets and requests admission to the group. If the manager is unreachable, this
@@ -250,10 +267,16 @@ export class ProgramMember implements Program, RequestHandler {
     );
   }
 
-  snapshot(snapshot: Snapshot): void {
-    if (this.#host === null) return this.rejectRequest("no snapshot was wanted");
+  snapshot(snapshot: Snapshot | null): void {
+    if (this.#snapshotFiles?.isAwaited) {
+      return this.#snapshotFiles.save(snapshot, (reason) => this.rejectRequest(reason, "snapshot"));
+    }
+    if (this.#memoryGroup === null) return this.rejectRequest("no snapshot was wanted");
+    if (snapshot === null) {
+      return this.rejectRequest("only a member with --data takes a snapshot as a file", "snapshot");
+    }
     try {
-      this.#host.group.acceptSnapshot(snapshot);
+      this.#memoryGroup.acceptSnapshot(snapshot);
     } catch (error) {
       this.rejectRequest((error as Error).message);
     }
@@ -267,7 +290,8 @@ export class ProgramMember implements Program, RequestHandler {
   rejectRequest(reason: string, intent?: "message" | "snapshot"): void {
     this.#emit({ event: "error", reason });
     if (intent === "message") this.#messageQueue.skipSeq();
-    if (intent !== "snapshot" || !this.#host?.group.rejectSnapshot()) return;
+    if (intent !== "snapshot" || this.#snapshotFiles?.isAwaited === false) return;
+    if (!this.#host?.group.rejectSnapshot()) return;
     clearTimeout(this.#snapshotTimer);
     this.#snapshotTimer = setTimeout(() => {
       this.#host?.act((group) => group.requestSnapshot());
@@ -276,7 +300,11 @@ export class ProgramMember implements Program, RequestHandler {
 
   // --- Program
 
-  deliver(...message: Parameters<Program["deliver"]>): void {
+  get hasRoom(): boolean {
+    return this.#output.unreadBytes < REPLAY_BACKLOG_BYTES;
+  }
+
+  deliver(...message: Parameters<Channel["deliver"]>): void {
     if (this.#hasSentLastEvent) return;
     this.#channel.deliver(...message);
     this.#output.takeChunkIfFull();
@@ -286,8 +314,14 @@ export class ProgramMember implements Program, RequestHandler {
     if (!this.#hasSentLastEvent) this.#channel.restore(snapshot, ownCount);
   }
 
-  requestSnapshot(): void {
-    this.#emit({ event: "snapshot-wanted" });
+  restoreStored(snapshot: SnapshotInfo, ownCount: number, position: number): void {
+    if (this.#hasSentLastEvent) return;
+    this.#snapshotFiles!.restore(this.#channel, snapshot, ownCount, position);
+  }
+
+  requestSnapshot(position?: number): void {
+    if (position === undefined) return this.#emit({ event: "snapshot-wanted" });
+    this.#emit({ event: "snapshot-wanted", file: this.#snapshotFiles!.newPath(), position });
   }
 
   onEvent(event: NamedGroupEvent): void {
@@ -326,6 +360,7 @@ export class ProgramMember implements Program, RequestHandler {
         return;
       }
       case "failed":
+        this.isFailurePermanent ||= event.isPermanent === true;
         return this.#abort(event.reason);
       case "warning":
         if (event.isNameTaken) return this.#abort(event.reason);
@@ -346,7 +381,8 @@ export class ProgramMember implements Program, RequestHandler {
   async #open(): Promise<void> {
     const { input, output, stop } = this.#options;
     output.on("error", () => this.#stopRequested.resolve()); // The program has stopped reading.
-    const opened = this.#openHost();
+    const { directory } = this.#options;
+    const opened = directory === undefined ? this.#openHost() : this.#openDurableHost(directory);
     const stopped = Promise.withResolvers<void>();
     stop?.addEventListener("abort", () => stopped.resolve(), { once: true });
     if (stop?.aborted) stopped.resolve();
@@ -366,7 +402,7 @@ export class ProgramMember implements Program, RequestHandler {
   }
 
   async #openHost(): Promise<void> {
-    const { order, sequencer, failureTimeoutMs, keepsLog, logBytes, name } = this.#options;
+    const { order, sequencer, failureTimeoutMs, keepsLog, logBytes } = this.#options;
     await NamedGroupHost.open<ProgramGroup>({
       ...this.#options,
       sharedSettings: [order, keepsLog ? "kept" : "from now on"],
@@ -375,38 +411,60 @@ export class ProgramMember implements Program, RequestHandler {
       getPosition: (group) => group.position,
       signal: this.#openController.signal,
       makeGroup: (context, network, now) =>
-        new ProgramGroup(
+        this.#memoryGroup = new ProgramGroup(
           { ...context, order, sequencer, failureTimeoutMs, keepsLog, logBytes, codec: stateCodec },
           this,
           network,
           now,
         ),
-      onListening: (address) => {
-        this.#withheldEvents?.unshift({
-          event: "listening",
-          name,
-          address: formatAddress(address),
-        });
-        this.#releaseWithheldEvents();
-        this.#options.onListening?.(address);
-      },
-      onStart: (_contacts, host) => {
-        this.#host = host;
-        host.act((group) => this.#earlyMessages.replayOn(group));
-        this.#options.onStart?.(this);
-      },
+      onListening: (address) => this.#handleListening(address),
+      onStart: (_contacts, host) => this.#handleStart(host),
       onPeerBootstrap: () => this.#handlePeerBootstrap(),
       onWarning: (reason) => {
         this.#warn(reason);
         this.#firstWarning.resolve();
       },
-      onTurn: (group) => {
-        this.#applyFlowControl(group.needsSnapshot);
-        this.#warnAboutSlowPrograms(group);
-        this.#output.flush();
-        this.#updateBackpressure();
-      },
+      onTurn: (group) => this.#endTurn(group),
     });
+  }
+
+  async #openDurableHost(directory: DataDirectory): Promise<void> {
+    const { group } = this.#options;
+    if (group.kind !== "static") throw new RangeError("A durable group needs a members file");
+    const { DurableHost } = await import("./durable/durable_host.ts");
+    const { SnapshotExchange } = await import("./durable/snapshot_exchange.ts");
+    await DurableHost.open({
+      ...this.#options,
+      group,
+      store: directory,
+      program: this,
+      onListening: (address) => this.#handleListening(address),
+      onStart: (host) => {
+        this.#snapshotFiles = new SnapshotExchange(directory, host);
+        this.#handleStart(host);
+      },
+      onTurn: (durableGroup) => this.#endTurn(durableGroup),
+    });
+  }
+
+  #handleListening(address: Address): void {
+    const { name, onListening } = this.#options;
+    this.#withheldEvents?.unshift({ event: "listening", name, address: formatAddress(address) });
+    this.#releaseWithheldEvents();
+    onListening?.(address);
+  }
+
+  #handleStart(host: MemberHost): void {
+    this.#host = host;
+    host.act((group) => this.#earlyMessages.replayOn(group));
+    this.#options.onStart?.(this);
+  }
+
+  #endTurn(group: MemberGroup): void {
+    this.#applyFlowControl(group.needsSnapshot);
+    this.#warnAboutSlowPrograms(group);
+    this.#output.flush();
+    this.#updateBackpressure();
   }
 
   /**
@@ -429,6 +487,7 @@ export class ProgramMember implements Program, RequestHandler {
     if (this.#host === null) this.#openController.abort();
     await this.#openPromise;
     const isAborted = this.failure !== null && (this.#host?.group.hasLeft ?? true);
+    await this.#snapshotFiles?.idle;
     await this.#host?.leave();
     const lossDescription = isAborted ? null : this.#describeLoss();
     if (lossDescription !== null) this.#fail(new Error(lossDescription));
@@ -437,6 +496,7 @@ export class ProgramMember implements Program, RequestHandler {
     this.#releaseWithheldEvents();
     this.#output.flush();
     await this.#host?.close();
+    await this.#snapshotFiles?.idle;
     clearTimeout(this.#waitingTimer);
     clearTimeout(this.#snapshotTimer);
     this.#slowReaderWarning.set("");
@@ -492,6 +552,7 @@ export class ProgramMember implements Program, RequestHandler {
   #updateBackpressure(): void {
     const host = this.#host;
     if (host === null || host.isClosed) return;
+    if (host.group.isReplaying && this.hasRoom) host.act(() => {}); // The next turn continues it.
     if (this.#readiness.phase === "loading") {
       this.#readiness.update();
       this.#output.flush();
@@ -523,7 +584,7 @@ export class ProgramMember implements Program, RequestHandler {
    * Warns about programs that are blocking the group or their own messages, and enforces the log
    * limit.
    */
-  #warnAboutSlowPrograms(group: ProgramGroup): void {
+  #warnAboutSlowPrograms(group: MemberGroup): void {
     const names = group.laggingNames.join(" and ");
     this.#slowReaderWarning.set(
       names && `the program of ${names} isn't reading fast enough and is blocking the group`,
@@ -610,7 +671,7 @@ function describeUnsent(count: number): string {
 }
 
 type MessageQueue = Pick<
-  ProgramGroup,
+  MemberGroup,
   "submit" | "skipSeq" | "expectNoSnapshot" | "submittedCount" | "queuedCount" | "queuedBytes"
 >;
 

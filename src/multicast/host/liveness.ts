@@ -17,7 +17,7 @@
  * resets the connections of a process that exits. In both cases only heartbeats detect the failure.
  */
 
-import type { Address } from "../../base/address.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
 import { Backoff } from "../../base/backoff.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
@@ -80,6 +80,11 @@ export interface LivenessOptions {
    * @throws {Error} if the request is invalid.
    */
   readonly handleRequest?: (request: unknown) => object;
+  /**
+   * Takes over a connection whose first request starts a longer exchange. Returns null for any other
+   * request.
+   */
+  readonly handleSession?: (request: unknown, connection: TcpConnection) => Promise<void> | null;
 }
 
 /** The incoming and outgoing liveness connections of one process. */
@@ -116,6 +121,15 @@ export class LivenessMonitor {
   /** Whether other members can watch this process. */
   get isListening(): boolean {
     return this.#server !== null;
+  }
+
+  /** @throws {Error} naming the address, if its TCP port was taken. */
+  requireListening(address: Address): void {
+    if (this.isListening) return;
+    throw new Error(
+      `Another program is listening on ${formatAddress(address)} (TCP), where the other members ` +
+        "expect this member",
+    );
   }
 
   /** Listens on TCP at this process's UDP address. Returns false if the port is taken. */
@@ -195,10 +209,12 @@ export class LivenessMonitor {
   async #serve(connection: TcpConnection): Promise<void> {
     const request = await connection.receive();
     if (request === undefined) return;
-    const { handleRequest } = this.#options;
+    const { handleRequest, handleSession } = this.#options;
     const isWatch = (request as { readonly type?: unknown } | null)?.type === "watch";
     try {
-      if (isWatch || handleRequest === undefined) {
+      const session = handleSession?.(request, connection);
+      if (session) await session;
+      else if (isWatch || handleRequest === undefined) {
         await this.acceptWatcher(connection, decodeWatchRequest(request));
       } else await connection.send(handleRequest(request));
     } catch (error) {

@@ -61,7 +61,7 @@ function buildStatus(
   };
 }
 
-function toReportedView({ group, number, members }: View): ReportedView {
+export function toReportedView({ group, number, members }: Omit<View, "joiners">): ReportedView {
   const entries = members.map(({ name, id, host, port }) => ({
     name,
     id,

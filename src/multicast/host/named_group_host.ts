@@ -1,16 +1,11 @@
 /** Runs a member of a named group on a real socket and a real clock. */
 
-import { type Address, formatAddress, isLoopback, unmapHost } from "../../base/address.ts";
+import { type Address, unmapHost } from "../../base/address.ts";
 import { fnv1a } from "../../base/fnv.ts";
 import { MAX_GROUP_SIZE, type Millis, type Order } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
 import { type RetryOptions, retryWhileUnavailable } from "../../manager/host/manager_client.ts";
-import {
-  largerDatagramBytes,
-  loopbackDatagramBytes,
-  SAFE_DATAGRAM_BYTES,
-} from "../../net/datagram_sizes.ts";
 import type { DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
 import { EmulatedSender } from "../../net/emulation/emulated_sender.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
@@ -30,13 +25,12 @@ import type {
   NamedGroupOptions,
   NamedGroupOutbox,
 } from "../protocol/discovery/named_group_options.ts";
-import { LOCAL_LIMITS } from "../protocol/limits.ts";
 import type { GroupStats } from "../protocol/views/group_stats.ts";
 import type { Member, View } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import { decodeMemberRequest, type MemberReply } from "../wire/member_requests.ts";
-import { createProbeReply, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import { encodeViewMessage, MAX_MEMBER_HOST_LENGTH } from "../wire/view_messages.ts";
+import { choosePathHints, replyToProbe } from "./datagram_paths.ts";
 import { DeathNotices } from "./death_notices.ts";
 import { GroupNetwork, type GroupTraffic } from "./group_network.ts";
 import { type GroupList, GroupRegistration } from "./group_registration.ts";
@@ -182,13 +176,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const address = await chooseListenAddress(options, host.#retryOptions);
     host.#socket = await host.#liveness.open(address, host);
     try {
-      if (options.preventsSplitBrain && !host.#liveness.isListening) {
-        const addressText = formatAddress(host.address);
-        throw new Error(
-          `Another program is listening on ${addressText} (TCP), where the other members expect ` +
-            "this member",
-        );
-      }
+      if (options.preventsSplitBrain) host.#liveness.requireListening(host.address);
       await host.#start();
     } catch (error) {
       await host.close();
@@ -303,12 +291,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   // --- DatagramHandler
 
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
-    // Other members send larger datagrams only after a probe of that size gets a reply. Don't reply
-    // to the small probes that this process sends to itself: the resulting pacing slows members on
-    // a busy machine.
-    const isLarge = bytes.length > this.#socket.payloadCapacity(SAFE_DATAGRAM_BYTES);
-    const reply = isLarge && bytes[0] === PROBE_FIRST_BYTE ? createProbeReply(bytes) : null;
-    if (reply !== null) return this.#socket.send(reply, from);
+    if (replyToProbe(this.#socket, bytes, from)) return;
     if (this.#group === null || this.#options.receiveLegacy?.(bytes)) return;
     this.#datagramSource = from;
     this.#network.receive(bytes, this.#group, performance.now());
@@ -403,22 +386,18 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const { contacts } = list;
     const staticContacts = kind === "static" ? contacts : [];
     const routes = new MemberRoutes(staticContacts);
-    // Only processes on this machine can reach a loopback address.
-    const isLocal = largerDatagrams && link === undefined && isLoopback(self.host);
-    const payloadCapacity = (bytes: number) => this.#socket.payloadCapacity(bytes);
-    const datagramBytes = payloadCapacity(
-      isLocal ? await loopbackDatagramBytes() : SAFE_DATAGRAM_BYTES,
-    );
-    const largerSizes = largerDatagrams && !isLocal
-      ? largerDatagramBytes(self.host).map(payloadCapacity)
-      : [];
+    const pathHints = await choosePathHints(this.#socket, {
+      host: self.host,
+      largerDatagrams,
+      isEmulated: link !== undefined,
+    });
     const listId = hashMemberList([
       ...staticContacts.map(({ name }) => name),
       ...prefixedSettings(this.#options),
     ]);
     const network = new GroupNetwork({
       order,
-      maxDatagramBytes: datagramBytes,
+      maxDatagramBytes: pathHints.datagramBytes,
       send: (to, datagram, isForAll) => {
         this.#sender.send(routes.addressOf(to), datagram, isForAll);
       },
@@ -437,11 +416,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       isAddressForwarded,
       fragmentBytes: network.fragmentBytes,
       random: new Random([self.id, randomId()]),
-      pathHints: {
-        datagramBytes,
-        largerDatagramSizes: largerSizes,
-        ...(isLocal ? { isLocal, limits: LOCAL_LIMITS } : {}),
-      },
+      pathHints,
     };
     this.#group = makeGroup(context, {
       open: (...channel) => network.open(...channel),
@@ -599,6 +574,6 @@ export function hashNames(names: readonly string[]): number {
 }
 
 /** Returns a random ID from 1 to 2^32 - 1. */
-function randomId(): number {
+export function randomId(): number {
   return crypto.getRandomValues(new Uint32Array(1))[0]! || 1;
 }

@@ -12,6 +12,9 @@ export const EXAMPLE = fileURLToPath(new URL("../../../examples/14_store", impor
 /** The system's: a PATH may lead to others, which start slowly. */
 export const PYTHON = "/usr/bin/python3";
 
+/** In an option, this stands for each replica's name. */
+const NAME_PLACEHOLDER = "{name}";
+
 /** What of a replica is killed or stopped: the Python program, its `mpcomm member`, or both. */
 export const PARTS = ["store", "member", "both"] as const;
 export type Part = typeof PARTS[number];
@@ -116,6 +119,15 @@ export class Stores implements AsyncDisposable {
     return await Stores.#start(count, folder, null, ["--members", members, ...options]);
   }
 
+  /** The same, but each replica has a directory in `dataFolder` for `--data`. */
+  static async startDurable(
+    count: number,
+    dataFolder: string,
+    ...options: string[]
+  ): Promise<Stores> {
+    return await Stores.start(count, "--data", `${dataFolder}/${NAME_PLACEHOLDER}`, ...options);
+  }
+
   /** The same, but they find each other at a manager. That takes 4 s. */
   static async startManaged(count: number, ...options: string[]): Promise<Stores> {
     const manager = RunningProcess.start(["manager", "--listen", "127.0.0.1:0", "--json"]);
@@ -134,7 +146,12 @@ export class Stores implements AsyncDisposable {
     folder.add("mpcomm", `echo $$ >"$MEMBER_FILE"\nexec ${words} "$@"`);
     const replicas = Array.from(
       { length: count },
-      (_, i) => new Replica(nameOf(i), folder.path, options),
+      (_, i) =>
+        new Replica(
+          nameOf(i),
+          folder.path,
+          options.map((word) => word.replace(NAME_PLACEHOLDER, nameOf(i))),
+        ),
     );
     const stores = new Stores(manager, folder, replicas);
     await stores.areComplete();

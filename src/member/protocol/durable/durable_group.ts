@@ -177,7 +177,7 @@ export class DurableGroup {
         return !this.hasLeft;
       },
       warn: (reason) => this.#reporter.warn(reason),
-      refuse: (reason) => this.#fail(reason, true),
+      refuse: (reason) => this.fail(reason, true),
       makeViewChange: factories.makeViewChange,
       planView: factories.planView,
     }, now);
@@ -390,6 +390,17 @@ export class DurableGroup {
     this.#isLeaving = true;
   }
 
+  /** Warns the program and the operator, once for each reason. */
+  warn(reason: string): void {
+    this.#reporter.warn(reason);
+  }
+
+  /** Stops with an error. `isPermanent` means that a restart wouldn't help. */
+  fail(reason: string, isPermanent: boolean): void {
+    this.hasLeft = true;
+    this.#program.onEvent({ type: "failed", reason, isPermanent });
+  }
+
   /** Stops immediately, without notifying the others. */
   abandon(): void {
     this.hasLeft = true;
@@ -533,7 +544,7 @@ export class DurableGroup {
     if (!this.needsSnapshot || !this.isReplaying || feed.deliveredIndex !== this.#stall.index) {
       this.#stall = { index: feed.deliveredIndex, since: now };
     } else if (now - this.#stall.since >= STALL_TIMEOUT_MS) {
-      this.#fail(
+      this.fail(
         `the program hasn't read its input for ${
           STALL_TIMEOUT_MS / 1000
         } s and is blocking the group`,
@@ -582,10 +593,5 @@ export class DurableGroup {
     this.#log.sync();
     this.#membership.announceLeave();
     this.hasLeft = true;
-  }
-
-  #fail(reason: string, isPermanent: boolean): void {
-    this.hasLeft = true;
-    this.#program.onEvent({ type: "failed", reason, isPermanent });
   }
 }

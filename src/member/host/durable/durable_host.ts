@@ -1,0 +1,369 @@
+/**
+ * Runs a member of a durable group on a real socket, clock and disk.
+ *
+ * The sync blocks the event loop. That is the shortest path to the disk, and whatever arrives
+ * meanwhile forms the next batch. A member whose disk takes longer than the failure timeout falls
+ * silent, and the others continue without it.
+ */
+
+import { type Address, formatAddress, unmapHost } from "../../../base/address.ts";
+import type { Millis } from "../../../base/process.ts";
+import { choosePathHints, replyToProbe } from "../../../multicast/host/datagram_paths.ts";
+import {
+  GroupNetwork,
+  type GroupReceiver,
+  type GroupStats,
+  type GroupTraffic,
+} from "../../../multicast/host/group_network.ts";
+import { LivenessMonitor } from "../../../multicast/host/liveness.ts";
+import {
+  type AddressOptions,
+  advertisedAddress,
+  chooseListenAddress,
+  type GroupSource,
+} from "../../../multicast/host/member_address.ts";
+import { hashNames, randomId } from "../../../multicast/host/named_group_host.ts";
+import { hasSameAddress, type Member, type View } from "../../../multicast/protocol/views/view.ts";
+import { decodeMemberRequest, type MemberReply } from "../../../multicast/wire/member_requests.ts";
+import type { DatagramHandler, DatagramSocket } from "../../../net/datagram_socket.ts";
+import { EmulatedSender } from "../../../net/emulation/emulated_sender.ts";
+import type { LinkSpec } from "../../../net/emulation/link_spec.ts";
+import { shortReason } from "../../../net/tcp_errors.ts";
+import type { UdpPreference } from "../../../net/udp/udp_driver.ts";
+import { waitAtMost } from "../../../os/pause.ts";
+import { WakeUpTimer } from "../../../os/wake_up_timer.ts";
+import { DurableGroup } from "../../protocol/durable/durable_group.ts";
+import type { DurableMessage, FetchReply, FetchRequest } from "../../protocol/durable/messages.ts";
+import type { DurableProgram } from "../../protocol/durable/program_feed.ts";
+import { type DurableStore, StorageError } from "../../protocol/durable/store.ts";
+import {
+  decodeDurableMessage,
+  encodeDurableMessage,
+  isDurableDatagram,
+} from "../../wire/durable_messages.ts";
+import { handleAdminRequest } from "./admin_requests.ts";
+import { FetchClient, isFetchRequest, serveFetches } from "./fetch_connections.ts";
+
+export { MAX_ROSTER_SIZE } from "../../protocol/durable/roster.ts";
+
+const LEAVE_TIMEOUT_MS: Millis = 60_000;
+
+/** The operator is warned once this many fetches in a row have failed. */
+const FETCH_FAILURES_BEFORE_WARNING = 5;
+
+/** The number of processes whose verified addresses are remembered. */
+const MAX_VERIFIED_PROCESSES = 256;
+
+export interface DurableHostOptions extends AddressOptions {
+  readonly group: GroupSource & { readonly kind: "static" };
+  readonly title?: string | undefined;
+  readonly store: DurableStore;
+  readonly program: DurableProgram;
+  readonly failureTimeoutMs: Millis;
+  readonly logBytes?: number | undefined;
+  readonly link?: Partial<LinkSpec> | undefined;
+  readonly udpPreference?: UdpPreference | undefined;
+  readonly onListening: (address: Address) => void;
+  /** Called once the group exists, before its first turn. */
+  readonly onStart: (host: DurableHost) => void;
+  /** Called whenever the group may have produced output for the program. */
+  readonly onTurn: (group: DurableGroup) => void;
+}
+
+export class DurableHost implements DatagramHandler {
+  readonly #options: DurableHostOptions;
+  readonly #settingsHash: number;
+  readonly #listedAddresses: ReadonlyMap<string, Address>;
+  /** The IDs of the processes that send from the address that they advertise, oldest first. */
+  readonly #verifiedIds = new Set<number>();
+  readonly #liveness: LivenessMonitor;
+  readonly #fetchClient: FetchClient;
+  readonly #timer = new WakeUpTimer(() => this.#socket.runTurn());
+  readonly #leaveCompletion = Promise.withResolvers<void>();
+  #socket!: DatagramSocket;
+  #sender!: EmulatedSender;
+  #network!: GroupNetwork;
+  #group: DurableGroup | null = null;
+  #watchedView: View | null = null;
+  #fetchFailureCount = 0;
+  #closePromise: Promise<void> | undefined;
+
+  /** A member with a disk knows from it whether the group has run. */
+  readonly hasGroupExisted = false;
+
+  /**
+   * Opens the sockets, and starts the member.
+   *
+   * @throws {Error} with a one-line message, if a socket can't be opened or the store fails.
+   */
+  static async open(options: DurableHostOptions): Promise<DurableHost> {
+    const host = new DurableHost(options);
+    host.#socket = await host.#liveness.open(await chooseListenAddress(options, undefined), host);
+    try {
+      host.#liveness.requireListening(host.#socket.address);
+      await host.#start();
+    } catch (error) {
+      await host.close();
+      throw error;
+    }
+    return host;
+  }
+
+  private constructor(options: DurableHostOptions) {
+    const { title, group, authenticator, udpPreference } = options;
+    this.#options = options;
+    this.#settingsHash = hashNames([title ?? "", "/durable"]);
+    this.#listedAddresses = new Map(group.members.map(({ name, address }) => [name, address]));
+    this.#fetchClient = new FetchClient(authenticator);
+    const suspect = (member: Member) => this.act((each) => each.suspect(member, performance.now()));
+    this.#liveness = new LivenessMonitor({
+      onSuspect: suspect,
+      onExit: suspect,
+      handleRequest: (request) => this.#handleRequest(request),
+      handleSession: (request, connection) =>
+        isFetchRequest(request)
+          ? serveFetches(connection, request, (fetch) => this.#serve(fetch))
+          : null,
+      authenticator,
+      udpPreference,
+    });
+  }
+
+  /** The protocol state. Use {@linkcode act} to change it. */
+  get group(): Readonly<DurableGroup> {
+    return this.#group!;
+  }
+
+  get malformedCount(): number {
+    return this.#network.malformed;
+  }
+
+  get isClosed(): boolean {
+    return this.#closePromise !== undefined;
+  }
+
+  get stats(): GroupStats & GroupTraffic {
+    return { ...this.#group!.stats, ...this.#socket.counts, malformed: this.malformedCount };
+  }
+
+  /** Applies an action to the group, and schedules an event loop turn to process its effects. */
+  act<Result>(action: (group: DurableGroup) => Result): Result {
+    const result = action(this.#group!);
+    this.#socket.scheduleTurn();
+    return result;
+  }
+
+  /** Like `act`, for an action that uses the disk. Does nothing once the member has stopped. */
+  actOnDisk(action: (group: DurableGroup) => void): void {
+    try {
+      if (this.#group?.hasLeft === false) this.act(action);
+    } catch (error) {
+      this.#handleError(error);
+    }
+  }
+
+  /** Resolves when the program's messages are delivered, or after a timeout. */
+  async leave(): Promise<void> {
+    if (this.isClosed || this.#group === null) return;
+    this.act((group) => group.leave());
+    await waitAtMost(
+      LEAVE_TIMEOUT_MS,
+      this.#leaveCompletion.promise.then(() => this.#sender.drained()),
+    );
+  }
+
+  close(): Promise<void> {
+    return this.#closePromise ??= this.#close();
+  }
+
+  // --- DatagramHandler
+
+  receive(bytes: Uint8Array, from: Deno.NetAddr): void {
+    const group = this.#group;
+    if (group === null || replyToProbe(this.#socket, bytes, from)) return;
+    try {
+      if (!isDurableDatagram(bytes)) {
+        return this.#network.receive(bytes, this.#frameReceiver, performance.now());
+      }
+      const message = this.#decode(bytes, from);
+      if (message !== null) group.receive(message, performance.now());
+    } catch (error) {
+      this.#handleError(error);
+    }
+  }
+
+  endTurn(): void {
+    const group = this.#group;
+    if (group === null || this.isClosed) return;
+    try {
+      group.tick(performance.now());
+      if (group.needsCommit) {
+        // The others, and the program, work while this member syncs.
+        this.#socket.flush();
+        this.#options.onTurn(group);
+        if (group.needsCommit) group.commit(performance.now());
+        this.#socket.flush();
+      }
+    } catch (error) {
+      this.#handleError(error);
+    }
+    this.#options.onTurn(group);
+    if (group.hasLeft) this.#leaveCompletion.resolve();
+    this.#watchMembers(group);
+    const { deadline } = group;
+    const now = performance.now();
+    if (deadline <= now) this.#socket.scheduleTurn();
+    else this.#timer.set(deadline, now);
+  }
+
+  // --- Private
+
+  readonly #frameReceiver: GroupReceiver = {
+    receiveFrame: (channelId, frame, now) => this.#group!.receiveFrame(channelId, frame, now),
+    receive: ({ from }) => {
+      this.#group!.warn(`${from.name} is ignored: it runs without --data`);
+      return true;
+    },
+  };
+
+  async #start(): Promise<void> {
+    const { name, group, store, program, failureTimeoutMs, logBytes, link } = this.#options;
+    const self = {
+      name,
+      ...advertisedAddress(this.#options, this.#socket.address),
+      id: randomId(),
+    };
+    this.#sender = new EmulatedSender(this.#socket, link ?? {}, self.id);
+    this.#options.onListening(this.#socket.address);
+    const pathHints = await choosePathHints(this.#socket, {
+      host: self.host,
+      largerDatagrams: true,
+      isEmulated: link !== undefined,
+    });
+    const network = this.#network = new GroupNetwork({
+      order: "lamport",
+      maxDatagramBytes: pathHints.datagramBytes,
+      send: (to, datagram, isForAll) => this.#sender.send(this.#addressOf(to), datagram, isForAll),
+    });
+    this.#group = new DurableGroup(
+      {
+        self,
+        store,
+        contacts: group.members.map((member) => ({ name: member.name, ...member.address })),
+        settingsHash: this.#settingsHash,
+        listHash: hashNames([...this.#listedAddresses.keys()]),
+        failureTimeoutMs,
+        logBytes,
+        fragmentBytes: network.fragmentBytes,
+        pathHints,
+        randomId: () => crypto.getRandomValues(new Uint8Array(16)).toHex(),
+      },
+      program,
+      {
+        open: (...channel) => network.open(...channel),
+        close: (channelId) => network.close(channelId),
+        send: (to, message) =>
+          this.#sender.send(this.#addressOf(to), encodeDurableMessage(message)),
+        fetch: (...request) => void this.#fetch(...request),
+      },
+      performance.now(),
+    );
+    this.#options.onStart(this);
+    this.#socket.scheduleTurn();
+  }
+
+  /**
+   * The members file says where a name is, since sites may reach a machine at different addresses. A
+   * process that sends from exactly the address that it advertises has moved there, though.
+   */
+  #addressOf(member: Member): Address {
+    return this.#verifiedIds.has(member.id)
+      ? member
+      : this.#listedAddresses.get(member.name) ?? member;
+  }
+
+  #decode(bytes: Uint8Array, { hostname, port }: Deno.NetAddr): DurableMessage | null {
+    let message: DurableMessage;
+    try {
+      message = decodeDurableMessage(bytes);
+    } catch {
+      this.#network.malformed++;
+      return null;
+    }
+    if (message.type !== "heartbeat") return message;
+    const { from } = message;
+    if (hasSameAddress(from, { host: unmapHost(hostname), port })) {
+      this.#verifiedIds.delete(from.id);
+      this.#verifiedIds.add(from.id);
+      if (this.#verifiedIds.size > MAX_VERIFIED_PROCESSES) {
+        this.#verifiedIds.delete(this.#verifiedIds.values().next().value!);
+      }
+    }
+    return message;
+  }
+
+  async #fetch(provider: Member, requestId: number, request: FetchRequest): Promise<void> {
+    const address = this.#addressOf(provider);
+    let reply: FetchReply | null = null;
+    try {
+      reply = await this.#fetchClient.fetch(address, request);
+      this.#fetchFailureCount = 0;
+    } catch (error) {
+      if (++this.#fetchFailureCount === FETCH_FAILURES_BEFORE_WARNING && !this.isClosed) {
+        const reason = shortReason((error as Error).cause ?? error);
+        this.#group!.warn(
+          `can't catch up from ${provider.name} at ${formatAddress(address)} (TCP): ${reason}`,
+        );
+      }
+    }
+    this.actOnDisk((group) => group.receiveFetchReply(requestId, reply, performance.now()));
+  }
+
+  #serve(request: FetchRequest): FetchReply {
+    let reply: FetchReply = { type: "unavailable" };
+    this.actOnDisk((group) => reply = group.serve(request, performance.now()));
+    return reply;
+  }
+
+  #handleRequest(request: unknown): MemberReply {
+    if (this.#group === null) return { type: "error", reason: "it is starting" };
+    const { name, title = null } = this.#options;
+    const { self: { id }, position } = this.#group;
+    const udp = this.#socket.status;
+    const hostFields = { name, id, title, terms: this.#settingsHash, position, udp };
+    return this.act((group) =>
+      handleAdminRequest(decodeMemberRequest(request), hostFields, group, performance.now())
+    );
+  }
+
+  /** Opens liveness connections to the members of a new view. */
+  #watchMembers({ view, self }: DurableGroup): void {
+    if (view === null || view === this.#watchedView) return;
+    this.#watchedView = view;
+    const members = view.members.map((member) => {
+      const { host, port } = this.#addressOf(member);
+      return { ...member, host, port };
+    });
+    this.#liveness.watch(view.group, self, members);
+    this.#fetchClient.close();
+  }
+
+  /**
+   * Stops the member if its disk has failed. After a failed sync the kernel may have dropped the
+   * pages, so a retry could report success for data that is gone.
+   */
+  #handleError(error: unknown): void {
+    if (!(error instanceof StorageError)) throw error;
+    this.act((group) => group.fail(error.message, error.kind === "damaged"));
+  }
+
+  async #close(): Promise<void> {
+    this.#timer.stop();
+    this.#leaveCompletion.resolve();
+    this.#group?.abandon();
+    this.#sender?.close();
+    this.#fetchClient.close();
+    await this.#liveness.close();
+    await this.#socket.close();
+  }
+}

@@ -1,0 +1,49 @@
+/** What a program's member needs from its group and its host, with or without `--data`. */
+
+import type { GroupStats, GroupTraffic } from "../../multicast/host/group_network.ts";
+import type { ProgramGroup } from "../protocol/program_group.ts";
+
+/** The part that `ProgramGroup` and `DurableGroup` have in common. */
+export interface MemberGroup extends
+  Pick<
+    ProgramGroup,
+    | "self"
+    | "view"
+    | "hasLeft"
+    | "leaveFailure"
+    | "abandon"
+    | "refuseBootstrap"
+    | "submit"
+    | "skipSeq"
+    | "discardQueue"
+    | "submittedCount"
+    | "queuedCount"
+    | "queuedBytes"
+    | "isSendingPaused"
+    | "setLagging"
+    | "laggingNames"
+    | "requestSnapshot"
+    | "rejectSnapshot"
+    | "expectNoSnapshot"
+    | "needsSnapshot"
+    | "isSnapshotOverdue"
+    | "isLogFull"
+    | "logSizeBytes"
+    | "maxLogBytes"
+    | "hasOtherCopy"
+  > {
+  /** Whether stored messages are waiting for the program to read on. */
+  readonly isReplaying?: boolean;
+}
+
+/** The part that `NamedGroupHost` and `DurableHost` have in common. */
+export interface MemberHost {
+  readonly group: Readonly<MemberGroup>;
+  readonly stats: GroupStats & GroupTraffic;
+  readonly malformedCount: number;
+  readonly hasGroupExisted: boolean;
+  readonly isClosed: boolean;
+  act<Result>(action: (group: MemberGroup) => Result): Result;
+  leave(): Promise<void>;
+  close(): Promise<void>;
+}
