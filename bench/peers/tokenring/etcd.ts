@@ -79,7 +79,8 @@ async function killHolders(
 /** Processes of etcd. */
 export class Cluster {
   readonly #urls: readonly string[];
-  readonly #processes: readonly Deno.ChildProcess[];
+  readonly #commands: readonly Deno.Command[];
+  #processes: readonly Deno.ChildProcess[] = [];
 
   static async start(folder: string, members: number): Promise<Cluster> {
     const ports = freePorts(2 * members);
@@ -93,7 +94,7 @@ export class Cluster {
   private constructor(folder: string, urls: readonly string[], peers: readonly string[]) {
     this.#urls = urls;
     const all = peers.map((url, i) => `m${i}=${url}`).join();
-    this.#processes = urls.map((url, i) =>
+    this.#commands = urls.map((url, i) =>
       new Deno.Command("etcd", {
         args: [
           ...["--name", `m${i}`, "--data-dir", `${folder}/m${i}`, "--log-level", "error"],
@@ -103,8 +104,14 @@ export class Cluster {
         ],
         stdout: "null",
         stderr: "null",
-      }).spawn()
+      })
     );
+    this.spawn();
+  }
+
+  /** Starts the processes, also again after `end`. */
+  spawn(): void {
+    this.#processes = this.#commands.map((command) => command.spawn());
   }
 
   /** Where the client of a number finds it: they are spread over the members. */
@@ -122,7 +129,7 @@ export class Cluster {
   }
 
   async end(): Promise<void> {
-    for (const process of this.#processes) process.kill("SIGKILL"); // The store is thrown away.
+    for (const process of this.#processes) process.kill("SIGKILL");
     await Promise.all(this.#processes.map(({ status }) => status));
   }
 
