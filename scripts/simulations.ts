@@ -31,6 +31,7 @@ export const SIMULATED: readonly (readonly string[])[] = [
   ["persistent", "--coordinators", "3"],
   ["order", "--order", "sequencer", "--sequencer", "mixed"],
   ["member", "--order", "sequencer", "--sequencer", "mixed"],
+  ["member", "--data"],
 ];
 
 /**

@@ -50,6 +50,11 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
   "durability": "durability",
   "clean-leave": "graceful leave",
   "self-recovery": "automatic recovery",
+  "write-ahead": "write-ahead logging",
+  "one-view": "view uniqueness",
+  "quorum": "majority quorum",
+  "positions": "position monotonicity",
+  "disk-use": "bounded disk use",
 
   // Persistent multicast
   "durable": "durability",

@@ -6,6 +6,7 @@ import {
   listProcessLabels,
   type MemberEvent,
   type MemberHistory,
+  type ProcessExited,
 } from "../history/member_history.ts";
 
 export interface TimelineEntry {
@@ -35,6 +36,10 @@ export function buildTimeline(history: MemberHistory): TimelineEntry[] {
   });
 }
 
+export function describeExit({ how, reason }: ProcessExited): string {
+  return EXIT_DESCRIPTIONS[how] + (reason === null ? "" : `: ${reason}`);
+}
+
 function describeEvent(event: MemberEvent, labels: readonly string[]): string {
   switch (event.event) {
     case "started":
@@ -56,7 +61,7 @@ function describeEvent(event: MemberEvent, labels: readonly string[]): string {
     case "removed":
       return `accepts the ${event.isWrong ? "wrong " : ""}removal of ${event.name}`;
     case "ended":
-      return EXIT_DESCRIPTIONS[event.how] + (event.reason === null ? "" : `: ${event.reason}`);
+      return describeExit(event);
     case "leaving":
       return "is asked to leave";
     case "registered":

@@ -6,9 +6,16 @@ import {
   campaignHelpParagraphs,
   runSimulateCommand,
 } from "../../simulation/cli/campaign_options.ts";
+import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
+import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
-import { MEMBER_BUGS } from "../simulator/member_bugs.ts";
-import { parser, type SimulateMemberOptions } from "./member_knobs.ts";
+import {
+  ALL_MEMBER_BUGS,
+  checkDurableOptions,
+  isDurable,
+  parser,
+  type SimulateMemberOptions,
+} from "./member_knobs.ts";
 
 export const command: Command<SimulateMemberOptions> = {
   usage: ["simulate member [OPTIONS]", "simulate member --bug list"],
@@ -20,11 +27,15 @@ export const command: Command<SimulateMemberOptions> = {
     "messages, and no delivered message may be undone without an error. After everything has " +
     "healed, all members must converge on one view, without an operator if a majority has " +
     "survived.",
+    "With --data, it runs durable groups on disks that lose unsynced writes, fill up, rot and " +
+    "vanish, with power cuts of all machines. What any program has read must keep its position, " +
+    "and any majority must resume by itself.",
     ...campaignHelpParagraphs("group"),
   ],
   parser,
   examples: {
     "simulate member --swarm --runs 1000": "a thousand runs with random groups, loads and faults",
+    "simulate member --data --runs 1000": "the same for durable groups",
     "simulate member --bug refusal-is-proof": "see a bug being caught",
     "simulate member --peers 5 --partitions 2 --rejects 100% --seed 7 --timeline":
       "show how five members behave behind rejecting firewalls",
@@ -44,6 +55,7 @@ export const command: Command<SimulateMemberOptions> = {
       ["--save", "Save the first run that fails, for --replay"],
       ["--report", "Write an HTML report of the first run that fails, or else of the last run"],
       "--timeline",
+      ["--data", "Simulate a durable group, with disk faults and power cuts"],
       "--peers",
       "--discovery",
       "--loss",
@@ -53,12 +65,19 @@ export const command: Command<SimulateMemberOptions> = {
   },
   check(options) {
     checkDelays(options);
+    checkDurableOptions(options);
     checkSequencerOrder(options["--sequencer"], [options["--order"] ?? "lamport"]);
   },
   async run(options, terminal) {
-    return await runSimulateCommand(command, MEMBER_BUGS, options, terminal, async (options) => {
-      const { planMemberCampaign } = await import("./member_campaign.ts");
-      return planMemberCampaign(options);
-    });
+    return await runSimulateCommand(command, ALL_MEMBER_BUGS, options, terminal, loadPlan);
   },
 };
+
+async function loadPlan(options: SimulateMemberOptions): Promise<CampaignPlan<FinishedRun>> {
+  if (isDurable(options)) {
+    const { planDurableCampaign } = await import("./durable_campaign.ts");
+    return planDurableCampaign(options);
+  }
+  const { planMemberCampaign } = await import("./member_campaign.ts");
+  return planMemberCampaign(options);
+}

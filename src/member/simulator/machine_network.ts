@@ -2,9 +2,10 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import type { FaultCounts, Faults } from "../../simulation/simulator/faults.ts";
 import { ReorderDetector, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
-import type { MemberCounts, MemberFaults } from "./member_options.ts";
+import type { MemberFaults } from "./member_options.ts";
 
 /** Only a state transfer produces datagrams above this size; program messages are small. */
 const BULK_THRESHOLD_BYTES = 1000;
@@ -57,10 +58,12 @@ export type Datagram = Uint8Array | object;
 /** Returns whether traffic from one machine to another is blocked. */
 export type Firewall = (from: Machine, to: Machine) => boolean;
 
+type NetworkFaults = Faults & Pick<MemberFaults, "transferDelayMs">;
+
 export class MachineNetwork {
   readonly #time: VirtualTime;
-  readonly #faults: MemberFaults;
-  readonly #counts: MemberCounts;
+  readonly #faults: NetworkFaults;
+  readonly #counts: FaultCounts;
   readonly #links: SimulatedNetwork;
   readonly #arrivalOrder = new ReorderDetector(TRACKED_MACHINES);
   /** The machine to which each IP address and host name currently routes. */
@@ -69,7 +72,7 @@ export class MachineNetwork {
   #machineCount = 0;
   #isHealed = false;
 
-  constructor(time: VirtualTime, faults: MemberFaults, counts: MemberCounts, random: Random) {
+  constructor(time: VirtualTime, faults: NetworkFaults, counts: FaultCounts, random: Random) {
     this.#time = time;
     this.#faults = faults;
     this.#counts = counts;

@@ -451,7 +451,7 @@ export class SimulatedMember implements MemberProcess {
 }
 
 /** Hashes the names to a number from 1 to 2^24 - 1, as `NamedGroupHost` does. */
-function hashNames(file: readonly Contact[]): number {
+export function hashNames(file: readonly Contact[]): number {
   const names = file.map(({ name }) => name).toSorted().join();
   const hash = fnv1a(Array.from(names, (character) => character.charCodeAt(0)));
   return (hash >>> 8) || 1;

@@ -34,6 +34,8 @@ export interface CampaignPlan<Run extends FinishedRun> extends RunPlan<Run> {
   readonly campaignFlag?: string;
   /** The order, if the simulator has several. */
   readonly order?: string;
+  /** The flag that selects another simulator of the same command. Its costs aren't comparable. */
+  readonly variant?: string;
   /** The simulated systems, as in "Simulating token rings". */
   readonly subject: string;
   /** The planted bug; null for the real protocol. */

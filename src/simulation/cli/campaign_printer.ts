@@ -166,11 +166,12 @@ export class CampaignPrinter<Run extends FinishedRun> {
 
   /** Returns the totals as a JSON event. */
   #createTotalsEvent(seed: number, tally: SimulationTally<Run>) {
-    const { protocol, order, bug, isSwarm } = this.#plan;
+    const { protocol, order, variant, bug, isSwarm } = this.#plan;
     return {
       event: "simulation",
       protocol,
       order,
+      variant,
       seed,
       runs: tally.runs,
       violations: tally.violations,

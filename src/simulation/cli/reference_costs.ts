@@ -11,6 +11,7 @@ const MAX_FILE_BYTES = 2 ** 26;
 interface CampaignKind {
   readonly protocol: string;
   readonly order?: string;
+  readonly variant?: string;
 }
 
 /**
@@ -18,10 +19,10 @@ interface CampaignKind {
  * `deno run -A scripts/baseline_costs.ts`.
  */
 export async function loadBaselineCosts(
-  { protocol, order }: CampaignKind,
+  { protocol, order, variant }: CampaignKind,
 ): Promise<CampaignCosts | null> {
   const { default: baseline } = await import("./baseline_costs.json", { with: { type: "json" } });
-  const name = order === undefined ? protocol : `${protocol} ${order}`;
+  const name = [protocol, order, variant].filter((word) => word !== undefined).join(" ");
   return (baseline as unknown as Readonly<Record<string, CampaignCosts>>)[name] ?? null;
 }
 
@@ -45,13 +46,15 @@ export async function readCosts(path: string, kind: CampaignKind): Promise<Campa
 export function parseCosts(
   text: string,
   path: string,
-  { protocol, order }: CampaignKind,
+  { protocol, order, variant }: CampaignKind,
 ): CampaignCosts {
-  const commandArgs = order === undefined ? protocol : `${protocol} --order ${order}`;
+  const commandArgs = [protocol, order && `--order ${order}`, variant].filter(Boolean).join(" ");
   for (const [i, line] of [...text.split(/\r\n?|\n/).entries()].reverse()) {
     const campaign = parseLine(line.trim(), `${path}:${i + 1}`);
     if (campaign?.event !== "simulation") continue;
-    if (campaign.protocol !== protocol || campaign.order !== order) {
+    if (
+      campaign.protocol !== protocol || campaign.order !== order || campaign.variant !== variant
+    ) {
       throw new UsageError(`--compare: ${path} isn't from simulate ${commandArgs}`);
     }
     if (isCampaignCosts(campaign.costs)) return campaign.costs;

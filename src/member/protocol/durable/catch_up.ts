@@ -8,6 +8,7 @@
 
 import type { Millis } from "../../../base/process.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
+import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import { type DurableLog, viewAt } from "./durable_log.ts";
 import type { FetchReply, FetchRequest, Heartbeat, LogReply } from "./messages.ts";
 import type { DurableView } from "./roster.ts";
@@ -167,6 +168,7 @@ export class CatchUp {
       case "log":
         return this.#appendEntries(provider, request.after, reply, now);
       case "mismatch":
+        DURABLE_COVERAGE_POINTS.mismatch.hit();
         this.#mismatch = { providerId: provider.id, index: reply.index };
         return reply.index < request.after && reply.index >= this.#log.finalIndex;
       case "snapshot":
@@ -201,6 +203,7 @@ export class CatchUp {
   #startDownload({ name }: Member, snapshot: SnapshotInfo): boolean {
     if (snapshot.index <= this.#log.finalIndex) return false;
     const offset = this.#log.store.resumeDownload(snapshot);
+    if (offset > 0) DURABLE_COVERAGE_POINTS.downloadResumed.hit();
     this.#download = { providerName: name, snapshot, offset, failureCount: 0 };
     return this.#finishIfComplete(this.#download);
   }
@@ -218,7 +221,10 @@ export class CatchUp {
   #finishIfComplete({ snapshot, offset }: Download): boolean {
     if (offset < snapshot.sizeBytes) return true;
     this.#download = null;
-    if (!this.#log.store.finishDownload()) return false;
+    if (!this.#log.store.finishDownload()) {
+      DURABLE_COVERAGE_POINTS.downloadDiscarded.hit();
+      return false;
+    }
     this.#log.installSnapshot(snapshot, "download");
     return true;
   }

@@ -34,6 +34,7 @@ import {
   viewRunNumber,
 } from "../../../multicast/protocol/views/view.ts";
 import { ActiveView } from "./active_view.ts";
+import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import { DurableLog } from "./durable_log.ts";
 import { EventReporter, type Wait } from "./event_reporter.ts";
 import { startingState } from "./identity.ts";
@@ -95,6 +96,7 @@ export interface DurableFactories {
   makeLog(...args: ConstructorParameters<typeof DurableLog>): DurableLog;
   makeActiveView(...args: ConstructorParameters<typeof ActiveView>): ActiveView;
   makeViewChange(...args: ConstructorParameters<typeof RosterViewChange>): RosterViewChange;
+  makeMembership(...args: ConstructorParameters<typeof Membership>): Membership;
   planView: typeof planView;
 }
 
@@ -102,6 +104,7 @@ export const DEFAULT_DURABLE_FACTORIES: DurableFactories = {
   makeLog: (...args) => new DurableLog(...args),
   makeActiveView: (...args) => new ActiveView(...args),
   makeViewChange: (...args) => new RosterViewChange(...args),
+  makeMembership: (...args) => new Membership(...args),
   planView,
 };
 
@@ -162,7 +165,7 @@ export class DurableGroup {
     this.#feed = new ProgramFeed(this.self, log, program, logBytes);
     this.#messages = new OwnMessages(this.self);
     this.#reporter = new EventReporter((event) => program.onEvent(event));
-    this.#membership = new Membership(options, {
+    this.#membership = factories.makeMembership(options, {
       self: this.self,
       log,
       activity: () => this.#active && (this.#active.isRunning ? "running" : "starting"),
@@ -502,7 +505,10 @@ export class DurableGroup {
     if (active?.isRunning && !this.#isViewReported) {
       const index = this.#hasReplayStalled ? committedIndex : active.view.baseIndex;
       if (feed.deliverUpTo(index, true)) this.#reportView(active.view);
-      else this.#hasReplayStalled = true;
+      else {
+        DURABLE_COVERAGE_POINTS.replayStalled.hit();
+        this.#hasReplayStalled = true;
+      }
     }
     if (feed.isBehind) feed.deliverUpTo(committedIndex, !this.#isViewReported);
     this.#messages.settle(feed.lastOwnSeq);

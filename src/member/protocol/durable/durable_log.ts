@@ -8,6 +8,7 @@
  */
 
 import { assert } from "../../../base/assert.ts";
+import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import { NO_VIEW } from "./messages.ts";
 import type { DurableView } from "./roster.ts";
 import {
@@ -107,6 +108,7 @@ export class DurableLog {
   truncate(index: number): void {
     if (index >= this.lastIndex) return;
     assert(index >= this.finalIndex, "final entries must not be truncated");
+    DURABLE_COVERAGE_POINTS.truncated.hit();
     this.store.truncate(index);
     this.update({ viewStarts: this.#state.viewStarts.filter((start) => start.index <= index) });
     this.#bytesSinceSnapshot = this.store.bytesAfter(this.snapshotIndex);
@@ -145,6 +147,7 @@ export class DurableLog {
     this.store.publishSnapshot(snapshot, source);
     this.store.syncFolder();
     if (index > this.lastIndex || this.viewAt(index) !== view) {
+      DURABLE_COVERAGE_POINTS.logReplaced.hit();
       this.store.reset(index);
       this.update({ viewStarts: [{ view, index }] });
     }
@@ -163,6 +166,7 @@ export class DurableLog {
     const firstBefore = store.firstIndex;
     const hasMore = store.prune(index);
     if (store.firstIndex === firstBefore) return hasMore;
+    DURABLE_COVERAGE_POINTS.pruned.hit();
     const { viewStarts } = this.#state;
     const oldestNeeded = viewStarts.findLastIndex((start) => start.index < store.firstIndex);
     this.update({ viewStarts: viewStarts.slice(Math.max(0, oldestNeeded)) });

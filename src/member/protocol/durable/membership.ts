@@ -10,6 +10,7 @@ import type { Millis } from "../../../base/process.ts";
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import { CatchUp, type CatchUpContext } from "./catch_up.ts";
+import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import type { DurableLog } from "./durable_log.ts";
 import {
   bootstrapView,
@@ -235,6 +236,7 @@ export class Membership {
     this.peers.update(now);
     if (log.state.groupId === null) this.#tryBootstrap(now);
     if (log.state.isUnconfirmedCopy && isCopyConfirmed(log.state, this.peers.reachable)) {
+      DURABLE_COVERAGE_POINTS.copyConfirmed.hit();
       log.update({ isUnconfirmedCopy: false });
     }
     if (this.#change !== null && now >= this.#change.until) this.#change = null;
@@ -372,6 +374,7 @@ export class Membership {
       `the data directory is older than ${witness} has seen it, as after restoring a backup: this ` +
         "member votes again once it has caught up with a majority of the others",
     );
+    DURABLE_COVERAGE_POINTS.rollbackExposed.hit();
     const diskId = this.#options.randomId();
     this.#log.update({ diskId, vote: NO_VOTE, hasBeenVoter: false, isUnconfirmedCopy: false });
     this.#log.sync();
@@ -379,6 +382,7 @@ export class Membership {
   }
 
   #refuseRemoved({ addressee }: Heartbeat): void {
+    DURABLE_COVERAGE_POINTS.removalNoticed.hit();
     const { name } = this.#self;
     this.#context.refuse(
       addressee === null
@@ -444,7 +448,10 @@ export class Membership {
     const log = this.#log;
     const baseIndex = cut[0]!;
     this.#context.stopView();
-    if (log.isCopying || log.lastIndex < baseIndex) return;
+    if (log.isCopying || log.lastIndex < baseIndex) {
+      return DURABLE_COVERAGE_POINTS.behindDecision.hit();
+    }
+
     const { number, recoveries } = log.state.view!;
     log.truncate(baseIndex);
     this.#installView({ number: number + 1, members, roster, baseIndex, recoveries }, now);

@@ -8,6 +8,7 @@
 
 import type { NamedGroupEvent } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
+import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import type { DurableLog } from "./durable_log.ts";
 import {
   isTextEntry,
@@ -157,7 +158,8 @@ export class ProgramFeed {
     // A download may have overtaken it.
     if (mark.index > this.#log.snapshotIndex) {
       this.#log.installSnapshot({ ...mark, ...file }, "program");
-    }
+    } else DURABLE_COVERAGE_POINTS.snapshotOvertaken.hit();
+
     this.#requestSnapshotIfDue();
   }
 

@@ -1,0 +1,54 @@
+/** Formats the history of a durable group as a readable timeline. */
+
+import {
+  type DurableEvent,
+  type DurableHistory,
+  listDurableLabels,
+} from "../history/durable_history.ts";
+import { formatTime } from "../history/member_history.ts";
+import { describeExit, type TimelineEntry } from "./timeline.ts";
+
+export function buildDurableTimeline(history: DurableHistory): TimelineEntry[] {
+  const labels = listDurableLabels(history);
+  return history.map((event) => {
+    const subject = "process" in event && event.process !== null ? `${labels[event.process]} ` : "";
+    return {
+      at: event.at,
+      time: formatTime(event.at),
+      text: subject + describeEvent(event, labels),
+    };
+  });
+}
+
+function describeEvent(event: DurableEvent, labels: readonly string[]): string {
+  switch (event.event) {
+    case "started":
+      return "starts";
+    case "sent":
+      return `sends m${event.message}`;
+    case "delivered":
+      return `delivers m${event.message} at position ${event.position}`;
+    case "restored":
+      return `restores the snapshot of position ${event.position}`;
+    case "view-stored": {
+      const members = event.members.map((process) => labels[process]).join(", ");
+      return `stores view ${event.number} after entry ${event.baseIndex}: {${members}} of ` +
+        `{${event.voters.join(", ")}}`;
+    }
+    case "voted":
+      return `sends ${event.type} with ballot ${event.ballot} to end view ${event.view}`;
+    case "view":
+      return `tells its program of view ${event.number}`;
+    case "ended":
+      return describeExit(event);
+    case "damage-found":
+      return "finds damage on its disk";
+    case "recovered":
+      return `an operator recovers the group from the ${event.sequence.length} messages of ` +
+        event.name;
+    case "settled":
+      return "all members have delivered everything";
+    case "note":
+      return event.text;
+  }
+}

@@ -1,0 +1,97 @@
+/** The history of a durable group: what its programs saw, what its disks stored, and the faults. */
+
+import type { Millis } from "../../base/process.ts";
+import type { MessageNumber, ProcessExited, ProcessNumber } from "./member_history.ts";
+
+export interface MessageSent {
+  readonly event: "sent";
+  readonly process: ProcessNumber;
+  readonly message: MessageNumber;
+  /** The message's number among those of its program. Rejected messages leave gaps. */
+  readonly seq: number;
+}
+
+export interface MessageDelivered {
+  readonly event: "delivered";
+  readonly process: ProcessNumber;
+  /** 0 if the content isn't that of any message. */
+  readonly message: MessageNumber;
+  readonly position: number;
+  readonly sender: string;
+  readonly seq: number;
+  readonly isSelf: boolean;
+  /** At a message's first delivery, the members of the view whose disks haven't synced it. */
+  readonly unsyncedAt: readonly string[];
+}
+
+/** The program's state was replaced by a snapshot that has these messages. */
+export interface SnapshotRestored {
+  readonly event: "restored";
+  readonly process: ProcessNumber;
+  readonly sequence: readonly MessageNumber[];
+  readonly position: number;
+  readonly own: number;
+}
+
+/** A process has synced a view. It need not be a member. */
+export interface ViewStored {
+  readonly event: "view-stored";
+  readonly process: ProcessNumber;
+  readonly group: string;
+  readonly number: number;
+  readonly members: readonly ProcessNumber[];
+  readonly voters: readonly string[];
+  readonly baseIndex: number;
+}
+
+/** A process has sent a message of a view change. */
+export interface VoteSent {
+  readonly event: "voted";
+  readonly process: ProcessNumber;
+  readonly type: "freeze" | "frozen" | "propose" | "accept";
+  readonly view: number;
+  readonly ballot: number;
+  /** The ballots on the process's disk at that moment; 0 for none. */
+  readonly promisedBallot: number;
+  readonly acceptedBallot: number;
+}
+
+export type UntimedDurableEvent =
+  | { readonly event: "started"; readonly process: ProcessNumber; readonly name: string }
+  | MessageSent
+  | MessageDelivered
+  | SnapshotRestored
+  | ViewStored
+  | VoteSent
+  | ProcessExited
+  /** The program has been told of a view. */
+  | { readonly event: "view"; readonly process: ProcessNumber; readonly number: number }
+  /** The process has found damage. `hasRotted`: whether a fault of its disk explains that. */
+  | {
+    readonly event: "damage-found";
+    readonly process: ProcessNumber;
+    readonly reason: string;
+    readonly hasRotted: boolean;
+  }
+  /** With half of the disks or more lost, an operator has started a new group from this history. */
+  | {
+    readonly event: "recovered";
+    readonly name: string;
+    readonly sequence: readonly MessageNumber[];
+  }
+  /** All members are in one view, and have nothing left to send or to deliver. */
+  | { readonly event: "settled" }
+  /** An informational note, such as a fault or a process's output. Checkers ignore it. */
+  | { readonly event: "note"; readonly process: ProcessNumber | null; readonly text: string };
+
+export type DurableEvent = UntimedDurableEvent & { readonly at: Millis };
+
+/** The events of a run, in chronological order. */
+export type DurableHistory = readonly DurableEvent[];
+
+/** Returns a label for each process, such as `b#4`. */
+export function listDurableLabels(history: DurableHistory): string[] {
+  return history.flatMap((event) =>
+    event.event === "started" ? [`${event.name}#${event.process}`] : []
+  );
+}

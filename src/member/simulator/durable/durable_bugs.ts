@@ -1,0 +1,291 @@
+/** Planted bugs for durable groups. Each wraps the real protocol or its store to remove one safeguard. */
+
+import { fnv1a } from "../../../base/fnv.ts";
+import type { Millis } from "../../../base/process.ts";
+import { withOverrides } from "../../../simulation/simulator/with_overrides.ts";
+import { ActiveView, type ActiveViewContext } from "../../protocol/durable/active_view.ts";
+import {
+  DEFAULT_DURABLE_FACTORIES,
+  type DurableFactories,
+  DurableGroup,
+} from "../../protocol/durable/durable_group.ts";
+import type { DurableLog } from "../../protocol/durable/durable_log.ts";
+import { readSenderId } from "../../protocol/durable/log_entry.ts";
+import {
+  Membership,
+  type MembershipContext,
+  type MembershipOptions,
+} from "../../protocol/durable/membership.ts";
+import { type DurableMessage, NO_VIEW, type PaxosBody } from "../../protocol/durable/messages.ts";
+import { type DurableView, votersOf } from "../../protocol/durable/roster.ts";
+import {
+  RosterViewChange,
+  type RosterViewChangeContext,
+} from "../../protocol/durable/roster_view_change.ts";
+import { type DurableStore, StorageError, type Vote } from "../../protocol/durable/store.ts";
+import { type Candidate, planView, type ViewPlan } from "../../protocol/durable/view_plan.ts";
+import type { DurableParts } from "./durable_parts.ts";
+
+export interface DurableBug {
+  /** The value of `--bug`. */
+  readonly name: string;
+  /** Describes the bug and its effect in one sentence, without a final period. */
+  readonly explanation: string;
+  /** The property that the bug violates. */
+  readonly caughtBy: string;
+  readonly parts: DurableParts;
+}
+
+type GroupArguments = ConstructorParameters<typeof DurableGroup>;
+
+function withFactories(factories: Partial<DurableFactories>): DurableParts {
+  const all = { ...DEFAULT_DURABLE_FACTORIES, ...factories };
+  return {
+    makeGroup: (options, program, outbox, now) =>
+      new DurableGroup(options, program, outbox, now, all),
+  };
+}
+
+function withStore(wrap: (store: DurableStore) => DurableStore): DurableParts {
+  return {
+    makeGroup: (options, ...rest) =>
+      new DurableGroup({ ...options, store: wrap(options.store) }, ...rest),
+  };
+}
+
+class EarlyAcknowledgement extends ActiveView {
+  override tick(now: Millis): void {
+    super.tick(now);
+    if (this.hasUnacknowledged) this.acknowledge(now);
+  }
+}
+
+class SenderAssumedStored extends ActiveView {
+  /** The position of the sender of each of the view's entries. */
+  readonly #senders: number[];
+
+  constructor(view: DurableView, context: ActiveViewContext) {
+    const senders: number[] = [];
+    const onAppend = (entry: Uint8Array) => {
+      senders.push(view.members.findIndex(({ id }) => id === readSenderId(entry)));
+      context.onAppend(entry);
+    };
+    super(view, { ...context, onAppend });
+    this.#senders = senders;
+  }
+
+  protected override findCommitted(storedIndices: readonly number[]): number {
+    let committed = super.findCommitted(storedIndices);
+    for (;; committed++) {
+      const sender = this.#senders[committed - this.view.baseIndex];
+      const isMissing = storedIndices.some((index, p) => p !== sender && index <= committed);
+      if (sender === undefined || isMissing) return committed;
+    }
+  }
+}
+
+/** Leaves the sync for some types of messages to the end of the turn. */
+class UnsyncedVote extends RosterViewChange {
+  readonly #log: DurableLog;
+
+  constructor(types: PaxosBody["type"][], view: DurableView, context: RosterViewChangeContext) {
+    const send: typeof context.send = (to, body) => {
+      if (!types.includes(body.type)) context.log.sync();
+      context.send(to, body);
+    };
+    super(view, { ...context, send });
+    this.#log = context.log;
+  }
+
+  protected override storeVote(vote: Vote): void {
+    this.#log.update({ vote });
+  }
+}
+
+function withUnsyncedVotes(...types: PaxosBody["type"][]): DurableParts {
+  return withFactories({ makeViewChange: (...args) => new UnsyncedVote(types, ...args) });
+}
+
+/** Stores a view only with the first vote to end it. */
+function deferViews(store: DurableStore): DurableStore {
+  return withOverrides(store, {
+    saveState: (state) => {
+      const stored = store.state;
+      const isDeferred = stored?.view && state.vote.promisedBallot === 0;
+      store.saveState(isDeferred ? { ...state, view: stored.view, vote: stored.vote } : state);
+    },
+  });
+}
+
+class ResumingMembership extends Membership {
+  /** Resumes the view once its other members are in reach. Returns false while it waits for them. */
+  #resume: ((now: Millis) => boolean) | null = null;
+
+  constructor(options: MembershipOptions, context: MembershipContext, now: Millis) {
+    super(options, context, now);
+    const { view } = context.log.state;
+    if (!view?.members.some(({ id }) => id === context.self.id)) return;
+    this.#resume = (at) => {
+      const { state } = context.log;
+      if (state.view !== view || state.vote.promisedBallot > 0) return true;
+      const ids = [context.self.id, ...this.peers.reachable.map(({ from }) => from.id)];
+      if (!view.members.every(({ id }) => ids.includes(id))) return false;
+      context.startView(view, at);
+      return true;
+    };
+  }
+
+  override tick(now: Millis): void {
+    super.tick(now);
+    if (this.#resume?.(now)) this.#resume = null;
+  }
+}
+
+function resumeOldView(...[options, program, outbox, now]: GroupArguments): DurableGroup {
+  const { self, store } = options;
+  const { id } = store.state?.view?.members.find(({ name }) => name === self.name) ?? self;
+  return new DurableGroup({ ...options, self: { ...self, id } }, program, outbox, now, {
+    ...DEFAULT_DURABLE_FACTORIES,
+    makeMembership: (...args) => new ResumingMembership(...args),
+  });
+}
+
+class MinimumCut extends RosterViewChange {
+  protected override chooseCut(lastIndices: readonly number[]): number {
+    return Math.min(...lastIndices);
+  }
+}
+
+/** Admits a voter from outside the view only when all voters are there. */
+function planWithSurvivors(view: DurableView, processes: readonly Candidate[]): ViewPlan | null {
+  const plan = planView(view, processes);
+  if (plan === null || plan.members.length === votersOf(plan.roster).length) return plan;
+  const members = plan.members.filter(({ name }) => view.members.some((old) => old.name === name));
+  return members.length === 0 ? plan : { ...plan, members };
+}
+
+/** Identifies a disk by its member's name, and ignores what others know about that disk. */
+class NamedDiskGroup extends DurableGroup {
+  constructor(...[options, ...rest]: GroupArguments) {
+    const nameHash = fnv1a(new TextEncoder().encode(options.self.name));
+    const ids = [nameHash.toString(16).padStart(32, "0")];
+    super({ ...options, randomId: () => ids.pop() ?? options.randomId() }, ...rest);
+  }
+
+  override receive(message: DurableMessage, now: Millis): void {
+    if (message.type !== "heartbeat" || message.addressee === null) {
+      return super.receive(message, now);
+    }
+    const addressee = { ...message.addressee, view: NO_VIEW, index: 0 };
+    super.receive({ ...message, addressee }, now);
+  }
+}
+
+/** Takes the first damaged entry of the current view for a torn write, and cuts the log there. */
+function cutAtDamage(store: DurableStore): DurableStore {
+  const { state } = store;
+  if (!state?.view) return store;
+  const start = Math.max(state.view.baseIndex, state.snapshot?.index ?? 0) + 1;
+  for (let index = start; index <= store.lastIndex; index++) {
+    try {
+      store.read(index, 1);
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error;
+      store.truncate(index - 1);
+      store.saveState({ ...state, viewStarts: state.viewStarts.filter((s) => s.index < index) });
+    }
+  }
+  return store;
+}
+
+const BUGS: readonly DurableBug[] = [
+  {
+    name: "ack-before-sync",
+    explanation: "a member acknowledges entries before it has synced them, so a power cut loses " +
+      "delivered messages",
+    caughtBy: "durability",
+    parts: withFactories({ makeActiveView: (...args) => new EarlyAcknowledgement(...args) }),
+  },
+  {
+    name: "sender-assumed-stored",
+    explanation:
+      "a message's sender counts as having stored it, so a delivered message may be on " +
+      "a minority of the disks",
+    caughtBy: "durability",
+    parts: withFactories({ makeActiveView: (...args) => new SenderAssumedStored(...args) }),
+  },
+  {
+    name: "unsynced-accept",
+    explanation: "a voter sends 'accept' before it has synced the proposal, so a power cut lets " +
+      "another view be decided",
+    caughtBy: "one-view",
+    parts: withUnsyncedVotes("accept"),
+  },
+  {
+    name: "unsynced-promise",
+    explanation:
+      "a voter sends 'frozen' before it has synced its promise, so after a power cut it " +
+      "accepts a lower ballot",
+    caughtBy: "one-view",
+    parts: withUnsyncedVotes("frozen"),
+  },
+  {
+    name: "unsynced-ballot",
+    explanation: "a coordinator sends 'freeze' and 'propose' before it has synced its ballot, so " +
+      "after a power cut it uses the ballot for another proposal",
+    caughtBy: "one-view",
+    parts: withUnsyncedVotes("freeze", "propose"),
+  },
+  {
+    name: "unstored-view",
+    explanation: "a member sends in a view that it hasn't stored, so after a restart its log " +
+      "belongs to no view that it knows, and it can't vote",
+    caughtBy: "liveness",
+    parts: withStore(deferViews),
+  },
+  {
+    name: "old-view-resumed",
+    explanation: "a restarted member continues its stored view, although the members' logs may " +
+      "end at different entries",
+    caughtBy: "durability",
+    parts: { makeGroup: resumeOldView },
+  },
+  {
+    name: "shortest-log-wins",
+    explanation: "a view ends at the shortest log of the voters, which may lack delivered messages",
+    caughtBy: "durability",
+    parts: withFactories({ makeViewChange: (...args) => new MinimumCut(...args) }),
+  },
+  {
+    name: "minority-view",
+    explanation: "the survivors of a view go on even if they are a minority of the roster, so a " +
+      "later majority lacks what they deliver",
+    caughtBy: "durability",
+    parts: withFactories({ planView: planWithSurvivors }),
+  },
+  {
+    name: "empty-disk-votes",
+    explanation: "an empty disk inherits the vote of its member's name, and completes a majority " +
+      "that lacks delivered messages",
+    caughtBy: "durability",
+    parts: { makeGroup: (...args) => new NamedDiskGroup(...args) },
+  },
+  {
+    name: "log-cut-at-damage",
+    explanation: "a starting member cuts its log at a damaged entry in the middle, and votes " +
+      "without what it had acknowledged",
+    caughtBy: "durability",
+    parts: withStore(cutAtDamage),
+  },
+  {
+    name: "unsynced-rename",
+    explanation: "a snapshot replaces the log before its rename is synced, so a power cut leaves " +
+      "neither",
+    caughtBy: "durability",
+    parts: withStore((store) => withOverrides(store, { syncFolder: () => {} })),
+  },
+];
+
+export const DURABLE_BUGS: ReadonlyMap<string, DurableBug> = new Map(
+  BUGS.map((bug) => [bug.name, bug]),
+);

@@ -1,0 +1,330 @@
+/** Injects the faults of a simulated durable group. Each kind of fault is one method. */
+
+import type { Millis } from "../../../base/process.ts";
+import type { Random } from "../../../base/random.ts";
+import type { Cluster, Server } from "./cluster.ts";
+import type { DurableOperator } from "./durable_operator.ts";
+import type { DurableFaults, Moment } from "./durable_options.ts";
+import type { DurableProcess } from "./durable_process.ts";
+import type { DurableWorld } from "./durable_world.ts";
+
+/** The machines that return first after an aimed power cut do so within this time. */
+const QUICK_RETURN_MS: Millis = 30;
+
+/** The others stay down at least this long, so that the first ones can go on without them. */
+const LATE_RETURN_MS: Millis = 400;
+
+/** An aimed cut strikes at each matching moment with this probability, so not always at the first. */
+const STRIKE_PROBABILITY = 0.5;
+
+/** The moments that a group passes while it resumes. */
+const RESUMPTION_MOMENTS: readonly Moment[] = ["vote", "decision", "view", "catch-up", "delivery"];
+
+/** A restored backup is at most this old. */
+const MAX_BACKUP_AGE_MS: Millis = 2000;
+
+/** Damages the disk of one of these servers, which are in random order. */
+type DiskFault = (candidates: readonly Server[]) => void;
+
+export class DurableFaultInjector {
+  readonly #world: DurableWorld;
+  readonly #cluster: Cluster;
+  readonly #operator: DurableOperator;
+  readonly #random: Random;
+  readonly #faults: DurableFaults;
+  /** The moment of each aimed power cut that is waiting to strike. */
+  readonly #aims: Moment[] = [];
+  /** The faults that wait for the next power cut. */
+  #deferredDiskFaults: DiskFault[] = [];
+  /** The functions that end the current pauses and free the full disks. */
+  readonly #repairs = new Set<() => void>();
+
+  constructor(world: DurableWorld, cluster: Cluster, operator: DurableOperator, random: Random) {
+    this.#world = world;
+    this.#cluster = cluster;
+    this.#operator = operator;
+    this.#random = random;
+    this.#faults = world.options.faults;
+    cluster.onMoment = (moment, process) => this.#strikeIfAimed(moment, process);
+  }
+
+  /** Each fault, with the number of times to inject it. */
+  plan(): readonly (readonly [count: number, inject: () => void])[] {
+    const faults = this.#faults;
+    const moments = Array.from({ length: faults.aimedCuts }, () => this.#pick(faults.moments));
+    // The bootstrap comes before any random time.
+    this.#aims.push(...moments.filter((moment) => moment === "bootstrap"));
+    const laterMoments = moments.filter((moment) => moment !== "bootstrap");
+    return [
+      [faults.partitions, () => this.#partition()],
+      [faults.linkCuts, () => this.#cutLink()],
+      [faults.pauses, () => this.#pause()],
+      [faults.slowReads, () => this.#stallProgram()],
+      [faults.crashes, () => this.#crash(1)],
+      [faults.massCrashes, () => this.#crashAtLeastHalf()],
+      [faults.leaves, () => this.#shuffledProcesses()[0]?.leave()],
+      [faults.shutdowns, () => this.#shutDown()],
+      [faults.resizes, () => this.#resize()],
+      [faults.powerCuts, () => this.#cutPower(null)],
+      [laterMoments.length, () => this.#aim(laterMoments.pop()!)],
+      [faults.fullDisks, () => this.#fillDisk()],
+      [faults.rots, () => this.#injectDiskFault((servers) => this.#rot(servers))],
+      [faults.diskLosses, () => this.#injectDiskFault((servers) => this.#loseDisk(servers))],
+      [faults.restores, () => this.#takeBackups()],
+      [faults.disasters, () => this.#loseMajority()],
+    ];
+  }
+
+  /** Ends the faults that last. */
+  heal(): void {
+    this.#aims.length = 0;
+    for (const repair of this.#repairs) repair();
+    this.#repairs.clear();
+  }
+
+  // --- The network
+
+  #partition(): void {
+    const { network, counts } = this.#world;
+    const mode = this.#pick(this.#faults.partitionModes);
+    const servers = this.#shuffledServers();
+    const size = mode === "isolate" ? 1 : 1 + this.#random.below(Math.ceil(servers.length / 2));
+    const side = servers.slice(0, size);
+    const machines = new Set(side.map(({ machine }) => machine));
+    const durationMs = this.#random.between(0, this.#faults.partitionMaxMs);
+    const isOneWay = mode === "one-way";
+    const isOutbound = this.#random.chance(0.5);
+    network.block(
+      (from, to) =>
+        machines.has(from) !== machines.has(to) && (!isOneWay || machines.has(from) === isOutbound),
+      durationMs,
+    );
+    counts.partitions++;
+    if (isOneWay) counts.oneWay++;
+    const isRejecting = this.#random.chance(this.#faults.rejectRate);
+    const direction = !isOneWay ? "to and from" : isOutbound ? "from" : "to";
+    this.#world.note(
+      `a firewall ${isRejecting ? "rejects" : "drops"} everything ${direction} ` +
+        `${formatNames(side)} for ${Math.round(durationMs)} ms`,
+    );
+    const processes = isRejecting ? this.#cluster.runningProcesses : [];
+    for (const a of processes) {
+      for (const b of processes) {
+        if (machines.has(a.machine) !== machines.has(b.machine)) a.loseConnectionTo(b);
+      }
+    }
+  }
+
+  /** Cuts the link between two machines, in one direction or in both. */
+  #cutLink(): void {
+    const [a, b] = this.#shuffledServers();
+    if (a === undefined || b === undefined) return;
+    const durationMs = this.#random.between(0, this.#faults.partitionMaxMs);
+    const isOneWay = this.#random.chance(0.5);
+    this.#world.counts.oneWay++;
+    this.#world.network.block(
+      (from, to) =>
+        (from === a.machine && to === b.machine) ||
+        (!isOneWay && from === b.machine && to === a.machine),
+      durationMs,
+    );
+    this.#world.note(
+      `${a.contact.name} can't send to ${isOneWay ? "" : "or hear "}${b.contact.name} for ` +
+        `${Math.round(durationMs)} ms`,
+    );
+  }
+
+  // --- Processes
+
+  #pause(): void {
+    const [process] = this.#shuffledProcesses();
+    if (process === undefined) return;
+    const durationMs = this.#random.between(0, this.#faults.pauseMaxMs);
+    this.#world.counts.paused++;
+    this.#world.note(`is paused for ${Math.round(durationMs)} ms`, process.number);
+    process.pause();
+    this.#repairAfter(durationMs, () => process.resume());
+  }
+
+  #stallProgram(): void {
+    const [process] = this.#shuffledProcesses();
+    if (process === undefined) return;
+    const durationMs = this.#random.between(0, this.#faults.pauseMaxMs);
+    this.#world.counts.slowReads++;
+    this.#world.note(`has a program that stalls for ${Math.round(durationMs)} ms`, process.number);
+    process.program.stall(durationMs);
+  }
+
+  #crash(count: number): void {
+    const running = this.#shuffledServers().filter(({ process }) => process !== null);
+    for (const server of running.slice(0, count)) {
+      this.#crashServer(server, this.#operator.drawDownTime());
+    }
+  }
+
+  #crashServer(server: Server, downMs: Millis): void {
+    if (this.#random.chance(this.#faults.silentCrashRate)) this.#cluster.switchOff(server);
+    else server.process?.kill(false);
+    this.#cluster.start(server, downMs);
+  }
+
+  #crashAtLeastHalf(): void {
+    const { length } = this.#cluster.servers;
+    this.#crash(length - this.#random.below(Math.floor(length / 2) + 1));
+  }
+
+  #shutDown(): void {
+    for (const process of this.#shuffledProcesses()) process.leave();
+  }
+
+  #resize(): void {
+    if (this.#random.chance(0.5)) this.#operator.addMember();
+    else this.#operator.removeMember(this.#pick(this.#cluster.servers));
+  }
+
+  // --- Power
+
+  /** Waits for a moment, and provokes it unless it comes by itself. */
+  #aim(moment: Moment): void {
+    if (moment === "roster") this.#resize();
+    else if (moment !== "delivery" && RESUMPTION_MOMENTS.includes(moment)) this.#crash(1);
+    this.#aims.push(moment);
+  }
+
+  #strikeIfAimed(moment: Moment, process: DurableProcess): void {
+    const index = this.#aims.indexOf(moment);
+    if (index === -1) return;
+    // A decision is made only once, while the other moments come in series.
+    if (moment !== "decision" && !this.#random.chance(STRIKE_PROBABILITY)) return;
+    this.#aims.splice(index, 1);
+    this.#world.counts.aimedCuts++;
+    this.#world.note(`reaches the moment of an aimed power cut: ${moment}`, process.number);
+    const server = this.#cluster.servers.find((each) => each.process === process)!;
+    if (!this.#random.chance(this.#faults.singleCutRate)) return this.#cutPower(server);
+    this.#crashServer(server, this.#random.between(0, QUICK_RETURN_MS));
+    this.#repeatCut();
+  }
+
+  /**
+   * Cuts the power of all machines. After an aimed cut, those that know least return first: the ones
+   * that were down already, and never the `trigger`, unless a majority needs it.
+   */
+  #cutPower(trigger: Server | null): void {
+    const cluster = this.#cluster;
+    const rankOf = (server: Server) => server === trigger ? 2 : server.process?.group?.view ? 1 : 0;
+    const servers = this.#shuffledServers().sort((a, b) => rankOf(a) - rankOf(b));
+    const first = servers.slice(0, Math.floor(servers.length / 2) + 1);
+    this.#world.counts.powerCuts++;
+    this.#world.note("all machines lose power");
+    for (const server of servers) cluster.switchOff(server);
+    for (const inject of this.#deferredDiskFaults) inject(first.toReversed());
+    this.#deferredDiskFaults = [];
+    for (const server of servers) {
+      const downMs = this.#operator.drawDownTime();
+      if (trigger === null) cluster.start(server, downMs);
+      else if (first.includes(server)) {
+        cluster.start(server, this.#random.between(0, QUICK_RETURN_MS));
+      } else cluster.start(server, LATE_RETURN_MS + downMs);
+    }
+    this.#repeatCut();
+  }
+
+  #repeatCut(): void {
+    const moments = this.#faults.moments.filter((moment) => RESUMPTION_MOMENTS.includes(moment));
+    if (!this.#random.chance(this.#faults.repeatedCutRate)) return;
+    this.#aims.push(this.#pick(moments.length > 0 ? moments : RESUMPTION_MOMENTS));
+  }
+
+  // --- Disks
+
+  #fillDisk(): void {
+    const { disk, contact } = this.#pick(this.#cluster.servers);
+    const durationMs = this.#random.between(0, this.#faults.downMaxMs);
+    this.#world.counts.fullDisks++;
+    this.#world.note(`the disk of ${contact.name} is full for ${Math.round(durationMs)} ms`);
+    disk.isFull = true;
+    this.#repairAfter(durationMs, () => disk.isFull = false);
+  }
+
+  /** The fault spares the disks that the group needs for a majority. */
+  #injectDiskFault(fault: DiskFault): void {
+    const inject: DiskFault = (servers) =>
+      fault(servers.filter((server) => this.#operator.canSpare([server])));
+    if (this.#random.chance(this.#faults.outageDamageRate)) this.#deferredDiskFaults.push(inject);
+    else inject(this.#shuffledServers());
+  }
+
+  #rot([server]: readonly Server[]): void {
+    if (server === undefined || !server.disk.rot()) return;
+    this.#world.counts.rots++;
+    this.#world.note(`the disk of ${server.contact.name} rots`);
+  }
+
+  #loseDisk([server]: readonly Server[]): void {
+    if (server === undefined) return;
+    this.#world.counts.diskLosses++;
+    this.#world.note(`${server.contact.name} loses its disk`);
+    this.#cluster.replaceDisk(server);
+  }
+
+  /** Backs up all disks, and restores one of them later. */
+  #takeBackups(): void {
+    const world = this.#world;
+    const backups = new Map(this.#cluster.servers.map((server) => [server, server.disk.copy()]));
+    const { recoveries } = world.counts;
+    world.note("all disks are backed up");
+    const restore: DiskFault = (servers) => {
+      const server = servers.find((each) => backups.has(each));
+      if (server === undefined || world.counts.recoveries > recoveries) return;
+      world.counts.restores++;
+      world.note(`the disk of ${server.contact.name} is restored from the backup`);
+      this.#cluster.replaceDisk(server, backups.get(server));
+    };
+    world.time.after(world.drawDuration(MAX_BACKUP_AGE_MS), () => {
+      if (world.isFaultPeriod) this.#injectDiskFault(restore);
+    });
+  }
+
+  /** Destroys half of the disks or more, but leaves one that `member recover` can use. */
+  #loseMajority(): void {
+    const cluster = this.#cluster;
+    const servers = this.#shuffledServers();
+    const survivor = servers.find(({ disk }) =>
+      disk.isIntact && disk.cached.state?.view &&
+      disk.cached.state.groupId === cluster.latest?.groupId
+    );
+    if (survivor === undefined) return;
+    const others = servers.filter((server) => server !== survivor);
+    for (const server of others.slice(0, Math.ceil(servers.length / 2))) this.#loseDisk([server]);
+  }
+
+  // --- Helpers
+
+  #repairAfter(durationMs: Millis, repair: () => void): void {
+    this.#repairs.add(repair);
+    this.#world.time.after(durationMs, () => {
+      if (this.#repairs.delete(repair)) repair();
+    });
+  }
+
+  #pick<T>(items: readonly T[]): T {
+    return items[this.#random.below(items.length)]!;
+  }
+
+  #shuffledServers(): Server[] {
+    return shuffled(this.#cluster.servers, this.#random);
+  }
+
+  #shuffledProcesses(): DurableProcess[] {
+    return shuffled(this.#cluster.runningProcesses, this.#random);
+  }
+}
+
+export function shuffled<T>(items: readonly T[], random: Random): T[] {
+  const remaining = [...items];
+  return items.map(() => remaining.splice(random.below(remaining.length), 1)[0]!);
+}
+
+function formatNames(servers: readonly Server[]): string {
+  return servers.map(({ contact }) => contact.name).sort().join(", ");
+}

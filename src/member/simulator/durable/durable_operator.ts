@@ -1,0 +1,191 @@
+/**
+ * The operator of a simulated durable group, and the service manager that restarts its members. The
+ * operator replaces unusable disks, adds and removes members, and recovers from a lost majority.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import { recoverState } from "../../protocol/durable/disaster_recovery.ts";
+import { readContent } from "../../protocol/durable/log_entry.ts";
+import {
+  applyChange,
+  type Roster,
+  type RosterChange,
+  votersOf,
+} from "../../protocol/durable/roster.ts";
+import { memberName } from "../member_options.ts";
+import type { Cluster, Server } from "./cluster.ts";
+import type { DurableWorld } from "./durable_world.ts";
+import { decodeMessage, decodeState } from "./program_state.ts";
+import { fileName, type SimulatedDisk } from "./simulated_disk.ts";
+
+const POLL_INTERVAL_MS: Millis = 100;
+
+/** The operator recovers a group once it has lacked a majority of intact disks for this long. */
+const RECOVER_AFTER_MS: Millis = 1000;
+
+/** After the fault period, a member that exits is restarted this soon. */
+const RESTART_MS: Millis = 100;
+
+/** The group doesn't grow beyond this many members. */
+const MAX_MEMBERS = 7;
+
+export class DurableOperator {
+  readonly #world: DurableWorld;
+  readonly #cluster: Cluster;
+  /** The members that the operator is removing. */
+  readonly #retiring = new Set<Server>();
+  #majorityLostAt: Millis = Infinity;
+
+  /** While this is set, the operator does nothing, and only the service manager works. */
+  isAway = false;
+
+  constructor(world: DurableWorld, cluster: Cluster) {
+    this.#world = world;
+    this.#cluster = cluster;
+    cluster.onExit = (server, isDiskUnusable) => this.#restart(server, isDiskUnusable);
+    for (const server of cluster.servers) cluster.start(server, world.processRandom.between(0, 50));
+    this.#poll();
+  }
+
+  /** The next change that the roster needs; null if it is as the operator wants it. */
+  get pendingChange(): RosterChange | null {
+    const { latest, servers } = this.#cluster;
+    if (latest === null) return null;
+    const wanted = servers.filter((server) => !this.#retiring.has(server))
+      .map(({ contact }) => contact);
+    const { roster } = latest.view;
+    const missing = wanted.find(({ name }) => !roster.some((entry) => entry.name === name));
+    if (missing !== undefined) return { type: "add", ...missing };
+    const surplus = roster.find((entry) => !wanted.some(({ name }) => name === entry.name));
+    return surplus === undefined ? null : { type: "remove", name: surplus.name };
+  }
+
+  /** Whether the group would keep a majority without these disks, also after the planned removals. */
+  canSpare(lost: readonly Server[]): boolean {
+    const cluster = this.#cluster;
+    const withoutRetiring = (roster: Roster) =>
+      [...this.#retiring].reduce(
+        (rest, { contact: { name } }) => applyChange({ type: "remove", name }, rest),
+        roster,
+      );
+    const rosters = cluster.possibleRosters.flatMap((roster) => [roster, withoutRetiring(roster)]);
+    return cluster.isMajority(cluster.servers.filter((server) => !lost.includes(server)), rosters);
+  }
+
+  /** Sets up a machine with the first free name, which may be that of a removed member. */
+  addMember(): void {
+    const cluster = this.#cluster;
+    if (cluster.latest === null || cluster.servers.length >= MAX_MEMBERS) return;
+    let index = 0;
+    while (cluster.servers.some(({ contact }) => contact.name === memberName(index))) index++;
+    this.#world.counts.additions++;
+    this.#world.note(`an operator starts to add ${memberName(index)}`);
+    cluster.start(cluster.addServer(memberName(index)), this.drawDownTime());
+  }
+
+  removeMember(server: Server): void {
+    if (this.#cluster.latest === null || this.#retiring.has(server)) return;
+    this.#retiring.add(server);
+    if (!this.canSpare([])) return void this.#retiring.delete(server);
+    this.#world.note(`an operator starts to remove ${server.contact.name}`);
+  }
+
+  drawDownTime(): Millis {
+    const { isFaultPeriod, options, processRandom } = this.#world;
+    return isFaultPeriod ? processRandom.between(0, options.faults.downMaxMs) : RESTART_MS;
+  }
+
+  #restart(server: Server, isDiskUnusable: boolean): void {
+    if (isDiskUnusable) this.#wipe(server);
+    this.#cluster.start(server, this.drawDownTime());
+  }
+
+  #wipe(server: Server): void {
+    this.#world.note(`an operator gives ${server.contact.name} an empty disk`);
+    this.#cluster.replaceDisk(server);
+  }
+
+  #poll(): void {
+    this.#world.time.after(POLL_INTERVAL_MS, () => this.#poll());
+    if (this.isAway) return;
+    const cluster = this.#cluster;
+    const { nowMs } = this.#world.time;
+    const isStuck = !cluster.isMajority(cluster.servers) &&
+      cluster.runningProcesses.every(({ group }) => !group?.view);
+    this.#majorityLostAt = isStuck ? Math.min(this.#majorityLostAt, nowMs) : Infinity;
+    if (nowMs - this.#majorityLostAt >= RECOVER_AFTER_MS) return this.#recover();
+    this.#switchOffRemoved();
+    const change = this.pendingChange;
+    if (change !== null) this.#request(change);
+  }
+
+  #request(change: RosterChange): void {
+    const { processRandom, counts } = this.#world;
+    const { runningProcesses } = this.#cluster;
+    if (runningProcesses.length === 0) return;
+    const process = runningProcesses[processRandom.below(runningProcesses.length)]!;
+    process.act((group) => {
+      if (typeof group.requestChange(change, process.now) === "object") counts.refusedChanges++;
+    });
+  }
+
+  /** A removed member gets a few turns in which to find out by itself. */
+  #switchOffRemoved(): void {
+    const cluster = this.#cluster;
+    for (const server of this.#retiring) {
+      const { name } = server.contact;
+      const isListed = cluster.possibleRosters.flat().some((entry) => entry.name === name);
+      if (isListed || this.#world.drawFault(0.7)) continue;
+      this.#world.counts.removals++;
+      this.#world.note(`an operator switches off ${name}, which has been removed`);
+      this.#retiring.delete(server);
+      cluster.removeServer(server);
+    }
+  }
+
+  /** Runs `member recover` on any usable disk, and starts the others with empty ones. */
+  #recover(): void {
+    const world = this.#world;
+    const cluster = this.#cluster;
+    const survivors = cluster.servers.filter(({ disk }) =>
+      disk.cached.state?.view && !disk.hasDamage &&
+      (cluster.latest === null || disk.cached.state.groupId === cluster.latest.groupId)
+    );
+    if (survivors.length === 0) return;
+    const source = survivors[world.processRandom.below(survivors.length)]!;
+    for (const { process } of cluster.servers) process?.kill(false);
+    const { disk, contact: { name } } = source;
+    const { state: oldState, firstIndex, entries } = disk.cached;
+    const state = recoverState(oldState!, firstIndex + entries.length - 1, world.drawId());
+    disk.cached = disk.synced = { state, firstIndex, entries, isCopy: false };
+    disk.isRestored = false;
+    cluster.latest = { groupId: state.groupId!, view: state.view! };
+    this.#retiring.delete(source);
+    this.#majorityLostAt = Infinity;
+    world.counts.recoveries++;
+    world.record({ event: "recovered", name, sequence: this.#readHistory(disk) });
+    for (const server of cluster.servers) if (server !== source) this.#wipeAfterRecovery(server);
+  }
+
+  /** A member that can't run alone may be forgotten at first, and start with its old directory. */
+  #wipeAfterRecovery(server: Server): void {
+    const { disk } = server;
+    const { view, vote } = disk.cached.state ?? {};
+    const isForgotten = view && votersOf(view.roster).length > 2 && vote!.accepted === null &&
+      server === this.#cluster.servers[0];
+    if (!isForgotten) return this.#wipe(server);
+    this.#world.time.after(RECOVER_AFTER_MS / 2, () => {
+      if (server.disk === disk && this.#cluster.servers.includes(server)) this.#wipe(server);
+    });
+  }
+
+  #readHistory({ cached: { state, firstIndex, entries }, files }: SimulatedDisk): number[] {
+    const { snapshot } = state!;
+    const file = snapshot === null ? undefined : files.get(fileName(snapshot));
+    const later = entries.slice((snapshot?.index ?? 0) + 1 - firstIndex);
+    return [
+      ...(file === undefined ? [] : decodeState(file, this.#world.options.stateBytes)),
+      ...later.map((entry) => decodeMessage(readContent(entry))),
+    ];
+  }
+}

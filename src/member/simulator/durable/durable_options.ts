@@ -1,0 +1,232 @@
+/** The options of a simulated durable group. It shares most knobs with groups without `--data`. */
+
+import {
+  type FaultCounts,
+  type Faults,
+  NO_FAULTS,
+  zeroFaultCounts,
+} from "../../../simulation/simulator/faults.ts";
+import {
+  bytes,
+  count,
+  DURATION,
+  fault,
+  FAULT_COUNT,
+  faultDefaults,
+  type FaultValues,
+  MIB_BYTES,
+  setting,
+  settingDefaults,
+  type SettingValues,
+  SHARE,
+  someOf,
+  SWITCH,
+} from "../../../simulation/simulator/knob.ts";
+import type { SeedOptions } from "../../../simulation/simulator/streams.ts";
+import { MEMBER_FAULT_KNOBS, MEMBER_LOAD_KNOBS } from "../member_options.ts";
+import type { DurableParts } from "./durable_parts.ts";
+
+/**
+ * The moments at which a power cut can be aimed.
+ *
+ * - `sync`: inside a sync, after the turn's earlier datagrams have left.
+ * - `delivery`: a message has been delivered for the first time.
+ * - `vote`: a `freeze`, `frozen`, `propose` or `accept` has been sent.
+ * - `decision`: a view has been stored for the first time.
+ * - `view`: a member has sent its first acknowledgement in a view.
+ * - `catch-up`: a process has applied a reply to a fetch.
+ * - `snapshot`: a snapshot is being installed.
+ * - `bootstrap`: a process has synced something before it has been in any view.
+ * - `roster`: a process has synced a proposal or a view that changes the roster.
+ */
+export const MOMENTS = [
+  "sync",
+  "delivery",
+  "vote",
+  "decision",
+  "view",
+  "catch-up",
+  "snapshot",
+  "bootstrap",
+  "roster",
+] as const;
+
+export type Moment = typeof MOMENTS[number];
+
+/** The knobs that only durable groups have. */
+export const DISK_KNOBS = {
+  burstSize: setting("--burst", count(1, 1000), 1, "Most messages that a program sends at once"),
+  fetchBytes: setting(
+    "--fetch-bytes",
+    bytes(1, 2 * MIB_BYTES),
+    64 * 1024,
+    "Size of a reply to a member that is catching up",
+  ),
+  replayWindow: setting(
+    "--replay-window",
+    count(1, 1_000_000),
+    1000,
+    "Number of messages that a program's input holds during a replay",
+  ),
+  syncMaxMs: fault("--sync-max", DURATION, 1, "Longest time that a sync takes"),
+  snapshotMaxMs: fault(
+    "--snapshot-max",
+    DURATION,
+    1,
+    "Longest time that a program takes for a snapshot",
+  ),
+  badSnapshotRate: fault("--bad-snapshots", SHARE, 0, "Share of snapshots that are unusable"),
+  badMessageRate: fault("--bad-messages", SHARE, 0, "Share of messages that a member rejects"),
+  fetchFailureRate: fault(
+    "--fetch-failures",
+    SHARE,
+    0,
+    "Share of the requests for the log or a snapshot that fail",
+  ),
+  powerCuts: fault("--power-cuts", FAULT_COUNT, 0, "How often all machines lose power"),
+  aimedCuts: fault(
+    "--aimed-cuts",
+    FAULT_COUNT,
+    0,
+    "How often the power fails at one of the moments of --aim; a bare majority without the machine " +
+      "that had got furthest returns first",
+  ),
+  moments: fault(
+    "--aim",
+    someOf({ metavar: "MOMENT", noun: "moment", keywords: MOMENTS }),
+    MOMENTS,
+    `Moments for aimed power cuts: ${MOMENTS.join(", ")} (default: all)`,
+  ),
+  singleCutRate: fault(
+    "--single-cuts",
+    SHARE,
+    0,
+    "Share of aimed power cuts that hit only one machine or process",
+  ),
+  repeatedCutRate: fault(
+    "--repeated-cuts",
+    SHARE,
+    0,
+    "Share of power cuts that are followed by an aimed one while the group resumes",
+  ),
+  fullDisks: fault(
+    "--full-disks",
+    FAULT_COUNT,
+    0,
+    "How often a disk is full, for up to --down-max",
+  ),
+  rots: fault("--rots", FAULT_COUNT, 0, "How often a stored entry or snapshot is damaged"),
+  diskLosses: fault(
+    "--disk-losses",
+    FAULT_COUNT,
+    0,
+    "How often a disk is replaced by an empty one",
+  ),
+  restores: fault("--restores", FAULT_COUNT, 0, "How often a disk is restored from a backup"),
+  outageDamageRate: fault(
+    "--outage-damage",
+    SHARE,
+    0,
+    "Share of rots, disk losses and restores that wait for the next power cut of all machines",
+  ),
+  disasters: fault(
+    "--disasters",
+    FAULT_COUNT,
+    0,
+    "How often half of the disks or more are lost, so that an operator runs 'member recover'",
+  ),
+  hasAbsentees: fault(
+    "--absentees",
+    SWITCH,
+    false,
+    "Whether, after the faults, a bare majority must resume before the others are started",
+  ),
+};
+
+const { members, failureTimeoutMs, interval, logBytes, stateBytes } = MEMBER_LOAD_KNOBS;
+
+export const DURABLE_KNOBS = {
+  members,
+  failureTimeoutMs,
+  interval,
+  logBytes,
+  stateBytes,
+  delayMinMs: MEMBER_FAULT_KNOBS.delayMinMs,
+  delayMeanMs: MEMBER_FAULT_KNOBS.delayMeanMs,
+  lossRate: MEMBER_FAULT_KNOBS.lossRate,
+  duplicateRate: MEMBER_FAULT_KNOBS.duplicateRate,
+  reorderRate: MEMBER_FAULT_KNOBS.reorderRate,
+  partitions: MEMBER_FAULT_KNOBS.partitions,
+  partitionModes: MEMBER_FAULT_KNOBS.partitionModes,
+  partitionMaxMs: MEMBER_FAULT_KNOBS.partitionMaxMs,
+  rejectRate: MEMBER_FAULT_KNOBS.rejectRate,
+  linkCuts: MEMBER_FAULT_KNOBS.linkCuts,
+  pauses: MEMBER_FAULT_KNOBS.pauses,
+  slowReads: MEMBER_FAULT_KNOBS.slowReads,
+  pauseMaxMs: MEMBER_FAULT_KNOBS.pauseMaxMs,
+  crashes: MEMBER_FAULT_KNOBS.crashes,
+  massCrashes: MEMBER_FAULT_KNOBS.massCrashes,
+  silentCrashRate: MEMBER_FAULT_KNOBS.silentCrashRate,
+  leaves: MEMBER_FAULT_KNOBS.leaves,
+  shutdowns: MEMBER_FAULT_KNOBS.shutdowns,
+  downMaxMs: MEMBER_FAULT_KNOBS.downMaxMs,
+  resizes: MEMBER_FAULT_KNOBS.resizes,
+  faultPeriodMs: MEMBER_FAULT_KNOBS.faultPeriodMs,
+  livenessMs: MEMBER_FAULT_KNOBS.livenessMs,
+  ...DISK_KNOBS,
+};
+
+export interface DurableFaults extends Faults, FaultValues<typeof DURABLE_KNOBS> {}
+
+export const NO_DURABLE_FAULTS: DurableFaults = Object.freeze({
+  ...NO_FAULTS,
+  ...faultDefaults(DURABLE_KNOBS),
+});
+
+/** The options of a run. */
+export interface DurableSimulationOptions extends SeedOptions, SettingValues<typeof DURABLE_KNOBS> {
+  readonly faults: DurableFaults;
+  /** The parts that a planted bug replaces. */
+  readonly parts?: Partial<DurableParts>;
+}
+
+/** Returns the options of a run in which every knob has its default value. */
+export function defaultDurableRun(seed: number): DurableSimulationOptions {
+  return { seed, ...settingDefaults(DURABLE_KNOBS), faults: NO_DURABLE_FAULTS };
+}
+
+export function zeroDurableCounts() {
+  return {
+    ...zeroFaultCounts(),
+    delivered: 0,
+    views: 0,
+    snapshots: 0,
+    badSnapshots: 0,
+    restoredSnapshots: 0,
+    fetches: 0,
+    failedFetches: 0,
+    oneWay: 0,
+    slowReads: 0,
+    suspicions: 0,
+    left: 0,
+    failedLeaves: 0,
+    failures: 0,
+    powerCuts: 0,
+    aimedCuts: 0,
+    lostWrites: 0,
+    lostRenames: 0,
+    fullDisks: 0,
+    rots: 0,
+    damageFound: 0,
+    diskLosses: 0,
+    restores: 0,
+    additions: 0,
+    removals: 0,
+    refusedChanges: 0,
+    recoveries: 0,
+    bareMajorities: 0,
+  } satisfies FaultCounts & Record<string, number>;
+}
+
+/** The number of events of each kind in a run. The keys are part of the JSON output. */
+export type DurableCounts = ReturnType<typeof zeroDurableCounts>;

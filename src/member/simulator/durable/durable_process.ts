@@ -1,0 +1,469 @@
+/**
+ * Simulates one process of `mpcomm member --data`: the real protocol and codecs, with simulated
+ * sockets, timers and disk. As in the real host, a turn handles all waiting input, sends its output,
+ * and then blocks in a sync.
+ */
+
+import { BumpAllocator } from "../../../base/bump_allocator.ts";
+import type { Millis } from "../../../base/process.ts";
+import { decodeValue, encodeValue } from "../../../codec/msgpack.ts";
+import type {
+  Contact,
+  NamedGroupEvent,
+} from "../../../multicast/protocol/discovery/named_group_events.ts";
+import type { Member } from "../../../multicast/protocol/views/view.ts";
+import { DeadlineTimer } from "../../../simulation/simulator/virtual_time.ts";
+import type { ExitKind, MessageNumber, ProcessNumber } from "../../history/member_history.ts";
+import type { DurableGroup, DurableOutbox } from "../../protocol/durable/durable_group.ts";
+import { readContent } from "../../protocol/durable/log_entry.ts";
+import type {
+  DurableMessage,
+  FetchRequest,
+  PaxosMessage,
+} from "../../protocol/durable/messages.ts";
+import { type DurableView, type Roster, votersOf } from "../../protocol/durable/roster.ts";
+import { type MemberState, StorageError } from "../../protocol/durable/store.ts";
+import {
+  decodeDurableMessage,
+  decodeFetchReply,
+  decodeFetchRequest,
+  encodeDurableMessage,
+  isDurableDatagram,
+} from "../../wire/durable_messages.ts";
+import type { Datagram, Machine } from "../machine_network.ts";
+import type { DatagramCodec } from "../member_parts.ts";
+import { hashNames } from "../simulated_member.ts";
+import type { Moment } from "./durable_options.ts";
+import type { DurableWorld } from "./durable_world.ts";
+import { decodeMessage } from "./program_state.ts";
+import { type SimulatedDisk, SimulatedStore } from "./simulated_disk.ts";
+import { type ProgramHost, SimulatedDurableProgram } from "./simulated_durable_program.ts";
+
+/** The socket of a paused or syncing process holds this many datagrams. */
+const MAX_BUFFERED_DATAGRAMS = 100;
+
+/** More ticks than this in one turn indicate an endless loop. */
+const MAX_TICKS_PER_TURN = 1000;
+
+/**
+ * Only one in `ENCODE_INTERVAL` heartbeats is encoded. The others bypass the codec, which would take
+ * much of a run's time. The interval is prime so that every recipient gets encoded ones.
+ */
+const ENCODE_INTERVAL = 13;
+
+/** The hash of the group's settings, which is the same for all members. */
+const SETTINGS_HASH = 0x7e57;
+
+/** Unwinds the stack of a process that has been stopped in the middle of a turn. */
+const HALTED = new Error("The process has stopped");
+
+type Action = (group: DurableGroup) => void;
+
+/** The parameters with which a process is started. */
+export interface DurableLaunch {
+  readonly contact: Contact;
+  readonly machine: Machine;
+  readonly disk: SimulatedDisk;
+  /** The members file. */
+  readonly contacts: readonly Contact[];
+  /** All processes so far, indexed by number. The new process adds itself. */
+  readonly processes: DurableProcess[];
+  /** May stop any process, including this one. */
+  onMoment(moment: Moment, process: DurableProcess): void;
+  /** Called when a process has synced a view. Returns whether it is the first to do so. */
+  onViewStored(groupId: string, view: DurableView): boolean;
+  /** Called when the program has been told of the stored view. */
+  onView(state: MemberState): void;
+  /** `isDiskUnusable`: whether the error tells the operator to start with an empty directory. */
+  onExit(isDiskUnusable: boolean): void;
+}
+
+export class DurableProcess implements ProgramHost {
+  readonly #world: DurableWorld;
+  readonly #launch: DurableLaunch;
+  readonly #codec: DatagramCodec;
+  readonly #allocator = new BumpAllocator();
+  readonly #timer: DeadlineTimer;
+  /** The virtual time at which the process started, which is time 0 on its clock. */
+  readonly #startedAt: Millis;
+  /** The members of each view in which the process has multicast. */
+  readonly #views: (readonly Member[])[] = [];
+  #group: DurableGroup | null = null;
+  #inbox: Action[] = [];
+  /** Whether the process is in a turn or in a sync. */
+  #isBusy = false;
+  #isCommitDue = false;
+  #pauseCount = 0;
+  #failure: { readonly reason: string; readonly isPermanent: boolean } | null = null;
+  #heartbeatCount = 0;
+  #acknowledgedView = -1;
+  #lastVote = "";
+
+  readonly number: ProcessNumber;
+  readonly store: SimulatedStore;
+  readonly program: SimulatedDurableProgram;
+  /** The process's member ID in views. */
+  id: number;
+  isLeaving = false;
+  isRunning = true;
+  /** The number of the last view that the program has been told of. */
+  reportedView: number | null = null;
+  /** The indices of the snapshots that have been the member's latest during this process. */
+  readonly snapshotIndices: number[] = [];
+
+  constructor(world: DurableWorld, launch: DurableLaunch) {
+    const { contact, machine, disk, processes } = launch;
+    this.#world = world;
+    this.#launch = launch;
+    this.#startedAt = world.time.nowMs;
+    this.#timer = new DeadlineTimer(world.time, () => this.#runTurn());
+    this.#codec = new world.Codec({
+      order: "lamport",
+      send: (to, bytes) => this.#transmit(to, this.#allocator.copy(bytes)),
+    });
+    this.number = processes.push(this) - 1;
+    // The high 16 bits of an ID are random, and the low 16 bits make it unique.
+    this.id = world.processRandom.below(2 ** 16) * 2 ** 16 + this.number + 1;
+    this.store = new SimulatedStore(disk, {
+      onSyncStart: () => this.reach("sync"),
+      onSynced: (previous, state) => this.#observeSync(previous, state),
+      onSnapshotStep: () => this.reach("snapshot"),
+    });
+    this.program = new SimulatedDurableProgram(world, this);
+    world.record({ event: "started", process: this.number, name: contact.name });
+    machine.ports.set(contact.port, (datagram) => this.#receive(datagram));
+    this.#timer.fireBy(world.time.nowMs);
+  }
+
+  get name(): string {
+    return this.#launch.contact.name;
+  }
+
+  get machine(): Machine {
+    return this.#launch.machine;
+  }
+
+  get disk(): SimulatedDisk {
+    return this.#launch.disk;
+  }
+
+  /** The protocol instance, for reading only; null until the first turn. */
+  get group(): Readonly<DurableGroup> | null {
+    return this.#group;
+  }
+
+  /** The time on the process's own clock. */
+  get now(): Millis {
+    return this.#world.time.nowMs - this.#startedAt;
+  }
+
+  /** Runs an action in the process's next turn, unless the process has exited. */
+  act(action: Action): void {
+    if (!this.isRunning) return;
+    this.#inbox.push(action);
+    this.#runTurn();
+  }
+
+  /** Calls `act` after a delay. */
+  after(delayMs: Millis, action: Action): void {
+    this.#world.time.after(delayMs, () => this.act(action));
+  }
+
+  /** Lets a fault that is aimed at this moment strike. Doesn't return if it stops this process. */
+  reach(moment: Moment): void {
+    this.#launch.onMoment(moment, this);
+    if (!this.isRunning) throw HALTED;
+  }
+
+  /** Asks the process to leave, as SIGTERM does. */
+  leave(): void {
+    if (this.isLeaving) return;
+    this.isLeaving = true;
+    this.#world.note("is asked to leave", this.number);
+    this.act((group) => group.leave());
+  }
+
+  /** Stops the process, as SIGSTOP does. Pauses may overlap. */
+  pause(): void {
+    this.#pauseCount++;
+  }
+
+  resume(): void {
+    this.#pauseCount--;
+    this.#runTurn();
+  }
+
+  /** @param isSilent Whether its connections stay open, because the whole machine is down. */
+  kill(isSilent: boolean): void {
+    if (!this.isRunning) return;
+    if (this.#world.diskRandom.chance(0.5)) this.store.writeToCache();
+    this.#exit("crashed", null, isSilent);
+  }
+
+  /** Closes the liveness connection to a process, if both are in this one's view. */
+  loseConnectionTo({ id }: DurableProcess): void {
+    const member = this.#group?.view?.members.find((each) => each.id === id);
+    if (member === undefined || !this.isRunning) return;
+    this.#world.counts.suspicions++;
+    this.after(1.5 * this.#world.network.roundTripMs, (group) => group.suspect(member, this.now));
+  }
+
+  /** Handles an event that the protocol reports to the program. */
+  handleEvent(event: NamedGroupEvent): void {
+    const world = this.#world;
+    switch (event.type) {
+      case "view":
+        this.reportedView = event.number;
+        this.disk.isRestored = false;
+        world.record({ event: "view", process: this.number, number: event.number });
+        return this.#launch.onView(this.store.state!);
+      case "failed":
+        this.#failure = { reason: event.reason, isPermanent: event.isPermanent === true };
+        return;
+      case "warning":
+        return world.note(`warns: ${event.reason}`, this.number);
+      case "waiting":
+      case "blocked":
+        if (event.names.length === 0) return;
+        return world.note(`waits for ${event.names.join(", ")} (${event.reason})`, this.number);
+      case "outside":
+        return world.note("learns that the group continued without it", this.number);
+      default:
+        return; // The other events don't show in a timeline.
+    }
+  }
+
+  /**
+   * Returns the members of the latest view whose disks haven't synced this entry. Returns none if an
+   * earlier view of this process has, since a replay may go on through a view change.
+   */
+  listUnsynced(index: number, message: MessageNumber): string[] {
+    const lacksEntry = ({ id }: Member) => {
+      const { state, firstIndex, entries } = this.#findProcess(id)!.disk.synced;
+      if (index <= (state?.snapshot?.index ?? 0)) return false;
+      const entry = entries[index - firstIndex];
+      return entry === undefined || decodeMessage(readContent(entry)) !== message;
+    };
+    if (this.#views.findLast((members) => !members.some(lacksEntry)) !== undefined) return [];
+    return this.#views.at(-1)?.filter(lacksEntry).map(({ name }) => name) ?? [this.name];
+  }
+
+  // --- Turns
+
+  #runTurn(): void {
+    if (!this.isRunning || this.#isBusy || this.#pauseCount > 0) return;
+    this.#isBusy = true;
+    try {
+      this.#work(this.#group ??= this.#makeGroup());
+    } catch (error) {
+      if (error instanceof StorageError) this.#stopAfter(error);
+      else if (error !== HALTED) {
+        this.#world.reportDefect(`${this.name}#${this.number} threw ${error}`);
+      }
+    }
+  }
+
+  #work(group: DurableGroup): void {
+    const world = this.#world;
+    const { now } = this;
+    if (this.#isCommitDue) group.commit(now);
+    this.#isCommitDue = false;
+    for (let ticks = 0; ticks < MAX_TICKS_PER_TURN; ticks++) {
+      const inbox = this.#inbox;
+      this.#inbox = [];
+      for (const action of inbox) if (!group.hasLeft) action(group);
+      group.tick(now);
+      if (group.hasLeft) return this.#exitAfterLeaving(group);
+      if (group.needsCommit && this.store.hasUnsyncedChanges) return this.#blockInSync();
+      if (group.needsCommit) group.commit(now);
+      const { deadline } = group;
+      if (deadline <= now || this.#inbox.length > 0) continue;
+      this.#isBusy = false;
+      // Virtual time is rounded to microseconds, so add one to keep the timer from firing early.
+      return this.#timer.fireBy(world.time.nowMs + deadline - now + 0.001);
+    }
+    throw new Error("its deadline never advances past the current time");
+  }
+
+  /** The protocol's `commit` is called when the sync ends, so a crash before then finds it undone. */
+  #blockInSync(): void {
+    const world = this.#world;
+    this.#isCommitDue = true;
+    world.time.after(world.drawDuration(world.options.faults.syncMaxMs), () => {
+      this.#isBusy = false;
+      this.#runTurn();
+    });
+  }
+
+  #makeGroup(): DurableGroup {
+    const world = this.#world;
+    const { failureTimeoutMs, logBytes, fetchBytes } = world.options;
+    const { contact, contacts } = this.#launch;
+    const codec = this.#codec;
+    const outbox: DurableOutbox = {
+      open: (channelId, members, self) => {
+        this.#views.push(members);
+        return codec.open(channelId, members, self);
+      },
+      close: (channelId) => codec.close(channelId),
+      send: (to, message) => this.#send(to, message),
+      fetch: (to, requestId, request) => this.#fetch(to, requestId, request),
+    };
+    const options = {
+      self: { ...contact, id: this.id },
+      store: this.store,
+      contacts,
+      settingsHash: SETTINGS_HASH,
+      listHash: hashNames(contacts),
+      failureTimeoutMs,
+      fragmentBytes: codec.fragmentBytes,
+      randomId: () => world.drawId(),
+      logBytes,
+      fetchBytes,
+    };
+    const group = world.parts.makeGroup(options, this.program, outbox, this.now);
+    this.id = group.self.id;
+    return group;
+  }
+
+  #observeSync(previous: MemberState | null, state: MemberState): void {
+    const { view, groupId, vote, snapshot } = state;
+    const snapshotIndex = snapshot?.index ?? 0;
+    if (this.snapshotIndices.at(-1) !== snapshotIndex) this.snapshotIndices.push(snapshotIndex);
+    if (view === null) return this.reach("bootstrap");
+    const isNewView = view.number !== previous?.view?.number;
+    if (isNewView) this.#recordView(groupId!, view);
+    if (view.number === 0) this.reach("bootstrap");
+    const oldRoster = isNewView ? previous?.view?.roster : vote.accepted?.successor.roster;
+    if (oldRoster !== undefined && !areRostersEqual(oldRoster, view.roster)) this.reach("roster");
+  }
+
+  #recordView(group: string, view: DurableView): void {
+    this.#world.record({
+      event: "view-stored",
+      process: this.number,
+      group,
+      number: view.number,
+      members: view.members.map(({ id }) => id % 2 ** 16 - 1),
+      voters: votersOf(view.roster).map(({ name }) => name),
+      baseIndex: view.baseIndex,
+    });
+    if (this.#launch.onViewStored(group, view)) this.reach("decision");
+  }
+
+  // --- Exits
+
+  #stopAfter({ kind, message: reason }: StorageError): void {
+    const isPermanent = kind === "damaged";
+    if (isPermanent) {
+      const { hasRotted } = this.disk;
+      this.#world.counts.damageFound++;
+      this.#world.record({ event: "damage-found", process: this.number, reason, hasRotted });
+    }
+    this.#failure = { reason, isPermanent };
+    this.#exit("failed", reason);
+  }
+
+  #exitAfterLeaving({ leaveFailure }: DurableGroup): void {
+    if (this.#failure !== null) this.#exit("failed", this.#failure.reason);
+    else this.#exit(leaveFailure === null ? "left" : "leave-failed", leaveFailure);
+  }
+
+  #exit(how: ExitKind, reason: string | null, isSilent = false): void {
+    const world = this.#world;
+    this.isRunning = false;
+    this.machine.ports.delete(this.#launch.contact.port);
+    world.record({ event: "ended", process: this.number, how, reason });
+    for (const other of isSilent ? [] : this.#launch.processes) {
+      if (world.network.canConnect(this.machine, other.machine)) other.loseConnectionTo(this);
+    }
+    this.#launch.onExit(this.#failure?.isPermanent ?? false);
+  }
+
+  // --- Network
+
+  #send(to: Member, message: DurableMessage): void {
+    const isEncoded = message.type !== "heartbeat" ||
+      ++this.#heartbeatCount % ENCODE_INTERVAL === 0;
+    this.#transmit(to, isEncoded ? this.#allocator.copy(encodeDurableMessage(message)) : message);
+    if (message.type === "paxos") this.#recordVote(message);
+    if (message.type === "stored" && message.view !== this.#acknowledgedView) {
+      this.#acknowledgedView = message.view;
+      this.reach("view");
+    }
+  }
+
+  #recordVote({ view, body }: PaxosMessage): void {
+    if (body.type === "decided" || body.type === "outbid") return;
+    const { type, ballot } = body;
+    const summary = `${type} ${view} ${ballot}`;
+    if (summary !== this.#lastVote) {
+      const { promisedBallot, accepted } = this.disk.synced.state!.vote;
+      this.#lastVote = summary;
+      this.#world.record({
+        event: "voted",
+        process: this.number,
+        type,
+        view,
+        ballot,
+        promisedBallot,
+        acceptedBallot: accepted?.ballot ?? 0,
+      });
+    }
+    this.reach("vote");
+  }
+
+  #transmit({ host, port }: Member, datagram: Datagram): void {
+    const { network } = this.#world;
+    const source = { machine: this.machine, port: this.#launch.contact.port };
+    network.transmit(source, network.lookUp(host)!, port, datagram);
+  }
+
+  #receive(datagram: Datagram): void {
+    if (this.#inbox.length >= MAX_BUFFERED_DATAGRAMS) return void this.#world.counts.overflowed++;
+    this.act((group) => {
+      const { now } = this;
+      if (!(datagram instanceof Uint8Array)) return group.receive(datagram as DurableMessage, now);
+      if (isDurableDatagram(datagram)) return group.receive(decodeDurableMessage(datagram), now);
+      const receiveFrame = group.receiveFrame.bind(group);
+      this.#codec.receive(datagram, { receive: () => false, receiveFrame }, now);
+    });
+  }
+
+  /** Simulates a request over TCP. It fails if the provider exits, or if a firewall is in the way. */
+  #fetch(to: Member, requestId: number, request: FetchRequest): void {
+    const world = this.#world;
+    const { network, counts } = world;
+    const provider = this.#findProcess(to.id)!;
+    const encodedRequest = encodeValue(request).slice();
+    const isBroken = () =>
+      !provider.isRunning || !network.canConnect(this.machine, provider.machine) ||
+      world.drawFault(world.options.faults.fetchFailureRate / 2);
+    const fail = () => {
+      counts.failedFetches++;
+      this.after(
+        network.roundTripMs,
+        (group) => group.receiveFetchReply(requestId, null, this.now),
+      );
+    };
+    const serve = (group: DurableGroup) => {
+      const reply = group.serve(decodeFetchRequest(decodeValue(encodedRequest)), provider.now);
+      if (isBroken()) return fail();
+      const encodedReply = encodeValue(reply).slice();
+      this.after(network.roundTripMs / 2, (own) => {
+        own.receiveFetchReply(requestId, decodeFetchReply(decodeValue(encodedReply)), this.now);
+        this.reach("catch-up");
+      });
+    };
+    counts.fetches++;
+    world.time.after(network.roundTripMs / 2, () => isBroken() ? fail() : provider.act(serve));
+  }
+
+  #findProcess(id: number): DurableProcess | undefined {
+    return this.#launch.processes.findLast((process) => process.id === id);
+  }
+}
+
+function areRostersEqual(a: Roster, b: Roster): boolean {
+  return a.length === b.length && a.every(({ diskId }, i) => diskId === b[i]!.diskId);
+}

@@ -1,0 +1,64 @@
+/**
+ * Simulates a durable group. Faults occur during the fault period; then everything heals, and the
+ * group must resume.
+ */
+
+import type { Costs } from "../../../simulation/simulator/costs.ts";
+import type { WorldResult } from "../../../simulation/simulator/world_simulation.ts";
+import type { DurableHistory } from "../../history/durable_history.ts";
+import type { DatagramCodecClass } from "../member_parts.ts";
+import { Cluster } from "./cluster.ts";
+import { DurableFaultInjector } from "./durable_fault_injector.ts";
+import { DurableOperator } from "./durable_operator.ts";
+import type { DurableCounts, DurableSimulationOptions } from "./durable_options.ts";
+import { DurableWorld } from "./durable_world.ts";
+import { type Resumption, ResumptionMonitor } from "./resumption_monitor.ts";
+
+export { DURABLE_COVERAGE_POINTS } from "../../protocol/durable/coverage.ts";
+
+/** The description of each cost. */
+export const DURABLE_COSTS = {
+  majority: "time from healing until a bare majority delivered a message, in seconds",
+  rejoin: "time from starting all members until they had delivered everything, in seconds",
+  datagrams: "datagrams per second per member",
+} as const;
+
+export interface DurableSimulationResult
+  extends WorldResult, Pick<Resumption, "unsettled" | "garbage"> {
+  readonly history: DurableHistory;
+  readonly faults: DurableCounts;
+  readonly costs: Costs;
+}
+
+export class DurableSimulation extends DurableWorld {
+  readonly #monitor: ResumptionMonitor;
+
+  constructor(options: DurableSimulationOptions, Codec: DatagramCodecClass) {
+    super(options, Codec);
+    const cluster = new Cluster(this);
+    cluster.onStart = ({ program }) => program.startLoad();
+    const operator = new DurableOperator(this, cluster);
+    const injector = new DurableFaultInjector(this, cluster, operator, this.random);
+    this.#monitor = new ResumptionMonitor(this, cluster, operator, () => this.end());
+    for (const [count, inject] of injector.plan()) this.scheduleFaults(count, inject);
+    this.time.at(options.faultPeriodMs, () => {
+      this.isHealed = true;
+      this.note("the faults end");
+      this.network.heal();
+      injector.heal();
+      this.#monitor.start();
+    });
+  }
+
+  /** Returns the result, once `advance` has returned true. */
+  result(): DurableSimulationResult {
+    const { unsettled, garbage, majorityMs, settleMs } = this.#monitor.result;
+    const seconds = this.virtualMs / 1000;
+    const costs: Partial<Record<keyof typeof DURABLE_COSTS, number>> = {};
+    if (majorityMs !== null) costs.majority = majorityMs / 1000;
+    if (settleMs !== null) costs.rejoin = settleMs / 1000;
+    if (seconds > 0) costs.datagrams = this.network.sentCount / seconds / this.options.members;
+    const { history, counts: faults } = this;
+    return { ...this.outcome, history, faults, unsettled, garbage, costs };
+  }
+}

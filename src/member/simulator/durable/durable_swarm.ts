@@ -1,0 +1,186 @@
+/** Swarm testing for durable groups: each seed also chooses the group, the load and the faults. */
+
+import { Random } from "../../../base/random.ts";
+import {
+  defaultDurableRun,
+  type DurableFaults,
+  type DurableSimulationOptions,
+  MOMENTS,
+  NO_DURABLE_FAULTS,
+} from "./durable_options.ts";
+
+/** The ID of the PRNG stream for drawing options. It differs from the IDs that the run uses. */
+const OPTIONS_STREAM = 6;
+
+/**
+ * The main kind of fault in a run. Each run focuses on one kind, because one kind of fault can mask
+ * another.
+ *
+ * - `anything`: several kinds of faults, each of which may be disabled.
+ * - `network`: partitions, broken links and pauses.
+ * - `restarts`: crashes, leaves and power cuts at any moment.
+ * - `votes`: series of power cuts during view changes, with syncs that are slower than the network.
+ * - `disks`: disks fail, mostly in a power cut while a member is behind.
+ * - `snapshots`: large and slow snapshots, downloads that break, and programs that stall.
+ * - `roster`: members are added and removed, and majorities are lost.
+ */
+const PROFILES = [
+  "anything",
+  "anything",
+  "network",
+  "restarts",
+  "votes",
+  "disks",
+  "snapshots",
+  "roster",
+] as const;
+
+/**
+ * Draws a run's options from its seed. Times are rounded to microseconds and rates to thousandths,
+ * so that a command line can express them exactly.
+ */
+export function drawDurableRun(seed: number): DurableSimulationOptions {
+  const random = new Random([seed, OPTIONS_STREAM]);
+  const chance = (probability = 0.5) => random.chance(probability);
+  const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
+  const upTo = (max: number) => 1 + random.below(max);
+  const maybeUpTo = (max: number, probability = 0.4) => chance(probability) ? upTo(max) : 0;
+  const maybeRate = (probability = 0.4, max = 1) => chance(probability) ? between(0.1, max) : 0;
+  const profile = PROFILES[random.below(PROFILES.length)]!;
+  const needsThree = profile === "votes" || profile === "disks";
+  const members = chance(needsThree ? 0.85 : 0.5) ? 3 : upTo(chance(0.9) ? 5 : 7);
+  const hasSnapshots = profile === "snapshots" || chance();
+  return {
+    ...defaultDurableRun(seed),
+    members,
+    failureTimeoutMs: chance(0.7) ? 500 : 1000,
+    intervalMaxMs: members * between(50, 300),
+    burstSize: chance(0.7) ? 1 : upTo(6),
+    logBytes: hasSnapshots ? 10 + random.below(300) : 4 * 2 ** 20,
+    stateBytes: hasSnapshots && chance(0.4) ? 50 * upTo(10) : 0,
+    fetchBytes: chance() ? 20 * upTo(10) : 64 * 1024,
+    replayWindow: chance(0.3) ? upTo(5) : 1000,
+    faults: { ...drawBaseFaults(), ...drawFaults() },
+    faultPeriodMs: 1000 * (2 + random.below(3)),
+    livenessMs: 20_000,
+  };
+
+  function drawBaseFaults(): DurableFaults {
+    const isLossy = chance(profile === "anything" || profile === "network" ? 0.5 : 0.15);
+    const delayMinMs = chance(0.8) ? between(0.1, 1) : between(1, 15);
+    return {
+      ...NO_DURABLE_FAULTS,
+      delayMinMs,
+      delayMeanMs: chance() ? between(delayMinMs, 2 * delayMinMs) : delayMinMs,
+      lossRate: isLossy ? between(0, 0.15) : 0,
+      duplicateRate: isLossy && chance() ? between(0, 0.2) : 0,
+      reorderRate: isLossy && chance() ? between(0, 0.3) : 0,
+      partitionMaxMs: 1000 * upTo(3),
+      pauseMaxMs: 1000 * upTo(2),
+      downMaxMs: chance() ? between(10, 500) : between(500, 3000),
+      silentCrashRate: maybeRate(0.6),
+      syncMaxMs: chance() ? between(0.1, 5) : between(5, 80),
+      snapshotMaxMs: chance(0.7) ? 1 : between(1, 1000),
+      badMessageRate: maybeRate(0.15, 0.3),
+      hasAbsentees: chance(0.6),
+    };
+  }
+
+  function drawFaults(): Partial<DurableFaults> {
+    switch (profile) {
+      case "anything":
+        return drawMixedFaults();
+      case "network":
+        return {
+          partitions: upTo(4),
+          rejectRate: maybeRate(),
+          linkCuts: maybeUpTo(5, 0.7),
+          pauses: maybeUpTo(3),
+          crashes: maybeUpTo(2),
+          aimedCuts: maybeUpTo(3),
+          singleCutRate: 1,
+        };
+      case "restarts":
+        return {
+          crashes: upTo(4),
+          massCrashes: maybeUpTo(2),
+          leaves: maybeUpTo(3),
+          shutdowns: maybeUpTo(1),
+          powerCuts: maybeUpTo(2),
+          aimedCuts: upTo(4),
+          moments: chance() ? MOMENTS : ["sync", "delivery"],
+          repeatedCutRate: maybeRate(0.6, 0.8),
+        };
+      case "votes":
+        return {
+          aimedCuts: upTo(3),
+          moments: ["vote", "decision"],
+          repeatedCutRate: between(0.8, 0.97),
+          singleCutRate: maybeRate(0.3, 0.5),
+          syncMaxMs: between(10, 60),
+        };
+      case "disks":
+        return {
+          crashes: upTo(3),
+          aimedCuts: upTo(4),
+          moments: ["delivery"],
+          repeatedCutRate: maybeRate(0.6, 0.7),
+          rots: maybeUpTo(3, 0.5),
+          diskLosses: maybeUpTo(2),
+          restores: maybeUpTo(3, 0.5),
+          fullDisks: maybeUpTo(2),
+          outageDamageRate: chance(0.7) ? 1 : 0,
+        };
+      case "snapshots":
+        return {
+          crashes: upTo(3),
+          diskLosses: maybeUpTo(2),
+          slowReads: maybeUpTo(3),
+          badSnapshotRate: chance(0.2) ? 1 : maybeRate(),
+          fetchFailureRate: maybeRate(0.6, 0.5),
+          aimedCuts: maybeUpTo(4, 0.7),
+          moments: ["catch-up", "snapshot"],
+          singleCutRate: maybeRate(0.7),
+          repeatedCutRate: maybeRate(0.5, 0.8),
+        };
+      case "roster":
+        return {
+          resizes: upTo(4),
+          aimedCuts: maybeUpTo(3, 0.6),
+          moments: ["roster", "bootstrap", "decision"],
+          singleCutRate: maybeRate(),
+          diskLosses: maybeUpTo(2),
+          disasters: maybeUpTo(2, 0.3),
+          partitions: maybeUpTo(2, 0.3),
+          crashes: maybeUpTo(2, 0.3),
+        };
+    }
+  }
+
+  function drawMixedFaults(): Partial<DurableFaults> {
+    return {
+      partitions: maybeUpTo(3),
+      rejectRate: maybeRate(),
+      linkCuts: maybeUpTo(3),
+      pauses: maybeUpTo(3),
+      slowReads: maybeUpTo(2, 0.2),
+      crashes: maybeUpTo(3),
+      massCrashes: maybeUpTo(1, 0.2),
+      leaves: maybeUpTo(3),
+      shutdowns: maybeUpTo(1, 0.1),
+      resizes: maybeUpTo(3, 0.3),
+      badSnapshotRate: maybeRate(0.2),
+      fetchFailureRate: maybeRate(0.3, 0.5),
+      powerCuts: maybeUpTo(2, 0.3),
+      aimedCuts: maybeUpTo(4, 0.6),
+      singleCutRate: maybeRate(),
+      repeatedCutRate: maybeRate(0.4, 0.8),
+      fullDisks: maybeUpTo(2, 0.2),
+      rots: maybeUpTo(2, 0.2),
+      diskLosses: maybeUpTo(2, 0.3),
+      restores: maybeUpTo(2, 0.2),
+      outageDamageRate: maybeRate(),
+      disasters: maybeUpTo(1, 0.1),
+    };
+  }
+}

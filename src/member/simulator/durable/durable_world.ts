@@ -1,0 +1,86 @@
+/** The state that the components of a simulated durable group share. */
+
+import type { Millis } from "../../../base/process.ts";
+import type { Random } from "../../../base/random.ts";
+import { randomStream } from "../../../simulation/simulator/streams.ts";
+import { WorldSimulation } from "../../../simulation/simulator/world_simulation.ts";
+import type { DurableEvent, UntimedDurableEvent } from "../../history/durable_history.ts";
+import type { MessageNumber, ProcessNumber } from "../../history/member_history.ts";
+import { MachineNetwork } from "../machine_network.ts";
+import type { DatagramCodecClass } from "../member_parts.ts";
+import { type DurableSimulationOptions, zeroDurableCounts } from "./durable_options.ts";
+import { type DurableParts, REAL_DURABLE_PARTS } from "./durable_parts.ts";
+
+/** The IDs of the PRNG streams. */
+const NETWORK_STREAM = 1;
+const PROCESS_STREAM = 3;
+const DISK_STREAM = 4;
+
+/** The counter for each way in which a process exits. */
+const COUNTER_BY_EXIT_KIND = {
+  "crashed": "crashed",
+  "left": "left",
+  "leave-failed": "failedLeaves",
+  "failed": "failures",
+} as const;
+
+/** A run in progress, without the parts that act on their own: faults, load and the operator. */
+export class DurableWorld extends WorldSimulation<DurableSimulationOptions> {
+  readonly parts: DurableParts;
+  readonly Codec: DatagramCodecClass;
+  /** The PRNG streams for the processes and the operator, and for the disks. */
+  readonly processRandom: Random;
+  readonly diskRandom: Random;
+  readonly counts = zeroDurableCounts();
+  readonly network: MachineNetwork;
+  readonly history: DurableEvent[] = [];
+  /** The messages that any program has delivered. */
+  readonly deliveredMessages = new Set<MessageNumber>();
+  /** The number of messages that the programs have sent. */
+  messageCount = 0;
+
+  constructor(options: DurableSimulationOptions, Codec: DatagramCodecClass) {
+    super(options);
+    this.parts = { ...REAL_DURABLE_PARTS, ...options.parts };
+    this.Codec = Codec;
+    this.processRandom = randomStream(options, PROCESS_STREAM);
+    this.diskRandom = randomStream(options, DISK_STREAM);
+    const faults = { ...options.faults, transferDelayMs: 0 };
+    const random = randomStream(options, NETWORK_STREAM);
+    this.network = new MachineNetwork(this.time, faults, this.counts, random);
+  }
+
+  get isFaultPeriod(): boolean {
+    return !this.isHealed;
+  }
+
+  /** Draws whether a fault with this rate occurs. None does after the fault period. */
+  drawFault(rate: number): boolean {
+    return rate > 0 && !this.isHealed && this.processRandom.chance(rate);
+  }
+
+  /** Draws the time that something takes: mostly a small part of `maxMs`. */
+  drawDuration(maxMs: Millis): Millis {
+    const share = this.processRandom.float();
+    return maxMs * share * share;
+  }
+
+  /** Returns 32 random hexadecimal digits. */
+  drawId(): string {
+    return this.processRandom.uint32().toString(16).padStart(8, "0").repeat(4);
+  }
+
+  record(event: UntimedDurableEvent): void {
+    this.history.push({ ...event, at: this.time.nowMs });
+    if (event.event === "ended") this.counts[COUNTER_BY_EXIT_KIND[event.how]]++;
+    if (event.event !== "delivered") return;
+    this.counts.delivered++;
+    this.deliveredMessages.add(event.message);
+    this.time.addToTrace(event.message);
+  }
+
+  /** Adds a note to the history, for the timeline. */
+  note(text: string, process: ProcessNumber | null = null): void {
+    this.record({ event: "note", process, text });
+  }
+}

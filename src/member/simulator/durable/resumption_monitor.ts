@@ -1,0 +1,178 @@
+/**
+ * Watches a durable group after its faults have ended, in three stages:
+ *
+ * 1. With `--absentees`, a random bare majority must deliver a new message, with no operator.
+ * 2. All members must come together in one view, and deliver everything.
+ * 3. Each member must have deleted the log and the snapshots that it no longer needs.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import type { Cluster, Server } from "./cluster.ts";
+import { shuffled } from "./durable_fault_injector.ts";
+import type { DurableOperator } from "./durable_operator.ts";
+import type { DurableProcess } from "./durable_process.ts";
+import type { DurableWorld } from "./durable_world.ts";
+
+const POLL_INTERVAL_MS: Millis = 25;
+
+/** A member keeps what another has asked for for a minute; see `LogProvider`. */
+const CLEANUP_TIMEOUT_MS: Millis = 70_000;
+
+/** A snapshot is due at this multiple of its threshold at the latest; see `ProgramFeed`. */
+const MAX_STAGGER_FACTOR = 1.5;
+
+export interface Resumption {
+  /** Why the group didn't resume; null if it did. */
+  readonly unsettled: string | null;
+  /** What a member keeps on its disk without need; null if nothing. */
+  readonly garbage: string | null;
+  /** How long the bare majority took to deliver, and then all members to settle. */
+  readonly majorityMs: Millis | null;
+  readonly settleMs: Millis | null;
+}
+
+export class ResumptionMonitor {
+  readonly #world: DurableWorld;
+  readonly #cluster: Cluster;
+  readonly #operator: DurableOperator;
+  readonly #onEnd: () => void;
+  /** The processes that have been asked to send a message in this stage. */
+  #probed = new Set<DurableProcess>();
+
+  result: Resumption = { unsettled: null, garbage: null, majorityMs: null, settleMs: null };
+
+  constructor(world: DurableWorld, cluster: Cluster, operator: DurableOperator, onEnd: () => void) {
+    this.#world = world;
+    this.#cluster = cluster;
+    this.#operator = operator;
+    this.#onEnd = onEnd;
+  }
+
+  start(): void {
+    const cluster = this.#cluster;
+    const mayBeAbsent = this.#world.options.faults.hasAbsentees && cluster.latest !== null &&
+      cluster.isMajority(cluster.servers);
+    if (mayBeAbsent) this.#awaitMajority(this.#drawBareMajority());
+    else this.#awaitAll();
+  }
+
+  #drawBareMajority(): Server[] {
+    let majority = shuffled(this.#cluster.servers, this.#world.processRandom);
+    for (const server of majority) {
+      const rest = majority.filter((other) => other !== server);
+      if (this.#cluster.isMajority(rest)) majority = rest;
+    }
+    return majority;
+  }
+
+  #awaitMajority(majority: readonly Server[]): void {
+    const world = this.#world;
+    const cluster = this.#cluster;
+    const names = majority.map(({ contact }) => contact.name).sort().join(", ");
+    world.counts.bareMajorities++;
+    world.note(`only ${names} may run`);
+    this.#operator.isAway = true;
+    for (const server of cluster.servers) {
+      if (majority.includes(server)) cluster.start(server);
+      else cluster.switchOff(server);
+    }
+    const { messageCount } = world;
+    const findProblem = () => {
+      this.#probe();
+      const hasDelivered = cluster.runningProcesses.some(({ program: { lastSent } }) =>
+        lastSent > messageCount && world.deliveredMessages.has(lastSent)
+      );
+      // A removal that was under way may take effect, and stop a member of the majority.
+      if (hasDelivered || !cluster.isMajority(majority)) return null;
+      return `the majority ${names} delivered nothing: ${this.#describeProcesses()}`;
+    };
+    this.#await(findProblem, world.options.livenessMs, (unsettled, majorityMs) => {
+      this.result = { ...this.result, unsettled, majorityMs };
+      if (unsettled === null) this.#awaitAll();
+      else this.#onEnd();
+    });
+  }
+
+  #awaitAll(): void {
+    const world = this.#world;
+    this.#operator.isAway = false;
+    this.#probed = new Set();
+    for (const server of this.#cluster.servers) this.#cluster.start(server);
+    this.#await(() => this.#findUnsettled(), world.options.livenessMs, (unsettled, settleMs) => {
+      this.result = { ...this.result, unsettled, settleMs };
+      if (unsettled !== null) return this.#onEnd();
+      world.record({ event: "settled" });
+      this.#await(() => this.#findGarbage(), CLEANUP_TIMEOUT_MS, (garbage) => {
+        this.result = { ...this.result, garbage };
+        this.#onEnd();
+      });
+    });
+  }
+
+  /** Polls until `findProblem` returns null or the time is up. */
+  #await(
+    findProblem: () => string | null,
+    timeoutMs: Millis,
+    onEnd: (problem: string | null, elapsedMs: Millis) => void,
+  ): void {
+    const { time } = this.#world;
+    const startedAt = time.nowMs;
+    const poll = () => {
+      const problem = findProblem();
+      const elapsedMs = time.nowMs - startedAt;
+      if (problem === null || elapsedMs >= timeoutMs) onEnd(problem, elapsedMs);
+      else time.after(POLL_INTERVAL_MS, poll);
+    };
+    time.after(POLL_INTERVAL_MS, poll);
+  }
+
+  /** A new message takes the place of any that was lost, which exposes the loss. */
+  #probe(): void {
+    for (const process of this.#cluster.runningProcesses) {
+      if (!this.#probed.has(process)) process.program.send();
+      this.#probed.add(process);
+    }
+  }
+
+  #findUnsettled(): string | null {
+    this.#probe();
+    const { servers, latest } = this.#cluster;
+    const isSettled = ({ process }: Server) => {
+      const group = process?.group;
+      if (!group?.view || process!.isLeaving || process!.reportedView !== latest?.view.number) {
+        return false;
+      }
+      const { sequence, lastSent } = process!.program;
+      return group.view.members.length === servers.length && sequence.includes(lastSent) &&
+        sequence.length === servers[0]!.process?.program.sequence.length &&
+        group.stats.undeliveredCount === 0;
+    };
+    if (servers.every(isSettled) && this.#operator.pendingChange === null) return null;
+    return this.#describeProcesses();
+  }
+
+  #describeProcesses(): string {
+    return this.#cluster.servers.map(({ contact: { name }, process }) => {
+      if (!process?.group) return `${name} is down`;
+      const { group, number, store } = process;
+      return `${name}#${number} is ${group.status.state} in view ${store.state?.view?.number} ` +
+        `with ${store.lastIndex} entries`;
+    }).join(", ");
+  }
+
+  #findGarbage(): string | null {
+    for (const { name, store, disk, snapshotIndices } of this.#cluster.runningProcesses) {
+      const { index = 0, sizeBytes = 0 } = store.state?.snapshot ?? {};
+      // The program may still be reading one earlier snapshot.
+      if (disk.files.size > 2) return `${name} keeps ${disk.files.size} snapshots`;
+      if (store.firstIndex <= (snapshotIndices.at(-3) ?? 0)) {
+        return `${name} keeps entry ${store.firstIndex}, which three snapshots have included`;
+      }
+      const logBytes = store.bytesAfter(index);
+      if (logBytes > MAX_STAGGER_FACTOR * Math.max(this.#world.options.logBytes, sizeBytes)) {
+        return `${name} has a log of ${logBytes} bytes, and takes no snapshot`;
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,163 @@
+/** The program of a simulated durable member. It sends, reads at its own pace, and takes snapshots. */
+
+import { fnv1a } from "../../../base/fnv.ts";
+import type { Millis } from "../../../base/process.ts";
+import type { NamedGroupEvent } from "../../../multicast/protocol/discovery/named_group_events.ts";
+import type { MessageNumber, ProcessNumber } from "../../history/member_history.ts";
+import type { DurableGroup } from "../../protocol/durable/durable_group.ts";
+import type { DurableProgram } from "../../protocol/durable/program_feed.ts";
+import type { SnapshotInfo } from "../../protocol/durable/store.ts";
+import type { Moment } from "./durable_options.ts";
+import type { DurableWorld } from "./durable_world.ts";
+import { decodeMessage, decodeState, encodeMessage, encodeState } from "./program_state.ts";
+import type { SimulatedStore } from "./simulated_disk.ts";
+
+/** How long a program takes to read a full input. */
+const READ_MS: Millis = 2;
+
+/** After an unusable snapshot, the host waits this long before it asks again. */
+const SNAPSHOT_RETRY_MS: Millis = 300;
+
+/** A program stops sending while its member has queued this many of its messages. */
+const MAX_QUEUED_MESSAGES = 20;
+
+/** What a program needs from its process. `DurableProcess` documents the members. */
+export interface ProgramHost {
+  readonly number: ProcessNumber;
+  readonly store: SimulatedStore;
+  readonly isLeaving: boolean;
+  act(action: (group: DurableGroup) => void): void;
+  after(delayMs: Millis, action: (group: DurableGroup) => void): void;
+  reach(moment: Moment): void;
+  handleEvent(event: NamedGroupEvent): void;
+  listUnsynced(index: number, message: MessageNumber): string[];
+}
+
+export class SimulatedDurableProgram implements DurableProgram {
+  readonly #world: DurableWorld;
+  readonly #host: ProgramHost;
+  readonly #format: "bytes" | "file";
+  #unreadCount = 0;
+  #stallCount = 0;
+  /** The file of the latest restore, which the program may read until it next gives a snapshot. */
+  #fileInUse: SnapshotInfo | null = null;
+
+  /** The program's state. */
+  sequence: MessageNumber[] = [];
+  /** The latest message that the program has sent; 0 if there is none. */
+  lastSent: MessageNumber = 0;
+
+  constructor(world: DurableWorld, host: ProgramHost) {
+    this.#world = world;
+    this.#host = host;
+    this.#format = world.processRandom.chance(0.5) ? "bytes" : "file";
+  }
+
+  get hasRoom(): boolean {
+    return this.#stallCount === 0 && this.#unreadCount < this.#world.options.replayWindow;
+  }
+
+  /** Sends bursts of messages until the fault period ends. */
+  startLoad(): void {
+    const { options, processRandom } = this.#world;
+    const { intervalMinMs, intervalMaxMs, burstSize } = options;
+    const delayMs = Math.max(1, processRandom.between(intervalMinMs, intervalMaxMs));
+    this.#host.after(delayMs, (group) => {
+      if (!this.#world.isFaultPeriod) return;
+      const count = group.queuedCount < MAX_QUEUED_MESSAGES
+        ? 1 + processRandom.below(burstSize)
+        : 0;
+      for (let i = 0; i < count; i++) this.#submit(group);
+      this.startLoad();
+    });
+  }
+
+  send(): void {
+    this.#host.act((group) => this.#submit(group));
+  }
+
+  /** Stops reading for a while. */
+  stall(durationMs: Millis): void {
+    this.#stallCount++;
+    // The host reports a lagging program only once it has caught up with the group.
+    this.#host.act((group) => group.setLagging(!group.isReplaying));
+    this.#host.after(durationMs, (group) => {
+      if (--this.#stallCount === 0) group.setLagging(false);
+    });
+  }
+
+  deliver(
+    sender: string,
+    seq: number,
+    _isText: boolean,
+    content: Uint8Array,
+    isSelf: boolean,
+    position: number,
+  ): void {
+    const world = this.#world;
+    const host = this.#host;
+    const message = decodeMessage(content);
+    const index = this.sequence.push(message);
+    const isFirst = !world.deliveredMessages.has(message);
+    world.record({
+      event: "delivered",
+      process: host.number,
+      message,
+      position,
+      sender,
+      seq,
+      isSelf,
+      unsyncedAt: isFirst ? host.listUnsynced(index, message) : [],
+    });
+    if (++this.#unreadCount === world.options.replayWindow) {
+      host.after(READ_MS, () => this.#unreadCount = 0);
+    }
+    if (isFirst) host.reach("delivery");
+  }
+
+  restoreStored(snapshot: SnapshotInfo, own: number, position: number): void {
+    const { store, number: process } = this.#host;
+    const file = store.readSnapshot(snapshot, 0, snapshot.sizeBytes);
+    const sequence = decodeState(file, this.#world.options.stateBytes);
+    this.sequence = [...sequence];
+    this.#fileInUse = snapshot.format === "file" ? snapshot : null;
+    this.#world.counts.restoredSnapshots++;
+    this.#world.record({ event: "restored", process, sequence, position, own });
+  }
+
+  requestSnapshot(): void {
+    const world = this.#world;
+    const { stateBytes, faults } = world.options;
+    const file = encodeState(this.sequence, stateBytes);
+    const fileInUse = this.#fileInUse;
+    this.#fileInUse = null;
+    this.#host.after(world.drawDuration(faults.snapshotMaxMs), (group) => {
+      // This fails if the member has deleted the file too early.
+      if (fileInUse !== null) this.#host.store.readSnapshot(fileInUse, 0, 1);
+      if (world.drawFault(faults.badSnapshotRate)) return this.#spoilSnapshot(group);
+      world.counts.snapshots++;
+      this.#host.store.prepareSnapshot(file);
+      group.acceptSnapshot({ format: this.#format, sizeBytes: file.length, checksum: fnv1a(file) });
+      this.#host.reach("snapshot");
+    });
+  }
+
+  onEvent(event: NamedGroupEvent): void {
+    this.#host.handleEvent(event);
+  }
+
+  #spoilSnapshot(group: DurableGroup): void {
+    this.#world.counts.badSnapshots++;
+    group.rejectSnapshot();
+    this.#host.after(SNAPSHOT_RETRY_MS, () => group.requestSnapshot());
+  }
+
+  #submit(group: DurableGroup): void {
+    const world = this.#world;
+    if (this.#host.isLeaving) return;
+    if (world.drawFault(world.options.faults.badMessageRate)) return group.skipSeq();
+    const message = this.lastSent = ++world.messageCount;
+    group.submit(false, encodeMessage(message));
+    world.record({ event: "sent", process: this.#host.number, message, seq: group.submittedCount });
+  }
+}
