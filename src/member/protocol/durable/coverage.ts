@@ -17,6 +17,7 @@ export const DURABLE_COVERAGE_POINTS = {
   rollbackExposed: new CoveragePoint("a directory was exposed as outdated"),
   removalNoticed: new CoveragePoint("a member found out that its disk had lost its vote"),
   // The program.
+  logFull: new CoveragePoint("a full log paused the group"),
   replayStalled: new CoveragePoint("a view ran while a program was still replaying"),
   snapshotOvertaken: new CoveragePoint("a download overtook the program's snapshot"),
 };

@@ -541,6 +541,7 @@ export class DurableGroup {
     const active = this.#active;
     if (!active?.isRunning) return this.#reportWait(now);
     this.#ranAt = now;
+    if (this.needsSnapshot) DURABLE_COVERAGE_POINTS.logFull.hit();
     if (now >= this.#progressAt) {
       this.#progressAt = now + PROGRESS_INTERVAL_MS;
       this.#recordProgress();

@@ -5,15 +5,16 @@
 
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { DurableLog } from "./durable_log.ts";
-import { type Heartbeat, type KnownEntry, NO_VIEW } from "./messages.ts";
+import { type Heartbeat, type KnownEntry, NO_VIEW, type ProcessStatus } from "./messages.ts";
 import { type DurableView, votersOf } from "./roster.ts";
 import { type DurableStore, type MemberState, NO_VOTE } from "./store.ts";
 
 /** Returns the state with which a process starts. `newDiskId` is used if the store is empty. */
 export function startingState(store: DurableStore, name: string, newDiskId: string): MemberState {
   const { state, isCopy } = store;
-  if (state !== null) {
-    const isUnconfirmedCopy = state.isUnconfirmedCopy || (isCopy && state.groupId !== null);
+  // A copy from before the disk joined a group holds nothing, but its ID may have voted since.
+  if (state !== null && !(isCopy && state.groupId === null)) {
+    const isUnconfirmedCopy = state.isUnconfirmedCopy || isCopy;
     return { ...state, startCount: state.startCount + 1, isUnconfirmedCopy };
   }
   return {
@@ -79,17 +80,26 @@ export function provesRemoval({ status, addressee }: Heartbeat, log: DurableLog)
 
 /**
  * Whether enough voters have had the chance to expose a copied directory as outdated: one from each
- * majority that the disk can have been part of.
+ * majority that the disk can have been part of. A power cut can take away what a witness knew about
+ * this disk, so a witness counts only once this disk has its log too.
+ *
+ * @param isCaughtUp Stands in for the same length if the witness's log is still growing.
  */
 export function isCopyConfirmed(
-  { view, diskId }: MemberState,
+  { state: { view, diskId }, lastIndex }: DurableLog,
   peers: readonly Heartbeat[],
+  isCaughtUp: boolean,
 ): boolean {
   if (view === null) return false;
   const voters = votersOf(view.roster);
   const others = voters.filter((voter) => voter.diskId !== diskId);
+  const isCovered = (status: ProcessStatus) =>
+    status.view < view.number || (status.view === view.number &&
+      (status.lastIndex <= lastIndex || (status.phase === "running" && isCaughtUp)));
   const witnesses = others.filter((voter) =>
-    peers.some(({ status }) => status.diskId === voter.diskId && status.groupId !== null)
+    peers.some(({ status }) =>
+      status.diskId === voter.diskId && status.groupId !== null && isCovered(status)
+    )
   );
   return witnesses.length >= Math.min(others.length, Math.ceil(voters.length / 2));
 }

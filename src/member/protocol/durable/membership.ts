@@ -20,14 +20,15 @@ import {
   provesRemoval,
   provesRollback,
 } from "./identity.ts";
-import type {
-  DurableMessage,
-  FetchReply,
-  Heartbeat,
-  PaxosBody,
-  PaxosMessage,
-  Phase,
-  ProcessStatus,
+import {
+  type DurableMessage,
+  type FetchReply,
+  type Heartbeat,
+  NO_VIEW,
+  type PaxosBody,
+  type PaxosMessage,
+  type Phase,
+  type ProcessStatus,
 } from "./messages.ts";
 import { Peers } from "./peers.ts";
 import {
@@ -234,21 +235,31 @@ export class Membership {
     this.#isWoken = false;
     const log = this.#log;
     this.peers.update(now);
+    if (this.#isGroupGone) log.update({ groupId: null });
     if (log.state.groupId === null) this.#tryBootstrap(now);
-    if (log.state.isUnconfirmedCopy && isCopyConfirmed(log.state, this.peers.reachable)) {
-      DURABLE_COVERAGE_POINTS.copyConfirmed.hit();
-      log.update({ isUnconfirmedCopy: false });
-    }
     if (this.#change !== null && now >= this.#change.until) this.#change = null;
     if (this.#context.activity() !== null && this.#hasViewEnded(now)) this.#context.stopView();
     if (this.#mayVote) this.#tickViewChange(now);
     if (this.#decision !== null) this.#installDecision(this.#decision, now);
     if (this.#context.activity() === null) this.#catchUp.tick(this.peers.reachable, now);
+    if (log.state.isUnconfirmedCopy) this.#tryConfirmCopy();
     this.#announce(now);
   }
 
   get #otherContacts(): Contact[] {
     return this.#options.contacts.filter(({ name }) => name !== this.#self.name);
+  }
+
+  /**
+   * Whether this disk has joined a group of which it has copied nothing, and which no member has any
+   * more. That happens if the creator loses its disk during the bootstrap.
+   */
+  get #isGroupGone(): boolean {
+    const { state: { groupId, view }, lastIndex } = this.#log;
+    if (groupId === null || view !== null || lastIndex > 0) return false;
+    return this.#otherContacts.every(({ name }) =>
+      this.peers.reachable.some(({ from, status }) => from.name === name && status.view === NO_VIEW)
+    );
   }
 
   get #mayVote(): boolean {
@@ -361,6 +372,13 @@ export class Membership {
     for (const { from, status } of this.peers.alive) {
       if (status.groupId !== null && status.groupId !== groupId) this.peers.forget(from.id);
     }
+  }
+
+  #tryConfirmCopy(): void {
+    if (!isCopyConfirmed(this.#log, this.peers.reachable, this.#catchUp.isCaughtUp)) return;
+    DURABLE_COVERAGE_POINTS.copyConfirmed.hit();
+    this.#log.update({ isUnconfirmedCopy: false });
+    this.wake();
   }
 
   /** The disk may have forgotten votes, so it gives up its identity. Its log is still of use. */

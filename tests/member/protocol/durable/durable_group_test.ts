@@ -1,0 +1,212 @@
+/** Scenarios of a durable group. The simulator's checkers watch every one of them too. */
+
+import assert from "node:assert/strict";
+import { DURABLE_COVERAGE_POINTS } from "../../../../src/member/protocol/durable/coverage.ts";
+import { Scene } from "./scene.ts";
+
+/** Returns a group of three, in which only a and b have the second of two messages. */
+function withLaggingMember(): Scene {
+  const scene = new Scene();
+  scene.start("abc");
+  scene.send("a");
+  scene.switchOff("c");
+  scene.run();
+  scene.send("b");
+  return scene;
+}
+
+Deno.test("a group starts only when everybody in the file is there", () => {
+  const scene = new Scene();
+  scene.start("ab");
+  scene.send("a");
+  assert.deepEqual(scene.process("a").group!.status.waitingFor, ["c"]);
+  assert.deepEqual(scene.deliveredAt("a"), []);
+  scene.start("c");
+  assert.equal(scene.viewAt("a"), "abc");
+  assert.deepEqual(scene.deliveredAt("c"), [1]);
+});
+
+Deno.test("a group starts anew if its creator loses its disk before anybody has its view", () => {
+  const scene = new Scene();
+  scene.cluster.onMoment = () => {
+    if (!scene.server("b").disk.synced.state?.groupId) return;
+    scene.cluster.onMoment = () => {};
+    scene.cluster.replaceDisk(scene.server("a"));
+  };
+  scene.start("abc");
+  assert.equal(scene.server("b").disk.synced.state!.view, null);
+  scene.start("a");
+  assert.equal(scene.viewAt("b"), "abc");
+});
+
+for (const majority of ["ab", "ac", "bc"]) {
+  Deno.test(`after a power cut, the majority ${majority} resumes with every message`, () => {
+    const scene = withLaggingMember();
+    scene.switchOff("ab");
+    scene.start(majority);
+    for (const name of majority) {
+      assert.equal(scene.viewAt(name), majority);
+      assert.deepEqual(scene.deliveredAt(name), [1, 2]);
+    }
+  });
+}
+
+Deno.test("a minority delivers nothing, names whom it awaits, and keeps its messages", () => {
+  const scene = new Scene({ members: 5 });
+  scene.start("abcde");
+  scene.switchOff("cde");
+  scene.send("a");
+  scene.run();
+  assert.deepEqual(scene.deliveredAt("a"), []);
+  assert.deepEqual(scene.process("b").group!.status.waitingFor, ["c", "d", "e"]);
+  scene.start("e");
+  assert.deepEqual(scene.deliveredAt("e"), [1]);
+});
+
+Deno.test("a replaced disk completes no majority, and votes once it has been admitted", () => {
+  const scene = withLaggingMember();
+  scene.switchOff("ab");
+  scene.cluster.replaceDisk(scene.server("a"));
+  scene.start("ac");
+  assert.equal(scene.viewAt("c"), "");
+  scene.start("b");
+  assert.equal(scene.viewAt("a"), "abc");
+  scene.switchOff("b");
+  scene.run();
+  scene.send("a");
+  assert.deepEqual(scene.deliveredAt("c"), [1, 2, 3]);
+});
+
+for (const age of ["from before the bootstrap", "of a member"]) {
+  Deno.test(`a restored backup ${age} completes no majority`, () => {
+    const scene = new Scene();
+    scene.start(age === "of a member" ? "abc" : "a");
+    const backup = scene.server("a").disk.copy();
+    scene.start("bc");
+    scene.switchOff("c");
+    scene.run();
+    scene.send("a");
+    scene.switchOff("ab");
+    scene.cluster.replaceDisk(scene.server("a"), backup);
+    scene.start("ac");
+    assert.equal(scene.viewAt("c"), "");
+    scene.start("b");
+    assert.equal(scene.viewAt("a"), "abc");
+    assert.deepEqual(scene.deliveredAt("a"), [1]);
+  });
+}
+
+Deno.test("a recent backup doesn't vote before it has what its witnesses have", () => {
+  const scene = withLaggingMember();
+  scene.run();
+  const backup = scene.server("a").disk.copy();
+  // The power fails before b has recorded that a has stored this message.
+  scene.cluster.onMoment = (moment) => moment === "delivery" && scene.switchOff("ab");
+  scene.send("a");
+  scene.cluster.onMoment = () => {};
+  scene.cluster.replaceDisk(scene.server("a"), backup);
+  const [a, b] = [scene.server("a"), scene.server("b")];
+  scene.start("c");
+  scene.cluster.start(a);
+  scene.cluster.start(b);
+  // a hears b, which fails before it has served anything.
+  const { fetches } = scene.counts;
+  for (let i = 0; i < 100 && scene.counts.fetches === fetches; i++) scene.run(0.1);
+  scene.switchOff("b");
+  scene.run();
+  scene.send("c");
+  scene.start("b");
+  assert.deepEqual(scene.deliveredAt("a"), [1, 2, 3, 4]);
+});
+
+Deno.test("a moved directory keeps its vote", () => {
+  const scene = new Scene();
+  scene.start("abc");
+  scene.send("a");
+  scene.switchOff("a");
+  const { disk } = scene.server("a");
+  scene.cluster.replaceDisk(scene.server("a"), disk.copy());
+  scene.start("a");
+  assert.equal(scene.viewAt("a"), "abc");
+  assert.equal(scene.process("a").store.state!.diskId, disk.synced.state!.diskId);
+});
+
+Deno.test("an added member gets the history, and a removed one stops", () => {
+  const scene = new Scene();
+  scene.start("abc");
+  scene.send("a");
+  const { contact } = scene.cluster.addServer("d");
+  scene.start("d");
+  assert.equal(scene.viewAt("d"), "");
+  assert.equal(scene.request("b", { type: "add", ...contact }), "done");
+  scene.run();
+  assert.equal(scene.viewAt("d"), "abcd");
+  assert.deepEqual(scene.deliveredAt("d"), [1]);
+  assert.equal(scene.request("b", { type: "remove", name: "a" }), "done");
+  scene.run();
+  assert.equal(scene.viewAt("d"), "bcd");
+  assert.match(scene.history.find((event) => event.event === "ended")!.reason!, /has been removed/);
+});
+
+Deno.test("changes that the group can't make are refused", () => {
+  const scene = withLaggingMember();
+  assert.deepEqual(scene.request("a", { type: "remove", name: "b" }), {
+    refusal: "without b, the running members wouldn't be a majority",
+  });
+  assert.deepEqual(scene.request("a", { type: "add", name: "b", host: "b.example", port: 1 }), {
+    refusal: "b is already a member, at another address",
+  });
+  scene.switchOff("b");
+  scene.run();
+  assert.deepEqual(scene.request("a", { type: "remove", name: "c" }), {
+    refusal: "the group has no majority: it waits for b, c",
+  });
+  const alone = new Scene({ members: 1 });
+  alone.start("a");
+  assert.deepEqual(alone.request("a", { type: "remove", name: "a" }), {
+    refusal: "a is the last member with the data",
+  });
+});
+
+/** Returns a group in which c was killed while it downloaded a snapshot. */
+function withBrokenDownload(): Scene {
+  const scene = new Scene({ logBytes: 100, stateBytes: 1000, fetchBytes: 100 });
+  scene.start("abc");
+  for (let i = 0; i < 20; i++) scene.send("a", 10);
+  const server = scene.server("c");
+  scene.cluster.replaceDisk(server);
+  scene.cluster.onMoment = () => {
+    if (server.disk.download?.parts.length === 5) server.process?.kill(false);
+  };
+  scene.start("c");
+  scene.cluster.onMoment = () => {};
+  assert.equal(server.process, null);
+  return scene;
+}
+
+Deno.test("a download goes on after a restart where it had stopped", () => {
+  const scene = withBrokenDownload();
+  const { hits } = DURABLE_COVERAGE_POINTS.downloadResumed;
+  scene.start("c");
+  assert.equal(DURABLE_COVERAGE_POINTS.downloadResumed.hits, hits + 1);
+  assert.equal(scene.deliveredAt("c").length, 200);
+});
+
+Deno.test("a damaged download is discarded and repeated", () => {
+  const scene = withBrokenDownload();
+  const { hits } = DURABLE_COVERAGE_POINTS.downloadDiscarded;
+  scene.server("c").disk.download!.parts[0] = new Uint8Array(100);
+  scene.start("c");
+  assert.equal(DURABLE_COVERAGE_POINTS.downloadDiscarded.hits, hits + 1);
+  assert.equal(scene.deliveredAt("c").length, 200);
+});
+
+Deno.test("a member that leaves without a majority says what may be lost", () => {
+  const scene = withLaggingMember();
+  scene.switchOff("b");
+  scene.send("a");
+  scene.process("a").leave();
+  scene.run(10_000);
+  const exit = scene.history.findLast((event) => event.event === "ended")!;
+  assert.match(exit.reason!, /1 message of the program may be lost/);
+});
