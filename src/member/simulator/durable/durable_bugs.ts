@@ -2,6 +2,7 @@
 
 import { fnv1a } from "../../../base/fnv.ts";
 import type { Millis } from "../../../base/process.ts";
+import { coordinatorOf } from "../../../multicast/protocol/views/view_change.ts";
 import { withOverrides } from "../../../simulation/simulator/with_overrides.ts";
 import { ActiveView, type ActiveViewContext } from "../../protocol/durable/active_view.ts";
 import {
@@ -84,13 +85,13 @@ class SenderAssumedStored extends ActiveView {
   }
 }
 
-/** Leaves the sync for some types of messages to the end of the turn. */
+/** Leaves the sync for one type of message to the end of the turn. */
 class UnsyncedVote extends RosterViewChange {
   readonly #log: DurableLog;
 
-  constructor(types: PaxosBody["type"][], view: DurableView, context: RosterViewChangeContext) {
+  constructor(type: PaxosBody["type"], view: DurableView, context: RosterViewChangeContext) {
     const send: typeof context.send = (to, body) => {
-      if (!types.includes(body.type)) context.log.sync();
+      if (body.type !== type) context.log.sync();
       context.send(to, body);
     };
     super(view, { ...context, send });
@@ -102,8 +103,22 @@ class UnsyncedVote extends RosterViewChange {
   }
 }
 
-function withUnsyncedVotes(...types: PaxosBody["type"][]): DurableParts {
-  return withFactories({ makeViewChange: (...args) => new UnsyncedVote(types, ...args) });
+function withUnsyncedVotes(type: PaxosBody["type"]): DurableParts {
+  return withFactories({ makeViewChange: (...args) => new UnsyncedVote(type, ...args) });
+}
+
+/** Keeps the vote in memory for as long as the ballot is its own. */
+class UnstoredBallot extends RosterViewChange {
+  readonly #position: number;
+
+  constructor(view: DurableView, context: RosterViewChangeContext) {
+    super(view, context);
+    this.#position = votersOf(view.roster).findIndex(({ name }) => name === context.log.state.name);
+  }
+
+  protected override storeVote(vote: Vote): void {
+    if (coordinatorOf(vote.promisedBallot) !== this.#position) super.storeVote(vote);
+  }
 }
 
 /** Stores a view only with the first vote to end it. */
@@ -117,27 +132,33 @@ function deferViews(store: DurableStore): DurableStore {
   });
 }
 
+/** Gives the other members of the stored view this long to return, and then continues in it. */
+const RESUME_WITHIN_MS: Millis = 2000;
+
 class ResumingMembership extends Membership {
-  /** Resumes the view once its other members are in reach. Returns false while it waits for them. */
-  #resume: ((now: Millis) => boolean) | null = null;
+  readonly #context: MembershipContext;
+  /** The view that the process is waiting to resume. */
+  readonly #pending: { view: DurableView | null };
 
   constructor(options: MembershipOptions, context: MembershipContext, now: Millis) {
-    super(options, context, now);
     const { view } = context.log.state;
-    if (!view?.members.some(({ id }) => id === context.self.id)) return;
-    this.#resume = (at) => {
-      const { state } = context.log;
-      if (state.view !== view || state.vote.promisedBallot > 0) return true;
-      const ids = [context.self.id, ...this.peers.reachable.map(({ from }) => from.id)];
-      if (!view.members.every(({ id }) => ids.includes(id))) return false;
-      context.startView(view, at);
-      return true;
-    };
+    const pending = { view: view?.members.some(({ id }) => id === context.self.id) ? view : null };
+    const plan: typeof planView = (...args) => pending.view === null ? planView(...args) : null;
+    super(options, { ...context, planView: plan }, now);
+    this.#context = context;
+    this.#pending = pending;
   }
 
   override tick(now: Millis): void {
     super.tick(now);
-    if (this.#resume?.(now)) this.#resume = null;
+    const { view } = this.#pending;
+    if (view === null) return;
+    const { log: { state }, self } = this.#context;
+    const ids = [self.id, ...this.peers.reachable.map(({ from }) => from.id)];
+    const isOver = state.view !== view || state.vote.promisedBallot > 0 || now > RESUME_WITHIN_MS;
+    if (!isOver && !view.members.every(({ id }) => ids.includes(id))) return;
+    this.#pending.view = null;
+    if (!isOver) this.#context.startView(view, now);
   }
 }
 
@@ -230,11 +251,11 @@ const BUGS: readonly DurableBug[] = [
     parts: withUnsyncedVotes("frozen"),
   },
   {
-    name: "unsynced-ballot",
-    explanation: "a coordinator sends 'freeze' and 'propose' before it has synced its ballot, so " +
+    name: "unstored-ballot",
+    explanation: "a coordinator sends 'freeze' and 'propose' without storing its ballot, so " +
       "after a power cut it uses the ballot for another proposal",
     caughtBy: "one-view",
-    parts: withUnsyncedVotes("freeze", "propose"),
+    parts: withFactories({ makeViewChange: (...args) => new UnstoredBallot(...args) }),
   },
   {
     name: "unstored-view",

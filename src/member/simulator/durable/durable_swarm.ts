@@ -50,18 +50,21 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
   const needsThree = profile === "votes" || profile === "disks";
   const members = chance(needsThree ? 0.85 : 0.5) ? 3 : upTo(chance(0.9) ? 5 : 7);
   const hasSnapshots = profile === "snapshots" || chance();
+  const hasLongDownloads = profile === "snapshots" && chance();
+  const hasLongOutages = profile === "restarts" && chance(0.3);
+  const endsInBootstrap = profile === "roster" && chance(0.15);
   return {
     ...defaultDurableRun(seed),
     members,
     failureTimeoutMs: chance(0.7) ? 500 : 1000,
     intervalMaxMs: members * between(50, 300),
     burstSize: chance(0.7) ? 1 : upTo(6),
-    logBytes: hasSnapshots ? 10 + random.below(300) : 4 * 2 ** 20,
-    stateBytes: hasSnapshots && chance(0.4) ? 50 * upTo(10) : 0,
-    fetchBytes: chance() ? 20 * upTo(10) : 64 * 1024,
+    logBytes: hasSnapshots ? 1 + random.below(chance(0.2) ? 10 : 300) : 4 * 2 ** 20,
+    stateBytes: hasLongDownloads || (hasSnapshots && chance(0.3)) ? 50 * upTo(10) : 0,
+    fetchBytes: hasLongDownloads || chance() ? 20 * upTo(10) : 64 * 1024,
     replayWindow: chance(0.3) ? upTo(5) : 1000,
     faults: { ...drawBaseFaults(), ...drawFaults() },
-    faultPeriodMs: 1000 * (2 + random.below(3)),
+    faultPeriodMs: endsInBootstrap ? 100 : hasLongOutages ? 8000 : 1000 * (2 + random.below(3)),
     livenessMs: 20_000,
   };
 
@@ -77,10 +80,10 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
       reorderRate: isLossy && chance() ? between(0, 0.3) : 0,
       partitionMaxMs: 1000 * upTo(3),
       pauseMaxMs: 1000 * upTo(2),
-      downMaxMs: chance() ? between(10, 500) : between(500, 3000),
+      downMaxMs: hasLongOutages ? 20_000 : chance() ? between(10, 500) : between(500, 3000),
       silentCrashRate: maybeRate(0.6),
       syncMaxMs: chance() ? between(0.1, 5) : between(5, 80),
-      snapshotMaxMs: chance(0.7) ? 1 : between(1, 1000),
+      snapshotMaxMs: chance(0.7) ? 1 : between(1, 3000),
       badMessageRate: maybeRate(0.15, 0.3),
       hasAbsentees: chance(0.6),
     };
@@ -104,7 +107,7 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
         return {
           crashes: upTo(4),
           massCrashes: maybeUpTo(2),
-          leaves: maybeUpTo(3),
+          leaves: maybeUpTo(3, hasLongOutages ? 1 : 0.4),
           shutdowns: maybeUpTo(1),
           powerCuts: maybeUpTo(2),
           aimedCuts: upTo(4),
@@ -135,6 +138,7 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
         return {
           crashes: upTo(3),
           diskLosses: maybeUpTo(2),
+          partitions: maybeUpTo(2),
           slowReads: maybeUpTo(3),
           badSnapshotRate: chance(0.2) ? 1 : maybeRate(),
           fetchFailureRate: maybeRate(0.6, 0.5),
