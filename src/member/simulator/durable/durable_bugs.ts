@@ -143,8 +143,8 @@ class ResumingMembership extends Membership {
   constructor(options: MembershipOptions, context: MembershipContext, now: Millis) {
     const { view } = context.log.state;
     const pending = { view: view?.members.some(({ id }) => id === context.self.id) ? view : null };
-    const plan: typeof planView = (...args) => pending.view === null ? planView(...args) : null;
-    super(options, { ...context, planView: plan }, now);
+    const activity = () => pending.view === null ? context.activity() : "starting";
+    super(options, { ...context, activity }, now);
     this.#context = context;
     this.#pending = pending;
   }

@@ -14,11 +14,32 @@ const QUICK_RETURN_MS: Millis = 30;
 /** The others stay down at least this long, so that the first ones can go on without them. */
 const LATE_RETURN_MS: Millis = 400;
 
-/** An aimed cut strikes at each matching moment with this probability, so not always at the first. */
-const STRIKE_PROBABILITY = 0.5;
+/**
+ * An aimed cut strikes at each matching moment with this probability. The longer the series in which
+ * a moment comes, the lower it is, so that cuts also reach the end of the series.
+ */
+const STRIKE_PROBABILITIES: Readonly<Record<Moment, number>> = {
+  "sync": 0.3,
+  "delivery": 0.5,
+  "vote": 0.3,
+  "proposal": 0.6,
+  "decision": 1,
+  "view": 0.5,
+  "catch-up": 0.2,
+  "snapshot": 0.4,
+  "bootstrap": 0.2,
+  "roster": 0.4,
+};
 
 /** The moments that a group passes while it resumes. */
-const RESUMPTION_MOMENTS: readonly Moment[] = ["vote", "decision", "view", "catch-up", "delivery"];
+const RESUMPTION_MOMENTS: readonly Moment[] = [
+  "vote",
+  "proposal",
+  "decision",
+  "view",
+  "catch-up",
+  "delivery",
+];
 
 /** A restored backup is at most this old. */
 const MAX_BACKUP_AGE_MS: Millis = 2000;
@@ -193,9 +214,7 @@ export class DurableFaultInjector {
 
   #strikeIfAimed(moment: Moment, process: DurableProcess): void {
     const index = this.#aims.indexOf(moment);
-    if (index === -1) return;
-    // A decision is made only once, while the other moments come in series.
-    if (moment !== "decision" && !this.#random.chance(STRIKE_PROBABILITY)) return;
+    if (index === -1 || !this.#random.chance(STRIKE_PROBABILITIES[moment])) return;
     this.#aims.splice(index, 1);
     this.#world.counts.aimedCuts++;
     this.#world.note(`reaches the moment of an aimed power cut: ${moment}`, process.number);

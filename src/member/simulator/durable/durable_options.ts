@@ -31,7 +31,8 @@ import type { DurableParts } from "./durable_parts.ts";
  *
  * - `sync`: inside a sync, after the turn's earlier datagrams have left.
  * - `delivery`: a message has been delivered for the first time.
- * - `vote`: a `freeze`, `frozen`, `propose` or `accept` has been sent.
+ * - `vote`: a `freeze`, `frozen` or `accept` has been sent.
+ * - `proposal`: a `propose` has been sent.
  * - `decision`: a view has been stored for the first time.
  * - `view`: a member has sent its first acknowledgement in a view.
  * - `catch-up`: a process has applied a reply to a fetch.
@@ -43,6 +44,7 @@ export const MOMENTS = [
   "sync",
   "delivery",
   "vote",
+  "proposal",
   "decision",
   "view",
   "catch-up",

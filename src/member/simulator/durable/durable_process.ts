@@ -410,7 +410,7 @@ export class DurableProcess implements ProgramHost {
         acceptedBallot: accepted?.ballot ?? 0,
       });
     }
-    this.reach("vote");
+    this.reach(type === "propose" ? "proposal" : "vote");
   }
 
   #transmit({ host, port }: Member, datagram: Datagram): void {

@@ -51,7 +51,7 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
   const members = chance(needsThree ? 0.85 : 0.5) ? 3 : upTo(chance(0.9) ? 5 : 7);
   const hasSnapshots = profile === "snapshots" || chance();
   const hasLongDownloads = profile === "snapshots" && chance();
-  const hasLongOutages = profile === "restarts" && chance(0.3);
+  const hasLongOutages = profile === "restarts" && chance(0.15);
   const endsInBootstrap = profile === "roster" && chance(0.15);
   return {
     ...defaultDurableRun(seed),
@@ -64,7 +64,7 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
     fetchBytes: hasLongDownloads || chance() ? 20 * upTo(10) : 64 * 1024,
     replayWindow: chance(0.3) ? upTo(5) : 1000,
     faults: { ...drawBaseFaults(), ...drawFaults() },
-    faultPeriodMs: endsInBootstrap ? 100 : hasLongOutages ? 8000 : 1000 * (2 + random.below(3)),
+    faultPeriodMs: endsInBootstrap ? 100 : hasLongOutages ? 10_000 : 1000 * (2 + random.below(3)),
     livenessMs: 20_000,
   };
 
@@ -80,10 +80,10 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
       reorderRate: isLossy && chance() ? between(0, 0.3) : 0,
       partitionMaxMs: 1000 * upTo(3),
       pauseMaxMs: 1000 * upTo(2),
-      downMaxMs: hasLongOutages ? 20_000 : chance() ? between(10, 500) : between(500, 3000),
+      downMaxMs: chance() ? between(10, 500) : between(500, 3000),
       silentCrashRate: maybeRate(0.6),
       syncMaxMs: chance() ? between(0.1, 5) : between(5, 80),
-      snapshotMaxMs: chance(0.7) ? 1 : between(1, 3000),
+      snapshotMaxMs: chance(profile === "snapshots" ? 0.3 : 0.7) ? 1 : between(1, 5000),
       badMessageRate: maybeRate(0.15, 0.3),
       hasAbsentees: chance(0.6),
     };
@@ -104,10 +104,11 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
           singleCutRate: 1,
         };
       case "restarts":
+        if (hasLongOutages) return { crashes: members, leaves: upTo(2), downMaxMs: 30_000 };
         return {
           crashes: upTo(4),
           massCrashes: maybeUpTo(2),
-          leaves: maybeUpTo(3, hasLongOutages ? 1 : 0.4),
+          leaves: maybeUpTo(3),
           shutdowns: maybeUpTo(1),
           powerCuts: maybeUpTo(2),
           aimedCuts: upTo(4),
@@ -117,7 +118,7 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
       case "votes":
         return {
           aimedCuts: upTo(3),
-          moments: ["vote", "decision"],
+          moments: chance(0.7) ? ["proposal", "decision"] : ["vote", "proposal", "decision"],
           repeatedCutRate: between(0.8, 0.97),
           singleCutRate: maybeRate(0.3, 0.5),
           syncMaxMs: between(10, 60),
@@ -137,8 +138,8 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
       case "snapshots":
         return {
           crashes: upTo(3),
-          diskLosses: maybeUpTo(2),
-          partitions: maybeUpTo(2),
+          diskLosses: maybeUpTo(3, hasLongDownloads ? 1 : 0.4),
+          partitions: maybeUpTo(3, 0.6),
           slowReads: maybeUpTo(3),
           badSnapshotRate: chance(0.2) ? 1 : maybeRate(),
           fetchFailureRate: maybeRate(0.6, 0.5),

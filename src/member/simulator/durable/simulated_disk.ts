@@ -19,7 +19,7 @@ import type { DurableCounts } from "./durable_options.ts";
 const PRUNED_PER_CALL = 16;
 
 /** The share of power cuts that leave garbage in an unfinished download. */
-const GARBLED_DOWNLOAD_RATE = 0.3;
+const GARBLED_DOWNLOAD_RATE = 0.7;
 
 /** A version of the database. */
 export interface Database {

@@ -131,7 +131,8 @@ export class SimulatedDurableProgram implements DurableProgram {
     const file = encodeState(this.sequence, stateBytes);
     const fileInUse = this.#fileInUse;
     this.#fileInUse = null;
-    this.#host.after(world.drawDuration(faults.snapshotMaxMs), (group) => {
+    // Most snapshots are quick, so that the others can get far ahead of a slow one.
+    this.#host.after(world.drawDuration(world.drawDuration(faults.snapshotMaxMs)), (group) => {
       // This fails if the member has deleted the file too early.
       if (fileInUse !== null) this.#host.store.readSnapshot(fileInUse, 0, 1);
       if (world.drawFault(faults.badSnapshotRate)) return this.#spoilSnapshot(group);
