@@ -30,7 +30,7 @@ async function measure(wanted: readonly string[]): Promise<number> {
   const baseline = JSON.parse(await Deno.readTextFile(FILE));
   for (const words of WITH_BASELINE) {
     if (wanted.length > 0 && !wanted.includes(words[0]!)) continue;
-    const name = words.filter((word) => !word.startsWith("-")).join(" ");
+    const name = words.filter((word) => word !== "--order").join(" ");
     process.stdout.write(`${name} ...\n`);
     const campaign = ["simulate", ...words, "--swarm", "--seed", String(SEED)];
     const { command, args } = selfCommand([...campaign, "--runs", String(RUNS), "--json"]);

@@ -20,6 +20,7 @@ const RUNS = "2000";
 export const WITH_BASELINE: readonly (readonly string[])[] = [
   ...ORDERS.map((order) => ["order", "--order", order]),
   ["member"],
+  ["member", "--data"],
   ["persistent"],
   ["tokenring"],
   ["gossip"],
@@ -31,7 +32,6 @@ export const SIMULATED: readonly (readonly string[])[] = [
   ["persistent", "--coordinators", "3"],
   ["order", "--order", "sequencer", "--sequencer", "mixed"],
   ["member", "--order", "sequencer", "--sequencer", "mixed"],
-  ["member", "--data"],
 ];
 
 /**

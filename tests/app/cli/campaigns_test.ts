@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { planGossipCampaign } from "../../../src/gossip/cli/gossip_campaign.ts";
 import { command as gossip } from "../../../src/gossip/cli/simulate_gossip_command.ts";
+import { planDurableCampaign } from "../../../src/member/cli/durable_campaign.ts";
 import { planMemberCampaign } from "../../../src/member/cli/member_campaign.ts";
 import { command as member } from "../../../src/member/cli/simulate_member_command.ts";
 import { OrderPlan } from "../../../src/multicast/cli/order_campaign.ts";
@@ -59,6 +60,14 @@ ioTest("everything still happens to ordered multicast", async () => {
 
 ioTest("everything still happens to groups of programs", async () => {
   await check(planMemberCampaign(parseOptions(member, SWARM)), 400, []);
+});
+
+ioTest("everything still happens to durable groups", async () => {
+  await check(planDurableCampaign(parseOptions(member, SWARM)), 500, [
+    "leaves that reported an error",
+    "a download failed its checksum",
+    "a download overtook the program's snapshot",
+  ]);
 });
 
 ioTest("everything still happens to persistent multicast", async () => {

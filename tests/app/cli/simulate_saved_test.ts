@@ -5,6 +5,7 @@ import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { planGossipCampaign } from "../../../src/gossip/cli/gossip_campaign.ts";
 import type { GossipSwarmOptions } from "../../../src/gossip/cli/gossip_knobs.ts";
 import { command as gossipCommand } from "../../../src/gossip/cli/simulate_gossip_command.ts";
+import { planDurableCampaign } from "../../../src/member/cli/durable_campaign.ts";
 import { planMemberCampaign } from "../../../src/member/cli/member_campaign.ts";
 import { command as memberCommand } from "../../../src/member/cli/simulate_member_command.ts";
 import { OrderPlan } from "../../../src/multicast/cli/order_campaign.ts";
@@ -39,6 +40,7 @@ const GOSSIP = new SimulateCommand("simulate", "gossip", "--swarm");
 const CASES = [
   [ORDER, "no-tie-break", "--peers 9", "peers"],
   [MEMBER, "silent-bootstrap", "--peers 9", "peers"],
+  [MEMBER, "shortest-log-wins", "--peers 9", "peers"],
   [PERSISTENT, "dedup-forgotten", "--td 7ms", "participants"],
   [RING, "start-twice", "--nodes 9", "nodes"],
   [GOSSIP, "greets-again", "--blind", "nodes"],
@@ -69,6 +71,7 @@ function testStated<Options extends OutputOptions, Run extends FinishedRun>(
 testStated("order", orderCommand, (options) => OrderPlan.from(options));
 testStated("path", pathCommand, planPathCampaign);
 testStated("member", memberCommand, planMemberCampaign);
+testStated("member --data", memberCommand, planDurableCampaign);
 testStated("persistent", persistentCommand, planPersistentCampaign);
 testStated("tokenring", ringCommand, planRingCampaign);
 testStated("gossip", gossipCommand, (options) => planGossipCampaign(options as GossipSwarmOptions));

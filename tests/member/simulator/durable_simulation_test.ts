@@ -1,0 +1,89 @@
+/**
+ * The simulator of durable groups: a short campaign, that a seed repeats its run, that each planted
+ * bug is caught, and runs that campaigns have found.
+ */
+
+import assert from "node:assert/strict";
+import { parseOptions } from "../../../src/cli/parse_options.ts";
+import {
+  findDurableViolations,
+  listDurableCountRows,
+  planDurableCampaign,
+} from "../../../src/member/cli/durable_campaign.ts";
+import { isDurable } from "../../../src/member/cli/member_knobs.ts";
+import { command } from "../../../src/member/cli/simulate_member_command.ts";
+import { DURABLE_BUGS } from "../../../src/member/simulator/durable/durable_bugs.ts";
+import { defaultDurableRun } from "../../../src/member/simulator/durable/durable_options.ts";
+import { DurableSimulation } from "../../../src/member/simulator/durable/durable_simulation.ts";
+import { drawDurableRun } from "../../../src/member/simulator/durable/durable_swarm.ts";
+import { GroupNetwork } from "../../../src/multicast/host/group_network.ts";
+import { effort } from "../../effort.ts";
+import { SimulatorTests } from "../../simulation/simulator/simulator_tests.ts";
+
+const DURABLE = new SimulatorTests({
+  name: "member --data",
+  draw: drawDurableRun,
+  begin: (options) => new DurableSimulation(options, GroupNetwork),
+  countRows: ({ faults }) => listDurableCountRows(faults),
+  violations: (_, result) => findDurableViolations(result),
+});
+
+Deno.test("forty durable groups keep what is promised whatever goes wrong", () => {
+  for (let seed = 1; seed <= 40; seed++) DURABLE.real(seed);
+});
+
+DURABLE.testOtherSeeds(effort(10));
+DURABLE.testRepetition([1, 2, 3, 4]);
+
+Deno.test("without faults, all programs deliver all messages", () => {
+  const { history } = DURABLE.runClean(defaultDurableRun(1));
+  const count = (kind: string) => history.filter(({ event }) => event === kind).length;
+  assert.ok(count("sent") > 10);
+  assert.equal(count("delivered"), 3 * count("sent"));
+  assert.equal(count("started"), 3);
+});
+
+Deno.test("the bugs and knobs of durable groups imply --data, and the others exclude it", () => {
+  const parse = (words: string) => parseOptions(command, words.split(" "));
+  assert.ok(isDurable(parse("--bug minority-view")));
+  assert.ok(isDurable(parse("--power-cuts 1")));
+  assert.ok(!isDurable(parse("--crashes 1")));
+  assert.throws(() => parse("--data --discovery manager"), /--discovery doesn't apply/);
+  assert.throws(() => parse("--rots 1 --bug silent-merge"), /silent-merge doesn't apply/);
+});
+
+/** What happens in each run, and its options. Each failed before its fix. */
+const FOUND: Readonly<Record<string, string>> = {
+  "the creator of a group loses its disk during the bootstrap":
+    "--seed 29 --fault-period 100ms --disk-losses 1 --aimed-cuts 1 --aim bootstrap " +
+    "--outage-damage 50% --delay-min 5ms --liveness 6s",
+  "a backup from before the bootstrap is restored in a power cut":
+    "--seed 161 --fault-period 1s --interval 0-200ms --restores 4 --crashes 3 --aimed-cuts 5 " +
+    "--aim delivery,decision --outage-damage 80% --liveness 8s",
+};
+
+for (const [what, words] of Object.entries(FOUND)) {
+  Deno.test(`nothing is violated if ${what}`, () => {
+    const options = parseOptions(command, ["--data", ...words.split(" ")]);
+    const run = planDurableCampaign(options).getRunOptions(options.seed!);
+    DURABLE.runClean(run, `mpcomm simulate member --data ${words}`);
+  });
+}
+
+const LOST = /where \w#\d+ had delivered|differs from the delivered/;
+const TWO_VIEWS = /stored view \d+ as .* but/;
+
+DURABLE.testBugs(DURABLE_BUGS, { from: 1, runs: 2000 }, ({ parts }) => ({ parts }), {
+  "ack-before-sync": { witness: LOST },
+  "sender-assumed-stored": { witness: LOST },
+  "unsynced-accept": { witness: TWO_VIEWS },
+  "unsynced-promise": { witness: TWO_VIEWS, from: 220 },
+  "unstored-ballot": { witness: TWO_VIEWS, from: 710 },
+  "unstored-view": { witness: /didn't finish in time/ },
+  "old-view-resumed": { witness: LOST },
+  "shortest-log-wins": { witness: LOST },
+  "minority-view": { witness: LOST },
+  "empty-disk-votes": { witness: LOST },
+  "log-cut-at-damage": { witness: LOST },
+  "unsynced-rename": { witness: /on a healthy disk: snapshot-\S+ is missing/ },
+});
