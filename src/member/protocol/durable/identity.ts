@@ -83,11 +83,15 @@ export function provesRemoval({ status, addressee }: Heartbeat, log: DurableLog)
  * majority that the disk can have been part of. A power cut can take away what a witness knew about
  * this disk, so a witness counts only once this disk has its log too.
  *
+ * A sole voter has no witnesses in its roster, but the group may have grown since the copy was made.
+ * So it waits for `otherNames`, the rest of the members file.
+ *
  * @param isCaughtUp Stands in for the same length if the witness's log is still growing.
  */
 export function isCopyConfirmed(
   { state: { view, diskId }, lastIndex }: DurableLog,
   peers: readonly Heartbeat[],
+  otherNames: readonly string[],
   isCaughtUp: boolean,
 ): boolean {
   if (view === null) return false;
@@ -96,6 +100,11 @@ export function isCopyConfirmed(
   const isCovered = (status: ProcessStatus) =>
     status.view < view.number || (status.view === view.number &&
       (status.lastIndex <= lastIndex || (status.phase === "running" && isCaughtUp)));
+  if (others.length === 0) {
+    return otherNames.every((name) =>
+      peers.some(({ from, status }) => from.name === name && isCovered(status))
+    );
+  }
   const witnesses = others.filter((voter) =>
     peers.some(({ status }) =>
       status.diskId === voter.diskId && status.groupId !== null && isCovered(status)

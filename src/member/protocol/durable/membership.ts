@@ -149,9 +149,9 @@ export class Membership {
 
   /** The names without which this process can't start or continue the group; empty if it can. */
   get missingNames(): string[] {
-    const { view, diskId } = this.#log.state;
+    const { view, diskId, isUnconfirmedCopy } = this.#log.state;
     const { reachable } = this.peers;
-    if (view === null) {
+    if (view === null || (isUnconfirmedCopy && votersOf(view.roster).length === 1)) {
       return this.#otherContacts.map(({ name }) => name)
         .filter((name) => !reachable.some(({ from }) => from.name === name));
     }
@@ -375,7 +375,10 @@ export class Membership {
   }
 
   #tryConfirmCopy(): void {
-    if (!isCopyConfirmed(this.#log, this.peers.reachable, this.#catchUp.isCaughtUp)) return;
+    const otherNames = this.#otherContacts.map(({ name }) => name);
+    if (!isCopyConfirmed(this.#log, this.peers.reachable, otherNames, this.#catchUp.isCaughtUp)) {
+      return;
+    }
     DURABLE_COVERAGE_POINTS.copyConfirmed.hit();
     this.#log.update({ isUnconfirmedCopy: false });
     this.wake();

@@ -308,11 +308,11 @@ export class DurableFaultInjector {
   #loseMajority(): void {
     const cluster = this.#cluster;
     const servers = this.#shuffledServers();
-    const survivor = servers.find(({ disk }) =>
-      disk.isIntact && disk.cached.state?.view &&
-      disk.cached.state.groupId === cluster.latest?.groupId
+    const survivor = servers.find((server) =>
+      server.disk.isIntact && this.#operator.isStaying(server) &&
+      server.disk.cached.state?.view?.number === cluster.latest?.view.number
     );
-    if (survivor === undefined) return;
+    if (survivor === undefined || cluster.latest === null) return;
     const others = servers.filter((server) => server !== survivor);
     for (const server of others.slice(0, Math.ceil(servers.length / 2))) this.#loseDisk([server]);
   }

@@ -72,6 +72,15 @@ export class DurableOperator {
     return cluster.isMajority(cluster.servers.filter((server) => !lost.includes(server)), rosters);
   }
 
+  /** Whether the member is in the group, and is meant to stay there. */
+  isStaying(server: Server): boolean {
+    const diskId = server.disk.cached.state?.diskId;
+    return !this.#retiring.has(server) &&
+      this.#cluster.possibleRosters.every((roster) =>
+        roster.some((each) => each.diskId === diskId)
+      );
+  }
+
   /** Sets up a machine with the first free name, which may be that of a removed member. */
   addMember(): void {
     const cluster = this.#cluster;

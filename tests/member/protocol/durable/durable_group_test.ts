@@ -26,7 +26,7 @@ Deno.test("a group starts only when everybody in the file is there", () => {
   assert.deepEqual(scene.deliveredAt("c"), [1]);
 });
 
-Deno.test("a group starts anew if its creator loses its disk before anybody has its view", () => {
+Deno.test("a group starts from scratch if its creator loses its disk before anybody has its view", () => {
   const scene = new Scene();
   scene.cluster.onMoment = () => {
     if (!scene.server("b").disk.synced.state?.groupId) return;
@@ -117,6 +117,25 @@ Deno.test("a recent backup doesn't vote before it has what its witnesses have", 
   scene.send("c");
   scene.start("b");
   assert.deepEqual(scene.deliveredAt("a"), [1, 2, 3, 4]);
+});
+
+Deno.test("a backup from when a member was alone doesn't start a second group", () => {
+  const scene = new Scene({ members: 1 });
+  scene.start("a");
+  const backup = scene.server("a").disk.copy();
+  for (const name of "bc") {
+    const { contact } = scene.cluster.addServer(name);
+    scene.request("a", { type: "add", ...contact });
+    scene.start(name);
+  }
+  scene.send("a");
+  scene.switchOff("abc");
+  scene.cluster.replaceDisk(scene.server("a"), backup);
+  scene.start("a");
+  assert.deepEqual(scene.process("a").group!.status.waitingFor, ["b", "c"]);
+  scene.start("bc");
+  assert.equal(scene.viewAt("a"), "abc");
+  assert.deepEqual(scene.deliveredAt("a"), [1]);
 });
 
 Deno.test("a moved directory keeps its vote", () => {
