@@ -62,9 +62,14 @@ export const COMMANDS: CommandTable = {
     brief: "Show a group's view and who blocks it",
     load: () => import("./src/member/cli/member_status_command.ts"),
   },
+  "member add": {
+    purpose: "operations",
+    brief: "Add a member to a durable group",
+    load: () => import("./src/member/cli/member_add_command.ts"),
+  },
   "member remove": {
     purpose: "operations",
-    brief: "Declare unreachable members dead",
+    brief: "Remove members from a group",
     load: () => import("./src/member/cli/member_remove_command.ts"),
   },
   "coordinator": {

@@ -1,5 +1,5 @@
 /**
- * The client with which `member status` and `member remove` query a group's members and manager.
+ * The client with which `member status`, `add` and `remove` query a group's members and manager.
  */
 
 import type { Address } from "../../base/address.ts";

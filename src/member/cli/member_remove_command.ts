@@ -1,4 +1,4 @@
-/** `mpcomm member remove`: declares members dead. */
+/** `mpcomm member remove`: declares members dead, or removes them from a roster. */
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
@@ -14,7 +14,7 @@ import type { MemberRemoveOptions } from "./run_member_remove.ts";
 
 const parser = merge(
   object("Arguments", {
-    names: multiple(argument(name(), { description: [text("The members to declare dead")] })),
+    names: multiple(argument(name(), { description: [text("The members to remove")] })),
   }),
   groupSelectionOptions,
   object("Options", {
@@ -30,13 +30,16 @@ export const command: Command<MemberRemoveOptions> = {
     "member remove NAME... [OPTIONS]",
   ],
   description: [
-    "Declares unreachable members dead, so that a group that has lost its majority can continue. " +
+    "Without --data, this declares unreachable members dead, so that a group that has lost its majority can continue. " +
     "The group resumes once all its unreachable members are removed. A member that still " +
     "responds can't be removed.",
     "First make sure that their processes have stopped. If one still runs, two groups may deliver " +
     "different messages. Messages that only the removed members delivered are lost.",
     "If a new process is waiting under a member's name, this removes the old process and admits " +
     "the new one.",
+    "In a group that runs with --data, it removes the members from the roster instead, one at a " +
+    "time, and no message is lost. A majority must be running. A removed member that still runs " +
+    "exits with code 2, and its directory is refused from then on.",
   ],
   parser,
   examples: {

@@ -1,4 +1,4 @@
-/** The options that select the group for `member status` and `member remove`. */
+/** The options that select the group for `member status`, `member add` and `member remove`. */
 
 import { object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
@@ -9,20 +9,24 @@ import { name } from "../../cli/values/keywords.ts";
 import { file } from "../../cli/values/path.ts";
 import { duration } from "../../cli/values/quantities.ts";
 
+export const groupFileOptions = object("A group from a file", {
+  members: required(
+    renamed("--machines", "--members"),
+    file(),
+    "A file with the names and addresses of all members",
+  ),
+  group: maybe("--group", name(), "The group's name (default: the name that the members report)"),
+});
+
+export type GroupFileOptions = InferValue<typeof groupFileOptions>;
+
 /** Either a manager and a group's name, or a members file. */
 export const groupSelectionOptions = or(
   object("A group at a manager", {
     manager: required("--manager", connectAddress(), "The group manager"),
     group: required("--group", name(), "The group's name"),
   }),
-  object("A group from a file", {
-    members: required(
-      renamed("--machines", "--members"),
-      file(),
-      "A file with the names and addresses of all members",
-    ),
-    group: maybe("--group", name(), "The group's name (default: the name that the members report)"),
-  }),
+  groupFileOptions,
   { errors: { noMatch: [text("--manager or --machines is missing")] } },
 );
 

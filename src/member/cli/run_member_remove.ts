@@ -11,6 +11,7 @@ import type { GroupSurvey } from "../host/group_survey.ts";
 import { GroupAdminClient } from "./group_admin_client.ts";
 import type { GroupOptions } from "./operator_options.ts";
 import { describeHealth } from "./run_member_status.ts";
+import { changeRoster, checkRosterChangeable } from "./run_roster_change.ts";
 
 export type MemberRemoveOptions = GroupOptions & SecretOptions & OutputOptions & {
   readonly names: readonly string[];
@@ -22,7 +23,7 @@ export type MemberRemoveOptions = GroupOptions & SecretOptions & OutputOptions &
 const RESUME_TIMEOUT_MS: Millis = 10_000;
 const POLL_INTERVAL_MS: Millis = 100;
 
-/** Declares members dead, and returns the exit code. */
+/** Declares members dead or removes them from the roster, and returns the exit code. */
 export async function runMemberRemove(
   options: MemberRemoveOptions,
   terminal: Terminal,
@@ -30,12 +31,13 @@ export async function runMemberRemove(
   const names = [...new Set(options.names)];
   const client = await GroupAdminClient.open(options, terminal);
   let survey = await client.survey();
+  if (survey.isDurable) return await removeFromRoster(names, options, client, survey, terminal);
   checkRemovable(names, survey);
   const risk = describeRisk(names, survey);
   terminal.event({ event: "warning", reason: risk });
   terminal.warn(risk);
   if (!options.yes) {
-    await confirmRemoval(names, terminal);
+    await confirmRemoval(`Declare ${nameList(names, Infinity)} dead?`, terminal);
     // Survey again, because the prompt may have been open for a long time.
     survey = await client.survey();
     checkRemovable(names, survey);
@@ -55,6 +57,60 @@ export async function runMemberRemove(
     finalSurvey.health === "down" ? "No member is running" : describeHealth(finalSurvey),
   );
   return removedNames.length === names.length ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+/**
+ * Removes members from a durable group's roster, one at a time.
+ *
+ * @throws {Error} at the first member that isn't removed.
+ */
+async function removeFromRoster(
+  names: readonly string[],
+  { yes }: MemberRemoveOptions,
+  client: GroupAdminClient,
+  firstSurvey: GroupSurvey,
+  terminal: Terminal,
+): Promise<number> {
+  let survey = firstSurvey;
+  checkRemovableFromRoster(names, survey);
+  const formattedNames = nameList(names, Infinity);
+  const reason = "a removed member exits, and its directory is refused from then on";
+  terminal.event({ event: "warning", reason });
+  terminal.warn(reason);
+  if (!yes) {
+    await confirmRemoval(`Remove ${formattedNames} from the roster?`, terminal);
+    survey = await client.survey();
+    checkRemovableFromRoster(names, survey);
+  }
+  for (const name of names) {
+    const confirmedBy = await changeRoster({ name, address: null }, client, survey);
+    terminal.event({
+      event: "removed",
+      name,
+      acceptedBy: [confirmedBy],
+      manager: false,
+      untold: [],
+    });
+    terminal.print(`Removed ${escapeControls(name)} from the roster`);
+    survey = await waitForResume(client, survey, [name]);
+  }
+  terminal.event({ event: "result", health: survey.health, waitingFor: survey.missingNames });
+  terminal.result(describeHealth(survey));
+  return EXIT_SUCCESS;
+}
+
+/** @throws {Error} if the roster can't lose these names. */
+function checkRemovableFromRoster(names: readonly string[], survey: GroupSurvey): void {
+  checkRosterChangeable(survey);
+  const { roster } = survey;
+  for (const name of names) {
+    if (!roster.some((entry) => entry.name === name)) {
+      throw new Error(`The roster has no member called ${escapeControls(name)}`);
+    }
+  }
+  if (roster.every(({ name, isVoter }) => !isVoter || names.includes(name))) {
+    throw new Error("Nothing was removed: the roster must keep a voter");
+  }
 }
 
 /** @throws {Error} if any of these members must not be declared dead. */
@@ -80,9 +136,9 @@ function describeRisk(names: readonly string[], survey: GroupSurvey): string {
 }
 
 /** @throws {Error} unless the user confirms. */
-async function confirmRemoval(names: readonly string[], terminal: Terminal): Promise<void> {
+async function confirmRemoval(question: string, terminal: Terminal): Promise<void> {
   if (!terminal.isStdinTerminal) throw new UsageError("Nothing was removed: confirm with --yes");
-  const reply = await terminal.ask(`Declare ${nameList(names, Infinity)} dead? [y/N] `);
+  const reply = await terminal.ask(`${question} [y/N] `);
   if (!/^y(es)?$/i.test(reply?.trim() ?? "")) throw new Error("Nothing was removed");
 }
 

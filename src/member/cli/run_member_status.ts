@@ -13,6 +13,7 @@ import type {
   GroupHealth,
   GroupSurvey,
   ProbeResult,
+  ReportedRosterEntry,
   ReportedView,
   StatusReply,
 } from "../host/group_survey.ts";
@@ -49,6 +50,7 @@ export async function runMemberStatus(
     waitingFor: survey.missingNames,
     joiners: survey.joiners,
     members: survey.probeResults.map(probeResultToJson),
+    ...(survey.isDurable ? { roster: survey.roster.map(rosterEntryToJson) } : {}),
   });
   if (survey.probeResults.length > 0) {
     terminal.result(formatTable(
@@ -58,6 +60,7 @@ export async function runMemberStatus(
     ));
   }
   terminal.result(describeHealth(survey));
+  for (const line of describeRoster(survey)) terminal.result(line);
   const sequencers = listSequencers(survey);
   if (sequencers.length > 0) terminal.result(`Sequencer: ${nameList(sequencers)}`);
   for (const line of describeUdpModes(survey)) terminal.result(line);
@@ -66,7 +69,8 @@ export async function runMemberStatus(
 }
 
 /** Describes in one line whether the group is running, and if not, what it is waiting for. */
-export function describeHealth({ health, views, missingNames, probeResults }: GroupSurvey): string {
+export function describeHealth(survey: GroupSurvey): string {
+  const { health, views, missingNames, probeResults } = survey;
   switch (health) {
     case "running":
       return `The group is running in ${describeView(views[0]!)}`;
@@ -74,6 +78,7 @@ export function describeHealth({ health, views, missingNames, probeResults }: Gr
       return `More than one group has this name: ${views.map(describeView).join("; ")}`;
     case "blocked":
       if (missingNames.length === 0) return "The group is not running yet";
+      if (survey.isDurable) return describeDurableWait(survey);
       return `The group is waiting for ${
         nameList(missingNames)
       }. If they are permanently down, declare ` +
@@ -85,6 +90,29 @@ export function describeHealth({ health, views, missingNames, probeResults }: Gr
         ? "The manager has no record of any member of this group"
         : "No member answers";
   }
+}
+
+function describeDurableWait({ missingNames, roster }: GroupSurvey): string {
+  const wait = `The group is waiting for ${nameList(missingNames)}. Start them`;
+  // Without a roster the group may be new, and then there is nothing to recover.
+  if (roster.length === 0) return wait;
+  return `${wait} or, if half of the disks or more are lost, see mpcomm member recover`;
+}
+
+/** Returns a line for the voters and one for the learners, if there are any. */
+function describeRoster({ roster }: GroupSurvey): string[] {
+  const voters = roster.filter(({ isVoter }) => isVoter).map(({ name }) => name);
+  const learners = roster.filter(({ isVoter }) => !isVoter).map(({ name }) => name);
+  const lines: string[] = [];
+  if (voters.length > 0) lines.push(`Voters: ${nameList(voters, Infinity)}`);
+  if (learners.length > 0) lines.push(`Learners: ${nameList(learners, Infinity)}`);
+  return lines;
+}
+
+function rosterEntryToJson(
+  { name, address, isVoter }: ReportedRosterEntry,
+): Record<string, unknown> {
+  return { name, address: formatAddress(address), voter: isVoter };
 }
 
 /** Returns the sequencers that the members report: several only while the sequencer moves. */

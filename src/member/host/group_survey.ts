@@ -2,9 +2,13 @@
 
 import { type Address, formatAddress } from "../../base/address.ts";
 import type { MemberResult } from "../../multicast/host/member_client.ts";
-import type { ReportedView, StatusReply } from "../../multicast/wire/member_requests.ts";
+import type {
+  ReportedRosterEntry,
+  ReportedView,
+  StatusReply,
+} from "../../multicast/wire/member_requests.ts";
 
-export type { ReportedView, StatusReply };
+export type { ReportedRosterEntry, ReportedView, StatusReply };
 
 /** A process that may be in the group. */
 export interface SurveyTarget {
@@ -54,7 +58,7 @@ export class GroupSurvey {
   readonly probeResults: readonly ProbeResult[];
 
   /**
-   * Queries the targets in parallel, then any members of their views that haven't responded yet.
+   * Queries the targets in parallel, then any members of their views or roster that haven't responded yet.
    */
   static async run(
     targets: readonly SurveyTarget[],
@@ -92,6 +96,21 @@ export class GroupSurvey {
 
   get responders(): RespondingProcess[] {
     return this.probeResults.filter((result) => result.kind === "answered");
+  }
+
+  /** Whether the group runs with `--data`. */
+  get isDurable(): boolean {
+    return this.responders.some(({ status }) => status.roster !== undefined);
+  }
+
+  /** A durable group's roster, from the most advanced responder; empty if none has one. */
+  get roster(): readonly ReportedRosterEntry[] {
+    const statuses = this.responders.map(({ status }) => status)
+      .filter(({ roster }) => roster !== undefined && roster.length > 0)
+      .sort((a, b) =>
+        (b.view?.number ?? -1) - (a.view?.number ?? -1) || (b.position ?? 0) - (a.position ?? 0)
+      );
+    return statuses[0]?.roster ?? [];
   }
 
   /** The latest view of each group of this name, running ones first. */
@@ -189,9 +208,11 @@ export class GroupSurvey {
 
   get #unqueriedMembers(): SurveyTarget[] {
     const responderIds = new Set(this.responders.map(({ status }) => status.id));
-    return this.views.flatMap(({ members }) => members)
-      .filter(({ id }) => !responderIds.has(id))
-      .map(({ name, address }) => ({ name, address }));
+    const viewMembers = this.views.flatMap(({ members }) => members)
+      .filter(({ id }) => !responderIds.has(id));
+    const rosterMembers = this.roster
+      .filter(({ name }) => !this.responders.some((responder) => responder.name === name));
+    return [...viewMembers, ...rosterMembers].map(({ name, address }) => ({ name, address }));
   }
 }
 
@@ -236,14 +257,18 @@ function addProbeResult(results: ProbeResult[], result: ProbeResult, isFromFile:
 /**
  * Returns the latest view of each group that these processes are in. Views without a common member
  * count as two groups even if they have the same group number, which happens after a live member
- * was removed.
+ * was removed. A durable group has a single sequence of views, whichever processes are in them.
  */
 function findLatestViews(processes: readonly RespondingProcess[]): ReportedView[] {
   const views = processes.flatMap(({ status }) => status.view ?? [])
     .sort((a, b) => b.number - a.number);
+  const isDurable = processes.some(({ status }) => status.roster !== undefined);
   const latest: ReportedView[] = [];
   for (const view of views) {
-    if (!latest.some((later) => isContinuation(later, view))) latest.push(view);
+    const isSuperseded = latest.some((later) =>
+      isDurable ? later.group === view.group : isContinuation(later, view)
+    );
+    if (!isSuperseded) latest.push(view);
   }
   return latest;
 }

@@ -41,6 +41,7 @@ const FAULTS = [
 const MEMBERS = new Set([
   ...["lab", "manager", "manager list", "peer", "compare", "chat", "member", "tokenring", "gossip"],
   "member status",
+  "member add",
   "member remove",
   ...["coordinator", "coordinator status", "coordinator remove", "participant"],
   "coordinator backup",
@@ -79,6 +80,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--socket FILE",
   ],
   "member status": ["--manager HOST:PORT", "--group NAME", "--machines FILE", "--timeout DURATION"],
+  "member add": ["--group NAME", "--machines FILE", "--timeout DURATION"],
   "member remove": [
     "--manager HOST:PORT",
     "--group NAME",

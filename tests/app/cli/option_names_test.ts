@@ -49,6 +49,7 @@ const REQUIRED_ARGS: Readonly<Record<string, string>> = {
   "chat": "--machines m.txt --name a",
   "gossip": "--machines m.txt --name a",
   "member": "--name a",
+  "member add": "a 127.0.0.1:1",
   "member remove": "a",
   "tokenring": "--name a",
 };
@@ -58,7 +59,7 @@ const SHARED_OPTIONS: readonly (readonly [lines: string[], commands: string[]])[
   [["--peers 3", "--nodes 3"], ["lab", "compare", "test", ...SIMULATIONS]],
   [["--runs 5", "--runs forever", "--seed 1", "--report r.html"], ["test", ...SIMULATIONS]],
   [["--bug list", "--shrink", "--save s.json", "--replay s.json", "--jobs 2"], SIMULATIONS],
-  [["--machines m.txt"], ["member", "member status", "member remove", "tokenring"]],
+  [["--machines m.txt"], ["member", "member status", "member add", "member remove", "tokenring"]],
   [["--out logs"], ["lab", "compare", "simulate order"]],
   [["--td 60", "--td 0.5", "--td 2m"], ["coordinator", "simulate persistent"]],
   [["--time 30", "--time 30s"], ["test", "simulate path"]],
