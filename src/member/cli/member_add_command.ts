@@ -23,7 +23,7 @@ const parser = merge(
 );
 
 export const command: Command<MemberAddOptions> = {
-  usage: ["member add NAME HOST:PORT --machines FILE [OPTIONS]"],
+  usage: ["member add NAME HOST:PORT --machines FILE"],
   description: [
     "Adds a member to the roster of a group that runs with --data. A majority of the group must " +
     "be running.",
