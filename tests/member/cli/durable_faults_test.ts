@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
+import { runToEnd } from "../../cli/processes.ts";
 import { CAN_MOUNT, onTmpfs } from "../../cli/small_disk.ts";
 import { ioTest } from "../../permissions.ts";
 import { DurableMembers } from "./durable_members.ts";
@@ -76,7 +77,8 @@ ioTest("directories that are all copied to new disks resume once all members run
 
 ioTest("a new disk gets the snapshot and the rest of a pruned log, in a closed group", async () => {
   await using group = new DurableMembers("abc");
-  Deno.writeTextFileSync(`${group.folder}/secret`, `${"5e".repeat(32)}\n`, { mode: 0o600 });
+  const { stdout: secret } = await runToEnd(["secret"]);
+  Deno.writeTextFileSync(`${group.folder}/secret`, secret, { mode: 0o600 });
   const words = ["--secret-file", `${group.folder}/secret`];
   const [a, b, c] = await group.startView("abc", words);
   await crash(c);
