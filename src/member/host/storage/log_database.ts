@@ -62,7 +62,10 @@ type Row = Readonly<Record<string, unknown>>;
 export class NewerFormatError extends Error {}
 
 export class LogDatabase {
+  readonly #path: string;
   readonly #database: DatabaseSync;
+  /** The write-ahead log, once there has been a commit. */
+  #wal: Deno.FsFile | undefined;
   readonly #statements = new Map<string, StatementSync>();
   readonly #head: Head = { commits: 0, first: 1, last: 0, endOffset: 0 };
   /** The last entries of the log, which aren't in a row yet. */
@@ -79,6 +82,7 @@ export class LogDatabase {
    * has left in the page cache.
    */
   constructor(path: string, isReadOnly: boolean) {
+    this.#path = path;
     const database = this.#database = new DatabaseSync(path, { readOnly: isReadOnly });
     try {
       if (!isReadOnly) {
@@ -86,7 +90,7 @@ export class LogDatabase {
           PRAGMA locking_mode = EXCLUSIVE;
           PRAGMA page_size = ${PAGE_BYTES};
           PRAGMA journal_mode = WAL;
-          PRAGMA synchronous = FULL;
+          PRAGMA synchronous = NORMAL;
           PRAGMA fullfsync = ON;
           PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES};
           PRAGMA wal_checkpoint(RESTART);
@@ -217,6 +221,10 @@ export class LogDatabase {
     const fields = [commits, first, last, endOffset];
     this.#run("REPLACE INTO head VALUES (1, ?, ?, ?, ?, ?)", ...fields, checksumOf(fields));
     this.#run("COMMIT");
+    // With `synchronous = FULL`, SQLite would call fsync, which also waits for the file system's
+    // journal to record the time of the change. It still syncs around checkpoints by itself.
+    this.#wal ??= Deno.openSync(`${this.#path}-wal`, { write: true });
+    this.#wal.syncDataSync();
     this.#isInTransaction = false;
     return true;
   }
@@ -224,6 +232,7 @@ export class LogDatabase {
   /** Closes the database, and drops what hasn't been committed. */
   close(): void {
     this.#database.close();
+    this.#wal?.close();
   }
 
   #hasSchema(): boolean {
