@@ -40,6 +40,7 @@ import inspect
 import json
 import re
 import sys
+import traceback
 from collections import OrderedDict, deque
 from typing import Any, AsyncIterator
 
@@ -62,6 +63,8 @@ _CALL_PREFIX_BASE64 = "AG1wY29tbS1jYWxs"
 _CALL_HEADER = re.compile(_CALL_PREFIX + "([ -~]{0,255})\0")
 _SNAPSHOT_KEY = "mpcomm-snapshot"
 
+_ACTIONS = {"deliver": "apply a message", "restore": "restore a snapshot", "snapshot-wanted": "take a snapshot"}
+
 _to_json = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
 
 # asyncio allocates 256 KiB per read. glibc maps that afresh each time, until a block as large was freed.
@@ -71,11 +74,11 @@ bytes(2**20)
 class CallError(Exception):
     """A call was delivered, but has no result. `code` says why:
 
-    - "failed": `apply` raised an exception.
+    - "refused": `apply` raised `CallError(message)`.
     - "id-reused": the ID belongs to a different request, so this one wasn't applied.
     - "result-unknown": the request was applied, but this program doesn't have the result."""
 
-    def __init__(self, code: str, message: str) -> None:
+    def __init__(self, message: str, code: str = "refused") -> None:
         super().__init__(message)
         self.code = code
 
@@ -94,12 +97,14 @@ async def join(*options: str, command: str = "mpcomm", state: Any = None) -> Gro
     With a `state`, the group calls its methods instead of yielding `deliver`, `snapshot-wanted` and `restore`:
 
     - `apply(message)` gets each `deliver` event, must be deterministic, and returns the result for `call`.
+      It refuses a request by raising CallError. Any other exception ends the member, since the state may
+      now differ from that of the other replicas.
     - `snapshot()` returns the state as a JSON value, and `restore(snapshot)` replaces the state.
     - `write_snapshot(file)` and `read_snapshot(file)` can replace those two with `--data`, for a state that
       is too large for JSON. They get a binary file, open at the offset where the state begins."""
     if state is not None:
         _check_state(state, any(option.partition("=")[0] == "--data" for option in options))
-    group = Group(state)
+    group = Group(state, has_history="--from-now-on" not in options)
     try:
         await asyncio.get_running_loop().subprocess_exec(lambda: group, command, "member", *options, stderr=None)
     except FileNotFoundError:
@@ -123,11 +128,12 @@ class Group(asyncio.SubprocessProtocol):
     the latest `ready` has said: "joined", "first" or "after-loss"; None before that. With `--data`,
     `position` is that of the latest message or snapshot; otherwise, and before the first, it is None."""
 
-    def __init__(self, state: Any = None) -> None:
+    def __init__(self, state: Any = None, has_history: bool = True) -> None:
         self.is_ready = False
         self.start: str | None = None
         self.position: int | None = None
         self._state = state
+        self._has_history = has_history
         self._initial_state = _to_json(state.snapshot()) if hasattr(state, "snapshot") else None
         self._requests = _RequestTable()
         self._unsent_calls: deque[_Call] = deque()
@@ -166,6 +172,8 @@ class Group(asyncio.SubprocessProtocol):
         (ConnectionError), the request may or may not take effect: retry it with the same `id`."""
         if self._state is None:
             raise TypeError("call needs join(..., state=...)")
+        if id is not None and not self._has_history:
+            raise ValueError("request IDs don't work with --from-now-on, because joiners wouldn't know them")
         call = _Call(request, id)
         if self._end is not None:
             call.future.set_exception(self._error())
@@ -214,18 +222,18 @@ class Group(asyncio.SubprocessProtocol):
     def _process(self, event: dict[str, Any]) -> bool:
         """Processes the next event, and returns whether the program's loop gets it."""
         kind = event["event"]
-        if kind == "deliver":
-            return self._deliver(event)
-        if kind in ("restore", "snapshot-wanted"):
-            try:
-                if kind == "restore":
-                    self._restore(event)
-                else:
-                    self._take_snapshot(event)
-            except Exception as error:
-                self._abort(f"can't {'restore' if kind == 'restore' else 'take'} a snapshot: {error!r}")
-                return False
-            return self._state is None
+        try:
+            if kind == "deliver":
+                return self._deliver(event)
+            if kind == "restore":
+                self._restore(event)
+                return self._state is None
+            if kind == "snapshot-wanted":
+                self._take_snapshot(event)
+                return self._state is None
+        except Exception as error:
+            self._abort(f"can't {_ACTIONS[kind]}: {type(error).__name__}: {error}")
+            return False
         if kind == "ready":
             self.is_ready = not self._is_leaving and self._end is None
             self.start = event["start"]
@@ -235,30 +243,27 @@ class Group(asyncio.SubprocessProtocol):
 
     def _deliver(self, event: dict[str, Any]) -> bool:
         self.position = event.get("position")
-        call = self._sent_calls.pop(event["seq"], None) if "self" in event else None
+        seq = event["seq"] if event.get("self") else 0
+        call = self._sent_calls.get(seq)
         id, digest = _unwrap(event)
         if id and id in self._requests:
             if call is not None:
-                call.settle(self._requests.outcome(id, digest))
+                self._sent_calls.pop(seq).settle(self._requests.outcome(id, digest))
             return False
         if self._state is None:
             if id:
                 self._requests.add(id, digest, "")  # The program's loop has no way to report a result.
             return True
-        cause = None
         try:
             outcome = {"result": self._state.apply(event)}
-        except Exception as error:
-            # Ending the program instead would end all replicas, and again whenever they replay the log.
-            outcome, cause = {"error": str(error) or repr(error)}, error
-            if call is None or call.future.done():
-                print(f"mpcomm: warning: apply failed on a message of {event['sender']}: {error!r}", file=sys.stderr)
+        except CallError as error:
+            outcome = {"error": str(error)}
         if id:
             encoded = _encode_outcome(outcome)
             self._requests.add(id, digest, encoded)
             outcome = json.loads(encoded) if encoded and call is not None else {}
         if call is not None:
-            call.settle(outcome, cause)
+            self._sent_calls.pop(seq).settle(outcome)
         return False
 
     def _take_snapshot(self, event: dict[str, Any]) -> None:
@@ -287,7 +292,7 @@ class Group(asyncio.SubprocessProtocol):
                 raise ValueError("the snapshot has no state")
         elif "snapshot" in event:
             snapshot = {"calls": [], "state": event["snapshot"]}
-        elif self._state is None and "base64" in event:
+        elif self._state is None:
             snapshot = {"calls": []}  # The program's loop decodes it.
         else:
             raise ValueError("other programs in this group use binary snapshots")
@@ -316,7 +321,7 @@ class Group(asyncio.SubprocessProtocol):
 
     def _abort(self, reason: str) -> None:
         """Kills the member, since a program with the wrong state must not answer calls or give snapshots."""
-        print(f"mpcomm: {reason}", file=sys.stderr)  # The program may not be reading events.
+        traceback.print_exc()  # The program may not be reading events.
         self._is_aborted, self._has_left, self.is_ready = True, False, False
         self._end = reason
         self._events.clear()
@@ -430,18 +435,17 @@ class _Call:
         self.message = _wrap(request, id)
         self.future: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
 
-    def settle(self, outcome: dict[str, Any], cause: Exception | None = None) -> None:
+    def settle(self, outcome: dict[str, Any]) -> None:
         if self.future.done():
             return  # The caller has cancelled it.
         if "result" in outcome:
             return self.future.set_result(outcome["result"])
         if "error" in outcome:
-            error = CallError("failed", outcome["error"])
+            error = CallError(outcome["error"])
         elif "id-reused" in outcome:
-            error = CallError("id-reused", "this ID was used for a different request")
+            error = CallError("this ID was used for a different request", "id-reused")
         else:
-            error = CallError("result-unknown", "the request was applied, but its result is unknown")
-        error.__cause__ = cause
+            error = CallError("the request was applied, but its result is unknown", "result-unknown")
         self.future.set_exception(error)
 
 
@@ -525,4 +529,6 @@ def _is_wrapped(snapshot: Any) -> bool:
 def _check_snapshot(snapshot: dict[str, Any]) -> dict[str, Any]:
     if snapshot[_SNAPSHOT_KEY] != 1:
         raise ValueError(f"the snapshot has format {snapshot[_SNAPSHOT_KEY]}, but this client reads format 1")
+    if not isinstance(snapshot.get("calls"), list):
+        raise ValueError("the snapshot has no list of calls")
     return snapshot

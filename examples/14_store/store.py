@@ -38,10 +38,9 @@ HEADER = re.compile(rb"\r\n(connection|content-length|expect|idempotency-key|if-
                     rb"|transfer-encoding):[ \t]*([^\r]*)", re.I)
 PHRASES = {100: "Continue", 200: "OK", 204: "No Content", 400: "Bad Request", 404: "Not Found",
            412: "Precondition Failed", 413: "Content Too Large", 422: "Unprocessable Content",
-           500: "Internal Server Error", 501: "Not Implemented", 503: "Service Unavailable",
-           504: "Gateway Timeout"}
+           501: "Not Implemented", 503: "Service Unavailable", 504: "Gateway Timeout"}
 STATUS = {status: f"HTTP/1.1 {status} {phrase}\r\n" for status, phrase in PHRASES.items()}
-CALL_ERROR_STATUS = {"failed": 500, "id-reused": 422, "result-unknown": 504}
+CALL_ERROR_STATUS = {"id-reused": 422, "result-unknown": 504}
 
 
 class Values:
@@ -122,7 +121,7 @@ class Store:
         try:
             answers = call.result()
         except mpcomm.CallError as error:
-            answers = [(CALL_ERROR_STATUS[error.code], f"{error.code}\n")] * len(batch)
+            answers = [(CALL_ERROR_STATUS[error.code], f"{error}\n")] * len(batch)
         except (asyncio.CancelledError, ConnectionError):
             answers = [(504, "This replica was cut off: this may take effect, or not\n")] * len(batch)
         for (client, _), answer in zip(batch, answers):

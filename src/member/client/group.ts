@@ -20,6 +20,25 @@
  * }
  * ```
  *
+ * A program that passes `apply` needs no loop, and can {@linkcode Group.call} it at all replicas:
+ *
+ * ```ts
+ * import { joinGroup } from "mpcomm";
+ *
+ * async function addOnce(members: string, name: string): Promise<number> {
+ *   let total = 0;
+ *   await using group = await joinGroup({
+ *     members,
+ *     name,
+ *     data: `${name}.data`,
+ *     apply: ({ text }) => total += Number(text),
+ *     snapshot: () => total,
+ *     restore: (saved) => total = saved,
+ *   });
+ *   return await group.call("5", { id: "order-17" });
+ * }
+ * ```
+ *
  * The member runs in a child process, `mpcomm member`, so it keeps responding while this program is
  * busy.
  *
@@ -30,11 +49,16 @@
 
 import { Buffer } from "node:buffer";
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { createHash } from "node:crypto";
+import { type FileHandle, open } from "node:fs/promises";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 
 /** The options of {@linkcode joinGroup}. See `mpcomm member --help-all` for details. */
-export type GroupOptions<State> = MemberOptions & (StateOptions<State> | NoStateOptions);
+export type GroupOptions<State, Result = unknown> =
+  & MemberOptions
+  & ApplyOptions<Result>
+  & (StateOptions<State> | FileStateOptions | NoStateOptions);
 
 interface MemberOptions {
   /** The address of the group manager, where members find each other, such as `127.0.0.1:5678`. */
@@ -48,6 +72,12 @@ interface MemberOptions {
   readonly members?: string;
   /** This member's name, unique in the group. Required only with `members`. */
   readonly name?: string;
+  /**
+   * The folder where this member stores the group's messages and snapshots, so that the state
+   * survives when all members stop. Requires `members`. On Deno, the program needs permission to
+   * read and write it.
+   */
+  readonly data?: string;
   /** The order of messages, the same for all members.
    *
    * @default {"lamport"} */
@@ -109,6 +139,31 @@ interface StateOptions<State> {
   readonly fromNowOn?: false;
 }
 
+/**
+ * For durable groups whose state is too large for JSON. With `data`, these functions are used
+ * instead of `snapshot` and `restore`. No message is applied while one of them runs.
+ */
+interface FileStateOptions {
+  readonly data: string;
+  /** Writes the state to the snapshot file, in any format. Await each `write`. */
+  readonly writeSnapshot: (write: (chunk: Uint8Array | string) => Promise<void>) => unknown;
+  /** Replaces the state with what `writeSnapshot` wrote. `own` is as for `restore`. */
+  readonly readSnapshot: (chunks: AsyncIterable<Uint8Array>, own: number) => unknown;
+  readonly fromNowOn?: false;
+}
+
+interface ApplyOptions<Result> {
+  /**
+   * Applies a message to the state, and returns the result for {@linkcode Group.call}. It must be
+   * deterministic, and must not await a `call` or `leave`. With this option, messages are applied
+   * whether or not a loop reads the group's events, and the loop gets no `deliver` events.
+   *
+   * To refuse a request, throw a {@linkcode CallError}. Any other exception ends the member, since
+   * the state may now differ from that of the other replicas.
+   */
+  readonly apply?: (message: Message) => Result | Promise<Result>;
+}
+
 /** For stateless programs. */
 interface NoStateOptions {
   /** Deliver only messages that are multicast after this member joins. */
@@ -127,21 +182,60 @@ export type GroupStart = "joined" | "first" | "after-loss";
 /** Why a member is waiting. Later versions may add reasons. */
 export type WaitReason = "unreachable" | "name-conflict" | "outdated" | "admission";
 
+/** A message. All members, including the sender, deliver it at the same position. */
+export interface Message {
+  readonly type: "deliver";
+  /** The name of the sending member. */
+  readonly sender: string;
+  /** The sender's sequence number, starting at 1. */
+  readonly seq: number;
+  /** Whether this program sent it; if so, `seq` is the value that `multicast` returned. */
+  readonly self: boolean;
+  /** The content, as text and as bytes. */
+  readonly text: string;
+  readonly bytes: Uint8Array;
+  /**
+   * Only with `data`: a number that grows with each message for the life of the group, and is the
+   * same at all members. It can serve as a fencing number.
+   */
+  readonly position?: number;
+}
+
+/** The options of {@linkcode Group.call}. */
+export interface CallOptions {
+  /**
+   * A request ID of 1 to 255 printable ASCII characters. Of all calls with the same ID, at any
+   * member, only the first is applied, and all get its result, as a copy through JSON. This holds
+   * for the group's last 100,000 IDs.
+   */
+  readonly id?: string;
+  /** Stops waiting for the result. The request may still take effect. */
+  readonly signal?: AbortSignal;
+}
+
+/**
+ * Why a call that was delivered has no result.
+ *
+ * - `refused`: `apply` threw a {@linkcode CallError}.
+ * - `id-reused`: the ID belongs to a different request, so this one wasn't applied.
+ * - `result-unknown`: the request was applied, but this program doesn't have the result.
+ */
+export type CallErrorCode = "refused" | "id-reused" | "result-unknown";
+
+/** A call was delivered, but has no result. `apply` throws one to refuse a request. */
+export class CallError extends Error {
+  override readonly name: string = "CallError";
+  readonly code: CallErrorCode;
+
+  constructor(message: string, code: CallErrorCode = "refused") {
+    super(message);
+    this.code = code;
+  }
+}
+
 /** An event in a group. Later versions may add types. */
 export type GroupEvent =
-  /** A message. All members, including the sender, deliver it at the same position. */
-  | {
-    readonly type: "deliver";
-    /** The name of the sending member. */
-    readonly sender: string;
-    /** The sender's sequence number, starting at 1. */
-    readonly seq: number;
-    /** Whether this program sent it; if so, `seq` is the value that `multicast` returned. */
-    readonly self: boolean;
-    /** The content, as text and as bytes. */
-    readonly text: string;
-    readonly bytes: Uint8Array;
-  }
+  | Message
   /**
    * A membership change. For each departed member, `why` is `left` if it left gracefully, `ended`
    * if it crashed, or `silent` if it was unreachable.
@@ -174,11 +268,11 @@ export type GroupEvent =
  * This program's membership in a group, and its stream of events. Use one `for await` loop at a
  * time.
  *
- * Keep reading events as long as you are in the group: a program that stops reading blocks the
- * other members. The loop ends when this member has left, and throws an `Error` if the member
- * fails.
+ * Without `apply`, keep reading events as long as you are in the group: a program that stops
+ * reading blocks the other members. The loop ends when this member has left, and throws an `Error`
+ * if the member fails.
  */
-export interface Group extends AsyncIterable<GroupEvent>, AsyncDisposable {
+export interface Group<Result = unknown> extends AsyncIterable<GroupEvent>, AsyncDisposable {
   /** This member's name. */
   readonly name: string;
   /**
@@ -186,6 +280,17 @@ export interface Group extends AsyncIterable<GroupEvent>, AsyncDisposable {
    * started to leave since that event.
    */
   readonly isReady: boolean;
+  /** With `data`, the position of the latest message or snapshot, if there has been one. */
+  readonly position: number | undefined;
+  /**
+   * Multicasts a request, and returns what `apply` returned for it in this program. Rejects with a
+   * {@linkcode CallError} if the request was delivered but has no result.
+   *
+   * A call keeps waiting while the member is cut off. After any other rejection, because of the
+   * `signal` or because the member has ended, the request may or may not take effect: retry it with
+   * the same `id`.
+   */
+  call(request: string | Uint8Array, options?: CallOptions): Promise<Result>;
   /**
    * Sends a message of up to 1,000,000 bytes to all members, and returns its `seq`. The message
    * takes effect only when it is delivered. Waits while the send queue is full.
@@ -206,18 +311,32 @@ export interface Group extends AsyncIterable<GroupEvent>, AsyncDisposable {
  * the member warns on stderr and keeps retrying. Unless `listen` is set, the call then waits until
  * the manager is reached.
  */
-export async function joinGroup<State>(options: GroupOptions<State>): Promise<Group> {
-  const { executable, fromNowOn, replace, ...otherOptions } = Object(options) as GroupOptions<
-    State
-  >;
-  const { snapshot, restore, patience, ...passThroughOptions } = otherOptions as
-    & Partial<StateOptions<State>>
-    & MemberOptions;
+export async function joinGroup<State, Result = unknown>(
+  options: GroupOptions<State, Result>,
+): Promise<Group<Result>> {
+  const {
+    executable,
+    fromNowOn,
+    replace,
+    patience,
+    apply,
+    snapshot,
+    restore,
+    writeSnapshot,
+    readSnapshot,
+    ...passThroughOptions
+  } = Object(options) as AllOptions<State, Result>;
+  if ((writeSnapshot === undefined) !== (readSnapshot === undefined)) {
+    throw new TypeError("joinGroup needs both writeSnapshot and readSnapshot, or neither");
+  }
+  const fileState = writeSnapshot && readSnapshot && passThroughOptions.data !== undefined
+    ? { writeSnapshot, readSnapshot }
+    : null;
   const hasState = snapshot !== undefined && restore !== undefined;
-  if (!hasState && !fromNowOn) {
+  if (!hasState && fileState === null && !fromNowOn) {
     throw new TypeError("joinGroup needs snapshot and restore, or fromNowOn: true");
   }
-  const programState = hasState
+  const jsonState = hasState
     ? { snapshot, restore, initialState: encodeInitialState(await snapshot()) }
     : null;
   const failureTimeout = passThroughOptions.failureTimeout ?? patience;
@@ -234,8 +353,16 @@ export async function joinGroup<State>(options: GroupOptions<State>): Promise<Gr
   const child = spawn(command, [...denoArgs, "member", "--quiet", ...args], {
     env: memberEnvironment(),
   });
-  return await new Member(child, programState).begin();
+  const program = { apply: apply ?? null, jsonState, fileState, hasHistory: !fromNowOn };
+  return await new Member(child, program).begin();
 }
+
+/** The options of all kinds of programs together. */
+type AllOptions<State, Result> =
+  & MemberOptions
+  & ApplyOptions<Result>
+  & Partial<Omit<StateOptions<State> & FileStateOptions, "fromNowOn">>
+  & { readonly fromNowOn?: boolean };
 
 /** The command-line names of the options that are passed through unchanged. */
 const OPTION_NAMES: Readonly<
@@ -246,6 +373,7 @@ const OPTION_NAMES: Readonly<
   // Older executables don't accept --machines.
   members: "--members",
   name: "--name",
+  data: "--data",
   order: "--order",
   sequencer: "--sequencer",
   // Older executables don't accept --failure-timeout.
@@ -400,12 +528,21 @@ function memberEnvironment(): NodeJS.ProcessEnv {
 }
 
 /** The program's state callbacks, and its initial state as JSON. */
-interface ProgramState<State> extends Pick<StateOptions<State>, "snapshot" | "restore"> {
+interface JsonState<State> extends Pick<StateOptions<State>, "snapshot" | "restore"> {
   readonly initialState: EncodedState;
 }
 
+/** The functions that a program has provided. */
+interface Program<State, Result> {
+  readonly apply: ((message: Message) => Result | Promise<Result>) | null;
+  readonly jsonState: JsonState<State> | null;
+  readonly fileState: Pick<FileStateOptions, "writeSnapshot" | "readSnapshot"> | null;
+  /** Whether joiners learn about earlier messages, and so about their request IDs. */
+  readonly hasHistory: boolean;
+}
+
 /** A line of output from `mpcomm member`; see docs/programs.md. */
-type Line = DeliverLine | RestoreLine | OtherLine;
+type Line = DeliverLine | RestoreLine | SnapshotWantedLine | OtherLine;
 
 interface DeliverLine {
   readonly event: "deliver";
@@ -414,17 +551,25 @@ interface DeliverLine {
   readonly self?: boolean;
   readonly text?: string;
   readonly base64?: string;
+  readonly position?: number;
 }
 
 interface RestoreLine {
   readonly event: "restore";
   readonly snapshot?: unknown;
+  readonly file?: string;
   readonly own: number;
+  readonly position?: number;
+}
+
+interface SnapshotWantedLine {
+  readonly event: "snapshot-wanted";
+  readonly file?: string;
 }
 
 type OtherLine =
   | { readonly event: "listening"; readonly name: string }
-  | { readonly event: "pause" | "resume" | "snapshot-wanted" | "ready" | "cut-off" | "left" }
+  | { readonly event: "pause" | "resume" | "ready" | "cut-off" | "left" }
   | { readonly event: "warning" | "error"; readonly reason: string };
 
 /** A pending `multicast` call. */
@@ -432,6 +577,13 @@ interface PendingMulticast {
   readonly line: string;
   readonly resolve: (seq: number) => void;
   readonly reject: (reason: Error) => void;
+}
+
+/** A `call` that has been sent, and waits for its result. */
+interface PendingCall {
+  readonly key: RequestKey | null;
+  readonly resolve: (outcome: Outcome) => void;
+  readonly reject: (reason: unknown) => void;
 }
 
 const MAX_MESSAGE_BYTES = 1_000_000;
@@ -451,10 +603,11 @@ const CATCH_UP_READ_AHEAD_CHARS = 2 ** 16;
 
 const LEFT_GROUP_MESSAGE = "This member has left the group";
 
-class Member<State> implements Group {
+class Member<State, Result> implements Group<Result> {
   name = "";
+  position: number | undefined = undefined;
   readonly #child: ChildProcessWithoutNullStreams;
-  readonly #programState: ProgramState<State> | null;
+  readonly #program: Program<State, Result>;
   /**
    * The batch of lines that the program is reading; `#nextIndex` is the next unread one. Newer
    * lines are collected in `#pendingLines`.
@@ -468,6 +621,15 @@ class Member<State> implements Group {
   /** Pending multicasts, in call order. */
   readonly #pendingMulticasts = new Set<PendingMulticast>();
   #sentCount = 0;
+  /** By the `seq` of their message. */
+  readonly #pendingCalls = new Map<number, PendingCall>();
+  #requests = new RequestTable([]);
+  /** With `apply`: resolves when all lines are processed and all calls are settled. */
+  #applying: Promise<void> | null = null;
+  #hasAppliedAll = false;
+  /** With `apply`: the events that the program's loop hasn't read yet. */
+  readonly #unreadEvents: GroupEvent[] = [];
+  #wakeEventReader = () => {};
   #isPaused = false;
   /** Whether the member is leaving or has exited, so that new multicasts are rejected. */
   #isLeaving = false;
@@ -479,9 +641,9 @@ class Member<State> implements Group {
   /** Whether the failure has been thrown to the program. */
   #isFailureReported = false;
 
-  constructor(child: ChildProcessWithoutNullStreams, programState: ProgramState<State> | null) {
+  constructor(child: ChildProcessWithoutNullStreams, program: Program<State, Result>) {
     this.#child = child;
-    this.#programState = programState;
+    this.#program = program;
     let stderr = "";
     let partialStderrLine = "";
     child.on("error", ({ message }) => stderr = `Can't start mpcomm: ${message}`);
@@ -501,7 +663,7 @@ class Member<State> implements Group {
     child.stdout.setEncoding("utf8").on("data", (text: string) => this.#receive(text));
     child.stdin.on("drain", () => this.#sendPendingMulticasts());
     child.stdin.on("error", () => {}); // The member has exited; the "close" handler reports the exit.
-    if (programState !== null) this.#warnAboutState(programState.initialState);
+    if (program.jsonState !== null) this.#warnAboutState(program.jsonState.initialState);
   }
 
   get isReady(): boolean {
@@ -511,24 +673,54 @@ class Member<State> implements Group {
   async begin(): Promise<this> {
     while (this.name === "" && !this.#hasExited) await this.#waitForWakeUp();
     this.#throwIfFailed();
+    // The first message is applied only after `joinGroup` has returned, so `apply` can use the group.
+    if (this.#program.apply !== null) {
+      this.#applying = new Promise((resolve) => setTimeout(resolve)).then(() => this.#applyAll());
+    }
     return this;
   }
 
   async multicast(message: string | Uint8Array): Promise<number> {
-    const isText = typeof message === "string";
-    if (!isText && !(message instanceof Uint8Array)) {
-      throw new TypeError("A message must be a string or a Uint8Array");
-    }
-    const length = isText ? Buffer.byteLength(message) : message.length;
-    if (length > MAX_MESSAGE_BYTES) {
-      throw new RangeError(`A message must not exceed ${MAX_MESSAGE_BYTES} bytes, got ${length}`);
-    }
-    const multicast = isText ? message : { base64: Buffer.from(message).toString("base64") };
+    const line = encodeMulticast(message, "");
     if (this.#isLeaving) throw this.#failure ?? new Error(LEFT_GROUP_MESSAGE);
     return await new Promise((resolve, reject) => {
-      this.#pendingMulticasts.add({ line: JSON.stringify({ multicast }), resolve, reject });
+      this.#pendingMulticasts.add({ line, resolve, reject });
       this.#sendPendingMulticasts();
     });
+  }
+
+  async call(request: string | Uint8Array, { id, signal }: CallOptions = {}): Promise<Result> {
+    if (this.#program.apply === null) throw new TypeError("call needs the option apply");
+    if (id !== undefined && !(typeof id === "string" && REQUEST_ID.test(id))) {
+      throw new TypeError("A request ID must have 1 to 255 printable ASCII characters");
+    }
+    if (id !== undefined && !this.#program.hasHistory) {
+      throw new TypeError("Request IDs don't work with fromNowOn: joiners wouldn't know them");
+    }
+    const line = encodeMulticast(request, id ?? "");
+    const key = id === undefined ? null : { id, digest: digestOf(request) };
+    if (this.#isLeaving) throw this.#failure ?? new Error(LEFT_GROUP_MESSAGE);
+    signal?.throwIfAborted();
+    let abort = () => {};
+    try {
+      const outcome = await new Promise<Outcome>((resolve, reject) => {
+        const multicast: PendingMulticast = {
+          line,
+          resolve: (seq) => this.#pendingCalls.set(seq, { key, resolve, reject }),
+          reject,
+        };
+        abort = () => {
+          this.#pendingMulticasts.delete(multicast);
+          reject(signal?.reason);
+        };
+        signal?.addEventListener("abort", abort);
+        this.#pendingMulticasts.add(multicast);
+        this.#sendPendingMulticasts();
+      });
+      return resultOf(outcome) as Result;
+    } finally {
+      signal?.removeEventListener("abort", abort);
+    }
   }
 
   async leave(): Promise<void> {
@@ -538,6 +730,7 @@ class Member<State> implements Group {
     this.#child.stdin.end();
     this.#child.stdout.resume();
     if (!this.#hasExited) await new Promise((resolve) => this.#child.once("close", resolve));
+    await this.#applying;
     if (!wasReported) this.#throwIfFailed();
   }
 
@@ -545,19 +738,74 @@ class Member<State> implements Group {
     return this.leave();
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<GroupEvent> {
+  [Symbol.asyncIterator](): AsyncGenerator<GroupEvent> {
+    return this.#program.apply === null ? this.#processLines() : this.#readEvents();
+  }
+
+  /** With `apply`: processes all lines, and keeps the events other than messages for the loop. */
+  async #applyAll(): Promise<void> {
+    try {
+      for await (const event of this.#processLines()) {
+        this.#unreadEvents.push(event);
+        this.#wakeEventReader();
+      }
+    } catch (error) {
+      this.#abort(error);
+    }
+    for (const { reject } of this.#pendingCalls.values()) {
+      reject(this.#failure ?? new Error(LEFT_GROUP_MESSAGE));
+    }
+    this.#hasAppliedAll = true;
+    this.#wakeEventReader();
+  }
+
+  async *#readEvents(): AsyncGenerator<GroupEvent> {
+    for (;;) {
+      while (this.#unreadEvents.length > 0) yield this.#unreadEvents.shift()!;
+      if (this.#hasAppliedAll) return this.#throwIfFailed();
+      await new Promise<void>((resolve) => this.#wakeEventReader = resolve);
+    }
+  }
+
+  /** Kills the member: a program with the wrong state must not answer calls or give snapshots. */
+  #abort(cause: unknown): void {
+    const reason = `The replica has failed: ${cause instanceof Error ? cause.message : cause}`;
+    // The program may have no loop that would get the error.
+    process.stderr.write(`mpcomm: ${cause instanceof Error ? cause.stack : cause}\n`);
+    this.#failure = new Error(reason, { cause });
+    this.#isLeaving = true;
+    for (const { reject } of this.#pendingMulticasts) reject(this.#failure);
+    this.#pendingMulticasts.clear();
+    this.#child.kill("SIGKILL");
+    this.#child.stdin.end();
+    this.#child.stdout.resume();
+  }
+
+  async *#processLines(): AsyncGenerator<GroupEvent> {
     for (;;) {
       while (this.#nextIndex < this.#lines.length) {
         const line = this.#lines[this.#nextIndex]!;
         // If `restore` or `snapshot` throws, the line stays unread, so that the next `for await`
         // loop retries the call. The program can't continue until it succeeds.
         if (line.event === "restore") await this.#restore(line);
-        else if (line.event === "snapshot-wanted") await this.#sendSnapshot();
+        else if (line.event === "snapshot-wanted") await this.#sendSnapshot(line);
         else if (line.event === "ready") this.#isReady = true;
         else if (line.event === "cut-off") this.#isReady = false;
         this.#nextIndex++;
-        if (line.event === "deliver") yield toDeliverEvent(line);
-        else if (line.event !== "restore" && line.event !== "snapshot-wanted") yield toEvent(line);
+        if (line.event === "deliver") {
+          this.position = line.position;
+          const { message, key } = openEnvelope(toMessage(line));
+          if (key !== null && this.#requests.has(key.id)) {
+            if (message.self) this.#settle(message.seq, this.#requests.outcome(key));
+          } else if (this.#program.apply !== null) {
+            await this.#apply(this.#program.apply, message, key);
+          } else {
+            if (key !== null) this.#requests.add(key, ""); // A loop can't report a result.
+            yield message;
+          }
+        } else if (line.event !== "restore" && line.event !== "snapshot-wanted") {
+          yield toEvent(line);
+        }
       }
       this.#lines = this.#pendingLines;
       this.#nextIndex = 0;
@@ -565,10 +813,35 @@ class Member<State> implements Group {
       this.#pendingChars = 0;
       this.#child.stdout.resume();
       if (this.#lines.length > 0) continue;
-      this.#throwIfFailed();
+      if (this.#program.apply === null) this.#throwIfFailed(); // Otherwise `#readEvents` throws.
       if (this.#hasExited) return;
       await this.#waitForWakeUp();
     }
+  }
+
+  async #apply(
+    apply: (message: Message) => unknown,
+    message: Message,
+    key: RequestKey | null,
+  ): Promise<void> {
+    let outcome: Outcome;
+    try {
+      outcome = { result: await apply(message) };
+    } catch (error) {
+      if (!(error instanceof CallError)) throw error;
+      outcome = { error: error.message };
+    }
+    if (key !== null) {
+      const json = encodeOutcome(outcome);
+      this.#requests.add(key, json);
+      if (message.self) outcome = JSON.parse(json || "{}");
+    }
+    if (message.self) this.#settle(message.seq, outcome);
+  }
+
+  #settle(seq: number, outcome: Outcome): void {
+    this.#pendingCalls.get(seq)?.resolve(outcome);
+    this.#pendingCalls.delete(seq);
   }
 
   #waitForWakeUp(): Promise<void> {
@@ -627,21 +900,82 @@ class Member<State> implements Group {
     }
   }
 
-  async #restore({ snapshot, own }: RestoreLine): Promise<void> {
-    if (this.#programState === null) return;
-    const { restore, initialState } = this.#programState;
-    if (snapshot === undefined) {
-      throw new Error("Other programs in this group use binary snapshots");
+  async #restore({ snapshot, file, own, position }: RestoreLine): Promise<void> {
+    if (this.#program.jsonState === null && this.#program.fileState === null) return;
+    this.position = position;
+    if (file !== undefined) await this.#restoreFile(file, own);
+    else if (isSnapshotRecord(snapshot)) await this.#restoreJson(checkFormat(snapshot), own);
+    else await this.#restoreJson({ calls: [], state: snapshot }, own);
+    // The snapshot includes these calls, so they won't be delivered.
+    for (const [seq, { key }] of this.#pendingCalls) {
+      if (seq <= own) this.#settle(seq, key === null ? {} : this.#requests.outcome(key));
     }
-    await restore(snapshot === null ? JSON.parse(initialState.json) : snapshot as State, own);
   }
 
-  async #sendSnapshot(): Promise<void> {
-    if (this.#programState === null) return;
-    const state = encodeState(await this.#programState.snapshot());
+  async #restoreJson({ calls, state }: SnapshotRecord, own: number): Promise<void> {
+    if (state === undefined) throw new Error("Other programs in this group use binary snapshots");
+    if (this.#program.jsonState === null) {
+      throw new Error("Other programs in this group use JSON snapshots, which need restore");
+    }
+    const { restore, initialState } = this.#program.jsonState;
+    this.#requests = new RequestTable(calls);
+    await restore(state === null ? JSON.parse(initialState.json) : state as State, own);
+  }
+
+  async #restoreFile(path: string, own: number): Promise<void> {
+    const file = await open(path);
+    try {
+      const { record, length } = await readSnapshotRecord(file, path);
+      if (record.state !== undefined || this.#program.fileState === null) {
+        return await this.#restoreJson(record, own);
+      }
+      this.#requests = new RequestTable(record.calls);
+      await this.#program.fileState.readSnapshot(readChunks(file, length), own);
+    } finally {
+      await file.close();
+    }
+  }
+
+  async #sendSnapshot({ file }: SnapshotWantedLine): Promise<void> {
+    const { jsonState, fileState } = this.#program;
+    if (file !== undefined && fileState !== null) {
+      return await this.#sendSnapshotFile(file, this.#encodeRecord(null), fileState.writeSnapshot);
+    }
+    if (jsonState === null) return;
+    const state = encodeState(await jsonState.snapshot());
     if (state.lostValue !== null) throw createLossError(state.lostValue);
     this.#warnAboutState(state);
-    this.#child.stdin.write(`{"snapshot":${state.json}}\n`);
+    if (file !== undefined) {
+      return await this.#sendSnapshotFile(file, this.#encodeRecord(state.json), null);
+    }
+    // Programs without this client can read a bare state.
+    const isBare = this.#requests.isEmpty &&
+      !(state.json.includes(SNAPSHOT_KEY) && isSnapshotRecord(JSON.parse(state.json)));
+    const snapshot = isBare ? state.json : this.#encodeRecord(state.json);
+    this.#child.stdin.write(`{"snapshot":${snapshot}}\n`);
+  }
+
+  #encodeRecord(stateJson: string | null): string {
+    const state = stateJson === null ? "" : `,"state":${stateJson}`;
+    return `${SNAPSHOT_MAGIC}1,"calls":${JSON.stringify(this.#requests.rows())}${state}}`;
+  }
+
+  async #sendSnapshotFile(
+    path: string,
+    record: string,
+    writeState: FileStateOptions["writeSnapshot"] | null,
+  ): Promise<void> {
+    const file = await open(path, "w");
+    // Writes are chained, so that they keep their order and their errors if they aren't awaited.
+    let written = writeAll(file, `${record}\n`);
+    try {
+      await written;
+      await writeState?.((chunk) => written = written.then(() => writeAll(file, chunk)));
+      await written;
+    } finally {
+      await file.close();
+    }
+    this.#child.stdin.write('{"snapshot-written":true}\n');
   }
 
   /**
@@ -670,11 +1004,11 @@ class Member<State> implements Group {
   }
 }
 
-function toDeliverEvent({ sender, seq, self = false, text, base64 }: DeliverLine): GroupEvent {
+function toMessage({ sender, seq, self = false, text, base64, position }: DeliverLine): Message {
   const bytes = text === undefined
     ? Uint8Array.from(Buffer.from(base64!, "base64"))
     : new TextEncoder().encode(text);
-  return {
+  const message: Message = {
     type: "deliver",
     sender,
     seq,
@@ -682,9 +1016,215 @@ function toDeliverEvent({ sender, seq, self = false, text, base64 }: DeliverLine
     text: text ?? new TextDecoder().decode(bytes),
     bytes,
   };
+  return position === undefined ? message : { ...message, position };
 }
 
 /** Converts any other line to an event with the same fields. An `error` line becomes a warning. */
 function toEvent({ event, ...fields }: OtherLine): GroupEvent {
   return { type: event === "error" ? "warning" : event, ...fields } as GroupEvent;
+}
+
+// The rest of this file implements "Calls of the clients" in docs/PROTOCOL.md, as the Python and Go
+// clients do.
+
+const CALL_PREFIX = "\0mpcomm-call:";
+const CALL_HEADER = new RegExp(`^${CALL_PREFIX}([ -~]{0,255})\0`);
+const REQUEST_ID = /^[ -~]{1,255}$/;
+
+/** All programs of a group must remember the same number of IDs, or their states diverge. */
+const MAX_REQUEST_IDS = 100_000;
+
+/** Beyond this total, the oldest results are dropped. Their IDs stay. */
+const MAX_RESULT_BYTES = 16 * 2 ** 20;
+
+const SNAPSHOT_KEY = "mpcomm-snapshot";
+const SNAPSHOT_MAGIC = `{"${SNAPSHOT_KEY}":`;
+const CHUNK_BYTES = 2 ** 20;
+
+/** A request ID, and the digest of the request that it was used for. */
+interface RequestKey {
+  readonly id: string;
+  readonly digest: string;
+}
+
+/** What became of a request. Without any field, it was applied with an unknown result. */
+interface Outcome {
+  readonly result?: unknown;
+  readonly error?: string;
+  readonly isIdReused?: true;
+}
+
+type RequestRow = readonly [id: string, digest: string, outcomeJson: string];
+
+/** A snapshot with its request IDs. Without `state`, the state follows it in the file. */
+interface SnapshotRecord {
+  readonly [SNAPSHOT_KEY]?: unknown;
+  readonly calls: readonly RequestRow[];
+  readonly state?: unknown;
+}
+
+/** The latest request IDs, oldest first. It is part of the replicated state. */
+class RequestTable {
+  readonly #digests = new Map<string, string>();
+  readonly #outcomes = new Map<string, string>();
+  #outcomeBytes = 0;
+  // These iterators follow the maps. A new one would have to skip all deleted entries first.
+  readonly #oldestIds = this.#digests.keys();
+  readonly #oldestOutcomeIds = this.#outcomes.keys();
+
+  constructor(rows: readonly RequestRow[]) {
+    for (const [id, digest, outcomeJson] of rows) this.add({ id, digest }, outcomeJson);
+  }
+
+  get isEmpty(): boolean {
+    return this.#digests.size === 0;
+  }
+
+  has(id: string): boolean {
+    return this.#digests.has(id);
+  }
+
+  add({ id, digest }: RequestKey, outcomeJson: string): void {
+    this.#digests.set(id, digest);
+    if (this.#digests.size > MAX_REQUEST_IDS) {
+      const oldest = this.#oldestIds.next().value!;
+      this.#digests.delete(oldest);
+      this.#dropOutcome(oldest);
+    }
+    const length = Buffer.byteLength(outcomeJson);
+    if (length === 0 || length > MAX_RESULT_BYTES) return;
+    this.#outcomes.set(id, outcomeJson);
+    this.#outcomeBytes += length;
+    while (this.#outcomeBytes > MAX_RESULT_BYTES) {
+      this.#dropOutcome(this.#oldestOutcomeIds.next().value!);
+    }
+  }
+
+  outcome({ id, digest }: RequestKey): Outcome {
+    if (this.has(id) && this.#digests.get(id) !== digest) return { isIdReused: true };
+    return JSON.parse(this.#outcomes.get(id) ?? "{}");
+  }
+
+  rows(): RequestRow[] {
+    return Array.from(this.#digests, ([id, digest]) => [id, digest, this.#outcomes.get(id) ?? ""]);
+  }
+
+  #dropOutcome(id: string): void {
+    this.#outcomeBytes -= Buffer.byteLength(this.#outcomes.get(id) ?? "");
+    this.#outcomes.delete(id);
+  }
+}
+
+/**
+ * Returns the line that multicasts a message. It gets an envelope if it has an ID, or if it would
+ * be mistaken for one that has an envelope.
+ */
+function encodeMulticast(message: string | Uint8Array, id: string): string {
+  const isText = typeof message === "string";
+  if (!isText && !(message instanceof Uint8Array)) {
+    throw new TypeError("A message must be a string or a Uint8Array");
+  }
+  const start = isText ? message : String.fromCharCode(...message.subarray(0, CALL_PREFIX.length));
+  const header = id !== "" || start.startsWith(CALL_PREFIX) ? `${CALL_PREFIX}${id}\0` : "";
+  const length = header.length + (isText ? Buffer.byteLength(message) : message.length);
+  if (length > MAX_MESSAGE_BYTES) {
+    throw new RangeError(`A message must not exceed ${MAX_MESSAGE_BYTES} bytes, got ${length}`);
+  }
+  const multicast = isText
+    ? header + message
+    : { base64: Buffer.concat([Buffer.from(header), message]).toString("base64") };
+  return JSON.stringify({ multicast });
+}
+
+/** Returns the message without its envelope, and its request ID if it has one. */
+function openEnvelope(
+  message: Message,
+): { readonly message: Message; readonly key: RequestKey | null } {
+  // The header is ASCII, so it has the same length in the text and in the bytes. Decoding drops a
+  // byte order mark, so the first byte must be checked as well.
+  const header = message.bytes[0] === 0 ? CALL_HEADER.exec(message.text) : null;
+  if (header === null) return { message, key: null };
+  const text = message.text.slice(header[0].length);
+  const bytes = message.bytes.slice(header[0].length);
+  const key = header[1] ? { id: header[1], digest: digestOf(bytes) } : null;
+  return { message: { ...message, text, bytes }, key };
+}
+
+function digestOf(request: string | Uint8Array): string {
+  return createHash("sha256").update(request).digest("hex").slice(0, 16);
+}
+
+/** Returns the outcome as JSON, or an empty string if JSON would lose a part of it. */
+function encodeOutcome({ result = null, error }: Outcome): string {
+  if (error !== undefined) return JSON.stringify({ error });
+  let problem: string;
+  try {
+    const { json, lostValue } = encodeState(result);
+    if (lostValue === null) return `{"result":${json}}`;
+    problem = `it contains ${lostValue.description}`;
+  } catch (error) {
+    problem = String(error);
+  }
+  process.stderr.write(
+    `mpcomm: warning: the result of a call with an ID must be a JSON value: ${problem}\n`,
+  );
+  return "";
+}
+
+function resultOf(outcome: Outcome): unknown {
+  if ("result" in outcome) return outcome.result;
+  if (outcome.error !== undefined) throw new CallError(outcome.error);
+  if (outcome.isIdReused) {
+    throw new CallError("This ID was used for a different request", "id-reused");
+  }
+  throw new CallError("The request was applied, but its result is unknown", "result-unknown");
+}
+
+function isSnapshotRecord(snapshot: unknown): snapshot is SnapshotRecord {
+  return typeof snapshot === "object" && snapshot !== null && SNAPSHOT_KEY in snapshot;
+}
+
+function checkFormat(record: SnapshotRecord): SnapshotRecord {
+  const format = record[SNAPSHOT_KEY];
+  if (format !== 1) {
+    throw new Error(`The snapshot has format ${format}, but this client reads format 1`);
+  }
+  if (!Array.isArray(record.calls)) throw new Error("The snapshot has no list of calls");
+  return record;
+}
+
+/** Reads the first line of a snapshot file. `length` is the offset of what follows it. */
+async function readSnapshotRecord(
+  file: FileHandle,
+  path: string,
+): Promise<{ readonly record: SnapshotRecord; readonly length: number }> {
+  const parts: Buffer[] = [];
+  for await (const chunk of readChunks(file, 0)) {
+    if (
+      parts.length === 0 && chunk.toString("latin1", 0, SNAPSHOT_MAGIC.length) !== SNAPSHOT_MAGIC
+    ) {
+      break;
+    }
+    const end = chunk.indexOf("\n");
+    parts.push(end === -1 ? chunk : chunk.subarray(0, end));
+    if (end === -1) continue;
+    const line = Buffer.concat(parts);
+    return { record: checkFormat(JSON.parse(line.toString())), length: line.length + 1 };
+  }
+  throw new Error(`${path} wasn't written by an mpcomm client`);
+}
+
+async function* readChunks(file: FileHandle, offset: number): AsyncGenerator<Buffer> {
+  for (;;) {
+    const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+    const { bytesRead } = await file.read(chunk, 0, CHUNK_BYTES, offset);
+    if (bytesRead === 0) return;
+    offset += bytesRead;
+    yield chunk.subarray(0, bytesRead);
+  }
+}
+
+async function writeAll(file: FileHandle, chunk: Uint8Array | string): Promise<void> {
+  let bytes = typeof chunk === "string" ? Buffer.from(chunk) : chunk;
+  while (bytes.length > 0) bytes = bytes.subarray((await file.write(bytes)).bytesWritten);
 }
