@@ -142,8 +142,11 @@ export class Membership {
   /** The processes in reach that run a view without this one. */
   get runningPeers(): Heartbeat[] {
     if (this.#context.activity() !== null) return [];
+    const { viewNumber, state: { view } } = this.#log;
+    // The other members of a view that this process has just ended haven't gone on without it.
+    const isMember = view?.members.some(({ id }) => id === this.#self.id) ?? false;
     return this.peers.reachable.filter(({ status }) =>
-      status.phase === "running" && status.view >= this.#log.viewNumber
+      status.phase === "running" && status.view >= viewNumber + (isMember ? 1 : 0)
     );
   }
 

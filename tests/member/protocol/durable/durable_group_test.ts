@@ -229,3 +229,17 @@ Deno.test("a member that leaves without a majority says what may be lost", () =>
   const exit = scene.history.findLast((event) => event.event === "ended")!;
   assert.match(exit.reason!, /1 message of the program may be lost/);
 });
+
+Deno.test("a member that is the first to end a view doesn't report that it was excluded", () => {
+  const scene = new Scene();
+  scene.start("abc");
+  // The reports are periodic, so try every phase of their period.
+  for (let i = 0; i < 100; i++) {
+    scene.process("a").loseConnectionTo(scene.process("c"));
+    scene.run(701);
+  }
+  const reports = scene.history.filter((event) =>
+    event.event === "note" && event.process === 0 && event.text.includes("continued without it")
+  );
+  assert.deepEqual(reports, []);
+});
