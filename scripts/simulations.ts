@@ -20,7 +20,7 @@ const RUNS = "2000";
 export const WITH_BASELINE: readonly (readonly string[])[] = [
   ...ORDERS.map((order) => ["order", "--order", order]),
   ["member"],
-  ["member", "--data"],
+  ["member", "--durable"],
   ["persistent"],
   ["tokenring"],
   ["gossip"],

@@ -21,7 +21,7 @@ Deno.test("every protocol and order has its turn, and the worst exit code counts
   assert.equal(await runCampaigns(["--seed", "1", "--runs", "3"], run), 3);
   assert.equal(calls.length, ORDERS.length + 8);
   assert.equal(calls[0], "simulate order --order none --swarm --seed 1 --runs 3");
-  assert.ok(calls.includes("simulate member --data --swarm --seed 1 --runs 3"));
+  assert.ok(calls.includes("simulate member --durable --swarm --seed 1 --runs 3"));
   assert.deepEqual(calls.slice(-3), [
     "simulate persistent --coordinators 3 --swarm --seed 1 --runs 3",
     "simulate order --order sequencer --sequencer mixed --swarm --seed 1 --runs 3",

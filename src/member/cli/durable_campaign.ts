@@ -1,4 +1,4 @@
-/** The campaign plan of `simulate member --data`. */
+/** The campaign plan of `simulate member --durable`. */
 
 import { plural } from "../../base/plural.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -47,12 +47,12 @@ export function planDurableCampaign(options: SimulateMemberOptions): CampaignPla
   const isSwarm = options.swarm || isDefaultSwarm;
   return {
     protocol: "member",
-    variant: "--data",
+    variant: "--durable",
     subject: "durable groups",
     bug,
     isSwarm,
     isDefaultSwarm,
-    settings: ["--data", ...(isSwarm ? ["--swarm"] : []), ...knobs.toArgs(options)],
+    settings: ["--durable", ...(isSwarm ? ["--swarm"] : []), ...knobs.toArgs(options)],
     commandLine: {
       knobs,
       shrinkMinimums: MEMBER_SHRINK_MINIMUMS,

@@ -127,7 +127,7 @@ const parser = merge(
 export const command: Command<MemberOptions> = {
   usage: [
     "member --group NAME --manager HOST:PORT",
-    "member --machines FILE --name NAME [--data DIR]",
+    "member --machines FILE --name NAME",
   ],
   description: [
     "Joins a group on behalf of another program, written in any language. The program starts " +

@@ -32,8 +32,8 @@ export const parser = merge(
   object("Group and load", knobOptions(MEMBER_LOAD_KNOBS)),
   object("Faults", knobOptions(MEMBER_FAULT_KNOBS)),
   object("Durable groups", {
-    data: toggle(
-      ["--data"],
+    durable: toggle(
+      ["--durable"],
       "Simulate a durable group, as with 'mpcomm member --data'; the options below and the bugs " +
         "of durable groups imply it",
     ),
@@ -53,7 +53,7 @@ export const DURABLE_KNOB_SET = new KnobSet<DurableSimulationOptions>(DURABLE_KN
 
 /** Whether the options ask for a durable group. */
 export function isDurable(options: SimulateMemberOptions): boolean {
-  return options.data || DURABLE_BUGS.has(options.bug ?? "") ||
+  return options.durable || DURABLE_BUGS.has(options.bug ?? "") ||
     Object.values(DISK_KNOBS).some(({ flag }) => options[flag] !== undefined);
 }
 
@@ -61,9 +61,11 @@ export function isDurable(options: SimulateMemberOptions): boolean {
 export function checkDurableOptions(options: SimulateMemberOptions): void {
   if (!isDurable(options)) return;
   const [flag] = MEMBER_KNOBS.toArgs({ ...options, ...DURABLE_KNOB_SET.unsetAll() });
-  if (flag !== undefined) throw new UsageError(`${flag} doesn't apply to a durable group (--data)`);
+  if (flag !== undefined) {
+    throw new UsageError(`${flag} doesn't apply to a durable group (--durable)`);
+  }
   if (MEMBER_BUGS.has(options.bug ?? "")) {
-    throw new UsageError(`--bug ${options.bug} doesn't apply to a durable group (--data)`);
+    throw new UsageError(`--bug ${options.bug} doesn't apply to a durable group (--durable)`);
   }
 }
 

@@ -27,7 +27,7 @@ export const command: Command<SimulateMemberOptions> = {
     "messages, and no delivered message may be undone without an error. After everything has " +
     "healed, all members must converge on one view, without an operator if a majority has " +
     "survived.",
-    "With --data, it runs durable groups on disks that lose unsynced writes, fill up, rot and " +
+    "With --durable, it runs durable groups on disks that lose unsynced writes, fill up, rot and " +
     "vanish, with power cuts of all machines. What any program has read must keep its position, " +
     "and any majority must resume by itself.",
     ...campaignHelpParagraphs("group"),
@@ -35,7 +35,7 @@ export const command: Command<SimulateMemberOptions> = {
   parser,
   examples: {
     "simulate member --swarm --runs 1000": "a thousand runs with random groups, loads and faults",
-    "simulate member --data --runs 1000": "the same for durable groups",
+    "simulate member --durable --runs 1000": "the same for durable groups",
     "simulate member --bug refusal-is-proof": "see a bug being caught",
     "simulate member --peers 5 --partitions 2 --rejects 100% --seed 7 --timeline":
       "show how five members behave behind rejecting firewalls",
@@ -55,7 +55,7 @@ export const command: Command<SimulateMemberOptions> = {
       ["--save", "Save the first run that fails, for --replay"],
       ["--report", "Write an HTML report of the first run that fails, or else of the last run"],
       "--timeline",
-      ["--data", "Simulate a durable group, with disk faults and power cuts"],
+      ["--durable", "Simulate a durable group, with disk faults and power cuts"],
       "--peers",
       "--discovery",
       "--loss",

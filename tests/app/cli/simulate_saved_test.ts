@@ -71,7 +71,7 @@ function testStated<Options extends OutputOptions, Run extends FinishedRun>(
 testStated("order", orderCommand, (options) => OrderPlan.from(options));
 testStated("path", pathCommand, planPathCampaign);
 testStated("member", memberCommand, planMemberCampaign);
-testStated("member --data", memberCommand, planDurableCampaign);
+testStated("member --durable", memberCommand, planDurableCampaign);
 testStated("persistent", persistentCommand, planPersistentCampaign);
 testStated("tokenring", ringCommand, planRingCampaign);
 testStated("gossip", gossipCommand, (options) => planGossipCampaign(options as GossipSwarmOptions));

@@ -21,7 +21,7 @@ import { effort } from "../../effort.ts";
 import { SimulatorTests } from "../../simulation/simulator/simulator_tests.ts";
 
 const DURABLE = new SimulatorTests({
-  name: "member --data",
+  name: "member --durable",
   draw: drawDurableRun,
   begin: (options) => new DurableSimulation(options, GroupNetwork),
   countRows: ({ faults }) => listDurableCountRows(faults),
@@ -43,30 +43,30 @@ Deno.test("without faults, all programs deliver all messages", () => {
   assert.equal(count("started"), 3);
 });
 
-Deno.test("the bugs and knobs of durable groups imply --data, and the others exclude it", () => {
+Deno.test("the bugs and knobs of durable groups imply --durable, and the others exclude it", () => {
   const parse = (words: string) => parseOptions(command, words.split(" "));
   assert.ok(isDurable(parse("--bug minority-view")));
   assert.ok(isDurable(parse("--power-cuts 1")));
   assert.ok(!isDurable(parse("--crashes 1")));
-  assert.throws(() => parse("--data --discovery manager"), /--discovery doesn't apply/);
+  assert.throws(() => parse("--durable --discovery manager"), /--discovery doesn't apply/);
   assert.throws(() => parse("--rots 1 --bug silent-merge"), /silent-merge doesn't apply/);
 });
 
 /** What happens in each run, and its options. Each failed before its fix. */
 const FOUND: Readonly<Record<string, string>> = {
   "the creator of a group loses its disk during the bootstrap":
-    "--seed 29 --fault-period 100ms --disk-losses 1 --aimed-cuts 1 --aim bootstrap " +
+    "--seed 29 --fault-period 100ms --disk-losses 1 --aimed-cuts 1 --cut-at bootstrap " +
     "--outage-damage 50% --delay-min 5ms --liveness 6s",
   "a backup from before the bootstrap is restored in a power cut":
     "--seed 161 --fault-period 1s --interval 0-200ms --restores 4 --crashes 3 --aimed-cuts 5 " +
-    "--aim delivery,decision --outage-damage 80% --liveness 8s",
+    "--cut-at delivery,decision --outage-damage 80% --liveness 8s",
 };
 
 for (const [what, words] of Object.entries(FOUND)) {
   Deno.test(`nothing is violated if ${what}`, () => {
-    const options = parseOptions(command, ["--data", ...words.split(" ")]);
+    const options = parseOptions(command, ["--durable", ...words.split(" ")]);
     const run = planDurableCampaign(options).getRunOptions(options.seed!);
-    DURABLE.runClean(run, `mpcomm simulate member --data ${words}`);
+    DURABLE.runClean(run, `mpcomm simulate member --durable ${words}`);
   });
 }
 

@@ -413,7 +413,7 @@ export class Membership {
         ? `${name} has been removed from the group; to bring it back, run mpcomm member add, and ` +
           "start it with an empty data directory"
         : `this data directory no longer counts for ${name}, which has been replaced or added ` +
-          "anew; to use this machine again, start it with an empty data directory",
+          "again; to use this machine again, start it with an empty data directory",
     );
   }
 

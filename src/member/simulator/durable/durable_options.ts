@@ -90,11 +90,11 @@ export const DISK_KNOBS = {
     "--aimed-cuts",
     FAULT_COUNT,
     0,
-    "How often the power fails at one of the moments of --aim; a bare majority without the machine " +
+    "How often the power fails at one of the moments of --cut-at; a bare majority without the machine " +
       "that had got furthest returns first",
   ),
   moments: fault(
-    "--aim",
+    "--cut-at",
     someOf({ metavar: "MOMENT", noun: "moment", keywords: MOMENTS }),
     MOMENTS,
     `Moments for aimed power cuts: ${MOMENTS.join(", ")} (default: all)`,
