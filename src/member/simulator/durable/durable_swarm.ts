@@ -57,7 +57,7 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
     ...defaultDurableRun(seed),
     members,
     failureTimeoutMs: chance(0.7) ? 500 : 1000,
-    intervalMaxMs: members * between(50, 300),
+    intervalMaxMs: Math.round(1000 * members * between(50, 300)) / 1000,
     burstSize: chance(0.7) ? 1 : upTo(6),
     logBytes: hasSnapshots ? 1 + random.below(chance(0.2) ? 10 : 300) : 4 * 2 ** 20,
     stateBytes: hasLongDownloads || (hasSnapshots && chance(0.3)) ? 50 * upTo(10) : 0,
