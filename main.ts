@@ -72,6 +72,16 @@ export const COMMANDS: CommandTable = {
     brief: "Remove members from a group",
     load: () => import("./src/member/cli/member_remove_command.ts"),
   },
+  "member inspect": {
+    purpose: "operations",
+    brief: "Show and check a member's data directory",
+    load: () => import("./src/member/cli/member_inspect_command.ts"),
+  },
+  "member recover": {
+    purpose: "operations",
+    brief: "Make a new group from one data directory",
+    load: () => import("./src/member/cli/member_recover_command.ts"),
+  },
   "coordinator": {
     purpose: "assignments",
     brief: "Store and deliver the messages of a persistent multicast",

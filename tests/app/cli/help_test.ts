@@ -82,6 +82,8 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   ],
   "member status": ["--manager HOST:PORT", "--group NAME", "--machines FILE", "--timeout DURATION"],
   "member add": ["--group NAME", "--machines FILE", "--timeout DURATION"],
+  "member inspect": ["DIR"],
+  "member recover": ["DIR", "--yes"],
   "member remove": [
     "--manager HOST:PORT",
     "--group NAME",

@@ -44,10 +44,19 @@ export class DataDirectory implements DurableStore {
    * @throws {StorageError} with a one-line message that names the directory.
    */
   static open(name: string): DataDirectory {
+    try {
+      createFolder(resolve(name));
+    } catch (error) {
+      throw toStorageError(name, error);
+    }
+    return DataDirectory.openExisting(name);
+  }
+
+  /** Like `open`, but a missing directory is an error. */
+  static openExisting(name: string): DataDirectory {
     const path = resolve(name);
     let lock: Deno.FsFile | undefined;
     try {
-      createFolder(path);
       lock = lockDirectory(path);
       return new DataDirectory(name, path, lock);
     } catch (error) {
@@ -65,7 +74,7 @@ export class DataDirectory implements DurableStore {
     this.#snapshots.cleanUp();
     this.#marker = new CommitMarker(join(path, MARKER_FILE));
     try {
-      this.#database = new LogDatabase(join(path, DATABASE_FILE), false);
+      this.#database = new LogDatabase(join(path, DATABASE_FILE), "write");
     } catch (error) {
       this.#marker.close();
       throw error;

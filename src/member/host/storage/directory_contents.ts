@@ -1,6 +1,6 @@
 /** Locks and verifies a data directory, without changing what it holds. */
 
-import { existsSync, rmSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { readWal } from "../../../os/sqlite_wal.ts";
 import { TransientError } from "../../../os/transient_error.ts";
@@ -21,16 +21,18 @@ export interface DirectoryContents {
   readonly logBytes: number;
 }
 
+export class DirectoryInUseError extends TransientError {}
+
 /**
  * Takes the directory's lock, which lasts until the returned file is closed or the process exits.
  *
- * @throws {TransientError} if another process has it.
+ * @throws {DirectoryInUseError} if another process has it.
  */
 export function lockDirectory(path: string): Deno.FsFile {
   const folder = Deno.openSync(path);
   try {
     if (!folder.statSync().isDirectory) throw new Error("it isn't a directory");
-    if (!folder.tryLockSync(true)) throw new TransientError("another process is using it");
+    if (!folder.tryLockSync(true)) throw new DirectoryInUseError("another process is using it");
     return folder;
   } catch (error) {
     folder.close();
@@ -45,7 +47,6 @@ export function lockDirectory(path: string): Deno.FsFile {
  */
 export function verifyDirectory(path: string, snapshots: SnapshotFiles): DirectoryContents {
   const databasePath = join(path, DATABASE_FILE);
-  verifyWal(`${databasePath}-wal`);
   const { commitCount, ...contents } = readDatabase(databasePath);
   const hasSnapshot = Deno.readDirSync(path).some(({ name }) => name.startsWith("snapshot-"));
   if (commitCount < Math.max(readCommitMarker(join(path, MARKER_FILE)), Number(hasSnapshot))) {
@@ -55,13 +56,17 @@ export function verifyDirectory(path: string, snapshots: SnapshotFiles): Directo
   return contents;
 }
 
-/** SQLite would silently drop every commit after a damaged frame. */
-function verifyWal(path: string): void {
-  if (!existsSync(path)) return;
+/**
+ * Whether SQLite will find a commit in the write-ahead log.
+ *
+ * @throws {Damage} if it would silently drop the commits after a damaged frame.
+ */
+function hasWalCommits(path: string): boolean {
+  if (!existsSync(path)) return false;
   using file = Deno.openSync(path);
-  if (readWal(file).damagedAt !== null) {
-    throw new Damage("the write-ahead log has a wrong checksum");
-  }
+  const { damagedAt, pageCount } = readWal(file);
+  if (damagedAt !== null) throw new Damage("the write-ahead log has a wrong checksum");
+  return pageCount !== null;
 }
 
 function readDatabase(path: string): DirectoryContents & { readonly commitCount: number } {
@@ -70,7 +75,9 @@ function readDatabase(path: string): DirectoryContents & { readonly commitCount:
     if (existsSync(`${path}-wal`)) throw new Damage(`${DATABASE_FILE} is missing or empty`);
     return { state: null, firstIndex: 1, lastIndex: 0, logBytes: 0, commitCount: 0 };
   }
-  const database = new LogDatabase(path, true);
+  // It also deletes a log without commits, when it closes the database.
+  const mode = hasWalCommits(`${path}-wal`) ? "read-with-wal" : "read-file";
+  const database = new LogDatabase(path, mode);
   try {
     database.verify();
     const { stored, firstIndex, lastIndex, commitCount } = database;
@@ -78,6 +85,5 @@ function readDatabase(path: string): DirectoryContents & { readonly commitCount:
     return { state: stored?.state ?? null, firstIndex, lastIndex, logBytes, commitCount };
   } finally {
     database.close();
-    rmSync(`${path}-shm`, { force: true }); // Only a read-only connection has this index.
   }
 }

@@ -7,6 +7,7 @@
 
 import { Buffer } from "node:buffer";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { pathToFileURL } from "node:url";
 import { crc32 } from "node:zlib";
 import { sumBy } from "../../../base/sum.ts";
 import { PAGE_BYTES } from "../../../os/sqlite_wal.ts";
@@ -58,6 +59,22 @@ interface Batch {
 
 type Row = Readonly<Record<string, unknown>>;
 
+/**
+ * The reading modes leave every file as it is, and need no permission to write. `read-file` ignores
+ * the write-ahead log.
+ */
+export type OpenMode = "write" | "read-file" | "read-with-wal";
+
+/**
+ * Without these, a read-only connection creates a write-ahead log and a file for its index. Neither
+ * takes SQLite's locks; the directory's lock keeps writers out.
+ */
+const URI_PARAMETERS: Readonly<Record<OpenMode, string>> = {
+  "write": "",
+  "read-file": "?immutable=1",
+  "read-with-wal": "?vfs=unix-none",
+};
+
 /** A database of a later release. */
 export class NewerFormatError extends Error {}
 
@@ -78,16 +95,19 @@ export class LogDatabase {
   stored: StoredState | null = null;
 
   /**
-   * Opens the database. Without `isReadOnly`, also creates it, and syncs what an earlier process
+   * Opens the database. For writing, also creates it, and syncs what an earlier process
    * has left in the page cache.
    */
-  constructor(path: string, isReadOnly: boolean) {
+  constructor(path: string, mode: OpenMode) {
     this.#path = path;
-    const database = this.#database = new DatabaseSync(path, { readOnly: isReadOnly });
+    const isReadOnly = mode !== "write";
+    const uri = pathToFileURL(path).href + URI_PARAMETERS[mode];
+    const database = this.#database = new DatabaseSync(uri, { readOnly: isReadOnly });
     try {
+      // This keeps the index of the write-ahead log in memory.
+      database.exec("PRAGMA locking_mode = EXCLUSIVE");
       if (!isReadOnly) {
         database.exec(`
-          PRAGMA locking_mode = EXCLUSIVE;
           PRAGMA page_size = ${PAGE_BYTES};
           PRAGMA journal_mode = WAL;
           PRAGMA synchronous = NORMAL;

@@ -1,0 +1,148 @@
+/** `member inspect` and `member recover`, on the directories of real members. */
+
+import assert from "node:assert/strict";
+import { cpSync, existsSync } from "node:fs";
+import { assertRefused, RunningProcess, runToEnd } from "../../cli/processes.ts";
+import { hasTerminal, ON_TERMINAL } from "../../cli/on_terminal.ts";
+import { ioTest } from "../../permissions.ts";
+import { readFiles } from "../host/storage/directories.ts";
+import { DurableMembers } from "./durable_members.ts";
+import { crash, delivered, put, untilDelivered, untilView } from "./member_processes.ts";
+
+async function inspect(path: string) {
+  const { code, events, stderr } = await runToEnd(["member", "inspect", path, "--json"]);
+  assert.equal(events.length, 1, stderr);
+  return { code, ...events[0] };
+}
+
+function recover(path: string, ...words: string[]) {
+  return runToEnd(["member", "recover", path, ...words]);
+}
+
+/** Leaves the directory of a group of one, with one message. */
+async function runAlone(group: DurableMembers): Promise<string> {
+  const [a] = await group.startView("a");
+  await put(a, "one");
+  await crash(a);
+  return group.directory("a");
+}
+
+ioTest("a group that has lost half of its disks goes on from the most advanced one", async () => {
+  await using group = new DurableMembers("abcd");
+  const old = await group.startView("abcd");
+  await put(old[1], "one");
+  await crash(old[1]);
+  await put(old[0], "two");
+  await Promise.all(old.map(crash));
+  for (const name of "cd") Deno.removeSync(group.directory(name), { recursive: true });
+
+  const ofA = await inspect(group.directory("a"));
+  const ofB = await inspect(group.directory("b"));
+  assert.deepEqual([ofA.code, ofA.condition, ofA.name, ofA.group], [0, "intact", "a", ofB.group]);
+  assert.deepEqual([ofA.position, ofB.position], [2, 1]);
+  assert.ok(ofA.view > ofB.view);
+  assert.deepEqual(ofA.members.toSorted(), ["a", "c", "d"]);
+  assert.equal(ofA.roster.find(({ name }) => name === "b").disk, ofB.disk);
+
+  const { code, events } = await recover(group.directory("a"), "--yes", "--json");
+  assert.equal(code, 0);
+  const [warning, recovered] = events;
+  assert.match(warning.reason, /up to position 2; any .* will be lost/);
+  assert.notEqual(recovered.group, ofA.group);
+  assert.deepEqual(recovered.learners, ["b", "c", "d"]);
+
+  // The old directory of b has no part in the new group.
+  const outdated = group.start("b");
+  const [a] = await group.startView("a");
+  await put(a, "three");
+  const positions = a.events("deliver").map(({ position }) => position);
+  assert.deepEqual(positions, [1, 2, 1e12 + 3]);
+  assert.equal(recovered.nextPosition, 1e12 + 3);
+  await outdated.event("waiting");
+  await crash(outdated);
+  assert.deepEqual(delivered(outdated), []);
+
+  Deno.removeSync(group.directory("b"), { recursive: true });
+  const [b, c] = [group.start("b"), group.start("c")];
+  await Promise.all([a, b, c].map((member) => untilView(member, "abc")));
+  await crash(a);
+  await put(b, "four");
+  await untilDelivered(c, "four");
+  assert.deepEqual(delivered(c), ["one", "two", "three", "four"]);
+  await crash(c);
+  const ofC = await inspect(group.directory("c"));
+  assert.deepEqual([ofC.group, ofC.recoveries, ofC.position], [recovered.group, 1, 1e12 + 4]);
+});
+
+ioTest("a backup of one member restores the group", async () => {
+  await using group = new DurableMembers("ab");
+  const old = await group.startView("ab");
+  await put(old[0], "one");
+  await Promise.all(old.map(crash));
+  const backup = `${group.folder}/backup`;
+  cpSync(group.directory("b"), backup, { recursive: true });
+  for (const name of "ab") Deno.removeSync(group.directory(name), { recursive: true });
+  cpSync(backup, group.directory("b"), { recursive: true });
+
+  const { code, stdout } = await recover(group.directory("b"), "--yes");
+  assert.equal(code, 0);
+  assert.match(stdout, /Start b as usual.*\nThen delete the old data of a,/);
+  await group.startView("b");
+  await untilDelivered(group.start("a"), "one");
+});
+
+ioTest("an inspection and an unconfirmed recovery change nothing", async () => {
+  await using group = new DurableMembers("a");
+  const path = await runAlone(group);
+  const before = readFiles(path);
+  const { stdout } = await runToEnd(["member", "inspect", path]);
+  assert.match(stdout, /is intact.*\nname +a\n[^]*\nposition +1\n[^]*\nlog +1 message from/);
+  const { code, stderr } = await recover(path);
+  assert.equal(code, 2);
+  assert.match(stderr, /will be lost[^]*Nothing was changed: confirm with --yes/);
+  assert.deepEqual(readFiles(path), before);
+});
+
+ioTest("on a terminal, member recover asks first", { ignore: !await hasTerminal() }, async () => {
+  await using group = new DurableMembers("a");
+  const path = await runAlone(group);
+  const cases = [["\n", false, 1], ["y\n", true, 1], ["y\n", false, 0]] as const;
+  for (const [answer, isUsedMeanwhile, code] of cases) {
+    await using command = RunningProcess.start(["member", "recover", path], ON_TERMINAL);
+    await command.output(/will be lost[^]*Make a new group from [^]*\? \[y\/N\]/);
+    if (isUsedMeanwhile) await runAlone(group);
+    await command.type(answer);
+    assert.equal((await command.end()).code, code);
+    assert.equal((await inspect(path)).recoveries, code === 0 ? 1 : 0);
+  }
+});
+
+ioTest("directories that are missing, empty, in use or damaged aren't recovered", async () => {
+  await using group = new DurableMembers("ab");
+  const path = group.directory("a");
+  assertRefused(await recover(path, "--yes"), 2, /a: no such file or folder/);
+  assertRefused(await runToEnd(["member", "inspect", path]), 2, /a: no such file or folder/);
+  assert.ok(!existsSync(path));
+  assertRefused(await recover(group.file, "--yes"), 2, /isn't a directory/);
+
+  Deno.mkdirSync(path);
+  assertRefused(await recover(path, "--yes"), 2, /holds no member's data/);
+  assert.equal((await inspect(path)).condition, "empty");
+  assert.deepEqual(readFiles(path), new Map());
+
+  const a = group.start("a");
+  await a.event("waiting");
+  assertRefused(await recover(path, "--yes"), 1, /is using it; stop all members first/);
+  assertRefused(await runToEnd(["member", "inspect", path]), 1, /is using it.*member status/);
+  assertRefused(await group.start("a").end(), 1, /another process is using it/);
+  await crash(a);
+  assertRefused(await recover(path, "--yes"), 2, /never finished joining a group/);
+
+  Deno.removeSync(`${path}/member.db-wal`);
+  const before = readFiles(path);
+  assertRefused(await recover(path, "--yes"), 2, /is damaged: .*lost its latest changes/);
+  const { code, condition, damage } = await inspect(path);
+  assert.deepEqual([code, condition], [2, "damaged"]);
+  assert.match(damage, /lost its latest changes/);
+  assert.deepEqual(readFiles(path), before);
+});
