@@ -67,7 +67,7 @@ ioTest(`each service exposes little of the machine${because(noTools)}`, {
 });
 
 ioTest("all services are hardened, started again and stopped in the same way", () => {
-  assert.equal(SERVICES.length, 5);
+  assert.equal(SERVICES.length, 6);
   const common = SERVICES.map(([, text]) => text.slice(text.indexOf("\nUser=mpcomm\n")));
   assert.match(common[0]!, /MemoryDenyWriteExecute=no/);
   const limits = SERVICES.map(([, text]) => text.match(/^StartLimit.*$/gm));

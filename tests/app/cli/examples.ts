@@ -27,6 +27,7 @@ export const SHARES = {
   programs: ["14_store", "15_counter"],
   tester: ["16_test"],
   replicated: ["17_replicated"],
+  durable: ["18_durable_store", "19_election"],
 } as const;
 
 /** The names of all examples, in order. */
@@ -38,6 +39,8 @@ const NEEDS: Readonly<Record<string, readonly string[]>> = {
   "15_counter": ["go", "curl"],
   "16_test": ["python3"],
   "17_replicated": ["/usr/sbin/nats-server"],
+  "18_durable_store": ["python3", "curl", "pgrep"],
+  "19_election": ["python3", "pgrep"],
 };
 
 /** The scripts' exit codes, where they aren't 0. */

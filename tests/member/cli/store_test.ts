@@ -62,6 +62,21 @@ ioTest("a store reports a missing argument in one line", async () => {
   );
 });
 
+ioTest("a store exits with its member's code, and leaves the group on SIGTERM", async () => {
+  await using programs = await ProgramFolder.create();
+  const { code } = await new Deno.Command(PYTHON, {
+    args: [`${EXAMPLE}/store.py`, "127.0.0.1:0", "--no-such-option"],
+    env: { PATH: programs.searchPath },
+  }).output();
+  assert.equal(code, 2);
+
+  await using stores = await Stores.start(2);
+  const [stopped, other] = stores.replicas;
+  stopped!.signal("store", "SIGTERM");
+  assert.equal((await stopped!.end()).code, 143);
+  await other!.sees(["r1"]);
+});
+
 ioTest(
   "a store continues without a killed replica, which rejoins with the full state",
   async () => {

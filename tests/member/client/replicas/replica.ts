@@ -37,7 +37,7 @@ const group = await joinGroup({
 });
 
 function print(event: object): void {
-  console.log(JSON.stringify(event));
+  process.stdout.write(`${JSON.stringify(event)}\n`);
 }
 
 createInterface(process.stdin).on("line", async (line) => {
