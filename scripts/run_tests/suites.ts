@@ -41,6 +41,8 @@ const SYSTEM_TESTS: readonly string[] = [
   "multicast/protocol/views/{paths,survivors}_test.ts",
   "multicast/simulator/{campaign,network_recorder,order_bugs,path_simulation}_test.ts",
   "persistent/simulator/replicated_simulation_test.ts",
+  // Hundreds of damaged directories.
+  "member/host/storage/damage_test.ts",
   // Long runs of many processes.
   "chat/cli/chat_stops_test.ts",
   "lab/cli/lab_faults_test.ts",

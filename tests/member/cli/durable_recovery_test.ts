@@ -146,3 +146,23 @@ ioTest("directories that are missing, empty, in use or damaged aren't recovered"
   assert.match(damage, /lost its latest changes/);
   assert.deepEqual(readFiles(path), before);
 });
+
+ioTest("a read-only directory can be inspected, but not used", async () => {
+  await using group = new DurableMembers("a");
+  const path = await runAlone(group);
+  const before = readFiles(path);
+  // Root may write anything, unless it gives up that capability.
+  const prefix = Deno.uid() === 0 ? ["setpriv", "--bounding-set=-dac_override"] : [];
+  for (const name of before.keys()) Deno.chmodSync(`${path}/${name}`, 0o400);
+  Deno.chmodSync(path, 0o500);
+  try {
+    assert.match((await runToEnd(["member", "inspect", path], { prefix })).stdout, /is intact/);
+    assertRefused(await group.start("a", [], { prefix }).end(), 2, /a: no permission/);
+    const { code, stderr } = await runToEnd(["member", "recover", path, "--yes"], { prefix });
+    assert.equal(code, 2);
+    assert.match(stderr, /a: no permission/);
+    assert.deepEqual(readFiles(path), before);
+  } finally {
+    Deno.chmodSync(path, 0o700);
+  }
+});

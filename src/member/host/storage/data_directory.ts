@@ -1,6 +1,6 @@
 /** The directory of `mpcomm member --data`. Its format is in docs/PROTOCOL.md. */
 
-import { existsSync, mkdirSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Millis } from "../../../base/process.ts";
 import { syncFolderSync } from "../../../os/durable_file.ts";
@@ -22,7 +22,7 @@ import { BadSnapshotError, SnapshotFiles } from "./snapshot_files.ts";
 import { Damage, toStorageError } from "./storage_errors.ts";
 
 /** How often a running member checks that its files haven't been deleted or replaced. */
-const FILE_CHECK_INTERVAL_MS: Millis = 100;
+export const FILE_CHECK_INTERVAL_MS: Millis = 100;
 
 export class DataDirectory implements DurableStore {
   /** As the user gave it, for messages. */
@@ -128,9 +128,11 @@ export class DataDirectory implements DurableStore {
 
   sync(): void {
     this.#attempt(() => {
+      // The first commit opens the write-ahead log by its name.
+      if (this.#checkedAt === -Infinity) this.#checkFiles();
       if (!this.#database.commit()) return;
       this.#marker.write(this.#database.commitCount);
-      this.#checkFiles();
+      if (performance.now() - this.#checkedAt >= FILE_CHECK_INTERVAL_MS) this.#checkFiles();
     });
   }
 
@@ -215,9 +217,7 @@ export class DataDirectory implements DurableStore {
 
   /** SQLite would keep committing to deleted files, which no later process can read. */
   #checkFiles(): void {
-    const now = performance.now();
-    if (now - this.#checkedAt < FILE_CHECK_INTERVAL_MS) return;
-    this.#checkedAt = now;
+    this.#checkedAt = performance.now();
     const isInPlace = this.#identify(DATABASE_FILE) === this.#fileIdentity &&
       this.#identify(`${DATABASE_FILE}-wal`) === this.#walIdentity;
     if (!isInPlace) throw new Damage("its files were deleted, moved or replaced while in use");
@@ -228,6 +228,6 @@ export class DataDirectory implements DurableStore {
 function createFolder(path: string): void {
   if (existsSync(path)) return;
   createFolder(dirname(path));
-  mkdirSync(path, { recursive: true, mode: 0o700 });
+  Deno.mkdirSync(path, { recursive: true, mode: 0o700 });
   syncFolderSync(dirname(path));
 }

@@ -2,16 +2,20 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { readWal } from "../../../os/sqlite_wal.ts";
+import { PAGE_BYTES, readAt, readWal } from "../../../os/sqlite_wal.ts";
 import { TransientError } from "../../../os/transient_error.ts";
 import type { MemberState } from "../../protocol/durable/store.ts";
 import { readCommitMarker } from "./commit_marker.ts";
 import { LogDatabase } from "./log_database.ts";
-import type { SnapshotFiles } from "./snapshot_files.ts";
+import { PUBLISHED_SNAPSHOT_PATTERN, type SnapshotFiles } from "./snapshot_files.ts";
 import { Damage } from "./storage_errors.ts";
 
 export const DATABASE_FILE = "member.db";
 export const MARKER_FILE = "member.commits";
+
+/** The write and read versions in SQLite's header, and their value with a write-ahead log. */
+const VERSIONS_OFFSET = 18;
+const WAL_VERSION = 2;
 
 export interface DirectoryContents {
   /** Null if no member has used the directory. */
@@ -48,7 +52,9 @@ export function lockDirectory(path: string): Deno.FsFile {
 export function verifyDirectory(path: string, snapshots: SnapshotFiles): DirectoryContents {
   const databasePath = join(path, DATABASE_FILE);
   const { commitCount, ...contents } = readDatabase(databasePath);
-  const hasSnapshot = Deno.readDirSync(path).some(({ name }) => name.startsWith("snapshot-"));
+  const hasSnapshot = Deno.readDirSync(path).some(({ name }) =>
+    PUBLISHED_SNAPSHOT_PATTERN.test(name)
+  );
   if (commitCount < Math.max(readCommitMarker(join(path, MARKER_FILE)), Number(hasSnapshot))) {
     throw new Damage(`${DATABASE_FILE} or its write-ahead log has lost its latest changes`);
   }
@@ -69,20 +75,48 @@ function hasWalCommits(path: string): boolean {
   return pageCount !== null;
 }
 
+/** With another version in its header, SQLite would read the database but refuse to write it. */
+function verifyHeader(path: string): void {
+  using file = Deno.openSync(path);
+  const versions = new Uint8Array(2);
+  readAt(file, VERSIONS_OFFSET, versions);
+  if (versions.some((version) => version !== WAL_VERSION)) {
+    throw new Damage("the database's header is altered");
+  }
+}
+
+/** @throws {Error} if the disk fails. */
+function readToEnd(path: string): void {
+  using file = Deno.openSync(path);
+  const buffer = new Uint8Array(16 * PAGE_BYTES);
+  while (file.readSync(buffer) !== null) {
+    // Only an error is of interest.
+  }
+}
+
 function readDatabase(path: string): DirectoryContents & { readonly commitCount: number } {
-  // SQLite deletes the write-ahead log of an empty database, even when it only reads.
-  if (!existsSync(path) || Deno.statSync(path).size === 0) {
-    if (existsSync(`${path}-wal`)) throw new Damage(`${DATABASE_FILE} is missing or empty`);
+  const sizeBytes = existsSync(path) ? Deno.statSync(path).size : 0;
+  // Only the first page is ever written under a rollback journal, and SQLite will take it back.
+  const isUnfinished = sizeBytes <= PAGE_BYTES && existsSync(`${path}-journal`);
+  if ((sizeBytes === 0 || isUnfinished) && !existsSync(`${path}-wal`)) {
     return { state: null, firstIndex: 1, lastIndex: 0, logBytes: 0, commitCount: 0 };
   }
+  // SQLite deletes the write-ahead log of an empty database, even when it only reads.
+  if (sizeBytes < PAGE_BYTES) throw new Damage(`${DATABASE_FILE} is missing or cut short`);
   // It also deletes a log without commits, when it closes the database.
   const mode = hasWalCommits(`${path}-wal`) ? "read-with-wal" : "read-file";
   const database = new LogDatabase(path, mode);
   try {
     database.verify();
+    verifyHeader(path);
     const { stored, firstIndex, lastIndex, commitCount } = database;
     const logBytes = database.bytesAfter(firstIndex - 1);
     return { state: stored?.state ?? null, firstIndex, lastIndex, logBytes, commitCount };
+  } catch (error) {
+    // SQLite reports a read past the end of the file like a failure of the disk.
+    if (!/^disk I\/O error/.test((error as Error).message)) throw error;
+    readToEnd(path);
+    throw new Damage(`${DATABASE_FILE} is cut short`);
   } finally {
     database.close();
   }

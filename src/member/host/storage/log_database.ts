@@ -9,6 +9,7 @@ import { Buffer } from "node:buffer";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
 import { crc32 } from "node:zlib";
+import { assert } from "../../../base/assert.ts";
 import { sumBy } from "../../../base/sum.ts";
 import { PAGE_BYTES } from "../../../os/sqlite_wal.ts";
 import { decodeStoredState, encodeStoredState, type StoredState } from "../../wire/stored_state.ts";
@@ -19,12 +20,17 @@ export const DATA_FORMAT = 1;
 /** "mpcd" in ASCII. */
 const APPLICATION_ID = 0x6d70_6364;
 
+/** The exact text is part of the format; see `verify`. */
+const TABLES: readonly string[] = [
+  "CREATE TABLE head (id INTEGER PRIMARY KEY, commits, first, last, end_offset, checksum)",
+  "CREATE TABLE state (id INTEGER PRIMARY KEY, data, checksum)",
+  "CREATE TABLE batches (last INTEGER PRIMARY KEY, first, start_offset, checksum, data)",
+];
+
 const SCHEMA = `
   PRAGMA application_id = ${APPLICATION_ID};
   PRAGMA user_version = ${DATA_FORMAT};
-  CREATE TABLE head (id INTEGER PRIMARY KEY, commits, first, last, end_offset, checksum);
-  CREATE TABLE state (id INTEGER PRIMARY KEY, data, checksum);
-  CREATE TABLE batches (last INTEGER PRIMARY KEY, first, start_offset, checksum, data);
+  ${TABLES.join(";")};
 `;
 
 /**
@@ -143,6 +149,11 @@ export class LogDatabase {
   verify(): void {
     const { first, last, endOffset, commits } = this.#head;
     if (commits === 0) return;
+    // A misspelt PRIMARY KEY is still valid SQL, and REPLACE would then leave the old row first.
+    const tables = this.#statement("SELECT sql FROM sqlite_schema ORDER BY rowid").all();
+    if (tables.map(({ sql }) => sql).join() !== TABLES.join()) {
+      throw new Damage("the database's schema is altered");
+    }
     // Free pages have no checksum, and a damaged list of them would have live pages overwritten.
     const { quick_check: finding } = this.#statement("PRAGMA quick_check(1)").get()!;
     if (finding !== "ok") throw new Damage("the database is corrupt");
@@ -229,9 +240,14 @@ export class LogDatabase {
 
   /** Syncs all changes in one transaction. Returns false if there were none. */
   commit(): boolean {
+    if (this.stored === null) {
+      // A database without a state counts as damaged, so the schema waits for the first one.
+      assert(this.#head.last === 0, "a log needs a state");
+      return false;
+    }
     this.#closeBatch();
     if (this.#isStateDirty) {
-      const data = encodeStoredState(this.stored!);
+      const data = encodeStoredState(this.stored);
       this.#run("REPLACE INTO state VALUES (1, ?, ?)", data, crc32(data));
       this.#isStateDirty = false;
     }

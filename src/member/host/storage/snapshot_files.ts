@@ -23,6 +23,8 @@ const NEW_SNAPSHOT = "snapshot.new";
 /** The names of all files that this module creates. */
 export const SNAPSHOT_FILE_PATTERN = /^(snapshot\.new|(snapshot|download|deleted)-[\da-f-]+)$/;
 
+export const PUBLISHED_SNAPSHOT_PATTERN = /^snapshot-\d+-[\da-f]{8}$/;
+
 /** The program's answer is unusable, which isn't the disk's fault. */
 export class BadSnapshotError extends Error {}
 

@@ -1,0 +1,32 @@
+/**
+ * Data directories as `member --data` has written them, for a group of one that was killed at the
+ * end. Its program gave a snapshot after six of seven large messages, and sent two more.
+ */
+
+import assert from "node:assert/strict";
+import { gunzipSync } from "node:zlib";
+import { runToEnd } from "../cli/processes.ts";
+import { DurableMembers } from "../member/cli/durable_members.ts";
+import { delivered, put } from "../member/cli/member_processes.ts";
+import { ioTest } from "../permissions.ts";
+
+ioTest("a member goes on from a directory of format 1", async () => {
+  await using group = new DurableMembers("a");
+  const path = group.directory("a");
+  const files = `${import.meta.dirname}/durable/format_1`;
+  Deno.mkdirSync(path);
+  for (const { name } of Deno.readDirSync(files)) {
+    const bytes = gunzipSync(Deno.readFileSync(`${files}/${name}`));
+    Deno.writeFileSync(`${path}/${name.replace(/\.gz$/, "")}`, bytes);
+  }
+  const [{ condition, position, snapshot }] =
+    (await runToEnd(["member", "inspect", path, "--json"])).events;
+  assert.deepEqual([condition, position], ["intact", 9]);
+  assert.deepEqual(snapshot, { position: 6, format: "json", sizeBytes: 14 });
+
+  const [a] = await group.startView("a");
+  await put(a, "last");
+  assert.deepEqual((await a.event("restore")).snapshot, { sky: "blue" });
+  assert.deepEqual(delivered(a), ["x".repeat(999_999), "first", "tab\tand é", "last"]);
+  assert.deepEqual(a.events("deliver").map((event) => event.position), [7, 8, 9, 10]);
+});
