@@ -10,6 +10,7 @@ export interface Exception {
 /** Pages of which no command can be run as it stands. */
 export const PAGES_NOT_RUN: Readonly<Record<string, string>> = {
   "examples/README.md": "tests/app/cli/examples.ts does what it says, with each example",
+  "docs/durable.md": "its replicas need a clone: examples/18_durable_store does the same",
   "docs/replicated.md": "it takes three machines: examples/17_replicated does the same on one",
   "examples/monitoring/README.md":
     "it takes Prometheus: tests/app/cli/monitoring_test.ts asks one what the dashboard asks",
