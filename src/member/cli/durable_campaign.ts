@@ -56,7 +56,7 @@ export function planDurableCampaign(options: SimulateMemberOptions): CampaignPla
     commandLine: {
       knobs,
       shrinkMinimums: MEMBER_SHRINK_MINIMUMS,
-      otherOptions: () => ({ data: true }),
+      otherOptions: () => ({ durable: true }),
       describe: ({ members }) => plural(members, "member"),
       plan: (knobValues) =>
         planDurableCampaign({ ...options, swarm: false, ...knobs.unsetAll(), ...knobValues }),
