@@ -91,6 +91,7 @@ const decodeMembershipMessage = messages<Heartbeat | PaxosMessage>({
   paxos: {
     fromId: uint32,
     view: uint32,
+    isUnconfirmedCopy: boolean,
     body: messages<PaxosBody>({
       freeze: { ballot },
       frozen: {

@@ -84,6 +84,7 @@ DURABLE.testBugs(DURABLE_BUGS, { from: 1, runs: 2000 }, ({ parts }) => ({ parts 
   "shortest-log-wins": { witness: LOST },
   "minority-view": { witness: LOST },
   "empty-disk-votes": { witness: LOST },
+  "backup-votes": { witness: TWO_VIEWS },
   "log-cut-at-damage": { witness: LOST },
   "unsynced-rename": { witness: /on a healthy disk: snapshot-\S+ is missing/ },
 });

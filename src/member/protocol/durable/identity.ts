@@ -5,7 +5,7 @@
 
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { DurableLog } from "./durable_log.ts";
-import { type Heartbeat, type KnownEntry, NO_VIEW, type ProcessStatus } from "./messages.ts";
+import { type Heartbeat, type KnownEntry, NO_VIEW } from "./messages.ts";
 import { type DurableView, votersOf } from "./roster.ts";
 import { type DurableStore, type MemberState, NO_VOTE } from "./store.ts";
 
@@ -79,36 +79,9 @@ export function provesRemoval({ status, addressee }: Heartbeat, log: DurableLog)
 }
 
 /**
- * Whether enough voters have had the chance to expose a copied directory as outdated: one from each
- * majority that the disk can have been part of. A power cut can take away what a witness knew about
- * this disk, so a witness counts only once this disk has its log too.
- *
- * A sole voter has no witnesses in its roster, but the group may have grown since the copy was made.
- * So it waits for `otherNames`, the rest of the members file.
- *
- * @param isCaughtUp Stands in for the same length if the witness's log is still growing.
+ * Whether the disk is a copy of a group's only voter. It would be a quorum by itself, but the group may
+ * have grown since the copy was made.
  */
-export function isCopyConfirmed(
-  { state: { view, diskId }, lastIndex }: DurableLog,
-  peers: readonly Heartbeat[],
-  otherNames: readonly string[],
-  isCaughtUp: boolean,
-): boolean {
-  if (view === null) return false;
-  const voters = votersOf(view.roster);
-  const others = voters.filter((voter) => voter.diskId !== diskId);
-  const isCovered = (status: ProcessStatus) =>
-    status.view < view.number || (status.view === view.number &&
-      (status.lastIndex <= lastIndex || (status.phase === "running" && isCaughtUp)));
-  if (others.length === 0) {
-    return otherNames.every((name) =>
-      peers.some(({ from, status }) => from.name === name && isCovered(status))
-    );
-  }
-  const witnesses = others.filter((voter) =>
-    peers.some(({ status }) =>
-      status.diskId === voter.diskId && status.groupId !== null && isCovered(status)
-    )
-  );
-  return witnesses.length >= Math.min(others.length, Math.ceil(voters.length / 2));
+export function isCopyOfSoleVoter({ view, isUnconfirmedCopy }: MemberState): boolean {
+  return isUnconfirmedCopy && view !== null && votersOf(view.roster).length === 1;
 }

@@ -16,7 +16,7 @@ import {
   bootstrapView,
   describeEntry,
   invitesEmptyDisk,
-  isCopyConfirmed,
+  isCopyOfSoleVoter,
   provesRemoval,
   provesRollback,
 } from "./identity.ts";
@@ -127,6 +127,12 @@ export class Membership {
       fetchBytes: options.fetchBytes,
     });
     this.#resetViewChange();
+    if (context.log.state.isUnconfirmedCopy) {
+      context.warn(
+        "the data directory has been copied, moved or restored, so it doesn't count towards a " +
+          "majority until this member has rejoined",
+      );
+    }
   }
 
   /** When to call `tick` next. */
@@ -152,9 +158,9 @@ export class Membership {
 
   /** The names without which this process can't start or continue the group; empty if it can. */
   get missingNames(): string[] {
-    const { view, diskId, isUnconfirmedCopy } = this.#log.state;
+    const { view, diskId } = this.#log.state;
     const { reachable } = this.peers;
-    if (view === null || (isUnconfirmedCopy && votersOf(view.roster).length === 1)) {
+    if (view === null || isCopyOfSoleVoter(this.#log.state)) {
       return this.#otherContacts.map(({ name }) => name)
         .filter((name) => !reachable.some(({ from }) => from.name === name));
     }
@@ -194,7 +200,8 @@ export class Membership {
     if (provesRemoval(heartbeat, log)) this.#refuseRemoved(heartbeat);
   }
 
-  receivePaxos({ fromId, view, body }: PaxosMessage, now: Millis): void {
+  receivePaxos(message: PaxosMessage, now: Millis): void {
+    const { fromId, view, body } = message;
     // The sender's heartbeat comes first, since it may show that this disk must not vote.
     const sender = this.peers.find(fromId);
     if (sender?.status.groupId !== this.#log.state.groupId || view !== this.#log.viewNumber) return;
@@ -203,7 +210,7 @@ export class Membership {
     else if (this.#mayVote) {
       this.peers.update(now);
       this.#observe(this.#plan());
-      this.#viewChange!.receive(sender.status.diskId, body, now);
+      this.#viewChange!.receive(sender.status.diskId, message, now);
     }
   }
 
@@ -245,7 +252,6 @@ export class Membership {
     if (this.#mayVote) this.#tickViewChange(now);
     if (this.#decision !== null) this.#installDecision(this.#decision, now);
     if (this.#context.activity() === null) this.#catchUp.tick(this.peers.reachable, now);
-    if (log.state.isUnconfirmedCopy) this.#tryConfirmCopy();
     this.#announce(now);
   }
 
@@ -266,7 +272,14 @@ export class Membership {
   }
 
   get #mayVote(): boolean {
-    return this.#viewChange !== null && !this.#log.isCopying && !this.#log.state.isUnconfirmedCopy;
+    const { isCopying, state, viewNumber } = this.#log;
+    if (this.#viewChange === null || isCopying) return false;
+    return !isCopyOfSoleVoter(state) ||
+      this.#otherContacts.every(({ name }) =>
+        this.peers.reachable.some(({ from, status }) =>
+          from.name === name && status.view <= viewNumber
+        )
+      );
   }
 
   get #phase(): Phase {
@@ -377,16 +390,6 @@ export class Membership {
     }
   }
 
-  #tryConfirmCopy(): void {
-    const otherNames = this.#otherContacts.map(({ name }) => name);
-    if (!isCopyConfirmed(this.#log, this.peers.reachable, otherNames, this.#catchUp.isCaughtUp)) {
-      return;
-    }
-    DURABLE_COVERAGE_POINTS.copyConfirmed.hit();
-    this.#log.update({ isUnconfirmedCopy: false });
-    this.wake();
-  }
-
   /** The disk may have forgotten votes, so it gives up its identity. Its log is still of use. */
   #handleRollback(witness: string): void {
     if (this.#hasBeenMember) {
@@ -482,12 +485,17 @@ export class Membership {
   }
 
   #installView(view: DurableView, now: Millis): void {
+    const isMember = view.members.some(({ id }) => id === this.#self.id);
+    if (isMember && this.#log.state.isUnconfirmedCopy) {
+      // The view is younger than this process, so the disk can't have forgotten anything about it.
+      DURABLE_COVERAGE_POINTS.copyConfirmed.hit();
+      this.#log.update({ isUnconfirmedCopy: false });
+    }
     this.#log.installView(view);
     this.#installedAt = now;
     this.#decision = null;
     this.#resetViewChange();
     if (this.#change !== null && isApplied(this.#change.change, view.roster)) this.#change = null;
-    const isMember = view.members.some(({ id }) => id === this.#self.id);
     // A download goes on while the group changes its view; only its index matters.
     if (isMember || !this.#catchUp.isDownloading) this.#catchUp.cancel();
     if (!isMember) return;
@@ -500,13 +508,15 @@ export class Membership {
     const isVoter = view?.roster.some((entry) => entry.diskId === diskId) ?? false;
     this.#viewChange = !isVoter ? null : this.#context.makeViewChange(view!, {
       log: this.#log,
+      processId: this.#self.id,
       freeze: () => this.#context.stopView(),
       send: (to, body) => this.#sendPaxos(to, view!.number, body),
     });
   }
 
   #sendPaxos(to: Member, view: number, body: PaxosBody): void {
-    this.#context.send(to, { type: "paxos", fromId: this.#self.id, view, body });
+    const { isUnconfirmedCopy } = this.#log.state;
+    this.#context.send(to, { type: "paxos", fromId: this.#self.id, view, isUnconfirmedCopy, body });
   }
 
   #findRefusal(change: RosterChange, view: DurableView): string | null {

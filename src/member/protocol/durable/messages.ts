@@ -87,6 +87,8 @@ export interface PaxosMessage {
   readonly type: "paxos";
   readonly fromId: number;
   readonly view: number;
+  /** As of this vote; the sender's heartbeats may be earlier or later. */
+  readonly isUnconfirmedCopy: boolean;
   readonly body: PaxosBody;
 }
 

@@ -66,6 +66,17 @@ export function isMajority(count: number, roster: Roster): boolean {
   return 2 * count > votersOf(roster).length;
 }
 
+/**
+ * Whether `count` voters may decide a view change, if `copyCount` of them are unconfirmed copies.
+ *
+ * Two quorums must share a voter that remembers its vote and its log, and a copy may be a backup that
+ * has forgotten both. So copies don't count towards a majority. All voters together are a quorum too,
+ * since they include an intact disk of every majority; that lets a whole group move to new disks.
+ */
+export function isRosterQuorum(count: number, copyCount: number, roster: Roster): boolean {
+  return isMajority(count - copyCount, roster) || count === votersOf(roster).length;
+}
+
 /** Whether the roster already reflects the change. */
 export function isApplied(change: RosterChange, roster: Roster): boolean {
   return roster.some(({ name }) => name === change.name) === (change.type === "add");

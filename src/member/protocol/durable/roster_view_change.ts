@@ -2,26 +2,40 @@
  * The change that ends one view of a durable group. It is the Paxos of `ViewChange`, with three
  * differences:
  *
- * - The acceptors are the roster's voters, in the view or not, and a quorum is always a majority of
+ * - The acceptors are the roster's voters, in the view or not, and a quorum is at least a majority of
  *   them. The dead don't reduce it, since they return with their votes.
  * - A promise or an acceptance is on disk, with the log that it refers to, before it is sent.
  * - The cut is the longest log among the promises. The view was a majority too, so one promise is
  *   from a member of it, whose log has everything that was delivered.
  */
 
+import { indicesWhere } from "../../../base/indices.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import { CoordinatorTimer } from "../../../multicast/protocol/views/coordinator_timer.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
-import { coordinatorOf, ViewChange } from "../../../multicast/protocol/views/view_change.ts";
+import {
+  coordinatorOf,
+  type FailureDetectorQueries,
+  ViewChange,
+  type ViewChangeContext,
+} from "../../../multicast/protocol/views/view_change.ts";
 import type { FrozenPromise } from "../../../multicast/protocol/views/view_messages.ts";
 import type { DurableLog } from "./durable_log.ts";
-import type { PaxosBody } from "./messages.ts";
-import { type DurableSuccessor, type DurableView, type RosterEntry, votersOf } from "./roster.ts";
+import type { PaxosBody, PaxosMessage } from "./messages.ts";
+import {
+  type DurableSuccessor,
+  type DurableView,
+  isRosterQuorum,
+  type Roster,
+  type RosterEntry,
+  votersOf,
+} from "./roster.ts";
 import type { Vote } from "./store.ts";
 import { type Candidate, isInStep, type ViewPlan } from "./view_plan.ts";
 
 export interface RosterViewChangeContext {
   readonly log: DurableLog;
+  readonly processId: number;
   /** Stops ordering and acknowledging in the view, for good. */
   freeze(): void;
   send(to: Member, body: PaxosBody): void;
@@ -35,12 +49,32 @@ export interface Surroundings {
   readonly roundTripMs: Millis;
 }
 
-/** Single-decree Paxos in which only a majority of all acceptors counts. */
-class MajorityViewChange extends ViewChange {
+/** A copy's ballot skips up to this many rounds; see `#startBallot`. */
+const MAX_SKIPPED_ROUNDS = 2 ** 24;
+
+/** Single-decree Paxos with the quorums of `isRosterQuorum`. */
+class RosterPaxos extends ViewChange {
+  readonly #roster: Roster;
+
+  /** The voters that are unconfirmed copies. A copy stays one for the whole view change. */
+  readonly copies = new Set<ProcessId>();
+
+  constructor(
+    roster: Roster,
+    self: ProcessId,
+    context: ViewChangeContext,
+    detector: FailureDetectorQueries,
+  ) {
+    // The acceptors are disks rather than processes, so they have no process IDs.
+    const members = votersOf(roster).map((voter) => ({ ...voter, id: 0, incarnation: 0 }));
+    super({ members }, self, context, detector);
+    this.#roster = roster;
+  }
+
   protected override hasQuorum(responders: { has(p: ProcessId): boolean }): boolean {
-    let count = 0;
-    for (let p = 0; p < this.memberCount; p++) if (responders.has(p)) count++;
-    return 2 * count > this.memberCount;
+    const voters = indicesWhere(votersOf(this.#roster), (_, p) => responders.has(p));
+    const copyCount = voters.filter((p) => this.copies.has(p)).length;
+    return isRosterQuorum(voters.length, copyCount, this.#roster);
   }
 
   protected override isDecided(): boolean {
@@ -54,7 +88,7 @@ export class RosterViewChange {
   readonly #voters: readonly RosterEntry[];
   readonly #self: ProcessId;
   readonly #context: RosterViewChangeContext;
-  readonly #paxos: ViewChange;
+  readonly #paxos: RosterPaxos;
   readonly #coordinatorTimer: CoordinatorTimer;
   /** By position: the other voters that this one can reach, and that can vote in this view. */
   #peers: readonly (Candidate | undefined)[] = [];
@@ -75,10 +109,8 @@ export class RosterViewChange {
       isSuspected: (p: ProcessId) => (this.#peers[p]?.status.lastIndex ?? -1) < log.lastIndex,
       heartbeatMs: 0,
     };
-    // The acceptors are disks rather than processes, so they have no process IDs.
-    const members = this.#voters.map((voter) => ({ ...voter, id: 0, incarnation: 0 }));
     this.#coordinatorTimer = new CoordinatorTimer(this.#self, detector);
-    this.#paxos = new MajorityViewChange({ members }, this.#self, {
+    this.#paxos = new RosterPaxos(view.roster, this.#self, {
       freeze: () => {
         context.freeze();
         return { held: [log.lastIndex], time: 0, unheard: [], hasState: true };
@@ -90,6 +122,7 @@ export class RosterViewChange {
       mayContinue: () => false,
     }, detector);
     this.#paxos.restoreVote(log.state.vote);
+    if (log.state.isUnconfirmedCopy) this.#paxos.copies.add(this.#self);
   }
 
   /** The decision; null until this voter makes it. The decisions of others bypass this class. */
@@ -103,9 +136,10 @@ export class RosterViewChange {
     return Math.min(this.#paxos.deadline, this.#coordinatorTimer.startAt);
   }
 
-  receive(diskId: string, body: PaxosBody, now: Millis): void {
+  receive(diskId: string, { body, isUnconfirmedCopy }: PaxosMessage, now: Millis): void {
     const from = this.#voters.findIndex((voter) => voter.diskId === diskId);
     if (from === -1 || from === this.#self) return;
+    if (isUnconfirmedCopy) this.#paxos.copies.add(from);
     const wasCoordinating = this.#paxos.isCoordinating;
     this.#paxos.receive(from, body);
     if (this.#paxos.isCoordinating) return;
@@ -131,7 +165,7 @@ export class RosterViewChange {
     const isBehind = this.#peers.some((peer) => (peer?.status.lastIndex ?? 0) > lastIndex);
     const mayStart = isChangeNeeded && this.#plan !== null && !isBehind &&
       !this.#paxos.isCoordinating;
-    if (this.#coordinatorTimer.shouldStart(mayStart, this.#roundTripMs, now)) this.#paxos.start();
+    if (this.#coordinatorTimer.shouldStart(mayStart, this.#roundTripMs, now)) this.#startBallot();
     // A coordinator without a majority keeps silent, or the others would keep deferring to it.
     if (this.#plan !== null || !this.#paxos.isCoordinating) this.#paxos.tick(now);
   }
@@ -149,6 +183,15 @@ export class RosterViewChange {
       vote.accepted?.ballot === stored.accepted?.ballot;
     if (!isStored) log.update({ vote });
     log.sync();
+  }
+
+  /**
+   * A backup may have forgotten its own ballots, and a ballot must never carry two proposals. So a
+   * copy skips a number of rounds that depends on its process's random ID.
+   */
+  #startBallot(): void {
+    const { log, processId } = this.#context;
+    this.#paxos.start(log.state.isUnconfirmedCopy ? 1 + processId % MAX_SKIPPED_ROUNDS : 1);
   }
 
   #planProposal(promises: ReadonlyMap<ProcessId, FrozenPromise>): DurableSuccessor | null {

@@ -67,7 +67,7 @@ export interface MemberState {
   readonly vote: Vote;
   /** Whether a stored view has listed this disk as a voter. */
   readonly hasBeenVoter: boolean;
-  /** Whether the directory is a copy that the other members haven't confirmed as current yet. */
+  /** Whether the directory is a copy, and hasn't been a member of a view since it was made. */
   readonly isUnconfirmedCopy: boolean;
   /** The views of the log's entries, and of the entry before the first; oldest first. */
   readonly viewStarts: readonly ViewStart[];

@@ -2,7 +2,14 @@
 
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import type { ProcessStatus } from "./messages.ts";
-import { applyChange, type DurableView, isApplied, isMajority, type Roster } from "./roster.ts";
+import {
+  applyChange,
+  type DurableView,
+  isApplied,
+  isMajority,
+  isRosterQuorum,
+  type Roster,
+} from "./roster.ts";
 
 /** A process and its status: this one, or another as of its latest heartbeat. */
 export interface Candidate {
@@ -17,17 +24,18 @@ export interface ViewPlan {
 
 /** Whether the process has this view and a log that goes with it, so that it may vote in it. */
 export function isInStep({ status }: Candidate, view: DurableView): boolean {
-  return status.view === view.number && status.phase !== "copying" && !status.isUnconfirmedCopy;
+  return status.view === view.number && status.phase !== "copying";
 }
 
 /**
- * Returns the best next view, or null if no majority is connected. The roster changes in one entry
+ * Returns the best next view, or null if no quorum is connected. The roster changes in one entry
  * at most, so that any majority of the new roster overlaps any majority of the old one.
  *
  * @param processes This process first, then all that it can reach.
  */
 export function planView(view: DurableView, processes: readonly Candidate[]): ViewPlan | null {
   const candidates = processes.filter((process) => isInStep(process, view));
+  if (!canDecide(candidates, view.roster)) return null;
   for (const { status: { change } } of candidates) {
     if (change === null || isApplied(change, view.roster)) continue;
     const plan = planMembers(view, applyChange(change, view.roster), candidates);
@@ -53,8 +61,7 @@ export function planMembers(
 ): ViewPlan | null {
   const rankOf = ({ from, status }: Candidate) =>
     view.members.some(({ name }) => name === from.name) ? 0 : status.isCaughtUp ? 1 : 2;
-  const voters = roster
-    .flatMap(({ diskId }) => candidates.find(({ status }) => status.diskId === diskId) ?? []);
+  const voters = votersAmong(candidates, roster);
   const selected: Candidate[] = [];
   for (const voter of voters.toSorted((a, b) => rankOf(a) - rankOf(b))) {
     if (rankOf(voter) === 2 && isMajority(selected.length, roster)) break;
@@ -63,6 +70,19 @@ export function planMembers(
   if (!isMajority(selected.length, roster)) return null;
   const members = voters.filter((voter) => selected.includes(voter)).map(({ from }) => from);
   return { members, roster };
+}
+
+function canDecide(candidates: readonly Candidate[], roster: Roster): boolean {
+  const voters = votersAmong(candidates, roster);
+  const copyCount = voters.filter(({ status }) => status.isUnconfirmedCopy).length;
+  return isRosterQuorum(voters.length, copyCount, roster);
+}
+
+/** Returns the candidates that have a vote, in the roster's order. */
+function votersAmong(candidates: readonly Candidate[], roster: Roster): Candidate[] {
+  return roster.flatMap(({ diskId }) =>
+    candidates.find(({ status }) => status.diskId === diskId) ?? []
+  );
 }
 
 /**

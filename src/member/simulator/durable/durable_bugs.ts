@@ -292,6 +292,13 @@ const BUGS: readonly DurableBug[] = [
     parts: { makeGroup: (...args) => new NamedDiskGroup(...args) },
   },
   {
+    name: "backup-votes",
+    explanation:
+      "a restored backup counts towards a majority, although it has forgotten its later votes",
+    caughtBy: "one-view",
+    parts: withStore((store) => withOverrides(store, { isCopy: false })),
+  },
+  {
     name: "log-cut-at-damage",
     explanation: "a starting member cuts its log at a damaged entry in the middle, and votes " +
       "without what it had acknowledged",

@@ -286,18 +286,20 @@ export class DurableFaultInjector {
     this.#cluster.replaceDisk(server);
   }
 
-  /** Backs up all disks, and restores one of them later. */
+  /** Backs up all disks, and later restores as many as the group can spare. */
   #takeBackups(): void {
     const world = this.#world;
     const backups = new Map(this.#cluster.servers.map((server) => [server, server.disk.copy()]));
     const { recoveries } = world.counts;
     world.note("all disks are backed up");
     const restore: DiskFault = (servers) => {
-      const server = servers.find((each) => backups.has(each));
-      if (server === undefined || world.counts.recoveries > recoveries) return;
-      world.counts.restores++;
-      world.note(`the disk of ${server.contact.name} is restored from the backup`);
-      this.#cluster.replaceDisk(server, backups.get(server));
+      if (world.counts.recoveries > recoveries) return;
+      for (const server of servers) {
+        if (!backups.has(server) || !this.#operator.canSpare([server])) continue;
+        world.counts.restores++;
+        world.note(`the disk of ${server.contact.name} is restored from the backup`);
+        this.#cluster.replaceDisk(server, backups.get(server));
+      }
     };
     world.time.after(world.drawDuration(MAX_BACKUP_AGE_MS), () => {
       if (world.isFaultPeriod) this.#injectDiskFault(restore);

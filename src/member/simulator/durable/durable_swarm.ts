@@ -21,6 +21,7 @@ const OPTIONS_STREAM = 6;
  * - `restarts`: crashes, leaves and power cuts at any moment.
  * - `votes`: series of power cuts during view changes, with syncs that are slower than the network.
  * - `disks`: disks fail, mostly in a power cut while a member is behind.
+ * - `backups`: disks are restored in power cuts during view changes, several at once.
  * - `snapshots`: large and slow snapshots, downloads that break, and programs that stall.
  * - `roster`: members are added and removed, and majorities are lost.
  */
@@ -31,6 +32,7 @@ const PROFILES = [
   "restarts",
   "votes",
   "disks",
+  "backups",
   "snapshots",
   "roster",
 ] as const;
@@ -48,7 +50,11 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
   const maybeRate = (probability = 0.4, max = 1) => chance(probability) ? between(0.1, max) : 0;
   const profile = PROFILES[random.below(PROFILES.length)]!;
   const needsThree = profile === "votes" || profile === "disks";
-  const members = chance(needsThree ? 0.85 : 0.5) ? 3 : upTo(chance(0.9) ? 5 : 7);
+  const members = profile === "backups"
+    ? 2 + upTo(3)
+    : chance(needsThree ? 0.85 : 0.5)
+    ? 3
+    : upTo(chance(0.9) ? 5 : 7);
   const hasSnapshots = profile === "snapshots" || chance();
   const hasLongDownloads = profile === "snapshots" && chance();
   const hasLongOutages = profile === "restarts" && chance(0.15);
@@ -134,6 +140,15 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
           restores: maybeUpTo(3, 0.5),
           fullDisks: maybeUpTo(2),
           outageDamageRate: chance(0.7) ? 1 : 0,
+        };
+      case "backups":
+        return {
+          restores: 1 + upTo(4),
+          outageDamageRate: 1,
+          crashes: upTo(3),
+          aimedCuts: 1 + upTo(3),
+          moments: ["vote", "decision", "delivery"],
+          repeatedCutRate: between(0.6, 0.95),
         };
       case "snapshots":
         return {

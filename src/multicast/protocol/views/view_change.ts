@@ -135,10 +135,6 @@ export class ViewChange {
     return this.#promisedBallot > 0;
   }
 
-  protected get memberCount(): number {
-    return this.#view.members.length;
-  }
-
   /** The members that have accepted this coordinator's proposal. */
   protected get acceptors(): ReadonlySet<ProcessId> {
     return this.#acceptors;
@@ -162,10 +158,10 @@ export class ViewChange {
     return this.isCoordinating ? this.#retryTimer.dueAt : Infinity;
   }
 
-  /** Starts coordinating, with a ballot higher than any that this member has seen. */
-  start(): void {
+  /** Starts coordinating, with a ballot that is `rounds` above any that this member has seen. */
+  start(rounds = 1): void {
     if (this.decision !== null) return;
-    const round = Math.floor(this.#promisedBallot / BALLOTS_PER_ROUND) + 1;
+    const round = Math.floor(this.#promisedBallot / BALLOTS_PER_ROUND) + rounds;
     this.#ownBallot = round * BALLOTS_PER_ROUND + this.#self;
     this.#promises.clear();
     this.#acceptors.clear();

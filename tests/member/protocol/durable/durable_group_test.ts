@@ -119,6 +119,59 @@ Deno.test("a recent backup doesn't vote before it has what its witnesses have", 
   assert.deepEqual(scene.deliveredAt("a"), [1, 2, 3, 4]);
 });
 
+Deno.test("two restored backups of five don't complete a majority together", () => {
+  const scene = new Scene({ members: 5 });
+  scene.start("abcde");
+  const backups = [..."ab"].map((name) => scene.server(name).disk.copy());
+  scene.switchOff("cd");
+  scene.run();
+  scene.send("a");
+  scene.switchOff("abe");
+  scene.cluster.replaceDisk(scene.server("a"), backups[0]);
+  scene.cluster.replaceDisk(scene.server("b"), backups[1]);
+  scene.start("abcd");
+  for (const name of "abcd") assert.deepEqual(scene.process(name).group!.status.waitingFor, ["e"]);
+  scene.start("e");
+  assert.equal(scene.viewAt("a"), "abcde");
+  assert.deepEqual(scene.deliveredAt("a"), [1]);
+});
+
+Deno.test("a restored backup that has forgotten its vote doesn't overturn the decision", () => {
+  const scene = new Scene();
+  scene.start("abc");
+  const backup = scene.server("a").disk.copy();
+  scene.cluster.onMoment = (moment) => moment === "decision" && scene.switchOff("ab");
+  scene.switchOff("c");
+  scene.run();
+  scene.cluster.replaceDisk(scene.server("a"), backup);
+  // Only b remembers the decided proposal, and it fails as soon as the next ballot starts.
+  scene.cluster.onMoment = (moment) => moment === "vote" && scene.switchOff("b");
+  scene.start("abc");
+  assert.equal(scene.viewAt("c"), "");
+  scene.cluster.onMoment = () => {};
+  scene.start("b");
+  assert.equal(scene.viewAt("c"), "abc");
+});
+
+for (const names of ["a", "ab", "abc", "abcde"]) {
+  Deno.test(`the group ${names} resumes after all its directories have been moved`, () => {
+    const scene = new Scene({ members: names.length });
+    scene.start(names);
+    scene.send("a");
+    scene.switchOff(names);
+    for (const server of scene.cluster.servers) {
+      scene.cluster.replaceDisk(server, server.disk.copy());
+    }
+    scene.start(names);
+    assert.equal(scene.viewAt("a"), names);
+    const majority = names.slice(0, Math.floor(names.length / 2) + 1);
+    scene.switchOff(names);
+    scene.start(majority);
+    assert.equal(scene.viewAt("a"), majority);
+    assert.deepEqual(scene.deliveredAt("a"), [1]);
+  });
+}
+
 Deno.test("a backup from when a member was alone doesn't start a second group", () => {
   const scene = new Scene({ members: 1 });
   scene.start("a");

@@ -63,7 +63,13 @@ const PAXOS_BODIES: readonly PaxosBody[] = [
 const DATAGRAMS: readonly DurableMessage[] = [
   HEARTBEAT,
   { type: "stored", fromId: 1, view: 2, index: 2 ** 40, wantsReply: true },
-  ...PAXOS_BODIES.map((body) => ({ type: "paxos" as const, fromId: 1, view: 2, body })),
+  ...PAXOS_BODIES.map((body) => ({
+    type: "paxos" as const,
+    fromId: 1,
+    view: 2,
+    isUnconfirmedCopy: true,
+    body,
+  })),
 ];
 
 const REQUESTS: readonly FetchRequest[] = [
@@ -123,7 +129,10 @@ Deno.test("an invalid field is named", () => {
   assert.throws(decode(withStatus({ diskId: "../x" })), /diskId/);
   assert.throws(decode(withStatus({ view: -2 })), /view/);
   assert.throws(decode(withStatus({ phase: "asleep" })), /phase/);
-  assert.throws(decode({ type: "paxos", fromId: 1, view: 2, body }), /cut/);
+  assert.throws(
+    decode({ type: "paxos", fromId: 1, view: 2, isUnconfirmedCopy: false, body }),
+    /cut/,
+  );
   assert.throws(decode({ ...DATAGRAMS[1], index: -1 }), /index/);
   assert.throws(() => decodeFetchRequest({ ...REQUESTS[0], maxBytes: 0 }), /maxBytes/);
   assert.throws(() => decodeFetchReply({ ...REPLIES[0], entries: ["text"] }), /entries/);
