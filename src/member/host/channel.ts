@@ -23,6 +23,7 @@ export interface RequestHandler {
 /** An event for a program, in its JSON form. */
 export interface ChannelEvent {
   readonly event: string;
+  readonly position?: number;
 }
 
 /** Decodes requests and encodes events. */

@@ -68,7 +68,7 @@ export class MsgpackChannel implements Channel {
   ): void {
     const body = isText ? { text: decoder.decode(content) } : { bytes: content };
     const event = { event: "deliver", sender, seq, ...(isSelf ? { self: true } : {}), ...body };
-    this.#write(position === undefined ? event : { ...event, position });
+    this.#write(withPosition(event, position));
   }
 
   restore(snapshot: Snapshot | null, ownCount: number, position?: number): void {
@@ -78,11 +78,11 @@ export class MsgpackChannel implements Channel {
       ? JSON.parse(decoder.decode(snapshot.content))
       : snapshot.content;
     const event = { event: "restore", snapshot: value, own: ownCount };
-    this.#write(position === undefined ? event : { ...event, position });
+    this.#write(withPosition(event, position));
   }
 
   writeEvent(event: ChannelEvent): void {
-    this.#write(event);
+    this.#write(withPosition(event, event.position));
   }
 
   #write(value: object): void {
@@ -154,4 +154,10 @@ function rejectNonJson(_key: string, value: unknown): unknown {
     throw new TypeError("a snapshot must be a single binary, or a value that JSON can represent");
   }
   return value;
+}
+
+/** The encoder would write a number above 32 bits as a float, which typed languages refuse. */
+function withPosition(event: object, position: number | undefined): object {
+  if (position === undefined) return event;
+  return { ...event, position: position > 0xffff_ffff ? BigInt(position) : position };
 }

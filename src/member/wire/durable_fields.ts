@@ -12,7 +12,12 @@ import {
   text,
 } from "../../codec/validation.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
-import type { DurableSuccessor, DurableView, RosterEntry } from "../protocol/durable/roster.ts";
+import type {
+  DurableSuccessor,
+  DurableView,
+  Recovery,
+  RosterEntry,
+} from "../protocol/durable/roster.ts";
 import type { SenderProgress, SnapshotInfo, ViewStart } from "../protocol/durable/store.ts";
 
 /** Limits on lists, far above what any member writes. */
@@ -63,7 +68,7 @@ export const durableView = record<DurableView>({
   members,
   roster,
   baseIndex: count,
-  recoveries: array(count, MAX_LIST_LENGTH),
+  recoveries: array(record<Recovery>({ index: count, position: count }), MAX_LIST_LENGTH),
 });
 
 export const viewStarts = array(record<ViewStart>({ view: uint32, index: count }), MAX_LIST_LENGTH);

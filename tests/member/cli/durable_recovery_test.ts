@@ -56,8 +56,8 @@ ioTest("a group that has lost half of its disks goes on from the most advanced o
   const [a] = await group.startView("a");
   await put(a, "three");
   const positions = a.events("deliver").map(({ position }) => position);
-  assert.deepEqual(positions, [1, 2, 1e12 + 3]);
-  assert.equal(recovered.nextPosition, 1e12 + 3);
+  assert.deepEqual(positions, [1, 2, recovered.nextPosition]);
+  assert.ok(recovered.nextPosition > 1e12);
   await outdated.event("waiting");
   await crash(outdated);
   assert.deepEqual(delivered(outdated), []);
@@ -71,7 +71,24 @@ ioTest("a group that has lost half of its disks goes on from the most advanced o
   assert.deepEqual(delivered(c), ["one", "two", "three", "four"]);
   await crash(c);
   const ofC = await inspect(group.directory("c"));
-  assert.deepEqual([ofC.group, ofC.recoveries, ofC.position], [recovered.group, 1, 1e12 + 4]);
+  assert.deepEqual([ofC.group, ofC.recoveries, ofC.position], [
+    recovered.group,
+    1,
+    recovered.nextPosition + 1,
+  ]);
+});
+
+ioTest("recovering the same backup again gives higher positions", async () => {
+  await using group = new DurableMembers("a");
+  const path = await runAlone(group);
+  const backup = `${path}.backup`;
+  cpSync(path, backup, { recursive: true });
+  await recover(path, "--yes");
+  const [a] = await group.startView("a");
+  await put(a, "lost");
+  await crash(a);
+  const [, { nextPosition }] = (await recover(backup, "--yes", "--json")).events;
+  assert.ok(nextPosition > a.events("deliver").at(-1).position);
 });
 
 ioTest("a backup of one member restores the group", async () => {

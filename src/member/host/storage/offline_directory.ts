@@ -89,7 +89,7 @@ export async function recoverDirectory(
       state.startCount === inspected.startCount && state.groupId === inspected.groupId;
     if (!isUnchanged) return null;
     const groupId = crypto.getRandomValues(new Uint8Array(16)).toHex();
-    const recovered = recoverState(state, lastIndex, groupId);
+    const recovered = recoverState(state, lastIndex, groupId, Date.now());
     directory.saveState(recovered);
     directory.sync();
     return { groupId, nextPosition: positionAt(lastIndex + 1, recovered.view!.recoveries) };

@@ -38,8 +38,8 @@ export interface DurableView {
   readonly roster: Roster;
   /** The index of the last log entry of the earlier views. The log up to here is final. */
   readonly baseIndex: number;
-  /** The log's last index at each `member recover`; see `positionAt`. */
-  readonly recoveries: readonly number[];
+  /** Oldest first; see `positionAt`. */
+  readonly recoveries: readonly Recovery[];
 }
 
 /** The decision of a view change. `cut` has one element: the next view's `baseIndex`. */
@@ -47,14 +47,17 @@ export interface DurableSuccessor extends Successor {
   readonly roster: Roster;
 }
 
-/** A recovery raises positions by this much, so that those of lost messages aren't used again. */
-const RECOVERY_POSITION_GAP = 1e12;
+/** A run of `member recover`. */
+export interface Recovery {
+  /** The index and the position of the first entry after it. */
+  readonly index: number;
+  readonly position: number;
+}
 
 /** Converts an index of the log to the position that programs and operators see. */
-export function positionAt(index: number, recoveries: readonly number[]): number {
-  let position = index;
-  for (const recovery of recoveries) if (index > recovery) position += RECOVERY_POSITION_GAP;
-  return position;
+export function positionAt(index: number, recoveries: readonly Recovery[]): number {
+  const recovery = recoveries.findLast((each) => each.index <= index);
+  return recovery === undefined ? index : recovery.position + index - recovery.index;
 }
 
 export function votersOf(roster: Roster): RosterEntry[] {

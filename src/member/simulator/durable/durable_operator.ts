@@ -26,6 +26,9 @@ const RECOVER_AFTER_MS: Millis = 1000;
 /** After the fault period, a member that exits is restarted this soon. */
 const RESTART_MS: Millis = 100;
 
+/** The wall-clock time at which every run starts. */
+const START_UNIX_TIME_MS: Millis = 1.8e12;
+
 /** The group doesn't grow beyond this many members. */
 const MAX_MEMBERS = 7;
 
@@ -165,7 +168,12 @@ export class DurableOperator {
     for (const { process } of cluster.servers) process?.kill(false);
     const { disk, contact: { name } } = source;
     const { state: oldState, firstIndex, entries } = disk.cached;
-    const state = recoverState(oldState!, firstIndex + entries.length - 1, world.drawId());
+    const state = recoverState(
+      oldState!,
+      firstIndex + entries.length - 1,
+      world.drawId(),
+      START_UNIX_TIME_MS + world.time.nowMs,
+    );
     disk.cached = disk.synced = { state, firstIndex, entries, isCopy: false };
     disk.isRestored = false;
     cluster.latest = { groupId: state.groupId!, view: state.view! };
