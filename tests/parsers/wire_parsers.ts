@@ -16,6 +16,13 @@ import {
   decodeManagerRequest,
 } from "../../src/manager/wire/manager_messages.ts";
 import {
+  decodeDurableMessage,
+  decodeFetchReply,
+  decodeFetchRequest,
+  encodeDurableMessage,
+} from "../../src/member/wire/durable_messages.ts";
+import { decodeStoredState, encodeStoredState } from "../../src/member/wire/stored_state.ts";
+import {
   Frame,
   FrameKind,
   NETWORK_PATH_FRAME_KINDS,
@@ -96,6 +103,7 @@ import type { RingDatagram } from "../../src/token_ring/wire/ring_templates.ts";
 import { joined } from "../codec/hex.ts";
 import { gossip, GOSSIP_BODIES } from "../gossip/wire/gossip_fixture.ts";
 import * as manager from "../manager/wire/manager_fixture.ts";
+import * as durable from "../member/wire/durable_fixture.ts";
 import * as control from "../multicast/wire/control_fixture.ts";
 import {
   assertInRange,
@@ -133,7 +141,7 @@ function messages(
   return { what, read, write, samples: samples.map(encoded), refusals: MALFORMED };
 }
 
-/** What a coordinator's store has. */
+/** A value in a store. */
 function stored<T>(
   what: string,
   read: (input: Uint8Array) => unknown,
@@ -347,6 +355,16 @@ export const WIRE_PARSERS: readonly Parser[] = [
     read: identifyFromReply,
   },
   FRAMES,
+  {
+    what: "a durable group's datagram",
+    samples: durable.DATAGRAMS.map((message) => encodeDurableMessage(message).slice()),
+    read: decodeDurableMessage,
+    write: (message) => encodeDurableMessage(message).slice(),
+    refusals: MALFORMED,
+  },
+  messages("a request for a log or a snapshot", decodeFetchRequest, durable.REQUESTS),
+  messages("a reply with a log or a snapshot", decodeFetchReply, durable.REPLIES),
+  stored("a durable member's state", decodeStoredState, encodeStoredState, durable.STORED_STATE),
   {
     what: "a notice",
     samples: FRAMES.samples.filter((sample) => decodeFeedback(sample) !== null),

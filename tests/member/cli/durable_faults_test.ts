@@ -57,7 +57,7 @@ ioTest("a directory restored from a backup can't undo what was delivered", async
   assert.deepEqual((await restored.event("waiting", (event) => event.for.length === 1)).for, ["b"]);
   assert.deepEqual(c.events("view"), []);
   group.start("b");
-  await restored.complaint(/the data directory is older than b has seen it/);
+  await restored.complaint(/the data directory has been copied, moved or restored/);
   await untilView(restored, "abc");
   assert.deepEqual(delivered(restored), ["after the backup"]);
 });

@@ -191,6 +191,23 @@ Deno.test("a backup from when a member was alone doesn't start a second group", 
   assert.deepEqual(scene.deliveredAt("a"), [1]);
 });
 
+Deno.test("a disk that is rolled back below the file system is exposed, and gets a new ID", () => {
+  const scene = new Scene();
+  scene.start("abc");
+  const { disk } = scene.server("a");
+  const { synced } = disk;
+  scene.send("a");
+  scene.switchOff("a");
+  scene.run();
+  disk.cached = disk.synced = synced;
+  scene.start("a");
+  assert.equal(scene.viewAt("a"), "abc");
+  assert.notEqual(disk.synced.state!.diskId, synced.state!.diskId);
+  assert.ok(
+    scene.history.some((event) => event.event === "note" && /is older than/.test(event.text)),
+  );
+});
+
 Deno.test("a moved directory keeps its vote", () => {
   const scene = new Scene();
   scene.start("abc");

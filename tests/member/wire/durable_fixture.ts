@@ -1,0 +1,129 @@
+/** A sample of each message of a durable group, and of its stored state. */
+
+import type {
+  DurableMessage,
+  FetchReply,
+  FetchRequest,
+  Heartbeat,
+  PaxosBody,
+} from "../../../src/member/protocol/durable/messages.ts";
+
+const ID = "0123456789abcdef".repeat(2);
+const CONTACT = { name: "a", host: "a.example", port: 7000 };
+const MEMBER = { ...CONTACT, id: 2 ** 32 - 1, incarnation: 3 };
+const ROSTER = [{ ...CONTACT, diskId: ID }, { ...CONTACT, name: "b", diskId: null }];
+export const SUCCESSOR = {
+  members: [MEMBER],
+  roster: ROSTER,
+  cut: [9],
+  joiners: [],
+  left: [],
+  time: 0,
+};
+
+export const HEARTBEAT: Heartbeat = {
+  type: "heartbeat",
+  from: MEMBER,
+  serial: 1,
+  settingsHash: 2,
+  listHash: 3,
+  status: {
+    diskId: ID,
+    groupId: null,
+    phase: "empty",
+    view: -1,
+    lastIndex: 2 ** 40,
+    hasBeenVoter: false,
+    isUnconfirmedCopy: true,
+    isCaughtUp: false,
+    isLagging: true,
+    hears: [4, 5],
+    change: { type: "add", ...CONTACT },
+  },
+  addressee: { diskId: ID, view: 6, index: 7 },
+};
+
+const PAXOS_BODIES: readonly PaxosBody[] = [
+  { type: "freeze", ballot: 256 },
+  {
+    type: "frozen",
+    ballot: 257,
+    held: [9],
+    time: 0,
+    accepted: { ballot: 256, successor: SUCCESSOR },
+    unheard: [],
+    hasState: true,
+  },
+  { type: "propose", ballot: 257, successor: SUCCESSOR },
+  { type: "accept", ballot: 257 },
+  { type: "outbid", ballot: 512 },
+  { type: "decided", successor: SUCCESSOR },
+];
+
+export const DATAGRAMS: readonly DurableMessage[] = [
+  HEARTBEAT,
+  { type: "stored", fromId: 1, view: 2, index: 2 ** 40, wantsReply: true },
+  ...PAXOS_BODIES.map((body) => ({
+    type: "paxos" as const,
+    fromId: 1,
+    view: 2,
+    isUnconfirmedCopy: true,
+    body,
+  })),
+];
+
+export const REQUESTS: readonly FetchRequest[] = [
+  { type: "fetch-log", groupId: ID, name: "a", after: 1, afterView: 2, maxBytes: 3 },
+  { type: "fetch-snapshot", groupId: ID, name: "a", index: 1, checksum: 2, offset: 3, maxBytes: 4 },
+];
+
+const VIEW = {
+  number: 1,
+  members: [MEMBER],
+  roster: ROSTER,
+  baseIndex: 0,
+  recoveries: [{ index: 5, position: 2 ** 50 }],
+};
+
+const SNAPSHOT = {
+  format: "file",
+  sizeBytes: 2 ** 33,
+  checksum: 1,
+  index: 2,
+  view: 3,
+  senders: [{ name: "a", id: 4, incarnation: 5, seq: 6 }],
+} as const;
+
+export const REPLIES: readonly FetchReply[] = [
+  {
+    type: "log",
+    entries: [Uint8Array.of(1, 2)],
+    viewStarts: [{ view: 1, index: 1 }],
+    view: VIEW,
+    lastIndex: 1,
+  },
+  { type: "mismatch", index: 4 },
+  {
+    type: "snapshot",
+    snapshot: SNAPSHOT,
+  },
+  { type: "snapshot-part", bytes: Uint8Array.of(7) },
+  { type: "unavailable" },
+];
+
+export const STORED_STATE = {
+  fileIdentity: "12:34",
+  state: {
+    name: "a",
+    diskId: ID,
+    startCount: 2,
+    groupId: ID,
+    view: VIEW,
+    vote: { promisedBallot: 257, accepted: { ballot: 256, successor: SUCCESSOR } },
+    hasBeenVoter: true,
+    isUnconfirmedCopy: false,
+    viewStarts: [{ view: 1, index: 1 }],
+    snapshot: SNAPSHOT,
+    progress: [{ diskId: ID, view: 1, index: 2 }],
+  },
+};
