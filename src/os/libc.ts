@@ -7,6 +7,7 @@ const SYMBOLS = {
   waitid: { parameters: ["i32", "u32", "buffer", "i32"], result: "i32" },
   // Only on Linux.
   pwritev2: { parameters: ["i32", "buffer", "i32", "i64", "i32"], result: "isize" },
+  sync_file_range: { parameters: ["i32", "i64", "i64", "u32"], result: "i32", nonblocking: true },
   // Only on macOS.
   sysctlbyname: { parameters: ["buffer", "buffer", "buffer", "pointer", "usize"], result: "i32" },
   // Only the addresses of these functions are needed, as signal handlers.

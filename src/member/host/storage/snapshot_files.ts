@@ -9,6 +9,7 @@ import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { readAt } from "../../../os/sqlite_wal.ts";
+import { writeBackGradually } from "../../../os/write_back.ts";
 import type { SnapshotFile, SnapshotInfo } from "../../protocol/durable/store.ts";
 import { Damage } from "./storage_errors.ts";
 
@@ -133,6 +134,7 @@ export class SnapshotFiles {
     for (let count = await file.read(buffer); count !== null; count = await file.read(buffer)) {
       checksums.add(buffer.subarray(0, count));
     }
+    await writeBackGradually(path, checksums.sizeBytes);
     await file.sync();
     this.#verified.set(NEW_SNAPSHOT, checksums);
     return { format, sizeBytes: checksums.sizeBytes, checksum: checksums.checksum };
