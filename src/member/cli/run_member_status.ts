@@ -92,11 +92,18 @@ export function describeHealth(survey: GroupSurvey): string {
   }
 }
 
-function describeDurableWait({ missingNames, roster }: GroupSurvey): string {
+function describeDurableWait({ missingNames, roster, responders }: GroupSurvey): string {
   const wait = `The group is waiting for ${nameList(missingNames)}. Start them`;
   // Without a roster the group may be new, and then there is nothing to recover.
   if (roster.length === 0) return wait;
-  return `${wait} or, if half of the disks or more are lost, see mpcomm member recover`;
+  const advice = `${wait} or, if half of the disks or more are lost, see mpcomm member recover`;
+  const emptyNames = responders.filter(({ status }) => status.roster?.length === 0).map((
+    { name },
+  ) => name);
+  if (emptyNames.length === 0) return advice;
+  return `${advice}. Running without the group's data, and so without a vote: ${
+    nameList(emptyNames)
+  }`;
 }
 
 /** Returns a line for the voters and one for the learners, if there are any. */

@@ -63,11 +63,14 @@ export const successor = record<DurableSuccessor>({
   time: count,
 });
 
+export const lineage = array(uint32, MAX_LIST_LENGTH);
+
 export const durableView = record<DurableView>({
   number: uint32,
   members,
   roster,
   baseIndex: count,
+  lineage,
   recoveries: array(record<Recovery>({ index: count, position: count }), MAX_LIST_LENGTH),
 });
 

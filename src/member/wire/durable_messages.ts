@@ -37,6 +37,7 @@ import {
   durableView,
   emptyList,
   host,
+  lineage,
   MAX_LIST_LENGTH,
   MAX_PROCESSES,
   member,
@@ -60,9 +61,11 @@ export const MAX_FETCH_REPLY_BYTES = 8 * 2 ** 20;
 const decodeMembershipMessage = messages<Heartbeat | PaxosMessage>({
   heartbeat: {
     from: member,
+    toName: name,
     serial: count,
     settingsHash: uint32,
     listHash: uint32,
+    lineage,
     status: record<ProcessStatus>({
       diskId: randomId,
       groupId: nullable(randomId),

@@ -18,7 +18,7 @@ import {
 
 export interface StoredState {
   readonly state: MemberState;
-  /** Identifies the file that the state was written to. A copy of the file has another identity. */
+  /** Tells the directory that the state was written to from a copy; see `CopyDetector`. */
   readonly fileIdentity: string;
 }
 

@@ -26,6 +26,14 @@ ioTest(
     const [newB, newC] = [group.start("b"), group.start("c")];
     assert.deepEqual((await newC.event("waiting")).for, ["a", "b"]);
     assert.deepEqual(newC.events("view"), []);
+    await newB.event("waiting");
+    const status = await runToEnd([
+      "member",
+      "status",
+      "--machines",
+      `${group.folder}/machines.txt`,
+    ]);
+    assert.match(status.stdout, /without a vote: b$/m);
     const newA = group.start("a");
     await untilView(newB, "abc");
     assert.deepEqual(delivered(newB), ["only on a and b"]);

@@ -24,6 +24,8 @@ export const SUCCESSOR = {
 export const HEARTBEAT: Heartbeat = {
   type: "heartbeat",
   from: MEMBER,
+  toName: "b",
+  lineage: [8, 9],
   serial: 1,
   settingsHash: 2,
   listHash: 3,
@@ -82,6 +84,7 @@ const VIEW = {
   members: [MEMBER],
   roster: ROSTER,
   baseIndex: 0,
+  lineage: [8],
   recoveries: [{ index: 5, position: 2 ** 50 }],
 };
 

@@ -48,8 +48,8 @@ export { MAX_ROSTER_SIZE } from "../../protocol/durable/roster.ts";
 
 const LEAVE_TIMEOUT_MS: Millis = 60_000;
 
-/** The operator is warned once this many fetches in a row have failed. */
-const FETCH_FAILURES_BEFORE_WARNING = 5;
+/** The operator is warned once fetches have been failing for this long. */
+const FETCH_WARNING_MS: Millis = 1000;
 
 /** The number of processes whose verified addresses are remembered. */
 const MAX_VERIFIED_PROCESSES = 256;
@@ -85,7 +85,8 @@ export class DurableHost implements DatagramHandler {
   #network!: GroupNetwork;
   #group: DurableGroup | null = null;
   #watchedView: View | null = null;
-  #fetchFailureCount = 0;
+  /** When the first fetch since the last reply or view was sent. */
+  #fetchingSince: Millis | null = null;
   #closePromise: Promise<void> | undefined;
 
   /** A member with a disk knows from it whether the group has run. */
@@ -304,12 +305,16 @@ export class DurableHost implements DatagramHandler {
 
   async #fetch(provider: Member, requestId: number, request: FetchRequest): Promise<void> {
     const address = this.#addressOf(provider);
+    const fetchingSince = this.#fetchingSince ??= performance.now();
     let reply: FetchReply | null = null;
     try {
       reply = await this.#fetchClient.fetch(address, request);
-      this.#fetchFailureCount = 0;
+      this.#fetchingSince = null;
     } catch (error) {
-      if (++this.#fetchFailureCount === FETCH_FAILURES_BEFORE_WARNING && !this.isClosed) {
+      if (
+        performance.now() - fetchingSince >= FETCH_WARNING_MS && this.#group!.view === null &&
+        !this.isClosed
+      ) {
         const reason = shortReason((error as Error).cause ?? error);
         this.#group!.warn(
           `can't catch up from ${provider.name} at ${formatAddress(address)} (TCP): ${reason}`,
@@ -340,6 +345,7 @@ export class DurableHost implements DatagramHandler {
   #watchMembers({ view, self }: DurableGroup): void {
     if (view === null || view === this.#watchedView) return;
     this.#watchedView = view;
+    this.#fetchingSince = null;
     const members = view.members.map((member) => {
       const { host, port } = this.#addressOf(member);
       return { ...member, host, port };

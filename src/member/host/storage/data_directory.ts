@@ -11,6 +11,7 @@ import type {
   SnapshotInfo,
 } from "../../protocol/durable/store.ts";
 import { CommitMarker } from "./commit_marker.ts";
+import { CopyDetector, identifyFile } from "./copy_detector.ts";
 import {
   DATABASE_FILE,
   lockDirectory,
@@ -31,10 +32,12 @@ export class DataDirectory implements DurableStore {
   readonly #lock: Deno.FsFile;
   readonly #database: LogDatabase;
   readonly #marker: CommitMarker;
+  readonly #copyDetector: CopyDetector;
   readonly #snapshots: SnapshotFiles;
   readonly #fileIdentity: string;
   readonly #walIdentity: string;
   #checkedAt: Millis = -Infinity;
+  #hasStateChanged = false;
 
   readonly isCopy: boolean;
 
@@ -79,11 +82,12 @@ export class DataDirectory implements DurableStore {
       this.#marker.close();
       throw error;
     }
+    const { stored, commitCount } = this.#database;
+    this.#copyDetector = new CopyDetector(path, stored?.fileIdentity ?? null, commitCount);
+    this.isCopy = this.#copyDetector.isCopy;
     syncFolderSync(path);
     this.#fileIdentity = this.#identify(DATABASE_FILE);
     this.#walIdentity = this.#identify(`${DATABASE_FILE}-wal`);
-    const { stored } = this.#database;
-    this.isCopy = stored !== null && stored.fileIdentity !== this.#fileIdentity;
   }
 
   get state(): MemberState | null {
@@ -99,7 +103,8 @@ export class DataDirectory implements DurableStore {
   }
 
   saveState(state: MemberState): void {
-    this.#database.saveState({ state, fileIdentity: this.#fileIdentity });
+    this.#database.saveState({ state, fileIdentity: this.#copyDetector.identity });
+    this.#hasStateChanged = true;
   }
 
   append(entry: Uint8Array): void {
@@ -132,7 +137,11 @@ export class DataDirectory implements DurableStore {
       if (this.#checkedAt === -Infinity) this.#checkFiles();
       if (!this.#database.commit()) return;
       this.#marker.write(this.#database.commitCount);
-      if (performance.now() - this.#checkedAt >= FILE_CHECK_INTERVAL_MS) this.#checkFiles();
+      const isCheckDue = performance.now() - this.#checkedAt >= FILE_CHECK_INTERVAL_MS;
+      if (!isCheckDue && !this.#hasStateChanged) return;
+      this.#hasStateChanged = false;
+      this.#checkFiles();
+      this.#copyDetector.advance(this.#database.commitCount);
     });
   }
 
@@ -207,12 +216,8 @@ export class DataDirectory implements DurableStore {
     }
   }
 
-  /** Device numbers change between boots, so they aren't part of a file's identity. */
   #identify(name: string): string {
-    const path = join(this.#path, name);
-    if (!existsSync(path)) return "";
-    const { ino, birthtime } = Deno.statSync(path);
-    return `${ino}:${birthtime?.getTime() ?? ""}`;
+    return identifyFile(join(this.#path, name));
   }
 
   /** SQLite would keep committing to deleted files, which no later process can read. */

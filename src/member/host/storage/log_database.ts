@@ -35,9 +35,9 @@ const SCHEMA = `
 
 /**
  * A checkpoint costs the commit that triggers it three more syncs. With this many pages between
- * two, fewer than one message in a hundred waits for one.
+ * two, fewer than one message in a hundred waits for one. More pages would make a restart slower.
  */
-const CHECKPOINT_PAGES = 2000;
+const CHECKPOINT_PAGES = 1000;
 
 /** A batch ends at this size, so that reading an entry never reads much else. */
 const BATCH_BYTES = 64 * 1024;

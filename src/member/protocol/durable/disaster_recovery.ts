@@ -38,6 +38,7 @@ export function recoverState(
       roster: [{ ...own, diskId }, ...others.map((entry) => ({ ...entry, diskId: null }))],
       baseIndex: lastIndex,
       recoveries: [...view.recoveries, { index: lastIndex + 1, position }],
+      lineage: [],
     },
     vote: NO_VOTE,
     hasBeenVoter: true,

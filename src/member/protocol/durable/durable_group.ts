@@ -48,7 +48,7 @@ import { RosterViewChange } from "./roster_view_change.ts";
 import type { DurableStore, SnapshotFile } from "./store.ts";
 import { planView } from "./view_plan.ts";
 
-const DEFAULT_LOG_BYTES = 4 * 2 ** 20;
+const DEFAULT_LOG_BYTES = 2 ** 20;
 
 /** The interval of the checks that aren't urgent: garbage, timeouts and reports. */
 const POLL_INTERVAL_MS: Millis = 100;
@@ -61,6 +61,9 @@ const LEAVE_TIMEOUT_MS: Millis = 5000;
 
 /** How long a member with a full log may pause the group while its program reads nothing. */
 const STALL_TIMEOUT_MS: Millis = 60_000;
+
+/** A member that acknowledges nothing for this long, plus the failure timeout, is suspected. */
+const ACK_TIMEOUT_MS: Millis = 5000;
 
 export interface DurableGroupOptions extends MembershipOptions {
   /** This process, with a new random ID. Its incarnation comes from the store. */
@@ -75,7 +78,7 @@ export interface DurableGroupOptions extends MembershipOptions {
    * Trade-off: a lower value makes programs spend more time on snapshots; a higher one makes
    * restarts slower.
    *
-   * @default {4 MiB}
+   * @default {1 MiB}
    */
   readonly logBytes?: number | undefined;
 }
@@ -541,6 +544,7 @@ export class DurableGroup {
     const active = this.#active;
     if (!active?.isRunning) return this.#reportWait(now);
     this.#ranAt = now;
+    this.#suspectUnresponsive(active, now);
     if (this.needsSnapshot) DURABLE_COVERAGE_POINTS.logFull.hit();
     if (now >= this.#progressAt) {
       this.#progressAt = now + PROGRESS_INTERVAL_MS;
@@ -557,6 +561,17 @@ export class DurableGroup {
         } s and is blocking the group`,
         false,
       );
+    }
+  }
+
+  /** Heartbeats are small, so they may pass a link that drops the messages. */
+  #suspectUnresponsive({ view, process }: ActiveView, now: Millis): void {
+    for (const [p, member] of view.members.entries()) {
+      if (now - process.ackOwedSince(p) < ACK_TIMEOUT_MS + this.#options.failureTimeoutMs) continue;
+      this.warn(
+        `${member.name} doesn't acknowledge messages: the network may be dropping large datagrams`,
+      );
+      this.suspect(member, now);
     }
   }
 

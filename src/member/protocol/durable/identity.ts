@@ -46,15 +46,23 @@ export function bootstrapView(
     port,
     diskId: diskIdOf(name),
   }));
-  return { number: 0, members: [], roster, baseIndex: 0, recoveries: [] };
+  return { number: 0, members: [], roster, baseIndex: 0, recoveries: [], lineage: [] };
 }
 
 /**
  * Whether an empty disk should join the sender's group. A group that isn't running may be one that
  * a recovery has replaced, and couldn't admit anybody anyway.
+ *
+ * An empty process sends only to the addresses in its members file. A sender that doesn't hear it may
+ * belong to another group, which once had a member at this address.
  */
-export function invitesEmptyDisk({ status, addressee }: Heartbeat, diskId: string): boolean {
-  return addressee !== null && (status.phase === "running" || addressee.diskId === diskId);
+export function invitesEmptyDisk(
+  { status, addressee }: Heartbeat,
+  processId: number,
+  diskId: string,
+): boolean {
+  return addressee !== null && status.hears.includes(processId) &&
+    (status.phase === "running" || addressee.diskId === diskId);
 }
 
 /** Returns what this member knows about the voter or learner with this name. */
@@ -69,6 +77,18 @@ export function describeEntry({ view, progress }: MemberState, name: string): Kn
 export function provesRollback({ addressee }: Heartbeat, log: DurableLog): boolean {
   return addressee?.diskId === log.state.diskId &&
     (addressee.view > log.viewNumber || addressee.index > log.lastIndex);
+}
+
+/**
+ * Whether the sender has another view under the same number. That takes a disk that was rolled back
+ * unnoticed. Logs are compared by view numbers, so the two histories would otherwise pass for one.
+ */
+export function provesFork({ status, lineage }: Heartbeat, { view }: MemberState): boolean {
+  if (view === null) return false;
+  const commonView = Math.min(view.number, status.view);
+  const ownHash = view.lineage[view.number - commonView];
+  const otherHash = lineage[status.view - commonView];
+  return ownHash !== undefined && otherHash !== undefined && ownHash !== otherHash;
 }
 
 /** Whether the sender's group runs with a roster in which this disk has lost its vote. */

@@ -6,6 +6,7 @@
  * isn't a member of the stored view, and never sends or acknowledges anything in it.
  */
 
+import { formatAddress } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
@@ -17,6 +18,7 @@ import {
   describeEntry,
   invitesEmptyDisk,
   isCopyOfSoleVoter,
+  provesFork,
   provesRemoval,
   provesRollback,
 } from "./identity.ts";
@@ -37,6 +39,7 @@ import {
   type DurableView,
   isApplied,
   MAX_ROSTER_SIZE,
+  nextView,
   type RosterChange,
   votersOf,
 } from "./roster.ts";
@@ -51,6 +54,12 @@ const MAX_HEARTBEAT_MS: Millis = 100;
 
 /** A view ends if a member hasn't installed it within this time, plus the failure timeout. */
 const INSTALL_TIMEOUT_MS: Millis = 2000;
+
+/**
+ * A member whose file lists nobody else listens for this long before it runs alone with an empty or
+ * copied directory. Its group may have outgrown the file.
+ */
+const LISTEN_MS: Millis = 5 * MAX_HEARTBEAT_MS;
 
 /** An operator's request expires after this long, unless it is repeated. */
 const CHANGE_TTL_MS: Millis = 5000;
@@ -102,6 +111,10 @@ export class Membership {
   /** The successor of the stored view, once it is known. */
   #decision: DurableSuccessor | null = null;
   #installedAt: Millis;
+  /** See `LISTEN_MS`. */
+  #hasListened: boolean;
+  /** A process whose roster has this member, although the members file doesn't list it. */
+  #unlistedPeer: Member | null = null;
   #agreesToBootstrap = false;
   #hasBeenMember = false;
   #change: { readonly change: RosterChange; readonly until: Millis } | null = null;
@@ -119,6 +132,7 @@ export class Membership {
     this.#self = context.self;
     this.#log = context.log;
     this.#installedAt = now;
+    this.#hasListened = this.#otherContacts.length > 0;
     this.peers = new Peers(context.self.id, options.failureTimeoutMs);
     this.#catchUp = new CatchUp({
       log: context.log,
@@ -128,10 +142,10 @@ export class Membership {
     });
     this.#resetViewChange();
     if (context.log.state.isUnconfirmedCopy) {
-      context.warn(
-        "the data directory has been copied, moved or restored, so it doesn't count towards a " +
-          "majority until this member has rejoined",
-      );
+      const consequence = isCopyOfSoleVoter(context.log.state)
+        ? "if it is an old backup, stop this member and run mpcomm member recover"
+        : "it doesn't count towards a majority until this member has rejoined";
+      context.warn(`the data directory has been copied, moved or restored: ${consequence}`);
     }
   }
 
@@ -158,7 +172,7 @@ export class Membership {
 
   /** The names without which this process can't start or continue the group; empty if it can. */
   get missingNames(): string[] {
-    const { view, diskId } = this.#log.state;
+    const { view } = this.#log.state;
     const { reachable } = this.peers;
     if (view === null || isCopyOfSoleVoter(this.#log.state)) {
       return this.#otherContacts.map(({ name }) => name)
@@ -166,7 +180,7 @@ export class Membership {
     }
     if (this.#mayVote && this.#plan() !== null) return [];
     return votersOf(view.roster)
-      .filter((voter) => voter.diskId !== diskId)
+      .filter((voter) => voter.name !== this.#self.name)
       .filter((voter) => !reachable.some(({ status }) => status.diskId === voter.diskId))
       .map(({ name }) => name);
   }
@@ -177,25 +191,22 @@ export class Membership {
   }
 
   receiveHeartbeat(heartbeat: Heartbeat, now: Millis): void {
-    const { from, status, settingsHash } = heartbeat;
+    const { from, toName, status } = heartbeat;
     const log = this.#log;
-    if (from.id === this.#self.id) return;
-    if (settingsHash !== this.#options.settingsHash) {
-      return this.#context.warn(`${from.name} is ignored: it has another --group`);
-    }
-    const { groupId } = log.state;
-    if (groupId !== null && status.groupId !== null && status.groupId !== groupId) {
+    if (from.id === this.#self.id || toName !== this.#self.name) return;
+    const conflict = this.#findConflict(heartbeat);
+    if (conflict !== null) {
       this.peers.forget(from.id);
-      return this.#context.warn(
-        `${from.name} is ignored: its data directory belongs to another group. After member ` +
-          "recover, all other members must start with empty directories",
-      );
+      return this.#context.warn(`${from.name} at ${formatAddress(from)} is ignored: ${conflict}`);
     }
     if (!this.peers.record(heartbeat, now)) return;
     this.wake();
-    if (groupId === null && invitesEmptyDisk(heartbeat, log.state.diskId)) {
+    if (
+      log.state.groupId === null && invitesEmptyDisk(heartbeat, this.#self.id, log.state.diskId)
+    ) {
       this.#joinGroup(status.groupId!);
     }
+    if (heartbeat.addressee !== null && !this.#isListed(from.name)) this.#unlistedPeer = from;
     if (provesRollback(heartbeat, log)) this.#handleRollback(from.name);
     if (provesRemoval(heartbeat, log)) this.#refuseRemoved(heartbeat);
   }
@@ -245,6 +256,7 @@ export class Membership {
     this.#isWoken = false;
     const log = this.#log;
     this.peers.update(now);
+    this.#hasListened ||= now - this.#installedAt >= LISTEN_MS;
     if (this.#isGroupGone) log.update({ groupId: null });
     if (log.state.groupId === null) this.#tryBootstrap(now);
     if (this.#change !== null && now >= this.#change.until) this.#change = null;
@@ -274,12 +286,10 @@ export class Membership {
   get #mayVote(): boolean {
     const { isCopying, state, viewNumber } = this.#log;
     if (this.#viewChange === null || isCopying) return false;
-    return !isCopyOfSoleVoter(state) ||
-      this.#otherContacts.every(({ name }) =>
-        this.peers.reachable.some(({ from, status }) =>
-          from.name === name && status.view <= viewNumber
-        )
-      );
+    if (!isCopyOfSoleVoter(state)) return true;
+    const { alive, reachable } = this.peers;
+    return this.#hasListened && alive.every(({ status }) => status.view <= viewNumber) &&
+      this.#otherContacts.every(({ name }) => reachable.some(({ from }) => from.name === name));
   }
 
   get #phase(): Phase {
@@ -332,7 +342,8 @@ export class Membership {
   #sendHeartbeats(status: ProcessStatus): void {
     const { state } = this.#log;
     const { settingsHash, listHash } = this.#options;
-    const recipients = this.peers.alive.map(({ from }) => from);
+    // See `invitesEmptyDisk`.
+    const recipients = state.groupId === null ? [] : this.peers.alive.map(({ from }) => from);
     for (const { name, host, port } of [...this.#otherContacts, ...state.view?.roster ?? []]) {
       const isCovered = name === state.name || recipients.some((other) => other.name === name);
       if (!isCovered) recipients.push({ name, host, port, id: 0, incarnation: 0 });
@@ -343,9 +354,11 @@ export class Membership {
       this.#context.send(to, {
         type: "heartbeat",
         from: this.#self,
+        toName: to.name,
         serial,
         settingsHash,
         listHash,
+        lineage: state.view?.lineage ?? [],
         status,
         addressee,
       });
@@ -353,6 +366,24 @@ export class Membership {
   }
 
   // --- Identity
+
+  /** Returns why this process can't be in one group with the sender; null if it can. */
+  #findConflict(heartbeat: Heartbeat): string | null {
+    const { settingsHash, status: { groupId } } = heartbeat;
+    const { state } = this.#log;
+    if (settingsHash !== this.#options.settingsHash) return "it has another --group";
+    const advice = "compare the directories with mpcomm member inspect before you empty one";
+    if (state.groupId !== null && groupId !== null && groupId !== state.groupId) {
+      return `its data directory belongs to another group, as after member recover; ${advice}`;
+    }
+    return provesFork(heartbeat, state)
+      ? `its history differs from this member's, because a disk was rolled back; ${advice}`
+      : null;
+  }
+
+  #isListed(name: string): boolean {
+    return this.#options.contacts.some((contact) => contact.name === name);
+  }
 
   /**
    * A group starts only when everybody in the file is there, is empty, and agrees. The member with
@@ -371,7 +402,15 @@ export class Membership {
         `the group can't start: the members file of ${dissenter.from.name} lists other names`,
       );
     }
-    if (!peers.every((peer) => peer?.status.groupId === null)) return;
+    if (!this.#hasListened || !peers.every((peer) => peer?.status.groupId === null)) return;
+    if (this.#unlistedPeer !== null) {
+      return this.#context.warn(
+        `${this.#self.name} already belongs to a group with ${this.#unlistedPeer.name} at ` +
+          `${
+            formatAddress(this.#unlistedPeer)
+          }: list all its members in the members file, and restart`,
+      );
+    }
     this.#agreesToBootstrap ||= this.#context.mayBootstrap();
     const isCreator = contacts.every(({ name }) => name >= this.#self.name);
     if (!isCreator || !this.#agreesToBootstrap) return;
@@ -471,17 +510,15 @@ export class Membership {
   }
 
   /** Installs the next view if the log reaches the cut. Otherwise this process catches up first. */
-  #installDecision({ members, roster, cut }: DurableSuccessor, now: Millis): void {
+  #installDecision(decision: DurableSuccessor, now: Millis): void {
     const log = this.#log;
-    const baseIndex = cut[0]!;
+    const view = nextView(log.state.view!, decision);
     this.#context.stopView();
-    if (log.isCopying || log.lastIndex < baseIndex) {
+    if (log.isCopying || log.lastIndex < view.baseIndex) {
       return DURABLE_COVERAGE_POINTS.behindDecision.hit();
     }
-
-    const { number, recoveries } = log.state.view!;
-    log.truncate(baseIndex);
-    this.#installView({ number: number + 1, members, roster, baseIndex, recoveries }, now);
+    log.truncate(view.baseIndex);
+    this.#installView(view, now);
   }
 
   #installView(view: DurableView, now: Millis): void {
@@ -500,6 +537,11 @@ export class Membership {
     if (isMember || !this.#catchUp.isDownloading) this.#catchUp.cancel();
     if (!isMember) return;
     this.#hasBeenMember = true;
+    for (const { name } of view.members.filter(({ name }) => !this.#isListed(name))) {
+      this.#context.warn(
+        `make sure that the members file lists ${name} before this member restarts`,
+      );
+    }
     this.#context.startView(view, now);
   }
 

@@ -58,11 +58,15 @@ export interface Heartbeat {
   readonly type: "heartbeat";
   /** `incarnation` is the directory's count of starts. */
   readonly from: Member;
+  /** Another member may have taken over the address of the one that is meant. */
+  readonly toName: string;
   /** Counts the sender's heartbeats, so that late ones can be ignored. */
   readonly serial: number;
   /** The hashes of the settings that all members share, and of the names in the members file. */
   readonly settingsHash: number;
   readonly listHash: number;
+  /** That of the sender's view. */
+  readonly lineage: readonly number[];
   readonly status: ProcessStatus;
   /** Null if the sender's roster doesn't have the addressee's name. */
   readonly addressee: KnownEntry | null;

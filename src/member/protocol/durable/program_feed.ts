@@ -24,10 +24,10 @@ import type { SenderProgress, SnapshotFile, SnapshotInfo } from "./store.ts";
 const READ_BYTES = 256 * 1024;
 
 /** A snapshot is overdue once this multiple of `minLogBytes` has been delivered since the request. */
-const OVERDUE_LOG_FACTOR = 16;
+const OVERDUE_LOG_FACTOR = 64;
 
 /** The log is full at these multiples of `minLogBytes` and of the snapshot's size. */
-const FULL_LOG_FACTOR = 128;
+const FULL_LOG_FACTOR = 512;
 const FULL_SNAPSHOT_FACTOR = 16;
 
 /** The number of names whose latest message a snapshot records: the most recent ones. */

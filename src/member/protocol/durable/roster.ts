@@ -6,10 +6,14 @@
  * becomes a voter once it has caught up. Quorums count voters only.
  */
 
+import { fnv1a } from "../../../base/fnv.ts";
 import type { Member, Successor } from "../../../multicast/protocol/views/view.ts";
 
 /** Every process sends heartbeats to every other, and a proposal must fit into a few packets. */
 export const MAX_ROSTER_SIZE = 15;
+
+/** A fork is noticed between members that are fewer than this many views apart. */
+const LINEAGE_LENGTH = 32;
 
 export interface RosterEntry {
   readonly name: string;
@@ -40,11 +44,26 @@ export interface DurableView {
   readonly baseIndex: number;
   /** Oldest first; see `positionAt`. */
   readonly recoveries: readonly Recovery[];
+  /** Chained hashes of this view and of those before it, newest first; see `provesFork`. */
+  readonly lineage: readonly number[];
 }
 
 /** The decision of a view change. `cut` has one element: the next view's `baseIndex`. */
 export interface DurableSuccessor extends Successor {
   readonly roster: Roster;
+}
+
+export function nextView(
+  view: DurableView,
+  { members, roster, cut }: DurableSuccessor,
+): DurableView {
+  const baseIndex = cut[0]!;
+  const summary = [view.lineage[0], baseIndex, ...members.map(({ id }) => id)].join();
+  const lineage = [fnv1a(new TextEncoder().encode(summary)), ...view.lineage].slice(
+    0,
+    LINEAGE_LENGTH,
+  );
+  return { ...view, number: view.number + 1, members, roster, baseIndex, lineage };
 }
 
 /** A run of `member recover`. */

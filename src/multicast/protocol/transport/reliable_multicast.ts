@@ -214,6 +214,11 @@ export class ReliableMulticast {
     return this.#retransmitter.retransmittedCount;
   }
 
+  /** Returns since when q has left segments unacknowledged without progress; Infinity if it hasn't. */
+  ackOwedSince(q: ProcessId): Millis {
+    return q === this.#self ? Infinity : this.#links[q]!.ackOwedSince;
+  }
+
   /** Returns the retransmission timeout for the link to q. */
   timeoutMs(q: ProcessId): Millis {
     return this.#links[q]!.roundTrip.timeoutMs();

@@ -71,7 +71,7 @@ function* accidentsOf(name: string, bytes: Buffer, random: Random) {
     offsets.push(index);
   }
   const usedOffsets = [...bytes.keys()].filter((offset) => bytes[offset] !== 0);
-  for (let i = 0; i < FLIP_COUNT; i++) {
+  for (let i = 0; i < FLIP_COUNT && bytes.length > 0; i++) {
     offsets.push(random.below(bytes.length), usedOffsets[random.below(usedOffsets.length)]);
   }
   for (let page = 0; page < bytes.length; page += PAGE_BYTES) {

@@ -163,6 +163,33 @@ ioTest("a directory is a copy until a state is synced in its new files", async (
   assert.equal(await isCopy("copy"), false);
 });
 
+for (const moment of ["while the member ran", "between two runs"]) {
+  ioTest(
+    `a backup taken ${moment} is a copy even if it overwrites the files in place`,
+    async () => {
+      using folder = new TemporaryFolder();
+      const path = String(folder);
+      let directory = createDirectory(path);
+      let backup = readFiles(path);
+      if (moment === "between two runs") {
+        await directory.close();
+        backup = readFiles(path);
+        directory = DataDirectory.open(path);
+      }
+      directory.saveState({ ...STATE, startCount: 2 });
+      directory.sync();
+      await directory.close();
+      for (const [name, bytes] of backup) Deno.writeFileSync(`${path}/${name}`, bytes);
+      // The first start crashes before it has stored anything.
+      for (let start = 0; start < 2; start++) {
+        const restored = DataDirectory.open(path);
+        await restored.close();
+        assert.deepEqual([restored.state.startCount, restored.isCopy], [1, true]);
+      }
+    },
+  );
+}
+
 ioTest("a directory in use is refused until it is closed", async () => {
   using folder = new TemporaryFolder();
   const directory = createDirectory(`${folder}/a`);

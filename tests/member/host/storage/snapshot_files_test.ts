@@ -6,7 +6,7 @@ import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { bytesOf, createDirectory, readFiles, readSnapshot, saveSnapshot } from "./directories.ts";
 
 function snapshotNames(path: string): string[] {
-  return [...readFiles(path).keys()].filter((name) => !name.startsWith("member."));
+  return [...readFiles(path).keys()].filter((name) => !/^(member\.|commit-)/.test(name));
 }
 
 ioTest("a snapshot of any size survives a restart", async () => {

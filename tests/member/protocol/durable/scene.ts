@@ -16,6 +16,8 @@ import { GroupNetwork } from "../../../../src/multicast/host/group_network.ts";
 /** Members have one-letter names, and a string such as "ab" stands for several. */
 export class Scene extends DurableWorld {
   readonly cluster: Cluster = new Cluster(this);
+  /** Off in a scenario with more faults than the guarantees allow. */
+  isChecked = true;
 
   constructor(options: Partial<DurableSimulationOptions> = {}) {
     super({ ...defaultDurableRun(1), ...options }, GroupNetwork);
@@ -35,7 +37,7 @@ export class Scene extends DurableWorld {
     this.time.at(endMs, () => {});
     while (this.time.nowMs < endMs) this.time.step();
     assert.equal(this.outcome.defect, null);
-    assert.deepEqual(checkDurable(this.history), []);
+    if (this.isChecked) assert.deepEqual(checkDurable(this.history), []);
   }
 
   start(names: string): void {

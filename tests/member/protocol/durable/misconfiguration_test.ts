@@ -1,0 +1,106 @@
+/** A durable group with outdated members files, reused addresses, and faults that heartbeats hide. */
+
+import assert from "node:assert/strict";
+import { Scene } from "./scene.ts";
+
+function assertWarns({ history }: Scene, pattern: RegExp): void {
+  assert.ok(
+    history.some((event) => event.event === "note" && pattern.test(event.text)),
+    `${pattern}`,
+  );
+}
+
+/** Starts a member with a file that lists only these contacts besides itself. */
+function startWithFile(scene: Scene, name: string, contacts): void {
+  const { cluster } = scene;
+  const { servers } = cluster;
+  cluster.servers = [scene.server(name), ...contacts.map((contact) => ({ contact }))];
+  cluster.onStart = () => cluster.servers = servers;
+  scene.start(name);
+}
+
+for (const disk of ["an empty disk", "an early backup"]) {
+  Deno.test(`a founder with ${disk} and its first members file starts no second group`, () => {
+    const scene = new Scene({ members: 1 });
+    scene.start("a");
+    const backup = scene.server("a").disk.copy();
+    for (const name of "bc") {
+      scene.request("a", { type: "add", ...scene.cluster.addServer(name).contact });
+      scene.start(name);
+    }
+    assertWarns(scene, /make sure that the members file lists c/);
+    const isEmpty = disk === "an empty disk";
+    scene.cluster.replaceDisk(scene.server("a"), isEmpty ? undefined : backup);
+    startWithFile(scene, "a", []);
+    assert.equal(scene.viewAt("a"), isEmpty ? "" : "abc");
+    if (isEmpty) assertWarns(scene, /a already belongs to a group with [bc] at/);
+  });
+}
+
+Deno.test("an empty disk doesn't join another group that had a member at its address", () => {
+  const scene = new Scene();
+  scene.start("abc");
+  scene.cluster.replaceDisk(scene.server("c"));
+  scene.network.route("other.example", scene.network.addMachine());
+  startWithFile(
+    scene,
+    "c",
+    [..."ab"].map((name, i) => ({ name, host: "other.example", port: i + 1 })),
+  );
+  assert.equal(scene.process("c").store.state!.groupId, null);
+  assert.deepEqual(scene.process("c").group!.status.waitingFor, ["a", "b"]);
+});
+
+Deno.test("a member at a stopped member's address doesn't think that it was replaced", () => {
+  const scene = new Scene();
+  scene.start("abc");
+  scene.switchOff("c");
+  scene.network.route("c.example", scene.server("b").machine);
+  const { network } = scene;
+  const transmit = network.transmit.bind(network);
+  // Let the heartbeats for c overtake those for b.
+  network.transmit = (source, to, port, datagram) =>
+    scene.time.after(
+      datagram.addressee?.diskId === scene.server("b").disk.synced.state.diskId ? 5 : 0,
+      () => transmit(source, to, port, datagram),
+    );
+  scene.run();
+  assert.equal(scene.viewAt("a"), "ab");
+});
+
+Deno.test("a member that loses large datagrams doesn't stop the others", () => {
+  const scene = new Scene();
+  scene.start("abc");
+  const { network } = scene;
+  const transmit = network.transmit.bind(network);
+  network.transmit = (source, to, port, datagram) => {
+    const isDropped = to === scene.server("c").machine && datagram instanceof Uint8Array &&
+      datagram.length > 600;
+    if (!isDropped) transmit(source, to, port, datagram);
+  };
+  scene.process("a").pause();
+  scene.send("a", 200);
+  scene.process("a").resume();
+  scene.run(20_000);
+  assert.equal(scene.deliveredAt("b").length, 200);
+  assertWarns(scene, /c doesn't acknowledge messages/);
+});
+
+Deno.test("histories that an unnoticed rollback has forked are never merged", () => {
+  const scene = new Scene();
+  scene.start("abc");
+  scene.switchOff("abc");
+  const { disk } = scene.server("b");
+  const { synced } = disk;
+  scene.start("ab");
+  scene.send("a");
+  scene.switchOff("ab");
+  disk.cached = disk.synced = synced;
+  scene.isChecked = false;
+  scene.start("bc");
+  scene.send("b");
+  scene.start("a");
+  assert.equal(scene.viewAt("a"), "");
+  assert.equal(scene.viewAt("b"), "bc");
+  assertWarns(scene, /a at a.example:7000 is ignored: its history differs/);
+});
