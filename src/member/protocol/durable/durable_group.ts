@@ -136,6 +136,8 @@ export class DurableGroup {
   #pollAt: Millis = -Infinity;
   #progressAt: Millis = -Infinity;
   #ranAt: Millis;
+  /** When this process last came out of a pause, during which no acknowledgement could reach it. */
+  #resumedAt: Millis = -Infinity;
   #stall = { index: 0, since: Infinity };
   #roundTripMs: Millis = 0;
   #retransmittedCount = 0;
@@ -543,6 +545,7 @@ export class DurableGroup {
     this.#pollAt = hasMoreGarbage ? now + 1 : now + POLL_INTERVAL_MS;
     const active = this.#active;
     if (!active?.isRunning) return this.#reportWait(now);
+    if (now - this.#ranAt > ACK_TIMEOUT_MS / 2) this.#resumedAt = now;
     this.#ranAt = now;
     this.#suspectUnresponsive(active, now);
     if (this.needsSnapshot) DURABLE_COVERAGE_POINTS.logFull.hit();
@@ -567,7 +570,8 @@ export class DurableGroup {
   /** Heartbeats are small, so they may pass a link that drops the messages. */
   #suspectUnresponsive({ view, process }: ActiveView, now: Millis): void {
     for (const [p, member] of view.members.entries()) {
-      if (now - process.ackOwedSince(p) < ACK_TIMEOUT_MS + this.#options.failureTimeoutMs) continue;
+      const waitedMs = now - Math.max(process.ackOwedSince(p), this.#resumedAt);
+      if (waitedMs < ACK_TIMEOUT_MS + this.#options.failureTimeoutMs) continue;
       this.warn(
         `${member.name} doesn't acknowledge messages: the network may be dropping large datagrams`,
       );

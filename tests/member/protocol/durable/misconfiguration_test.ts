@@ -86,6 +86,19 @@ Deno.test("a member that loses large datagrams doesn't stop the others", () => {
   assertWarns(scene, /c doesn't acknowledge messages/);
 });
 
+Deno.test("a pause of all members with a message in flight doesn't end the view", () => {
+  const scene = new Scene();
+  scene.start("abc");
+  const { number } = scene.process("a").group!.view!;
+  scene.process("a").program.send();
+  for (const name of "abc") scene.process(name).pause();
+  scene.run(20_000);
+  for (const name of "abc") scene.process(name).resume();
+  scene.run();
+  assert.equal(scene.process("a").group!.view!.number, number);
+  assert.deepEqual(scene.deliveredAt("c"), [1]);
+});
+
 Deno.test("histories that an unnoticed rollback has forked are never merged", () => {
   const scene = new Scene();
   scene.start("abc");
