@@ -16,7 +16,7 @@
  */
 
 import { SEALED_PROLOGUE } from "./encryption/envelope.ts";
-import { encodeValue } from "./msgpack.ts";
+import { encodeValueToCopy } from "./msgpack.ts";
 
 /**
  * The default size limit of a message, excluding its length field. Reading needs twice a message's
@@ -72,7 +72,7 @@ export function encodeFrames(values: readonly unknown[]): Uint8Array {
 }
 
 function encodeBody(value: unknown, maxFrameBytes: number): Uint8Array {
-  const body = encodeValue(value);
+  const body = encodeValueToCopy(value);
   if (body.length <= maxFrameBytes) return body;
   throw new RangeError(`A message of ${body.length} bytes exceeds the limit of ${maxFrameBytes}`);
 }

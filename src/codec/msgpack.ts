@@ -10,7 +10,7 @@
 
 // The entry point without eval and without the native addon, which a single executable can't carry.
 // @ts-types="msgpackr"
-import { Packr } from "msgpackr/index-no-eval";
+import { Packr, RESET_BUFFER_MODE } from "msgpackr/index-no-eval";
 
 /** How deeply arrays and maps may be nested by default. mpcomm's messages need a depth of 4. */
 const MAX_DEPTH = 16;
@@ -58,8 +58,20 @@ const packr = new Packr({
  * or an integer beyond 2^53 - 1.
  */
 export function encodeValue(value: unknown, maxDepth = MAX_DEPTH): Uint8Array {
+  return encode(value, maxDepth, 0);
+}
+
+/**
+ * Like {@linkcode encodeValue}, for a caller that copies the result at once. The next value goes to the
+ * same place, so a series of large ones leaves no garbage.
+ */
+export function encodeValueToCopy(value: unknown): Uint8Array {
+  return encode(value, MAX_DEPTH, RESET_BUFFER_MODE);
+}
+
+function encode(value: unknown, maxDepth: number, bufferMode: number): Uint8Array {
   try {
-    const { buffer, byteOffset, byteLength } = packr.encode(value);
+    const { buffer, byteOffset, byteLength } = packr.encode(value, bufferMode);
     const bytes = new Uint8Array(buffer, byteOffset, byteLength);
     assertSupportedValue(bytes, maxDepth);
     return bytes;

@@ -35,7 +35,10 @@ export async function serveFetches(
   connection.setDeadline(IDLE_TIMEOUT_MS);
   for (let request = firstRequest; request !== undefined; request = await connection.receive()) {
     const reply = serve(decodeFetchRequest(request));
-    await connection.sendFrame(encodeFrame(reply, MAX_FETCH_REPLY_BYTES));
+    const frame = encodeFrame(reply, MAX_FETCH_REPLY_BYTES);
+    if (!await connection.sendFrame(frame)) return;
+    // Free the frame now. The garbage collector would let dozens of them pile up.
+    (frame.buffer as ArrayBuffer).transfer(0);
   }
 }
 
