@@ -29,7 +29,7 @@ import json
 import re
 import signal
 import sys
-from typing import Any
+from typing import Any, Optional
 
 import mpcomm
 
@@ -41,6 +41,17 @@ PHRASES = {100: "Continue", 200: "OK", 204: "No Content", 400: "Bad Request", 40
            501: "Not Implemented", 503: "Service Unavailable", 504: "Gateway Timeout"}
 STATUS = {status: f"HTTP/1.1 {status} {phrase}\r\n" for status, phrase in PHRASES.items()}
 CALL_ERROR_STATUS = {"id-reused": 422, "result-unknown": 504}
+
+Request = tuple[str, str, str, Optional[str]]  # method, key, value, expected ETag
+
+to_json = json.JSONEncoder(separators=(",", ":"), check_circular=False).encode
+
+
+def encoded_size(request: Request) -> int:
+    """Returns an upper bound for a small request, since encoding a whole batch at once is much faster."""
+    _, key, value, match = request
+    length = len(key) + len(value) + len(match or "")
+    return 6 * length + 32 if length < 1000 else len(to_json(request))
 
 
 class Values:
@@ -80,39 +91,38 @@ class Store:
     def __init__(self) -> None:
         self.loop = asyncio.get_running_loop()
         self.is_open = self.is_leaving = False
-        self.batch: list[tuple[Client, str]] = []
+        self.batch: list[tuple[Client, Request]] = []
         self.batch_bytes = 0
-        self.waiting: dict[asyncio.Future[Any], list[tuple[Client, str]]] = {}  # by their call
+        self.waiting: dict[asyncio.Future[Any], list[tuple[Client, Request]]] = {}  # by their call
 
-    def ask(self, client: Client, id: str | None, *request: str | None) -> None:
-        text = json.dumps(request)
+    def ask(self, client: Client, id: str | None, request: Request) -> None:
+        size = encoded_size(request)
         if self.is_leaving:
             client.answer(503, "This replica is stopping\n")
         elif not self.is_open:
             client.answer(503, "This replica is cut off from the others\n")
-        elif len(text) > LONGEST:
+        elif size > LONGEST:
             client.answer(413, "This is too long\n")
         elif id is not None:
             try:
-                self.call([(client, text)], id)  # An ID stands for a whole message.
+                self.call([(client, request)], id)  # An ID stands for a whole message.
             except ValueError:
                 client.answer(400, "An Idempotency-Key has 1 to 255 printable ASCII characters\n")
         else:
-            if self.batch_bytes + len(text) > LONGEST:
+            if self.batch_bytes + size > LONGEST:
                 self.send_batch()
             if not self.batch:
                 self.loop.call_soon(self.send_batch)
-            self.batch.append((client, text))
-            self.batch_bytes += len(text) + 1
+            self.batch.append((client, request))
+            self.batch_bytes += size + 1
 
     def send_batch(self) -> None:
         if self.batch:
             self.call(self.batch)
             self.batch, self.batch_bytes = [], 0
 
-    def call(self, batch: list[tuple[Client, str]], id: str | None = None) -> None:
-        requests = ",".join([text for _, text in batch])
-        call = self.group.call(f"[{requests}]", id)
+    def call(self, batch: list[tuple[Client, Request]], id: str | None = None) -> None:
+        call = self.group.call(to_json([request for _, request in batch]), id)
         self.waiting[call] = batch
         call.add_done_callback(self.answer)
 
@@ -181,7 +191,7 @@ class Client(asyncio.Protocol):
         self.is_last = version == "HTTP/1.0" or headers.get(b"connection", "").lower() == "close"
         match = "0" if b"if-none-match" in headers else headers.get(b"if-match", "").strip('"') or None
         id = None if method == "GET" else headers.get(b"idempotency-key")
-        self.store.ask(self, id, method, key, body[:length].decode("latin-1"), match)
+        self.store.ask(self, id, (method, key, body[:length].decode("latin-1"), match))
 
     def refuse(self, status: int) -> None:
         self.received, self.is_last = b"", True

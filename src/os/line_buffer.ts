@@ -20,6 +20,8 @@ const MAX_SPARE_BYTES = 1024 * 1024;
 const MAX_DIGITS = 16;
 /** The maximum number of UTF-8 bytes per UTF-16 code unit. */
 const MAX_BYTES_PER_CODE_UNIT = 3;
+/** For a longer text, the native encoder is faster than a loop. */
+const MAX_LOOPED_LENGTH = 128;
 
 const encoder = new TextEncoder();
 
@@ -91,7 +93,7 @@ export class LineBuffer {
     this.#reserve(MAX_BYTES_PER_CODE_UNIT * text.length);
     for (let i = 0; i < text.length; i++) {
       const code = text.charCodeAt(i);
-      if (code >= 0x80) {
+      if (code >= 0x80 || text.length > MAX_LOOPED_LENGTH) {
         const { written } = encoder.encodeInto(text.slice(i), this.#bytes.subarray(this.#length));
         this.#length += written;
         return;
