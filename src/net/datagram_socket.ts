@@ -234,6 +234,16 @@ export class DatagramSocket {
     if (!this.#isClosed) this.#driver.flush();
   }
 
+  /**
+   * Flushes, and may block for a millisecond to pass the replies to the handler within its `endTurn`.
+   * Returns whether any have arrived.
+   */
+  receiveReplies(): boolean {
+    this.flush();
+    this.#receivedAt = null;
+    return !this.#isClosed && this.#driver.receiveBlocking() > 0;
+  }
+
   /** Calls the handler's `endTurn` after all other events of this turn. */
   scheduleTurn(): void {
     if (this.#isTurnScheduled) return;

@@ -209,3 +209,22 @@ linuxTest("batched: a socket whose buffer stays small receives at its side ports
   await sender.expect(new Array(8).fill(datagrams[0]));
   assert.equal(new Set(sender.senders.map(({ port }) => port)).size, 8);
 });
+
+for (const preference of PREFERENCES) {
+  ioTest(
+    `${preference}: waiting for replies loses nothing, and gives up if none comes`,
+    async () => {
+      await using endpoint = await Endpoint.open(preference);
+      const { socket } = endpoint;
+      assert.equal(socket.receiveReplies(), false);
+      const datagrams = datagramsOfSizes([10, 20]);
+      for (const datagram of datagrams) socket.send(datagram, endpoint.address);
+      const isBatched = socket.status.mode === "batched";
+      assert.equal(socket.receiveReplies(), isBatched);
+      assert.equal(endpoint.received.length > 0, isBatched);
+      await endpoint.expect(datagrams);
+      await socket.close();
+      assert.equal(socket.receiveReplies(), false);
+    },
+  );
+}

@@ -130,6 +130,10 @@ export class BatchedDriver implements UdpDriver {
     if (this.#isGroOn) this.#recordLoad(this.#read(), performance.now());
   }
 
+  receiveBlocking(): number {
+    return this.#canBatch && this.#mayBeReadableWithin(POLL_TIMEOUT_MS) ? this.#read() : 0;
+  }
+
   close(): void {
     this.flush();
     this.#isClosed = true;

@@ -52,6 +52,10 @@ export class PortableDriver implements UdpDriver {
     // The event loop completes a pending receive before it runs anything that was scheduled.
   }
 
+  receiveBlocking(): number {
+    return 0; // Deno has no blocking receive.
+  }
+
   close(): void {
     this.#socket.close();
   }

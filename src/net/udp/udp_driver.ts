@@ -43,6 +43,11 @@ export interface UdpDriver {
   receive(mayBlock: boolean): Promise<number>;
   /** Passes on the datagrams that a pending `receive` would be late for. Never waits. */
   receiveWaiting(): void;
+  /**
+   * Blocks the thread for up to a millisecond until datagrams arrive, passes them on, and returns their
+   * number. Returns 0 at once in the portable mode.
+   */
+  receiveBlocking(): number;
   /** Sends the queued datagrams, and closes the socket. */
   close(): void;
 }

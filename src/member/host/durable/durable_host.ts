@@ -48,6 +48,12 @@ export { MAX_ROSTER_SIZE } from "../../protocol/durable/roster.ts";
 
 const LEAVE_TIMEOUT_MS: Millis = 60_000;
 
+/**
+ * On a fast network, a turn waits about this long for the acknowledgements that complete a commit.
+ * Returning to the event loop for each would cost more CPU time than handling it.
+ */
+const MAX_BLOCKING_MS: Millis = 2;
+
 /** The operator is warned once fetches have been failing for this long. */
 const FETCH_WARNING_MS: Millis = 1000;
 
@@ -197,14 +203,12 @@ export class DurableHost implements DatagramHandler {
     const group = this.#group;
     if (group === null || this.isClosed) return;
     try {
-      group.tick(performance.now());
-      if (group.needsCommit) {
-        // The others, and the program, work while this member syncs.
-        this.#socket.flush();
-        this.#options.onTurn(group);
-        if (group.needsCommit) group.commit(performance.now());
-        this.#socket.flush();
-      }
+      const blockUntil = performance.now() + MAX_BLOCKING_MS;
+      do {
+        this.#step(group);
+      } while (
+        performance.now() + group.replyExpectedInMs < blockUntil && this.#socket.receiveReplies()
+      );
     } catch (error) {
       this.#handleError(error);
     }
@@ -226,6 +230,16 @@ export class DurableHost implements DatagramHandler {
       return true;
     },
   };
+
+  #step(group: DurableGroup): void {
+    group.tick(performance.now());
+    if (!group.needsCommit) return;
+    // The others, and the program, work while this member syncs.
+    this.#socket.flush();
+    this.#options.onTurn(group);
+    if (group.needsCommit) group.commit(performance.now());
+    this.#socket.flush();
+  }
 
   async #start(): Promise<void> {
     const { name, group, store, program, failureTimeoutMs, logBytes, link } = this.#options;

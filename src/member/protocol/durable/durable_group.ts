@@ -291,6 +291,14 @@ export class DurableGroup {
     };
   }
 
+  /** The round trip to the farthest member while messages await their commit; otherwise Infinity. */
+  get replyExpectedInMs(): Millis {
+    if (this.hasLeft || !this.#active?.isRunning) return Infinity;
+    const { undeliveredCount, roundTripMs } = this.#active.process;
+    const { committedIndex, lastIndex } = this.#log;
+    return undeliveredCount > 0 || committedIndex < lastIndex ? roundTripMs : Infinity;
+  }
+
   /** Whether there is something to sync or to acknowledge. */
   get needsCommit(): boolean {
     return !this.hasLeft && (this.#log.needsSync || this.#active?.hasUnacknowledged === true);
