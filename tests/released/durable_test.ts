@@ -1,6 +1,6 @@
 /**
  * Data directories as `member --data` has written them, for a group of one that was killed at the
- * end. Its program gave a snapshot after six of seven large messages, and sent two more.
+ * end. Its program gave a snapshot after two of three large messages, and sent two more.
  */
 
 import assert from "node:assert/strict";
@@ -21,12 +21,12 @@ ioTest("a member goes on from a directory of format 1", async () => {
   }
   const [{ condition, position, snapshot }] =
     (await runToEnd(["member", "inspect", path, "--json"])).events;
-  assert.deepEqual([condition, position], ["intact", 9]);
-  assert.deepEqual(snapshot, { position: 6, format: "json", sizeBytes: 14 });
+  assert.deepEqual([condition, position], ["intact", 5]);
+  assert.deepEqual(snapshot, { position: 2, format: "json", sizeBytes: 14 });
 
   const [a] = await group.startView("a");
   await put(a, "last");
   assert.deepEqual((await a.event("restore")).snapshot, { sky: "blue" });
   assert.deepEqual(delivered(a), ["x".repeat(999_999), "first", "tab\tand é", "last"]);
-  assert.deepEqual(a.events("deliver").map((event) => event.position), [7, 8, 9, 10]);
+  assert.deepEqual(a.events("deliver").map((event) => event.position), [3, 4, 5, 6]);
 });

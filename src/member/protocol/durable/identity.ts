@@ -1,12 +1,11 @@
 /**
- * Which disk and which group a process speaks for: the first start, the bootstrap of a group, and
+ * Which disk and which group a process speaks for: the first start, joining a group, and
  * the checks that keep a disk from voting once it has forgotten what it had acknowledged.
  */
 
-import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { DurableLog } from "./durable_log.ts";
 import { type Heartbeat, type KnownEntry, NO_VIEW } from "./messages.ts";
-import { type DurableView, votersOf } from "./roster.ts";
+import { votersOf } from "./roster.ts";
 import { type DurableStore, type MemberState, NO_VOTE } from "./store.ts";
 
 /** Returns the state with which a process starts. `newDiskId` is used if the store is empty. */
@@ -30,23 +29,6 @@ export function startingState(store: DurableStore, name: string, newDiskId: stri
     snapshot: null,
     progress: [],
   };
-}
-
-/**
- * Returns the view that starts a group. It has no members, so the first real view is decided like
- * any other.
- */
-export function bootstrapView(
-  contacts: readonly Contact[],
-  diskIdOf: (name: string) => string,
-): DurableView {
-  const roster = contacts.map(({ name, host, port }) => ({
-    name,
-    host,
-    port,
-    diskId: diskIdOf(name),
-  }));
-  return { number: 0, members: [], roster, baseIndex: 0, recoveries: [], lineage: [] };
 }
 
 /**
@@ -79,11 +61,28 @@ export function provesRollback({ addressee }: Heartbeat, log: DurableLog): boole
     (addressee.view > log.viewNumber || addressee.index > log.lastIndex);
 }
 
+/** Returns why this process can't be in one group with the sender; null if it can. */
+export function findConflict(
+  heartbeat: Heartbeat,
+  state: MemberState,
+  ownSettingsHash: number,
+): string | null {
+  const { settingsHash, status: { groupId } } = heartbeat;
+  if (settingsHash !== ownSettingsHash) return "it has another --group";
+  const advice = "compare the directories with mpcomm member inspect before you empty one";
+  if (state.groupId !== null && groupId !== null && groupId !== state.groupId) {
+    return `its data directory belongs to another group, as after member recover; ${advice}`;
+  }
+  return provesFork(heartbeat, state)
+    ? `its history differs from this member's, because a disk was rolled back; ${advice}`
+    : null;
+}
+
 /**
  * Whether the sender has another view under the same number. That takes a disk that was rolled back
  * unnoticed. Logs are compared by view numbers, so the two histories would otherwise pass for one.
  */
-export function provesFork({ status, lineage }: Heartbeat, { view }: MemberState): boolean {
+function provesFork({ status, lineage }: Heartbeat, { view }: MemberState): boolean {
   if (view === null) return false;
   const commonView = Math.min(view.number, status.view);
   const ownHash = view.lineage[view.number - commonView];

@@ -10,15 +10,15 @@ import { formatAddress } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
+import { Bootstrap, type BootstrapContext } from "./bootstrap.ts";
 import { CatchUp, type CatchUpContext } from "./catch_up.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import type { DurableLog } from "./durable_log.ts";
 import {
-  bootstrapView,
   describeEntry,
+  findConflict,
   invitesEmptyDisk,
   isCopyOfSoleVoter,
-  provesFork,
   provesRemoval,
   provesRollback,
 } from "./identity.ts";
@@ -77,8 +77,7 @@ export interface MembershipOptions {
 }
 
 /** What the membership needs from the rest of its member. */
-export interface MembershipContext extends Pick<CatchUpContext, "log" | "fetch"> {
-  readonly self: Member;
+export interface MembershipContext extends BootstrapContext, Pick<CatchUpContext, "log" | "fetch"> {
   /** The state of the view in which this process multicasts; null if there is none. */
   activity(): "starting" | "running" | null;
   isLagging(): boolean;
@@ -89,9 +88,6 @@ export interface MembershipContext extends Pick<CatchUpContext, "log" | "fetch">
   startView(view: DurableView, now: Millis): void;
   /** Stops multicasting and acknowledging, until the next `startView`. */
   stopView(): void;
-  /** Asks whether this member agrees to start the group with an empty state. */
-  mayBootstrap(): boolean;
-  warn(reason: string): void;
   /** Stops the member, because its directory is of no more use in this group. */
   refuse(reason: string): void;
   makeViewChange(...args: ConstructorParameters<typeof RosterViewChange>): RosterViewChange;
@@ -105,6 +101,7 @@ export class Membership {
   readonly #context: MembershipContext;
   readonly #self: Member;
   readonly #log: DurableLog;
+  readonly #bootstrap: Bootstrap;
   readonly #catchUp: CatchUp;
   /** Null while this disk isn't a voter. */
   #viewChange: RosterViewChange | null = null;
@@ -113,9 +110,6 @@ export class Membership {
   #installedAt: Millis;
   /** See `LISTEN_MS`. */
   #hasListened: boolean;
-  /** A process whose roster has this member, although the members file doesn't list it. */
-  #unlistedPeer: Member | null = null;
-  #agreesToBootstrap = false;
   #hasBeenMember = false;
   #change: { readonly change: RosterChange; readonly until: Millis } | null = null;
   #serial = 0;
@@ -134,6 +128,7 @@ export class Membership {
     this.#installedAt = now;
     this.#hasListened = this.#otherContacts.length > 0;
     this.peers = new Peers(context.self.id, options.failureTimeoutMs);
+    this.#bootstrap = new Bootstrap(options.contacts, options.listHash, context);
     this.#catchUp = new CatchUp({
       log: context.log,
       fetch: context.fetch,
@@ -194,7 +189,7 @@ export class Membership {
     const { from, toName, status } = heartbeat;
     const log = this.#log;
     if (from.id === this.#self.id || toName !== this.#self.name) return;
-    const conflict = this.#findConflict(heartbeat);
+    const conflict = findConflict(heartbeat, log.state, this.#options.settingsHash);
     if (conflict !== null) {
       this.peers.forget(from.id);
       return this.#context.warn(`${from.name} at ${formatAddress(from)} is ignored: ${conflict}`);
@@ -206,7 +201,7 @@ export class Membership {
     ) {
       this.#joinGroup(status.groupId!);
     }
-    if (heartbeat.addressee !== null && !this.#isListed(from.name)) this.#unlistedPeer = from;
+    if (log.state.groupId === null) this.#bootstrap.receive(heartbeat);
     if (provesRollback(heartbeat, log)) this.#handleRollback(from.name);
     if (provesRemoval(heartbeat, log)) this.#refuseRemoved(heartbeat);
   }
@@ -258,7 +253,7 @@ export class Membership {
     this.peers.update(now);
     this.#hasListened ||= now - this.#installedAt >= LISTEN_MS;
     if (this.#isGroupGone) log.update({ groupId: null });
-    if (log.state.groupId === null) this.#tryBootstrap(now);
+    if (log.state.groupId === null && this.#hasListened) this.#tryBootstrap(now);
     if (this.#change !== null && now >= this.#change.until) this.#change = null;
     if (this.#context.activity() !== null && this.#hasViewEnded(now)) this.#context.stopView();
     if (this.#mayVote) this.#tickViewChange(now);
@@ -294,7 +289,7 @@ export class Membership {
 
   get #phase(): Phase {
     if (this.#log.state.groupId === null) {
-      return this.#agreesToBootstrap ? "bootstrapping" : "empty";
+      return this.#bootstrap.hasAgreed ? "bootstrapping" : "empty";
     }
     return this.#context.activity() ?? (this.#log.isCopying ? "copying" : "stopped");
   }
@@ -367,58 +362,11 @@ export class Membership {
 
   // --- Identity
 
-  /** Returns why this process can't be in one group with the sender; null if it can. */
-  #findConflict(heartbeat: Heartbeat): string | null {
-    const { settingsHash, status: { groupId } } = heartbeat;
-    const { state } = this.#log;
-    if (settingsHash !== this.#options.settingsHash) return "it has another --group";
-    const advice = "compare the directories with mpcomm member inspect before you empty one";
-    if (state.groupId !== null && groupId !== null && groupId !== state.groupId) {
-      return `its data directory belongs to another group, as after member recover; ${advice}`;
-    }
-    return provesFork(heartbeat, state)
-      ? `its history differs from this member's, because a disk was rolled back; ${advice}`
-      : null;
-  }
-
-  #isListed(name: string): boolean {
-    return this.#options.contacts.some((contact) => contact.name === name);
-  }
-
-  /**
-   * A group starts only when everybody in the file is there, is empty, and agrees. The member with
-   * the first name then creates it, so there is one group even if heartbeats are late.
-   */
   #tryBootstrap(now: Millis): void {
-    const { contacts, listHash, randomId } = this.#options;
-    const peers = this.#otherContacts.map(({ name }) =>
-      this.peers.reachable.find(({ from }) => from.name === name)
-    );
-    const dissenter = peers.find((peer) =>
-      peer?.status.groupId === null && peer.listHash !== listHash
-    );
-    if (dissenter !== undefined) {
-      return this.#context.warn(
-        `the group can't start: the members file of ${dissenter.from.name} lists other names`,
-      );
-    }
-    if (!this.#hasListened || !peers.every((peer) => peer?.status.groupId === null)) return;
-    if (this.#unlistedPeer !== null) {
-      return this.#context.warn(
-        `${this.#self.name} already belongs to a group with ${this.#unlistedPeer.name} at ` +
-          `${
-            formatAddress(this.#unlistedPeer)
-          }: list all its members in the members file, and restart`,
-      );
-    }
-    this.#agreesToBootstrap ||= this.#context.mayBootstrap();
-    const isCreator = contacts.every(({ name }) => name >= this.#self.name);
-    if (!isCreator || !this.#agreesToBootstrap) return;
-    if (!peers.every((peer) => peer!.status.phase === "bootstrapping")) return;
-    const diskIdOf = (name: string) =>
-      peers.find((peer) => peer!.from.name === name)?.status.diskId ?? this.#log.state.diskId;
-    this.#log.update({ groupId: randomId() });
-    this.#installView(bootstrapView(contacts, diskIdOf), now);
+    const view = this.#bootstrap.tryCreate(this.peers.reachable, this.#log.state.diskId);
+    if (view === null) return;
+    this.#log.update({ groupId: this.#options.randomId() });
+    this.#installView(view, now);
   }
 
   #joinGroup(groupId: string): void {
@@ -537,7 +485,8 @@ export class Membership {
     if (isMember || !this.#catchUp.isDownloading) this.#catchUp.cancel();
     if (!isMember) return;
     this.#hasBeenMember = true;
-    for (const { name } of view.members.filter(({ name }) => !this.#isListed(name))) {
+    for (const { name } of view.members) {
+      if (this.#options.contacts.some((contact) => contact.name === name)) continue;
       this.#context.warn(
         `make sure that the members file lists ${name} before this member restarts`,
       );
