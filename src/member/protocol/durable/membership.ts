@@ -138,7 +138,7 @@ export class Membership {
     this.#resetViewChange();
     if (context.log.state.isUnconfirmedCopy) {
       const consequence = isCopyOfSoleVoter(context.log.state)
-        ? "if it is an old backup, stop this member and run mpcomm member recover"
+        ? "if the group has grown since, the members file must list all members"
         : "it doesn't count towards a majority until this member has rejoined";
       context.warn(`the data directory has been copied, moved or restored: ${consequence}`);
     }
