@@ -3,11 +3,12 @@
  *
  * The directory has an empty file, the sentinel, whose name follows the count of commits. The database
  * records the sentinel's inode. A restore either replaces that inode, or leaves the sentinel ahead of
- * the database, since the backup has no file of that name. A rename follows its commit, so it needs no
- * sync: a power cut can only leave the sentinel behind.
+ * the database, since the backup has no file of that name. A rename follows its commit, so a power
+ * cut can only leave the sentinel behind, and never makes an intact directory look like a copy.
  */
 
 import { join } from "node:path";
+import { syncFolderSync } from "../../../os/durable_file.ts";
 
 const SENTINEL_PATTERN = /^commit-(\d+)$/;
 
@@ -28,6 +29,7 @@ export function identifyFile(path: string): string {
 export class CopyDetector {
   readonly #folder: string;
   #path: string;
+  #hasAdvanced = false;
 
   readonly isCopy: boolean;
   /** What the database must record, once the folder is synced. */
@@ -55,5 +57,8 @@ export class CopyDetector {
     const path = join(this.#folder, `commit-${commitCount}`);
     Deno.renameSync(this.#path, path);
     this.#path = path;
+    // One sync outdates every backup of the stopped member for good.
+    if (!this.#hasAdvanced) syncFolderSync(this.#folder);
+    this.#hasAdvanced = true;
   }
 }

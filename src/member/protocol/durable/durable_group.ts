@@ -19,6 +19,7 @@
  */
 
 import { formatAddress } from "../../../base/address.ts";
+import { Backoff } from "../../../base/backoff.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { GroupStatus } from "../../../multicast/protocol/discovery/group_status.ts";
 import type {
@@ -62,8 +63,12 @@ const LEAVE_TIMEOUT_MS: Millis = 5000;
 /** How long a member with a full log may pause the group while its program reads nothing. */
 const STALL_TIMEOUT_MS: Millis = 60_000;
 
-/** A member that acknowledges nothing for this long, plus the failure timeout, is suspected. */
+/** A member that acknowledges nothing for this long, plus the failure timeout, is excluded. */
 const ACK_TIMEOUT_MS: Millis = 5000;
+
+/** The backoff for admitting it again. Each attempt may stall the group, but a majority may need it. */
+const FIRST_EXCLUSION_MS: Millis = 10_000;
+const MAX_EXCLUSION_MS: Millis = 60_000;
 
 export interface DurableGroupOptions extends MembershipOptions {
   /** This process, with a new random ID. Its incarnation comes from the store. */
@@ -122,6 +127,7 @@ export class DurableGroup {
   readonly #feed: ProgramFeed;
   readonly #messages: OwnMessages;
   readonly #reporter: EventReporter;
+  readonly #exclusionBackoff = new Backoff(FIRST_EXCLUSION_MS, MAX_EXCLUSION_MS);
   /** The view in which this process multicasts, and its channel; null between views. */
   #active: ActiveView | null = null;
   #view: View | null = null;
@@ -555,7 +561,7 @@ export class DurableGroup {
     if (!active?.isRunning) return this.#reportWait(now);
     if (now - this.#ranAt > ACK_TIMEOUT_MS / 2) this.#resumedAt = now;
     this.#ranAt = now;
-    this.#suspectUnresponsive(active, now);
+    this.#excludeUnresponsive(active, now);
     if (this.needsSnapshot) DURABLE_COVERAGE_POINTS.logFull.hit();
     if (now >= this.#progressAt) {
       this.#progressAt = now + PROGRESS_INTERVAL_MS;
@@ -576,14 +582,15 @@ export class DurableGroup {
   }
 
   /** Heartbeats are small, so they may pass a link that drops the messages. */
-  #suspectUnresponsive({ view, process }: ActiveView, now: Millis): void {
+  #excludeUnresponsive({ view, process }: ActiveView, now: Millis): void {
     for (const [p, member] of view.members.entries()) {
       const waitedMs = now - Math.max(process.ackOwedSince(p), this.#resumedAt);
       if (waitedMs < ACK_TIMEOUT_MS + this.#options.failureTimeoutMs) continue;
       this.warn(
-        `${member.name} doesn't acknowledge messages: the network may be dropping large datagrams`,
+        `${member.name} doesn't acknowledge messages: the network may be dropping large datagrams from here to there`,
       );
-      this.suspect(member, now);
+      this.#membership.peers.exclude(member.id, now + this.#exclusionBackoff.next());
+      this.#membership.wake();
     }
   }
 

@@ -5,7 +5,7 @@
 
 import type { DurableLog } from "./durable_log.ts";
 import { type Heartbeat, type KnownEntry, NO_VIEW } from "./messages.ts";
-import { votersOf } from "./roster.ts";
+import { isMajority, votersOf } from "./roster.ts";
 import { type DurableStore, type MemberState, NO_VOTE } from "./store.ts";
 
 /** Returns the state with which a process starts. `newDiskId` is used if the store is empty. */
@@ -98,9 +98,16 @@ export function provesRemoval({ status, addressee }: Heartbeat, log: DurableLog)
 }
 
 /**
- * Whether the disk is a copy of a group's only voter. It would be a quorum by itself, but the group may
- * have grown since the copy was made.
+ * Whether the disk is a copy, and a majority of its roster may be copies too. All voters together are a
+ * quorum, but then none of them may remember that the group has grown since.
  */
-export function isCopyOfSoleVoter({ view, isUnconfirmedCopy }: MemberState): boolean {
-  return isUnconfirmedCopy && view !== null && votersOf(view.roster).length === 1;
+export function mayHaveOutdatedRoster(
+  { view, isUnconfirmedCopy }: MemberState,
+  peers: readonly Heartbeat[],
+): boolean {
+  if (!isUnconfirmedCopy || view === null) return false;
+  const possibleCopies = votersOf(view.roster).filter(({ diskId }) =>
+    !peers.some(({ status }) => status.diskId === diskId && !status.isUnconfirmedCopy)
+  );
+  return isMajority(possibleCopies.length, view.roster);
 }

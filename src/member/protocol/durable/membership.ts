@@ -18,7 +18,7 @@ import {
   describeEntry,
   findConflict,
   invitesEmptyDisk,
-  isCopyOfSoleVoter,
+  mayHaveOutdatedRoster,
   provesRemoval,
   provesRollback,
 } from "./identity.ts";
@@ -137,10 +137,10 @@ export class Membership {
     });
     this.#resetViewChange();
     if (context.log.state.isUnconfirmedCopy) {
-      const consequence = isCopyOfSoleVoter(context.log.state)
-        ? "if the group has grown since, the members file must list all members"
-        : "it doesn't count towards a majority until this member has rejoined";
-      context.warn(`the data directory has been copied, moved or restored: ${consequence}`);
+      context.warn(
+        "the data directory has been copied, moved or restored: this member needs a majority of " +
+          "the others, or everybody in the members file, which must be complete",
+      );
     }
   }
 
@@ -169,9 +169,8 @@ export class Membership {
   get missingNames(): string[] {
     const { view } = this.#log.state;
     const { reachable } = this.peers;
-    if (view === null || isCopyOfSoleVoter(this.#log.state)) {
-      return this.#otherContacts.map(({ name }) => name)
-        .filter((name) => !reachable.some(({ from }) => from.name === name));
+    if (view === null || mayHaveOutdatedRoster(this.#log.state, reachable)) {
+      return this.#unreachableNames;
     }
     if (this.#mayVote && this.#plan() !== null) return [];
     return votersOf(view.roster)
@@ -202,7 +201,7 @@ export class Membership {
       this.#joinGroup(status.groupId!);
     }
     if (log.state.groupId === null) this.#bootstrap.receive(heartbeat);
-    if (provesRollback(heartbeat, log)) this.#handleRollback(from.name);
+    if (provesRollback(heartbeat, log)) this.#handleRollback(heartbeat);
     if (provesRemoval(heartbeat, log)) this.#refuseRemoved(heartbeat);
   }
 
@@ -281,10 +280,16 @@ export class Membership {
   get #mayVote(): boolean {
     const { isCopying, state, viewNumber } = this.#log;
     if (this.#viewChange === null || isCopying) return false;
-    if (!isCopyOfSoleVoter(state)) return true;
     const { alive, reachable } = this.peers;
+    if (!mayHaveOutdatedRoster(state, reachable)) return true;
+    const voters = votersOf(state.view!.roster);
     return this.#hasListened && alive.every(({ status }) => status.view <= viewNumber) &&
-      this.#otherContacts.every(({ name }) => reachable.some(({ from }) => from.name === name));
+      this.#unreachableNames.every((name) => voters.some((voter) => voter.name === name));
+  }
+
+  get #unreachableNames(): string[] {
+    return this.#otherContacts.map(({ name }) => name)
+      .filter((name) => !this.peers.reachable.some(({ from }) => from.name === name));
   }
 
   get #phase(): Phase {
@@ -378,7 +383,9 @@ export class Membership {
   }
 
   /** The disk may have forgotten votes, so it gives up its identity. Its log is still of use. */
-  #handleRollback(witness: string): void {
+  #handleRollback({ from: { name: witness }, status }: Heartbeat): void {
+    // A known copy is harmless, and a stopped group may need it for a quorum of all voters.
+    if (this.#log.state.isUnconfirmedCopy && status.phase !== "running") return;
     if (this.#hasBeenMember) {
       return this.#context.refuse(
         `${witness} has seen another process use a copy of this member's data directory`,

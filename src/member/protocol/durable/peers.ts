@@ -20,6 +20,7 @@ interface Peer {
   heartbeat: Heartbeat;
   receivedAt: Millis;
   crashedAt: Millis;
+  excludedUntil: Millis;
 }
 
 export class Peers {
@@ -66,6 +67,7 @@ export class Peers {
       heartbeat,
       receivedAt: now,
       crashedAt: now - crashedAt < REFUTED_AFTER_MS ? crashedAt : Infinity,
+      excludedUntil: known?.excludedUntil ?? -Infinity,
     });
     return true;
   }
@@ -74,6 +76,12 @@ export class Peers {
   suspect(id: number, now: Millis): void {
     const peer = this.#findPeer(id);
     if (peer !== undefined) peer.crashedAt = Math.min(peer.crashedAt, now);
+  }
+
+  /** Treats a process as silent for a while, although its heartbeats arrive. */
+  exclude(id: number, until: Millis): void {
+    const peer = this.#findPeer(id);
+    if (peer !== undefined) peer.excludedUntil = until;
   }
 
   forget(id: number): void {
@@ -102,9 +110,9 @@ export class Peers {
     return this.#peers.values().find(({ heartbeat }) => heartbeat.from.id === id);
   }
 
-  #isAlive({ heartbeat, receivedAt, crashedAt }: Peer, now: Millis): boolean {
+  #isAlive({ heartbeat, receivedAt, crashedAt, excludedUntil }: Peer, now: Millis): boolean {
     return crashedAt === Infinity && heartbeat.status.phase !== "leaving" &&
-      now - receivedAt < this.#failureTimeoutMs;
+      now - receivedAt < this.#failureTimeoutMs && now >= excludedUntil;
   }
 
   #forgetSilent(now: Millis): void {

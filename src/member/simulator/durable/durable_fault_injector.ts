@@ -232,7 +232,9 @@ export class DurableFaultInjector {
     const cluster = this.#cluster;
     const rankOf = (server: Server) => server === trigger ? 2 : server.process?.group?.view ? 1 : 0;
     const servers = this.#shuffledServers().sort((a, b) => rankOf(a) - rankOf(b));
-    const first = servers.slice(0, Math.floor(servers.length / 2) + 1);
+    const majority = Math.floor(servers.length / 2) + 1;
+    const extraCount = this.#random.below(Math.max(1, servers.length - majority));
+    const first = servers.slice(0, majority + extraCount);
     this.#world.counts.powerCuts++;
     this.#world.note("all machines lose power");
     for (const server of servers) cluster.switchOff(server);

@@ -208,6 +208,39 @@ Deno.test("a disk that is rolled back below the file system is exposed, and gets
   );
 });
 
+Deno.test("backups of a whole earlier roster don't start a second group", () => {
+  const scene = new Scene({ members: 2 });
+  scene.start("ab");
+  const backups = [..."ab"].map((name) => scene.server(name).disk.copy());
+  for (const name of "cde") {
+    scene.request("a", { type: "add", ...scene.cluster.addServer(name).contact });
+    scene.start(name);
+  }
+  scene.send("a");
+  scene.switchOff("abcde");
+  scene.cluster.replaceDisk(scene.server("a"), backups[0]);
+  scene.cluster.replaceDisk(scene.server("b"), backups[1]);
+  scene.start("ab");
+  assert.deepEqual(scene.process("a").group!.status.waitingFor, ["c", "d", "e"]);
+  scene.start("cde");
+  assert.equal(scene.viewAt("a"), "abcde");
+  assert.deepEqual(scene.deliveredAt("a"), [1]);
+});
+
+Deno.test("a restored, a moved and an intact directory resume together", () => {
+  const scene = new Scene();
+  scene.start("abc");
+  const backup = scene.server("a").disk.copy();
+  scene.send("a");
+  scene.run();
+  scene.switchOff("abc");
+  scene.cluster.replaceDisk(scene.server("a"), backup);
+  scene.cluster.replaceDisk(scene.server("b"), scene.server("b").disk.copy());
+  scene.start("abc");
+  assert.equal(scene.viewAt("a"), "abc");
+  assert.deepEqual(scene.deliveredAt("a"), [1]);
+});
+
 Deno.test("a moved directory keeps its vote", () => {
   const scene = new Scene();
   scene.start("abc");

@@ -78,11 +78,18 @@ Deno.test("a member that loses large datagrams doesn't stop the others", () => {
       datagram.length > 600;
     if (!isDropped) transmit(source, to, port, datagram);
   };
-  scene.process("a").pause();
-  scene.send("a", 200);
-  scene.process("a").resume();
-  scene.run(20_000);
-  assert.equal(scene.deliveredAt("b").length, 200);
+  let promptCount = 0;
+  for (let burst = 1; burst <= 20; burst++) {
+    scene.process("a").pause();
+    scene.send("a", 60);
+    scene.process("a").resume();
+    scene.run(4000);
+    if (scene.deliveredAt("b").length === 60 * burst) promptCount++;
+  }
+  assert.ok(promptCount >= 16, `${promptCount} of 20 bursts weren't held up`);
+  network.transmit = transmit;
+  scene.run(61_000);
+  assert.equal(scene.viewAt("c"), "abc");
   assertWarns(scene, /c doesn't acknowledge messages/);
 });
 
