@@ -37,7 +37,18 @@ export interface PlannedPartition {
 /** In a smaller ring, all processes would be neighbours. */
 export const MIN_RING_SIZE = 4;
 
+/** The loss of the first transmission on a link at or after a time. */
+export interface PlannedDrop {
+  readonly from: ProcessId;
+  readonly to: ProcessId;
+  readonly atMs: Millis;
+}
+
 export type PlannedFault = PointFault | IntervalFault | PlannedPartition;
+
+export function startMs(fault: PlannedFault | PlannedDrop): Millis {
+  return "atMs" in fault ? fault.atMs : fault.fromMs;
+}
 
 /** The faults of a run. Each list is sorted by time. */
 export interface FaultPlan {

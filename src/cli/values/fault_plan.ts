@@ -3,13 +3,20 @@
  * kind. For `test`, a partition may have a shape: `one-way:0/1,2@2s-8s` or `ring:0,1,2,3,4@2s-8s`.
  */
 
+import { text } from "@optique/core/message";
+import { map, multiple } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
+import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
 import {
   type FaultPlan,
   type IntervalFault,
   MIN_RING_SIZE,
+  type PlannedDrop,
+  type PlannedFault,
   type PlannedPartition,
   type PointFault,
+  startMs,
 } from "../../base/fault_plan.ts";
 import type { ProcessId } from "../../base/process.ts";
 import { formatDuration, parseDuration, parseDurationRange } from "../../os/parse_quantity.ts";
@@ -24,6 +31,8 @@ const FAULT_PATTERN = /([\d,/]+)@([^@,]+)(?:,(?=[^@]*@)|$)/y;
 /** Like `FAULT_PATTERN`, with an optional `SHAPE:` before the processes. */
 const PARTITION_PATTERN = /((?:[a-z-]+:)?[\d,/]+)@([^@,]+)(?:,(?=[^@]*@)|$)/y;
 const PARTITION_EXAMPLE = "0,1/2,3,4@2s-8s";
+const DROP_EXAMPLE = "0/1@3s";
+const LINK_PATTERN = /^(\d{1,3})\/(\d{1,3})$/;
 const PROCESS_PATTERN = /^\d{1,3}$/;
 
 /** The option for each kind of fault. */
@@ -33,6 +42,19 @@ export const PLAN_OPTIONS = {
   stops: "--stop",
   cuts: "--cut",
 } as const satisfies Record<keyof FaultPlan, string>;
+
+/** A repeatable option whose lists of faults are merged and sorted by time. */
+export function faultListOption<T extends PlannedFault | PlannedDrop>(
+  name: OptionName,
+  value: ValueParser<"sync", readonly T[]>,
+  description: string,
+) {
+  const singleOption = option(name, value, { description: [text(description)] });
+  return map(
+    multiple(singleOption),
+    (lists): readonly T[] => lists.flat().sort((a, b) => startMs(a) - startMs(b)),
+  );
+}
 
 /** A value parser for faults at a point in time: `2@3s`, or `2,3@3s,4@5s`. */
 export function pointFaults(): ValueParser<"sync", readonly PointFault[]> {
@@ -54,6 +76,30 @@ export function intervalFaults(): ValueParser<"sync", readonly IntervalFault[]> 
     format: (intervals) =>
       intervals.map((interval) => `${interval.process}@${formatInterval(interval)}`).join(","),
   });
+}
+
+/** A value parser for single losses on a link: `0/1@3s`. */
+export function plannedDrops(): ValueParser<"sync", readonly PlannedDrop[]> {
+  return valueParser({
+    metavar: "FROM/TO@TIME,...",
+    example: DROP_EXAMPLE,
+    parse: parseDrops,
+    format: (drops) =>
+      drops.map(({ from, to, atMs }) => `${from}/${to}@${formatDuration(atMs)}`).join(","),
+  });
+}
+
+function parseDrops(text: string): readonly PlannedDrop[] {
+  const drops = splitFaults(text, DROP_EXAMPLE).map(([linkText, timeText]) => {
+    const [from, to] = LINK_PATTERN.exec(linkText)?.slice(1).map(Number) ?? [];
+    if (from === undefined || to === undefined || from === to) {
+      throw new SyntaxError(
+        `expected a sender and another process, such as ${DROP_EXAMPLE}, got ${quote(linkText)}`,
+      );
+    }
+    return { from, to, atMs: parseDuration(timeText) };
+  });
+  return drops.sort((a, b) => a.atMs - b.atMs);
 }
 
 /** A value parser for partitions without a shape: `0,1/2,3,4@2s-8s`. */
@@ -153,13 +199,7 @@ function parseParts(text: string): Pick<PlannedPartition, "shape" | "parts"> {
  */
 export function checkPlan(plan: FaultPlan, groupSize: number): void {
   for (const [kind, option] of Object.entries(PLAN_OPTIONS)) {
-    for (const process of affectedProcesses(plan, kind as keyof FaultPlan)) {
-      if (process < groupSize) continue;
-      throw new RangeError(
-        `${option}: there is no process ${process}, only 0 to ${groupSize - 1}; a restarted ` +
-          "process keeps its number here",
-      );
-    }
+    checkProcessesExist(option, affectedProcesses(plan, kind as keyof FaultPlan), groupSize);
   }
   const steps = [
     ...plan.crashes.map((fault) => ({ ...fault, option: PLAN_OPTIONS.crashes })),
@@ -184,6 +224,20 @@ export function checkPlan(plan: FaultPlan, groupSize: number): void {
     if (isRestart) crashedProcesses.delete(process);
     else if (option === PLAN_OPTIONS.crashes) crashedProcesses.add(process);
   }
+}
+
+/** @throws {RangeError} starting with the option's name, if a process isn't in the group. */
+export function checkProcessesExist(
+  optionName: string,
+  processes: readonly ProcessId[],
+  groupSize: number,
+): void {
+  const process = processes.find((process) => process >= groupSize);
+  if (process === undefined) return;
+  throw new RangeError(
+    `${optionName}: there is no process ${process}, only 0 to ${groupSize - 1}; a restarted ` +
+      "process keeps its number here",
+  );
 }
 
 function affectedProcesses(plan: FaultPlan, kind: keyof FaultPlan): readonly ProcessId[] {

@@ -26,12 +26,8 @@ import {
 } from "../../multicast/cli/fault_options.ts";
 import { INTERRUPTED_PROBLEM } from "../../multicast/cli/multicast_report.ts";
 import { prepareLogFolder } from "../../multicast/cli/protect_logs.ts";
-import {
-  buildRunSummary,
-  explainVerdicts,
-  type RunResult,
-  withCorruption,
-} from "../../multicast/cli/run_verdicts.ts";
+import { explainVerdicts, withCorruption } from "../../multicast/cli/run_verdicts.ts";
+import { buildRunSummary, type RunResult } from "../../multicast/cli/summarize_run.ts";
 import { resolveSequencer } from "../../multicast/cli/sequencer_option.ts";
 import { summarizeRuns } from "../../multicast/report/run_summary.ts";
 import type { Authenticator } from "../../net/authenticator.ts";

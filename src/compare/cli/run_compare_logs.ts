@@ -12,8 +12,8 @@ import {
   filterKnownOrders,
   reportSkipped,
   reportUncheckable,
-  type RunResult,
 } from "../../multicast/cli/run_verdicts.ts";
+import type { RunResult } from "../../multicast/cli/summarize_run.ts";
 import { type LoggedRun, readRuns } from "../../multicast/host/log_directory.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import { formatRunTitle } from "../../report/run_event.ts";

@@ -10,7 +10,7 @@ import {
   buildRunReport,
   INTERRUPTED_PROBLEM,
 } from "../../multicast/cli/multicast_report.ts";
-import type { RunResult } from "../../multicast/cli/run_verdicts.ts";
+import type { RunResult } from "../../multicast/cli/summarize_run.ts";
 import { RUN_METADATA_FILE, type RunNotes } from "../../multicast/host/log_directory.ts";
 import {
   type Journal,

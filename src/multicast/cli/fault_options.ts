@@ -1,16 +1,13 @@
 /** The options that `compare` and `lab` use to inject faults into a run. */
 
-import { text } from "@optique/core/message";
-import { map, multiple } from "@optique/core/modifiers";
-import { option } from "@optique/core/primitives";
-import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
-import type { FaultPlan, PlannedFault } from "../../base/fault_plan.ts";
+import type { FaultPlan } from "../../base/fault_plan.ts";
 import type { Millis, Order } from "../../base/process.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { defaulted, renamed } from "../../cli/options.ts";
 import {
   checkPlan,
+  faultListOption,
   intervalFaults,
   PLAN_OPTIONS,
   plannedPartitions,
@@ -59,20 +56,6 @@ export function faultOptions() {
         "machine that has vanished",
     ),
   };
-}
-
-/** A repeatable option whose lists of faults are merged and sorted by time. */
-export function faultListOption<T extends PlannedFault>(
-  name: OptionName,
-  value: ValueParser<"sync", readonly T[]>,
-  description: string,
-) {
-  const singleOption = option(name, value, { description: [text(description)] });
-  const getStartMs = (fault: T) => "atMs" in fault ? fault.atMs : fault.fromMs;
-  return map(
-    multiple(singleOption),
-    (lists): readonly T[] => lists.flat().sort((a, b) => getStartMs(a) - getStartMs(b)),
-  );
 }
 
 /** The options that a plan is validated against. Those that aren't known yet are undefined. */

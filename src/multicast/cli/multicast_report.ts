@@ -24,7 +24,7 @@ import { withCommonLowerBound } from "../report/latency_report.ts";
 import { buildOrderReport, type OrderSource } from "../report/order_report.ts";
 import { summarizeRuns } from "../report/run_summary.ts";
 import { explainMessageId } from "./message_notation.ts";
-import type { RunResult } from "./run_verdicts.ts";
+import type { RunResult } from "./summarize_run.ts";
 
 /** The maximum number of processes named in one sentence. */
 const MAX_NAMED_PROCESSES = 5;

@@ -22,13 +22,11 @@ import { findMinimalArgs } from "../../simulation/cli/run_command_line.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
 import type { SavedTopology } from "../../simulation/host/saved_run_file.ts";
-import { defaultFaultPeriodMs } from "../../simulation/simulator/faults.ts";
 import { promised } from "../checkers/check_run.ts";
 import type { Property } from "../checkers/verdict.ts";
 import { requiredCoverage } from "../protocol/coverage.ts";
 import { ORDER_BUGS, type PlantedBug } from "../simulator/order_bugs.ts";
 import { ORDER_COSTS } from "../simulator/order_costs.ts";
-import { lastPlannedFaultMs } from "../simulator/order_faults.ts";
 import { OrderSimulation } from "../simulator/order_simulation.ts";
 import {
   type OrderCounts,
@@ -40,14 +38,14 @@ import {
 import { drawOrderRun } from "../simulator/order_swarm.ts";
 import { checkSimulation } from "./check_simulation.ts";
 import { explainMessageIdOnce } from "./message_notation.ts";
+import { ORDER_SHRINK_MINIMUMS, type SimulateOrderOptions } from "./order_knobs.ts";
 import {
   checkFaultPlans,
-  defaultMessageCount,
+  configureOrderRun,
   defaultOrderRun,
   ORDER_KNOBS,
-  ORDER_SHRINK_MINIMUMS,
-  type SimulateOrderOptions,
-} from "./order_knobs.ts";
+  withDerivedDefaults,
+} from "./order_run.ts";
 import { saveSimulation } from "./save_simulation.ts";
 
 export type OrderRun = FinishedRun<OrderSimulationOptions, OrderSimulationResult>;
@@ -150,18 +148,8 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
 
   getRunOptions(seed: number): OrderSimulationOptions {
     const base = this.isSwarm ? this.#drawSwarmRun(seed) : this.#defaultRun(seed);
-    const configuredRun = ORDER_KNOBS.apply({ ...base, links: this.#buildLinks() }, this.#options);
-    const runWithBug = this.bug === null ? configuredRun : {
-      ...configuredRun,
-      makeGroup: this.bug.makeGroup,
-      makeCipher: this.bug.makeCipher,
-    };
-    if (this.isSwarm) return runWithBug;
-    const run = this.#options["--messages"] === undefined
-      ? { ...runWithBug, messages: defaultMessageCount(runWithBug) }
-      : runWithBug;
-    if (this.#options["--fault-period"] !== undefined) return run;
-    return { ...run, faultPeriodMs: Math.max(defaultFaultPeriodMs(run), lastPlannedFaultMs(run)) };
+    const run = configureOrderRun({ ...base, links: this.#buildLinks() }, this.#options, this.bug);
+    return this.isSwarm ? run : withDerivedDefaults(run, this.#options);
   }
 
   get settings(): string[] {

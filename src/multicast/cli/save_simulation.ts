@@ -7,7 +7,7 @@ import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { minOneWayDelayMs } from "../../net/emulation/link_spec.ts";
-import { regionOf, type Topology } from "../../net/emulation/topology.ts";
+import type { Topology } from "../../net/emulation/topology.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import { isPropertyRequired } from "../../report/checked_properties.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
@@ -37,7 +37,7 @@ import type {
   OrderSimulationResult,
 } from "../simulator/order_simulation_options.ts";
 import { buildMulticastReport, buildRunReport, type ReportableRun } from "./multicast_report.ts";
-import { buildRunSummary } from "./run_verdicts.ts";
+import { buildRunSummary } from "./summarize_run.ts";
 
 type OrderRun = FinishedRun<OrderSimulationOptions, OrderSimulationResult>;
 
@@ -137,12 +137,12 @@ export function buildSimulationNotes(
 > {
   const { run: { options, result }, plan, command } = runToSave;
   const { processes, messages } = options;
-  const topology = plan.getTopology(options);
+  const regions = options.regions?.names ?? plan.getTopology(options)?.regions;
   const processIds = Array.from({ length: processes }, (_, process) => process);
   return {
     messagesPerPeer: messages,
     names: processIds.map((process) => `p${process}`),
-    regions: processIds.map((process) => topology === null ? null : regionOf(topology, process)),
+    regions: processIds.map((process) => regions?.[process % regions.length] ?? null),
     delaysMs: processIds.map((from) =>
       processIds.map((to) => from === to ? null : minDelayMs(options, from, to))
     ),

@@ -8,7 +8,8 @@ import {
 } from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { ORDER_BUGS } from "../simulator/order_bugs.ts";
-import { checkFaultPlans, parser, type SimulateOrderOptions } from "./order_knobs.ts";
+import { parser, type SimulateOrderOptions } from "./order_knobs.ts";
+import { checkFaultPlans } from "./order_run.ts";
 import { checkSequencerOrder } from "./sequencer_option.ts";
 
 export const command: Command<SimulateOrderOptions> = {
@@ -69,6 +70,9 @@ export const command: Command<SimulateOrderOptions> = {
     checkSequencerOrder(options["--sequencer"], [
       requestedOrder ?? selectedBug?.order ?? "lamport",
     ]);
+    if (options["--regions"] !== undefined && options.topology !== undefined) {
+      throw new UsageError("--regions and --topology both place the processes: give only one");
+    }
     checkDelays(options);
     checkFaultPlans(options);
   },

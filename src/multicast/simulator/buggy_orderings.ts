@@ -160,6 +160,10 @@ export class SortAtEndOrdering implements Ordering {
     this.advance();
   }
 
+  listHeld(): never[] {
+    return [];
+  }
+
   collectAwaited(): void {
     // Delivery never waits for another process.
   }

@@ -203,7 +203,7 @@ export class NetworkRecorder implements GroupObserver {
   onFaultStart(fault: Fault): void {
     const { kind, at, end } = fault;
     this.#faults.push({
-      kind,
+      kind: kind === "slow-link" ? "clog" : kind,
       process: "process" in fault ? fault.process : null,
       links: "links" in fault ? fault.links : [],
       at: at / 1000,
@@ -315,6 +315,23 @@ export class PieceDecoder {
     return this.#cachedPieces;
   }
 
+  /** Returns a datagram's frame, which is valid until the next call; null if it is of no view. */
+  peekFrame(bytes: Uint8Array): Frame | null {
+    for (const view of this.#views.values()) {
+      if (view.read(bytes) !== null) return view.frame;
+    }
+    return null;
+  }
+
+  /**
+   * Returns the number of the message that a sent segment belongs to; null for a control segment.
+   *
+   * @param position The sender's position in the view.
+   */
+  findMessage(run: number, position: number, segmentSeq: number): number | null {
+    return this.#views.get(run)!.findMessage(position, segmentSeq);
+  }
+
   #readFrame(bytes: Uint8Array): readonly MessagePiece[] {
     // Most frames belong to the latest view. State transfer frames belong to no view.
     for (const view of [...this.#views.values()].reverse()) {
@@ -332,7 +349,8 @@ const MAX_SEGMENTS_PER_VIEW = 2 ** 32;
 class ViewDecoder {
   readonly #members: ObservedView["members"];
   readonly #reader: DatagramReader;
-  readonly #frame: Frame;
+  /** The frame that was read last. */
+  readonly frame: Frame;
   readonly #streams: readonly SegmentedMessages[];
   /** The position of the view's first piece. */
   readonly #firstPosition: number;
@@ -341,20 +359,25 @@ class ViewDecoder {
     const size = members.length;
     this.#members = members;
     this.#reader = new DatagramReader(run, NO_MEMBER, size, highestSegmentKind(order));
-    this.#frame = new Frame(size);
+    this.frame = new Frame(size);
     this.#streams = members.map(() => new SegmentedMessages());
     this.#firstPosition = earlierViewCount * MAX_SEGMENTS_PER_VIEW;
   }
 
   /** Returns the pieces in a frame; null if the frame belongs to another view. */
   read(bytes: Uint8Array): readonly MessagePiece[] | null {
-    const result = this.#reader.read(bytes, this.#frame);
+    const result = this.#reader.read(bytes, this.frame);
     if (result === "other run") return null;
     return result === "frame" ? this.#collectPieces() : [];
   }
 
+  findMessage(position: number, segmentSeq: number): number | null {
+    const seq = this.#streams[position]!.getMessageNumber(segmentSeq);
+    return seq === 0 ? null : this.#members[position]!.earlierMessageCount + seq;
+  }
+
   #collectPieces(): MessagePiece[] {
-    const { kind, from, firstSeq, kinds, segmentCounts } = this.#frame;
+    const { kind, from, firstSeq, kinds, segmentCounts } = this.frame;
     const { process: sender, earlierMessageCount } = this.#members[from]!;
     if (kind === FrameKind.bestEffort) return [this.#bestEffortPiece(sender)];
     const stream = this.#streams[from]!;
@@ -384,7 +407,7 @@ class ViewDecoder {
   }
 
   #bestEffortPiece(sender: ProcessId): MessagePiece {
-    const { bestEffortSeq, fragmentIndex, fragmentCount } = this.#frame;
+    const { bestEffortSeq, fragmentIndex, fragmentCount } = this.frame;
     const position = bestEffortSeq * MAX_FRAGMENTS + fragmentIndex;
     const isLast = fragmentIndex === fragmentCount - 1;
     return { sender, seq: bestEffortSeq, position, isLast, coveredIndex: null };

@@ -10,6 +10,7 @@ import type { FaultFreePeriod, LatencyBounds } from "../history/latency_bounds.t
 import { GROUP_LIMITS } from "../protocol/limits.ts";
 import { NEW_MEMBER_GRACE_MS } from "../protocol/views/failure_detector.ts";
 import { maxHeaderBytes } from "../wire/datagram_writer.ts";
+import { earliestStopMs } from "./order_faults.ts";
 import type { OrderSimulationOptions } from "./order_simulation_options.ts";
 
 /**
@@ -70,11 +71,13 @@ export class FaultFreeTracker {
     const maxDeliveryMs = RETRY_ALLOWANCE_MS + crashDetectionMs + estimateTransferMs(options) +
       roundTripMs * (RECOVERY_ROUND_TRIPS + estimateRoundTrips(options));
     const finalWaitMs = options.order === "none" ? FINAL_WAIT_MS : 0;
+    // Without a workload, the first multicast is a planned one.
+    const firstPauseMs = options.messages > 0 ? options.intervalMaxMs : earliestStopMs(options);
     return {
       faultFreePeriods: [...this.#periods, ...currentPeriod],
       maxDeliveryMs,
-      maxStartMs: RETRY_ALLOWANCE_MS + roundTripMs * RECOVERY_ROUND_TRIPS + options.intervalMaxMs,
-      maxFinishMs: maxDeliveryMs + finalWaitMs,
+      maxStartMs: RETRY_ALLOWANCE_MS + roundTripMs * RECOVERY_ROUND_TRIPS + firstPauseMs,
+      maxFinishMs: maxDeliveryMs + finalWaitMs + earliestStopMs(options),
     };
   }
 

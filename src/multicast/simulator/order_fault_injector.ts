@@ -89,7 +89,7 @@ export class OrderFaultInjector {
     const fault = this.#retarget(plannedFault);
     const node = "process" in fault ? world.slots[fault.process] : undefined;
     this.#appliedFaults.set(plannedFault, { fault, node });
-    world.observer?.onFaultStart(this.#toProcessNumbers(fault));
+    world.observer?.onFaultStart?.(this.#toProcessNumbers(fault));
     if (fault.kind === "crash" && world.membershipOptions.failureTimeoutMs !== null) {
       world.faultFreeTracker.recordInstantFault(world.time.now);
     } else world.faultFreeTracker.recordFaultStart(world.time.now);
@@ -104,6 +104,8 @@ export class OrderFaultInjector {
       case "clog":
         for (const { from, to } of fault.links) world.network.clog(from, to, fault.end);
         return;
+      case "slow-link":
+        return; // The network reads the plan itself.
       case "partition":
         if (fault.end === Infinity) world.counts.oneWay++;
         else world.counts.partitions++;

@@ -11,13 +11,16 @@ import {
   type Fault,
   sampleProcesses,
 } from "../../simulation/simulator/fault_schedule.ts";
+import {
+  planEndMs,
+  type PlannedEvents,
+  resolvePlan,
+} from "../../simulation/simulator/planned_events.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
 import { linksBetween } from "../history/fault_trace.ts";
 import {
-  type FaultPlans,
   FIXED_MEMBERSHIP,
   type MembershipOptions,
-  NO_PLANS,
   type OrderSimulationOptions,
 } from "./order_simulation_options.ts";
 import type { ScheduledEvent } from "./simulated_node.ts";
@@ -28,16 +31,16 @@ import type { ScheduledEvent } from "./simulated_node.ts";
  */
 export function resolveMembershipOptions(
   run: OrderSimulationOptions,
-): MembershipOptions & FaultPlans {
-  const defaults: MembershipOptions & FaultPlans = { ...FIXED_MEMBERSHIP, ...NO_PLANS };
-  const overrides = Object.keys(defaults).flatMap((name) => {
-    const value = run[name as keyof typeof defaults];
+): MembershipOptions & PlannedEvents {
+  const overrides = Object.keys(FIXED_MEMBERSHIP).flatMap((name) => {
+    const value = run[name as keyof MembershipOptions];
     return value === undefined ? [] : [[name, value]];
   });
-  const resolved = withoutAbsentProcesses(
-    { ...defaults, ...Object.fromEntries(overrides) },
-    run.processes,
-  );
+  const resolved: MembershipOptions & PlannedEvents = {
+    ...FIXED_MEMBERSHIP,
+    ...Object.fromEntries(overrides),
+    ...resolvePlan(run, run.processes),
+  };
   if (resolved.failureTimeoutMs !== null && run.order !== "none") return resolved;
   return {
     ...resolved,
@@ -58,34 +61,6 @@ export function countSlots(size: number, { joins, restarts, moveRate }: Membersh
   return size + joins + (moveRate > 0 ? restarts : 0);
 }
 
-/**
- * Removes the planned faults of processes that don't exist. A plan can name such a process because
- * a swarm draws the group's size.
- */
-function withoutAbsentProcesses(
-  options: MembershipOptions & FaultPlans,
-  size: number,
-): MembershipOptions & FaultPlans {
-  const { crashPlan, restartPlan, pausePlan, cutPlan } = options;
-  const exists = ({ process }: { readonly process: number }) => process < size;
-  return {
-    ...options,
-    crashPlan: crashPlan.filter(exists),
-    restartPlan: restartPlan.filter(exists),
-    pausePlan: pausePlan.filter(exists),
-    cutPlan: cutPlan.map((cut) => {
-      return { ...cut, parts: cut.parts.map((part) => part.filter((p) => p < size)) };
-    }),
-  };
-}
-
-/** Returns when the last planned fault ends. */
-export function lastPlannedFaultMs(run: Partial<FaultPlans>): Millis {
-  const { crashPlan, restartPlan, pausePlan, cutPlan } = { ...NO_PLANS, ...run };
-  const eventTimesMs = [...crashPlan, ...restartPlan].map(({ atMs }) => atMs);
-  return Math.max(0, ...eventTimesMs, ...[...pausePlan, ...cutPlan].map(({ untilMs }) => untilMs));
-}
-
 /** After the last planned fault, a group may take its failure timeout plus this time to recover. */
 const RECOVERY_ALLOWANCE_MS: Millis = 1000;
 
@@ -93,8 +68,8 @@ const RECOVERY_ALLOWANCE_MS: Millis = 1000;
  * Returns the earliest time at which a run may end: after all planned faults are over and the group
  * has had time to recover.
  */
-export function earliestEndMs(run: MembershipOptions & FaultPlans): Millis {
-  const endMs = lastPlannedFaultMs(run);
+export function earliestEndMs(run: MembershipOptions & PlannedEvents): Millis {
+  const endMs = planEndMs(run);
   return endMs === 0
     ? 0
     : endMs + (run.failureTimeoutMs === null ? 0 : run.failureTimeoutMs + RECOVERY_ALLOWANCE_MS);
@@ -110,7 +85,7 @@ const PROXY_SHARE = 0.3;
 
 interface MembershipPlanInput {
   readonly options: OrderSimulationOptions;
-  readonly membershipOptions: MembershipOptions & FaultPlans;
+  readonly membershipOptions: MembershipOptions & PlannedEvents;
   /** The number of slots, including those whose processes start later. */
   readonly slotCount: number;
 }
@@ -222,7 +197,9 @@ function drawPeriod(periodMs: Millis, maxMs: Millis, random: Random): Pick<Fault
   };
 }
 
-function listPlannedFaults({ crashPlan, pausePlan, cutPlan }: FaultPlans): Fault[] {
+function listPlannedFaults(
+  { crashPlan, pausePlan, cutPlan, slowLinkPlan }: PlannedEvents,
+): Fault[] {
   return [
     ...crashPlan.map(({ process, atMs }): Fault => {
       return { kind: "crash", process, at: toMicros(atMs), end: Infinity };
@@ -240,7 +217,19 @@ function listPlannedFaults({ crashPlan, pausePlan, cutPlan }: FaultPlans): Fault
         end: toMicros(untilMs),
       };
     }),
+    ...slowLinkPlan.map(({ parts, fromMs, untilMs }): Fault => {
+      const links = linksBetween(parts);
+      return { kind: "slow-link", links, at: toMicros(fromMs), end: toMicros(untilMs) };
+    }),
   ];
+}
+
+/**
+ * Returns the time before which no process multicasts its stop marker, since it can't multicast
+ * anything afterwards.
+ */
+export function earliestStopMs({ minTimeMs = 0, sendPlan }: OrderSimulationOptions): Millis {
+  return Math.max(minTimeMs, sendPlan?.at(-1)?.atMs ?? 0);
 }
 
 function toMicros(ms: Millis): Micros {

@@ -10,6 +10,7 @@ import { indicesWhere } from "../../base/indices.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { sampleProcesses, scheduleFaults } from "../../simulation/simulator/fault_schedule.ts";
+import { planEndMs, type PlannedEvents } from "../../simulation/simulator/planned_events.ts";
 import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { Simulation } from "../../simulation/simulator/simulation.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
@@ -27,12 +28,11 @@ import { type FaultWorld, OrderFaultInjector } from "./order_fault_injector.ts";
 import {
   countSlots,
   earliestEndMs,
-  lastPlannedFaultMs,
+  earliestStopMs,
   planMembershipEvents,
   resolveMembershipOptions,
 } from "./order_faults.ts";
 import {
-  type FaultPlans,
   linkCapacity,
   type MembershipOptions,
   type OrderSimulationOptions,
@@ -78,7 +78,7 @@ export function simulateOrder(
 
 export class OrderSimulation extends Simulation {
   readonly #options: OrderSimulationOptions;
-  readonly #membershipOptions: MembershipOptions & FaultPlans;
+  readonly #membershipOptions: MembershipOptions & PlannedEvents;
   readonly #hasFixedMembership: boolean;
   readonly #observer: GroupObserver | null;
   readonly #network: SimulatedNetwork;
@@ -121,13 +121,18 @@ export class OrderSimulation extends Simulation {
     const roundTripsMs = 2 * faults.delayMeanMs * estimateRoundTrips(options);
     const loadMs = options.messages * options.intervalMaxMs + roundTripsMs +
       estimateTransferMs(options);
-    const lastFaultMs = Math.max(faultPeriodMs, lastPlannedFaultMs(membershipOptions));
+    const lastFaultMs = Math.max(
+      faultPeriodMs,
+      planEndMs(membershipOptions),
+      earliestStopMs(options),
+    );
     this.#earliestEndAt = earliestEndMs(membershipOptions) * 1000;
     this.#endAt = Math.round((lastFaultMs + loadMs + livenessMs) * 1000);
     this.#network = new SimulatedNetwork({
       size: slotCount,
       faults,
       links,
+      plan: membershipOptions,
       capacity: linkCapacity(options),
       random: randomStream(options, STREAMS.links),
       counts: this.#counts,
@@ -153,7 +158,7 @@ export class OrderSimulation extends Simulation {
     const members = this.#nodes.map(({ process }) => process.group.self);
     this.#ballotEvents.push({ kind: "founded", members });
     for (const { process } of this.#nodes) process.bootstrap(members);
-    for (const p of slowSlots) observer?.onSlowProcess(p, faultPeriodMs);
+    for (const p of slowSlots) observer?.onSlowProcess?.(p, faultPeriodMs);
     if (slowSlots.size > 0) this.#faultFreeTracker.recordFaultStart(0);
     // The slots that are reserved for restarts at a new address get no faults, because they are
     // empty most of the time.
@@ -181,6 +186,11 @@ export class OrderSimulation extends Simulation {
       });
     }
     for (let p = 0; p < size; p++) this.#scheduleTick(p, 0);
+  }
+
+  /** All processes so far, by number, for inspection. */
+  get nodes(): readonly Readonly<SimulatedNode>[] {
+    return this.#nodes;
   }
 
   /** Returns the results so far. */
@@ -238,7 +248,7 @@ export class OrderSimulation extends Simulation {
   /** Creates a process with the next unused number, in `slot`. */
   #addNode(slot: number): SimulatedNode {
     const number = this.#nodes.length;
-    const { failureTimeoutMs } = this.#membershipOptions;
+    const { failureTimeoutMs, sendPlan } = this.#membershipOptions;
     const options = this.#options;
     // Spreading `options` would give each run's processes options of another shape, and V8 reads
     // those several times more slowly.
@@ -247,6 +257,10 @@ export class OrderSimulation extends Simulation {
       messages: options.messages,
       intervalMinMs: options.intervalMinMs,
       intervalMaxMs: options.intervalMaxMs,
+      plannedSendsMs: sendPlan
+        .filter(({ process, atMs }) => process === slot && atMs >= this.virtualMs)
+        .map(({ atMs }) => atMs),
+      earliestStopMs: earliestStopMs(options),
       payloadBytes: options.payloadBytes,
       maxDatagramBytes: options.maxDatagramBytes,
       mtuBytes: options.mtuBytes,
@@ -442,7 +456,7 @@ export class OrderSimulation extends Simulation {
   }
 
   #heal(): void {
-    this.#observer?.onHeal(this.virtualMs);
+    this.#observer?.onHeal?.(this.virtualMs);
     if (this.#slowSlots.size > 0) this.#faultFreeTracker.recordFaultEnd(this.time.now);
     this.#network.heal();
     this.#faultInjector.notifyExits();

@@ -30,9 +30,6 @@ import {
   MEMORY_SIZE,
   MTU,
   optional,
-  PLANNED_CUTS,
-  PLANNED_PAUSES,
-  PLANNED_TIMES,
   powerOfTwo,
   range,
   setting,
@@ -41,6 +38,8 @@ import {
   SHARE,
   someOf,
 } from "../../simulation/simulator/knob.ts";
+import { PLAN_KNOBS, type PlannedEvents } from "../../simulation/simulator/planned_events.ts";
+import { REGIONS_KNOB } from "../../simulation/simulator/regions.ts";
 import type { SimulatedLinks } from "../../simulation/simulator/simulated_network.ts";
 import type { SeedOptions } from "../../simulation/simulator/streams.ts";
 import type { BallotEvent } from "../history/ballot_log.ts";
@@ -68,6 +67,12 @@ const LOAD_KNOBS = {
     { minMs: 5, maxMs: 20 },
     "Time between a process's multicasts: a range to draw from, such as 5-20ms, or a fixed " +
       "time; 0ms means as fast as flow control allows",
+  ),
+  minTimeMs: optional(
+    "--time",
+    DURATION,
+    "How long processes keep running at least, even without messages to multicast (default: " +
+      "until their last message)",
   ),
   sequencer: SEQUENCER_KNOB,
   payloadBytes: PAYLOAD_KNOB,
@@ -234,33 +239,9 @@ const MEMBERSHIP_KNOBS = {
   ),
 };
 
-/** Faults at fixed times, rather than drawn from the seed. */
-export const PLAN_KNOBS = {
-  crashPlan: optional(
-    "--crash",
-    PLANNED_TIMES,
-    "Crashes at a given time, such as 2@3s for process 2 (default: none)",
-  ),
-  restartPlan: optional(
-    "--restart",
-    PLANNED_TIMES,
-    "When a crashed process is restarted, such as 2@6s (default: never)",
-  ),
-  pausePlan: optional(
-    "--stop",
-    PLANNED_PAUSES,
-    "Pauses at a given time, such as 2@3s-5s (default: none)",
-  ),
-  cutPlan: optional(
-    "--cut",
-    PLANNED_CUTS,
-    "Partitions at a given time: with 0,1/2,3,4@2s-8s, 0 and 1 reach none of the others " +
-      "(default: none)",
-  ),
-};
-
 export const ORDER_FAULT_KNOBS = {
   ...DELIVERY_KNOBS,
+  regions: REGIONS_KNOB,
   ...DISORDER_KNOBS,
   ...CAPACITY_KNOBS,
   ...MEMBERSHIP_KNOBS,
@@ -299,10 +280,6 @@ export const ORDER_FAULT_KNOBS = {
 /** The failure timeout, and the faults that can change the membership. */
 export type MembershipOptions = SettingValues<typeof MEMBERSHIP_KNOBS>;
 
-export type FaultPlans = Required<SettingValues<typeof PLAN_KNOBS>>;
-
-export const NO_PLANS: FaultPlans = { crashPlan: [], restartPlan: [], pausePlan: [], cutPlan: [] };
-
 /** The defaults for a group that excludes silent members. */
 export const DEFAULT_MEMBERSHIP: MembershipOptions = settingDefaults(MEMBERSHIP_KNOBS);
 
@@ -313,15 +290,17 @@ export const FIXED_MEMBERSHIP: MembershipOptions = {
 };
 
 /** The options of a run. Omitted membership options are taken from `FIXED_MEMBERSHIP`. */
-export interface OrderSimulationOptions
-  extends
-    SettingValues<typeof LOAD_KNOBS>,
-    Pick<SettingValues<typeof ORDER_FAULT_KNOBS>, "faultTargets" | "faultPeriodMs" | "livenessMs">,
-    Partial<GroupLimits>,
-    Partial<MembershipOptions>,
-    Partial<FaultPlans>,
-    Partial<LinkCapacity>,
-    SeedOptions {
+export interface OrderSimulationOptions extends
+  SettingValues<typeof LOAD_KNOBS>,
+  Pick<
+    SettingValues<typeof ORDER_FAULT_KNOBS>,
+    "regions" | "faultTargets" | "faultPeriodMs" | "livenessMs"
+  >,
+  Partial<GroupLimits>,
+  Partial<MembershipOptions>,
+  Partial<PlannedEvents>,
+  Partial<LinkCapacity>,
+  SeedOptions {
   readonly order: Order;
   readonly faults: Faults;
   /** The links of a topology; null if links add no delay or loss. */

@@ -3,7 +3,7 @@
  * them when its buffer is full.
  */
 
-import type { ProcessId } from "../../base/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import {
   type CopyOutcome,
@@ -55,11 +55,13 @@ export class OrderTraffic {
     const from = sender.slot;
     const sequence = this.#reorderDetector.nextNumber();
     this.sentBytes += bytes.length;
+    let arrivesAt: Millis | null = null;
     const outcome = network.transmit(
       from,
       to,
       now,
       (at, isDuplicate) => {
+        if (observer !== null) arrivesAt ??= at / 1000;
         faultFreeTracker.recordDelay(at - now);
         this.scheduleArrival(at, { from, to, sequence, isDuplicate, bytes });
       },
@@ -75,6 +77,7 @@ export class OrderTraffic {
       to: receiver,
       bytes,
       outcome,
+      arrivesAt,
     };
     observer.onSend(datagram, now / 1000);
   }
@@ -155,6 +158,6 @@ export class OrderTraffic {
   }
 
   #reportOutcome({ sequence, isDuplicate }: Packet, outcome: CopyOutcome): void {
-    this.#world.observer?.onOutcome(sequence, isDuplicate, outcome, this.#world.time.nowMs);
+    this.#world.observer?.onOutcome?.(sequence, isDuplicate, outcome, this.#world.time.nowMs);
   }
 }

@@ -62,6 +62,10 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   readonly order: Order;
   /** See `ViewOptions.sequencer`. */
   readonly sequencer?: string | undefined;
+  /** When to multicast messages in addition to the workload's, in ascending order. */
+  readonly plannedSendsMs: readonly Millis[];
+  /** The stop marker isn't multicast before this time. */
+  readonly earliestStopMs: Millis;
   readonly payloadBytes: number;
   readonly maxDatagramBytes: number;
   /** The largest packet that links carry; undefined if unlimited. */
@@ -89,6 +93,8 @@ export class SimulatedProcess implements ViewSyncOutbox {
   #channels: readonly SimulatedChannel[] = [];
   readonly #group: ViewSyncGroup;
   readonly #workload: Workload;
+  /** The number of planned messages that have been multicast. */
+  #plannedSendCount = 0;
   #isInProtocolCall = false;
   /** The virtual time of the latest call into the protocol. */
   #now: Millis = 0;
@@ -158,6 +164,9 @@ export class SimulatedProcess implements ViewSyncOutbox {
       | "view"
       | "isNonMember"
       | "hasLeft"
+      | "hasNoQuorum"
+      | "sequencer"
+      | "inspect"
     >
   > {
     return this.#group;
@@ -242,11 +251,18 @@ export class SimulatedProcess implements ViewSyncOutbox {
   /** The next time at which the protocol or the workload has work. */
   get deadline(): Millis {
     const group = this.#group;
-    const { nextAt } = this.#workload;
-    // The workload still has to start, or to send its stop marker, so work is due immediately.
-    if (nextAt === Infinity && group.state === "running") return -Infinity;
+    const workload = this.#workload;
+    const nextAt = Math.min(workload.nextAt, this.#nextPlannedSendMs);
     const { deadline } = group;
+    if (workload.nextAt === Infinity && group.state === "running") {
+      if (workload.remainingCount > 0) return -Infinity; // The workload still has to start.
+      if (nextAt === Infinity) return Math.min(deadline, this.#options.earliestStopMs);
+    }
     return deadline <= nextAt || !group.isWritable ? deadline : nextAt;
+  }
+
+  get #nextPlannedSendMs(): Millis {
+    return this.#options.plannedSendsMs.at(this.#plannedSendCount) ?? Infinity;
   }
 
   /**
@@ -256,18 +272,21 @@ export class SimulatedProcess implements ViewSyncOutbox {
   multicastDue(now: Millis): boolean {
     const group = this.#group;
     if (group.state !== "running") return false;
-    const { payloadBytes } = this.#options;
+    const { payloadBytes, earliestStopMs } = this.#options;
     const workload = this.#workload;
     this.#enterProtocol(now);
     workload.start(now);
-    const previousRemaining = workload.remainingCount;
-    while (workload.nextAt <= now && group.isWritable) {
-      workload.recordMulticast(now);
+    const previousCount = group.multicastCount;
+    while (Math.min(workload.nextAt, this.#nextPlannedSendMs) <= now && group.isWritable) {
+      if (workload.nextAt <= now) workload.recordMulticast(now);
+      else this.#plannedSendCount++;
       group.multicast(makePayload(this.#self, group.multicastCount + 1, payloadBytes), now);
     }
-    if (workload.remainingCount === 0) group.stop(now);
+    const isDone = workload.remainingCount === 0 && this.#nextPlannedSendMs === Infinity &&
+      now >= earliestStopMs;
+    if (isDone) group.stop(now);
     this.#isInProtocolCall = false;
-    return workload.remainingCount < previousRemaining || workload.remainingCount === 0;
+    return group.multicastCount > previousCount || isDone;
   }
 
   /** Delivers the messages that are ready. */

@@ -3,14 +3,22 @@
  * run, and formats the command line that repeats a run.
  */
 
+import { map } from "@optique/core/modifiers";
 import type { NonEmptyString } from "@optique/core/nonempty";
 import type { ValueParser } from "@optique/core/valueparser";
+import type { PlannedFault } from "../../base/fault_plan.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { maybe, renamed } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
 import { bitRate } from "../../cli/values/bit_rate.ts";
-import { intervalFaults, plannedPartitions, pointFaults } from "../../cli/values/fault_plan.ts";
-import { keywordList, word } from "../../cli/values/keywords.ts";
+import {
+  faultListOption,
+  intervalFaults,
+  plannedDrops,
+  plannedPartitions,
+  pointFaults,
+} from "../../cli/values/fault_plan.ts";
+import { completeList, keywordList, parseKeyword, word } from "../../cli/values/keywords.ts";
 import { powerOfTwo, wholeNumber } from "../../cli/values/numbers.ts";
 import {
   byteSize,
@@ -21,6 +29,7 @@ import {
   percentage,
 } from "../../cli/values/quantities.ts";
 import { valueParser } from "../../cli/values/value_parser.ts";
+import { AWS_2020 } from "../../net/emulation/topologies.ts";
 import { parseDuration } from "../../os/parse_quantity.ts";
 import {
   HOUR_MS,
@@ -32,6 +41,7 @@ import {
   type ValueOf,
   type ValueSyntax,
 } from "../simulator/knob.ts";
+import type { Regions } from "../simulator/regions.ts";
 
 /** Smaller numbers are printed with an exponent, which a duration must not have. */
 const NANOSECOND_MS = 1e-6;
@@ -52,6 +62,9 @@ type KnobOptions<Table extends KnobTable> = {
 /** Returns the option parsers for a table of knobs. */
 export function knobOptions<Table extends KnobTable>(table: Table): KnobOptions<Table> {
   const options = Object.values(table).map((knob) => {
+    if (knob.kind.type.startsWith("planned-")) {
+      return [knob.flag, planOption(knob as Knob<readonly PlannedFault[]>)];
+    }
     const parser = createParser(knob.kind);
     const helpStatesDefault = knob.help.includes("(default: ");
     const help = helpStatesDefault
@@ -60,6 +73,14 @@ export function knobOptions<Table extends KnobTable>(table: Table): KnobOptions<
     return [knob.flag, maybe(renamed(knob.flag, ...knob.aliases), parser, help)];
   });
   return Object.fromEntries(options);
+}
+
+/** Returns the parser for a list of planned events, which may be given several times. */
+function planOption({ flag, kind, help }: Knob<readonly PlannedFault[]>) {
+  return map(
+    faultListOption(flag, createParser(kind), help),
+    (events) => events.length === 0 ? undefined : events,
+  );
 }
 
 /** Returns the parser for a kind of value. */
@@ -97,8 +118,32 @@ function createUntypedParser(syntax: ValueSyntax): ValueParser<"sync", unknown> 
       return intervalFaults();
     case "planned-cuts":
       return plannedPartitions();
+    case "planned-drops":
+      return plannedDrops();
+    case "regions":
+      return REGIONS_PARSER;
   }
 }
+
+/** No simulated group is larger. */
+const MAX_REGIONS = 100;
+
+export const REGION_NAMES: readonly string[] = AWS_2020.regions;
+
+/** @throws {SyntaxError | RangeError} if a region is unknown, or there are too many. */
+export function lookUpRegions(names: readonly string[]): Regions {
+  if (names.length > MAX_REGIONS) throw new RangeError(`expected at most ${MAX_REGIONS} regions`);
+  for (const name of names) parseKeyword(name, { noun: "region", keywords: REGION_NAMES });
+  return { names, links: names.map((from) => names.map((to) => AWS_2020.link(from, to))) };
+}
+
+const REGIONS_PARSER = valueParser({
+  metavar: "REGION,...",
+  example: "us-east-1",
+  parse: (text) => lookUpRegions(text.split(",")),
+  format: ({ names }) => names.join(","),
+  complete: (prefix) => completeList(prefix, REGION_NAMES),
+});
 
 const SWITCH_PARSER = valueParser({
   metavar: "SWITCH",

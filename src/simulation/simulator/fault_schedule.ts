@@ -19,7 +19,7 @@ export type Fault =
   & { readonly at: Micros; readonly end: Micros }
   & (
     | { readonly kind: "pause" | "crash"; readonly process: ProcessId }
-    | { readonly kind: "clog"; readonly links: readonly Link[] }
+    | { readonly kind: "clog" | "slow-link"; readonly links: readonly Link[] }
     | {
       readonly kind: "partition";
       readonly mode: PartitionMode;

@@ -170,7 +170,7 @@ export function defaultFaultPeriodMs(
 
 /** The number of faults that occurred in a run. The keys are part of the JSON output. */
 export interface FaultCounts {
-  /** Datagrams lost at random, according to `lossRate`. */
+  /** Datagrams lost at random, according to `lossRate`, or by plan. */
   lost: number;
   duplicated: number;
   /** Datagrams that were overtaken by a later datagram from the same process. */
@@ -183,7 +183,7 @@ export interface FaultCounts {
   partitions: number;
   /** Datagrams lost to a partition. */
   cut: number;
-  /** Datagrams that were delayed by a clogged link. */
+  /** Datagrams that were delayed by a clogged or slow link. */
   clogged: number;
   /** Datagrams lost because the queue of a link or a slow receiver's buffer was full. */
   overflowed: number;

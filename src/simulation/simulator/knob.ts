@@ -18,7 +18,7 @@
  * ```
  */
 
-import type { FaultPlan } from "../../base/fault_plan.ts";
+import type { FaultPlan, PlannedDrop } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
 
 export const HOUR_MS = 3_600_000;
@@ -36,8 +36,8 @@ export type ValueSyntax =
   }
   | { readonly type: "seconds"; readonly minMs: Millis; readonly maxMs: Millis }
   | ({ readonly type: "choice" | "choices" } & Choices<string>)
-  | { readonly type: "share" | "switch" | "bit-rate" | "interval" }
-  | { readonly type: "planned-moments" | "planned-pauses" | "planned-cuts" };
+  | { readonly type: "share" | "switch" | "bit-rate" | "interval" | "regions" }
+  | { readonly type: "planned-moments" | "planned-pauses" | "planned-cuts" | "planned-drops" };
 
 /** A syntax whose values have the type `T`. The field `example` exists only to carry that type. */
 export type ValueKind<T> = ValueSyntax & { readonly example?: T };
@@ -113,6 +113,7 @@ export const BIT_RATE: ValueKind<number> = { type: "bit-rate" };
 export const PLANNED_TIMES: ValueKind<FaultPlan["crashes"]> = { type: "planned-moments" };
 export const PLANNED_PAUSES: ValueKind<FaultPlan["stops"]> = { type: "planned-pauses" };
 export const PLANNED_CUTS: ValueKind<FaultPlan["cuts"]> = { type: "planned-cuts" };
+export const PLANNED_DROPS: ValueKind<readonly PlannedDrop[]> = { type: "planned-drops" };
 
 export type Flag = `--${string}`;
 

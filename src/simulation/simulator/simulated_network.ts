@@ -6,6 +6,7 @@ import { Attacker, type AttackerOptions } from "./attacker.ts";
 import { type LinkCapacity, LinkQueues } from "./bottleneck.ts";
 import type { Fault } from "./fault_schedule.ts";
 import { type FaultCounts, type Faults, MAX_REORDER_DELAY_MS } from "./faults.ts";
+import { NO_PLANNED_EVENTS, type PlannedEvents, PlannedLinkFaults } from "./planned_events.ts";
 import type { Micros } from "./virtual_time.ts";
 
 /** A link of a topology. The run's faults apply on top of the link's own behaviour. */
@@ -30,6 +31,8 @@ export interface SimulatedNetworkOptions {
   readonly links: SimulatedLinks | null;
   /** The capacity of each link; unlimited if omitted. */
   readonly capacity?: LinkCapacity | undefined;
+  /** The plan whose slow links and drops the network applies. */
+  readonly plan?: PlannedEvents;
   /** The PRNG stream reserved for links. */
   readonly random: Random;
   /** Counts faults as they occur. */
@@ -59,6 +62,7 @@ export class SimulatedNetwork {
   /** Null if capacity is unlimited. */
   readonly #linkQueues: LinkQueues | null;
   readonly #attacker: Attacker | null;
+  readonly #plannedFaults: PlannedLinkFaults;
   #isHealed = false;
 
   constructor(options: SimulatedNetworkOptions) {
@@ -71,6 +75,7 @@ export class SimulatedNetwork {
       { length: size * size },
       (_, link) => links(Math.floor(link / size), link % size),
     );
+    this.#plannedFaults = new PlannedLinkFaults(options.plan ?? NO_PLANNED_EVENTS);
     this.#cutCounts = new Uint8Array(size * size);
     this.#cloggedUntil = new Float64Array(size * size);
     this.#linkQueues = capacity === undefined ? null : new LinkQueues(size * size, capacity);
@@ -102,6 +107,7 @@ export class SimulatedNetwork {
     const link = from * this.#size + to;
     const { faults, counts } = this.#options;
     const topologyLink = this.#links?.[link];
+    const isDropped = this.#plannedFaults.shouldDrop(from, to, now);
     if (this.#attacker?.intercept(from, to, now / 1000)) counts.forged++;
     if (this.#cutCounts[link]! > 0) {
       counts.cut++;
@@ -122,10 +128,18 @@ export class SimulatedNetwork {
       counts.overflowed++;
       return "lost";
     }
-    arrive(this.#drawArrivalTime(link, topologyLink, departure), false);
+    const extraDelay = 1000 * this.#plannedFaults.extraDelayMs(from, to, now);
+    // The delay is drawn even for a dropped datagram, so that later datagrams keep their draws.
+    const arrival = this.#drawArrivalTime(link, topologyLink, departure) + extraDelay;
+    if (isDropped) {
+      counts.lost++;
+      return "lost";
+    }
+    if (extraDelay > 0) counts.clogged++;
+    arrive(arrival, false);
     if (!this.#drawFault(faults.duplicateRate, topologyLink?.duplicateRate)) return "passed";
     counts.duplicated++;
-    arrive(this.#drawArrivalTime(link, topologyLink, departure), true);
+    arrive(this.#drawArrivalTime(link, topologyLink, departure) + extraDelay, true);
     return "doubled";
   }
 
@@ -236,6 +250,8 @@ export interface SentDatagram {
   readonly to: ProcessId;
   readonly bytes: Uint8Array;
   readonly outcome: TransmitOutcome;
+  /** When the original reaches the receiver's machine; null if it never does. */
+  readonly arrivesAt: Millis | null;
 }
 
 /**
@@ -252,10 +268,10 @@ export interface NetworkObserver {
    * Reports the outcome of a copy of datagram `number`: the original, or the network's duplicate.
    * Cut and lost datagrams have no copies, and some copies are still in flight when the run ends.
    */
-  onOutcome(number: number, isDuplicate: boolean, outcome: CopyOutcome, now: Millis): void;
+  onOutcome?(number: number, isDuplicate: boolean, outcome: CopyOutcome, now: Millis): void;
   /** Reports that a process is slow until `end`. */
-  onSlowProcess(process: ProcessId, end: Millis): void;
+  onSlowProcess?(process: ProcessId, end: Millis): void;
   /** Reports the start of a fault. */
-  onFaultStart(fault: Fault): void;
-  onHeal(now: Millis): void;
+  onFaultStart?(fault: Fault): void;
+  onHeal?(now: Millis): void;
 }

@@ -27,6 +27,12 @@ export abstract class Simulation {
     return this.isOver;
   }
 
+  /** Runs all events up to and including `timeMs`, or until the run is over. */
+  advanceTo(timeMs: Millis): void {
+    const until = Math.round(timeMs * 1000);
+    while (!this.isOver && this.time.nextDue <= until) this.runNextEvent();
+  }
+
   protected runNextEvent(): void {
     this.time.step();
   }

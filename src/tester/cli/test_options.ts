@@ -14,7 +14,12 @@ import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
 import { maybe, maybeArgument, outputOptions, renamed, toggle } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
-import { intervalFaults, pointFaults, shapedPartitions } from "../../cli/values/fault_plan.ts";
+import {
+  faultListOption,
+  intervalFaults,
+  pointFaults,
+  shapedPartitions,
+} from "../../cli/values/fault_plan.ts";
 import { keywordList, word } from "../../cli/values/keywords.ts";
 import { link, linkOption } from "../../cli/values/link.ts";
 import { parseSeconds, parseWholeNumber, wholeNumber } from "../../cli/values/numbers.ts";
@@ -29,7 +34,6 @@ import {
 } from "../../cli/values/quantities.ts";
 import { topology } from "../../cli/values/topology.ts";
 import { anyText, valueParser } from "../../cli/values/value_parser.ts";
-import { faultListOption } from "../../multicast/cli/fault_options.ts";
 import { formatLinkOverride } from "../../net/emulation/link_spec.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { COMMON_LEVELS, ISOLATION_LEVELS } from "../../judge/checkers/isolation/levels.ts";

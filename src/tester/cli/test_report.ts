@@ -2,7 +2,7 @@
 
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { buildRunReport } from "../../multicast/cli/multicast_report.ts";
-import { buildRunSummary } from "../../multicast/cli/run_verdicts.ts";
+import { buildRunSummary } from "../../multicast/cli/summarize_run.ts";
 import { ownVariable } from "../../os/environment.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import {

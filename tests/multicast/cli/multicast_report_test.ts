@@ -10,7 +10,8 @@ import {
   buildRunReport,
   INTERRUPTED_PROBLEM,
 } from "../../../src/multicast/cli/multicast_report.ts";
-import { buildRunSummary, checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
+import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
+import { buildRunSummary } from "../../../src/multicast/cli/summarize_run.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
 import type { MulticastRunReport } from "../../../src/report/report_data.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";

@@ -7,7 +7,7 @@ import {
   buildMulticastReport,
   buildRunReport,
 } from "../../../src/multicast/cli/multicast_report.ts";
-import { buildRunSummary } from "../../../src/multicast/cli/run_verdicts.ts";
+import { buildRunSummary } from "../../../src/multicast/cli/summarize_run.ts";
 import { ORDER_BUGS } from "../../../src/multicast/simulator/order_bugs.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";

@@ -9,7 +9,7 @@ import {
   buildMulticastReport,
   buildRunReport,
 } from "../../../src/multicast/cli/multicast_report.ts";
-import { buildRunSummary } from "../../../src/multicast/cli/run_verdicts.ts";
+import { buildRunSummary } from "../../../src/multicast/cli/summarize_run.ts";
 import { NetworkRecorder } from "../../../src/multicast/simulator/network_recorder.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import { EventIndex } from "../../../src/report/model/event_index.ts";

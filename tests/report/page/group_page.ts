@@ -7,7 +7,7 @@ import {
   buildMulticastReport,
   buildRunReport,
 } from "../../../src/multicast/cli/multicast_report.ts";
-import { buildRunSummary } from "../../../src/multicast/cli/run_verdicts.ts";
+import { buildRunSummary } from "../../../src/multicast/cli/summarize_run.ts";
 import type { LiveMessage } from "../../../src/report/live_message.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
 import { CHANGED } from "../changed_group.ts";

@@ -6,7 +6,7 @@ import {
   buildMulticastReport,
   buildRunReport,
 } from "../../../src/multicast/cli/multicast_report.ts";
-import { buildRunSummary } from "../../../src/multicast/cli/run_verdicts.ts";
+import { buildRunSummary } from "../../../src/multicast/cli/summarize_run.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import type { MulticastRunReport, ReportData } from "../../../src/report/report_data.ts";
 import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";

@@ -23,9 +23,9 @@ import type { ProcessId } from "../../../base/process.ts";
 import { ORDER_COVERAGE } from "../coverage.ts";
 import { SegmentKind } from "../frame.ts";
 import { positionCount, processAt, seqAt, writePositions } from "../positions.ts";
-import { SegmentQueue } from "./holdback_queue.ts";
+import { type HeldSegment, SegmentQueue } from "./holdback_queue.ts";
 import { VectorClock } from "./logical_clocks.ts";
-import type { Ordering, OrderingContext } from "./ordering.ts";
+import type { Ordering, OrderingContext, WaitReason } from "./ordering.ts";
 
 export class CausalOrdering implements Ordering {
   readonly #context: OrderingContext;
@@ -78,7 +78,11 @@ export class CausalOrdering implements Ordering {
     this.advance();
   }
 
-  collectAwaited(awaited: ProcessId[]): void {
+  listHeld(): HeldSegment[] {
+    return this.#holdback.flatMap((queue, sender) => queue.list(sender));
+  }
+
+  collectAwaited(awaited: ProcessId[], reasons?: WaitReason[]): void {
     for (const queue of this.#holdback) {
       if (queue.count === 0 || queue.kind !== SegmentKind.order) continue;
       for (let i = 0; i < positionCount(queue.payload); i++) {
@@ -86,7 +90,9 @@ export class CausalOrdering implements Ordering {
         if (q === this.#context.self || this.#isPositionDelivered(queue.payload, i)) continue;
         // If segments from q are held back too, then q's stream is itself blocked by another
         // process.
-        if (this.#holdback[q]!.count === 0 && !awaited.includes(q)) awaited.push(q);
+        if (this.#holdback[q]!.count > 0 || awaited.includes(q)) continue;
+        awaited.push(q);
+        reasons?.push("message");
       }
     }
   }

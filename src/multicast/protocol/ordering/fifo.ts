@@ -45,6 +45,10 @@ export class FifoOrdering implements Ordering {
     // Nothing is held back, so nothing is left to flush.
   }
 
+  listHeld(): never[] {
+    return [];
+  }
+
   collectAwaited(): void {
     // No process can block a delivery.
   }

@@ -9,6 +9,14 @@
 import type { ProcessId } from "../../../base/process.ts";
 import { SegmentBuffer } from "../transport/segment_buffer.ts";
 
+/** A segment that has been received, but not delivered. */
+export interface HeldSegment {
+  readonly sender: ProcessId;
+  readonly seq: number;
+  readonly time: number;
+  readonly kind: number;
+}
+
 /** Segments ordered by ⟨timestamp, sender⟩. */
 export class HoldbackQueue {
   readonly #queues: SegmentQueue[];
@@ -52,6 +60,14 @@ export class HoldbackQueue {
   /** Returns the timestamp of `sender`'s first segment, or Infinity if its queue is empty. */
   headTime(sender: ProcessId): number {
     return this.#headTimes[sender]!;
+  }
+
+  /** Lists the segments by timestamp, starting with the head. */
+  list(): HeldSegment[] {
+    const head = this.head();
+    const segments = this.#queues.flatMap((queue, sender) => queue.list(sender));
+    const headIndex = segments.findIndex(({ sender }) => sender === head);
+    return [...segments.splice(headIndex, 1), ...segments.sort((a, b) => a.time - b.time)];
   }
 
   /** Removes `sender`'s first segment. */
@@ -113,6 +129,14 @@ export class SegmentQueue {
 
   get payload(): Uint8Array {
     return this.#buffer.payloadAt(this.#firstSeq);
+  }
+
+  /** Lists the segments, which are those of `sender`. */
+  list(sender: ProcessId): HeldSegment[] {
+    return Array.from({ length: this.#count }, (_, i) => {
+      const seq = this.#firstSeq + i;
+      return { sender, seq, time: this.#buffer.timeAt(seq), kind: this.#buffer.kindAt(seq) };
+    });
   }
 
   /** Appends a segment: `seq` is one more than the previous one's. The queue must not be full. */

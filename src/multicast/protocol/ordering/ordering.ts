@@ -4,6 +4,7 @@ import type { ProcessId } from "../../../base/process.ts";
 import type { AckMatrix } from "../ack_matrix.ts";
 import type { SegmentHandler } from "../transport/incoming_stream.ts";
 import type { ReliableMulticast } from "../transport/reliable_multicast.ts";
+import type { HeldSegment } from "./holdback_queue.ts";
 import type { SequencerPlacement } from "./sequencer_placement.ts";
 
 /** Receives segments in delivery order. */
@@ -39,6 +40,12 @@ export interface OrderingContext {
   readonly placement: SequencerPlacement | null;
 }
 
+/**
+ * What a delivery needs from another process: that its `clock` passes the head's timestamp, its
+ * `ack`nowledgement, a `message` that comes first, or a `position` in the sequencer's order.
+ */
+export type WaitReason = "clock" | "ack" | "message" | "position";
+
 /** One process's part of a delivery order, one of {@linkcode ORDERS}. */
 export interface Ordering extends SegmentHandler {
   /** The logical clock, NaN for an order without one. */
@@ -64,6 +71,11 @@ export interface Ordering extends SegmentHandler {
    * been received. No method is called afterwards.
    */
   flush(cut: readonly number[]): void;
-  /** Appends to `awaited` the processes that block the head of the hold-back queue. */
-  collectAwaited(awaited: ProcessId[]): void;
+  /**
+   * Appends to `awaited` the processes that block the head of the hold-back queue, and to
+   * `reasons` why each of them does.
+   */
+  collectAwaited(awaited: ProcessId[], reasons?: WaitReason[]): void;
+  /** Lists the held-back segments, in delivery order as far as that is known. */
+  listHeld(): HeldSegment[];
 }

@@ -36,8 +36,8 @@ import type { ProcessId } from "../../../base/process.ts";
 import { ORDER_COVERAGE } from "../coverage.ts";
 import { SegmentKind } from "../frame.ts";
 import { positionCount, processAt, seqAt, writePositions } from "../positions.ts";
-import { SegmentQueue } from "./holdback_queue.ts";
-import type { Ordering, OrderingContext } from "./ordering.ts";
+import { type HeldSegment, SegmentQueue } from "./holdback_queue.ts";
+import type { Ordering, OrderingContext, WaitReason } from "./ordering.ts";
 import type { SequencerPlacement } from "./sequencer_placement.ts";
 
 /** Delivers in the order in which the sequencer received the segments. */
@@ -94,22 +94,32 @@ export class SequencerOrdering implements Ordering {
     if (!wasSequencing && this.#placement.isSequencing) this.advance();
   }
 
-  collectAwaited(awaited: ProcessId[]): void {
+  listHeld(): HeldSegment[] {
+    return this.#holdback.flatMap((queue, sender) => queue.list(sender));
+  }
+
+  collectAwaited(awaited: ProcessId[], reasons?: WaitReason[]): void {
     const { sequencer } = this.#placement;
     const sequencerQueue = this.#holdback[sequencer]!;
     if (sequencerQueue.count === 0) {
-      if (this.#holdback.some(({ count }) => count > 0)) awaited.push(sequencer);
+      if (this.#holdback.some(({ count }) => count > 0)) {
+        awaited.push(sequencer);
+        reasons?.push("position");
+      }
       return;
     }
-    this.#collectUnacknowledged(sequencer, sequencerQueue.seq, awaited);
+    this.#collectUnacknowledged(sequencer, sequencerQueue.seq, awaited, reasons);
     if (sequencerQueue.kind !== SegmentKind.order) return;
     for (let i = 0; i < positionCount(sequencerQueue.payload); i++) {
       const p = processAt(sequencerQueue.payload, i);
       if (p === sequencer) continue; // A code of the placement, not a position.
       const seq = seqAt(sequencerQueue.payload, i);
       const isReceived = this.#holdback[p]!.lastSeq >= seq;
-      if (isReceived) this.#collectUnacknowledged(p, seq, awaited);
-      else if (p !== this.#context.self) awaited.push(p);
+      if (isReceived) this.#collectUnacknowledged(p, seq, awaited, reasons);
+      else if (p !== this.#context.self) {
+        awaited.push(p);
+        reasons?.push("message");
+      }
     }
   }
 
@@ -219,9 +229,18 @@ export class SequencerOrdering implements Ordering {
   }
 
   /** If the segment isn't safe yet, appends to `awaited` the members that may be missing it. */
-  #collectUnacknowledged(p: ProcessId, seq: number, awaited: ProcessId[]): void {
+  #collectUnacknowledged(
+    p: ProcessId,
+    seq: number,
+    awaited: ProcessId[],
+    reasons?: WaitReason[],
+  ): void {
     if (this.#isSafe(p, seq)) return;
     const { self, size, ackMatrix } = this.#context;
-    for (let q = 0; q < size; q++) if (q !== self && !ackMatrix.has(q, p, seq)) awaited.push(q);
+    for (let q = 0; q < size; q++) {
+      if (q === self || ackMatrix.has(q, p, seq)) continue;
+      awaited.push(q);
+      reasons?.push("ack");
+    }
   }
 }

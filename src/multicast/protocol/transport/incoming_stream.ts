@@ -114,6 +114,16 @@ export class IncomingStream {
     return true;
   }
 
+  /** Lists the segments that wait in the reorder buffer for an earlier one. */
+  listEarlySeqs(): number[] {
+    const lastSeq = Math.min(this.#highestSeq, this.#lastInOrderSeq + this.#reorderLimit);
+    const seqs: number[] = [];
+    for (let seq = this.#lastInOrderSeq + 1; seq <= lastSeq; seq++) {
+      if (this.#reorderBuffer.has(seq)) seqs.push(seq);
+    }
+    return seqs;
+  }
+
   isMissing(seq: number): boolean {
     return seq > this.#lastInOrderSeq && !this.#reorderBuffer.has(seq);
   }

@@ -219,6 +219,11 @@ export class ReliableMulticast {
     return q === this.#self ? Infinity : this.#links[q]!.ackOwedSince;
   }
 
+  /** Lists, for each sender, the segments that have arrived before an earlier one. */
+  listEarlySeqs(): number[][] {
+    return this.#links.map(({ incoming }) => incoming.listEarlySeqs());
+  }
+
   /** Returns the retransmission timeout for the link to q. */
   timeoutMs(q: ProcessId): Millis {
     return this.#links[q]!.roundTrip.timeoutMs();

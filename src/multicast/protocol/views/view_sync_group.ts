@@ -21,6 +21,7 @@
 import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Frame, ProcessPhase as Phase } from "../frame.ts";
+import type { HoldbackState } from "../group_process.ts";
 import { CrossViewMessages } from "./cross_view_messages.ts";
 import { EndedViews } from "./ended_views.ts";
 import { JoinClient } from "./join_client.ts";
@@ -259,6 +260,11 @@ export class ViewSyncGroup {
     const unreportedMembers = this.#isAwaitingSequencer ? this.unreportedMembers : [];
     if (unreportedMembers.length > 0) return unreportedMembers.map(({ id }) => id);
     return viewProcess.waitingFor.map((p) => viewProcess.view.members[p]!.id);
+  }
+
+  /** Returns the hold-back state, with processes by their position in the view; null without one. */
+  inspect(): HoldbackState | null {
+    return this.#viewProcess?.process.inspect() ?? null;
   }
 
   /** When to call `tick` next; -Infinity means at the end of this event loop turn. */

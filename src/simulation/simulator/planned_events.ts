@@ -1,0 +1,169 @@
+/**
+ * A run's plan: messages and faults at fixed times, rather than drawn from the seed.
+ *
+ * Adding an entry doesn't change the run before that entry's time, provided that the fault period
+ * and the load stay the same. The playground relies on this.
+ */
+
+import { blockedLinks, blocks, type PlannedDrop } from "../../base/fault_plan.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Link } from "./fault_schedule.ts";
+import {
+  optional,
+  PLANNED_CUTS,
+  PLANNED_DROPS,
+  PLANNED_PAUSES,
+  PLANNED_TIMES,
+  type SettingValues,
+} from "./knob.ts";
+import type { Micros, VirtualTime } from "./virtual_time.ts";
+
+/** The extra delay of a slow link: above any delay between regions, and below the timeouts. */
+export const SLOW_LINK_DELAY_MS: Millis = 300;
+
+export const PLAN_KNOBS = {
+  sendPlan: optional(
+    "--send",
+    PLANNED_TIMES,
+    "Additional messages at a given time, such as 2@3s from process 2 (default: none)",
+  ),
+  crashPlan: optional(
+    "--crash",
+    PLANNED_TIMES,
+    "Crashes at a given time, such as 2@3s for process 2 (default: none)",
+  ),
+  restartPlan: optional(
+    "--restart",
+    PLANNED_TIMES,
+    "When a crashed process is restarted, such as 2@6s (default: never)",
+  ),
+  pausePlan: optional(
+    "--stop",
+    PLANNED_PAUSES,
+    "Pauses at a given time, such as 2@3s-5s (default: none)",
+  ),
+  cutPlan: optional(
+    "--cut",
+    PLANNED_CUTS,
+    "Partitions at a given time: with 0,1/2,3,4@2s-8s, 0 and 1 reach none of the others " +
+      "(default: none)",
+  ),
+  slowLinkPlan: optional(
+    "--slow-link",
+    PLANNED_CUTS,
+    `Links that take ${SLOW_LINK_DELAY_MS}ms longer in both directions, such as 0/1@2s-8s ` +
+      "(default: none)",
+  ),
+  dropPlan: optional(
+    "--drop",
+    PLANNED_DROPS,
+    "Single losses: 0/1@3s drops the first transmission from 0 to 1 at or after 3s (default: none)",
+  ),
+};
+
+/** Each list is sorted by time. */
+export type PlannedEvents = Required<SettingValues<typeof PLAN_KNOBS>>;
+
+export const NO_PLANNED_EVENTS: PlannedEvents = {
+  sendPlan: [],
+  crashPlan: [],
+  restartPlan: [],
+  pausePlan: [],
+  cutPlan: [],
+  slowLinkPlan: [],
+  dropPlan: [],
+};
+
+/**
+ * Returns a run's planned events, without those of processes that don't exist. A plan can name such
+ * a process because a swarm draws the group's size.
+ */
+export function resolvePlan(run: Partial<PlannedEvents>, size = Infinity): PlannedEvents {
+  const exists = ({ process }: { readonly process: ProcessId }) => process < size;
+  const restrict = (partitions: PlannedEvents["cutPlan"] = []) =>
+    partitions.map((partition) => ({
+      ...partition,
+      parts: partition.parts.map((part) => part.filter((process) => process < size)),
+    }));
+  return {
+    sendPlan: run.sendPlan?.filter(exists) ?? [],
+    crashPlan: run.crashPlan?.filter(exists) ?? [],
+    restartPlan: run.restartPlan?.filter(exists) ?? [],
+    pausePlan: run.pausePlan?.filter(exists) ?? [],
+    cutPlan: restrict(run.cutPlan),
+    slowLinkPlan: restrict(run.slowLinkPlan),
+    dropPlan: run.dropPlan?.filter(({ from, to }) => from < size && to < size) ?? [],
+  };
+}
+
+/** Returns when the last planned event ends; 0 if there is none. */
+export function planEndMs(run: Partial<PlannedEvents>): Millis {
+  return Object.values(resolvePlan(run)).flat().reduce(
+    (endMs, event) => Math.max(endMs, "atMs" in event ? event.atMs : event.untilMs),
+    0,
+  );
+}
+
+/** Returns whether the plan has crashed a process by this time, and hasn't restarted it. */
+export function isCrashedAt(plan: PlannedEvents, process: ProcessId, atMs: Millis): boolean {
+  const countUntilThen = (events: PlannedEvents["crashPlan"]) =>
+    events.filter((event) => event.process === process && event.atMs <= atMs).length;
+  return countUntilThen(plan.crashPlan) > countUntilThen(plan.restartPlan);
+}
+
+/** Carries out planned events. Each method is called at the event's time. */
+export interface PlanTarget {
+  send(process: ProcessId): void;
+  crash(process: ProcessId): void;
+  restart(process: ProcessId): void;
+  pause(process: ProcessId, untilMs: Millis): void;
+  cut(links: readonly Link[], untilMs: Millis): void;
+  /** Only for bookkeeping: `PlannedLinkFaults` delays the traffic. */
+  onSlowLinks(links: readonly Link[], untilMs: Millis): void;
+}
+
+/** Schedules all events but the drops. Faults come before the sends at the same time. */
+export function schedulePlan(plan: PlannedEvents, time: VirtualTime, target: PlanTarget): void {
+  for (const { process, atMs } of plan.crashPlan) time.at(atMs, () => target.crash(process));
+  for (const { process, atMs } of plan.restartPlan) time.at(atMs, () => target.restart(process));
+  for (const { process, fromMs, untilMs } of plan.pausePlan) {
+    time.at(fromMs, () => target.pause(process, untilMs));
+  }
+  for (const cut of plan.cutPlan) {
+    time.at(cut.fromMs, () => target.cut(blockedLinks(cut), cut.untilMs));
+  }
+  for (const slowLinks of plan.slowLinkPlan) {
+    time.at(slowLinks.fromMs, () => target.onSlowLinks(blockedLinks(slowLinks), slowLinks.untilMs));
+  }
+  for (const { process, atMs } of plan.sendPlan) time.at(atMs, () => target.send(process));
+}
+
+/** The planned faults that a network applies to each transmission. */
+export class PlannedLinkFaults {
+  readonly #plan: PlannedEvents;
+  /** When each drop took effect. */
+  readonly #droppedAt = new Map<PlannedDrop, Micros>();
+
+  constructor(plan: PlannedEvents) {
+    this.#plan = plan;
+  }
+
+  extraDelayMs(from: ProcessId, to: ProcessId, now: Micros): Millis {
+    const nowMs = now / 1000;
+    for (const slowLinks of this.#plan.slowLinkPlan) {
+      const isActive = slowLinks.fromMs <= nowMs && nowMs < slowLinks.untilMs;
+      if (isActive && blocks(slowLinks, from, to)) return SLOW_LINK_DELAY_MS;
+    }
+    return 0;
+  }
+
+  /** Returns whether to drop what is sent now. A drop takes everything sent at that instant. */
+  shouldDrop(from: ProcessId, to: ProcessId, now: Micros): boolean {
+    let isDropped = false;
+    for (const drop of this.#plan.dropPlan) {
+      if (drop.from !== from || drop.to !== to || Math.round(drop.atMs * 1000) > now) continue;
+      if (this.#droppedAt.getOrInsert(drop, now) === now) isDropped = true;
+    }
+    return isDropped;
+  }
+}
