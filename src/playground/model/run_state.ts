@@ -1,0 +1,104 @@
+/**
+ * What the worker tells the page about a run. The same types serve all scenes, so the page knows no
+ * protocol.
+ *
+ * A machine is a place on the map. Machines are numbered from 0, as in the run's plan.
+ */
+
+import type { Millis } from "../../base/process.ts";
+import type { Step } from "../../report/model/steps/step.ts";
+import type { ReportData } from "../../report/report_data.ts";
+
+/** A message or a log entry, shown as a small label. */
+export interface Chip {
+  /** A few characters, such as `0:3`. */
+  readonly text: string;
+  /** The process whose colour it has; null for a neutral one. */
+  readonly process: number | null;
+  /** Marks an entry that differs from the other logs, or that stands for a loss. */
+  readonly isFlagged?: boolean;
+}
+
+/** One transmission from a machine to another. */
+export interface Transmission {
+  readonly from: number;
+  readonly to: number;
+  readonly sentAtMs: Millis;
+  /** Null if it is lost. */
+  readonly arrivesAtMs: Millis | null;
+  /** What it is, as in "Drop the heartbeat". */
+  readonly description: string;
+  /** Null for routine traffic, which is drawn as a dot. */
+  readonly chip: Chip | null;
+}
+
+/** The state of the process on a machine. */
+export interface ProcessState {
+  readonly name: string;
+  /** The process whose colour it has; null for a neutral one. */
+  readonly process: number | null;
+  readonly status: "running" | "paused" | "crashed" | "offline";
+  /** A word or two on the map, such as `token`. */
+  readonly badge: string | null;
+  readonly facts: readonly (readonly [name: string, value: string])[];
+  /** A deadline that is running, such as a lease. */
+  readonly countdown:
+    | { readonly name: string; readonly leftMs: Millis; readonly totalMs: Millis }
+    | null;
+  /** What waits at the process, head first. */
+  readonly queue: readonly Chip[];
+  /** What the process is doing or waiting for, without a full stop. */
+  readonly note: string | null;
+  readonly log: readonly Chip[];
+}
+
+export interface Verdict {
+  /** The property's ID; see `propertyTitle`. */
+  readonly property: string;
+  readonly isPromised: boolean;
+  /** Before the run is over, `holds` means "so far", and a liveness property is `inconclusive`. */
+  readonly outcome: "holds" | "violated" | "inconclusive";
+  /** Describes the violation, without a full stop. */
+  readonly witness: string | null;
+}
+
+/** A run at one instant. */
+export interface Snapshot {
+  /** By machine. */
+  readonly processes: readonly ProcessState[];
+  readonly verdicts: readonly Verdict[];
+  readonly measures: readonly (readonly [name: string, value: string])[];
+}
+
+/** A run from start to end. */
+export interface Timeline {
+  /** When the last step is over. The simulation may run longer, to check liveness. */
+  readonly durationMs: Millis;
+  /** In sending order. */
+  readonly transmissions: readonly Transmission[];
+  /** In time order. */
+  readonly steps: readonly Step[];
+  /** The command line that simulates the same run. */
+  readonly command: string;
+  readonly traceHash: string;
+  /** What the planted bug does; null without one. */
+  readonly bugExplanation: string | null;
+}
+
+/** The input of the report's diagrams. */
+export type DiagramData = Partial<Pick<ReportData, "runs" | "ring" | "gossip" | "persistent">>;
+
+export interface WorkerRequest {
+  /** The scenario, as in the URL. */
+  readonly scenario: string;
+  readonly timeMs: Millis;
+  readonly needsTimeline: boolean;
+  readonly needsDiagram: boolean;
+}
+
+export type WorkerReply = { readonly error: string } | {
+  /** The run, and then the one that it is compared with, if any. */
+  readonly snapshots: readonly Snapshot[];
+  readonly timeline: Timeline | null;
+  readonly diagram: DiagramData | null;
+};

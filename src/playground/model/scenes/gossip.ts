@@ -1,0 +1,26 @@
+/** The scene of ordered multicast. */
+
+import type { Scene } from "./scene.ts";
+
+export const GOSSIP_SCENE: Scene = {
+  title: "Ordered multicast",
+  introduction: "Each process multicasts to all. Do they deliver in the same order? Compare the " +
+    "logs under none and under lamport.",
+  sendLabel: "Multicast",
+  queueTitle: "Hold-back queue",
+  logTitle: "Delivery logs",
+  logLegend: "0:3 is the third message of p0. ✗ marks where the logs differ.",
+  hasCoordinator: false,
+  faultPeriodMs: 8000,
+  startMs: 700,
+  playbackRate: 0.08,
+  bugs: [
+    { name: "no-tie-break", order: "lamport" },
+    { name: "deliver-without-acks", order: "lamport" },
+    { name: "clock-never-merged", order: "lamport" },
+    { name: "no-duplicate-check", order: "lamport" },
+    { name: "majority-of-answers", order: "lamport" },
+    { name: "dependencies-ignored", order: "causal" },
+  ],
+  opening: "",
+};

@@ -1,0 +1,168 @@
+/** The scene of ordered multicast. */
+
+import type { Millis } from "../../base/process.ts";
+import { EVENT_KINDS, type Journal } from "../../history/journal.ts";
+import { type CheckResult, checkRun, promised } from "../../multicast/checkers/check_run.ts";
+import { checkSimulation } from "../../multicast/cli/check_simulation.ts";
+import { buildRunReport } from "../../multicast/cli/multicast_report.ts";
+import {
+  configureOrderRun,
+  defaultOrderRun,
+  ORDER_KNOBS,
+  withDerivedDefaults,
+} from "../../multicast/cli/order_run.ts";
+import { buildRunSummary } from "../../multicast/cli/summarize_run.ts";
+import { NetworkRecorder } from "../../multicast/simulator/network_recorder.ts";
+import { ORDER_BUGS } from "../../multicast/simulator/order_bugs.ts";
+import { OrderSimulation, simulateOrder } from "../../multicast/simulator/order_simulation.ts";
+import type {
+  OrderSimulationOptions,
+  OrderSimulationResult,
+} from "../../multicast/simulator/order_simulation_options.ts";
+import type { Step } from "../../report/model/steps/step.ts";
+import type { DiagramData, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
+import { regionOf, type Scenario, SCENES } from "../model/scenario.ts";
+import { describeProcesses } from "./order_processes.ts";
+import { TransmissionRecorder } from "./order_transmissions.ts";
+import { commonKnobValues, type SceneRun } from "./scene_run.ts";
+
+/** Messages overlap often, and last for most of the fault period. */
+const WORKLOAD = { "--messages": 20, "--interval": { minMs: 20, maxMs: 500 } };
+
+/** Other properties are shown only if they are violated. */
+const SHOWN_PROPERTIES: readonly string[] = ["agreement", "fifo", "causal", "total"];
+
+/** A message that is missing now may still be delivered, so these are decided at the end. */
+const EVENTUAL_PROPERTIES: readonly string[] = ["validity", "agreement"];
+
+const EVENT_VERBS = { multicast: "multicast", receive: "received", deliver: "delivered" };
+
+export class OrderRun implements SceneRun {
+  readonly simulation: OrderSimulation;
+  readonly args: readonly string[];
+  readonly bugExplanation: string | null;
+  readonly #scenario: Scenario;
+  readonly #options: OrderSimulationOptions;
+  readonly #recorder: TransmissionRecorder;
+
+  constructor(scenario: Scenario) {
+    const { order, seed, lossRate, hasWorkload } = scenario;
+    const bug = ORDER_BUGS.get(scenario.bug ?? "") ?? null;
+    const knobValues = {
+      ...commonKnobValues(scenario),
+      ...(hasWorkload ? WORKLOAD : { "--messages": 0 }),
+      "--time": SCENES.order.faultPeriodMs,
+      "--loss": lossRate === 0 ? undefined : lossRate,
+    };
+    const configuredRun = configureOrderRun(defaultOrderRun(seed, order), knobValues, bug);
+    this.#scenario = scenario;
+    this.#options = withDerivedDefaults(configuredRun, knobValues);
+    this.#recorder = new TransmissionRecorder(this.#options, (p) => this.simulation.nodes[p]!.slot);
+    this.simulation = new OrderSimulation(this.#options, this.#recorder);
+    this.args = ["--order", order, ...ORDER_KNOBS.toArgs(knobValues)];
+    this.bugExplanation = bug?.explanation ?? null;
+  }
+
+  get transmissions(): readonly Transmission[] {
+    return this.#recorder.transmissions;
+  }
+
+  snapshot(_nowMs: Millis, isOver: boolean): Snapshot {
+    const { order } = this.#options;
+    const result = this.simulation.result();
+    const checkResult = checkRun(result.run, { order });
+    // Latency is measured to the last delivery among the processes that count as complete.
+    const { latencyMs } = checkRun({ ...result.run, incomplete: result.crashed }, { order });
+    return {
+      processes: describeProcesses(this.simulation.nodes, order, this.#recorder.decoder),
+      verdicts: this.#listVerdicts(result, checkResult, isOver),
+      measures: [
+        ["median latency", latencyMs === null ? "–" : `${Math.round(latencyMs.p50)} ms`],
+        ["messages multicast", String(checkResult.measures.messages)],
+        ["datagrams sent", String(result.datagrams)],
+      ],
+    };
+  }
+
+  #listVerdicts(
+    result: OrderSimulationResult,
+    checkResult: CheckResult,
+    isOver: boolean,
+  ): Verdict[] {
+    const { order } = this.#options;
+    const verdicts = new Map<string, Verdict>();
+    for (const { property, outcome, witness } of Object.values(checkResult.verdicts)) {
+      const isPromised = property === "clock" || promised(order).includes(property);
+      if (property === "prefix") continue; // `mpcomm simulate` doesn't report it either.
+      if (!isOver && EVENTUAL_PROPERTIES.includes(property)) {
+        verdicts.set(property, { property, isPromised, outcome: "inconclusive", witness: null });
+      } else {
+        verdicts.set(property, {
+          property,
+          isPromised,
+          outcome,
+          witness: witness?.sentence ?? null,
+        });
+      }
+    }
+    for (const { property, witness } of isOver ? checkSimulation(order, result).violations : []) {
+      verdicts.set(property, { property, isPromised: true, outcome: "violated", witness });
+    }
+    return [...verdicts.values()].filter(({ property, outcome }) =>
+      SHOWN_PROPERTIES.includes(property) || outcome === "violated"
+    );
+  }
+
+  listSteps(): Step[] {
+    return this.simulation.nodes.flatMap(({ process: { journal } }) => [
+      ...listMessageSteps(journal),
+      ...listViewSteps(journal),
+    ]);
+  }
+
+  async buildDiagram(): Promise<DiagramData> {
+    const { order, processes, messages } = this.#options;
+    const recorder = new NetworkRecorder(this.#options);
+    const { run } = simulateOrder(this.#options, recorder);
+    const checkResult = checkRun(run, { order });
+    const summary = buildRunSummary({
+      order,
+      peers: processes,
+      messagesPerPeer: messages,
+      latencyOf: "last-delivery",
+      measuresRate: false,
+    }, checkResult);
+    const report = await buildRunReport({
+      summary,
+      checkResult,
+      run,
+      names: [],
+      regions: this.simulation.nodes.map(({ slot }) => regionOf(this.#scenario, slot)),
+      delays: null,
+      trace: recorder.trace(),
+    });
+    return { runs: [report] };
+  }
+}
+
+function listMessageSteps(journal: Journal): Step[] {
+  const { process } = journal;
+  const { kind, sender, seq, at } = journal.columns();
+  const steps = Array.from(kind, (code, i): Step => ({
+    at: at[i]!,
+    processes: [process],
+    kind: "normal",
+    text: `p${process} ${EVENT_VERBS[EVENT_KINDS[code]!]} ${sender[i]}:${seq[i]}`,
+  }));
+  // Deliveries from a state transfer have no time.
+  return steps.filter(({ at }) => !Number.isNaN(at));
+}
+
+function listViewSteps({ process, views }: Journal): Step[] {
+  return views.filter(({ number }) => number > 1).map(({ at, number, members }) => ({
+    at,
+    processes: [process],
+    kind: "normal",
+    text: `p${process} installed view ${number}: ${members.map((p) => `p${p}`).join(", ")}`,
+  }));
+}

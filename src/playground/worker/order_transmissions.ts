@@ -1,0 +1,87 @@
+/** Labels the datagrams of ordered multicast, by decoding them as they are sent. */
+
+import type { Millis, Order, ProcessId } from "../../base/process.ts";
+import { FrameKind, SegmentKind } from "../../multicast/protocol/frame.ts";
+import {
+  type GroupObserver,
+  type ObservedView,
+  PieceDecoder,
+} from "../../multicast/simulator/network_recorder.ts";
+import type { OrderSimulationOptions } from "../../multicast/simulator/order_simulation_options.ts";
+import { decodeViewMessage, isViewDatagram } from "../../multicast/wire/view_messages.ts";
+import type { SentDatagram } from "../../simulation/simulator/simulated_network.ts";
+import type { Transmission } from "../model/run_state.ts";
+
+type Label = Pick<Transmission, "description" | "chip">;
+
+/** In a larger group, labelled acknowledgements would hide the messages. */
+const MAX_PROCESSES_WITH_ACK_LABELS = 4;
+
+const HEARTBEAT_TYPES: readonly string[] = ["alive", "ask", "missed"];
+
+export class TransmissionRecorder implements GroupObserver {
+  readonly transmissions: Transmission[] = [];
+  readonly decoder: PieceDecoder;
+  readonly #order: Order;
+  readonly #labelsAcks: boolean;
+  readonly #machineOf: (process: ProcessId) => number;
+  /** A multicast sends the same bytes to everybody, so each datagram is labelled once. */
+  #lastDatagram: { readonly bytes: Uint8Array; readonly label: Label } | null = null;
+
+  constructor(
+    { order, processes }: OrderSimulationOptions,
+    machineOf: (process: ProcessId) => number,
+  ) {
+    this.decoder = new PieceDecoder(order, processes);
+    this.#order = order;
+    this.#labelsAcks = order === "lamport" && processes <= MAX_PROCESSES_WITH_ACK_LABELS;
+    this.#machineOf = machineOf;
+  }
+
+  viewInstalled(view: ObservedView): void {
+    this.decoder.addView(view);
+  }
+
+  onSend({ from, to, bytes, arrivesAt }: SentDatagram, now: Millis): void {
+    if (this.#lastDatagram?.bytes !== bytes) {
+      const label = isViewDatagram(bytes) ? labelViewMessage(bytes) : this.#labelFrame(bytes);
+      this.#lastDatagram = { bytes, label };
+    }
+    const { description, chip } = this.#lastDatagram.label;
+    this.transmissions.push({
+      from: this.#machineOf(from),
+      to: this.#machineOf(to),
+      sentAtMs: now,
+      arrivesAtMs: arrivesAt,
+      description,
+      chip,
+    });
+  }
+
+  #labelFrame(bytes: Uint8Array): Label {
+    const frame = this.decoder.peekFrame(bytes);
+    if (frame === null) return { description: "state transfer", chip: null };
+    if (frame.kind === FrameKind.parity) return { description: "parity datagram", chip: null };
+    const pieces = this.decoder.read(bytes);
+    const [first] = pieces;
+    if (first !== undefined) {
+      const ids = pieces.map(({ sender, seq }) => `${sender}:${seq}`);
+      const timestamp = this.#order === "lamport" ? ` t=${frame.timestamps[0]}` : "";
+      const text = ids.length === 1 ? `${ids[0]}${timestamp}` : `${ids[0]} +${ids.length - 1}`;
+      return { description: `message ${ids.join(", ")}`, chip: { text, process: first.sender } };
+    }
+    if (frame.kind !== FrameKind.data) return { description: "probe", chip: null };
+    if (frame.kinds.includes(SegmentKind.order)) {
+      return { description: "ordering information", chip: { text: "order", process: null } };
+    }
+    const chip = this.#labelsAcks ? { text: `ack t=${frame.clock}`, process: null } : null;
+    return { description: "acknowledgement", chip };
+  }
+}
+
+function labelViewMessage(bytes: Uint8Array): Label {
+  const { type } = decodeViewMessage(bytes).body;
+  return HEARTBEAT_TYPES.includes(type)
+    ? { description: "heartbeat", chip: null }
+    : { description: "view change message", chip: { text: "view", process: null } };
+}

@@ -1,0 +1,37 @@
+/** The interface between a simulator and the playground. */
+
+import type { Step } from "../../report/model/steps/step.ts";
+import type { OptionValues } from "../../simulation/cli/knobs.ts";
+import { PLAN_KNOBS, type PlannedEvents } from "../../simulation/simulator/planned_events.ts";
+import type { Simulation } from "../../simulation/simulator/simulation.ts";
+import type { DiagramData, Snapshot, Transmission } from "../model/run_state.ts";
+import type { Scenario } from "../model/scenario.ts";
+
+/** A scenario's simulation, which the caller advances. No method here affects the run. */
+export interface SceneRun {
+  readonly simulation: Simulation;
+  /** The options of `mpcomm simulate SCENE` that give this run, apart from the seed and the bug. */
+  readonly args: readonly string[];
+  readonly bugExplanation: string | null;
+  /** All transmissions so far. */
+  readonly transmissions: readonly Transmission[];
+  /**
+   * Reads the processes' state, and checks the history so far.
+   *
+   * @param nowMs The time on the page. No event has happened since the simulation's own time.
+   * @param isOver Whether the run is over, so that the verdicts are those of the command line.
+   */
+  snapshot(nowMs: number, isOver: boolean): Snapshot;
+  /** Lists the events worth stepping to, in any order. The run must be over. */
+  listSteps(): Step[];
+  /** The run must be over. */
+  buildDiagram(): DiagramData | Promise<DiagramData>;
+}
+
+/** Returns the values of the knobs that all scenes set in the same way, by flag. */
+export function commonKnobValues(scenario: Scenario): OptionValues {
+  const plans = Object.entries(PLAN_KNOBS)
+    .map(([key, { flag }]) => [flag, scenario[key as keyof PlannedEvents]] as const)
+    .filter(([, events]) => events.length > 0);
+  return { "--peers": scenario.peers, "--regions": scenario.regions, ...Object.fromEntries(plans) };
+}
