@@ -1,13 +1,11 @@
 /** The campaign plan of `simulate tokenring`. */
 
 import { plural } from "../../base/plural.ts";
-import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import { listDatagramRows } from "../../simulation/cli/campaign_printer.ts";
-import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/finished_run.ts";
+import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_report.ts";
-import { checkRing } from "../checkers/check_ring.ts";
 import { RING_COVERAGE_POINTS } from "../protocol/coverage.ts";
 import { ringReport } from "../report/ring_report.ts";
 import { RING_BUGS } from "../simulator/ring_bugs.ts";
@@ -15,14 +13,17 @@ import { RING_COSTS } from "../simulator/ring_costs.ts";
 import { type RingFaultCounts, zeroRingFaultCounts } from "../simulator/ring_faults.ts";
 import { RingSimulation, type RingSimulationResult } from "../simulator/ring_simulation.ts";
 import type { RingSimulationOptions } from "../simulator/ring_simulation_options.ts";
-import { RECOVERY_LEASES } from "../simulator/ring_simulation_options.ts";
 import { drawRingRun } from "../simulator/ring_swarm.ts";
+import { RING_SHRINK_MINIMUMS, type SimulateTokenringOptions } from "./ring_knobs.ts";
 import {
+  checkRingOptions,
+  configureRingRun,
   defaultRingRun,
+  findRingViolations,
   RING_KNOBS,
-  RING_SHRINK_MINIMUMS,
-  type SimulateTokenringOptions,
-} from "./ring_knobs.ts";
+} from "./ring_run.ts";
+
+export { findRingViolations };
 
 type RingRun = FinishedRun<RingSimulationOptions, RingSimulationResult>;
 
@@ -44,6 +45,7 @@ export function planRingCampaign(options: SimulateTokenringOptions): CampaignPla
     commandLine: {
       knobs: RING_KNOBS,
       shrinkMinimums: RING_SHRINK_MINIMUMS,
+      check: checkRingOptions,
       peersField: "nodes",
       describe: ({ nodes }) => plural(nodes, "node"),
       plan: (knobValues) =>
@@ -54,12 +56,7 @@ export function planRingCampaign(options: SimulateTokenringOptions): CampaignPla
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
       const base = isSwarm ? drawRingRun(seed) : defaultRingRun(seed);
-      const run = RING_KNOBS.apply(base, options);
-      return {
-        ...run,
-        recoveryMs: options["--recovery"] ?? RECOVERY_LEASES * run.leaseMs,
-        ...(bug === null ? {} : { makeRing: bug.makeRing }),
-      };
+      return configureRingRun(base, options, bug);
     },
     simulate: (run) => new RingSimulation(run),
     check: (_, result) => ({ violations: findRingViolations(result), optionalViolations: [] }),
@@ -101,11 +98,6 @@ export function listCountRows(counts: RingFaultCounts): [name: string, count: nu
     ["nodes that left", counts.left],
     ["nodes restarted within a lease", counts.quarantined],
   ];
-}
-
-/** Returns the violations of a run: those in its history, and those that the simulator detected. */
-export function findRingViolations(result: RingSimulationResult): readonly FoundViolation[] {
-  return [...checkRing(result.history), ...findSimulatorViolations(result)];
 }
 
 export const RING_REPORTER: RunReporter<RingRun> = {

@@ -8,6 +8,7 @@ import {
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { RING_BUGS } from "../simulator/ring_bugs.ts";
 import { parser, type SimulateTokenringOptions } from "./ring_knobs.ts";
+import { checkRingOptions } from "./ring_run.ts";
 
 export const command: Command<SimulateTokenringOptions> = {
   usage: ["simulate tokenring [OPTIONS]", "simulate tokenring --bug list"],
@@ -50,7 +51,10 @@ export const command: Command<SimulateTokenringOptions> = {
       "--pauses",
     ],
   },
-  check: checkDelays,
+  check(options) {
+    checkDelays(options);
+    checkRingOptions(options);
+  },
   async run(options, terminal) {
     return await runSimulateCommand(command, RING_BUGS, options, terminal, async (options) => {
       const { planRingCampaign } = await import("./ring_campaign.ts");

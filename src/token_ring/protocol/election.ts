@@ -144,6 +144,11 @@ export class Election {
     return this.#isStarted;
   }
 
+  /** Whether this node is requesting pre-votes or votes. */
+  get isCandidate(): boolean {
+    return this.#preVote !== null || this.#campaign !== null;
+  }
+
   /** When `advance` must be called next. */
   get deadline(): Millis {
     return this.#campaign?.retryAt ?? this.#preVote?.retryAt ??

@@ -77,6 +77,17 @@ export interface TokenRingStatus {
   readonly supportsUntil: Millis;
 }
 
+/** A node's status with its internal state, for visualizations. */
+export interface TokenRingDetails extends TokenRingStatus {
+  readonly hasToken: boolean;
+  /** The member that has yet to acknowledge the token; null if no token is in transit from here. */
+  readonly handoverTo: ProcessId | null;
+  /** When the lease of this node's grant expires; null without a grant. */
+  readonly leaseUntil: Millis | null;
+  readonly isMember: boolean;
+  readonly isCandidate: boolean;
+}
+
 /**
  * The maximum difference between the rates of two clocks; each may be off by half of this.
  *

@@ -7,7 +7,7 @@
  * and its owner uses the lock only while it also holds a lease from a majority. The rules are in
  * `acceptor.ts` and `lease.ts`.
  *
- * - Getters: `deadline`, `status`, `isStarted`, `listWait`, `hasListMajority`.
+ * - Getters: `deadline`, `status`, `details`, `isStarted`, `listWait`, `hasListMajority`.
  * - Network input: `receive`, `onOtherList`, `onOlderRing`.
  * - Input from the disk: `addStoppedMachine`.
  * - User commands: `start`, `lock`, `unlock`, `leave`.
@@ -52,6 +52,7 @@ import {
   RING_RULES,
   type RingRules,
   type RingTiming,
+  type TokenRingDetails,
   type TokenRingOptions,
   type TokenRingStatus,
 } from "./ring_options.ts";
@@ -174,6 +175,17 @@ export class TokenRing {
       hasQuorum: this.#quorum.hasQuorum,
       waiting: this.#grants.queue.size,
       supportsUntil: this.#acceptor.supportsUntil,
+    };
+  }
+
+  get details(): TokenRingDetails {
+    return {
+      ...this.status,
+      hasToken: this.#location.here !== null,
+      handoverTo: this.#location.handover?.to.node ?? null,
+      leaseUntil: this.#grants.isInUse ? this.#grants.deadline : null,
+      isMember: this.#membership.isMember,
+      isCandidate: this.#election.isCandidate,
     };
   }
 

@@ -127,7 +127,8 @@ function findLaterEpochArrival(
   return earliest;
 }
 
-function lockRequests({ events }: RingHistory): LockRequestRecord[] {
+/** Returns all requests, in the order in which they were made. */
+export function lockRequests({ events }: RingHistory): LockRequestRecord[] {
   const records = new Map<
     number,
     { -readonly [Key in keyof LockRequestRecord]: LockRequestRecord[Key] }

@@ -5,10 +5,15 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { FaultSpan } from "../../history/network_trace.ts";
+import { regionLinks } from "../../simulation/simulator/regions.ts";
 import type { HolderCrash, Period, RingBounds } from "../history/ring_history.ts";
 import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
 import { computeRingTiming } from "../protocol/ring_options.ts";
-import { RECOVERY_LEASES, type RingSimulationOptions } from "./ring_simulation_options.ts";
+import {
+  PLANNED_HOLD_LEASES,
+  RECOVERY_LEASES,
+  type RingSimulationOptions,
+} from "./ring_simulation_options.ts";
 
 /**
  * If the holder's crash is the only fault, the token is replaced within this many leases. Recovery
@@ -54,15 +59,41 @@ export function ringBounds(
   };
 }
 
+/** Returns the total time for which the planned requests hold the lock. */
+export function plannedHoldMs({ sendPlan = [], leaseMs }: RingSimulationOptions): Millis {
+  return sendPlan.length * PLANNED_HOLD_LEASES * leaseMs;
+}
+
+/** Returns the one-way delays that regions add between the nodes: the mean and the maximum. */
+export function regionDelays(
+  { nodes, regions }: RingSimulationOptions,
+): { meanMs: Millis; maxMs: Millis } {
+  const linkBetween = regionLinks(regions);
+  const delays = { meanMs: 0, maxMs: 0 };
+  if (linkBetween === null) return delays;
+  for (let from = 0; from < nodes; from++) {
+    for (let to = 0; to < nodes; to++) {
+      if (from === to) continue;
+      const { delayMs, jitterMs } = linkBetween(from, to);
+      delays.meanMs += delayMs / (nodes * (nodes - 1));
+      delays.maxMs = Math.max(delays.maxMs, delayMs + jitterMs);
+    }
+  }
+  return delays;
+}
+
 /**
  * Returns whether the network is fast and lossless, the machine list is constant, and a majority
  * remains if one node fails.
  */
-export function isBenignNetwork({ nodes, leaseMs, faults }: RingSimulationOptions): boolean {
+export function isBenignNetwork(options: RingSimulationOptions): boolean {
+  const { nodes, leaseMs, faults, dropPlan = [] } = options;
   const { lossRate, reorderRate, lateDuplicateRate, timerDelayMaxMs, delayMeanMs, listChanges } =
     faults;
-  const isFast = NEGLIGIBLE_DELAY_RATIO * (delayMeanMs + timerDelayMaxMs) < leaseMs;
-  return nodes >= 3 && isFast && lossRate + reorderRate + lateDuplicateRate + listChanges === 0;
+  const delayMs = regionDelays(options).maxMs + delayMeanMs + timerDelayMaxMs;
+  const isFast = NEGLIGIBLE_DELAY_RATIO * delayMs < leaseMs;
+  return nodes >= 3 && isFast && dropPlan.length === 0 &&
+    lossRate + reorderRate + lateDuplicateRate + listChanges === 0;
 }
 
 /** The crash of a node that held the token, or was about to create it. */

@@ -4,6 +4,7 @@ import type { Millis } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { lockWaits } from "../history/lock_waits.ts";
 import type { RingEvent, RingHistory, TokenArrived } from "../history/ring_history.ts";
+import { regionDelays } from "./ring_bounds.ts";
 import type { RingSimulationOptions } from "./ring_simulation_options.ts";
 
 /** The description of each cost. */
@@ -24,13 +25,15 @@ export const RING_COSTS = {
  */
 export function ringCosts(
   history: RingHistory,
-  { leaseMs, faults, faultPeriodMs }: RingSimulationOptions,
+  options: RingSimulationOptions,
   datagramCount: number,
 ): Costs {
+  const { leaseMs, faults, faultPeriodMs } = options;
   const { events, settledAt } = history;
   const costs: Partial<Record<keyof typeof RING_COSTS, number>> = {};
   const normalizedWaits: number[] = [];
-  const meanDelayMs = faults.delayMeanMs + faults.timerDelayMaxMs / 2;
+  const meanDelayMs = regionDelays(options).meanMs + faults.delayMeanMs +
+    faults.timerDelayMaxMs / 2;
   for (const { idleMs, hops, grants } of lockWaits(events, settledAt)) {
     normalizedWaits.push(idleMs / meanDelayMs / (1 + hops + grants));
   }

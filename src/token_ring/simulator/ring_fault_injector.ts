@@ -114,15 +114,26 @@ export class RingFaultInjector {
 
   /** Pauses a node after `steps` steps. */
   pause(nodeId: ProcessId, steps: number): void {
-    const { options: { faults, leaseMs }, counts, time } = this.#world;
+    const { options: { faults }, time } = this.#world;
     const node = this.#nodes[nodeId]!;
     const durationMs = this.#random.between(0, faults.pauseMaxMs);
+    this.#countPause(node, durationMs);
+    node.pause(steps);
+    time.after(durationMs, () => node.resume());
+  }
+
+  pauseUntil(nodeId: ProcessId, untilMs: Millis): void {
+    const node = this.#nodes[nodeId]!;
+    this.#countPause(node, untilMs - this.#world.time.nowMs);
+    node.pauseUntil(untilMs);
+  }
+
+  #countPause(node: SimulatedRingNode, durationMs: Millis): void {
+    const { options: { leaseMs }, counts } = this.#world;
     counts.paused++;
     if (node.users.some(({ isHolding }) => isHolding) && durationMs > leaseMs) {
       counts.pausedHolding++;
     }
-    node.pause(steps);
-    time.after(durationMs, () => node.resume());
   }
 
   /** Suspends the machine, which stops its clock. */

@@ -8,7 +8,7 @@ import type { Random } from "../../base/random.ts";
 import { type Link, sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
 import type { PersistentFault } from "../history/ring_history.ts";
 import { majoritySize } from "../protocol/ring_options.ts";
-import { isBenignNetwork } from "./ring_bounds.ts";
+import { isBenignNetwork, plannedHoldMs } from "./ring_bounds.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
 import type { RingWorld } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
@@ -72,7 +72,8 @@ export class RingMinorityFault {
     if (startedAt === null || !isBenignNetwork(options)) return null;
     const otherFaults = spans.all.filter(({ links }) => links !== this.#links);
     const otherFaultsEndAt = Math.max(startedAt, ...otherFaults.map(({ end }) => end ?? Infinity));
-    const since = otherFaultsEndAt + ADAPTATION_LEASES * options.leaseMs;
+    // The ring adapts as the token moves, which it doesn't while the lock is held.
+    const since = otherFaultsEndAt + ADAPTATION_LEASES * options.leaseMs + plannedHoldMs(options);
     if (since >= time.nowMs) return null;
     return {
       since,

@@ -12,6 +12,12 @@ import type { Random } from "../../base/random.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
 import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
+import {
+  type PlannedEvents,
+  resolvePlan,
+  schedulePlan,
+} from "../../simulation/simulator/planned_events.ts";
+import { regionLinks } from "../../simulation/simulator/regions.ts";
 import { ReorderDetector, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import {
@@ -25,7 +31,15 @@ import type {
   RingHistory,
   TokenArrived,
 } from "../history/ring_history.ts";
-import { checkableCrashes, faultFreePeriods, ringBounds, type TokenCrash } from "./ring_bounds.ts";
+import type { RingMessage } from "../protocol/messages.ts";
+import {
+  checkableCrashes,
+  faultFreePeriods,
+  plannedHoldMs,
+  regionDelays,
+  ringBounds,
+  type TokenCrash,
+} from "./ring_bounds.ts";
 import { ringCosts } from "./ring_costs.ts";
 import { RingFaultInjector } from "./ring_fault_injector.ts";
 import { type RingFaultCounts, zeroRingFaultCounts } from "./ring_faults.ts";
@@ -78,6 +92,16 @@ export interface RingSimulationResult extends WorldResult {
   readonly unsettled: string | null;
 }
 
+/** A message as it is put on the network. */
+export interface SentRingMessage {
+  readonly from: ProcessId;
+  readonly to: ProcessId;
+  readonly message: RingMessage;
+  readonly sentAtMs: Millis;
+  /** Null if it is lost. */
+  readonly arrivesAtMs: Millis | null;
+}
+
 /** One simulated run. */
 export class RingSimulation extends WorldSimulation<RingSimulationOptions> implements RingWorld {
   readonly counts = zeroRingFaultCounts();
@@ -87,6 +111,9 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
    */
   readonly files: (readonly ProcessId[])[];
   readonly #network: SimulatedNetwork;
+  readonly #onSend: ((sent: SentRingMessage) => void) | undefined;
+  /** The nodes that the plan has crashed. They stay down until it restarts them, or until healing. */
+  readonly #crashedByPlan = new Set<ProcessId>();
   readonly #nodes: SimulatedRingNode[] = [];
   readonly #events: RingEvent[] = [];
   readonly #starters: ReadonlySet<ProcessId>;
@@ -115,9 +142,11 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   /** Whether users have stopped making new requests. */
   isQuiet = false;
 
-  constructor(options: RingSimulationOptions) {
+  constructor(options: RingSimulationOptions, onSend?: (sent: SentRingMessage) => void) {
     const { nodes, faults, starters, lateNodes, faultPeriodMs } = options;
     super(options);
+    this.#onSend = onSend;
+    const plan = resolvePlan(options, nodes);
     const random = randomStream(options, RANDOM_STREAMS.files);
     const allNodes = Array.from({ length: nodes }, (_, node) => node);
     this.files = [
@@ -128,7 +157,8 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     this.#duplicateRandom = randomStream(options, RANDOM_STREAMS.lateDuplicates);
     this.#network = new SimulatedNetwork({
       size: nodes,
-      links: null,
+      links: regionLinks(options.regions),
+      plan,
       random: randomStream(options, RANDOM_STREAMS.links),
       faults: { ...NO_FAULTS, ...faults },
       counts: this.counts,
@@ -158,7 +188,12 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     this.#minorityFault.schedule();
     this.#listChanges = new RingListChanges(this, this.#nodes, injector, this.random);
     this.#listChanges.schedule(this.#starters);
+    this.#schedulePlan(plan, injector);
     this.time.after(faultPeriodMs, () => this.#heal());
+  }
+
+  get nodes(): readonly SimulatedRingNode[] {
+    return this.#nodes;
   }
 
   // --- used by the machines
@@ -182,9 +217,11 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     this.#network.onProcessStart(node);
   }
 
-  transmit(from: ProcessId, to: ProcessId, packet: RingPacket): void {
+  transmit(from: ProcessId, to: ProcessId, packet: RingPacket, message: RingMessage): void {
     const sendIndex = this.#reorderDetector.nextNumber();
+    let arrivesAtMs: Millis | null = null;
     this.#network.transmit(from, to, Math.round(this.time.nowMs * 1000), (at) => {
+      arrivesAtMs ??= at / 1000;
       if (++this.#inFlightCount > MAX_DATAGRAMS_IN_FLIGHT) {
         this.reportDefect("the network is flooded");
       }
@@ -196,6 +233,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
         this.#maybeDuplicateLate(from, to, packet);
       });
     });
+    this.#onSend?.({ from, to, message, sentAtMs: this.time.nowMs, arrivesAtMs });
   }
 
   /**
@@ -228,7 +266,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
 
   // --- the run
 
-  /** Returns the result, once the run is over. */
+  /** Returns the result so far. */
   result(): RingSimulationResult {
     const { options, counts: { crashed, left } } = this;
     const processCount = options.nodes + crashed + left;
@@ -263,14 +301,14 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   get #tokenRequestDeliveryMs(): Millis {
     const { delayMinMs, delayMeanMs, timerDelayMaxMs } = this.options.faults;
     return MAX_TOKEN_REQUEST_INTERVAL_MS + delayMinMs + 20 * (delayMeanMs - delayMinMs) +
-      timerDelayMaxMs;
+      regionDelays(this.options).maxMs + timerDelayMaxMs;
   }
 
   /** The longest total time for which the lock is held if every user holds it once. */
   get #totalHoldMs(): Millis {
     const { nodes, users, holdMaxMs, longHoldRate, longHoldMaxMs } = this.options;
     const longestMs = longHoldRate > 0 ? Math.max(holdMaxMs, longHoldMaxMs) : holdMaxMs;
-    return nodes * users * longestMs;
+    return nodes * users * longestMs + plannedHoldMs(this.options);
   }
 
   #addNode(self: ProcessId): void {
@@ -284,15 +322,46 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       self,
       next,
     );
-    for (let user = 0; user < users; user++) {
-      const random = randomStream(this.options, RANDOM_STREAMS.workload, self, user);
-      node.users.push(new SimulatedLockUser(this, random, node));
-    }
+    for (let user = 0; user < users; user++) this.#addUser(node, "repeating");
     this.#nodes.push(node);
   }
 
-  /** Starts a process on a machine, unless one is running or the machine's file doesn't list it. */
+  #addUser(node: SimulatedRingNode, kind: "repeating" | "planned"): SimulatedLockUser {
+    const random = randomStream(
+      this.options,
+      RANDOM_STREAMS.workload,
+      node.self,
+      node.users.length,
+    );
+    const user = new SimulatedLockUser(this, random, node, kind);
+    node.users.push(user);
+    return user;
+  }
+
+  #schedulePlan(plan: PlannedEvents, injector: RingFaultInjector): void {
+    schedulePlan(plan, this.time, {
+      send: (self) => this.#addUser(this.#nodes[self]!, "planned").start(),
+      crash: (self) => {
+        this.#crashedByPlan.add(self);
+        this.#nodes[self]!.wake(); // A sleeping machine would ignore the crash.
+        this.#nodes[self]!.crash(0);
+      },
+      restart: (self) => {
+        this.#crashedByPlan.delete(self);
+        this.start(self);
+      },
+      pause: (self, untilMs) => injector.pauseUntil(self, untilMs),
+      cut: (links, untilMs) => injector.cutFor(links, untilMs - this.time.nowMs),
+      onSlowLinks: (links, untilMs) => this.spans.addLinkFault("clog", links, untilMs),
+    });
+  }
+
+  /**
+   * Starts a process on a machine, unless one is running, the plan keeps it down, or the machine's
+   * file doesn't list it.
+   */
   start(self: ProcessId): void {
+    if (this.#crashedByPlan.has(self)) return;
     const node = this.#nodes[self]!;
     node.start();
     if (!this.#starters.has(self)) return;
@@ -320,7 +389,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   onExit(self: ProcessId): void {
     const { downMaxMs } = this.options.faults;
     this.#targetedFaults.onExit(self);
-    if (this.#targetedFaults.staysDown(self)) return;
+    if (this.#targetedFaults.staysDown(self) || this.#crashedByPlan.has(self)) return;
     this.time.after(this.random.between(0, downMaxMs), () => this.start(self));
   }
 
@@ -331,6 +400,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     this.#minorityOutcome = this.#minorityFault.outcome();
     this.isHealed = true;
     this.#network.heal();
+    this.#crashedByPlan.clear();
     for (const node of this.#nodes) {
       node.heal();
       this.#listChanges.switchToFullFile(node);

@@ -14,6 +14,8 @@ import {
   type SettingValues,
   SHARE,
 } from "../../simulation/simulator/knob.ts";
+import { PLAN_KNOBS } from "../../simulation/simulator/planned_events.ts";
+import { REGIONS_KNOB } from "../../simulation/simulator/regions.ts";
 import { GRANTS_PER_EPOCH, type RingMessage } from "../protocol/messages.ts";
 import type { TokenRingOutbox } from "../protocol/outbox.ts";
 import type { TokenRingOptions } from "../protocol/ring_options.ts";
@@ -47,11 +49,18 @@ export const RECOVERY_LEASES = 10;
 /** All waiting users must be served within this time after the last request. */
 export const RING_LIVENESS_MS: Millis = 120_000;
 
+/**
+ * A planned request holds the lock for this many leases. That is long enough for a fault to hit the
+ * holder, and for the others to replace the token while the holder still wants the lock.
+ */
+export const PLANNED_HOLD_LEASES = 4;
+
 const LEASE_MS: Millis = 1500;
 
 /** The knobs for the ring and the users of its lock. */
 export const RING_LOAD_KNOBS = {
   nodes: setting(["--peers", "--nodes"], count(1, 64), 3, "Number of nodes"),
+  regions: REGIONS_KNOB,
   leaseMs: setting("--lease", duration(500, 60_000), LEASE_MS, "How long a lease lasts"),
   idleHoldMs: setting(
     "--pace",
@@ -85,7 +94,12 @@ export const RING_LOAD_KNOBS = {
     0,
     "Share of node starts in which the machines file lists the nodes in a different order",
   ),
-  users: setting("--users", count(1, 100), 1, "Number of users of the lock at each node"),
+  users: setting(
+    "--users",
+    count(0, 100),
+    1,
+    "Number of users of the lock at each node; with 0, only --send requests it",
+  ),
   pause: range(
     "--interval",
     { minMs: 5, maxMs: 500 },
@@ -129,6 +143,21 @@ export const RING_LOAD_KNOBS = {
   ),
 };
 
+/** The knobs for requests and faults at fixed times. */
+export const RING_PLAN_KNOBS = {
+  ...PLAN_KNOBS,
+  sendPlan: {
+    ...PLAN_KNOBS.sendPlan,
+    help: "Additional requests for the lock at a given time, such as 2@3s at node 2; each holds " +
+      `the lock for ${PLANNED_HOLD_LEASES} leases (default: none)`,
+  },
+  restartPlan: {
+    ...PLAN_KNOBS.restartPlan,
+    help:
+      "When a node is restarted after --crash, such as 2@6s (default: when the fault period ends)",
+  },
+};
+
 /** The knobs for the phases of a run, in order. */
 export const RING_PHASE_KNOBS = {
   faultPeriodMs: FAULT_PERIOD_KNOB,
@@ -150,7 +179,10 @@ export const RING_PHASE_KNOBS = {
 
 /** The options of a run. */
 export interface RingSimulationOptions
-  extends SettingValues<typeof RING_LOAD_KNOBS>, SettingValues<typeof RING_PHASE_KNOBS> {
+  extends
+    SettingValues<typeof RING_LOAD_KNOBS>,
+    SettingValues<typeof RING_PLAN_KNOBS>,
+    SettingValues<typeof RING_PHASE_KNOBS> {
   readonly seed: number;
   readonly faults: RingFaults;
   readonly makeRing?: RingFactory;

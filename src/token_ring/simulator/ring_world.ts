@@ -7,6 +7,7 @@ import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { Untimed } from "../../simulation/simulator/world_simulation.ts";
 import type { RingEvent } from "../history/ring_history.ts";
+import type { RingMessage } from "../protocol/messages.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import type { RingFaultCounts } from "./ring_faults.ts";
 import type { RingSimulationOptions } from "./ring_simulation_options.ts";
@@ -40,7 +41,7 @@ export interface RingWorld {
   reportDefect(description: string): void;
   nextRequestId(): number;
   record(observation: Untimed<RingEvent>): void;
-  transmit(from: ProcessId, to: ProcessId, packet: RingPacket): void;
+  transmit(from: ProcessId, to: ProcessId, packet: RingPacket, message: RingMessage): void;
   isRejected(from: ProcessId, to: ProcessId): boolean;
   start(self: ProcessId): void;
   onTrigger(trigger: Trigger, self: ProcessId, partner: ProcessId | null): void;

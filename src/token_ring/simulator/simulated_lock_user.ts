@@ -1,5 +1,5 @@
 /**
- * Simulates a user who keeps requesting the lock at one node, and the guard that supervises the
+ * Simulates a user who requests the lock at one node, and the guard that supervises the
  * user's command while the lock is held.
  *
  * The guard is a separate process: it stops the command when the lease expires by the machine's
@@ -10,6 +10,7 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { MachineClock } from "../../simulation/simulator/simulated_machine.ts";
 import type { LockRequestId } from "../protocol/outbox.ts";
+import { PLANNED_HOLD_LEASES } from "./ring_simulation_options.ts";
 import type { RingWorld } from "./ring_world.ts";
 
 /**
@@ -38,6 +39,8 @@ export class SimulatedLockUser {
   readonly #world: RingWorld;
   readonly #random: Random;
   readonly #node: LockNode;
+  readonly #isPlanned: boolean;
+  #hasRequested = false;
   #pendingRequest: LockRequestId | null = null;
   #hold: LockHold | null = null;
   /** Whether the user cancels its request when the token arrives, rather than after a timeout. */
@@ -45,10 +48,15 @@ export class SimulatedLockUser {
   /** Identifies the latest scheduled action; scheduling a new one cancels the previous one. */
   #actionId = 0;
 
-  constructor(world: RingWorld, random: Random, node: LockNode) {
+  /**
+   * @param kind A `repeating` user keeps requesting the lock. A `planned` user requests it once, as
+   * soon as its node is up, and has no timeout.
+   */
+  constructor(world: RingWorld, random: Random, node: LockNode, kind: "repeating" | "planned") {
     this.#world = world;
     this.#random = random;
     this.#node = node;
+    this.#isPlanned = kind === "planned";
   }
 
   /** Whether the user neither waits for the lock nor holds it. */
@@ -65,8 +73,12 @@ export class SimulatedLockUser {
       (this.#hold !== null && this.#hold.request === request);
   }
 
-  /** Starts requesting the lock repeatedly, with pauses in between. */
+  /** Makes the planned request, or schedules the next one after a pause. */
   start(): void {
+    if (this.#isPlanned) {
+      if (!this.#hasRequested) this.#requestLock();
+      return;
+    }
     const { pauseMinMs, pauseMaxMs } = this.#world.options;
     this.#scheduleAction(this.#random.between(pauseMinMs, pauseMaxMs), () => this.#requestLock());
   }
@@ -150,9 +162,10 @@ export class SimulatedLockUser {
     // A grant from a crashed process may not have ended yet.
     if (!this.isIdle) return this.#scheduleAction(MAX_ORPHANED_HOLD_MS, () => this.#requestLock());
     const request = this.#world.nextRequestId();
+    this.#hasRequested = true;
     this.#pendingRequest = request;
     this.#world.record({ event: "asked", node: this.#node.self, request });
-    const mayCancel = this.#random.chance(timedRequestRate);
+    const mayCancel = !this.#isPlanned && this.#random.chance(timedRequestRate);
     this.#cancelsOnToken = mayCancel && this.#random.chance(0.3);
     if (mayCancel && !this.#cancelsOnToken) {
       this.#scheduleAction(this.#random.between(0, requestTimeoutMaxMs), () => {
@@ -205,6 +218,7 @@ export class SimulatedLockUser {
   }
 
   #drawHoldMs(): Millis {
+    if (this.#isPlanned) return PLANNED_HOLD_LEASES * this.#world.options.leaseMs;
     const { holdMaxMs, longHoldRate, longHoldMaxMs } = this.#world.options;
     const maxMs = this.#random.chance(longHoldRate) ? longHoldMaxMs : holdMaxMs;
     return this.#random.between(0, maxMs);

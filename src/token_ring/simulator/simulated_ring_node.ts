@@ -19,6 +19,7 @@ import {
   type Vote,
 } from "../protocol/messages.ts";
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
+import type { TokenRingDetails } from "../protocol/ring_options.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import { RingCodecs } from "../wire/ring_codecs.ts";
 import { readListId } from "../wire/ring_datagrams.ts";
@@ -72,11 +73,12 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   #otherRingFiles = new Set<number>();
   readonly users: SimulatedLockUser[] = [];
   #incarnation = 0;
+  #exitCount = 0;
   /** The sender of the latest datagram. */
   #lastSender: ProcessId | null = null;
   /** The number of datagrams sent to nodes with the same file. */
   #sentCount = 0;
-  /** The number of active pauses, not counting the machine's sleep. */
+  /** The number of active pauses, not counting planned ones and the machine's sleep. */
   #activePauseCount = 0;
   /** The outputs that a pause has deferred. */
   #deferredOutputs: (() => void)[] = [];
@@ -112,6 +114,11 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     const { epoch, view, hasQuorum } = this.process.node.status;
     const members = view.members.map(({ node }) => this.machines[node]!);
     return { epoch, view: view.number, members, hasNoQuorum: hasQuorum === false };
+  }
+
+  /** The protocol's state; null if no process is running. */
+  get details(): TokenRingDetails | null {
+    return this.process?.node.details ?? null;
   }
 
   /** Whether the node believes that it holds the token. */
@@ -232,6 +239,16 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     } else {
       this.#pendingFault = null; // Cancel the pause that hasn't started yet.
     }
+  }
+
+  /** Pauses the process until a planned time. The end of another pause doesn't resume it. */
+  pauseUntil(untilMs: Millis): void {
+    const exitCount = this.#exitCount;
+    super.pause();
+    this.world.time.at(untilMs, () => {
+      // An exit has already ended the pause.
+      if (this.#exitCount === exitCount) super.resume();
+    });
   }
 
   get isAsleep(): boolean {
@@ -383,7 +400,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     return {
       send: (to, message) =>
         step(() => {
-          world.transmit(self, this.machines[to]!, this.#toPacket(to, message));
+          world.transmit(self, this.machines[to]!, this.#toPacket(to, message), message);
           if (world.isRejected(self, this.machines[to]!)) this.#scheduleRejection(to, message);
           if (message.type === "promise") world.onTrigger("vote", self, this.machines[to]!);
           if (message.type === "renew" && message.isLease) {
@@ -484,6 +501,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   protected override removeProcess(cause: "crash" | "leave"): void {
     super.removeProcess(cause);
+    this.#exitCount++;
     this.#unreportedSleepMs = 0;
     this.#activePauseCount = 0;
     this.#pendingFault = null;

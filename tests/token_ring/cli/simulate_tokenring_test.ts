@@ -25,5 +25,18 @@ testCampaign(new SimulateCommand("simulate", "tokenring"), {
     ["--runs 0", '--runs: expected a whole number from 1 to 1000000000, or forever, got "0"'],
     ["--nodes 0", '--nodes: expected a whole number from 1 to 64, got "0"'],
     ["--delay-mean 2ms --delay-min 5ms", "--delay-mean must not be below --delay-min"],
+    [
+      "--send 3@1s",
+      "--send: there is no process 3, only 0 to 2; a restarted process keeps its number here",
+    ],
+    ["--crash 1@1s --send 1@2s", "--send: process 1 is dead at 2s: use --restart before that"],
+    [
+      "--stop 1@1s-5s --fault-period 2s",
+      "--fault-period must cover the planned events, which end at 5s",
+    ],
+    [
+      "--regions sa-east-1,ap-southeast-1 --lease 1s",
+      "--lease must be at least 1.366s with these --regions, which is 4 round trips between the most distant nodes",
+    ],
   ],
 });

@@ -5,8 +5,8 @@
 
 import assert from "node:assert/strict";
 import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
-import { findRingViolations, listCountRows } from "../../../src/token_ring/cli/ring_campaign.ts";
-import { defaultRingRun } from "../../../src/token_ring/cli/ring_knobs.ts";
+import { listCountRows } from "../../../src/token_ring/cli/ring_campaign.ts";
+import { defaultRingRun, findRingViolations } from "../../../src/token_ring/cli/ring_run.ts";
 import type { LockEnded, LockGranted } from "../../../src/token_ring/history/ring_history.ts";
 import { RING_BUGS } from "../../../src/token_ring/simulator/ring_bugs.ts";
 import {

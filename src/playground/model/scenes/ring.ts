@@ -1,26 +1,28 @@
-/** The scene of ordered multicast. */
+/** The scene of the token ring. */
 
 import type { Scene } from "./scene.ts";
 
 export const RING_SCENE: Scene = {
-  title: "Ordered multicast",
-  introduction: "Each process multicasts to all. Do they deliver in the same order? Compare the " +
-    "logs under none and under lamport.",
-  sendLabel: "Multicast",
-  queueTitle: "Hold-back queue",
-  logTitle: "Delivery logs",
-  logLegend: "0:3 is the third message of p0. ✗ marks where the logs differ.",
+  title: "Token ring",
+  introduction:
+    "A node may use the lock only while it has the token and a lease from a majority. " +
+    "Request the lock, then pause the holder or cut its links. Its lease expires before the " +
+    "others create a new token.",
+  sendLabel: "Request the lock",
+  queueTitle: "Waiting requests",
+  logTitle: "Grants of the lock",
+  logLegend: "2…03 is the fencing number 2,000,000,003: the third grant of epoch 2. ✗ marks a " +
+    "grant while the lock was in use, or a number that didn't increase.",
   hasCoordinator: false,
-  faultPeriodMs: 8000,
-  startMs: 700,
-  playbackRate: 0.08,
+  faultPeriodMs: 18_000,
+  startMs: 500,
+  playbackRate: 0.15,
   bugs: [
-    { name: "no-tie-break", order: "lamport" },
-    { name: "deliver-without-acks", order: "lamport" },
-    { name: "clock-never-merged", order: "lamport" },
-    { name: "no-duplicate-check", order: "lamport" },
-    { name: "majority-of-answers", order: "lamport" },
-    { name: "dependencies-ignored", order: "causal" },
+    { name: "no-lease" },
+    { name: "fence-restarts" },
+    { name: "regenerate-without-quorum" },
+    { name: "skip-silent-successor" },
   ],
-  opening: "",
+  // Distant candidates often split the vote. With this seed, a lost token is replaced quickly.
+  opening: "seed=15",
 };

@@ -1,0 +1,105 @@
+/** Describes the nodes of a token ring, from the state of their protocol objects. */
+
+import type { Millis } from "../../base/process.ts";
+import { GRANTS_PER_EPOCH } from "../../token_ring/protocol/messages.ts";
+import { safeLeaseMs, type TokenRingDetails } from "../../token_ring/protocol/ring_options.ts";
+import type { LockRequestRecord } from "../../token_ring/report/ring_report.ts";
+import type { SimulatedRingNode } from "../../token_ring/simulator/simulated_ring_node.ts";
+import type { ProcessState } from "../model/run_state.ts";
+
+type Activity = Pick<ProcessState, "badge" | "countdown" | "note">;
+
+/** @param allRequests The requests so far, at all nodes. */
+export function describeNode(
+  node: SimulatedRingNode,
+  allRequests: readonly LockRequestRecord[],
+  leaseMs: Millis,
+  nowMs: Millis,
+): ProcessState {
+  const { self, details, isPaused } = node;
+  const requests = allRequests.filter((request) => request.node === self);
+  const grants = requests.filter(({ grantedAt }) => grantedAt !== null);
+  const waiting = requests.filter(({ grantedAt, endedAt }) =>
+    grantedAt === null && endedAt === null
+  );
+  const fence = grants.findLast(({ endedAt }) => endedAt === null)?.fence ?? null;
+  return {
+    name: `node ${self}`,
+    process: self,
+    status: details === null ? "crashed" : isPaused ? "paused" : "running",
+    facts: details === null ? [] : [
+      ["epoch", details.epoch === 0 ? "–" : String(details.epoch)],
+      ["ring", details.view.members.map((member) => member.node).join(" ") || "–"],
+      ["fencing number", fence === null ? "–" : abbreviateFence(fence)],
+    ],
+    ...(fence === null
+      ? describeNonHolder(node, leaseMs, nowMs)
+      : describeHolder(node, leaseMs, nowMs)),
+    queue: waiting.map(() => ({ text: "request", process: self })),
+    log: grants.map(({ fence, isViolation }) => ({
+      text: abbreviateFence(fence!),
+      process: self,
+      isFlagged: isViolation,
+    })),
+  };
+}
+
+/** Omits the zeros between the epoch and the grant's number: 2,000,000,003 becomes 2…03. */
+function abbreviateFence(fence: number): string {
+  if (fence < GRANTS_PER_EPOCH) return String(fence);
+  const grant = String(fence % GRANTS_PER_EPOCH).padStart(2, "0");
+  return `${Math.floor(fence / GRANTS_PER_EPOCH)}…${grant}`;
+}
+
+/** The lock's user is a separate process, which outlives a pause or a crash of its node. */
+function describeHolder(
+  { details, clock, isPaused }: SimulatedRingNode,
+  leaseMs: Millis,
+  nowMs: Millis,
+): Activity {
+  const badge = "lock";
+  if (details === null) return { badge, countdown: null, note: "its user is still using the lock" };
+  const leftMs = Math.max(0, clock.toVirtualTime(details.leaseUntil ?? -Infinity) - nowMs);
+  const countdown = { name: "lease", leftMs, totalMs: safeLeaseMs(leaseMs) };
+  if (leftMs === 0) {
+    return { badge, countdown, note: "still using the lock, although its lease has expired" };
+  }
+  const note = isPaused || details.hasQuorum === false
+    ? "using the lock, but can't renew its lease"
+    : "using the lock, and asking a majority to renew its lease";
+  return { badge, countdown, note };
+}
+
+function describeNonHolder(
+  { details, clock, isPaused }: SimulatedRingNode,
+  leaseMs: Millis,
+  nowMs: Millis,
+): Activity {
+  if (details === null) return { badge: null, countdown: null, note: null };
+  const leftMs = clock.toVirtualTime(details.supportsUntil) - nowMs;
+  const isPromising = leftMs > 0 && !details.hasToken;
+  const countdown = isPromising ? { name: "promise", leftMs, totalMs: leaseMs } : null;
+  const badge = chooseBadge(details);
+  if (!isPaused) return { badge, countdown, note: describeWait(details, isPromising) };
+  return { badge, countdown, note: details.hasToken ? "can't pass the token on" : null };
+}
+
+/** The epoch distinguishes a superseded token from its replacement. */
+function chooseBadge({ hasToken, epoch, hasQuorum, isCandidate }: TokenRingDetails): string | null {
+  if (hasToken) return `token e${epoch}`;
+  if (hasQuorum === false) return "no quorum";
+  return isCandidate ? "candidate" : null;
+}
+
+function describeWait(details: TokenRingDetails, isPromising: boolean): string | null {
+  const { hasQuorum, hasToken, handoverTo, isCandidate, isMember, waiting } = details;
+  if (hasQuorum === false) return "blocked: it can't reach a majority";
+  if (hasToken) {
+    return waiting > 0 ? "waiting for a lease from a majority" : "about to pass the token on";
+  }
+  if (handoverTo !== null) return `waiting for node ${handoverTo} to acknowledge the token`;
+  if (isCandidate) return "waiting for a majority's votes to create a new token";
+  if (!isMember) return "outside the ring, and asking to join";
+  if (waiting > 0) return "waiting for the token";
+  return isPromising ? "won't vote for a new token until its promise expires" : null;
+}
