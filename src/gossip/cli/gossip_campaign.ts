@@ -1,32 +1,22 @@
 /** The campaign plan of `simulate gossip --swarm`. */
 
-import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import { listDatagramRows } from "../../simulation/cli/campaign_printer.ts";
-import {
-  findSimulatorViolations,
-  type FinishedRun,
-  type SimulationVerdict,
-} from "../../simulation/cli/finished_run.ts";
+import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_report.ts";
-import { checkGossip } from "../checkers/check_gossip.ts";
+import { resolvePlan } from "../../simulation/simulator/planned_events.ts";
 import { GOSSIP_COVERAGE_POINTS } from "../protocol/coverage.ts";
-import { gossipSwarmReport } from "../report/gossip_swarm_report.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
 import { GOSSIP_COSTS } from "../simulator/gossip_costs.ts";
 import { type GossipFaultCounts, zeroGossipFaultCounts } from "../simulator/gossip_faults.ts";
 import { GossipSimulation, type GossipSimulationResult } from "../simulator/gossip_simulation.ts";
 import type { GossipSimulationOptions } from "../simulator/gossip_simulation_options.ts";
-import { drawGossipRun } from "../simulator/gossip_swarm.ts";
-import {
-  checkProbeTimeout,
-  defaultGossipRun,
-  GOSSIP_KNOBS,
-  GOSSIP_SHRINK_MINIMUMS,
-  type GossipSwarmOptions,
-  withDerivedDeadlines,
-} from "./gossip_knobs.ts";
+import { drawGossipRun, fitProbesToRegions } from "../simulator/gossip_swarm.ts";
+import { checkGossipKnobs, GOSSIP_SHRINK_MINIMUMS, type GossipSwarmOptions } from "./gossip_knobs.ts";
+import { buildGossipRunReport, checkGossipRun, configureGossipRun, defaultGossipRun, GOSSIP_KNOBS } from "./gossip_run.ts";
+
+export { checkGossipRun };
 
 type GossipRun = FinishedRun<GossipSimulationOptions, GossipSimulationResult>;
 
@@ -35,6 +25,7 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
   const bug = GOSSIP_BUGS.get(options.bug ?? "") ?? null;
   const { plain, feedback, blind } = options;
   const chosenReaction = feedback ? "feedback" : blind ? "blind" : null;
+  const minNodes = countPlannedNodes(GOSSIP_KNOBS.apply(defaultGossipRun(0), options));
   return {
     protocol: "gossip",
     campaignFlag: "--swarm",
@@ -51,7 +42,7 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
       shrinkMinimums: GOSSIP_SHRINK_MINIMUMS,
       peersField: "nodes",
       describe: ({ nodes }) => `${nodes} nodes`,
-      check: checkProbeTimeout,
+      check: checkGossipKnobs,
       otherOptions: ({ reaction }) => ({ swarm: true, plain: true, [reaction]: true }),
       plan(overrides) {
         const clearedOptions = { ...GOSSIP_KNOBS.unsetAll(), feedback: false, blind: false };
@@ -62,18 +53,8 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
     costDescriptions: GOSSIP_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
-      const base = plain ? defaultGossipRun(seed) : drawGossipRun(seed);
-      const overriddenRun = GOSSIP_KNOBS.apply(base, options);
-      const run = withDerivedDeadlines({
-        ...overriddenRun,
-        reaction: chosenReaction ?? overriddenRun.reaction,
-      });
-      return {
-        ...run,
-        recoveryMs: options["--recovery"] ?? run.recoveryMs,
-        livenessMs: options["--liveness"] ?? run.livenessMs,
-        ...(bug === null ? {} : { makeNode: bug.makeNode }),
-      };
+      const base = plain ? defaultGossipRun(seed) : fitProbesToRegions(drawGossipRun(seed, minNodes), options["--regions"]);
+      return configureGossipRun({ ...base, reaction: chosenReaction ?? base.reaction }, options, bug);
     },
     simulate: (run) => new GossipSimulation(run),
     check(run, result) {
@@ -99,6 +80,15 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
 }
 
 serveRuns(planGossipCampaign);
+
+/** Returns the size of the smallest network that has every node that the plan names. */
+function countPlannedNodes(run: GossipSimulationOptions): number {
+  const nodes = Object.values(resolvePlan(run)).flat().flatMap((event) => {
+    if ("process" in event) return [event.process];
+    return "parts" in event ? event.parts.flat() : [event.from, event.to];
+  });
+  return 1 + Math.max(-1, ...nodes);
+}
 
 /** Returns the counts as table rows. An indented row is a part of the row above it. */
 export function listCountRows(counts: GossipFaultCounts): [name: string, count: number][] {
@@ -136,33 +126,9 @@ function computeResidue({ toReach, unreached }: GossipFaultCounts): number | nul
   return toReach === 0 ? null : unreached / toReach;
 }
 
-/** Checks a run. Without anti-entropy, rumors aren't required to reach every node. */
-export function checkGossipRun(
-  { antiEntropyMs }: GossipSimulationOptions,
-  { history, defect }: GossipSimulationResult,
-): SimulationVerdict {
-  const allViolations: FoundViolation[] = checkGossip(history);
-  const isGuaranteed = ({ property }: FoundViolation) =>
-    property !== "everywhere" || antiEntropyMs !== null;
-  return {
-    violations: [...allViolations.filter(isGuaranteed), ...findSimulatorViolations({ defect })],
-    optionalViolations: allViolations.filter((violation) => !isGuaranteed(violation)),
-  };
-}
-
 export const GOSSIP_REPORTER: RunReporter<GossipRun> = {
   title: ({ options: { nodes, seed } }) => `A gossip network of ${nodes} nodes, seed ${seed}`,
-  createPart: ({ options, result, verdict }, campaign) => ({
-    gossip: {
-      epidemic: null,
-      swarm: gossipSwarmReport({
-        history: result.history,
-        spans: result.spans,
-        healedAt: options.faultPeriodMs,
-        violations: verdict.violations,
-        notPromised: verdict.optionalViolations,
-        campaign,
-      }),
-    },
+  createPart: (run, campaign) => ({
+    gossip: { epidemic: null, swarm: buildGossipRunReport(run, campaign) },
   }),
 };

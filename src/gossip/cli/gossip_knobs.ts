@@ -9,20 +9,22 @@ import { defaulted, maybe, outputOptions, renamed, required, toggle } from "../.
 import { word } from "../../cli/values/keywords.ts";
 import { numberRange, wholeNumber } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
+import { formatDuration } from "../../os/parse_quantity.ts";
 import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
-import { knobOptions, KnobSet } from "../../simulation/cli/knobs.ts";
-import { settingDefaults } from "../../simulation/simulator/knob.ts";
-import { recoveryBoundMs, spreadBoundMs } from "../simulator/gossip_bounds.ts";
+import { checkPlannedEvents } from "../../simulation/cli/check_plan.ts";
+import { knobOptions, type OptionValues } from "../../simulation/cli/knobs.ts";
+import { planEndMs } from "../../simulation/simulator/planned_events.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
-import { GOSSIP_FAULT_KNOBS, NO_GOSSIP_FAULTS } from "../simulator/gossip_faults.ts";
+import { GOSSIP_FAULT_KNOBS } from "../simulator/gossip_faults.ts";
 import {
   GOSSIP_LOAD_KNOBS,
   GOSSIP_NETWORK_KNOBS,
   GOSSIP_PHASE_KNOBS,
-  type GossipSimulationOptions,
+  GOSSIP_PLAN_KNOBS,
   MAX_K,
 } from "../simulator/gossip_simulation_options.ts";
-import { mongeringOptions } from "./mongering_options.ts";
+import { defaultGossipRun, GOSSIP_KNOBS } from "./gossip_run.ts";
+import { mongeringOptions, stopRuleOption } from "./mongering_options.ts";
 
 const trialCountParser = wholeNumber("N", { min: 1, max: 1_000_000 });
 const seedOption = maybe(
@@ -46,6 +48,7 @@ const epidemicOptions = object("Epidemic", {
     "Number of nodes; the rumor starts at one of them",
   ),
   ...mongeringOptions,
+  stop: stopRuleOption(),
   k: defaulted(
     "--k",
     numberRange("K", { min: 1, max: MAX_K }),
@@ -106,7 +109,7 @@ const swarmOptions = merge(
     ),
   }),
   object("Load (in a campaign)", knobOptions(GOSSIP_LOAD_KNOBS)),
-  object("Faults (in a campaign)", knobOptions({ ...GOSSIP_FAULT_KNOBS, ...GOSSIP_PHASE_KNOBS })),
+  object("Faults (in a campaign)", knobOptions({ ...GOSSIP_FAULT_KNOBS, ...GOSSIP_PLAN_KNOBS, ...GOSSIP_PHASE_KNOBS })),
 );
 
 /** Parses the options of a saved run. */
@@ -129,13 +132,6 @@ export type SimulateGossipOptions = InferValue<typeof parser>;
 
 export type GossipSwarmOptions = InferValue<typeof swarmOptions>;
 
-export const GOSSIP_KNOBS = new KnobSet<GossipSimulationOptions>(
-  GOSSIP_NETWORK_KNOBS,
-  GOSSIP_LOAD_KNOBS,
-  GOSSIP_FAULT_KNOBS,
-  GOSSIP_PHASE_KNOBS,
-);
-
 /**
  * Returns the options of a campaign with `--swarm` and `--plain` spelled out. As in the other
  * simulations, a seed chooses no settings if the user gives some and omits `--swarm`.
@@ -148,25 +144,32 @@ export function withExplicitMode<Options extends GossipSwarmOptions>(options: Op
 /** The knobs that determine the size of a run, with the smallest value that shrinking tries. */
 export const GOSSIP_SHRINK_MINIMUMS = { "--peers": 2, "--fault-period": 100, "--load": 0 };
 
-/** Returns the run in which every knob has its default. */
-export function defaultGossipRun(seed: number): GossipSimulationOptions {
-  return withDerivedDeadlines({
-    seed,
-    ...settingDefaults(GOSSIP_NETWORK_KNOBS),
-    ...settingDefaults(GOSSIP_LOAD_KNOBS),
-    ...settingDefaults(GOSSIP_FAULT_KNOBS),
-    ...settingDefaults(GOSSIP_PHASE_KNOBS),
-    reaction: "feedback",
-    faults: NO_GOSSIP_FAULTS,
+/**
+ * Rewrites `--stop RULE`, the former spelling of `--stop-rule RULE`. The value tells it apart from a
+ * planned pause, which starts with a node's number.
+ */
+export function renameStopRule(args: readonly string[]): string[] {
+  return args.map((arg, i) => {
+    const option = arg === "--stop" ? `${arg}=${args[i + 1] ?? ""}` : arg;
+    return /^--stop=[a-z]+$/i.test(option) ? arg.replace("--stop", "--stop-rule") : arg;
   });
 }
 
 /**
- * Returns a copy of the run options, with the recovery and liveness deadlines computed from the
- * other settings.
+ * Checks that the knobs of a campaign fit together.
+ *
+ * @throws {UsageError} naming the option, if they don't.
  */
-export function withDerivedDeadlines(run: GossipSimulationOptions): GossipSimulationOptions {
-  return { ...run, recoveryMs: recoveryBoundMs(run), livenessMs: spreadBoundMs(run) };
+export function checkGossipKnobs(options: OptionValues): void {
+  checkProbeTimeout(options);
+  const run = GOSSIP_KNOBS.apply(defaultGossipRun(0), options);
+  checkPlannedEvents(run, run.nodes);
+  const endMs = planEndMs(run);
+  if (options["--fault-period"] !== undefined && run.faultPeriodMs < endMs) {
+    throw new UsageError(
+      `--fault-period must cover the planned events, which last until ${formatDuration(endMs)}`,
+    );
+  }
 }
 
 /**
@@ -174,7 +177,7 @@ export function withDerivedDeadlines(run: GossipSimulationOptions): GossipSimula
  *
  * @throws {UsageError} if the timeout exceeds the interval.
  */
-export function checkProbeTimeout(
+function checkProbeTimeout(
   { "--probe-interval": interval, "--probe-timeout": timeout }: {
     readonly "--probe-interval"?: number | undefined;
     readonly "--probe-timeout"?: number | undefined;

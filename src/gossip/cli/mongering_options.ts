@@ -21,13 +21,13 @@ export const mongeringOptions = {
     ["--blind"],
     "Lose interest in a rumor after sending it, even if it was new to the receivers",
   ),
-  stop: defaulted(
-    renamed(stop.flag, ...stop.aliases),
-    createParser(stop.kind),
-    stop.default!,
-    stop.help,
-  ),
+  stop: stopRuleOption("--stop"),
 };
+
+/** `simulate gossip` declares no alias, because its `--stop` plans a pause. */
+export function stopRuleOption(...aliases: `--${string}`[]) {
+  return defaulted(renamed(stop.flag, ...aliases), createParser(stop.kind), stop.default!, stop.help);
+}
 
 /** Returns the reaction that `--feedback` or `--blind` selects. */
 export function selectedReaction(

@@ -10,8 +10,9 @@ import {
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
 import {
-  checkProbeTimeout,
+  checkGossipKnobs,
   parser,
+  renameStopRule,
   type SimulateGossipOptions,
   swarmParser,
   withExplicitMode,
@@ -39,6 +40,7 @@ export const command: Command<SimulateGossipOptions> = {
     "every node must get every rumor exactly once, and then stop sending it.",
     ...campaignHelpParagraphs("network"),
   ],
+  normalize: renameStopRule,
   parser,
   examples: {
     "simulate gossip": "a thousand nodes that push, with feedback and counters",
@@ -51,6 +53,8 @@ export const command: Command<SimulateGossipOptions> = {
       "one rumor in a very large network",
     "simulate gossip --peers 20 --loss 20% --partitions 3 --seed 7":
       "one network with three partitions",
+    "simulate gossip --say-mean off --send 0@3s --cut 0,1/2,3,4,5@2s-8s":
+      "one rumor that starts during a partition",
   },
   shortHelp: {
     exampleCount: 5,
@@ -77,7 +81,7 @@ export const command: Command<SimulateGossipOptions> = {
     checkReaction(options);
     if ("swarm" in options) {
       checkDelays(options);
-      checkProbeTimeout(options);
+      checkGossipKnobs(options);
     } else if (options.fanout >= options.nodes) {
       const maxPartners = options.nodes - 1;
       throw new UsageError(

@@ -88,6 +88,11 @@ export class FailureDetector {
     this.#periodEndsAt = now + random.float() * options.probeIntervalMs;
   }
 
+  /** When the first suspicion expires; Infinity if no member is suspected. */
+  get suspicionDeadline(): Millis {
+    return this.#suspicions.firstExpiresAt;
+  }
+
   /** When `tick` must be called next. */
   get deadline(): Millis {
     const earliestAt = Math.min(

@@ -187,6 +187,16 @@ export class GossipNode {
     return this.#hotRumors.count;
   }
 
+  /** The hot rumors that the next round sends, in order of arrival. */
+  get hotRumors(): readonly Rumor[] {
+    return this.#hotRumors.batch.flatMap((key) => this.#store.get(key) ?? []);
+  }
+
+  /** When the first suspicion expires; Infinity if no member is suspected. */
+  get suspicionDeadline(): Millis {
+    return this.#membership.suspicionDeadline;
+  }
+
   /** The contacts named by the user that don't reply. */
   get unansweredContacts(): readonly Contact[] {
     return this.#membership.unansweredContacts;

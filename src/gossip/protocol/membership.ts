@@ -168,6 +168,11 @@ export class Membership {
     );
   }
 
+  /** When the first suspicion expires; Infinity if no member is suspected. */
+  get suspicionDeadline(): Millis {
+    return this.#clock.toHostTime(this.#detector.suspicionDeadline);
+  }
+
   /** The contacts named by the user that don't reply. */
   get unansweredContacts(): readonly Contact[] {
     return this.#contacts.unanswered;

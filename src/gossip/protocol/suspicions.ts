@@ -44,6 +44,11 @@ export class Suspicions {
     return earliestAt;
   }
 
+  /** When the first suspicion expires; Infinity if there is none. */
+  get firstExpiresAt(): Millis {
+    return Math.min(...this.#suspects.values().map(({ expiresAt }) => expiresAt));
+  }
+
   get names(): IterableIterator<NodeName> {
     return this.#suspects.keys();
   }

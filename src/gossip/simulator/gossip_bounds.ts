@@ -6,6 +6,8 @@
  */
 
 import type { Millis } from "../../base/process.ts";
+import { SLOW_LINK_DELAY_MS } from "../../simulation/simulator/planned_events.ts";
+import type { Regions } from "../../simulation/simulator/regions.ts";
 import type { ExchangeLimits } from "../history/exchange_steps.ts";
 import { REPEATS_ON_LEAVING } from "../protocol/graceful_leave.ts";
 import { REQUEST_TIMEOUT_MS } from "../protocol/rumor_packer.ts";
@@ -43,9 +45,16 @@ type RunOptions = GossipSimulationOptions;
  * Returns the longest one-way delay of a datagram. An exponential delay exceeds twenty times its
  * mean once in half a billion draws.
  */
-function maxDelayMs({ faults }: RunOptions): Millis {
+function maxDelayMs({ faults, regions, slowLinkPlan }: RunOptions): Millis {
   const { delayMinMs, delayMeanMs, timerDelayMaxMs } = faults;
-  return delayMinMs + 20 * (delayMeanMs - delayMinMs) + timerDelayMaxMs;
+  const linkDelayMs = maxRegionDelayMs(regions) + (slowLinkPlan === undefined ? 0 : SLOW_LINK_DELAY_MS);
+  return delayMinMs + 20 * (delayMeanMs - delayMinMs) + timerDelayMaxMs + linkDelayMs;
+}
+
+/** Returns the longest one-way delay between two of these regions; 0 without regions. */
+export function maxRegionDelayMs(regions: Regions | undefined): Millis {
+  const links = regions?.links.flat() ?? [];
+  return links.reduce((maxMs, { delayMs, jitterMs }) => Math.max(maxMs, delayMs + jitterMs), 0);
 }
 
 /**

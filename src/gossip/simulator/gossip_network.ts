@@ -13,6 +13,8 @@ import {
 } from "../../simulation/simulator/fault_schedule.ts";
 import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
 import { NO_FAULTS, zeroFaultCounts } from "../../simulation/simulator/faults.ts";
+import { type PlannedEvents, PlannedLinkFaults } from "../../simulation/simulator/planned_events.ts";
+import { regionLinks } from "../../simulation/simulator/regions.ts";
 import { ReorderDetector, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
@@ -55,6 +57,8 @@ export class GossipNetwork {
   readonly #spans: FaultSpans;
   readonly #datagrams: SimulatedNetwork;
   readonly #connections: SimulatedNetwork;
+  /** Datagrams and connections share the planned drops, so that each drop happens once. */
+  readonly #plannedDrops: PlannedLinkFaults;
   /** Draws which datagrams are lost after healing. */
   readonly #residualLossRandom: Random;
   /** Draws which connections break before their message has arrived. */
@@ -74,6 +78,7 @@ export class GossipNetwork {
 
   constructor(
     options: GossipSimulationOptions,
+    plan: PlannedEvents,
     time: VirtualTime,
     counts: GossipFaultCounts,
     spans: FaultSpans,
@@ -81,6 +86,9 @@ export class GossipNetwork {
   ) {
     const faults = { ...NO_FAULTS, ...options.faults };
     const size = options.nodes + faults.nameConflicts + faults.transientNodes;
+    const links = regionLinks(options.regions);
+    const planWithoutDrops = { ...plan, dropPlan: [] };
+    this.#plannedDrops = new PlannedLinkFaults(plan);
     this.#options = options;
     this.#time = time;
     this.#counts = counts;
@@ -88,7 +96,8 @@ export class GossipNetwork {
     this.#reorderDetector = new ReorderDetector(size);
     this.#datagrams = new SimulatedNetwork({
       size,
-      links: null,
+      links,
+plan: planWithoutDrops,
       faults,
       counts,
       random: randomStream(options, RANDOM_STREAMS.datagrams),
@@ -104,7 +113,8 @@ export class GossipNetwork {
     this.#breakRandom = randomStream(options, RANDOM_STREAMS.breaking);
     this.#connections = new SimulatedNetwork({
       size,
-      links: null,
+      links,
+plan: planWithoutDrops,
       random: randomStream(options, RANDOM_STREAMS.connections),
       faults: { ...faults, lossRate: 0, duplicateRate: 0, reorderRate: 0, attackerRate: 0 },
       counts: zeroFaultCounts(),
@@ -132,33 +142,29 @@ export class GossipNetwork {
   }
 
   /**
-   * Sends a message of this size.
+   * Sends a message of this size. Returns when it arrives; null if it is lost.
    *
    * @param onArrival Called on each arrival; returns false if no process received the message.
    */
-  transmit(from: ProcessId, to: ProcessId, bytes: number, onArrival: () => boolean): void {
+  transmit(from: ProcessId, to: ProcessId, bytes: number, onArrival: () => boolean): Millis | null {
     if (this.isDatagram(bytes)) return this.#transmitDatagram(from, to, onArrival);
     this.#counts.overTcp++;
-    if (this.isRejected(from, to) || this.#drawConnectionBreak(from)) {
+    const isBroken = this.isRejected(from, to) || this.#drawConnectionBreak(from);
+    const tripMs = isBroken ? null : this.#drawConnectionDelayMs(from, to);
+    if (tripMs === null) {
       this.#counts.overTcpLost++;
-      return;
+      return null;
     }
-    let isLost = true;
-    this.#connections.transmit(from, to, this.#nowUs, (arrivalUs) => {
-      isLost = false;
-      const delayMs = arrivalUs / 1000 - this.#time.nowMs;
-      this.#deliverAfter((1 + TRIPS_TO_CONNECT) * delayMs + bytes / CONNECTION_BYTES_PER_MS, () => {
-        if (!onArrival()) this.#counts.overTcpLost++;
-      });
+    const delayMs = (1 + TRIPS_TO_CONNECT) * tripMs + bytes / CONNECTION_BYTES_PER_MS;
+    return this.#deliverAfter(delayMs, () => {
+      if (!onArrival()) this.#counts.overTcpLost++;
     });
-    if (isLost) this.#counts.overTcpLost++;
   }
 
-  /** Delivers one packet of a connection attempt, if there is a route. */
-  transmitHandshakePacket(from: ProcessId, to: ProcessId, onArrival: () => void): void {
-    this.#connections.transmit(from, to, this.#nowUs, (arrivalUs) => {
-      this.#deliverAfter(arrivalUs / 1000 - this.#time.nowMs, onArrival);
-    });
+  /** Sends one packet of a connection attempt. Returns when it arrives; null if it is lost. */
+  transmitHandshakePacket(from: ProcessId, to: ProcessId, onArrival: () => void): Millis | null {
+    const delayMs = this.#drawConnectionDelayMs(from, to);
+    return delayMs === null ? null : this.#deliverAfter(delayMs, onArrival);
   }
 
   /** Schedules the clogs and cuts of the fault period. */
@@ -174,7 +180,7 @@ export class GossipNetwork {
       const links = drawLinkCut(nodes, random);
       const durationMs = random.between(0, faults.partitionMaxMs);
       this.#time.at(random.between(0, faultPeriodMs), () => {
-        this.#cutUntil(links, this.#time.nowMs + durationMs);
+        this.cutUntil(links, this.#time.nowMs + durationMs);
       });
     }
   }
@@ -187,7 +193,7 @@ export class GossipNetwork {
   }
 
   #startFault(fault: Fault): void {
-    if (fault.kind === "partition") this.#cutUntil(fault.links, fault.end / 1000);
+    if (fault.kind === "partition") this.cutUntil(fault.links, fault.end / 1000);
     else if (fault.kind === "clog") {
       this.#spans.addLinkFault("clog", fault.links, fault.end / 1000);
       for (const { from, to } of fault.links) {
@@ -197,7 +203,8 @@ export class GossipNetwork {
     }
   }
 
-  #cutUntil(links: readonly Link[], endMs: Millis): void {
+  /** Cuts these links until `endMs`, or until the fault period ends. */
+  cutUntil(links: readonly Link[], endMs: Millis): void {
     if (this.#isHealed) return;
     const restoreAtMs = Math.min(this.#options.faultPeriodMs, endMs);
     this.#counts.partitions++;
@@ -246,29 +253,49 @@ export class GossipNetwork {
     return true;
   }
 
-  #transmitDatagram(from: ProcessId, to: ProcessId, onArrival: () => boolean): void {
+  /** Returns a connection's one-way delay; null if there is no route, or after a planned drop. */
+  #drawConnectionDelayMs(from: ProcessId, to: ProcessId): Millis | null {
+    let delayMs: Millis | null = null;
+    this.#connections.transmit(from, to, this.#nowUs, (arrivalUs) => {
+      delayMs = arrivalUs / 1000 - this.#time.nowMs;
+    });
+    return this.#plannedDrops.shouldDrop(from, to, this.#nowUs) ? null : delayMs;
+  }
+
+  #transmitDatagram(from: ProcessId, to: ProcessId, onArrival: () => boolean): Millis | null {
     if (
       this.#isHealed && !this.isLossless &&
       this.#residualLossRandom.chance(this.#options.faults.residualLossRate)
     ) {
       this.#counts.lost++;
-      return;
+      return null;
     }
     const sendIndex = this.#reorderDetector.nextNumber();
-    this.#datagrams.transmit(from, to, this.#nowUs, (arrivalUs) => {
+    const isDropped = this.#plannedDrops.shouldDrop(from, to, this.#nowUs);
+    let arrivesAtMs: Millis | null = null;
+    // The delay is drawn even for a dropped datagram, so that later datagrams keep their draws.
+    this.#datagrams.transmit(from, to, this.#nowUs, (arrivalUs, isDuplicate) => {
+      if (isDropped) {
+        if (!isDuplicate) this.#counts.lost++;
+        return;
+      }
+      arrivesAtMs ??= arrivalUs / 1000;
       this.#deliverAfter(arrivalUs / 1000 - this.#time.nowMs, () => {
         if (this.#reorderDetector.recordArrival(sendIndex, from, to)) this.#counts.reordered++;
         onArrival();
       });
     });
+    return arrivesAtMs;
   }
 
-  #deliverAfter(delayMs: Millis, action: () => void): void {
+  /** Schedules an arrival, and returns its time. */
+  #deliverAfter(delayMs: Millis, action: () => void): Millis {
     this.#inFlightCount++;
     this.#time.after(delayMs, () => {
       this.#inFlightCount--;
       action();
     });
+    return this.#time.nowMs + delayMs;
   }
 
   get #nowUs(): number {

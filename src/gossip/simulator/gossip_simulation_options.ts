@@ -21,6 +21,8 @@ import {
   SHARE,
   SWITCH,
 } from "../../simulation/simulator/knob.ts";
+import { PLAN_KNOBS } from "../../simulation/simulator/planned_events.ts";
+import { REGIONS_KNOB } from "../../simulation/simulator/regions.ts";
 import type { GossipNode } from "../protocol/gossip_node.ts";
 import {
   DEFAULT_MEMBERSHIP,
@@ -47,7 +49,7 @@ export const MAX_K = 1000;
 /** The protocol's settings and limits. */
 const NODE_KNOBS = {
   stop: setting(
-    ["--stop-rule", "--stop"],
+    "--stop-rule",
     oneOf({ metavar: "RULE", noun: "rule", keywords: ["counter", "coin"] }),
     "counter",
     "When a node stops spreading a rumor: after k consecutive counted contacts (counter), or " +
@@ -157,6 +159,7 @@ const NODE_KNOBS = {
 /** The network and the settings of its nodes. */
 export const GOSSIP_NETWORK_KNOBS = {
   nodes: setting(["--peers", "--nodes"], count(2, 200), 6, "Number of nodes"),
+  regions: REGIONS_KNOB,
   hasFounder: setting(
     "--founder",
     SWITCH,
@@ -183,9 +186,10 @@ export const GOSSIP_NETWORK_KNOBS = {
 export const GOSSIP_LOAD_KNOBS = {
   meanRumorIntervalMs: setting(
     "--say-mean",
-    POSITIVE_DURATION,
+    durationOr("off", 1, HOUR_MS),
     2000,
-    "Mean time between two rumors, or bursts of rumors, from a node's user",
+    "Mean time between two rumors, or bursts of rumors, from a node's user; with 'off', users " +
+"start none at random",
   ),
   burstRate: setting(
     "--bursts",
@@ -202,6 +206,19 @@ export const GOSSIP_LOAD_KNOBS = {
     20_000,
     "Maximum length of a large rumor, in characters",
   ),
+};
+
+/** Rumors and faults at fixed times. */
+export const GOSSIP_PLAN_KNOBS = {
+  ...PLAN_KNOBS,
+  sendPlan: {
+    ...PLAN_KNOBS.sendPlan,
+    help: "Additional rumors at a given time, such as 2@3s from node 2 (default: none)",
+  },
+  restartPlan: {
+    ...PLAN_KNOBS.restartPlan,
+    help: "When a node is restarted after --crash, such as 2@6s (default: when the fault period ends)",
+  },
 };
 
 /**
@@ -239,6 +256,7 @@ export interface GossipSimulationOptions
     Omit<SettingValues<typeof GOSSIP_NETWORK_KNOBS>, keyof GossipSettings>,
     SettingValues<typeof GOSSIP_LOAD_KNOBS>,
     SettingValues<typeof GOSSIP_FAULT_KNOBS>,
+    SettingValues<typeof GOSSIP_PLAN_KNOBS>,
     SettingValues<typeof GOSSIP_PHASE_KNOBS> {
   readonly seed: number;
   readonly faults: GossipFaults;

@@ -7,8 +7,9 @@ import { Random } from "../../base/random.ts";
 import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
 import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
 import { MIB_BYTES } from "../../simulation/simulator/knob.ts";
+import type { Regions } from "../../simulation/simulator/regions.ts";
 import { GOSSIP_MODES, type NodeLimits } from "../protocol/gossip_options.ts";
-import { recoveryBoundMs, spreadBoundMs } from "./gossip_bounds.ts";
+import { maxRegionDelayMs, recoveryBoundMs, spreadBoundMs } from "./gossip_bounds.ts";
 import { type GossipFaults, NO_GOSSIP_FAULTS } from "./gossip_faults.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
@@ -22,12 +23,12 @@ const OPTIONS_STREAM = 6;
  * Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
  * command line can express them exactly.
  */
-export function drawGossipRun(seed: number): GossipSimulationOptions {
+export function drawGossipRun(seed: number, minNodes = 2): GossipSimulationOptions {
   const random = new Random([seed, OPTIONS_STREAM]);
   const chance = (probability = 0.6) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const oneOf = <T>(choices: readonly T[]) => choices[random.below(choices.length)]!;
-  const nodes = 2 + random.below(chance(0.08) ? 15 : 7);
+  const nodes = Math.max(minNodes, 2 + random.below(chance(0.08) ? 15 : 7));
   const probeIntervalMs = chance(0.1) ? 1000 : between(100, 500);
   const hasSmallRumorStore = chance(0.15);
   const hasSmallPeerTable = chance(0.12);
@@ -156,4 +157,13 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
       timerDelayMaxMs: chance(0.3) ? between(0, 20) : 0,
     };
   }
+}
+
+/** Slows a drawn run's failure detector, so that its probe timeout exceeds every round trip. */
+export function fitProbesToRegions(run: GossipSimulationOptions, regions: Regions | undefined): GossipSimulationOptions {
+  const roundTripMs = Math.ceil(2 * maxRegionDelayMs(regions));
+  if (roundTripMs === 0) return run;
+  const probeTimeoutMs = Math.ceil(run.probeTimeoutMs) + roundTripMs;
+  const probeIntervalMs = 2 * probeTimeoutMs;
+  return { ...run, probeTimeoutMs, probeIntervalMs, suspicionMs: 5 * probeIntervalMs };
 }

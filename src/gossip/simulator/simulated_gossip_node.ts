@@ -42,7 +42,7 @@ const FILE_RELOAD_MS: Millis = 2000;
 /** A running process resolves the host name of an unresponsive peer again within this time. */
 const DNS_REFRESH_MS: Millis = 4000;
 
-function nodeName(node: ProcessId): string {
+export function nodeName(node: ProcessId): string {
   return `n${node}`;
 }
 
@@ -87,6 +87,8 @@ interface Process extends MachineProcess<GossipNode> {
 }
 
 export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorld, Process> {
+  /** The `run` of each process that the machine has started, in order. */
+  readonly runNumbers: number[] = [];
   readonly #startOptions: NodeStart;
   #moveCount = 0;
   /**
@@ -96,6 +98,9 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   #ipChange = { at: -Infinity, knownAt: -Infinity };
   #incarnation = 0;
   #isMachineUp = true;
+  #exitCount = 0;
+  /** The texts of planned rumors that wait for the process to resume or restart. */
+  readonly #pendingTexts: string[] = [];
   /**
    * How rumors arrive in the current turn (one call into the protocol); "nothing" if no rumor
    * should arrive.
@@ -115,6 +120,11 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   /** The process's identity; null if no process is running. */
   get run(): NodeIncarnation | null {
     return this.process === null ? null : { node: this.self, run: this.process.run };
+  }
+
+  /** The protocol's state, for display; null if no process is running. */
+  get protocol(): Pick<GossipNode, "members" | "hotRumors" | "suspicionDeadline"> | null {
+    return this.process?.node ?? null;
   }
 
   get status(): GossipStatus | null {
@@ -145,6 +155,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     const { self } = this;
     const { options } = this.world;
     const run = this.world.nextRunNumber();
+    this.runNumbers.push(run);
     const { now } = this.clock;
     const { clockSetBackRate } = options.faults;
     const { conflictsWith } = this.#startOptions;
@@ -182,6 +193,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     });
     this.world.observe({ event: "began", node: self, run });
     this.#join();
+    this.#startPendingRumors();
   }
 
   /**
@@ -253,6 +265,15 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     this.removeProcess("crash");
   }
 
+  /** Pauses the process until `untilMs`, or until it exits. */
+  pauseUntil(untilMs: Millis): void {
+    const exitCount = this.#exitCount;
+    this.pause();
+    this.world.time.at(untilMs, () => {
+      if (this.#exitCount === exitCount) this.resume();
+    });
+  }
+
   /** Makes the process leave gracefully. */
   leave(): void {
     if (!this.isUp) return;
@@ -297,6 +318,17 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
       this.world.observe({ event: "said", node: this.self, run, seq, text });
       gossip.say(text, now);
     });
+  }
+
+  /** Starts a rumor now, or as soon as a process is up and isn't paused. */
+  sayWhenRunning(text: string): void {
+    this.#pendingTexts.push(text);
+    this.#startPendingRumors();
+  }
+
+  #startPendingRumors(): void {
+    if (!this.isUp || this.isPaused) return;
+    for (const text of this.#pendingTexts.splice(0)) this.say(text);
   }
 
   /**
@@ -376,6 +408,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   protected override catchUp(): void {
     this.process?.exchanges.add({ step: "resumed" });
     super.catchUp();
+    this.#startPendingRumors();
   }
 
   /** Called after every turn. */
@@ -388,6 +421,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     this.stopExchangeLog();
     const { run, awaitsAcks } = this.process!;
     super.removeProcess(cause);
+    this.#exitCount++;
     const isGraceful = cause === "leave" && awaitsAcks;
     this.world.observe({ event: "ended", node: this.self, run, isGraceful });
     this.world.onExit(this.self);

@@ -11,6 +11,7 @@ const FILLER_CHARACTERS = ["o", "é", "–", "🙂"] as const;
 interface RumorSource {
   readonly self: number;
   say(text: string): void;
+  sayWhenRunning(text: string): void;
 }
 
 export class SimulatedGossipUser {
@@ -34,7 +35,9 @@ export class SimulatedGossipUser {
 
   /** Starts rumors at random intervals until `endMs`. */
   startRumorsUntil(endMs: Millis): void {
-    const pauseMs = this.#random.exponential(this.#options.meanRumorIntervalMs);
+    const { meanRumorIntervalMs } = this.#options;
+    if (meanRumorIntervalMs === null) return;
+    const pauseMs = this.#random.exponential(meanRumorIntervalMs);
     if (this.#time.nowMs + pauseMs >= endMs) return;
     this.#time.after(pauseMs, () => {
       this.startRumors();
@@ -55,10 +58,19 @@ export class SimulatedGossipUser {
     for (let i = 0; i < rumorCount; i++) this.#node.say(this.#createText());
   }
 
+  /** Starts one small rumor. It draws no random number, so the other rumors keep their times. */
+  startPlannedRumor(): void {
+    this.#node.sayWhenRunning(this.#createShortText());
+  }
+
+  #createShortText(): string {
+    return `node ${this.#node.self} says ${++this.#rumorCount}`;
+  }
+
   /** Returns a unique text. */
   #createText(largeRate = this.#options.largeRate): string {
     const { largeMaxChars } = this.#options;
-    const prefix = `node ${this.#node.self} says ${++this.#rumorCount}`;
+    const prefix = this.#createShortText();
     if (!this.#random.chance(largeRate)) return prefix;
     const filler = FILLER_CHARACTERS[this.#random.below(FILLER_CHARACTERS.length)]!;
     const fillerLength = Math.floor(this.#random.between(largeMaxChars / 4, largeMaxChars));

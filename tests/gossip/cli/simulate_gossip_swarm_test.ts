@@ -36,6 +36,12 @@ testCampaign(SWARM, {
     ["--delay-mean 2ms --delay-min 5ms", "--delay-mean must not be below --delay-min"],
     ["--probe-timeout 2s --probe-interval 1s", "--probe-timeout must not exceed --probe-interval"],
     ["--feedback --blind", "--feedback and --blind cannot be used together"],
+    ["--crash 1@1s --send 1@2s", "--send: process 1 is dead at 2s: use --restart before that"],
+    ["--restart 1@2s", "--restart: process 1 is alive at 2s: use --crash before that"],
+    [
+      "--cut 0/1@1s-5s --fault-period 2s",
+      "--fault-period must cover the planned events, which last until 5s",
+    ],
     ["--trials 5", "--swarm and --trials cannot be used together"],
   ],
 });

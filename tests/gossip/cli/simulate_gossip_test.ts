@@ -196,7 +196,7 @@ testRefusals(new SimulateCommand(...GOSSIP), [
   ["--nodes 1", '--nodes: expected a whole number from 2 to 1000000, got "1"'],
   ["--trials 0", '--trials: expected a whole number from 1 to 1000000, got "0"'],
   ["--mode pus", '--mode: There is no mode "pus": did you mean push?'],
-  ["--stop never", '--stop: There is no rule "never": use counter, coin'],
+  ["--stop never", '--stop-rule: There is no rule "never": use counter, coin'],
   ["--feedback --blind", "--feedback and --blind cannot be used together"],
   ["--nodes 3 --fanout 3", "--fanout: a node has at most 2 partners, got 3"],
   ["--against lamport", '--against: There is no paper "lamport": use demers'],

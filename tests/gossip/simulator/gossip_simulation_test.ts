@@ -4,8 +4,12 @@
  */
 
 import assert from "node:assert/strict";
-import { checkGossipRun, listCountRows } from "../../../src/gossip/cli/gossip_campaign.ts";
-import { defaultGossipRun, withDerivedDeadlines } from "../../../src/gossip/cli/gossip_knobs.ts";
+import { listCountRows } from "../../../src/gossip/cli/gossip_campaign.ts";
+import {
+  checkGossipRun,
+  defaultGossipRun,
+  withDerivedDeadlines,
+} from "../../../src/gossip/cli/gossip_run.ts";
 import { rumorKey } from "../../../src/gossip/history/gossip_history.ts";
 import { GOSSIP_BUGS } from "../../../src/gossip/simulator/gossip_bugs.ts";
 import {
