@@ -1,26 +1,28 @@
-/** The scene of ordered multicast. */
+/** The scene of gossip. */
 
 import type { Scene } from "./scene.ts";
 
 export const GOSSIP_SCENE: Scene = {
-  title: "Ordered multicast",
-  introduction: "Each process multicasts to all. Do they deliver in the same order? Compare the " +
-    "logs under none and under lamport.",
-  sendLabel: "Multicast",
-  queueTitle: "Hold-back queue",
-  logTitle: "Delivery logs",
-  logLegend: "0:3 is the third message of p0. ✗ marks where the logs differ.",
+  title: "Gossip",
+  introduction: "Each node pushes a new rumor to random nodes, until one already knows it. " +
+    "Anti-entropy then repairs the nodes that it missed. Start a rumor, or crash a node and " +
+    "watch the others suspect it.",
+  sendLabel: "Start a rumor",
+  queueTitle: "Hot rumors",
+  logTitle: "Known rumors",
+  logLegend: "0:3 is the third rumor of n0, and 0.1:3 is the third after its first restart. " +
+    "* marks a rumor that came by anti-entropy, and ✗ a duplicate.",
   hasCoordinator: false,
-  faultPeriodMs: 8000,
-  startMs: 700,
-  playbackRate: 0.08,
+  faultPeriodMs: 14_000,
+  startMs: 1950,
+  playbackRate: 0.12,
   bugs: [
-    { name: "no-tie-break", order: "lamport" },
-    { name: "deliver-without-acks", order: "lamport" },
-    { name: "clock-never-merged", order: "lamport" },
-    { name: "no-duplicate-check", order: "lamport" },
-    { name: "majority-of-answers", order: "lamport" },
-    { name: "dependencies-ignored", order: "causal" },
+    { name: "no-anti-entropy" },
+    { name: "forgets-seen" },
+    { name: "highest-only" },
+    { name: "no-refutation" },
   ],
-  opening: "",
+  // With this seed, the first rumor takes four hops, and misses two nodes.
+  opening: "peers=7&regions=us-east-1,eu-west-1,ap-south-1,ap-northeast-1,ap-southeast-2," +
+    "sa-east-1,us-west-2,eu-central-1&seed=99&send=0@2s",
 };

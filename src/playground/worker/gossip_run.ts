@@ -1,0 +1,260 @@
+/** The scene of gossip. */
+
+import type { Millis } from "../../base/process.ts";
+import { checkGossip } from "../../gossip/checkers/check_gossip.ts";
+import {
+  buildGossipRunReport,
+  checkGossipRun,
+  configureGossipRun,
+  defaultGossipRun,
+  GOSSIP_KNOBS,
+} from "../../gossip/cli/gossip_run.ts";
+import {
+  type GossipHistory,
+  type HistoryRumorId,
+  type RumorDelivered,
+  rumorKey,
+} from "../../gossip/history/gossip_history.ts";
+import type { GossipMessage, MemberRecord, MemberState } from "../../gossip/protocol/messages.ts";
+import type { GossipSwarmReport } from "../../gossip/report/gossip_swarm_report.ts";
+import { swarmSteps } from "../../gossip/report/model/swarm_steps.ts";
+import { GOSSIP_BUGS } from "../../gossip/simulator/gossip_bugs.ts";
+import { GossipSimulation } from "../../gossip/simulator/gossip_simulation.ts";
+import {
+  nodeName,
+  type SimulatedGossipNode,
+  toHistoryRumor,
+} from "../../gossip/simulator/simulated_gossip_node.ts";
+import type { Step } from "../../report/model/steps/step.ts";
+import type {
+  Chip,
+  DiagramData,
+  ProcessState,
+  Snapshot,
+  Transmission,
+  Verdict,
+} from "../model/run_state.ts";
+import { type Scenario, SCENES } from "../model/scenario.ts";
+import { commonKnobValues, type SceneRun } from "./scene_run.ts";
+
+const SETTINGS = {
+  // Nodes find each other soon, at the start and after a partition.
+  "--founder": true,
+  "--retry": 1000,
+  // A rumor takes several hops, and often misses a node.
+  "--k": 1,
+  "--fanout": 1,
+  "--interval": 350,
+  "--anti-entropy": 3000,
+  "--receipts": false,
+  // A crashed machine doesn't refuse connections, so a suspicion runs until its timeout.
+  "--silent-crashes": 1,
+  "--suspicion": 2000,
+  "--load": 0,
+};
+
+/** The mean time between two rumors in the whole network. */
+const RUMOR_INTERVAL_MS: Millis = 2000;
+
+/** Other properties are shown only if they are violated. */
+const SHOWN_PROPERTIES: readonly string[] = ["once", "everywhere", "members", "silent"];
+
+const EVENTUAL_PROPERTIES: readonly string[] = ["everywhere", "members", "silent"];
+
+const MESSAGE_NAMES: Partial<Record<GossipMessage["type"], string>> = {
+  "digest": "anti-entropy digest",
+  "supply": "anti-entropy reply",
+  "join": "request for the member list",
+  "welcome": "member list",
+  "ping": "probe",
+  "ping-request": "indirect probe",
+  "ack": "probe reply",
+};
+
+/** A node keeps its rumors in memory, so a crash leaves nothing. */
+const CRASHED_STATE = {
+  status: "crashed",
+  badge: null,
+  facts: [],
+  countdown: null,
+  queue: [],
+  note: null,
+  log: [],
+} as const;
+
+const ANTI_ENTROPY_MARK = "*";
+
+const LIST_FORMAT = new Intl.ListFormat("en-GB");
+
+export class GossipRun implements SceneRun {
+  readonly simulation: GossipSimulation;
+  readonly args: readonly string[];
+  readonly bugExplanation: string | null;
+  readonly transmissions: Transmission[] = [];
+
+  constructor(scenario: Scenario) {
+    const { seed, peers, lossRate, hasWorkload } = scenario;
+    const bug = GOSSIP_BUGS.get(scenario.bug ?? "") ?? null;
+    const knobValues = {
+      ...commonKnobValues(scenario),
+      ...SETTINGS,
+      "--say-mean": hasWorkload ? peers * RUMOR_INTERVAL_MS : null,
+      "--loss": lossRate === 0 ? undefined : lossRate,
+      "--fault-period": SCENES.gossip.faultPeriodMs,
+    };
+    this.simulation = new GossipSimulation(
+      configureGossipRun(defaultGossipRun(seed), knobValues, bug),
+      ({ from, to, message, sentAtMs, arrivesAtMs }) => {
+        const { description, chip } = this.#labelMessage(message);
+        this.transmissions.push({ from, to, sentAtMs, arrivesAtMs, description, chip });
+      },
+    );
+    this.args = ["--plain", ...GOSSIP_KNOBS.toArgs(knobValues)];
+    this.bugExplanation = bug?.explanation ?? null;
+  }
+
+  snapshot(nowMs: Millis, isOver: boolean): Snapshot {
+    const { nodes, counts } = this.simulation;
+    const history = this.simulation.history();
+    const deliveries = history.events.filter((event) => event.event === "heard");
+    const latestRumor = deliveries.findLast(({ by }) => by === "self")?.rumor ?? null;
+    const processes = nodes.map((node) => this.#describeNode(node, deliveries, latestRumor, nowMs));
+    const reachedCount = processes.filter(({ badge }) => badge !== null).length;
+    const upCount = nodes.filter(({ isUp }) => isUp).length;
+    return {
+      processes,
+      verdicts: this.#listVerdicts(history, isOver),
+      measures: [
+        [
+          "nodes with the latest rumor",
+          latestRumor === null ? "–" : `${reachedCount} of ${upCount}`,
+        ],
+        ["pushes", String(counts.told)],
+        ["repairs by anti-entropy", String(counts.supplied)],
+      ],
+    };
+  }
+
+  listSteps(): Step[] {
+    const steps = swarmSteps(this.#buildReport(), null);
+    // The simulator waits for minutes before it reports a liveness violation. Skip that wait.
+    const lastAt = steps.findLast(({ kind }) => kind !== "violation")!.at;
+    return steps.map((step) => step.at > lastAt ? { ...step, at: lastAt } : step);
+  }
+
+  buildDiagram(): DiagramData {
+    return { gossip: { epidemic: null, swarm: this.#buildReport() } };
+  }
+
+  #buildReport(): GossipSwarmReport {
+    const { options } = this.simulation;
+    const result = this.simulation.result();
+    const verdict = checkGossipRun(options, result);
+    const failedRuns = verdict.violations.length > 0 ? 1 : 0;
+    const campaign = { seed: options.seed, runs: 1, failedRuns, counts: [] };
+    return buildGossipRunReport({ options, result, verdict }, campaign);
+  }
+
+  #listVerdicts(history: GossipHistory, isOver: boolean): Verdict[] {
+    // In a network that hasn't settled, the checkers check safety only.
+    const violations = isOver
+      ? checkGossipRun(this.simulation.options, this.simulation.result()).violations
+      : checkGossip({ ...history, settledAt: Infinity });
+    const verdicts = new Map<string, Verdict>();
+    for (const property of SHOWN_PROPERTIES) {
+      const outcome = !isOver && EVENTUAL_PROPERTIES.includes(property) ? "inconclusive" : "holds";
+      verdicts.set(property, { property, isPromised: true, outcome, witness: null });
+    }
+    for (const { property, witness } of violations) {
+      verdicts.set(property, { property, isPromised: true, outcome: "violated", witness });
+    }
+    return [...verdicts.values()];
+  }
+
+  #describeNode(
+    node: SimulatedGossipNode,
+    deliveries: readonly RumorDelivered[],
+    latestRumor: HistoryRumorId | null,
+    nowMs: Millis,
+  ): ProcessState {
+    const { self, protocol, run, isPaused } = node;
+    const identity = { name: nodeName(self), process: self };
+    if (protocol === null) return { ...identity, ...CRASHED_STATE };
+    const latestCopy = node.storedRumors.find(({ run, seq }) =>
+      run === latestRumor?.run && seq === latestRumor.seq
+    );
+    const latestName = latestRumor === null ? "" : this.#toChip(latestRumor).text;
+    const facts: [string, string][] = [["members up", String(node.upNodes.length)]];
+    if (latestCopy !== undefined) facts.push([`hops of ${latestName}`, String(latestCopy.hops)]);
+    const queue = protocol.hotRumors.map((rumor) => this.#toChip(toHistoryRumor(rumor)));
+    const activity = queue.length > 0 ? "pushing until a partner already knows the rumor" : null;
+    return {
+      ...identity,
+      status: isPaused ? "paused" : "running",
+      badge: latestCopy === undefined ? null : `has ${latestName}`,
+      facts,
+      // Paused time doesn't count towards a suspicion.
+      countdown: isPaused ? null : this.#describeSuspicionTimer(node, nowMs),
+      queue,
+      note: describeMembership(protocol.members) ?? (isPaused ? null : activity),
+      log: this.#toLog(deliveries.filter((delivery) => delivery.run === run!.run)),
+    };
+  }
+
+  #describeSuspicionTimer(
+    { protocol, clock }: SimulatedGossipNode,
+    nowMs: Millis,
+  ): ProcessState["countdown"] {
+    const leftMs = clock.toVirtualTime(protocol!.suspicionDeadline) - nowMs;
+    if (leftMs === Infinity) return null;
+    const totalMs = this.simulation.options.suspicionMs;
+    return { name: "suspicion", leftMs: Math.max(0, leftMs), totalMs };
+  }
+
+  #toLog(deliveries: readonly RumorDelivered[]): Chip[] {
+    const keys = deliveries.map(({ rumor }) => rumorKey(rumor));
+    return deliveries.map(({ rumor, by }, i) => ({
+      ...this.#toChip(rumor, by === "supply" ? ANTI_ENTROPY_MARK : ""),
+      isFlagged: keys.indexOf(keys[i]!) < i,
+    }));
+  }
+
+  #labelMessage(message: GossipMessage | null): Pick<Transmission, "description" | "chip"> {
+    if (message === null) return { description: "connection attempt", chip: null };
+    const name = MESSAGE_NAMES[message.type] ?? message.type;
+    if (message.type === "feedback" && message.known.length > 0) {
+      return { description: name, chip: { text: "known", process: null } };
+    }
+    const rumors = "rumors" in message ? message.rumors.map(toHistoryRumor) : [];
+    if (rumors.length === 0) return { description: name, chip: null };
+    const mark = message.type === "supply" ? ANTI_ENTROPY_MARK : "";
+    const more = rumors.length > 1 ? ` +${rumors.length - 1}` : "";
+    const rumor = rumors.at(-1)!;
+    return {
+      description: `${name} with ${this.#toChip(rumor, more).text}`,
+      chip: this.#toChip(rumor, mark + more),
+    };
+  }
+
+  /** A restarted node numbers its rumors from 1 again, so their names include the restart count. */
+  #toChip({ origin, run, seq }: HistoryRumorId, suffix = ""): Chip {
+    const restartCount = this.simulation.nodes[origin]!.runNumbers.indexOf(run);
+    const source = restartCount === 0 ? origin : `${origin}.${restartCount}`;
+    return { text: `${source}:${seq}${suffix}`, process: origin };
+  }
+}
+
+/** Returns null if the node has joined, and considers all members alive. */
+function describeMembership(members: readonly MemberRecord[]): string | null {
+  if (members.length === 1) return "knows no other node yet";
+  const listNames = (wantedState: MemberState) =>
+    LIST_FORMAT.format(
+      members.filter(({ state }) => state === wantedState).map(({ name }) => name).sort(),
+    );
+  const suspects = listNames("suspect");
+  const dead = listNames("dead");
+  const phrases: string[] = [];
+  if (suspects !== "") phrases.push(`suspects ${suspects}, and is waiting for a refutation`);
+  if (dead !== "") phrases.push(`has declared ${dead} dead`);
+  return phrases.length === 0 ? null : phrases.join("; ");
+}
