@@ -161,13 +161,28 @@ class TdChecker {
     if (membership.log !== log) return;
     const wasAbsent = message !== undefined &&
       this.#ledgers[this.#ownerOfLog(log)]!.storedWhileAbsent.has(message);
-    if (membership.entitlement(seq) !== "never" && !wasAbsent) return;
+    const isEntitled = membership.entitlement(seq) !== "never" ||
+      (message !== undefined && this.#wasEntitledInSession(log, message));
+    if (isEntitled && !wasAbsent) return;
     this.#report(
       "forbidden",
       log,
       message ?? seq,
       (name) => `${name} got message ${seq}, which it shouldn't get`,
     );
+  }
+
+  /**
+   * Returns whether a member may get a message in the timeline that granted its latest request. A
+   * delivery from that timeline may still be in flight when a restore removes the member.
+   */
+  #wasEntitledInSession(log: MemberNumber, message: StoredEvent): boolean {
+    const member = this.#ownerOfLog(log);
+    const { lastRequest } = this.#ledgers[member]!;
+    if (lastRequest === null) return false;
+    const timeline = this.#timelines.at(lastRequest.index);
+    return timeline.messages.get(message.seq) === message &&
+      this.#memberships.get(timeline)![member]!.entitlement(message.seq) !== "never";
   }
 
   #onLogged(log: MemberNumber, message: StoredEvent | undefined): void {
