@@ -1,38 +1,37 @@
 /** The campaign plan of `simulate persistent`. */
 
 import { plural } from "../../base/plural.ts";
-import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
-import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/finished_run.ts";
+import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_report.ts";
-import { defaultFaultPeriodMs } from "../../simulation/simulator/faults.ts";
-import { checkPersistent } from "../checkers/check_persistent.ts";
 import { PERSISTENT_COVERAGE_POINTS, REPLICATION_COVERAGE_POINTS } from "../protocol/coverage.ts";
-import { persistentReport } from "../report/persistent_report.ts";
-import { PERSISTENT_BUGS, type PersistentBug } from "../simulator/persistent_bugs.ts";
+import { PERSISTENT_BUGS } from "../simulator/persistent_bugs.ts";
 import {
   PersistentSimulation,
   type PersistentSimulationResult,
 } from "../simulator/persistent_simulation.ts";
 import {
   noPersistentFaultCounts,
-  type PersistentFaultCounts,
   type PersistentSimulationOptions,
 } from "../simulator/persistent_simulation_options.ts";
 import { drawPersistentRun } from "../simulator/persistent_swarm.ts";
 import { drawIsReplicated, drawReplicatedRun } from "../simulator/replication/replication_swarm.ts";
+import { PERSISTENT_SHRINK_MINIMUMS, type SimulatePersistentOptions } from "./persistent_knobs.ts";
 import {
+  buildPersistentReport,
+  checkPersistentPlan,
+  configurePersistentRun,
   defaultPersistentRun,
+  findPersistentViolations,
+  listCountRows,
+  listPlanFlags,
   PERSISTENT_KNOBS,
-  PERSISTENT_SHRINK_MINIMUMS,
-  type SimulatePersistentOptions,
-} from "./persistent_knobs.ts";
+  usesServers,
+  withDerivedDefaults,
+} from "./persistent_run.ts";
 
-/** The report doesn't show waits shorter than this as delays. */
-const MIN_REPORTED_DELAY_MS = 100;
-/** An exponential delay rarely exceeds this multiple of its mean. */
-const TAIL_FACTOR = 5;
+export { findPersistentViolations };
 
 /** The number of servers, unless an option or a swarm sets it. */
 const DEFAULT_SERVER_COUNT = 3;
@@ -67,6 +66,7 @@ export function planPersistentCampaign(
     commandLine: {
       knobs: PERSISTENT_KNOBS,
       shrinkMinimums: PERSISTENT_SHRINK_MINIMUMS,
+      check: (overrides) => checkPersistentPlan(overrides, bug),
       peersField: "participants",
       describe: ({ participants, messages }) =>
         `${plural(participants, "participant")}, ${plural(messages, "message")} each`,
@@ -89,10 +89,8 @@ export function planPersistentCampaign(
         isSwarm,
         usesServers(options, bug) ?? (isSwarm && drawIsReplicated(seed)),
       );
-      const withOverrides = PERSISTENT_KNOBS.apply(baseOptions, options);
-      const run = bug === null ? withOverrides : { ...withOverrides, makers: bug.makers };
-      if (isSwarm || options["--fault-period"] !== undefined) return run;
-      return { ...run, faultPeriodMs: defaultFaultPeriodMs(run) };
+      const run = configurePersistentRun(fitToPlan(baseOptions, options), options, bug);
+      return withDerivedDefaults(run, options, isSwarm);
     },
     simulate: (run) => new PersistentSimulation(run),
     check: (_, result) => ({
@@ -111,61 +109,23 @@ export function planPersistentCampaign(
 
 serveRuns(planPersistentCampaign);
 
-/** Returns the counts as table rows. An indented row is a part of the row above it. */
-export function listCountRows(counts: PersistentFaultCounts): [name: string, count: number][] {
-  return [
-    ["connections broken", counts.broken],
-    ["  with neither side being told", counts.halfOpen],
-    ["partitions between coordinator and participant", counts.cuts],
-    ["firewalls", counts.firewalls],
-    ["  that rejected connections", counts.rejectingFirewalls],
-    ["  that blocked one direction", counts.oneWayFirewalls],
-    ["address changes", counts.addressChanges],
-    ["requests duplicated", counts.repeated],
-    ["requests that arrived late", counts.lateRequests],
-    ["restores of the store", counts.restores],
-    ["  recorded at the next start", counts.recordedRestores],
-    ["deletions of messages", counts.deletions],
-    ["coordinator crashes", counts.coordinatorCrashes],
-    ["  followed by a clock step", counts.clockSteps],
-    ["suspensions of the coordinator's machine", counts.coordinatorSleeps],
-    ["participant crashes", counts.participantCrashes],
-    ["participant pauses", counts.paused],
-    ["failed commits", counts.failedCommits],
-    ["participant disk failures", counts.diskFailures],
-    ["duplicate processes with the same ID", counts.twins],
-    ["reconnections after exactly td", counts.returnsAtTd],
-    ["leader changes", counts.takeOvers],
-    ["  while the old leader was still active", counts.deposed],
-    ["coordinators isolated", counts.isolations],
-    ["server crashes", counts.serverCrashes],
-    ["servers paused or isolated", counts.serverCuts],
-    ["power cuts of all servers", counts.powerCuts],
-    ["elections among servers", counts.elections],
-    ["failed calls to servers", counts.failedCalls],
-    ["  appends that took effect anyway", counts.lateAppends],
-    ["appends refused by a conflict with a failed append", counts.vainRefusals],
-    ["reads from a lagging server", counts.staleReads],
-    ["failed pings to a live coordinator", counts.missedPings],
-    ["purges and deletions of the stream", counts.purges],
-    ["trims and damaged entries", counts.trims],
-    ["losses of the bucket", counts.bucketLosses],
-    ["restores from snapshots", counts.snapshotRestores],
-    ["size limits of the stream", counts.sizeLimits],
-  ];
-}
-
-/**
- * Returns whether the store is on replicated servers; undefined if neither the options nor the
- * injected bug determine that.
- */
-function usesServers(
-  { "--coordinators": coordinators, "--servers": servers }: SimulatePersistentOptions,
-  bug: PersistentBug | null,
-): boolean | undefined {
-  if (servers !== undefined || bug?.needsServers) return true;
-  if (coordinators !== undefined) return coordinators > 1;
-  return bug === null ? undefined : false;
+/** Restores the defaults where a swarm's draws don't fit the plan or the links. */
+function fitToPlan(
+  base: PersistentSimulationOptions,
+  options: SimulatePersistentOptions,
+): PersistentSimulationOptions {
+  const flags = listPlanFlags(options);
+  if (flags.length === 0) return base;
+  // The drawn timeouts only allow for the drawn delays and faults.
+  const {
+    heartbeatMs: _heartbeat,
+    replyRetentionMs: _retention,
+    offlineTimeoutMs: _timeout,
+    ...run
+  } = base;
+  if (flags.every((flag) => flag === "--regions" || flag === "--loss")) return run;
+  // The coordinator's number in the plan depends on the number of participants.
+  return { ...run, participants: defaultPersistentRun(base.seed).participants };
 }
 
 /** Returns a seed's simulation options, before command-line overrides are applied. */
@@ -181,34 +141,10 @@ function baseRunOptions(
   };
 }
 
-/** Returns the violations of a run: those in its history, and those that the simulator detected. */
-export function findPersistentViolations(
-  result: PersistentSimulationResult,
-): readonly FoundViolation[] {
-  return [...checkPersistent(result.history), ...findSimulatorViolations(result)];
-}
-
 export const PERSISTENT_REPORTER: RunReporter<PersistentRun> = {
   title: ({ options: { participants, seed } }) =>
     `Persistent multicast among ${plural(participants, "participant")}, seed ${seed}`,
   createPart: ({ options, result, verdict: { violations } }, campaign) => ({
-    persistent: persistentReport({
-      history: result.history,
-      eventTimes: result.eventTimes,
-      endAt: result.virtualMs,
-      spans: result.spans,
-      healedAt: options.faultPeriodMs,
-      immediateMs: normalDelayMs(options),
-      violations,
-      campaign,
-    }),
+    persistent: buildPersistentReport(options, result, violations, campaign),
   }),
 };
-
-/** Returns the time within which an online participant receives a message, if there is no fault. */
-function normalDelayMs(
-  { faults: { delayMinMs, delayMeanMs }, syncMaxMs }: PersistentSimulationOptions,
-): number {
-  const delayMs = delayMinMs + TAIL_FACTOR * (delayMeanMs - delayMinMs);
-  return Math.max(MIN_REPORTED_DELAY_MS, Math.ceil(delayMs + syncMaxMs));
-}

@@ -8,6 +8,7 @@ import {
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { PERSISTENT_BUGS } from "../simulator/persistent_bugs.ts";
 import { parser, type SimulatePersistentOptions } from "./persistent_knobs.ts";
+import { checkPersistentPlan } from "./persistent_run.ts";
 
 export const command: Command<SimulatePersistentOptions> = {
   usage: ["simulate persistent [OPTIONS]", "simulate persistent --bug list"],
@@ -29,6 +30,8 @@ export const command: Command<SimulatePersistentOptions> = {
     "simulate persistent --bug online-before-replay": "see a bug being caught",
     "simulate persistent --td 2s --coordinator-crashes 20 --clock-step-max 10s --seed 7":
       "a group whose coordinator keeps crashing",
+    "simulate persistent --td 1s --offline 1@1s-3s --crash 3@2s --restart 3@2.5s":
+      "B returns after td, and the coordinator crashes meanwhile",
     "simulate persistent --swarm --coordinators 3 --servers 3 --runs 100":
       "three coordinators on three servers, under all faults",
   },
@@ -54,7 +57,10 @@ export const command: Command<SimulatePersistentOptions> = {
       "--coordinators",
     ],
   },
-  check: checkDelays,
+  check(options) {
+    checkDelays(options);
+    checkPersistentPlan(options, PERSISTENT_BUGS.get(options.bug ?? "") ?? null);
+  },
   async run(options, terminal) {
     return await runSimulateCommand(
       command,

@@ -7,7 +7,7 @@
  * and then opens and closes connections and pushes messages. A reply therefore means that the
  * request is on disk, and no participant sees data that could still be lost.
  *
- * - Getters: `deadline`, `deliveredCount`, `members`, `expectsConnection`.
+ * - Getters: `deadline`, `deliveredCount`, `members`, `membersAt`, `expectsConnection`.
  * - Network input: `request`, `linkOpened`, `linkFailed`, `acknowledged`, `linkClosed`. A link is a
  *   member's delivery connection.
  * - Store input: `messagesLoaded`.
@@ -235,7 +235,15 @@ export class Coordinator {
 
   /** Returns all members, sorted by ID. */
   members(now: Millis): MemberSummary[] {
-    const at = this.#liveness.readClock(now);
+    return this.membersAt(this.#liveness.readClock(now));
+  }
+
+  /**
+   * Like `members`, but without reading the clock, which would affect the detection of pauses.
+   *
+   * @param at A time on the coordinator's clock.
+   */
+  membersAt(at: Millis): MemberSummary[] {
     const summaries: MemberSummary[] = [];
     for (const member of this.#roster.values()) {
       const { record, link } = member;

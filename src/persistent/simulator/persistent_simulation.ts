@@ -7,7 +7,7 @@
  */
 
 import type { Address } from "../../base/address.ts";
-import { BrokenInvariant } from "../../base/assert.ts";
+import { assert, BrokenInvariant } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
@@ -19,6 +19,7 @@ import type { MemberId } from "../protocol/messages.ts";
 import type { CoordinatorGroup } from "./coordinator_group.ts";
 import type { BlockMode, MachineRef } from "./firewalls.ts";
 import { DEFAULT_HEARTBEAT_MS, DEFAULT_OFFLINE_TIMEOUT_MS } from "./persistent_bounds.ts";
+import { type Machine, PersistentPlan } from "./persistent_plan.ts";
 import {
   noPersistentFaultCounts,
   type PersistentFaultCounts,
@@ -27,7 +28,7 @@ import {
 } from "./persistent_simulation_options.ts";
 import type { ParticipantMachine, PersistentWorld } from "./persistent_world.ts";
 import { ReplicatedCoordinators } from "./replication/replicated_coordinators.ts";
-import { SimulatedTcpNetwork } from "./simulated_connection.ts";
+import { createFlow, SimulatedTcpNetwork } from "./simulated_connection.ts";
 import { SimulatedParticipant } from "./simulated_participant.ts";
 import { SimulatedUser } from "./simulated_user.ts";
 import { SingleCoordinator } from "./single_coordinator.ts";
@@ -111,19 +112,27 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   /** The events whose batch was rolled back. */
   readonly #undoneEvents = new Set<PersistentEvent>();
   readonly #memberNumbers = new Map<MemberId, number>();
+  readonly #plan: PersistentPlan;
   #unsettledReason: string | null = null;
 
   constructor(options: PersistentSimulationOptions) {
-    const { faults, participants } = options;
+    const { participants } = options;
     const makers = options.makers ?? REAL_PROTOCOLS;
     super({ ...options, makers });
     this.net = new SimulatedTcpNetwork(
       this.time,
       randomStream(options, STREAM.network),
-      faults,
+      options,
       this.counts,
     );
     this.waitTracker = new WaitTracker(options, this.net);
+    this.net.onLoss = (machine, delayMs) => this.waitTracker.recordLoss(machine, delayMs);
+    this.#plan = new PersistentPlan(this, {
+      users: this.#users,
+      crash: (p) => p === null ? this.singleCoordinator.crashNow() : this.#crashAndRestart(p),
+      pause: (p) => p === null ? this.singleCoordinator.pause() : this.#pause(p),
+      resume: (p) => p === null ? this.singleCoordinator.resume() : this.#resume(p),
+    });
     const random = randomStream(options, STREAM.coordinator);
     const GroupClass = options.servers === undefined ? SingleCoordinator : ReplicatedCoordinators;
     this.coordinatorGroup = new GroupClass(this, this.random, random);
@@ -134,16 +143,34 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     this.coordinatorGroup.start();
     for (const user of this.#users) user.start();
     this.#scheduleAllFaults();
+    this.#plan.schedule();
     this.time.after(options.faultPeriodMs, () => this.#heal());
   }
 
-  override advance(maxEvents: number): boolean {
+  get participants(): readonly SimulatedParticipant[] {
+    return this.#participants;
+  }
+
+  get users(): readonly SimulatedUser[] {
+    return this.#users;
+  }
+
+  /** The coordinator of a run whose store isn't replicated. */
+  get singleCoordinator(): SingleCoordinator {
+    assert(this.coordinatorGroup instanceof SingleCoordinator, "the store isn't replicated");
+    return this.coordinatorGroup;
+  }
+
+  get isCoordinatorPausedByPlan(): boolean {
+    return this.#plan.isPaused(null);
+  }
+
+  protected override runNextEvent(): void {
     try {
-      return super.advance(maxEvents);
+      super.runNextEvent();
     } catch (error) {
       if (!(error instanceof BrokenInvariant)) throw error;
       this.reportDefect(`invariant violated: ${error.message}`);
-      return true;
     }
   }
 
@@ -180,13 +207,17 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     if (this.net.firewalls.findBlockMode(endpoints) !== null) return;
     const sendReply = (members: readonly MemberSummary[]) => {
       const member = members.find((member) => member.id === id);
-      this.time.at(this.net.drawArrivalTime(endpoints, false), () => onReply(member));
+      this.net.transmit(
+        createFlow(endpoints, false),
+        { type: "status-reply" },
+        () => onReply(member),
+      );
     };
     const requestStatus = () => this.coordinatorGroup.status(coordinator, sendReply);
-    this.time.at(this.net.drawArrivalTime(endpoints, true), requestStatus);
+    this.net.transmit(createFlow(endpoints, true), { type: "status" }, requestStatus);
   }
 
-  /** Returns the result of the finished run. */
+  /** Returns the result of the run so far. */
   result(): PersistentSimulationResult {
     const { tdMs, heartbeatMs = DEFAULT_HEARTBEAT_MS } = this.options;
     const isCommitted = (_: unknown, i: number) => !this.#undoneEvents.has(this.#events[i]!);
@@ -388,16 +419,16 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const { downMaxMs, clockStepMaxMs } = this.options.faults;
     const hasClockStep = clockStepMaxMs > 0 && this.random.chance(0.5);
     const stepMs = hasClockStep ? this.random.between(-clockStepMaxMs, clockStepMaxMs) : 0;
-    this.#startLater(this.random.between(0, downMaxMs), () => {
+    this.#startLater(null, this.random.between(0, downMaxMs), () => {
       start(stepMs);
       this.#maybeCrashAgain();
     });
   }
 
   /** Restarts a crashed process after `delayMs`, but no later than the end of the fault period. */
-  #startLater(delayMs: Millis, start: () => void): void {
+  #startLater(machine: Machine, delayMs: Millis, start: () => void): void {
     const healsInMs = this.options.faultPeriodMs - this.time.nowMs;
-    this.time.after(Math.min(delayMs, Math.max(0, healsInMs)), start);
+    this.#plan.scheduleRestart(machine, Math.min(delayMs, Math.max(0, healsInMs)), start);
   }
 
   /** Crashes a participant immediately, or between receiving a message and acknowledging it. */
@@ -425,7 +456,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     if (!this.#crashIfRunning(p)) return;
     const participant = this.#participants[p]!;
     const { downMaxMs } = this.options.faults;
-    this.#startLater(this.random.between(0, downMaxMs), () => {
+    this.#startLater(p, this.random.between(0, downMaxMs), () => {
       if (this.isHealed && this.#isDuplicate(p)) return;
       participant.start();
       this.spans.endDowntime(p);
@@ -436,20 +467,28 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   }
 
   #pauseParticipant(): void {
-    const participant = this.#pickParticipant();
-    const p = participant.machineNumber;
+    const p = this.#pickParticipant().machineNumber;
+    this.#pause(p);
+    this.time.after(this.random.between(0, this.options.faults.pauseMaxMs), () => this.#resume(p));
+  }
+
+  #pause(p: number): void {
+    const participant = this.#participants[p]!;
     participant.pause();
     if (participant.isPaused) this.spans.start("pause", p);
-    this.time.after(this.random.between(0, this.options.faults.pauseMaxMs), () => {
-      participant.resume();
-      this.spans.end("pause", p);
-    });
+  }
+
+  #resume(p: number): void {
+    if (this.#plan.isPaused(p)) return;
+    this.#participants[p]!.resume();
+    this.spans.end("pause", p);
   }
 
   // --- healing
 
   #heal(): void {
     this.isHealed = true;
+    this.#plan.heal();
     this.coordinatorGroup.heal();
     this.net.heal();
     for (const [p, participant] of this.#participants.entries()) {
@@ -457,13 +496,14 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
         this.#crashIfRunning(p);
         continue;
       }
-      participant.resume();
-      this.spans.end("pause", p);
+      this.#resume(p);
       participant.heal();
     }
     const users = this.#users.slice(0, this.options.participants);
     const resumeMs = Math.max(...users.map((user) => user.heal()));
-    const deadline = this.time.nowMs + resumeMs + this.options.livenessMs;
+    // Each planned message that is still unsent takes a round trip.
+    const sendMs = 2 * this.net.maxDelayMs * Math.max(...users.map((user) => user.unsentCount));
+    const deadline = this.time.nowMs + resumeMs + sendMs + this.options.livenessMs;
     const checkSettled = () => {
       this.#unsettledReason = this.#findUnsettledReason();
       if (this.#unsettledReason === null || this.time.nowMs >= deadline) this.end();

@@ -21,11 +21,14 @@ import {
   type KnobsFor,
   MIB_BYTES,
   optional,
+  PLANNED_PAUSES,
   range,
   setting,
   type SettingValues,
   SHARE,
 } from "../../simulation/simulator/knob.ts";
+import { PLAN_KNOBS, SLOW_LINK_DELAY_MS } from "../../simulation/simulator/planned_events.ts";
+import { REGIONS_KNOB } from "../../simulation/simulator/regions.ts";
 import {
   Coordinator,
   COORDINATOR_PARTS,
@@ -81,6 +84,9 @@ export const PERSISTENT_LIVENESS_MS = 60_000;
 /** The largest simulated payload: slightly less than the protocol's limit. */
 const MAX_SIMULATED_PAYLOAD_BYTES = 1_000_000;
 
+/** The most messages that a participant's load can have. */
+export const MAX_MESSAGES = 100_000;
+
 const LOAD_KNOBS = {
   participants: setting(
     ["--peers", "--participants", "--nodes"],
@@ -96,7 +102,7 @@ const LOAD_KNOBS = {
   ),
   messages: setting(
     "--messages",
-    count(0, 100_000, "M"),
+    count(0, MAX_MESSAGES, "M"),
     50,
     "Number of messages that each participant tries to send",
   ),
@@ -336,7 +342,7 @@ export const PERSISTENT_FAULT_KNOBS = {
     ...FAULT_PERIOD_KNOB,
     default: 5000,
     help: "How long faults occur; after that, everything heals (default: as long as there are " +
-      "messages to send, but at least 100ms)",
+      "messages to send, but at least 100ms, and until 1s after the last planned event)",
   },
   livenessMs: setting(
     "--liveness",
@@ -346,11 +352,61 @@ export const PERSISTENT_FAULT_KNOBS = {
   ),
 };
 
+/** A lost transmission is sent again this long after it was due. This is Linux's minimum RTO. */
+export const RETRANSMIT_DELAY_MS: Millis = 200;
+
+/** The plan and the links. These knobs need a single coordinator with a file. */
+export const PERSISTENT_PLAN_KNOBS = {
+  regions: REGIONS_KNOB,
+  lossRate: optional(
+    "--loss",
+    SHARE,
+    `Share of transmissions that are lost; TCP sends each again ${RETRANSMIT_DELAY_MS}ms after ` +
+      "it was due, and later data on its connection waits (default: 0%)",
+  ),
+  ...PLAN_KNOBS,
+  sendPlan: {
+    ...PLAN_KNOBS.sendPlan,
+    help: "Additional messages at a given time, such as 2@3s from participant 2, which is C; a " +
+      "participant that is busy or offline sends later (default: none)",
+  },
+  crashPlan: {
+    ...PLAN_KNOBS.crashPlan,
+    help: "Crashes at a given time, such as 2@3s; N participants have the numbers 0 to N-1, and " +
+      "the coordinator is N (default: none)",
+  },
+  restartPlan: {
+    ...PLAN_KNOBS.restartPlan,
+    help: "When a crashed process is restarted, such as 2@6s (default: when the faults end)",
+  },
+  cutPlan: {
+    ...PLAN_KNOBS.cutPlan,
+    help: "Cuts between participants and the coordinator, such as 0,1/3@2s-8s; TCP retransmits " +
+      "when the cut ends (default: none)",
+  },
+  slowLinkPlan: {
+    ...PLAN_KNOBS.slowLinkPlan,
+    help: `Links to the coordinator that take ${SLOW_LINK_DELAY_MS}ms longer in both directions, ` +
+      "such as 0/3@2s-8s (default: none)",
+  },
+  dropPlan: {
+    ...PLAN_KNOBS.dropPlan,
+    help: "Single losses: 0/3@2s drops the first transmission from 0 to 3 at or after 2s; TCP " +
+      "sends it again, as with --loss (default: none)",
+  },
+  offlinePlan: optional(
+    "--offline",
+    PLANNED_PAUSES,
+    "When a participant disconnects and reconnects, such as 2@3s-5s (default: none)",
+  ),
+};
+
 /** The options of a run. */
 export interface PersistentSimulationOptions
   extends
     SettingValues<typeof LOAD_KNOBS>,
     SettingValues<typeof PERSISTENT_FAULT_KNOBS>,
+    SettingValues<typeof PERSISTENT_PLAN_KNOBS>,
     Partial<CoordinatorLimits>,
     ReplicationOptions {
   readonly seed: number;
@@ -374,6 +430,9 @@ export interface PersistentFaultCounts extends ReplicationFaultCounts {
   halfOpen: number;
   /** Cuts between the coordinator and a participant. */
   cuts: number;
+  slowLinks: number;
+  /** Transmissions that `--loss` or `--drop` lost. */
+  lost: number;
   firewalls: number;
   rejectingFirewalls: number;
   oneWayFirewalls: number;
@@ -413,6 +472,8 @@ export function noPersistentFaultCounts(): PersistentFaultCounts {
     broken: 0,
     halfOpen: 0,
     cuts: 0,
+    slowLinks: 0,
+    lost: 0,
     firewalls: 0,
     rejectingFirewalls: 0,
     oneWayFirewalls: 0,

@@ -62,6 +62,8 @@ export interface PersistentWorld {
     onReply: (member: MemberSummary | undefined) => void,
   ): void;
 
+  /** Whether a planned pause of the coordinator is active, which no random fault may end. */
+  readonly isCoordinatorPausedByPlan: boolean;
   /** Schedules `count` faults at random times in the fault period. */
   scheduleFaults(count: number, fault: () => void): void;
   /** Draws the end of a fault that starts now: within `maxMs`, and within the fault period. */

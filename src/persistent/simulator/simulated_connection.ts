@@ -2,17 +2,26 @@
  * A TCP-like connection: ordered and lossless until it is closed or breaks. Data sent before a
  * close still arrives. When the connection breaks, the data in flight is lost, and either both
  * sides eventually notice or neither does (half-open). While a path is cut, data on it is delayed,
- * as if TCP retransmitted the data until the path was restored.
+ * as if TCP retransmitted the data until the path was restored. A lost transmission is sent again,
+ * and later data waits for it at the receiver (head-of-line blocking).
  */
 
-import type { Millis } from "../../base/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
+import { PlannedLinkFaults, resolvePlan } from "../../simulation/simulator/planned_events.ts";
+import { regionLinks } from "../../simulation/simulator/regions.ts";
+import type { SimulatedLinks } from "../../simulation/simulator/simulated_network.ts";
+import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { LinkCloseReason, Message, Reply, Request } from "../protocol/messages.ts";
 import type { OpenParams } from "../protocol/participant.ts";
 import type { LogPosition } from "../protocol/store_history.ts";
 import { type Endpoints, Firewalls, type MachineNumber, type Route } from "./firewalls.ts";
-import type { PersistentFaultCounts, PersistentFaults } from "./persistent_simulation_options.ts";
+import {
+  type PersistentFaultCounts,
+  type PersistentFaults,
+  type PersistentSimulationOptions,
+  RETRANSMIT_DELAY_MS,
+} from "./persistent_simulation_options.ts";
 
 /** The maximum time that a side takes to detect a broken connection. */
 export const MAX_BREAK_DETECTION_MS: Millis = 200;
@@ -59,36 +68,83 @@ export interface Cut {
   readonly fromCoordinator: boolean;
 }
 
+/** What a transmission carries. */
+export type Content =
+  | Request
+  | Reply
+  | Delivery
+  | SimulatedDeliveryReply
+  | { readonly type: "close" | "status" | "status-reply" };
+
+/** One attempt to transmit. Machines are numbered as in a plan. */
+export interface TcpTransmission {
+  readonly from: ProcessId;
+  readonly to: ProcessId;
+  readonly content: Content;
+  readonly sentAtMs: Millis;
+  /** When it reaches the receiver's machine; null if it is lost. */
+  readonly arrivesAtMs: Millis | null;
+}
+
+/** One direction of a connection. */
+interface Flow {
+  readonly endpoints: Endpoints;
+  readonly isToCoordinator: boolean;
+  /** The earliest time at which the next transmission may arrive. This keeps them in order. */
+  nextArrivalAt: Millis;
+  /** A broken connection transmits nothing more. */
+  isBroken: boolean;
+}
+
+export function createFlow(endpoints: Endpoints, isToCoordinator: boolean): Flow {
+  return { endpoints, isToCoordinator, nextArrivalAt: 0, isBroken: false };
+}
+
 /** The delays and faults that all connections share. */
 export class SimulatedTcpNetwork {
   readonly time: VirtualTime;
   readonly counts: PersistentFaultCounts;
   readonly firewalls: Firewalls;
-  /** The longest one-way delay so far, excluding cuts. */
+  /** The longest one-way delay so far, excluding cuts and retransmissions. */
   maxDelayMs: Millis = 0;
+  onTransmit: ((transmission: TcpTransmission) => void) | null = null;
+  /** Called when a transmission is lost, with the time until it is sent again. */
+  onLoss: (machine: MachineNumber, delayMs: Millis) => void = () => {};
   /** The time until which each direction is cut, indexed by participant machine. */
   readonly #toCoordinatorCutUntil: Millis[] = [];
   readonly #fromCoordinatorCutUntil: Millis[] = [];
   /** The time until which each coordinator is cut off from all participants. */
   readonly #coordinatorCutUntil: Millis[] = [];
   readonly #random: Random;
+  /** When each participant's planned cut ends. */
+  readonly #plannedCutEnds = new Map<MachineNumber, Micros>();
+  readonly #plannedFaults: PlannedLinkFaults;
+  readonly #regionLinks: SimulatedLinks | null;
+  /** The coordinator's number in plans and regions. */
+  readonly #coordinatorNumber: ProcessId;
+  #lossRate: number;
   #faults: PersistentFaults;
 
   constructor(
     time: VirtualTime,
     random: Random,
-    faults: PersistentFaults,
+    options: PersistentSimulationOptions,
     counts: PersistentFaultCounts,
   ) {
     this.time = time;
     this.firewalls = new Firewalls(time);
     this.#random = random;
-    this.#faults = faults;
+    this.#faults = options.faults;
+    this.#plannedFaults = new PlannedLinkFaults(resolvePlan(options));
+    this.#regionLinks = regionLinks(options.regions);
+    this.#coordinatorNumber = options.participants;
+    this.#lossRate = options.lossRate ?? 0;
     this.counts = counts;
   }
 
-  /** Stops breaking connections. */
+  /** Stops breaking connections, and losing transmissions at random. */
   heal(): void {
+    this.#lossRate = 0;
     this.#faults = { ...this.#faults, breakRate: 0 };
   }
 
@@ -103,13 +159,61 @@ export class SimulatedTcpNetwork {
     this.#coordinatorCutUntil[coordinator] = until;
   }
 
-  /** Draws the arrival time of a message that is sent now. */
-  drawArrivalTime({ machine, coordinator }: Endpoints, isToCoordinator: boolean): Millis {
-    const delayMs = this.#drawDelayMs();
+  /** Loses all transmissions from and to a participant until `untilMs`. They are sent again then. */
+  loseAllUntil(machine: MachineNumber, untilMs: Millis): void {
+    const end = Math.max(Math.round(untilMs * 1000), this.#plannedCutEnds.get(machine) ?? 0);
+    this.#plannedCutEnds.set(machine, end);
+  }
+
+  /** Transmits `content`, and retransmits it until it arrives or its connection breaks. */
+  transmit(flow: Flow, content: Content, onArrival: () => void): void {
+    const { time } = this;
+    const { machine } = flow.endpoints;
+    const from = flow.isToCoordinator ? machine : this.#coordinatorNumber;
+    const to = flow.isToCoordinator ? this.#coordinatorNumber : machine;
+    // The delay is drawn even for a lost transmission, so that later ones keep their draws.
+    const dueAt = Math.max(flow.nextArrivalAt, this.#drawArrivalTime(flow, from, to));
+    flow.nextArrivalAt = dueAt;
+    if (flow.isBroken) return time.at(dueAt, onArrival); // The receiver ignores it.
+    const retransmitAt = this.#drawRetransmitTime(machine, from, to, dueAt);
+    const arrivesAtMs = retransmitAt === null ? Math.round(dueAt * 1000) / 1000 : null;
+    this.onTransmit?.({ from, to, content, sentAtMs: time.nowMs, arrivesAtMs });
+    if (retransmitAt === null) return time.at(dueAt, onArrival);
+    this.onLoss(machine, retransmitAt - time.nowMs);
+    time.at(retransmitAt, () => this.transmit(flow, content, onArrival));
+  }
+
+  /** Returns when to repeat the transmission that starts now; null if it isn't lost. */
+  #drawRetransmitTime(
+    machine: MachineNumber,
+    from: ProcessId,
+    to: ProcessId,
+    dueAt: Millis,
+  ): Millis | null {
+    const { now } = this.time;
+    const isDropped = this.#plannedFaults.shouldDrop(from, to, now);
+    const cutEnd = this.#plannedCutEnds.get(machine) ?? 0;
+    if (now < cutEnd) return cutEnd / 1000;
+    const isLost = this.#lossRate > 0 && this.#random.chance(this.#lossRate);
+    if (!isLost && !isDropped) return null;
+    this.counts.lost++;
+    return dueAt + RETRANSMIT_DELAY_MS;
+  }
+
+  #drawArrivalTime({ endpoints, isToCoordinator }: Flow, from: ProcessId, to: ProcessId): Millis {
+    const { machine, coordinator } = endpoints;
+    const delayMs = this.#drawDelayMs() + this.#drawRegionDelayMs(from, to) +
+      this.#plannedFaults.extraDelayMs(from, to, this.time.now);
     if (delayMs > this.maxDelayMs) this.maxDelayMs = delayMs;
     const cuts = isToCoordinator ? this.#toCoordinatorCutUntil : this.#fromCoordinatorCutUntil;
     const cutUntil = Math.max(cuts[machine] ?? 0, this.#coordinatorCutUntil[coordinator] ?? 0);
     return Math.max(this.time.nowMs, cutUntil) + delayMs;
+  }
+
+  #drawRegionDelayMs(from: ProcessId, to: ProcessId): Millis {
+    if (this.#regionLinks === null) return 0;
+    const { delayMs, jitterMs } = this.#regionLinks(from, to);
+    return delayMs + this.#random.between(-jitterMs, jitterMs);
   }
 
   #drawDelayMs(): Millis {
@@ -143,23 +247,27 @@ export class SimulatedTcpNetwork {
 /** The state of one side. */
 interface Side<In> {
   readonly end: ConnectionEnd<In>;
-  readonly isCoordinator: boolean;
-  /**
-   * The earliest time at which the next message may arrive at this side. This keeps messages in
-   * order.
-   */
-  nextArrivalAt: Millis;
+  /** The flow towards this side. */
+  readonly flow: Flow;
+  /** The numbers of segments that were sent to this side, and that it has received in order. */
+  sentCount: number;
+  receivedCount: number;
+  /** The handlers of the segments that wait for a lost one, by sequence number. */
+  earlySegments: Map<number, () => void> | null;
   isClosed: boolean;
 }
 
+function createSide<In>(end: ConnectionEnd<In>, flow: Flow): Side<In> {
+  return { end, flow, sentCount: 0, receivedCount: 0, earlySegments: null, isClosed: false };
+}
+
 /** A connection between a caller (the side that opened it) and a callee. */
-export class SimulatedConnection<ToCaller, ToCallee> {
+export class SimulatedConnection<ToCaller extends Content, ToCallee extends Content> {
   readonly #net: SimulatedTcpNetwork;
   readonly #caller: Side<ToCaller>;
   readonly #callee: Side<ToCallee>;
   readonly #route: Route;
   readonly #firewallEpoch: number;
-  #isBroken = false;
 
   constructor(
     net: SimulatedTcpNetwork,
@@ -171,23 +279,13 @@ export class SimulatedConnection<ToCaller, ToCallee> {
     this.#route = route;
     this.#firewallEpoch = net.firewalls.epoch;
     const { isFromCoordinator } = route;
-    this.#caller = {
-      end: caller,
-      isCoordinator: isFromCoordinator,
-      nextArrivalAt: 0,
-      isClosed: false,
-    };
-    this.#callee = {
-      end: callee,
-      isCoordinator: !isFromCoordinator,
-      nextArrivalAt: 0,
-      isClosed: false,
-    };
+    this.#caller = createSide(caller, createFlow(route, isFromCoordinator));
+    this.#callee = createSide(callee, createFlow(route, !isFromCoordinator));
   }
 
   /** Whether the connection is broken, even if neither side has noticed. */
   get isBroken(): boolean {
-    return this.#isBroken;
+    return this.#caller.flow.isBroken;
   }
 
   /** Sends a message from the caller. */
@@ -220,11 +318,11 @@ export class SimulatedConnection<ToCaller, ToCallee> {
 
   /** Breaks the connection, losing the messages in flight. */
   break(): void {
-    if (!this.#isBroken) this.#break(this.#net.drawIsSilentBreak());
+    if (!this.isBroken) this.#break(this.#net.drawIsSilentBreak());
   }
 
   #break(isSilent: boolean): void {
-    this.#isBroken = true;
+    this.#caller.flow.isBroken = this.#callee.flow.isBroken = true;
     this.#route.onBreak?.(isSilent);
     // A planned break may come after both sides have closed the connection.
     if (!this.#caller.isClosed || !this.#callee.isClosed) {
@@ -237,31 +335,39 @@ export class SimulatedConnection<ToCaller, ToCallee> {
     }
   }
 
-  #send<In>(from: Side<unknown>, to: Side<In>, message: In): void {
+  #send<In extends Content>(from: Side<unknown>, to: Side<In>, message: In): void {
     if (from.isClosed) return;
     const breaksAfterMs = this.#net.drawBreakDelayMs();
     if (breaksAfterMs !== null) this.#net.time.after(breaksAfterMs, () => this.break());
-    this.#transmit(to, () => to.end.receive(message));
+    this.#transmit(to, message, () => to.end.receive(message));
   }
 
   #close(from: Side<unknown>, to: Side<unknown>): void {
     if (from.isClosed) return;
     from.isClosed = true;
-    this.#transmit(to, () => this.#notifyClosed(to));
+    this.#transmit(to, { type: "close" }, () => this.#notifyClosed(to));
   }
 
-  #transmit(to: Side<unknown>, action: () => void): void {
-    const { time, firewalls } = this.#net;
-    const blockMode = this.#isBroken
+  #transmit(to: Side<unknown>, content: Content, action: () => void): void {
+    const { firewalls } = this.#net;
+    const blockMode = this.isBroken
       ? null
       : firewalls.findBlockMode(this.#route, this.#firewallEpoch);
     if (blockMode === "reject") this.#route.onRejected?.();
     if (blockMode !== null) return this.#break(blockMode === "drop");
-    const arrivalAt = this.#net.drawArrivalTime(this.#route, to.isCoordinator);
-    to.nextArrivalAt = Math.max(to.nextArrivalAt, arrivalAt);
-    time.at(to.nextArrivalAt, () => {
-      if (!this.#isBroken && !to.isClosed) action();
-    });
+    const seq = to.sentCount++;
+    this.#net.transmit(to.flow, content, () => this.#receive(to, seq, action));
+  }
+
+  #receive(side: Side<unknown>, seq: number, action: () => void): void {
+    if (seq > side.receivedCount) return void (side.earlySegments ??= new Map()).set(seq, action);
+    let next: (() => void) | undefined = action;
+    while (next !== undefined) {
+      side.earlySegments?.delete(side.receivedCount);
+      side.receivedCount++;
+      if (!this.isBroken && !side.isClosed) next();
+      next = side.earlySegments?.get(side.receivedCount);
+    }
   }
 
   #notifyClosed(side: Side<unknown>): void {

@@ -59,6 +59,14 @@ interface Incarnation {
   readonly timer: DeadlineTimer;
 }
 
+/** The coordinator's machine, as an observer sees it. */
+export interface CoordinatorState {
+  readonly isPaused: boolean;
+  /** Null while the process is down. */
+  readonly members: readonly MemberSummary[] | null;
+  readonly store: Pick<SimulatedStore, "lastSeq" | "read" | "members">;
+}
+
 export class SimulatedCoordinator implements CoordinatorOutbox {
   readonly store = new SimulatedStore("store");
   readonly operator: StoreOperator;
@@ -119,8 +127,18 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   /** The expected reading of the coordinator's clock. */
   get clockMs(): Millis {
+    return this.#clockAt(this.#world.time.nowMs);
+  }
+
+  #clockAt(nowMs: Millis): Millis {
     const { startedAtMs, clockMs } = this.#process!;
-    return Math.floor(clockMs + this.#world.time.nowMs - startedAtMs);
+    return Math.floor(clockMs + nowMs - startedAtMs);
+  }
+
+  /** Returns the state at `nowMs`, which is before the next event. Doesn't affect the run. */
+  inspect(nowMs: Millis): CoordinatorState {
+    const members = this.#process?.core.membersAt(this.#clockAt(nowMs)) ?? null;
+    return { isPaused: this.#gate.isPaused, members, store: this.store };
   }
 
   // --- the process

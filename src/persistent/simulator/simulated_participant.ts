@@ -136,6 +136,11 @@ export class SimulatedParticipant implements MachineIdentity {
     return this.#process?.gate.isPaused ?? false;
   }
 
+  /** The durable log has, or has skipped, all messages up to this one. */
+  get loggedUpTo(): number {
+    return this.#disk.durableState.logged;
+  }
+
   /** Whether the log has lines that aren't durable yet. */
   get isWriting(): boolean {
     return this.#disk.hasUnsynced;

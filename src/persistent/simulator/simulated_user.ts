@@ -17,8 +17,8 @@ export class SimulatedUser {
   /** The number of messages still to send. */
   #remainingMessages: number;
   #sentCount = 0;
-  /** Whether a command still awaits its outcome. */
-  #isWaiting = false;
+  /** The command that still awaits its outcome, if any. */
+  #pendingCommand: CommandName | null = null;
   /** Increases whenever a command is scheduled, which cancels the commands scheduled earlier. */
   #generation = 0;
   /** Whether the outcome of a command is unknown, and no command has succeeded since. */
@@ -28,6 +28,12 @@ export class SimulatedUser {
   #prefersJoin = false;
   /** Whether another process has used the same ID, and may have left it registered. */
   #hasDuplicate = false;
+  /** The planned commands that are due, and wait until the participant is online and idle. */
+  #plannedCommands: ("msend" | "disconnect")[] = [];
+  /** The number of planned offline periods that are active. */
+  #offlinePeriodCount = 0;
+  /** Whether the plan wants the participant back online. */
+  #isReconnectDue = false;
 
   constructor(world: PersistentWorld, random: Random, participant: SimulatedParticipant) {
     this.#world = world;
@@ -36,13 +42,21 @@ export class SimulatedUser {
     this.#remainingMessages = world.options.messages;
   }
 
+  get pendingCommand(): CommandName | null {
+    return this.#pendingCommand;
+  }
+
+  get #isWaiting(): boolean {
+    return this.#pendingCommand !== null;
+  }
+
   start(): void {
     this.#scheduleCommand(this.#drawPauseMs());
   }
 
   /** Called when the participant's process has restarted. */
   onRestarted(): void {
-    this.#isWaiting = false;
+    this.#pendingCommand = null;
     this.#scheduleCommand(this.#drawPauseMs());
   }
 
@@ -73,10 +87,47 @@ export class SimulatedUser {
   /** Whether the user has nothing more to do. */
   get isDone(): boolean {
     const { state } = this.#participant;
-    if (!this.#isHealed || this.#isWaiting) return false;
+    if (!this.#isHealed || this.#isWaiting || this.#plannedCommands.length > 0) return false;
     return (state === "online" && this.#remainingMessages === 0) ||
       (state === "deregistered" && !this.#isInDoubt && !this.#hasDuplicate);
   }
+
+  // --- the plan
+
+  /** The number of planned messages that are due, but haven't been sent. */
+  get unsentCount(): number {
+    return this.#plannedCommands.filter((command) => command === "msend").length;
+  }
+
+  /** Sends one more message, as soon as possible. */
+  send(): void {
+    this.#plannedCommands.push("msend");
+    this.#runCommand();
+  }
+
+  startOfflinePeriod(): void {
+    if (this.#offlinePeriodCount++ > 0) return;
+    this.#plannedCommands.push("disconnect");
+    this.#runCommand();
+  }
+
+  endOfflinePeriod(): void {
+    this.#offlinePeriodCount--;
+    this.reconnect();
+  }
+
+  /** Goes online as soon as possible, unless an offline period is active. */
+  reconnect(): void {
+    this.#isReconnectDue = true;
+    if (this.#hasPlannedWork) this.#runCommand();
+  }
+
+  get #hasPlannedWork(): boolean {
+    return this.#plannedCommands.length > 0 ||
+      (this.#participant.state === "online" ? this.#offlinePeriodCount > 0 : this.#isReconnectDue);
+  }
+
+  // --- commands
 
   #scheduleCommand(delayMs: Millis): void {
     const generation = ++this.#generation;
@@ -93,7 +144,7 @@ export class SimulatedUser {
     if (this.#isWaiting || this.isDone) return;
     const command = this.#chooseCommand();
     if (command === null) return;
-    this.#isWaiting = true;
+    this.#pendingCommand = command;
     const payload = command === "msend" ? this.#nextPayload() : new Uint8Array();
     this.#participant.runCommand(command, payload, (outcome) => this.#onOutcome(command, outcome));
   }
@@ -105,17 +156,23 @@ export class SimulatedUser {
       case "deregistered":
         return this.#prefersJoin ? "join" : "register";
       case "offline": {
-        if (this.#isHealed) return "reconnect";
+        this.#plannedCommands = this.#plannedCommands.filter((command) => command === "msend");
+        if (this.#offlinePeriodCount > 0) return null;
+        if (this.#isHealed || this.#hasPlannedWork) return "reconnect";
         // Tests that this request doesn't deregister the duplicate process.
         if (this.#hasDuplicate && this.#random.chance(0.2)) return "deregister";
         if (!this.#random.chance(deregisterRate)) return "reconnect";
         return this.#random.chance(0.5) ? "register" : "deregister";
       }
       case "online": {
+        // A disconnection that has failed is repeated.
+        if (this.#hasPlannedWork) return this.#plannedCommands.shift() ?? "disconnect";
+        this.#isReconnectDue = false;
         if (this.#remainingMessages === 0) return null;
-        if (this.#isHealed) return "msend";
-        if (this.#random.chance(deregisterRate)) return "deregister";
-        return this.#random.chance(disconnectRate) ? "disconnect" : "msend";
+        if (!this.#isHealed && this.#random.chance(deregisterRate)) return "deregister";
+        if (!this.#isHealed && this.#random.chance(disconnectRate)) return "disconnect";
+        this.#remainingMessages--;
+        return "msend";
       }
       default:
         return null;
@@ -123,7 +180,6 @@ export class SimulatedUser {
   }
 
   #nextPayload(): Uint8Array {
-    this.#remainingMessages--;
     const text = `${this.#participant.host}:${++this.#sentCount}`;
     const { payloadBytes } = this.#world.options;
     const length = Math.max(text.length, this.#random.below(payloadBytes + 1));
@@ -131,10 +187,11 @@ export class SimulatedUser {
   }
 
   #onOutcome(command: CommandName, outcome: CommandOutcome): void {
-    this.#isWaiting = false;
+    this.#pendingCommand = null;
     if (outcome !== "refused") this.#isInDoubt = outcome === "unanswered";
     if (outcome === "refused") this.#prefersJoin = !this.#prefersJoin;
     if (outcome !== "ok") return this.#scheduleCommand(this.#random.between(0, RETRY_MAX_MS));
+    if (this.#hasPlannedWork) return this.#scheduleCommand(0);
     if (this.#isHealed) return this.#scheduleCommand(this.#drawPauseMs());
     if (command === "disconnect") return this.#scheduleCommand(this.#drawOfflineMs());
     // A restore can only undo a deregistration that lasts for some time.

@@ -1,12 +1,17 @@
 /** A single coordinator with a file store, and the scheduling of its faults. */
 
+import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { MemberSummary } from "../protocol/coordinator.ts";
 import type { Request } from "../protocol/messages.ts";
 import type { CoordinatorGroup } from "./coordinator_group.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
-import { COORDINATOR_STEPS, SimulatedCoordinator } from "./simulated_coordinator.ts";
+import {
+  COORDINATOR_STEPS,
+  type CoordinatorState,
+  SimulatedCoordinator,
+} from "./simulated_coordinator.ts";
 
 /** A planned crash of a coordinator happens within this many steps. */
 export const MAX_STEPS_BEFORE_CRASH = 12;
@@ -36,6 +41,10 @@ export class SingleCoordinator implements CoordinatorGroup {
     return this.#coordinator.openLinkCount;
   }
 
+  inspect(nowMs: Millis): CoordinatorState {
+    return this.#coordinator.inspect(nowMs);
+  }
+
   start(): void {
     this.#coordinator.start(0);
     this.#coordinator.operator.scheduleActions(() => this.#coordinator.crash());
@@ -61,11 +70,21 @@ export class SingleCoordinator implements CoordinatorGroup {
     }
   }
 
+  crashNow(): void {
+    this.#coordinator.crash();
+  }
+
   sleep(): void {
-    if (!this.#coordinator.sleep()) return;
-    const { spans, time, options } = this.#world;
-    spans.start("pause", null);
-    time.after(this.#random.between(0, options.faults.sleepMaxMs), () => this.#wake());
+    if (!this.pause()) return;
+    const { time, options } = this.#world;
+    time.after(this.#random.between(0, options.faults.sleepMaxMs), () => this.resume());
+  }
+
+  /** Returns false if the coordinator is already paused, or down. */
+  pause(): boolean {
+    if (!this.#coordinator.sleep()) return false;
+    this.#world.spans.start("pause", null);
+    return true;
   }
 
   failStore(): void {
@@ -88,10 +107,11 @@ export class SingleCoordinator implements CoordinatorGroup {
 
   heal(): void {
     this.#coordinator.heal();
-    this.#wake();
+    this.resume();
   }
 
-  #wake(): void {
+  resume(): void {
+    if (this.#world.isCoordinatorPausedByPlan) return;
     this.#coordinator.wake();
     this.#world.spans.end("pause", null);
   }

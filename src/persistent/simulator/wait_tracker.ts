@@ -131,6 +131,11 @@ export class WaitTracker {
     this.#allowRecovery(tracked, this.#bounds.breakDetectionMs);
   }
 
+  /** Records that a transmission from or to a process was lost, and is sent again after `delayMs`. */
+  recordLoss(machineNumber: MemberNumber, delayMs: Millis): void {
+    this.#allowRecovery(this.#processes[machineNumber]!, delayMs);
+  }
+
   #affectedProcesses(machineNumber: MemberNumber | null): readonly TrackedProcess[] {
     return machineNumber === null ? this.#processes : [this.#processes[machineNumber]!];
   }

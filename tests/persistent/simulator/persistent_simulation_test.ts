@@ -5,10 +5,10 @@
 
 import assert from "node:assert/strict";
 import {
+  defaultPersistentRun,
   findPersistentViolations,
   listCountRows,
-} from "../../../src/persistent/cli/persistent_campaign.ts";
-import { defaultPersistentRun } from "../../../src/persistent/cli/persistent_knobs.ts";
+} from "../../../src/persistent/cli/persistent_run.ts";
 import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
 import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
 import {
@@ -47,6 +47,7 @@ Deno.test("dozens of groups keep their guarantees under all faults", () => {
   }
   for (const [kind, count] of Object.entries(faults)) {
     if (kind in noReplicationFaultCounts()) continue;
+    if (kind === "slowLinks" || kind === "lost") continue; // Only options cause these.
     assert.ok(count >= runs / 10, `${kind} happened ${count} times`);
   }
   assert.ok(stored >= 10 * runs && logged >= 2 * stored, `${stored} stored, ${logged} logged`);

@@ -5,10 +5,10 @@
 
 import assert from "node:assert/strict";
 import {
+  defaultPersistentRun,
   findPersistentViolations,
   listCountRows,
-} from "../../../src/persistent/cli/persistent_campaign.ts";
-import { defaultPersistentRun } from "../../../src/persistent/cli/persistent_knobs.ts";
+} from "../../../src/persistent/cli/persistent_run.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../../../src/persistent/protocol/coverage.ts";
 import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
 import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
@@ -52,7 +52,14 @@ function plainRun(seed: number, faults: Partial<PersistentFaults>): PersistentSi
  * Faults that only occur with a file. Servers also add delays, so a reconnect almost never takes
  * exactly td.
  */
-const FILE_ONLY_FAULTS = ["restores", "recordedRestores", "deletions", "returnsAtTd"];
+const FILE_ONLY_FAULTS = [
+  "restores",
+  "recordedRestores",
+  "deletions",
+  "returnsAtTd",
+  "slowLinks",
+  "lost",
+];
 
 Deno.test("dozens of replicated groups keep their guarantees under all faults", () => {
   const faults = noPersistentFaultCounts();

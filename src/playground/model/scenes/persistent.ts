@@ -1,26 +1,27 @@
-/** The scene of ordered multicast. */
+/** The scene of persistent multicast. */
 
 import type { Scene } from "./scene.ts";
 
 export const PERSISTENT_SCENE: Scene = {
-  title: "Ordered multicast",
-  introduction: "Each process multicasts to all. Do they deliver in the same order? Compare the " +
-    "logs under none and under lamport.",
+  title: "Persistent multicast",
+  introduction: "The coordinator keeps messages for members that are offline. A member that " +
+    "returns within td gets them all, and a later one gets only those of the last td. " +
+    "Disconnect a member, and watch its countdown.",
   sendLabel: "Multicast",
-  queueTitle: "Hold-back queue",
-  logTitle: "Delivery logs",
-  logLegend: "0:3 is the third message of p0. ✗ marks where the logs differ.",
-  hasCoordinator: false,
-  faultPeriodMs: 8000,
-  startMs: 700,
-  playbackRate: 0.08,
+  queueTitle: "Kept in the store",
+  logTitle: "Message logs",
+  logLegend: "#5 A is message 5, sent by A. ✗ marks a message that the member missed or logged " +
+    "twice, and – one from before it registered.",
+  hasCoordinator: true,
+  faultPeriodMs: 12_000,
+  startMs: 1200,
+  playbackRate: 0.14,
   bugs: [
-    { name: "no-tie-break", order: "lamport" },
-    { name: "deliver-without-acks", order: "lamport" },
-    { name: "clock-never-merged", order: "lamport" },
-    { name: "no-duplicate-check", order: "lamport" },
-    { name: "majority-of-answers", order: "lamport" },
-    { name: "dependencies-ignored", order: "causal" },
+    { name: "td-as-count" },
+    { name: "ack-before-commit" },
+    { name: "retry-stored-twice" },
+    { name: "dedup-forgotten" },
   ],
-  opening: "",
+  opening: "regions=eu-central-1,sa-east-1,ap-northeast-1,us-east-1" +
+    "&offline=1@1.3s-2s,2@2.2s-4.4s",
 };

@@ -1,0 +1,162 @@
+/** The scene of persistent multicast. */
+
+import type { Millis } from "../../base/process.ts";
+import {
+  buildPersistentReport,
+  checkPersistentPlan,
+  configurePersistentRun,
+  defaultPersistentRun,
+  findPersistentViolations,
+  listCountRows,
+  PERSISTENT_KNOBS,
+} from "../../persistent/cli/persistent_run.ts";
+import { persistentSteps } from "../../persistent/report/model/persistent_steps.ts";
+import type { PersistentReport } from "../../persistent/report/persistent_report.ts";
+import { PERSISTENT_BUGS } from "../../persistent/simulator/persistent_bugs.ts";
+import {
+  PersistentSimulation,
+  type PersistentSimulationResult,
+} from "../../persistent/simulator/persistent_simulation.ts";
+import type { TcpTransmission } from "../../persistent/simulator/simulated_connection.ts";
+import type { Step } from "../../report/model/steps/step.ts";
+import type { DiagramData, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
+import { type Scenario, SCENES } from "../model/scenario.ts";
+import { describeProcesses, messageChip } from "./persistent_processes.ts";
+import { commonKnobValues, type SceneRun } from "./scene_run.ts";
+
+const TD_MS: Millis = 1000;
+
+/** A few messages per td, for most of the fault period. Only the visitor changes the membership. */
+const WORKLOAD = {
+  "--messages": 12,
+  "--interval": { minMs: 400, maxMs: 900 },
+  "--disconnects": 0,
+};
+
+/** Other properties are shown only if they are violated. */
+const SHOWN_PROPERTIES: readonly string[] = ["durable", "once", "forbidden", "promised"];
+
+/** The descriptions of the traffic that is drawn as dots. */
+const ROUTINE_TRAFFIC = {
+  open: "opening of the delivery connection",
+  opened: "log position",
+  refused: "refusal of the delivery connection",
+  logged: "acknowledgement",
+  end: "end of the delivery connection",
+  close: "TCP FIN",
+  move: "address update",
+  status: "status request",
+  "status-reply": "status reply",
+};
+
+export class PersistentRun implements SceneRun {
+  readonly simulation: PersistentSimulation;
+  readonly args: readonly string[];
+  readonly bugExplanation: string | null;
+  readonly transmissions: Transmission[] = [];
+
+  constructor(scenario: Scenario) {
+    const { seed, lossRate, hasWorkload, offlinePlan } = scenario;
+    const bug = PERSISTENT_BUGS.get(scenario.bug ?? "") ?? null;
+    const knobValues = {
+      ...commonKnobValues(scenario),
+      ...(hasWorkload ? WORKLOAD : { "--messages": 0 }),
+      "--td": TD_MS,
+      "--payload": 0,
+      "--deregisters": 0,
+      "--fault-period": SCENES.persistent.faultPeriodMs,
+      "--loss": lossRate === 0 ? undefined : lossRate,
+      "--offline": offlinePlan.length === 0 ? undefined : offlinePlan,
+    };
+    checkPersistentPlan(knobValues, bug);
+    const options = configurePersistentRun(defaultPersistentRun(seed), knobValues, bug);
+    this.simulation = new PersistentSimulation(options);
+    this.simulation.net.onTransmit = (transmission) => {
+      const { from, to, sentAtMs, arrivesAtMs } = transmission;
+      this.transmissions.push({ from, to, sentAtMs, arrivesAtMs, ...this.#label(transmission) });
+    };
+    this.args = PERSISTENT_KNOBS.toArgs(knobValues);
+    this.bugExplanation = bug?.explanation ?? null;
+  }
+
+  snapshot(nowMs: Millis, isOver: boolean): Snapshot {
+    const result = this.simulation.result();
+    return {
+      processes: describeProcesses(this.simulation, result.history, nowMs),
+      verdicts: listVerdicts(result, isOver),
+      measures: [
+        ["messages stored", String(result.stored)],
+        ["deliveries", String(result.logged)],
+      ],
+    };
+  }
+
+  listSteps(): Step[] {
+    // The report has the coordinator in its first lane, and the map has it last.
+    const machineOf = (lane: number) =>
+      lane === 0 ? this.simulation.options.participants : lane - 1;
+    return persistentSteps(this.#buildReport(), null)
+      .filter(({ kind }) => kind === "normal")
+      .map((step) => ({ ...step, processes: step.processes.map(machineOf) }));
+  }
+
+  buildDiagram(): DiagramData {
+    return { persistent: this.#buildReport() };
+  }
+
+  #buildReport(): PersistentReport {
+    const { options } = this.simulation;
+    const result = this.simulation.result();
+    const violations = findPersistentViolations(result);
+    return buildPersistentReport(options, result, violations, {
+      seed: options.seed,
+      runs: 1,
+      failedRuns: violations.length > 0 ? 1 : 0,
+      counts: listCountRows(result.faults),
+    });
+  }
+
+  #label({ from, content }: TcpTransmission): Pick<Transmission, "description" | "chip"> {
+    switch (content.type) {
+      case "register":
+      case "deregister":
+      case "disconnect":
+      case "reconnect":
+      case "msend":
+        return {
+          description: `${content.type} request`,
+          chip: { text: content.type, process: from },
+        };
+      case "ok":
+        return { description: "reply", chip: { text: "ok", process: null } };
+      case "error":
+        return content.token === undefined
+          ? { description: "refusal", chip: { text: "refused", process: null } }
+          : { description: "fencing token", chip: { text: "fencing token", process: null } };
+      case "deliver": {
+        const { messages } = content;
+        const chip = messageChip(this.simulation, messages[0]!);
+        return {
+          description: `message ${messages.map(({ seq }) => seq).join(", ")}`,
+          chip: messages.length === 1
+            ? chip
+            : { ...chip, text: `${chip.text} +${messages.length - 1}` },
+        };
+      }
+      default:
+        return { description: ROUTINE_TRAFFIC[content.type], chip: null };
+    }
+  }
+}
+
+function listVerdicts(result: PersistentSimulationResult, isOver: boolean): Verdict[] {
+  const violations = findPersistentViolations(isOver ? result : { ...result, unsettled: null });
+  const witnesses = new Map(violations.map(({ property, witness }) => [property, witness]));
+  return Array.from(new Set([...SHOWN_PROPERTIES, ...witnesses.keys()]), (property) => {
+    const witness = witnesses.get(property) ?? null;
+    // A gap in a log is a violation at once, but a message after its end may still be delivered.
+    const isUndecided = property === "promised" && !isOver;
+    const outcome = witness !== null ? "violated" : isUndecided ? "inconclusive" : "holds";
+    return { property, isPromised: true, outcome, witness };
+  });
+}
