@@ -137,6 +137,11 @@ export const COMMANDS: CommandTable = {
     brief: "Spread rumors from node to node until everyone has them",
     load: () => import("./src/gossip/cli/gossip_command.ts"),
   },
+  "playground": {
+    purpose: "simulations",
+    brief: "Explore the protocols in your browser",
+    load: () => import("./src/playground/cli/playground_command.ts"),
+  },
   "simulate": {
     purpose: "simulations",
     brief: "Simulate a protocol under injected faults",

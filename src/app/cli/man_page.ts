@@ -84,7 +84,12 @@ export const ENVIRONMENT_VARIABLES: readonly TermDefinition[] = [
     "XDG_CACHE_HOME",
     "Where the self-extracting executable unpacks itself (default: ~/.cache).",
   ],
-  ["HOME", "The base of the default state and cache folders."],
+  ["HOME", "The base of the default state and cache folders, and the playground's folder."],
+  [
+    "BROWSER",
+    "The command that opens the playground instead of the default browser, or several to try, " +
+    "separated as in PATH. The file replaces %s, or else is the last argument.",
+  ],
   [
     "TMPDIR",
     "Where the executable unpacks itself if the cache folder isn't writable, or is writable by " +
@@ -105,6 +110,7 @@ const FILES: readonly TermDefinition[] = [
     "~/.local/state/mpcomm/tokenring/RING-NAME.json",
     "The vote of a node of a token ring. It must survive restarts.",
   ],
+  ["~/mpcomm-playground.html", "The playground, unless --out names another file."],
   [
     "~/.cache/mpcomm/",
     "The files that the self-extracting executable has unpacked. You can remove them while " +

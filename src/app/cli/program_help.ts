@@ -52,7 +52,7 @@ export function formatFullProgramHelp(table: CommandTable, layout: HelpLayout): 
 function overviewBlocks(table: CommandTable, layout: HelpLayout): string[] {
   return [
     "Run, compare and check group-communication protocols. Start with: mpcomm lab",
-    formatUsage(["COMMAND [OPTIONS | --help]", "--version"], layout),
+    formatUsage(["COMMAND [OPTIONS | --help] | --version"], layout),
     ...Object.entries(PURPOSE_TITLES).map(([purpose, title]) => {
       const names = Object.keys(table).filter((name) => table[name]?.purpose === purpose);
       return names.length === 0 ? "" : formatCommandList(title, names, table, layout);

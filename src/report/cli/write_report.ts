@@ -81,15 +81,33 @@ export async function writeReport(
   terminal: Terminal,
 ): Promise<void> {
   const { renderReportHtml } = await import("../html_report.ts");
+  let page: string;
   try {
+    page = renderReportHtml(data);
     // The lab writes the file and prints its path.
-    if (isRelayed()) return sendReportToLab(renderReportHtml(data));
-    const page = renderReportHtml(data);
-    await overwriteWithRollback(file, () => Deno.writeTextFile(file, page));
+    if (isRelayed()) return sendReportToLab(page);
   } catch (error) {
-    throw new Error(`Cannot write ${file}: ${describeFileError(error)}`, { cause: error });
+    throw writeError(file, error);
   }
+  await writeOutputFile(file, page);
   announceReport(file, terminal);
+}
+
+/**
+ * Writes a file that has passed {@linkcode checkOutputFile}.
+ *
+ * @throws {Error} If writing fails, after restoring the file. The error message names the file.
+ */
+export async function writeOutputFile(file: string, text: string): Promise<void> {
+  try {
+    await overwriteWithRollback(file, () => Deno.writeTextFile(file, text));
+  } catch (error) {
+    throw writeError(file, error);
+  }
+}
+
+function writeError(file: string, cause: unknown): Error {
+  return new Error(`Cannot write ${file}: ${describeFileError(cause)}`, { cause });
 }
 
 /** Prints the path of a finished report. */

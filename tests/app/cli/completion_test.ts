@@ -23,6 +23,7 @@ const SUGGESTIONS: readonly (readonly [words: readonly string[], texts: readonly
     "log",
     "tokenring",
     "gossip",
+    "playground",
     "simulate",
     "secret",
     "report",

@@ -50,6 +50,12 @@ ioTest("Logs of a run that don't fit on the disk are a failure", WITH_MOUNT, asy
   await assertFails(args, onFullDisk(`${disk}`), /0\.jsonl: no space left/);
 });
 
+ioTest("A playground that doesn't fit on the disk is a failure", WITH_MOUNT, async () => {
+  using disk = new TemporaryFolder();
+  const args = ["playground", "--out", `${disk}/page.html`];
+  await assertFails(args, onTmpfs(`${disk}`, "size=64k"), /page\.html: no space left/);
+});
+
 ioTest("A ring node that can't save its state on leaving fails", WITH_MOUNT, async () => {
   using folder = new TemporaryFolder();
   using disk = new TemporaryFolder();

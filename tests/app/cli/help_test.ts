@@ -114,6 +114,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--timeout DURATION",
     "--log-mode MODE",
   ],
+  "playground": ["--out FILE"],
   "secret": ["--passphrase"],
   "simulate order": [
     "--sequencer WHICH",
