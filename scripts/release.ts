@@ -1,6 +1,6 @@
 /**
  * Makes a release, `dist/release/`: an executable for each platform, their checksums, the licenses,
- * the man page and the completions.
+ * the man page, the completions and the playground.
  *
  * The executables are self-extracting, each with its platform's Deno, from that platform's npm
  * package; the one for Windows is made by `deno compile`, if available. Anything that can't be made
@@ -20,7 +20,8 @@ import { PLATFORMS, WINDOWS } from "./release/platforms.ts";
 
 const NAMES: readonly string[] = [...PLATFORMS, WINDOWS].map(({ name }) => name);
 
-const HELP = `Makes a release: an executable for each platform, checksums, man page and completions.
+const HELP = `Makes a release: an executable for each platform, checksums, man page, completions
+and playground.html.
 
   --platform NAME        only this one; may be repeated: ${NAMES[0]},
                          ${NAMES.slice(1, 4).join(", ")}, ${NAMES[4]} (all)

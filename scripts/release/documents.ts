@@ -1,12 +1,14 @@
 /**
- * What goes with the executables: the licenses, and the man page and completions as the program
- * itself prints them.
+ * What goes with the executables: the licenses, and the man page, completions and playground as the
+ * program itself writes them.
  */
 
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { BUNDLE_FLAGS } from "../../src/os/self_command.ts";
 import { runCommand } from "../command.ts";
 import { licensesOfProgram } from "../program_bundle.ts";
+import { inWorkFolder } from "../work_folder.ts";
 
 /**
  * Each file, by path in the release, and how to get its text from the bundled program's main
@@ -19,6 +21,7 @@ export const DOCUMENTS: Readonly<Record<string, (main: string) => Promise<string
   "completions/mpcomm.bash": (main) => printed(main, ["completion", "bash"]),
   "completions/_mpcomm": (main) => printed(main, ["completion", "zsh"]),
   "completions/mpcomm.fish": (main) => printed(main, ["completion", "fish"]),
+  "playground.html": playgroundPage,
 };
 
 /**
@@ -30,6 +33,14 @@ export async function writeDocument(path: string, main: string, folder: string):
   const target = join(folder, path);
   await Deno.mkdir(dirname(target), { recursive: true });
   await Deno.writeTextFile(target, text);
+}
+
+async function playgroundPage(main: string): Promise<string> {
+  return await inWorkFolder(tmpdir(), "mpcomm-playground-", async (folder) => {
+    const file = join(folder, "playground.html");
+    await printed(main, ["playground", "--out", file]);
+    return await Deno.readTextFile(file);
+  });
 }
 
 async function printed(main: string, words: readonly string[]): Promise<string> {

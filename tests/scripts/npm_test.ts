@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import config from "../../deno.json" with { type: "json" };
 import project from "../../package.json" with { type: "json" };
+import { renderPlaygroundHtml } from "../../src/playground/cli/playground_html.ts";
 import { startHere } from "../cli/run_here.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
@@ -118,6 +119,11 @@ ioTest("npm makes, installs and starts the package", {
     const flags = "--allow-run --allow-env";
     assert.equal(await run(app!, `npx deno run ${flags} app.ts`, env), "done\n");
     assert.equal(await run(app!, `node app.mjs`, env), "done\n");
+  });
+
+  await t.step("the command writes the playground", async () => {
+    await run(app!, `${command} playground --out page.html`);
+    assert.ok(await Deno.readTextFile(join(app!, "page.html")) === renderPlaygroundHtml());
   });
 
   await t.step("Deno's variables don't affect the command", async () => {

@@ -10,6 +10,7 @@ import { packProgram } from "../../scripts/packed_program.ts";
 import { bundleProgram, withCommit } from "../../scripts/program_bundle.ts";
 import { release } from "../../scripts/release.ts";
 import { type Platform, PLATFORMS } from "../../scripts/release/platforms.ts";
+import { renderPlaygroundHtml } from "../../src/playground/cli/playground_html.ts";
 import { denoDir } from "../deno_dir.ts";
 import { effort } from "../effort.ts";
 import { writeExecutable } from "../executable_file.ts";
@@ -27,7 +28,7 @@ const PRINTED: Readonly<Record<string, string>> = {
   "completions/mpcomm.fish": "completion fish",
   "mpcomm.1": "man",
 };
-const DOCUMENTS = ["LICENSE", "THIRD_PARTY_LICENSES", ...Object.keys(PRINTED)];
+const DOCUMENTS = ["LICENSE", "THIRD_PARTY_LICENSES", "playground.html", ...Object.keys(PRINTED)];
 
 /** How executables begin, in hexadecimal: four bytes, and where the machine is and which. */
 const BEGINNINGS: Readonly<Record<string, readonly [magic: string, at: number, machine: string]>> =
@@ -220,6 +221,15 @@ ioTest("a release has an executable for each platform, and what goes with them",
         assert.equal(await Deno.readTextFile(`${out}/${path}`), stdout, path);
       }
     },
+  });
+
+  await t.step("it has the playground, and the executable writes the same page", async () => {
+    const pageHash = hashOf(Buffer.from(renderPlaygroundHtml()));
+    assert.equal(hashOf(await Deno.readFile(`${out}/playground.html`)), pageHash);
+    if (here === undefined) return;
+    const env = { XDG_CACHE_HOME: `${folder}/cache`, TMPDIR: folder };
+    await run(pathOf(here), ["playground", "--out", `${folder}/page.html`], { env });
+    assert.equal(hashOf(await Deno.readFile(`${folder}/page.html`)), pageHash);
   });
 
   const copy = `${folder}/copy`;
