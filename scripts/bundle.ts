@@ -26,6 +26,8 @@ export interface BundleOptions {
    * it.
    */
   readonly types?: boolean;
+  /** The file of an import map that replaces the one in `deno.json`. */
+  readonly importMap?: string;
 }
 
 const FLAGS: Readonly<Record<Platform, readonly string[]>> = {
@@ -42,13 +44,14 @@ const FLAGS: Readonly<Record<Platform, readonly string[]>> = {
 export async function bundle(
   entry: string,
   target: string,
-  { platform = "deno", minify = false, types = false }: BundleOptions = {},
+  { platform = "deno", minify = false, types = false, importMap }: BundleOptions = {},
 ): Promise<void> {
   await runBundler(entry, [
     ...FLAGS[platform],
     ...(minify ? ["--minify"] : []),
     // This checks Deno's own types too, which contradict our options: hence skipLibCheck in deno.json.
     ...(types ? ["--declaration"] : []),
+    ...(importMap === undefined ? [] : ["--import-map", importMap]),
     "--output",
     target,
   ]);

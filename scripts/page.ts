@@ -1,20 +1,21 @@
 /**
- * Bundles the page of reports for browsers, into `src/report/page.generated.ts`.
+ * Bundles the report and the playground for browsers, into two `*.generated.ts` files.
  *
- * The file is committed, so that the program needs no bundler when it runs. A test compares it with
- * a fresh one; after a change below a folder `report`,
+ * The files are committed, so that the program needs no bundler when it runs. A test compares them
+ * with fresh ones; after a change to a report, a protocol, a simulator or a checker,
  *
  * ```sh
  * deno task page
  * ```
  *
- * updates it.
+ * updates them.
  */
 
 import { join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
-import { bundle } from "./bundle.ts";
+import config from "../deno.json" with { type: "json" };
+import { bundle, type BundleOptions } from "./bundle.ts";
 import { licenseNotice } from "./licenses.ts";
 
 /** The page's start; it knows all parts. */
@@ -29,30 +30,83 @@ const OWN_STYLES = ["../../tester/report/page/tester.css", "../../judge/report/p
 /** The style of all parts; those of single ones, beside their scripts, follow it. */
 const STYLE = "style.css";
 
-/** The generated module. */
-export const GENERATED = fileURLToPath(new URL("../src/report/page.generated.ts", import.meta.url));
+const PLAYGROUND = new URL("../src/playground/", import.meta.url);
 
-/** The module's text, from the page's current script and style. */
-export async function pageModule(): Promise<string> {
+/** The functions that make the generated modules, by path. */
+export const GENERATED_MODULES: ReadonlyMap<string, () => Promise<string>> = new Map([
+  [fileURLToPath(new URL("../src/report/page.generated.ts", import.meta.url)), reportModule],
+  [playgroundPath("cli/playground.generated.ts"), playgroundModule],
+]);
+
+function playgroundPath(path: string): string {
+  return fileURLToPath(new URL(path, PLAYGROUND));
+}
+
+async function reportModule(): Promise<string> {
+  return [
+    "// Made by `deno task page` out of src/app/report/page/main.ts; not to be edited.",
+    "",
+    "/** The page's script, with the packages that it uses. */",
+    constant("PAGE_SCRIPT", await browserScript(ENTRY)),
+    "",
+    "/** The page's style. */",
+    constant("PAGE_STYLE", await pageStyle()),
+    "",
+  ].join("\n");
+}
+
+async function playgroundModule(): Promise<string> {
+  const noCrypto = new URL("worker/no_crypto.ts", PLAYGROUND).href;
+  const replacements = { "node:crypto": noCrypto, libsodium: noCrypto };
+  return [
+    "// Made by `deno task page` out of src/playground; not to be edited.",
+    constant("PLAYGROUND_SCRIPT", await browserScript(playgroundPath("page/main.ts"))),
+    constant("WORKER_SCRIPT", await browserScript(playgroundPath("worker/main.ts"), replacements)),
+    constant("PLAYGROUND_STYLE", await Deno.readTextFile(playgroundPath("page/playground.css"))),
+    "",
+  ].join("\n");
+}
+
+/**
+ * Returns a minified bundle, headed by the licenses of its packages.
+ *
+ * @param replacements The URLs of modules that take the place of others, by specifier.
+ */
+async function browserScript(
+  entry: string,
+  replacements?: Readonly<Record<string, string>>,
+): Promise<string> {
   const work = await Deno.makeTempDir({ prefix: "mpcomm-page-" });
   try {
     const script = join(work, "page.js");
-    await bundle(ENTRY, script, { platform: "browser" });
-    const notice = await licenseNotice(ENTRY, await Deno.readTextFile(script));
-    await bundle(ENTRY, script, { platform: "browser", minify: true });
-    return [
-      "// Made by `deno task page` out of src/app/report/page/main.ts; not to be edited.",
-      "",
-      "/** The page's script, with the packages that it uses. */",
-      constant("PAGE_SCRIPT", `${notice}${await Deno.readTextFile(script)}`),
-      "",
-      "/** The page's style. */",
-      constant("PAGE_STYLE", await pageStyle()),
-      "",
-    ].join("\n");
+    const options: BundleOptions = {
+      platform: "browser",
+      ...(replacements && { importMap: await writeImportMap(work, replacements) }),
+    };
+    await bundle(entry, script, options);
+    const notice = await licenseNotice(entry, await Deno.readTextFile(script));
+    await bundle(entry, script, { ...options, minify: true });
+    return `${notice}${await Deno.readTextFile(script)}`;
   } finally {
     await Deno.remove(work, { recursive: true });
   }
+}
+
+/** Writes the project's packages and the replacements as an import map, and returns its path. */
+async function writeImportMap(
+  folder: string,
+  replacements: Readonly<Record<string, string>>,
+): Promise<string> {
+  // Unlike deno.json, an import map needs a second entry for the files within a package.
+  const packages = Object.entries(config.imports)
+    .filter(([, target]) => target.startsWith("npm:"))
+    .flatMap(([name, target]) => [[name, target], [`${name}/`, `${target.replace(":", ":/")}/`]]);
+  const path = join(folder, "import_map.json");
+  await Deno.writeTextFile(
+    path,
+    JSON.stringify({ imports: { ...Object.fromEntries(packages), ...replacements } }),
+  );
+  return path;
 }
 
 /** All style files, concatenated. */
@@ -75,9 +129,11 @@ function constant(name: string, text: string): string {
 }
 
 async function main(): Promise<void> {
-  const text = await pageModule();
-  await Deno.writeTextFile(GENERATED, text);
-  process.stdout.write(`${GENERATED}: ${(text.length / 1e3).toFixed(0)} kB\n`);
+  for (const [path, generate] of GENERATED_MODULES) {
+    const text = await generate();
+    await Deno.writeTextFile(path, text);
+    process.stdout.write(`${path}: ${(text.length / 1e3).toFixed(0)} kB\n`);
+  }
 }
 
 if (import.meta.main) await main();

@@ -1,5 +1,5 @@
 /**
- * Regenerates the README's pictures: reports of runs on this machine, as a browser shows them.
+ * Regenerates the README's pictures: the playground, and reports of runs on this machine.
  *
  * ```sh
  * deno run -A scripts/screenshots.ts
@@ -11,6 +11,7 @@ import process from "node:process";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { selfCommand } from "../src/os/self_command.ts";
+import { renderPlaygroundHtml } from "../src/playground/cli/playground_html.ts";
 import { CHROMIUM_ARGS, findChromium } from "./chromium.ts";
 import { reason, runCommand } from "./command.ts";
 
@@ -68,12 +69,31 @@ async function main(): Promise<number> {
   const folder = await Deno.makeTempDir({ prefix: "mpcomm-screenshots-" });
   const browser = await chromium.launch({ executablePath, args: [...CHROMIUM_ARGS] });
   try {
+    await takePlayground(browser, join(folder, "playground.html"));
     for (const subject of SUBJECTS) await take(subject, browser, join(folder, "report.html"));
   } finally {
     await browser.close();
     await Deno.remove(folder, { recursive: true });
   }
   return 0;
+}
+
+async function takePlayground(browser: Browser, file: string): Promise<void> {
+  await Deno.writeTextFile(file, renderPlaygroundHtml());
+  const page = await browser.newPage({
+    viewport: { width: 1280, height: 720 },
+    colorScheme: "light",
+    reducedMotion: "reduce",
+  });
+  await page.goto(`${pathToFileURL(file)}#order?order=lamport&compare=none`);
+  const slider = page.getByLabel("Time", { exact: true });
+  await slider.fill("880");
+  await slider.blur();
+  await page.getByText("0.880 s").waitFor();
+  const clip = { x: 26, y: 0, width: 1228, height: 572 };
+  await page.screenshot({ path: join(FOLDER, "playground.png"), clip });
+  process.stdout.write("docs/images/playground.png\n");
+  await page.close();
 }
 
 async function take(subject: Subject, browser: Browser, file: string): Promise<void> {

@@ -17,6 +17,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "*/cli/*namespaces_test.ts",
   "lab/**/{deploy,lab_inventory,ssh_host,ssh_args}_test.ts",
   // A browser.
+  "playground/page/*_test.ts",
   "report/page/page_test.ts",
   // NATS.
   "coordinator/**/{acknowledge,jet_stream,migrate,nats_*,replicated}_test.ts",

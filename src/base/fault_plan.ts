@@ -50,6 +50,11 @@ export function startMs(fault: PlannedFault | PlannedDrop): Millis {
   return "atMs" in fault ? fault.atMs : fault.fromMs;
 }
 
+export function processesOf(fault: PlannedFault | PlannedDrop): readonly ProcessId[] {
+  if ("process" in fault) return [fault.process];
+  return "parts" in fault ? fault.parts.flat() : [fault.from, fault.to];
+}
+
 /** The faults of a run. Each list is sorted by time. */
 export interface FaultPlan {
   readonly crashes: readonly PointFault[];

@@ -21,7 +21,6 @@ export function renderReportHtml(data: ReportData): string {
     title: `${data.title} - mpcomm`,
     data: { report: JSON.stringify(data) },
     noscript: renderNoscript(data),
-    mayConnect: false,
   });
 }
 
@@ -54,7 +53,7 @@ export function renderLiveHtml(): string {
     title: "mpcomm live",
     data: { live: "{}" },
     noscript: "<p>The live view needs JavaScript, which is disabled.</p>",
-    mayConnect: true,
+    permissions: ["connect-src 'self'"],
   });
 }
 
@@ -76,28 +75,36 @@ interface DocumentOptions {
   readonly data: Readonly<Record<string, string>>;
   /** HTML to show when scripts are disabled. */
   readonly noscript: string;
-  /** Whether the page may connect to its origin server. Only the live page does. */
-  readonly mayConnect: boolean;
+  /** Exceptions to the content security policy, besides the script. */
+  readonly permissions?: readonly string[];
+  /** The report's script by default. */
+  readonly script?: string;
+  /** CSS that follows the report's. */
+  readonly extraStyle?: string;
 }
 
 /**
  * Renders the document. The data is escaped so that it can't close an element, and the hash in the
  * content security policy allows only the page's own script to run.
  */
-function renderDocument({ title, data, noscript, mayConnect }: DocumentOptions): string {
-  const permissions = [
-    `script-src 'sha256-${createHash("sha256").update(PAGE_SCRIPT).digest("base64")}'`,
-    ...(mayConnect ? ["connect-src 'self'"] : []),
-  ];
+export function renderDocument(
+  { title, data, noscript, permissions = [], script = PAGE_SCRIPT, extraStyle = "" }:
+    DocumentOptions,
+): string {
+  const scriptHash = createHash("sha256").update(script).digest("base64");
   return [
-    renderHead(title, permissions, PAGE_STYLE),
+    renderHead(
+      title,
+      [`script-src 'sha256-${scriptHash}'`, ...permissions],
+      PAGE_STYLE + extraStyle,
+    ),
     "<body>",
     '<div id="page"></div>',
     `<noscript>${noscript}</noscript>`,
     ...Object.entries(data).map(([id, json]) =>
       `<script type="application/json" id="${id}">${escapeJson(json)}</script>`
     ),
-    `<script>${PAGE_SCRIPT}</script>`,
+    `<script>${script}</script>`,
     "</body>",
     "</html>",
     "",

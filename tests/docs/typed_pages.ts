@@ -32,7 +32,7 @@ export const SHARES: Readonly<Record<string, RegExp>> = {
   tester: /^docs\/(?:test|lesson\/exercise)\.md#/,
   multicast: /^(?:README|docs\/(?:assignments|chat|deployment|logs|orders|topologies))\.md#/,
   protocols:
-    /^docs\/(?:backup|failures|gossip|judge|operation|persistent|programs|simulate|tokenring)\.md#/,
+    /^docs\/(?:backup|failures|gossip|judge|operation|persistent|playground|programs|simulate|tokenring)\.md#/,
 };
 
 /** Reads all pages of the project; the keys are their paths. */

@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
-import { GENERATED, pageModule } from "../../scripts/page.ts";
+import { GENERATED_MODULES } from "../../scripts/page.ts";
 import { PAGE_SCRIPT } from "../../src/report/page.generated.ts";
 import { ioTest } from "../permissions.ts";
 
-ioTest("the page that is committed is what its source makes", async () => {
-  const isUpToDate = await Deno.readTextFile(GENERATED) === await pageModule();
-  assert.ok(isUpToDate, "`deno task page` regenerates src/report/page.generated.ts");
+ioTest("the pages that are committed are what their source makes", async () => {
+  for (const [path, generate] of GENERATED_MODULES) {
+    const isUpToDate = await Deno.readTextFile(path) === await generate();
+    assert.ok(isUpToDate, `"deno task page" regenerates ${path}`);
+  }
 });
 
 Deno.test("the licenses of the packages in the page go with it", () => {

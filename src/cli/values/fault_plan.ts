@@ -16,6 +16,7 @@ import {
   type PlannedFault,
   type PlannedPartition,
   type PointFault,
+  processesOf,
   startMs,
 } from "../../base/fault_plan.ts";
 import type { ProcessId } from "../../base/process.ts";
@@ -199,7 +200,7 @@ function parseParts(text: string): Pick<PlannedPartition, "shape" | "parts"> {
  */
 export function checkPlan(plan: FaultPlan, groupSize: number): void {
   for (const [kind, option] of Object.entries(PLAN_OPTIONS)) {
-    checkProcessesExist(option, affectedProcesses(plan, kind as keyof FaultPlan), groupSize);
+    checkProcessesExist(option, plan[kind as keyof FaultPlan], groupSize);
   }
   const steps = [
     ...plan.crashes.map((fault) => ({ ...fault, option: PLAN_OPTIONS.crashes })),
@@ -229,20 +230,15 @@ export function checkPlan(plan: FaultPlan, groupSize: number): void {
 /** @throws {RangeError} starting with the option's name, if a process isn't in the group. */
 export function checkProcessesExist(
   optionName: string,
-  processes: readonly ProcessId[],
+  faults: readonly (PlannedFault | PlannedDrop)[],
   groupSize: number,
 ): void {
-  const process = processes.find((process) => process >= groupSize);
+  const process = faults.flatMap(processesOf).find((process) => process >= groupSize);
   if (process === undefined) return;
   throw new RangeError(
     `${optionName}: there is no process ${process}, only 0 to ${groupSize - 1}; a restarted ` +
       "process keeps its number here",
   );
-}
-
-function affectedProcesses(plan: FaultPlan, kind: keyof FaultPlan): readonly ProcessId[] {
-  if (kind === "cuts") return plan.cuts.flatMap(({ parts }) => parts.flat());
-  return plan[kind].map(({ process }) => process);
 }
 
 function splitFaults(

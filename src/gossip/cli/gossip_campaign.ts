@@ -5,7 +5,7 @@ import { listDatagramRows } from "../../simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_report.ts";
-import { resolvePlan } from "../../simulation/simulator/planned_events.ts";
+import { countPlannedProcesses } from "../../simulation/simulator/planned_events.ts";
 import { GOSSIP_COVERAGE_POINTS } from "../protocol/coverage.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
 import { GOSSIP_COSTS } from "../simulator/gossip_costs.ts";
@@ -13,10 +13,18 @@ import { type GossipFaultCounts, zeroGossipFaultCounts } from "../simulator/goss
 import { GossipSimulation, type GossipSimulationResult } from "../simulator/gossip_simulation.ts";
 import type { GossipSimulationOptions } from "../simulator/gossip_simulation_options.ts";
 import { drawGossipRun, fitProbesToRegions } from "../simulator/gossip_swarm.ts";
-import { checkGossipKnobs, GOSSIP_SHRINK_MINIMUMS, type GossipSwarmOptions } from "./gossip_knobs.ts";
-import { buildGossipRunReport, checkGossipRun, configureGossipRun, defaultGossipRun, GOSSIP_KNOBS } from "./gossip_run.ts";
-
-export { checkGossipRun };
+import {
+  checkGossipKnobs,
+  GOSSIP_SHRINK_MINIMUMS,
+  type GossipSwarmOptions,
+} from "./gossip_knobs.ts";
+import {
+  buildGossipRunReport,
+  checkGossipRun,
+  configureGossipRun,
+  defaultGossipRun,
+  GOSSIP_KNOBS,
+} from "./gossip_run.ts";
 
 type GossipRun = FinishedRun<GossipSimulationOptions, GossipSimulationResult>;
 
@@ -25,7 +33,7 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
   const bug = GOSSIP_BUGS.get(options.bug ?? "") ?? null;
   const { plain, feedback, blind } = options;
   const chosenReaction = feedback ? "feedback" : blind ? "blind" : null;
-  const minNodes = countPlannedNodes(GOSSIP_KNOBS.apply(defaultGossipRun(0), options));
+  const minNodes = countPlannedProcesses(GOSSIP_KNOBS.apply(defaultGossipRun(0), options));
   return {
     protocol: "gossip",
     campaignFlag: "--swarm",
@@ -53,8 +61,14 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
     costDescriptions: GOSSIP_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
-      const base = plain ? defaultGossipRun(seed) : fitProbesToRegions(drawGossipRun(seed, minNodes), options["--regions"]);
-      return configureGossipRun({ ...base, reaction: chosenReaction ?? base.reaction }, options, bug);
+      const base = plain
+        ? defaultGossipRun(seed)
+        : fitProbesToRegions(drawGossipRun(seed, minNodes), options["--regions"]);
+      return configureGossipRun(
+        { ...base, reaction: chosenReaction ?? base.reaction },
+        options,
+        bug,
+      );
     },
     simulate: (run) => new GossipSimulation(run),
     check(run, result) {
@@ -80,15 +94,6 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
 }
 
 serveRuns(planGossipCampaign);
-
-/** Returns the size of the smallest network that has every node that the plan names. */
-function countPlannedNodes(run: GossipSimulationOptions): number {
-  const nodes = Object.values(resolvePlan(run)).flat().flatMap((event) => {
-    if ("process" in event) return [event.process];
-    return "parts" in event ? event.parts.flat() : [event.from, event.to];
-  });
-  return 1 + Math.max(-1, ...nodes);
-}
 
 /** Returns the counts as table rows. An indented row is a part of the row above it. */
 export function listCountRows(counts: GossipFaultCounts): [name: string, count: number][] {

@@ -9,10 +9,10 @@ import { defaulted, maybe, outputOptions, renamed, required, toggle } from "../.
 import { word } from "../../cli/values/keywords.ts";
 import { numberRange, wholeNumber } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
-import { formatDuration } from "../../os/parse_quantity.ts";
 import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
-import { checkPlannedEvents } from "../../simulation/cli/check_plan.ts";
-import { knobOptions, type OptionValues } from "../../simulation/cli/knobs.ts";
+import { checkFaultPeriod, checkPlannedEvents } from "../../simulation/cli/check_plan.ts";
+import { knobOptions } from "../../simulation/cli/knob_options.ts";
+import type { OptionValues } from "../../simulation/cli/knobs.ts";
 import { planEndMs } from "../../simulation/simulator/planned_events.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
 import { GOSSIP_FAULT_KNOBS } from "../simulator/gossip_faults.ts";
@@ -109,7 +109,10 @@ const swarmOptions = merge(
     ),
   }),
   object("Load (in a campaign)", knobOptions(GOSSIP_LOAD_KNOBS)),
-  object("Faults (in a campaign)", knobOptions({ ...GOSSIP_FAULT_KNOBS, ...GOSSIP_PLAN_KNOBS, ...GOSSIP_PHASE_KNOBS })),
+  object(
+    "Faults (in a campaign)",
+    knobOptions({ ...GOSSIP_FAULT_KNOBS, ...GOSSIP_PLAN_KNOBS, ...GOSSIP_PHASE_KNOBS }),
+  ),
 );
 
 /** Parses the options of a saved run. */
@@ -164,12 +167,7 @@ export function checkGossipKnobs(options: OptionValues): void {
   checkProbeTimeout(options);
   const run = GOSSIP_KNOBS.apply(defaultGossipRun(0), options);
   checkPlannedEvents(run, run.nodes);
-  const endMs = planEndMs(run);
-  if (options["--fault-period"] !== undefined && run.faultPeriodMs < endMs) {
-    throw new UsageError(
-      `--fault-period must cover the planned events, which last until ${formatDuration(endMs)}`,
-    );
-  }
+  checkFaultPeriod(options, planEndMs(run));
 }
 
 /**

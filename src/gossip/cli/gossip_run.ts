@@ -1,7 +1,11 @@
 /** Configures, checks and reports a simulated run, for `simulate gossip` and for the playground. */
 
 import type { FoundViolation, SimulatedRunInput } from "../../report/simulated_run.ts";
-import { findSimulatorViolations, type FinishedRun, type SimulationVerdict } from "../../simulation/cli/finished_run.ts";
+import {
+  findSimulatorViolations,
+  type FinishedRun,
+  type SimulationVerdict,
+} from "../../simulation/cli/finished_run.ts";
 import { KnobSet, type OptionValues } from "../../simulation/cli/knobs.ts";
 import { settingDefaults } from "../../simulation/simulator/knob.ts";
 import { planEndMs } from "../../simulation/simulator/planned_events.ts";
@@ -11,9 +15,18 @@ import { recoveryBoundMs, spreadBoundMs } from "../simulator/gossip_bounds.ts";
 import type { GossipBug } from "../simulator/gossip_bugs.ts";
 import { GOSSIP_FAULT_KNOBS, NO_GOSSIP_FAULTS } from "../simulator/gossip_faults.ts";
 import type { GossipSimulationResult } from "../simulator/gossip_simulation.ts";
-import { GOSSIP_LOAD_KNOBS, GOSSIP_NETWORK_KNOBS, GOSSIP_PHASE_KNOBS, GOSSIP_PLAN_KNOBS, type GossipSimulationOptions } from "../simulator/gossip_simulation_options.ts";
+import {
+  GOSSIP_LOAD_KNOBS,
+  GOSSIP_NETWORK_KNOBS,
+  GOSSIP_PHASE_KNOBS,
+  GOSSIP_PLAN_KNOBS,
+  type GossipSimulationOptions,
+} from "../simulator/gossip_simulation_options.ts";
 
-type CheckedRun = Pick<FinishedRun<GossipSimulationOptions, GossipSimulationResult>, "options" | "result" | "verdict">;
+type CheckedRun = Pick<
+  FinishedRun<GossipSimulationOptions, GossipSimulationResult>,
+  "options" | "result" | "verdict"
+>;
 
 export const GOSSIP_KNOBS = new KnobSet<GossipSimulationOptions>(
   GOSSIP_NETWORK_KNOBS,
@@ -49,7 +62,11 @@ export function withDerivedDeadlines(run: GossipSimulationOptions): GossipSimula
  * deadlines follow from the other knobs, and the fault period outlasts the plan by a suspicion
  * timeout.
  */
-export function configureGossipRun(base: GossipSimulationOptions, options: OptionValues, bug: GossipBug | null): GossipSimulationOptions {
+export function configureGossipRun(
+  base: GossipSimulationOptions,
+  options: OptionValues,
+  bug: GossipBug | null,
+): GossipSimulationOptions {
   const configuredRun = withDerivedDeadlines(GOSSIP_KNOBS.apply(base, options));
   const endMs = planEndMs(configuredRun);
   const minFaultPeriodMs = endMs === 0 ? 0 : endMs + configuredRun.suspicionMs;
@@ -72,7 +89,10 @@ export function checkGossipRun(
   };
 }
 
-export function buildGossipRunReport({ options, result, verdict }: CheckedRun, campaign: SimulatedRunInput["campaign"]): GossipSwarmReport {
+export function buildGossipRunReport(
+  { options, result, verdict }: CheckedRun,
+  campaign: SimulatedRunInput["campaign"],
+): GossipSwarmReport {
   return gossipSwarmReport({
     history: result.history,
     spans: result.spans,

@@ -26,7 +26,12 @@ export const mongeringOptions = {
 
 /** `simulate gossip` declares no alias, because its `--stop` plans a pause. */
 export function stopRuleOption(...aliases: `--${string}`[]) {
-  return defaulted(renamed(stop.flag, ...aliases), createParser(stop.kind), stop.default!, stop.help);
+  return defaulted(
+    renamed(stop.flag, ...aliases),
+    createParser(stop.kind),
+    stop.default!,
+    stop.help,
+  );
 }
 
 /** Returns the reaction that `--feedback` or `--blind` selects. */

@@ -47,7 +47,8 @@ type RunOptions = GossipSimulationOptions;
  */
 function maxDelayMs({ faults, regions, slowLinkPlan }: RunOptions): Millis {
   const { delayMinMs, delayMeanMs, timerDelayMaxMs } = faults;
-  const linkDelayMs = maxRegionDelayMs(regions) + (slowLinkPlan === undefined ? 0 : SLOW_LINK_DELAY_MS);
+  const linkDelayMs = maxRegionDelayMs(regions) +
+    (slowLinkPlan === undefined ? 0 : SLOW_LINK_DELAY_MS);
   return delayMinMs + 20 * (delayMeanMs - delayMinMs) + timerDelayMaxMs + linkDelayMs;
 }
 

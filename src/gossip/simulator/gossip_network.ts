@@ -13,7 +13,10 @@ import {
 } from "../../simulation/simulator/fault_schedule.ts";
 import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
 import { NO_FAULTS, zeroFaultCounts } from "../../simulation/simulator/faults.ts";
-import { type PlannedEvents, PlannedLinkFaults } from "../../simulation/simulator/planned_events.ts";
+import {
+  type PlannedEvents,
+  PlannedLinkFaults,
+} from "../../simulation/simulator/planned_events.ts";
 import { regionLinks } from "../../simulation/simulator/regions.ts";
 import { ReorderDetector, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
@@ -97,7 +100,7 @@ export class GossipNetwork {
     this.#datagrams = new SimulatedNetwork({
       size,
       links,
-plan: planWithoutDrops,
+      plan: planWithoutDrops,
       faults,
       counts,
       random: randomStream(options, RANDOM_STREAMS.datagrams),
@@ -114,7 +117,7 @@ plan: planWithoutDrops,
     this.#connections = new SimulatedNetwork({
       size,
       links,
-plan: planWithoutDrops,
+      plan: planWithoutDrops,
       random: randomStream(options, RANDOM_STREAMS.connections),
       faults: { ...faults, lossRate: 0, duplicateRate: 0, reorderRate: 0, attackerRate: 0 },
       counts: zeroFaultCounts(),

@@ -189,7 +189,7 @@ export const GOSSIP_LOAD_KNOBS = {
     durationOr("off", 1, HOUR_MS),
     2000,
     "Mean time between two rumors, or bursts of rumors, from a node's user; with 'off', users " +
-"start none at random",
+      "start none at random",
   ),
   burstRate: setting(
     "--bursts",
@@ -217,7 +217,8 @@ export const GOSSIP_PLAN_KNOBS = {
   },
   restartPlan: {
     ...PLAN_KNOBS.restartPlan,
-    help: "When a node is restarted after --crash, such as 2@6s (default: when the fault period ends)",
+    help:
+      "When a node is restarted after --crash, such as 2@6s (default: when the fault period ends)",
   },
 };
 

@@ -160,7 +160,10 @@ export function drawGossipRun(seed: number, minNodes = 2): GossipSimulationOptio
 }
 
 /** Slows a drawn run's failure detector, so that its probe timeout exceeds every round trip. */
-export function fitProbesToRegions(run: GossipSimulationOptions, regions: Regions | undefined): GossipSimulationOptions {
+export function fitProbesToRegions(
+  run: GossipSimulationOptions,
+  regions: Regions | undefined,
+): GossipSimulationOptions {
   const roundTripMs = Math.ceil(2 * maxRegionDelayMs(regions));
   if (roundTripMs === 0) return run;
   const probeTimeoutMs = Math.ceil(run.probeTimeoutMs) + roundTripMs;

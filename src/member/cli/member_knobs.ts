@@ -6,7 +6,8 @@ import { UsageError } from "../../cli/exit_codes.ts";
 import { outputOptions, toggle } from "../../cli/options.ts";
 import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
 import type { BugDescription } from "../../simulation/cli/campaign_plan.ts";
-import { knobOptions, KnobSet } from "../../simulation/cli/knobs.ts";
+import { knobOptions } from "../../simulation/cli/knob_options.ts";
+import { KnobSet } from "../../simulation/cli/knobs.ts";
 import { DURABLE_BUGS } from "../simulator/durable/durable_bugs.ts";
 import {
   DISK_KNOBS,

@@ -22,6 +22,7 @@ import { findMinimalArgs } from "../../simulation/cli/run_command_line.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
 import type { SavedTopology } from "../../simulation/host/saved_run_file.ts";
+import { countPlannedProcesses } from "../../simulation/simulator/planned_events.ts";
 import { promised } from "../checkers/check_run.ts";
 import type { Property } from "../checkers/verdict.ts";
 import { requiredCoverage } from "../protocol/coverage.ts";
@@ -236,11 +237,13 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
 
   /**
    * Generates a random run for `--swarm`. The run's limits are tuned to its generated load, so they
-   * are dropped if options change the load.
+   * are dropped if options change the load, or the plan needs a larger group.
    */
   #drawSwarmRun(seed: number): OrderSimulationOptions {
     const { "--payload": payload, "--datagram": datagram, "--peers": peers } = this.#options;
     const swarmRun = drawOrderRun(seed, this.order);
+    const processes = countPlannedProcesses(ORDER_KNOBS.apply(swarmRun, this.#options));
+    if (processes > swarmRun.processes) return { ...withoutLimits(swarmRun), processes };
     if (payload === undefined && datagram === undefined && peers === undefined) return swarmRun;
     return withoutLimits(swarmRun);
   }

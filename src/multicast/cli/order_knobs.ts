@@ -10,7 +10,7 @@ import { directory, file } from "../../cli/values/path.ts";
 import { topology } from "../../cli/values/topology.ts";
 import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
 import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
-import { knobOptions } from "../../simulation/cli/knobs.ts";
+import { knobOptions } from "../../simulation/cli/knob_options.ts";
 import { ORDER_BUGS } from "../simulator/order_bugs.ts";
 import { ORDER_FAULT_KNOBS, ORDER_LOAD_KNOBS } from "../simulator/order_simulation_options.ts";
 

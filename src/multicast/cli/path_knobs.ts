@@ -7,7 +7,8 @@ import { maybe, outputOptions, renamed, toggle } from "../../cli/options.ts";
 import { order } from "../../cli/values/order.ts";
 import { file } from "../../cli/values/path.ts";
 import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
-import { knobOptions, KnobSet } from "../../simulation/cli/knobs.ts";
+import { knobOptions } from "../../simulation/cli/knob_options.ts";
+import { KnobSet } from "../../simulation/cli/knobs.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
 import {
   DEFAULT_PATH,

@@ -39,7 +39,7 @@ export function resolveMembershipOptions(
   const resolved: MembershipOptions & PlannedEvents = {
     ...FIXED_MEMBERSHIP,
     ...Object.fromEntries(overrides),
-    ...resolvePlan(run, run.processes),
+    ...resolvePlan(run),
   };
   if (resolved.failureTimeoutMs !== null && run.order !== "none") return resolved;
   return {
@@ -96,14 +96,17 @@ export function planMembershipEvents(
   random: Random,
 ): readonly TimedEvent[] {
   const { processes: size, faultPeriodMs, faults } = options;
-  const { joins, leaves, linkCuts, restartPlan } = membershipOptions;
+  const { joins, leaves, linkCuts, crashPlan, restartPlan } = membershipOptions;
   const drawTime = () => Math.floor(random.between(0, faultPeriodMs * 1000));
   const plan: TimedEvent[] = [];
   for (let slot = size; slot < size + joins; slot++) {
     plan.push([drawTime(), { kind: "start", process: slot }]);
   }
+  // Simultaneous events run in the order of this list, and a restart must follow its crash.
+  const immediateRestarts: TimedEvent[] = [];
   for (const { process, atMs } of restartPlan) {
-    plan.push([toMicros(atMs), { kind: "start", process }]);
+    const isImmediate = crashPlan.some((crash) => crash.process === process && crash.atMs === atMs);
+    (isImmediate ? immediateRestarts : plan).push([toMicros(atMs), { kind: "start", process }]);
   }
   for (const process of sampleProcesses(size, Math.min(leaves, size - 1), random)) {
     plan.push([drawTime(), { kind: "leave", process }]);
@@ -118,6 +121,7 @@ export function planMembershipEvents(
     plan.push([fault.at, { kind: "fault", fault }]);
     if (fault.end !== Infinity) plan.push([fault.end, { kind: "recover", fault }]);
   }
+  plan.push(...immediateRestarts);
   if (size < 2) return plan;
   for (let i = 0; i < membershipOptions.firewalls; i++) {
     plan.push(...drawFirewall(options, slotCount, random));

@@ -31,8 +31,6 @@ import {
   withDerivedDefaults,
 } from "./persistent_run.ts";
 
-export { findPersistentViolations };
-
 /** The number of servers, unless an option or a swarm sets it. */
 const DEFAULT_SERVER_COUNT = 3;
 

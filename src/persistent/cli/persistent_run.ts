@@ -2,9 +2,8 @@
 
 import type { Millis } from "../../base/process.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { formatDuration } from "../../os/parse_quantity.ts";
 import type { FoundViolation, SimulatedRunInput } from "../../report/simulated_run.ts";
-import { checkPlannedEvents } from "../../simulation/cli/check_plan.ts";
+import { checkFaultPeriod, checkPlannedEvents } from "../../simulation/cli/check_plan.ts";
 import { findSimulatorViolations } from "../../simulation/cli/finished_run.ts";
 import { KnobSet, type OptionValues } from "../../simulation/cli/knobs.ts";
 import { defaultFaultPeriodMs } from "../../simulation/simulator/faults.ts";
@@ -115,12 +114,7 @@ export function checkPersistentPlan(options: OptionValues, bug: PersistentBug | 
   const run = PERSISTENT_KNOBS.apply(defaultPersistentRun(0), options);
   checkRoles(run);
   checkPlannedEvents(run, run.participants + 1);
-  const endMs = lastPlannedTimeMs(run);
-  if (options["--fault-period"] !== undefined && run.faultPeriodMs < endMs) {
-    throw new UsageError(
-      `--fault-period must cover the planned events, which last until ${formatDuration(endMs)}`,
-    );
-  }
+  checkFaultPeriod(options, lastPlannedTimeMs(run));
 }
 
 /** Checks that only participants send and go offline, and that links lead to the coordinator. */

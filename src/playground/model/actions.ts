@@ -4,10 +4,12 @@ import {
   blocks,
   type IntervalFault,
   type PlannedPartition,
+  processesOf,
   startMs,
 } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
-import { isCrashedAt } from "../../simulation/simulator/planned_events.ts";
+import { isCrashedAt, SLOW_LINK_DELAY_MS } from "../../simulation/simulator/planned_events.ts";
+import { regionLinks } from "../../simulation/simulator/regions.ts";
 import type { Transmission } from "./run_state.ts";
 import {
   countMachines,
@@ -18,8 +20,6 @@ import {
   type Scenario,
   SCENES,
 } from "./scenario.ts";
-
-export { SLOW_LINK_DELAY_MS } from "../../simulation/simulator/planned_events.ts";
 
 export interface Action {
   readonly label: string;
@@ -109,6 +109,12 @@ export function affectsLink(
   return faults.some((fault) => isActiveAt(fault, atMs) && blocks(fault, ...link));
 }
 
+/** Returns the one-way delay of a link at a time, without jitter. */
+export function linkDelayMs({ regions, slowLinkPlan }: Scenario, link: Link, atMs: Millis): Millis {
+  const extraMs = affectsLink(slowLinkPlan, link, atMs) ? SLOW_LINK_DELAY_MS : 0;
+  return regionLinks(regions)!(...link).delayMs + extraMs;
+}
+
 /** Changes settings, and removes the bug and the actions that no longer fit them. */
 export function changeSettings(scenario: Scenario, change: Partial<Scenario>): Scenario {
   const next = { ...scenario, ...change };
@@ -118,20 +124,9 @@ export function changeSettings(scenario: Scenario, change: Partial<Scenario>): S
   const keptPeers = Math.min(scenario.peers, next.peers);
   const plan = filterPlan(
     next,
-    (entry) => machinesOf(entry).every((machine) => machine < keptPeers),
+    (entry) => processesOf(entry).every((machine) => machine < keptPeers),
   );
   return { ...next, ...plan, bug };
-}
-
-/** Lists the plan's entries in time order. */
-export function listEntries(plan: Plan): { key: keyof Plan; entry: PlanEntry }[] {
-  return PLAN_KEYS.flatMap((key) => plan[key].map((entry) => ({ key, entry })))
-    .sort((a, b) => startMs(a.entry) - startMs(b.entry));
-}
-
-export function machinesOf(entry: PlanEntry): readonly number[] {
-  if ("process" in entry) return [entry.process];
-  return "parts" in entry ? entry.parts.flat() : [entry.from, entry.to];
 }
 
 /** Different processes can send at the same instant, but one process sends one message at a time. */
@@ -159,7 +154,7 @@ function changeLife(
   const plan = filterPlan(scenario, (entry) => !isOwn(entry) || startMs(entry) < atMs);
   const change = {
     ...plan,
-    pausePlan: endIntervals(plan.pausePlan, isOwn, atMs),
+    pausePlan: endIntervals<IntervalFault>(plan.pausePlan, isOwn, atMs),
     [key]: insert(plan[key], { process, atMs }),
   };
   return { label, atMs, change };

@@ -32,6 +32,14 @@ export interface Transmission {
   readonly chip: Chip | null;
 }
 
+/** A transmission that is under way. */
+export interface Flight extends Transmission {
+  /** Its index among the run's transmissions. */
+  readonly id: number;
+  /** From 0 at the sender to 1 at the receiver. A lost one moves at its link's usual speed. */
+  readonly progress: number;
+}
+
 /** The state of the process on a machine. */
 export interface ProcessState {
   readonly name: string;
@@ -74,15 +82,11 @@ export interface Snapshot {
 export interface Timeline {
   /** When the last step is over. The simulation may run longer, to check liveness. */
   readonly durationMs: Millis;
-  /** In sending order. */
-  readonly transmissions: readonly Transmission[];
   /** In time order. */
   readonly steps: readonly Step[];
   /** The command line that simulates the same run. */
   readonly command: string;
   readonly traceHash: string;
-  /** What the planted bug does; null without one. */
-  readonly bugExplanation: string | null;
 }
 
 /** The input of the report's diagrams. */
@@ -96,9 +100,15 @@ export interface WorkerRequest {
   readonly needsDiagram: boolean;
 }
 
-export type WorkerReply = { readonly error: string } | {
+export type WorkerReply = Moment | { readonly error: string };
+
+export interface Moment {
   /** The run, and then the one that it is compared with, if any. */
   readonly snapshots: readonly Snapshot[];
+  readonly flights: readonly Flight[];
+  /** What the planted bug does; null without one. */
+  readonly bugExplanation: string | null;
+  /** These two are null unless they were requested. */
   readonly timeline: Timeline | null;
   readonly diagram: DiagramData | null;
-};
+}

@@ -6,7 +6,7 @@
 import { formatMessage } from "@optique/core/message";
 import type { ValueParser } from "@optique/core/valueparser";
 import type { IntervalFault } from "../../base/fault_plan.ts";
-import { type Millis, type Order, ORDERS } from "../../base/process.ts";
+import { type Order, ORDERS } from "../../base/process.ts";
 import { quote } from "../../cli/quote.ts";
 import { checkProcessesExist } from "../../cli/values/fault_plan.ts";
 import { parseKeyword } from "../../cli/values/keywords.ts";
@@ -174,8 +174,8 @@ function checkActions(scenario: Scenario): void {
     if (isLate) throw new RangeError(`Actions must be within the first ${faultPeriodMs / 1000} s`);
   }
   checkPlannedEvents(scenario, countMachines(scenario));
-  checkProcessesExist("--send", sendPlan.map(({ process }) => process), peers);
-  checkProcessesExist("--offline", offlinePlan.map(({ process }) => process), peers);
+  checkProcessesExist("--send", sendPlan, peers);
+  checkProcessesExist("--offline", offlinePlan, peers);
   if (offlinePlan.length > 0 && !hasCoordinator) {
     throw new RangeError("Only the participants of persistent multicast can go offline");
   }
@@ -195,9 +195,4 @@ export function countMachines({ scene, peers }: Scenario): number {
 
 export function regionOf({ regions: { names } }: Scenario, machine: number): string {
   return names[machine % names.length]!;
-}
-
-/** Returns the usual one-way delay between two machines. */
-export function linkDelayMs({ regions: { links } }: Scenario, from: number, to: number): Millis {
-  return links[from % links.length]![to % links.length]!.delayMs;
 }

@@ -35,7 +35,7 @@ import type {
   Verdict,
 } from "../model/run_state.ts";
 import { type Scenario, SCENES } from "../model/scenario.ts";
-import { commonKnobValues, type SceneRun } from "./scene_run.ts";
+import { commonKnobValues, type SceneRun, toVerdicts } from "./scene_run.ts";
 
 const SETTINGS = {
   // Nodes find each other soon, at the start and after a partition.
@@ -56,10 +56,7 @@ const SETTINGS = {
 /** The mean time between two rumors in the whole network. */
 const RUMOR_INTERVAL_MS: Millis = 2000;
 
-/** Other properties are shown only if they are violated. */
-const SHOWN_PROPERTIES: readonly string[] = ["once", "everywhere", "members", "silent"];
-
-const EVENTUAL_PROPERTIES: readonly string[] = ["everywhere", "members", "silent"];
+const SHOWN_PROPERTIES = { safety: ["once"], liveness: ["everywhere", "members", "silent"] };
 
 const MESSAGE_NAMES: Partial<Record<GossipMessage["type"], string>> = {
   "digest": "anti-entropy digest",
@@ -160,15 +157,7 @@ export class GossipRun implements SceneRun {
     const violations = isOver
       ? checkGossipRun(this.simulation.options, this.simulation.result()).violations
       : checkGossip({ ...history, settledAt: Infinity });
-    const verdicts = new Map<string, Verdict>();
-    for (const property of SHOWN_PROPERTIES) {
-      const outcome = !isOver && EVENTUAL_PROPERTIES.includes(property) ? "inconclusive" : "holds";
-      verdicts.set(property, { property, isPromised: true, outcome, witness: null });
-    }
-    for (const { property, witness } of violations) {
-      verdicts.set(property, { property, isPromised: true, outcome: "violated", witness });
-    }
-    return [...verdicts.values()];
+    return toVerdicts(SHOWN_PROPERTIES, violations, isOver);
   }
 
   #describeNode(

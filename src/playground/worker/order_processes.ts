@@ -121,7 +121,7 @@ function describeBlockers(
       case "clock":
         return `${names} to pass time ${held[0]!.time}`;
       case "ack":
-        return `an acknowledgement from ${names}`;
+        return `an ack from ${names}`;
       case "position":
         return `the sequencer ${names} to assign a position`;
       case "message":

@@ -26,8 +26,9 @@ import { describeProcesses } from "./order_processes.ts";
 import { TransmissionRecorder } from "./order_transmissions.ts";
 import { commonKnobValues, type SceneRun } from "./scene_run.ts";
 
-/** Messages overlap often, and last for most of the fault period. */
-const WORKLOAD = { "--messages": 20, "--interval": { minMs: 20, maxMs: 500 } };
+/** The workload of the whole group. Its messages overlap often, yet stay few enough to follow. */
+const GROUP_MESSAGES = 72;
+const GROUP_MAX_INTERVAL_MS: Millis = 160;
 
 /** Other properties are shown only if they are violated. */
 const SHOWN_PROPERTIES: readonly string[] = ["agreement", "fifo", "causal", "total"];
@@ -44,13 +45,15 @@ export class OrderRun implements SceneRun {
   readonly #scenario: Scenario;
   readonly #options: OrderSimulationOptions;
   readonly #recorder: TransmissionRecorder;
+  #lastCheck: { readonly key: string; readonly result: CheckResult } | null = null;
 
   constructor(scenario: Scenario) {
-    const { order, seed, lossRate, hasWorkload } = scenario;
+    const { order, peers, seed, lossRate, hasWorkload } = scenario;
     const bug = ORDER_BUGS.get(scenario.bug ?? "") ?? null;
     const knobValues = {
       ...commonKnobValues(scenario),
-      ...(hasWorkload ? WORKLOAD : { "--messages": 0 }),
+      "--messages": hasWorkload ? Math.round(GROUP_MESSAGES / peers) : 0,
+      "--interval": hasWorkload ? { minMs: 20, maxMs: peers * GROUP_MAX_INTERVAL_MS } : undefined,
       "--time": SCENES.order.faultPeriodMs,
       "--loss": lossRate === 0 ? undefined : lossRate,
     };
@@ -70,9 +73,8 @@ export class OrderRun implements SceneRun {
   snapshot(_nowMs: Millis, isOver: boolean): Snapshot {
     const { order } = this.#options;
     const result = this.simulation.result();
-    const checkResult = checkRun(result.run, { order });
-    // Latency is measured to the last delivery among the processes that count as complete.
-    const { latencyMs } = checkRun({ ...result.run, incomplete: result.crashed }, { order });
+    const checkResult = this.#check(result);
+    const { latencyMs } = checkResult;
     return {
       processes: describeProcesses(this.simulation.nodes, order, this.#recorder.decoder),
       verdicts: this.#listVerdicts(result, checkResult, isOver),
@@ -82,6 +84,19 @@ export class OrderRun implements SceneRun {
         ["datagrams sent", String(result.datagrams)],
       ],
     };
+  }
+
+  /** Checks the history so far, unless it is the same as in the previous frame. */
+  #check({ run, crashed }: OrderSimulationResult): CheckResult {
+    const lengths = Array.from(run.journals.values(), ({ length, views }) => length + views.length);
+    const key = [...lengths, crashed.size, run.incomplete.size].join();
+    if (this.#lastCheck?.key !== key) {
+      const { order } = this.#options;
+      // Latency is measured to the last delivery among the processes that count as complete.
+      const { latencyMs } = checkRun({ ...run, incomplete: crashed }, { order });
+      this.#lastCheck = { key, result: { ...checkRun(run, { order }), latencyMs } };
+    }
+    return this.#lastCheck.result;
   }
 
   #listVerdicts(
@@ -114,10 +129,13 @@ export class OrderRun implements SceneRun {
   }
 
   listSteps(): Step[] {
-    return this.simulation.nodes.flatMap(({ process: { journal } }) => [
+    const journalSteps = this.simulation.nodes.flatMap(({ process: { journal } }) => [
       ...listMessageSteps(journal),
       ...listViewSteps(journal),
     ]);
+    // Later acknowledgements belong to the stop markers, which end the run.
+    const ackSteps = this.#recorder.ackSteps.filter(({ at }) => at < SCENES.order.faultPeriodMs);
+    return [...ackSteps, ...journalSteps];
   }
 
   async buildDiagram(): Promise<DiagramData> {

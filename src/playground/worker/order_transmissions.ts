@@ -9,6 +9,7 @@ import {
 } from "../../multicast/simulator/network_recorder.ts";
 import type { OrderSimulationOptions } from "../../multicast/simulator/order_simulation_options.ts";
 import { decodeViewMessage, isViewDatagram } from "../../multicast/wire/view_messages.ts";
+import type { Step } from "../../report/model/steps/step.ts";
 import type { SentDatagram } from "../../simulation/simulator/simulated_network.ts";
 import type { Transmission } from "../model/run_state.ts";
 
@@ -17,10 +18,14 @@ type Label = Pick<Transmission, "description" | "chip">;
 /** In a larger group, labelled acknowledgements would hide the messages. */
 const MAX_PROCESSES_WITH_ACK_LABELS = 4;
 
+const ACK = "acknowledgement";
+
 const HEARTBEAT_TYPES: readonly string[] = ["alive", "ask", "missed"];
 
 export class TransmissionRecorder implements GroupObserver {
   readonly transmissions: Transmission[] = [];
+  /** The arrivals of labelled acknowledgements, which change what a process waits for. */
+  readonly ackSteps: Step[] = [];
   readonly decoder: PieceDecoder;
   readonly #order: Order;
   readonly #labelsAcks: boolean;
@@ -56,6 +61,9 @@ export class TransmissionRecorder implements GroupObserver {
       description,
       chip,
     });
+    if (description !== ACK || chip === null || arrivesAt === null) return;
+    const text = `${chip.text} from p${from} reached p${to}`;
+    this.ackSteps.push({ at: arrivesAt, processes: [to, from], kind: "routine", text });
   }
 
   #labelFrame(bytes: Uint8Array): Label {
@@ -75,7 +83,7 @@ export class TransmissionRecorder implements GroupObserver {
       return { description: "ordering information", chip: { text: "order", process: null } };
     }
     const chip = this.#labelsAcks ? { text: `ack t=${frame.clock}`, process: null } : null;
-    return { description: "acknowledgement", chip };
+    return { description: ACK, chip };
   }
 }
 

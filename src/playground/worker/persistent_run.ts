@@ -22,7 +22,7 @@ import type { Step } from "../../report/model/steps/step.ts";
 import type { DiagramData, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
 import { type Scenario, SCENES } from "../model/scenario.ts";
 import { describeProcesses, messageChip } from "./persistent_processes.ts";
-import { commonKnobValues, type SceneRun } from "./scene_run.ts";
+import { commonKnobValues, type SceneRun, toVerdicts } from "./scene_run.ts";
 
 const TD_MS: Millis = 1000;
 
@@ -33,8 +33,7 @@ const WORKLOAD = {
   "--disconnects": 0,
 };
 
-/** Other properties are shown only if they are violated. */
-const SHOWN_PROPERTIES: readonly string[] = ["durable", "once", "forbidden", "promised"];
+const SHOWN_PROPERTIES = { safety: ["durable", "once", "forbidden"], liveness: ["promised"] };
 
 /** The descriptions of the traffic that is drawn as dots. */
 const ROUTINE_TRAFFIC = {
@@ -151,12 +150,5 @@ export class PersistentRun implements SceneRun {
 
 function listVerdicts(result: PersistentSimulationResult, isOver: boolean): Verdict[] {
   const violations = findPersistentViolations(isOver ? result : { ...result, unsettled: null });
-  const witnesses = new Map(violations.map(({ property, witness }) => [property, witness]));
-  return Array.from(new Set([...SHOWN_PROPERTIES, ...witnesses.keys()]), (property) => {
-    const witness = witnesses.get(property) ?? null;
-    // A gap in a log is a violation at once, but a message after its end may still be delivered.
-    const isUndecided = property === "promised" && !isOver;
-    const outcome = witness !== null ? "violated" : isUndecided ? "inconclusive" : "holds";
-    return { property, isPromised: true, outcome, witness };
-  });
+  return toVerdicts(SHOWN_PROPERTIES, violations, isOver);
 }

@@ -5,12 +5,16 @@
 
 import type { Millis } from "../../base/process.ts";
 import { sortByTime } from "../../report/model/steps/step.ts";
-import type { DiagramData, Snapshot, Timeline } from "../model/run_state.ts";
+import { linkDelayMs } from "../model/actions.ts";
+import type { DiagramData, Flight, Snapshot, Timeline } from "../model/run_state.ts";
 import { type Scenario, SCENES } from "../model/scenario.ts";
 import type { SceneRun } from "./scene_run.ts";
 
 /** Far more than a run within the scenario's limits needs, unless a planted bug floods it. */
 const MAX_EVENTS = 1_000_000;
+
+/** No link takes longer than this, even if it is slow. */
+const MAX_LINK_DELAY_MS: Millis = 1000;
 
 export type SceneRunClass = new (scenario: Scenario) => SceneRun;
 
@@ -28,16 +32,31 @@ export class Replay {
     this.#currentRun = new Run(scenario);
   }
 
-  /** @param timeMs Infinity for the end of the run. */
+  get bugExplanation(): string | null {
+    return this.#currentRun.bugExplanation;
+  }
+
+  /** @param timeMs Infinity for the end of the timeline, with the final verdicts. */
   snapshot(timeMs: Millis): Snapshot {
     if (timeMs === Infinity) {
       const run = this.#finish();
-      return run.snapshot(run.simulation.virtualMs, true);
+      const { verdicts } = run.snapshot(run.simulation.virtualMs, true);
+      return { ...this.snapshot(this.timeline().durationMs), verdicts };
     }
-    if (timeMs < this.#timeMs) this.#currentRun = new this.#Run(this.#scenario);
-    this.#timeMs = timeMs;
-    this.#currentRun.simulation.advanceTo(timeMs);
-    return this.#currentRun.snapshot(timeMs, false);
+    return this.#runUntil(timeMs).snapshot(timeMs, false);
+  }
+
+  flights(timeMs: Millis): Flight[] {
+    if (timeMs === Infinity) return [];
+    const flights: Flight[] = [];
+    this.#runUntil(timeMs).transmissions.forEach((transmission, id) => {
+      const { from, to, sentAtMs, arrivesAtMs } = transmission;
+      if ((arrivesAtMs ?? sentAtMs + MAX_LINK_DELAY_MS) <= timeMs) return;
+      const endMs = arrivesAtMs ?? sentAtMs + linkDelayMs(this.#scenario, [from, to], sentAtMs);
+      const progress = (timeMs - sentAtMs) / (endMs - sentAtMs);
+      if (progress >= 0 && progress < 1) flights.push({ ...transmission, id, progress });
+    });
+    return flights;
   }
 
   timeline(): Timeline {
@@ -49,16 +68,21 @@ export class Replay {
     const args = [...run.args, ...(bug === null ? [] : ["--bug", bug]), "--seed", seed];
     return {
       durationMs,
-      transmissions: run.transmissions.filter(({ sentAtMs }) => sentAtMs < durationMs),
       steps,
       command: `mpcomm simulate ${scene} ${args.join(" ")}`,
       traceHash: run.simulation.traceHash,
-      bugExplanation: run.bugExplanation,
     };
   }
 
   async diagram(): Promise<DiagramData> {
     return await this.#finish().buildDiagram();
+  }
+
+  #runUntil(timeMs: Millis): SceneRun {
+    if (timeMs < this.#timeMs) this.#currentRun = new this.#Run(this.#scenario);
+    this.#timeMs = timeMs;
+    this.#currentRun.simulation.advanceTo(timeMs);
+    return this.#currentRun;
   }
 
   #finish(): SceneRun {

@@ -26,7 +26,7 @@ import {
 import type { DiagramData, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
 import { type Scenario, SCENES } from "../model/scenario.ts";
 import { describeNode } from "./ring_processes.ts";
-import { commonKnobValues, type SceneRun } from "./scene_run.ts";
+import { commonKnobValues, type SceneRun, toVerdicts } from "./scene_run.ts";
 
 type Label = Pick<Transmission, "description" | "chip">;
 
@@ -39,8 +39,7 @@ const IDLE_HOLD_MS: Millis = 300;
 /** The token circulates until the simulation ends, so steps stop this long after the healing. */
 const TAIL_MS: Millis = 2000;
 
-/** Other properties are shown only if they are violated. */
-const SHOWN_PROPERTIES = ["exclusion", "fencing", "one-token", "served"];
+const SHOWN_PROPERTIES = { safety: ["exclusion", "fencing", "one-token"], liveness: ["served"] };
 
 const SAFETY_CHECKS = [checkExclusion, checkFencing, checkOneToken];
 
@@ -153,13 +152,5 @@ function listVerdicts(result: RingSimulationResult, isOver: boolean): Verdict[] 
     ...SAFETY_CHECKS.flatMap((check) => check(result.history) ?? []),
     ...findSimulatorViolations({ defect: result.defect }),
   ];
-  const verdicts = new Map<string, Verdict>();
-  for (const property of SHOWN_PROPERTIES) {
-    const outcome = property === "served" && !isOver ? "inconclusive" : "holds";
-    verdicts.set(property, { property, isPromised: true, outcome, witness: null });
-  }
-  for (const { property, witness } of violations) {
-    verdicts.set(property, { property, isPromised: true, outcome: "violated", witness });
-  }
-  return [...verdicts.values()];
+  return toVerdicts(SHOWN_PROPERTIES, violations, isOver);
 }

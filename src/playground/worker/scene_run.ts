@@ -1,10 +1,11 @@
 /** The interface between a simulator and the playground. */
 
 import type { Step } from "../../report/model/steps/step.ts";
+import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { OptionValues } from "../../simulation/cli/knobs.ts";
 import { PLAN_KNOBS, type PlannedEvents } from "../../simulation/simulator/planned_events.ts";
 import type { Simulation } from "../../simulation/simulator/simulation.ts";
-import type { DiagramData, Snapshot, Transmission } from "../model/run_state.ts";
+import type { DiagramData, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
 import type { Scenario } from "../model/scenario.ts";
 
 /** A scenario's simulation, which the caller advances. No method here affects the run. */
@@ -34,4 +35,25 @@ export function commonKnobValues(scenario: Scenario): OptionValues {
     .map(([key, { flag }]) => [flag, scenario[key as keyof PlannedEvents]] as const)
     .filter(([, events]) => events.length > 0);
   return { "--peers": scenario.peers, "--regions": scenario.regions, ...Object.fromEntries(plans) };
+}
+
+/** The promised properties that a scene always shows. Others appear only if they are violated. */
+export interface ShownProperties {
+  readonly safety: readonly string[];
+  /** These can't be known to hold before the run is over. */
+  readonly liveness: readonly string[];
+}
+
+export function toVerdicts(
+  { safety, liveness }: ShownProperties,
+  violations: readonly FoundViolation[],
+  isOver: boolean,
+): Verdict[] {
+  const witnesses = new Map(violations.map(({ property, witness }) => [property, witness]));
+  return Array.from(new Set([...safety, ...liveness, ...witnesses.keys()]), (property) => {
+    const witness = witnesses.get(property) ?? null;
+    const isUndecided = !isOver && liveness.includes(property);
+    const outcome = witness !== null ? "violated" : isUndecided ? "inconclusive" : "holds";
+    return { property, isPromised: true, outcome, witness };
+  });
 }

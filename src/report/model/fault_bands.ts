@@ -59,7 +59,7 @@ const FAULT_ADJECTIVES: Readonly<Record<TracedFault["kind"], string>> = {
   pause: "paused",
   crash: "crashed",
   slow: "slow",
-  clog: "blocked",
+  clog: "slow",
   partition: "cut",
 };
 

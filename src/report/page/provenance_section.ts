@@ -36,31 +36,28 @@ function describeCommand(command: string): string {
 function commandElements(command: string): Child[] {
   const code = h("code", { tabindex: 0, "aria-label": "Command" }, command);
   const status = h("span", { role: "status", class: "muted" });
-  const copy = async () => {
-    status.textContent = await tryCopy(command, code) ? "Copied" : "Selected: press Ctrl+C to copy";
-  };
   return [
     h("p", {}, describeCommand(command)),
     h(
       "div",
       { class: "command" },
       h("pre", {}, code),
-      h("button", { type: "button", onclick: () => void copy() }, "Copy"),
+      h("button", { type: "button", onclick: () => void copyText(code, status) }, "Copy"),
       status,
     ),
   ];
 }
 
 /**
- * Copies the text to the clipboard. If the browser forbids that, as some do for local files,
- * selects the element instead and returns false.
+ * Copies an element's text to the clipboard. If the browser forbids that, as some do for local
+ * files, selects the element instead. `status` says which happened.
  */
-async function tryCopy(text: string, element: HTMLElement): Promise<boolean> {
+export async function copyText(element: HTMLElement, status: HTMLElement): Promise<void> {
   try {
-    await navigator.clipboard.writeText(text);
-    return true;
+    await navigator.clipboard.writeText(element.textContent);
+    status.textContent = "Copied";
   } catch {
     getSelection()?.selectAllChildren(element);
-    return false;
+    status.textContent = "Selected: press Ctrl+C to copy";
   }
 }

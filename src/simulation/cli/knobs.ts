@@ -1,18 +1,14 @@
 /**
- * The command-line side of the knobs that simulators declare: parses their options, applies them to a
+ * The command-line side of the knobs that simulators declare: parses their values, applies them to a
  * run, and formats the command line that repeats a run.
  */
 
-import { map } from "@optique/core/modifiers";
 import type { NonEmptyString } from "@optique/core/nonempty";
 import type { ValueParser } from "@optique/core/valueparser";
-import type { PlannedFault } from "../../base/fault_plan.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { maybe, renamed } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
 import { bitRate } from "../../cli/values/bit_rate.ts";
 import {
-  faultListOption,
   intervalFaults,
   plannedDrops,
   plannedPartitions,
@@ -38,7 +34,6 @@ import {
   readKnob,
   toFields,
   type ValueKind,
-  type ValueOf,
   type ValueSyntax,
 } from "../simulator/knob.ts";
 import type { Regions } from "../simulator/regions.ts";
@@ -53,35 +48,6 @@ interface AnyRun {
 
 /** Parsed options. The knobs among them are keyed by flag, and are undefined unless given. */
 export type OptionValues = Readonly<Record<string, unknown>>;
-
-/** The option parsers for a table of knobs, by flag. */
-type KnobOptions<Table extends KnobTable> = {
-  [Key in keyof Table as Table[Key]["flag"]]: ReturnType<typeof maybe<ValueOf<Table[Key]>>>;
-};
-
-/** Returns the option parsers for a table of knobs. */
-export function knobOptions<Table extends KnobTable>(table: Table): KnobOptions<Table> {
-  const options = Object.values(table).map((knob) => {
-    if (knob.kind.type.startsWith("planned-")) {
-      return [knob.flag, planOption(knob as Knob<readonly PlannedFault[]>)];
-    }
-    const parser = createParser(knob.kind);
-    const helpStatesDefault = knob.help.includes("(default: ");
-    const help = helpStatesDefault
-      ? knob.help
-      : `${knob.help} (default: ${parser.format(knob.default)})`;
-    return [knob.flag, maybe(renamed(knob.flag, ...knob.aliases), parser, help)];
-  });
-  return Object.fromEntries(options);
-}
-
-/** Returns the parser for a list of planned events, which may be given several times. */
-function planOption({ flag, kind, help }: Knob<readonly PlannedFault[]>) {
-  return map(
-    faultListOption(flag, createParser(kind), help),
-    (events) => events.length === 0 ? undefined : events,
-  );
-}
 
 /** Returns the parser for a kind of value. */
 export function createParser<T>(kind: ValueKind<T>): ValueParser<"sync", T> {

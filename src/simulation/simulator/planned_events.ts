@@ -5,7 +5,7 @@
  * and the load stay the same. The playground relies on this.
  */
 
-import { blockedLinks, blocks, type PlannedDrop } from "../../base/fault_plan.ts";
+import { blockedLinks, blocks, type PlannedDrop, processesOf } from "../../base/fault_plan.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Link } from "./fault_schedule.ts";
 import {
@@ -74,25 +74,16 @@ export const NO_PLANNED_EVENTS: PlannedEvents = {
   dropPlan: [],
 };
 
-/**
- * Returns a run's planned events, without those of processes that don't exist. A plan can name such
- * a process because a swarm draws the group's size.
- */
-export function resolvePlan(run: Partial<PlannedEvents>, size = Infinity): PlannedEvents {
-  const exists = ({ process }: { readonly process: ProcessId }) => process < size;
-  const restrict = (partitions: PlannedEvents["cutPlan"] = []) =>
-    partitions.map((partition) => ({
-      ...partition,
-      parts: partition.parts.map((part) => part.filter((process) => process < size)),
-    }));
+/** Returns a run's planned events, with an empty list for each kind that it omits. */
+export function resolvePlan(run: Partial<PlannedEvents>): PlannedEvents {
   return {
-    sendPlan: run.sendPlan?.filter(exists) ?? [],
-    crashPlan: run.crashPlan?.filter(exists) ?? [],
-    restartPlan: run.restartPlan?.filter(exists) ?? [],
-    pausePlan: run.pausePlan?.filter(exists) ?? [],
-    cutPlan: restrict(run.cutPlan),
-    slowLinkPlan: restrict(run.slowLinkPlan),
-    dropPlan: run.dropPlan?.filter(({ from, to }) => from < size && to < size) ?? [],
+    sendPlan: run.sendPlan ?? [],
+    crashPlan: run.crashPlan ?? [],
+    restartPlan: run.restartPlan ?? [],
+    pausePlan: run.pausePlan ?? [],
+    cutPlan: run.cutPlan ?? [],
+    slowLinkPlan: run.slowLinkPlan ?? [],
+    dropPlan: run.dropPlan ?? [],
   };
 }
 
@@ -102,6 +93,12 @@ export function planEndMs(run: Partial<PlannedEvents>): Millis {
     (endMs, event) => Math.max(endMs, "atMs" in event ? event.atMs : event.untilMs),
     0,
   );
+}
+
+/** Returns the size of the smallest group that has every process that the plan names. */
+export function countPlannedProcesses(run: Partial<PlannedEvents>): number {
+  const processes = Object.values(resolvePlan(run)).flat().flatMap(processesOf);
+  return processes.reduce((count, process) => Math.max(count, process + 1), 0);
 }
 
 /** Returns whether the plan has crashed a process by this time, and hasn't restarted it. */

@@ -1,7 +1,21 @@
-/** Places simulated processes in regions. */
+/** The regions of simulated processes, and the links between them. */
 
+import type { Millis, ProcessId } from "../../base/process.ts";
 import { optional, type ValueKind } from "./knob.ts";
-import type { SimulatedLink, SimulatedLinks } from "./simulated_network.ts";
+
+/** A link of a topology. The run's faults apply on top of the link's own behaviour. */
+export interface SimulatedLink {
+  /** The one-way delay is uniform in `delayMs ± jitterMs`. */
+  readonly delayMs: Millis;
+  readonly jitterMs: Millis;
+  /** Fault probabilities. Like the run's fault rates, they apply until the network heals. */
+  readonly lossRate: number;
+  readonly duplicateRate: number;
+  readonly reorderRate: number;
+}
+
+/** Returns the link from one process to another. The result must be the same on every call. */
+export type SimulatedLinks = (from: ProcessId, to: ProcessId) => SimulatedLink;
 
 /** Regions, which are assigned to processes round-robin. */
 export interface Regions {

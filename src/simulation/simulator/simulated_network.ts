@@ -7,21 +7,10 @@ import { type LinkCapacity, LinkQueues } from "./bottleneck.ts";
 import type { Fault } from "./fault_schedule.ts";
 import { type FaultCounts, type Faults, MAX_REORDER_DELAY_MS } from "./faults.ts";
 import { NO_PLANNED_EVENTS, type PlannedEvents, PlannedLinkFaults } from "./planned_events.ts";
+import type { SimulatedLink, SimulatedLinks } from "./regions.ts";
 import type { Micros } from "./virtual_time.ts";
 
-/** A link of a topology. The run's faults apply on top of the link's own behaviour. */
-export interface SimulatedLink {
-  /** The one-way delay is uniform in `delayMs ± jitterMs`. */
-  readonly delayMs: Millis;
-  readonly jitterMs: Millis;
-  /** Fault probabilities. Like the run's fault rates, they apply until the network heals. */
-  readonly lossRate: number;
-  readonly duplicateRate: number;
-  readonly reorderRate: number;
-}
-
-/** Returns the link from one process to another. The result must be the same on every call. */
-export type SimulatedLinks = (from: ProcessId, to: ProcessId) => SimulatedLink;
+export type { SimulatedLink, SimulatedLinks };
 
 export interface SimulatedNetworkOptions {
   /** The number of processes. */

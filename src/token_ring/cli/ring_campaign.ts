@@ -23,8 +23,6 @@ import {
   RING_KNOBS,
 } from "./ring_run.ts";
 
-export { findRingViolations };
-
 type RingRun = FinishedRun<RingSimulationOptions, RingSimulationResult>;
 
 /** The counters of events that occur in every run, and so aren't faults. */

@@ -4,7 +4,7 @@ import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
 import { outputOptions } from "../../cli/options.ts";
 import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
-import { knobOptions } from "../../simulation/cli/knobs.ts";
+import { knobOptions } from "../../simulation/cli/knob_options.ts";
 import { RING_BUGS } from "../simulator/ring_bugs.ts";
 import { RING_FAULT_KNOBS } from "../simulator/ring_faults.ts";
 import {

@@ -4,11 +4,11 @@ import type { Millis } from "../../base/process.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
-import { checkPlannedEvents } from "../../simulation/cli/check_plan.ts";
+import { checkFaultPeriod, checkPlannedEvents } from "../../simulation/cli/check_plan.ts";
 import { findSimulatorViolations } from "../../simulation/cli/finished_run.ts";
 import { KnobSet, type OptionValues } from "../../simulation/cli/knobs.ts";
 import { settingDefaults } from "../../simulation/simulator/knob.ts";
-import { planEndMs, resolvePlan } from "../../simulation/simulator/planned_events.ts";
+import { countPlannedProcesses, planEndMs } from "../../simulation/simulator/planned_events.ts";
 import { checkRing } from "../checkers/check_ring.ts";
 import { regionDelays } from "../simulator/ring_bounds.ts";
 import type { RingBug } from "../simulator/ring_bugs.ts";
@@ -56,20 +56,11 @@ export function configureRingRun(
 ): RingSimulationOptions {
   const run = { ...RING_KNOBS.apply(base, options) };
   const isUnset = (flag: string) => options[flag] === undefined;
-  if (isUnset("--peers")) run.nodes = Math.max(run.nodes, minNodeCount(run));
+  if (isUnset("--peers")) run.nodes = Math.max(run.nodes, countPlannedProcesses(run));
   if (isUnset("--lease")) run.leaseMs = Math.max(run.leaseMs, minLeaseMs(run));
   if (isUnset("--fault-period")) run.faultPeriodMs = Math.max(run.faultPeriodMs, planEndMs(run));
   if (isUnset("--recovery")) run.recoveryMs = RECOVERY_LEASES * run.leaseMs;
   return bug === null ? run : { ...run, makeRing: bug.makeRing };
-}
-
-/** Returns the size of the smallest ring that has all nodes of the plan. */
-function minNodeCount(run: RingSimulationOptions): number {
-  const nodes = Object.values(resolvePlan(run)).flat().flatMap((event) => {
-    if ("process" in event) return [event.process];
-    return "parts" in event ? event.parts.flat() : [event.from, event.to];
-  });
-  return 1 + Math.max(0, ...nodes);
 }
 
 function minLeaseMs(run: RingSimulationOptions): Millis {
@@ -84,13 +75,7 @@ function minLeaseMs(run: RingSimulationOptions): Millis {
 export function checkRingOptions(options: OptionValues): void {
   const run = RING_KNOBS.apply(defaultRingRun(0), options);
   checkPlannedEvents(run, run.nodes);
-  if (options["--fault-period"] !== undefined && run.faultPeriodMs < planEndMs(run)) {
-    throw new UsageError(
-      `--fault-period must cover the planned events, which end at ${
-        formatDuration(planEndMs(run))
-      }`,
-    );
-  }
+  checkFaultPeriod(options, planEndMs(run));
   // A swarm may draw a ring that uses all the regions.
   const isSizeDrawn = options.swarm === true && options["--peers"] === undefined;
   const leaseMs = minLeaseMs(isSizeDrawn ? { ...run, nodes: run.regions?.names.length ?? 0 } : run);

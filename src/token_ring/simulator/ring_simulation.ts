@@ -146,7 +146,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     const { nodes, faults, starters, lateNodes, faultPeriodMs } = options;
     super(options);
     this.#onSend = onSend;
-    const plan = resolvePlan(options, nodes);
+    const plan = resolvePlan(options);
     const random = randomStream(options, RANDOM_STREAMS.files);
     const allNodes = Array.from({ length: nodes }, (_, node) => node);
     this.files = [

@@ -37,6 +37,15 @@ const FAULTS = [
   "--failure-timeout DURATION",
 ];
 
+/** The options that plan a simulated run. */
+const PLAN = [
+  ...FAULTS.slice(0, -1),
+  "--send PROCESS@TIME,...",
+  "--slow-link PART/PART@FROM-UNTIL,...",
+  "--drop FROM/TO@TIME,...",
+  "--regions REGION,...",
+];
+
 /** The commands that take part in a group. */
 const MEMBERS = new Set([
   ...["lab", "manager", "manager list", "peer", "compare", "chat", "member", "tokenring", "gossip"],
@@ -117,6 +126,8 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   "playground": ["--out FILE"],
   "secret": ["--passphrase"],
   "simulate order": [
+    ...PLAN,
+    "--time DURATION",
     "--sequencer WHICH",
     "--attacker PERCENT",
     ...CAMPAIGN,
@@ -165,6 +176,9 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--one-way-cut SWITCH",
   ],
   "simulate persistent": [
+    ...PLAN,
+    "--loss PERCENT",
+    "--offline PROCESS@FROM-UNTIL,...",
     ...CAMPAIGN,
     "--address-changes N",
     "--firewall-max DURATION",
@@ -297,6 +311,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--wrong-removals PERCENT",
   ],
   "simulate tokenring": [
+    ...PLAN,
     "--attacker PERCENT",
     ...CAMPAIGN,
     "--targeted-faults N",
@@ -312,6 +327,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--sleeps N",
   ],
   "simulate gossip": [
+    ...PLAN,
     "--attacker PERCENT",
     ...CAMPAIGN,
     "--broken-connections PERCENT",

@@ -175,9 +175,25 @@ testRefusals(ORDER, [
     "--crash 2@1s --restart 2@2s --failure-timeout none",
     "--restart: with --failure-timeout none, the membership is fixed, so no process can rejoin",
   ],
+  ["--crash 2@1s --send 2@2s", "--send: process 2 is dead at 2s: use --restart before that"],
+  [
+    "--regions us-east-1 --topology lan",
+    "--regions and --topology both place the processes: give only one",
+  ],
   ["--held-back 300", '--held-back: expected a power of two from 4 to 32768, got "300"'],
   ["--topology nowhere", '--topology: No topology "nowhere": name a file or one of aws-2020, lan'],
 ]);
+
+ioTest(
+  "no planned event is skipped, whatever size a swarm draws, nor an immediate restart",
+  async () => {
+    const options = "--swarm --runs 30 --seed 1 --crashes 0 --leaves 0 --joins 0 --restarts 0 " +
+      "--interrupt-ballots 0% --failure-timeout 1s --crash 2@1s --restart 2@1s --json";
+    const { stdout } = await runHere(["simulate", "order", ...options.split(" ")]);
+    const { faults } = JSON.parse(stdout.trim().split("\n").at(-1)!);
+    assert.deepEqual([faults.crashed, faults.started], [30, 30]);
+  },
+);
 
 ioTest("simulate alone says what there is to simulate", async () => {
   assertRefused(

@@ -3,7 +3,7 @@ import type { Chip } from "../../../src/playground/model/run_state.ts";
 import { openingScenario, parseScenario, SCENES } from "../../../src/playground/model/scenario.ts";
 import { GossipRun } from "../../../src/playground/worker/gossip_run.ts";
 import { Replay } from "../../../src/playground/worker/replay.ts";
-import { testSceneContract } from "./scene_contract.ts";
+import { listFlights, testSceneContract } from "./scene_contract.ts";
 
 testSceneContract("gossip", openingScenario("gossip"), GossipRun);
 
@@ -33,7 +33,7 @@ Deno.test("the opening rumor takes four hops, and anti-entropy repairs the nodes
   ]);
   assert.deepEqual(processes[1].facts.at(-1), ["hops of 0:1", "4"]);
   assert.ok(processes.every(({ badge, queue }) => badge === "has 0:1" && queue.length === 0));
-  const labels = replay.timeline().transmissions.map(({ chip }) => chip?.text);
+  const labels = listFlights(replay).map(({ chip }) => chip?.text);
   for (const label of ["0:1", "known", "0:1*"]) assert.ok(labels.includes(label), label);
 });
 

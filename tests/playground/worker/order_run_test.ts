@@ -1,8 +1,94 @@
+import assert from "node:assert/strict";
 import { ORDERS } from "../../../src/base/process.ts";
-import { parseScenario } from "../../../src/playground/model/scenario.ts";
+import { parseScenario, SCENES } from "../../../src/playground/model/scenario.ts";
 import { OrderRun } from "../../../src/playground/worker/order_run.ts";
+import { Replay } from "../../../src/playground/worker/replay.ts";
 import { testSceneContract } from "./scene_contract.ts";
 
 for (const order of ORDERS) {
   testSceneContract(order, parseScenario(`order?order=${order}`), OrderRun);
 }
+
+function replay(settings: string) {
+  return new Replay(parseScenario(`order?workload=off&${settings}`), OrderRun);
+}
+
+/** The notes that a process shows in turn, with its queue. */
+function listWaits(settings: string, machine: number) {
+  const run = replay(settings);
+  const waits = new Set<string>();
+  for (let timeMs = 1000; timeMs < 2000; timeMs += 5) {
+    const { queue, note } = run.snapshot(timeMs).processes[machine];
+    if (queue.length > 0) waits.add(`${queue.map(({ text }) => text).join(", ")}: ${note}`);
+  }
+  return [...waits];
+}
+
+Deno.test("in Lamport's order, a process waits for each other's clock, and for its acknowledgement", () => {
+  assert.deepEqual(listWaits("order=lamport&send=0@1s", 0), [
+    "0:1 t=1: waiting for p1 and p2 to pass time 1",
+    "0:1 t=1: waiting for p2 to pass time 1",
+  ]);
+  assert.ok(
+    listWaits("order=lamport&send=0,2@1s", 0).includes(
+      "0:1 t=1, 2:1 t=1: waiting for an ack from p2",
+    ),
+  );
+});
+
+Deno.test("in sequencer order, a process waits for the position, or for the message that has it", () => {
+  assert.deepEqual(listWaits("order=sequencer&send=1@1s", 1), [
+    "1:1: waiting for the sequencer p0 to assign a position",
+  ]);
+  assert.deepEqual(listWaits("order=sequencer&send=1@1s,0@1.1s&slow-link=1/2@1s-2s", 2), [
+    "0:1: waiting for 1:1, which must come first",
+  ]);
+});
+
+Deno.test("messages and processes keep their names after a view change", () => {
+  assert.deepEqual(
+    listWaits("order=fifo&crash=0@500ms&send=1@400ms,1@1.5s,1@1.51s&drop=1/2@1.5s", 2),
+    ["1:3: waiting for an earlier message of p1"],
+  );
+});
+
+Deno.test("a paused process multicasts when it resumes, and a restarted one once it has joined", () => {
+  const { processes } = replay(
+    "order=lamport&stop=0@1s-1.5s&crash=1@3s&restart=1@4s&send=0@1.2s,1@4s",
+  ).snapshot(Infinity);
+  for (const { log } of processes) assert.deepEqual(log.map(({ text }) => text), ["0:1", "3:1"]);
+});
+
+Deno.test("every held message is explained, and is one that was received and not delivered", () => {
+  for (const order of ORDERS) {
+    const run = new Replay(
+      parseScenario(`order?order=${order}&peers=5&loss=10%&crash=1@2s`),
+      OrderRun,
+    );
+    for (let timeMs = 0; timeMs < 5000; timeMs += 37) {
+      for (const { queue, note, log } of run.snapshot(timeMs).processes) {
+        const ids = [...log, ...queue].map(({ text }) => text.split(" ")[0]);
+        assert.equal(new Set(ids).size, ids.length, `${order} at ${timeMs} ms`);
+        assert.ok(queue.length === 0 || note !== null, `${order} at ${timeMs} ms`);
+      }
+    }
+  }
+});
+
+Deno.test("a missing message violates agreement only when the run is over", () => {
+  const run = replay("send=0@1s&drop=0/1@1s");
+  const agreementAt = (timeMs: number) =>
+    run.snapshot(timeMs).verdicts.find(({ property }) => property === "agreement")?.outcome;
+  assert.deepEqual([5000, Infinity].map(agreementAt), ["inconclusive", "violated"]);
+});
+
+Deno.test("each bug on offer can be exposed", () => {
+  const actions = "send=0,2@1s,1@1.1s&slow-link=0/2@1s-2s&cut=0/1,2@4s-8s";
+  for (const { name, order } of SCENES.order.bugs) {
+    const { verdicts } = replay(`order=${order}&bug=${name}&${actions}`).snapshot(Infinity);
+    assert.ok(
+      verdicts.some(({ isPromised, outcome }) => isPromised && outcome === "violated"),
+      name,
+    );
+  }
+});

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { openingScenario, parseScenario, SCENES } from "../../../src/playground/model/scenario.ts";
 import { Replay } from "../../../src/playground/worker/replay.ts";
 import { RingRun } from "../../../src/playground/worker/ring_run.ts";
-import { testSceneContract } from "./scene_contract.ts";
+import { listFlights, testSceneContract } from "./scene_contract.ts";
 
 testSceneContract("tokenring", openingScenario("tokenring"), RingRun);
 
@@ -20,7 +20,7 @@ function listViolated(actions: string, timeMs: number): string[] {
 
 Deno.test("an idle token travels as one chip, although it is retransmitted", () => {
   const replay = play("");
-  const { transmissions } = replay.timeline();
+  const transmissions = listFlights(replay);
   const hops = transmissions.filter(({ chip }) => chip?.text === "token e1");
   assert.ok(hops.length > 30);
   assert.ok(transmissions.some(({ description }) => description === "retransmitted token"));
@@ -64,7 +64,7 @@ Deno.test("no-lease shows for any holder that is paused or isolated within 2.5 s
 
 /** Isolates a node while the token travels to it, so that only the acknowledgement is lost. */
 function isolateTokenReceiver(): string {
-  const { from, to, sentAtMs } = play("").timeline().transmissions
+  const { from, to, sentAtMs } = listFlights(play(""))
     .find(({ description, sentAtMs }) => description === "token" && sentAtMs > 2000)!;
   const others = [from, 3 - from - to];
   return `cut=${to}/${others}@${Math.ceil(sentAtMs) + 20}ms-18s`;

@@ -20,10 +20,11 @@ import {
   SCENES,
 } from "../../../src/playground/model/scenario.ts";
 import { Replay, type SceneRunClass } from "../../../src/playground/worker/replay.ts";
-import { ioTest, optionalEnv } from "../../permissions.ts";
+import { effort } from "../../effort.ts";
+import { ioTest } from "../../permissions.ts";
 import { simulateCommand } from "../command_line.ts";
 
-const VISITS = Number(optionalEnv("PLAYGROUND_VISITS") ?? 4);
+const VISITS = effort(3);
 const ACTIONS_PER_VISIT = 10;
 
 /** Yields each action of a visit: when it was taken, and the scenario before and after it. */
@@ -43,8 +44,7 @@ function* visit(opening: Scenario, Run: SceneRunClass, seed: number) {
   const hasRestarts = scenario.scene !== "order" || scenario.order !== "none";
   for (let i = 0; i < ACTIONS_PER_VISIT; i++) {
     const nowMs = Math.floor(random.between(0, SCENES[scenario.scene].faultPeriodMs - 2)) + 0.5;
-    const inFlight = new Replay(scenario, Run).timeline().transmissions
-      .filter(({ sentAtMs }) => sentAtMs <= nowMs);
+    const inFlight = new Replay(scenario, Run).flights(nowMs);
     const action = pick([
       ...listMachineActions(scenario, random.below(countMachines(scenario)), nowMs),
       ...listLinkActions(scenario, pick(listLinks(scenario)), nowMs),
@@ -54,12 +54,20 @@ function* visit(opening: Scenario, Run: SceneRunClass, seed: number) {
     scenario = parseScenario(formatScenario({ ...scenario, ...action.change }));
     // A drop also takes what was sent at the same instant, which may be slightly ahead.
     const dropped = action.change.dropPlan?.find((drop) => !before.dropPlan.includes(drop));
-    const companions = inFlight.filter(({ from, to, sentAtMs }) =>
+    const run = new Run(before);
+    run.simulation.advanceTo(nowMs);
+    const companions = run.transmissions.filter(({ from, to, sentAtMs }) =>
       from === dropped?.from && to === dropped.to && sentAtMs === dropped.atMs
     );
     const arrivals = companions.map(({ arrivesAtMs }) => (arrivesAtMs ?? Infinity) - 0.001);
     yield { nowMs: Math.min(nowMs, ...arrivals), before, after: scenario };
   }
+}
+
+/** Lists what a visitor sees in flight during the first seconds, in sending order. */
+export function listFlights(replay: Replay) {
+  const flights = Array.from({ length: 600 }, (_, i) => replay.flights(10 * i)).flat();
+  return [...new Map(flights.map((flight) => [flight.id, flight])).values()];
 }
 
 export function testSceneContract(name: string, opening: Scenario, Run: SceneRunClass): void {
@@ -86,8 +94,8 @@ export function testSceneContract(name: string, opening: Scenario, Run: SceneRun
   Deno.test(`${name}: looking at a run doesn't change it, and going back shows the same state`, async () => {
     const { after: scenario } = [...visit(opening, Run, 1)].at(-1)!;
     const replay = new Replay(scenario, Run);
-    const { durationMs, traceHash, steps, transmissions } = structuredClone(replay.timeline());
-    assert.ok(steps.length > 0 && transmissions.length > 0);
+    const { durationMs, traceHash, steps } = structuredClone(replay.timeline());
+    assert.ok(steps.length > 0);
     const times = Array.from({ length: 10 }, (_, i) => i * durationMs / 10);
     const run = new Run(scenario);
     const forwards = times.map((timeMs) => {

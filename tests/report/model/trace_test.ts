@@ -152,10 +152,10 @@ Deno.test("a partition is labelled by its sides, and other faults by process and
     "p0, p2 | p1 cut",
   );
   assert.equal(labelOf({ links: links([0], [1, 2]) }), "p0 → p1, p2 cut");
-  assert.equal(labelOf({ kind: "clog", links: links([2], [0]) }), "p2 → p0 blocked");
+  assert.equal(labelOf({ kind: "clog", links: links([2], [0]) }), "p2 → p0 slow");
   assert.equal(
     labelOf({ kind: "clog", links: [...links([0], [1]), ...links([1], [2])] }),
-    "2 links blocked",
+    "2 links slow",
   );
   assert.equal(labelOf({ kind: "pause", process: 1 }), "p1 paused");
   assert.equal(labelOf({ kind: "crash", process: 2 }), "p2 crashed");

@@ -23,6 +23,7 @@ export interface PageOptions {
   readonly width?: number;
   readonly height?: number;
   readonly theme?: "light" | "dark";
+  readonly reducedMotion?: "reduce" | "no-preference";
 }
 
 /** Waits for pending repaints, which also update the diagram's text. */
@@ -78,11 +79,16 @@ export class TestBrowser implements AsyncDisposable {
     return this.#requests;
   }
 
+  /** Writes a page to a new file, and returns its URL. */
+  async saveHtml(html: string): Promise<string> {
+    const file = join(this.#folder, `${this.#files++}.html`);
+    await Deno.writeTextFile(file, html);
+    return pathToFileURL(file).href;
+  }
+
   /** Opens a report from a file, and waits until it is rendered. */
   async openReport(data: ReportData, options: PageOptions = {}): Promise<Page> {
-    const file = join(this.#folder, `${this.#files++}.html`);
-    await Deno.writeTextFile(file, renderReportHtml(data));
-    const page = await this.open(pathToFileURL(file).href, options);
+    const page = await this.open(await this.saveHtml(renderReportHtml(data)), options);
     await page.locator("main").waitFor();
     await hasPainted(page);
     return page;
@@ -90,11 +96,12 @@ export class TestBrowser implements AsyncDisposable {
 
   async open(
     address: string,
-    { width = 1280, height = 800, theme = "light" }: PageOptions = {},
+    { width = 1280, height = 800, theme = "light", reducedMotion = "no-preference" }: PageOptions =
+      {},
   ): Promise<Page> {
     const page = await this.#emptyPage();
     await page.setViewportSize({ width, height });
-    await page.emulateMedia({ colorScheme: theme });
+    await page.emulateMedia({ colorScheme: theme, reducedMotion });
     await page.goto(address);
     return page;
   }

@@ -358,7 +358,7 @@ browserTest("faults have their symbols; axes and themes change the plot", async 
       "cut",
       "paused",
       "partition",
-      "blocked",
+      "slow links",
       "healed",
       "causal past",
       "causal future",

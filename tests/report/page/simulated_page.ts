@@ -6,17 +6,16 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { epidemicRow } from "../../../src/gossip/cli/epidemic_runner.ts";
-import { checkGossipRun, GOSSIP_REPORTER } from "../../../src/gossip/cli/gossip_campaign.ts";
+import { GOSSIP_REPORTER } from "../../../src/gossip/cli/gossip_campaign.ts";
+import { checkGossipRun } from "../../../src/gossip/cli/gossip_run.ts";
 import type { GossipReport } from "../../../src/gossip/report/gossip_report.ts";
 import type { GossipSwarmReport } from "../../../src/gossip/report/gossip_swarm_report.ts";
 import { EpidemicTrials } from "../../../src/gossip/simulator/epidemic_trials.ts";
 import { GOSSIP_BUGS } from "../../../src/gossip/simulator/gossip_bugs.ts";
 import { GossipSimulation } from "../../../src/gossip/simulator/gossip_simulation.ts";
 import { drawGossipRun } from "../../../src/gossip/simulator/gossip_swarm.ts";
-import {
-  findPersistentViolations,
-  PERSISTENT_REPORTER,
-} from "../../../src/persistent/cli/persistent_campaign.ts";
+import { PERSISTENT_REPORTER } from "../../../src/persistent/cli/persistent_campaign.ts";
+import { findPersistentViolations } from "../../../src/persistent/cli/persistent_run.ts";
 import type { PersistentReport } from "../../../src/persistent/report/persistent_report.ts";
 import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
 import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
@@ -24,7 +23,8 @@ import { drawPersistentRun } from "../../../src/persistent/simulator/persistent_
 import type { ReportData } from "../../../src/report/report_data.ts";
 import type { SimulatedRunReport } from "../../../src/report/simulated_run.ts";
 import { createReportData } from "../../../src/simulation/cli/simulation_report.ts";
-import { findRingViolations, RING_REPORTER } from "../../../src/token_ring/cli/ring_campaign.ts";
+import { RING_REPORTER } from "../../../src/token_ring/cli/ring_campaign.ts";
+import { findRingViolations } from "../../../src/token_ring/cli/ring_run.ts";
 import type { RingReport } from "../../../src/token_ring/report/ring_report.ts";
 import { RING_BUGS } from "../../../src/token_ring/simulator/ring_bugs.ts";
 import { RingSimulation } from "../../../src/token_ring/simulator/ring_simulation.ts";

@@ -32,7 +32,7 @@ testCampaign(new SimulateCommand("simulate", "tokenring"), {
     ["--crash 1@1s --send 1@2s", "--send: process 1 is dead at 2s: use --restart before that"],
     [
       "--stop 1@1s-5s --fault-period 2s",
-      "--fault-period must cover the planned events, which end at 5s",
+      "--fault-period must cover the planned events, which last until 5s",
     ],
     [
       "--regions sa-east-1,ap-southeast-1 --lease 1s",

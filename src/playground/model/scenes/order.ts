@@ -5,14 +5,14 @@ import type { Scene } from "./scene.ts";
 export const ORDER_SCENE: Scene = {
   title: "Ordered multicast",
   introduction: "Each process multicasts to all. Do they deliver in the same order? Compare the " +
-    "logs under none and under lamport.",
+    "logs under none and under lamport. Click a process, a link or a message to interfere.",
   sendLabel: "Multicast",
   queueTitle: "Hold-back queue",
   logTitle: "Delivery logs",
   logLegend: "0:3 is the third message of p0. ✗ marks where the logs differ.",
   hasCoordinator: false,
   faultPeriodMs: 8000,
-  startMs: 700,
+  startMs: 600,
   playbackRate: 0.08,
   bugs: [
     { name: "no-tie-break", order: "lamport" },

@@ -4,7 +4,8 @@ import type { Scene } from "./scene.ts";
 
 export const PERSISTENT_SCENE: Scene = {
   title: "Persistent multicast",
-  introduction: "The coordinator keeps messages for members that are offline. A member that " +
+  introduction:
+    "The coordinator keeps messages for offline members for a time td, here one second. A member that " +
     "returns within td gets them all, and a later one gets only those of the last td. " +
     "Disconnect a member, and watch its countdown.",
   sendLabel: "Multicast",

@@ -23,7 +23,7 @@ const STYLES: Readonly<Record<FaultSpan["kind"], FaultStyle>> = {
   leave: { label: "left", fill: "var(--muted)", opacity: 0.3 },
   pause: { label: "paused", ...DELAYED_FILL },
   cut: { label: "cut", ...STOPPED_FILL, stroke: "var(--bad)" },
-  clog: { label: "blocked", ...DELAYED_FILL, stroke: "var(--warn)" },
+  clog: { label: "slow", ...DELAYED_FILL, stroke: "var(--warn)" },
   store: { label: "disk full", ...DELAYED_FILL },
   clock: { label: "", fill: "var(--warn)", opacity: 1 },
   restore: { label: "", fill: "var(--bad)", opacity: 1 },

@@ -23,7 +23,7 @@ const FAULT_TEXTS: Readonly<
   slow: ["became slow", "was no longer slow"],
   cut: ["links cut", "links work again"],
   partition: ["links cut", "links work again"],
-  clog: ["links blocked", "links no longer blocked"],
+  clog: ["links slowed down", "links no longer slow"],
   store: ["could no longer write to its disk", "could write to its disk again"],
   clock: ["had its clock changed", null],
   restore: ["had its store restored from a backup", null],

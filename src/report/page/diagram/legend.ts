@@ -135,7 +135,7 @@ const FAULT_ENTRIES: Readonly<Record<string, LegendEntry>> = {
   partition: { shapes: [["M3 5 V12 H31", ERROR_STROKE], shadedBox("--bad")], text: "partition" },
   clog: {
     shapes: [["M3 5 V12 H31", `${WARNING_STROKE};stroke-dasharray:3 2`]],
-    text: "blocked links: messages are delayed",
+    text: "slow links: messages are delayed",
   },
 };
 const HEALED: LegendEntry = {

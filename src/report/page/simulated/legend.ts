@@ -35,7 +35,7 @@ export interface LegendEntry {
 
 /** The legend entries for the faults of nodes and links. */
 export const FAULT_LEGEND: readonly LegendEntry[] = [
-  { icon: ICONS.pause, text: "paused, or links blocked (messages delayed)" },
+  { icon: ICONS.pause, text: "paused, or links slow (messages delayed)" },
   { icon: ICONS.crash, text: "crashed, or links cut (messages lost)" },
   { icon: ICONS.absent, text: "left, or not started" },
 ];

@@ -1,0 +1,150 @@
+/** The entry point of the page: builds the panels, and keeps the scenario and the URL in step. */
+
+import "../model/polyfills.ts";
+import { startMs } from "../../base/fault_plan.ts";
+import type { Millis } from "../../base/process.ts";
+import { h } from "../../report/page/elements.ts";
+import { pageRoot } from "../../report/page/page_data.ts";
+import { createThemeButton } from "../../report/page/theme.ts";
+import { type Lesson, lessonScenario } from "../model/lesson.ts";
+import {
+  formatScenario,
+  openingScenario,
+  parseScenario,
+  PLAN_KEYS,
+  type Scenario,
+  SCENE_NAMES,
+  SCENES,
+} from "../model/scenario.ts";
+import { DiagramPanel } from "./diagram_panel.ts";
+import { COURSE, Guide, lessonLink, lessonTitle } from "./guide.ts";
+import { NetworkMap } from "./network_map.ts";
+import { Player } from "./player.ts";
+import { comparisonSwitch, orderSwitch, settingsPanel } from "./settings.ts";
+import { sharePanel } from "./share_panel.ts";
+import { logsPanel, processesPanel, verdictsPanel } from "./state_panels.ts";
+import { timeControls } from "./time_controls.ts";
+import { dropdown, onScenario, replaceControls } from "./widgets.ts";
+
+const MAP_HINT = "Click a process or a link to act on it, or a message to drop it. Dots are " +
+  "heartbeats and other routine traffic. Keys: k plays and pauses; comma and full stop step.";
+
+/** The worker's script is in the document, so that the page is one file. */
+function startWorker(): Worker {
+  const script: string = JSON.parse(document.getElementById("worker")!.textContent);
+  return new Worker(URL.createObjectURL(new Blob([script], { type: "text/javascript" })));
+}
+
+const notice = h("p", { class: "notice", role: "alert" });
+const navigation = h("nav", { "aria-label": "Scenes and lessons" });
+const main = h("main", { hidden: true });
+const player = new Player(
+  startWorker(),
+  openingScenario("order"),
+  (message) => notice.textContent = message,
+);
+
+/** The fragment that the player's scenario belongs to. It differs during a navigation. */
+let loadedHash: string | null = null;
+
+// This listener comes first, because the panels measure the page and read the URL.
+onScenario(player, ({ scenario }) => {
+  if (location.hash !== loadedHash) return;
+  main.hidden = false;
+  history.replaceState(null, "", `#${formatScenario(scenario)}`);
+  loadedHash = location.hash;
+});
+
+player.onBusyChange = (isBusy) => main.ariaBusy = String(isBusy);
+
+const guide = new Guide(player);
+
+/** Reads a scenario, or the name of a lesson. */
+function readHash(): { scenario: Scenario; lesson: Lesson | null } {
+  const text = location.hash.slice(1) || "order";
+  const namedLesson = COURSE.find(({ id }) => id === text);
+  const scenario = namedLesson === undefined ? parseScenario(text) : lessonScenario(namedLesson);
+  if (scenario.lesson === null) return { scenario, lesson: null };
+  const lesson = COURSE.find(({ id }) => id === scenario.lesson);
+  if (lesson !== undefined && lessonScenario(lesson).scene === scenario.scene) {
+    return { scenario, lesson };
+  }
+  throw new RangeError("This scene has no such lesson");
+}
+
+function loadFromUrl(): void {
+  try {
+    const { scenario, lesson } = readHash();
+    loadedHash = location.hash;
+    player.speed = lesson?.speed ?? 1;
+    player.load(scenario, chooseStartMs(scenario));
+    guide.start(scenario, lesson);
+    renderNavigation(scenario, lesson);
+    if (lesson === null && !matchMedia("(prefers-reduced-motion: reduce)").matches) player.play();
+  } catch (error) {
+    loadedHash = null;
+    player.pause();
+    main.hidden = true;
+    notice.textContent = `The scenario in this link can't be opened. ${(error as Error).message}`;
+    renderNavigation(null, null);
+  }
+}
+
+/** Without a workload, there is nothing to see before the first action. */
+function chooseStartMs(scenario: Scenario): Millis {
+  const times = PLAN_KEYS.flatMap((key) => scenario[key].map(startMs));
+  const startsAtAction = scenario.lesson === null && !scenario.hasWorkload && times.length > 0;
+  return startsAtAction ? Math.min(...times) : SCENES[scenario.scene].startMs;
+}
+
+function renderNavigation(scenario: Scenario | null, lesson: Lesson | null): void {
+  const links = SCENE_NAMES.map((scene) =>
+    h("a", {
+      href: `#${formatScenario(openingScenario(scene))}`,
+      "aria-current": scene === scenario?.scene && "page",
+    }, SCENES[scene].title)
+  );
+  const lessonList = dropdown(
+    "Lesson",
+    [
+      ["#order", "Lessons and challenges"],
+      ...COURSE.map((each) => [lessonLink(each), lessonTitle(each)] as const),
+    ],
+    lesson === null ? "#order" : lessonLink(lesson),
+    (hash) => location.hash = hash,
+  );
+  replaceControls(navigation, ...links, lessonList);
+}
+
+main.append(
+  guide.element,
+  h(
+    "div",
+    { class: "columns" },
+    h(
+      "div",
+      {},
+      orderSwitch(player),
+      new NetworkMap(player).element,
+      timeControls(player),
+      h("p", { class: "legend muted map-hint" }, MAP_HINT),
+    ),
+    h(
+      "div",
+      {},
+      comparisonSwitch(player),
+      logsPanel(player),
+      processesPanel(player),
+      verdictsPanel(player),
+    ),
+  ),
+  new DiagramPanel(player).element,
+  h("div", { class: "columns" }, settingsPanel(player), sharePanel(player)),
+);
+pageRoot().append(
+  h("header", {}, h("h1", {}, "mpcomm playground"), navigation, createThemeButton()),
+  notice,
+  main,
+);
+addEventListener("hashchange", loadFromUrl);
+loadFromUrl();

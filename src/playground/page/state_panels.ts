@@ -1,0 +1,174 @@
+/** The panels that show a snapshot: the logs, the inside of each process, and the verdicts. */
+
+import { propertyTitle } from "../../base/property_title.ts";
+import { capitalize } from "../../report/model/formats.ts";
+import { h, sectionElement } from "../../report/page/elements.ts";
+import { createOutcomeMark } from "../../report/page/verdict/outcome_mark.ts";
+import type { ProcessState, Snapshot, Verdict } from "../model/run_state.ts";
+import { type Scenario, SCENES } from "../model/scenario.ts";
+import type { Player } from "./player.ts";
+import { chipElement, colorStyle, setText, syncChildren } from "./widgets.ts";
+
+/** A longer queue shows its head, and the number of other entries. */
+const MAX_QUEUE_CHIPS = 3;
+
+/** Countdowns move in steps, so that a card isn't rendered in every frame. */
+const COUNTDOWN_STEP_MS = 10;
+
+/** Names the runs whose snapshots a frame has. */
+function nameRuns({ scene, order, comparedOrder, bug }: Scenario): string[] {
+  const name = scene === "order" ? order : "this run";
+  return [
+    bug === null ? name : `${name} with the bug`,
+    ...(comparedOrder === null ? [] : [comparedOrder]),
+  ];
+}
+
+export function logsPanel(player: Player): HTMLElement {
+  const tables = h("div");
+  const legend = h("p", { class: "legend muted" });
+  const section = sectionElement("logs", "", tables, legend);
+  player.onFrame(({ scenario, snapshots }) => {
+    const { logTitle, logLegend } = SCENES[scenario.scene];
+    setText(section.firstElementChild!, logTitle);
+    setText(legend, logLegend);
+    const captions = snapshots.length > 1 ? nameRuns(scenario) : [null];
+    syncChildren(tables, captions, (caption) =>
+      h(
+        "div",
+        {},
+        caption === null ? null : h("h3", {}, caption),
+        h("div", {
+          class: "log-table",
+          tabindex: 0,
+          role: "group",
+          "aria-label": caption ?? "Logs",
+        }),
+      ));
+    for (const [i, { processes }] of snapshots.entries()) {
+      updateLogs(tables.children[i]!.lastElementChild!, processes);
+    }
+  });
+  return section;
+}
+
+/** Updates the logs, and scrolls to their end whenever the longest one has changed its length. */
+function updateLogs(table: Element, processes: readonly ProcessState[]): void {
+  const listLogs = () => [...table.children].map((row) => row.lastElementChild!);
+  const countRounds = () => Math.max(...listLogs().map((log) => log.childElementCount));
+  const previousRounds = countRounds();
+  syncChildren(
+    table,
+    processes.map(({ name }) => name),
+    (name) => h("div", {}, h("strong", {}, name), h("div", { class: "log" })),
+  );
+  for (const [i, log] of listLogs().entries()) syncChildren(log, processes[i]!.log, chipElement);
+  if (countRounds() !== previousRounds) table.scrollLeft = table.scrollWidth;
+}
+
+export function processesPanel(player: Player): HTMLElement {
+  const cards = h("div", { class: "cards" });
+  player.onFrame(({ scenario, snapshots }) => {
+    const { queueTitle } = SCENES[scenario.scene];
+    const items = snapshots[0]!.processes.map(({ log: _, countdown, ...state }) => ({
+      ...state,
+      queueTitle,
+      countdown: countdown &&
+        { ...countdown, leftMs: countdown.leftMs - countdown.leftMs % COUNTDOWN_STEP_MS },
+    }));
+    syncChildren(cards, items, renderCard);
+  });
+  return sectionElement("inside", "Inside each process", cards);
+}
+
+function renderCard(
+  state: Omit<ProcessState, "log"> & { readonly queueTitle: string },
+): HTMLElement {
+  const { name, process, status, facts, countdown, queue, queueTitle, note } = state;
+  const omittedCount = queue.length - MAX_QUEUE_CHIPS;
+  return h(
+    "article",
+    { class: status, style: colorStyle(process), "aria-label": name },
+    h(
+      "div",
+      { class: "values" },
+      h("h3", {}, status === "running" ? name : `${name} (${status})`),
+      ...facts.map(([name, value]) => h("span", {}, `${name}: `, h("b", {}, value))),
+    ),
+    h(
+      "p",
+      { class: "queue" },
+      h("span", { class: "muted" }, queue.length === 0 ? `${queueTitle}: empty` : `${queueTitle}:`),
+      ...queue.slice(0, MAX_QUEUE_CHIPS).map(chipElement),
+      omittedCount > 0 ? `+${omittedCount}` : null,
+      countdown && h(
+        "label",
+        {},
+        `${countdown.name}: ${(countdown.leftMs / 1000).toFixed(2)} s `,
+        h("progress", { value: countdown.leftMs, max: countdown.totalMs }),
+      ),
+    ),
+    h("p", { class: "note" }, note),
+  );
+}
+
+export function verdictsPanel(player: Player): HTMLElement {
+  const head = h("tr");
+  const verdictRows = h("tbody");
+  const measureRows = h("tbody");
+  const witnesses = h("ul", { class: "witnesses" });
+  const row = (title: string, cells: readonly (Node | string)[]) =>
+    h("tr", {}, h("th", { scope: "row" }, title), ...cells.map((cell) => h("td", {}, cell)));
+  player.onFrame(({ scenario, snapshots, isOver }) => {
+    const names = nameRuns(scenario);
+    syncChildren(head, ["", ...names], (name) => h(name === "" ? "td" : "th", {}, name));
+    const properties = new Set(
+      snapshots.flatMap(({ verdicts }) => verdicts.map(({ property }) => property)),
+    );
+    const rows = [...properties].map((property) => ({
+      property,
+      isOver,
+      verdicts: snapshots.map(({ verdicts }) =>
+        verdicts.find((verdict) => verdict.property === property)
+      ),
+    }));
+    syncChildren(
+      verdictRows,
+      rows,
+      ({ property, verdicts }) =>
+        row(propertyTitle(property), verdicts.map((verdict) => renderVerdict(verdict, isOver))),
+    );
+    const measures = snapshots[0]!.measures.map(([name], i) => ({
+      name,
+      values: snapshots.map(({ measures }) => measures[i]![1]),
+    }));
+    syncChildren(measureRows, measures, ({ name, values }) => row(name, values));
+    syncChildren(witnesses, listWitnesses(snapshots, names), (text) => h("li", {}, text));
+  });
+  return sectionElement(
+    "checkers",
+    "Checkers",
+    h("div", {}, h("table", {}, h("thead", {}, head), verdictRows, measureRows), witnesses),
+  );
+}
+
+/** A scene omits the verdicts on minor properties unless they are violated. */
+function renderVerdict(verdict: Verdict | undefined, isOver: boolean): Node | string {
+  if (verdict === undefined) return "not violated";
+  const { outcome, isPromised } = verdict;
+  const texts = {
+    holds: isOver ? "holds" : "holds so far",
+    violated: isPromised ? "violated" : "violated (not promised)",
+    inconclusive: isOver ? "inconclusive" : "not decided yet",
+  };
+  return createOutcomeMark(outcome, isPromised, texts[outcome]);
+}
+
+function listWitnesses(snapshots: readonly Snapshot[], names: readonly string[]): string[] {
+  return snapshots.flatMap(({ verdicts }, i) =>
+    verdicts.filter(({ witness }) => witness !== null).map(({ property, witness }) => {
+      const run = snapshots.length > 1 ? ` under ${names[i]}` : "";
+      return `${capitalize(propertyTitle(property))}${run}: ${witness}.`;
+    })
+  );
+}

@@ -1,0 +1,100 @@
+/** Play, pause, step and scrub, and a line that says what has just happened. */
+
+import { h } from "../../report/page/elements.ts";
+import type { Timeline } from "../model/run_state.ts";
+import type { Player } from "./player.ts";
+import { button, dropdown, formatSeconds, setText } from "./widgets.ts";
+
+const SPEEDS = [0.25, 0.5, 1, 2, 4, 10];
+
+/** How far an arrow key moves the slider. */
+const SLIDER_KEY_STEPS_MS: Readonly<Record<string, number>> = { ArrowLeft: -20, ArrowRight: 20 };
+
+export function timeControls(player: Player): HTMLElement {
+  const togglePlay = () => player.isPlaying ? player.pause() : player.play();
+  const playButton = h("button", { type: "button", class: "primary play", onclick: togglePlay });
+  const undoButton = button("Undo", () => player.undo());
+  const speedList = dropdown(
+    "Speed",
+    SPEEDS.map((speed) => [String(speed), `${speed}×`]),
+    "1",
+    (speed) => player.speed = Number(speed),
+  );
+  const speedSelect = speedList.querySelector("select")!;
+  const slider = createSlider(player);
+  const clock = h("span", { class: "clock" });
+  const narration = h("p", { class: "narration" });
+  let shownSpeed = 1;
+  player.onFrame(({ timeline, timeMs, isPlaying }) => {
+    setText(playButton, isPlaying ? "Pause" : "Play");
+    undoButton.disabled = !player.canUndo;
+    if (shownSpeed !== player.speed) {
+      shownSpeed = player.speed;
+      speedSelect.value = String(shownSpeed);
+    }
+    if (timeline === null) return;
+    const time = formatSeconds(Math.min(timeMs, timeline.durationMs));
+    setText(clock, time);
+    slider.disabled = false;
+    slider.max = String(timeline.durationMs);
+    slider.value = String(Math.min(player.timeMs, timeline.durationMs));
+    slider.ariaValueText = time;
+    // A screen reader couldn't keep up with playback.
+    narration.ariaLive = isPlaying ? "off" : "polite";
+    setText(narration, narrate(timeline, timeMs));
+  });
+  listenForShortcuts({ k: togglePlay, ",": () => player.step(-1), ".": () => player.step(1) });
+  return h(
+    "div",
+    { class: "time-controls" },
+    h(
+      "div",
+      { class: "row" },
+      button("◂ Back", () => player.step(-1)),
+      playButton,
+      button("Step ▸", () => player.step(1)),
+      undoButton,
+      speedList,
+    ),
+    h("div", { class: "row" }, slider, clock),
+    narration,
+  );
+}
+
+function createSlider(player: Player): HTMLInputElement {
+  const slider = h("input", {
+    type: "range",
+    min: 0,
+    value: 0,
+    disabled: true,
+    "aria-label": "Time",
+  });
+  const seek = (timeMs: number) => {
+    player.seek(Math.max(0, timeMs));
+    player.pause();
+  };
+  slider.addEventListener("input", () => seek(slider.valueAsNumber));
+  slider.addEventListener("keydown", (event) => {
+    const stepMs = SLIDER_KEY_STEPS_MS[event.key];
+    if (stepMs === undefined) return;
+    event.preventDefault();
+    seek(slider.valueAsNumber + stepMs);
+  });
+  return slider;
+}
+
+function narrate({ steps }: Timeline, timeMs: number): string {
+  if (timeMs === Infinity) return "The run is over.";
+  const latestAt = steps.findLast(({ at }) => at <= timeMs)?.at;
+  const texts = steps.filter(({ at }) => at === latestAt).map(({ text }) => text);
+  if (latestAt === steps.at(-1)?.at) texts.push("nothing more happens unless you act");
+  return texts.join("; ");
+}
+
+function listenForShortcuts(shortcuts: Readonly<Record<string, () => void>>): void {
+  addEventListener("keydown", ({ key, target, ctrlKey, metaKey, altKey }) => {
+    // Menus, lists and the diagram have their own keys.
+    const isTaken = (target as Element).closest("dialog, select, .whole-run") !== null;
+    if (!isTaken && !ctrlKey && !metaKey && !altKey) shortcuts[key]?.();
+  });
+}

@@ -1,0 +1,207 @@
+import assert from "node:assert/strict";
+import {
+  formatScenario,
+  openingScenario,
+  SCENE_NAMES,
+  SCENES,
+} from "../../../src/playground/model/scenario.ts";
+import { assertOnFirstScreen, browserTest, PHONE, PROJECTOR } from "../../report/page/browser.ts";
+import { simulateCommand } from "../command_line.ts";
+import { Visitor } from "./visitor.ts";
+
+browserTest("it opens running, and one click makes the same messages agree", async (browser) => {
+  const visitor = await Visitor.open(browser, "", { reducedMotion: "no-preference" });
+  await visitor.page.locator(".flights .chip").first().waitFor();
+  await visitor.page.locator(".clock", { hasNotText: await visitor.text(".clock") }).waitFor();
+  await visitor.seek("end");
+  const disordered = await visitor.logs();
+  assert.equal(new Set(disordered).size, 3);
+  await visitor.press("lamport");
+  const [log, ...otherLogs] = await visitor.logs();
+  assert.deepEqual(otherLogs, [log, log]);
+  assert.deepEqual(log.split(" ").sort(), disordered[0].split(" ").sort());
+  assert.equal(await visitor.page.locator(".flagged").count(), 0);
+});
+
+browserTest(
+  "with reduced motion it opens paused, on a moment that shows the disorder",
+  async (browser) => {
+    const visitor = await Visitor.open(browser, "");
+    assert.equal(await visitor.text(".play"), "Play");
+    assert.ok(await visitor.page.locator(".flights .chip").count() > 0);
+    assert.ok(await visitor.page.locator(".log .flagged").count() > 0);
+  },
+);
+
+for (const scene of SCENE_NAMES) {
+  const { title, sendLabel, startMs } = SCENES[scene];
+  const opening = formatScenario(openingScenario(scene));
+
+  browserTest(
+    `${title}: every control changes the run, and the command and the link repeat it`,
+    async (browser) => {
+      const visitor = await Visitor.open(
+        browser,
+        scene === "order" ? "order?order=lamport" : opening,
+      );
+      const { page } = visitor;
+      const hashes = [await visitor.text("#trace-hash")];
+      const firstName = await visitor.text(".machine strong");
+      const moves = [
+        () => visitor.choose("Processes", "5"),
+        () => visitor.choose("Loss", "0.05"),
+        () => visitor.choose(`Region of ${firstName}`, "sa-east-1"),
+        async () => {
+          const flying = page.locator(".flights .chip:not(.lost)");
+          while (await flying.count() === 0) await visitor.press("Step ▸");
+          await flying.first().dispatchEvent("pointerdown");
+          await visitor.settle();
+        },
+        () => visitor.act(0, sendLabel),
+        () => visitor.actOnLink(firstName, "Slow down"),
+        () => visitor.actOnLink(firstName, "Restore speed"),
+        () => visitor.actOnLink(firstName, "Cut"),
+        () => visitor.actOnLink(firstName, "Heal"),
+        ...["Pause", "Resume", "Crash", "Restart"].map((action) => () => visitor.act(3, action)),
+      ];
+      for (const [i, move] of moves.entries()) {
+        await visitor.seek(startMs + 300 * i);
+        await move();
+        const hash = await visitor.text("#trace-hash");
+        assert.ok(!hashes.includes(hash), `${move} had no effect`);
+        hashes.push(hash);
+      }
+      await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+      await visitor.press("Copy command");
+      await page.getByText("Copied").waitFor();
+      const command = await page.evaluate<string>("navigator.clipboard.readText()");
+      assert.deepEqual(await simulateCommand(command), { code: 0, traceHash: hashes.at(-1) });
+
+      await page.getByText("Diagram of the whole run").click();
+      await page.locator(".whole-run .steps").waitFor();
+      await visitor.press("Undo");
+      assert.equal(await visitor.text("#trace-hash"), hashes.at(-2));
+      const recipient = await Visitor.open(
+        browser,
+        new URL(await visitor.text("#link")).hash.slice(1),
+      );
+      assert.equal(await recipient.text("#trace-hash"), hashes.at(-2));
+      assert.deepEqual(browser.requests, []);
+    },
+  );
+
+  browserTest(
+    `${title}: the map, the controls and a log are on the first screen`,
+    async (browser) => {
+      for (const screen of [PROJECTOR, { width: 1024, height: 768 }, PHONE]) {
+        const { page } = await Visitor.open(browser, opening, { ...screen, theme: "dark" });
+        const machines = await page.locator(".machine").all();
+        await assertOnFirstScreen(
+          page,
+          ...machines,
+          page.locator(".play"),
+          page.locator(".log-table"),
+        );
+      }
+    },
+  );
+}
+
+browserTest("a click drops a message, and a click on a link cuts it", async (browser) => {
+  const visitor = await Visitor.open(browser, "order?workload=off&send=0@1s,1@2s");
+  await visitor.seek(1020);
+  await visitor.page.getByTitle("Drop the message 0:1 to p1").click();
+  await visitor.page.locator(".flights .lost").waitFor();
+  await visitor.page.getByText("122 ms").click();
+  await visitor.press("Cut");
+  await visitor.seek("end");
+  assert.deepEqual(await visitor.logs(), ["0:1 1:1", "1:1", "0:1"]);
+});
+
+browserTest(
+  "stepping goes both ways, and an action in the past changes what follows",
+  async (browser) => {
+    const visitor = await Visitor.open(browser, "order?order=lamport&workload=off&send=0@1s,0@3s");
+    const atStart = await visitor.text("#inside");
+    await visitor.press("Step ▸");
+    assert.equal(await visitor.text(".narration"), "p1 received 0:1");
+    await visitor.press("◂ Back");
+    assert.equal(await visitor.text("#inside"), atStart);
+    await visitor.seek("end");
+    await visitor.seek(2000);
+    await visitor.act(2, "Multicast");
+    await visitor.seek("end");
+    assert.equal((await visitor.logs())[1], "0:1 2:1 0:2");
+  },
+);
+
+browserTest("two orders are compared, with verdicts that follow the time", async (browser) => {
+  const visitor = await Visitor.open(browser, "order?workload=off&send=0,2@1s");
+  await visitor.choose("Compare with", "lamport");
+  assert.deepEqual(await visitor.row("total order"), ["✓ holds so far", "✓ holds so far"]);
+  await visitor.seek(1500);
+  assert.deepEqual(await visitor.row("total order"), [
+    "✗ violated (not promised)",
+    "✓ holds so far",
+  ]);
+  assert.deepEqual(await visitor.row("messages multicast"), ["2", "2"]);
+  for (const measure of ["median latency", "datagrams sent"]) {
+    const [none, lamport] = (await visitor.row(measure)).map(parseFloat);
+    assert.ok(0 < none && none < lamport, measure);
+  }
+});
+
+browserTest("the keyboard is enough, and keeps its focus", async (browser) => {
+  const visitor = await Visitor.open(browser, "order?workload=off");
+  const { page } = visitor;
+  const focused = () => page.evaluate<string>("document.activeElement.textContent");
+  const tabTo = async (text: string) => {
+    for (let i = 0; i < 30 && !(await focused()).startsWith(text); i++) {
+      await page.keyboard.press("Tab");
+    }
+  };
+  const type = async (...keys: string[]) => {
+    for (const key of keys) await page.keyboard.press(key);
+    await visitor.settle();
+  };
+  await tabTo("lamport");
+  await type("Enter");
+  assert.equal(await focused(), "lamport");
+  await tabTo("p1");
+  await type("Enter", "Enter");
+  await type(".");
+  assert.equal(await visitor.text(".narration"), "p0 received 1:1");
+  await type("Enter", "Escape", "Enter", "ArrowDown", "Enter");
+  assert.match(await focused(), /^p1.*paused/);
+});
+
+browserTest(
+  "an impossible change is refused with its reason, and its control is reset",
+  async (browser) => {
+    const visitor = await Visitor.open(browser, "order?order=fifo&crash=1@1s&restart=1@2s");
+    await visitor.choose("Compare with", "none");
+    assert.match(await visitor.text(".notice"), /none has a fixed membership/);
+    assert.equal(await visitor.page.getByLabel("Compare with").inputValue(), "");
+  },
+);
+
+browserTest("a broken link gets a message in plain text, and a way out", async (browser) => {
+  const markup = "<img src=x onerror=alert(1)>";
+  for (
+    const [scenario, message] of [
+      [`order?bug=${markup}`, markup],
+      [`order?lesson=${markup}`, "no such lesson"],
+      ["order?peers=900", "peers: "],
+      ["order?send=%E0%A4%A", "send: "],
+      [`order?send=${"0@1s,".repeat(100_000)}`, "the limit is 8000"],
+    ]
+  ) {
+    const visitor = await Visitor.open(browser, scenario);
+    const { page } = visitor;
+    assert.ok((await visitor.text(".notice")).includes(message), await visitor.text(".notice"));
+    assert.equal(await page.locator("img, main:visible").count(), 0);
+    await page.getByRole("link", { name: "Gossip" }).click();
+    await visitor.settle();
+    assert.equal(await visitor.text(".notice"), "");
+  }
+});

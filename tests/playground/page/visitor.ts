@@ -1,0 +1,79 @@
+/** Uses the playground as a visitor does: through its buttons, by their names. */
+
+import type { Page } from "playwright-core";
+import { renderPlaygroundHtml } from "../../../src/playground/cli/playground_html.ts";
+import { type PageOptions, PROJECTOR, type TestBrowser } from "../../report/page/browser.ts";
+
+export class Visitor {
+  constructor(readonly page: Page) {}
+
+  /** Opens a scenario. With reduced motion, the default here, it starts paused. */
+  static async open(browser: TestBrowser, scenario: string, options: PageOptions = {}) {
+    const address = `${await browser.saveHtml(renderPlaygroundHtml())}#${scenario}`;
+    const page = await browser.open(address, { ...PROJECTOR, reducedMotion: "reduce", ...options });
+    await page.locator("main:visible:not([aria-busy=true]), .notice:not(:empty)").first().waitFor();
+    return new Visitor(page);
+  }
+
+  /** Waits until the page shows the effect of everything that has been done to it. */
+  async settle() {
+    await this.page.locator("main:not([aria-busy=true])").waitFor();
+  }
+
+  async press(name: string) {
+    await this.page.getByRole("button", { name, exact: true }).first().click();
+    await this.settle();
+  }
+
+  async choose(label: string, value: string) {
+    await this.page.getByLabel(label, { exact: true }).selectOption(value);
+    await this.settle();
+  }
+
+  async act(machine: number, action: string) {
+    await this.page.locator(".machine").nth(machine).click();
+    await this.#pick(action);
+  }
+
+  /** A message may cover any point of a link, so this uses the keyboard. */
+  async actOnLink(names: string, action: string | RegExp) {
+    await this.page.getByRole("button", { name: `Link between ${names}` }).first().press("Enter");
+    await this.#pick(action);
+  }
+
+  async #pick(name: string | RegExp) {
+    await this.page.getByRole("dialog").getByRole("button", { name, exact: true }).first().click();
+    await this.settle();
+  }
+
+  async seek(timeMs: number | "end") {
+    const slider = this.page.getByLabel("Time", { exact: true });
+    await (timeMs === "end" ? slider.press("End") : slider.fill(String(timeMs)));
+    await this.settle();
+  }
+
+  /** Plays until the page pauses by itself. */
+  async play() {
+    await this.press("Play");
+    await this.page.locator(".play", { hasText: "Play" }).waitFor();
+    await this.settle();
+  }
+
+  text(selector: string) {
+    return this.page.locator(selector).first().innerText();
+  }
+
+  card(machine: number) {
+    return this.page.locator(".cards article").nth(machine).innerText();
+  }
+
+  async logs() {
+    const logs = await this.page.locator(".log").allInnerTexts();
+    return logs.map((log) => log.replaceAll("\n", " "));
+  }
+
+  /** The cells of a row of the checkers' table. */
+  row(title: string) {
+    return this.page.locator(`#checkers tr:has(th:text-is("${title}")) td`).allInnerTexts();
+  }
+}
