@@ -64,9 +64,9 @@ function* visit(opening: Scenario, Run: SceneRunClass, seed: number) {
   }
 }
 
-/** Lists what a visitor sees in flight during the first seconds, in sending order. */
+/** Lists what a visitor sees in flight during the first 15 seconds, in sending order. */
 export function listFlights(replay: Replay) {
-  const flights = Array.from({ length: 600 }, (_, i) => replay.flights(10 * i)).flat();
+  const flights = Array.from({ length: 1500 }, (_, i) => replay.flights(10 * i)).flat();
   return [...new Map(flights.map((flight) => [flight.id, flight])).values()];
 }
 
