@@ -307,7 +307,7 @@ const FAULT_LABELS: Readonly<Record<keyof OrderCounts, string>> = {
   reordered: "Datagrams reordered",
   forged: "Datagrams forged by an attacker",
   cut: "Datagrams cut by partitions",
-  clogged: "Datagrams delayed by blocked links",
+  clogged: "Datagrams delayed by slow links",
   overflowed: "Datagrams lost to full buffers",
   swallowed: "Datagrams too large for a link",
   crashed: "Crashes",

@@ -45,7 +45,7 @@ export interface ObservedView {
 
 export interface GroupObserver extends NetworkObserver {
   /** Called each time a process installs a view. */
-  viewInstalled(view: ObservedView): void;
+  viewInstalled(view: ObservedView, process: ProcessId): void;
 }
 
 type FlightStart = Omit<Flight, "arrivedAt" | "outcome">;
@@ -153,13 +153,13 @@ export class NetworkRecorder implements GroupObserver {
     };
   }
 
-  viewInstalled(view: ObservedView): void {
-    this.#pieceDecoder.addView(view);
+  viewInstalled(view: ObservedView, process: ProcessId): void {
+    this.#pieceDecoder.addView(view, process);
   }
 
   onSend(datagram: SentDatagram, now: Millis): void {
     const link = linkKey(datagram);
-    const pieces = this.#pieceDecoder.read(datagram.bytes);
+    const pieces = this.#pieceDecoder.read(datagram.from, datagram.bytes);
     if (pieces.length === 0) return;
     const originalFlights: RecordedFlight[] = [];
     const duplicateFlights: RecordedFlight[] = [];
@@ -201,14 +201,7 @@ export class NetworkRecorder implements GroupObserver {
   }
 
   onFaultStart(fault: Fault): void {
-    const { kind, at, end } = fault;
-    this.#faults.push({
-      kind: kind === "slow-link" ? "clog" : kind,
-      process: "process" in fault ? fault.process : null,
-      links: "links" in fault ? fault.links : [],
-      at: at / 1000,
-      end: end === Infinity ? null : end / 1000,
-    });
+    this.#faults.push(toTracedFault(fault));
   }
 
   onHeal(now: Millis): void {
@@ -259,6 +252,17 @@ export class NetworkRecorder implements GroupObserver {
   }
 }
 
+export function toTracedFault(fault: Fault): TracedFault {
+  const { kind, at, end } = fault;
+  return {
+    kind: kind === "slow-link" ? "clog" : kind,
+    process: "process" in fault ? fault.process : null,
+    links: "links" in fault ? fault.links : [],
+    at: at / 1000,
+    end: end === Infinity ? null : end / 1000,
+  };
+}
+
 function linkKey({ from, to }: SentDatagram): number {
   return from * MAX_PROCESSES + to;
 }
@@ -285,8 +289,10 @@ export interface MessagePiece {
 /** Decodes a simulated group's datagrams as they are sent. */
 export class PieceDecoder {
   readonly #order: Order;
-  /** By run number. */
-  readonly #views = new Map<number, ViewDecoder>();
+  /** By run number and members, because a planted bug may give two views the same number. */
+  readonly #views = new Map<string, ViewDecoder>();
+  /** The views of each process, by run number. */
+  readonly #viewsByProcess: Map<number, ViewDecoder>[] = [];
   /** Caches the last datagram, because a multicast sends the same bytes to many receivers. */
   #cachedBytes: Uint8Array | null = null;
   #cachedPieces: readonly MessagePiece[] = [];
@@ -298,26 +304,32 @@ export class PieceDecoder {
       { length: size },
       (_, process) => ({ process, earlierMessageCount: 0 }),
     );
-    this.addView({ run: SIMULATED_RUN, members });
+    this.addView({ run: SIMULATED_RUN, members }, 0);
   }
 
   /** Starts decoding the frames of another view. */
-  addView(view: ObservedView): void {
-    if (this.#views.has(view.run)) return;
-    this.#views.set(view.run, new ViewDecoder(view, this.#order, this.#views.size));
+  addView(view: ObservedView, installer: ProcessId): void {
+    const processes = view.members.map(({ process }) => process);
+    const decoder = this.#views.getOrInsertComputed(
+      `${view.run} ${processes}`,
+      () => new ViewDecoder(view, this.#order, this.#views.size),
+    );
+    this.#viewsOf(installer).set(view.run, decoder);
+    // A joiner sends frames before it has the state, and reports the view only then.
+    for (const process of processes) this.#viewsOf(process).getOrInsert(view.run, decoder);
   }
 
   /** Returns the message pieces in a datagram, if any. */
-  read(bytes: Uint8Array): readonly MessagePiece[] {
+  read(from: ProcessId, bytes: Uint8Array): readonly MessagePiece[] {
     if (bytes === this.#cachedBytes) return this.#cachedPieces;
     this.#cachedBytes = bytes;
-    this.#cachedPieces = isViewDatagram(bytes) ? [] : this.#readFrame(bytes);
+    this.#cachedPieces = isViewDatagram(bytes) ? [] : this.#readFrame(from, bytes);
     return this.#cachedPieces;
   }
 
   /** Returns a datagram's frame, which is valid until the next call; null if it is of no view. */
-  peekFrame(bytes: Uint8Array): Frame | null {
-    for (const view of this.#views.values()) {
+  peekFrame(from: ProcessId, bytes: Uint8Array): Frame | null {
+    for (const view of this.#viewsOf(from).values()) {
       if (view.read(bytes) !== null) return view.frame;
     }
     return null;
@@ -328,13 +340,22 @@ export class PieceDecoder {
    *
    * @param position The sender's position in the view.
    */
-  findMessage(run: number, position: number, segmentSeq: number): number | null {
-    return this.#views.get(run)!.findMessage(position, segmentSeq);
+  findMessage(
+    receiver: ProcessId,
+    run: number,
+    position: number,
+    segmentSeq: number,
+  ): number | null {
+    return this.#viewsOf(receiver).get(run)!.findMessage(position, segmentSeq);
   }
 
-  #readFrame(bytes: Uint8Array): readonly MessagePiece[] {
+  #viewsOf(process: ProcessId): Map<number, ViewDecoder> {
+    return this.#viewsByProcess[process] ??= new Map();
+  }
+
+  #readFrame(from: ProcessId, bytes: Uint8Array): readonly MessagePiece[] {
     // Most frames belong to the latest view. State transfer frames belong to no view.
-    for (const view of [...this.#views.values()].reverse()) {
+    for (const view of [...this.#viewsOf(from).values()].reverse()) {
       const pieces = view.read(bytes);
       if (pieces !== null) return pieces;
     }

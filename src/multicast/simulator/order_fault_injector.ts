@@ -202,8 +202,9 @@ export class OrderFaultInjector {
     const now = this.#world.time.now;
     const node = nodes[process]!;
     const refusingNode = nodes[from]!;
-    // If a restarted process listens on the same port, the connection isn't refused.
-    if (node.hasExited || slots[refusingNode.slot] !== refusingNode) return;
+    // While a restarted process listens on the same port, the connection isn't refused.
+    const latestNode = slots[refusingNode.slot]!;
+    if (node.hasExited || (latestNode !== refusingNode && !latestNode.hasExited)) return;
     if (node.pauseCount > 0) return schedule(now + PAUSED_RETRY_MICROS, { kind, process, from });
     const { self: member } = refusingNode.process.group;
     if (kind === "exit" && this.shareHost(node, refusingNode)) {

@@ -320,7 +320,7 @@ export class OrderSimulation extends Simulation {
     this.#observer.viewInstalled({
       run: viewRunNumber({ group: SIMULATED_RUN, number: viewEvent.number }),
       members,
-    });
+    }, process);
   }
 
   /** Starts a joiner in `slot`, unless a process is running there. */

@@ -261,6 +261,12 @@ export class SimulatedProcess implements ViewSyncOutbox {
     return deadline <= nextAt || !group.isWritable ? deadline : nextAt;
   }
 
+  /** Counts the planned messages that are due, but that the process couldn't multicast yet. */
+  countOverdueSends(now: Millis): number {
+    return this.#options.plannedSendsMs.slice(this.#plannedSendCount).filter((atMs) => atMs <= now)
+      .length;
+  }
+
   get #nextPlannedSendMs(): Millis {
     return this.#options.plannedSendsMs.at(this.#plannedSendCount) ?? Infinity;
   }

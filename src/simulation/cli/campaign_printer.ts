@@ -285,7 +285,7 @@ export function listDatagramRows(counts: FaultCounts): [name: string, count: num
     ["datagrams reordered", counts.reordered],
     ["datagrams forged by an attacker", counts.forged],
     ["datagrams cut off by partitions", counts.cut],
-    ["datagrams delayed by blocked links", counts.clogged],
+    ["datagrams delayed by slow links", counts.clogged],
     ["datagrams lost to full buffers", counts.overflowed],
   ];
 }
