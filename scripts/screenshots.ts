@@ -87,10 +87,11 @@ async function takePlayground(browser: Browser, file: string): Promise<void> {
   });
   await page.goto(`${pathToFileURL(file)}#order?order=lamport&compare=none`);
   const slider = page.getByLabel("Time", { exact: true });
-  await slider.fill("880");
+  await slider.fill("900");
   await slider.blur();
-  await page.getByText("0.880 s").waitFor();
-  const clip = { x: 26, y: 0, width: 1228, height: 572 };
+  await page.getByText("0.900 s").waitFor();
+  await page.addStyleTag({ content: "#checkers { display: none }" });
+  const clip = { x: 26, y: 0, width: 1228, height: 556 };
   await page.screenshot({ path: join(FOLDER, "playground.png"), clip });
   process.stdout.write("docs/images/playground.png\n");
   await page.close();

@@ -34,6 +34,9 @@ export type Link = readonly [number, number];
 
 type Interval = IntervalFault | PlannedPartition;
 
+/** The labels of the actions that start and end a fault. */
+type Labels = readonly [start: string, end: string];
+
 type PlanEntry = Plan[keyof Plan][number];
 
 export function listLinks(scenario: Scenario): Link[] {
@@ -50,31 +53,20 @@ export function canActAt({ scene }: Scenario, nowMs: Millis): boolean {
 
 export function listMachineActions(scenario: Scenario, machine: number, nowMs: Millis): Action[] {
   if (!canActAt(scenario, nowMs)) return [];
-  const { faultPeriodMs, hasCoordinator } = SCENES[scenario.scene];
+  const { hasCoordinator } = SCENES[scenario.scene];
   // A process fault comes a moment later, so that it doesn't undo what the process has just done.
   const atMs = Math.floor(nowMs) + 1;
   if (isCrashedAt(scenario, machine, nowMs)) {
     return [changeLife("Restart", "restartPlan", scenario, machine, atMs)];
   }
-  const isOwn = ({ process }: IntervalFault) => process === machine;
-  const toggle = (
-    key: "pausePlan" | "offlinePlan",
-    startLabel: string,
-    endLabel: string,
-  ): Action => {
-    const isActive = scenario[key].some((fault) => isOwn(fault) && isActiveAt(fault, nowMs));
-    const ended = endIntervals(scenario[key], isOwn, atMs);
-    const fault = { process: machine, fromMs: atMs, untilMs: faultPeriodMs };
-    return isActive
-      ? { label: endLabel, atMs, change: { [key]: ended } }
-      : { label: startLabel, atMs, change: { [key]: insert(ended, fault) } };
-  };
+  const toggle = (labels: Labels, key: "pausePlan" | "offlinePlan") =>
+    toggleProcess(labels, key, scenario, machine, atMs);
   const isPeer = machine < scenario.peers;
   const links = listLinks(scenario).filter((link) => link.includes(machine));
   return [
     ...(isPeer ? [send(scenario, machine, nowMs)] : []),
-    ...(isPeer && hasCoordinator ? [toggle("offlinePlan", "Disconnect", "Reconnect")] : []),
-    toggle("pausePlan", "Pause", "Resume"),
+    ...(isPeer && hasCoordinator ? [toggle(["Disconnect", "Reconnect"], "offlinePlan")] : []),
+    toggle(["Pause", "Resume"], "pausePlan"),
     changeLife("Crash", "crashPlan", scenario, machine, atMs),
     toggleLinks(["Cut its links", "Heal its links"], "cutPlan", scenario, links, nowMs),
   ];
@@ -131,12 +123,14 @@ export function changeSettings(scenario: Scenario, change: Partial<Scenario>): S
 
 /** Different processes can send at the same instant, but one process sends one message at a time. */
 function send(scenario: Scenario, process: number, nowMs: Millis): Action {
-  const { scene, sendPlan } = scenario;
+  const { scene, sendPlan, pausePlan } = scenario;
+  const { sendLabel } = SCENES[scene];
+  const isPaused = pausePlan.some((pause) => pause.process === process && isActiveAt(pause, nowMs));
   const nextMs = Math.ceil(nowMs);
   const isTaken = sendPlan.some((entry) => entry.process === process && entry.atMs === nextMs);
   const atMs = isTaken ? nextMs + 1 : nextMs;
   return {
-    label: SCENES[scene].sendLabel,
+    label: isPaused ? `${sendLabel} after the pause` : sendLabel,
     atMs,
     change: { sendPlan: insert(sendPlan, { process, atMs }) },
   };
@@ -160,9 +154,33 @@ function changeLife(
   return { label, atMs, change };
 }
 
+/** Ends a process's fault, or starts one that lasts until its next such fault or its next crash. */
+function toggleProcess(
+  [startLabel, endLabel]: Labels,
+  key: "pausePlan" | "offlinePlan",
+  scenario: Scenario,
+  process: number,
+  atMs: Millis,
+): Action {
+  const faults = scenario[key];
+  const isCurrent = (fault: IntervalFault) => fault.process === process && isActiveAt(fault, atMs);
+  if (faults.some(isCurrent)) {
+    return { label: endLabel, atMs, change: { [key]: endIntervals(faults, isCurrent, atMs) } };
+  }
+  const laterTimes = [...faults, ...scenario.crashPlan]
+    .filter((fault) => fault.process === process && startMs(fault) > atMs)
+    .map(startMs);
+  const untilMs = Math.min(SCENES[scenario.scene].faultPeriodMs, ...laterTimes);
+  return {
+    label: startLabel,
+    atMs,
+    change: { [key]: insert(faults, { process, fromMs: atMs, untilMs }) },
+  };
+}
+
 /** Ends a fault if all these links have it, and otherwise starts it on all of them. */
 function toggleLinks(
-  [startLabel, endLabel]: readonly [string, string],
+  [startLabel, endLabel]: Labels,
   key: "cutPlan" | "slowLinkPlan",
   scenario: Scenario,
   links: readonly Link[],
@@ -171,12 +189,18 @@ function toggleLinks(
   const atMs = Math.ceil(nowMs);
   const healthyLinks = links.filter((link) => !affectsLink(scenario[key], link, nowMs));
   if (healthyLinks.length === 0) {
-    const isOnLinks = (fault: PlannedPartition) => links.some((link) => blocks(fault, ...link));
-    return {
-      label: endLabel,
-      atMs,
-      change: { [key]: endIntervals(scenario[key], isOnLinks, atMs) },
-    };
+    const isCurrent = (fault: PlannedPartition) =>
+      links.some((link) => affectsLink([fault], link, nowMs));
+    // A partition from a URL may cover other links too, which keep their fault.
+    const splitByLink = (fault: PlannedPartition) =>
+      listLinks(scenario).filter((link) => blocks(fault, ...link)).map(([a, b]) => ({
+        ...fault,
+        parts: [[a], [b]],
+      }));
+    const faults = scenario[key].flatMap<PlannedPartition>((fault) =>
+      isCurrent(fault) ? splitByLink(fault) : fault
+    );
+    return { label: endLabel, atMs, change: { [key]: endIntervals(faults, isCurrent, atMs) } };
   }
   const untilMs = SCENES[scenario.scene].faultPeriodMs;
   const faults = healthyLinks.map(([a, b]) => ({ parts: [[a], [b]], fromMs: atMs, untilMs }));
@@ -187,7 +211,7 @@ function isActiveAt({ fromMs, untilMs }: Interval, atMs: Millis): boolean {
   return fromMs <= atMs && atMs < untilMs;
 }
 
-/** Ends the matching faults by `atMs`. Those that would start later are removed. */
+/** Ends the matching faults by `atMs`, and removes those that never start. */
 function endIntervals<T extends Interval>(
   faults: readonly T[],
   matches: (fault: T) => boolean,

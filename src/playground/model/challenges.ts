@@ -1,9 +1,11 @@
 /** Challenges: a bug is planted, and the visitor has to cause the violation by hand. */
 
-import { allOf, type Goal, type Lesson, violates } from "./lesson.ts";
-import { parseScenario } from "./scenario.ts";
+import type { Millis } from "../../base/process.ts";
+import { type Exercise, exerciseScenario, type Guidance, type Tutor } from "./guidance.ts";
+import type { Snapshot } from "./run_state.ts";
+import { type Scenario, SCENES } from "./scenario.ts";
 
-interface Challenge extends Omit<Lesson, "tasks"> {
+interface Challenge extends Exercise {
   readonly task: string;
   readonly hint: string;
   /** The property to violate. */
@@ -12,24 +14,51 @@ interface Challenge extends Omit<Lesson, "tasks"> {
   readonly fix: string;
 }
 
-function toLesson({ task, hint, property, fix, ...lesson }: Challenge): Lesson {
-  const isByHand: Goal = (_, { bug, hasWorkload, lossRate }) =>
-    bug === parseScenario(lesson.setting).bug && !hasWorkload && lossRate === 0;
-  return {
-    ...lesson,
-    tasks: [
-      { text: task, hint, goal: allOf(violates(property), isByHand) },
-      {
-        text:
-          "Solved: the checker has caught the bug. Does the correct protocol survive the same actions?",
-        button: { label: "Remove the bug", change: { bug: null } },
-      },
-      { text: fix },
-    ],
-  };
+export class ChallengeTutor implements Tutor {
+  readonly #challenge: Challenge;
+  /** The settings that the visitor must keep, so that the violation is the bug's and the visitor's. */
+  readonly #rules: Pick<Scenario, "order" | "bug" | "hasWorkload" | "lossRate">;
+  #stage: "open" | "solved" | "fixed" = "open";
+
+  constructor(challenge: Challenge) {
+    const { order, bug, hasWorkload, lossRate } = exerciseScenario(challenge);
+    this.#challenge = challenge;
+    this.#rules = { order, bug, hasWorkload, lossRate };
+  }
+
+  guide(scenario: Scenario, timeMs: Millis, { verdicts }: Snapshot): Guidance {
+    const { task, hint, property, fix } = this.#challenge;
+    const previousStage = this.#stage;
+    if (previousStage !== "open" && scenario.bug === null) {
+      this.#stage = "fixed";
+      const guidance = { text: fix, prompt: "Press Play to see it.", isFinished: true };
+      return previousStage === "fixed"
+        ? guidance
+        : { ...guidance, pauseAtMs: SCENES[scenario.scene].startMs };
+    }
+    if (
+      Object.entries(this.#rules).some(([key, value]) => scenario[key as keyof Scenario] !== value)
+    ) {
+      return {
+        text: "The challenge needs its planted bug, and no automatic workload or random loss.",
+        button: { label: "Back to the challenge", change: this.#rules },
+      };
+    }
+    const isSolved = verdicts.some((verdict) =>
+      verdict.property === property && verdict.outcome === "violated"
+    );
+    this.#stage = isSolved ? "solved" : "open";
+    if (!isSolved) return { text: task, hint };
+    const guidance = {
+      text:
+        "Solved: the checker has caught the bug. Does the correct protocol survive the same actions?",
+      button: { label: "Remove the bug", change: { bug: null } },
+    };
+    return previousStage === "solved" ? guidance : { ...guidance, pauseAtMs: timeMs };
+  }
 }
 
-export const CHALLENGES: readonly Lesson[] = [
+export const CHALLENGES: readonly Challenge[] = [
   {
     id: "break-total",
     title: "Break total order",
@@ -90,4 +119,4 @@ export const CHALLENGES: readonly Lesson[] = [
     fix: "The correct holder stops when its lease expires, and the others wait that long before " +
       "they create a new token.",
   },
-].map(toLesson);
+];

@@ -5,7 +5,7 @@
 
 import { formatMessage } from "@optique/core/message";
 import type { ValueParser } from "@optique/core/valueparser";
-import type { IntervalFault } from "../../base/fault_plan.ts";
+import { type IntervalFault, processesOf } from "../../base/fault_plan.ts";
 import { type Order, ORDERS } from "../../base/process.ts";
 import { quote } from "../../cli/quote.ts";
 import { checkProcessesExist } from "../../cli/values/fault_plan.ts";
@@ -176,11 +176,17 @@ function checkActions(scenario: Scenario): void {
   checkPlannedEvents(scenario, countMachines(scenario));
   checkProcessesExist("--send", sendPlan, peers);
   checkProcessesExist("--offline", offlinePlan, peers);
+  const linkFaults = [...scenario.cutPlan, ...scenario.slowLinkPlan, ...scenario.dropPlan];
+  if (hasCoordinator && !linkFaults.every((fault) => processesOf(fault).includes(peers))) {
+    throw new RangeError(`All links lead to the coordinator, which is process ${peers}`);
+  }
   if (offlinePlan.length > 0 && !hasCoordinator) {
     throw new RangeError("Only the participants of persistent multicast can go offline");
   }
   if (scene === "order" && restartPlan.length > 0 && [order, comparedOrder].includes("none")) {
-    throw new RangeError("The order none has a fixed membership, so it allows no restart");
+    throw new RangeError(
+      "The order none has a fixed membership, so a run with a restart needs another order",
+    );
   }
 }
 

@@ -1,4 +1,4 @@
-/** The menu of a machine or a link. Time stands still while it is open. */
+/** The menu of a machine or a link. Time stops while it is open. */
 
 import { h } from "../../report/page/elements.ts";
 import type { Action } from "../model/actions.ts";

@@ -67,7 +67,7 @@ export class DiagramPanel {
       h(
         "p",
         { class: "muted" },
-        "Times count from the first multicast. Select an event to see that moment above.",
+        "Times count from the first multicast. Click an event to see that moment above.",
       ),
       this.#spaceTimeDiagram.element,
     );
@@ -80,7 +80,6 @@ export class DiagramPanel {
     const { report: { log }, events } = this.#run!;
     const timeMs = event === null ? NaN : (log!.startAt ?? 0) + events!.at[event]!;
     if (Number.isNaN(timeMs)) return;
-    this.#player.seek(Math.round(timeMs * 1000) / 1000);
-    this.#player.pause();
+    this.#player.pauseAt(Math.round(timeMs * 1000) / 1000);
   }
 }

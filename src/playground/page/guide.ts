@@ -1,95 +1,97 @@
-/** The text above the map: a scene's introduction, or the current task of a lesson. */
+/** The text above the map: a scene's introduction, or the guidance of a lesson or a challenge. */
 
 import { h } from "../../report/page/elements.ts";
-import { CHALLENGES } from "../model/challenges.ts";
-import { type Lesson, lessonScenario } from "../model/lesson.ts";
+import { CHALLENGES, ChallengeTutor } from "../model/challenges.ts";
+import { type Exercise, exerciseScenario, type Guidance, type Tutor } from "../model/guidance.ts";
+import { LessonTutor } from "../model/lesson_tutor.ts";
 import { LESSONS } from "../model/lessons.ts";
-import { formatScenario, type Scenario, SCENES } from "../model/scenario.ts";
+import { type Scenario, SCENES } from "../model/scenario.ts";
 import type { Frame, Player } from "./player.ts";
 import { button, replaceControls } from "./widgets.ts";
 
-/** The lessons and then the challenges. */
-export const COURSE: readonly Lesson[] = [...LESSONS, ...CHALLENGES];
-
-export function lessonTitle(lesson: Lesson): string {
-  const number = LESSONS.includes(lesson)
-    ? `Lesson ${LESSONS.indexOf(lesson) + 1}`
-    : `Challenge ${CHALLENGES.indexOf(lesson) + 1}`;
-  return `${number}: ${lesson.title}`;
+export interface CourseEntry extends Exercise {
+  createTutor(): Tutor;
 }
 
-export function lessonLink(lesson: Lesson): string {
-  return `#${formatScenario(lessonScenario(lesson))}`;
-}
+export const COURSE: readonly CourseEntry[] = [
+  ...LESSONS.map((lesson, i) => ({
+    ...lesson,
+    title: `Lesson ${i + 1}: ${lesson.title}`,
+    createTutor: () => new LessonTutor(lesson),
+  })),
+  ...CHALLENGES.map((challenge, i) => ({
+    ...challenge,
+    title: `Challenge ${i + 1}: ${challenge.title}`,
+    createTutor: () => new ChallengeTutor(challenge),
+  })),
+];
 
 export class Guide {
   readonly element: HTMLElement;
   readonly #player: Player;
   readonly #text = h("p", { "aria-live": "polite" });
   readonly #controls = h("div", { class: "row" });
-  #lesson: Lesson | null = null;
-  #taskIndex = 0;
+  #attempt: { readonly exercise: CourseEntry; readonly tutor: Tutor } | null = null;
+  /** Identifies the guidance on the screen. */
+  #shownKey = "";
 
   constructor(player: Player) {
     this.#player = player;
     this.element = h("div", { class: "guide" }, this.#text, this.#controls);
-    player.onFrame((frame) => this.#checkGoal(frame));
+    player.onFrame((frame) => this.#update(frame));
   }
 
-  start({ scene }: Scenario, lesson: Lesson | null): void {
-    this.#lesson = lesson;
-    this.element.classList.toggle("lesson", lesson !== null);
-    if (lesson !== null) return this.#startTask(lesson, 0);
+  start({ scene }: Scenario, exercise: CourseEntry | null): void {
+    this.#attempt = exercise && { exercise, tutor: exercise.createTutor() };
+    this.#shownKey = "";
+    this.element.classList.toggle("lesson", exercise !== null);
+    if (exercise !== null) return;
     this.#text.textContent = SCENES[scene].introduction;
-    const link = h("a", { href: lessonLink(LESSONS[0]!) }, "Start the lessons");
+    const link = h("a", { href: `#${COURSE[0]!.id}` }, "Start the lessons");
     replaceControls(this.#controls, scene === "order" ? link : null);
   }
 
-  #checkGoal({ snapshots, scenario, timeMs }: Frame): void {
-    const lesson = this.#lesson;
-    if (!lesson?.tasks[this.#taskIndex]?.goal?.(snapshots[0]!, scenario)) return;
-    // The next task describes this moment, which playback may have passed already.
-    this.#startTask(lesson, this.#taskIndex + 1, timeMs);
+  #update({ scenario, timeMs, snapshots }: Frame): void {
+    if (this.#attempt === null) return;
+    const { exercise, tutor } = this.#attempt;
+    const guidance = tutor.guide(scenario, timeMs, snapshots[0]!);
+    const { text, prompt, limitMs, pauseAtMs } = guidance;
+    this.#player.limit = limitMs === undefined
+      ? null
+      : { timeMs: limitMs, reason: `The lesson waits for you. ${prompt}` };
+    if (pauseAtMs !== undefined) this.#player.pauseAt(pauseAtMs);
+    const key = `${text} ${prompt}`;
+    if (key !== this.#shownKey) this.#render(exercise, guidance);
+    this.#shownKey = key;
   }
 
-  #startTask(lesson: Lesson, index: number, timeMs = this.#player.timeMs): void {
-    const player = this.#player;
-    const { text, hint, button: taskButton, rewinds } = lesson.tasks[index]!;
-    this.#taskIndex = index;
-    if (index > 0) {
-      player.seek(rewinds ? SCENES[player.scenario.scene].startMs : timeMs);
-      player.pause();
-    }
-    const isLast = index === lesson.tasks.length - 1;
-    const progress = isLast ? "✓" : `(${index + 1}/${lesson.tasks.length})`;
-    const showText = (text: string) =>
-      this.#text.replaceChildren(h("strong", {}, `${lessonTitle(lesson)} ${progress}`), text);
-    const applyChange = () => {
-      player.change(taskButton!.change);
-      this.#startTask(lesson, index + 1);
-    };
-    showText(text);
+  #render(exercise: CourseEntry, guidance: Guidance): void {
+    const { text, prompt, hint, button: offer, position, isFinished } = guidance;
+    const progress = isFinished ? " ✓" : position === undefined ? "" : ` (${position})`;
+    const advice = h("b", { class: "prompt" }, prompt ?? null);
+    const next = COURSE[COURSE.indexOf(exercise) + 1];
+    const nextLink = h(
+      "a",
+      { class: "primary", href: `#${next?.id ?? "order"}` },
+      next === undefined ? "Play freely" : "Next",
+    );
+    this.#text.replaceChildren(h("strong", {}, exercise.title + progress), `${text} `, advice);
     replaceControls(
       this.#controls,
-      hint === undefined ? null : button("Hint", () => showText(`${text} Hint: ${hint}`)),
-      taskButton === undefined
-        ? null
-        : h("button", { type: "button", class: "primary", onclick: applyChange }, taskButton.label),
-      isLast ? nextLink(lesson) : null,
-      button("Start over", () => this.#startOver(lesson)),
+      hint === undefined ? null : button("Hint", () => advice.textContent = `Hint: ${hint}`),
+      offer === undefined ? null : h("button", {
+        type: "button",
+        class: "primary",
+        onclick: () => this.#player.change(offer.change),
+      }, offer.label),
+      isFinished ? nextLink : null,
+      button("Start over", () => this.#startOver(exercise)),
     );
   }
 
-  #startOver(lesson: Lesson): void {
-    const scenario = lessonScenario(lesson);
+  #startOver(exercise: CourseEntry): void {
+    const scenario = exerciseScenario(exercise);
     this.#player.load(scenario, SCENES[scenario.scene].startMs);
-    this.#startTask(lesson, 0);
+    this.start(scenario, exercise);
   }
-}
-
-function nextLink(lesson: Lesson): HTMLElement {
-  const next = COURSE[COURSE.indexOf(lesson) + 1];
-  return next === undefined
-    ? h("a", { class: "primary", href: "#order" }, "Play freely")
-    : h("a", { class: "primary", href: lessonLink(next) }, "Next");
 }

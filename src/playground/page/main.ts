@@ -6,7 +6,7 @@ import type { Millis } from "../../base/process.ts";
 import { h } from "../../report/page/elements.ts";
 import { pageRoot } from "../../report/page/page_data.ts";
 import { createThemeButton } from "../../report/page/theme.ts";
-import { type Lesson, lessonScenario } from "../model/lesson.ts";
+import { exerciseScenario } from "../model/guidance.ts";
 import {
   formatScenario,
   openingScenario,
@@ -17,7 +17,7 @@ import {
   SCENES,
 } from "../model/scenario.ts";
 import { DiagramPanel } from "./diagram_panel.ts";
-import { COURSE, Guide, lessonLink, lessonTitle } from "./guide.ts";
+import { COURSE, type CourseEntry, Guide } from "./guide.ts";
 import { NetworkMap } from "./network_map.ts";
 import { Player } from "./player.ts";
 import { comparisonSwitch, orderSwitch, settingsPanel } from "./settings.ts";
@@ -27,7 +27,8 @@ import { timeControls } from "./time_controls.ts";
 import { dropdown, onScenario, replaceControls } from "./widgets.ts";
 
 const MAP_HINT = "Click a process or a link to act on it, or a message to drop it. Dots are " +
-  "heartbeats and other routine traffic. Keys: k plays and pauses; comma and full stop step.";
+  "heartbeats and other routine traffic. Near the end of the run, the network heals. " +
+  "Keys: k plays and pauses; comma and full stop step.";
 
 /** The worker's script is in the document, so that the page is one file. */
 function startWorker(): Worker {
@@ -60,13 +61,13 @@ player.onBusyChange = (isBusy) => main.ariaBusy = String(isBusy);
 const guide = new Guide(player);
 
 /** Reads a scenario, or the name of a lesson. */
-function readHash(): { scenario: Scenario; lesson: Lesson | null } {
+function readHash(): { scenario: Scenario; lesson: CourseEntry | null } {
   const text = location.hash.slice(1) || "order";
   const namedLesson = COURSE.find(({ id }) => id === text);
-  const scenario = namedLesson === undefined ? parseScenario(text) : lessonScenario(namedLesson);
+  const scenario = namedLesson === undefined ? parseScenario(text) : exerciseScenario(namedLesson);
   if (scenario.lesson === null) return { scenario, lesson: null };
   const lesson = COURSE.find(({ id }) => id === scenario.lesson);
-  if (lesson !== undefined && lessonScenario(lesson).scene === scenario.scene) {
+  if (lesson !== undefined && exerciseScenario(lesson).scene === scenario.scene) {
     return { scenario, lesson };
   }
   throw new RangeError("This scene has no such lesson");
@@ -97,7 +98,7 @@ function chooseStartMs(scenario: Scenario): Millis {
   return startsAtAction ? Math.min(...times) : SCENES[scenario.scene].startMs;
 }
 
-function renderNavigation(scenario: Scenario | null, lesson: Lesson | null): void {
+function renderNavigation(scenario: Scenario | null, lesson: CourseEntry | null): void {
   const links = SCENE_NAMES.map((scene) =>
     h("a", {
       href: `#${formatScenario(openingScenario(scene))}`,
@@ -108,9 +109,9 @@ function renderNavigation(scenario: Scenario | null, lesson: Lesson | null): voi
     "Lesson",
     [
       ["#order", "Lessons and challenges"],
-      ...COURSE.map((each) => [lessonLink(each), lessonTitle(each)] as const),
+      ...COURSE.map(({ id, title }) => [`#${id}`, title] as const),
     ],
-    lesson === null ? "#order" : lessonLink(lesson),
+    lesson === null ? "#order" : `#${lesson.id}`,
     (hash) => location.hash = hash,
   );
   replaceControls(navigation, ...links, lessonList);

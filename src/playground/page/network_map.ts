@@ -29,7 +29,7 @@ interface LinkElements {
 }
 
 /** The room that a machine needs around its centre. */
-const MARGIN_PX: Point = { x: 52, y: 36 };
+const MARGIN_REM: Point = { x: 3.7, y: 2.4 };
 /** The two directions of a link are this far from its line. */
 const LANE_OFFSET_PX = 12;
 /** Messages start and end at the edge of a machine. */
@@ -181,12 +181,23 @@ export class NetworkMap {
     element.classList.toggle("lost", arrivesAtMs === null);
     element.classList.toggle("control", chip?.process === null);
     element.title = `Drop the ${transmission.description} to ${this.#nameOf(transmission.to)}`;
-    // A moving element would be gone before a click is complete.
-    element.addEventListener("pointerdown", (event) => {
-      if (event.button !== 0) return;
+    element.addEventListener("pointerdown", () => this.#holdWhilePressed());
+    element.addEventListener("click", () => {
       for (const action of this.#listDrops(transmission)) this.#player.perform(action);
     });
     return this.#flightLayer.appendChild(element);
+  }
+
+  /** Stops the time, or a moving message would be gone before the click is complete. */
+  #holdWhilePressed(): void {
+    const pressed = new AbortController();
+    this.#player.isHeld = true;
+    for (const type of ["pointerup", "pointercancel", "contextmenu"]) {
+      addEventListener(type, () => {
+        this.#player.isHeld = false;
+        pressed.abort();
+      }, { signal: pressed.signal });
+    }
   }
 
   #openMachineMenu(machine: number, event: Event): void {
@@ -231,10 +242,12 @@ function placeMachines({ scene, peers }: Scenario, width: number, height: number
     return { x: Math.sin(angle), y: -Math.cos(angle) };
   });
   if (SCENES[scene].hasCoordinator) points.push({ x: 0, y: 0 });
+  const remPx = parseFloat(getComputedStyle(document.documentElement).fontSize);
   const scale = (point: Point, axis: keyof Point, size: number) => {
     const values = points.map((each) => each[axis]);
     const share = (point[axis] - Math.min(...values)) / (Math.max(...values) - Math.min(...values));
-    return MARGIN_PX[axis] + share * (size - 2 * MARGIN_PX[axis]);
+    const marginPx = MARGIN_REM[axis] * remPx;
+    return marginPx + share * (size - 2 * marginPx);
   };
   return points.map((point) => ({ x: scale(point, "x", width), y: scale(point, "y", height) }));
 }

@@ -50,6 +50,8 @@ export class Player {
   speed = 1;
   /** Stops the time without pausing, while the visitor chooses an action. */
   isHeld = false;
+  /** A time that can't be passed, and what to tell a visitor who tries. */
+  limit: { readonly timeMs: Millis; readonly reason: string } | null = null;
 
   /** Called when the page starts or stops lagging behind the visitor. Playback doesn't count. */
   onBusyChange: (isBusy: boolean) => void = () => {};
@@ -88,6 +90,7 @@ export class Player {
 
   /** Starts afresh with another scenario, paused. */
   load(scenario: Scenario, timeMs: Millis): void {
+    this.limit = null;
     this.#undoStack = [];
     this.#scenario = scenario;
     this.#timeMs = timeMs;
@@ -96,12 +99,10 @@ export class Player {
   }
 
   perform({ change, atMs }: Action): void {
-    this.#timeMs = Math.max(this.#timeMs, atMs);
-    this.change(change);
+    this.change(change, Math.max(this.#timeMs, atMs));
   }
 
-  /** Changes the scenario, and keeps the time. */
-  change(change: Partial<Scenario>): void {
+  change(change: Partial<Scenario>, timeMs = this.#timeMs): void {
     const previous = this.#scenario;
     const scenario = changeSettings(previous, change);
     try {
@@ -109,9 +110,12 @@ export class Player {
     } catch (error) {
       return this.#refuse(`${(error as Error).message}.`);
     }
-    const hasLostActions = PLAN_KEYS.some((key) => scenario[key].length < previous[key].length);
+    // A lesson restores a whole scenario on purpose.
+    const hasLostActions = change.scene === undefined &&
+      PLAN_KEYS.some((key) => scenario[key].length < previous[key].length);
     this.#notify(hasLostActions ? "Some actions were removed. Undo brings them back." : "");
     this.#undoStack.push(previous);
+    this.#timeMs = timeMs;
     this.#scenario = scenario;
     this.#sync();
   }
@@ -122,10 +126,9 @@ export class Player {
     this.#sync();
   }
 
-  seek(timeMs: Millis): void {
-    this.#timeMs = timeMs >= (this.#timeline?.durationMs ?? Infinity) ? Infinity : timeMs;
-    if (this.#timeMs === Infinity) this.pause();
-    else this.#sync();
+  pauseAt(timeMs: Millis): void {
+    this.#seek(timeMs);
+    this.pause();
   }
 
   /** Pauses at the next event, or at the previous one. */
@@ -133,16 +136,20 @@ export class Player {
     this.#pendingStep = this.#timeline === null ? direction : null;
     if (this.#timeline === null) return;
     const times = this.#timeline.steps.map(({ at }) => at);
-    this.seek(
+    const { startMs } = SCENES[this.#scenario.scene];
+    this.pauseAt(
       direction === 1
         ? times.find((at) => at > this.#timeMs) ?? Infinity
-        : times.findLast((at) => at < this.#timeMs) ?? 0,
+        : times.findLast((at) => at < this.#timeMs) ?? (this.#timeMs > startMs ? startMs : 0),
     );
-    this.pause();
   }
 
   play(): void {
     if (this.#isPlaying) return;
+    if (this.limit !== null && this.#timeMs >= this.limit.timeMs) {
+      return this.#notify(this.limit.reason);
+    }
+    this.#pendingStep = null;
     if (this.#timeMs === Infinity) this.#timeMs = 0;
     this.#isPlaying = true;
     this.#scheduleTick(null);
@@ -150,6 +157,7 @@ export class Player {
   }
 
   pause(): void {
+    this.#pendingStep = null;
     this.#isPlaying = false;
     cancelAnimationFrame(this.#animationId);
     this.#request();
@@ -161,12 +169,20 @@ export class Player {
     this.#sync();
   }
 
+  #seek(timeMs: Millis): void {
+    const limitMs = this.limit?.timeMs ?? Infinity;
+    const isAtEnd = timeMs >= Math.min(limitMs, this.#timeline?.durationMs ?? Infinity);
+    this.#timeMs = isAtEnd ? limitMs : timeMs;
+    if (isAtEnd) this.pause();
+    else this.#sync();
+  }
+
   #scheduleTick(previousAt: Millis | null): void {
     this.#animationId = requestAnimationFrame((now) => {
       this.#scheduleTick(now);
       if (this.isHeld || this.#timeline === null) return;
       const elapsedMs = Math.min(now - (previousAt ?? now), MAX_FRAME_GAP_MS);
-      this.seek(this.#timeMs + elapsedMs * this.speed * SCENES[this.#scenario.scene].playbackRate);
+      this.#seek(this.#timeMs + elapsedMs * this.speed * SCENES[this.#scenario.scene].playbackRate);
     });
   }
 
@@ -216,15 +232,13 @@ export class Player {
     this.#sync();
   }
 
-  /** Takes back the change that the simulator has failed on, if there was one. */
+  /** Stops at the last frame, from where the visitor can undo a change or go back in time. */
   #fail(reason: string): void {
     this.#isPlaying = false;
     cancelAnimationFrame(this.#animationId);
-    const message = `This scenario can't be simulated: ${reason}.`;
-    const previous = this.#undoStack.pop();
-    if (previous === undefined) return this.#notify(message);
-    this.#scenario = previous;
-    this.#refuse(message);
+    this.#notify(`This scenario can't be simulated: ${reason}.`);
+    if (this.#frame === null) return;
+    for (const listener of this.#listeners) listener({ ...this.#frame, isPlaying: false });
   }
 
   /** Explains why a change wasn't made. The copy of the scenario makes the controls reset. */

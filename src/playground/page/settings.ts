@@ -16,6 +16,14 @@ import { button, dropdown, onScenario, replaceControls } from "./widgets.ts";
 
 const LOSS_RATES = [0, 0.01, 0.05, 0.1, 0.2, 0.3, 0.5];
 
+const ORDER_DESCRIPTIONS: Readonly<Record<Order, string>> = {
+  none: "Deliver on receipt, and never retransmit",
+  fifo: "Deliver each sender's messages in the order of sending",
+  causal: "Deliver a message after everything that its sender had seen",
+  lamport: "One order for all, by logical timestamps",
+  sequencer: "One order for all, which one process assigns",
+};
+
 function toOptions(values: readonly (string | number)[]): [string, string][] {
   return values.map((value) => [String(value), String(value)]);
 }
@@ -26,6 +34,7 @@ export function orderSwitch(player: Player): HTMLElement {
     const buttons = ORDERS.map((order) =>
       h("button", {
         type: "button",
+        title: ORDER_DESCRIPTIONS[order],
         "aria-pressed": String(order === scenario.order),
         onclick: () => player.change({ order }),
       }, order)

@@ -69,10 +69,7 @@ function createSlider(player: Player): HTMLInputElement {
     disabled: true,
     "aria-label": "Time",
   });
-  const seek = (timeMs: number) => {
-    player.seek(Math.max(0, timeMs));
-    player.pause();
-  };
+  const seek = (timeMs: number) => player.pauseAt(Math.max(0, timeMs));
   slider.addEventListener("input", () => seek(slider.valueAsNumber));
   slider.addEventListener("keydown", (event) => {
     const stepMs = SLIDER_KEY_STEPS_MS[event.key];
@@ -93,8 +90,8 @@ function narrate({ steps }: Timeline, timeMs: number): string {
 
 function listenForShortcuts(shortcuts: Readonly<Record<string, () => void>>): void {
   addEventListener("keydown", ({ key, target, ctrlKey, metaKey, altKey }) => {
-    // Menus, lists and the diagram have their own keys.
-    const isTaken = (target as Element).closest("dialog, select, .whole-run") !== null;
+    // Menus and the diagram have their own keys.
+    const isTaken = (target as Element).closest("dialog, .whole-run") !== null;
     if (!isTaken && !ctrlKey && !metaKey && !altKey) shortcuts[key]?.();
   });
 }

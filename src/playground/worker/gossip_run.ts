@@ -35,7 +35,7 @@ import type {
   Verdict,
 } from "../model/run_state.ts";
 import { type Scenario, SCENES } from "../model/scenario.ts";
-import { commonKnobValues, type SceneRun, toVerdicts } from "./scene_run.ts";
+import { commonKnobValues, type SceneRun, singleRunCampaign, toVerdicts } from "./scene_run.ts";
 
 const SETTINGS = {
   // Nodes find each other soon, at the start and after a partition.
@@ -90,13 +90,12 @@ export class GossipRun implements SceneRun {
   readonly transmissions: Transmission[] = [];
 
   constructor(scenario: Scenario) {
-    const { seed, peers, lossRate, hasWorkload } = scenario;
+    const { seed, peers, hasWorkload } = scenario;
     const bug = GOSSIP_BUGS.get(scenario.bug ?? "") ?? null;
     const knobValues = {
       ...commonKnobValues(scenario),
       ...SETTINGS,
       "--say-mean": hasWorkload ? peers * RUMOR_INTERVAL_MS : null,
-      "--loss": lossRate === 0 ? undefined : lossRate,
       "--fault-period": SCENES.gossip.faultPeriodMs,
     };
     this.simulation = new GossipSimulation(
@@ -147,8 +146,7 @@ export class GossipRun implements SceneRun {
     const { options } = this.simulation;
     const result = this.simulation.result();
     const verdict = checkGossipRun(options, result);
-    const failedRuns = verdict.violations.length > 0 ? 1 : 0;
-    const campaign = { seed: options.seed, runs: 1, failedRuns, counts: [] };
+    const campaign = singleRunCampaign(options.seed, verdict.violations);
     return buildGossipRunReport({ options, result, verdict }, campaign);
   }
 

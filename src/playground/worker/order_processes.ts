@@ -1,6 +1,6 @@
 /** Describes the processes of ordered multicast, from the state of their protocol objects. */
 
-import type { Order, ProcessId } from "../../base/process.ts";
+import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import { DELIVER, type Journal } from "../../history/journal.ts";
 import { SegmentKind } from "../../multicast/protocol/frame.ts";
 import type { HoldbackState } from "../../multicast/protocol/group_process.ts";
@@ -23,6 +23,7 @@ export function describeProcesses(
   nodes: readonly SimulatedNode[],
   order: Order,
   decoder: PieceDecoder,
+  nowMs: Millis,
 ): ProcessState[] {
   const latestNodes = [...new Map(nodes.map((node) => [node.slot, node])).values()];
   const logs = latestNodes.map(({ process }) => listDeliveries(process.journal));
@@ -31,12 +32,20 @@ export function describeProcesses(
     process: number,
     status: hasCrashed ? "crashed" : pauseCount > 0 ? "paused" : "running",
     countdown: null,
-    ...(hasCrashed ? NO_DETAILS : describeDetails(process, order, decoder)),
+    ...(hasCrashed ? NO_DETAILS : withOverdueSends(
+      describeDetails(process, order, decoder),
+      process.countOverdueSends(nowMs),
+    )),
     log: logs[machine]!.map((chip, round) => ({
       ...chip,
       isFlagged: logs.some((log) => (log[round] ?? chip).text !== chip.text),
     })),
   }));
+}
+
+function withOverdueSends(details: Details, count: number): Details {
+  if (count === 0) return details;
+  return { ...details, facts: [...details.facts, ["waiting to send", String(count)]] };
 }
 
 function listDeliveries(journal: Journal): Chip[] {
@@ -61,7 +70,7 @@ function describeDetails(
   const ids = view.members.map(({ id }) => id);
   const deliveredCounts = ids.map((id) => countDelivered(journal, id));
   const held = listHeldMessages(state, ids, deliveredCounts);
-  const early = listEarlyMessages(state, view, decoder);
+  const early = listEarlyMessages(journal.process, state, view, decoder);
   const facts: [string, string][] = [];
   if (order === "lamport") facts.push(["clock", String(state.time)]);
   if (order === "causal") facts.push(["vector clock", deliveredCounts.join(" ")]);
@@ -78,7 +87,7 @@ function describeDetails(
     const sender = early[0]!.process!;
     return { ...details, note: `waiting for an earlier message of p${sender}` };
   }
-  if (!group.isReady) return { ...details, note: "waiting for everybody's hello" };
+  if (!group.isReady) return { ...details, note: "connecting to the other members" };
   return { ...details, note: order === "none" ? "delivers on receipt" : null };
 }
 
@@ -98,13 +107,14 @@ function listHeldMessages(
 
 /** Lists the messages that have overtaken an earlier one of their sender. */
 function listEarlyMessages(
+  self: ProcessId,
   { earlySeqs }: HoldbackState,
   view: View,
   decoder: PieceDecoder,
 ): Chip[] {
   return view.members.flatMap(({ id }, position) =>
     earlySeqs[position]!.flatMap((segmentSeq) => {
-      const seq = decoder.findMessage(viewRunNumber(view), position, segmentSeq);
+      const seq = decoder.findMessage(self, viewRunNumber(view), position, segmentSeq);
       return seq === null ? [] : [{ text: `${id}:${seq}`, process: id }];
     })
   );

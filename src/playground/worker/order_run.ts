@@ -19,6 +19,8 @@ import type {
   OrderSimulationOptions,
   OrderSimulationResult,
 } from "../../multicast/simulator/order_simulation_options.ts";
+import { describeLinks } from "../../report/model/lanes/fault_bars.ts";
+import { buildFaultSteps } from "../../report/model/steps/fault_steps.ts";
 import type { Step } from "../../report/model/steps/step.ts";
 import type { DiagramData, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
 import { regionOf, type Scenario, SCENES } from "../model/scenario.ts";
@@ -48,14 +50,13 @@ export class OrderRun implements SceneRun {
   #lastCheck: { readonly key: string; readonly result: CheckResult } | null = null;
 
   constructor(scenario: Scenario) {
-    const { order, peers, seed, lossRate, hasWorkload } = scenario;
+    const { order, peers, seed, hasWorkload } = scenario;
     const bug = ORDER_BUGS.get(scenario.bug ?? "") ?? null;
     const knobValues = {
       ...commonKnobValues(scenario),
       "--messages": hasWorkload ? Math.round(GROUP_MESSAGES / peers) : 0,
       "--interval": hasWorkload ? { minMs: 20, maxMs: peers * GROUP_MAX_INTERVAL_MS } : undefined,
       "--time": SCENES.order.faultPeriodMs,
-      "--loss": lossRate === 0 ? undefined : lossRate,
     };
     const configuredRun = configureOrderRun(defaultOrderRun(seed, order), knobValues, bug);
     this.#scenario = scenario;
@@ -70,13 +71,13 @@ export class OrderRun implements SceneRun {
     return this.#recorder.transmissions;
   }
 
-  snapshot(_nowMs: Millis, isOver: boolean): Snapshot {
+  snapshot(nowMs: Millis, isOver: boolean): Snapshot {
     const { order } = this.#options;
     const result = this.simulation.result();
     const checkResult = this.#check(result);
     const { latencyMs } = checkResult;
     return {
-      processes: describeProcesses(this.simulation.nodes, order, this.#recorder.decoder),
+      processes: describeProcesses(this.simulation.nodes, order, this.#recorder.decoder, nowMs),
       verdicts: this.#listVerdicts(result, checkResult, isOver),
       measures: [
         ["median latency", latencyMs === null ? "–" : `${Math.round(latencyMs.p50)} ms`],
@@ -135,7 +136,12 @@ export class OrderRun implements SceneRun {
     ]);
     // Later acknowledgements belong to the stop markers, which end the run.
     const ackSteps = this.#recorder.ackSteps.filter(({ at }) => at < SCENES.order.faultPeriodMs);
-    return [...ackSteps, ...journalSteps];
+    const names = this.simulation.nodes.map(({ number }) => `p${number}`);
+    const { started, ended } = buildFaultSteps(
+      this.#recorder.faults,
+      ({ process, links }) => process === null ? describeLinks(links, names) : names[process]!,
+    );
+    return [...ended, ...ackSteps, ...journalSteps, ...started];
   }
 
   async buildDiagram(): Promise<DiagramData> {

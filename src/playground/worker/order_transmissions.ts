@@ -1,15 +1,18 @@
 /** Labels the datagrams of ordered multicast, by decoding them as they are sent. */
 
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
+import type { TracedFault } from "../../history/network_trace.ts";
 import { FrameKind, SegmentKind } from "../../multicast/protocol/frame.ts";
 import {
   type GroupObserver,
   type ObservedView,
   PieceDecoder,
+  toTracedFault,
 } from "../../multicast/simulator/network_recorder.ts";
 import type { OrderSimulationOptions } from "../../multicast/simulator/order_simulation_options.ts";
 import { decodeViewMessage, isViewDatagram } from "../../multicast/wire/view_messages.ts";
 import type { Step } from "../../report/model/steps/step.ts";
+import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
 import type { SentDatagram } from "../../simulation/simulator/simulated_network.ts";
 import type { Transmission } from "../model/run_state.ts";
 
@@ -26,7 +29,10 @@ export class TransmissionRecorder implements GroupObserver {
   readonly transmissions: Transmission[] = [];
   /** The arrivals of labelled acknowledgements, which change what a process waits for. */
   readonly ackSteps: Step[] = [];
+  readonly faults: TracedFault[] = [];
   readonly decoder: PieceDecoder;
+  /** When each message was first sent, which tells retransmissions apart. */
+  readonly #firstSendTimes = new Map<string, Millis>();
   readonly #order: Order;
   readonly #labelsAcks: boolean;
   readonly #machineOf: (process: ProcessId) => number;
@@ -43,13 +49,19 @@ export class TransmissionRecorder implements GroupObserver {
     this.#machineOf = machineOf;
   }
 
-  viewInstalled(view: ObservedView): void {
-    this.decoder.addView(view);
+  viewInstalled(view: ObservedView, process: ProcessId): void {
+    this.decoder.addView(view, process);
+  }
+
+  onFaultStart(fault: Fault): void {
+    this.faults.push(toTracedFault(fault));
   }
 
   onSend({ from, to, bytes, arrivesAt }: SentDatagram, now: Millis): void {
     if (this.#lastDatagram?.bytes !== bytes) {
-      const label = isViewDatagram(bytes) ? labelViewMessage(bytes) : this.#labelFrame(bytes);
+      const label = isViewDatagram(bytes)
+        ? labelViewMessage(bytes)
+        : this.#labelFrame(from, bytes, now);
       this.#lastDatagram = { bytes, label };
     }
     const { description, chip } = this.#lastDatagram.label;
@@ -66,16 +78,18 @@ export class TransmissionRecorder implements GroupObserver {
     this.ackSteps.push({ at: arrivesAt, processes: [to, from], kind: "routine", text });
   }
 
-  #labelFrame(bytes: Uint8Array): Label {
-    const frame = this.decoder.peekFrame(bytes);
+  #labelFrame(from: ProcessId, bytes: Uint8Array, now: Millis): Label {
+    const frame = this.decoder.peekFrame(from, bytes);
     if (frame === null) return { description: "state transfer", chip: null };
     if (frame.kind === FrameKind.parity) return { description: "parity datagram", chip: null };
-    const pieces = this.decoder.read(bytes);
+    const pieces = this.decoder.read(from, bytes);
     const [first] = pieces;
     if (first !== undefined) {
       const ids = pieces.map(({ sender, seq }) => `${sender}:${seq}`);
       const timestamp = this.#order === "lamport" ? ` t=${frame.timestamps[0]}` : "";
-      const text = ids.length === 1 ? `${ids[0]}${timestamp}` : `${ids[0]} +${ids.length - 1}`;
+      const [firstSentAt] = ids.map((id) => this.#firstSendTimes.getOrInsert(id, now));
+      const suffix = firstSentAt === now ? timestamp : " again";
+      const text = ids.length === 1 ? `${ids[0]}${suffix}` : `${ids[0]} +${ids.length - 1}`;
       return { description: `message ${ids.join(", ")}`, chip: { text, process: first.sender } };
     }
     if (frame.kind !== FrameKind.data) return { description: "probe", chip: null };

@@ -3,11 +3,9 @@
 import type { Millis } from "../../base/process.ts";
 import {
   buildPersistentReport,
-  checkPersistentPlan,
   configurePersistentRun,
   defaultPersistentRun,
   findPersistentViolations,
-  listCountRows,
   PERSISTENT_KNOBS,
 } from "../../persistent/cli/persistent_run.ts";
 import { persistentSteps } from "../../persistent/report/model/persistent_steps.ts";
@@ -22,7 +20,7 @@ import type { Step } from "../../report/model/steps/step.ts";
 import type { DiagramData, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
 import { type Scenario, SCENES } from "../model/scenario.ts";
 import { describeProcesses, messageChip } from "./persistent_processes.ts";
-import { commonKnobValues, type SceneRun, toVerdicts } from "./scene_run.ts";
+import { commonKnobValues, type SceneRun, singleRunCampaign, toVerdicts } from "./scene_run.ts";
 
 const TD_MS: Millis = 1000;
 
@@ -55,7 +53,7 @@ export class PersistentRun implements SceneRun {
   readonly transmissions: Transmission[] = [];
 
   constructor(scenario: Scenario) {
-    const { seed, lossRate, hasWorkload, offlinePlan } = scenario;
+    const { seed, hasWorkload, offlinePlan } = scenario;
     const bug = PERSISTENT_BUGS.get(scenario.bug ?? "") ?? null;
     const knobValues = {
       ...commonKnobValues(scenario),
@@ -64,10 +62,8 @@ export class PersistentRun implements SceneRun {
       "--payload": 0,
       "--deregisters": 0,
       "--fault-period": SCENES.persistent.faultPeriodMs,
-      "--loss": lossRate === 0 ? undefined : lossRate,
       "--offline": offlinePlan.length === 0 ? undefined : offlinePlan,
     };
-    checkPersistentPlan(knobValues, bug);
     const options = configurePersistentRun(defaultPersistentRun(seed), knobValues, bug);
     this.simulation = new PersistentSimulation(options);
     this.simulation.net.onTransmit = (transmission) => {
@@ -95,7 +91,7 @@ export class PersistentRun implements SceneRun {
     const machineOf = (lane: number) =>
       lane === 0 ? this.simulation.options.participants : lane - 1;
     return persistentSteps(this.#buildReport(), null)
-      .filter(({ kind }) => kind === "normal")
+      .filter(({ kind }) => kind === "normal" || kind === "fault")
       .map((step) => ({ ...step, processes: step.processes.map(machineOf) }));
   }
 
@@ -107,12 +103,12 @@ export class PersistentRun implements SceneRun {
     const { options } = this.simulation;
     const result = this.simulation.result();
     const violations = findPersistentViolations(result);
-    return buildPersistentReport(options, result, violations, {
-      seed: options.seed,
-      runs: 1,
-      failedRuns: violations.length > 0 ? 1 : 0,
-      counts: listCountRows(result.faults),
-    });
+    return buildPersistentReport(
+      options,
+      result,
+      violations,
+      singleRunCampaign(options.seed, violations),
+    );
   }
 
   #label({ from, content }: TcpTransmission): Pick<Transmission, "description" | "chip"> {

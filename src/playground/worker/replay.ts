@@ -13,6 +13,9 @@ import type { SceneRun } from "./scene_run.ts";
 /** Far more than a run within the scenario's limits needs, unless a planted bug floods it. */
 const MAX_EVENTS = 1_000_000;
 
+/** The timeline outlasts its last step, so that the replies to that step arrive. */
+const TAIL_MS: Millis = 500;
+
 /** No link takes longer than this, even if it is slow. */
 const MAX_LINK_DELAY_MS: Millis = 1000;
 
@@ -63,7 +66,8 @@ export class Replay {
     const { scene, seed, bug } = this.#scenario;
     const run = this.#finish();
     const steps = sortByTime(run.listSteps());
-    const durationMs = Math.floor(Math.max(SCENES[scene].faultPeriodMs, steps.at(-1)?.at ?? 0)) + 1;
+    const durationMs = Math.floor(Math.max(SCENES[scene].faultPeriodMs, steps.at(-1)?.at ?? 0)) +
+      TAIL_MS;
     // No value needs quoting: each is a known name, or has been formatted from numbers.
     const args = [...run.args, ...(bug === null ? [] : ["--bug", bug]), "--seed", seed];
     return {

@@ -26,7 +26,7 @@ import {
 import type { DiagramData, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
 import { type Scenario, SCENES } from "../model/scenario.ts";
 import { describeNode } from "./ring_processes.ts";
-import { commonKnobValues, type SceneRun, toVerdicts } from "./scene_run.ts";
+import { commonKnobValues, type SceneRun, singleRunCampaign, toVerdicts } from "./scene_run.ts";
 
 type Label = Pick<Transmission, "description" | "chip">;
 
@@ -36,7 +36,10 @@ const WORKLOAD = { "--interval": { minMs: 0, maxMs: 5000 }, "--hold-max": 1200 }
 /** An idle token moves on after two real seconds. */
 const IDLE_HOLD_MS: Millis = 300;
 
-/** The token circulates until the simulation ends, so steps stop this long after the healing. */
+/**
+ * The token circulates until the simulation ends. Steps stop this long after the healing, or when
+ * the requests from before it have been served.
+ */
 const TAIL_MS: Millis = 2000;
 
 const SHOWN_PROPERTIES = { safety: ["exclusion", "fencing", "one-token"], liveness: ["served"] };
@@ -67,14 +70,13 @@ export class RingRun implements SceneRun {
   readonly #arrivingTokens = new Set<Token>();
 
   constructor(scenario: Scenario) {
-    const { seed, lossRate, hasWorkload } = scenario;
+    const { seed, hasWorkload } = scenario;
     const bug = RING_BUGS.get(scenario.bug ?? "") ?? null;
     const knobValues = {
       ...commonKnobValues(scenario),
       ...(hasWorkload ? WORKLOAD : { "--users": 0 }),
       "--pace": IDLE_HOLD_MS,
       "--fault-period": SCENES.tokenring.faultPeriodMs,
-      "--loss": lossRate === 0 ? undefined : lossRate,
     };
     const options = configureRingRun(defaultRingRun(seed), knobValues, bug);
     this.simulation = new RingSimulation(options, (sent) => this.#recordTransmission(sent));
@@ -98,7 +100,11 @@ export class RingRun implements SceneRun {
   }
 
   listSteps(): Step[] {
-    const endMs = this.simulation.options.faultPeriodMs + TAIL_MS;
+    const { faultPeriodMs } = this.simulation.options;
+    const requestEnds = lockRequests(this.simulation.result().history)
+      .filter(({ requestedAt }) => requestedAt <= faultPeriodMs)
+      .map(({ endedAt }) => endedAt ?? 0);
+    const endMs = Math.max(faultPeriodMs + TAIL_MS, ...requestEnds);
     return ringSteps(this.#buildReport()).filter(({ at }) => at <= endMs);
   }
 
@@ -110,13 +116,12 @@ export class RingRun implements SceneRun {
     const { seed, faultPeriodMs } = this.simulation.options;
     const result = this.simulation.result();
     const violations = findRingViolations(result);
-    const failedRuns = violations.length > 0 ? 1 : 0;
     return ringReport({
       history: result.history,
       spans: result.spans,
       healedAt: faultPeriodMs,
       violations,
-      campaign: { seed, runs: 1, failedRuns, counts: [] },
+      campaign: singleRunCampaign(seed, violations),
     });
   }
 

@@ -1,7 +1,7 @@
 /** The interface between a simulator and the playground. */
 
 import type { Step } from "../../report/model/steps/step.ts";
-import type { FoundViolation } from "../../report/simulated_run.ts";
+import type { FoundViolation, SimulatedRunInput } from "../../report/simulated_run.ts";
 import type { OptionValues } from "../../simulation/cli/knobs.ts";
 import { PLAN_KNOBS, type PlannedEvents } from "../../simulation/simulator/planned_events.ts";
 import type { Simulation } from "../../simulation/simulator/simulation.ts";
@@ -34,7 +34,20 @@ export function commonKnobValues(scenario: Scenario): OptionValues {
   const plans = Object.entries(PLAN_KNOBS)
     .map(([key, { flag }]) => [flag, scenario[key as keyof PlannedEvents]] as const)
     .filter(([, events]) => events.length > 0);
-  return { "--peers": scenario.peers, "--regions": scenario.regions, ...Object.fromEntries(plans) };
+  return {
+    "--peers": scenario.peers,
+    "--regions": scenario.regions,
+    "--loss": scenario.lossRate === 0 ? undefined : scenario.lossRate,
+    ...Object.fromEntries(plans),
+  };
+}
+
+/** Describes a run as a campaign, for its diagram. */
+export function singleRunCampaign(
+  seed: number,
+  violations: readonly FoundViolation[],
+): SimulatedRunInput["campaign"] {
+  return { seed, runs: 1, failedRuns: violations.length > 0 ? 1 : 0, counts: [] };
 }
 
 /** The promised properties that a scene always shows. Others appear only if they are violated. */

@@ -74,8 +74,13 @@ export function ringReport(input: RingReportInput): RingReport {
   const visits = tokenVisits(history);
   const violatingRequest = requests.find(({ isViolation }) => isViolation) ?? null;
   const focusAt = violatingRequest?.grantedAt ?? firstDuplicateTokenAt(history);
+  // Majority availability is checked only under a persistent fault.
+  const { majority: _, ...otherProperties } = RING_PROPERTY_DESCRIPTIONS;
+  const properties = history.persistentFault === undefined
+    ? otherProperties
+    : RING_PROPERTY_DESCRIPTIONS;
   return {
-    ...buildSimulatedRunReport(input, endAt, RING_PROPERTY_DESCRIPTIONS),
+    ...buildSimulatedRunReport(input, endAt, properties),
     nodes: Array.from({ length: nodes }, (_, node) => `node ${node}`),
     settledAt: timeOrNull(settledAt),
     visits: takeExcerpt(visits, MAX_RING_ITEMS, ({ to }) => focusAt !== null && to >= focusAt),

@@ -55,3 +55,12 @@ Deno.test("new settings remove only what no longer fits", () => {
     "order?order=fifo",
   );
 });
+
+Deno.test("starting or ending a fault keeps later faults, and those of other links", () => {
+  assert.equal(act("stop=0@5s-6s", 0, "Pause", 999), "stop=0@1s-5s,0@5s-6s");
+  assert.equal(act("crash=0@5s", 0, "Pause", 999), "crash=0@5s&stop=0@1s-5s");
+  assert.equal(
+    act("cut=0/1,2@1s-3s,0/1@5s-6s", [0, 1], "Heal", 2000),
+    "cut=0/1@1s-2s,0/2@1s-3s,0/1@5s-6s",
+  );
+});

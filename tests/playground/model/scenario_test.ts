@@ -34,6 +34,7 @@ Deno.test("nothing in a scenario is skipped: each problem has a message", () => 
     ["order?send=0@1", /send: /],
     ["order?send=3@1s", /no process 3/],
     ["persistent?send=3@1s", /no process 3/],
+    ["persistent?cut=0/1@1s-2s", /lead to the coordinator/],
     ["order?drop=0/0@1s", /a sender and another process/],
     ["order?drop=0/5@1s", /no process 5/],
     ["order?slow-link=0/5@1s-2s", /no process 5/],

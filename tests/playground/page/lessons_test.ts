@@ -9,7 +9,6 @@ import { Visitor } from "./visitor.ts";
 
 type Move = (visitor: Visitor) => Promise<unknown>;
 
-const play: Move = (visitor) => visitor.play();
 const press = (name: string): Move => (visitor) => visitor.press(name);
 const act = (machine: number, action: string): Move => (visitor) => visitor.act(machine, action);
 const multicast = (machine: number) => act(machine, "Multicast");
@@ -18,6 +17,8 @@ const sees = (machine: number, pattern: RegExp): Move => async (visitor) =>
 const seesLogs = (...logs: string[]): Move => async (visitor) =>
   assert.deepEqual(await visitor.logs(), logs);
 const seesEverywhere = (log: string) => seesLogs(log, log, log);
+const seesInFlight = (text: string): Move => async (visitor) =>
+  assert.ok((await visitor.text(".flights")).includes(text));
 const stepUntil = (machine: number, pattern: RegExp): Move => async (visitor) => {
   while (!pattern.test(await visitor.card(machine))) {
     assert.doesNotMatch(await visitor.text(".narration"), /run is over/);
@@ -25,43 +26,57 @@ const stepUntil = (machine: number, pattern: RegExp): Move => async (visitor) =>
   }
 };
 
-/** For each task: the moves that it asks for, and then what the next task's text claims. */
-const WALKTHROUGHS: Record<string, Move[][]> = {
-  disorder: [[multicast(0), multicast(2)], [play, seesLogs("0:1 2:1", "0:1 2:1", "2:1 0:1")]],
+/** What each task's text claims, and then what the conclusion does. */
+const CLAIMS: Record<string, Move[][]> = {
+  disorder: [[], [], [seesLogs("0:1 2:1", "0:1 2:1", "2:1 0:1")]],
   fifo: [
-    [multicast(0), play, seesLogs("0:1 0:2", "0:2 0:1", "0:1 0:2")],
-    [press("fifo")],
-    [play, sees(1, /0:2\s+waiting for an earlier message of p0/)],
-    [play, seesEverywhere("0:1 0:2")],
+    [seesLogs("0:1", "", "")],
+    [seesLogs("0:1 0:2", "0:2 0:1", "0:1 0:2")],
+    [],
+    [sees(1, /0:2\s+waiting for an earlier message of p0/)],
+    [seesEverywhere("0:1 0:2")],
   ],
   causal: [
-    [play],
-    [multicast(1), play, seesLogs("0:1 1:1", "0:1 1:1", "1:1 0:1")],
-    [press("causal")],
-    [play, sees(2, /1:1\s+waiting for 0:1, which must come first/)],
-    [play, seesEverywhere("0:1 1:1")],
+    [],
+    [seesLogs("0:1", "0:1", "")],
+    [seesLogs("0:1 1:1", "0:1 1:1", "1:1 0:1")],
+    [],
+    [sees(2, /1:1\s+waiting for 0:1, which must come first/)],
+    [seesEverywhere("0:1 1:1")],
   ],
-  timestamps: [
-    [multicast(0), sees(0, /clock: 1\b.*0:1 t=1/s)],
-    [play, sees(1, /clock: 2\b/)],
-    [multicast(1), sees(1, /1:1 t=3/), play, seesEverywhere("0:1 1:1")],
-  ],
-  ties: [[multicast(2), multicast(1)], [play, seesEverywhere("1:1 2:1")]],
+  timestamps: [[], [sees(0, /clock: 1\b.*0:1 t=1/s)], [
+    sees(1, /clock: 2\b/),
+    seesInFlight("ack t=2"),
+  ], [seesEverywhere("0:1 1:1")]],
+  ties: [[], [sees(1, /1:1 t=1/), sees(2, /2:1 t=1/)], [seesEverywhere("1:1 2:1")]],
   waiting: [
-    [multicast(2), play, sees(2, /queue:\s+2:1 t=1\s+waiting for p0 to pass time 1$/)],
-    [play, seesEverywhere("0:1 2:1")],
-    [press("Deliver without waiting"), seesLogs("0:1 2:1", "0:1 2:1", "2:1 0:1")],
+    [],
+    [sees(2, /queue:\s+2:1 t=1\s+waiting for p0 to pass time 1$/), seesInFlight("0:1 t=1")],
+    [sees(2, /queue:\s+2:1 t=1\s+waiting for an ack from p0$/), seesLogs("", "", "0:1")],
+    [seesEverywhere("0:1 2:1")],
+    [seesLogs("0:1", "", "2:1"), seesInFlight("0:1 t=1")],
+    [seesLogs("0:1 2:1", "0:1 2:1", "2:1 0:1")],
   ],
   crash: [
-    [act(2, "Crash"), multicast(0), play],
-    [play, sees(0, /view 2: p0 p1\n/)],
-    [act(2, "Restart"), play, sees(2, /^p3/), seesEverywhere("0:1")],
+    [],
+    [sees(0, /waiting for p2 to pass time 1$/)],
+    [sees(0, /view 2: p0 p1\n.*empty\s*$/s), seesLogs("0:1", "0:1", "")],
+    [sees(2, /^p3.*empty\s*$/s), seesEverywhere("0:1")],
   ],
-  partition: [
-    [act(2, "Cut its links"), multicast(0), multicast(2), play, seesLogs("0:1", "0:1", "")],
-    [act(2, "Heal its links"), play, seesEverywhere("0:1 2:1")],
-  ],
+  partition: [[], [sees(2, /can't reach a majority/), seesLogs("0:1", "0:1", "")], [
+    seesEverywhere("0:1 2:1"),
+  ]],
 };
+
+/** Does what the page asks for. */
+async function followPrompt(visitor: Visitor) {
+  const prompt = await visitor.text(".prompt");
+  const name = /"(.+)"/.exec(prompt)?.[1];
+  const machine = /^Click p(\d)/.exec(prompt)?.[1];
+  if (name === undefined) await visitor.play();
+  else if (machine === undefined) await visitor.press(name);
+  else await visitor.act(Number(machine), name);
+}
 
 const SOLUTIONS: Record<string, Move[]> = {
   "break-total": [multicast(0), multicast(1)],
@@ -89,11 +104,13 @@ const SOLUTIONS: Record<string, Move[]> = {
 for (const [index, { id, title, tasks }] of LESSONS.entries()) {
   browserTest(`the lesson "${title}" shows what it says`, async (browser) => {
     const visitor = await Visitor.open(browser, id);
-    assert.equal(WALKTHROUGHS[id].length, tasks.length - 1);
-    for (const [i, moves] of WALKTHROUGHS[id].entries()) {
-      assert.equal((await visitor.text(".guide p")).split("\n")[1], tasks[i].text);
-      for (const move of moves) await move(visitor);
+    await visitor.choose("Speed", "10");
+    for (const [i, { text, moves }] of tasks.entries()) {
+      assert.ok((await visitor.text(".guide p")).includes(text), text);
+      for (const claim of CLAIMS[id][i]) await claim(visitor);
+      for (const _ of moves) await followPrompt(visitor);
     }
+    for (const claim of CLAIMS[id][tasks.length]) await claim(visitor);
     assert.equal(await visitor.text(".guide strong"), `Lesson ${index + 1}: ${title} ✓`);
     await visitor.page.getByRole("link", { name: "Next" }).click();
     await visitor.page.locator(".guide", { hasText: (LESSONS[index + 1] ?? CHALLENGES[0]).title })
@@ -137,5 +154,31 @@ browserTest(
     await visitor.seek("end");
     assert.match((await visitor.row("total order"))[0], /violated/);
     assert.doesNotMatch(await visitor.text(".guide"), /Solved/);
+    await visitor.press("Back to the challenge");
+    assert.match(await visitor.text(".guide"), /Solved/);
+  },
+);
+
+browserTest(
+  "a lesson survives early play, a wrong action, scrubbing, undo and a reload",
+  async (browser) => {
+    const visitor = await Visitor.open(browser, "fifo");
+    const position = async () => /\((.*)\)/.exec(await visitor.text(".guide strong"))?.[1];
+    await visitor.press("Play");
+    assert.match(await visitor.text(".notice"), /waits for you. Click p0/);
+    await visitor.act(1, "Crash");
+    await visitor.seek("end");
+    await visitor.press("Back to the lesson");
+    assert.equal(await visitor.text(".clock"), "0.600 s");
+    await followPrompt(visitor);
+    await visitor.seek(5000);
+    assert.equal(await position(), "2/4");
+    await followPrompt(visitor);
+    await visitor.press("Undo");
+    assert.equal(await position(), "1/4");
+    await visitor.press("fifo");
+    await visitor.page.reload();
+    await visitor.settle();
+    assert.equal(await position(), "3/4");
   },
 );

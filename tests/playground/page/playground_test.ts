@@ -54,7 +54,7 @@ for (const scene of SCENE_NAMES) {
         async () => {
           const flying = page.locator(".flights .chip:not(.lost)");
           while (await flying.count() === 0) await visitor.press("Step ▸");
-          await flying.first().dispatchEvent("pointerdown");
+          await flying.first().dispatchEvent("click");
           await visitor.settle();
         },
         () => visitor.act(0, sendLabel),
@@ -149,6 +149,17 @@ browserTest("two orders are compared, with verdicts that follow the time", async
     const [none, lamport] = (await visitor.row(measure)).map(parseFloat);
     assert.ok(0 < none && none < lamport, measure);
   }
+});
+
+browserTest("selecting an event in the diagram shows its moment", async (browser) => {
+  const visitor = await Visitor.open(browser, "order?order=lamport&workload=off&send=0@1s");
+  await visitor.seek(5000);
+  await visitor.page.getByText("Diagram of the whole run").click();
+  await visitor.page.locator(".diagram [tabindex]").first().press("Enter");
+  await visitor.settle();
+  const [event] = /^p\d \w+ 0:1/.exec(await visitor.text(".diagram-details"))!;
+  assert.ok((await visitor.text(".narration")).includes(event));
+  assert.match(await visitor.text(".clock"), /^1\./);
 });
 
 browserTest("the keyboard is enough, and keeps its focus", async (browser) => {

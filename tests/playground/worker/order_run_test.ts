@@ -3,7 +3,7 @@ import { ORDERS } from "../../../src/base/process.ts";
 import { parseScenario, SCENES } from "../../../src/playground/model/scenario.ts";
 import { OrderRun } from "../../../src/playground/worker/order_run.ts";
 import { Replay } from "../../../src/playground/worker/replay.ts";
-import { testSceneContract } from "./scene_contract.ts";
+import { listFlights, testSceneContract } from "./scene_contract.ts";
 
 for (const order of ORDERS) {
   testSceneContract(order, parseScenario(`order?order=${order}`), OrderRun);
@@ -91,4 +91,31 @@ Deno.test("each bug on offer can be exposed", () => {
       name,
     );
   }
+});
+
+Deno.test("both halves of a split group keep the labels of their messages", () => {
+  const run = replay(
+    "order=lamport&bug=majority-of-answers&cut=2/0,1@600ms-8s&slow-link=0/1@600ms-8s&send=1@5s,1@5.01s&drop=1/0@5s",
+  );
+  assert.ok(run.flights(5100).some(({ description }) => description === "message 1:2"));
+  assert.deepEqual(run.snapshot(5360).processes[0].queue, [{ text: "1:2", process: 1 }]);
+});
+
+Deno.test("a crash is detected after a partition, although a successor has come and gone", () => {
+  const { verdicts } = replay("order=lamport&crash=0@1s,2@3s,2@5s&restart=2@4s&cut=1/2@2.9s-8s")
+    .snapshot(Infinity);
+  assert.deepEqual(verdicts.filter(({ outcome }) => outcome === "violated"), []);
+});
+
+Deno.test("a message that can't be multicast yet is shown as waiting", () => {
+  const { facts } = replay("stop=0@1s-2s&send=0@1.1s").snapshot(1100).processes[0];
+  assert.deepEqual(facts, [["waiting to send", "1"]]);
+});
+
+Deno.test("a retransmission is labelled as one", () => {
+  const flights = listFlights(replay("order=lamport&send=0@1s&drop=0/1@1s"));
+  const labels = flights.filter(({ to, chip }) => to === 1 && chip?.process === 0).map(({ chip }) =>
+    chip?.text
+  );
+  assert.deepEqual(labels.slice(0, 2), ["0:1 t=1", "0:1 again"]);
 });

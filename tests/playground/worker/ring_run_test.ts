@@ -85,3 +85,10 @@ for (const { name } of SCENES.tokenring.bugs) {
     assert.deepEqual(listViolated(actions, Infinity), []);
   });
 }
+
+Deno.test("the diagram doesn't claim a property that wasn't checked", () => {
+  const run = new RingRun(parseScenario("tokenring"));
+  run.simulation.advance(Infinity);
+  const properties = run.buildDiagram().ring!.run.properties.map(({ property }) => property);
+  assert.ok(properties.includes("exclusion") && !properties.includes("majority"));
+});

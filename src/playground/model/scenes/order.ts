@@ -4,8 +4,9 @@ import type { Scene } from "./scene.ts";
 
 export const ORDER_SCENE: Scene = {
   title: "Ordered multicast",
-  introduction: "Each process multicasts to all. Do they deliver in the same order? Compare the " +
-    "logs under none and under lamport. Click a process, a link or a message to interfere.",
+  introduction:
+    'Do all processes deliver in the same order? Compare their logs, then click "lamport". ' +
+    "Click a process, a link or a message to interfere.",
   sendLabel: "Multicast",
   queueTitle: "Hold-back queue",
   logTitle: "Delivery logs",

@@ -44,7 +44,7 @@ export function createRunVerdict(run: ReportedRun, links: ViolationLinks): HTMLE
     { id: "verdict" },
     h("h3", {}, describeViolationCount(violated)),
     h("div", { class: "scroll" }, propertyTable(run.properties, links)),
-    countList(run.counts),
+    ...(run.counts.length === 0 ? [] : [countList(run.counts)]),
   );
 }
 
