@@ -47,6 +47,7 @@ Deno.test("docs/PROTOCOL.md: the measures of gossip are those of the program", (
     },
     ...{ datagrams: 0, frames: 0, bytes: 0, unsent: 0, malformed: 0 },
     refused: {},
+    udp: { mode: "batched", fallbackReason: null, receiveBufferBytes: null },
   };
   const fields = rowsOf(protocol, "Measures of a gossip node");
   assert.deepEqual(fields.sort(), Object.keys(summarize(nothing)).sort());

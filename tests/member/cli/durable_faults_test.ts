@@ -62,7 +62,10 @@ ioTest("a directory restored from a backup can't undo what was delivered", async
 
   // Neither a nor c knows of the message, nor that a has ever had more.
   const [restored, c] = [group.start("a"), group.start("c")];
-  assert.deepEqual((await restored.event("waiting", (event) => event.for.length === 1)).for, ["b"]);
+  assert.deepEqual(
+    (await restored.event("waiting", (event) => (event.for as string[]).length === 1)).for,
+    ["b"],
+  );
   assert.deepEqual(c.events("view"), []);
   group.start("b");
   await restored.complaint(/the data directory has been copied, moved or restored/);
@@ -97,7 +100,7 @@ ioTest("a new disk gets the snapshot and the rest of a pruned log, in a closed g
     for (let i = 0; i < 7; i++) await put(a, `${sentCount++}`.padEnd(999_999));
     for (const member of [a, b]) {
       await member.count("snapshot-wanted", round);
-      Deno.writeFileSync(member.events("snapshot-wanted")[round - 1].file, state);
+      Deno.writeFileSync(member.events("snapshot-wanted")[round - 1].file as string, state);
       await member.type('{"snapshot-written":true}\n');
     }
   }
@@ -105,8 +108,8 @@ ioTest("a new disk gets the snapshot and the rest of a pruned log, in a closed g
   const newC = group.start("c", words);
   await untilDelivered(newC, "last");
   const { file, position } = await newC.event("restore");
-  assert.deepEqual(Deno.readFileSync(file), state);
-  assert.equal(position + delivered(newC).length, sentCount + 1);
+  assert.deepEqual(Deno.readFileSync(file as string), state);
+  assert.equal((position as number) + delivered(newC).length, sentCount + 1);
 });
 
 ioTest("a member whose disk fills up stops, the others go on, and it returns", {

@@ -2,14 +2,14 @@
 
 import assert from "node:assert/strict";
 import { cpSync, existsSync } from "node:fs";
-import { assertRefused, RunningProcess, runToEnd } from "../../cli/processes.ts";
+import { assertRefused, type PrintedEvent, RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { hasTerminal, ON_TERMINAL } from "../../cli/on_terminal.ts";
 import { ioTest } from "../../permissions.ts";
 import { readFiles } from "../host/storage/directories.ts";
 import { DurableMembers } from "./durable_members.ts";
 import { crash, delivered, put, untilDelivered, untilView } from "./member_processes.ts";
 
-async function inspect(path: string) {
+async function inspect(path: string): Promise<PrintedEvent> {
   const { code, events, stderr } = await runToEnd(["member", "inspect", path, "--json"]);
   assert.equal(events.length, 1, stderr);
   return { code, ...events[0] };
@@ -40,14 +40,17 @@ ioTest("a group that has lost half of its disks goes on from the most advanced o
   const ofB = await inspect(group.directory("b"));
   assert.deepEqual([ofA.code, ofA.condition, ofA.name, ofA.group], [0, "intact", "a", ofB.group]);
   assert.deepEqual([ofA.position, ofB.position], [2, 1]);
-  assert.ok(ofA.view > ofB.view);
-  assert.deepEqual(ofA.members.toSorted(), ["a", "c", "d"]);
-  assert.equal(ofA.roster.find(({ name }) => name === "b").disk, ofB.disk);
+  assert.ok((ofA.view as number) > (ofB.view as number));
+  assert.deepEqual((ofA.members as string[]).toSorted(), ["a", "c", "d"]);
+  assert.equal(
+    (ofA.roster as Record<string, unknown>[]).find(({ name }) => name === "b")!.disk,
+    ofB.disk,
+  );
 
   const { code, events } = await recover(group.directory("a"), "--yes", "--json");
   assert.equal(code, 0);
   const [warning, recovered] = events;
-  assert.match(warning.reason, /up to position 2; any .* will be lost/);
+  assert.match(warning.reason as string, /up to position 2; any .* will be lost/);
   assert.notEqual(recovered.group, ofA.group);
   assert.deepEqual(recovered.learners, ["b", "c", "d"]);
 
@@ -57,7 +60,7 @@ ioTest("a group that has lost half of its disks goes on from the most advanced o
   await put(a, "three");
   const positions = a.events("deliver").map(({ position }) => position);
   assert.deepEqual(positions, [1, 2, recovered.nextPosition]);
-  assert.ok(recovered.nextPosition > 1e12);
+  assert.ok((recovered.nextPosition as number) > 1e12);
   await outdated.event("waiting");
   await crash(outdated);
   assert.deepEqual(delivered(outdated), []);
@@ -74,7 +77,7 @@ ioTest("a group that has lost half of its disks goes on from the most advanced o
   assert.deepEqual([ofC.group, ofC.recoveries, ofC.position], [
     recovered.group,
     1,
-    recovered.nextPosition + 1,
+    (recovered.nextPosition as number) + 1,
   ]);
 });
 
@@ -88,7 +91,7 @@ ioTest("recovering the same backup again gives higher positions", async () => {
   await put(a, "lost");
   await crash(a);
   const [, { nextPosition }] = (await recover(backup, "--yes", "--json")).events;
-  assert.ok(nextPosition > a.events("deliver").at(-1).position);
+  assert.ok((nextPosition as number) > (a.events("deliver").at(-1)!.position as number));
 });
 
 ioTest("a backup of one member restores the group", async () => {
@@ -160,7 +163,7 @@ ioTest("directories that are missing, empty, in use or damaged aren't recovered"
   assertRefused(await recover(path, "--yes"), 2, /is damaged: .*lost its latest changes/);
   const { code, condition, damage } = await inspect(path);
   assert.deepEqual([code, condition], [2, "damaged"]);
-  assert.match(damage, /lost its latest changes/);
+  assert.match(damage as string, /lost its latest changes/);
   assert.deepEqual(readFiles(path), before);
 });
 

@@ -28,7 +28,7 @@ ioTest("a member is added as a learner, votes once it runs, and can be removed",
   const c = group.start("c");
   await untilView(c, "abc");
   await untilDelivered(c, "one");
-  await operator.untilStatus(({ roster }) => roster.every(({ voter }) => voter));
+  await operator.untilStatus(({ roster }) => roster!.every(({ voter }) => voter));
 
   assertRefused(await operator.run("remove", ["a", "x", "--yes"]), 1, /no member called x/);
   assert.equal((await operator.run("remove", ["a"])).code, 2);

@@ -36,7 +36,7 @@ ioTest("a snapshot comes back the way it was given, and replaces the log", async
       const [a] = await group.startView("a");
       for (let i = 0; i < 7; i++) await send(a, `${i}`.repeat(999_999));
       const { file, position } = await a.event("snapshot-wanted");
-      if (way === "file") Deno.writeTextFileSync(file, "state");
+      if (way === "file") Deno.writeTextFileSync(file as string, "state");
       await a.type(way === "file" ? '{"snapshot-written":true}\n' : '{"snapshot":"state"}\n');
       await put(a, "last");
       await a.closeInput();
@@ -45,12 +45,12 @@ ioTest("a snapshot comes back the way it was given, and replaces the log", async
       const [again] = await group.startView("a");
       const restore = await again.event("restore");
       assert.equal(
-        way === "file" ? Deno.readTextFileSync(restore.file) : restore.snapshot,
+        way === "file" ? Deno.readTextFileSync(restore.file as string) : restore.snapshot,
         "state",
       );
       assert.deepEqual([restore.position, restore.own], [position, 0]);
       const positions = again.events("deliver").map((event) => event.position);
-      assert.deepEqual(positions, [1, 2, 3, 4, 5, 6, 7, 8].slice(position));
+      assert.deepEqual(positions, [1, 2, 3, 4, 5, 6, 7, 8].slice(position as number));
     });
   }
 });
@@ -65,7 +65,7 @@ ioTest(
     for (let i = 0; i < 7; i++) await send(a, "x".repeat(999_999));
     const { file } = await a.event("snapshot-wanted");
     await a.type('{"snapshot-written":true}\n');
-    await a.event("error", ({ reason }) => reason.includes(file));
+    await a.event("error", ({ reason }) => (reason as string).includes(file as string));
     await put(a, "last");
     await crash(a);
     const [again] = await group.startView("a");

@@ -126,13 +126,13 @@ Deno.test("a program that doesn't send msgpack gets one error, however much it s
 Deno.test("a position after a recovery is an exact integer in both formats", () => {
   const position = 1_800_000_000_000_001;
   const [json, msgpack] = [JsonChannel, MsgpackChannel].map((Channel) => {
-    const channel = new Channel(null);
+    const channel = new Channel(new TestRequests());
     channel.deliver("a", 1, true, new Uint8Array(), false, position);
     channel.restore(null, 0, position);
     channel.writeEvent({ event: "snapshot-wanted", position });
     return channel.takeOutput();
   });
-  assert.equal(new TextDecoder().decode(json).match(/"position":1800000000000001\b/g).length, 3);
+  assert.equal(new TextDecoder().decode(json).match(/"position":1800000000000001\b/g)!.length, 3);
   const integer = new RegExp(`(cf|d3)${position.toString(16).padStart(16, "0")}`, "g");
-  assert.equal(msgpack.toHex().match(integer).length, 3);
+  assert.equal(msgpack.toHex().match(integer)!.length, 3);
 });

@@ -91,6 +91,7 @@ class LoneOrdering implements SegmentSink {
       positionLimit: 8,
       hasViewChanges: false,
       initialTime: 0,
+      placement: null,
       ackMatrix: this.ackMatrix,
       transport,
       sink: this,

@@ -329,7 +329,8 @@ class RecordedLink {
   #send(now: Millis, frame: Frame, outcome: TransmitOutcome): number {
     const number = ++this.#number;
     this.#writer.write(frame, (written) => {
-      this.recorder.onSend({ number, from: 0, to: 1, bytes: written.slice(), outcome }, now);
+      const bytes = written.slice();
+      this.recorder.onSend({ number, from: 0, to: 1, bytes, outcome, arrivesAt: null }, now);
     });
     return number;
   }

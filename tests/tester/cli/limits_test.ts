@@ -3,6 +3,7 @@ import { EMPTY_FAULT_PLAN } from "../../../src/base/fault_plan.ts";
 import { checkLimits } from "../../../src/tester/checkers/limits.ts";
 import { computeStaleTimes, SET_SCHEMAS } from "../../../src/tester/checkers/sets.ts";
 import { measureCosts, summarizeRun } from "../../../src/tester/cli/run_costs.ts";
+import type { TestSpec } from "../../../src/tester/cli/test_options.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { Script } from "../checkers/scripted.ts";
 import { virtualRun } from "../protocol/virtual_run.ts";
@@ -68,7 +69,7 @@ Deno.test("flooding a tree of 25 nodes costs what Maelstrom measures", () => {
     nodes: 25,
     clients: 25,
     timeMs: 10_000,
-  };
+  } as TestSpec;
   const { record } = virtualRun(flood, {
     ...test,
     neighbours: "tree4",
@@ -77,7 +78,7 @@ Deno.test("flooding a tree of 25 nodes costs what Maelstrom measures", () => {
   });
   const { msgsPerOp, latencyMs } = measureCosts(test, record, summarizeRun({ test, record }));
   for (
-    const [measured, expected] of [[msgsPerOp, 12], [latencyMs.p50, 386], [latencyMs.max, 505]]
+    const [measured, expected] of [[msgsPerOp!, 12], [latencyMs!.p50, 386], [latencyMs!.max, 505]]
   ) {
     assert.ok(Math.abs(measured / expected - 1) < 0.08, `${measured} instead of ${expected}`);
   }
@@ -118,11 +119,16 @@ pythonTest("limits decide the verdict, and appear in JSON and in the report", as
   assert.deepEqual([code, verdict.property, verdict.smallest], [3, "msgs-per-op", null]);
   // The messages are counted until the settling time is over, although the nodes agree sooner.
   assert.ok(verdict.witness.atMs >= 3500, `${verdict.witness.atMs}`);
-  const { limits, messages, requests, staleMs } = events.find(({ event }) => event === "trial");
-  const operations = requests[0].asked + requests[1].asked + 4;
+  const { limits, messages, requests, staleMs } = events.find(({ event }) => event === "trial")!;
+  const [first, second] = requests as { asked: number }[];
+  const operations = first.asked + second.asked + 4;
   assert.deepEqual(limits, [
-    { property: "msgs-per-op", limit: 0.4, measured: Number((messages / operations).toFixed(3)) },
-    { property: "max-latency", limit: 600_000, measured: staleMs.max },
+    {
+      property: "msgs-per-op",
+      limit: 0.4,
+      measured: Number(((messages as number) / operations).toFixed(3)),
+    },
+    { property: "max-latency", limit: 600_000, measured: (staleMs as { max: number }).max },
   ]);
   assert.match(Deno.readTextFileSync(`${folder}/r.html`), /but the limit is 0\.4/);
 });

@@ -27,7 +27,10 @@ pythonTest("--out keeps the history, the verdict, and stderr across restarts", a
   const trial = events.find(({ event }) => event === "trial");
   assert.deepEqual(JSON.parse(Deno.readTextFileSync(`${folder}/new/verdict.json`)), trial);
   const history = Deno.readTextFileSync(`${folder}/new/history.edn`);
-  assert.equal(history.match(/:type :invoke/g)!.length, trial.requests[0].asked);
+  assert.equal(
+    history.match(/:type :invoke/g)!.length,
+    (trial!.requests as { asked: number }[])[0].asked,
+  );
   const log = [117, 112, 255, 10];
   assert.deepEqual([...Deno.readFileSync(`${folder}/new/node-logs/n1.log`)], [...log, ...log]);
 });
@@ -66,7 +69,7 @@ pythonTest("a folder serves one test at a time, and Ctrl-C keeps the run so far"
   using folder = new TemporaryFolder();
   const args = `test echo --time 10m ${LONG_TIMEOUT} --out ${folder} --trace --json --`.split(" ");
   await using running = RunningProcess.start([...args, ...ECHO]);
-  await running.event("message", ({ body }) => body.type === "echo_ok");
+  await running.event("message", ({ body }) => (body as { type: string }).type === "echo_ok");
   await refuses([...args, "cat"], /--out: another test is writing to/);
   running.kill("SIGINT");
   assert.equal((await running.end()).code, 130);
@@ -99,7 +102,9 @@ pythonTest("--grade takes Maelstrom's options, and keeps each test in a folder",
   );
   assert.equal(code, 3, stderr);
   const grades = events.filter(({ event }) => event === "grade")
-    .map(({ name, verdict, out, warnings }) => [name, verdict, out, warnings.length]);
+    .map((
+      { name, verdict, out, warnings },
+    ) => [name, verdict, out, (warnings as unknown[]).length]);
   assert.deepEqual(grades.sort(), [
     ["ada", "right", `${folder}/out/ada-echo`, 0],
     ["ben", "right", `${folder}/out/ben-echo`, 1],

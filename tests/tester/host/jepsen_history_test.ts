@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { EMPTY_FAULT_PLAN } from "../../../src/base/fault_plan.ts";
 import { formatHistory } from "../../../src/tester/host/jepsen_history.ts";
+import type { Message } from "../../../src/tester/protocol/messages.ts";
 import { parseLine } from "../../../src/tester/wire/node_lines.ts";
 import { Script } from "../checkers/scripted.ts";
 
@@ -78,7 +79,7 @@ Deno.test("transactions and kafka have Jepsen's micro-operations", () => {
 
 Deno.test("a program's values stay data, and long integers keep their digits", () => {
   const id = '{"sym": "}\\n{", "a b": 9007199254740993, "rawJSON": "x", "big": 1e999}';
-  const { body } = parseLine(`{"src": "n0", "dest": "c0", "body": {"id": ${id}}}`);
+  const { body } = parseLine(`{"src": "n0", "dest": "c0", "body": {"id": ${id}}}`) as Message;
   assert.equal(
     lines(new Script().ask(0, { type: "generate" }, body), "unique-ids")[1],
     ':ok, :process 0, :f :generate, :value {:sym "}\\n{" "a b" 9007199254740993 :rawJSON "x" ' +

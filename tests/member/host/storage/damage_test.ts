@@ -43,7 +43,7 @@ async function useDirectory(path: string, ending: "killed" | "closed") {
   directory.prune(4);
   for (let i = 0; i < 3; i++) {
     directory.append(bytesOf(10 + i, 100));
-    directory.saveState({ ...directory.state, startCount: 2 + i });
+    directory.saveState({ ...directory.state!, startCount: 2 + i });
     directory.sync();
   }
   const contents = contentsOf(directory);
@@ -59,7 +59,11 @@ function flip(bytes: Buffer, offset: number, bit: number): Buffer {
 }
 
 /** Yields a description and the new content of the file; null deletes it. */
-function* accidentsOf(name: string, bytes: Buffer, random: Random) {
+function* accidentsOf(
+  name: string,
+  bytes: Buffer,
+  random: Random,
+): Generator<[string, Buffer | null]> {
   yield ["deleted", null];
   yield ["zeroed", Buffer.alloc(bytes.length)];
   const lengths = [1, 31, 32, 100, bytes.length - 1];
@@ -121,7 +125,7 @@ for (const ending of ["killed", "closed"] as const) {
     const { contents, files } = await useDirectory(path, ending);
     assert.equal(files.has("member.db-wal"), ending === "killed");
     assert.equal(await tryFiles(path, files, contents), "harmless");
-    const failures = [];
+    const failures: string[] = [];
     for (const [name, bytes] of files) {
       for (const [accident, content] of accidentsOf(name, bytes, new Random(1))) {
         const damaged = new Map(files);
@@ -147,9 +151,9 @@ ioTest("a torn commit is dropped, and isn't damage", async () => {
   const contents = contentsOf(directory);
   directory.append(bytesOf(1, 10_000));
   directory.sync();
-  const wal = readFiles(path).get("member.db-wal");
+  const wal = readFiles(path).get("member.db-wal")!;
   await directory.close();
-  for (let offset = before.get("member.db-wal").length; offset < wal.length; offset += 2000) {
+  for (let offset = before.get("member.db-wal")!.length; offset < wal.length; offset += 2000) {
     const hole = Buffer.from(wal).fill(0xff, offset, Math.min(offset + 512, wal.length));
     for (const torn of [wal.subarray(0, offset), hole]) {
       const files = new Map(before).set("member.db-wal", torn);
@@ -164,12 +168,12 @@ ioTest("a crash during the first start leaves an empty directory", async () => {
   const directory = createDirectory(path);
   const started = readFiles(path);
   await directory.close();
-  const [page, wal] = [started.get("member.db"), started.get("member.db-wal")];
+  const [page, wal] = [started.get("member.db")!, started.get("member.db-wal")!];
   const empty = Buffer.alloc(0);
   // SQLite writes the first page under a rollback journal, which says that the file was empty.
   const journal = Buffer.alloc(512);
   journal.write("d9d505f920a163d7" + "00000000".repeat(3) + "00000200" + "00001000", "hex");
-  const stages = [
+  const stages: Record<string, Buffer>[] = [
     {},
     { "member.db": empty },
     { "member.db": empty, "member.db-journal": empty },
@@ -185,6 +189,8 @@ ioTest("a crash during the first start leaves an empty directory", async () => {
     writeFiles(path, new Map(Object.entries({ "member.commits": empty, ...stage })));
     assert.equal(inspectDirectory(path).condition, "empty", `stage ${i}`);
     await createDirectory(path).close();
-    assert.equal(inspectDirectory(path).member.diskId, STATE.diskId);
+    const inspection = inspectDirectory(path);
+    assert.equal(inspection.condition, "intact");
+    assert.equal(inspection.member.diskId, STATE.diskId);
   }
 });

@@ -24,7 +24,7 @@ interface Model {
   readonly entries: readonly Buffer[];
 }
 
-const sizeOf = (entries) => sumBy(entries, (entry) => entry.length);
+const sizeOf = (entries: readonly Uint8Array[]) => sumBy(entries, (entry) => entry.length);
 
 /** Makes one random change to the directory, and returns the model after the same change. */
 function change(directory: DataDirectory, model: Model, random: Random): Model {
@@ -107,7 +107,7 @@ ioTest("a directory behaves like a list, and a restart returns it to its last sy
 
 ioTest("a long log is pruned in steps, and its space is used again", async () => {
   using folder = new TemporaryFolder();
-  const sizes = [];
+  const sizes: number[] = [];
   await createDirectory(String(folder)).close();
   for (let round = 0; round < 3; round++) {
     const directory = DataDirectory.open(String(folder));
@@ -130,7 +130,7 @@ ioTest("unsynced changes that overflow SQLite's cache are dropped too", async ()
   for (let i = 0; i < 60; i++) directory.append(bytesOf(i, 100_000));
   const files = readFiles(`${folder}/a`);
   await directory.close();
-  assert.ok(files.get("member.db-wal").length > 1e6);
+  assert.ok(files.get("member.db-wal")!.length > 1e6);
   writeFiles(`${folder}/a`, files);
   const again = DataDirectory.open(`${folder}/a`);
   assert.equal(again.lastIndex, 0);
@@ -184,7 +184,7 @@ for (const moment of ["while the member ran", "between two runs"]) {
       for (let start = 0; start < 2; start++) {
         const restored = DataDirectory.open(path);
         await restored.close();
-        assert.deepEqual([restored.state.startCount, restored.isCopy], [1, true]);
+        assert.deepEqual([restored.state!.startCount, restored.isCopy], [1, true]);
       }
     },
   );
@@ -196,7 +196,7 @@ ioTest("a directory in use is refused until it is closed", async () => {
   Deno.symlinkSync(`${folder}/a`, `${folder}/link`);
   assert.throws(
     () => DataDirectory.open(`${folder}/link`),
-    (error) => isTransient(error) && /link: another process is using it/.test(error.message),
+    (error: Error) => isTransient(error) && /link: another process is using it/.test(error.message),
   );
   await directory.close();
   await DataDirectory.open(`${folder}/link`).close();
@@ -219,7 +219,9 @@ ioTest("a path may have any characters, and missing parents", async () => {
     directory.sync();
     await directory.close();
     assert.ok(existsSync(`${path}/member.db`), name);
-    assert.equal(inspectDirectory(path).member.position, 1);
+    const inspection = inspectDirectory(path);
+    assert.equal(inspection.condition, "intact");
+    assert.equal(inspection.member.position, 1);
   }
 });
 

@@ -3,11 +3,15 @@
 import { Buffer } from "node:buffer";
 import { DataDirectory } from "../../../../src/member/host/storage/data_directory.ts";
 import { startingState } from "../../../../src/member/protocol/durable/identity.ts";
-import type { SnapshotInfo } from "../../../../src/member/protocol/durable/store.ts";
+import type { DurableStore, SnapshotInfo } from "../../../../src/member/protocol/durable/store.ts";
 
 export type Files = Map<string, Buffer>;
 
-export const STATE = startingState({ state: null, isCopy: false }, "a", "d".repeat(32));
+export const STATE = startingState(
+  { state: null, isCopy: false } as DurableStore,
+  "a",
+  "d".repeat(32),
+);
 
 /** Reads a directory. While it is open, this is what `kill -9` would leave. */
 export function readFiles(path: string): Files {
@@ -40,7 +44,7 @@ export async function saveSnapshot(
   const snapshot = { ...file, index: directory.lastIndex, view: 1, senders: [] };
   directory.publishSnapshot(snapshot, "program");
   directory.syncFolder();
-  directory.saveState({ ...directory.state, snapshot });
+  directory.saveState({ ...directory.state!, snapshot });
   directory.sync();
   return snapshot;
 }
@@ -52,8 +56,8 @@ export function readLog(directory: DataDirectory): Buffer[] {
 }
 
 export function readSnapshot(directory: DataDirectory, snapshot: SnapshotInfo): Buffer {
-  const parts = [];
-  for (let offset = 0; offset < snapshot.sizeBytes; offset += parts.at(-1).length) {
+  const parts: Buffer[] = [];
+  for (let offset = 0; offset < snapshot.sizeBytes; offset += parts.at(-1)!.length) {
     parts.push(Buffer.from(directory.readSnapshot(snapshot, offset, 100_000)));
   }
   return Buffer.concat(parts);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { DataDirectory } from "../../../../src/member/host/storage/data_directory.ts";
 import { BadSnapshotError } from "../../../../src/member/host/storage/snapshot_files.ts";
+import type { SnapshotInfo } from "../../../../src/member/protocol/durable/store.ts";
 import { ioTest } from "../../../permissions.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { bytesOf, createDirectory, readFiles, readSnapshot, saveSnapshot } from "./directories.ts";
@@ -18,7 +19,7 @@ ioTest("a snapshot of any size survives a restart", async () => {
     assert.deepEqual(readSnapshot(directory, snapshot), content);
     await directory.close();
     const again = DataDirectory.open(String(folder));
-    assert.deepEqual(readSnapshot(again, again.state.snapshot), content);
+    assert.deepEqual(readSnapshot(again, again.state!.snapshot!), content);
     await again.close();
   }
 });
@@ -65,7 +66,7 @@ ioTest("obsolete snapshots and downloads are deleted, and other files stay", asy
   const path = String(folder);
   Deno.writeTextFileSync(`${path}/snapshot-notes.txt`, "mine");
   const directory = createDirectory(path);
-  const snapshots = [];
+  const snapshots: SnapshotInfo[] = [];
   for (let i = 0; i < 3; i++) {
     directory.append(bytesOf(i, 10));
     snapshots.push(await saveSnapshot(directory, bytesOf(i, 100)));
@@ -85,7 +86,7 @@ ioTest("obsolete snapshots and downloads are deleted, and other files stay", asy
 });
 
 ioTest("a snapshot that changes under a running member isn't served", async () => {
-  const accidents = [
+  const accidents: [(path: string) => void, RegExp][] = [
     [(path) => Deno.writeFileSync(path, bytesOf(1, 200_000).fill(0, 199_999)), /wrong checksum/],
     [(path) => Deno.truncateSync(path, 199_999), /shortened/],
     [(path) => Deno.removeSync(path), /missing/],

@@ -1,6 +1,7 @@
 /** A durable group with outdated members files, reused addresses, and faults that heartbeats hide. */
 
 import assert from "node:assert/strict";
+import type { Heartbeat } from "../../../../src/member/protocol/durable/messages.ts";
 import { Scene } from "./scene.ts";
 
 function assertWarns({ history }: Scene, pattern: RegExp): void {
@@ -61,7 +62,9 @@ Deno.test("a member at a stopped member's address doesn't think that it was repl
   // Let the heartbeats for c overtake those for b.
   network.transmit = (source, to, port, datagram) =>
     scene.time.after(
-      datagram.addressee?.diskId === scene.server("b").disk.synced.state.diskId ? 5 : 0,
+      (datagram as Heartbeat).addressee?.diskId === scene.server("b").disk.synced.state!.diskId
+        ? 5
+        : 0,
       () => transmit(source, to, port, datagram),
     );
   scene.run();
