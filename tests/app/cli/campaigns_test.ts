@@ -71,7 +71,9 @@ ioTest("everything still happens to durable groups", async () => {
 });
 
 ioTest("everything still happens to persistent multicast", async () => {
-  await check(planPersistentCampaign(parseOptions(persistent, SWARM)), 600, []);
+  // No seed draws these: only --slow-link, --drop and --loss cause them.
+  const optionalFaults = ["slow links", "transmissions lost"];
+  await check(planPersistentCampaign(parseOptions(persistent, SWARM)), 600, optionalFaults);
 });
 
 ioTest("everything still happens to token rings", async () => {
