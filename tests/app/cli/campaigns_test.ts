@@ -29,8 +29,20 @@ import { ioTest } from "../../permissions.ts";
 
 const SWARM = ["--swarm"];
 
+/** Runs a campaign from seed 1, in which no run may violate a property. */
+async function runCampaign<Run extends FinishedRun>(plan: CampaignPlan<Run>, runs: number) {
+  const tally = new SimulationTally<Run>(plan.optionalProperties ?? [], plan.zeroCounts);
+  const turns = new Yielder(new AbortController().signal, () => {});
+  for (let seed = 1; seed <= runs; seed++) {
+    const run = await simulateRun(plan, plan.getRunOptions(seed), turns);
+    tally.add(run!);
+    assert.deepEqual(run!.verdict.violations, [], formatReplayCommand(plan, seed));
+  }
+  return tally;
+}
+
 /**
- * Runs a campaign from seed 1.
+ * Checks the coverage and the costs of a campaign.
  *
  * @param rare What need not happen in so few runs.
  */
@@ -39,13 +51,7 @@ async function check<Run extends FinishedRun>(
   runs: number,
   rare: readonly string[],
 ): Promise<void> {
-  const tally = new SimulationTally<Run>(plan.optionalProperties ?? [], plan.zeroCounts);
-  const turns = new Yielder(new AbortController().signal, () => {});
-  for (let seed = 1; seed <= runs; seed++) {
-    const run = await simulateRun(plan, plan.getRunOptions(seed), turns);
-    tally.add(run!);
-    assert.deepEqual(run!.verdict.violations, [], formatReplayCommand(plan, seed));
-  }
+  const tally = await runCampaign(plan, runs);
   assert.deepEqual(findCoverageGaps(plan, tally).filter((what) => !rare.includes(what)), []);
   const wordless = Object.keys(tally.costs.stats).filter((kind) => !plan.costDescriptions[kind]);
   assert.deepEqual(wordless, [], "costs are named in words");
@@ -74,6 +80,11 @@ ioTest("everything still happens to persistent multicast", async () => {
   // No seed draws these: only --slow-link, --drop and --loss cause them.
   const optionalFaults = ["slow links", "transmissions lost"];
   await check(planPersistentCampaign(parseOptions(persistent, SWARM)), 600, optionalFaults);
+
+  const args = [...SWARM, "--loss", "5%", "--slow-link", "0/3@100ms-1s"];
+  const plan = planPersistentCampaign(parseOptions(persistent, args));
+  const gaps = findCoverageGaps(plan, await runCampaign(plan, 100));
+  assert.deepEqual(gaps.filter((gap) => optionalFaults.includes(gap)), []);
 });
 
 ioTest("everything still happens to token rings", async () => {
