@@ -118,7 +118,7 @@ async function main(): Promise<void> {
   await using browser = await chromium.launch({ executablePath, args: [...CHROMIUM_ARGS] });
   const file = await Deno.makeTempFile({ prefix: "mpcomm-playground-", suffix: ".html" });
   try {
-    await Deno.writeTextFile(file, renderPlaygroundHtml());
+    await Deno.writeTextFile(file, await renderPlaygroundHtml());
     report("bytes", [(await Deno.stat(file)).size], (bytes) => bytes < TARGETS.bytes);
     for (const scenario of SCENARIOS) {
       const runs: Measurement[] = [];

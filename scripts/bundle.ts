@@ -3,8 +3,8 @@
  * that are loaded only when needed.
  */
 
-import { join, parse, relative } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join, parse, relative, sep } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { reason, runCommand, runFetching } from "./command.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
@@ -135,7 +135,8 @@ async function packageCache(): Promise<string> {
  * machine's cache and their registry.
  */
 function withoutCachePath(text: string, cache: string): string {
-  for (const path of [relative(ROOT, cache), cache]) {
+  for (const native of [relative(ROOT, cache), cache]) {
+    const path = native.replaceAll(sep, "/"); // The bundler writes slashes on Windows too.
     text = text.replaceAll(new RegExp(`${RegExp.escape(path)}/[^/\\s"]+/`, "g"), "npm:");
   }
   return text;
@@ -162,7 +163,7 @@ interface ModuleGraph {
 /** A missing module would only be noticed on another machine, and late. */
 async function assertSelfContained(path: string): Promise<void> {
   const flags = ["--json", "--no-config", "--no-lock", "--no-remote", "--no-npm"];
-  const outcome = await runCommand(Deno.execPath(), ["info", ...flags, path]);
+  const outcome = await runCommand(Deno.execPath(), ["info", ...flags, pathToFileURL(path).href]);
   if (!outcome.success) throw new Error(`Cannot read the bundle: ${reason(outcome.stderr)}`);
   const graph: ModuleGraph = JSON.parse(outcome.stdout);
   const own = new URL(".", graph.roots[0]).href;

@@ -1,9 +1,9 @@
 /**
  * Makes the one executable, `dist/mpcomm`.
  *
- * If the runtime archive of `deno compile` is available (cached, named by `DENORT_BIN`, or
- * downloaded in time), that makes it. Otherwise it is a self-extracting file, which needs only this
- * Deno. It replaces the old executable only after the new one has run, and prints which it is, its size, and why.
+ * It is a self-extracting file that contains this Deno. Windows has no shell for that, so there
+ * `deno compile` makes `dist/mpcomm.exe`. The old executable is replaced only after the new one has
+ * run.
  *
  * ```sh
  * deno task compile --help
@@ -27,40 +27,46 @@ import { inWorkFolder } from "./work_folder.ts";
 
 const HELP = `Makes the executable.
 
-  --kind KIND            auto, compiled or self-extracting (auto)
+  --kind KIND            self-extracting, or compiled by deno compile, which downloads its runtime
+                         (auto: compiled on Windows, self-extracting elsewhere)
   --entry FILE           the program (main.ts)
-  --out FILE             the executable (dist/mpcomm)
-  --wait-seconds NUMBER  how long deno compile may take, its download included (30)
+  --out FILE             the executable (dist/mpcomm; on Windows, .exe is added)
+  --wait-seconds NUMBER  how long deno compile may take, its download included (600)
 `;
 
 const KINDS = ["auto", "compiled", "self-extracting"] as const;
 
 /** What to make. */
 interface Job {
-  readonly kind: typeof KINDS[number];
+  readonly kind: "compiled" | "self-extracting";
   readonly entry: string;
   readonly out: string;
   readonly waitMs: number;
 }
 
 /** Returns the job that the command line describes, or `null` if it asks for help. */
-function parseJob(args: readonly string[]): Job | null {
+export function parseJob(args: readonly string[], os: string = Deno.build.os): Job | null {
   const root = fileURLToPath(new URL("..", import.meta.url));
   const text = { type: "string" } as const;
   const values = readOptions(args, {
     kind: { ...text, default: "auto" },
     entry: text,
     out: text,
-    "wait-seconds": { ...text, default: "30" },
+    "wait-seconds": { ...text, default: "600" },
     help: { type: "boolean" },
   });
   if (values.help) return null;
   const kind = KINDS.find((known) => known === values.kind);
   if (kind === undefined) throw new UsageError(`--kind must be one of ${KINDS.join(", ")}`);
+  const isWindows = os === "windows";
+  if (isWindows && kind === "self-extracting") {
+    throw new UsageError("--kind self-extracting needs a POSIX shell, which Windows lacks");
+  }
+  const out = values.out === undefined ? join(root, "dist", "mpcomm") : resolve(values.out);
   return {
-    kind,
+    kind: isWindows || kind === "compiled" ? "compiled" : "self-extracting",
     entry: values.entry === undefined ? MAIN : resolve(values.entry),
-    out: values.out === undefined ? join(root, "dist", "mpcomm") : resolve(values.out),
+    out: isWindows && !/\.exe$/i.test(out) ? `${out}.exe` : out,
     waitMs: waitMillis(values["wait-seconds"]),
   };
 }
@@ -68,31 +74,15 @@ function parseJob(args: readonly string[]): Job | null {
 /** Makes the executable and returns one line about it. */
 async function make(job: Job): Promise<string> {
   return await inWorkFolder(dirname(job.out), ".compile-", async (work) => {
-    const product = join(work, "mpcomm");
+    const product = join(work, Deno.build.os === "windows" ? "mpcomm.exe" : "mpcomm");
     const main = await bundleProgram(join(work, "program"), job.entry);
-    const made = await makeKind(job, main, product);
-    await Deno.chmod(product, 0o755);
+    if (job.kind === "compiled") await denoCompile(main, product, job.waitMs);
+    else await makeSelfExtracting(dirname(main), product);
     await tryExecutable(product, job.entry === MAIN ? config.version : undefined);
     const { size } = await Deno.stat(product);
     await Deno.rename(product, job.out);
-    return `${job.out}: ${made}, ${(size / 1e6).toFixed(1)} MB`;
+    return `${job.out}: ${job.kind}, ${(size / 1e6).toFixed(1)} MB`;
   });
-}
-
-/**
- * Makes `product` from the bundled program, whose main module is `main`, and says which kind it
- * is and why.
- */
-async function makeKind(job: Job, main: string, product: string): Promise<string> {
-  if (job.kind === "self-extracting") {
-    await makeSelfExtracting(dirname(main), product);
-    return "self-extracting, as asked for";
-  }
-  const obstacle = await denoCompile(main, product, job.waitMs);
-  if (obstacle === null) return "made by deno compile";
-  if (job.kind === "compiled") throw new Error(`deno compile failed: ${obstacle}`);
-  await makeSelfExtracting(dirname(main), product);
-  return `self-extracting, because deno compile is not possible here (${obstacle})`;
 }
 
 async function makeSelfExtracting(modules: string, product: string): Promise<void> {
@@ -105,6 +95,7 @@ async function makeSelfExtracting(modules: string, product: string): Promise<voi
     runtime: await pack(await Deno.readFile(Deno.execPath())),
   });
   await Deno.writeFile(product, bytes);
+  await Deno.chmod(product, 0o755);
 }
 
 /** Does what `args` ask, and returns the exit code. */

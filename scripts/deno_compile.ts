@@ -13,15 +13,15 @@ export interface DenoCompileOptions {
 /**
  * Compiles the bundled program with the main module `main` into the executable `product`.
  *
- * Returns null, or in a few words what went wrong: an unresponsive network, for instance, would
- * block Deno for minutes, so it is killed after `waitMs`.
+ * Throws an `Error` with a one-line message if that fails. An unresponsive network would block
+ * Deno, so it is killed after `waitMs`.
  */
 export async function denoCompile(
   main: string,
   product: string,
   waitMs: number,
   { target, env = {} }: DenoCompileOptions = {},
-): Promise<string | null> {
+): Promise<void> {
   const flags = ["--quiet", "--no-check", "--no-config", "--no-lock", "--no-remote", "--no-npm"];
   // The executable would keep its code cache in the temporary folder, where any user can put one.
   const args = ["compile", ...flags, "--no-code-cache", "--unstable-net", "--allow-all"];
@@ -31,6 +31,7 @@ export async function denoCompile(
     [...args, "--output", product, main],
     { limitMs: waitMs, env },
   );
-  if (outcome.success) return null;
-  return outcome.timedOut ? `not done after ${waitMs / 1000} s` : reason(outcome.stderr);
+  if (outcome.success) return;
+  const why = outcome.timedOut ? `not done after ${waitMs / 1000} s` : reason(outcome.stderr);
+  throw new Error(`deno compile, which downloads its runtime, failed: ${why}`);
 }

@@ -1,7 +1,10 @@
 /** The licenses of the packages in a bundle, which must accompany it. */
 
 import { join } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { reason, runCommand } from "./command.ts";
+
+const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
 /** The part of `deno info --json` used here. */
 interface PackageGraph {
@@ -47,7 +50,9 @@ function packagesIn(bundled: string): string[] {
 }
 
 async function packagesOf(entry: string): Promise<NpmPackage[]> {
-  const { success, stdout, stderr } = await runCommand(Deno.execPath(), ["info", "--json", entry]);
+  // `deno info` would take the drive of a Windows path for a URL's scheme.
+  const args = ["info", "--json", pathToFileURL(entry).href];
+  const { success, stdout, stderr } = await runCommand(Deno.execPath(), args, { cwd: ROOT });
   if (!success) throw new Error(`Cannot read what ${entry} imports: ${reason(stderr)}`);
   const graph: PackageGraph = JSON.parse(stdout);
   return Object.values(graph.npmPackages);

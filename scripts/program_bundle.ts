@@ -12,6 +12,7 @@ import { bundleModules } from "./bundle.ts";
 import { commitDay, describeCommit } from "./commit.ts";
 import { licensesIn } from "./licenses.ts";
 import { MAIN_MODULE } from "./packed_program.ts";
+import { pageAssets } from "./page.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
@@ -21,8 +22,11 @@ export const MAIN: string = join(ROOT, "main.ts");
 /** Where the commit goes, after its day, in `src/cli/version.ts`. */
 const PLACEHOLDER = "@MPCOMM_COMMIT@";
 
+/** Where a page's assets go: see `src/report/cli/page_assets.ts`. */
+const PAGE_PLACEHOLDER = /"@MPCOMM_PAGE:(\w+)@"/g;
+
 /**
- * Bundles the program `entry` into modules in the folder `target`, with the commit in one of them,
+ * Bundles the program `entry` into modules in the folder `target`, with the commit and the pages,
  * and returns the path of the main one.
  *
  * Programs other than mpcomm need not tell their version. Throws an `Error` with a one-line message
@@ -34,13 +38,21 @@ export async function bundleProgram(target: string, entry: string = MAIN): Promi
   const paths = await Array.fromAsync(Deno.readDir(target), ({ name }) => join(target, name));
   const texts = await Promise.all(paths.map((path) => Deno.readTextFile(path)));
   const isOther = resolve(entry) !== MAIN && !texts.some((text) => text.includes(PLACEHOLDER));
-  if (!isOther) {
-    const origin = `${await commitDay(ROOT)} ${await describeCommit(ROOT)}`.trim();
-    for (const [i, text] of withCommit(texts, origin).entries()) {
-      if (text !== texts[i]) await Deno.writeTextFile(paths[i]!, text);
-    }
+  const origin = `${await commitDay(ROOT)} ${await describeCommit(ROOT)}`.trim();
+  for (const [i, stamped] of (isOther ? texts : withCommit(texts, origin)).entries()) {
+    const text = await withPages(stamped);
+    if (text !== texts[i]) await Deno.writeTextFile(paths[i]!, text);
   }
   return join(target, MAIN_MODULE);
+}
+
+/** Replaces each page's placeholder in a module with that page's assets. */
+async function withPages(module: string): Promise<string> {
+  for (const [placeholder, name] of module.matchAll(PAGE_PLACEHOLDER)) {
+    const assets = JSON.stringify(await pageAssets(name!));
+    module = module.replace(placeholder, () => assets);
+  }
+  return module;
 }
 
 /**

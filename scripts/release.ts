@@ -3,8 +3,8 @@
  * the man page, the completions and the playground.
  *
  * The executables are self-extracting, each with its platform's Deno, from that platform's npm
- * package; the one for Windows is made by `deno compile`, if available. Anything that can't be made
- * is named, and the rest is made.
+ * package; the one for Windows is made by `deno compile`. Anything that can't be made is named,
+ * the rest is made, and the exit code is 1.
  *
  * ```sh
  * deno task release --help
@@ -26,7 +26,7 @@ and playground.html.
   --platform NAME        only this one; may be repeated: ${NAMES[0]},
                          ${NAMES.slice(1, 4).join(", ")}, ${NAMES[4]} (all)
   --out DIR              the folder (dist/release)
-  --wait-seconds NUMBER  how long deno compile may take for Windows, its download included (60)
+  --wait-seconds NUMBER  how long deno compile may take for Windows, its download included (600)
 `;
 
 /** Returns the job that the command line describes, or `null` if it asks for help. */
@@ -35,7 +35,7 @@ function parseJob(args: readonly string[]): ReleaseJob | null {
   const values = readOptions(args, {
     platform: { ...text, multiple: true },
     out: text,
-    "wait-seconds": { ...text, default: "60" },
+    "wait-seconds": { ...text, default: "600" },
     help: { type: "boolean" },
   });
   if (values.help) return null;
@@ -43,7 +43,6 @@ function parseJob(args: readonly string[]): ReleaseJob | null {
   if (unknown !== undefined) throw new UsageError(`--platform must be one of ${NAMES.join(", ")}`);
   return {
     platforms: values.platform ?? NAMES,
-    named: values.platform !== undefined,
     out: resolve(values.out ?? fileURLToPath(new URL("../dist/release", import.meta.url))),
     waitMs: waitMillis(values["wait-seconds"]),
   };

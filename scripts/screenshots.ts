@@ -79,7 +79,7 @@ async function main(): Promise<number> {
 }
 
 async function takePlayground(browser: Browser, file: string): Promise<void> {
-  await Deno.writeTextFile(file, renderPlaygroundHtml());
+  await Deno.writeTextFile(file, await renderPlaygroundHtml());
   const page = await browser.newPage({
     viewport: { width: 1280, height: 720 },
     colorScheme: "light",

@@ -18,8 +18,9 @@ export async function readStart(): Promise<string> {
   });
 }
 
-function readScript(name: string): Promise<string> {
-  return Deno.readTextFile(new URL(name, import.meta.url));
+/** An editor on Windows may have saved the script with CRLF, which no shell accepts. */
+async function readScript(name: string): Promise<string> {
+  return (await Deno.readTextFile(new URL(name, import.meta.url))).replaceAll("\r\n", "\n");
 }
 
 /** Fills in all placeholders. Throws a `TypeError` if there is no value for one. */

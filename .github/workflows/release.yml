@@ -45,7 +45,7 @@ jobs:
         with:
           persist-credentials: false
       - name: Build
-        run: npx -y deno@2.9.6 task release --wait-seconds 600
+        run: npx -y deno@2.9.6 task release
       # A release on GitHub has no folders.
       - name: Move the completions beside the other files
         working-directory: dist/release

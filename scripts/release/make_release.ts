@@ -19,8 +19,6 @@ import { fetchRuntime } from "./runtime.ts";
 export interface ReleaseJob {
   /** Names of platforms, all if none were given. */
   readonly platforms: readonly string[];
-  /** Whether the platforms were named, so that each is required. */
-  readonly named: boolean;
   /** The folder. */
   readonly out: string;
   /** How long deno compile may take for Windows. */
@@ -59,7 +57,9 @@ class Release {
     for (const platform of PLATFORMS.filter(({ name }) => this.#job.platforms.includes(name))) {
       await this.#try(platform.executable, (path) => this.#executable(platform, program, path));
     }
-    if (this.#job.platforms.includes(WINDOWS.name)) await this.#windows();
+    if (this.#job.platforms.includes(WINDOWS.name)) {
+      await this.#try(WINDOWS.executable, (path) => this.#windows(path));
+    }
     for (const path of Object.keys(DOCUMENTS)) {
       await this.#try(path, () => writeDocument(path, this.#main, this.#work));
     }
@@ -86,19 +86,11 @@ class Release {
     return `Deno ${version}${other}, ${(bytes.length / 1e6).toFixed(1)} MB`;
   }
 
-  /** If it is unavailable, and wasn't requested explicitly, that is fine. */
-  async #windows(): Promise<void> {
-    const { executable, target } = WINDOWS;
-    const path = join(this.#work, executable);
-    const obstacle = await denoCompile(this.#main, path, this.#job.waitMs, { target });
-    if (obstacle === null) {
-      return await this.#try(executable, async () => {
-        if (Deno.build.target === target) await tryExecutable(path, config.version);
-        return "made by deno compile";
-      });
-    }
-    say(`${executable}: left out, because deno compile is not possible here (${obstacle})`);
-    if (this.#job.named) this.#failures++;
+  async #windows(path: string): Promise<string> {
+    const { target } = WINDOWS;
+    await denoCompile(this.#main, path, this.#job.waitMs, { target });
+    if (Deno.build.target === target) await tryExecutable(path, config.version);
+    return "made by deno compile";
   }
 
   /** Makes the file `path` of the release, or says why not in a line. */

@@ -3,10 +3,16 @@
 import { createHash } from "node:crypto";
 import { propertyTitle } from "../base/property_title.ts";
 import { HTML_PREFIX } from "./html_prefix.ts";
-import { PAGE_SCRIPT, PAGE_STYLE } from "./page.generated.ts";
 import type { ReportData } from "./report_data.ts";
 import { formatRuns, type TableStyles } from "./run_table.ts";
 import { describeViolations } from "./simulated_run.ts";
+
+/** What a page has besides its data. */
+export interface PageAssets {
+  /** A bundle for browsers. */
+  readonly script: string;
+  readonly style: string;
+}
 
 const NO_STYLES: TableStyles = {
   bold: (text) => text,
@@ -16,8 +22,8 @@ const NO_STYLES: TableStyles = {
 };
 
 /** Renders a report as a self-contained HTML file that makes no network requests. */
-export function renderReportHtml(data: ReportData): string {
-  return renderDocument({
+export function renderReportHtml(data: ReportData, assets: PageAssets): string {
+  return renderDocument(assets, {
     title: `${data.title} - mpcomm`,
     data: { report: JSON.stringify(data) },
     noscript: renderNoscript(data),
@@ -48,8 +54,8 @@ function renderNoscript(
 }
 
 /** Renders the live page, which connects only to the server that served it. */
-export function renderLiveHtml(): string {
-  return renderDocument({
+export function renderLiveHtml(assets: PageAssets): string {
+  return renderDocument(assets, {
     title: "mpcomm live",
     data: { live: "{}" },
     noscript: "<p>The live view needs JavaScript, which is disabled.</p>",
@@ -57,10 +63,10 @@ export function renderLiveHtml(): string {
   });
 }
 
-/** Renders a page without scripts, in the style of a report. `style` and `body` aren't escaped. */
+/** Renders a page without scripts. `style` and `body` aren't escaped. */
 export function renderStaticHtml(title: string, style: string, body: string): string {
   return [
-    renderHead(`${title} - mpcomm`, [], `${PAGE_STYLE}${style}`),
+    renderHead(`${title} - mpcomm`, [], style),
     "<body>",
     body,
     "</body>",
@@ -77,10 +83,6 @@ interface DocumentOptions {
   readonly noscript: string;
   /** Exceptions to the content security policy, besides the script. */
   readonly permissions?: readonly string[];
-  /** The report's script by default. */
-  readonly script?: string;
-  /** CSS that follows the report's. */
-  readonly extraStyle?: string;
 }
 
 /**
@@ -88,16 +90,12 @@ interface DocumentOptions {
  * content security policy allows only the page's own script to run.
  */
 export function renderDocument(
-  { title, data, noscript, permissions = [], script = PAGE_SCRIPT, extraStyle = "" }:
-    DocumentOptions,
+  { script, style }: PageAssets,
+  { title, data, noscript, permissions = [] }: DocumentOptions,
 ): string {
   const scriptHash = createHash("sha256").update(script).digest("base64");
   return [
-    renderHead(
-      title,
-      [`script-src 'sha256-${scriptHash}'`, ...permissions],
-      PAGE_STYLE + extraStyle,
-    ),
+    renderHead(title, [`script-src 'sha256-${scriptHash}'`, ...permissions], style),
     "<body>",
     '<div id="page"></div>',
     `<noscript>${noscript}</noscript>`,

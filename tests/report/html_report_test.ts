@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { ORDERS } from "../../src/base/process.ts";
+import { loadReportAssets } from "../../src/report/cli/report_assets.ts";
 import { renderReportHtml } from "../../src/report/html_report.ts";
 import type { ReportData } from "../../src/report/report_data.ts";
+import { ioTest } from "../permissions.ts";
 import { simulatedReport } from "./page/simulated_report.ts";
 
 const HOSTILE = "</script><script>alert(1)</script><!--";
@@ -24,8 +26,8 @@ function contents(html: string, tag: string): string[] {
   return [...html.matchAll(pattern)].map(([, content]) => content!);
 }
 
-Deno.test("no text in a report can close its data element or start a script", () => {
-  const html = renderReportHtml(EMPTY);
+ioTest("no text in a report can close its data element or start a script", async () => {
+  const html = renderReportHtml(EMPTY, await loadReportAssets());
   assert.ok(!html.includes("alert(1)</script>"));
   const [data, script, ...others] = contents(html, "script");
   assert.deepEqual(JSON.parse(data!), EMPTY);
@@ -34,8 +36,8 @@ Deno.test("no text in a report can close its data element or start a script", ()
   assert.ok(contents(html, "noscript")[0]!.includes("&#60;/script&#62;"));
 });
 
-Deno.test("only the page's own script may run, and nothing may be loaded", () => {
-  const html = renderReportHtml(EMPTY);
+ioTest("only the page's own script may run, and nothing may be loaded", async () => {
+  const html = renderReportHtml(EMPTY, await loadReportAssets());
   const policy = html.match(/Content-Security-Policy" content="([^"]*)"/)![1]!.split("; ");
   const hash = createHash("sha256").update(contents(html, "script")[1]!).digest("base64");
   assert.ok(policy.includes("default-src 'none'"));
@@ -43,10 +45,10 @@ Deno.test("only the page's own script may run, and nothing may be loaded", () =>
   assert.ok(!policy.some((rule) => rule.startsWith("connect-src")));
 });
 
-Deno.test("a report of five orders, 6 processes and 50 messages each is below 2 MB", async () => {
+ioTest("a report of five orders, 6 processes and 50 messages each is below 2 MB", async () => {
   const report = await simulatedReport({ orders: ORDERS, processes: 6, messages: 50 });
   assert.equal(report.runs.length, 5);
-  const html = renderReportHtml(report);
+  const html = renderReportHtml(report, await loadReportAssets());
   assert.ok(html.length < 2e6, `${html.length} bytes`);
   // The table is available without scripts.
   assert.match(contents(html, "noscript")[0]!, /rounds out of order +\d+/);

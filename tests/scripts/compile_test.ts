@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { compile } from "../../scripts/compile.ts";
+import { compile, parseJob } from "../../scripts/compile.ts";
 import { denoCompile } from "../../scripts/deno_compile.ts";
 import { bundleProgram } from "../../scripts/program_bundle.ts";
 import { VERSION } from "../../src/cli/version.ts";
@@ -42,11 +42,11 @@ if (verb === "say") {
 `;
 
 /** Runs the script as `deno task compile` does. */
-async function compileTask(args: string[]) {
+async function compileTask(args: string[], env = {}) {
   const script = fileURLToPath(new URL("scripts/compile.ts", ROOT));
   const config = fileURLToPath(new URL("deno.json", ROOT));
   const flags = ["run", "--quiet", "--no-check", "--no-prompt", "--config", config, "-A"];
-  return await run(Deno.execPath(), [...flags, script, ...args]);
+  return await run(Deno.execPath(), [...flags, script, ...args], env);
 }
 
 async function run(command: string, args: string[], env: Record<string, string> = {}) {
@@ -74,16 +74,12 @@ ioTest("a self-extracting executable runs, and starts itself again", async (t) =
   const env = { XDG_CACHE_HOME: `${place.folder}/the cache` };
 
   await t.step("it says its kind and size, and leaves nothing beside it", async () => {
-    const made = await compileTask([
-      "--kind",
-      "self-extracting",
-      "--entry",
-      place.entry,
-      "--out",
-      out,
-    ]);
+    // As on a machine that is online, deno compile would find a runtime.
+    const made = await compileTask(["--entry", place.entry, "--out", out], {
+      DENORT_BIN: "/bin/cat",
+    });
     assert.equal(made.stderr, "");
-    assert.match(made.stdout, /program: self-extracting, as asked for, \d+\.\d MB\n$/);
+    assert.match(made.stdout, /program: self-extracting, \d+\.\d MB\n$/);
     assert.deepEqual(Array.from(Deno.readDirSync(`${place.folder}/my dist`), (e) => e.name), [
       "program",
     ]);
@@ -150,9 +146,22 @@ ioTest("a self-extracting executable runs, and starts itself again", async (t) =
     // Any executable serves as the runtime as long as the product isn't started.
     const runtime = "/bin/cat";
     const env = { DENORT_BIN: runtime };
-    assert.equal(await denoCompile(main, product, BOUND_MS, { env }), null);
+    await denoCompile(main, product, BOUND_MS, { env });
     assert.ok((await Deno.stat(product)).size > (await Deno.stat(runtime)).size);
   });
+});
+
+ioTest("only the system and --kind decide the kind, and Windows gets an .exe", () => {
+  const plan = (os: string, ...args: string[]) => {
+    const { kind, out } = parseJob(args, os)!;
+    return `${kind} ${basename(out)}`;
+  };
+  assert.equal(plan("linux"), "self-extracting mpcomm");
+  assert.equal(plan("darwin", "--kind", "auto"), "self-extracting mpcomm");
+  assert.equal(plan("linux", "--kind", "compiled"), "compiled mpcomm");
+  assert.equal(plan("windows"), "compiled mpcomm.exe");
+  assert.equal(plan("windows", "--out", "a.EXE"), "compiled a.EXE");
+  assert.throws(() => plan("windows", "--kind", "self-extracting"), /needs a POSIX shell/);
 });
 
 ioTest("a start of mpcomm doesn't load what only packages in CommonJS need", async () => {
@@ -168,8 +177,8 @@ ioTest("without a runtime archive, deno compile's reason is told in a line", asy
   const program = `${place.folder}/bundle.js`;
   await Deno.writeTextFile(program, "");
   const env = { DENORT_BIN: "/no/such/denort" };
-  const obstacle = await denoCompile(program, `${place.folder}/product`, BOUND_MS, { env });
-  assert.match(obstacle ?? "", /^Could not find denort at '\/no\/such\/denort': .*$/);
+  const compiling = denoCompile(program, `${place.folder}/product`, BOUND_MS, { env });
+  await assert.rejects(compiling, /failed: Could not find denort at '\/no\/such\/denort': .*$/);
 });
 
 ioTest("a network that never answers does not hold up deno compile", async () => {
@@ -186,8 +195,8 @@ ioTest("a network that never answers does not hold up deno compile", async () =>
     https_proxy: proxy,
     NO_PROXY: "",
   };
-  const obstacle = await denoCompile(program, `${place.folder}/product`, 2_000, { env });
-  assert.equal(obstacle, "not done after 2 s");
+  const compiling = denoCompile(program, `${place.folder}/product`, 2_000, { env });
+  await assert.rejects(compiling, /failed: not done after 2 s$/);
 });
 
 ioTest("what cannot be made is told in a line that names it", async (t) => {

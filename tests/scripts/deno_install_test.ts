@@ -41,6 +41,15 @@ ioTest("the line in docs/install.md installs a command that works in any folder"
   assert.deepEqual(result, { code: 0, stdout: "ran\n", stderr: "" });
 });
 
+ioTest("the installed command writes reports and the playground", async () => {
+  const { code, stdout, stderr } = await installAndUse(
+    readLine(),
+    "mpcomm simulate order --seed 1 --report a.html >&2 && mpcomm playground --out b.html >&2 && " +
+      "grep -l '^<script>' a.html b.html",
+  );
+  assert.deepEqual([code, stdout], [0, "a.html\nb.html\n"], stderr);
+});
+
 ioTest("installed without the configuration, it says so", async () => {
   const line = readLine().replace(" --config deno.json", "");
   const { code, stderr } = await installAndUse(line, "mpcomm lab");

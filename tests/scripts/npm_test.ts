@@ -123,7 +123,7 @@ ioTest("npm makes, installs and starts the package", {
 
   await t.step("the command writes the playground", async () => {
     await run(app!, `${command} playground --out page.html`);
-    assert.ok(await Deno.readTextFile(join(app!, "page.html")) === renderPlaygroundHtml());
+    assert.ok(await Deno.readTextFile(join(app!, "page.html")) === await renderPlaygroundHtml());
   });
 
   await t.step("Deno's variables don't affect the command", async () => {

@@ -7,7 +7,6 @@ import { gunzipSync } from "node:zlib";
 import config from "../../deno.json" with { type: "json" };
 import { commitDay, describeCommit } from "../../scripts/commit.ts";
 import { packProgram } from "../../scripts/packed_program.ts";
-import { bundleProgram, withCommit } from "../../scripts/program_bundle.ts";
 import { release } from "../../scripts/release.ts";
 import { type Platform, PLATFORMS } from "../../scripts/release/platforms.ts";
 import { renderPlaygroundHtml } from "../../src/playground/cli/playground_html.ts";
@@ -57,11 +56,11 @@ async function run(
 }
 
 /** Runs the script as `deno task release` does. */
-async function releaseTask(args: readonly string[]): Promise<Result> {
+async function releaseTask(args: readonly string[], env = {}): Promise<Result> {
   const script = fileURLToPath(new URL("scripts/release.ts", ROOT));
   const settings = ["--config", fileURLToPath(new URL("deno.json", ROOT)), "--no-check"];
   const flags = ["run", "--quiet", "--no-prompt", ...settings, "-A"];
-  return await run(Deno.execPath(), [...flags, script, ...args]);
+  return await run(Deno.execPath(), [...flags, script, ...args], { env });
 }
 
 function hashOf(bytes: Uint8Array, algorithm = "sha256"): string {
@@ -139,15 +138,8 @@ async function bundleCopy(copy: string, modules: string): Promise<void> {
     const { code } = await run("cp", ["-R", fileURLToPath(new URL(name, ROOT)), copy]);
     assert.equal(code, 0);
   }
-  const script = pathToFileURL(`${copy}/scripts/bundle.ts`).href;
-  const { bundleModules }: typeof import("../../scripts/bundle.ts") = await import(script);
-  await bundleModules(`${copy}/main.ts`, modules, "mpcomm.js");
-}
-
-/** The program as an executable has it, bundled into `folder`. */
-async function programHere(folder: string): Promise<string> {
-  const { gzip } = await packProgram(dirname(await bundleProgram(folder)));
-  return gunzipSync(gzip).toString();
+  const script = pathToFileURL(`${copy}/scripts/program_bundle.ts`).href;
+  await (await import(script)).bundleProgram(modules);
 }
 
 /** By default this machine's platform alone: each is a hundred megabytes. */
@@ -162,17 +154,13 @@ ioTest("a release has an executable for each platform, and what goes with them",
   const options = TRIED.flatMap(({ name }) => ["--platform", name]);
   const { code, stdout, stderr } = await releaseTask([...options, "--out", out]);
   assert.match(stdout, /^\d+ files in /m, stderr);
-  // Without the registry there is nothing to look at; whatever else is missing fails below.
-  const unreachable = (name: string) => stderr.includes(`${name} is missing. Cannot fetch`);
-  const there = TRIED.filter(({ name }) => !unreachable(name));
-  const complete = there.length === TRIED.length;
   const pathOf = ({ name }: Platform) => `${out}/mpcomm-${name}`;
 
   await t.step("it says what it made, with checksums, and leaves nothing else", async () => {
-    const files = ["SHA256SUMS", ...DOCUMENTS, ...there.map(({ name }) => `mpcomm-${name}`)];
+    const files = ["SHA256SUMS", ...DOCUMENTS, ...TRIED.map(({ name }) => `mpcomm-${name}`)];
     assert.deepEqual(await made.files(), files.toSorted(), stderr);
     for (const file of files) assert.match(stdout, new RegExp(`^${file}(: .*)?$`, "m"));
-    assert.deepEqual([code, stderr === ""], [complete ? 0 : 1, complete]);
+    assert.deepEqual([code, stderr], [0, ""]);
     await made.assertSums();
   });
 
@@ -185,7 +173,6 @@ ioTest("a release has an executable for each platform, and what goes with them",
   for (const platform of TRIED) {
     await t.step({
       name: `${platform.name}: the same program, the Deno that was pinned, and it starts or not`,
-      ignore: unreachable(platform.name),
       fn: async () => {
         programs.add(await look(platform, pathOf(platform)));
         await start(platform, pathOf(platform), `${folder}/cache`);
@@ -194,7 +181,7 @@ ioTest("a release has an executable for each platform, and what goes with them",
   }
 
   await t.step("the program is one, and mpcomm, and tells nothing of where it was made", () => {
-    assert.equal(programs.size, there.length === 0 ? 0 : 1);
+    assert.equal(programs.size, 1);
     for (const program of programs) {
       assert.ok(program.includes("Simulate ordered multicast"));
       assert.ok(!program.includes(fileURLToPath(ROOT)), "it names a folder");
@@ -209,7 +196,7 @@ ioTest("a release has an executable for each platform, and what goes with them",
     },
   );
 
-  const here = there.find(({ system }) => system === SYSTEM);
+  const here = TRIED.find(({ system }) => system === SYSTEM);
   await t.step({
     name: "man page and completions are what the program prints",
     ignore: here === undefined,
@@ -224,7 +211,7 @@ ioTest("a release has an executable for each platform, and what goes with them",
   });
 
   await t.step("it has the playground, and the executable writes the same page", async () => {
-    const pageHash = hashOf(Buffer.from(renderPlaygroundHtml()));
+    const pageHash = hashOf(Buffer.from(await renderPlaygroundHtml()));
     assert.equal(hashOf(await Deno.readFile(`${out}/playground.html`)), pageHash);
     if (here === undefined) return;
     const env = { XDG_CACHE_HOME: `${folder}/cache`, TMPDIR: folder };
@@ -238,10 +225,10 @@ ioTest("a release has an executable for each platform, and what goes with them",
   await t.step("the program bundled in another folder is the same", async () => {
     const { moduleCount, gzip } = await packProgram(modules);
     assert.ok(moduleCount > 100);
-    const [program] = withCommit([gunzipSync(gzip).toString()], `${DAY} ${COMMIT}`.trim());
-    // Where there is no executable, one more bundle is what it is compared with.
-    const [other = await programHere(`${folder}/here`)] = programs;
-    assert.equal(hashOf(Buffer.from(program!)), hashOf(Buffer.from(other)));
+    // The copy is in no repository, so it has no commit.
+    const [released] = programs;
+    const expected = released.replace(`${DAY} ${COMMIT}`.trim(), "");
+    assert.equal(hashOf(gunzipSync(gzip)), hashOf(Buffer.from(expected)));
   });
 
   await t.step(
@@ -275,6 +262,14 @@ ioTest("a release has an executable for each platform, and what goes with them",
       await made.assertSums();
     },
   );
+});
+
+ioTest("a release fails if the runtime for Windows is unavailable", async () => {
+  await using made = new Made();
+  const args = ["--platform", "windows-x86_64", "--out", made.out];
+  const { code, stderr } = await releaseTask(args, { DENORT_BIN: "/no/such/denort" });
+  assert.match(stderr, /^release: mpcomm-windows-x86_64\.exe is missing\. deno compile[^\n]*\n$/);
+  assert.equal(code, 1);
 });
 
 ioTest("what a release is told wrongly is said in a line", async () => {

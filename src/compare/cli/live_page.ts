@@ -7,7 +7,8 @@ import { isInBackground, waitForLabEnter } from "../../cli/terminal/standard_inp
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { printViewerHint, warnIfExposed } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import { renderLiveHtml, renderReportHtml } from "../../report/html_report.ts";
+import { loadReportAssets } from "../../report/cli/report_assets.ts";
+import { type PageAssets, renderLiveHtml, renderReportHtml } from "../../report/html_report.ts";
 import type { LiveMember, LiveMessage } from "../../report/live_message.ts";
 import type { ReportData } from "../../report/report_data.ts";
 import type { RunSummary } from "../../report/run_event.ts";
@@ -37,6 +38,7 @@ export interface LiveRun {
 
 export class LivePage {
   readonly #server: LiveServer;
+  readonly #assets: PageAssets;
   readonly #terminal: Terminal;
   readonly #viewerWaitMs: number;
   /** The IDs of the feed messages that are replayed to new viewers until the experiment ends. */
@@ -61,7 +63,8 @@ export class LivePage {
     terminal: Terminal,
   ): Promise<LivePage> {
     const address = liveListen ?? { host: "127.0.0.1", port: 0 };
-    const server = await LiveServer.open(address, renderLiveHtml(), {
+    const assets = await loadReportAssets();
+    const server = await LiveServer.open(address, renderLiveHtml(assets), {
       requiresToken: authenticator.cipher !== null,
     });
     if (liveListen !== undefined) warnIfExposed(liveListen.host, authenticator, terminal);
@@ -74,11 +77,12 @@ export class LivePage {
     terminal.event({ event: "live", url: server.url });
     terminal.result(`Watch at ${server.url}`);
     if (!isRelayed()) printViewerHint(server.address, new URL(server.url).pathname, terminal);
-    return new LivePage(server, terminal, liveWaitMs);
+    return new LivePage(server, assets, terminal, liveWaitMs);
   }
 
-  private constructor(server: LiveServer, terminal: Terminal, waitMs: number) {
+  private constructor(server: LiveServer, assets: PageAssets, terminal: Terminal, waitMs: number) {
     this.#server = server;
+    this.#assets = assets;
     this.#terminal = terminal;
     this.#viewerWaitMs = waitMs;
   }
@@ -198,7 +202,7 @@ export class LivePage {
     if (!isLast) return;
     this.#end();
     // New viewers get the report as a file that they can save.
-    this.#server.setPage(renderReportHtml(report));
+    this.#server.setPage(renderReportHtml(report, this.#assets));
   }
 
   /** Publishes a failure, unless the last report has been published. */

@@ -48,7 +48,7 @@ export const command: Command<InferValue<typeof parser>> = {
     const path = out ?? defaultPath();
     await checkOutputFile(path, out ? "--out" : "choose a file with --out", PAGE_FILE_TYPE);
     const { renderPlaygroundHtml } = await import("./playground_html.ts");
-    await writeOutputFile(path, renderPlaygroundHtml());
+    await writeOutputFile(path, await renderPlaygroundHtml());
     terminal.result(`Playground: ${oneLine(path)}`);
     const opened = !out && await openOrWarn(path, terminal);
     terminal.event({ event: "playground", file: path, opened });

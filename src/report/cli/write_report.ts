@@ -7,6 +7,7 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeFileError, overwriteWithRollback } from "../../os/files.ts";
 import { checkWritable, makeFolders } from "../../os/new_paths.ts";
 import { HTML_PREFIX } from "../html_prefix.ts";
+import type { PageAssets } from "../html_report.ts";
 import type { ReportData } from "../report_data.ts";
 
 /** Identifies a type of output file, so that files of other types are never overwritten. */
@@ -15,9 +16,20 @@ export interface OutputFileType {
   readonly prefix: string;
   /** The name of the type in error messages, including its article. */
   readonly name: string;
+  /** Loads what writing such a file needs, so that a failure comes before the command's work. */
+  readonly prepare?: () => Promise<unknown>;
 }
 
-const REPORT_FILE_TYPE: OutputFileType = { prefix: HTML_PREFIX, name: "an mpcomm report" };
+const REPORT_FILE_TYPE: OutputFileType = {
+  prefix: HTML_PREFIX,
+  name: "an mpcomm report",
+  prepare: loadAssets,
+};
+
+async function loadAssets(): Promise<PageAssets> {
+  const { loadReportAssets } = await import("./report_assets.ts");
+  return await loadReportAssets();
+}
 
 /**
  * Checks that an output file can be written, without changing it or leaving a new file behind.
@@ -37,6 +49,7 @@ export async function checkOutputFile(
   } catch (error) {
     throw inputError(error, option, `Cannot write ${file}: ${describeFileError(error)}`);
   }
+  await fileType.prepare?.();
 }
 
 /** Throws if the file has content that mpcomm didn't write. Returns whether the file exists. */
@@ -83,7 +96,7 @@ export async function writeReport(
   const { renderReportHtml } = await import("../html_report.ts");
   let page: string;
   try {
-    page = renderReportHtml(data);
+    page = renderReportHtml(data, await loadAssets());
     // The lab writes the file and prints its path.
     if (isRelayed()) return sendReportToLab(page);
   } catch (error) {

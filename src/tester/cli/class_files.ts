@@ -13,6 +13,7 @@ import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { replaceDurably } from "../../os/durable_file.ts";
 import { describeFileError } from "../../os/files.ts";
+import { loadReportAssets } from "../../report/cli/report_assets.ts";
 import { HTML_PREFIX } from "../../report/html_prefix.ts";
 import { CSV_PREFIX, formatClassCsv } from "../report/class_csv.ts";
 import { type ClassIndex, renderClassIndex } from "../report/class_index.ts";
@@ -49,6 +50,7 @@ export class ClassFiles {
    * @throws {UsageError} If there is no name left for a file, or an old one can't be removed.
    */
   async clear(): Promise<void> {
+    await loadReportAssets(); // If the index can't be built, fail before the class is graded.
     await this.#choosePath(CSV);
     await this.#choosePath(INDEX);
     for (const { names, prefix } of [CSV, INDEX]) {
@@ -71,13 +73,14 @@ export class ClassFiles {
     const isComplete = results.students.every((each) => countVerdicts(each, "not graded") === 0);
     const indexPath = await this.#choosePath(INDEX);
     const csvPath = isComplete ? await this.#choosePath(CSV) : null;
+    const { style } = await loadReportAssets();
     const page = renderClassIndex({
       columns: results.columns,
       students: results.students.map((each) => ({ ...each, name: escapeControls(each.name) })),
       title: `Grades: ${escapeControls(basename(this.#roster))}`,
       csvFile: csvPath && basename(csvPath),
       provenance,
-    });
+    }, style);
     if (csvPath !== null) writeFile(csvPath, formatClassCsv(results));
     try {
       writeFile(indexPath, page);

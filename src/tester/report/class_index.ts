@@ -29,7 +29,7 @@ const STYLE = `
 .grades .inconclusive { color: var(--warn); }
 `;
 
-export function renderClassIndex(index: ClassIndex): string {
+export function renderClassIndex(index: ClassIndex, reportStyle: string): string {
   const { title, students, provenance: { version, command } } = index;
   const reasons = students.flatMap(renderReasons);
   const body = [
@@ -43,7 +43,7 @@ export function renderClassIndex(index: ClassIndex): string {
     "</section>",
     "</main>",
   ];
-  return renderStaticHtml(title, STYLE, body.join("\n"));
+  return renderStaticHtml(title, reportStyle + STYLE, body.join("\n"));
 }
 
 function renderSummary({ students, csvFile }: ClassIndex): string {

@@ -115,7 +115,7 @@ ioTest("the page names the variables that the program reads", async () => {
   const found = new Set<string>();
   for (const folder of ["../../../src/", "../../../scripts/"]) {
     for await (const path of filesBelow(new URL(folder, import.meta.url))) {
-      if (!/\.(?:ts|sh)$/.test(path) || path.endsWith(".generated.ts")) continue;
+      if (!/\.(?:ts|sh)$/.test(path)) continue;
       const code = await Deno.readTextFile(new URL(folder + path, import.meta.url));
       for (const [name] of code.matchAll(/(?<![@\w])(?:MPCOMM|XDG)_[A-Z_]*[A-Z]\b/g)) {
         found.add(name);

@@ -51,8 +51,8 @@ class Desktop extends TemporaryFolder {
   }
 }
 
-function assertIsPlayground(file: string): void {
-  assert.ok(Deno.readTextFileSync(file) === renderPlaygroundHtml(), `${file} isn't the page`);
+async function assertIsPlayground(file: string) {
+  assert.ok(Deno.readTextFileSync(file) === await renderPlaygroundHtml(), `${file} isn't the page`);
 }
 
 ioTest("--out writes the page, and opens no browser", async () => {
@@ -60,7 +60,7 @@ ioTest("--out writes the page, and opens no browser", async () => {
   const file = `${desktop}/a b.html`;
   const { code, stdout, stderr } = await desktop.run(["--out", file]);
   assert.deepEqual([code, stdout, stderr], [0, `Playground: ${file}\n`, ""]);
-  assertIsPlayground(file);
+  await assertIsPlayground(file);
   assert.deepEqual(desktop.calls, []);
   assert.ok(!existsSync(desktop.page));
 });
@@ -72,7 +72,7 @@ ioTest("the page replaces an older one in the home folder, and is opened", ON_LI
   const { code, stdout, stderr } = await desktop.run();
   assert.deepEqual([code, stderr], [0, ""]);
   assert.equal(stdout, `Playground: ${desktop.page}\nOpening it with xdg-open.\n`);
-  assertIsPlayground(desktop.page);
+  await assertIsPlayground(desktop.page);
   assert.deepEqual(desktop.calls, [`xdg-open ${desktop.page}`]);
 });
 

@@ -9,7 +9,7 @@ export class Visitor {
 
   /** Opens a scenario. With reduced motion, the default here, it starts paused. */
   static async open(browser: TestBrowser, scenario: string, options: PageOptions = {}) {
-    const address = `${await browser.saveHtml(renderPlaygroundHtml())}#${scenario}`;
+    const address = `${await browser.saveHtml(await renderPlaygroundHtml())}#${scenario}`;
     const page = await browser.open(address, { ...PROJECTOR, reducedMotion: "reduce", ...options });
     await page.locator("main:visible:not([aria-busy=true]), .notice:not(:empty)").first().waitFor();
     return new Visitor(page);

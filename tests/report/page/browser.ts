@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, Locator, Page } from "playwright-core";
 import { CHROMIUM_ARGS, findChromium } from "../../../scripts/chromium.ts";
+import { loadReportAssets } from "../../../src/report/cli/report_assets.ts";
 import { renderReportHtml } from "../../../src/report/html_report.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
@@ -88,7 +89,8 @@ export class TestBrowser implements AsyncDisposable {
 
   /** Opens a report from a file, and waits until it is rendered. */
   async openReport(data: ReportData, options: PageOptions = {}): Promise<Page> {
-    const page = await this.open(await this.saveHtml(renderReportHtml(data)), options);
+    const html = renderReportHtml(data, await loadReportAssets());
+    const page = await this.open(await this.saveHtml(html), options);
     await page.locator("main").waitFor();
     await hasPainted(page);
     return page;

@@ -1,6 +1,7 @@
 /** A live page that tests feed directly, without a run. */
 
 import { LiveServer } from "../../../src/compare/host/live_server.ts";
+import { loadReportAssets } from "../../../src/report/cli/report_assets.ts";
 import { renderLiveHtml } from "../../../src/report/html_report.ts";
 import type { LiveMessage } from "../../../src/report/live_message.ts";
 import { REPORTED_PROPERTIES, type RunSummary } from "../../../src/report/run_event.ts";
@@ -14,7 +15,8 @@ export class LivePage implements AsyncDisposable {
   }
 
   static async open(): Promise<LivePage> {
-    return new LivePage(await LiveServer.open({ host: "127.0.0.1", port: 0 }, renderLiveHtml()));
+    const html = renderLiveHtml(await loadReportAssets());
+    return new LivePage(await LiveServer.open({ host: "127.0.0.1", port: 0 }, html));
   }
 
   get url(): string {

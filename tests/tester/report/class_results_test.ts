@@ -34,7 +34,7 @@ Deno.test("everything that comes from a roster or a program is text in the index
     title: text,
     csvFile: text,
     provenance: { version: text, command: text },
-  });
+  }, "");
   assert.doesNotMatch(page, /<x-tag|&lt;|<script/);
   assert.ok(page.includes("<bdi>&#34;&#62;&#60;x-tag&#62;&#38;lt;</bdi>"));
   assert.ok(page.includes('<a href="a%23b%3F.html">wrong</a>'));
