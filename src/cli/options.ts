@@ -27,6 +27,12 @@ export function renamed(name: OptionName, ...aliases: OptionName[]): RenamedOpti
   return { name, aliases };
 }
 
+/**
+ * Without a fixed message, Optique searches all names for a suggestion whenever an option meets an
+ * argument that is meant for another one. `parseOptions` makes its own suggestions.
+ */
+const NO_MATCH = [text("unknown option")];
+
 /** Declares a required option. */
 export function required<T>(
   declaredName: DeclaredName,
@@ -36,7 +42,7 @@ export function required<T>(
   return withAliases(declaredName, (name) =>
     option(name, value, {
       description: [text(description)],
-      errors: { missing: [text(`${name} is missing`)] },
+      errors: { noMatch: NO_MATCH, missing: [text(`${name} is missing`)] },
     }));
 }
 
@@ -96,6 +102,7 @@ export function toggle(
     option(...names, {
       description: [text(description)],
       errors: {
+        noMatch: NO_MATCH,
         unexpectedValue: (value) => [text(`${names.at(-1)} takes no value, got ${quote(value)}`)],
       },
     });
@@ -104,14 +111,16 @@ export function toggle(
     : createFlag(...declaredName);
 }
 
-function valueOption<T>(
+/** Declares an option that takes a value, for modifiers such as `multiple`. */
+export function valueOption<T>(
   declaredName: DeclaredName,
   value: ValueParser<"sync", T>,
   description: string,
 ) {
   return withAliases(
     declaredName,
-    (name) => option(name, value, { description: [text(description)] }),
+    (name) =>
+      option(name, value, { description: [text(description)], errors: { noMatch: NO_MATCH } }),
   );
 }
 

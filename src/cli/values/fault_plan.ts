@@ -3,9 +3,7 @@
  * kind. For `test`, a partition may have a shape: `one-way:0/1,2@2s-8s` or `ring:0,1,2,3,4@2s-8s`.
  */
 
-import { text } from "@optique/core/message";
 import { map, multiple } from "@optique/core/modifiers";
-import { option } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
 import {
@@ -21,6 +19,7 @@ import {
 } from "../../base/fault_plan.ts";
 import type { ProcessId } from "../../base/process.ts";
 import { formatDuration, parseDuration, parseDurationRange } from "../../os/parse_quantity.ts";
+import { valueOption } from "../options.ts";
 import { quote } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
 
@@ -50,7 +49,7 @@ export function faultListOption<T extends PlannedFault | PlannedDrop>(
   value: ValueParser<"sync", readonly T[]>,
   description: string,
 ) {
-  const singleOption = option(name, value, { description: [text(description)] });
+  const singleOption = valueOption(name, value, description);
   return map(
     multiple(singleOption),
     (lists): readonly T[] => lists.flat().sort((a, b) => startMs(a) - startMs(b)),
