@@ -19,7 +19,13 @@ import {
 } from "./against/build.ts";
 import { MIN_RUNS } from "./against/comparison.ts";
 import { type Experiment, EXPERIMENTS } from "./against/experiments.ts";
-import { type FigureResult, runSeries, type Sample, type Side } from "./against/results.ts";
+import {
+  type FigureResult,
+  listFailures,
+  runConfirmedSeries,
+  type Sample,
+  type Side,
+} from "./against/results.ts";
 import { Workspace } from "./against/workspace.ts";
 import { parseOnly, parseRuns } from "./peers/options.ts";
 import { complain, table, write } from "./peers/output.ts";
@@ -49,7 +55,8 @@ A ratio above 1 means that the working tree is better, for times too. The verdic
 Each build draws its own swarm, so "swarm" also changes when the swarm does; "simulator" has a
 fixed workload.
 
-Exit code 1 if a build or a measurement failed. A loss is marked, and doesn't change the exit code.`;
+A loss or a possible loss is measured again with twice the runs, and that result is shown. Exit code
+1 if it is a LOSS, or if a build or a measurement failed.`;
 
 interface Options {
   readonly revision: string;
@@ -109,10 +116,10 @@ async function main(args: string[]): Promise<number> {
     }
   }
   if (!options.json) printTable(results, commit);
-  const failed = results.filter(({ status }) => status === "failed").map(({ name }) => name);
-  if (failed.length > 0) complain(`failed: ${failed.join(", ")}`);
+  const failures = listFailures(results);
+  for (const failure of failures) complain(failure);
   complain(`took ${Math.round((performance.now() - since) / 1000)} s`);
-  return failed.length > 0 ? 1 : 0;
+  return failures.length > 0 ? 1 : 0;
 }
 
 async function runExperiment(
@@ -122,13 +129,13 @@ async function runExperiment(
   { runs }: Options,
 ): Promise<FigureResult[]> {
   const isAvailable = await hasCommand(workspace, builds.earlier, command);
-  return await runSeries({
+  return await runConfirmedSeries({
     figures,
     runs,
     unavailable: isAvailable ? null : `${builds.earlier.name} has no command "${command}"`,
     // Each run gets a new process, so that the driver is equally cold for both builds.
-    async measure(side, run) {
-      complain(`${name}, run ${run} of ${runs}: ${builds[side].name}`);
+    async measure(side, run, runCount) {
+      complain(`${name}, run ${run} of ${runCount}: ${builds[side].name}`);
       const folder = await Deno.makeTempDir({ dir: workspace.folder });
       const program = [EXPERIMENT_PROGRAM, name, builds[side].executable, folder];
       const stdout = await workspace.run(Deno.execPath(), ["run", "--quiet", "-A", ...program], {

@@ -34,7 +34,31 @@ export interface Series {
   /** Why the earlier build can't run the experiment; null if it can. */
   readonly unavailable: string | null;
   /** Runs the experiment once, and returns a value for each figure. */
-  measure(side: Side, run: number): Promise<readonly unknown[]>;
+  measure(side: Side, run: number, runs: number): Promise<readonly unknown[]>;
+}
+
+/**
+ * Runs the series, and a second one with twice the runs if a figure may have lost: among many
+ * figures, even equal builds often show one loss. Such a figure gets its second result.
+ */
+export async function runConfirmedSeries(series: Series): Promise<FigureResult[]> {
+  const first = await runSeries(series);
+  if (!first.some(mayHaveLost)) return first;
+  const second = await runSeries({ ...series, runs: 2 * series.runs });
+  return first.map((result, i) => mayHaveLost(result) ? second[i]! : result);
+}
+
+function mayHaveLost(result: FigureResult): boolean {
+  return result.status === "compared" && ["loss", "possible loss"].includes(result.verdict);
+}
+
+/** A line for each figure that failed or lost. Any of them fails the benchmark. */
+export function listFailures(results: readonly FigureResult[]): string[] {
+  return results.flatMap((result) => {
+    if (result.status === "failed") return [`failed: ${result.name}`];
+    const isLoss = result.status === "compared" && result.verdict === "loss";
+    return isLoss ? [`confirmed loss: ${result.name}`] : [];
+  });
 }
 
 /**
@@ -48,7 +72,7 @@ export async function runSeries(series: Series): Promise<FigureResult[]> {
   for (let run = 1; run <= runs; run++) {
     for (const side of run % 2 === 1 ? sides : sides.toReversed()) {
       try {
-        rows[side].push(checkValues(figures, await series.measure(side, run)));
+        rows[side].push(checkValues(figures, await series.measure(side, run, runs)));
       } catch (error) {
         const reason = (error as Error).message;
         return figures.map((figure) => ({ ...figure, status: "failed", side, reason }));

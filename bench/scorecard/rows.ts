@@ -1,11 +1,13 @@
 /** The rows of the scorecard: what is compared with what, and the targets. */
 
-import { LAST_RELEASE } from "../against/build.ts";
 import type { Better } from "../peers/output.ts";
 import type { ExperimentName, Figures } from "./experiments.ts";
 
 /** The commit whose lock is the reference. */
 const FIRST_RELEASE = "b6ae84b";
+
+/** The commit that the targets for throughput and for the simulator refer to. */
+const SECOND_RELEASE = "9f4620cf";
 
 /** An experiment with one build. Rows that name the same trial share its runs. */
 export interface Trial {
@@ -109,7 +111,7 @@ export function allRows(memoryRevisions: readonly string[]): Row[] {
     row(REGIONS_LARGE, ["over", 2], { experiment: "regions-corosync" }),
     row(REGIONS_LARGE, null, { experiment: "regions-jgroups" }),
     row(REGIONS_SMALL, ["over", 0.5], { experiment: "regions-tcp", figure: "smallPerSecond" }),
-    row(BRIDGE, ["over", 3], { experiment: "bridge-1000", revision: LAST_RELEASE }),
+    row(BRIDGE, ["over", 3], { experiment: "bridge-1000", revision: SECOND_RELEASE }),
     row(BRIDGE, null, { experiment: "bridge-1000-jgroups" }),
     row(
       LOOPBACK_LARGE,
@@ -131,7 +133,7 @@ export function allRows(memoryRevisions: readonly string[]): Row[] {
     row(CLOSED_P50, ["under", 1.2], { experiment: "latency" }),
     row(CLOSED_RATE, ["over", 0.92], { experiment: "bridge-64" }),
     row(LOCK, ["over", 1.2], { experiment: "lock", revision: FIRST_RELEASE }),
-    row(SWARM, ["over", 4], { experiment: "swarm", revision: LAST_RELEASE }),
+    row(SWARM, ["over", 4], { experiment: "swarm", revision: SECOND_RELEASE }),
     row(LAST_DELIVERY, ["under", 145]),
     ...memoryRevisions.map((revision) =>
       row(MEMORY, ["at most", 1], { experiment: "bridge-1000", revision })

@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { compare, pValueOfLower } from "../../bench/against/comparison.ts";
-import { runSeries, type Series } from "../../bench/against/results.ts";
+import {
+  listFailures,
+  runConfirmedSeries,
+  runSeries,
+  type Series,
+} from "../../bench/against/results.ts";
 import { Workspace } from "../../bench/against/workspace.ts";
 import { ioTest } from "../permissions.ts";
 
@@ -77,6 +82,20 @@ Deno.test("one run that fails, or gives no positive number, fails the figure", a
       [{ ...failed, reason: `rate came out as ${value}` }],
     );
   }
+});
+
+Deno.test("a loss fails the benchmark only if a longer series confirms it", async () => {
+  const failures = async (first: number, second: number) => {
+    const measure = (side, _, runs) =>
+      Promise.resolve([side === "earlier" ? 100 : runs === 4 ? first : second]);
+    return listFailures(
+      await runConfirmedSeries({ figures: [FIGURE], runs: 4, unavailable: null, measure }),
+    );
+  };
+  assert.deepEqual(await failures(80, 80), ["confirmed loss: rate"]);
+  assert.deepEqual(await failures(80, 100), []);
+  assert.deepEqual(await failures(80, NaN), ["failed: rate"]);
+  assert.deepEqual(await failures(100, NaN), []);
 });
 
 ioTest("a command that fails or hangs is an error, and leaves nothing behind", async () => {

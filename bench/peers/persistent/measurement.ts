@@ -99,10 +99,11 @@ export function isPayload(bytes: Uint8Array, offset: number, length: number, num
   return digits === number;
 }
 
-const clock = new WallClock();
+let clock: WallClock | undefined;
 
 /** Milliseconds since the epoch, with fractions. */
 export function now(): number {
+  clock ??= new WallClock();
   return clock.now();
 }
 
