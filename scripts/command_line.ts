@@ -2,6 +2,7 @@
 
 import process from "node:process";
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
+import { describeOldDeno } from "../src/os/deno_version.ts";
 
 /** An invalid command line. */
 export class UsageError extends Error {}
@@ -27,10 +28,12 @@ export function waitMillis(seconds: string): number {
 
 /**
  * Returns the exit code that `work` returns. If it throws, prints a line on stderr and returns 2
- * for a wrong command line, else 1.
+ * for a wrong command line or a Deno that is too old, else 1.
  */
 export async function runScript(name: string, work: () => Promise<number>): Promise<number> {
   try {
+    const oldDeno = describeOldDeno();
+    if (oldDeno !== null) throw new UsageError(oldDeno);
     return await work();
   } catch (error) {
     if (!(error instanceof Error)) throw error;

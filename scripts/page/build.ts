@@ -1,6 +1,7 @@
 /** Bundles the report and the playground for browsers. */
 
-import { globSync } from "node:fs";
+// A named import of globSync would fail in an old Deno, before the version is checked.
+import fs from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import config from "../../deno.json" with { type: "json" };
@@ -87,7 +88,7 @@ async function writeImportMap(
 /** Concatenates the files that match `globs`. */
 function readStyles(globs: readonly string[]): string {
   return globs.flatMap((glob) => {
-    const files = globSync(glob, { cwd: SOURCE }).sort();
+    const files = fs.globSync(glob, { cwd: SOURCE }).sort();
     if (files.length === 0) throw new Error(`No style matches src/${glob}`);
     return files.map((file) => Deno.readTextFileSync(join(SOURCE, file)));
   }).join("\n");

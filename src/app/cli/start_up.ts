@@ -5,6 +5,7 @@
  */
 
 import { EXIT_FAILURE, EXIT_USAGE } from "../../cli/exit_codes.ts";
+import { describeOldDeno } from "../../os/deno_version.ts";
 import { separateEnvironment } from "../../os/environment.ts";
 import { keepIgnoringHangUp } from "../../os/hang_up.ts";
 import { ignoreSigusr1 } from "../../os/sigusr1.ts";
@@ -17,8 +18,8 @@ const PERMISSIONS = ["read", "write", "net", "env", "sys", "run", "ffi", "import
 export async function startUp(): Promise<void> {
   // Default to failure: a successful run always sets its exit code explicitly.
   Deno.exitCode = EXIT_FAILURE;
-  const flagError = describeMissingFlag();
-  if (flagError !== null) exitWith(EXIT_USAGE, flagError);
+  const runtimeError = describeOldDeno() ?? describeMissingFlag();
+  if (runtimeError !== null) exitWith(EXIT_USAGE, runtimeError);
   try {
     separateEnvironment();
     if (Deno.build.os === "windows") return;
