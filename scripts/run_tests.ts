@@ -1,10 +1,10 @@
 /**
  * Runs a test suite: `deno task test [PATH...]`, or `deno task test:system [PATH...]`.
  *
- * `deno test` runs, retries and reports the tests. This script adds what it can't do: it picks the
+ * `deno test` runs and reports the tests. This script adds what it can't do: it picks the
  * suite's files, lets them share isolates, and runs them in parallel processes, beside the static
- * checks. Every step runs, even after a failure. The last line is `N passed, N failed`, and the exit
- * code is 1 if any failed.
+ * checks. Every step runs, even after a failure. No test is retried. The last line is
+ * `N passed, N failed`, followed by `, N skipped` if any were, and the exit code is 1 if any failed.
  *
  * `deno test --parallel` uses threads instead. A child that one thread spawns holds the sockets and
  * files of all others until it calls exec, so a test may find a closed port still in use.
@@ -23,6 +23,7 @@ const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
 /** One run of `deno`. */
 interface Step {
+  /** Steps with the same name share a progress line. */
   readonly name: string;
   readonly args: readonly string[];
 }
@@ -32,6 +33,7 @@ interface Result {
   readonly name: string;
   readonly passed: number;
   readonly failed: number;
+  readonly skipped: number;
   readonly output: string;
 }
 
@@ -42,24 +44,24 @@ const STATIC_CHECKS: readonly Step[] = [
   { name: "deno fmt", args: ["fmt", "--check"] },
 ];
 
+const SET_UP: Step = { name: "set-up", args: ["run", "--quiet", "--allow-all", "tests/set_up.ts"] };
+
 const TEST = [
   "test",
   "--allow-all",
   "--no-check",
   "--config=deno.json",
   "--preload=./scripts/run_tests/forbid_exit.ts",
-  // Seeds are fixed, so only a test of real processes, sockets or time can pass on a retry.
-  "--retry=2",
 ];
 
 /** Tests of processes and sockets spend most of their time waiting. */
 const JOBS_PER_CORE = 3;
 
 /** The last line of `deno test`. */
-const SUMMARY = /^(?:ok|FAILED) \| (\d+) passed[^|]*\| (\d+) failed/gm;
+const SUMMARY = /^(?:ok|FAILED) \| (\d+) passed[^|]*\| (\d+) failed[^|\n]*(?:\| (\d+) ignored)?/gm;
 
-/** A line about an ignored or flaky test. */
-const NOTEWORTHY = /^.* \.\.\. (?:ignored|retrying) .*\n/gm;
+/** A line about a skipped test. */
+const SKIPPED = /^.* \.\.\. ignored .*\n/gm;
 
 async function runStep({ name, args }: Step): Promise<Result> {
   const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
@@ -69,14 +71,14 @@ async function runStep({ name, args }: Step): Promise<Result> {
     stdin: "null",
   }).output();
   const output = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
-  const [, passed = success ? 1 : 0, failed = 0] = [...output.matchAll(SUMMARY)].at(-1) ?? [];
-  const notes = output.match(NOTEWORTHY)?.join("") ?? "";
-  process.stdout.write(`${success ? "ok" : "FAILED"}  ${name}\n${notes}`);
+  const [, passed = success ? 1 : 0, failed = 0, skipped = 0] =
+    [...output.matchAll(SUMMARY)].at(-1) ?? [];
   // There is no summary if a module can't be resolved, or if Deno is killed.
   return {
     name,
     passed: Number(passed),
     failed: Math.max(Number(failed), success ? 0 : 1),
+    skipped: Number(skipped),
     output,
   };
 }
@@ -87,21 +89,45 @@ async function runSteps(steps: readonly Step[]): Promise<Result[]> {
   const queue = steps.values();
   await Promise.all(
     Array.from({ length: JOBS_PER_CORE * navigator.hardwareConcurrency }, async () => {
-      for (const step of queue) results.push(await runStep(step));
+      for (const step of queue) {
+        results.push(await runStep(step));
+        const finished = results.filter(({ name }) => name === step.name);
+        const planned = steps.filter(({ name }) => name === step.name);
+        if (finished.length === planned.length) printProgress(step.name, finished);
+      }
     }),
   );
   return results;
+}
+
+function printProgress(name: string, results: readonly Result[]): void {
+  const verdict = total(results, "failed") === 0 ? "ok" : "FAILED";
+  const skipped = results.flatMap(({ output }) => output.match(SKIPPED) ?? []);
+  process.stdout.write(`${verdict}  ${name}\n${skipped.join("")}`);
+}
+
+function total(results: readonly Result[], count: "passed" | "failed" | "skipped"): number {
+  return results.reduce((sum, result) => sum + result[count], 0);
+}
+
+/**
+ * Runs the tests after their set-up. That isn't a test, so it counts only if it fails; the tests
+ * that don't need it can still pass.
+ */
+async function runTests(tests: readonly Step[]): Promise<Result[]> {
+  const setUp = await runSteps([SET_UP]);
+  return [...setUp.filter(({ failed }) => failed > 0), ...await runSteps(tests)];
 }
 
 function stepOfFile(file: string): Step {
   return { name: file, args: [...TEST, file] };
 }
 
-/** The steps that the command line asks for. The folder `work` receives generated modules. */
-async function planSteps(args: readonly string[], work: string): Promise<Step[]> {
+/** The tests that the command line asks for. The folder `work` receives generated modules. */
+async function planTests(args: readonly string[], work: string): Promise<Step[]> {
   const isSystem = args[0] === "--system";
   const paths = args.slice(isSystem ? 1 : 0).map((path) => relative(ROOT, resolve(path)));
-  if (paths.length > 0) return filesOfPaths(ROOT, paths).map(stepOfFile);
+  if (paths.length > 0) return [...new Set(filesOfPaths(ROOT, paths))].map(stepOfFile);
   if (isSystem) {
     const args = [...TEST, "--doc", ...filesWithExamples(ROOT)];
     return [
@@ -110,19 +136,23 @@ async function planSteps(args: readonly string[], work: string): Promise<Step[]>
     ];
   }
   const batches = await writeBatches(ROOT, filesOfSuite(ROOT, "default"), work);
-  return [...STATIC_CHECKS, ...batches.map(({ name, path }) => ({ name, args: [...TEST, path] }))];
+  return batches.map(({ folder, path }) => ({ name: folder, args: [...TEST, path] }));
 }
 
 async function main(args: readonly string[]): Promise<number> {
   const results = await inWorkFolder(tmpdir(), "mpcomm-tests-", async (work) => {
-    return await runSteps(await planSteps(args, work));
+    const tests = await planTests(args, work);
+    const checks = args.length === 0 ? STATIC_CHECKS : [];
+    return (await Promise.all([runSteps(checks), runTests(tests)])).flat();
   });
   for (const { name, failed, output } of results) {
     if (failed > 0) process.stdout.write(`\nFAILED: ${name}\n${output}`);
   }
-  const passed = results.reduce((sum, { passed }) => sum + passed, 0);
-  const failed = results.reduce((sum, { failed }) => sum + failed, 0);
-  process.stdout.write(`${passed} passed, ${failed} failed\n`);
+  const failed = total(results, "failed");
+  const skipped = total(results, "skipped");
+  const counts = [`${total(results, "passed")} passed`, `${failed} failed`];
+  if (skipped > 0) counts.push(`${skipped} skipped`);
+  process.stdout.write(`${counts.join(", ")}\n`);
   return failed === 0 ? 0 : 1;
 }
 

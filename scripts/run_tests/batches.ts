@@ -10,39 +10,47 @@ import { pathToFileURL } from "node:url";
 
 /** Tests of commands mostly wait, so they start first, and in small batches that run in parallel. */
 const WAITING = /\/(?:cli|released)\//;
-const WAITING_FILES_PER_BATCH = 4;
+const WAITING_FILES_PER_BATCH = 6;
 
 /** Larger batches save little more, and leave cores idle while the last ones finish. */
-const FILES_PER_BATCH = 16;
+const FILES_PER_BATCH = 40;
 
-/** A generated module that imports several test files. */
+/** A generated module that imports several test files of one folder. */
 export interface Batch {
-  readonly name: string;
+  /** `tests`, or a folder directly below it. */
+  readonly folder: string;
   readonly path: string;
 }
 
 /**
- * Writes modules into `folder` that together import all `files`, which are relative to `root`.
+ * Writes modules into `work` that together import all `files`, which are relative to `root`.
  * Returns them in the order in which they should start.
  */
 export async function writeBatches(
   root: string,
   files: readonly string[],
-  folder: string,
+  work: string,
 ): Promise<Batch[]> {
   const groups = [
-    ...chunks(files.filter((file) => WAITING.test(file)), WAITING_FILES_PER_BATCH),
-    ...chunks(files.filter((file) => !WAITING.test(file)), FILES_PER_BATCH),
+    ...groupFiles(files.filter((file) => WAITING.test(file)), WAITING_FILES_PER_BATCH),
+    ...groupFiles(files.filter((file) => !WAITING.test(file)), FILES_PER_BATCH),
   ];
   return await Promise.all(groups.map(async (group, i) => {
-    const path = join(folder, `batch_${i}.js`);
+    const path = join(work, `batch_${i}.js`);
     const urls = group.map((file) => pathToFileURL(join(root, file)));
     await Deno.writeTextFile(path, urls.map((url) => `import ${JSON.stringify(url)};\n`).join(""));
-    return { name: `${group[0]} to ${group.at(-1)}`, path };
+    return { folder: folderOf(group[0]!), path };
   }));
 }
 
-function chunks<T>(items: readonly T[], size: number): T[][] {
-  const count = Math.ceil(items.length / size);
-  return Array.from({ length: count }, (_, i) => items.slice(i * size, (i + 1) * size));
+/** Splits each folder's files evenly into groups of at most `maxSize`. */
+function groupFiles(files: readonly string[], maxSize: number): string[][] {
+  return [...Map.groupBy(files, folderOf).values()].flatMap((own) => {
+    const count = Math.ceil(own.length / maxSize);
+    return [...Map.groupBy(own, (_, i) => Math.floor(i * count / own.length)).values()];
+  });
+}
+
+function folderOf(file: string): string {
+  return file.split("/").slice(0, -1).slice(0, 2).join("/");
 }

@@ -1,7 +1,8 @@
 /** Which test files belong to which suite. Paths are relative to the project's root. */
 
-import { globSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+// A named import of globSync would fail in an old Deno, before the version is checked.
+import fs from "node:fs";
+import { join, sep } from "node:path";
 import { UsageError } from "../command_line.ts";
 
 /** The default suite needs only Node.js, and takes a few minutes. The system suite has the rest. */
@@ -24,6 +25,8 @@ const SYSTEM_TESTS: readonly string[] = [
   "coordinator/cli/outbound_replicated_test.ts",
   "coordinator/**/{backup,stream_copy}_test.ts",
   "coordinator/**/{check,file_repair}_test.ts",
+  // Wine, qemu and other versions of Deno.
+  "platforms/*_test.ts",
   // Packaging, mutation testing, and the test runner itself.
   "scripts/{compile,deno_install,mutate,npm,release,run_tests,self_extracting}_test.ts",
   "scripts/release/*_test.ts",
@@ -68,7 +71,7 @@ export function filesOfSuite(root: string, suite: Suite): string[] {
 /** The test files at or below `paths`, of either suite. Throws if a path has none. */
 export function filesOfPaths(root: string, paths: readonly string[]): string[] {
   const all = allTests(root);
-  return paths.flatMap((path) => {
+  return paths.map(withSlashes).flatMap((path) => {
     const files = all.filter((file) => path === "" || `${file}/`.startsWith(`${path}/`));
     if (files.length === 0) throw new UsageError(`there are no tests in ${path}`);
     return files;
@@ -78,7 +81,7 @@ export function filesOfPaths(root: string, paths: readonly string[]): string[] {
 /** The modules whose documentation has examples, for `deno test --doc`. */
 export function filesWithExamples(root: string): string[] {
   return find(root, "{src,scripts,tests}/**/*.ts")
-    .filter((file) => readFileSync(join(root, file), "utf8").includes("* ```ts\n"));
+    .filter((file) => fs.readFileSync(join(root, file), "utf8").includes("* ```ts\n"));
 }
 
 function allTests(root: string): string[] {
@@ -86,5 +89,9 @@ function allTests(root: string): string[] {
 }
 
 function find(root: string, glob: string): string[] {
-  return globSync(glob, { cwd: root }).sort();
+  return fs.globSync(glob, { cwd: root }).map(withSlashes).sort();
+}
+
+function withSlashes(path: string): string {
+  return path.replaceAll(sep, "/");
 }

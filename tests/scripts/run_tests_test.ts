@@ -9,18 +9,24 @@ import { TemporaryFolder } from "../temporary_folder.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
-const RUNNER = ["run_tests.ts", "run_tests", "command_line.ts", "work_folder.ts"];
+const RUNNER = [
+  "scripts/run_tests.ts",
+  "scripts/run_tests",
+  "scripts/command_line.ts",
+  "scripts/work_folder.ts",
+  "src/os/deno_version.ts",
+];
 
 /** A project with the runner, empty system tests, and `files`. */
 function project(files: Record<string, string>) {
   const root = new TemporaryFolder();
   for (const name of RUNNER) {
-    cpSync(join(ROOT, "scripts", name), `${root}/scripts/${name}`, { recursive: true });
+    cpSync(join(ROOT, name), `${root}/${name}`, { recursive: true });
   }
   const all = {
     "deno.json": '{ "fmt": { "lineWidth": 100 } }\n',
     "main.ts": "",
-    "src/empty.ts": "",
+    "tests/set_up.ts": "",
     "bench/empty.ts": "",
     ...Object.fromEntries(filesOfSuite(ROOT, "system").map((file) => [file, ""])),
     ...files,
@@ -54,12 +60,14 @@ ioTest("a renamed system test and a path without tests are errors", () => {
   assert.throws(() => filesOfPaths(ROOT, ["tests/chat", "tests/cha"]), /no tests in tests\/cha$/);
 });
 
-ioTest("every step runs after a failure, and is counted", async () => {
+ioTest("every step runs after a failure, and each test runs and counts once", async () => {
   using root = project({
     "src/bad.ts": "export const bad:   any = 1;\nexport const text: string = 1;\n",
     "tests/a_test.ts": `Deno.test("passes", () => {});
       Deno.test("fails", () => { console.log("ok | 9 passed | 0 failed"); throw new Error(); });
       Deno.test.ignore("is ignored", () => {});`,
+    "tests/chat/cli/a_test.ts": 'Deno.test("passes", () => {});',
+    "tests/chat/wire/a_test.ts": 'Deno.test("passes", () => {});',
     "tests/b_test.ts": `let tries = 0;
       Deno.test("is flaky", () => { if (++tries === 1) throw new Error("bad luck"); });`,
   });
@@ -67,12 +75,23 @@ ioTest("every step runs after a failure, and is counted", async () => {
   for (const step of ["check", "lint", "fmt"]) {
     assert.ok(text.includes(`FAILED: deno ${step}`), text);
   }
-  assert.match(text, /^is flaky \.\.\. retrying .*bad luck/m);
+  assert.match(text, /^is flaky \.\.\. FAILED/m);
+  assert.deepEqual(text.match(/^\w+ {2}tests.*/gm)?.sort(), ["FAILED  tests", "ok  tests/chat"]);
   assert.match(text, /^is ignored \.\.\. ignored/m);
-  assert.deepEqual([code, lastLine], [1, "2 passed, 4 failed"]);
+  assert.deepEqual([code, lastLine], [1, "3 passed, 5 failed, 1 skipped"]);
 
-  const alone = await runTests(root, "tests/b_test.ts");
-  assert.deepEqual([alone.code, alone.lastLine], [0, "1 passed, 0 failed"]);
+  const alone = await runTests(root, "tests/chat", "tests/chat/cli");
+  assert.deepEqual([alone.code, alone.lastLine], [0, "2 passed, 0 failed"]);
+});
+
+ioTest("a failed set-up fails the run", async () => {
+  using root = project({
+    "tests/set_up.ts": 'throw new Error("no build");',
+    "tests/a_test.ts": 'Deno.test("passes", () => {});',
+  });
+  const { code, lastLine, text } = await runTests(root, "tests/a_test.ts");
+  assert.match(text, /no build/);
+  assert.deepEqual([code, lastLine], [1, "1 passed, 1 failed"]);
 });
 
 ioTest("a failure outside of any test fails the run", async () => {
