@@ -26,6 +26,7 @@ interface Step {
   /** Steps with the same name share a progress line. */
   readonly name: string;
   readonly args: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 /** The result of a step. A step without tests counts as one. */
@@ -37,9 +38,15 @@ interface Result {
   readonly output: string;
 }
 
+/** In runs this short, V8's optimizing compiler and a small nursery cost more than they save. */
+const V8_FLAGS = "--v8-flags=--invocation-count-for-turbofan=30000,--min-semi-space-size=32";
+
 /** Tests aren't type-checked. */
 const STATIC_CHECKS: readonly Step[] = [
-  { name: "deno check", args: ["check", "--quiet", "--doc", "main.ts", "src", "scripts", "bench"] },
+  {
+    name: "deno check",
+    args: ["check", "--quiet", V8_FLAGS, "--doc", "main.ts", "src", "scripts", "bench"],
+  },
   { name: "deno lint", args: ["lint"] },
   { name: "deno fmt", args: ["fmt", "--check"] },
 ];
@@ -50,6 +57,7 @@ const TEST = [
   "test",
   "--allow-all",
   "--no-check",
+  V8_FLAGS,
   "--config=deno.json",
   "--preload=./scripts/run_tests/forbid_exit.ts",
 ];
@@ -63,11 +71,11 @@ const SUMMARY = /^(?:ok|FAILED) \| (\d+) passed[^|]*\| (\d+) failed[^|\n]*(?:\| 
 /** A line about a skipped test. */
 const SKIPPED = /^.* \.\.\. ignored .*\n/gm;
 
-async function runStep({ name, args }: Step): Promise<Result> {
+async function runStep({ name, args, env }: Step): Promise<Result> {
   const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: [...args],
     cwd: ROOT,
-    env: { NO_COLOR: "1" },
+    env: { NO_COLOR: "1", ...env },
     stdin: "null",
   }).output();
   const output = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
@@ -119,8 +127,10 @@ async function runTests(tests: readonly Step[]): Promise<Result[]> {
   return [...setUp.filter(({ failed }) => failed > 0), ...await runSteps(tests)];
 }
 
+/** A file that runs by itself tries the full number of random cases: see `tests/effort.ts`. */
 function stepOfFile(file: string): Step {
-  return { name: file, args: [...TEST, file] };
+  const env = { MPCOMM_EFFORT: Deno.env.get("MPCOMM_EFFORT") ?? "1" };
+  return { name: file, args: [...TEST, file], env };
 }
 
 /** The tests that the command line asks for. The folder `work` receives generated modules. */

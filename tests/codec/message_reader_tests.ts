@@ -58,7 +58,7 @@ export function testMessageReader<Message extends object>(
       }),
       { numRuns: effort(10_000) },
     );
-    assert.ok(stillValid > 100, `${stillValid} changes left a message valid`);
+    assert.ok(stillValid > effort(100), `${stillValid} changes left a message valid`);
   });
 
   Deno.test(`random bytes never make the reader of ${what} throw`, () => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { Millis, ProcessId } from "../../src/base/process.ts";
 import { Random } from "../../src/base/random.ts";
 import { checkRun, promised } from "../../src/multicast/checkers/check_run.ts";
+import { effort } from "../effort.ts";
 import { faultyNetwork, runOf, VirtualGroup } from "../multicast/protocol/virtual_group.ts";
 import { NaiveClient, type NaiveClientOptions } from "./naive_client.ts";
 
@@ -108,7 +109,7 @@ for (const [order, self] of PARTS) {
   for (const loss of [0, 0.25]) {
     const part = `takes part in ${order} as process ${self}, with ${100 * loss} % loss`;
     Deno.test(`a client written from docs/PROTOCOL.md alone ${part}`, () => {
-      for (let seed = 1; seed <= 10; seed++) {
+      for (let seed = 1; seed <= effort(10); seed++) {
         const mixed = new MixedGroup(order, self, seed, loss);
         assert.ok(mixed.run(seed), `seed ${seed} comes to the end`);
         assert.equal(mixed.client.delivered.length, 3 * MESSAGES);

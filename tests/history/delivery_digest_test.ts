@@ -7,6 +7,7 @@ import {
   WINDOW_SIZE,
 } from "../../src/history/delivery_digest.ts";
 import { SequenceHash, SetHash } from "../../src/history/message_hash.ts";
+import { effort } from "../effort.ts";
 
 type Message = readonly [sender: number, seq: number];
 
@@ -52,7 +53,7 @@ Deno.test("every delivery is classified as next, skipping, late or repeated", ()
       assert.equal(firstSkip?.position ?? -1, messages.findIndex(isSkip));
       assert.equal(firstRepeat?.position ?? -1, messages.findIndex(isRepeat));
     }),
-    { numRuns: 1000 },
+    { numRuns: effort(1000) },
   );
 });
 
@@ -145,7 +146,7 @@ Deno.test("equal sequences have equal fingerprints, others in order or content d
       assert.notEqual(swapped.sequenceHash, one.sequenceHash);
       assert.equal(swapped.setHash, one.setHash);
     }),
-    { numRuns: 2000 },
+    { numRuns: effort(2000) },
   );
 });
 

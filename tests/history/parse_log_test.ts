@@ -4,6 +4,7 @@ import { Journal } from "../../src/history/journal.ts";
 import { formatJournal, MAX_LINE_LENGTH, MAX_PROBLEMS } from "../../src/history/json_lines.ts";
 import { type ParsedLog, parseLog } from "../../src/history/parse_log.ts";
 import { ProcessNumbering } from "../../src/history/process_numbering.ts";
+import { effort } from "../effort.ts";
 
 function encode(text: string): Uint8Array {
   return new TextEncoder().encode(text);
@@ -73,7 +74,7 @@ Deno.test("a journal round-trips, however its bytes are chunked", async () => {
       assert.equal(parsed.journal!.process, process);
       assert.deepEqual(parsed.journal!.columns(), journal.columns());
     }),
-    { numRuns: 300 },
+    { numRuns: effort(300) },
   );
 });
 

@@ -8,6 +8,7 @@ import {
   resolveHost,
   Resolver,
 } from "../../src/net/resolve.ts";
+import { effort } from "../effort.ts";
 import { ioTest } from "../permissions.ts";
 import { BOUND_MS } from "../waiter.ts";
 
@@ -76,7 +77,7 @@ Deno.test("isIP agrees with node:net", () => {
   for (const text of ["", "localhost", "127.1", "fe80::1%eth0", "fe80::1%", "::1]/[", "::1 "]) {
     isTheSame(text);
   }
-  fc.assert(fc.property(text, isTheSame), { numRuns: 3000 });
+  fc.assert(fc.property(text, isTheSame), { numRuns: effort(3000) });
 });
 
 /** A resolver whose lookups end when the test says so. */

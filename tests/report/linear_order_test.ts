@@ -3,6 +3,7 @@ import fc from "fast-check";
 import type { Run } from "../../src/history/run.ts";
 import type { EventColumns } from "../../src/report/event_columns.ts";
 import { LinearOrder } from "../../src/report/linear_order.ts";
+import { effort } from "../effort.ts";
 import { describeSample, samples } from "../multicast/checkers/random_runs.ts";
 import { runOf } from "../multicast/checkers/script.ts";
 
@@ -48,7 +49,7 @@ Deno.test("every event appears once, in its process's order and after its cause"
         throw new Error(describeSample(sample), { cause: error });
       }
     }),
-    { numRuns: 2000 },
+    { numRuns: effort(2000) },
   );
 });
 

@@ -24,6 +24,7 @@ import {
 import { planRingCampaign } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { command as ringCommand } from "../../../src/token_ring/cli/simulate_tokenring_command.ts";
 import { inFolder, readReport } from "../../cli/reports.ts";
+import { effort } from "../../effort.ts";
 import { ioTest } from "../../permissions.ts";
 import { only, SimulateCommand } from "./simulations.ts";
 
@@ -55,7 +56,7 @@ function testStated<Options extends OutputOptions, Run extends FinishedRun>(
   Deno.test(`options can state whatever a swarm of simulate ${name} draws`, async () => {
     const plan = await createPlan(parseOptions(command, ["--swarm"]));
     const { commandLine } = plan;
-    for (let seed = 0; seed < 40; seed++) {
+    for (let seed = 0; seed < effort(40); seed++) {
       const drawn = plan.getRunOptions(seed);
       const allOptions = readAllOptions(commandLine, drawn);
       for (const options of [allOptions, findMinimalOptions(commandLine, drawn)]) {

@@ -1,6 +1,7 @@
 /** Two chats that start separately and merge. */
 
 import assert from "node:assert/strict";
+import { effort } from "../../effort.ts";
 import { type Chatter, gather, isView, VirtualChat } from "./virtual_chat.ts";
 
 /** Whether all of these have delivered all lines that any of them has sent. */
@@ -20,7 +21,7 @@ function assertOnce(chatters: readonly Chatter[]): void {
 }
 
 Deno.test("a member that was paused while a joiner created a chat exchanges lines with it", () => {
-  for (let seed = 1; seed <= 10; seed++) { // Either chat may yield.
+  for (let seed = 1; seed <= effort(10); seed++) { // Either chat may yield.
     const chat = new VirtualChat({ kind: "open", seed });
     const [a] = gather(chat, "a");
     a.say("the meeting is at 5");
@@ -39,7 +40,7 @@ Deno.test("a member that was paused while a joiner created a chat exchanges line
 });
 
 Deno.test("a member that has created a chat alone finds the others and sends its lines before it leaves", () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= effort(10); seed++) {
     const chat = new VirtualChat({ kind: "open", seed });
     const [a, b] = gather(chat, "a", "b");
     chat.forget(); // As after a manager restart.

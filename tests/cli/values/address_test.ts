@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { formatAddress } from "../../../src/base/address.ts";
 import { parseAddress } from "../../../src/cli/values/address.ts";
+import { effort } from "../../effort.ts";
 import { refuses } from "./refuses.ts";
 
 Deno.test("an address is a host and a port", () => {
@@ -81,9 +82,9 @@ Deno.test("the parser throws only SyntaxErrors, whatever the text", () => {
     }
   };
   const likely = fc.string({ unit: fc.constantFrom(..."[]:.019af-") });
-  fc.assert(fc.property(likely, readsOrRefuses), { numRuns: 1000 });
+  fc.assert(fc.property(likely, readsOrRefuses), { numRuns: effort(1000) });
   const anything = fc.string({
     unit: fc.integer({ min: 0, max: 0x10ffff }).map((code) => String.fromCodePoint(code)),
   });
-  fc.assert(fc.property(anything, readsOrRefuses), { numRuns: 1000 });
+  fc.assert(fc.property(anything, readsOrRefuses), { numRuns: effort(1000) });
 });

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { checkPath } from "../../../src/multicast/cli/check_path.ts";
 import { DEFAULT_PATH, type PathOptions } from "../../../src/multicast/simulator/path_options.ts";
 import { simulatePath } from "../../../src/multicast/simulator/path_simulation.ts";
+import { longTest } from "../../effort.ts";
 
 const LOSSY = { ...DEFAULT_PATH.faults, lossRate: 0.01 };
 const BESIDE_TCP = { crossTraffic: "tcp", durationMs: 100_000 } as const;
@@ -66,28 +67,25 @@ function judge(run: PathOptions) {
 }
 
 for (const [name, path] of Object.entries(PATHS)) {
-  Deno.test({
-    name: `a group makes good use of its path: ${name}`,
-    ignore: UNMENDED.has(name),
-    fn() {
-      const run = { ...DEFAULT_PATH, seed: 1, ...path };
-      // A run may just miss a mark; then the next two must reach all.
-      if (judge(run).length === 0) return;
-      for (const seed of [run.seed + 1, run.seed + 2]) {
-        assert.deepEqual(judge({ ...run, seed }), []);
-      }
-    },
+  const test = UNMENDED.has(name) ? Deno.test.ignore : longTest;
+  test(`a group makes good use of its path: ${name}`, () => {
+    const run = { ...DEFAULT_PATH, seed: 1, ...path };
+    // A run may just miss a mark; then the next two must reach all.
+    if (judge(run).length === 0) return;
+    for (const seed of [run.seed + 1, run.seed + 2]) {
+      assert.deepEqual(judge({ ...run, seed }), []);
+    }
   });
 }
 
-Deno.test("retransmissions to many receivers barely slow new messages", () => {
+longTest("retransmissions to many receivers barely slow new messages", () => {
   const lossy = { processes: 12, delayMs: 30, bytesPerSecond: 625_000, durationMs: 8000 };
   const faults = { ...DEFAULT_PATH.faults, lossRate: 0.03 };
   const { used } = simulatePath({ ...DEFAULT_PATH, seed: 3, ...lossy, faults }).measures;
   assert.ok(used > 0.7, `${used}`);
 });
 
-Deno.test("a slow receiver nearby isn't overrun", () => {
+longTest("a slow receiver nearby isn't overrun", () => {
   const slow = PATHS["a slow receiver nearby"]!;
   const { dropped } = simulatePath({ ...DEFAULT_PATH, seed: 1, ...slow }).measures;
   assert.ok(dropped < 0.05, `${dropped}`);

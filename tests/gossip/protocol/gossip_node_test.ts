@@ -170,7 +170,7 @@ Deno.test("with a fifth of all messages lost, all nodes eventually have all rumo
 
 Deno.test("both sides of a partition have everything soon after it has healed", () => {
   // About one seed in twenty takes slightly longer, so a long test uses no more seeds.
-  for (let seed = 1; seed <= 3; seed++) {
+  for (let seed = 1; seed <= effort(3); seed++) {
     const network = joined(20, { seed, loss: 0.2, delayMs: [1, 20] });
     const isFirst = (node: string) => Number(node.slice(1)) < 8;
     network.isCut = (from, to) => isFirst(from) !== isFirst(to);

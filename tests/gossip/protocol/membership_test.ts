@@ -44,8 +44,8 @@ function isKnownElsewhere(network: VirtualGossip): boolean {
 }
 
 /** Returns seeds; `usual` is their number in a test of the default length. */
-function seeds(defaultCount: number): number[] {
-  return Array.from({ length: effort(defaultCount) }, (_, i) => i + 1);
+function seeds(defaultCount: number, least = 1): number[] {
+  return Array.from({ length: effort(defaultCount, least) }, (_, i) => i + 1);
 }
 
 // --- joining
@@ -92,7 +92,7 @@ Deno.test("networks of any size converge, and detect a killed node", () => {
     suspicionMs: 5000,
   };
   const network = newNetwork({ seed: 1, knobs });
-  for (let i = 0; i < Math.min(250, effort(120)); i++) {
+  for (let i = 0; i < Math.min(250, effort(120, 120)); i++) {
     network.boot(`n${i}`, i === 0 ? undefined : `n${Math.floor(i / 2)}`);
   }
   network.runUntil(() => network.isComplete, 60_000);
@@ -112,7 +112,7 @@ Deno.test("the member table is bounded, and prefers live members to dead ones", 
 // --- leaving and crashing
 
 Deno.test("who is killed is missed by all within a few intervals, if its machine says so", () => {
-  const times = seeds(12).map((seed) => {
+  const times = seeds(12, 12).map((seed) => {
     const network = startedNetwork(20, { seed });
     network.kill("n7");
     const time = network.runUntil(() => network.isDownEverywhere("n7"), 5000);
@@ -205,7 +205,7 @@ Deno.test("repeated pauses of all nodes on a busy machine get no node reported d
     };
     for (const name of network.running) network.after(random.between(0, 2000), () => stumble(name));
     const since = network.now;
-    network.run(120_000);
+    network.run(Math.min(120, effort(120)) * 1000);
     assert.deepEqual(network.downs(since), []);
   }
 });

@@ -22,7 +22,7 @@ import {
   type EpidemicStatistics,
   EpidemicTrials,
 } from "../../../src/gossip/simulator/epidemic_trials.ts";
-import { effort } from "../../effort.ts";
+import { effort, longTest } from "../../effort.ts";
 
 const PLAIN: EpidemicOptions = {
   nodes: PAPER_NODES,
@@ -67,36 +67,39 @@ function assertRow(
   }
 }
 
-Deno.test("1.4, table 1: push with feedback and counters", () => {
+longTest("1.4, table 1: push with feedback and counters", () => {
   for (const k of [1, 2, 3, 4, 5]) assertRow(PUSH_TABLE, k, simulateRow(PUSH_TABLE, k));
 });
 
-Deno.test("1.4, table 2: push, blind, with coins", () => {
+longTest("1.4, table 2: push, blind, with coins", () => {
   for (const k of [2, 3, 4, 5]) assertRow(BLIND_TABLE, k, simulateRow(BLIND_TABLE, k));
 });
 
-Deno.test("1.4, table 2: blind with k = 1, one node at a time has the rumor, until it comes back", () => {
-  const statistics = simulateRow(BLIND_TABLE, 1, 4000);
-  assertRow(BLIND_TABLE, 1, statistics, ["residue", "traffic"]);
-  // How long that takes is a birthday problem. The paper's 38 is near to it.
-  let expected = 0;
-  let chance = 1;
-  for (let known = 1; known < PAPER_NODES; known++) {
-    chance *= (PAPER_NODES - known) / (PAPER_NODES - 1);
-    expected += chance;
-  }
-  assert.ok(Math.abs(expected - 39.28) < 0.01, String(expected));
-  const { means: { tLast }, standardErrors } = statistics;
-  assert.ok(Math.abs(tLast - expected) < 2 * standardErrors.tLast!, String(tLast));
-  assert.ok(Math.abs(expected - BLIND_TABLE.rows[0]!.tLast) < 1.5);
-});
+longTest(
+  "1.4, table 2: blind with k = 1, one node at a time has the rumor, until it comes back",
+  () => {
+    const statistics = simulateRow(BLIND_TABLE, 1, 4000);
+    assertRow(BLIND_TABLE, 1, statistics, ["residue", "traffic"]);
+    // How long that takes is a birthday problem. The paper's 38 is near to it.
+    let expected = 0;
+    let chance = 1;
+    for (let known = 1; known < PAPER_NODES; known++) {
+      chance *= (PAPER_NODES - known) / (PAPER_NODES - 1);
+      expected += chance;
+    }
+    assert.ok(Math.abs(expected - 39.28) < 0.01, String(expected));
+    const { means: { tLast }, standardErrors } = statistics;
+    assert.ok(Math.abs(tLast - expected) < 2 * standardErrors.tLast!, String(tLast));
+    assert.ok(Math.abs(expected - BLIND_TABLE.rows[0]!.tLast) < 1.5);
+  },
+);
 
-Deno.test("1.4, table 3: pull with feedback and counters", () => {
+longTest("1.4, table 3: pull with feedback and counters", () => {
   assertRow(PULL_TABLE, 1, simulateRow(PULL_TABLE, 1, 300));
   assertRow(PULL_TABLE, 2, simulateRow(PULL_TABLE, 2, 1500));
 });
 
-Deno.test("1.4, table 3: a pull with k = 3 misses a few nodes in a million", () => {
+longTest("1.4, table 3: a pull with k = 3 misses a few nodes in a million", () => {
   const trials = effort(2000);
   const statistics = simulateRow(PULL_TABLE, 3, trials);
   assertRow(PULL_TABLE, 3, statistics, ["traffic", "tLast"]);
@@ -108,14 +111,14 @@ Deno.test("1.4, table 3: a pull with k = 3 misses a few nodes in a million", () 
   assert.ok(missed > 0 && isNear, `${missed}, not ${expected}`);
 });
 
-Deno.test("1.4: with k = 1 about a fifth of the nodes miss a rumor, with k = 2 about 6 %", () => {
+longTest("1.4: with k = 1 about a fifth of the nodes miss a rumor, with k = 2 about 6 %", () => {
   for (const [k, share, distance] of [[1, 0.2, 0.03], [2, 0.06, 0.012]] as const) {
     const { means: { residue } } = simulate({ stop: "coin", k });
     assert.ok(Math.abs(residue - share) < distance, `${k}: ${residue}`);
   }
 });
 
-Deno.test("1.4: whatever rules a push has, its residue is e to the minus traffic", () => {
+longTest("1.4: whatever rules a push has, its residue is e to the minus traffic", () => {
   for (const reaction of ["feedback", "blind"] as const) {
     for (const stop of ["counter", "coin"] as const) {
       for (const k of [2, 3]) {
@@ -128,7 +131,7 @@ Deno.test("1.4: whatever rules a push has, its residue is e to the minus traffic
   }
 });
 
-Deno.test("1.4: counters and feedback reach the last node sooner than coins and blindness", () => {
+longTest("1.4: counters and feedback reach the last node sooner than coins and blindness", () => {
   const last = (options: Partial<EpidemicOptions>) => simulate({ ...options, k: 3 }).means.tLast;
   const best = last({});
   for (const options of [{ stop: "coin" }, { reaction: "blind" }] as const) {
@@ -136,7 +139,7 @@ Deno.test("1.4: counters and feedback reach the last node sooner than coins and 
   }
 });
 
-Deno.test("1.4: a pull misses far fewer than a push that sends as much", () => {
+longTest("1.4: a pull misses far fewer than a push that sends as much", () => {
   const push = simulate({ mode: "push", k: 4 }).means;
   const pull = simulate({ mode: "pull", k: 2 }, 1500).means;
   assert.ok(pull.traffic < push.traffic);
@@ -145,63 +148,72 @@ Deno.test("1.4: a pull misses far fewer than a push that sends as much", () => {
 
 const RESTLESS = { rules: { losesInterest: false } };
 
-Deno.test("1.3: a push that never stops reaches all of n nodes in log2 n + ln n cycles, and a few", () => {
-  for (const nodes of [100, 1000]) {
-    const trials = 100;
-    let cycles = 0;
-    for (let trial = 0; trial < trials; trial++) {
-      const options = { ...PLAIN, ...RESTLESS, nodes };
-      const epidemic = new Epidemic(options, new Random([1, nodes, trial]));
-      while (epidemic.reached < nodes) epidemic.step();
-      cycles += epidemic.cycle;
+longTest(
+  "1.3: a push that never stops reaches all of n nodes in log2 n + ln n cycles, and a few",
+  () => {
+    for (const nodes of [100, 1000]) {
+      const trials = 100;
+      let cycles = 0;
+      for (let trial = 0; trial < trials; trial++) {
+        const options = { ...PLAIN, ...RESTLESS, nodes };
+        const epidemic = new Epidemic(options, new Random([1, nodes, trial]));
+        while (epidemic.reached < nodes) epidemic.step();
+        cycles += epidemic.cycle;
+      }
+      const beyond = cycles / trials - Math.log2(nodes) - Math.log(nodes);
+      assert.ok(beyond > 0.5 && beyond < 1.5, `${nodes}: ${beyond}`);
     }
-    const beyond = cycles / trials - Math.log2(nodes) - Math.log(nodes);
-    assert.ok(beyond > 0.5 && beyond < 1.5, `${nodes}: ${beyond}`);
-  }
-});
+  },
+);
 
-Deno.test("1.3: in the end a pull squares the share of who doesn't know, a push divides it by e", () => {
-  for (const mode of ["pull", "push"] as const) {
-    const nodes = 100_000;
-    const epidemic = new Epidemic({ ...PLAIN, ...RESTLESS, mode, nodes }, new Random(1));
-    const share = () => 1 - epidemic.reached / nodes;
-    let looked = 0;
-    for (let before = share(); before > 0.01; before = share()) {
-      epidemic.step();
-      if (before > 0.3) continue;
-      const expected = mode === "pull" ? before ** 2 : before * Math.exp(-(1 - before));
-      assert.ok(Math.abs(share() / expected - 1) < 0.1, `${mode}: ${before}, ${share()}`);
-      looked++;
+longTest(
+  "1.3: in the end a pull squares the share of who doesn't know, a push divides it by e",
+  () => {
+    for (const mode of ["pull", "push"] as const) {
+      const nodes = 100_000;
+      const epidemic = new Epidemic({ ...PLAIN, ...RESTLESS, mode, nodes }, new Random(1));
+      const share = () => 1 - epidemic.reached / nodes;
+      let looked = 0;
+      for (let before = share(); before > 0.01; before = share()) {
+        epidemic.step();
+        if (before > 0.3) continue;
+        const expected = mode === "pull" ? before ** 2 : before * Math.exp(-(1 - before));
+        assert.ok(Math.abs(share() / expected - 1) < 0.1, `${mode}: ${before}, ${share()}`);
+        looked++;
+      }
+      assert.ok(looked >= 2, mode);
     }
-    assert.ok(looked >= 2, mode);
-  }
-});
+  },
+);
 
-Deno.test("a row has at least a thousand trials, and enough to miss some nodes", () => {
+longTest("a row has at least a thousand trials, and enough to miss some nodes", () => {
   const trials = PAPER_TABLES.flatMap(({ rows }) => rows.map(requiredTrials));
   assert.deepEqual(trials, [...new Array(12).fill(1000), 7500]);
 });
 
-Deno.test("a deviation is within its mark, beyond it, or undecided if the trials may be too few", () => {
-  const mark = tolerance(PUSH_TABLE, 1, "tLast");
-  assert.equal(mark, 0.5);
-  const compare = (tLast: number, standardError: number | null) => {
-    const means = { ...PUSH_TABLE.rows[0]!, tLast, tAverage: 10 };
-    const errors = { residue: 0, traffic: 0, tLast: standardError, tAverage: 0 };
-    const statistics = { trials: 100, means, standardErrors: errors };
-    const { residue, tLast: compared } = compareWithPaper(PUSH_TABLE, 1, statistics);
-    assert.deepEqual(residue, { deviation: 0, verdict: "within" });
-    return compared.verdict;
-  };
-  assert.equal(compare(16.8, 0), "within");
-  assert.equal(compare(16.4, 0), "within");
-  assert.equal(compare(17.6, 0.1), "beyond");
-  assert.equal(compare(16, 0.1), "beyond");
-  assert.equal(compare(17.6, 0.2), "undecided");
-  assert.equal(compare(17.6, null), "undecided", "one trial");
-});
+longTest(
+  "a deviation is within its mark, beyond it, or undecided if the trials may be too few",
+  () => {
+    const mark = tolerance(PUSH_TABLE, 1, "tLast");
+    assert.equal(mark, 0.5);
+    const compare = (tLast: number, standardError: number | null) => {
+      const means = { ...PUSH_TABLE.rows[0]!, tLast, tAverage: 10 };
+      const errors = { residue: 0, traffic: 0, tLast: standardError, tAverage: 0 };
+      const statistics = { trials: 100, means, standardErrors: errors };
+      const { residue, tLast: compared } = compareWithPaper(PUSH_TABLE, 1, statistics);
+      assert.deepEqual(residue, { deviation: 0, verdict: "within" });
+      return compared.verdict;
+    };
+    assert.equal(compare(16.8, 0), "within");
+    assert.equal(compare(16.4, 0), "within");
+    assert.equal(compare(17.6, 0.1), "beyond");
+    assert.equal(compare(16, 0.1), "beyond");
+    assert.equal(compare(17.6, 0.2), "undecided");
+    assert.equal(compare(17.6, null), "undecided", "one trial");
+  },
+);
 
-Deno.test("that few trials missed nobody is no proof that nobody is missed", () => {
+longTest("that few trials missed nobody is no proof that nobody is missed", () => {
   const standardErrors = { residue: 0, traffic: 0, tLast: 0, tAverage: 0 };
   const means = { ...PULL_TABLE.rows[2]!, residue: 0, tAverage: 10 };
   const verdictOf = (trials: number) =>

@@ -55,7 +55,7 @@ const SELDOM: readonly (keyof GossipFaultCounts)[] = [
 
 Deno.test("a dozen networks keep what is promised whatever goes wrong", () => {
   const counts = zeroGossipFaultCounts();
-  const runs = effort(14);
+  const runs = effort(14, 14);
   for (let seed = 1; seed <= runs; seed++) addFaultCounts(counts, GOSSIP.real(seed).faults);
   for (const [kind, count] of Object.entries(counts) as [keyof GossipFaultCounts, number][]) {
     assert.ok(count >= (SELDOM.includes(kind) ? 0 : 5), `${kind} happened ${count} times`);
@@ -66,7 +66,7 @@ GOSSIP.testOtherSeeds(effort(2));
 GOSSIP.testRepetition([2, 4, 8]);
 
 Deno.test("a process is down from its end to the next beginning", () => {
-  for (let seed = 1; seed <= 8; seed++) {
+  for (let seed = 1; seed <= effort(8); seed++) {
     const { spans, faults, history } = GOSSIP.real(seed);
     const down = spans.filter(({ kind }) => kind === "crash" || kind === "leave");
     assert.equal(down.length, faults.crashed + faults.left, `seed ${seed}`);
@@ -195,14 +195,17 @@ GOSSIP.testBugs(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNo
   "highest-only": {
     witness: /hadn't received it; \d+ of \d+ rumors hadn't reached all nodes, a residue/,
   },
-  "cuts-long-rumors": { witness: /^node \d+ received rumor \d+ .* with a different text$/ },
+  "cuts-long-rumors": {
+    witness: /^node \d+ received rumor \d+ .* with a different text$/,
+    from: 16,
+  },
   "keeps-everything": {
     witness: /^at the end, the list of node \d+ had \d+ rumors of \d+ bytes, which is too/,
     from: 13,
   },
   "tells-everybody": {
     witness: /^all nodes together sent rumor \d+ of node \d+ .* \d+ times, but at most/,
-    from: 1,
+    from: 161,
   },
   "greets-again": {
     witness: /^node \d+ was notified at .* that node \d+ is up, as it already was$/,
@@ -226,7 +229,7 @@ GOSSIP.testBugs(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNo
     witness: /although others reached it; .* a firewall that rejects/,
     from: 20,
   },
-  "believes-reports": { witness: /although others reached it/, from: 20 },
+  "believes-reports": { witness: /although others reached it/, from: 26 },
   "forgets-firewall": { witness: /for the second time; .* a firewall that rejects TCP/, from: 110 },
   "suspects-alone": { witness: /although others reached it/, from: 146 },
   "keeps-seed-address": { witness: /^at the end, node \d+ did not see node \d+/, from: 70 },

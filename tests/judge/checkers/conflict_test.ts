@@ -90,7 +90,7 @@ for (const type of HISTORY_TYPES) {
   });
 
   Deno.test(`${type}: a violated window is part of a violated history`, () => {
-    forRandomHistories(type, effort(300), (history, isRight) => {
+    forRandomHistories(type, effort(300, 150), (history, isRight) => {
       const windows = splitHistory(history).map((part) => findViolatedWindow(part, ample(), [4]));
       assert.ok(!isRight || windows.every((window) => window === null));
     });

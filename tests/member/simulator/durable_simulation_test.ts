@@ -28,8 +28,8 @@ const DURABLE = new SimulatorTests({
   violations: (_, result) => findDurableViolations(result),
 });
 
-Deno.test("forty durable groups keep what is promised whatever goes wrong", () => {
-  for (let seed = 1; seed <= 40; seed++) DURABLE.real(seed);
+Deno.test("durable groups keep what is promised whatever goes wrong", () => {
+  for (let seed = 1; seed <= effort(40); seed++) DURABLE.real(seed);
 });
 
 DURABLE.testOtherSeeds(effort(10));
@@ -75,16 +75,16 @@ const TWO_VIEWS = /stored view \d+ as .* but/;
 
 DURABLE.testBugs(DURABLE_BUGS, { from: 1, runs: 2000 }, ({ parts }) => ({ parts }), {
   "ack-before-sync": { witness: LOST },
-  "sender-assumed-stored": { witness: LOST },
-  "unsynced-accept": { witness: TWO_VIEWS },
-  "unsynced-promise": { witness: TWO_VIEWS, from: 220 },
-  "unstored-ballot": { witness: TWO_VIEWS, from: 710 },
+  "sender-assumed-stored": { witness: LOST, from: 21 },
+  "unsynced-accept": { witness: TWO_VIEWS, from: 8 },
+  "unsynced-promise": { witness: TWO_VIEWS, from: 265 },
+  "unstored-ballot": { witness: TWO_VIEWS, from: 2298 },
   "unstored-view": { witness: /didn't finish in time/ },
-  "old-view-resumed": { witness: LOST },
-  "shortest-log-wins": { witness: LOST },
-  "minority-view": { witness: LOST },
-  "empty-disk-votes": { witness: LOST },
-  "backup-votes": { witness: TWO_VIEWS },
-  "log-cut-at-damage": { witness: LOST },
+  "old-view-resumed": { witness: LOST, from: 8 },
+  "shortest-log-wins": { witness: LOST, from: 43 },
+  "minority-view": { witness: LOST, from: 21 },
+  "empty-disk-votes": { witness: LOST, from: 105 },
+  "backup-votes": { witness: TWO_VIEWS, from: 22 },
+  "log-cut-at-damage": { witness: LOST, from: 95 },
   "unsynced-rename": { witness: /on a healthy disk: snapshot-\S+ is missing/ },
 });

@@ -21,8 +21,8 @@ const MEMBER = new SimulatorTests({
   violations: (_, result) => findMemberViolations(result),
 });
 
-Deno.test("forty groups keep what is promised whatever goes wrong", () => {
-  for (let seed = 1; seed <= 40; seed++) MEMBER.real(seed);
+Deno.test("groups keep what is promised whatever goes wrong", () => {
+  for (let seed = 1; seed <= effort(40); seed++) MEMBER.real(seed);
 });
 
 Deno.test("groups keep what is promised while their sequencers move", () => {
@@ -45,14 +45,14 @@ for (const discovery of ["file", "manager"] as const) {
 }
 
 MEMBER.testBugs(MEMBER_BUGS, { from: 1, runs: 1000 }, ({ parts }) => ({ parts }), {
-  "refusal-is-proof": { witness: /which was still running/ },
-  "same-name-is-proof": { witness: /which was still running/ },
-  "outdated-continues": { witness: /no loss had been reported/ },
+  "refusal-is-proof": { witness: /which was still running/, from: 10 },
+  "same-name-is-proof": { witness: /which was still running/, from: 10 },
+  "outdated-continues": { witness: /no loss had been reported/, from: 168 },
   "leave-during-transfer": { witness: /took the last copy of the state/ },
   "leave-never-fails": { witness: /no process delivered its message/ },
   "silent-bootstrap": { witness: /at position 1; .* no loss had been reported/ },
-  "silent-merge": { witness: /continued without an error/ },
+  "silent-merge": { witness: /continued without an error/, from: 98 },
   "new-file-new-group": { witness: /still stuck/ },
-  "manager-forgets": { witness: /started the group with empty state/ },
-  "no-search-for-second-group": { witness: /neither had stopped/ },
+  "manager-forgets": { witness: /started the group with empty state/, from: 161 },
+  "no-search-for-second-group": { witness: /neither had stopped/, from: 7 },
 });

@@ -120,7 +120,7 @@ Deno.test("digests give the same delivery rate as logs", () => {
       const { deliveredPerSecond } = checkDigests(digestsOf(sample.run));
       assert.equal(deliveredPerSecond, checkRun(sample.run).deliveredPerSecond);
     }),
-    { numRuns: 300 },
+    { numRuns: effort(300) },
   );
 });
 

@@ -8,6 +8,7 @@ import {
   percentiles,
 } from "../../../src/multicast/history/latencies.ts";
 import { MessageIndex } from "../../../src/multicast/history/message_index.ts";
+import { effort } from "../../effort.ts";
 import { countPairs, longestIncreasing } from "./reference.ts";
 import { runOf } from "./script.ts";
 
@@ -23,7 +24,7 @@ Deno.test("countMoved and countInversions match brute force", () => {
       assert.equal(countMoved(distinct), list.length - longestIncreasing(list));
       assert.equal(countInversions(distinct), countPairs(list, (a, b) => a > b));
     }),
-    { numRuns: 1000 },
+    { numRuns: effort(1000) },
   );
 });
 

@@ -12,6 +12,7 @@ import { formatReplayCommand } from "../../../src/simulation/cli/replay_command.
 import { SimulationTally } from "../../../src/simulation/cli/simulation_tally.ts";
 import { zeroFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import { inFolder } from "../../cli/reports.ts";
+import { effort } from "../../effort.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** The plan of a command line, and its seed. */
@@ -30,7 +31,7 @@ async function runOf(line: string) {
 
 Deno.test("a command line can say exactly what a swarm has drawn", async () => {
   const { plan } = await planOf("mpcomm simulate order --swarm");
-  for (let seed = 0; seed < 60; seed++) {
+  for (let seed = 0; seed < effort(60); seed++) {
     const drawn = drawOrderRun(seed, "lamport");
     assert.deepEqual(plan.getRunOptions(seed), drawn);
     assert.deepEqual(await runOf(formatReplayCommand(plan, seed)), drawn);

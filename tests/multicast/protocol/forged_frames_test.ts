@@ -14,6 +14,7 @@ import {
 } from "../../../src/multicast/protocol/frame.ts";
 import { GroupProcess } from "../../../src/multicast/protocol/group_process.ts";
 import { writePositions } from "../../../src/multicast/protocol/positions.ts";
+import { effort } from "../../effort.ts";
 import {
   bestEffortFrame,
   dataFrame,
@@ -193,7 +194,7 @@ for (const order of ["causal", "sequencer"] as const) {
         delivered += victim.delivered.length;
         steps += attack.length;
       }),
-      { numRuns: 2000 },
+      { numRuns: effort(2000) },
     );
     assert.ok(delivered > steps / 10, `${delivered} deliveries in ${steps} steps`);
   });

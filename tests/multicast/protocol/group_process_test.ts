@@ -47,7 +47,7 @@ for (const order of ORDERS) {
         : textPayload;
       runAndCheck(group, { messages: random.below(40), seed, payload }, order);
     }
-    assert.ok(lost > 300, `only ${lost} datagrams were lost: the test tested nothing`);
+    assert.ok(lost > effort(300), `only ${lost} datagrams were lost: the test tested nothing`);
   });
 }
 
@@ -141,7 +141,7 @@ Deno.test("a stop marker that is lost is sent again, and one that comes twice co
 });
 
 Deno.test("a stop marker doesn't overtake data on a link that reorders", () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= effort(20); seed++) {
     runAndCheck({ size: 3, networkModel: faultyNetwork(seed, { delayMs: [1, 200] }) }, {
       messages: 10,
       intervalMs: [0, 1],

@@ -3,6 +3,7 @@ import fc from "fast-check";
 import type { Millis, ProcessId } from "../../../src/base/process.ts";
 import { Frame, FrameFlag, FrameKind } from "../../../src/multicast/protocol/frame.ts";
 import { Handshake } from "../../../src/multicast/protocol/handshake.ts";
+import { effort } from "../../effort.ts";
 
 /** A hello in flight. */
 interface Hello {
@@ -178,6 +179,7 @@ Deno.test("no process is done before all have heard from all, whatever is lost, 
         if (cluster.allDone) completed++;
       },
     ),
+    { numRuns: effort(100, 100) },
   );
   assert.ok(completed > 10, "many of these handshakes completed");
 });

@@ -11,6 +11,7 @@ import {
   withCommonLowerBound,
 } from "../../../src/multicast/report/latency_report.ts";
 import type { MulticastRunReport } from "../../../src/report/report_data.ts";
+import { effort } from "../../effort.ts";
 import { describeSample, samples } from "../checkers/random_runs.ts";
 import { referenceLatencies } from "../checkers/reference.ts";
 import { runOf } from "../checkers/script.ts";
@@ -43,7 +44,7 @@ Deno.test("a run's latencies are those of the definition", () => {
         assert.deepEqual(found, expected, describeSample(sample));
       }
     }),
-    { numRuns: 1000 },
+    { numRuns: effort(1000) },
   );
 });
 

@@ -58,7 +58,7 @@ const NOT_GUARANTEED: Readonly<Record<Order, readonly Property[]>> = {
 Deno.test("each order keeps its guarantees under all faults, and no stronger ones", () => {
   const faults = zeroFaultCounts();
   // A seed draws the same faults for every order, so each order gets different seeds.
-  const runs = effort(50);
+  const runs = effort(50, 50);
   for (const [i, order] of ORDERS.entries()) {
     const result = runSwarm(order, 1 + i * runs, runs);
     addFaultCounts(faults, result.faults);

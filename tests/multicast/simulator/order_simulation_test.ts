@@ -86,7 +86,7 @@ for (
 
 Deno.test("a crash causes no incorrect delivery, and processes that wait for the crashed one are excused", () => {
   let stuck = 0;
-  for (let seed = 0; seed < 10; seed++) {
+  for (let seed = 0; seed < effort(10); seed++) {
     const faults = { ...NO_FAULTS, crashes: 1 };
     const result = simulateOrder({ ...CALM, seed, faultPeriodMs: 200, livenessMs: 2000, faults });
     assert.deepEqual([result.crashed.size, result.faults.crashed], [1, 1]);

@@ -10,6 +10,7 @@ import { ReceiveBuffer } from "../../../src/multicast/simulator/path_simulation.
 import { measurePath, measureSeconds } from "../../../src/multicast/simulator/path_statistics.ts";
 import { drawPath } from "../../../src/multicast/simulator/path_swarm.ts";
 import { VirtualTime } from "../../../src/simulation/simulator/virtual_time.ts";
+import { effort } from "../../effort.ts";
 
 /** A path of 10 Mbit/s. */
 const PATH: PathOptions = {
@@ -38,7 +39,7 @@ Deno.test("no more gets through than the path carries", () => {
 });
 
 Deno.test("nothing gets through a cut, and the group recovers afterwards", () => {
-  for (let seed = 1; seed <= 8; seed++) {
+  for (let seed = 1; seed <= effort(8); seed++) {
     const { measures, seconds, virtualMs } = simulatePath({ ...PATH, seed, cutMs: 3000 });
     assert.equal(virtualMs, 17_000);
     assert.deepEqual(seconds.slice(5, 7).map(({ used }) => used), [0, 0]);

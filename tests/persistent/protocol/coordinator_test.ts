@@ -406,12 +406,12 @@ Deno.test("turns are also further apart under large batches, which follow each o
   const link = links[0]!;
   let pushes = 0;
   for (let batch = 0; batch < 100; batch++) {
-    const before = host.texts(link).length;
+    const before = host.delivered.get(link)!.length;
     for (let i = 0; i < 256; i++) host.ask({ type: "msend", id: "m0", text: "m" });
     host.endTurn();
     host.wait(8);
-    if (host.texts(link).length > before) pushes++;
-    for (const each of links) host.acknowledge(each, host.texts(each).length);
+    if (host.delivered.get(link)!.length > before) pushes++;
+    for (const each of links) host.acknowledge(each, host.delivered.get(each)!.length);
   }
   assert.ok(pushes > 10 && pushes < 30, `${pushes} pushes, expected about one in 40 ms`);
 });

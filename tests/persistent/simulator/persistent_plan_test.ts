@@ -4,6 +4,7 @@ import { planPersistentCampaign } from "../../../src/persistent/cli/persistent_c
 import { parser } from "../../../src/persistent/cli/persistent_knobs.ts";
 import { findPersistentViolations } from "../../../src/persistent/cli/persistent_run.ts";
 import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
+import { effort } from "../../effort.ts";
 
 /** Simulates the run of a command line, which must violate nothing. */
 function simulate(line: string, seed = 1) {
@@ -68,7 +69,7 @@ Deno.test("planned faults have spans, and a crash without a restart lasts for th
 Deno.test("a swarm's random faults don't end planned crashes", () => {
   const line = "--swarm --regions us-east-1,ap-south-1 --loss 5% --send 1@2s --crash 0,3@1s " +
     "--restart 0,3@2s --stop 1,3@2.5s-3s --cut 2/3@3s-4s --slow-link 0/3@2s-5s --offline 2@0.5s-3s";
-  for (let seed = 1; seed <= 30; seed++) {
+  for (let seed = 1; seed <= effort(30); seed++) {
     const crashes = simulate(line, seed).spans
       .filter(({ kind, at, end }) => kind === "crash" && at <= 1000 && end === 2000);
     assert.deepEqual(new Set(crashes.map(({ process }) => process)), new Set([0, null]));

@@ -38,7 +38,7 @@ Deno.test("dozens of groups keep their guarantees under all faults", () => {
   const faults = noPersistentFaultCounts();
   let stored = 0;
   let logged = 0;
-  const runs = effort(100);
+  const runs = effort(100, 100);
   for (let seed = 1; seed <= runs; seed++) {
     const result = PERSISTENT.real(seed);
     addFaultCounts(faults, result.faults);
@@ -57,7 +57,7 @@ PERSISTENT.testOtherSeeds(effort(25));
 PERSISTENT.testRepetition(Array.from({ length: 20 }, (_, i) => i + 1));
 
 Deno.test("each crash and pause has its span, and each event its time", () => {
-  for (let seed = 1; seed <= 25; seed++) {
+  for (let seed = 1; seed <= effort(25); seed++) {
     const { spans, faults, history, eventTimes } = PERSISTENT.real(seed);
     const count = (kind: string, isCoordinator: boolean) =>
       spans.filter((span) => span.kind === kind && (span.process === null) === isCoordinator)
@@ -97,36 +97,39 @@ PERSISTENT.testBugs(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ makers
   "online-before-replay": { witness: /^the log of . has message \d+ after message \d+$/ },
   "seconds-instead-of-milliseconds": { witness: /^. got message \d+, which it shouldn't get$/ },
   "dedup-forgotten": { witness: /^the log of . has message \d+ twice$/ },
-  "ack-before-log": { witness: /^. is online and never got message \d+$/, from: 60 },
+  "ack-before-log": { witness: /^. is online and never got message \d+$/, from: 144 },
   "retry-stored-twice": { witness: /^message \d+ of . is also stored as message \d+$/ },
   "td-as-count": { witness: /^. is online and never got message \d+$/ },
   "replay-to-old-port": { witness: /^. is online and never got message \d+$/ },
   "sender-left-out": { witness: /^. is online and never got message \d+$/ },
   "clock-goes-back": {
     witness: /^message \d+ of . has time \d+, but the previous message has time \d+$/,
-    from: 35,
+    from: 42,
   },
   "received-taken-for-logged": {
     witness: /^. is online and never got message \d+$/,
     from: 500,
   },
-  "answers-pruned-with-messages": { witness: /^message \d+ of . is also stored as message \d+$/ },
-  "window-freed-by-page": { witness: /^. is online and never got message \d+$/ },
-  "refusal-taken-for-exit": { witness: /^. is online and never got message \d+$/ },
-  "new-address-untold": { witness: /^. is online and never got message \d+$/ },
-  "silent-connection-kept": { witness: /^. is online and never got message \d+$/ },
+  "answers-pruned-with-messages": {
+    witness: /^message \d+ of . is also stored as message \d+$/,
+    from: 7,
+  },
+  "window-freed-by-page": { witness: /^. is online and never got message \d+$/, from: 7 },
+  "refusal-taken-for-exit": { witness: /^. is online and never got message \d+$/, from: 21 },
+  "new-address-untold": { witness: /^. is online and never got message \d+$/, from: 21 },
+  "silent-connection-kept": { witness: /^. is online and never got message \d+$/, from: 11 },
   "no-fencing": { witness: / of . took effect after a later request$/ },
-  "tokens-repeat-after-restart": { witness: / of . took effect after a later request$/, from: 60 },
+  "tokens-repeat-after-restart": { witness: / of . took effect after a later request$/, from: 67 },
   "no-epochs": {
     witness: /^the log of . doesn't record that a restore lost its message \d+$/,
-    from: 35,
+    from: 67,
   },
-  "restore-replays-from-cursor": { witness: /^the log of . has message \d+ twice$/ },
+  "restore-replays-from-cursor": { witness: /^the log of . has message \d+ twice$/, from: 12 },
   "no-readmission": {
     witness: /^. was forgotten in a restore, and never got message \d+$/,
     from: 35,
   },
-  "revived-member-kept": { witness: /^. got message \d+, which it shouldn't get$/, from: 35 },
+  "revived-member-kept": { witness: /^. got message \d+, which it shouldn't get$/, from: 42 },
   "gap-stalls-member": { witness: /^. is online and never got message \d+$/ },
   "gap-skipped-silently": { witness: /^. is online and never got message \d+$/ },
 });

@@ -65,7 +65,7 @@ Deno.test("dozens of replicated groups keep their guarantees under all faults", 
   const faults = noPersistentFaultCounts();
   const coveragePoints = Object.values(REPLICATION_COVERAGE_POINTS);
   const before = coveragePoints.map(({ hits }) => hits);
-  for (let seed = 1; seed <= effort(92); seed++) {
+  for (let seed = 1; seed <= effort(92, 92); seed++) {
     addFaultCounts(faults, REPLICATED.real(seed).faults);
   }
   const never = Object.entries(faults).filter(([, count]) => count === 0).map(([kind]) => kind);
@@ -171,19 +171,25 @@ Deno.test("after a trim, the bucket's checkpoint counts even if its own entry wa
 const ON_SERVERS = new Map(PERSISTENT_BUGS.entries().filter(([, bug]) => bug.needsServers));
 
 REPLICATED.testBugs(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ makers }), {
-  "append-without-index": { witness: /^message \d+ of . follows message \d+$/ },
+  "append-without-index": { witness: /^message \d+ of . follows message \d+$/, from: 11 },
   "answer-before-stored": { witness: /^. got an acknowledgement for message \d+, which is/ },
   "deposed-leader-refuses": {
     witness: /^coordinator \d answered a request that arrived \d+ ms/,
-    from: 200,
+    from: 206,
   },
-  "deposed-leader-tells-status": { witness: /^coordinator \d answered a status request/ },
-  "lagging-taken-for-deleted": { witness: /^. is online and never got message \d+$/ },
-  "leader-keeps-old-address": { witness: /coordinator \d relays to .*, the leader's old address/ },
-  "purge-unnoticed": { witness: /^the log of . wrongly records that its store was replaced$/ },
+  "deposed-leader-tells-status": { witness: /^coordinator \d answered a status request/, from: 12 },
+  "lagging-taken-for-deleted": { witness: /^. is online and never got message \d+$/, from: 11 },
+  "leader-keeps-old-address": {
+    witness: /coordinator \d relays to .*, the leader's old address/,
+    from: 16,
+  },
+  "purge-unnoticed": {
+    witness: /^the log of . wrongly records that its store was replaced$/,
+    from: 13,
+  },
   "members-only-in-stream": {
     witness: /^the log of . records a restore, but there was none$/,
-    from: 80,
+    from: 89,
   },
   "trimmed-taken-for-failure": {
     witness: /had healed: . has not acknowledged \d+ messages$/,
@@ -191,7 +197,8 @@ REPLICATED.testBugs(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ maker
   },
   "snapshot-restore-unrecorded": {
     witness: /^the log of . doesn't record a restore that the store/,
+    from: 20,
   },
-  "full-store-without-reserve": { witness: /had healed: no coordinator is the leader$/, from: 610 },
+  "full-store-without-reserve": { witness: /had healed: no coordinator is the leader$/, from: 619 },
   "own-clock": { witness: /^the group's time jumped (ahead|back) by \d+ ms when coordinator \d/ },
 });

@@ -5,6 +5,7 @@ import { decodeValue } from "../../../src/codec/msgpack.ts";
 import { MAX_PAYLOAD_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
 import { DeliverEncoder, readDeliver } from "../../../src/persistent/wire/deliver_frames.ts";
 import { decodeDeliveryMessage } from "../../../src/persistent/wire/persistent_messages.ts";
+import { effort } from "../../effort.ts";
 
 function message(seq: number, sizeBytes: number, at = 1_732_100_000_123, sender = "ada"): Message {
   return { seq, at, sender, payload: new Uint8Array(sizeBytes).fill(seq) };
@@ -95,5 +96,5 @@ Deno.test("the fast path reads the same as the library, even from corrupted fram
       decodeDeliveryMessage(decodeValue(body.slice())),
     );
   });
-  fc.assert(check, { numRuns: 2000 });
+  fc.assert(check, { numRuns: effort(2000) });
 });

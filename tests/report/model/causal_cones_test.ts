@@ -14,6 +14,7 @@ import {
   SELECTED,
 } from "../../../src/report/model/causal_cones.ts";
 import { EventIndex } from "../../../src/report/model/event_index.ts";
+import { effort } from "../../effort.ts";
 import { columnsOf, eventName, randomColumns } from "./columns.ts";
 
 /** Finds the direct happened-before edges by comparing all pairs of events. */
@@ -49,7 +50,7 @@ function happenedBefore(columns: EventColumns): boolean[][] {
 }
 
 Deno.test("the causal past and future match the definition of happened-before", () => {
-  for (let seed = 1; seed <= 25; seed++) {
+  for (let seed = 1; seed <= effort(25); seed++) {
     const random = new Random(seed);
     const columns = randomColumns(random, 1 + random.below(5), 60);
     const index = new EventIndex(columns, 5);

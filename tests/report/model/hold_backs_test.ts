@@ -7,6 +7,7 @@ import {
   findEndOfWait,
   findHoldBacks,
 } from "../../../src/report/model/hold_backs.ts";
+import { effort } from "../../effort.ts";
 import { columnsOf, randomColumns } from "./columns.ts";
 
 Deno.test("a message delivered in the next step wasn't held back", () => {
@@ -95,7 +96,7 @@ Deno.test("messages can be filtered out", () => {
 });
 
 Deno.test("bars in a row never overlap, and there are no more rows than waiting messages", () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= effort(20); seed++) {
     const random = new Random(seed);
     const index = new EventIndex(randomColumns(random, 4, 200), 4);
     findHoldBacks(index).forEach((lane, process) => {

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import page from "../../../docs/PROTOCOL.md" with { type: "text" };
+import { effort } from "../../effort.ts";
 import { virtualRun } from "../protocol/virtual_run.ts";
 import {
   counter,
@@ -63,7 +64,7 @@ const RIGHT: readonly Example[] = [
 Deno.test("right programs pass under both rules, without warnings", () => {
   for (const example of RIGHT) {
     for (const rules of RULES) {
-      for (const seed of [1, 2]) {
+      for (let seed = 1; seed <= effort(2); seed++) {
         const [workload, program, options] = example;
         const { reason, warnings } = run([workload, program, { ...options, seed }], rules);
         assert.deepEqual([reason, warnings], [null, []], `${workload}, ${rules}, seed ${seed}`);

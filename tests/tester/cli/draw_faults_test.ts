@@ -8,6 +8,7 @@ import { generateSmallerTests } from "../../../src/tester/cli/smaller_tests.ts";
 import { command } from "../../../src/tester/cli/test_command.ts";
 import { formatFlags, type TestSpec } from "../../../src/tester/cli/test_options.ts";
 import { checkTest, withSeed } from "../../../src/tester/cli/test_settings.ts";
+import { effort } from "../../effort.ts";
 
 function parse(options: string) {
   return parseOptions(command, ["g-set", ...options.split(" "), "--", "x"]) as unknown as TestSpec;
@@ -78,7 +79,7 @@ Deno.test("a shape can be requested by name, if there are enough nodes", () => {
 });
 
 Deno.test("the options of a drawn run, and of each smaller one, repeat it", () => {
-  for (const seed of SEEDS) {
+  for (let seed = 0; seed < effort(40); seed++) {
     const test = draw(`--peers ${4 + seed % 5} --faults ring,one-way,bridge,crash`, seed);
     for (const each of [test, ...generateSmallerTests(test, { nodes: [], at: 3000 }).values()]) {
       assert.deepEqual(parse(formatFlags(each).join(" ")), each);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { computeNeighbours } from "../../../src/tester/protocol/workloads/neighbours.ts";
+import { effort } from "../../effort.ts";
 import { echo, gossip, type Turn, virtualRun } from "./virtual_run.ts";
 
 const BAD_LINK = { delayMs: 20, jitterMs: 20, lossRate: 0.2, duplicateRate: 0.2 };
@@ -376,7 +377,7 @@ Deno.test("a program may refuse to poll a log that no client has sent to", () =>
       } else if (type !== "init") reply({ offsets: {} });
     };
   };
-  for (let seed = 1; seed <= 30; seed++) {
+  for (let seed = 1; seed <= effort(30); seed++) {
     const { reason } = virtualRun(strict, { workload: "kafka", nodes: 1, timeMs: 2500, seed });
     assert.equal(reason?.sentence, undefined, `seed ${seed}`);
   }

@@ -86,7 +86,7 @@ Deno.test("a node that can send but not receive doesn't disturb the others", () 
 });
 
 Deno.test("whenever one of three stops receiving, the other two go on", () => {
-  for (let seed = 1; seed <= 30; seed++) {
+  for (let seed = 1; seed <= effort(30); seed++) {
     const ring = startedRing(3, 1000, { seed });
     const deaf = seed % 3;
     ring.run(seed * 100);
@@ -231,7 +231,7 @@ Deno.test("candidates that campaign at the same moment soon agree, at any distan
 });
 
 Deno.test("all nodes are killed and started again at once: there is one token soon", () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= effort(20); seed++) {
     const ring = startedRing(5, 100, { seed });
     for (const node of ring.running) ring.restart(node);
     const before = epochsOf(ring).length;
@@ -330,7 +330,7 @@ Deno.test("under any faults the lock is exclusive, and in the end all nodes are 
 });
 
 Deno.test("a promise redirected to another candidate creates no second token", () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= effort(20); seed++) {
     const ring = new VirtualRing({ size: 3, seed });
     const promises: { to: ProcessId; message: RingMessage }[] = [];
     ring.fate = (from, to, message) => {

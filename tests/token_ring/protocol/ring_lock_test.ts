@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { Millis, ProcessId } from "../../../src/base/process.ts";
 import { fencingNumber, GRANTS_PER_EPOCH } from "../../../src/token_ring/protocol/messages.ts";
 import { safeLeaseMs } from "../../../src/token_ring/protocol/ring_options.ts";
+import { effort } from "../../effort.ts";
 import { epochsOf, hold, LEASE_MS, startedRing } from "./started_ring.ts";
 import { HOP_MS, VirtualRing } from "./virtual_ring.ts";
 
@@ -265,7 +266,7 @@ Deno.test("a holder paused beyond its lease learns of the loss when it resumes",
 });
 
 Deno.test("after a crash of the holder the next one has the lock within two seconds", () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= effort(20); seed++) {
     const ring = new VirtualRing({ size: 5, seed });
     ring.start(0);
     hold(ring, 1);

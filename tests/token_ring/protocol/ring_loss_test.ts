@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { ProcessId } from "../../../src/base/process.ts";
+import { effort } from "../../effort.ts";
 import { assertServed, epochsOf, hold, REPAIR_MS, startedRing } from "./started_ring.ts";
 import { HOP_MS, VirtualRing } from "./virtual_ring.ts";
 
@@ -37,7 +38,7 @@ Deno.test("a lost acknowledgement makes no second token", () => {
 });
 
 Deno.test("a permanently lost token is recreated once, in a higher epoch", () => {
-  for (let seed = 1; seed <= 30; seed++) {
+  for (let seed = 1; seed <= effort(30); seed++) {
     const ring = startedRing(5, 100, { seed });
     const [before] = epochsOf(ring);
     const value = Math.max(...ring.of("arrived").map(({ token }) => token.sequence));
@@ -54,7 +55,7 @@ Deno.test("a permanently lost token is recreated once, in a higher epoch", () =>
 });
 
 Deno.test("each epoch's token is created once, though its creators are killed and messages are lost", () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= effort(20); seed++) {
     const ring = startedRing(5, 50, { seed });
     let sent = 0;
     ring.fate = () => ++sent % 4 === seed % 4 ? [] : [HOP_MS];

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { effort } from "../../effort.ts";
 import { begunRing, epochsOf } from "./started_ring.ts";
 import { VirtualRing } from "./virtual_ring.ts";
 
@@ -31,7 +32,7 @@ for (const size of [1, 2, 3, 5, 20, 64]) {
 
 Deno.test("two simultaneous starts create one token, however long a datagram takes", () => {
   for (const hopMs of [0.05, 1, 20, 90]) {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (let seed = 1; seed <= effort(20); seed++) {
       const ring = new VirtualRing({ size: 5, idleHoldMs: 100, seed });
       ring.fate = () => [hopMs];
       ring.run(5);

@@ -10,6 +10,7 @@ import {
   RingSimulation,
   type SentRingMessage,
 } from "../../../src/token_ring/simulator/ring_simulation.ts";
+import { effort } from "../../effort.ts";
 import { finish } from "../../simulation/simulator/simulator_tests.ts";
 
 /** Simulates a command line, and checks that it violates nothing. */
@@ -57,7 +58,9 @@ Deno.test("regions and slow links delay datagrams, and a drop loses those of one
 
 Deno.test("a swarm makes every planned request, and fits its lease to the regions", () => {
   const line = "--swarm --users 0 --regions sa-east-1,ap-southeast-1 --send 0@1s,2@4s,1@9s";
-  for (let seed = 1; seed <= 25; seed++) assert.equal(simulate(line, seed).requests.length, 3);
+  for (let seed = 1; seed <= effort(25); seed++) {
+    assert.equal(simulate(line, seed).requests.length, 3);
+  }
 });
 
 Deno.test("planned holds extend the time that a ring has to adapt to a one-way fault", () => {

@@ -48,7 +48,7 @@ RING.testOtherSeeds(effort(10));
 RING.testRepetition([1, 2, 3, 4]);
 
 Deno.test("each crash, goodbye and cut has its span, and nobody is down in the end", () => {
-  for (let seed = 1; seed <= 25; seed++) {
+  for (let seed = 1; seed <= effort(25); seed++) {
     const { spans, faults } = RING.real(seed);
     const count = (kind: string) => spans.filter((span) => span.kind === kind).length;
     assert.equal(count("crash"), faults.crashed, `seed ${seed}`);
@@ -80,7 +80,7 @@ Deno.test("nodes whose files have different orders are one ring, and keep their 
 });
 
 Deno.test("several starts at once make one token", () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= effort(10); seed++) {
     const result = finish(new RingSimulation({ ...defaultRingRun(seed), nodes: 5, starters: 5 }));
     assert.deepEqual(findRingViolations(result), [], `seed ${seed}`);
     // Those who ask at once for the votes of the first epoch may share them, and then ask for more.
@@ -161,22 +161,23 @@ RING.testBugs(RING_BUGS, { from: 1, runs: 400 }, ({ makeRing }) => ({ makeRing }
   "regenerate-without-quorum": { witness: TWO_TOKENS },
   "no-epoch": {
     witness: /^node \d got the lock at .* with fencing number [\d,]+, while node \d used it until/,
+    from: 9,
   },
   "skip-silent-successor": { witness: TWO_TOKENS },
-  "duplicate-token-taken": { witness: TWO_TOKENS },
+  "duplicate-token-taken": { witness: TWO_TOKENS, from: 15 },
   "token-to-anybody": { witness: TWO_TOKENS },
   "vote-forgotten": { witness: TWO_TOKENS },
-  "promise-before-vote": { witness: TWO_TOKENS },
+  "promise-before-vote": { witness: TWO_TOKENS, from: 9 },
   "no-quarantine": { witness: TWO_HOLDERS },
-  "leave-forgets-support": { witness: TWO_HOLDERS },
+  "leave-forgets-support": { witness: TWO_HOLDERS, from: 22 },
   "no-lease": { witness: TWO_HOLDERS },
-  "lease-from-answer": { witness: TWO_HOLDERS },
-  "lease-without-drift": { witness: TWO_HOLDERS },
-  "lease-after-sleep": { witness: LOWER_FENCE },
+  "lease-from-answer": { witness: TWO_HOLDERS, from: 270 },
+  "lease-without-drift": { witness: TWO_HOLDERS, from: 7 },
+  "lease-after-sleep": { witness: LOWER_FENCE, from: 89 },
   "fence-restarts": { witness: LOWER_FENCE },
   "no-pre-vote": { from: 220, witness: HELD_UP },
   "no-check-quorum": { from: 280, witness: HELD_UP },
-  "token-to-deaf": { witness: HELD_UP },
+  "token-to-deaf": { witness: HELD_UP, from: 21 },
   "one-way-quorum": { witness: /^at .* node \d reported a quorum, although/ },
   "rejected-means-dead": { from: 65, witness: TWO_HOLDERS },
   "previous-list-ignored": { witness: TWO_HOLDERS },

@@ -5,6 +5,7 @@ import {
   decodeRingReply,
   decodeRingRequest,
 } from "../../../src/token_ring/wire/ring_control_messages.ts";
+import { effort } from "../../effort.ts";
 import { RING_REPLIES, RING_REQUESTS } from "./ring_control_fixture.ts";
 
 const cases: [message: object, decode: (value: unknown) => object][] = [
@@ -46,6 +47,6 @@ Deno.test("anything else is refused", () => {
         }
       }
     }),
-    { numRuns: 2000 },
+    { numRuns: effort(2000) },
   );
 });

@@ -212,7 +212,7 @@ for (const dataType of ["registers", "lists"]) {
     );
     let wrong = 0;
     let missed = 0;
-    for (let seed = 0; seed < effort(260); seed++) {
+    for (let seed = 0; seed < effort(260, 260); seed++) {
       const history = run(ALL_STORES[seed % ALL_STORES.length], dataType, 6, seed);
       const violated = violatedLevels(history, { dataType });
       const implied = ISOLATION_LEVELS.filter((level) => violated.some((v) => implies(level, v)));

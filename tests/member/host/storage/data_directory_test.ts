@@ -14,6 +14,7 @@ import {
 import { inspectDirectory } from "../../../../src/member/host/storage/offline_directory.ts";
 import type { MemberState } from "../../../../src/member/protocol/durable/store.ts";
 import { isTransient } from "../../../../src/os/transient_error.ts";
+import { effort } from "../../../effort.ts";
 import { ioTest } from "../../../permissions.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { bytesOf, createDirectory, readFiles, readLog, STATE, writeFiles } from "./directories.ts";
@@ -72,7 +73,7 @@ function assertReads(directory: DataDirectory, { firstIndex, entries }: Model, r
 }
 
 ioTest("a directory behaves like a list, and a restart returns it to its last sync", async () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= effort(10); seed++) {
     using folder = new TemporaryFolder();
     const path = String(folder);
     const random = new Random(seed);

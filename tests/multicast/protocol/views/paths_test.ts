@@ -3,28 +3,35 @@
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../../src/base/process.ts";
 import { Random } from "../../../../src/base/random.ts";
+import { longTest } from "../../../effort.ts";
 import { World } from "./members_world.ts";
 
 for (const size of [3, 5, 9]) {
   for (const sendOnlyId of [0, size - 1]) {
-    Deno.test(`${size} members: ${sendOnlyId} can send but not receive: the others soon continue`, () => {
-      const world = World.create(size, 300);
-      for (const peer of world.peers) peer.intervalMs = 40;
-      world.schedule(200, () => world.filter = (_, to) => to.id !== sendOnlyId);
-      world.runFor(500);
-      const other = world.peers[1]!;
-      assert.ok(world.runUntil(() => other.members.length === size - 1, 4000), "a view without it");
-      const views = other.events.length;
-      world.runFor(3000);
-      assert.equal(other.events.length, views, "the membership is stable");
-      world.filter = () => true;
-      assert.ok(world.runUntil(() => world.isSettled, 60_000));
-    });
+    longTest(
+      `${size} members: ${sendOnlyId} can send but not receive: the others soon continue`,
+      () => {
+        const world = World.create(size, 300);
+        for (const peer of world.peers) peer.intervalMs = 40;
+        world.schedule(200, () => world.filter = (_, to) => to.id !== sendOnlyId);
+        world.runFor(500);
+        const other = world.peers[1]!;
+        assert.ok(
+          world.runUntil(() => other.members.length === size - 1, 4000),
+          "a view without it",
+        );
+        const views = other.events.length;
+        world.runFor(3000);
+        assert.equal(other.events.length, views, "the membership is stable");
+        world.filter = () => true;
+        assert.ok(world.runUntil(() => world.isSettled, 60_000));
+      },
+    );
   }
 }
 
 for (const [from, to] of [[0, 1], [1, 0], [2, 3]] as const) {
-  Deno.test(`the link from ${from} to ${to} fails in one direction: a majority continues`, () => {
+  longTest(`the link from ${from} to ${to} fails in one direction: a majority continues`, () => {
     const world = World.create(4, 300);
     for (const peer of world.peers) peer.intervalMs = 40;
     world.schedule(200, () => world.filter = (a, b) => a.id !== from || b.id !== to);
@@ -40,21 +47,24 @@ for (const [from, to] of [[0, 1], [1, 0], [2, 3]] as const) {
 
 for (const order of ORDERS) {
   if (order === "none") continue;
-  Deno.test(`${order}: of five, two don't monitor each other, and one doesn't hear the other`, () => {
-    for (const [from, to] of [[0, 4], [1, 0], [2, 1], [4, 3]] as const) {
-      const world = World.create(5, 200, order);
-      for (const peer of world.peers) peer.intervalMs = 40;
-      world.schedule(500, () => world.filter = (a, b) => a.id !== from || b.id !== to);
-      const others = world.peers.filter(({ id }) => id !== from && id !== to);
-      const haveContinued = () => others.every(({ members }) => members.length === 4);
-      assert.ok(world.runUntil(haveContinued, 5000), `from ${from} to ${to}`);
-      world.filter = () => true;
-      assert.ok(world.runUntil(() => world.isSettled, 60_000));
-    }
-  });
+  longTest(
+    `${order}: of five, two don't monitor each other, and one doesn't hear the other`,
+    () => {
+      for (const [from, to] of [[0, 4], [1, 0], [2, 1], [4, 3]] as const) {
+        const world = World.create(5, 200, order);
+        for (const peer of world.peers) peer.intervalMs = 40;
+        world.schedule(500, () => world.filter = (a, b) => a.id !== from || b.id !== to);
+        const others = world.peers.filter(({ id }) => id !== from && id !== to);
+        const haveContinued = () => others.every(({ members }) => members.length === 4);
+        assert.ok(world.runUntil(haveContinued, 5000), `from ${from} to ${to}`);
+        world.filter = () => true;
+        assert.ok(world.runUntil(() => world.isSettled, 60_000));
+      }
+    },
+  );
 }
 
-Deno.test("a path that becomes slower and jittery is soon measured again", () => {
+longTest("a path that becomes slower and jittery is soon measured again", () => {
   const world = World.create(3, 1000);
   for (const peer of world.peers) peer.intervalMs = 100;
   world.runFor(5000);
@@ -67,7 +77,7 @@ Deno.test("a path that becomes slower and jittery is soon measured again", () =>
 });
 
 for (const delayMs of [300, 900]) {
-  Deno.test(`each way takes ${delayMs} ms: everything is delivered, and the members stay`, () => {
+  longTest(`each way takes ${delayMs} ms: everything is delivered, and the members stay`, () => {
     const world = World.create(3, 20);
     for (const peer of world.peers) peer.intervalMs = 100;
     world.delayOf = () => delayMs;
@@ -81,16 +91,19 @@ for (const delayMs of [300, 900]) {
   });
 }
 
-Deno.test("far from each other, the others get what a killed member had sent to some of them", () => {
-  const world = World.create(4, 100, "sequencer");
-  for (const peer of world.peers) peer.intervalMs = 30;
-  world.delayOf = () => 900;
-  world.schedule(4000, () => world.filter = (from, to) => from.id !== 2 || to.id === 3);
-  world.schedule(5000, () => {
-    world.kill(2);
-    for (const { group } of world.alive) group.markDead(world.peers[2]!.self);
-  });
-  world.runFor(5000);
-  assert.ok(world.runUntil(() => world.isSettled, 30_000));
-  assert.deepEqual(world.peers[0]!.log, world.peers[3]!.log);
-});
+longTest(
+  "far from each other, the others get what a killed member had sent to some of them",
+  () => {
+    const world = World.create(4, 100, "sequencer");
+    for (const peer of world.peers) peer.intervalMs = 30;
+    world.delayOf = () => 900;
+    world.schedule(4000, () => world.filter = (from, to) => from.id !== 2 || to.id === 3);
+    world.schedule(5000, () => {
+      world.kill(2);
+      for (const { group } of world.alive) group.markDead(world.peers[2]!.self);
+    });
+    world.runFor(5000);
+    assert.ok(world.runUntil(() => world.isSettled, 30_000));
+    assert.deepEqual(world.peers[0]!.log, world.peers[3]!.log);
+  },
+);

@@ -9,6 +9,7 @@ import { Random } from "../../../../src/base/random.ts";
 import type { View } from "../../../../src/multicast/protocol/views/view.ts";
 import { ViewChange } from "../../../../src/multicast/protocol/views/view_change.ts";
 import type { ViewMessageBody } from "../../../../src/multicast/protocol/views/view_messages.ts";
+import { effort } from "../../../effort.ts";
 
 interface Message {
   readonly from: ProcessId;
@@ -91,13 +92,13 @@ function runViewChange(random: Random): number[] {
 
 Deno.test("only one successor is decided, whichever members coordinate and whatever is lost", () => {
   let competitions = 0;
-  for (let seed = 0; seed < 10_000; seed++) {
+  for (let seed = 0; seed < effort(10_000); seed++) {
     const decided = runViewChange(new Random([seed, 1]));
     assert.ok(new Set(decided).size <= 1, `seed ${seed}: ${decided}`);
     if (decided.length > 1) competitions++;
   }
   assert.ok(
-    competitions > 500,
+    competitions > effort(500),
     `only ${competitions} runs had several coordinators that succeeded`,
   );
 });
