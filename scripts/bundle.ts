@@ -127,7 +127,8 @@ async function runBundler(entry: string, flags: readonly string[]): Promise<void
 async function packageCache(): Promise<string> {
   const { stdout } = await runCommand(Deno.execPath(), ["info", "--json"]);
   const info: { npmCache: string } = JSON.parse(stdout);
-  return info.npmCache;
+  // The bundler resolves symbolic links. The folder is missing if no package was ever needed.
+  return await Deno.realPath(info.npmCache).catch(() => info.npmCache);
 }
 
 /**

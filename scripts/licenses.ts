@@ -21,7 +21,7 @@ interface NpmPackage {
 /** A JavaScript comment for the top of a bundle, of what {@linkcode licensesIn} returns. */
 export async function licenseNotice(entry: string, bundled: string): Promise<string> {
   const licenses = await licensesIn(entry, bundled);
-  return licenses === "" ? "" : `/*!\n${licenses.replaceAll("*/", "* /")}\n*/\n`;
+  return `/*!\n${licenses.replaceAll("*/", "* /")}\n*/\n`;
 }
 
 /**
@@ -29,12 +29,14 @@ export async function licenseNotice(entry: string, bundled: string): Promise<str
  *
  * @param entry The program that was bundled.
  * @param bundled The bundle, not minified: its comments say where each part comes from.
- * @throws {Error} A package has no license, or isn't one of the program's.
+ * @throws {Error} No package is found, or one has no license, or isn't one of the program's.
  */
 export async function licensesIn(entry: string, bundled: string): Promise<string> {
   const packages = await packagesOf(entry);
+  const names = packagesIn(bundled);
+  if (names.length === 0) throw new Error(`Cannot find the packages in the bundle of ${entry}`);
   const byText = new Map<string, string[]>();
-  for (const name of packagesIn(bundled)) {
+  for (const name of names) {
     const found = packages.find((each) => `${each.name}@${each.version}` === name);
     if (found === undefined) throw new Error(`${entry} doesn't import ${name}`);
     const text = await licenseOf(found.localPath);

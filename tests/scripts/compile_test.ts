@@ -7,6 +7,7 @@ import { compile, parseJob } from "../../scripts/compile.ts";
 import { denoCompile } from "../../scripts/deno_compile.ts";
 import { bundleProgram } from "../../scripts/program_bundle.ts";
 import { VERSION } from "../../src/cli/version.ts";
+import { denoDir } from "../deno_dir.ts";
 import { ioTest } from "../permissions.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 import { BOUND_MS } from "../waiter.ts";
@@ -75,7 +76,11 @@ ioTest("a self-extracting executable runs, and starts itself again", async (t) =
 
   await t.step("it says its kind and size, and leaves nothing beside it", async () => {
     // As on a machine that is online, deno compile would find a runtime.
+    // And as on a cluster with small home folders, the package cache is a symbolic link.
+    Deno.mkdirSync(`${place.folder}/deno`);
+    Deno.symlinkSync(`${await denoDir()}/npm`, `${place.folder}/deno/npm`);
     const made = await compileTask(["--entry", place.entry, "--out", out], {
+      DENO_DIR: `${place.folder}/deno`,
       DENORT_BIN: "/bin/cat",
     });
     assert.equal(made.stderr, "");
