@@ -90,9 +90,9 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     args: [...RUN, "tests/member/cli/durable_storm.ts"],
   },
   programs: {
-    description: "each correct program of examples/16_test under faults, with 50 seeds",
+    description: "each correct program of examples/16_test under faults, with 50 fresh seeds",
     args: [...TEST, "tests/tester/cli/right_programs_test.ts"],
-    env: { MPCOMM_EFFORT: "50" },
+    env: { MPCOMM_EFFORT: "50", MPCOMM_SEED: "random" },
   },
 };
 

@@ -28,7 +28,7 @@ const SYSTEM_TESTS: readonly string[] = [
   // Wine, qemu and other versions of Deno.
   "platforms/*_test.ts",
   // Packaging, mutation testing, and the test runner itself.
-  "scripts/{compile,deno_install,mutate,npm,release,run_tests,self_extracting}_test.ts",
+  "scripts/{ci_run,compile,deno_install,mutate,npm,release,run_tests,self_extracting}_test.ts",
   "scripts/release/*_test.ts",
   // Python, Go, Prometheus, other shells and man page formatters.
   "app/cli/{completion,examples_*,man,monitoring}_test.ts",

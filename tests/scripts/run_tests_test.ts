@@ -121,3 +121,8 @@ ioTest("the files of every campaign exist", () => {
     for (const path of paths) assert.notDeepEqual(globSync(path, { cwd: ROOT }), [], path);
   }
 });
+
+ioTest("the scheduled workflow runs every campaign", () => {
+  const workflow = Deno.readTextFileSync(join(ROOT, ".github/workflows/campaigns.yml"));
+  assert.deepEqual(workflow.match(/(?<=^ +- )\w+$/gm), Object.keys(CAMPAIGNS));
+});

@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { WORKLOADS } from "../../../src/tester/protocol/messages.ts";
 import { effort } from "../../effort.ts";
+import { firstSeed } from "../../seeds.ts";
 import { LONG_TIMEOUT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
 
 const LINK = "--link delay=5ms,jitter=5ms,loss=5%,duplicate=5%";
@@ -45,7 +46,7 @@ for (const [options, program] of Object.entries(RIGHT)) {
     for (let done = 0; done < effort(1); done += 10) {
       const runs = Math.min(10, effort(1) - done);
       const { code, stderr, verdict } = await test(
-        `${options} ${common} --seed ${done + 1} --runs ${runs} --jobs 4`,
+        `${options} ${common} --seed ${(firstSeed() + done) % 2 ** 32} --runs ${runs} --jobs 4`,
         ...PYTHON,
         `${PROGRAMS}/${file}`,
         ...args,

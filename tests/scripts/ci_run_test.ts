@@ -1,0 +1,37 @@
+/** The last line of `.ci/run`, with a fake npx in place of its stages. */
+
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+import { runCommand } from "../../scripts/command.ts";
+import { writeExecutable } from "../executable_file.ts";
+import { ioTest } from "../permissions.ts";
+import { TemporaryFolder } from "../temporary_folder.ts";
+
+const RUN = fileURLToPath(new URL("../../.ci/run", import.meta.url));
+
+const GREEN = {
+  "task test": "echo 100 passed, 0 failed",
+  "task test:system": "echo 10 passed, 0 failed, 3 skipped",
+  "test": "echo 'ok | 70 passed | 0 failed | 43 ignored (1s)'",
+};
+
+async function runCi(changes: Record<string, string>) {
+  using folder = new TemporaryFolder();
+  const cases = Object.entries({ ...GREEN, ...changes })
+    .map(([stage, script]) => `"${stage}") ${script} ;;`);
+  writeExecutable(`${folder}/npx`, `#!/bin/sh\nshift 2\ncase "$*" in ${cases.join("\n")} esac\n`);
+  const env = { PATH: `${folder}:${Deno.env.get("PATH")}` };
+  const { success, stdout } = await runCommand(RUN, ["--no-install"], { env });
+  return [success, stdout.trimEnd().split("\n").at(-1)];
+}
+
+ioTest("CI counts each test once, the skipped ones too, and each other stage as one", async () => {
+  assert.deepEqual(await runCi({}), [true, "113 passed, 0 failed, 3 skipped"]);
+});
+
+ioTest("CI fails if plain deno test does, or if a suite fails or prints no totals", async () => {
+  assert.deepEqual(await runCi({ test: "exit 1" }), [false, "112 passed, 1 failed, 3 skipped"]);
+  for (const script of ["exit 0", "echo 0 passed, 0 failed; exit 1", "echo 0 passed, 1 failed"]) {
+    assert.deepEqual(await runCi({ "task test:system": script }), [false, "103 passed, 1 failed"]);
+  }
+});
