@@ -547,6 +547,7 @@ import "./report/path_text_test.ts";
 import "./report/reported_views_test.ts";
 import "./report/simulated_run_test.ts";
 import "./report/view_text_test.ts";
+import "./scripts/ci_run_test.ts";
 import "./scripts/command_test.ts";
 import "./scripts/commit_test.ts";
 import "./scripts/compile_test.ts";

@@ -1,4 +1,4 @@
-/** Applies the architecture's lint rules to all of `src/`, and to planted violations. */
+/** Applies the architecture's lint rules to the files that `deno lint` may skip, and to planted violations. */
 
 import assert from "node:assert/strict";
 import plugin from "../scripts/lint_plugin.ts";
@@ -18,13 +18,14 @@ function violations(path: string, code: string, rules = RULES_WITHOUT_IO): strin
   );
 }
 
-ioTest("every file in src is in a layer and follows the rules", async () => {
+ioTest("no ignore comment hides a violation in src from deno lint", async () => {
   const found: string[] = [];
   let files = 0;
   for await (const path of filesBelow(new URL("src/", ROOT))) {
     files++;
     if (!path.endsWith(".ts")) continue;
     const code = await Deno.readTextFile(new URL(`src/${path}`, ROOT));
+    if (!code.includes("deno-lint-ignore")) continue;
     for (const message of violations(`src/${path}`, code, plugin.rules)) {
       found.push(`src/${path}: ${message}`);
     }

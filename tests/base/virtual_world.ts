@@ -148,6 +148,7 @@ export class VirtualProcess<Protocol extends Node> {
 export function deepCopy<T>(value: T): T {
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.map(deepCopy) as T;
+  if (value instanceof Uint8Array) return new Uint8Array(value) as T;
   if (Object.getPrototypeOf(value) !== Object.prototype) return structuredClone(value);
   const copy: Record<string, unknown> = {};
   for (const key in value) copy[key] = deepCopy(value[key]);

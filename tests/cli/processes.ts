@@ -322,6 +322,7 @@ async function readText(
 }
 
 function parseEvent(line: string): PrintedEvent | null {
+  if (!line.startsWith("{")) return null; // An exception for each line of text would be slow.
   try {
     const value = JSON.parse(line);
     return typeof value?.event === "string" ? value : null;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { decodeValue, encodeValue } from "../../src/codec/msgpack.ts";
+import { ANY_CHARACTER } from "../any_character.ts";
 import { effort } from "../effort.ts";
 import { unhex } from "./hex.ts";
 
@@ -25,7 +26,7 @@ Deno.test("any plain value comes back as it was", () => {
       fc.boolean(),
       fc.maxSafeInteger(),
       fc.double({ noNaN: true }).map((x) => x + 0), // msgpackr writes -0 as 0.
-      fc.string({ unit: "grapheme" }),
+      fc.string({ unit: ANY_CHARACTER }),
       fc.uint8Array(),
       fc.array(tie("value")),
       fc.dictionary(fc.string().filter((key) => key !== "__proto__"), tie("value")).map((map) => ({

@@ -75,17 +75,17 @@ function inlineCommands(text: string): string[][] {
 }
 
 ioTest("commands and options named between other words are those of the program", async () => {
+  const helps = new Map<string, string>();
   let commands = 0;
   for (const path of (await readPages()).keys()) {
     for (const words of inlineCommands(await Deno.readTextFile(new URL(path, ROOT)))) {
       const names = [words.slice(0, 2).join(" "), words[0]!];
       const name = names.find((name) => Object.hasOwn(COMMANDS, name));
       assert.ok(name !== undefined, `${path}: ${words.join(" ")}: no such command`);
-      const help = formatCommandHelp(
+      const { command } = await COMMANDS[name]!.load();
+      const help = helps.getOrInsertComputed(
         name,
-        COMMANDS,
-        (await COMMANDS[name]!.load()).command,
-        LAYOUT,
+        () => formatCommandHelp(name, COMMANDS, command, LAYOUT),
       );
       for (const option of words.filter((word) => word.startsWith("--"))) {
         assert.match(help, new RegExp(`^ +(?:-\\w, )?${option}\\b`, "m"), `${path}: ${name}`);

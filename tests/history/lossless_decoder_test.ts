@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { LosslessDecoder } from "../../src/history/lossless_decoder.ts";
 import { parseLog } from "../../src/history/parse_log.ts";
 import { ProcessNumbering } from "../../src/history/process_numbering.ts";
+import { ANY_CHARACTER } from "../any_character.ts";
 
 /** Reverses the decoder. */
 function encode(text: string): number[] {
@@ -17,7 +18,7 @@ function encode(text: string): number[] {
 Deno.test("different bytes stay different, and valid text is unchanged", () => {
   const pieces = fc.array(fc.oneof(
     fc.uint8Array({ maxLength: 5 }),
-    fc.string({ unit: "binary", maxLength: 3 }).map((text) => new TextEncoder().encode(text)),
+    fc.string({ unit: ANY_CHARACTER, maxLength: 3 }).map((text) => new TextEncoder().encode(text)),
     fc.constantFrom([0xe2, 0x82], [0xf0, 0x9f, 0x98], [0xed, 0xa0, 0x80], [0xc0, 0x80])
       .map((bytes) => new Uint8Array(bytes)),
   ));

@@ -5,6 +5,7 @@ import {
   LineReader,
   MAX_LINE_LENGTH,
 } from "../../../src/cli/terminal/line_reader.ts";
+import { ANY_CHARACTER } from "../../any_character.ts";
 
 /** A source that gives the bytes in chunks of the given sizes, in turn. */
 function source(bytes: Uint8Array, sizes: readonly number[]) {
@@ -38,7 +39,7 @@ Deno.test("lines end in a line feed, with or without a carriage return, or with 
 
 Deno.test("lines don't depend on how the input is cut into chunks", async () => {
   const lines = fc.array(
-    fc.string({ unit: "grapheme" }).map((line) => line.replace(/[\r\n]/g, "")),
+    fc.string({ unit: ANY_CHARACTER }).map((line) => line.replace(/[\r\n]/g, "")),
   );
   const sizes = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 });
   await fc.assert(fc.asyncProperty(lines, sizes, async (lines, sizes) => {

@@ -7,6 +7,7 @@ import {
 import { NetworkRecorder } from "../../../src/multicast/simulator/network_recorder.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
+import { effort } from "../../effort.ts";
 
 const TRACE: NetworkTrace = {
   flights: [
@@ -62,7 +63,7 @@ Deno.test("a trace is written with a line for each fault and flight, omitting de
 Deno.test("traces round-trip, with all kinds of faults", () => {
   assert.deepEqual(readNetworkTrace(write(TRACE), 3), TRACE);
   let length = 0;
-  for (let seed = 0; seed < 8; seed++) {
+  for (let seed = 0; seed < 8 && (seed < effort(8) || length <= 200_000); seed++) {
     const options = { ...drawOrderRun(seed, "lamport"), messages: 100 };
     const recorder = new NetworkRecorder(options);
     const { run } = simulateOrder(options, recorder);

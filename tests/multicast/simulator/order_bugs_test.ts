@@ -21,6 +21,7 @@ import {
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import { VIEW_BUGS } from "../../../src/multicast/simulator/view_bugs.ts";
 import type { FoundViolation } from "../../../src/report/simulated_run.ts";
+import { effort } from "../../effort.ts";
 import { actionsOf } from "../checkers/script.ts";
 
 /** The expected witness of each bug. */
@@ -67,7 +68,7 @@ const SEEN_ON: ReadonlyMap<string, number> = new Map([
 ]);
 
 /** The number of seeds on which no bug may show up as a crash or a malformed datagram. */
-const DEFECT_FREE_SEEDS = 8;
+const DEFECT_FREE_SEEDS = effort(8);
 
 interface CheckedRun {
   readonly result: OrderSimulationResult;

@@ -5,6 +5,7 @@ import { decodeValue } from "../../../src/codec/msgpack.ts";
 import { MAX_PAYLOAD_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
 import { DeliverEncoder, readDeliver } from "../../../src/persistent/wire/deliver_frames.ts";
 import { decodeDeliveryMessage } from "../../../src/persistent/wire/persistent_messages.ts";
+import { ANY_CHARACTER } from "../../any_character.ts";
 import { effort } from "../../effort.ts";
 
 function message(seq: number, sizeBytes: number, at = 1_732_100_000_123, sender = "ada"): Message {
@@ -17,7 +18,7 @@ function decode(frame: Uint8Array): readonly Message[] {
   return decoded.messages;
 }
 
-const anyId = fc.string({ unit: "grapheme", minLength: 1, maxLength: 60 })
+const anyId = fc.string({ unit: ANY_CHARACTER, minLength: 1, maxLength: 60 })
   .filter((id) => id.length <= 64 && !/[\s\p{Cc}\p{Zl}\p{Zp}]/u.test(id));
 
 Deno.test("the fast path writes the same bytes as the library for any messages", () => {

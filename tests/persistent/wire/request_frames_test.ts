@@ -4,6 +4,7 @@ import { encodeFrame } from "../../../src/codec/framing.ts";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
 import { decodeCoordinatorRequest } from "../../../src/persistent/wire/persistent_messages.ts";
 import { MsendReader, ReplyFrames } from "../../../src/persistent/wire/request_frames.ts";
+import { ANY_CHARACTER } from "../../any_character.ts";
 import { effort } from "../../effort.ts";
 
 const name = fc.stringMatching(/^[!-~]{1,64}$/);
@@ -52,7 +53,7 @@ Deno.test("the library agrees with everything that the fast path reads", () => {
 });
 
 Deno.test("the fast path writes the same replies as the library", () => {
-  const text = fc.string({ unit: "grapheme", minLength: 1, maxLength: 8 });
+  const text = fc.string({ unit: ANY_CHARACTER, minLength: 1, maxLength: 8 });
   const request = fc.oneof(name, text);
   const reply = fc.oneof(
     fc.record({ type: fc.constant("ok"), request, seq: fc.maxSafeNat(), store: request }),

@@ -84,6 +84,7 @@ export class VirtualRing extends VirtualWorld {
   /** Until when stopped nodes may have promised support, by their clocks. */
   readonly #promisedUntil = new Map<ProcessId, Millis>();
   readonly events: RingEvent[] = [];
+  readonly #eventsByType = new Map<string, RingEvent[]>();
   /** Datagrams that were sent, by type. */
   readonly sent = new Map<RingMessage["type"], number>();
   /** The fate of datagrams sent from now on. */
@@ -221,9 +222,8 @@ export class VirtualRing extends VirtualWorld {
     type: T,
     node?: ProcessId,
   ): (RingEvent & { readonly type: T })[] {
-    return this.events.filter((event): event is RingEvent & { readonly type: T } =>
-      event.type === type && (node === undefined || event.node === node)
-    );
+    const events = (this.#eventsByType.get(type) ?? []) as (RingEvent & { readonly type: T })[];
+    return node === undefined ? events.slice() : events.filter((event) => event.node === node);
   }
 
   isGranted(node: ProcessId, request: LockRequestId): boolean {
@@ -278,7 +278,9 @@ export class VirtualRing extends VirtualWorld {
 
   /** Records an output of a node. */
   #record(node: ProcessId, event: Untimed): void {
-    this.events.push({ at: this.now, node, ...event });
+    const stamped = { at: this.now, node, ...event };
+    this.events.push(stamped);
+    this.#eventsByType.getOrInsert(event.type, []).push(stamped);
     if (event.type === "arrived") this.#checkToken(node, event.token);
     if (event.type === "stored") this.#votes[node] = event.vote;
     if (event.type === "left") {
