@@ -1,6 +1,7 @@
 /** UDP datagram size limits. An oversized datagram is rejected or silently lost. */
 
 import { isLoopback } from "../base/address.ts";
+import { LinuxSocket } from "./udp/linux_socket.ts";
 
 /**
  * The datagram size that fits every IPv6 path: 1280 bytes (RFC 8200, section 5) minus the IPv6 and
@@ -17,6 +18,8 @@ const LOOPBACK_DATAGRAM_BYTES = [16_000, 9216] as const;
 
 /** The IPv6 and UDP headers. */
 const HEADER_BYTES = 48;
+/** The IPv4 and UDP headers. */
+const IPV4_HEADER_BYTES = 28;
 
 /** The MTU of Ethernet, and that of jumbo frames, which many clouds use. */
 const COMMON_MTUS = [1500, 9000] as const;
@@ -41,6 +44,19 @@ export function largerDatagramBytes(host: string): readonly number[] {
   return [...new Set([...COMMON_MTUS.filter((commonMtu) => commonMtu < mtu), mtu])]
     .map((bytes) => bytes - HEADER_BYTES)
     .filter((bytes) => bytes > SAFE_DATAGRAM_BYTES);
+}
+
+/**
+ * Returns the largest datagram that the system sends to an address without fragmenting it. Only Linux
+ * reports that; elsewhere the result is Infinity.
+ */
+export function unfragmentedDatagramBytes(to: Deno.NetAddr): number {
+  try {
+    const headerBytes = to.hostname.includes(":") ? HEADER_BYTES : IPV4_HEADER_BYTES;
+    return (LinuxSocket.readPathMtu(to) ?? Infinity) - headerBytes;
+  } catch {
+    return Infinity;
+  }
 }
 
 /**

@@ -16,6 +16,7 @@ import {
   type Refusal,
 } from "./authenticator.ts";
 import { bind } from "./bind.ts";
+import { unfragmentedDatagramBytes } from "./datagram_sizes.ts";
 import { openDriver } from "./udp/open_driver.ts";
 import type { UdpDriver, UdpPreference } from "./udp/udp_driver.ts";
 
@@ -162,6 +163,11 @@ export class DatagramSocket {
     return this.#cipher === null ? datagramBytes : datagramBytes - SEALED_OVERHEAD_BYTES;
   }
 
+  /** Returns the largest payload that the system sends to an address without fragmenting it. */
+  maxUnfragmentedBytes(to: Deno.NetAddr): number {
+    return this.payloadCapacity(unfragmentedDatagramBytes(to));
+  }
+
   /** The ports of the side sockets. */
   get sidePorts(): readonly number[] {
     return this.#sideSockets.map(({ port }) => port);
@@ -194,10 +200,12 @@ export class DatagramSocket {
    *
    * @param isBroadcast Whether the same bytes go to other peers too, so that they are encrypted
    * only once.
+   * @param mayBatch Whether to allow GSO. Some networks drop its batches, so only a sender that would
+   * notice may use it.
    */
-  send(bytes: Uint8Array, to: Deno.NetAddr, isBroadcast = false): void {
+  send(bytes: Uint8Array, to: Deno.NetAddr, isBroadcast = false, mayBatch = false): void {
     const datagram = this.#encrypt(bytes, to, isBroadcast);
-    if (datagram !== null) this.#transmit(datagram, to);
+    if (datagram !== null) this.#transmit(datagram, to, mayBatch);
   }
 
   /**
@@ -209,14 +217,14 @@ export class DatagramSocket {
     return this.#cipher.seal(bytes, to, performance.now(), isBroadcast);
   }
 
-  #transmit(bytes: Uint8Array, to: Deno.NetAddr): void {
+  #transmit(bytes: Uint8Array, to: Deno.NetAddr, mayBatch = false): void {
     if (this.#isClosed || this.#driver.pendingSends >= MAX_PENDING_SENDS) {
       this.#counts.unsent++;
       return;
     }
     this.#counts.datagrams++;
     this.#counts.bytes += bytes.length;
-    this.#driver.send(bytes, to);
+    this.#driver.send(bytes, to, mayBatch);
   }
 
   /** Sends a datagram from every port, so that stateful firewalls admit replies to each. */
@@ -225,7 +233,7 @@ export class DatagramSocket {
     if (this.#isClosed) return;
     for (const { driver } of this.#sideSockets) {
       const datagram = this.#encrypt(bytes, to);
-      if (datagram !== null) driver.send(datagram, to);
+      if (datagram !== null) driver.send(datagram, to, false);
     }
   }
 

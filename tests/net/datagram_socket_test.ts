@@ -94,7 +94,9 @@ for (const preference of PREFERENCES) {
       ];
       for (const datagrams of [...bursts, ...bursts].map(datagramsOfSizes)) {
         for (const bytes of datagrams) {
-          for (const { address } of [batched, portable]) sender.socket.send(bytes, address);
+          for (const { address } of [batched, portable]) {
+            sender.socket.send(bytes, address, false, true);
+          }
         }
         await batched.expect(datagrams, isOrdered);
         await portable.expect(datagrams, isOrdered);
@@ -148,11 +150,13 @@ for (const preference of PREFERENCES) {
     const datagrams = datagramsOfSizes(repeat(100, 20));
     for (const [host, seenAs] of [["::1", "::1"], ["127.0.0.1", "::ffff:127.0.0.1"]] as const) {
       await using other = await Endpoint.open(preference, host);
-      for (const bytes of datagrams) other.socket.send(bytes, udp(host, dual.address.port));
+      for (const bytes of datagrams) {
+        other.socket.send(bytes, udp(host, dual.address.port), false, true);
+      }
       await dual.expect(datagrams);
       const from = udp(seenAs, other.address.port);
       assert.deepEqual(dual.senders.splice(0), datagrams.map(() => from));
-      for (const bytes of datagrams) dual.socket.send(bytes, from);
+      for (const bytes of datagrams) dual.socket.send(bytes, from, false, true);
       await other.expect(datagrams);
       assert.deepEqual(other.senders, datagrams.map(() => udp(host, dual.address.port)));
     }

@@ -47,7 +47,20 @@ export function replyToProbe(
   // Don't reply to the small probes that this process sends to itself: the resulting pacing slows
   // members on a busy machine.
   const isLarge = bytes.length > socket.payloadCapacity(SAFE_DATAGRAM_BYTES);
-  const reply = isLarge && bytes[0] === PROBE_FIRST_BYTE ? createProbeReply(bytes) : null;
-  if (reply !== null) socket.send(reply, from);
-  return reply !== null;
+  return isLarge && replyToAnyProbe(socket, bytes, from);
+}
+
+/** Like {@linkcode replyToProbe}, for probes of any size. */
+export function replyToAnyProbe(
+  socket: DatagramSocket,
+  bytes: Uint8Array,
+  from: Deno.NetAddr,
+): boolean {
+  const reply = bytes[0] === PROBE_FIRST_BYTE ? createProbeReply(bytes) : null;
+  if (reply === null) return false;
+  // A fragmented reply would confirm a size that the path doesn't carry.
+  const fits = reply.length <= SAFE_DATAGRAM_BYTES ||
+    reply.length <= socket.maxUnfragmentedBytes(from);
+  if (fits) socket.send(reply, from);
+  return true;
 }

@@ -28,9 +28,16 @@ export interface GroupNetworkOptions {
   readonly maxDatagramBytes?: number;
   /**
    * Sends a datagram. Its bytes are reused after the call. `isMulticastOrParity` is false for
-   * all other datagrams, which may be retransmissions.
+   * all other datagrams, which may be retransmissions. `mayBatch` allows GSO.
    */
-  readonly send: (to: Member, datagram: Uint8Array, isMulticastOrParity?: boolean) => void;
+  readonly send: (
+    to: Member,
+    datagram: Uint8Array,
+    isMulticastOrParity?: boolean,
+    mayBatch?: boolean,
+  ) => void;
+  /** See {@linkcode FrameOutbox.maxUnfragmentedBytes}. */
+  readonly maxUnfragmentedBytes?: (to: Member) => number;
   /** Filters incoming traffic; `message` is null for a frame. By default everything is accepted. */
   readonly accepts?: (from: Member, message: ViewMessage | null) => boolean;
 }
@@ -98,17 +105,23 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
       ...this.#channels,
     ];
     const writer = new DatagramWriter(channelId, this.#maxDatagramBytes);
-    const { send } = this.#options;
-    const otherMembers = members.filter((_, p) => p !== self);
+    const { send, maxUnfragmentedBytes } = this.#options;
+    let mayBatchTo: Frame["mayBatchTo"] = null;
     const sendToAll = (datagram: Uint8Array): void => {
-      for (const member of otherMembers) send(member, datagram, true);
+      for (let q = 0; q < memberCount; q++) {
+        if (q !== self) send(members[q]!, datagram, true, mayBatchTo?.[q]);
+      }
     };
     return {
       send: (to, frame) => {
         const isParity = frame.kind === FrameKind.parity;
         writer.write(frame, (bytes) => send(members[to]!, bytes, isParity));
       },
-      multicast: (frame) => writer.write(frame, sendToAll),
+      multicast: (frame) => {
+        mayBatchTo = frame.mayBatchTo;
+        writer.write(frame, sendToAll);
+      },
+      maxUnfragmentedBytes: (to) => maxUnfragmentedBytes?.(members[to]!) ?? Infinity,
     };
   }
 

@@ -398,9 +398,10 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const network = new GroupNetwork({
       order,
       maxDatagramBytes: pathHints.datagramBytes,
-      send: (to, datagram, isForAll) => {
-        this.#sender.send(routes.addressOf(to), datagram, isForAll);
+      send: (to, datagram, isForAll, mayBatch) => {
+        this.#sender.send(routes.addressOf(to), datagram, isForAll, mayBatch);
       },
+      maxUnfragmentedBytes: (to) => this.#sender.maxUnfragmentedBytes(routes.addressOf(to)),
       accepts: (_from, message) => {
         if (message !== null) this.#inspectViewMessage(message, listId);
         return true;

@@ -191,6 +191,12 @@ export class Frame {
   /** The maximum datagram size for this frame; 0 for the base size, which every path carries. */
   datagramBytes = 0;
 
+  /**
+   * By process number: whether the datagrams of a multicast frame may be sent as a batch (GSO).
+   * Frames for one process, which include all retransmissions, are never batched.
+   */
+  mayBatchTo: readonly boolean[] | null = null;
+
   constructor(groupSize: number) {
     this.acks = new Uint32Array(groupSize);
   }
@@ -227,6 +233,11 @@ export interface FrameOutbox {
   send(to: ProcessId, frame: Frame): void;
   /** Sends the frame to every other member. */
   multicast(frame: Frame): void;
+  /**
+   * Returns the largest datagram that the system would send to a process without fragmenting it, or
+   * Infinity if that is unknown. An ICMP "packet too big" lowers it. A call costs some microseconds.
+   */
+  maxUnfragmentedBytes?(to: ProcessId): number;
 }
 
 /**

@@ -36,7 +36,8 @@ interface PathMemberContext {
   readonly run: number;
   /** The offset within a millisecond at which the process's timers fire. */
   readonly timerOffsetMs: Millis;
-  transmit(to: ProcessId, bytes: Uint8Array): void;
+  transmit(to: ProcessId, bytes: Uint8Array, isInBatch?: boolean): void;
+  maxUnfragmentedBytes(to: ProcessId): number;
 }
 
 export class PathMember {
@@ -44,6 +45,8 @@ export class PathMember {
   readonly #group: GroupProcess;
   readonly #channel: SimulatedChannel;
   readonly #payload: Uint8Array;
+  /** The datagrams of the frame that is being multicast; otherwise null. */
+  #multicastDatagrams: { readonly to: ProcessId; readonly bytes: Uint8Array }[] | null = null;
   #isTickScheduled = false;
   readonly #timer: DeadlineTimer;
   /**
@@ -66,19 +69,24 @@ export class PathMember {
       faultTargets: [],
       maxDatagramBytes,
       datagrams: context.datagrams,
-      transmit: (to, bytes) => context.transmit(to, bytes),
+      transmit: (to, bytes) => {
+        if (this.#multicastDatagrams === null) context.transmit(to, bytes);
+        else this.#multicastDatagrams.push({ to, bytes });
+      },
     });
     const outbox: GroupOutbox = {
       send: (to, frame) => channel.send(to, frame),
-      multicast: (frame) => channel.multicast(frame),
+      multicast: (frame) => this.#multicast(frame),
+      maxUnfragmentedBytes: (to) => context.maxUnfragmentedBytes(to),
       onMulticast() {},
       onReceive() {},
       deliver: (sender, seq) => context.time.addToTrace(sender * 2 ** 32 + seq),
     };
     const fragmentBytes = maxDatagramBytes - maxHeaderBytes(size);
     const options = { self, size, order, fragmentBytes, datagramBytes: maxDatagramBytes };
+    const mtuBytes = context.options.interfaceMtuBytes ?? context.options.mtuBytes;
     this.#group = makeProcess(
-      { ...options, largerDatagramSizes: listProbeSizes(context.options) },
+      { ...options, largerDatagramSizes: listProbeSizes({ mtuBytes, maxDatagramBytes }) },
       outbox,
     );
     this.#scheduleTick(0);
@@ -102,6 +110,17 @@ export class PathMember {
     this.#group.receive(frame, this.#context.time.nowMs);
     this.#scheduleTick(0);
     return usage;
+  }
+
+  /** Sends a frame's datagrams. If a process gets several, they form a batch where that is allowed. */
+  #multicast(frame: Frame): void {
+    this.#multicastDatagrams = [];
+    this.#channel.multicast(frame);
+    const hasSeveral = this.#multicastDatagrams.length > this.#context.options.processes - 1;
+    for (const { to, bytes } of this.#multicastDatagrams) {
+      this.#context.transmit(to, bytes, hasSeveral && frame.mayBatchTo?.[to] === true);
+    }
+    this.#multicastDatagrams = null;
   }
 
   #classify({ kind, from, firstSeq, timestamps }: Frame): DatagramUsage {

@@ -130,6 +130,13 @@ export interface PathOptions
   readonly order: Order;
   /** Only the per-datagram faults apply. The delays come from the path's own options. */
   readonly faults: Faults;
+  /** Whether the network drops the first process's GSO batches. */
+  readonly dropsBatches?: boolean;
+  /**
+   * The MTU of the machines' interfaces, if it exceeds the path's and a router reports that by ICMP.
+   * After one packet that is too big, a machine fragments the following ones.
+   */
+  readonly interfaceMtuBytes?: number;
   readonly makeProcess?: MakeProcess;
 }
 

@@ -9,7 +9,7 @@ import { combineLinks, isPerfect, type LinkSpec, PERFECT_LINK } from "./link_spe
 /** The sending side of one socket. */
 export class EmulatedSender {
   readonly #addressBook: AddressBook;
-  readonly #socket: Pick<DatagramSocket, "send">;
+  readonly #socket: Pick<DatagramSocket, "send" | "maxUnfragmentedBytes">;
   readonly #isPerfect: boolean;
   readonly #emulator: LinkEmulator;
   /** Indexed by the emulator's destination numbers. */
@@ -17,7 +17,7 @@ export class EmulatedSender {
 
   /** @param seed Determines the links' random decisions. */
   constructor(
-    socket: Pick<DatagramSocket, "address" | "send" | "onAccepted">,
+    socket: Pick<DatagramSocket, "address" | "send" | "maxUnfragmentedBytes" | "onAccepted">,
     link: Partial<LinkSpec>,
     seed: number,
   ) {
@@ -29,7 +29,7 @@ export class EmulatedSender {
       seed,
       process: 0,
       links: () => spec,
-      transmit: (to, datagram) => this.#transmit(this.#destinations[to]!, datagram, false),
+      transmit: (to, datagram) => this.#transmit(this.#destinations[to]!, datagram, false, false),
     });
   }
 
@@ -38,17 +38,24 @@ export class EmulatedSender {
    * because the address isn't resolved yet.
    *
    * @param isBroadcast See {@linkcode DatagramSocket.send}.
+   * @param mayBatch Likewise.
    */
-  send(to: Address, datagram: Uint8Array, isBroadcast = false): boolean {
+  send(to: Address, datagram: Uint8Array, isBroadcast = false, mayBatch = false): boolean {
     const destination = this.#addressBook.find(to);
     if (destination.addresses.length === 0) return false;
     if (this.#isPerfect) {
-      this.#transmit(destination, datagram, isBroadcast);
+      this.#transmit(destination, datagram, isBroadcast, mayBatch);
       return true;
     }
     this.#destinations[destination.index] = destination;
     this.#emulator.send(destination.index, datagram);
     return true;
+  }
+
+  /** See {@linkcode DatagramSocket.maxUnfragmentedBytes}. */
+  maxUnfragmentedBytes(to: Address): number {
+    const { addresses } = this.#addressBook.find(to);
+    return Math.min(...addresses.map((address) => this.#socket.maxUnfragmentedBytes(address)));
   }
 
   /** Resolves when all delayed datagrams have been transmitted. */
@@ -60,7 +67,12 @@ export class EmulatedSender {
     this.#emulator.close();
   }
 
-  #transmit({ addresses }: Destination, datagram: Uint8Array, isBroadcast: boolean): void {
-    for (const address of addresses) this.#socket.send(datagram, address, isBroadcast);
+  #transmit(
+    { addresses }: Destination,
+    datagram: Uint8Array,
+    isBroadcast: boolean,
+    mayBatch: boolean,
+  ): void {
+    for (const address of addresses) this.#socket.send(datagram, address, isBroadcast, mayBatch);
   }
 }

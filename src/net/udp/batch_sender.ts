@@ -76,15 +76,15 @@ export class BatchSender {
     return this.#messages.length === 0;
   }
 
-  /** Queues a copy of the datagram. */
-  add(bytes: Uint8Array, to: Deno.NetAddr): void {
+  /** Queues a copy of the datagram. Unless `mayBatch`, it gets a message of its own. */
+  add(bytes: Uint8Array, to: Deno.NetAddr, mayBatch = true): void {
     const { length } = bytes;
     const destination = this.#findDestination(to);
     if (destination.socketAddress === null || length > MAX_MESSAGE_BYTES) {
       return this.#fallback.send(bytes, to);
     }
     if (this.#usedBytes + length > BUFFER_BYTES) this.flush();
-    let message = destination.openMessage;
+    let message = mayBatch ? destination.openMessage : null;
     // An empty datagram would vanish at the end of a message.
     if (message === null || length > message.segmentBytes || length === 0) {
       message = this.#startMessage(destination, destination.socketAddress, length);
@@ -95,7 +95,8 @@ export class BatchSender {
     if (message.segmentCount === 2) {
       this.#vector.setSegmentBytes(message.index, message.segmentBytes);
     }
-    const hasRoom = length === message.segmentBytes && length <= destination.maxSegmentBytes &&
+    const hasRoom = mayBatch && length === message.segmentBytes &&
+      length <= destination.maxSegmentBytes &&
       message.segmentCount < MAX_SEGMENTS &&
       (message.segmentCount + 1) * length <= MAX_MESSAGE_BYTES;
     destination.openMessage = hasRoom ? message : null;

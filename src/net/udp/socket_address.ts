@@ -12,7 +12,9 @@ const IPV6_OFFSET = 8;
 const IPV6_GROUPS = 8;
 
 /** Returns null unless the host is an IP literal without a zone, and the port is valid. */
-export function encodeSocketAddress({ hostname, port }: Deno.NetAddr): Uint8Array | null {
+export function encodeSocketAddress(
+  { hostname, port }: Deno.NetAddr,
+): Uint8Array<ArrayBuffer> | null {
   const version = hostname.includes("%") ? 0 : isIP(hostname);
   if (version === 0 || port !== (port & 0xffff)) return null;
   const bytes = new Uint8Array(SOCKET_ADDRESS_BYTES);

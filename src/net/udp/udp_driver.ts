@@ -28,8 +28,10 @@ export interface UdpDriver {
   /**
    * Sends a datagram at the next `flush` at the latest. The caller may then reuse the bytes.
    * Datagrams keep their order, unless Deno defers them, as it does in a long burst.
+   *
+   * @param mayBatch Whether the datagram may share a GSO batch with its neighbours; true by default.
    */
-  send(bytes: Uint8Array, to: Deno.NetAddr): void;
+  send(bytes: Uint8Array, to: Deno.NetAddr, mayBatch?: boolean): void;
   /** Sends the queued datagrams. It is called anyway once the current task ends. */
   flush(): void;
   /**

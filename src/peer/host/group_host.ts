@@ -176,7 +176,10 @@ export class GroupHost {
     this.#network = new GroupNetwork({
       order,
       maxDatagramBytes,
-      send: (to, datagram, isForAllMembers) => this.#links.send(to, datagram, isForAllMembers),
+      send: (to, datagram, isForAllMembers, mayBatch) =>
+        this.#links.send(to, datagram, isForAllMembers, mayBatch),
+      maxUnfragmentedBytes: ({ host: hostname, port }) =>
+        socket.maxUnfragmentedBytes({ transport: "udp", hostname, port }),
       accepts: (from, message) => this.#accepts(from, message),
     });
     this.#payloads = new Payloads(payloadBytes);

@@ -34,8 +34,8 @@ export class MemberLinks {
   /** Maps each member to the original process whose emulated links it uses. */
   readonly #originalProcesses = new Map<number, ProcessId>();
   readonly #allocator = new BumpAllocator();
-  /** The datagrams in the emulator that are for all members. */
-  readonly #emulatedMulticasts = new WeakSet<Uint8Array>();
+  /** The datagrams in the emulator that are for all members, and whether each may be batched. */
+  readonly #emulatedMulticasts = new WeakMap<Uint8Array, boolean>();
   #lastMulticast: { readonly datagram: Uint8Array; readonly copy: Uint8Array } | null = null;
   /** When the partition from each member ends. */
   readonly #partitionEndTimes = new Map<number, Millis>();
@@ -52,21 +52,26 @@ export class MemberLinks {
     this.#emulator = links === null ? null : new LinkEmulator({
       seed,
       process: self,
-      transmit: (to, datagram) =>
-        this.#transmit(to, datagram, this.#emulatedMulticasts.has(datagram)),
+      transmit: (to, datagram) => {
+        const mayBatch = this.#emulatedMulticasts.get(datagram);
+        this.#transmit(to, datagram, mayBatch !== undefined, mayBatch === true);
+      },
       areDatagramsImmutable: true,
       links: (to) => links(this.#originalProcesses.get(to)!),
     });
   }
 
   /** Sends a datagram, whose bytes may be reused afterwards. */
-  send(to: Member, datagram: Uint8Array, isForAllMembers = false): void {
+  send(to: Member, datagram: Uint8Array, isForAllMembers = false, mayBatch = false): void {
     if (!this.#addresses.has(to.id)) this.#addMember(to);
     if (this.isPartitionedFrom(to)) return;
     const { members, self } = this.#options;
     const isSelf = to.id === members[self]!.id;
-    if (this.#emulator === null || isSelf) return this.#transmit(to.id, datagram, isForAllMembers);
+    if (this.#emulator === null || isSelf) {
+      return this.#transmit(to.id, datagram, isForAllMembers, mayBatch);
+    }
     const copy = isForAllMembers ? this.#copyMulticast(datagram) : this.#allocator.copy(datagram);
+    if (isForAllMembers && !mayBatch) this.#emulatedMulticasts.set(copy, false);
     this.#emulator.send(to.id, copy);
   }
 
@@ -74,7 +79,7 @@ export class MemberLinks {
   #copyMulticast(datagram: Uint8Array): Uint8Array {
     if (this.#lastMulticast?.datagram !== datagram) {
       this.#lastMulticast = { datagram, copy: this.#allocator.copy(datagram) };
-      this.#emulatedMulticasts.add(this.#lastMulticast.copy);
+      this.#emulatedMulticasts.set(this.#lastMulticast.copy, true);
     }
     return this.#lastMulticast.copy;
   }
@@ -131,10 +136,10 @@ export class MemberLinks {
    * Only datagrams for all members may use side ports. The others, including retransmissions, must
    * arrive even if the side ports are blocked.
    */
-  #transmit(to: number, datagram: Uint8Array, isForAllMembers: boolean): void {
+  #transmit(to: number, datagram: Uint8Array, isForAllMembers: boolean, mayBatch: boolean): void {
     const address = this.#addresses.get(to)!;
     if (!isForAllMembers) return this.#socket.send(datagram, address);
     const destination = this.#sidePorts.choose(to, address, datagram.length, this.#options.now());
-    this.#socket.send(datagram, destination, true);
+    this.#socket.send(datagram, destination, true, mayBatch);
   }
 }

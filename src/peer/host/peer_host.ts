@@ -8,6 +8,7 @@ import { isThrottled } from "../../base/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
 import type { Journal } from "../../history/journal.ts";
+import { replyToAnyProbe } from "../../multicast/host/datagram_paths.ts";
 import type { GroupTraffic } from "../../multicast/host/group_network.ts";
 import { LivenessMonitor } from "../../multicast/host/liveness.ts";
 import { EMPTY_GROUP_STATS, type GroupStats } from "../../multicast/protocol/views/group_stats.ts";
@@ -19,7 +20,6 @@ import {
   type ReportedPath,
   type StartRequest,
 } from "../../multicast/wire/control_messages.ts";
-import { createProbeReply, PROBE_FIRST_BYTE } from "../../multicast/wire/probe_datagram.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { loopbackDatagramBytes } from "../../net/datagram_sizes.ts";
 import { type DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
@@ -253,7 +253,7 @@ export class PeerHost implements DatagramHandler {
 
   /** @ignore */
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
-    if (bytes[0] === PROBE_FIRST_BYTE && this.#replyToProbe(bytes, from)) return;
+    if (replyToAnyProbe(this.#socket, bytes, from)) return;
     if (this.#run === null) this.strayDatagrams++;
     else this.#run.host.receive(bytes);
   }
@@ -266,13 +266,6 @@ export class PeerHost implements DatagramHandler {
   /** @ignore */
   endTurn(): void {
     this.#run?.host.endTurn();
-  }
-
-  /** Replies to a path probe and returns true; returns false for any other datagram. */
-  #replyToProbe(bytes: Uint8Array, from: Deno.NetAddr): boolean {
-    const reply = createProbeReply(bytes);
-    if (reply !== null) this.#socket.send(reply, from);
-    return reply !== null;
   }
 
   // --- control

@@ -115,3 +115,12 @@ linuxTest("a missing sendmmsg is reported, and loses no datagram", () => {
   assert.deepEqual(fixture.fallbacks, addressed([9, 9], A));
   assert.equal(fixture.sender.failure, "sendmmsg failed with errno 38");
 });
+
+linuxTest("a datagram that may not be batched neither joins nor starts a batch", () => {
+  const { sender, accepted } = new Fixture();
+  for (const mayBatch of [true, true, false, false, true, true]) {
+    sender.add(new Uint8Array(9), A, mayBatch);
+  }
+  sender.flush();
+  assert.deepEqual(accepted, [2, 1, 1, 2]);
+});

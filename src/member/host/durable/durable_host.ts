@@ -258,7 +258,9 @@ export class DurableHost implements DatagramHandler {
     const network = this.#network = new GroupNetwork({
       order: "lamport",
       maxDatagramBytes: pathHints.datagramBytes,
-      send: (to, datagram, isForAll) => this.#sender.send(this.#addressOf(to), datagram, isForAll),
+      send: (to, datagram, isForAll, mayBatch) =>
+        this.#sender.send(this.#addressOf(to), datagram, isForAll, mayBatch),
+      maxUnfragmentedBytes: (to) => this.#sender.maxUnfragmentedBytes(this.#addressOf(to)),
     });
     this.#group = new DurableGroup(
       {

@@ -70,6 +70,7 @@ export class ActiveView {
       {
         send: (to, frame) => frames.send(to, frame),
         multicast: (frame) => frames.multicast(frame),
+        maxUnfragmentedBytes: (to) => frames.maxUnfragmentedBytes?.(to) ?? Infinity,
         onMulticast: () => {},
         onReceive: () => {},
         deliver: (_sender, _seq, _time, payload) => {

@@ -4,7 +4,9 @@
  * acknowledged, since a path may change and silently drop datagrams that it used to carry.
  *
  * Fragments of messages always fit the initial size, in case the path changes. IP fragmentation is
- * avoided, because one lost fragment loses the whole datagram.
+ * avoided, because one lost fragment loses the whole datagram. After an ICMP "packet too big", the
+ * system would fragment larger datagrams, and their probes would succeed. So the system's own limit
+ * caps the sizes (section 4.6).
  */
 
 import { Backoff } from "../../../base/backoff.ts";
@@ -24,10 +26,19 @@ const CONFIRMATION_TTL_MS: Millis = 1000;
 const FIRST_RAISE_DELAY_MS: Millis = 2000;
 const MAX_RAISE_DELAY_MS: Millis = 600_000;
 
+/**
+ * How often the system's limit is read while a larger size is in use, and how often during losses,
+ * which may have come with an ICMP message.
+ */
+const LIMIT_INTERVAL_MS: Millis = 250;
+const LIMIT_INTERVAL_AFTER_LOSS_MS: Millis = 5;
+
 /** The MTU search on one network path. */
 export class PathMtu {
   /** The candidate sizes above the base size, in ascending order. */
   readonly #candidateSizes: readonly number[];
+  readonly #readLimit: () => number;
+  #limitReadAt: Millis = -Infinity;
   #probeCount = 0;
   #probeAt: Millis = Infinity;
   #confirmedAt: Millis = -Infinity;
@@ -38,7 +49,9 @@ export class PathMtu {
   /** The largest confirmed size; 0 for the base size. */
   bytes = 0;
 
-  constructor(candidateSizes: readonly number[]) {
+  /** @param readLimit Returns the largest size that the system doesn't fragment. */
+  constructor(candidateSizes: readonly number[], readLimit = () => Infinity) {
+    this.#readLimit = readLimit;
     this.#candidateSizes = candidateSizes;
   }
 
@@ -54,6 +67,17 @@ export class PathMtu {
     if (this.#hasStarted || this.#candidateSizes.length === 0) return;
     this.#hasStarted = true;
     this.#scheduleProbes(true, now);
+  }
+
+  /** Lowers the size if the system's limit has fallen below it. Call this before using the size. */
+  applyLimit(now: Millis, isAfterLoss: boolean): void {
+    const intervalMs = isAfterLoss ? LIMIT_INTERVAL_AFTER_LOSS_MS : LIMIT_INTERVAL_MS;
+    if (this.bytes === 0 || now < this.#limitReadAt + intervalMs) return;
+    this.#limitReadAt = now;
+    const limit = this.#readLimit();
+    if (this.bytes <= limit) return;
+    this.bytes = this.#candidateSizes.findLast((size) => size <= limit) ?? 0;
+    this.#scheduleProbes(true, now + this.#raiseBackoff.next());
   }
 
   /** Probes the current size again, because datagrams of that size were lost repeatedly. */
@@ -72,9 +96,10 @@ export class PathMtu {
       return [];
     }
     this.#probeAt = now + timeoutMs(this.#probeCount++);
-    return this.#isSearching
-      ? this.#candidateSizes.filter((size) => size > this.bytes)
-      : [this.bytes];
+    const limit = this.#readLimit();
+    return this.#candidateSizes.filter((size) =>
+      size <= limit && (this.#isSearching ? size > this.bytes : size === this.bytes)
+    );
   }
 
   /** Records that a probe of this size was acknowledged. */
@@ -116,7 +141,10 @@ export class PathMtuDiscovery {
     this.#outbox = outbox;
     this.#paths = Array.from(
       { length: groupSize },
-      (_, q) => q === self ? null : new PathMtu(candidateSizes),
+      (_, q) =>
+        q === self
+          ? null
+          : new PathMtu(candidateSizes, () => outbox.maxUnfragmentedBytes?.(q) ?? Infinity),
     );
     this.#frame.kind = FrameKind.mtuProbe;
   }
@@ -140,6 +168,7 @@ export class PathMtuDiscovery {
     for (const path of this.#paths) {
       if (path === null) continue;
       if (batchBytes > SEARCH_THRESHOLD_BYTES) path.startSearch(now);
+      if (batchBytes > 0) path.applyLimit(now, false);
       if (path.bytes < smallestBytes) smallestBytes = path.bytes;
     }
     return smallestBytes === Infinity ? 0 : smallestBytes;

@@ -29,6 +29,7 @@ import type { AckMatrix } from "../ack_matrix.ts";
 import { TRANSPORT_COVERAGE } from "../coverage.ts";
 import { Frame, FrameFlag, FrameKind, type FrameOutbox } from "../frame.ts";
 import { GROUP_LIMITS, type NetworkPathOptions } from "../limits.ts";
+import { BatchLossDetector } from "./batch_loss.ts";
 import { AckTimer, ImmediateAckPolicy } from "./delayed_acks.ts";
 import { FecSender, LossReporter } from "./fec.ts";
 import { ReceiveRateLimiter } from "./flow_control.ts";
@@ -64,6 +65,7 @@ export class ReliableMulticast {
   readonly #outbox: FrameOutbox;
   readonly #frame: Frame;
   readonly #pathMtus: PathMtuDiscovery;
+  readonly #batchLoss: BatchLossDetector;
   /** The next three fields are null if some member doesn't support their datagram types. */
   readonly #rateLimiter: ReceiveRateLimiter | null;
   readonly #lossReporter: LossReporter | null;
@@ -111,12 +113,14 @@ export class ReliableMulticast {
     this.#frame = new Frame(groupSize);
     this.#frame.kind = FrameKind.data;
     this.#pathMtus = new PathMtuDiscovery(self, groupSize, outbox, largerDatagramSizes);
+    this.#batchLoss = new BatchLossDetector(groupSize);
     this.#datagramBytes = datagramBytes;
     const supportsPathFrames = largerDatagramSizes.length > 0;
     this.#rateLimiter = supportsPathFrames ? new ReceiveRateLimiter(self, groupSize, outbox) : null;
     this.#lossReporter = supportsPathFrames ? new LossReporter(self, groupSize, outbox) : null;
     this.#fec = supportsPathFrames ? new FecSender(self, groupSize, outbox) : null;
     this.#frame.from = self;
+    this.#frame.mayBatchTo = this.#batchLoss.mayBatchTo;
     this.#ackTimer = new AckTimer(maxAckDelayMs);
     this.#immediateAcks = new ImmediateAckPolicy(maxAckDelayMs);
     this.#rttSampler = new RttSampler(maxAckDelayMs > 0);
@@ -127,7 +131,11 @@ export class ReliableMulticast {
     const duplicatesRepairs = this.#fec === null;
     const repairOutbox: RepairOutbox = {
       emptyFrame: (flags) => this.#emptyFrame(flags),
-      send: (q, frame) => this.#send(q, frame),
+      send: (q, frame) => {
+        const { firstSeq, timestamps } = frame;
+        this.#batchLoss.onResent(q, firstSeq, firstSeq + timestamps.length - 1, this.#now);
+        this.#send(q, frame);
+      },
     };
     const delaysAcks = maxAckDelayMs > 0;
     this.#retransmitter = new Retransmitter(
@@ -447,6 +455,7 @@ export class ReliableMulticast {
     link.ackOwedSince = hasUnacked ? this.#now : Infinity;
     link.resendAt = hasUnacked ? this.#firstResendAt(q) : Infinity;
     this.#outgoing.onAcked(q, ackedSeq, this.#now);
+    this.#batchLoss.onAcked(q, ackedSeq);
     this.#releaseStableSegments();
   }
 
@@ -485,6 +494,7 @@ export class ReliableMulticast {
       const datagramCount = bytes / datagramBytes;
       frame.stripe = this.#fec.addToStripe(datagramCount, this.#slowestRoundTripMs(), this.#now);
     }
+    if (bytes > datagramBytes) this.#batchLoss.onMulticast(firstSeq, lastSeq, this.#now);
     this.#outbox.multicast(frame);
     this.#hasNewAcks = false;
     this.#ackTimer.markSent();

@@ -171,6 +171,7 @@ export class Retransmitter {
     link.isSampleAmbiguous ||= link.isTimed;
     link.isTimed = false;
     const frame = this.#outbox.emptyFrame(flags);
+    this.#pathMtus.pathTo(q).applyLimit(this.#now, true);
     // After a timeout, fall back to the base size: the datagrams may be too large for the path.
     frame.datagramBytes = link.timeoutCount > 0 ? 0 : this.#pathMtus.pathTo(q).bytes;
     const bytes = this.#outgoing.fillFrame(frame, first, last, maxBytes);

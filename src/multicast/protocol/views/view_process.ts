@@ -592,6 +592,11 @@ export class ViewProcess implements GroupOutbox {
   }
 
   /** @ignore */
+  maxUnfragmentedBytes(to: ProcessId): number {
+    return this.#frameOutbox.maxUnfragmentedBytes?.(to) ?? Infinity;
+  }
+
+  /** @ignore */
   onMulticast(seq: number, time: number, sizeBytes: number): void {
     this.#outbox.onMulticast(this.#deliveredBefore![this.self]! + seq, time, sizeBytes);
   }

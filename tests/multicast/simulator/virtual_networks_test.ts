@@ -1,0 +1,22 @@
+/** Paths without random faults that behave like the virtual networks of clouds. */
+
+import assert from "node:assert/strict";
+import { DEFAULT_PATH, type PathOptions } from "../../../src/multicast/simulator/path_options.ts";
+import { simulatePath } from "../../../src/multicast/simulator/path_simulation.ts";
+
+function measure(options: Partial<PathOptions>) {
+  return simulatePath({ ...DEFAULT_PATH, seed: 1, delayMs: 5, durationMs: 2000, ...options })
+    .measures;
+}
+
+Deno.test("a path that drops batches is filled with single datagrams", () => {
+  const { used, estimate } = measure({ dropsBatches: true });
+  assert.ok(used > 0.8, `used ${used}`);
+  assert.ok(estimate!.lostRate < 0.1, `lost ${estimate!.lostRate}`);
+});
+
+Deno.test("a size that the system would fragment is neither adopted nor kept", () => {
+  const sizeWithHopFrom = (mtuFromMs: number) =>
+    measure({ interfaceMtuBytes: 9000, mtuFromMs }).estimate!.datagramBytes;
+  assert.deepEqual([0, 1000, Infinity].map(sizeWithHopFrom), [1472, 1472, 8972]);
+});
