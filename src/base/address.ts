@@ -14,6 +14,9 @@ export interface Address {
   readonly port: number;
 }
 
+/** What a TCP connection attempt shows about the process at an address. */
+export type PortState = "running" | "paused" | "refused" | "unreachable";
+
 /** Formats an address as `HOST:PORT`, with brackets around an IPv6 literal. */
 export function formatAddress({ host, port }: Address): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
@@ -42,13 +45,9 @@ export function isUnspecified(host: string): boolean {
   return /^[0:.]+$/.test(host);
 }
 
-/**
- * Returns the address at which other processes reach a socket bound to `listenAddress`. `advertise`
- * is the value of `--advertise`; its port 0 stands for the socket's port.
- */
-export function advertisedAddress(listenAddress: Address, advertise: Address | undefined): Address {
-  if (advertise === undefined) return listenAddress;
-  return { host: advertise.host, port: advertise.port || listenAddress.port };
+/** Returns the host at which this machine reaches a socket that is bound to `host`. */
+export function loopbackIfWildcard(host: string): string {
+  return !isUnspecified(host) ? host : host.includes(":") ? "::1" : "127.0.0.1";
 }
 
 /** Returns the wildcard address of `host`'s family. */

@@ -14,7 +14,7 @@
  */
 
 import { object } from "@optique/core/constructs";
-import { type Address, formatAddress, isUnspecified } from "../base/address.ts";
+import { type Address, formatAddress, loopbackIfWildcard } from "../base/address.ts";
 import type { Authenticator } from "../net/authenticator.ts";
 import type { MetricsServer, Readiness } from "../net/metrics_server.ts";
 import type { Metrics } from "../os/metrics.ts";
@@ -81,9 +81,10 @@ export async function runAsService(
   const { PROCESS_METRICS } = await import("./process_metrics.ts");
   await using server = await MetricsServer.open(address);
   server.add(PROCESS_METRICS, () => null);
-  const { host, port } = server.address;
-  const displayHost = isUnspecified(host) ? (host === "::" ? "::1" : "127.0.0.1") : host;
-  const url = `http://${formatAddress({ host: displayHost, port })}/metrics`;
+  const { explainBinding } = await import("./warnings.ts");
+  explainBinding({ listen: address }, server.address, terminal);
+  const { port } = server.address;
+  const url = `http://${formatAddress({ host: loopbackIfWildcard(address.host), port })}/metrics`;
   terminal.event({ event: "metrics", url });
   terminal.notice(`Metrics at ${url}`);
   metricsServers.set(terminal, server);

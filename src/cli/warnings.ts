@@ -2,7 +2,6 @@
 
 import {
   type Address,
-  advertisedAddress,
   formatAddress,
   isLoopback,
   isUnspecified,
@@ -10,6 +9,7 @@ import {
 } from "../base/address.ts";
 import type { Millis } from "../base/process.ts";
 import type { Authenticator, Refusal, Refusals } from "../net/authenticator.ts";
+import { type AddressSettings, advertisedAddress } from "../net/bind.ts";
 import { externalHosts, isOwnHost } from "../net/own_addresses.ts";
 import { isIP, resolveHost } from "../net/resolve.ts";
 import type { GroupMember } from "./members_file.ts";
@@ -17,8 +17,7 @@ import { nameList } from "./quote.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 
 /**
- * Warns if this member's socket is bound to a loopback address that the other members can't reach,
- * for example because `/etc/hosts` resolves its name to 127.0.1.1.
+ * Warns if this member's socket is bound to a loopback address that the other members can't reach.
  */
 export function warnIfBoundToLoopback(
   boundHost: string,
@@ -34,6 +33,34 @@ export function warnIfBoundToLoopback(
     ? `no other machine can reach ${boundHost}`
     : `${configuredHost} is ${boundHost} here, which no other machine can reach`;
   terminal.warn(`${problem}: in the file, give ${self.name} an address that everyone can reach`);
+}
+
+/**
+ * Says so if a process has bound another address than the one that the user gave.
+ *
+ * @param isSoleMember Whether the machines file lists no other process. Nobody would then notice a
+ * second process with this name on another machine, so the line is a warning.
+ */
+export function explainBinding(
+  { listen, listed, advertise }: AddressSettings,
+  bound: Address,
+  terminal: Terminal,
+  isSoleMember = false,
+): void {
+  const given = listen ?? listed ?? advertise;
+  if (given === undefined || isUnspecified(given.host)) return;
+  const listening = `listening on ${formatAddress(bound)}`;
+  if (given.port !== 0 && given.port !== bound.port) {
+    return terminal.notice(
+      `${formatAddress(given)} must be forwarded to this process, which is ${listening}`,
+    );
+  }
+  if (!isUnspecified(bound.host) || isOwnHost(given.host)) return;
+  const line = isIP(given.host) === 0
+    ? `So that others reach it as ${given.host}, this process is ${listening} (all addresses)`
+    : `${given.host} isn't on an interface of this machine: assuming NAT, and ${listening} (all addresses)`;
+  if (!isSoleMember) terminal.notice(line);
+  else terminal.warn(`${line}; if ${given.host} is another machine, the two form separate groups`);
 }
 
 /** How long to wait for other members before hinting at wrong addresses. */
@@ -128,8 +155,10 @@ export function warnIfExposed(
 export function printReachability(
   listenAddress: Address,
   terminal: Terminal,
-  advertise?: Address,
+  settings: AddressSettings = {},
 ): void {
+  explainBinding(settings, listenAddress, terminal);
+  const { advertise } = settings;
   if (terminal.json) return;
   const { host, port } = listenAddress;
   const wildcardAddress = formatAddress({ host: wildcardHostFor(host), port });
@@ -137,7 +166,7 @@ export function printReachability(
     const condition = isLoopback(host) && !isLoopback(advertise.host)
       ? ` only through a proxy on this machine; without one, start it with --listen ${wildcardAddress}`
       : "";
-    const address = formatAddress(advertisedAddress(listenAddress, advertise));
+    const address = formatAddress(advertisedAddress({ advertise }, listenAddress));
     terminal.notice(`Others reach it at ${address}${condition}`);
   } else if (isLoopback(host)) {
     terminal.notice(
@@ -156,7 +185,7 @@ export function advertisedField(
   advertise: Address | undefined,
 ): { readonly advertised?: string } {
   if (advertise === undefined) return {};
-  return { advertised: formatAddress(advertisedAddress(listenAddress, advertise)) };
+  return { advertised: formatAddress(advertisedAddress({ advertise }, listenAddress)) };
 }
 
 /**

@@ -1,28 +1,128 @@
-/** Binds a socket to an address whose host may be a name. */
+/**
+ * The rule for what every command binds and advertises: a process binds the port that others are told,
+ * at the host that they are told. If that host isn't a network address of this machine, as behind a
+ * cloud's NAT, the process binds the wildcard address. An explicit loopback address is never widened.
+ */
 
-import type { Address } from "../base/address.ts";
-import { resolveAll } from "./resolve.ts";
+import {
+  type Address,
+  isLoopback,
+  isUnspecified,
+  loopbackIfWildcard,
+  wildcardHostFor,
+} from "../base/address.ts";
+import { isOwnHost } from "./own_addresses.ts";
+import { isIP, resolveAll } from "./resolve.ts";
 import { listenError } from "./tcp_errors.ts";
 
+/** What the user has said about a process's address. */
+export interface AddressSettings {
+  readonly listen?: Address | undefined;
+  /** Port 0 stands for the bound port. */
+  readonly advertise?: Address | undefined;
+  /** The process's entry in a machines file. */
+  readonly listed?: Address | undefined;
+}
+
 /**
- * Calls `listen` with the first address of the host that belongs to this machine. A name may also
- * resolve to other addresses, such as that of the machine where the process ran before.
+ * The addresses to which distributions map the machine's own name. Any other loopback address was
+ * chosen on purpose, such as to run several nodes with one port number.
+ */
+const HOST_NAME_LOOPBACKS = ["127.0.1.1", "127.0.0.1", "::1"];
+
+/** The names that mean loopback everywhere: those of RFC 6761, section 6.3, and common aliases. */
+const LOOPBACK_NAME =
+  /^(?:(?:.+\.)?localhost|localhost[46]?(?:\.localdomain[46]?)?|ip6-(?:localhost|loopback))\.?$/i;
+
+/** Returns the address to pass to {@linkcode bind}. */
+export async function chooseListenAddress(
+  { listen, listed, advertise }: AddressSettings,
+  getDefault: () => Address | Promise<Address>,
+): Promise<Address> {
+  const givenAddress = listen ?? listed;
+  if (givenAddress !== undefined) return givenAddress;
+  const defaultAddress = await getDefault();
+  if (advertise === undefined) return defaultAddress;
+  // Perhaps only other machines can resolve the name.
+  const [ip] = await resolveAll(advertise.host).catch(() => []);
+  const address = {
+    host: ip === undefined || isUnspecified(defaultAddress.host)
+      ? wildcardHostFor(ip ?? defaultAddress.host)
+      : advertise.host,
+    port: advertise.port || defaultAddress.port,
+  };
+  // A proxy on this machine may hold the advertised port, and forward to the default address.
+  const mayHaveProxy = defaultAddress.port !== 0 || isOwnHost(ip ?? "");
+  return mayHaveProxy && address.port !== defaultAddress.port && !await isFree(address)
+    ? defaultAddress
+    : address;
+}
+
+/**
+ * Calls `listen` with the first address of the host that belongs to this machine, or else with the
+ * wildcard address. `isForeign` is true if none of the host's addresses belongs to this machine.
  *
  * @throws {Error} naming the address, if binding fails.
  */
 export async function bind<Socket>(
   address: Address,
-  listen: (hostname: string) => Socket,
+  listen: (hostname: string, isForeign: boolean) => Socket,
   resolve: (host: string) => Promise<readonly string[]> = resolveAll,
 ): Promise<Socket> {
-  const errors: unknown[] = [];
-  for (const hostname of await resolve(address.host)) {
+  const { host } = address;
+  const ips = await resolve(host);
+  const mayWiden = isIP(host) === 0 ? !LOOPBACK_NAME.test(host) : !isLoopback(host);
+  const hostnames = ips.map((ip) =>
+    mayWiden && HOST_NAME_LOOPBACKS.includes(ip) ? wildcardHostFor(ip) : ip
+  );
+  if (mayWiden && !ips.some(isLoopback)) hostnames.push(wildcardHostFor(ips[0]!));
+  let firstError: unknown;
+  for (const [i, hostname] of hostnames.entries()) {
     try {
-      return listen(hostname);
+      return listen(hostname, i === ips.length);
     } catch (error) {
       if (!(error instanceof Deno.errors.AddrNotAvailable)) throw listenError(error, address);
-      errors.push(error);
+      firstError ??= error;
     }
   }
-  throw listenError(errors[0], address);
+  throw listenError(firstError, address);
+}
+
+/**
+ * Returns the address that others are told. Its host is a wildcard if no better one is known; a server
+ * then fills in the source of the process's requests.
+ */
+export function advertisedAddress(
+  { listen, listed, advertise }: AddressSettings,
+  bound: Address,
+): Address {
+  if (advertise !== undefined) {
+    const { host } = isUnspecified(advertise.host) ? listed ?? advertise : advertise;
+    return { host, port: advertise.port || bound.port };
+  }
+  if (listen !== undefined && !isUnspecified(listen.host)) {
+    return isUnspecified(bound.host) ? { host: listen.host, port: bound.port } : bound;
+  }
+  if (listed === undefined) return bound;
+  // The file may list a public port that is forwarded to a fixed port in `listen`.
+  return (listen ?? listed).port === 0 ? { host: listed.host, port: bound.port } : listed;
+}
+
+/**
+ * Returns where processes on this machine reach a server that has passed `address` to
+ * {@linkcode bind}. Many machines can't reach their own public address.
+ */
+export async function localAddressOf(address: Address): Promise<Address> {
+  using trial = await bind(address, (hostname) => Deno.listen({ hostname, port: 0 }));
+  return { host: loopbackIfWildcard(trial.addr.hostname), port: address.port };
+}
+
+/** Returns whether the address can be bound for both TCP and UDP. */
+function isFree(address: Address): Promise<boolean> {
+  const { port } = address;
+  return bind(address, (hostname) => {
+    Deno.listen({ hostname, port }).close();
+    Deno.listenDatagram({ transport: "udp", hostname, port }).close();
+    return true;
+  }).catch(() => false);
 }

@@ -4,7 +4,7 @@
  */
 
 import { setImmediate } from "node:timers";
-import { type Address, unmapHost } from "../base/address.ts";
+import { type Address, formatAddress, unmapHost, wildcardHostFor } from "../base/address.ts";
 import type { Millis } from "../base/process.ts";
 import type { DatagramCipher } from "../codec/encryption/datagram_seal.ts";
 import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../codec/encryption/envelope.ts";
@@ -17,6 +17,7 @@ import {
 } from "./authenticator.ts";
 import { bind } from "./bind.ts";
 import { unfragmentedDatagramBytes } from "./datagram_sizes.ts";
+import { checkPort } from "./port_check.ts";
 import { openDriver } from "./udp/open_driver.ts";
 import type { UdpDriver, UdpPreference } from "./udp/udp_driver.ts";
 
@@ -42,6 +43,9 @@ const CONGESTED_PENDING_SENDS = 256;
 
 /** The limit on pending sends. Further datagrams are dropped, as by a full network queue. */
 const MAX_PENDING_SENDS = 4096;
+
+/** How long to wait for another machine to answer at a socket's address: above any real round trip. */
+const OWNER_CHECK_TIMEOUT_MS: Millis = 500;
 
 export interface DatagramHandler {
   /** Called for each datagram. Its bytes are never reused. */
@@ -108,7 +112,7 @@ export class DatagramSocket {
    * Opens a socket on `address`; port 0 means any free port.
    *
    * @param authenticator Admits datagrams. The default admits all.
-   * @throws {Error} naming the address, if binding fails.
+   * @throws {Error} naming the address, if binding fails or another machine answers there.
    */
   static async open(
     address: Address,
@@ -117,8 +121,17 @@ export class DatagramSocket {
     preference: UdpPreference = "auto",
   ): Promise<DatagramSocket> {
     const { port } = address;
-    const listen = (hostname: string) => Deno.listenDatagram({ transport: "udp", hostname, port });
-    return new DatagramSocket(await bind(address, listen), handler, authenticator, preference);
+    const { socket, isForeign } = await bind(address, (hostname, isForeign) => ({
+      socket: Deno.listenDatagram({ transport: "udp", hostname, port }),
+      isForeign,
+    }));
+    if (isForeign && port !== 0) {
+      await requireNoOtherOwner(address).catch((error) => {
+        socket.close();
+        throw error;
+      });
+    }
+    return new DatagramSocket(socket, handler, authenticator, preference);
   }
 
   private constructor(
@@ -354,6 +367,24 @@ export class DatagramSocket {
     return this.#handler.isExclusive === true && !this.#isTurnScheduled &&
       this.#sideSockets.length === 0;
   }
+}
+
+/**
+ * Binding the wildcard doesn't show that an address leads here: a node may have been started under
+ * another machine's name. Every process opens its TCP port after its UDP port, so whoever accepts a
+ * connection at this point is somebody else.
+ */
+async function requireNoOtherOwner(address: Address): Promise<void> {
+  const state = await checkPort(address, OWNER_CHECK_TIMEOUT_MS);
+  if (state === "refused" || state === "unreachable") return;
+  const wildcard = formatAddress({ host: wildcardHostFor(address.host), port: address.port });
+  throw new Error(
+    `${address.host} is not an address of this machine, and another process already answers at ` +
+      `${
+        formatAddress(address)
+      }: use this machine's own name or address, or --listen ${wildcard} ` +
+      "if that process is a proxy",
+  );
 }
 
 function nextTurn(): Promise<void> {

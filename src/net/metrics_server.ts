@@ -35,10 +35,10 @@ export class MetricsServer implements AsyncDisposable {
    * @throws {Error} naming the address, if binding fails.
    */
   static async open(address: Address): Promise<MetricsServer> {
-    return await bind(address, (hostname) => new MetricsServer(address, hostname));
+    return await bind(address, (hostname) => new MetricsServer(hostname, address.port));
   }
 
-  private constructor({ host, port }: Address, hostname: string) {
+  private constructor(hostname: string, port: number) {
     this.#server = Deno.serve({
       hostname,
       port,
@@ -48,7 +48,7 @@ export class MetricsServer implements AsyncDisposable {
       },
       onError: (error) => textResponse(500, (error as Error).message),
     }, (request) => this.#handle(request));
-    this.address = { host, port: this.#server.addr.port };
+    this.address = { host: hostname, port: this.#server.addr.port };
   }
 
   /** Registers metrics. `getState` is called on each scrape. */

@@ -10,6 +10,12 @@
 
 import { isLoopback } from "../base/address.ts";
 
+/**
+ * The environment variable that holds this machine's externally known host. Connections to that
+ * host use loopback, because many machines behind NAT can't reach their own external address.
+ */
+export const OWN_HOST_VARIABLE = "MPCOMM_OWN_HOST";
+
 export type NetworkInterface = Pick<Deno.NetworkInterfaceInfo, "name" | "family" | "address">;
 
 /**

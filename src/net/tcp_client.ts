@@ -2,16 +2,10 @@
 
 import { type Address, isLoopback, unmapHost } from "../base/address.ts";
 import type { Authenticator } from "./authenticator.ts";
-import { externalHosts, isOwnHost } from "./own_addresses.ts";
+import { externalHosts, isOwnHost, OWN_HOST_VARIABLE } from "./own_addresses.ts";
 import { isIP, resolveAll } from "./resolve.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
 import { connectError } from "./tcp_errors.ts";
-
-/**
- * The environment variable that holds this machine's externally known host. Connections to that
- * host use loopback, because many machines behind NAT can't reach their own external address.
- */
-export const OWN_HOST_VARIABLE = "MPCOMM_OWN_HOST";
 
 /**
  * How long a connection attempt may be pending before the next address is tried in parallel (RFC

@@ -2,6 +2,7 @@
 
 import { type Address, formatAddress, isLoopback, wildcardHostFor } from "../base/address.ts";
 import { RejectedError } from "./authenticator.ts";
+import { isOwnHost, OWN_HOST_VARIABLE } from "./own_addresses.ts";
 
 /** Wraps a failure to listen on `address`. The original error is the cause. */
 export function listenError(error: unknown, address: Address): Error {
@@ -38,7 +39,9 @@ export function connectError(
     } rejected the connection: ${error.message}`;
     return new Error(message, { cause: error });
   }
-  const reason = `${shortReason(error)}${connectHint(error, address, peerIsServer)}`;
+  const reason = `${shortReason(error)}${connectHint(error, address, peerIsServer)}${
+    hairpinHint(error, address)
+  }`;
   return new Error(`No ${peerKind} at ${formatAddress(address)} (${reason})`, { cause: error });
 }
 
@@ -51,6 +54,19 @@ function connectHint(error: unknown, { host, port }: Address, peerIsServer: bool
     return `: is it running, and open to other machines with --listen ${wildcardAddress}?`;
   }
   return isUnreachable(error) ? `: is the address right, and TCP port ${port} open there?` : "";
+}
+
+/** Returns a hint if the server may be on this machine, behind a NAT that doesn't loop back; or "". */
+function hairpinHint(error: unknown, { host, port }: Address): string {
+  if (!isUnreachable(error) || isOwnHost(host)) return "";
+  try {
+    // Succeeds unless a local server would get the connection.
+    Deno.listen({ hostname: host.includes(":") ? "::1" : "127.0.0.1", port }).close();
+    return "";
+  } catch (listenFailure) {
+    if (!(listenFailure instanceof Deno.errors.AddrInUse)) return "";
+    return ` If ${host} is this machine, set ${OWN_HOST_VARIABLE}=${host}`;
+  }
 }
 
 /** Whether the host itself didn't respond, although a router or a firewall may have. */

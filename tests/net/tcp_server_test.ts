@@ -152,11 +152,7 @@ ioTest("a port in use is named", async () => {
   await server.close();
 });
 
-ioTest("an address that isn't ours, and a host that doesn't exist, are named", async () => {
-  await assert.rejects(
-    TcpServer.listen({ host: "192.0.2.1", port: 0 }, echo),
-    /^Error: 192.0.2.1 is not an address of this machine$/,
-  );
+ioTest("a host that doesn't exist is named", async () => {
   await assert.rejects(
     TcpServer.listen({ host: "nobody.invalid", port: 0 }, echo),
     NOBODY,

@@ -30,7 +30,7 @@ const parser = merge(
       "--listen",
       listenAddress(),
       "The UDP address to listen on; port 0 means any free port (default: your address in the " +
-        "file, or any port on the local address used to reach the manager)",
+        "file, --advertise, or any port on the local address used to reach the manager)",
     ),
     advertise: maybe(
       "--advertise",

@@ -69,7 +69,7 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
     session.handleEvent(event);
     if (event.type !== "listening") return;
     warnAboutAddress(
-      event.address.host,
+      event.address,
       { name, group: groupSource, authenticator, listen },
       terminal,
     );

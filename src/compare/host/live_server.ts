@@ -6,7 +6,7 @@
  * run, and each viewer uses one of a limited number of slots.
  */
 
-import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
+import { type Address, formatAddress, loopbackIfWildcard } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { bind } from "../../net/bind.ts";
 import { isIP } from "../../net/resolve.ts";
@@ -87,8 +87,8 @@ export class LiveServer {
       },
       (request) => this.#handleRequest(request),
     );
-    this.address = { host, port: this.#server.addr.port };
-    const urlHost = isUnspecified(host) ? (host === "::" ? "::1" : "127.0.0.1") : host;
+    this.address = { host: hostname, port: this.#server.addr.port };
+    const urlHost = loopbackIfWildcard(host);
     this.url = `http://${
       formatAddress({ host: urlHost, port: this.#server.addr.port })
     }${this.#path}`;

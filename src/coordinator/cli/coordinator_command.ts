@@ -113,9 +113,11 @@ export const command: Command<CoordinatorOptions> = {
       "--fresh",
     ],
   },
-  check({ config, listen, td }) {
+  check({ config, listen, advertise, td }) {
     if (config !== undefined) return;
-    if (listen === undefined) throw new UsageError("--listen is missing (or a config file)");
+    if ((listen ?? advertise) === undefined) {
+      throw new UsageError("--listen is missing (or a config file)");
+    }
     if (td === undefined) throw new UsageError("--td is missing (or a config file)");
   },
   async run(options, terminal) {

@@ -5,17 +5,12 @@
  */
 
 import type { StreamInfo } from "@nats-io/jetstream";
-import {
-  type Address,
-  advertisedAddress,
-  formatAddress,
-  isLoopback,
-  isUnspecified,
-} from "../../base/address.ts";
+import { type Address, formatAddress, isLoopback, isUnspecified } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import { type AddressSettings, advertisedAddress } from "../../net/bind.ts";
 import { externalHosts } from "../../net/own_addresses.ts";
 import { pause } from "../../os/pause.ts";
 import type { CoordinatorConfig } from "../../persistent/cli/persistent_config.ts";
@@ -113,7 +108,11 @@ export async function openReplica(
     terminal.warn("the secret doesn't encrypt the traffic to the NATS servers: enable TLS on them");
   }
   const getAdvertisedAddress = (listening: Address) =>
-    chooseAdvertisedAddress(listening, options.advertise, jetStream.server?.client_ip);
+    chooseAdvertisedAddress(
+      listening,
+      { listen: config.listen, advertise: options.advertise },
+      jetStream.server?.client_ip,
+    );
   const host = await ReplicaHost.listen(config.listen, {
     tdMs: config.tdMs,
     jetStream,
@@ -217,13 +216,13 @@ function defaultMonitors({ servers }: NatsLocation): Address[] {
  */
 function chooseAdvertisedAddress(
   listening: Address,
-  configuredAddress: Address | undefined,
+  settings: AddressSettings,
   observedHost = "",
 ): Address {
-  if (configuredAddress !== undefined) return advertisedAddress(listening, configuredAddress);
-  if (!isUnspecified(listening.host)) return listening;
+  const address = advertisedAddress(settings, listening);
+  if (!isUnspecified(address.host)) return address;
   const host = observedHost !== "" && !isLoopback(observedHost)
     ? observedHost
     : externalHosts()[0] ?? "127.0.0.1";
-  return { host, port: listening.port };
+  return { host, port: address.port };
 }

@@ -20,6 +20,7 @@ import {
   warnIfExposed,
 } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import { chooseListenAddress } from "../../net/bind.ts";
 import {
   type CoordinatorConfig,
   loadCoordinatorConfig,
@@ -104,7 +105,7 @@ export async function runCoordinator(
 
 /** Merges the config file and the command-line options. The options take precedence. */
 async function resolveConfig(
-  { config, listen, td }: CoordinatorOptions,
+  { config, listen, advertise, td }: CoordinatorOptions,
 ): Promise<CoordinatorConfig> {
   let fileConfig: CoordinatorConfig | undefined;
   try {
@@ -112,7 +113,11 @@ async function resolveConfig(
   } catch (error) {
     throw inputError(error);
   }
-  return { listen: (listen ?? fileConfig?.listen)!, tdMs: (td ?? fileConfig?.tdMs)! };
+  const settings = { listen: listen ?? fileConfig?.listen, advertise };
+  return {
+    listen: await chooseListenAddress(settings, () => advertise!),
+    tdMs: (td ?? fileConfig?.tdMs)!,
+  };
 }
 
 /**
@@ -161,7 +166,7 @@ async function listenWithFileStore(
 function printStartup(
   host: RunningCoordinator,
   store: string,
-  { tdMs }: CoordinatorConfig,
+  { listen, tdMs }: CoordinatorConfig,
   advertise: Address | undefined,
   terminal: Terminal,
 ): void {
@@ -197,7 +202,7 @@ function printStartup(
   } else if (acknowledgement.servers !== undefined) {
     reportDurability(acknowledgement, terminal);
   }
-  printReachability(host.address, terminal, advertise);
+  printReachability(host.address, terminal, { listen, advertise });
 }
 
 /** Executes commands from stdin until `quit`. Never resolves if stdin ends first. */

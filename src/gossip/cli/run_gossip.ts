@@ -14,6 +14,7 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { resolveUdpPreference } from "../../cli/udp_option.ts";
 import {
   describeMalformed,
+  explainBinding,
   hintIfAlone,
   warnIfBoundToLoopback,
   warnIfExposed,
@@ -66,6 +67,11 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
     (text) => terminal.warn(text),
   );
   try {
+    explainBinding(
+      { listen: options.listen, listed: selfAndPeers.self.address },
+      node.address,
+      terminal,
+    );
     warnIfExposed(node.address.host, authenticator, terminal);
     const usesFileAddress = options.listen === undefined && options.advertise === undefined;
     if (usesFileAddress) {

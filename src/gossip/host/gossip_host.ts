@@ -1,15 +1,11 @@
 /** A gossip node on real sockets and a real clock. */
 
-import {
-  type Address,
-  advertisedAddress,
-  formatAddress,
-  isUnspecified,
-} from "../../base/address.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
 import type { Authenticator, Refusals } from "../../net/authenticator.ts";
+import { advertisedAddress } from "../../net/bind.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import type { UdpPreference } from "../../net/udp/udp_driver.ts";
 import { CallbackQueue } from "../../os/callback_queue.ts";
@@ -320,13 +316,11 @@ function chooseAdvertisedAddress(
   { address, listen, advertise }: GossipHostOptions,
   boundAddress: Address,
 ): Address {
-  const { host, port } = advertisedAddress(
-    { ...listen ?? address, port: boundAddress.port },
-    advertise,
-  );
-  if (!isUnspecified(host)) return { host, port };
-  // The machines file may list a public port that is forwarded to the fixed listening port.
-  return advertise === undefined && listen?.port !== 0 ? address : { host: address.host, port };
+  const { host } = listen ?? address;
+  return advertisedAddress({ listen, advertise, listed: address }, {
+    host,
+    port: boundAddress.port,
+  });
 }
 
 /** Returns a random integer from 1 to 2^32 - 1. */

@@ -120,7 +120,7 @@ export class GossipTransport {
     );
     try {
       const server = await TcpServer.listen(
-        { host: address.host, port: socket.address.port },
+        socket.address,
         async (connection) => await transport?.serve(connection),
         {
           maxConnections: MAX_CONNECTIONS,

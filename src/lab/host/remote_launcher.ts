@@ -7,7 +7,7 @@
  */
 
 import { RELAY_MARKER } from "../../net/relay_frames.ts";
-import { OWN_HOST_VARIABLE } from "../../net/tcp_client.ts";
+import { OWN_HOST_VARIABLE } from "../../net/own_addresses.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import { closeInput, forwardInterrupt, type Launcher } from "./launcher.ts";
 import type { SshHost } from "./ssh/ssh_host.ts";

@@ -1,6 +1,7 @@
 /** Runs `mpcomm manager` and `mpcomm manager list`. */
 
 import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
+import { chooseListenAddress } from "../../net/bind.ts";
 import { formatTable } from "../../text/table.ts";
 import { inputError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
@@ -41,10 +42,13 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
   using signals = catchSignals({ terminal });
   const authenticator = await createAuthenticator(options, terminal);
   const defaultHost = authenticator.cipher === null ? LOCAL_MANAGER.host : "0.0.0.0";
-  const listenAddress = options.listen ?? { host: defaultHost, port: LOCAL_MANAGER.port };
+  const defaultAddress = { host: defaultHost, port: LOCAL_MANAGER.port };
+  const listenAddress = await chooseListenAddress(options, () => defaultAddress);
+  // Adding --advertise must not make the manager forget its groups.
+  const stateAddress = options.listen ?? { host: defaultHost, port: listenAddress.port };
   const manager = await startManager(listenAddress, {
     authenticator,
-    store: await openStateFile(listenAddress, options, terminal),
+    store: await openStateFile(stateAddress, options, terminal),
     onChange: ({ type, member: { name, udp } }) => {
       terminal.event({ event: "member", change: type, name, address: formatAddress(udp) });
       terminal.print(`${name} (${formatAddress(udp)}) ${CHANGE_LABELS[type]}`);
@@ -65,9 +69,9 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
           "manager list' to see them",
       );
     }
-    printReachability(manager.address, terminal, options.advertise);
+    printReachability(manager.address, terminal, options);
     warnIfExposed(manager.address.host, authenticator, terminal);
-    if (options.listen === undefined) {
+    if (options.listen === undefined && options.advertise === undefined) {
       terminal.print(
         "Next, in other terminals: 'mpcomm peer' for each process, then 'mpcomm compare'",
       );

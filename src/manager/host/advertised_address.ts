@@ -73,6 +73,5 @@ export function explainUnreachable(
   }
   if (seenAt === undefined || isOwnHost(seenAt) || !isOwnHost(host)) return null;
   return `the manager sees this machine at ${seenAt}, not ${host}: if that is NAT, forward a port, ` +
-    `and name it with --listen ${formatAddress({ host, port })} ` +
-    `--advertise ${formatAddress({ host: seenAt, port })}`;
+    `and name it with --advertise ${formatAddress({ host: seenAt, port })}`;
 }

@@ -106,8 +106,8 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     hasRunBefore: runMarker.existed,
     ...streams,
     stop: signals.stop,
-    onListening: ({ host }) =>
-      warnAboutAddress(host, { name, group: groupSource, authenticator, listen }, terminal),
+    onListening: (address) =>
+      warnAboutAddress(address, { name, group: groupSource, authenticator, listen }, terminal),
     onStart: (member) => serveMetrics(terminal, MEMBER_METRICS, () => member.stats),
     onEvent(event) {
       if (event.event === "view") runMarker.write();

@@ -9,8 +9,14 @@ import { inputError } from "../../cli/exit_codes.ts";
 import { findMachine } from "../../cli/local_node.ts";
 import { DEFAULT_MAX_MEMBERS, type GroupMember, loadMembers } from "../../cli/members_file.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { warnIfBoundToLoopback, warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
+import {
+  explainBinding,
+  warnIfBoundToLoopback,
+  warnIfExposed,
+  warnIfUnreachable,
+} from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import { addressSettings } from "../host/member_address.ts";
 import type { GroupSource } from "../host/named_group_host.ts";
 
 /** Returns the source of a group whose members register with a manager. */
@@ -67,14 +73,17 @@ interface ListeningMember {
 }
 
 /**
- * Warns if a member that listens on `host` is reachable by outsiders, or unreachable by the other
+ * Warns if a member that listens on `bound` is reachable by outsiders, or unreachable by the other
  * members.
  */
 export function warnAboutAddress(
-  host: string,
+  bound: Address,
   { name, group, authenticator, listen }: ListeningMember,
   terminal: Terminal,
 ): void {
+  const { host } = bound;
+  const isSoleMember = group.kind === "static" && group.members.length === 1;
+  explainBinding(addressSettings({ name, group, listen }), bound, terminal, isSoleMember);
   warnIfExposed(host, authenticator, terminal);
   if (group.kind === "static") {
     const self = group.members.find((member) => member.name === name)!;

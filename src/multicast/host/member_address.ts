@@ -3,6 +3,7 @@
 import { type Address, isUnspecified } from "../../base/address.ts";
 import { defaultListenAddress, type RetryOptions } from "../../manager/host/manager_client.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import * as binding from "../../net/bind.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
 import { isIP } from "../../net/resolve.ts";
 
@@ -43,33 +44,34 @@ export interface AddressOptions {
   readonly authenticator?: Authenticator | undefined;
 }
 
+/** @throws {RangeError} if the name isn't in the static group. */
+export function addressSettings({ name, group, listen }: AddressOptions): binding.AddressSettings {
+  const listed = group.kind === "static" ? listedAddress(name, group.members) : undefined;
+  return { listen, listed, advertise: group.advertise };
+}
+
 /**
  * Returns the address to bind.
  *
  * @throws {RangeError} if the name isn't in the static group.
  */
-export async function chooseListenAddress(
-  { name, group, listen, authenticator }: AddressOptions,
+export function chooseListenAddress(
+  options: AddressOptions,
   retry: RetryOptions | undefined,
 ): Promise<Address> {
-  if (group.kind === "manager") {
-    return listen ?? await defaultListenAddress(group.manager, { authenticator, retry });
-  }
-  const addressInList = listedAddress(name, group.members);
-  return listen ?? addressInList;
+  const { name, group, authenticator } = options;
+  return binding.chooseListenAddress(
+    addressSettings(options),
+    () =>
+      group.kind === "manager"
+        ? defaultListenAddress(group.manager, { authenticator, retry })
+        : listedAddress(name, group.members),
+  );
 }
 
 /** Returns the address that a member advertises, given that its socket is bound to `bound`. */
-export function advertisedAddress(
-  { name, group, listen }: AddressOptions,
-  bound: Address,
-): Address {
-  const { advertise } = group;
-  if (advertise !== undefined) return { host: advertise.host, port: advertise.port || bound.port };
-  if (group.kind === "manager") return bound;
-  // A wildcard address can't be advertised.
-  const overridesList = listen !== undefined && !isUnspecified(bound.host);
-  return overridesList ? bound : listedAddress(name, group.members);
+export function advertisedAddress(options: AddressOptions, bound: Address): Address {
+  return binding.advertisedAddress(addressSettings(options), bound);
 }
 
 /**

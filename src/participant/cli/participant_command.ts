@@ -74,7 +74,7 @@ const parser = merge(
       "--listen",
       listenAddress(),
       "Where to listen for messages (TCP), unless a command names a port; port 0 means any " +
-        "free port (default: any port of the address from which the coordinator is reached)",
+        "free port (default: --advertise, or any port of the address from which the coordinator is reached)",
     ),
     advertise: maybe(
       "--advertise",

@@ -7,7 +7,7 @@ import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
+import { explainBinding, warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
 import { prepareFileRollback } from "../../os/new_paths.ts";
@@ -85,12 +85,15 @@ export async function runParticipant(
 }
 
 function warnAboutAddress(
-  { host }: Address,
+  bound: Address,
   { listen, advertise }: ParticipantOptions,
   { coordinator }: ParticipantConfig,
   authenticator: Authenticator,
   terminal: Terminal,
 ): void {
+  const { host, port } = bound;
+  // A command may have named another port than --listen.
+  explainBinding({ listen: listen && { ...listen, port }, advertise }, bound, terminal);
   warnIfExposed(host, authenticator, terminal);
   // A coordinator on this machine can reach any local address. It may be configured with one of
   // this machine's other addresses instead of loopback.

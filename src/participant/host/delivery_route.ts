@@ -10,14 +10,10 @@
  */
 
 import { addAbortListener } from "node:events";
-import {
-  type Address,
-  advertisedAddress,
-  formatAddress,
-  isUnspecified,
-} from "../../base/address.ts";
+import { type Address, formatAddress, isLoopback, isUnspecified } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import { advertisedAddress, chooseListenAddress } from "../../net/bind.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
 import { isIP, resolveAll } from "../../net/resolve.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
@@ -252,7 +248,7 @@ export class DeliveryRoute {
    * @throws {Error} with a one-line message if there is no way to receive messages.
    */
   async open(port: number | undefined, mayFallBack: boolean): Promise<Address> {
-    const { options: { listen, noListen }, requests } = this.#context;
+    const { options: { listen, advertise, noListen }, requests } = this.#context;
     this.#mayFallBack = mayFallBack;
     this.#hasConnected = false;
     this.#requestedPort = port ?? listen?.port ?? 0;
@@ -263,7 +259,14 @@ export class DeliveryRoute {
       }
       this.#switchToOutbound();
     } else {
-      await this.#listen(listen?.host ?? await requests.localHost());
+      // An advertised loopback address is the coordinator's end of a tunnel.
+      const isTunnel = advertise !== undefined && isLoopback(advertise.host);
+      const address = await chooseListenAddress(
+        isTunnel ? { listen } : { listen, advertise },
+        async () => ({ host: await requests.localHost(), port: 0 }),
+      );
+      this.#requestedPort = port ?? address.port;
+      await this.#listen(address.host);
     }
     this.#isOpen = true;
     return this.#deliveryAddress;
@@ -305,8 +308,7 @@ export class DeliveryRoute {
 
   /** The address to which the coordinator should deliver. */
   get #deliveryAddress(): Address {
-    const { advertise } = this.#context.options;
-    return this.#outboundAddress ?? advertisedAddress(this.#port.address!, advertise);
+    return this.#outboundAddress ?? advertisedAddress(this.#context.options, this.#port.address!);
   }
 
   /**
@@ -413,7 +415,7 @@ export class DeliveryRoute {
     const { options: { listen, noListen }, requests } = this.#context;
     const isRouteFixed = this.isOutbound
       ? noListen || status.acceptsReceive
-      : listen !== undefined && isIP(listen.host) !== 0;
+      : isUnspecified(this.#port.address?.host ?? "") || isIP(listen?.host ?? "") !== 0;
     if (isRouteFixed) return false;
     const host = listen?.host ?? await requests.localHostOnce();
     if (host === null) return false;

@@ -24,7 +24,7 @@ const parser = merge(
     listen: maybe(
       "--listen",
       listenAddress(),
-      "Where to receive multicasts (UDP); port 0 means any free port (default: any port of the " +
+      "Where to receive multicasts (UDP); port 0 means any free port (default: --advertise, or any port of the " +
         "address from which the manager is reached)",
     ),
     controlPort: maybe(
@@ -82,7 +82,7 @@ export const command: Command<PeerOptions> = {
     "peer": "with this machine's manager; run one per terminal",
     "peer --manager 10.0.0.5:5678": "with a manager on another machine",
     "peer --name ada --link delay=40ms,jitter=5ms,loss=1%": "with a name, on a bad network",
-    "peer --manager 10.0.0.5:5678 --listen 0.0.0.0:7001 --advertise 203.0.113.7:7001":
+    "peer --manager 10.0.0.5:5678 --advertise 203.0.113.7:7001":
       "a VM behind NAT: open UDP and TCP port 7001",
   },
   shortHelp: {

@@ -1,6 +1,6 @@
 /** Runs `mpcomm peer`. */
 
-import { type Address, advertisedAddress, formatAddress } from "../../base/address.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
 import { inputError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import { nameList } from "../../cli/quote.ts";
@@ -11,7 +11,12 @@ import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { loadTopology } from "../../cli/topology_file.ts";
 import { resolveUdpPreference, type UdpOptions } from "../../cli/udp_option.ts";
-import { warnAboutMalformed, warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
+import {
+  explainBinding,
+  warnAboutMalformed,
+  warnIfExposed,
+  warnIfUnreachable,
+} from "../../cli/warnings.ts";
 import { LOCAL_MANAGER, WAITING_FOR_MANAGER } from "../../manager/cli/local_manager.ts";
 import {
   defaultListenAddress,
@@ -21,6 +26,7 @@ import {
   retryWhileUnavailable,
 } from "../../manager/host/manager_client.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import { advertisedAddress, chooseListenAddress } from "../../net/bind.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { checkRegion, type Topology } from "../../net/emulation/topology.ts";
 import { JournalFile } from "../host/journal_file.ts";
@@ -57,7 +63,10 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
   const { manager = LOCAL_MANAGER } = options;
   const replaced = Promise.withResolvers<void>();
   let exitCode = 0;
-  const listen = options.listen ?? await defaultListenAddress(manager, { authenticator });
+  const listen = await chooseListenAddress(
+    options,
+    () => defaultListenAddress(manager, { authenticator }),
+  );
   const warmUpController = new AbortController();
   const peer = await PeerHost.open({
     ownsThread: true,
@@ -75,7 +84,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
     },
   });
   try {
-    const udp = advertisedAddress(peer.udp, options.advertise);
+    const udp = advertisedAddress(options, peer.udp);
     const control = { host: udp.host, port: peer.control.port };
     const name = options.name ?? defaultName(peer.udp.port);
     const registration = await Registration.open(
@@ -106,6 +115,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
       if (options.manager === undefined) {
         terminal.print("Next, in other terminals: more peers, then 'mpcomm compare'");
       }
+      explainBinding(options, peer.udp, terminal);
       warnIfExposed(peer.udp.host, authenticator, terminal);
       if (options.listen !== undefined) warnIfUnreachable(udp.host, manager, terminal);
       serve(terminal, authenticator, PEER_METRICS, () => peer.stats);

@@ -179,7 +179,7 @@ export class PeerHost implements DatagramHandler {
       ? await DatagramSocket.open(listen, peer, authenticator, udpPreference)
       : await peer.#liveness.open(listen, peer);
     try {
-      const control = { host: listen.host, port: controlPort };
+      const control = { host: peer.udp.host, port: controlPort };
       peer.#server = await TcpServer.listen(control, (connection) => peer.#serve(connection), {
         authenticator,
       });

@@ -6,7 +6,12 @@ import { serve } from "../../cli/service.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeUdp, resolveUdpPreference } from "../../cli/udp_option.ts";
-import { hintIfAlone, warnIfBoundToLoopback, warnIfExposed } from "../../cli/warnings.ts";
+import {
+  explainBinding,
+  hintIfAlone,
+  warnIfBoundToLoopback,
+  warnIfExposed,
+} from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { openPermanentNode } from "../host/permanent_node.ts";
 import { RingClient } from "../host/ring_client.ts";
@@ -41,7 +46,7 @@ export async function runTokenring(
   const authenticator = await createAuthenticator(options, terminal);
   const position = await choosePosition(machines, options, terminal, prompt);
   if (position === null) return signals.exitCode(0);
-  const { name } = machines[position.self]!;
+  const { name, address: listed } = machines[position.self]!;
   using output = new TokenringOutput(terminal, name);
   const listen = await resolveListenAddress(options, machines[position.self]!, terminal);
   const opened = await openNode(
@@ -61,6 +66,7 @@ export async function runTokenring(
   };
   using _hint = hintIfAlone(machines, isAlone, terminal);
   try {
+    explainBinding({ listen, listed }, node.address, terminal, machines.length === 1);
     warnIfExposed(node.address.host, authenticator, terminal);
     // With --listen, a proxy may forward traffic to a loopback address.
     if (listen === undefined) {

@@ -6,6 +6,7 @@ import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { resolveUdpPreference } from "../../cli/udp_option.ts";
 import { checkEnvironmentIsInheritable } from "../../cli/user_command.ts";
+import { explainBinding } from "../../cli/warnings.ts";
 import { CommandError } from "../../os/find_command.ts";
 import { GuardedCommand } from "../host/guard/guarded_command.ts";
 import { connectOrStartNode } from "../host/ring_access.ts";
@@ -76,6 +77,10 @@ async function loadNodeOptions(
     deadNames: options.dead,
     udpPreference: resolveUdpPreference(options),
     authenticator: await createAuthenticator(options, terminal),
+    onListening: (bound) => {
+      const settings = { listen: options.listen, listed: machines[self]!.address };
+      explainBinding(settings, bound, terminal, machines.length === 1);
+    },
     onEvent: (event) => {
       if (event.type === "warning") terminal.warn(event.reason);
     },

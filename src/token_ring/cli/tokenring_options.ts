@@ -63,7 +63,7 @@ export const parser = merge(
     listen: maybe(
       "--listen",
       listenAddress(),
-      "The UDP and TCP address to listen on, such as 0.0.0.0:6001 behind NAT or in a container. " +
+      "The UDP and TCP address to listen on, such as 0.0.0.0:6001 if a proxy forwards to it. " +
         "Also pass it to lock, status and the other actions (default: the node's address in the " +
         "file)",
     ),

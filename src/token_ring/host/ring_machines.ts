@@ -3,11 +3,12 @@
  * addresses.
  */
 
-import { type Address, formatAddress, isUnspecified, unmapHost } from "../../base/address.ts";
+import { type Address, formatAddress, unmapHost } from "../../base/address.ts";
 import { fnv1a } from "../../base/fnv.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { AddressBook } from "../../net/address_book.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import { localAddressOf } from "../../net/bind.ts";
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import { isIP } from "../../net/resolve.ts";
 import { type MachineId, MAX_NODES } from "../protocol/messages.ts";
@@ -129,14 +130,9 @@ export async function localNodeAddress(
   },
 ): Promise<RingNodeAddress> {
   const { name: node, address: listedAddress } = machines[self]!;
-  const address = listen === undefined ? listedAddress : toLocalAddress(listen);
+  const address = await localAddressOf(listen ?? listedAddress);
   const { group } = await identifyRing(machines, leaseMs);
   return { node, address, group, machines, leaseMs, authenticator };
-}
-
-/** Returns the address at which local processes reach a socket bound to this address. */
-function toLocalAddress({ host, port }: Address): Address {
-  return { host: isUnspecified(host) ? (host.includes(":") ? "::1" : "127.0.0.1") : host, port };
 }
 
 /** Returns a random incarnation number, never 0. */

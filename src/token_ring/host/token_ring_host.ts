@@ -58,6 +58,8 @@ export interface TokenRingHostOptions {
   readonly authenticator?: Authenticator | undefined;
   /** @default {"auto"} */
   readonly udpPreference?: UdpPreference | undefined;
+  /** Called once the node has started. */
+  readonly onListening?: (address: Address) => void;
   /** Called for each event, after the node has handled it. */
   readonly onEvent: (event: RingHostEvent) => void;
 }
@@ -190,6 +192,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
         options.deadNames ?? [],
       );
       if (deadNamesWarning !== null) warn(deadNamesWarning);
+      options.onListening?.(socket.address);
       socket.scheduleTurn();
       return host;
     } catch (error) {

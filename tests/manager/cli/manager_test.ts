@@ -10,7 +10,7 @@ import { ioTest } from "../../permissions.ts";
 ioTest("manager list prints the group, as a table and as JSON", async () => {
   await using group = await Group.start(
     ["--topology", "aws-2020", "--region", "eu-west-1"],
-    ["--advertise", "192.0.2.7:7001"],
+    ["--listen", "127.0.0.1:0", "--advertise", "192.0.2.7:7001"],
   );
   const [p0, p1] = await Promise.all(group.peers.map((peer) => peer.event("listening")));
   const { code, events, stderr } = await list(group.address, "--json", "--quiet");

@@ -134,7 +134,6 @@ ioTest("a peer's invalid options are reported in one line", async () => {
       [["--log", dir], 2, new RegExp(`^mpcomm peer: --log: .*${dir}`)],
       [["--topology", `${dir}/world`], 2, /^mpcomm peer: --topology: No topology ".*world"/],
       [["--topology", "lan", "--region", "mars"], 2, /^mpcomm peer: --region: .*"?mars"?/],
-      [["--listen", "192.0.2.1:0"], 1, /^mpcomm peer: 192\.0\.2\.1 is not an address of this mach/],
       [["--listen", "no-such-host.invalid:0"], 1, /^mpcomm peer: .*no-such-host\.invalid/],
     ];
     for (const [args, code, line] of refusals) {

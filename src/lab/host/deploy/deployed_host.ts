@@ -16,7 +16,7 @@
  */
 
 import { skipPreamble } from "../../../net/relay_frames.ts";
-import { OWN_HOST_VARIABLE } from "../../../net/tcp_client.ts";
+import { OWN_HOST_VARIABLE } from "../../../net/own_addresses.ts";
 import { commandLine, shellQuote } from "../../../os/shell_quote.ts";
 import { closeInput, writeText } from "../launcher.ts";
 import { rethrowWithHint } from "../remote_executable.ts";

@@ -5,7 +5,7 @@
 
 import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
-import { OWN_HOST_VARIABLE } from "../../../net/tcp_client.ts";
+import { OWN_HOST_VARIABLE } from "../../../net/own_addresses.ts";
 import { pause, waitAtMost } from "../../../os/pause.ts";
 import { extractErrorLine, findLine, readTail } from "../child_output.ts";
 import { closeInput, forwardInterrupt, writeText } from "../launcher.ts";

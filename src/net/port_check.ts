@@ -1,0 +1,40 @@
+/** Finds out over TCP whether a process runs at an address, without sending it any data. */
+
+import type { Address, PortState } from "../base/address.ts";
+import type { Millis } from "../base/process.ts";
+import { openTcp } from "./tcp_client.ts";
+
+/**
+ * Connects, and closes the sending side. A running server then closes the connection, whereas the
+ * kernel of a paused one only accepts it.
+ *
+ * @param timeoutMs Applies to each of the two steps.
+ */
+export async function checkPort(
+  address: Address,
+  timeoutMs: Millis,
+  signal?: AbortSignal,
+): Promise<PortState> {
+  let connection: Deno.TcpConn;
+  try {
+    // Without an authenticator, the stream is the plain connection.
+    connection = await openTcp("process", address, {
+      timeoutMs,
+      ...(signal && { signal }),
+    }) as Deno.TcpConn;
+  } catch (error) {
+    return (error as Error).cause instanceof Deno.errors.ConnectionRefused
+      ? "refused"
+      : "unreachable";
+  }
+  using cleanup = new DisposableStack();
+  cleanup.use(connection);
+  const giveUp = () => cleanup.dispose();
+  cleanup.adopt(setTimeout(giveUp, timeoutMs), clearTimeout);
+  signal?.addEventListener("abort", giveUp);
+  cleanup.defer(() => signal?.removeEventListener("abort", giveUp));
+  await connection.closeWrite().then(() => connection.read(new Uint8Array(1))).catch(() => {
+    // A reset comes from a running process too.
+  });
+  return cleanup.disposed ? "paused" : "running";
+}
