@@ -24,8 +24,7 @@ write_files:
 
   - path: /etc/mpcomm/machines.txt
     content: |
-      # NAME HOST:PORT, the same on all VMs. Each VM binds its own address, so behind NAT use names
-      # that resolve to the private address there. A coordinator ignores this file.
+      # NAME HOST:PORT, the same on all VMs. A coordinator ignores this file.
       a 10.0.0.11:7400
       b 10.0.0.12:7400
       c 10.0.0.13:7400

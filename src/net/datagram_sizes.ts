@@ -40,7 +40,8 @@ export function loopbackDatagramBytes(): Promise<number> {
  * reports the MTU; elsewhere Ethernet's is assumed.
  */
 export function largerDatagramBytes(host: string): readonly number[] {
-  const mtu = findMtu(host);
+  // Rounding down saves a probe that would gain one byte, with AWS's MTU of 9001.
+  const mtu = findMtu(host) & ~1;
   return [...new Set([...COMMON_MTUS.filter((commonMtu) => commonMtu < mtu), mtu])]
     .map((bytes) => bytes - HEADER_BYTES)
     .filter((bytes) => bytes > SAFE_DATAGRAM_BYTES);

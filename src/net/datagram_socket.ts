@@ -108,6 +108,9 @@ export class DatagramSocket {
   /** Called with the source of each accepted datagram. The socket's address book sets it. */
   onAccepted: ((from: Deno.NetAddr) => void) | null = null;
 
+  /** Called with the other end of each datagram, even one that is rejected. A `UdpMonitor` sets it. */
+  onTraffic: ((peer: Deno.NetAddr, isReceived: boolean) => void) | null = null;
+
   /**
    * Opens a socket on `address`; port 0 means any free port.
    *
@@ -217,6 +220,7 @@ export class DatagramSocket {
    * notice may use it.
    */
   send(bytes: Uint8Array, to: Deno.NetAddr, isBroadcast = false, mayBatch = false): void {
+    this.onTraffic?.(to, false);
     const datagram = this.#encrypt(bytes, to, isBroadcast);
     if (datagram !== null) this.#transmit(datagram, to, mayBatch);
   }
@@ -316,6 +320,7 @@ export class DatagramSocket {
 
   readonly #onDatagram = (bytes: Uint8Array, from: Deno.NetAddr): void => {
     if (this.#isClosed) return;
+    this.onTraffic?.(from, true);
     this.#handleDatagram(bytes, from);
     this.#needsTurn ||= this.#handler.needsTurn?.() ?? true;
   };

@@ -2,7 +2,12 @@
 
 import type { Address, PortState } from "../base/address.ts";
 import type { Millis } from "../base/process.ts";
+import { pause } from "../os/pause.ts";
+import type { ByteStream } from "./authenticator.ts";
 import { openTcp } from "./tcp_client.ts";
+
+/** Longer than any check waits. */
+const STALL_MS: Millis = 2000;
 
 /**
  * Connects, and closes the sending side. A running server then closes the connection, whereas the
@@ -37,4 +42,24 @@ export async function checkPort(
     // A reset comes from a running process too.
   });
   return cleanup.disposed ? "paused" : "running";
+}
+
+/** Wraps an accepted connection, so that a port check on it finds this process paused. */
+export function stallPortCheck(conn: ByteStream, signal: AbortSignal): ByteStream {
+  let hasData = false;
+  return {
+    localAddr: conn.localAddr,
+    remoteAddr: conn.remoteAddr,
+    async read(buffer) {
+      const byteCount = await conn.read(buffer);
+      hasData ||= byteCount !== null;
+      if (!hasData) await pause(STALL_MS, signal);
+      return byteCount;
+    },
+    write: (bytes) => conn.write(bytes),
+    close: () => conn.close(),
+    setKeepAlive: (isOn) => conn.setKeepAlive(isOn),
+    setNoDelay: (isOn) => conn.setNoDelay(isOn),
+    [Symbol.dispose]: () => conn[Symbol.dispose](),
+  };
 }

@@ -6,12 +6,18 @@ import { type Address, unmapHost } from "../base/address.ts";
 import { pause } from "../os/pause.ts";
 import { Authenticator, type GroupCipher, type Refusal, remoteReason } from "./authenticator.ts";
 import { bind } from "./bind.ts";
+import { stallPortCheck } from "./port_check.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
 
 /** Serves one connection, which is closed when the promise settles. */
 export type ConnectionHandler = (connection: TcpConnection) => Promise<void>;
 
 export interface ServerOptions extends ConnectionOptions {
+  /**
+   * Whether the process emulates a link that can silence its datagrams. It then looks paused to port
+   * checks, so that its peers don't blame a firewall.
+   */
+  readonly emulatesSilence?: boolean | undefined;
   /**
    * The maximum number of open connections. At the limit, a new connection evicts the oldest one
    * that hasn't sent anything yet. If there is no such connection, the new one is closed right
@@ -49,7 +55,7 @@ export interface Listener {
 
 /** An accepted connection, before and after its handshake. */
 interface Client {
-  readonly conn: Deno.TcpConn;
+  readonly conn: ByteStream;
   /** Null until the client is admitted. */
   connection: TcpConnection | null;
 }
@@ -145,7 +151,10 @@ export class TcpServer {
       conn.close();
       return;
     }
-    const client: Client = { conn, connection: null };
+    const stream = this.#options.emulatesSilence
+      ? stallPortCheck(conn, this.#closeController.signal)
+      : conn;
+    const client: Client = { conn: stream, connection: null };
     this.#clients.add(client);
     const handlerDone = this.#serve(client).then(() => {
       this.#clients.delete(client);

@@ -10,7 +10,7 @@ output "inventory" {
 
 # terraform output -raw machines > machines.txt
 output "machines" {
-  description = "The machines file of a ring or a gossip network, where node_port is set. By names, because no host has its public address itself."
+  description = "The machines file of a ring or a gossip network, where node_port is set."
   value       = module.group.machines
   depends_on  = [module.us_east_1, module.eu_central_1, module.ap_northeast_1]
 }

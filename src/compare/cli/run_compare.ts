@@ -443,6 +443,7 @@ class ComparisonServer {
         signal: this.#stop,
         onProgress,
         ...(warmUpTitle === null ? { onEvent: (event, atMs) => printer.print(event, atMs) } : {}),
+        onSilence: (member, silentMembers) => printer.warnAboutSilence(member, silentMembers),
         viewer,
         listRegistered: () =>
           listMembers(this.#options.manager, {

@@ -1,5 +1,6 @@
 /** Prints the faults and view changes of a run, as text and as JSON events. */
 
+import { type Address, formatAddress } from "../../base/address.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -18,6 +19,11 @@ const DEPARTURE_REASONS: Readonly<
   ended: ["has exited", "have exited"],
   silent: ["was silent", "were silent"],
 };
+
+interface UdpPeer {
+  readonly name: string;
+  readonly udp: Address;
+}
 
 export class RunEventPrinter {
   readonly #order: string;
@@ -46,6 +52,16 @@ export class RunEventPrinter {
     const description = this.#describe(event);
     if (description === null) return;
     this.#terminal.print(`${this.#order}, ${(atMs / MS_PER_SECOND).toFixed(1)} s: ${description}`);
+  }
+
+  warnAboutSilence(peer: UdpPeer, silentPeers: readonly UdpPeer[]): void {
+    const describe = ({ name, udp }: UdpPeer) => `${name} at ${formatAddress(udp)}`;
+    this.#terminal.warn(
+      `${this.#order}: ${describe(peer)} gets no answer over UDP from ${
+        nameList(silentPeers.map(describe))
+      }: ` +
+        "a firewall probably admits only TCP. Open these ports for UDP too",
+    );
   }
 
   /** Describes the event, or returns null if another event reports the same thing. */

@@ -118,6 +118,9 @@ export class GroupRun {
   /** The processes that were restarted with an outdated version. */
   readonly #outdatedProcesses = new Set<ProcessId>();
 
+  /** The processes that have been reported as getting no answers over UDP. */
+  readonly #unansweredProcesses = new Set<ProcessId>();
+
   /** The links to the processes, indexed by process number. */
   readonly links: PeerLink[];
   /** Maps the new number of each restarted process to its previous one. */
@@ -261,6 +264,7 @@ export class GroupRun {
       return this.#completion.resolve();
     }
     const liveLinks = this.links.filter(({ hasFailed }) => !hasFailed);
+    for (const link of liveLinks) this.#reportSilence(link);
     if (liveLinks.every(({ isReady }) => isReady)) this.#faultInjector.start();
     if (this.#hasViewChanges) {
       this.#reportNoQuorum(liveLinks);
@@ -319,7 +323,11 @@ export class GroupRun {
   /** Returns how long to wait before aborting the run, or null if some process can still finish. */
   #gracePeriod(): Millis | null {
     if (!this.#hasViewChanges) {
-      return this.links.some(({ hasFailed }) => hasFailed) ? GRACE_MS : null;
+      if (this.links.some(({ hasFailed }) => hasFailed)) return GRACE_MS;
+      const cannotStart = this.links.some((link) =>
+        !link.isReady && this.#silentTo(link).length > 0
+      );
+      return cannotStart ? NO_QUORUM_GRACE_MS : null;
     }
     if (this.#hasLostQuorum) return GRACE_MS;
     if (this.#faultInjector.isActive || this.#slots.some(({ vacancy }) => vacancy === "planned")) {
@@ -416,6 +424,26 @@ export class GroupRun {
       return { process, why: hasExited ? "ended" as const : why };
     });
     this.#emit({ ...event, left });
+  }
+
+  /** Returns the processes that don't answer this one, although they run and emulate no such fault. */
+  #silentTo({ progress }: PeerLink): PeerLink[] {
+    return (progress?.silent ?? []).flatMap((process) => this.links[process] ?? []).filter((
+      other,
+    ) =>
+      other.hasStarted && !other.hasFailed &&
+      (other.delaysMs === null || other.progress?.silent !== undefined)
+    );
+  }
+
+  #reportSilence(link: PeerLink): void {
+    if (!link.progress?.silent?.length || this.#unansweredProcesses.has(link.process)) return;
+    const silentMembers = this.#silentTo(link).map(({ memberConnection }) =>
+      memberConnection.member
+    );
+    if (silentMembers.length === 0) return;
+    this.#unansweredProcesses.add(link.process);
+    this.#observer.onSilence?.(link.memberConnection.member, silentMembers);
   }
 
   /** Reports the processes that have no quorum. */

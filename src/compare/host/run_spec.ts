@@ -37,6 +37,8 @@ export interface RunObserver {
   readonly onProgress: (progress: RunProgress) => void;
   /** Called for each fault and view change, with the time since the group formed. */
   readonly onEvent?: (event: GroupRunEvent, atMs: Millis) => void;
+  /** Called once for each process that gets no answers over UDP. */
+  readonly onSilence?: (member: Member, silentMembers: readonly Member[]) => void;
   /** Receives the processes' events as they happen, if they keep logs. */
   readonly viewer?: RunViewer | null | undefined;
   /** Authenticates the connections to restarted processes. */

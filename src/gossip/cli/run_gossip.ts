@@ -51,6 +51,7 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
     selfAndPeers,
     authenticator,
     (event) => session?.handleEvent(event),
+    (reason) => terminal.warn(reason),
   );
   session = new GossipSession({ machines, self }, node, output);
   const generator = createGenerator(words, (word) => void node.say(word));
@@ -111,6 +112,7 @@ function openNode(
   { self }: SelfAndPeers,
   authenticator: Authenticator,
   onEvent: GossipHostOptions["onEvent"],
+  onWarning: Warn,
 ): Promise<GossipHost> {
   return GossipHost.open({
     ...self,
@@ -127,6 +129,7 @@ function openNode(
     udpPreference: resolveUdpPreference({ udp }),
     authenticator,
     onEvent,
+    onWarning,
   });
 }
 

@@ -1,6 +1,6 @@
 /** A gossip node on real sockets and a real clock. */
 
-import { type Address, formatAddress } from "../../base/address.ts";
+import { type Address, formatAddress, readAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
@@ -8,6 +8,7 @@ import type { Authenticator, Refusals } from "../../net/authenticator.ts";
 import { advertisedAddress } from "../../net/bind.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import type { UdpPreference } from "../../net/udp/udp_driver.ts";
+import { type AwaitedPeer, explainsSilence, type UdpMonitor } from "../../net/udp_monitor.ts";
 import { CallbackQueue } from "../../os/callback_queue.ts";
 import { pause } from "../../os/pause.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
@@ -67,6 +68,7 @@ export interface GossipHostOptions
   readonly authenticator?: Authenticator | undefined;
   /** @default {"auto"} */
   readonly udpPreference?: UdpPreference | undefined;
+  readonly onWarning?: (reason: string) => void;
   /** Called with each event, after the node has handled the event. */
   readonly onEvent: (event: GossipEvent) => void;
 }
@@ -96,6 +98,7 @@ export class GossipHost implements GossipOutbox {
   readonly #leaveFinished = Promise.withResolvers<void>();
   readonly #failure = Promise.withResolvers<never>();
   readonly #timer = new WakeUpTimer(() => this.endTurn());
+  readonly #udpMonitor: UdpMonitor | undefined;
   #isClosed = false;
 
   /**
@@ -124,7 +127,8 @@ export class GossipHost implements GossipOutbox {
   }
 
   private constructor(options: GossipHostOptions, transport: GossipTransport) {
-    const { onEvent: _, link: _link, ...nodeOptions } = options;
+    const { onEvent: _, onWarning, link, ...nodeOptions } = options;
+    const self = chooseAdvertisedAddress(options, transport.address);
     const run = randomNonZero();
     this.#options = options;
     this.#transport = transport;
@@ -135,7 +139,7 @@ export class GossipHost implements GossipOutbox {
         keepBytes: DEFAULT_KEEP_BYTES,
         keepRumors: DEFAULT_KEEP_RUMORS,
         ...nodeOptions,
-        address: formatAddress(chooseAdvertisedAddress(options, transport.address)),
+        address: formatAddress(self),
         run,
         incarnation: Date.now(),
         wantsReceipts: true,
@@ -144,6 +148,18 @@ export class GossipHost implements GossipOutbox {
       new Random([run, randomNonZero()]),
       performance.now(),
     );
+    if (onWarning === undefined || explainsSilence(link)) return;
+    this.#udpMonitor = transport.monitorUdp({
+      self,
+      listAwaited: () => this.#listAwaited(),
+      onSuspect: (peer) => {
+        const address = formatAddress(peer);
+        if (this.#node.unansweredContacts.some((contact) => contact.address === address)) {
+          this.join(peer.name, peer);
+        }
+      },
+      onWarning,
+    });
   }
 
   get address(): Address {
@@ -297,9 +313,18 @@ export class GossipHost implements GossipOutbox {
     else this.#timer.set(at, now);
   }
 
+  #listAwaited(): AwaitedPeer[] {
+    const suspects = this.#node.members.filter(({ state }) => state === "suspect");
+    return [...this.#node.unansweredContacts, ...suspects].flatMap((peer) => {
+      const address = readAddress(peer.address);
+      return address === null ? [] : { name: peer.name, ...address };
+    });
+  }
+
   #stop(): void {
     this.#isClosed = true;
     this.#timer.stop();
+    this.#udpMonitor?.close();
   }
 }
 

@@ -15,6 +15,12 @@ import { openTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
 import type { UdpPreference } from "../../net/udp/udp_driver.ts";
+import {
+  type AwaitedPeer,
+  explainsSilence,
+  UdpMonitor,
+  type UdpMonitorOptions,
+} from "../../net/udp_monitor.ts";
 import { waitAtMost } from "../../os/pause.ts";
 import type { GossipMessage } from "../protocol/messages.ts";
 import {
@@ -127,6 +133,7 @@ export class GossipTransport {
           maxFrameBytes: MAX_GOSSIP_BYTES,
           deadlineMs: GOSSIP_DEADLINE_MS,
           firstDeadlineMs: FIRST_MESSAGE_TIMEOUT_MS,
+          emulatesSilence: explainsSilence(link),
           authenticator,
         },
       );
@@ -194,6 +201,11 @@ export class GossipTransport {
   checkPort(address: string): void {
     const to = readAddress(address);
     if (to !== null) this.#portChecker.check(to);
+  }
+
+  /** Starts a monitor on the socket, which the caller must close. */
+  monitorUdp(options: UdpMonitorOptions<AwaitedPeer>): UdpMonitor {
+    return new UdpMonitor(this.#socket, options);
   }
 
   /** Calls the handler's `endTurn` after all other work of this turn. */

@@ -65,6 +65,8 @@ export interface LivenessOptions {
   /** Called when a watched member's kernel proves that its process has exited. */
   readonly onExit: (member: Member) => void;
   readonly authenticator?: Authenticator | undefined;
+  /** See `ServerOptions`. */
+  readonly emulatesSilence?: boolean;
   /** @default {"auto"} */
   readonly udpPreference?: UdpPreference | undefined;
   /**
@@ -138,6 +140,7 @@ export class LivenessMonitor {
     try {
       this.#server = await TcpServer.listen(udp, serve, {
         firstDeadlineMs: REQUEST_TIMEOUT_MS,
+        emulatesSilence: this.#options.emulatesSilence,
         authenticator: this.#options.authenticator,
       });
       return true;

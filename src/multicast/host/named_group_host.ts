@@ -11,9 +11,11 @@ import { EmulatedSender } from "../../net/emulation/emulated_sender.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { resolveHost } from "../../net/resolve.ts";
 import type { UdpPreference } from "../../net/udp/udp_driver.ts";
+import { explainsSilence, UdpMonitor } from "../../net/udp_monitor.ts";
 import { pause, waitAtMost } from "../../os/pause.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import { GroupNumbers } from "../protocol/discovery/group_numbers.ts";
+import { selectAwaited } from "../protocol/discovery/group_status.ts";
 import { MemberRoutes } from "../protocol/discovery/member_routes.ts";
 import type { NamedGroup } from "../protocol/discovery/named_group.ts";
 import type {
@@ -151,6 +153,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   /** The other possible members of the group. */
   #contacts: readonly Contact[] = [];
   readonly #deathNotices: DeathNotices;
+  #udpMonitor: UdpMonitor | undefined;
   #routes!: MemberRoutes;
   /** The source of the datagram that is being handled. */
   #datagramSource!: Deno.NetAddr;
@@ -197,6 +200,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     this.#liveness = new LivenessMonitor({
       onSuspect: (member) => this.act((group) => group.suspect(member)),
       onExit: (member) => this.act((group) => group.markDead(member)),
+      emulatesSilence: explainsSilence(options.link),
       handleRequest: (request) => this.#handleRequest(request),
       authenticator,
       udpPreference: options.udpPreference,
@@ -425,6 +429,13 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       sendViewMessage: (to, message) => this.#sendViewMessage(to, message),
     }, performance.now());
     this.#applyList(list);
+    if (!explainsSilence(link)) {
+      this.#udpMonitor = new UdpMonitor(this.#socket, {
+        self,
+        listAwaited: () => selectAwaited(this.group.status(performance.now()), this.#contacts),
+        onWarning: this.#options.onWarning,
+      });
+    }
     this.#options.onStart?.(contacts, this);
   }
 
@@ -534,6 +545,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
 
   async #close(): Promise<void> {
     this.#timer.stop();
+    this.#udpMonitor?.close();
     this.#closeController.abort();
     this.#leaveCompletion.resolve();
     this.#group?.abandon();

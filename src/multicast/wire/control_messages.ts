@@ -186,6 +186,11 @@ export interface ProgressReply {
    */
   readonly haltedBy?: readonly ProcessId[];
   /**
+   * The processes that don't answer this one over UDP. Omitted by older releases, and by a process
+   * whose emulated links can cause silence.
+   */
+  readonly silent?: readonly ProcessId[];
+  /**
    * The measurements so far of the paths to the other processes. Peers that measure paths send this
    * field periodically.
    */
@@ -412,6 +417,7 @@ export const decodeControlReply: (value: unknown) => ControlReply = messages<Con
     delivered: count,
     waitingFor: processIds,
     haltedBy: optional(processIds),
+    silent: optional(processIds),
     paths: optional(paths),
   },
   log: {

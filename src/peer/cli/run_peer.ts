@@ -249,6 +249,8 @@ function printEvent(event: PeerEvent, terminal: Terminal): void {
       terminal.event({ event: "outside" });
       terminal.print("The group has removed this process, which is trying to rejoin");
       return;
+    case "warning":
+      return terminal.warn(event.reason);
     case "refused":
       terminal.warn(`refused to take part in a run: ${event.reason}`);
       return;

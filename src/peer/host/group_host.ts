@@ -22,9 +22,11 @@ import {
 } from "../../multicast/protocol/views/view_sync_group.ts";
 import { Workload, workloadRandom } from "../../multicast/protocol/workload.ts";
 import type { RunWorkload } from "../../multicast/wire/control_messages.ts";
+import { encodeMtuProbe } from "../../multicast/wire/probe_datagram.ts";
 import { largerDatagramBytes, SAFE_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
+import { type AwaitedPeer, explainsSilence, UdpMonitor } from "../../net/udp_monitor.ts";
 import { pause } from "../../os/pause.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import { WallClock } from "../../os/wall_clock.ts";
@@ -42,6 +44,9 @@ const MAX_MULTICASTS_PER_TURN = 512;
  * acknowledged.
  */
 const RTT_PROBE_INTERVAL_MS: Millis = 1000;
+
+/** The size of a probe that only tests whether a peer answers. */
+const SMALL_PROBE_BYTES = 64;
 
 export interface GroupHostOptions extends RunWorkload {
   /** The run's ID, which distinguishes its datagrams from those of other runs. */
@@ -83,6 +88,7 @@ export interface GroupHostOptions extends RunWorkload {
   readonly sequencer?: string | undefined;
   /** Called on view changes and on loss of quorum. */
   readonly onEvent?: (event: ViewSyncEvent) => void;
+  readonly onWarning?: (reason: string) => void;
   /** Detects the exit of other members. */
   readonly liveness?: Pick<LivenessMonitor, "watch" | "unwatch">;
   /**
@@ -117,6 +123,9 @@ export class GroupHost {
   #wallNow: Millis = this.#clock.at(this.#now);
   readonly #timer = new WakeUpTimer(() => this.#socket.runTurn());
   readonly #closeController = new AbortController();
+  readonly #udpMonitor: UdpMonitor<Member & AwaitedPeer> | undefined;
+  /** The number of deliveries when the monitor last looked. */
+  #monitoredDeliveredCount = 0;
   #nextRttProbeAt: Millis = Infinity;
   #isWaitingForStop: boolean;
   #isComplete = false;
@@ -208,6 +217,30 @@ export class GroupHost {
     if (options.joins) this.#group.join(members, run);
     else this.#group.create(run, members, this.#now);
     socket.scheduleTurn();
+    const { onWarning } = options;
+    if (
+      onWarning === undefined || members.some((_, q) => q !== self && explainsSilence(links?.(q)))
+    ) return;
+    this.#udpMonitor = new UdpMonitor(socket, {
+      self: members[self]!,
+      listAwaited: () => this.#listAwaited(),
+      onSuspect: ({ id, host: hostname, port }) => {
+        // A peer answers a probe even if it is in another run, or emulates a broken link.
+        if (probes) {
+          socket.send(encodeMtuProbe(run, id, SMALL_PROBE_BYTES), {
+            transport: "udp",
+            hostname,
+            port,
+          });
+        }
+      },
+      onWarning,
+    });
+  }
+
+  /** The members that don't answer over UDP; undefined if the emulated links would explain that. */
+  get silentMembers(): ProcessId[] | undefined {
+    return this.#udpMonitor?.silentPeers.map(({ id }) => id);
   }
 
   /** A read-only view of the protocol state. */
@@ -317,6 +350,7 @@ export class GroupHost {
     this.#options.liveness?.unwatch();
     this.#links.close();
     this.#timer.stop();
+    this.#udpMonitor?.close();
   }
 
   /** Handles a datagram. Datagrams of other runs are ignored. */
@@ -340,6 +374,22 @@ export class GroupHost {
       this.#completed.resolve();
     }
     this.#scheduleNextTurn();
+  }
+
+  /** Returns the members that this process waits for, if it has delivered nothing since the last call. */
+  #listAwaited(): (Member & AwaitedPeer)[] {
+    const { deliveredCount, state } = this.#group;
+    const isStalled = deliveredCount === this.#monitoredDeliveredCount && !this.#isComplete;
+    this.#monitoredDeliveredCount = deliveredCount;
+    if (!isStalled) return [];
+    const { members, self, joins } = this.#options;
+    const isStarted = state === "handshake" && deliveredCount === 0 && !joins;
+    const ids = new Set([...this.#group.waitingFor, ...this.unreachableMembers]);
+    return members
+      .filter((member) =>
+        member.id !== self && ids.has(member.id) && !this.#links.isPartitionedFrom(member)
+      )
+      .map((member) => ({ ...member, isStarted }));
   }
 
   #roundTripMs(id: number): Millis | null {

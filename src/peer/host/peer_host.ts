@@ -28,6 +28,7 @@ import { resolveReachable } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
 import type { UdpPreference } from "../../net/udp/udp_driver.ts";
+import { explainsSilence } from "../../net/udp_monitor.ts";
 import { LoadMeter } from "../../os/process_load.ts";
 import { startProgram } from "../../os/subprocess.ts";
 import { GroupHost } from "./group_host.ts";
@@ -84,6 +85,7 @@ export type PeerEvent =
     readonly slowMembers: readonly string[];
   }
   | { readonly type: "refused"; readonly reason: string }
+  | { readonly type: "warning"; readonly reason: string }
   | MembershipEvent;
 
 /** A membership event during a run. Processes are identified by name. */
@@ -181,6 +183,7 @@ export class PeerHost implements DatagramHandler {
     try {
       const control = { host: peer.udp.host, port: controlPort };
       peer.#server = await TcpServer.listen(control, (connection) => peer.#serve(connection), {
+        emulatesSilence: explainsSilence(options.link ?? {}),
         authenticator,
       });
     } catch (error) {
@@ -198,6 +201,7 @@ export class PeerHost implements DatagramHandler {
       onExit: (member) => void this.#run?.host.markDead(member),
       authenticator: options.authenticator,
       udpPreference: options.udpPreference,
+      emulatesSilence: explainsSilence(options.link ?? {}),
     });
   }
 
@@ -352,6 +356,7 @@ export class PeerHost implements DatagramHandler {
           loopbackBytes,
           liveness,
           onEvent: onGroupEvent,
+          onWarning: (reason) => this.#options.onEvent?.({ type: "warning", reason }),
         },
         this.#socket,
       );
@@ -407,7 +412,7 @@ export class PeerHost implements DatagramHandler {
     const timer = setInterval(() => {
       const { state, multicastCount: multicast, deliveredCount: delivered, waitingFor } =
         host.group;
-      const { unreachableMembers } = host;
+      const { unreachableMembers, silentMembers } = host;
       ownerConnection.send({
         type: "progress",
         state,
@@ -415,6 +420,7 @@ export class PeerHost implements DatagramHandler {
         delivered,
         waitingFor,
         ...(unreachableMembers.length === 0 ? {} : { haltedBy: unreachableMembers }),
+        ...(silentMembers && { silent: silentMembers }),
         ...(++reportCount % PROGRESS_REPORTS_PER_PATH_REPORT === 0 ? buildPathReport(run) : {}),
       });
       const slowMembers = host.paths.filter(({ path }) => isThrottled(path))

@@ -6,6 +6,7 @@ import { Random } from "../../base/random.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { type DatagramCounts, DatagramSocket } from "../../net/datagram_socket.ts";
 import type { UdpPreference } from "../../net/udp/udp_driver.ts";
+import { UdpMonitor } from "../../net/udp_monitor.ts";
 import { CallbackQueue } from "../../os/callback_queue.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import type { RingMessage, RingView, Token, Vote } from "../protocol/messages.ts";
@@ -135,6 +136,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
    */
   #isNewList: boolean;
   readonly #ring: TokenRing;
+  readonly #udpMonitor: UdpMonitor;
   readonly #leaveFinished = Promise.withResolvers<void>();
   readonly #failure = Promise.withResolvers<never>();
   readonly #callbacks = new CallbackQueue();
@@ -273,6 +275,12 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       new Random([incarnation, self]),
       performance.now(),
     );
+    const peers = machines.map(({ name, address }) => ({ name, ...address }));
+    this.#udpMonitor = new UdpMonitor(socket, {
+      self: machines[self]!.address,
+      listAwaited: () => peers.filter((_, node) => this.#ring.isAwaited(node)),
+      onWarning: (reason) => this.#reportSilence(reason),
+    });
   }
 
   get address(): Address {
@@ -329,7 +337,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   get status(): RingNodeStatus {
     const { isStarted, epoch, sequence, view, hasQuorum } = this.#ring.status;
-    const waitsFor = this.#waitDescription;
+    const waitsFor = this.#obstacle;
     return {
       node: this.name,
       isStarted,
@@ -393,6 +401,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer.stop();
+    this.#udpMonitor.close();
     this.#acks.close();
     this.#tokenLink.close();
     // Release the file before the port: the next process needs both.
@@ -527,8 +536,24 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     const { machines, self } = this.#options;
     if (!this.#requests.isWaiting(request)) return;
     if (hasQuorum === false) {
-      listener.quorum(false, this.#reachableCount, machines.length, this.#waitDescription);
+      listener.quorum(false, this.#reachableCount, machines.length, this.#obstacle);
     } else if (this.#holder?.node === self) listener.busy(this.name, this.#holder.fence);
+  }
+
+  /** Why the node can't take part in the ring, if more is known than that too few machines reply. */
+  get #obstacle(): string | undefined {
+    return this.#waitDescription ??
+      (this.#ring.status.hasQuorum ? undefined : this.#udpMonitor.warning);
+  }
+
+  /** Warns the node's user, and the clients in other processes that wait for the lock. */
+  #reportSilence(reason: string): void {
+    this.#emit({ type: "warning", reason });
+    if (this.#ring.status.hasQuorum !== false) return;
+    const { length } = this.#options.machines;
+    this.#applyInput(() =>
+      this.#requests.notifyQuorum(false, this.#reachableCount, length, this.#obstacle)
+    );
   }
 
   /** Updates the lock's holder after a heartbeat from another node. */

@@ -335,6 +335,12 @@ export class TokenRing {
     this.#advance(now);
   }
 
+  /** Returns whether another machine is expected to send something, but may not be doing so. */
+  isAwaited(node: ProcessId): boolean {
+    if (node === this.#options.self) return false;
+    return this.#quorum.hasQuorum !== true || this.#reachability.isUnreachable(node);
+  }
+
   /** Handles the discovery that `sender` uses another list, which overlaps this node's list. */
   onOtherList(sender: MachineId, list: MachineList, now: Millis): void {
     if (this.#hasLeft) return;

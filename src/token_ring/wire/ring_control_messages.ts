@@ -138,8 +138,8 @@ export interface RingNodeStatus {
   /** Whether the node supports `command` requests. */
   readonly takesCommands?: boolean | undefined;
   /**
-   * Why the node can't take part in the ring yet, after a change of the machines file. The name is
-   * part of the wire format.
+   * Why the node can't take part in the ring yet: a change of the machines file, or blocked UDP. The
+   * name is part of the wire format.
    */
   readonly waitsFor?: string | undefined;
   /** Counts of the traffic that the authenticator has rejected. */

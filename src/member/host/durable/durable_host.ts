@@ -23,6 +23,7 @@ import {
   type GroupSource,
 } from "../../../multicast/host/member_address.ts";
 import { hashNames, randomId } from "../../../multicast/host/named_group_host.ts";
+import { selectAwaited } from "../../../multicast/protocol/discovery/group_status.ts";
 import { hasSameAddress, type Member, type View } from "../../../multicast/protocol/views/view.ts";
 import { decodeMemberRequest, type MemberReply } from "../../../multicast/wire/member_requests.ts";
 import type { DatagramHandler, DatagramSocket } from "../../../net/datagram_socket.ts";
@@ -30,6 +31,7 @@ import { EmulatedSender } from "../../../net/emulation/emulated_sender.ts";
 import type { LinkSpec } from "../../../net/emulation/link_spec.ts";
 import { shortReason } from "../../../net/tcp_errors.ts";
 import type { UdpPreference } from "../../../net/udp/udp_driver.ts";
+import { type AwaitedPeer, explainsSilence, UdpMonitor } from "../../../net/udp_monitor.ts";
 import { waitAtMost } from "../../../os/pause.ts";
 import { WakeUpTimer } from "../../../os/wake_up_timer.ts";
 import { DurableGroup } from "../../protocol/durable/durable_group.ts";
@@ -90,6 +92,7 @@ export class DurableHost implements DatagramHandler {
   #sender!: EmulatedSender;
   #network!: GroupNetwork;
   #group: DurableGroup | null = null;
+  #udpMonitor: UdpMonitor | undefined;
   #watchedView: View | null = null;
   /** When the first fetch since the last reply or view was sent. */
   #fetchingSince: Millis | null = null;
@@ -126,6 +129,7 @@ export class DurableHost implements DatagramHandler {
     this.#liveness = new LivenessMonitor({
       onSuspect: suspect,
       onExit: suspect,
+      emulatesSilence: explainsSilence(options.link),
       handleRequest: (request) => this.#handleRequest(request),
       handleSession: (request, connection) =>
         isFetchRequest(request)
@@ -285,8 +289,26 @@ export class DurableHost implements DatagramHandler {
       },
       performance.now(),
     );
+    if (!explainsSilence(link)) {
+      this.#udpMonitor = new UdpMonitor(this.#socket, {
+        self,
+        listAwaited: () => this.#listAwaited(),
+        onWarning: (reason) => this.act((each) => each.warn(reason)),
+      });
+    }
     this.#options.onStart(this);
     this.#socket.scheduleTurn();
+  }
+
+  #listAwaited(): AwaitedPeer[] {
+    const { roster, status } = this.group;
+    const addresses = new Map<string, Address>(this.#listedAddresses);
+    for (const entry of roster) addresses.getOrInsert(entry.name, entry);
+    addresses.delete(this.#options.name);
+    return selectAwaited(
+      status,
+      Array.from(addresses, ([name, { host, port }]) => ({ name, host, port })),
+    );
   }
 
   /**
@@ -381,6 +403,7 @@ export class DurableHost implements DatagramHandler {
 
   async #close(): Promise<void> {
     this.#timer.stop();
+    this.#udpMonitor?.close();
     this.#leaveCompletion.resolve();
     this.#group?.abandon();
     this.#sender?.close();

@@ -34,3 +34,14 @@ export interface GroupStatus {
  * with that name.
  */
 export type RemovalResult = "removed" | "reachable" | "unknown";
+
+/** Returns those of the other processes that this one can't reach, or that are outside its view. */
+export function selectAwaited<Other extends { readonly name: string }>(
+  { view, waitingFor, reason }: GroupStatus,
+  others: readonly Other[],
+): Other[] {
+  const memberNames = new Set(view?.members.map(({ name }) => name));
+  return others.filter(({ name }) =>
+    !memberNames.has(name) || (reason === "unreachable" && waitingFor.includes(name))
+  );
+}

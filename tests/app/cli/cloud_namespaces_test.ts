@@ -1,0 +1,184 @@
+/** Commands on cloud VMs: behind 1:1 NAT without hairpinning, and behind firewalls. */
+
+import assert from "node:assert/strict";
+import { DEAD_ADDRESS, NamedMachines } from "../../cli/named_machines.ts";
+import { whyNoNamespaces } from "../../cli/network_namespaces.ts";
+import type { RunningProcess } from "../../cli/processes.ts";
+import { ioTest } from "../../permissions.ts";
+
+const reason = await whyNoNamespaces();
+
+/** The machines' public addresses, which are on no interface. */
+const PUBLIC = ["198.18.9.1", "198.18.9.2", "198.18.9.3"];
+const NODE_COMMANDS = ["chat", "gossip", "tokenring", "member", "member --data"];
+
+/** Declares a test on three machines behind NAT. The first two are ada and ben in the file. */
+function cloudTest(title: string, test: (cloud: NamedMachines) => Promise<void>): void {
+  ioTest(
+    reason === null ? title : `${title} (skipped: ${reason})`,
+    { ignore: reason !== null },
+    async () => {
+      await using cloud = await NamedMachines.create(PUBLIC.length);
+      for (const [i, machine] of cloud.all.entries()) {
+        for (const [j, { address }] of cloud.all.entries()) {
+          await cloud.execute(
+            machine,
+            "ip",
+            "route",
+            "add",
+            PUBLIC[j],
+            "via",
+            i === j ? DEAD_ADDRESS : address,
+          );
+        }
+        await addRule(
+          cloud,
+          i,
+          "prerouting",
+          `ip daddr ${PUBLIC[i]} ip daddr set ${machine.address}`,
+        );
+        await addRule(cloud, i, "postrouting", `ip daddr 198.18.9.0/24 ip saddr set ${PUBLIC[i]}`);
+      }
+      await Deno.writeTextFile(
+        `${cloud.folder}/machines`,
+        `ada ${PUBLIC[0]}:7001\nben ${PUBLIC[1]}:7001\n`,
+      );
+      await test(cloud);
+    },
+  );
+}
+
+function addRule(cloud: NamedMachines, place: number, hook: string, rule: string): Promise<void> {
+  const chain = `chain at_${hook} { type filter hook ${hook} priority 0; ${rule}; }`;
+  return cloud.execute(cloud.all[place], "nft", `table ip cloud { ${chain}; }`);
+}
+
+function start(cloud: NamedMachines, place: number, line: string): RunningProcess {
+  return cloud.start(cloud.all[place], ...line.split(" "), "--json");
+}
+
+function startNode(cloud: NamedMachines, command: string, place: number): RunningProcess {
+  const [name, other] = place === 0 ? ["ada", "ben"] : ["ben", "ada"];
+  const state = `${cloud.folder}/state${place}`;
+  const more = {
+    "gossip": ` --add ${other}`,
+    "tokenring": ` --start --state ${state}`,
+    "member --data": ` ${state}`,
+  }[command] ?? "";
+  return start(
+    cloud,
+    place,
+    `${command}${more} --name ${name} --machines ${cloud.folder}/machines`,
+  );
+}
+
+function untilTogether(node: RunningProcess, command: string): Promise<unknown> {
+  return command === "gossip"
+    ? node.event("peer")
+    : node.event("view", ({ members }) => (members as string[]).length === 2);
+}
+
+/** Starts two peers, and on the third machine their manager and a comparison server. */
+async function startExperiment(cloud: NamedMachines, options: string): Promise<RunningProcess> {
+  await start(cloud, 2, `manager --advertise ${PUBLIC[2]}:6000 --state ${cloud.folder}/manager`)
+    .event("listening");
+  for (const i of [0, 1]) {
+    start(cloud, i, `peer --manager ${PUBLIC[2]}:6000 --name p${i} --advertise ${PUBLIC[i]}:7001`);
+  }
+  return start(cloud, 2, `compare --manager 127.0.0.1:6000 --peers 2 ${options}`);
+}
+
+for (const command of NODE_COMMANDS) {
+  cloudTest(
+    `${command} works with public addresses, but not under another machine's name`,
+    async (cloud) => {
+      const [, ben] = [0, 1].map((place) => startNode(cloud, command, place));
+      await ben.complaint(/198.18.9.2 isn't on an interface .* listening on 0.0.0.0:7001/);
+      await untilTogether(ben, command);
+      const { code, stderr } = await startNode(cloud, command, 2).end();
+      assert.match(stderr, /another process already answers at 198.18.9.2:7001/);
+      assert.equal(code, 1);
+    },
+  );
+
+  cloudTest(`${command} names a UDP address that doesn't answer, and recovers`, async (cloud) => {
+    await addRule(cloud, 1, "input", "meta l4proto udp drop");
+    const [, ben] = [0, 1].map((place) => startNode(cloud, command, place));
+    await ben.complaint(/over UDP from ada at 198.18.9.1:7001, .*firewall.* 198.18.9.2:7001 here/);
+    await cloud.execute(cloud.all[1], "nft", "flush chain ip cloud at_input");
+    await untilTogether(ben, command);
+  });
+}
+
+cloudTest("a ring's clients reach their node, and learn that UDP is blocked", async (cloud) => {
+  await addRule(cloud, 1, "input", "meta l4proto udp reject");
+  const [, ben] = [0, 1].map((place) => startNode(cloud, "tokenring", place));
+  await ben.event("listening");
+  const client = (action: string) =>
+    start(cloud, 1, `tokenring ben ${action} --machines ${cloud.folder}/machines`);
+  await client("lock").complaint(/no answer over UDP from ada/);
+  assert.match(String((await client("status").event("status")).waitsFor), /over UDP/);
+});
+
+cloudTest(
+  "a server whose name is 127.0.1.1 delivers to a participant's public address",
+  async (cloud) => {
+    cloud.point("vm", "127.0.1.1");
+    await start(cloud, 0, "coordinator --listen vm:5000 --td 9 --store :memory:").complaint(
+      /as vm, .* 0.0.0.0:5000/,
+    );
+    const participant = start(
+      cloud,
+      1,
+      `participant --id a --log ${cloud.folder}/log --coordinator ${PUBLIC[0]}:5000 ` +
+        `--advertise ${PUBLIC[1]}:5001 --metrics ${PUBLIC[1]}:9100`,
+    );
+    await participant.type("register 5001\nmsend hello\n");
+    await participant.complaint(/listening on 0.0.0.0:9100/);
+    await participant.event("message");
+  },
+);
+
+cloudTest("compare names the peer that UDP doesn't reach", async (cloud) => {
+  await addRule(cloud, 1, "input", "meta l4proto udp drop");
+  const compare = await startExperiment(cloud, "--messages 1 --order none");
+  await compare.complaint(
+    /p1 at 198.18.9.2:7001 gets no answer over UDP from p0 at 198.18.9.1:7001/,
+  );
+});
+
+const BULK = "--messages 5000 --payload 1000 --interval 0ms --order lamport";
+
+/** Returns the number of packets that the first machine's only counter has seen. */
+async function readCounter(
+  { all: [{ prefix: [command, ...args] }] }: NamedMachines,
+): Promise<number> {
+  const { stdout } = await new Deno.Command(command, { args: [...args, "nft", "list ruleset"] })
+    .output();
+  return Number(/packets (\d+)/.exec(new TextDecoder().decode(stdout))![1]);
+}
+
+cloudTest("a peer stops sending batches that the network drops", async (cloud) => {
+  await addRule(cloud, 0, "input", "meta l4proto udp meta length > 1500 counter drop");
+  assert.equal((await (await startExperiment(cloud, BULK)).end()).code, 0);
+  const droppedCount = await readCounter(cloud);
+  assert.ok(droppedCount > 0 && droppedCount < 200, `${droppedCount} batches were dropped`);
+});
+
+cloudTest("peers send no datagram that the kernel's path MTU would fragment", async (cloud) => {
+  const { address } = cloud.all[0];
+  await cloud.execute(
+    cloud.all[1],
+    "ip",
+    "route",
+    "change",
+    PUBLIC[0],
+    "via",
+    address,
+    "mtu",
+    "1400",
+  );
+  await addRule(cloud, 0, "prerouting", "ip frag-off & 0x3fff != 0 counter");
+  assert.equal((await (await startExperiment(cloud, BULK)).end()).code, 0);
+  assert.equal(await readCounter(cloud), 0);
+});
