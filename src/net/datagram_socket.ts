@@ -376,8 +376,8 @@ export class DatagramSocket {
 
 /**
  * Binding the wildcard doesn't show that an address leads here: a node may have been started under
- * another machine's name. Every process opens its TCP port after its UDP port, so whoever accepts a
- * connection at this point is somebody else.
+ * another machine's name. Every process opens its TCP port after its UDP port, so a connection at
+ * this point can only be accepted by another process.
  */
 async function requireNoOtherOwner(address: Address): Promise<void> {
   const state = await checkPort(address, OWNER_CHECK_TIMEOUT_MS);

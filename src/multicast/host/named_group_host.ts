@@ -295,8 +295,9 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   // --- DatagramHandler
 
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
-    if (replyToProbe(this.#socket, bytes, from)) return;
-    if (this.#group === null || this.#options.receiveLegacy?.(bytes)) return;
+    // A datagram can arrive even before `open` has stored the socket.
+    if (this.#group === null || replyToProbe(this.#socket, bytes, from)) return;
+    if (this.#options.receiveLegacy?.(bytes)) return;
     this.#datagramSource = from;
     this.#network.receive(bytes, this.#group, performance.now());
   }

@@ -257,7 +257,8 @@ export class PeerHost implements DatagramHandler {
 
   /** @ignore */
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
-    if (replyToAnyProbe(this.#socket, bytes, from)) return;
+    // A datagram can arrive even before `open` has stored the socket.
+    if (this.#socket === undefined || replyToAnyProbe(this.#socket, bytes, from)) return;
     if (this.#run === null) this.strayDatagrams++;
     else this.#run.host.receive(bytes);
   }

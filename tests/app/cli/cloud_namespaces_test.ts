@@ -92,7 +92,9 @@ for (const command of NODE_COMMANDS) {
   cloudTest(
     `${command} works with public addresses, but not under another machine's name`,
     async (cloud) => {
-      const [, ben] = [0, 1].map((place) => startNode(cloud, command, place));
+      // Ada's datagrams reach ben while he is still starting.
+      await startNode(cloud, command, 0).event("listening");
+      const ben = startNode(cloud, command, 1);
       await ben.complaint(/198.18.9.2 isn't on an interface .* listening on 0.0.0.0:7001/);
       await untilTogether(ben, command);
       const { code, stderr } = await startNode(cloud, command, 2).end();
