@@ -23,6 +23,8 @@ export interface SignalOptions {
    * program.
    */
   readonly onForcedExit?: () => void;
+  /** Set if the parent process forwards Ctrl-C, which would otherwise count twice. */
+  readonly ignoresSigint?: boolean;
 }
 
 /**
@@ -54,7 +56,8 @@ export class Signals implements Disposable {
   constructor(options: SignalOptions = {}) {
     this.#onForcedExit = options.onForcedExit;
     for (const signal of stopSignals()) {
-      const listener = () => this.#handleSignal(signal);
+      const isIgnored = signal === "SIGINT" && options.ignoresSigint;
+      const listener = isIgnored ? () => {} : () => this.#handleSignal(signal);
       this.#listeners.set(signal, listener);
       Deno.addSignalListener(signal, listener);
     }
@@ -128,8 +131,7 @@ export function ignoreSigxfsz(): Disposable | null {
   return { [Symbol.dispose]: () => Deno.removeSignalListener("SIGXFSZ", ignore) };
 }
 
-/** Returns the signals to catch. Windows has no SIGTERM. */
+/** Returns the signals to catch. On Windows they stand for Ctrl-C, a shutdown and a closed console. */
 function stopSignals(): readonly ("SIGINT" | "SIGTERM" | "SIGHUP")[] {
-  if (Deno.build.os === "windows") return ["SIGINT", "SIGHUP"];
   return ignoresHangUp() ? ["SIGINT", "SIGTERM"] : ["SIGINT", "SIGTERM", "SIGHUP"];
 }

@@ -86,7 +86,7 @@ export class LineEditor implements Footer {
     input.resume();
     input.on("end", this.#onInputEnd);
     input.on("error", this.#onInputEnd);
-    updateResizeListener("add", this.#onResize);
+    Deno.addSignalListener("SIGWINCH", this.#onResize);
     terminal.setFooter(this);
   }
 
@@ -118,7 +118,7 @@ export class LineEditor implements Footer {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    updateResizeListener("remove", this.#onResize);
+    Deno.removeSignalListener("SIGWINCH", this.#onResize);
     this.#terminal.setFooter(null);
     this.#readline.close();
     this.#terminal.runInOrder(() => {
@@ -222,10 +222,4 @@ function rowsAboveCursor(drawnLayout: DrawnLayout, columns: number): number {
   const rowsAbove = rows.slice(0, cursorRow)
     .reduce((sum, row) => sum + Math.max(1, Math.ceil(displayWidth(row) / columns)), 0);
   return rowsAbove + Math.floor(cursorColumn / columns);
-}
-
-function updateResizeListener(change: "add" | "remove", listener: () => void): void {
-  if (Deno.build.os === "windows") return; // Windows has no SIGWINCH; the next key redraws.
-  if (change === "add") Deno.addSignalListener("SIGWINCH", listener);
-  else Deno.removeSignalListener("SIGWINCH", listener);
 }

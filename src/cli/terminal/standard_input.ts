@@ -27,6 +27,11 @@ const LINE_FEED = 10;
 
 const enterPressed = Promise.withResolvers<void>();
 
+/** Whether a lab started this process in its own console, so that Ctrl-C reaches both. */
+export function sharesConsoleWithLab(): boolean {
+  return Deno.build.os === "windows" && ownVariable(LAB_VARIABLE) !== undefined;
+}
+
 /**
  * Resolves at the end of standard input if a lab started this process, and otherwise never.
  *

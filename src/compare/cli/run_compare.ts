@@ -12,7 +12,7 @@ import { isRelayed } from "../../cli/lab_relay.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
-import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
+import { sharesConsoleWithLab, waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeMalformed, warnAboutLoopbackMembers } from "../../cli/warnings.ts";
 import { listMembers } from "../../manager/host/manager_client.ts";
@@ -59,7 +59,7 @@ const INTERRUPTED_REASON = "it was interrupted";
 
 /** Runs the processes of the group, checks the results, and returns the exit code. */
 export async function runCompare(options: CompareRunOptions, terminal: Terminal): Promise<number> {
-  using signals = catchSignals({ terminal });
+  using signals = catchSignals({ terminal, ignoresSigint: sharesConsoleWithLab() });
   if (!isRelayed()) { // When relayed, the lab has checked the output paths on its own machine.
     if (options.out !== undefined) await prepareLogFolder(options.out, options.order, terminal);
     if (options.report !== undefined) await checkOutputFile(options.report);

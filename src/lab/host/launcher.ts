@@ -14,7 +14,7 @@ export interface LabChild extends Pick<Deno.ChildProcess, "stdin" | "kill"> {
 
 /** Starts and stops mpcomm processes on one machine. */
 export interface Launcher {
-  /** Starts mpcomm in its own process group, so that Ctrl-C reaches only the lab. */
+  /** Starts mpcomm in such a way that only the lab handles Ctrl-C. */
   spawn(
     args: readonly string[],
     environment: Readonly<Record<string, string>>,
@@ -40,11 +40,13 @@ export const LOCAL_LAUNCHER: Launcher = {
       stdin: "piped",
       stdout: output,
       stderr: output,
-      detached: true,
+      // On Windows, a detached process has no console to print to. The one that prints ignores Ctrl-C.
+      detached: Deno.build.os !== "windows" || output === "piped",
     });
   },
   terminate,
-  interrupt: terminate,
+  // On Windows, any signal to another process kills it.
+  interrupt: Deno.build.os === "windows" ? forwardInterrupt : terminate,
   explainTransportError: () => Promise.resolve(null),
 };
 
