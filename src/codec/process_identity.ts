@@ -10,7 +10,7 @@ export interface ProcessIdentity {
    */
   readonly scope: string;
   readonly pid: number;
-  /** The process's start time in clock ticks since boot; 0 if unknown. */
+  /** The process's start time in its system's unit; 0 if unknown. */
   readonly startTicks: number;
 }
 

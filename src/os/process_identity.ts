@@ -5,11 +5,13 @@
  * A running process sends its identity to its peers. The identity includes the scope in which its
  * PID is valid, and peers in the same scope can later query the kernel about the process. On Linux
  * the scope consists of the boot ID, the PID namespace and the time namespace, which shifts the
- * start times in /proc. On macOS the scope is the boot session. Other systems provide no identity.
+ * start times in /proc. On macOS the scope is the boot session, and on Windows the boot time and the
+ * host name. Other systems provide no identity.
  */
 
 import type { ProcessIdentity } from "../codec/process_identity.ts";
 import { libc } from "./libc.ts";
+import { bootTime, creationTimeMs } from "./windows_processes.ts";
 
 export type { ProcessIdentity };
 
@@ -22,7 +24,8 @@ let cachedIdentity: ProcessIdentity | null | undefined;
 export function ownIdentity(): ProcessIdentity | null {
   if (cachedIdentity !== undefined) return cachedIdentity;
   try {
-    cachedIdentity = Deno.build.os === "darwin" ? darwinIdentity() : linuxIdentity();
+    if (Deno.build.os === "windows") cachedIdentity = windowsIdentity();
+    else cachedIdentity = Deno.build.os === "darwin" ? darwinIdentity() : linuxIdentity();
   } catch {
     cachedIdentity = null; // No /proc, or no permission.
   }
@@ -40,6 +43,10 @@ export function hasExited(identity: ProcessIdentity): boolean {
  */
 export function processState(identity: ProcessIdentity): "running" | "exited" | "unknown" {
   if (identity.scope !== ownIdentity()?.scope) return "unknown";
+  if (Deno.build.os === "windows") {
+    const createdAt = creationTimeMs(identity.pid);
+    return createdAt === "hidden" || createdAt === identity.startTicks ? "running" : "exited";
+  }
   try {
     Deno.kill(identity.pid, 0);
   } catch (error) {
@@ -58,6 +65,8 @@ export function processState(identity: ProcessIdentity): "running" | "exited" | 
  * one.
  */
 export function ownBootId(): string | null {
+  // Windows doesn't promise that its boot time is constant, so another one doesn't prove a reboot.
+  if (Deno.build.os === "windows") return null;
   return ownIdentity()?.scope.split(" ")[0] ?? null;
 }
 
@@ -98,6 +107,14 @@ function darwinIdentity(): ProcessIdentity | null {
   if (libc("sysctlbyname")(name, value, size, null, 0n) !== 0) return null;
   const bootId = /^[0-9A-F-]{36}/i.exec(new TextDecoder().decode(value));
   return bootId === null ? null : { scope: bootId[0], pid: Deno.pid, startTicks: 0 };
+}
+
+/** The host name separates containers, which share the boot time but don't see each other. */
+function windowsIdentity(): ProcessIdentity | null {
+  const bootedAt = bootTime();
+  const startTicks = creationTimeMs(Deno.pid);
+  if (bootedAt === null || typeof startTicks !== "number") return null;
+  return { scope: `${bootedAt} ${Deno.hostname().slice(0, 64)}`, pid: Deno.pid, startTicks };
 }
 
 /** Null if /proc doesn't show the process. */

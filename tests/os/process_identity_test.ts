@@ -8,6 +8,7 @@ import {
   processState,
 } from "../../src/os/process_identity.ts";
 import { ioTest } from "../permissions.ts";
+import { has, testWith } from "../requirements.ts";
 
 const MODULE = import.meta.resolve("../../src/os/process_identity.ts");
 
@@ -16,8 +17,6 @@ const CHILD = `import { ownIdentity } from ${JSON.stringify(MODULE)};
 console.log(JSON.stringify(ownIdentity()));
 await Deno.stdin.read(new Uint8Array(1));`;
 
-const ON_LINUX = { ignore: Deno.build.os !== "linux" };
-
 async function readIdentity(child: Deno.ChildProcess): Promise<ProcessIdentity> {
   const reader = child.stdout.getReader();
   const { value } = await reader.read();
@@ -25,14 +24,14 @@ async function readIdentity(child: Deno.ChildProcess): Promise<ProcessIdentity> 
   return processIdentity(JSON.parse(new TextDecoder().decode(value)), "identity");
 }
 
-ioTest("a stopped process hasn't exited, and a killed one has", async () => {
+ioTest("a process hasn't exited until it is killed", async () => {
   await using child = new Deno.Command(Deno.execPath(), {
     args: ["eval", "--no-config", CHILD],
     stdin: "piped",
     stdout: "piped",
   }).spawn();
   const identity = await readIdentity(child);
-  child.kill("SIGSTOP");
+  if (has("POSIX signals")) child.kill("SIGSTOP");
   const whileStopped = processState(identity);
   child.kill("SIGKILL");
   await child.status;
@@ -42,7 +41,7 @@ ioTest("a stopped process hasn't exited, and a killed one has", async () => {
   assert.equal(processState({ ...identity, scope: "another machine" }), "unknown");
 });
 
-ioTest("a zombie has exited", ON_LINUX, async () => {
+testWith("Linux")("a zombie has exited", async () => {
   // `cat` takes the shell's place, and never waits for the child.
   const script = '"$0" eval --no-config "$1" </dev/null & exec cat';
   await using parent = new Deno.Command("sh", {
@@ -56,11 +55,14 @@ ioTest("a zombie has exited", ON_LINUX, async () => {
   await parent.stdin.close();
 });
 
-ioTest("a process has exited if a later one has its ID", ON_LINUX, () => {
-  const own = ownIdentity()!;
-  assert.equal(processState(own), "running");
-  assert(hasExited({ ...own, startTicks: own.startTicks - 1 }));
-});
+testWith("start times", Deno.build.os !== "darwin")(
+  "a process has exited if a later one has its ID",
+  () => {
+    const own = ownIdentity()!;
+    assert.equal(processState(own), "running");
+    assert(hasExited({ ...own, startTicks: own.startTicks - 1 }));
+  },
+);
 
 Deno.test("an identity can't name a process group", () => {
   for (const pid of [0, -1]) {

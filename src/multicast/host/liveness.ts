@@ -14,7 +14,7 @@
  *   confirmation from a process restarted on that machine.
  *
  * A machine that vanishes closes nothing, and its connections stay half open for hours. Windows
- * resets the connections of a process that exits. In both cases only heartbeats detect the failure.
+ * resets the connections of a process that exits. Neither causes a suspicion before the heartbeats do.
  */
 
 import { type Address, formatAddress } from "../../base/address.ts";
@@ -332,7 +332,9 @@ class LivenessConnection {
       }
       const identity = this.#identity = reply.identity;
       this.#stopPolling();
-      const isLocal = identity !== undefined && processState(identity) === "running";
+      // A process that was seen running may have exited since it sent this reply.
+      const isLocal = identity !== undefined &&
+        (isSameIdentity(identity, this.#localIdentity) || processState(identity) === "running");
       this.#localIdentity = isLocal ? identity : null;
       while (await connection.receive() !== undefined);
       return connection.isClosedByPeer ? "closed" : "broken";
@@ -343,4 +345,8 @@ class LivenessConnection {
       connection.close();
     }
   }
+}
+
+function isSameIdentity(a: ProcessIdentity, b: ProcessIdentity | null): boolean {
+  return a.scope === b?.scope && a.pid === b.pid && a.startTicks === b.startTicks;
 }
