@@ -1,6 +1,6 @@
 /** The client side of framed TCP connections. */
 
-import { type Address, isLoopback, unmapHost } from "../base/address.ts";
+import { type Address, isLoopback, isUnspecified, unmapHost } from "../base/address.ts";
 import type { Authenticator } from "./authenticator.ts";
 import { externalHosts, isOwnHost, OWN_HOST_VARIABLE } from "./own_addresses.ts";
 import { isIP, resolveAll } from "./resolve.ts";
@@ -54,7 +54,8 @@ export async function openTcp(
   options: Pick<ConnectOptions, "timeoutMs" | "signal" | "peerIsServer" | "authenticator"> = {},
 ): Promise<ByteStream> {
   const { timeoutMs = 5000 } = options;
-  const isLocal = address.host === Deno.env.get(OWN_HOST_VARIABLE);
+  // Unix connects a wildcard address to this machine, but Windows refuses it.
+  const isLocal = isUnspecified(address.host) || address.host === Deno.env.get(OWN_HOST_VARIABLE);
   const hostnames = isLocal
     ? [address.host.includes(":") ? "::1" : "127.0.0.1"]
     : await resolveAll(address.host, { timeoutMs });

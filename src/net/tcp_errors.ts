@@ -83,6 +83,6 @@ function isUnreachable(error: unknown): boolean {
 export function shortReason(error: unknown): string {
   if (error instanceof Deno.errors.ConnectionRefused) return "connection refused";
   const message = error instanceof Error ? error.message : String(error);
-  const reason = (message.split("\n")[0] ?? "").replace(/ \(os error \d+\)$/, "");
+  const reason = (message.split("\n")[0] ?? "").replace(/\.? \(os error \d+\)$/, "");
   return reason.charAt(0).toLowerCase() + reason.slice(1);
 }

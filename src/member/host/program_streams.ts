@@ -10,7 +10,7 @@
 import { existsSync, fstatSync, lstatSync } from "node:fs";
 import { createServer, Socket } from "node:net";
 import process from "node:process";
-import type { Readable, Writable } from "node:stream";
+import { type Readable, Writable } from "node:stream";
 import { makeSocketFolder } from "../../os/files.ts";
 
 export interface ProgramStreams {
@@ -32,10 +32,21 @@ export async function openStreams(
     if (await isStaleSocket(path)) await Deno.remove(path);
     return await acceptConnection(path, stop);
   }
+  if (Deno.build.os === "windows") return { input: process.stdin, output: threadedStdout() };
   return {
     input: isPipe(0) ? new Socket({ fd: 0, readable: true, writable: false }) : process.stdin,
     output: isPipe(1) ? new Socket({ fd: 1, readable: false, writable: true }) : process.stdout,
   };
+}
+
+/** Windows can't make an inherited pipe non-blocking, so another thread waits for the program. */
+function threadedStdout(): Writable {
+  const writeAll = async (bytes: Uint8Array) => {
+    for (let offset = 0; offset < bytes.length;) {
+      offset += await Deno.stdout.write(bytes.subarray(offset));
+    }
+  };
+  return new Writable({ write: (bytes, _encoding, done) => writeAll(bytes).then(() => done(), done) });
 }
 
 function isPipe(fd: number): boolean {

@@ -39,8 +39,7 @@ export class PortableDriver implements UdpDriver {
     try {
       datagram = await this.#socket.receive(this.#receiveBuffer);
     } catch (error) {
-      // Windows reports here that an earlier datagram hit a closed port.
-      if (!(error instanceof Deno.errors.ConnectionReset)) throw error;
+      if (!isIcmpReport(error)) throw error;
       return 0;
     }
     const [bytes, from] = datagram;
@@ -68,4 +67,12 @@ export class PortableDriver implements UdpDriver {
     this.pendingSends--;
     this.failedSends++;
   };
+}
+
+/**
+ * Whether a receive failed only because of an earlier send. Windows reports a closed port as
+ * WSAECONNRESET, and an expired TTL as WSAENETRESET, for which Deno has no name.
+ */
+function isIcmpReport(error: unknown): boolean {
+  return error instanceof Deno.errors.ConnectionReset || String(error).includes("(os error 10052)");
 }
