@@ -1,6 +1,7 @@
 /** Writes that survive a crash or a power failure. */
 
 import { basename, dirname, join } from "node:path";
+import { blockThread } from "./pause.ts";
 
 export interface ReplaceOptions {
   /**
@@ -19,6 +20,10 @@ export interface ReplaceOptions {
  */
 const UNSYNCABLE_ERRNOS: ReadonlySet<unknown> = new Set(["EACCES", "EBADF", "EINVAL", "ENOTSUP"]);
 
+/** How long a rename on Windows waits for another process to close the file: a second in all. */
+const RENAME_RETRIES = 50;
+const RENAME_RETRY_MS = 20;
+
 /**
  * Atomically replaces or creates a file, which is on disk when this returns. A power failure leaves
  * either the old or the new contents.
@@ -29,7 +34,7 @@ const UNSYNCABLE_ERRNOS: ReadonlySet<unknown> = new Set(["EACCES", "EBADF", "EIN
 export function replaceDurably(
   path: string,
   contents: string,
-  { isOnlyWriter = false, rename = Deno.renameSync }: ReplaceOptions = {},
+  { isOnlyWriter = false, rename = renameFile }: ReplaceOptions = {},
 ): void {
   const folder = dirname(path);
   const uniqueSuffix = isOnlyWriter ? "" : `.${crypto.randomUUID()}`;
@@ -45,15 +50,33 @@ export function replaceDurably(
 }
 
 /**
+ * Renames a file. Windows may refuse that while another process has either file open, as readers and
+ * virus scanners briefly do, so there it is retried.
+ *
+ * @throws {Error} from Deno.
+ */
+export function renameFile(oldPath: string, newPath: string): void {
+  for (let retries = 0;; retries++) {
+    try {
+      return Deno.renameSync(oldPath, newPath);
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      const mayBeOpen = Deno.build.os === "windows" && (code === "EPERM" || code === "EBUSY");
+      if (!mayBeOpen || retries === RENAME_RETRIES) throw error;
+      blockThread(RENAME_RETRY_MS);
+    }
+  }
+}
+
+/**
  * Makes the creation, renaming and removal of files in a folder durable, if the system can sync
  * folders.
  *
  * @throws {Error} from Deno, if those changes may be lost.
  */
 export async function syncFolder(folder: string): Promise<void> {
-  if (Deno.build.os === "windows") return; // Windows can't open folders.
   try {
-    using file = await Deno.open(folder);
+    using file = await Deno.open(folder, syncOptions());
     await file.sync();
   } catch (error) {
     if (!isUnsyncable(error)) throw error;
@@ -62,17 +85,24 @@ export async function syncFolder(folder: string): Promise<void> {
 
 /** Like {@linkcode syncFolder}, but blocks. */
 export function syncFolderSync(folder: string): void {
-  if (Deno.build.os === "windows") return;
   try {
-    using file = Deno.openSync(folder);
+    using file = Deno.openSync(folder, syncOptions());
     file.syncSync();
   } catch (error) {
     if (!isUnsyncable(error)) throw error;
   }
 }
 
+/** The options that open a file or folder for reading and syncing. Windows needs write access. */
+export function syncOptions(): Deno.OpenOptions {
+  return { read: true, write: Deno.build.os === "windows" };
+}
+
 function isUnsyncable(error: unknown): boolean {
-  return UNSYNCABLE_ERRNOS.has((error as NodeJS.ErrnoException).code);
+  const { code } = error as NodeJS.ErrnoException;
+  // Windows doesn't document syncing a folder, or how a file system refuses it.
+  if (Deno.build.os === "windows") return code !== "EIO" && code !== "ENOSPC";
+  return UNSYNCABLE_ERRNOS.has(code);
 }
 
 function writeDurably(path: string, contents: string): void {

@@ -1,6 +1,6 @@
 /** File helpers: bounded reads, safe overwrites, temporary folders and error messages. */
 
-import { resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { decodeText } from "./text_source.ts";
 import { fallbackUnlessTransient } from "./transient_error.ts";
 
@@ -11,7 +11,30 @@ export function describeFileError(error: unknown): string {
   if (error instanceof NotADirectory || error instanceof AlreadyExists) return "not a folder";
   if (error instanceof PermissionDenied) return "no permission";
   if (!(error instanceof Error)) return String(error);
-  return error.message.replace(/ \(os error \d+\).*$/s, "").toLowerCase();
+  // Windows calls this "Incorrect function".
+  if ((error as NodeJS.ErrnoException).code === "EISDIR") return "is a directory";
+  return error.message.replace(/\.? \(os error \d+\).*$/s, "").toLowerCase();
+}
+
+/** Whether `path` refers to this file. */
+export function isFileAtPath({ ino, dev }: Deno.FileInfo, path: string): boolean {
+  try {
+    const current = Deno.statSync(path);
+    return current.ino === ino && current.dev === dev;
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return false;
+    throw error;
+  }
+}
+
+/** Returns a file's path with symbolic links resolved, even if the file doesn't exist yet. */
+export function resolvePath(path: string): string {
+  try {
+    return Deno.realPathSync(path);
+  } catch {
+    // If the path is unusable, opening the file will report the error later.
+    return dirname(path) === path ? path : join(resolvePath(dirname(path)), basename(path));
+  }
 }
 
 /**

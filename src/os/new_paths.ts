@@ -1,6 +1,7 @@
 /** Creates files and folders in a way that can be rolled back. */
 
 import { dirname, normalize } from "node:path";
+import { tryLockPath } from "./file_lock.ts";
 
 /**
  * Creates a folder and any missing parents. Returns a function that removes the new folders if they
@@ -44,9 +45,9 @@ export function prepareFileRollback(path: string): () => void {
   return () => {
     if (!isNew) return;
     try {
-      using file = Deno.openSync(path);
+      using lock = tryLockPath(path);
       // If the path is a symbolic link, the new file is its target.
-      if (file.tryLockSync(true) && file.statSync().size === 0) {
+      if (lock?.file?.statSync().size === 0) {
         Deno.removeSync(Deno.realPathSync(path));
       }
     } catch {

@@ -66,3 +66,8 @@ export class TransferDeadline {
     }, ms);
   }
 }
+
+/** Waits without running the event loop. */
+export function blockThread(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+}

@@ -8,6 +8,9 @@
 /** The page size of every store. */
 export const PAGE_BYTES = 4096;
 
+/** The name of SQLite's VFS that takes no locks, with which a log can be read without its index. */
+export const LOCKLESS_VFS: string = Deno.build.os === "windows" ? "win32-none" : "unix-none";
+
 const HEADER_BYTES = 32;
 const FRAME_HEADER_BYTES = 24;
 const FRAME_BYTES = FRAME_HEADER_BYTES + PAGE_BYTES;

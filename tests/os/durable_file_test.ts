@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { replaceDurably, syncFolder } from "../../src/os/durable_file.ts";
+import { asWindows } from "../as_windows.ts";
 import { failFolderSyncs } from "../failing_disk.ts";
 import { ioTest } from "../permissions.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
@@ -27,4 +28,18 @@ ioTest("a failed sync of a folder is an error, unless folders can't be synced th
   await syncFolder(`${folder}`);
   replaceDurably(`${folder}/state`, "newer");
   assert.equal(Deno.readTextFileSync(`${folder}/state`), "newer");
+});
+
+ioTest("on Windows, a replacement waits for a process that has the file open", () => {
+  using _system = asWindows();
+  using folder = new TemporaryFolder();
+  const { renameSync } = Deno;
+  using undo = new DisposableStack();
+  undo.defer(() => void (Deno.renameSync = renameSync));
+  Deno.renameSync = () => {
+    undo.dispose();
+    throw Object.assign(new Error("sharing violation"), { code: "EBUSY" });
+  };
+  replaceDurably(`${folder}/a`, "new");
+  assert.equal(Deno.readTextFileSync(`${folder}/a`), "new");
 });

@@ -8,7 +8,7 @@ import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { buildReportFromLogs } from "../../compare/cli/logged_report.ts";
-import { checkNotInputLog, resolvePath } from "../../multicast/cli/protect_logs.ts";
+import { checkNotInputLog } from "../../multicast/cli/protect_logs.ts";
 import {
   type CheckedLog,
   checkLoggedRun,
@@ -19,7 +19,7 @@ import {
 } from "../../multicast/cli/run_verdicts.ts";
 import { type LoggedRun, readRuns } from "../../multicast/host/log_directory.ts";
 import { exportShiviz, SHIVIZ_HEADER } from "../../multicast/report/shiviz.ts";
-import { describeFileError, overwriteWithRollback } from "../../os/files.ts";
+import { describeFileError, overwriteWithRollback, resolvePath } from "../../os/files.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import { formatRunTitle } from "../../report/run_event.ts";
 
@@ -49,7 +49,7 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
   }
   if (
     htmlPath !== undefined && shiviz !== undefined &&
-    await resolvePath(htmlPath) === await resolvePath(shiviz)
+    resolvePath(htmlPath) === resolvePath(shiviz)
   ) {
     throw new UsageError(`--shiviz: ${shiviz} is already the file for the page`);
   }

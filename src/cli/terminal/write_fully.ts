@@ -1,6 +1,6 @@
 /** Writes whole buffers, retrying short writes. */
 
-import { pause } from "../../os/pause.ts";
+import { blockThread, pause } from "../../os/pause.ts";
 
 /** A destination for bytes, such as `Deno.stdout`. */
 export interface ByteSink {
@@ -29,7 +29,7 @@ export function writeFully(sink: ByteSink, bytes: Uint8Array): boolean {
     } catch (error) {
       if (error instanceof Deno.errors.BrokenPipe) return false;
       if (!(error instanceof Deno.errors.WouldBlock)) throw error;
-      sleepSync(RETRY_MS);
+      blockThread(RETRY_MS);
     }
   }
   return true;
@@ -49,8 +49,4 @@ export async function writeFullyAsync(sink: ByteSink, bytes: Uint8Array): Promis
     }
   }
   return true;
-}
-
-function sleepSync(ms: number): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }

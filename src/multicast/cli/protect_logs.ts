@@ -1,8 +1,10 @@
 /** Prevents commands from overwriting their own input logs, or logs that mpcomm didn't write. */
 
+import { basename, dirname } from "node:path";
 import type { Order } from "../../base/process.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { resolvePath } from "../../os/files.ts";
 import { makeOutputFolder } from "../../report/cli/write_report.ts";
 import { isRunFile } from "../host/log_directory.ts";
 import { checkRunFolder } from "../host/run_folder.ts";
@@ -18,10 +20,10 @@ export async function checkNotInputLog(
   option: string,
   folders: readonly string[],
 ): Promise<void> {
-  const [folder, name] = splitPath(await resolvePath(file));
-  if (!isRunFile(name)) return;
+  const path = resolvePath(file);
+  if (!isRunFile(basename(path))) return;
   for (const inputFolder of folders) {
-    if (await Deno.realPath(inputFolder) !== folder) continue;
+    if (await Deno.realPath(inputFolder) !== dirname(path)) continue;
     throw new UsageError(`${option}: ${file} is part of the logs that are read`);
   }
 }
@@ -44,22 +46,4 @@ export async function prepareLogFolder(
   } catch (error) {
     throw inputError(error, option);
   }
-}
-
-/** Returns a file's path with symbolic links resolved, even if the file doesn't exist yet. */
-export async function resolvePath(file: string): Promise<string> {
-  try {
-    return await Deno.realPath(file);
-  } catch {
-    const [folder, name] = splitPath(file);
-    // If the folder doesn't exist, writing the file will report the error later.
-    return `${await Deno.realPath(folder).catch(() => folder)}/${name}`;
-  }
-}
-
-function splitPath(path: string): [folder: string, name: string] {
-  const slashIndex = path.lastIndexOf("/");
-  return slashIndex < 0
-    ? [".", path]
-    : [path.slice(0, slashIndex) || "/", path.slice(slashIndex + 1)];
 }

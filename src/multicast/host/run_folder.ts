@@ -17,6 +17,8 @@ import { formatJournal } from "../../history/json_lines.ts";
 import { isObject, type JsonObject, parseObject } from "../../history/json_values.ts";
 import type { NetworkTrace } from "../../history/network_trace.ts";
 import { formatRunInfo, type RunInfo } from "../../history/run.ts";
+import { renameFile } from "../../os/durable_file.ts";
+import { tryLockPath } from "../../os/file_lock.ts";
 import { readBoundedFile, writeChunks } from "../../os/files.ts";
 import { pause } from "../../os/pause.ts";
 import { fallbackUnlessTransient, TransientError } from "../../os/transient_error.ts";
@@ -80,7 +82,7 @@ export async function writeRun(
   trace: NetworkTrace | null = null,
 ): Promise<string> {
   const directory = `${dir}/${order}`;
-  await Deno.mkdir(directory, { recursive: true }).catch(() => {}); // The later write reports any error.
+  await withFileContext(directory, () => Deno.mkdir(directory, { recursive: true }));
   return await withFolderLock(directory, async () => {
     const draft = await createDraft(dir, order);
     try {
@@ -99,15 +101,15 @@ export async function writeRun(
  * @throws {Error} naming the folder, if another command holds the lock for too long.
  */
 async function withFolderLock<T>(directory: string, work: () => Promise<T>): Promise<T> {
-  using folder = await Deno.open(directory).catch(() => null); // Windows can't open folders.
   const deadline = performance.now() + LOCK_TIMEOUT_MS;
-  while (folder !== null && !await folder.tryLock(true)) {
+  for (;;) {
+    using lock = await withFileContext(directory, () => Promise.try(tryLockPath, directory));
+    if (lock !== null) return await work();
     if (performance.now() > deadline) {
       throw new TransientError(`Another command is writing to ${directory}`);
     }
     await pause(LOCK_POLL_INTERVAL_MS);
   }
-  return await work();
 }
 
 async function writeFiles(
@@ -202,10 +204,10 @@ async function commitDraft(directory: string): Promise<boolean> {
     if (draftMetadata !== olderMetadata) await removeRun(directory);
     await withFileContext(directory, async () => {
       await Deno.writeTextFile(`${draft}/copy`, draftMetadata);
-      await Deno.rename(`${draft}/copy`, `${directory}/${RUN_METADATA_FILE}`);
+      renameFile(`${draft}/copy`, `${directory}/${RUN_METADATA_FILE}`);
       for (const name of (await listFiles(draft)).filter(isWrittenFile)) {
         if (name !== RUN_METADATA_FILE) {
-          await Deno.rename(`${draft}/${name}`, `${directory}/${name}`);
+          renameFile(`${draft}/${name}`, `${directory}/${name}`);
         }
       }
     });

@@ -8,9 +8,11 @@
  * starts. mpcomm can also rotate the log itself (`log_rotation.ts`).
  */
 
-import { describeFileError } from "../../os/files.ts";
+import { appendOptions, appendSome } from "../../os/append_file.ts";
+import { FileLock } from "../../os/file_lock.ts";
+import { describeFileError, isFileAtPath } from "../../os/files.ts";
 import { TransientError } from "../../os/transient_error.ts";
-import { isFileAtPath, syncParentFolder } from "../../persistent/host/file_paths.ts";
+import { syncParentFolder } from "../../persistent/host/file_paths.ts";
 import { headerMarkers, type LogState } from "../../persistent/protocol/log_state.ts";
 import type { MemberId } from "../../persistent/protocol/messages.ts";
 import { formatMarkerLine } from "./log_markers.ts";
@@ -41,8 +43,8 @@ export class LogFile {
   readonly #path: string;
   readonly #id: MemberId;
   readonly #rotation: Rotation | undefined;
-  /** Null after the file was replaced, until the new one can be used. */
-  #file: Deno.FsFile | null = null;
+  /** Has no file after the file was replaced, until the new one can be used. */
+  readonly #lock: FileLock;
   /** The number of bytes on disk. */
   #lengthBytes = 0;
   /** The time of the last write, in milliseconds since the epoch. */
@@ -84,6 +86,7 @@ export class LogFile {
   private constructor(path: string, id: MemberId, rotation: Rotation | undefined) {
     this.#path = path;
     this.#id = id;
+    this.#lock = new FileLock(path);
     this.#rotation = rotation;
   }
 
@@ -112,7 +115,7 @@ export class LogFile {
   async append(lines: Uint8Array, previousState: LogState): Promise<void> {
     if (this.#isRotationDue(lines.length) && await this.#rotate(lines, previousState)) return;
     for (let i = 0; i < MAX_REPLACEMENTS; i++) {
-      const header = this.#file === null ? await this.#reopen(previousState) : "";
+      const header = this.#lock.file === null ? await this.#reopen(previousState) : "";
       const bytes = header === "" ? lines : concatBytes(encoder.encode(header), lines);
       if (await this.#write(bytes)) return;
     }
@@ -120,8 +123,7 @@ export class LogFile {
   }
 
   close(): void {
-    this.#file?.close();
-    this.#file = null;
+    this.#lock.release();
   }
 
   /**
@@ -129,12 +131,12 @@ export class LogFile {
    * returns false.
    */
   async #write(bytes: Uint8Array): Promise<boolean> {
-    const file = this.#file!;
+    const file = this.#lock.file!;
     let written = 0;
     try {
       // Write synchronously: handing the write to another thread would cost more than any step
       // except the sync.
-      while (written < bytes.length) written += file.writeSync(bytes.subarray(written));
+      while (written < bytes.length) written += appendSome(file, bytes.subarray(written));
       await file.syncData();
       const info = file.statSync();
       if (info.size >= this.#lengthBytes + written && isFileAtPath(info, this.#path)) {
@@ -152,7 +154,7 @@ export class LogFile {
   }
 
   #isRotationDue(appendedBytes: number): boolean {
-    if (this.#rotation === undefined || this.#file === null) return false;
+    if (this.#rotation === undefined || this.#lock.file === null) return false;
     if (
       this.#rotationFailedAt !== null &&
       performance.now() - this.#rotationFailedAt < ROTATION_RETRY_MS
@@ -170,16 +172,15 @@ export class LogFile {
   async #rotate(lines: Uint8Array, previousState: LogState): Promise<boolean> {
     const bytes = concatBytes(encoder.encode(this.#formatHeader(previousState)), lines);
     try {
-      const info = await this.#file!.stat();
+      const info = await this.#lock.file!.stat();
       // Another program may have just rotated the file.
       if (info.size < this.#lengthBytes || !isFileAtPath(info, this.#path)) return false;
-      const file = await rotateLog(
+      await rotateLog(
         this.#path,
+        this.#lock,
         { mode: info.mode, writtenAt: this.#writtenAt },
         bytes,
       );
-      this.close();
-      this.#file = file;
     } catch (error) {
       if (this.#rotationFailedAt === null) {
         this.onRotationFailed(`Cannot rotate ${this.#path}: ${describeFileError(error)}`);
@@ -196,8 +197,13 @@ export class LogFile {
   async #openAndLock(
     beforeRepair?: () => Promise<void>,
   ): Promise<{ readonly size: number; readonly tail: LogTail }> {
-    const { file, info, tail } = await openAndLock(this.#path, this.#id, this.#mode, beforeRepair);
-    this.#file = file;
+    const { info, tail } = await openAndLock(
+      this.#lock,
+      this.#path,
+      this.#id,
+      this.#mode,
+      beforeRepair,
+    );
     this.#lengthBytes = tail.length;
     this.#writtenAt = info.mtime?.getTime() ?? Date.now();
     this.#mode ??= info.mode;
@@ -233,6 +239,7 @@ async function undoWrite(file: Deno.FsFile, byteCount: number): Promise<void> {
  * @throws {Error} naming the file, if it can't be used.
  */
 async function openAndLock(
+  lock: FileLock,
   path: string,
   id: MemberId,
   mode: number | null,
@@ -241,7 +248,7 @@ async function openAndLock(
   for (let attempt = 1;; attempt++) {
     const file = await openFile(path, mode);
     try {
-      const { info, tail } = await lockAndReadTail(file, path, id);
+      const { info, tail } = await lockAndReadTail(lock, file, path, id);
       // The previous lock holder may have rotated the file and released the lock after this process
       // opened the file.
       if (attempt === MAX_REPLACEMENTS || isFileAtPath(info, path)) {
@@ -252,19 +259,19 @@ async function openAndLock(
         if (info.size === 0) {
           await syncParentFolder(path).catch((error) => Promise.reject(toWriteError(path, error)));
         }
-        return { file, info, tail };
+        return { info, tail };
       }
     } catch (error) {
-      file.close();
+      lock.release();
       throw error;
     }
-    file.close();
+    lock.release();
   }
 }
 
 async function openFile(path: string, mode: number | null): Promise<Deno.FsFile> {
   try {
-    const options = { read: true, append: true, create: true };
+    const options = { ...appendOptions(), create: true };
     return await Deno.open(path, mode === null ? options : { ...options, mode: mode & 0o777 });
   } catch (error) {
     throw toWriteError(path, error);
@@ -275,11 +282,14 @@ function toWriteError(path: string, cause: unknown): Error {
   return new Error(`Cannot write ${path}: ${describeFileError(cause)}`, { cause });
 }
 
-async function lockAndReadTail(file: Deno.FsFile, path: string, id: MemberId) {
+async function lockAndReadTail(lock: FileLock, file: Deno.FsFile, path: string, id: MemberId) {
   const unusableError = (reason: string, options?: ErrorOptions) =>
     new Error(`Cannot use ${path}: ${reason}`, options);
-  if (!(await file.stat()).isFile) throw unusableError("it is not a regular file");
-  const hasLock = await file.tryLock(true);
+  if (!file.statSync().isFile) {
+    file.close();
+    throw unusableError("it is not a regular file");
+  }
+  const hasLock = lock.tryAcquire(file);
   const info = await file.stat();
   const tail: LogTail = await readLogTail(file, info.size).catch((error) => {
     throw unusableError(error instanceof SyntaxError ? error.message : describeFileError(error), {

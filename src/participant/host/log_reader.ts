@@ -4,9 +4,8 @@
  */
 
 import { Buffer } from "node:buffer";
-import { describeFileError, openToRead } from "../../os/files.ts";
+import { describeFileError, isFileAtPath, openToRead } from "../../os/files.ts";
 import { fallbackUnlessTransient } from "../../os/transient_error.ts";
-import { isFileAtPath } from "../../persistent/host/file_paths.ts";
 import type { LogMarker } from "../../persistent/protocol/log_state.ts";
 import { MAX_PAYLOAD_BYTES, type Message } from "../../persistent/protocol/messages.ts";
 import { isDamagedMarker, parseMarkerLine } from "./log_markers.ts";

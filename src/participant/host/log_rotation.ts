@@ -13,11 +13,10 @@
  * the membership.
  */
 
-import {
-  directoryPrefix,
-  isFileAtPath,
-  syncParentFolder,
-} from "../../persistent/host/file_paths.ts";
+import { appendOptions } from "../../os/append_file.ts";
+import type { FileLock } from "../../os/file_lock.ts";
+import { isFileAtPath } from "../../os/files.ts";
+import { directoryPrefix, syncParentFolder } from "../../persistent/host/file_paths.ts";
 
 /** When to start a new file: before the log would exceed this many bytes, or on a new day. */
 export type Rotation = number | "daily";
@@ -52,17 +51,18 @@ export async function listParts(logPath: string): Promise<string[]> {
 }
 
 /**
- * Turns the current log file into the latest part, and creates a new log file. Returns the new
- * file, open and locked.
+ * Turns the current log file into the latest part, and creates a new log file, to which the lock
+ * moves.
  *
  * @param bytes The initial contents of the new file.
  * @throws {Error} from Deno. In that case `bytes` haven't been written to any file.
  */
 export async function rotateLog(
   logPath: string,
+  lock: FileLock,
   { mode, writtenAt }: { readonly mode: number | null; readonly writtenAt: number },
   bytes: Uint8Array,
-): Promise<Deno.FsFile> {
+): Promise<void> {
   const path = await resolveLink(logPath);
   const part = path + nextSuffix((await listParts(path)).at(-1)?.slice(path.length), writtenAt);
   const tempPath = tempPathFor(path);
@@ -70,12 +70,11 @@ export async function rotateLog(
   let file: Deno.FsFile | undefined;
   try {
     await syncParentFolder(path);
-    const options = { read: true, append: true, createNew: true, mode: (mode ?? 0o666) & 0o777 };
+    const options = { ...appendOptions(), createNew: true, mode: (mode ?? 0o666) & 0o777 };
     file = await Deno.open(tempPath, options);
-    await file.tryLock(true);
     for (let offset = 0; offset < bytes.length;) offset += await file.write(bytes.subarray(offset));
     await file.syncData();
-    await Deno.rename(tempPath, path);
+    lock.replace(file, tempPath, path);
   } catch (error) {
     file?.close();
     // If removing these files fails, the next start removes them.
@@ -86,10 +85,9 @@ export async function rotateLog(
     await syncParentFolder(path);
   } catch (error) {
     // The caller writes the bytes again, and syncs the folder when it opens an empty log.
-    await file.truncate(0).finally(() => file.close());
+    await file.truncate(0).finally(() => lock.release());
     throw error;
   }
-  return file;
 }
 
 /** Undoes a rotation that a crash interrupted. The caller must hold the log's lock. */

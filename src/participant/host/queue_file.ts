@@ -6,9 +6,10 @@
  * removed or changed the file, the file is rewritten from memory.
  */
 
-import { describeFileError } from "../../os/files.ts";
+import { FileLock } from "../../os/file_lock.ts";
+import { describeFileError, isFileAtPath } from "../../os/files.ts";
 import { TransientError } from "../../os/transient_error.ts";
-import { isFileAtPath, syncParentFolder } from "../../persistent/host/file_paths.ts";
+import { syncParentFolder } from "../../persistent/host/file_paths.ts";
 import type { MemberId } from "../../persistent/protocol/messages.ts";
 import { MessageQueue, type QueuedMessage } from "../../persistent/protocol/participant_queue.ts";
 import { readRange } from "./participant_log_line.ts";
@@ -34,8 +35,8 @@ export class QueueFile {
   readonly #queue = new MessageQueue();
   /** The file offset of the status byte of each message in `#queue`. */
   #offsets: number[] = [];
-  /** Open and locked while messages are queued. */
-  #file: Deno.FsFile | null = null;
+  /** Held while messages are queued. */
+  readonly #lock: FileLock;
   #lengthBytes = 0;
   #isLoaded = false;
   /** The latest change. Changes are serialized through this promise. */
@@ -46,6 +47,7 @@ export class QueueFile {
     this.path = `${logPath}.queue`;
     this.#logPath = logPath;
     this.#id = id;
+    this.#lock = new FileLock(this.path);
   }
 
   /** The queued messages, oldest first. */
@@ -65,7 +67,7 @@ export class QueueFile {
       this.#isLoaded = true;
       return tornBytes;
     } catch (error) {
-      this.#closeFile();
+      this.#lock.release();
       const reason = error instanceof SyntaxError ? error.message : describeFileError(error);
       throw new Error(`Cannot use ${this.path}: ${reason}`, { cause: error });
     }
@@ -105,7 +107,7 @@ export class QueueFile {
 
   async close(): Promise<void> {
     await this.#lastChange;
-    this.#closeFile();
+    this.#lock.release();
   }
 
   get #tempPath(): string {
@@ -129,8 +131,8 @@ export class QueueFile {
     });
     if (info === null) return 0;
     if (!info.isFile) throw new SyntaxError("it is not a regular file");
-    const file = this.#file = await Deno.open(this.path, { read: true, write: true });
-    if (!await file.tryLock(true)) throw new TransientError("another process is using it");
+    const file = await Deno.open(this.path, { read: true, write: true });
+    if (!this.#lock.tryAcquire(file)) throw new TransientError("another process is using it");
     const { size } = await file.stat();
     checkQueueHeader(await readRange(file, 0, MAX_QUEUE_HEADER_BYTES), this.#id);
     const { waiting, length } = parseQueue(await readRange(file, 0, size));
@@ -148,17 +150,17 @@ export class QueueFile {
 
   /** Whether the file is still at its path and has the expected size. */
   async #isIntact(): Promise<boolean> {
-    if (this.#file === null) return false;
-    const info = await this.#file.stat();
+    if (this.#lock.file === null) return false;
+    const info = await this.#lock.file.stat();
     return info.size === this.#lengthBytes && isFileAtPath(info, this.path);
   }
 
   async #append(message: QueuedMessage): Promise<void> {
     const line = encoder.encode(formatQueueLine(message));
     try {
-      await writeAndSync(this.#file!, this.#lengthBytes, line);
+      await writeAndSync(this.#lock.file!, this.#lengthBytes, line);
     } catch (error) {
-      await this.#file!.truncate(this.#lengthBytes).catch(() => {}); // If this fails, the file is rewritten next time.
+      await this.#lock.file!.truncate(this.#lengthBytes).catch(() => {}); // If this fails, the file is rewritten next time.
       throw error;
     }
     this.#offsets.push(this.#lengthBytes);
@@ -167,7 +169,7 @@ export class QueueFile {
 
   async #writeStatus(status: string): Promise<void> {
     if (!await this.#isIntact()) await this.#rewrite(this.messages);
-    await writeAndSync(this.#file!, this.#offsets[0]!, encoder.encode(status));
+    await writeAndSync(this.#lock.file!, this.#offsets[0]!, encoder.encode(status));
   }
 
   /** Atomically replaces the file with one that holds these messages. */
@@ -182,21 +184,19 @@ export class QueueFile {
       mode,
     });
     try {
-      await file.tryLock(true);
       await writeAndSync(file, 0, encoder.encode(lines.join("")));
-      await Deno.rename(this.#tempPath, this.path);
+      this.#lock.replace(file, this.#tempPath);
       await syncParentFolder(this.path);
     } catch (error) {
       // The file may already have been renamed. Truncate it, so that a refused message isn't sent
       // after a restart.
       const previousContents = lines.slice(0, 1 + this.messages.length).join("");
       await file.truncate(encoder.encode(previousContents).length).catch(() => {});
-      file.close();
+      if (this.#lock.file === file) this.#lock.release();
+      else file.close();
       await Deno.remove(this.#tempPath).catch(() => {}); // If this fails, the next start removes it.
       throw error;
     }
-    this.#closeFile();
-    this.#file = file;
     this.#lengthBytes = 0;
     this.#offsets = lines.map((line) => this.#lengthBytes += encoder.encode(line).length).slice(
       0,
@@ -206,13 +206,8 @@ export class QueueFile {
 
   async #removeFile(): Promise<void> {
     await Deno.remove(this.path).catch(ignoreNotFound);
-    this.#closeFile();
+    this.#lock.release();
     await syncParentFolder(this.path).catch(ignoreNotFound);
-  }
-
-  #closeFile(): void {
-    this.#file?.close();
-    this.#file = null;
   }
 }
 

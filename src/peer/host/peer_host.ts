@@ -29,6 +29,7 @@ import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
 import type { UdpPreference } from "../../net/udp/udp_driver.ts";
 import { explainsSilence } from "../../net/udp_monitor.ts";
+import { blockThread } from "../../os/pause.ts";
 import { LoadMeter } from "../../os/process_load.ts";
 import { startProgram } from "../../os/subprocess.ts";
 import { GroupHost } from "./group_host.ts";
@@ -570,8 +571,4 @@ function pauseSelf(ms: Millis): void {
   } catch {
     blockThread(ms); // There is no shell.
   }
-}
-
-function blockThread(ms: Millis): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }

@@ -297,7 +297,7 @@ export function requireDefaultVotePath(listId: string, nodeName: string): string
  * @returns null if the environment names no home or state folder.
  */
 export function defaultVotePath(listId: string, nodeName: string): string | null {
-  const home = Deno.env.get("HOME") ?? Deno.env.get("USERPROFILE");
+  const home = Deno.env.get("HOME") || Deno.env.get("USERPROFILE");
   const stateFolder = Deno.env.get("XDG_STATE_HOME") ||
     (home === undefined || home === "" ? null : join(home, ".local", "state"));
   if (stateFolder === null) return null;

@@ -12,6 +12,7 @@ import { inFolder, readReport } from "../../cli/reports.ts";
 import { refuses, runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { Group, plain } from "./group.ts";
 
 const QUESTION = "Messages per peer (0 to quit):";
@@ -92,7 +93,7 @@ ioTest("results are printed even if the logs can't be written", () =>
     await group.peers[0]!.event("started");
     await Deno.writeTextFile(`${dir}/lamport`, "mine");
     const { code, stdout, stderr } = await compare.end();
-    assert.match(stderr, /^mpcomm compare: lamport: \S+\/lamport\/\.unfinished is not a folder$/m);
+    assert.match(stderr, /^mpcomm compare: lamport: Can't use \S+\/lamport: not a folder$/m);
     assert.match(stdout, /^rounds +4 +4$/m);
     assert.equal(code, 1);
     assert.equal((await readRuns(dir)).length, 1);
@@ -215,18 +216,21 @@ ioTest(
   },
 );
 
-ioTest("a signal cancels the wait for peers, even if the manager hangs", async () => {
-  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const address = `127.0.0.1:${listener.addr.port}`;
-  const args = ["compare", "--manager", address, "--messages", "5", "--json"];
-  await using compare = RunningProcess.start(args);
-  using _connection = await listener.accept();
-  compare.kill("SIGTERM");
-  const { code, events, stderr } = await compare.end();
-  assert.deepEqual(events, []);
-  assert.equal(stderr, "");
-  assert.equal(code, 143);
-});
+testWith("POSIX signals")(
+  "a signal cancels the wait for peers, even if the manager hangs",
+  async () => {
+    using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+    const address = `127.0.0.1:${listener.addr.port}`;
+    const args = ["compare", "--manager", address, "--messages", "5", "--json"];
+    await using compare = RunningProcess.start(args);
+    using _connection = await listener.accept();
+    compare.kill("SIGTERM");
+    const { code, events, stderr } = await compare.end();
+    assert.deepEqual(events, []);
+    assert.equal(stderr, "");
+    assert.equal(code, 143);
+  },
+);
 
 ioTest("a missing manager is reported in one line with its address", async () => {
   const address = `127.0.0.1:${freePort()}`;

@@ -170,7 +170,7 @@ ioTest("wherever a process is killed while it replaces a run, one of both is who
  */
 async function killedAfter(actions: number, work: () => Promise<unknown>): Promise<boolean> {
   const real = { ...Deno };
-  const names = ["mkdir", "remove", "rename", "writeTextFile", "open"] as const;
+  const names = ["mkdir", "remove", "writeTextFile", "open"] as const;
   for (const name of names) {
     const act = real[name] as (...args: unknown[]) => Promise<void>;
     const value = async (...args: unknown[]) => {
@@ -185,12 +185,17 @@ async function killedAfter(actions: number, work: () => Promise<unknown>): Promi
     };
     Object.defineProperty(Deno, name, { value, configurable: true, writable: true });
   }
+  Deno.renameSync = (from, to) => {
+    if (actions-- <= 0) throw new Error("killed");
+    real.renameSync(from, to);
+  };
   try {
     await work();
     return true;
   } catch {
     return false;
   } finally {
+    Deno.renameSync = real.renameSync;
     for (const name of names) {
       Object.defineProperty(Deno, name, { value: real[name], configurable: true, writable: true });
     }

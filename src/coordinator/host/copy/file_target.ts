@@ -11,7 +11,10 @@ import { realpathSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import type { Millis } from "../../../base/process.ts";
-import { isFileAtPath, syncParentFolder } from "../../../persistent/host/file_paths.ts";
+import { renameFile } from "../../../os/durable_file.ts";
+import { FileLock } from "../../../os/file_lock.ts";
+import { isFileAtPath } from "../../../os/files.ts";
+import { syncParentFolder } from "../../../persistent/host/file_paths.ts";
 import type { CachedReply } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import { addBackupChecksum } from "../sqlite/sqlite_backup.ts";
@@ -107,9 +110,8 @@ class TempStoreFile implements StoreSink, Disposable {
       const realPath = this.#realPath = replacedStats === undefined ? path : realpathSync(path);
       this.#tempPath = join(dirname(realPath), `.${basename(realPath)}.partial`);
       // A new store that SQLite creates gets these permissions too.
-      this.#file = resources.use(
-        this.#createTempFile(isBackup || replacedStats !== undefined ? 0o600 : 0o644),
-      );
+      const mode = isBackup || replacedStats !== undefined ? 0o600 : 0o644;
+      this.#file = this.#createTempFile(resources.use(new FileLock(this.#tempPath)), mode);
       resources.defer(() => this.#isAtTempPath && rmSync(this.#tempPath));
       if (replacedStats !== undefined && !isBackup) this.#inheritPermissions(replacedStats);
     } catch (error) {
@@ -191,18 +193,15 @@ class TempStoreFile implements StoreSink, Disposable {
    * Creates and locks the temporary file. Its name is fixed, so that crashes leave at most one file
    * behind; the lock distinguishes the file of a running copy from a leftover file.
    */
-  #createTempFile(mode: number): Deno.FsFile {
-    if (statSync(this.#tempPath, { throwIfNoEntry: false })?.isFile()) {
-      using existingFile = Deno.openSync(this.#tempPath);
-      if (!existingFile.tryLockSync(true)) {
-        throw transientError(this.#path, "another command is writing it");
-      }
-    }
+  #createTempFile(lock: FileLock, mode: number): Deno.FsFile {
+    const openLocked = (options?: Deno.OpenOptions) => {
+      if (lock.tryAcquire(Deno.openSync(this.#tempPath, options))) return lock.file!;
+      throw transientError(this.#path, "another command is writing it");
+    };
+    if (statSync(this.#tempPath, { throwIfNoEntry: false })?.isFile()) openLocked();
+    lock.release();
     rmSync(this.#tempPath, { force: true });
-    const file = Deno.openSync(this.#tempPath, { write: true, createNew: true, mode });
-    // On Windows a lock would block SQLite, and an open file can't be removed anyway.
-    if (Deno.build.os !== "windows") file.lockSync(true);
-    return file;
+    return openLocked({ write: true, createNew: true, mode });
   }
 
   /**
@@ -270,7 +269,7 @@ class TempStoreFile implements StoreSink, Disposable {
 async function replaceStoreFile(path: string, tempPath: string): Promise<void> {
   try {
     for (const suffix of ["-wal", "-shm"]) rmSync(path + suffix, { force: true });
-    await Deno.rename(tempPath, path);
+    renameFile(tempPath, path);
     await syncParentFolder(path);
   } catch (error) {
     throw toFileError(error, path);

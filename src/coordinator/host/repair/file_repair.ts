@@ -4,6 +4,7 @@
  */
 
 import { constants, copyFileSync, lstatSync, rmSync, statSync } from "node:fs";
+import { renameFile } from "../../../os/durable_file.ts";
 import { writeStoreFile } from "../copy/file_target.ts";
 import type { CopyOptions } from "../copy/store_copy.ts";
 import { requireWritable, StoreInUseError, toFileError } from "../sqlite/sqlite_errors.ts";
@@ -103,7 +104,7 @@ function keepOriginal(path: string, keptPath: string): void {
  */
 function restoreOriginal(path: string, keptPath: string): void {
   if (fileIdentity(`${path}-wal`) === null && fileIdentity(`${keptPath}-wal`) !== null) {
-    Deno.renameSync(`${keptPath}-wal`, `${path}-wal`);
+    renameFile(`${keptPath}-wal`, `${path}-wal`);
   }
   for (const suffix of DATA_FILE_SUFFIXES) rmSync(keptPath + suffix, { force: true });
 }

@@ -4,6 +4,7 @@
  */
 
 import { realpathSync, statSync } from "node:fs";
+import { FileLock } from "../../../os/file_lock.ts";
 import { type Incompleteness, IncompleteStoreError, StoreInUseError } from "./sqlite_errors.ts";
 import { hasRollbackJournal, isStoreFile } from "./sqlite_schema.ts";
 import {
@@ -57,11 +58,8 @@ export function lockWal(path: string): Disposable {
   using resources = new DisposableStack();
   const realPath = fileIdentity(path) === null ? path : realpathSync(path);
   if (walSizeBytes(realPath) !== null) {
-    // On Windows a lock would keep SQLite itself from writing to the file.
-    const lock = Deno.build.os === "windows"
-      ? resources.use(Deno.openSync(`${realPath}-lock`, { write: true, create: true }))
-      : resources.use(Deno.openSync(`${realPath}-wal`));
-    if (!lock.tryLockSync(true)) throw new StoreInUseError(path);
+    const lock = resources.use(new FileLock(realPath));
+    if (!lock.tryAcquire(Deno.openSync(`${realPath}-wal`))) throw new StoreInUseError(path);
   }
   return resources.move();
 }

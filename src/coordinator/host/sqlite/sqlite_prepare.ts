@@ -8,6 +8,7 @@
  */
 
 import { existsSync, rmSync } from "node:fs";
+import { renameFile } from "../../../os/durable_file.ts";
 import { requireWritable, toFileError } from "./sqlite_errors.ts";
 import {
   inspectStoreFiles,
@@ -71,7 +72,7 @@ function moveWalAside(path: string): string {
   let newPath = `${path}-wal.foreign`;
   for (let number = 2; pathExists(newPath); number++) newPath = `${path}-wal.foreign.${number}`;
   try {
-    Deno.renameSync(`${path}-wal`, newPath);
+    renameFile(`${path}-wal`, newPath);
   } catch (error) {
     throw toFileError(error, `${path}-wal`);
   }
@@ -85,7 +86,7 @@ function moveWalAside(path: string): string {
 export function restoreWal({ realPath, foreignWalPath }: PreparedFiles): void {
   try {
     if (foreignWalPath !== null && !pathExists(`${realPath}-wal`)) {
-      Deno.renameSync(foreignWalPath, `${realPath}-wal`);
+      renameFile(foreignWalPath, `${realPath}-wal`);
     }
   } catch {
     // The WAL is kept under its new name, and the original error matters more.

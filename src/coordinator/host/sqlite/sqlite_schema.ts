@@ -5,6 +5,7 @@
 
 import type { DatabaseSync } from "node:sqlite";
 import { describeFileError } from "../../../os/files.ts";
+import { directoryPrefix } from "../../../persistent/host/file_paths.ts";
 import type { CachedReply } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import { MAX_LOAD_BYTES, takeMessages } from "../../../persistent/protocol/page_cache.ts";
@@ -161,7 +162,7 @@ function isUnfinished(header: DataView): boolean {
 }
 
 function requireParentFolder(path: string): void {
-  const folder = path.includes("/") ? path.slice(0, path.lastIndexOf("/") + 1) : ".";
+  const folder = directoryPrefix(path) || ".";
   try {
     Deno.statSync(folder);
   } catch (error) {

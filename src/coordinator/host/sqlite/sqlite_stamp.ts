@@ -20,7 +20,7 @@
 import { existsSync, statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
-import { PAGE_BYTES, WAL_MAGIC } from "../../../os/sqlite_wal.ts";
+import { LOCKLESS_VFS, PAGE_BYTES, WAL_MAGIC } from "../../../os/sqlite_wal.ts";
 import {
   type Incompleteness,
   isAccessError,
@@ -138,8 +138,7 @@ export function openSnapshot(
   // No process is using the store, and no index can be created, as in a mounted snapshot. In
   // exclusive mode, SQLite keeps the index in memory. But SQLite can't take an exclusive lock on a
   // read-only file, so use a VFS without locks.
-  const vfs = Deno.build.os === "windows" ? "win32-none" : "unix-none";
-  return open(`vfs=${vfs}`, "PRAGMA locking_mode = EXCLUSIVE;");
+  return open(`vfs=${LOCKLESS_VFS}`, "PRAGMA locking_mode = EXCLUSIVE;");
 }
 
 function hasUsableWal(path: string): boolean {

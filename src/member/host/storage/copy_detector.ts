@@ -8,7 +8,7 @@
  */
 
 import { join } from "node:path";
-import { syncFolderSync } from "../../../os/durable_file.ts";
+import { renameFile, syncFolderSync } from "../../../os/durable_file.ts";
 
 const SENTINEL_PATTERN = /^commit-(\d+)$/;
 
@@ -16,7 +16,7 @@ const SENTINEL_PATTERN = /^commit-(\d+)$/;
  * Returns what tells a file from a copy of it; "" if it is missing. Device numbers change between
  * boots, so they aren't part of that.
  */
-export function identifyFile(path: string): string {
+function identifyFile(path: string): string {
   try {
     const { ino, birthtime } = Deno.statSync(path);
     return `${ino}:${birthtime?.getTime() ?? ""}`;
@@ -55,7 +55,7 @@ export class CopyDetector {
   /** Marks all backups from before this commit as outdated. */
   advance(commitCount: number): void {
     const path = join(this.#folder, `commit-${commitCount}`);
-    Deno.renameSync(this.#path, path);
+    renameFile(this.#path, path);
     this.#path = path;
     // One sync outdates every backup of the stopped member for good.
     if (!this.#hasAdvanced) syncFolderSync(this.#folder);

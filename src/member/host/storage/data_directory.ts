@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Millis } from "../../../base/process.ts";
 import { syncFolderSync } from "../../../os/durable_file.ts";
+import type { FileLock } from "../../../os/file_lock.ts";
 import type {
   DurableStore,
   MemberState,
@@ -11,7 +12,7 @@ import type {
   SnapshotInfo,
 } from "../../protocol/durable/store.ts";
 import { CommitMarker } from "./commit_marker.ts";
-import { CopyDetector, identifyFile } from "./copy_detector.ts";
+import { CopyDetector } from "./copy_detector.ts";
 import {
   DATABASE_FILE,
   lockDirectory,
@@ -29,7 +30,7 @@ export class DataDirectory implements DurableStore {
   /** As the user gave it, for messages. */
   readonly #name: string;
   readonly #path: string;
-  readonly #lock: Deno.FsFile;
+  readonly #lock: FileLock;
   readonly #database: LogDatabase;
   readonly #marker: CommitMarker;
   readonly #copyDetector: CopyDetector;
@@ -58,17 +59,17 @@ export class DataDirectory implements DurableStore {
   /** Like `open`, but a missing directory is an error. */
   static openExisting(name: string): DataDirectory {
     const path = resolve(name);
-    let lock: Deno.FsFile | undefined;
+    let lock: FileLock | undefined;
     try {
       lock = lockDirectory(path);
       return new DataDirectory(name, path, lock);
     } catch (error) {
-      lock?.close();
+      lock?.release();
       throw toStorageError(name, error);
     }
   }
 
-  private constructor(name: string, path: string, lock: Deno.FsFile) {
+  private constructor(name: string, path: string, lock: FileLock) {
     this.#name = name;
     this.#path = path;
     this.#lock = lock;
@@ -205,7 +206,7 @@ export class DataDirectory implements DurableStore {
     await this.#snapshots.close();
     this.#database.close();
     this.#marker.close();
-    this.#lock.close();
+    this.#lock.release();
   }
 
   #attempt<Result>(action: () => Result): Result {
@@ -216,8 +217,14 @@ export class DataDirectory implements DurableStore {
     }
   }
 
+  /** The inode is enough, since that of an open file can't be reused. */
   #identify(name: string): string {
-    return identifyFile(join(this.#path, name));
+    try {
+      return String(Deno.statSync(join(this.#path, name)).ino);
+    } catch (error) {
+      if (error instanceof Deno.errors.NotFound) return "";
+      throw error;
+    }
   }
 
   /** SQLite would keep committing to deleted files, which no later process can read. */

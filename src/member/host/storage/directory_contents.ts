@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { type FileLock, tryLockPath } from "../../../os/file_lock.ts";
 import { PAGE_BYTES, readAt, readWal } from "../../../os/sqlite_wal.ts";
 import { TransientError } from "../../../os/transient_error.ts";
 import type { MemberState } from "../../protocol/durable/store.ts";
@@ -28,20 +29,15 @@ export interface DirectoryContents {
 export class DirectoryInUseError extends TransientError {}
 
 /**
- * Takes the directory's lock, which lasts until the returned file is closed or the process exits.
+ * Takes the directory's lock, which lasts until it is released or the process exits.
  *
  * @throws {DirectoryInUseError} if another process has it.
  */
-export function lockDirectory(path: string): Deno.FsFile {
-  const folder = Deno.openSync(path);
-  try {
-    if (!folder.statSync().isDirectory) throw new Error("it isn't a directory");
-    if (!folder.tryLockSync(true)) throw new DirectoryInUseError("another process is using it");
-    return folder;
-  } catch (error) {
-    folder.close();
-    throw error;
-  }
+export function lockDirectory(path: string): FileLock {
+  if (!Deno.statSync(path).isDirectory) throw new Error("it isn't a directory");
+  const lock = tryLockPath(path);
+  if (lock === null) throw new DirectoryInUseError("another process is using it");
+  return lock;
 }
 
 /**

@@ -11,7 +11,7 @@ import { pathToFileURL } from "node:url";
 import { crc32 } from "node:zlib";
 import { assert } from "../../../base/assert.ts";
 import { sumBy } from "../../../base/sum.ts";
-import { PAGE_BYTES } from "../../../os/sqlite_wal.ts";
+import { LOCKLESS_VFS, PAGE_BYTES } from "../../../os/sqlite_wal.ts";
 import { decodeStoredState, encodeStoredState, type StoredState } from "../../wire/stored_state.ts";
 import { Damage } from "./storage_errors.ts";
 
@@ -78,7 +78,7 @@ export type OpenMode = "write" | "read-file" | "read-with-wal";
 const URI_PARAMETERS: Readonly<Record<OpenMode, string>> = {
   "write": "",
   "read-file": "?immutable=1",
-  "read-with-wal": "?vfs=unix-none",
+  "read-with-wal": `?vfs=${LOCKLESS_VFS}`,
 };
 
 /** A database of a later release. */

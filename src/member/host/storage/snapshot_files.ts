@@ -8,6 +8,7 @@
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
+import { renameFile, syncOptions } from "../../../os/durable_file.ts";
 import { readAt } from "../../../os/sqlite_wal.ts";
 import { writeBackGradually } from "../../../os/write_back.ts";
 import type { SnapshotFile, SnapshotInfo } from "../../protocol/durable/store.ts";
@@ -128,7 +129,7 @@ export class SnapshotFiles {
     else if (!(await Deno.lstat(path).catch(() => null))?.isFile) {
       throw new BadSnapshotError(`the program hasn't written a regular file to ${path}`);
     }
-    using file = await Deno.open(path);
+    using file = await Deno.open(path, syncOptions());
     const checksums = new BlockChecksums();
     const buffer = new Uint8Array(CHUNK_BYTES);
     for (let count = await file.read(buffer); count !== null; count = await file.read(buffer)) {
@@ -180,7 +181,7 @@ export class SnapshotFiles {
 
   publish(snapshot: SnapshotInfo, source: "download" | "program"): void {
     const oldName = source === "program" ? NEW_SNAPSHOT : nameOf("download", snapshot);
-    Deno.renameSync(this.#path(oldName), this.pathOf(snapshot));
+    renameFile(this.#path(oldName), this.pathOf(snapshot));
     this.#verified.set(nameOf("snapshot", snapshot), this.#verified.get(oldName)!);
     this.#verified.delete(oldName);
   }
@@ -233,7 +234,7 @@ export class SnapshotFiles {
     for (const { name } of [...Deno.readDirSync(this.#folder)]) {
       if (!SNAPSHOT_FILE_PATTERN.test(name) || !isObsolete(name)) continue;
       const path = this.#path(`deleted-${crypto.randomUUID()}`);
-      Deno.renameSync(this.#path(name), path);
+      renameFile(this.#path(name), path);
       this.#verified.delete(name);
       const deletion = Deno.remove(path, { recursive: true })
         .catch(() => {}) // The next start tries again.

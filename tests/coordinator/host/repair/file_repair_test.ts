@@ -326,10 +326,13 @@ withStore("one that can't rename its file puts the WAL back", async (path, folde
   Deno.writeFileSync(path, Deno.readFileSync(path).fill(0, 0, 100));
   assert.throws(() => contentsOf(path), /if it was one, `mpcomm coordinator check --repair \S+`/);
   const files = filesIn(folder);
-  const { rename } = Deno;
+  const { renameSync } = Deno;
   using undo = new DisposableStack();
-  undo.defer(() => Deno.rename = rename);
-  Deno.rename = () => Promise.reject(new Error("No space left on device"));
+  undo.defer(() => Deno.renameSync = renameSync);
+  Deno.renameSync = () => {
+    undo.dispose();
+    throw new Error("No space left on device");
+  };
   await assert.rejects(repairFile(path, UNWATCHED), /no space left/i);
   assert.deepEqual(filesIn(folder), files);
 });
