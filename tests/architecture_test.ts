@@ -1,6 +1,7 @@
 /** Applies the architecture's lint rules to the files that `deno lint` may skip, and to planted violations. */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import plugin from "../scripts/lint_plugin.ts";
 import { ioTest } from "./permissions.ts";
 import { filesBelow } from "./scripts/files_below.ts";
@@ -12,7 +13,7 @@ const { "no-cycles": _, ...RULES_WITHOUT_IO } = plugin.rules;
 
 /** Lints `code` as if it were the file `path`; ignore comments have no effect here. */
 function violations(path: string, code: string, rules = RULES_WITHOUT_IO): string[] {
-  const file = new URL(path, ROOT).pathname;
+  const file = fileURLToPath(new URL(path, ROOT));
   return Deno.lint.runPlugin({ name: plugin.name, rules }, file, code).map(({ message }) =>
     message
   );

@@ -9,6 +9,7 @@ import {
 } from "../../bench/against/results.ts";
 import { Workspace } from "../../bench/against/workspace.ts";
 import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 
 const SLOW = [74, 75, 76, 77, 78];
 const FAST = [98, 99, 100, 101, 102];
@@ -98,20 +99,23 @@ Deno.test("a loss fails the benchmark only if a longer series confirms it", asyn
   assert.deepEqual(await failures(100, NaN), []);
 });
 
-ioTest("a command that fails or hangs is an error, and leaves nothing behind", async () => {
-  let folder;
-  {
-    using workspace = new Workspace();
-    folder = workspace.folder;
-    // The sleep holds the pipes open, so each call returns only if it is killed too.
-    const shell = (script: string, timeoutMs = 60_000) =>
-      workspace.run("sh", ["-c", `sleep 1000 & ${script}`], { timeoutMs });
-    assert.equal(await shell("echo 1"), "1\n");
-    await assert.rejects(shell("echo broken >&2; exit 4"), { message: "broken", code: 4 });
-    await assert.rejects(shell("wait", 50), { message: "no result after 0.05 s" });
-  }
-  await assert.rejects(Deno.stat(folder), Deno.errors.NotFound);
-});
+testWith("a POSIX shell")(
+  "a command that fails or hangs is an error, and leaves nothing behind",
+  async () => {
+    let folder;
+    {
+      using workspace = new Workspace();
+      folder = workspace.folder;
+      // The sleep holds the pipes open, so each call returns only if it is killed too.
+      const shell = (script: string, timeoutMs = 60_000) =>
+        workspace.run("sh", ["-c", `sleep 1000 & ${script}`], { timeoutMs });
+      assert.equal(await shell("echo 1"), "1\n");
+      await assert.rejects(shell("echo broken >&2; exit 4"), { message: "broken", code: 4 });
+      await assert.rejects(shell("wait", 50), { message: "no result after 0.05 s" });
+    }
+    await assert.rejects(Deno.stat(folder), Deno.errors.NotFound);
+  },
+);
 
 ioTest("an unknown experiment or a bad number of runs is wrong usage", async () => {
   const program = fileURLToPath(new URL("../../bench/against.ts", import.meta.url));

@@ -10,7 +10,7 @@ import { refuses } from "./run_here.ts";
 
 /** Makes a process run in the folder, and keep its state there. */
 function within(folder: string) {
-  return { prefix: ["sh", "-c", 'cd "$0" && exec "$@"', folder], env: { XDG_STATE_HOME: folder } };
+  return { cwd: folder, env: { XDG_STATE_HOME: folder } };
 }
 
 /** Starts ada, and returns her address and the first line of her stderr. */

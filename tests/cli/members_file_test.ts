@@ -101,7 +101,10 @@ ioTest("files that can't be read are named", () =>
   inFolder(async (dir) => {
     const path = `${dir}/peers`;
     await assert.rejects(loadMembers(path), { message: `${path}: no such file or folder` });
-    await assert.rejects(loadMembers(dir), new RegExp(`^Error: ${dir}: .*directory`));
+    await assert.rejects(
+      loadMembers(dir),
+      new RegExp(`^Error: ${RegExp.escape(dir)}: .*directory`),
+    );
     await Deno.writeFile(path, new Uint8Array([0x61, 0xff]));
     await assert.rejects(loadMembers(path), {
       message: `${path}:1: not a text file in UTF-8: save it in that encoding`,

@@ -1,6 +1,7 @@
 /**
  * How tests start the real program: `dist/mpcomm`, which is built if it is missing or out of date.
- * The variable MPCOMM names another executable, and `MPCOMM=source` runs the sources.
+ * The variable MPCOMM names another executable, and `MPCOMM=source` runs the sources, which is the
+ * default on Windows.
  */
 
 import assert from "node:assert/strict";
@@ -14,8 +15,11 @@ const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 /** The files and folders that the executable is built from. */
 const SOURCES = ["main.ts", "deno.json", "deno.lock", "src", "scripts"];
 
+/** On Windows, building needs the network. */
+const DEFAULT = Deno.build.os === "windows" ? "source" : undefined;
+
 /** Whether the tests run the sources instead of an executable. */
-export const IS_FROM_SOURCE = optionalEnv("MPCOMM") === "source";
+export const IS_FROM_SOURCE = (optionalEnv("MPCOMM") ?? DEFAULT) === "source";
 
 let built: string | undefined;
 

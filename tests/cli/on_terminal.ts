@@ -22,16 +22,6 @@ export const PORTS: Mask = [/127\.0\.0\.1:\d+/g, "PORT"];
 /** Times of the day. */
 export const TIMES: Mask = [/\d\d:\d\d:\d\d/g, "HH:MM:SS"];
 
-/** Whether there is a pseudo-terminal. */
-export async function hasTerminal(): Promise<boolean> {
-  try {
-    const { stdout } = await new Deno.Command("script", { args: ["--version"] }).output();
-    return new TextDecoder().decode(stdout).includes("util-linux");
-  } catch {
-    return false;
-  }
-}
-
 /** What a user sees of a process. */
 export class Onlooker {
   readonly #mask: Mask;

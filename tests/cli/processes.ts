@@ -42,6 +42,7 @@ export interface Ending {
 export type Child = Pick<Deno.ChildProcess, "stdin" | "stdout" | "stderr" | "status" | "kill">;
 
 export interface StartOptions {
+  readonly cwd?: string;
   readonly env?: Readonly<Record<string, string>>;
   /**
    * A command prefix, such as `ip netns exec NAME`. It must end in an exec, so that signals reach
@@ -214,11 +215,11 @@ export class RunningProcess extends Program {
     return new RunningProcess(args, options);
   }
 
-  private constructor(args: readonly string[], { env = {}, prefix = [] }: StartOptions) {
+  private constructor(args: readonly string[], { prefix = [], ...options }: StartOptions) {
     const [command, ...words] = [...prefix, ...mpcommWords(), ...args];
     const child = new Deno.Command(command!, {
       args: words,
-      env,
+      ...options,
       stdin: "piped",
       stdout: "piped",
       stderr: "piped",

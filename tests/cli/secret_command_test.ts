@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { readHiddenLine } from "../../src/cli/secret_command.ts";
 import { parseSecret } from "../../src/codec/encryption/secret.ts";
 import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 import { mpcommWords } from "./mpcomm.ts";
 import { refuses, runHere } from "./run_here.ts";
@@ -10,21 +11,24 @@ import { refuses, runHere } from "./run_here.ts";
 /** A command that needs no running group. */
 const LIST = ["manager", "list", "--manager", "127.0.0.1:1"];
 
-ioTest("each secret is different, and only its owner can read its file", async () => {
-  using folder = new TemporaryFolder();
-  const file = `${folder}/group.key`;
-  const [command, ...args] = mpcommWords();
-  const words = [command!, ...args, "secret"].map((word) => `'${word}'`).join(" ");
-  const { success } = await new Deno.Command("sh", {
-    args: ["-c", `umask 022; ${words} >'${file}'`],
-  }).output();
-  assert.ok(success);
-  assert.equal((await Deno.stat(file)).mode! & 0o777, 0o600);
-  const { stdout } = await runHere(["secret"]);
-  const [one, other] = [parseSecret(stdout), parseSecret(await Deno.readTextFile(file))];
-  assert.equal(one!.length, 32);
-  assert.notDeepEqual(one, other);
-});
+testWith("POSIX files")(
+  "each secret is different, and only its owner can read its file",
+  async () => {
+    using folder = new TemporaryFolder();
+    const file = `${folder}/group.key`;
+    const [command, ...args] = mpcommWords();
+    const words = [command!, ...args, "secret"].map((word) => `'${word}'`).join(" ");
+    const { success } = await new Deno.Command("sh", {
+      args: ["-c", `umask 022; ${words} >'${file}'`],
+    }).output();
+    assert.ok(success);
+    assert.equal((await Deno.stat(file)).mode! & 0o777, 0o600);
+    const { stdout } = await runHere(["secret"]);
+    const [one, other] = [parseSecret(stdout), parseSecret(await Deno.readTextFile(file))];
+    assert.equal(one!.length, 32);
+    assert.notDeepEqual(one, other);
+  },
+);
 
 ioTest("the same passphrase makes the same secret, however it is spaced", async () => {
   const typed = ["grüner Hafen singt im Regen\n", " grüner  Hafen singt im Regen \r\n"];
@@ -37,7 +41,7 @@ ioTest("the same passphrase makes the same secret, however it is spaced", async 
   assert.match(stderr, /^mpcomm secret: a passphrase needs at least 16 characters.*\n$/);
 });
 
-ioTest(
+testWith("POSIX files")(
   "a secret file is read in common formats; other files are rejected by name",
   async () => {
     using folder = new TemporaryFolder();

@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { catchSignals } from "../../src/cli/signals.ts";
 import { Terminal } from "../../src/cli/terminal/terminal.ts";
-import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 import { FakeStreams } from "./fake_streams.ts";
 import { Program } from "./processes.ts";
 
 const WAITER = fileURLToPath(new URL("./signals_fixture.ts", import.meta.url));
 
 for (const [signal, code] of [["SIGHUP", 129], ["SIGINT", 130], ["SIGTERM", 143]] as const) {
-  ioTest(`${signal} asks to stop and decides the exit code`, async () => {
+  testWith("POSIX signals")(`${signal} asks to stop and decides the exit code`, async () => {
     await using program = new Program("waiter", start("graceful"));
     await program.output(/^waiting\n/);
     program.kill(signal);
@@ -19,7 +19,7 @@ for (const [signal, code] of [["SIGHUP", 129], ["SIGINT", 130], ["SIGTERM", 143]
   });
 }
 
-ioTest("a program that was started to ignore SIGHUP ignores it", async () => {
+testWith("POSIX signals")("a program that was started to ignore SIGHUP ignores it", async () => {
   await using program = new Program("waiter", start("graceful", "trap '' HUP"));
   await program.output(/^waiting\n/);
   program.kill("SIGHUP");
@@ -85,7 +85,7 @@ function inputOutputError(): Error {
 }
 
 for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143]] as const) {
-  ioTest(`a second ${signal} exits the program immediately`, async () => {
+  testWith("POSIX signals")(`a second ${signal} exits the program immediately`, async () => {
     await using program = new Program("waiter", start("stubborn"), "SIGKILL");
     await program.output(/^waiting\n/);
     program.kill(signal);
@@ -97,15 +97,18 @@ for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143]] as const) {
   });
 }
 
-ioTest("a program whose output is closed stops quietly with code 141", async () => {
-  const child = start("flood");
-  await child.stdin.close();
-  const output = child.stdout.getReader();
-  assert.match(new TextDecoder().decode((await output.read()).value), /^waiting\n/);
-  await output.cancel();
-  assert.equal((await child.status).code, 141);
-  assert.equal(await new Response(child.stderr).text(), "");
-});
+testWith("POSIX signals")(
+  "a program whose output is closed stops quietly with code 141",
+  async () => {
+    const child = start("flood");
+    await child.stdin.close();
+    const output = child.stdout.getReader();
+    assert.match(new TextDecoder().decode((await output.read()).value), /^waiting\n/);
+    await output.cancel();
+    assert.equal((await child.status).code, 141);
+    assert.equal(await new Response(child.stderr).text(), "");
+  },
+);
 
 /** Starts the fixture from a shell that runs a setup command first. */
 function start(mode: "graceful" | "stubborn" | "flood", first = ":"): Deno.ChildProcess {

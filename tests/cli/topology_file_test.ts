@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { quote } from "../../src/cli/quote.ts";
 import { loadTopology, parseTopology } from "../../src/cli/topology_file.ts";
 import { parseRegion } from "../../src/cli/values/topology.ts";
 import { PERFECT_LINK } from "../../src/net/emulation/link_spec.ts";
@@ -116,7 +117,7 @@ ioTest("any other name is a file", async () => {
 ioTest("a file that can't be a topology is named in one line", async () => {
   await inFolder(async (folder) => {
     await assert.rejects(loadTopology(`${folder}/none`), {
-      message: `No topology "${folder}/none": name a file or one of aws-2020, lan`,
+      message: `No topology ${quote(`${folder}/none`)}: name a file or one of aws-2020, lan`,
     });
     await assert.rejects(loadTopology(folder), { message: `${folder}: is a directory` });
     await Deno.writeFile(`${folder}/binary`, new Uint8Array([0xff, 0xfe, 0x00]));

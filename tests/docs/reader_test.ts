@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { writeExecutable } from "../executable_file.ts";
 import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 import { makeFolder } from "./desk.ts";
 import { readPage } from "./page.ts";
 import { assertShape, isSeeded, Reader } from "./reader.ts";
@@ -35,7 +36,7 @@ async function read(commands: string, output?: string): Promise<void> {
   for (const section of readPage(page)) await reader.read(section);
 }
 
-ioTest("what a page says is done line by line, in one folder", { ignore }, async () => {
+testWith("a POSIX shell")("what a page says is done line by line, in one folder", async () => {
   await read(
     [
       "never run",
@@ -52,9 +53,12 @@ ioTest("what a page says is done line by line, in one folder", { ignore }, async
   );
 });
 
-ioTest("who quits by itself has ended before the next line is typed", { ignore }, async () => {
-  await read("mpcomm participant --exec 'register; quit'\ncat state", "registered\ngone");
-});
+testWith("a POSIX shell")(
+  "who quits by itself has ended before the next line is typed",
+  async () => {
+    await read("mpcomm participant --exec 'register; quit'\ncat state", "registered\ngone");
+  },
+);
 
 for (
   const [what, commands, output, complaint] of [

@@ -6,9 +6,9 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { whyNoNamespaces } from "../cli/network_namespaces.ts";
-import { hasTerminal } from "../cli/on_terminal.ts";
 import { denoDir } from "../deno_dir.ts";
 import { ioTest } from "../permissions.ts";
+import { has } from "../requirements.ts";
 import { filesBelow } from "../scripts/files_below.ts";
 import { makeDesk } from "./desk.ts";
 import { NOT_RUN, PAGES_NOT_RUN } from "./exceptions.ts";
@@ -71,7 +71,7 @@ export async function sectionsOf(share: string): Promise<ReadonlyMap<string, rea
 export async function typeShare(share: string): Promise<void> {
   ioTest({
     name: `what the pages say can be typed as it stands: ${share}`,
-    ignore: await whyNoNamespaces() !== null || !await hasTerminal(),
+    ignore: await whyNoNamespaces() !== null || !has("a pseudo-terminal"),
     async fn() {
       await using owned = new AsyncDisposableStack();
       const place = await makeDesk(owned);

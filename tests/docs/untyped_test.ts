@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 import { filesBelow } from "../scripts/files_below.ts";
 import { PAGES_NOT_RUN } from "./exceptions.ts";
 import { assertDeployed, assertUntyped } from "./untyped.ts";
@@ -28,7 +29,7 @@ ioTest("the program takes what the pages tell it, on other machines too", async 
   assert.ok(checked >= 5, `only ${checked} lines found`);
 });
 
-ioTest("deploy.sh takes what the pages tell it", { ignore }, async () => {
+testWith("a POSIX shell")("deploy.sh takes what the pages tell it", async () => {
   let checked = 0;
   for (const path of await pagePaths()) checked += await assertDeployed(await textOf(path));
   assert.ok(checked >= 6, `only ${checked} lines found`);

@@ -5,6 +5,7 @@ import { DatagramSocket } from "../../src/net/datagram_socket.ts";
 import { LinuxSocket } from "../../src/net/udp/linux_socket.ts";
 import type { UdpPreference } from "../../src/net/udp/udp_driver.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 import { Waiter } from "../waiter.ts";
 import { datagramsOfSizes, HAS_BATCHING, linuxTest, repeat, udp } from "./udp/datagrams.ts";
 
@@ -143,24 +144,25 @@ for (const preference of PREFERENCES) {
     await endpoint.expect(datagrams);
   });
 
-  ioTest(`${preference}: a dual-stack socket names its senders, and can reply`, {
-    ignore: !hasIPv6() || Deno.build.os === "windows",
-  }, async () => {
-    await using dual = await Endpoint.open(preference, "::");
-    const datagrams = datagramsOfSizes(repeat(100, 20));
-    for (const [host, seenAs] of [["::1", "::1"], ["127.0.0.1", "::ffff:127.0.0.1"]] as const) {
-      await using other = await Endpoint.open(preference, host);
-      for (const bytes of datagrams) {
-        other.socket.send(bytes, udp(host, dual.address.port), false, true);
+  testWith("dual-stack sockets", hasIPv6() && Deno.build.os !== "windows")(
+    `${preference}: a dual-stack socket names its senders, and can reply`,
+    async () => {
+      await using dual = await Endpoint.open(preference, "::");
+      const datagrams = datagramsOfSizes(repeat(100, 20));
+      for (const [host, seenAs] of [["::1", "::1"], ["127.0.0.1", "::ffff:127.0.0.1"]] as const) {
+        await using other = await Endpoint.open(preference, host);
+        for (const bytes of datagrams) {
+          other.socket.send(bytes, udp(host, dual.address.port), false, true);
+        }
+        await dual.expect(datagrams);
+        const from = udp(seenAs, other.address.port);
+        assert.deepEqual(dual.senders.splice(0), datagrams.map(() => from));
+        for (const bytes of datagrams) dual.socket.send(bytes, from, false, true);
+        await other.expect(datagrams);
+        assert.deepEqual(other.senders, datagrams.map(() => udp(host, dual.address.port)));
       }
-      await dual.expect(datagrams);
-      const from = udp(seenAs, other.address.port);
-      assert.deepEqual(dual.senders.splice(0), datagrams.map(() => from));
-      for (const bytes of datagrams) dual.socket.send(bytes, from, false, true);
-      await other.expect(datagrams);
-      assert.deepEqual(other.senders, datagrams.map(() => udp(host, dual.address.port)));
-    }
-  });
+    },
+  );
 
   ioTest(`${preference}: a handler that closes the socket gets no more datagrams`, async () => {
     await using sender = await Endpoint.open(preference);

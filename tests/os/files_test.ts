@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { overwriteWithRollback, writeChunks } from "../../src/os/files.ts";
 import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 
 ioTest("a failed overwrite restores the file", async () => {
@@ -17,13 +18,9 @@ ioTest("a failed overwrite restores the file", async () => {
   assert.equal(await Deno.readTextFile(file), "old");
 });
 
-ioTest(
-  "Writing in chunks fails on a full disk",
-  { ignore: Deno.build.os !== "linux" },
-  async () => {
-    using dir = new TemporaryFolder();
-    await writeChunks(`${dir}/log`, ["é", new Uint8Array([33])]);
-    assert.equal(await Deno.readTextFile(`${dir}/log`), "é!");
-    await assert.rejects(writeChunks("/dev/full", ["é"]), { code: "ENOSPC" });
-  },
-);
+testWith("Linux")("Writing in chunks fails on a full disk", async () => {
+  using dir = new TemporaryFolder();
+  await writeChunks(`${dir}/log`, ["é", new Uint8Array([33])]);
+  assert.equal(await Deno.readTextFile(`${dir}/log`), "é!");
+  await assert.rejects(writeChunks("/dev/full", ["é"]), { code: "ENOSPC" });
+});

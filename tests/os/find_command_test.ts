@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { findCommand, startError } from "../../src/os/find_command.ts";
-import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 
 /** Asserts that a command isn't found, with this exit code and reason. */
@@ -13,9 +13,7 @@ async function refused(
   await assert.rejects(findCommand(command, path), { name: "CommandError", exitCode, message });
 }
 
-ioTest("a command is the first file in PATH that can be run", {
-  ignore: Deno.build.os === "windows",
-}, async () => {
+testWith("POSIX files")("a command is the first file in PATH that can be run", async () => {
   using folder = new TemporaryFolder();
   for (const name of ["a", "b", "c"]) await Deno.mkdir(`${folder}/${name}`);
   await Deno.writeTextFile(`${folder}/a/tool`, "", { mode: 0o644 });
@@ -48,7 +46,7 @@ Deno.test("a failure to start is reported in one line", () => {
   }
 });
 
-ioTest("An I/O error doesn't count as a missing command", async () => {
+testWith("POSIX files")("An I/O error doesn't count as a missing command", async () => {
   const { stat } = Deno;
   const failure = Object.assign(new Error("Input/output error"), { code: "EIO" });
   Deno.stat = (path) => String(path).startsWith("/broken/") ? Promise.reject(failure) : stat(path);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { loadBetween, parseLoadCounts, readLoadCounts } from "../../src/os/process_load.ts";
-import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 
 const FILES =
   `   sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode ref pointer drops            
@@ -23,22 +23,16 @@ Deno.test("a process is busy while it runs, and while it waits for a processor",
   assert.deepEqual(loadBetween(after, before, [0x93], 2000), { dropped: 0, busyRate: 0 });
 });
 
-ioTest(
-  "overflowed datagrams and busy time are counted",
-  {
-    ignore: Deno.build.os !== "linux",
-  },
-  async () => {
-    const address = { transport: "udp", hostname: "127.0.0.1", port: 0 } as const;
-    using opened = new DisposableStack();
-    const [receiver, sender] = [Deno.listenDatagram(address), Deno.listenDatagram(address)];
-    for (const socket of [receiver, sender]) opened.defer(() => socket.close());
-    const { port } = receiver.addr as Deno.NetAddr;
-    const before = (await readLoadCounts())!;
-    assert.equal(before.dropped.get(port), 0);
-    const datagram = new Uint8Array(60_000);
-    for (let i = 0; i < 500; i++) await sender.send(datagram, receiver.addr);
-    assert.ok((await readLoadCounts())!.dropped.get(port)! > 0);
-    assert.ok(before.busyMs > 0);
-  },
-);
+testWith("Linux")("overflowed datagrams and busy time are counted", async () => {
+  const address = { transport: "udp", hostname: "127.0.0.1", port: 0 } as const;
+  using opened = new DisposableStack();
+  const [receiver, sender] = [Deno.listenDatagram(address), Deno.listenDatagram(address)];
+  for (const socket of [receiver, sender]) opened.defer(() => socket.close());
+  const { port } = receiver.addr as Deno.NetAddr;
+  const before = (await readLoadCounts())!;
+  assert.equal(before.dropped.get(port), 0);
+  const datagram = new Uint8Array(60_000);
+  for (let i = 0; i < 500; i++) await sender.send(datagram, receiver.addr);
+  assert.ok((await readLoadCounts())!.dropped.get(port)! > 0);
+  assert.ok(before.busyMs > 0);
+});

@@ -9,7 +9,7 @@ import {
   parseProcesses,
   type ProcessTable,
 } from "../../src/os/process_table.ts";
-import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 
 /** A table of processes: number, parent, group and the group that has the terminal. */
 function tableOf(...rows: [number, number, number, number][]): ProcessTable {
@@ -18,18 +18,19 @@ function tableOf(...rows: [number, number, number, number][]): ProcessTable {
   }));
 }
 
-ioTest("this process and its child are listed, also by process group", {
-  ignore: Deno.build.os === "windows",
-}, async () => {
-  await using child = new Deno.Command("cat", { stdin: "piped", detached: true }).spawn();
-  const table = await listProcesses();
-  const own = table.get(Deno.pid)!;
-  assert.equal(own.parent, Deno.ppid);
-  assert.ok(own.group > 0);
-  assert.equal(table.get(child.pid)?.parent, Deno.pid);
-  assert.deepEqual((await listGroup(child.pid)).map(({ pid }) => pid), [child.pid]);
-  await child.stdin.close();
-});
+testWith("POSIX signals")(
+  "this process and its child are listed, also by process group",
+  async () => {
+    await using child = new Deno.Command("cat", { stdin: "piped", detached: true }).spawn();
+    const table = await listProcesses();
+    const own = table.get(Deno.pid)!;
+    assert.equal(own.parent, Deno.ppid);
+    assert.ok(own.group > 0);
+    assert.equal(table.get(child.pid)?.parent, Deno.pid);
+    assert.deepEqual((await listGroup(child.pid)).map(({ pid }) => pid), [child.pid]);
+    await child.stdin.close();
+  },
+);
 
 Deno.test("names with brackets, spaces and line breaks don't confuse the reader of /proc", () => {
   const table = parseProcesses(

@@ -27,16 +27,17 @@ Deno.test("the bundle is started as it is, also from a path with spaces", () => 
   const form = {
     standalone: false,
     execPath: "/cache/mpcomm",
-    moduleUrl: "file:///my%20cache/chunk-1.js",
-    mainUrl: "file:///my%20cache/mpcomm.js",
+    moduleUrl: "file:///C:/my%20cache/chunk-1.js",
+    mainUrl: "file:///C:/my%20cache/mpcomm.js",
   };
+  const main = Deno.build.os === "windows" ? "C:\\my cache\\mpcomm.js" : "/C:/my cache/mpcomm.js";
   assert.deepEqual(selfCommand(["lab", "--", "x"], form), {
     command: "/cache/mpcomm",
-    args: ["run", ...BUNDLE_FLAGS, "/my cache/mpcomm.js", "lab", "--", "x"],
+    args: ["run", ...BUNDLE_FLAGS, main, "lab", "--", "x"],
   });
   assert.deepEqual(
     selfCommand(["peer"], form).args,
-    ["run", ...BUNDLE_FLAGS, ...PEER_FLAGS, "/my cache/mpcomm.js", "peer"],
+    ["run", ...BUNDLE_FLAGS, ...PEER_FLAGS, main, "peer"],
   );
 });
 

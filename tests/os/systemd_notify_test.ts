@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { notifyServiceManager, ServiceNotifier } from "../../src/os/systemd_notify.ts";
 import { startHere } from "../cli/run_here.ts";
-import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 
 /** Receives as systemd does. */
@@ -22,7 +22,7 @@ class Receiver implements Disposable {
   }
 }
 
-ioTest("systemd is notified at a path and at an abstract socket", async () => {
+testWith("Linux")("systemd is notified at a path and at an abstract socket", async () => {
   using folder = new TemporaryFolder();
   const name = `mpcomm-test-${crypto.randomUUID()}`;
   for (const [path, address] of [[`${folder}/notify`], [`\0${name}`, `@${name}`]]) {
@@ -37,7 +37,7 @@ Deno.test("nothing is sent without systemd, or if it is unreachable", async () =
   await assert.rejects(notifyServiceManager("READY=1", "/no/such/socket"));
 });
 
-ioTest(
+testWith("Linux")(
   "systemd gets each status once, a longer timeout while waiting, and READY=1 once",
   async () => {
     using folder = new TemporaryFolder();
@@ -62,7 +62,7 @@ ioTest(
   },
 );
 
-ioTest("a command notifies systemd as soon as it is ready", async () => {
+testWith("Linux")("a command notifies systemd as soon as it is ready", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/notify`;
   using systemd = new Receiver(path);
@@ -74,7 +74,7 @@ ioTest("a command notifies systemd as soon as it is ready", async () => {
   await lost.complaint(/can't notify systemd that this process is ready/);
 });
 
-ioTest("a ready command answers /ready with 200", async () => {
+testWith("Linux")("a ready command answers /ready with 200", async () => {
   using folder = new TemporaryFolder();
   using systemd = new Receiver(`${folder}/notify`);
   const args = ["manager", "--listen", "127.0.0.1:0", "--json", "--metrics", "127.0.0.1:0"];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { DatagramSocket } from "../../src/net/datagram_socket.ts";
 import { WakeUpTimer } from "../../src/os/wake_up_timer.ts";
-import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 
 /** A timer, and a promise of its next firing. */
 function timerAndRing(): { timer: WakeUpTimer; rung: Promise<void>; rings: () => number } {
@@ -40,27 +40,28 @@ Deno.test("a stopped timer doesn't fire, and can't be set", async () => {
   assert.equal(rings(), 0);
 });
 
-ioTest("input that arrived while the process was paused is handled before due timers", {
-  ignore: Deno.build.os === "windows",
-}, async () => {
-  const heard: string[] = [];
-  const first = Promise.withResolvers<void>();
-  const socket = await DatagramSocket.open({ host: "127.0.0.1", port: 0 }, {
-    receive: (bytes) => void heard.push(new TextDecoder().decode(bytes)),
-    endTurn: first.resolve,
-  });
-  const { port } = socket.address;
-  /** Nothing else happens here until they are sent. */
-  const send = (texts: string) => {
-    const script = `for text in ${texts}; do echo -n $text >/dev/udp/127.0.0.1/${port}; done`;
-    new Deno.Command("bash", { args: ["-c", script] }).outputSync();
-  };
-  send("hello");
-  await first.promise;
-  const { timer, rung } = timerAndRing();
-  timer.set(1, 0);
-  send("1 2 3");
-  await rung;
-  await socket.close();
-  assert.deepEqual(heard, ["hello", "1", "2", "3"]);
-});
+testWith("a POSIX shell")(
+  "input that arrived while the process was paused is handled before due timers",
+  async () => {
+    const heard: string[] = [];
+    const first = Promise.withResolvers<void>();
+    const socket = await DatagramSocket.open({ host: "127.0.0.1", port: 0 }, {
+      receive: (bytes) => void heard.push(new TextDecoder().decode(bytes)),
+      endTurn: first.resolve,
+    });
+    const { port } = socket.address;
+    /** Nothing else happens here until they are sent. */
+    const send = (texts: string) => {
+      const script = `for text in ${texts}; do echo -n $text >/dev/udp/127.0.0.1/${port}; done`;
+      new Deno.Command("bash", { args: ["-c", script] }).outputSync();
+    };
+    send("hello");
+    await first.promise;
+    const { timer, rung } = timerAndRing();
+    timer.set(1, 0);
+    send("1 2 3");
+    await rung;
+    await socket.close();
+    assert.deepEqual(heard, ["hello", "1", "2", "3"]);
+  },
+);

@@ -17,6 +17,7 @@ import assert from "node:assert/strict";
 import { COMMANDS } from "../../main.ts";
 import { parseOptions } from "../../src/cli/parse_options.ts";
 import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 import commands from "./commands.json" with { type: "json" };
 import { type Described, Description } from "./description.ts";
 import events from "./events.json" with { type: "json" };
@@ -87,7 +88,7 @@ function commandOf([first = "", second = ""]: readonly string[]): string {
   return Object.hasOwn(COMMANDS, `${first} ${second}`) ? `${first} ${second}` : first;
 }
 
-ioTest("everyday runs have the released exit codes and events", async () => {
+testWith("POSIX signals")("everyday runs have the released exit codes and events", async () => {
   const { outcomes, failures } = await everydayRuns(Object.keys(exitCodes));
   assert.deepEqual([...wrongCodes(outcomes), ...wrongEvents(outcomes), ...failures], []);
 });

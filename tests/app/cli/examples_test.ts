@@ -4,8 +4,10 @@
  */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { masked } from "../../cli/masked_output.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { EXAMPLES, NAMES, outputOf, SHARES, VARIES } from "./examples.ts";
 
 ioTest("the examples are numbered from 01 on, each with a script and what it prints", async () => {
@@ -86,20 +88,16 @@ ioTest("masking an example's output hides nothing important", () => {
 function* scriptsBelow(folder: URL): Generator<string> {
   for (const { name, isDirectory } of Deno.readDirSync(folder)) {
     if (isDirectory) yield* scriptsBelow(new URL(`${name}/`, folder));
-    else if (name.endsWith(".sh")) yield decodeURIComponent(new URL(name, folder).pathname);
+    else if (name.endsWith(".sh")) yield fileURLToPath(new URL(name, folder));
   }
 }
 
-ioTest(
-  "every example script has valid shell syntax",
-  { ignore: Deno.build.os === "windows" },
-  async () => {
-    for (const script of scriptsBelow(EXAMPLES)) {
-      const { stderr } = await new Deno.Command("sh", { args: ["-n", script] }).output();
-      assert.equal(new TextDecoder().decode(stderr), "", script);
-    }
-  },
-);
+testWith("a POSIX shell")("every example script has valid shell syntax", async () => {
+  for (const script of scriptsBelow(EXAMPLES)) {
+    const { stderr } = await new Deno.Command("sh", { args: ["-n", script] }).output();
+    assert.equal(new TextDecoder().decode(stderr), "", script);
+  }
+});
 
 /** Whether shellcheck is installed; prints a note if not. */
 async function hasShellcheck(): Promise<boolean> {

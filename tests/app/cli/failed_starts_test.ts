@@ -12,6 +12,7 @@ import { HTML_PREFIX } from "../../../src/report/html_prefix.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { has, testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /**
@@ -91,7 +92,10 @@ function contentsOf(folder: string): Record<string, string> {
 }
 
 for (const [line, complaint, env = {}] of STARTS) {
-  ioTest(`a start that fails changes nothing: ${line.replace(LONG, "LONG")}`, async () => {
+  const test = /^(deploy|test) |--inventory|--socket| lock /.test(line)
+    ? testWith("a Unix-only command")
+    : ioTest;
+  test(`a start that fails changes nothing: ${line.replace(LONG, "LONG")}`, async () => {
     using folder = new TemporaryFolder();
     const [taken, free] = [freePort(), freePort()];
     using _tcp = Deno.listen({ hostname: "127.0.0.1", port: taken });
@@ -107,7 +111,7 @@ for (const [line, complaint, env = {}] of STARTS) {
       latencyOf: "last-delivery",
       metadata: {},
     });
-    Deno.symlinkSync("target.html", `${folder}/link.html`);
+    if (has("POSIX files")) Deno.symlinkSync("target.html", `${folder}/link.html`);
     for (const [name, text] of Object.entries(FILES)) {
       Deno.mkdirSync(dirname(`${folder}/${name}`), { recursive: true });
       Deno.writeTextFileSync(`${folder}/${name}`, fill(text));

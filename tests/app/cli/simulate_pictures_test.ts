@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { GossipReport } from "../../../src/gossip/report/gossip_report.ts";
 import { PAPER_TABLES } from "../../../src/gossip/simulator/demers_1987.ts";
+import { shellQuote } from "../../../src/os/shell_quote.ts";
 import type { PersistentReport } from "../../../src/persistent/report/persistent_report.ts";
 import type { RingReport } from "../../../src/token_ring/report/ring_report.ts";
 import { assertRefused } from "../../cli/processes.ts";
@@ -108,7 +109,7 @@ ioTest(
       assert.equal(
         report.provenance.command,
         "mpcomm simulate gossip --peers 100 --mode push --blind --stop-rule counter --k 1..3 --fanout 1 " +
-          `--trials 20 --seed 3 --report ${file}`,
+          `--trials 20 --seed 3 --report ${shellQuote(file)}`,
       );
     }),
 );

@@ -10,6 +10,7 @@ import { assertRefused, Program, RunningProcess, runToEnd } from "../../cli/proc
 import { refuses } from "../../cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { Ring } from "../../token_ring/cli/rings.ts";
 
@@ -65,47 +66,49 @@ function listeningPorts(pid: number): string[] {
     .map((cells) => cells[1].split(":")[1]);
 }
 
-ioTest("SIGUSR1 reaches the command under a lock, and opens no port in mpcomm or its guard", {
-  ignore: !IS_LINUX,
-}, async () => {
-  await using ring = Ring.of("a");
-  const script = `trap 'n=$((n + 1)); echo "got $n"' USR1; echo "guard $PPID."
+testWith("Linux")(
+  "SIGUSR1 reaches the command under a lock, and opens no port in mpcomm or its guard",
+  async () => {
+    await using ring = Ring.of("a");
+    const script = `trap 'n=$((n + 1)); echo "got $n"' USR1; echo "guard $PPID."
     while :; do sleep 0.05; done 2>/dev/null`;
-  await using lock = ring.lock("a", [], ["sh", "-c", script]);
-  const guard = Number((await lock.output(/guard \d+\./)).slice(6, -1));
-  await pause(DENO_LISTENS_MS);
-  const before = listeningPorts(lock.pid);
-  for (const count of [1, 2]) {
-    lock.kill("SIGUSR1");
-    await lock.output(new RegExp(`got ${count}`));
-  }
-  assert.deepEqual(listeningPorts(lock.pid), before);
-  assert.deepEqual(listeningPorts(guard), []);
-  assert.doesNotMatch((await lock.stop()).stderr, /inspector|debugger/i);
-});
-
-ioTest("a daemon survives SIGUSR1 at any moment of its start", {
-  ignore: !IS_LINUX || IS_FROM_SOURCE,
-}, async () => {
-  await using manager = RunningProcess.start(["manager", "--listen", "127.0.0.1:0", "--json"]);
-  const isIgnoring = () => {
-    const [, mask] = /^SigIgn:\s*(\w+)/m.exec(
-      Deno.readTextFileSync(`/proc/${manager.pid}/status`),
-    )!;
-    return (BigInt(`0x${mask}`) & 1n << 9n) !== 0n;
-  };
-  // Nothing can protect the shell before its first command.
-  while (!isIgnoring()) await pause(1);
-  const signals = setInterval(() => manager.kill("SIGUSR1"), 2);
-  try {
-    await manager.event("listening");
+    await using lock = ring.lock("a", [], ["sh", "-c", script]);
+    const guard = Number((await lock.output(/guard \d+\./)).slice(6, -1));
     await pause(DENO_LISTENS_MS);
-    assert.equal(listeningPorts(manager.pid).length, 1);
-  } finally {
-    clearInterval(signals);
-  }
-  assert.equal((await manager.stop()).code, 143);
-});
+    const before = listeningPorts(lock.pid);
+    for (const count of [1, 2]) {
+      lock.kill("SIGUSR1");
+      await lock.output(new RegExp(`got ${count}`));
+    }
+    assert.deepEqual(listeningPorts(lock.pid), before);
+    assert.deepEqual(listeningPorts(guard), []);
+    assert.doesNotMatch((await lock.stop()).stderr, /inspector|debugger/i);
+  },
+);
+
+testWith("the Linux executable", IS_LINUX && !IS_FROM_SOURCE)(
+  "a daemon survives SIGUSR1 at any moment of its start",
+  async () => {
+    await using manager = RunningProcess.start(["manager", "--listen", "127.0.0.1:0", "--json"]);
+    const isIgnoring = () => {
+      const [, mask] = /^SigIgn:\s*(\w+)/m.exec(
+        Deno.readTextFileSync(`/proc/${manager.pid}/status`),
+      )!;
+      return (BigInt(`0x${mask}`) & 1n << 9n) !== 0n;
+    };
+    // Nothing can protect the shell before its first command.
+    while (!isIgnoring()) await pause(1);
+    const signals = setInterval(() => manager.kill("SIGUSR1"), 2);
+    try {
+      await manager.event("listening");
+      await pause(DENO_LISTENS_MS);
+      assert.equal(listeningPorts(manager.pid).length, 1);
+    } finally {
+      clearInterval(signals);
+    }
+    assert.equal((await manager.stop()).code, 143);
+  },
+);
 
 /** An environment with what Deno obeys, what mpcomm sets, and what a shell drops or changes. */
 function hardEnvironment(folder: string): Record<string, string> {
@@ -134,41 +137,41 @@ function parseEnvironment(text: string): Record<string, string> {
   return Object.fromEntries(text.split("\0").slice(0, -1).map((it) => it.split(/=(.*)/s, 2)));
 }
 
-ioTest("a command under a lock gets exactly the user's environment, and Deno none of it", {
-  ignore: !IS_LINUX || IS_FROM_SOURCE,
-}, async () => {
-  await using ring = Ring.of("a");
-  using folder = new TemporaryFolder();
-  const env = hardEnvironment(`${folder}`);
-  const words = [...mpcommWords(), ...ring.words("a", "lock"), "--", "cat", "/proc/self/environ"];
-  const { stdout, stderr } = await run(words, { env, clearEnv: true });
-  assert.equal(stderr, "");
-  const { MPCOMM_FENCE, ...got } = parseEnvironment(stdout);
-  assert.match(MPCOMM_FENCE, /^\d+$/);
-  assert.deepEqual(got, env);
-  assert.deepEqual([...Deno.readDirSync(`${folder}`)], []);
-});
+testWith("the Linux executable", IS_LINUX && !IS_FROM_SOURCE)(
+  "a command under a lock gets exactly the user's environment, and Deno none of it",
+  async () => {
+    await using ring = Ring.of("a");
+    using folder = new TemporaryFolder();
+    const env = hardEnvironment(`${folder}`);
+    const words = [...mpcommWords(), ...ring.words("a", "lock"), "--", "cat", "/proc/self/environ"];
+    const { stdout, stderr } = await run(words, { env, clearEnv: true });
+    assert.equal(stderr, "");
+    const { MPCOMM_FENCE, ...got } = parseEnvironment(stdout);
+    assert.match(MPCOMM_FENCE, /^\d+$/);
+    assert.deepEqual(got, env);
+    assert.deepEqual([...Deno.readDirSync(`${folder}`)], []);
+  },
+);
 
-ioTest("so does a program that is graded, through a copy of mpcomm", {
-  ignore: !IS_LINUX || IS_FROM_SOURCE,
-}, async () => {
-  using folder = new TemporaryFolder();
-  const env = hardEnvironment(`${folder}`);
-  Deno.mkdirSync(`${folder}/ada`);
-  Deno.writeTextFileSync(`${folder}/class`, `ada cp /proc/self/environ ${folder}/got\n`);
-  const words = [...mpcommWords(), "test", "echo", "--nodes", "1", "--grade", "class"];
-  const { stderr } = await run(words, { env, clearEnv: true, cwd: `${folder}` });
-  assert.ok(Array.from(Deno.readDirSync(`${folder}`)).some(({ name }) => name === "got"), stderr);
-  const { MPCOMM_DATA, MPCOMM_NODE, ...got } = parseEnvironment(
-    Deno.readTextFileSync(`${folder}/got`),
-  );
-  assert.ok(MPCOMM_DATA && MPCOMM_NODE);
-  assert.deepEqual(got, env);
-});
+testWith("the Linux executable", IS_LINUX && !IS_FROM_SOURCE)(
+  "so does a program that is graded, through a copy of mpcomm",
+  async () => {
+    using folder = new TemporaryFolder();
+    const env = hardEnvironment(`${folder}`);
+    Deno.mkdirSync(`${folder}/ada`);
+    Deno.writeTextFileSync(`${folder}/class`, `ada cp /proc/self/environ ${folder}/got\n`);
+    const words = [...mpcommWords(), "test", "echo", "--nodes", "1", "--grade", "class"];
+    const { stderr } = await run(words, { env, clearEnv: true, cwd: `${folder}` });
+    assert.ok(Array.from(Deno.readDirSync(`${folder}`)).some(({ name }) => name === "got"), stderr);
+    const { MPCOMM_DATA, MPCOMM_NODE, ...got } = parseEnvironment(
+      Deno.readTextFileSync(`${folder}/got`),
+    );
+    assert.ok(MPCOMM_DATA && MPCOMM_NODE);
+    assert.deepEqual(got, env);
+  },
+);
 
-ioTest("bytes that aren't UTF-8 are passed on or refused, never changed", {
-  ignore: !IS_LINUX,
-}, async () => {
+testWith("Linux")("bytes that aren't UTF-8 are passed on or refused, never changed", async () => {
   await using ring = Ring.of("a");
   const bad = `"$(printf 'caf\\351')"`;
   const dump = `sh -c 'printf %s "$0$X" | od -An -tx1'`;
@@ -189,7 +192,7 @@ const ECHO_NODE = `printf %s "$X" >got
 exec sed -uE 's/"src"/"SRC"/; s/"dest"/"src"/; s/"SRC"/"dest"/
   s/"type": ?"([a-z]+)"/"type":"\\1_ok"/; s/"msg_id"/"in_reply_to"/'`;
 
-ioTest("a program under test gets a variable that isn't UTF-8", { ignore: !IS_LINUX }, async () => {
+testWith("Linux")("a program under test gets a variable that isn't UTF-8", async () => {
   using folder = new TemporaryFolder();
   const script = `X="$(printf 'caf\\351')" exec "$@"`;
   const words = ["sh", "-c", script, "sh", ...mpcommWords(), "test", "echo", "--nodes", "1"];
@@ -206,64 +209,78 @@ ioTest("a program under test gets a variable that isn't UTF-8", { ignore: !IS_LI
   assert.match(broken.stdout + broken.stderr, /interpreter/);
 });
 
-ioTest("a lock passes on an environment of 1 MB", {
-  ignore: !IS_LINUX || IS_FROM_SOURCE,
-}, async () => {
-  await using ring = Ring.of("a");
-  using folder = new TemporaryFolder();
-  const env: Record<string, string> = hardEnvironment(`${folder}`);
-  for (let i = 0; i < 9; i++) env[`LARGE_${i}`] = `${i}\né`.repeat(25_000);
-  env.NODE_LARGE = env["a.large"] = env.PS1 = "y".repeat(1000);
-  const words = [...mpcommWords(), ...ring.words("a", "lock"), "--", "cat", "/proc/self/environ"];
-  const { stdout, stderr } = await run(words, { env, clearEnv: true });
-  assert.equal(stderr, "");
-  const { MPCOMM_FENCE: _, ...got } = parseEnvironment(stdout);
-  assert.deepEqual(got, env);
-});
+testWith("the Linux executable", IS_LINUX && !IS_FROM_SOURCE)(
+  "a lock passes on an environment of 1 MB",
+  async () => {
+    await using ring = Ring.of("a");
+    using folder = new TemporaryFolder();
+    const env: Record<string, string> = hardEnvironment(`${folder}`);
+    for (let i = 0; i < 9; i++) env[`LARGE_${i}`] = `${i}\né`.repeat(25_000);
+    env.NODE_LARGE = env["a.large"] = env.PS1 = "y".repeat(1000);
+    const words = [...mpcommWords(), ...ring.words("a", "lock"), "--", "cat", "/proc/self/environ"];
+    const { stdout, stderr } = await run(words, { env, clearEnv: true });
+    assert.equal(stderr, "");
+    const { MPCOMM_FENCE: _, ...got } = parseEnvironment(stdout);
+    assert.deepEqual(got, env);
+  },
+);
 
 const HAS_MOUNT_NAMESPACE = HAS_PERMISSIONS &&
   await run(["unshare", "-rm", "true"]).then(({ code }) => code === 0, () => false);
 
-ioTest("a lock uses a TMPDIR with unusual characters, so /tmp may be read-only", {
-  ignore: !HAS_MOUNT_NAMESPACE,
-}, async () => {
-  await using ring = Ring.of("a");
-  const script = `mount -t tmpfs none /mnt && mkdir "/mnt/t@1 %é" &&
+testWith("mount namespaces", HAS_MOUNT_NAMESPACE)(
+  "a lock uses a TMPDIR with unusual characters, so /tmp may be read-only",
+  async () => {
+    await using ring = Ring.of("a");
+    const script = `mount -t tmpfs none /mnt && mkdir "/mnt/t@1 %é" &&
     mount --bind "${ring.folder}" "${ring.folder}" &&
     mount --rbind /tmp /tmp && mount -o remount,bind,ro /tmp &&
     TMPDIR="/mnt/t@1 %é" exec "$@" -- echo ran`;
-  const lock = [...mpcommWords(), ...ring.words("a", "lock")];
-  const { code, stdout, stderr } = await run(["unshare", "-rm", "sh", "-c", script, "sh", ...lock]);
-  assert.deepEqual([code, stdout, stderr], [0, "ran\n", ""]);
-});
+    const lock = [...mpcommWords(), ...ring.words("a", "lock")];
+    const { code, stdout, stderr } = await run([
+      "unshare",
+      "-rm",
+      "sh",
+      "-c",
+      script,
+      "sh",
+      ...lock,
+    ]);
+    assert.deepEqual([code, stdout, stderr], [0, "ran\n", ""]);
+  },
+);
 
-ioTest("a lock works with a long TMPDIR, and a secret on a pipe", async () => {
-  await using ring = Ring.of("a");
-  const long = `${ring.folder}/${"x".repeat(120)}`;
-  Deno.mkdirSync(long);
-  const { stdout: secret } = await runToEnd(["secret"]);
-  const script =
-    `echo ${secret.trim()} | TMPDIR=${long} "$@" --secret-file /dev/fd/3 -- echo ran 3<&0`;
-  const { code, stdout, stderr } = await withLock(ring, script);
-  assert.deepEqual([code, stdout, stderr], [0, "ran\n", ""]);
-});
+testWith("a Unix-only command")(
+  "a lock works with a long TMPDIR, and a secret on a pipe",
+  async () => {
+    await using ring = Ring.of("a");
+    const long = `${ring.folder}/${"x".repeat(120)}`;
+    Deno.mkdirSync(long);
+    const { stdout: secret } = await runToEnd(["secret"]);
+    const script =
+      `echo ${secret.trim()} | TMPDIR=${long} "$@" --secret-file /dev/fd/3 -- echo ran 3<&0`;
+    const { code, stdout, stderr } = await withLock(ring, script);
+    assert.deepEqual([code, stdout, stderr], [0, "ran\n", ""]);
+  },
+);
 
 const PID_NAMESPACE = ["unshare", "-rpf", "--mount-proc", "--kill-child"];
 const HAS_PID_NAMESPACE = HAS_PERMISSIONS &&
   await run([...PID_NAMESPACE, "true"]).then(({ code }) => code === 0, () => false);
 
-ioTest("as process 1, mpcomm reaps orphans and keeps the command's exit code", {
-  ignore: !HAS_PID_NAMESPACE,
-}, async () => {
-  await using ring = Ring.of("a");
-  const script = `for pid in $(for i in 1 2 3 4 5; do sleep 0.05 & echo $!; done); do
+testWith("PID namespaces", HAS_PID_NAMESPACE)(
+  "as process 1, mpcomm reaps orphans and keeps the command's exit code",
+  async () => {
+    await using ring = Ring.of("a");
+    const script = `for pid in $(for i in 1 2 3 4 5; do sleep 0.05 & echo $!; done); do
     while [ -e /proc/$pid ]; do sleep 0.02; done
   done; exit 7`;
-  const words = [...ring.words("a", "lock"), "--", "sh", "-c", script];
-  assert.equal((await runToEnd(words, { prefix: PID_NAMESPACE })).code, 7);
-});
+    const words = [...ring.words("a", "lock"), "--", "sh", "-c", script];
+    assert.equal((await runToEnd(words, { prefix: PID_NAMESPACE })).code, 7);
+  },
+);
 
-ioTest("a word before -- is refused, not run as the command", async () => {
+testWith("a Unix-only command")("a word before -- is refused, not run as the command", async () => {
   await using ring = Ring.of("a");
   await refuses(
     ring.words("a", "lock", "backup", "--", "true"),

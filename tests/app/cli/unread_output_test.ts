@@ -10,6 +10,7 @@ import { runHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { Gossips, hears } from "../../gossip/cli/gossips.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { Ring } from "../../token_ring/cli/rings.ts";
 
 const TEXTS = Array.from({ length: 30 }, (_, i) => `line ${i}`);
@@ -30,7 +31,7 @@ ioTest("chat: the others keep receiving", async () => {
 /** Reads the first line of a process, and the rest once the test writes to the pipe `$GO`. */
 const LATE_READER = '"$@" | { read -r line; echo "$line"; read -r go <"$GO"; cat; }';
 
-ioTest(
+testWith("a POSIX shell")(
   "a process whose pipe is full keeps taking part, and writes everything before it exits",
   async () => {
     await using chats = Chats.of("alice", "bob", "carol");

@@ -4,6 +4,7 @@ import { assertBadMachines } from "../../cli/bad_machines.ts";
 import { assertRefused, type PrintedEvent, type Program } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { assertFifo, begun, Chats, delivered, inViewOf, linesOf } from "./chats.ts";
 
 ioTest("five members with loss, generated lines and a departure have one transcript", async () => {
@@ -80,7 +81,7 @@ ioTest("members start in any order, and report whom they wait for", async () => 
   await alice.output(/^carol: said before anybody came\n/);
 });
 
-ioTest("Ctrl-C is a goodbye too", async () => {
+testWith("POSIX signals")("Ctrl-C is a goodbye too", async () => {
   await using chats = Chats.of("alice", "bob", "carol");
   const alice = chats.startProcess("alice");
   const bob = chats.start("bob");
@@ -113,28 +114,31 @@ ioTest("a member that left can rejoin", async () => {
   await delivered(alice, "bob", "here I am again");
 });
 
-ioTest("a paused member is excluded, and has missed nothing after it rejoins", async () => {
-  await using chats = Chats.of("alice", "bob", "carol");
-  const alice = chats.start("alice");
-  const bob = chats.start("bob");
-  const carol = chats.startProcess("carol");
-  await begun(alice, bob, carol);
-  carol.kill("SIGSTOP");
-  await alice.type("is she there?\n");
-  const isCarol = ({ name }: PrintedEvent) => name === "carol";
-  for (const member of [alice, bob]) {
-    await member.event("silent", isCarol);
-    const { departed } = await inViewOf(member, "alice", "bob");
-    assert.deepEqual(departed, [{ name: "carol", why: "silent" }]);
-    await delivered(member, "alice", "is she there?");
-  }
-  carol.kill("SIGCONT");
-  await carol.event("outside");
-  await delivered(carol, "alice", "is she there?");
-  for (const member of [alice, bob]) await member.event("heard", isCarol);
-});
+testWith("POSIX signals")(
+  "a paused member is excluded, and has missed nothing after it rejoins",
+  async () => {
+    await using chats = Chats.of("alice", "bob", "carol");
+    const alice = chats.start("alice");
+    const bob = chats.start("bob");
+    const carol = chats.startProcess("carol");
+    await begun(alice, bob, carol);
+    carol.kill("SIGSTOP");
+    await alice.type("is she there?\n");
+    const isCarol = ({ name }: PrintedEvent) => name === "carol";
+    for (const member of [alice, bob]) {
+      await member.event("silent", isCarol);
+      const { departed } = await inViewOf(member, "alice", "bob");
+      assert.deepEqual(departed, [{ name: "carol", why: "silent" }]);
+      await delivered(member, "alice", "is she there?");
+    }
+    carol.kill("SIGCONT");
+    await carol.event("outside");
+    await delivered(carol, "alice", "is she there?");
+    for (const member of [alice, bob]) await member.event("heard", isCarol);
+  },
+);
 
-ioTest(
+testWith("POSIX signals")(
   "a chat of two waits for a paused member, and continues when it restarts",
   async () => {
     await using chats = Chats.of("alice", "bob");
@@ -158,17 +162,20 @@ ioTest(
   },
 );
 
-ioTest("a chat of two with a witness continues without a paused member", async () => {
-  await using chats = Chats.of("alice", "bob", "witness");
-  const witness = chats.start("witness", "--witness");
-  const alice = chats.start("alice");
-  const bob = chats.startProcess("bob");
-  await begun(alice, bob, witness);
-  bob.kill("SIGSTOP");
-  await alice.type("I can wait\n");
-  await delivered(alice, "alice", "I can wait");
-  assert.deepEqual(linesOf(witness), []);
-});
+testWith("POSIX signals")(
+  "a chat of two with a witness continues without a paused member",
+  async () => {
+    await using chats = Chats.of("alice", "bob", "witness");
+    const witness = chats.start("witness", "--witness");
+    const alice = chats.start("alice");
+    const bob = chats.startProcess("bob");
+    await begun(alice, bob, witness);
+    bob.kill("SIGSTOP");
+    await alice.type("I can wait\n");
+    await delivered(alice, "alice", "I can wait");
+    assert.deepEqual(linesOf(witness), []);
+  },
+);
 
 ioTest("a second process with a live member's name is refused, and exits", async () => {
   await using chats = Chats.of("alice", "bob");
@@ -226,21 +233,24 @@ ioTest("with a manager the first member starts alone, and others join later", as
   await delivered(carol, "bob", "she is gone");
 });
 
-ioTest("the end of a script's input doesn't leave the chat, except for a lab's child", async () => {
-  await using chats = Chats.of("alice", "bob");
-  const script = chats.startProcess("alice");
-  const child = chats.runProcess(chats.words("bob", "--json"), { env: { MPCOMM_LAB: "1" } });
-  await script.type("all I have to say");
-  await script.closeInput();
-  await delivered(child, "alice", "all I have to say");
-  await child.type("still there?\n");
-  await delivered(script, "bob", "still there?");
-  await child.closeInput();
-  assert.equal((await child.end()).code, 0);
-  await inViewOf(script, "alice");
-  script.kill("SIGTERM");
-  assert.equal((await script.end()).code, 143);
-});
+testWith("POSIX signals")(
+  "the end of a script's input doesn't leave the chat, except for a lab's child",
+  async () => {
+    await using chats = Chats.of("alice", "bob");
+    const script = chats.startProcess("alice");
+    const child = chats.runProcess(chats.words("bob", "--json"), { env: { MPCOMM_LAB: "1" } });
+    await script.type("all I have to say");
+    await script.closeInput();
+    await delivered(child, "alice", "all I have to say");
+    await child.type("still there?\n");
+    await delivered(script, "bob", "still there?");
+    await child.closeInput();
+    assert.equal((await child.end()).code, 0);
+    await inViewOf(script, "alice");
+    script.kill("SIGTERM");
+    assert.equal((await script.end()).code, 143);
+  },
+);
 
 ioTest("lines are as they were typed, and others can't write to one's terminal", async () => {
   await using chats = Chats.of("alice", "bob");

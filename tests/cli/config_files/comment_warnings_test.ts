@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { ioTest } from "../../permissions.ts";
+import { has } from "../../requirements.ts";
 import { inFolder } from "../reports.ts";
 import { runHere } from "../run_here.ts";
 
@@ -23,6 +24,7 @@ const COMMANDS: readonly (readonly [text: string, ...words: string[]])[] = [
 ioTest("commands warn of a comment that may be data", () =>
   inFolder(async (folder) => {
     for (const [text, ...words] of COMMANDS) {
+      if (/--inventory|--grade/.test(words[1] ?? "") && !has("a Unix-only command")) continue;
       await Deno.writeTextFile(`${folder}/file`, text);
       const { code, stderr } = await runHere([...words, `${folder}/file`, "--quiet"]);
       assert.equal(code, 2, stderr);

@@ -5,6 +5,7 @@ import { assertRefused, type Ending, runsOf } from "../../cli/processes.ts";
 import { inFolder, readReport } from "../../cli/reports.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 
 /** Judges logs with these names and texts. */
 async function judge(
@@ -210,14 +211,17 @@ ioTest("nothing passes if a line or a file that may matter wasn't read", async (
   assertRefused(await judge({ "a.csv": "sender,seq,seq\n0,1,2\n" }), 2, /two columns called seq/);
 });
 
-ioTest("a broken link instead of a log isn't skipped silently", () =>
-  inFolder(async (dir) => {
-    await Deno.writeTextFile(`${dir}/0.jsonl`, PLAIN);
-    await Deno.symlink(`${dir}/nowhere`, `${dir}/1.jsonl`);
-    const { code, stderr } = await runHere(["compare", "--logs", dir]);
-    assert.equal(code, 1);
-    assert.match(stderr, /1\.jsonl: Not checked: it is a broken link/);
-  }));
+testWith("POSIX files")(
+  "a broken link instead of a log isn't skipped silently",
+  () =>
+    inFolder(async (dir) => {
+      await Deno.writeTextFile(`${dir}/0.jsonl`, PLAIN);
+      await Deno.symlink(`${dir}/nowhere`, `${dir}/1.jsonl`);
+      const { code, stderr } = await runHere(["compare", "--logs", dir]);
+      assert.equal(code, 1);
+      assert.match(stderr, /1\.jsonl: Not checked: it is a broken link/);
+    }),
+);
 
 ioTest(
   "the folder of an order is checked regardless of its logs' extensions",

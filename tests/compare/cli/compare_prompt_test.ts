@@ -6,6 +6,7 @@ import { RunningProcess, runsOf } from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { Group, plain } from "./group.ts";
 
 const HINT = /^To see the disorder.*/gm;
@@ -42,21 +43,24 @@ ioTest("after the default order, compare says how to see the disorder", async ()
   assert.equal(chosen.stdout.match(HINT), null);
 });
 
-ioTest("compare, peer and manager need no flags, and may start in this order", {
-  ignore: await whyNoNamespaces() !== null,
-}, () =>
-  inFolder(async (folder) => {
-    await using machines = await Machines.create(1);
-    const options = { prefix: machines.all[0]!.prefix, env: { XDG_STATE_HOME: folder } };
-    await using compare = RunningProcess.start(["compare"], options);
-    await compare.type("3\n0\n");
-    await using first = RunningProcess.start(["peer"], options);
-    await using second = RunningProcess.start(["peer"], options);
-    for (const waiting of [compare, first, second]) await waiting.complaint(/run 'mpcomm manager'/);
-    await using manager = RunningProcess.start(["manager"], options);
-    await manager.output(/'mpcomm peer'.*'mpcomm compare'/);
-    const { code, stdout } = await compare.end();
-    assert.equal(code, 0);
-    assert.match(stdout, /both processes delivered the same 6 messages in the same order/);
-    assert.deepEqual([(await first.end()).code, (await second.end()).code], [0, 0]);
-  }));
+testWith("network namespaces", await whyNoNamespaces() === null)(
+  "compare, peer and manager need no flags, and may start in this order",
+  () =>
+    inFolder(async (folder) => {
+      await using machines = await Machines.create(1);
+      const options = { prefix: machines.all[0]!.prefix, env: { XDG_STATE_HOME: folder } };
+      await using compare = RunningProcess.start(["compare"], options);
+      await compare.type("3\n0\n");
+      await using first = RunningProcess.start(["peer"], options);
+      await using second = RunningProcess.start(["peer"], options);
+      for (const waiting of [compare, first, second]) {
+        await waiting.complaint(/run 'mpcomm manager'/);
+      }
+      await using manager = RunningProcess.start(["manager"], options);
+      await manager.output(/'mpcomm peer'.*'mpcomm compare'/);
+      const { code, stdout } = await compare.end();
+      assert.equal(code, 0);
+      assert.match(stdout, /both processes delivered the same 6 messages in the same order/);
+      assert.deepEqual([(await first.end()).code, (await second.end()).code], [0, 0]);
+    }),
+);

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { hasTerminal, ON_TERMINAL } from "../../cli/on_terminal.ts";
+import { ON_TERMINAL } from "../../cli/on_terminal.ts";
 import { assertClean, assertRefused, RunningProcess, runsOf } from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { Group, plain } from "./group.ts";
 import { look, ofType } from "./live_viewer.ts";
 
@@ -79,7 +80,7 @@ ioTest("Ctrl-C stops a live run like any other, and viewers are notified", async
   assert.match(report.runs[0]!.problems![0]!, cut);
 });
 
-ioTest(
+testWith("POSIX signals")(
   "Ctrl-C while waiting for a viewer stops the lab, and no process is started",
   () =>
     inFolder(async (folder) => {
@@ -154,22 +155,23 @@ ioTest("an address that can't be had, or that has no page, is refused", async ()
   }
 });
 
-ioTest("on a terminal Enter starts a lab, and its report stays until Ctrl-C", {
-  ignore: !await hasTerminal(),
-}, async () => {
-  const args = ["lab", "--peers", "2", "--topology", "lan", ...RUNS, "--no-color"];
-  await using lab = RunningProcess.start(args, ON_TERMINAL);
-  const url = /http:\S+/.exec(await lab.output(/Watch at http:\S+\//))![0];
-  await lab.output(/or you press Enter/);
-  await lab.type("\r");
-  await lab.output(/The report stays available at \S+ until Ctrl-C/);
-  const page = await (await fetch(url)).text();
-  assert.match(page, /<script type="application\/json" id="report">/);
-  assert.doesNotMatch(page, /connect-src/);
-  const messages = await look(url);
-  assert.deepEqual(messages.map(({ type }) => type), ["report", "end"]);
-  await lab.type("\x03");
-  const { code, stdout } = await lab.end();
-  assert.match(stdout, /the same 20 messages in the same order/);
-  assert.equal(code, 0, "the code is that of the run");
-});
+testWith("a pseudo-terminal")(
+  "on a terminal Enter starts a lab, and its report stays until Ctrl-C",
+  async () => {
+    const args = ["lab", "--peers", "2", "--topology", "lan", ...RUNS, "--no-color"];
+    await using lab = RunningProcess.start(args, ON_TERMINAL);
+    const url = /http:\S+/.exec(await lab.output(/Watch at http:\S+\//))![0];
+    await lab.output(/or you press Enter/);
+    await lab.type("\r");
+    await lab.output(/The report stays available at \S+ until Ctrl-C/);
+    const page = await (await fetch(url)).text();
+    assert.match(page, /<script type="application\/json" id="report">/);
+    assert.doesNotMatch(page, /connect-src/);
+    const messages = await look(url);
+    assert.deepEqual(messages.map(({ type }) => type), ["report", "end"]);
+    await lab.type("\x03");
+    const { code, stdout } = await lab.end();
+    assert.match(stdout, /the same 20 messages in the same order/);
+    assert.equal(code, 0, "the code is that of the run");
+  },
+);

@@ -3,6 +3,7 @@ import { Terminal } from "../../../src/cli/terminal/terminal.ts";
 import { buildReportFromLogs } from "../../../src/compare/cli/logged_report.ts";
 import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
+import { shellQuote } from "../../../src/os/shell_quote.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import { inFolder } from "../../cli/reports.ts";
@@ -101,12 +102,15 @@ ioTest(
       const part = (await report(folder, "fifo")).provenance;
       assert.deepEqual(
         [part.command, part.facts],
-        [`mpcomm report ${folder}`, [["The logs were made by", `${command} --topology lan`]]],
+        [`mpcomm report ${shellQuote(folder)}`, [[
+          "The logs were made by",
+          `${command} --topology lan`,
+        ]]],
       );
       await Deno.writeTextFile(`${folder}/fifo/run.json`, notes("causal"));
       assert.equal(
         (await report(folder)).provenance.command,
-        `mpcomm report ${folder}`,
+        `mpcomm report ${shellQuote(folder)}`,
         "another order was promised",
       );
     }),

@@ -10,6 +10,7 @@ import { inFolder } from "../../cli/reports.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { CAN_MOUNT, onTmpfs } from "../../cli/small_disk.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 
 const IN_MEMORY = ["--td", "2", "--store", ":memory:"];
 
@@ -93,16 +94,19 @@ ioTest("coordinator status prints a table, or one event", async () => {
   assert.deepEqual(json.events.map(({ event, tdMs }) => [event, tdMs]), [["status", 2000]]);
 });
 
-ioTest("a signal stops a coordinator, but the end of stdin doesn't", async () => {
-  await using coordinator = RunningProcess.start(words(...IN_MEMORY));
-  const client = await clientOf(coordinator);
-  await coordinator.closeInput();
-  assert.equal((await register(client)).type, "ok");
-  coordinator.kill("SIGTERM");
-  const { code, stderr } = await coordinator.end();
-  assert.equal(code, 143);
-  assert.match(stderr, /nothing is stored on disk/);
-});
+testWith("POSIX signals")(
+  "a signal stops a coordinator, but the end of stdin doesn't",
+  async () => {
+    await using coordinator = RunningProcess.start(words(...IN_MEMORY));
+    const client = await clientOf(coordinator);
+    await coordinator.closeInput();
+    assert.equal((await register(client)).type, "ok");
+    coordinator.kill("SIGTERM");
+    const { code, stderr } = await coordinator.end();
+    assert.equal(code, 143);
+    assert.match(stderr, /nothing is stored on disk/);
+  },
+);
 
 ioTest(
   "after kill -9 a coordinator resumes, unless --fresh is given",
@@ -174,9 +178,8 @@ ioTest("unusable arguments are refused with a one-line error", () =>
     );
   }));
 
-ioTest({
+testWith("mount namespaces", CAN_MOUNT)({
   name: "on a full disk nothing is acknowledged that isn't stored, until there is room again",
-  ignore: !CAN_MOUNT,
   fn: () =>
     inFolder(async (dir) => {
       await using coordinator = RunningProcess.start(

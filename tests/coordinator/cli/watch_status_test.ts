@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { LivePanel } from "../../../src/cli/terminal/live_panel.ts";
 import { Terminal } from "../../../src/cli/terminal/terminal.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
-import { hasTerminal, ON_TERMINAL, Onlooker, PORTS } from "../../cli/on_terminal.ts";
-import { ioTest } from "../../permissions.ts";
+import { ON_TERMINAL, Onlooker, PORTS } from "../../cli/on_terminal.ts";
 import { PersistentGroup } from "../../persistent/cli/persistent_group.ts";
+import { testWith } from "../../requirements.ts";
 
 function words({ place }: PersistentGroup, ...more: string[]): string[] {
   return [
@@ -19,7 +19,7 @@ function words({ place }: PersistentGroup, ...more: string[]): string[] {
   ];
 }
 
-ioTest(
+testWith("POSIX signals")(
   "--watch prints status after status, outlives the coordinator, and ends with Ctrl-C",
   async () => {
     await using group = await PersistentGroup.startWithProcess();
@@ -35,21 +35,17 @@ ioTest(
   },
 );
 
-ioTest(
-  "on a terminal, --watch shows only the latest status",
-  { ignore: !await hasTerminal() },
-  async () => {
-    await using group = await PersistentGroup.start();
-    const watch = group.runProcess(words(group, "--no-color"), ON_TERMINAL);
-    await watch.output(/No participant is registered/);
-    await group.startAll("ada");
-    await watch.output(/ada +online/);
-    await watch.type("\x03");
-    const screen = new Onlooker(PORTS).screenOf((await watch.end()).stdout);
-    assert.match(screen, /^\d{4}-\S+Z\ntd [^]*\nada +online.*$/);
-    assert.equal(screen.match(/^td /gm)!.length, 1);
-  },
-);
+testWith("a pseudo-terminal")("on a terminal, --watch shows only the latest status", async () => {
+  await using group = await PersistentGroup.start();
+  const watch = group.runProcess(words(group, "--no-color"), ON_TERMINAL);
+  await watch.output(/No participant is registered/);
+  await group.startAll("ada");
+  await watch.output(/ada +online/);
+  await watch.type("\x03");
+  const screen = new Onlooker(PORTS).screenOf((await watch.end()).stdout);
+  assert.match(screen, /^\d{4}-\S+Z\ntd [^]*\nada +online.*$/);
+  assert.equal(screen.match(/^td /gm)!.length, 1);
+});
 
 Deno.test("a panel is never higher than the screen, until it is left", () => {
   const streams = new FakeStreams(["stdout"]);

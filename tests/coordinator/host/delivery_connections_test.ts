@@ -82,7 +82,8 @@ ioTest(
   "the local kernel proves that a participant has exited",
   { ignore: ownIdentity() === null },
   async () => {
-    const child = new Deno.Command("true").spawn();
+    const child = new Deno.Command(Deno.execPath(), { args: ["--version"], stdout: "null" })
+      .spawn();
     await child.status;
     assert.equal(await isGoneAfter({ ...ownIdentity(), pid: child.pid }, "close"), true);
   },
@@ -92,7 +93,8 @@ ioTest(
   "the local kernel also proves the exit of an outbound participant",
   { ignore: ownIdentity() === null },
   async () => {
-    const child = new Deno.Command("true").spawn();
+    const child = new Deno.Command(Deno.execPath(), { args: ["--version"], stdout: "null" })
+      .spawn();
     await child.status;
     const failed = Promise.withResolvers<[string | null, boolean]>();
     const address = outboundAddress("ann");

@@ -4,9 +4,8 @@ import { ask } from "../../cli/nodes.ts";
 import { assertRefused, type Program } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { Gossips, heardBy, hears, upOf } from "./gossips.ts";
-
-const isPosix = Deno.build.os !== "windows";
 
 /** A rumor as `list` shows it. */
 interface Listed {
@@ -124,29 +123,30 @@ ioTest("rumors from before and after a node joined are in all lists, each once",
   }
 });
 
-ioTest("all nodes notice kill -9, and the restarted node gets the rumors that it missed", {
-  ignore: !isPosix,
-}, async () => {
-  await using network = Gossips.of("a", "b", "c", "d", "e");
-  const [killed, ...others] = await network.startWithProcess();
-  await ask(killed, "say before");
-  await hears(others[0]!, "before");
-  killed.kill("SIGKILL");
-  for (const node of others) {
-    await node.event("peer", (event) => event.name === "a" && event.state === "down");
-  }
-  await ask(others[0]!, "say meanwhile");
-  const again = network.start("a"); // It adds no peer, so the others have to find it.
-  await hears(again, "before");
-  await hears(again, "meanwhile");
-  await ask(again, "say back");
-  for (const node of others) {
-    await hears(node, "back");
-    await node.prints(() => upOf(node).size === 4);
-  }
-});
+testWith("POSIX signals")(
+  "all nodes notice kill -9, and the restarted node gets the rumors that it missed",
+  async () => {
+    await using network = Gossips.of("a", "b", "c", "d", "e");
+    const [killed, ...others] = await network.startWithProcess();
+    await ask(killed, "say before");
+    await hears(others[0]!, "before");
+    killed.kill("SIGKILL");
+    for (const node of others) {
+      await node.event("peer", (event) => event.name === "a" && event.state === "down");
+    }
+    await ask(others[0]!, "say meanwhile");
+    const again = network.start("a"); // It adds no peer, so the others have to find it.
+    await hears(again, "before");
+    await hears(again, "meanwhile");
+    await ask(again, "say back");
+    for (const node of others) {
+      await hears(node, "back");
+      await node.prints(() => upOf(node).size === 4);
+    }
+  },
+);
 
-ioTest("Ctrl-C is a graceful leave", { ignore: !isPosix }, async () => {
+testWith("POSIX signals")("Ctrl-C is a graceful leave", async () => {
   await using network = Gossips.of("a", "b", "c");
   const [a, ...others] = await network.startWithProcess();
   a.kill("SIGINT");

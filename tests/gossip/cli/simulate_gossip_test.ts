@@ -5,6 +5,7 @@ import { SimulateCommand, testRefusals } from "../../app/cli/simulations.ts";
 import { type Ending, type PrintedEvent, RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 
 const GOSSIP = ["simulate", "gossip"];
 
@@ -166,7 +167,7 @@ ioTest(
   },
 );
 
-ioTest("Ctrl-C stops after printing the finished rows", async () => {
+testWith("POSIX signals")("Ctrl-C stops after printing the finished rows", async () => {
   const line = "--nodes 200 --k 1..1000 --trials 300 --seed 1 --json";
   await using running = RunningProcess.start([...GOSSIP, ...line.split(" ")]);
   await running.count("gossip", 2);
@@ -177,7 +178,7 @@ ioTest("Ctrl-C stops after printing the finished rows", async () => {
   assert.match(stderr, /^ *2 +0\.03/m);
 });
 
-ioTest("Ctrl-C interrupts a long trial", async () => {
+testWith("POSIX signals")("Ctrl-C interrupts a long trial", async () => {
   const line = "--nodes 100000 --mode pull --k 1000 --trials 1000000";
   await using running = RunningProcess.start([...GOSSIP, ...line.split(" ")]);
   await running.output(/^Simulating/);

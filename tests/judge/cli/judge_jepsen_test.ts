@@ -33,7 +33,8 @@ async function judgeFiles(files: Record<string, string | Uint8Array | null>, ...
     }
     const paths = Object.keys(files).map((name) => `${dir}/${name}`);
     const { code, stdout, stderr } = await runHere(["judge", ...paths, ...options]);
-    const shorten = (text: string) => text.replaceAll(`${dir}/`, "").replace(/ {2,}/g, " | ");
+    const shorten = (text: string) =>
+      text.replaceAll("\\\\", "\\").replaceAll(`${dir}/`, "").replace(/ {2,}/g, " | ");
     result = { code, stdout: shorten(stdout), stderr: shorten(stderr) };
   });
   return result! as { code: number; stdout: string; stderr: string };

@@ -5,6 +5,7 @@ import type { Ending } from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { refuses, runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 
 const ONE = '{"client":"c1","op":"put","key":"x","value":1,"start":1,"end":2}\n';
 const TWO = '{"client":"c1","op":"put","key":"x","value":2,"start":3,"end":4}\n';
@@ -135,24 +136,20 @@ ioTest("a key in two encodings isn't taken for two keys", () =>
     assert.match(stdout, /save all files in UTF-8/);
   }));
 
-ioTest(
-  "an I/O error isn't a usage error",
-  { ignore: Deno.build.os !== "linux" },
-  () =>
-    inFolder(async (dir) => {
-      // Reading address 0 of a process fails with EIO.
-      await Deno.symlink("/proc/self/mem", `${dir}/0.jsonl`);
-      for (
-        const words of [
-          ["judge", `${dir}/0.jsonl`],
-          ["test", "--grade", `${dir}/0.jsonl`],
-          ["compare", "--logs", dir],
-          ["report", dir],
-        ]
-      ) {
-        const { code, stderr } = await runHere(words);
-        assert.equal(code, 1, stderr);
-        assert.match(stderr, /0\.jsonl: input\/output error/);
-      }
-    }),
-);
+testWith("Linux")("an I/O error isn't a usage error", () =>
+  inFolder(async (dir) => {
+    // Reading address 0 of a process fails with EIO.
+    await Deno.symlink("/proc/self/mem", `${dir}/0.jsonl`);
+    for (
+      const words of [
+        ["judge", `${dir}/0.jsonl`],
+        ["test", "--grade", `${dir}/0.jsonl`],
+        ["compare", "--logs", dir],
+        ["report", dir],
+      ]
+    ) {
+      const { code, stderr } = await runHere(words);
+      assert.equal(code, 1, stderr);
+      assert.match(stderr, /0\.jsonl: input\/output error/);
+    }
+  }));

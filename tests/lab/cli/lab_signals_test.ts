@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { ProcessTag, RunningProcess, runsOf } from "../../cli/processes.ts";
-import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { BOUND_MS } from "../../waiter.ts";
 
 /** A run that continues until it is stopped. */
@@ -18,11 +18,9 @@ const LONG = [
 ];
 /** The lab, its manager, its comparison server and the peer. */
 const LONG_PROCESSES = 4;
-const ignore = Deno.build.os !== "linux";
 
-ioTest(
+testWith("Linux")(
   "Ctrl-C at a terminal stops a lab gracefully, and the partial run is checked",
-  { ignore },
   async () => {
     const tag = new ProcessTag();
     // A session of its own stands for the terminal's group of processes, which all hear it.
@@ -41,30 +39,26 @@ ioTest(
   },
 );
 
-ioTest(
-  "a second Ctrl-C stops a lab immediately, even if a process hangs",
-  { ignore },
-  async () => {
-    const tag = new ProcessTag();
-    await using lab = await startLong(tag);
-    const others = (await tag.processes()).filter((pid) => pid !== lab.pid);
-    for (const pid of others) Deno.kill(pid, "SIGSTOP");
-    const askedAt = performance.now();
-    lab.kill("SIGINT");
-    // The lab asks the comparison server to stop, and makes it go on so that it can. It will wait
-    // for seconds for the journals of the others.
-    const end = performance.now() + BOUND_MS;
-    while (await areAllStopped(others)) assert.ok(performance.now() < end, "it was not heard");
-    lab.kill("SIGINT");
-    const ending = await lab.end();
-    await tag.settle(0);
-    const isQuick = performance.now() - askedAt < 5000;
-    if (isQuick) assert.deepEqual(ending.events, [], "nobody had the time to judge");
-    assert.equal(ending.code, 130);
-  },
-);
+testWith("Linux")("a second Ctrl-C stops a lab immediately, even if a process hangs", async () => {
+  const tag = new ProcessTag();
+  await using lab = await startLong(tag);
+  const others = (await tag.processes()).filter((pid) => pid !== lab.pid);
+  for (const pid of others) Deno.kill(pid, "SIGSTOP");
+  const askedAt = performance.now();
+  lab.kill("SIGINT");
+  // The lab asks the comparison server to stop, and makes it go on so that it can. It will wait
+  // for seconds for the journals of the others.
+  const end = performance.now() + BOUND_MS;
+  while (await areAllStopped(others)) assert.ok(performance.now() < end, "it was not heard");
+  lab.kill("SIGINT");
+  const ending = await lab.end();
+  await tag.settle(0);
+  const isQuick = performance.now() - askedAt < 5000;
+  if (isQuick) assert.deepEqual(ending.events, [], "nobody had the time to judge");
+  assert.equal(ending.code, 130);
+});
 
-ioTest("killing a lab stops its processes", { ignore }, async () => {
+testWith("Linux")("killing a lab stops its processes", async () => {
   const tag = new ProcessTag();
   await using lab = await startLong(tag);
   const others = (await tag.processes()).filter((pid) => pid !== lab.pid);
@@ -78,9 +72,8 @@ ioTest("killing a lab stops its processes", { ignore }, async () => {
   assert.equal((await lab.end()).signal, "SIGKILL");
 });
 
-ioTest(
+testWith("Linux")(
   "a lab that is interrupted while its processes start leaves none behind",
-  { ignore },
   async () => {
     const tag = new ProcessTag();
     await using lab = RunningProcess.start(LONG, { env: tag.env });

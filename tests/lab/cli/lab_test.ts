@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { assertRefused, ProcessTag, runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 
 ioTest(
   "a lab runs all orders by default, prints the results, and leaves no process behind",
@@ -56,14 +57,14 @@ ioTest("an --out that can't be written is refused before anything runs", async (
     assertRefused(
       await runHere(["lab", "--peers", "1", "--messages", "1", "--json", "--quiet", "--out", out]),
       2,
-      new RegExp(`--out: .*${out}`),
+      new RegExp(`--out: .*${RegExp.escape(out)}`),
     );
   } finally {
     await Deno.remove(file);
   }
 });
 
-ioTest("a lab reads a secret from a pipe once for all its processes", async () => {
+testWith("POSIX files")("a lab reads a secret from a pipe once for all its processes", async () => {
   const stdin = (await runHere(["secret"])).stdout;
   const words = ["lab", "--peers", "2", "--messages", "1", "--order", "fifo", "--quiet"];
   const { code, stderr } = await runToEnd([...words, "--secret-file", "/dev/stdin"], { stdin });

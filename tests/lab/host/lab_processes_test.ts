@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { LabProcesses, type OutputCompleteness } from "../../../src/lab/host/lab_processes.ts";
 import type { Launcher } from "../../../src/lab/host/launcher.ts";
-import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 
 /** A place where every process is this script. */
 function placeOf(script: string): Launcher {
@@ -35,36 +35,33 @@ async function run(
 }
 
 const NOISY = "echo 'disks are full' >&2;";
-const ignore = Deno.build.os === "windows";
 
-ioTest("a process that produced output keeps its own exit code, regardless of the shell", {
-  ignore,
-}, async () => {
-  for (const code of [0, 1, 3]) assert.equal(await run(`${NOISY} exit ${code}`, "all"), code);
-});
-
-ioTest(
-  "incomplete output is reported with a reason",
-  { ignore },
+testWith("a POSIX shell")(
+  "a process that produced output keeps its own exit code, regardless of the shell",
   async () => {
-    const cases: readonly (readonly [string, OutputCompleteness, string])[] = [
-      [`${NOISY} exit 1`, "nothing", "disks are full"],
-      ["exit 1", "nothing", "mpcomm compare ended with exit code 1"],
-      ["exit 0", "partial", "its output is incomplete"],
-      [`${NOISY} exit 255`, "all", "ssh: disks are full"],
-      ["kill -KILL $$", "all", "mpcomm compare ended with exit code 137"],
-    ];
-    for (const [script, received, message] of cases) {
-      await assert.rejects(run(script, received), new Error(message));
-    }
+    for (const code of [0, 1, 3]) assert.equal(await run(`${NOISY} exit ${code}`, "all"), code);
   },
 );
 
-ioTest("an interrupted process that stops producing output is killed and reported", {
-  ignore,
-}, async () => {
-  await assert.rejects(
-    run("exec cat", "all", AbortSignal.abort()),
-    /^Error: no output for 0\.05 s: the remaining output is lost$/,
-  );
+testWith("a POSIX shell")("incomplete output is reported with a reason", async () => {
+  const cases: readonly (readonly [string, OutputCompleteness, string])[] = [
+    [`${NOISY} exit 1`, "nothing", "disks are full"],
+    ["exit 1", "nothing", "mpcomm compare ended with exit code 1"],
+    ["exit 0", "partial", "its output is incomplete"],
+    [`${NOISY} exit 255`, "all", "ssh: disks are full"],
+    ["kill -KILL $$", "all", "mpcomm compare ended with exit code 137"],
+  ];
+  for (const [script, received, message] of cases) {
+    await assert.rejects(run(script, received), new Error(message));
+  }
 });
+
+testWith("a POSIX shell")(
+  "an interrupted process that stops producing output is killed and reported",
+  async () => {
+    await assert.rejects(
+      run("exec cat", "all", AbortSignal.abort()),
+      /^Error: no output for 0\.05 s: the remaining output is lost$/,
+    );
+  },
+);

@@ -6,7 +6,7 @@ import {
   uploadExecutable,
 } from "../../../src/lab/host/remote_executable.ts";
 import type { SshHost } from "../../../src/lab/host/ssh/ssh_host.ts";
-import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /** A host whose scripts run on this machine. */
@@ -18,17 +18,20 @@ const HOST = {
   },
 } as unknown as SshHost;
 
-ioTest("a copy on a host is neither made nor used where others can replace it", async () => {
-  using home = new TemporaryFolder();
-  Deno.writeTextFileSync(`${home}/original`, "#!/bin/sh\n");
-  const executable = await readExecutable(`${home}/original`);
-  const place = { file: `${home}/.cache/mpcomm/remote/0123/mpcomm`, environment: {} };
-  await uploadExecutable(HOST, executable, place, () => {});
-  assert.ok(await isInstalled(HOST, executable, place));
-  Deno.chmodSync(`${home}/.cache`, 0o777);
-  assert.ok(!await isInstalled(HOST, executable, place));
-  await assert.rejects(
-    uploadExecutable(HOST, executable, place, () => {}),
-    /safely: other users can write to \/.*\/\.cache\n/,
-  );
-});
+testWith("a POSIX shell")(
+  "a copy on a host is neither made nor used where others can replace it",
+  async () => {
+    using home = new TemporaryFolder();
+    Deno.writeTextFileSync(`${home}/original`, "#!/bin/sh\n");
+    const executable = await readExecutable(`${home}/original`);
+    const place = { file: `${home}/.cache/mpcomm/remote/0123/mpcomm`, environment: {} };
+    await uploadExecutable(HOST, executable, place, () => {});
+    assert.ok(await isInstalled(HOST, executable, place));
+    Deno.chmodSync(`${home}/.cache`, 0o777);
+    assert.ok(!await isInstalled(HOST, executable, place));
+    await assert.rejects(
+      uploadExecutable(HOST, executable, place, () => {}),
+      /safely: other users can write to \/.*\/\.cache\n/,
+    );
+  },
+);

@@ -6,6 +6,7 @@ import { assertRefused, type Ending } from "../../cli/processes.ts";
 import { refuses, runHere, startHere } from "../../cli/run_here.ts";
 import { addressOf, Group, plain, startManager } from "../../compare/cli/group.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 
 ioTest("manager list prints the group, as a table and as JSON", async () => {
   await using group = await Group.start(
@@ -88,29 +89,32 @@ ioTest("whatever else uses a manager's port isn't taken for a manager", async ()
   await served;
 });
 
-ioTest("a peer that leaves is removed immediately, and a silent one after its lease", async () => {
-  await using manager = startManager();
-  const address = await addressOf(manager);
-  await using leaving = startHere(["peer", "--manager", address, "--name", "p0"]);
-  await using staying = startHere(["peer", "--manager", address, "--name", "p2", "--json"]);
-  const { control } = await staying.event("listening");
-  await leaving.stop();
-  await manager.event("member", ({ change, name }) => change === "left" && name === "p0");
+testWith("POSIX signals")(
+  "a peer that leaves is removed immediately, and a silent one after its lease",
+  async () => {
+    await using manager = startManager();
+    const address = await addressOf(manager);
+    await using leaving = startHere(["peer", "--manager", address, "--name", "p0"]);
+    await using staying = startHere(["peer", "--manager", address, "--name", "p2", "--json"]);
+    const { control } = await staying.event("listening");
+    await leaving.stop();
+    await manager.event("member", ({ change, name }) => change === "left" && name === "p0");
 
-  const idle = [address, String(control)].map((server) => untilClosed(server));
-  await untilClosed(address, encodeFrame("nonsense"));
-  const nowhere = { host: "127.0.0.1", port: 9 };
-  const silent = { name: "p1", udp: nowhere, control: nowhere, region: null };
-  await sendManagerRequest(readAddress(address)!, { type: "register", ...silent });
-  assert.deepEqual(await names(address), ["p1", "p2"], "its lease is still on");
-  await manager.event("member", ({ change, name }) => change === "expired" && name === "p1");
-  assert.deepEqual(await names(address), ["p2"]);
-  await Promise.all(idle);
-  manager.kill("SIGTERM");
-  const { code, stderr } = await manager.end();
-  assert.match(stderr, /warning: 1 connection sent malformed data/);
-  assert.equal(code, 143);
-});
+    const idle = [address, String(control)].map((server) => untilClosed(server));
+    await untilClosed(address, encodeFrame("nonsense"));
+    const nowhere = { host: "127.0.0.1", port: 9 };
+    const silent = { name: "p1", udp: nowhere, control: nowhere, region: null };
+    await sendManagerRequest(readAddress(address)!, { type: "register", ...silent });
+    assert.deepEqual(await names(address), ["p1", "p2"], "its lease is still on");
+    await manager.event("member", ({ change, name }) => change === "expired" && name === "p1");
+    assert.deepEqual(await names(address), ["p2"]);
+    await Promise.all(idle);
+    manager.kill("SIGTERM");
+    const { code, stderr } = await manager.end();
+    assert.match(stderr, /warning: 1 connection sent malformed data/);
+    assert.equal(code, 143);
+  },
+);
 
 ioTest("registering again under the same name replaces", async () => {
   await using group = await Group.start(...plain(2));

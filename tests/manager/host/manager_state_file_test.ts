@@ -7,6 +7,7 @@ import {
 } from "../../../src/manager/host/manager_state_file.ts";
 import { ownBootId } from "../../../src/os/process_identity.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { STATE_FORMAT_1 } from "./manager_state_fixture.ts";
 
@@ -92,16 +93,19 @@ ioTest("a damaged file is an error that names --fresh, which replaces it", async
   }
 });
 
-ioTest("a chosen file must be a regular one that can be written, and may be a link", () => {
-  using folder = new TemporaryFolder();
-  const load = (path: string) => stateFile(path, { isExplicit: true, isFresh: true }).load();
-  Deno.writeTextFileSync(`${folder}/file`, "");
-  assert.throws(() => load(`${folder}`), /not a regular file/);
-  assert.throws(() => load(`${folder}/file/state.json`), /Cannot write .*: not a folder/);
-  Deno.symlinkSync(`${folder}/file`, `${folder}/link`);
-  load(`${folder}/link`);
-  assert.match(Deno.readTextFileSync(`${folder}/file`), /mpcomm manager 1/);
-});
+testWith("POSIX files")(
+  "a chosen file must be a regular one that can be written, and may be a link",
+  () => {
+    using folder = new TemporaryFolder();
+    const load = (path: string) => stateFile(path, { isExplicit: true, isFresh: true }).load();
+    Deno.writeTextFileSync(`${folder}/file`, "");
+    assert.throws(() => load(`${folder}`), /not a regular file/);
+    assert.throws(() => load(`${folder}/file/state.json`), /Cannot write .*: not a folder/);
+    Deno.symlinkSync(`${folder}/file`, `${folder}/link`);
+    load(`${folder}/link`);
+    assert.match(Deno.readTextFileSync(`${folder}/file`), /mpcomm manager 1/);
+  },
+);
 
 ioTest("a failure to write is reported once, and the next request tries again", async () => {
   using folder = new TemporaryFolder();

@@ -21,6 +21,7 @@ import {
 import { externalHosts } from "../../../src/net/own_addresses.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { BOUND_MS } from "../../waiter.ts";
 
 const LOOPBACK: Address = { host: "127.0.0.1", port: 0 };
@@ -249,13 +250,16 @@ ioTest("an unspecified host is replaced by the registration's source", async () 
   }
 });
 
-ioTest("a manager on all addresses sees IPv4 visitors as such", async () => {
-  const manager = await ManagerServer.listen({ host: "::", port: 0 });
-  const address = { host: "127.0.0.1", port: manager.address.port };
-  await sendManagerRequest(address, { type: "register", ...registrant("ada", 1000, "0.0.0.0") });
-  assert.equal((await listMembers(address))[0]?.udp.host, "127.0.0.1");
-  await manager.close();
-});
+testWith("dual-stack sockets")(
+  "a manager on all addresses sees IPv4 visitors as such",
+  async () => {
+    const manager = await ManagerServer.listen({ host: "::", port: 0 });
+    const address = { host: "127.0.0.1", port: manager.address.port };
+    await sendManagerRequest(address, { type: "register", ...registrant("ada", 1000, "0.0.0.0") });
+    assert.equal((await listMembers(address))[0]?.udp.host, "127.0.0.1");
+    await manager.close();
+  },
+);
 
 ioTest("a member with an unreachable address is warned once", async () => {
   const own = externalHosts(4)[0]; // Machines without a network have none.

@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync } from "node:fs";
 import { assertRefused, type PrintedEvent, RunningProcess, runToEnd } from "../../cli/processes.ts";
-import { hasTerminal, ON_TERMINAL } from "../../cli/on_terminal.ts";
+import { ON_TERMINAL } from "../../cli/on_terminal.ts";
 import { ioTest } from "../../permissions.ts";
+import { has } from "../../requirements.ts";
 import { readFiles } from "../host/storage/directories.ts";
 import { DurableMembers } from "./durable_members.ts";
 import { crash, delivered, put, untilDelivered, untilView } from "./member_processes.ts";
@@ -123,19 +124,23 @@ ioTest("an inspection and an unconfirmed recovery change nothing", async () => {
   assert.deepEqual(readFiles(path), before);
 });
 
-ioTest("on a terminal, member recover asks first", { ignore: !await hasTerminal() }, async () => {
-  await using group = new DurableMembers("a");
-  const path = await runAlone(group);
-  const cases = [["\n", false, 1], ["y\n", true, 1], ["y\n", false, 0]] as const;
-  for (const [answer, isUsedMeanwhile, code] of cases) {
-    await using command = RunningProcess.start(["member", "recover", path], ON_TERMINAL);
-    await command.output(/will be lost[^]*Make a new group from [^]*\? \[y\/N\]/);
-    if (isUsedMeanwhile) await runAlone(group);
-    await command.type(answer);
-    assert.equal((await command.end()).code, code);
-    assert.equal((await inspect(path)).recoveries, code === 0 ? 1 : 0);
-  }
-});
+ioTest(
+  "on a terminal, member recover asks first",
+  { ignore: !has("a pseudo-terminal") },
+  async () => {
+    await using group = new DurableMembers("a");
+    const path = await runAlone(group);
+    const cases = [["\n", false, 1], ["y\n", true, 1], ["y\n", false, 0]] as const;
+    for (const [answer, isUsedMeanwhile, code] of cases) {
+      await using command = RunningProcess.start(["member", "recover", path], ON_TERMINAL);
+      await command.output(/will be lost[^]*Make a new group from [^]*\? \[y\/N\]/);
+      if (isUsedMeanwhile) await runAlone(group);
+      await command.type(answer);
+      assert.equal((await command.end()).code, code);
+      assert.equal((await inspect(path)).recoveries, code === 0 ? 1 : 0);
+    }
+  },
+);
 
 ioTest("directories that are missing, empty, in use or damaged aren't recovered", async () => {
   await using group = new DurableMembers("ab");

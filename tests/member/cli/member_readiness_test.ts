@@ -5,7 +5,7 @@ import { setImmediate } from "node:timers/promises";
 import type { Program } from "../../cli/processes.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
-import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /** A member, and a connection to it in place of its program. */
@@ -69,7 +69,7 @@ function writeMembers(folder: TemporaryFolder, ...names: readonly string[]): str
   return path;
 }
 
-ioTest(
+testWith("Unix sockets")(
   "systemd, /ready and the metric report ready only once the member is in its group",
   async () => {
     using folder = new TemporaryFolder();
@@ -109,7 +109,7 @@ ioTest(
   },
 );
 
-ioTest(
+testWith("Unix sockets")(
   "a second start reports that the state is lost, or refuses with --bootstrap first",
   async () => {
     using folder = new TemporaryFolder();
@@ -134,7 +134,7 @@ ioTest(
   },
 );
 
-ioTest("a signal stops a member that is waiting for its manager", async () => {
+testWith("Unix sockets")("a signal stops a member that is waiting for its manager", async () => {
   using folder = new TemporaryFolder();
   const words = ["--manager", `127.0.0.1:${freePort()}`, "--group", "g"];
   await using member = await Member.start(folder, words);

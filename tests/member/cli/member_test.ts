@@ -3,39 +3,42 @@ import { setImmediate } from "node:timers/promises";
 import { decodeMtuProbeReply, encodeMtuProbe } from "../../../src/multicast/wire/probe_datagram.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
-import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { BOUND_MS } from "../../waiter.ts";
 
-ioTest("a program may send final messages after its member was asked to stop", async () => {
-  using folder = new TemporaryFolder();
-  await using manager = startHere(["manager", "--listen", "127.0.0.1:0", "--json"]);
-  const at = String((await manager.event("listening")).address);
-  const path = `${folder}/socket`;
-  await using member = startHere(["member", "--manager", at, "--group", "g", "--socket", path]);
-  let program: Deno.UnixConn | null = null;
-  while (program === null) {
+testWith("Unix sockets")(
+  "a program may send final messages after its member was asked to stop",
+  async () => {
+    using folder = new TemporaryFolder();
+    await using manager = startHere(["manager", "--listen", "127.0.0.1:0", "--json"]);
+    const at = String((await manager.event("listening")).address);
+    const path = `${folder}/socket`;
+    await using member = startHere(["member", "--manager", at, "--group", "g", "--socket", path]);
+    let program: Deno.UnixConn | null = null;
+    while (program === null) {
+      await setImmediate();
+      program = await Deno.connect({ transport: "unix", path }).catch(() => null);
+    }
+    const pieces = program.readable.values();
+    let read = "";
+    const readOn = async () => {
+      const { value } = await pieces.next();
+      read += new TextDecoder().decode(value);
+      return value !== undefined;
+    };
+    while (!read.includes('"view"')) await readOn();
+    member.kill("SIGTERM");
     await setImmediate();
-    program = await Deno.connect({ transport: "unix", path }).catch(() => null);
-  }
-  const pieces = program.readable.values();
-  let read = "";
-  const readOn = async () => {
-    const { value } = await pieces.next();
-    read += new TextDecoder().decode(value);
-    return value !== undefined;
-  };
-  while (!read.includes('"view"')) await readOn();
-  member.kill("SIGTERM");
-  await setImmediate();
-  const lines = '{"multicast":"my lock is free"}\n{"leave":true}\n';
-  await program.write(new TextEncoder().encode(lines));
-  while (await readOn());
-  assert.match(read, /"text":"my lock is free"\}\n(.*\n)*\{"event":"left"\}\n$/);
-  assert.equal((await member.end()).code, 143);
-});
+    const lines = '{"multicast":"my lock is free"}\n{"leave":true}\n';
+    await program.write(new TextEncoder().encode(lines));
+    while (await readOn());
+    assert.match(read, /"text":"my lock is free"\}\n(.*\n)*\{"event":"left"\}\n$/);
+    assert.equal((await member.end()).code, 143);
+  },
+);
 
-ioTest("a member answers a probe for jumbo frames", async () => {
+testWith("Unix sockets")("a member answers a probe for jumbo frames", async () => {
   await using manager = startHere(["manager", "--listen", "127.0.0.1:0", "--json"]);
   const at = String((await manager.event("listening")).address);
   const port = freePort();

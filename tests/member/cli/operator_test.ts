@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { connect, createServer, type Socket } from "node:net";
 import { newSecret } from "../../../src/net/secret_file.ts";
-import { hasTerminal, ON_TERMINAL } from "../../cli/on_terminal.ts";
+import { ON_TERMINAL } from "../../cli/on_terminal.ts";
 import { RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { has } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import {
   crash,
@@ -154,23 +155,27 @@ ioTest(
   },
 );
 
-ioTest("on a terminal, member remove asks first", { ignore: !await hasTerminal() }, async () => {
-  using folder = new TemporaryFolder();
-  const file = writeMembers(folder, { a: freePort(), b: freePort() });
-  await using members = new Members(["--members", file]);
-  const [a, b] = ["a", "b"].map((name) => members.start(name));
-  await Promise.all([untilView(a!, "ab"), untilView(b!, "ab")]);
-  b!.kill("SIGSTOP");
-  await a!.event("cut-off");
-  for (const [answer, code] of [["\n", 1], ["y\n", 0]] as const) {
-    assert.equal((await members.status()).health, "blocked");
-    await using remove = RunningProcess.start(members.commandLine("remove", ["b"]), ON_TERMINAL);
-    await remove.output(/are lost[^]*Declare b dead\? \[y\/N\]/);
-    await remove.type(answer);
-    assert.equal((await remove.end()).code, code);
-  }
-  await put(a!, "after");
-});
+ioTest(
+  "on a terminal, member remove asks first",
+  { ignore: !has("a pseudo-terminal") },
+  async () => {
+    using folder = new TemporaryFolder();
+    const file = writeMembers(folder, { a: freePort(), b: freePort() });
+    await using members = new Members(["--members", file]);
+    const [a, b] = ["a", "b"].map((name) => members.start(name));
+    await Promise.all([untilView(a!, "ab"), untilView(b!, "ab")]);
+    b!.kill("SIGSTOP");
+    await a!.event("cut-off");
+    for (const [answer, code] of [["\n", 1], ["y\n", 0]] as const) {
+      assert.equal((await members.status()).health, "blocked");
+      await using remove = RunningProcess.start(members.commandLine("remove", ["b"]), ON_TERMINAL);
+      await remove.output(/are lost[^]*Declare b dead\? \[y\/N\]/);
+      await remove.type(answer);
+      assert.equal((await remove.end()).code, code);
+    }
+    await put(a!, "after");
+  },
+);
 
 ioTest("a replacement waits for its predecessor, unless it has --replace", async () => {
   await using members = new Members();

@@ -5,26 +5,29 @@ import { connect } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { text } from "node:stream/consumers";
 import { openStreams } from "../../../src/member/host/program_streams.ts";
-import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
-ioTest("a program at a Unix socket keeps reading after closing its output", async () => {
-  using folder = new TemporaryFolder();
-  const path = `${folder}/member`;
-  const opening = openStreams(path, new AbortController().signal);
-  const program = connect({ path, allowHalfOpen: true });
-  program.end("hello");
-  const { input, output } = (await opening)!;
-  let said = "";
-  input.on("data", (bytes) => said += bytes);
-  await once(input, "end");
-  assert.equal(said, "hello");
-  output.end("goodbye");
-  assert.equal(await text(program), "goodbye");
-  assert.ok(!existsSync(path));
-});
+testWith("Unix sockets")(
+  "a program at a Unix socket keeps reading after closing its output",
+  async () => {
+    using folder = new TemporaryFolder();
+    const path = `${folder}/member`;
+    const opening = openStreams(path, new AbortController().signal);
+    const program = connect({ path, allowHalfOpen: true });
+    program.end("hello");
+    const { input, output } = (await opening)!;
+    let said = "";
+    input.on("data", (bytes) => said += bytes);
+    await once(input, "end");
+    assert.equal(said, "hello");
+    output.end("goodbye");
+    assert.equal(await text(program), "goodbye");
+    assert.ok(!existsSync(path));
+  },
+);
 
-ioTest("stopping before a program connects opens nothing", async () => {
+testWith("Unix sockets")("stopping before a program connects opens nothing", async () => {
   using folder = new TemporaryFolder();
   const stop = new AbortController();
   const opening = openStreams(`${folder}/member`, stop.signal);
@@ -33,18 +36,21 @@ ioTest("stopping before a program connects opens nothing", async () => {
   assert.equal(await openStreams(`${folder}/member`, stop.signal), null);
 });
 
-ioTest("of two programs that connect at the same time, one is refused", async () => {
-  using folder = new TemporaryFolder();
-  const path = `${folder}/member`;
-  const opening = openStreams(path, new AbortController().signal);
-  const programs = [1, 2].map(() => connect({ path }).resume());
-  const { output } = (await opening)!;
-  await Promise.race(programs.map((program) => once(program, "close")));
-  output.end();
-  await Promise.all(programs.map((program) => program.closed || once(program, "close")));
-});
+testWith("Unix sockets")(
+  "of two programs that connect at the same time, one is refused",
+  async () => {
+    using folder = new TemporaryFolder();
+    const path = `${folder}/member`;
+    const opening = openStreams(path, new AbortController().signal);
+    const programs = [1, 2].map(() => connect({ path }).resume());
+    const { output } = (await opening)!;
+    await Promise.race(programs.map((program) => once(program, "close")));
+    output.end();
+    await Promise.all(programs.map((program) => program.closed || once(program, "close")));
+  },
+);
 
-ioTest(
+testWith("Unix sockets")(
   "the socket of a member that was killed is taken over, and that of a living one isn't",
   async () => {
     using folder = new TemporaryFolder();
@@ -71,7 +77,7 @@ ioTest(
   },
 );
 
-ioTest("a path that is taken is named", async () => {
+testWith("Unix sockets")("a path that is taken is named", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/notes.txt`;
   await Deno.writeTextFile(path, "mine");

@@ -14,6 +14,7 @@ import { zeroFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { effort } from "../../effort.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 
 /** The plan of a command line, and its seed. */
 async function planOf(line: string): Promise<{ plan: OrderPlan; seed: number }> {
@@ -152,7 +153,7 @@ Deno.test("seeds wrap around where the option ends", () => {
   assert.deepEqual([nthSeed(7, 0), nthSeed(7, 5), nthSeed(2 ** 32 - 1, 2)], [7, 12, 1]);
 });
 
-ioTest("names of files are quoted for the shell", async () => {
+testWith("a POSIX shell")("names of files are quoted for the shell", async () => {
   const file = await Deno.makeTempFile({ prefix: "it's a topology " });
   try {
     await Deno.writeTextFile(file, "a b delay=5ms\n");

@@ -20,6 +20,7 @@ import { pause } from "../../../src/os/pause.ts";
 import { ownIdentity } from "../../../src/os/process_identity.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { BOUND_MS } from "../../waiter.ts";
 
 const LOOPBACK: Address = { host: "127.0.0.1", port: 0 };
@@ -90,8 +91,6 @@ function exitedIdentity() {
   return { ...own, startTicks: own.startTicks - 1 };
 }
 
-const IS_LINUX = Deno.build.os === "linux";
-
 ioTest("a superseded process is a contact until its successor has it forgotten", async () => {
   await using manager = await listen();
   await register(manager.address, "a", 1);
@@ -138,9 +137,8 @@ ioTest("a replaced member keeps reporting, and deregisters when it exits", async
   await untilLost(manager.address, [3]);
 });
 
-ioTest({
+testWith("Linux")({
   name: "a process that the kernel proves dead is forgotten, and reported with each list",
-  ignore: !IS_LINUX,
   async fn() {
     await using manager = await listen();
     await register(manager.address, "b", 2, { identity: exitedIdentity() });
@@ -173,7 +171,7 @@ ioTest("without an identity, only free loopback ports prove a death", () => {
   assert.equal(isProvenDead(entry, true), false);
 });
 
-ioTest(
+testWith("a boot ID", Deno.build.os !== "windows")(
   "another boot ID proves a death only at an address of this machine that it had bound",
   () => {
     const identity = { scope: "another boot", pid: 1, startTicks: 1 };

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { LivenessMonitor } from "../../../src/multicast/host/liveness.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
@@ -54,7 +55,7 @@ class MemberProcess {
   #said = "";
 
   constructor({ port }: Member) {
-    const script = new URL("liveness_member.ts", import.meta.url).pathname;
+    const script = fileURLToPath(new URL("liveness_member.ts", import.meta.url));
     const args = ["run", "--quiet", "--no-check", "--allow-all", script, `${port}`];
     this.#child = new Deno.Command(Deno.execPath(), { args, stdout: "piped" }).spawn();
     void this.#read();

@@ -5,6 +5,7 @@ import { RunningProcess } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 import { PersistentGroup } from "../../persistent/cli/persistent_group.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { formatMessageLine } from "../host/message_line.ts";
 
@@ -113,7 +114,7 @@ ioTest("a wrong file gets one line with the cause", async () => {
   }
 });
 
-ioTest("a closed pipe stops the command silently", async () => {
+testWith("a POSIX shell")("a closed pipe stops the command silently", async () => {
   using folder = new TemporaryFolder();
   const lines = Array.from({ length: 50_000 }, (_, i) => line(i + 1));
   await Deno.writeTextFile(`${folder}/a.log`, `${HEAD}${lines.join("")}never reached\n`);

@@ -1,16 +1,14 @@
 /** A participant on a real terminal. */
 
 import assert from "node:assert/strict";
-import { hasTerminal, ON_TERMINAL, Onlooker, PORTS } from "../../cli/on_terminal.ts";
+import { ON_TERMINAL, Onlooker, PORTS } from "../../cli/on_terminal.ts";
 import { RunningProcess } from "../../cli/processes.ts";
-import { ioTest } from "../../permissions.ts";
 import { got, PersistentGroup } from "../../persistent/cli/persistent_group.ts";
+import { testWith } from "../../requirements.ts";
 
 const person = new Onlooker(PORTS);
 
-ioTest("on a terminal, responses appear below the commands, and messages above the input line", {
-  ignore: !await hasTerminal(),
-}, async () => {
+testWith("a pseudo-terminal")("on a terminal, responses appear below the commands, and messages above the input line", async () => {
   await using group = await PersistentGroup.start();
   await using a = RunningProcess.start(group.words("a", "--no-color"), ON_TERMINAL);
   let screen = "Not registered: type `register PORT` or `join`\n";

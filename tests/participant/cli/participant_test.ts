@@ -7,6 +7,7 @@ import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /** The messages in a log: number, sender and text. */
@@ -248,7 +249,7 @@ ioTest("--exec runs commands, and the exit code shows whether all succeeded", as
   assert.deepEqual(group.texts("a"), ["one; two", " \\\\", "three "]);
 });
 
-ioTest("the end of a script exits only an offline participant; a signal disconnects", async () => {
+testWith("POSIX signals")("the end of a script exits only an offline participant; a signal disconnects", async () => {
   await using group = await PersistentGroup.start();
   const idle = await runHere(group.words("idle"), "status\n");
   assert.equal(idle.code, 0);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { ParticipantLog } from "../../../src/participant/host/participant_log.ts";
 import type { Message } from "../../../src/persistent/protocol/messages.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
 const STORE = "store-5";
@@ -59,7 +60,8 @@ async function openLog(folder: string, onWarning: (reason: string) => void = ass
 }
 
 for (const { what, act, old } of MEDDLING) {
-  ioTest(`a log that is ${what} continues at its path, and records where`, async () => {
+  const test = what === "removed" ? testWith("POSIX files") : ioTest;
+  test(`a log that is ${what} continues at its path, and records where`, async () => {
     using folder = new TemporaryFolder();
     const { log, reported, path } = await openLog(`${folder}`);
     log.appendMarkers([{ type: "store", store: STORE, after: 40, id: "mia" }]);

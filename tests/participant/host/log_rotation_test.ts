@@ -4,6 +4,7 @@ import { listParts, type Rotation } from "../../../src/participant/host/log_rota
 import { ParticipantLog } from "../../../src/participant/host/participant_log.ts";
 import { failFolderSyncs } from "../../failing_disk.ts";
 import { ioTest } from "../../permissions.ts";
+import {has, testWith} from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /** Logs this many more messages, each in a separate write. Returns the warnings. */
@@ -43,7 +44,8 @@ ioTest("a log is rotated before it exceeds its size, and continues without its p
   const parts = await listParts(path);
   assert.equal(parts.length, 3);
   for (const { size, mode } of [...parts, path].map((each) => Deno.statSync(each))) {
-    assert.deepEqual([size <= 1024, mode! & 0o777], [true, 0o600]);
+    assert.ok(size <= 1024);
+if (has("POSIX files")) assert.equal(mode! & 0o777, 0o600);
   }
   for (const part of parts) await Deno.remove(part);
   await logMore(path, 1);
@@ -98,7 +100,7 @@ ioTest("a log that can't be rotated warns once, and continues", async () => {
   assert.deepEqual([await listParts(path), await numbersIn(path)], [[], upTo(8)]);
 });
 
-ioTest("a log behind a symbolic link is rotated where it is", async () => {
+testWith("POSIX files")("a log behind a symbolic link is rotated where it is", async () => {
   using folder = new TemporaryFolder();
   await Deno.writeTextFile(`${folder}/real.log`, "");
   await Deno.symlink("real.log", `${folder}/a.log`);

@@ -8,6 +8,7 @@ import {
 } from "../../../src/participant/host/participant_host.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { FakeCoordinator, FakeLink, ok } from "./fake_coordinator.ts";
 
@@ -232,7 +233,7 @@ for (const [said, state] of [[undefined, "unregistered"], ["offline", "offline"]
   );
 }
 
-ioTest("a process at the same port of another machine counts as a replacement", async () => {
+testWith("Linux")("a process at the same port of another machine counts as a replacement", async () => {
   let host = "127.0.0.1";
   await using stage = await Stage.open((request) =>
     request.type === "status" ? status("online", stage.session.address.port, host) : ok(request)

@@ -278,7 +278,7 @@ testLog("a log keeps its store's epochs, also in the file that replaces it", asy
     { type: "epochs", epochs },
   ]);
   await log.flush();
-  await Deno.remove(path);
+  await Deno.rename(path, `${path}.old`);
   log.append([message(1)]);
   await log.flush();
   assert.deepEqual((await closeAndRead(log, path)).epochs, epochs);
@@ -396,5 +396,5 @@ testLog("after a batch is abandoned, no later one is written", async (path) => {
   Deno.renameSync(`${path}.moved`, path);
   await log.close();
   assert.equal((await stateOf(path)).logged, 1);
-  assert.match(log.failure!, /^Cannot write /);
+  assert.match(log.failure!, /^Cannot (write|use) /);
 });

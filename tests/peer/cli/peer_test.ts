@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
-import { hasTerminal, ON_TERMINAL } from "../../cli/on_terminal.ts";
+import { ON_TERMINAL } from "../../cli/on_terminal.ts";
 import { assertRefused, type Ending, RunningProcess } from "../../cli/processes.ts";
 import { inFolder, readReport } from "../../cli/reports.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { DatagramTap } from "../../compare/cli/datagram_tap.ts";
 import { addressOf, Group, plain } from "../../compare/cli/group.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 
 const FAST = ["--interval", "1-3ms"];
 
@@ -24,9 +25,7 @@ ioTest("a peer whose name is taken over exits with an error", async () => {
   assert.equal(ending.code, 0);
 });
 
-ioTest("a peer on a terminal shows how far it is", {
-  ignore: !await hasTerminal(),
-}, async () => {
+testWith("a pseudo-terminal")("a peer on a terminal shows how far it is", async () => {
   await using group = await Group.start(...plain(1));
   const words = ["peer", "--manager", group.address, "--name", "p1"];
   await using peer = RunningProcess.start(words, ON_TERMINAL);
@@ -43,27 +42,30 @@ ioTest("a peer on a terminal shows how far it is", {
   await peer.prints((output) => output.includes("The run was cut short"));
 });
 
-ioTest("a peer keeps its own log, one run behind the other", () =>
-  inFolder(async (dir) => {
-    const log = `${dir}/own.jsonl`;
-    await using group = await Group.start(...plain(1));
-    const peer = group.startPeer("--name", "p1", "--log", log);
-    await peer.event("listening");
-    const out = `${dir}/out`;
-    const { code } = await group.compare("--messages", "10", "--out", out, ...FAST);
-    assert.equal(code, 0);
-    const first = await Deno.readTextFile(`${out}/lamport/1.jsonl`);
-    assert.equal((await group.compare("--messages", "3", "--out", out, ...FAST)).code, 0);
-    const second = await Deno.readTextFile(`${out}/lamport/1.jsonl`);
-    peer.kill("SIGTERM");
-    assert.equal((await peer.end()).code, 143);
-    const own = await Deno.readTextFile(log);
-    const [id, other] = own.matchAll(/"start","run":"(\w+)"/g).map(([, id]) => id!);
-    assert.notEqual(id, other);
-    assert.equal(withoutViews(own), around(id!, first) + around(other!, second));
-    assert.equal(own.match(/"event":"view"/g)?.length, 2);
-    assert.equal(first.match(/"event":"deliver"/g)?.length, 20);
-  }));
+testWith("POSIX signals")(
+  "a peer keeps its own log, one run behind the other",
+  () =>
+    inFolder(async (dir) => {
+      const log = `${dir}/own.jsonl`;
+      await using group = await Group.start(...plain(1));
+      const peer = group.startPeer("--name", "p1", "--log", log);
+      await peer.event("listening");
+      const out = `${dir}/out`;
+      const { code } = await group.compare("--messages", "10", "--out", out, ...FAST);
+      assert.equal(code, 0);
+      const first = await Deno.readTextFile(`${out}/lamport/1.jsonl`);
+      assert.equal((await group.compare("--messages", "3", "--out", out, ...FAST)).code, 0);
+      const second = await Deno.readTextFile(`${out}/lamport/1.jsonl`);
+      peer.kill("SIGTERM");
+      assert.equal((await peer.end()).code, 143);
+      const own = await Deno.readTextFile(log);
+      const [id, other] = own.matchAll(/"start","run":"(\w+)"/g).map(([, id]) => id!);
+      assert.notEqual(id, other);
+      assert.equal(withoutViews(own), around(id!, first) + around(other!, second));
+      assert.equal(own.match(/"event":"view"/g)?.length, 2);
+      assert.equal(first.match(/"event":"deliver"/g)?.length, 20);
+    }),
+);
 
 /**
  * A log without its views. A process notes the first one before it can know that there will be no
@@ -131,7 +133,7 @@ ioTest("a peer's invalid options are reported in one line", async () => {
   try {
     const refusals: readonly (readonly [args: string[], code: number, line: RegExp])[] = [
       [["--log", `${dir}/no/such/folder.jsonl`], 2, /^mpcomm peer: --log: .*folder\.jsonl/],
-      [["--log", dir], 2, new RegExp(`^mpcomm peer: --log: .*${dir}`)],
+      [["--log", dir], 2, new RegExp(`^mpcomm peer: --log: .*${RegExp.escape(dir)}`)],
       [["--topology", `${dir}/world`], 2, /^mpcomm peer: --topology: No topology ".*world"/],
       [["--topology", "lan", "--region", "mars"], 2, /^mpcomm peer: --region: .*"?mars"?/],
       [["--listen", "no-such-host.invalid:0"], 1, /^mpcomm peer: .*no-such-host\.invalid/],
@@ -143,7 +145,7 @@ ioTest("a peer's invalid options are reported in one line", async () => {
     assertRefused(
       await peer(group.address, "--topology", `${dir}/world`),
       2,
-      new RegExp(`^mpcomm peer: --topology: ${dir}/world:2: `),
+      new RegExp(`^mpcomm peer: --topology: ${RegExp.escape(dir)}/world:2: `),
     );
   } finally {
     await Deno.remove(dir, { recursive: true });

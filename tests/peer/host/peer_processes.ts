@@ -1,6 +1,7 @@
 /** Groups of real processes, each of which can be killed, stopped and started again. */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { DELIVER, Journal } from "../../../src/history/journal.ts";
 import {
   type ControlRequest,
@@ -44,7 +45,7 @@ export class PeerProcess {
 
   static async start(name: string, changed: Waiter): Promise<PeerProcess> {
     const [port, controlPort] = freePorts(2);
-    const script = new URL("peer_process.ts", import.meta.url).pathname;
+    const script = fileURLToPath(new URL("peer_process.ts", import.meta.url));
     const args = [
       "run",
       "--quiet",

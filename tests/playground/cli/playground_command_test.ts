@@ -7,10 +7,8 @@ import { HTML_PREFIX } from "../../../src/report/html_prefix.ts";
 import { assertRefused, runToEnd } from "../../cli/processes.ts";
 import { denoDir } from "../../deno_dir.ts";
 import { writeExecutable } from "../../executable_file.ts";
-import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-
-const ON_LINUX = { ignore: Deno.build.os !== "linux" };
 
 /** A home folder that is first in PATH, where fake openers hide the real ones. */
 class Desktop extends TemporaryFolder {
@@ -55,7 +53,7 @@ async function assertIsPlayground(file: string) {
   assert.ok(Deno.readTextFileSync(file) === await renderPlaygroundHtml(), `${file} isn't the page`);
 }
 
-ioTest("--out writes the page, and opens no browser", async () => {
+testWith("a POSIX shell")("--out writes the page, and opens no browser", async () => {
   using desktop = new Desktop();
   const file = `${desktop}/a b.html`;
   const { code, stdout, stderr } = await desktop.run(["--out", file]);
@@ -65,7 +63,7 @@ ioTest("--out writes the page, and opens no browser", async () => {
   assert.ok(!existsSync(desktop.page));
 });
 
-ioTest("the page replaces an older one in the home folder, and is opened", ON_LINUX, async () => {
+testWith("Linux")("the page replaces an older one in the home folder, and is opened", async () => {
   using desktop = new Desktop();
   desktop.install("xdg-open", "echo noise; echo noise >&2");
   Deno.writeTextFileSync(desktop.page, `${HTML_PREFIX}older`);
@@ -76,7 +74,7 @@ ioTest("the page replaces an older one in the home folder, and is opened", ON_LI
   assert.deepEqual(desktop.calls, [`xdg-open ${desktop.page}`]);
 });
 
-ioTest("--quiet prints only the path, and --json one event", async () => {
+testWith("a POSIX shell")("--quiet prints only the path, and --json one event", async () => {
   using desktop = new Desktop();
   const env = { BROWSER: desktop.install("my browser") };
   assert.equal((await desktop.run(["--quiet"], env)).stdout, `Playground: ${desktop.page}\n`);
@@ -85,17 +83,20 @@ ioTest("--quiet prints only the path, and --json one event", async () => {
   assert.equal(stderr, "");
 });
 
-ioTest("a file that mpcomm didn't write is neither overwritten nor opened", async () => {
-  using desktop = new Desktop();
-  Deno.writeTextFileSync(desktop.page, "<!DOCTYPE html>mine");
-  for (const args of [[], ["--out", desktop.page]]) {
-    assertRefused(await desktop.run(args), 2, /--out: .* exists and is not an mpcomm page/);
-  }
-  assert.equal(Deno.readTextFileSync(desktop.page), "<!DOCTYPE html>mine");
-  assert.deepEqual(desktop.calls, []);
-});
+testWith("a POSIX shell")(
+  "a file that mpcomm didn't write is neither overwritten nor opened",
+  async () => {
+    using desktop = new Desktop();
+    Deno.writeTextFileSync(desktop.page, "<!DOCTYPE html>mine");
+    for (const args of [[], ["--out", desktop.page]]) {
+      assertRefused(await desktop.run(args), 2, /--out: .* exists and is not an mpcomm page/);
+    }
+    assert.equal(Deno.readTextFileSync(desktop.page), "<!DOCTYPE html>mine");
+    assert.deepEqual(desktop.calls, []);
+  },
+);
 
-ioTest("a path that can't be written is reported in one line", async () => {
+testWith("a POSIX shell")("a path that can't be written is reported in one line", async () => {
   using desktop = new Desktop();
   assertRefused(await desktop.run(["--out", `${desktop}`]), 2, /Cannot write .*: is a directory/);
   assertRefused(await desktop.run(["--out", `${desktop}/a/b`]), 2, /no such file or folder/);
@@ -103,7 +104,7 @@ ioTest("a path that can't be written is reported in one line", async () => {
   assertRefused(await desktop.run([], { HOME: "" }), 2, /with --out: HOME is not set/);
 });
 
-ioTest("the commands in BROWSER are tried until one succeeds", async () => {
+testWith("a POSIX shell")("the commands in BROWSER are tried until one succeeds", async () => {
   using desktop = new Desktop();
   desktop.install("broken", "exit 1");
   desktop.install("working");
@@ -113,7 +114,7 @@ ioTest("the commands in BROWSER are tried until one succeeds", async () => {
   assert.deepEqual(desktop.calls, [`broken ${desktop.page}`, `working -n ${desktop.page}`]);
 });
 
-ioTest("if no browser opens, the command says why, and where the page is", ON_LINUX, async () => {
+testWith("Linux")("if no browser opens, the command says why, and where the page is", async () => {
   using desktop = new Desktop();
   desktop.install("xdg-open", "exit 3");
   const cases: [env: Record<string, string>, reason: string][] = [
@@ -135,15 +136,18 @@ ioTest("if no browser opens, the command says why, and where the page is", ON_LI
   assert.deepEqual(desktop.calls, [`xdg-open ${desktop.page}`]);
 });
 
-ioTest("on WSL, PowerShell gets the path in a variable that WSL translates", ON_LINUX, async () => {
-  using desktop = new Desktop();
-  desktop.install("powershell.exe", 'echo "$WSLENV $PAGE_PATH" >>"$HOME/calls"');
-  await desktop.run([], { WSL_DISTRO_NAME: "Ubuntu" });
-  assert.match(desktop.calls[0]!, /-LiteralPath \$env:PAGE_PATH$/);
-  assert.equal(desktop.calls[1], `PAGE_PATH/p ${desktop.page}`);
-});
+testWith("Linux")(
+  "on WSL, PowerShell gets the path in a variable that WSL translates",
+  async () => {
+    using desktop = new Desktop();
+    desktop.install("powershell.exe", 'echo "$WSLENV $PAGE_PATH" >>"$HOME/calls"');
+    await desktop.run([], { WSL_DISTRO_NAME: "Ubuntu" });
+    assert.match(desktop.calls[0]!, /-LiteralPath \$env:PAGE_PATH$/);
+    assert.equal(desktop.calls[1], `PAGE_PATH/p ${desktop.page}`);
+  },
+);
 
-ioTest("the command exits while the browser runs on in its own session", ON_LINUX, async () => {
+testWith("Linux")("the command exits while the browser runs on in its own session", async () => {
   using desktop = new Desktop();
   desktop.install("xdg-open", 'echo $$ >"$HOME/pid"; exec sleep 600');
   const { code, stdout } = await desktop.run(["--json"]);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { parse } from "@optique/core/parser";
 import { command as lab } from "../../../src/lab/cli/lab_command.ts";
+import { shellQuote } from "../../../src/os/shell_quote.ts";
 import { unpackLog, unpackMatrix } from "../../../src/report/packed_log.ts";
 import type { MulticastRunReport } from "../../../src/report/report_data.ts";
 import { assertRefused, runsOf, runToEnd } from "../../cli/processes.ts";
@@ -9,6 +10,7 @@ import { refuses, runHere } from "../../cli/run_here.ts";
 import { Group } from "../../compare/cli/group.ts";
 import { readShiviz } from "../../multicast/report/shiviz_reader.ts";
 import { ioTest } from "../../permissions.ts";
+import { has } from "../../requirements.ts";
 
 /** A quick lab run whose processes disagree if there is no order. */
 const LAB = [
@@ -48,7 +50,7 @@ ioTest(
         ending.events.filter(({ event }) => event === "report"),
         [{ event: "report", file }],
       );
-      assert.match(ending.stderr, new RegExp(`^Report: ${file}$`, "m"));
+      assert.match(ending.stderr, new RegExp(`^Report: ${RegExp.escape(file)}$`, "m"));
       const report = await readReport(file);
       assert.equal(report.title, "2 processes, 10 messages each");
       assert.deepEqual(report.runs.map(({ summary }) => summary), runsOf(ending));
@@ -104,7 +106,10 @@ ioTest(
       assert.equal((await runHere([...one, "--out", file])).code, 0);
       const part = await readReport(file);
       assert.deepEqual(part.runs, [lamport]);
-      assert.equal(part.provenance.command, `mpcomm report ${logs} --order lamport --out ${file}`);
+      assert.equal(
+        part.provenance.command,
+        `mpcomm report ${shellQuote(logs)} --order lamport --out ${shellQuote(file)}`,
+      );
       const origin = part.provenance.facts.find(([name]) => name === "The logs were made by")![1];
       assert.match(origin, /^mpcomm lab .*--order none,lamport /);
       assert.doesNotMatch(origin, /--report/, "that would make another page");
@@ -242,7 +247,7 @@ ioTest(
       const { provenance, summary, runs } = await readReport(
         `${folder}/report.html`,
       );
-      assert.equal(provenance.command, `mpcomm report ${folder}`);
+      assert.equal(provenance.command, `mpcomm report ${shellQuote(folder)}`);
       assert.deepEqual(summary, [
         "With lamport, a promised property was violated: total order.",
         "lamport: what p1 did is only partly known: its log has lines that can't be read, and messages " +
@@ -284,7 +289,7 @@ ioTest(
       );
       assert.deepEqual(other.runs[0]!.processes.map(({ name }) => name), ["</script>", "p1"]);
       assert.deepEqual([other.provenance.command, other.provenance.facts], [
-        `mpcomm report ${folder} --out ${folder}/b.html`,
+        `mpcomm report ${shellQuote(folder)} --out ${shellQuote(`${folder}/b.html`)}`,
         [["a", "b"]],
       ]);
 
@@ -354,7 +359,8 @@ ioTest(
       await Deno.writeTextFile(`${logs}/lamport/1.jsonl`, "");
       const thesis = `${folder}/thesis.tex`;
       await Deno.writeTextFile(thesis, "\\documentclass{book}");
-      await Deno.symlink(`${logs}/lamport/1.jsonl`, `${folder}/link.html`);
+      const link = has("POSIX files") ? `${folder}/link.html` : `${logs}\\lamport\\1.jsonl`;
+      if (has("POSIX files")) await Deno.symlink(`${logs}/lamport/1.jsonl`, link);
       const report = (...args: string[]) => runHere(["report", logs, ...args]);
       const belongs = (file: string) => `${file} is part of the logs that are read`;
       const alreadyExists = (file: string, kind: string) =>
@@ -365,7 +371,7 @@ ioTest(
         const [option, file, reason] of [
           ["--out", `${logs}/lamport/0.jsonl`, belongs],
           ["--out", `${logs}/lamport/1.jsonl`, belongs],
-          ["--out", `${folder}/link.html`, belongs],
+          ["--out", link, belongs],
           ["--shiviz", `${logs}/lamport/run.json`, belongs],
           ["--shiviz", `${logs}/../logs/lamport/network.json`, belongs],
           ["--out", thesis, (file: string) => alreadyExists(file, "an mpcomm report")],

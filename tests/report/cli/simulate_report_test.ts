@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readNetworkTrace } from "../../../src/multicast/history/network_trace_file.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
+import { shellQuote } from "../../../src/os/shell_quote.ts";
 import { findFirstViolation } from "../../../src/report/checked_properties.ts";
 import { EventIndex } from "../../../src/report/model/event_index.ts";
 import { findInitialViolation } from "../../../src/report/model/violation_events.ts";
@@ -66,7 +67,7 @@ ioTest(
         const { peers, witness, replay } = only(ending, "shrunk");
         const { provenance, summary, runs } = await readReport(file);
         assert.match(summary[0]!, /violated a promised property\. This is a smaller run/);
-        assert.equal(provenance.command, `${replay} --report ${file}`);
+        assert.equal(provenance.command, `${replay} --report ${shellQuote(file)}`);
         assert.ok(new Map(provenance.facts).get("Planted bug")!.startsWith(`${bug}: `));
         assert.match(summary[1]!, /^The bug: .*\.$/);
         const { processes, verdicts } = runs[0]!;

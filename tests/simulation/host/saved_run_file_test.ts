@@ -9,6 +9,7 @@ import {
 } from "../../../src/simulation/host/saved_run_file.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 
 /** A file of format 1. All later versions must read it, so it may not be changed. */
 const FORMAT_1 = `{
@@ -122,7 +123,7 @@ Deno.test("a later version may add fields", () => {
   assert.deepEqual(parseSavedRun(FORMAT_1.replace('"seed"', '"mood": "good", "seed"')), RUN);
 });
 
-ioTest(
+testWith("POSIX files")(
   "a run is written atomically, also through a link, and leaves no temporary file",
   () =>
     inFolder(async (folder) => {

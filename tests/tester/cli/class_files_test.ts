@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { ProcessTag, RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { refuses } from "../../cli/run_here.ts";
-import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { PROGRAMS, PYTHON, pythonTest } from "./python.ts";
 
@@ -41,27 +41,28 @@ pythonTest("the index links to each student's page, which has the student's name
   assert.match(read(folder, "grades.csv"), /"index",1,1,"right",\r\n[^]*"x",0,1,,"wrong"\r\n$/);
 });
 
-ioTest("grading again replaces mpcomm's files, and keeps the teacher's", async () => {
-  using folder = new TemporaryFolder();
-  Deno.writeTextFileSync(`${folder}/index.html`, "<!DOCTYPE html>mine");
-  for (const name of ["ada", "ben"]) {
-    const { code, stderr } = await runToEnd(gradeArgs(folder, `${name};echo;`, "grades.csv"));
-    assert.equal(code, 3, stderr);
-    assert.match(stderr, /grades\.csv wasn't written by mpcomm.* is mpcomm-grades\.csv/);
-    assert.equal(read(folder, "grades.csv"), `name;workload;command\n${name};echo;\n`);
-    assert.equal(read(folder, "index.html"), "<!DOCTYPE html>mine");
-    assert.ok(read(folder, "mpcomm-grades.csv").endsWith(`"echo"\r\n"${name}",0,1,"wrong"\r\n`));
-    assert.ok(read(folder, "mpcomm-index.html").includes(`<bdi>${name}</bdi>`));
-  }
-  Deno.writeTextFileSync(`${folder}/mpcomm-grades.csv`, "name,right,tests,echo,my notes\n");
-  await refuses(gradeArgs(folder, "ada;echo;", "grades.csv"), /won't be overwritten/);
-  assert.equal(list(folder).length, 4);
-});
+testWith("a Unix-only command")(
+  "grading again replaces mpcomm's files, and keeps the teacher's",
+  async () => {
+    using folder = new TemporaryFolder();
+    Deno.writeTextFileSync(`${folder}/index.html`, "<!DOCTYPE html>mine");
+    for (const name of ["ada", "ben"]) {
+      const { code, stderr } = await runToEnd(gradeArgs(folder, `${name};echo;`, "grades.csv"));
+      assert.equal(code, 3, stderr);
+      assert.match(stderr, /grades\.csv wasn't written by mpcomm.* is mpcomm-grades\.csv/);
+      assert.equal(read(folder, "grades.csv"), `name;workload;command\n${name};echo;\n`);
+      assert.equal(read(folder, "index.html"), "<!DOCTYPE html>mine");
+      assert.ok(read(folder, "mpcomm-grades.csv").endsWith(`"echo"\r\n"${name}",0,1,"wrong"\r\n`));
+      assert.ok(read(folder, "mpcomm-index.html").includes(`<bdi>${name}</bdi>`));
+    }
+    Deno.writeTextFileSync(`${folder}/mpcomm-grades.csv`, "name,right,tests,echo,my notes\n");
+    await refuses(gradeArgs(folder, "ada;echo;", "grades.csv"), /won't be overwritten/);
+    assert.equal(list(folder).length, 4);
+  },
+);
 
 for (const signal of ["SIGINT", "SIGKILL"] as const) {
-  ioTest(`${signal} leaves no CSV file, not even an earlier one`, {
-    ignore: Deno.build.os !== "linux",
-  }, async () => {
+  testWith("Linux")(`${signal} leaves no CSV file, not even an earlier one`, async () => {
     using folder = new TemporaryFolder();
     await runToEnd(gradeArgs(folder, "ada;echo;"));
     assert.deepEqual(list(folder), ["class.csv", "grades.csv", "index.html"]);

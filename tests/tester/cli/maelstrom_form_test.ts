@@ -12,7 +12,7 @@ import {
 import { runToEnd } from "../../cli/processes.ts";
 import { refuses } from "../../cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
-import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { LONG_TIMEOUT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
 
@@ -144,10 +144,10 @@ const ERRORS = {
 };
 
 for (const [line, expected] of Object.entries(ERRORS)) {
-  ioTest(`"${line}" is refused`, () => refuses(line.split(" "), expected));
+  testWith("a Unix-only command")(`"${line}" is refused`, () => refuses(line.split(" "), expected));
 }
 
-ioTest("--nodes-file has one name per line", async () => {
+testWith("a Unix-only command")("--nodes-file has one name per line", async () => {
   using folder = new TemporaryFolder();
   const line = `--bin ./node --nodes-file ${folder}/nodes`;
   Deno.writeTextFileSync(`${folder}/nodes`, "\uFEFFn0\r\n\r\n n1 \r\nn2");

@@ -4,6 +4,7 @@ import { NodeLogs } from "../../../src/tester/host/node_logs.ts";
 import { RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { refuses } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { LONG_TIMEOUT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
 
@@ -58,7 +59,7 @@ pythonTest("each seed has a folder, and a later test replaces only mpcomm's file
   assert.equal(Deno.readTextFileSync(`${folder}/node-logs/n0.log`), "oops\n");
 });
 
-ioTest("somebody else's history is never overwritten", async () => {
+testWith("a Unix-only command")("somebody else's history is never overwritten", async () => {
   using folder = new TemporaryFolder();
   Deno.writeTextFileSync(`${folder}/history.edn`, "mine");
   await refuses(["test", "echo", "--out", `${folder}`, "--", "cat"], /history.edn already exists/);

@@ -2,13 +2,13 @@
 
 import { fileURLToPath } from "node:url";
 import { runToEnd } from "../../cli/processes.ts";
-import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
+import { has, testWith } from "../../requirements.ts";
 
 /** The folder of the example's programs. */
 export const PROGRAMS = fileURLToPath(new URL("../../../examples/16_test", import.meta.url));
 
 /** The path of Python; empty if there is none. */
-const PATH = HAS_PERMISSIONS ? findPython() : "";
+const PATH = has("a POSIX shell") ? findPython() : "";
 
 function findPython(): string {
   const args = ["-c", "PATH=/usr/bin:$PATH command -v python3"];
@@ -23,7 +23,7 @@ export const LONG_TIMEOUT = "--timeout 60s";
 
 /** A test that needs Python. */
 export function pythonTest(name: string, fn: () => Promise<void>): void {
-  ioTest({ name, ignore: PATH === "", fn });
+  testWith("Python on Unix", PATH !== "")(name, fn);
 }
 
 /** Runs `mpcomm test` with --json. `verdict` is its final event. */

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Nodes } from "../../cli/nodes.ts";
 import { type Ending, type Program, type RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
-import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 
 /** The default lease in tests, longer than any stall of a busy machine. */
 const LEASE = "60s";
@@ -99,5 +99,5 @@ export async function inRing(node: Program, names: readonly string[]): Promise<v
 
 /** Declares a test that needs signals, process groups or a shell, as `lock -- COMMAND` does. */
 export function test(name: string, fn: () => Promise<void>): void {
-  ioTest({ name, fn, ignore: Deno.build.os === "windows" });
+  testWith("POSIX signals")(name, fn);
 }

@@ -3,6 +3,7 @@ import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { Ring } from "./rings.ts";
 
 /** Runs an action for a node, and returns its exit code and events. */
@@ -41,30 +42,33 @@ ioTest("an action has the same effect as the command at the node's prompt", asyn
   await a.event("unlocked");
 });
 
-ioTest("a client that stops waiting for the lock doesn't get it later", async () => {
-  await using ring = Ring.of("a");
-  await using a = startHere(ring.words("a", "--start", "--json"));
-  await a.event("token");
-  assert.deepEqual(await runAction(ring, "a", "lock", "--timeout", "1m"), [0, "locked"]);
-  assert.deepEqual(await runAction(ring, "a", "unlock"), [0, "ok"]);
-  // A holder elsewhere, through the same node.
-  const command = ring.lock("a", [], ["sleep", "60"]);
-  await a.event("holder", ({ fence }) => Number(fence) % 10 === 2);
-  const [, refusal] = await runAction(ring, "a", "unlock");
-  assert.equal(
-    refusal,
-    "error you don't have the lock: a 'lock -- COMMAND' holds it until the command exits",
-  );
-  const waiting = startHere(ring.words("a", "lock", "--json"));
-  await ring.untilWaiting("a");
-  waiting.kill("SIGINT");
-  assert.equal((await waiting.end()).code, 130);
-  await a.event("ok", ({ command }) => command === "unlock");
-  await a.count("ok", 4); // lock, unlock, lock, unlock
-  command.kill("SIGTERM");
-  await command.end();
-  assert.deepEqual(await runAction(ring, "a", "unlock"), [1, "error you don't have the lock"]);
-});
+testWith("a Unix-only command")(
+  "a client that stops waiting for the lock doesn't get it later",
+  async () => {
+    await using ring = Ring.of("a");
+    await using a = startHere(ring.words("a", "--start", "--json"));
+    await a.event("token");
+    assert.deepEqual(await runAction(ring, "a", "lock", "--timeout", "1m"), [0, "locked"]);
+    assert.deepEqual(await runAction(ring, "a", "unlock"), [0, "ok"]);
+    // A holder elsewhere, through the same node.
+    const command = ring.lock("a", [], ["sleep", "60"]);
+    await a.event("holder", ({ fence }) => Number(fence) % 10 === 2);
+    const [, refusal] = await runAction(ring, "a", "unlock");
+    assert.equal(
+      refusal,
+      "error you don't have the lock: a 'lock -- COMMAND' holds it until the command exits",
+    );
+    const waiting = startHere(ring.words("a", "lock", "--json"));
+    await ring.untilWaiting("a");
+    waiting.kill("SIGINT");
+    assert.equal((await waiting.end()).code, 130);
+    await a.event("ok", ({ command }) => command === "unlock");
+    await a.count("ok", 4); // lock, unlock, lock, unlock
+    command.kill("SIGTERM");
+    await command.end();
+    assert.deepEqual(await runAction(ring, "a", "unlock"), [1, "error you don't have the lock"]);
+  },
+);
 
 ioTest("a waiting client is notified when its node exits", async () => {
   await using ring = Ring.of("a", "b");

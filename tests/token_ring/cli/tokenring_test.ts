@@ -4,6 +4,7 @@ import { ask } from "../../cli/nodes.ts";
 import { assertRefused, type Program, RunningProcess } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { inRing, Ring, SHORT_LEASE, SHORTEST_LEASE } from "./rings.ts";
 
 ioTest(
@@ -70,30 +71,33 @@ ioTest("two simultaneous starts create one token", async () => {
   assert.equal(new Set(values).size, values.length, "no value is at two nodes");
 });
 
-ioTest("a minority reports no quorum, and doesn't grant the lock", async () => {
-  await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c", "d", "e");
-  const a = ring.start("a", "--start");
-  const { reached, needed, machines } = await a.event("quorum", (event) => !event.quorum);
-  assert.ok(Number(reached) < 3);
-  assert.deepEqual({ needed, machines }, { needed: 3, machines: 5 });
-  await a.complaint(
-    /no quorum: only \d of 5 machines answers?; 3 are needed, so this node can't /,
-  );
-  await ask(a, "lock");
-  const command = ["touch", `${ring.folder}/never`];
-  const tried = await ring.runLockedHere("a", ["--try"], command);
-  assert.equal(tried.code, 1);
-  assert.match(tried.stderr, /no quorum: only \d of 5 machines/);
-  const timedOut = await ring.runLockedHere("a", ["--timeout", "300ms"], command);
-  assert.equal(timedOut.code, 124);
-  await assert.rejects(Deno.stat(command[1]!), Deno.errors.NotFound);
-  assert.equal(a.events("locked").length, 0);
-  // Two more make a majority.
-  const b = ring.start("b");
-  const c = ring.start("c");
-  await a.event("locked");
-  await Promise.all([b, c].map((node) => node.event("holder", (event) => event.name === "a")));
-});
+testWith("a Unix-only command")(
+  "a minority reports no quorum, and doesn't grant the lock",
+  async () => {
+    await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c", "d", "e");
+    const a = ring.start("a", "--start");
+    const { reached, needed, machines } = await a.event("quorum", (event) => !event.quorum);
+    assert.ok(Number(reached) < 3);
+    assert.deepEqual({ needed, machines }, { needed: 3, machines: 5 });
+    await a.complaint(
+      /no quorum: only \d of 5 machines answers?; 3 are needed, so this node can't /,
+    );
+    await ask(a, "lock");
+    const command = ["touch", `${ring.folder}/never`];
+    const tried = await ring.runLockedHere("a", ["--try"], command);
+    assert.equal(tried.code, 1);
+    assert.match(tried.stderr, /no quorum: only \d of 5 machines/);
+    const timedOut = await ring.runLockedHere("a", ["--timeout", "300ms"], command);
+    assert.equal(timedOut.code, 124);
+    await assert.rejects(Deno.stat(command[1]!), Deno.errors.NotFound);
+    assert.equal(a.events("locked").length, 0);
+    // Two more make a majority.
+    const b = ring.start("b");
+    const c = ring.start("c");
+    await a.event("locked");
+    await Promise.all([b, c].map((node) => node.event("holder", (event) => event.name === "a")));
+  },
+);
 
 for (const count of [1, 2, 20]) {
   ioTest(`a ring of ${count} works`, async () => {
@@ -151,19 +155,22 @@ ioTest("--next chooses the token's route", async () => {
   assert.equal(members[(first + 1) % 3], "c");
 });
 
-ioTest("the end of a script's input doesn't stop the node, and a signal does", async () => {
-  await using ring = Ring.of("a");
-  const words = ["tokenring", "--machines", ring.file, "--name", "a", "--pace", "20ms", "--json"];
-  const state = `${ring.folder}/state`;
-  await using node = RunningProcess.start(words, { env: { XDG_STATE_HOME: state } });
-  await node.type("start\n");
-  await node.closeInput();
-  await node.count("token", 5);
-  const kept = Array.from(Deno.readDirSync(`${state}/mpcomm/tokenring`), ({ name }) => name);
-  assert.match(kept.join(), /^\w+-a\.json$/, "its votes are where they belong");
-  node.kill("SIGTERM");
-  assert.equal((await node.end()).code, 143);
-});
+testWith("POSIX signals")(
+  "the end of a script's input doesn't stop the node, and a signal does",
+  async () => {
+    await using ring = Ring.of("a");
+    const words = ["tokenring", "--machines", ring.file, "--name", "a", "--pace", "20ms", "--json"];
+    const state = `${ring.folder}/state`;
+    await using node = RunningProcess.start(words, { env: { XDG_STATE_HOME: state } });
+    await node.type("start\n");
+    await node.closeInput();
+    await node.count("token", 5);
+    const kept = Array.from(Deno.readDirSync(`${state}/mpcomm/tokenring`), ({ name }) => name);
+    assert.match(kept.join(), /^\w+-a\.json$/, "its votes are where they belong");
+    node.kill("SIGTERM");
+    assert.equal((await node.end()).code, 143);
+  },
+);
 
 ioTest("machines in another order and notation are the same ring", async () => {
   await using ring = Ring.of("b", "a");
@@ -199,7 +206,7 @@ ioTest("two rings don't mix, and a node with another file is reported once", asy
   );
 });
 
-ioTest("bad machines files are refused with the line", async () => {
+testWith("a Unix-only command")("bad machines files are refused with the line", async () => {
   for (const action of [[], ["lock", "--", "true"], ["status"]]) {
     await assertBadMachines("tokenring", "--machines", ...action);
   }
@@ -212,7 +219,7 @@ ioTest("bad machines files are refused with the line", async () => {
   );
 });
 
-ioTest("conflicting options are refused in one line", async () => {
+testWith("a Unix-only command")("conflicting options are refused in one line", async () => {
   await using ring = Ring.of("a", "b");
   const cases: [words: string[], complaint: RegExp][] = [
     [["--machines", ring.file], /NAME is missing: choose a or b/],

@@ -9,7 +9,8 @@ import {
 import type { VoteFileOwner } from "../../../src/token_ring/host/vote_file_format.ts";
 import { VoteFileLock } from "../../../src/token_ring/host/vote_file_lock.ts";
 import { denoDir } from "../../deno_dir.ts";
-import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
+import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /** Node a, whose file has these lines. */
@@ -352,22 +353,23 @@ ioTest("the default path is below the XDG state folder", () => {
   assert.ok(path === null || /mpcomm.tokenring.0123-a%3Ab\.json$/.test(path), String(path));
 });
 
-ioTest("root keeps out of another user's home, unless the node's vote is there", {
-  ignore: !HAS_PERMISSIONS || Deno.uid() !== 0,
-}, async () => {
-  using home = new TemporaryFolder();
-  Deno.chownSync(`${home}`, 61234, 61234);
-  const module = import.meta.resolve("../../../src/token_ring/host/ring_vote_file.ts");
-  const code = `console.log((await import("${module}")).defaultVotePath("0123", "a"))`;
-  const find = async () => {
-    const env = { HOME: `${home}`, XDG_STATE_HOME: "", DENO_DIR: await denoDir() };
-    const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["eval", code], env })
-      .output();
-    return new TextDecoder().decode(stdout).trim();
-  };
-  const tail = ".local/state/mpcomm/tokenring";
-  assert.equal(await find(), `${userInfo().homedir}/${tail}/0123-a.json`);
-  Deno.mkdirSync(`${home}/${tail}`, { recursive: true });
-  Deno.writeTextFileSync(`${home}/${tail}/0123-a.json`, "");
-  assert.equal(await find(), `${home}/${tail}/0123-a.json`);
-});
+testWith("root")(
+  "root keeps out of another user's home, unless the node's vote is there",
+  async () => {
+    using home = new TemporaryFolder();
+    Deno.chownSync(`${home}`, 61234, 61234);
+    const module = import.meta.resolve("../../../src/token_ring/host/ring_vote_file.ts");
+    const code = `console.log((await import("${module}")).defaultVotePath("0123", "a"))`;
+    const find = async () => {
+      const env = { HOME: `${home}`, XDG_STATE_HOME: "", DENO_DIR: await denoDir() };
+      const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["eval", code], env })
+        .output();
+      return new TextDecoder().decode(stdout).trim();
+    };
+    const tail = ".local/state/mpcomm/tokenring";
+    assert.equal(await find(), `${userInfo().homedir}/${tail}/0123-a.json`);
+    Deno.mkdirSync(`${home}/${tail}`, { recursive: true });
+    Deno.writeTextFileSync(`${home}/${tail}/0123-a.json`, "");
+    assert.equal(await find(), `${home}/${tail}/0123-a.json`);
+  },
+);

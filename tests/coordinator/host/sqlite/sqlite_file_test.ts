@@ -12,12 +12,17 @@ import { SqliteReader } from "../../../../src/coordinator/host/sqlite/sqlite_rea
 import { MarkerWriter } from "../../../../src/coordinator/host/sqlite/store_marker.ts";
 import { recordDeletion } from "../../../../src/persistent/protocol/store_history.ts";
 import { ioTest } from "../../../permissions.ts";
+import { testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { copyReleasedStore } from "../repair/damaged_stores.ts";
 
 /** Runs a test with the paths of two stores that don't exist yet. */
-function withPaths(name: string, test: (path: string, copy: string) => void | Promise<void>): void {
-  ioTest(`a store's file: ${name}`, async () => {
+function withPaths(
+  name: string,
+  test: (path: string, copy: string) => void | Promise<void>,
+  declare = ioTest,
+): void {
+  declare(`a store's file: ${name}`, async () => {
     using folder = new TemporaryFolder();
     await test(`${folder}/store.db`, `${folder}/copy.db`);
   });
@@ -146,6 +151,7 @@ withPaths(
     for (const name of [path, copy]) assert.throws(() => open(name), /another process is using/);
     store(log, 1);
   },
+  testWith("POSIX files"),
 );
 
 withPaths("a writer that gets in between two transactions is noticed", (path) => {
@@ -516,6 +522,7 @@ withPaths(
     using restored = open(path);
     assert.deepEqual([restored.lastSeq, restored.isBackup], [2, true]);
   },
+  testWith("POSIX files"),
 );
 
 for (const suffix of ["", "-wal"]) {
@@ -536,7 +543,7 @@ withPaths("nothing is stored after the WAL was deleted, and what it held is save
     assert.throws(() => store(log, 1), /store\.db-wal was deleted/);
   }
   assert.equal(lastSeqOf(path), 3);
-});
+}, testWith("POSIX files"));
 
 withPaths("a new modification time does no harm", (path) => {
   using log = open(path);

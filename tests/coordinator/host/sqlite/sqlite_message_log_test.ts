@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { gunzipSync } from "node:zlib";
 import { SqliteMessageLog } from "../../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
+import { blockThread } from "../../../../src/os/pause.ts";
 import type { MemberRecord } from "../../../../src/persistent/protocol/message_log.ts";
 import { ioTest } from "../../../permissions.ts";
+import { testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 
 const ADA: MemberRecord = {
@@ -16,8 +18,8 @@ const ADA: MemberRecord = {
 };
 
 /** Runs a test with the path of a store that doesn't exist yet. */
-function withStore(name: string, test: (path: string) => void): void {
-  ioTest(`the store: ${name}`, () => {
+function withStore(name: string, test: (path: string) => void, declare = ioTest): void {
+  declare(`the store: ${name}`, () => {
     using folder = new TemporaryFolder();
     test(`${folder}/store.db`);
   });
@@ -172,7 +174,7 @@ withStore("a file that has become mostly empty is shortened", (path) => {
       store(log, 1, 1_000_000);
     }
     log.prune(29, 0);
-    while (log.clean());
+    while (log.clean()) blockThread(1); // Another thread checkpoints.
   }
   const { size } = Deno.statSync(path);
   assert.ok(size < 20_000_000, `${size} bytes are left`);
@@ -314,7 +316,7 @@ withStore("nothing is stored in a file that was moved away, until it is back", (
   Deno.renameSync(`${path}.old`, path);
   store(log, 1);
   assert.equal(log.lastSeq, 2);
-});
+}, testWith("POSIX files"));
 
 withStore("a store in a folder that isn't there is refused", (path) => {
   assert.throws(

@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { assertRefused } from "../../../cli/processes.ts";
 import { runHere, startHere } from "../../../cli/run_here.ts";
-import { ioTest } from "../../../permissions.ts";
+import { testWith } from "../../../requirements.ts";
 import { DeployedHosts } from "../deploy/deployed_hosts.ts";
 import { FakeHosts } from "../fake_hosts.ts";
 
-const ignore = Deno.build.os === "windows";
 
 /** Says that its clock shows a time thirty years from now. */
 const LATE = `case "$*" in
@@ -13,11 +12,10 @@ const LATE = `case "$*" in
 *) exec /usr/bin/env "$@" ;;
 esac`;
 
-ioTest({
+testWith("a Unix-only command")({
   name:
     "a check reports which hosts are ready and what is wrong with the others, and leaves only " +
     "mpcomm",
-  ignore,
   async fn() {
     await using hosts = await FakeHosts.create("us", "eu", "ap", "sa");
     const port = Number(/^b .* port=(\d+)$/m.exec(await hosts.read())![1]);
@@ -42,10 +40,9 @@ ioTest({
   },
 });
 
-ioTest({
+testWith("a Unix-only command")({
   name:
     "a check of a deployment leaves it alone; an older mpcomm says that it can't try the network",
-  ignore,
   async fn() {
     await using site = await DeployedHosts.create(1);
     await site.deploy(0, "up");
@@ -58,7 +55,7 @@ ioTest({
   },
 });
 
-ioTest("a check without an inventory is refused", async () => {
+testWith("a Unix-only command")("a check without an inventory is refused", async () => {
   const line = "mpcomm lab: --check: there are no other machines without --inventory";
   assertRefused(await runHere(["lab", "--check"]), 2, line);
 });

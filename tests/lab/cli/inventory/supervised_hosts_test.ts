@@ -4,14 +4,12 @@ import { parseInventory } from "../../../../src/lab/cli/inventory/inventory_file
 import { SupervisedHosts } from "../../../../src/lab/cli/inventory/supervised_hosts.ts";
 import type { SshHost } from "../../../../src/lab/host/ssh/ssh_host.ts";
 import { FakeStreams } from "../../../cli/fake_streams.ts";
-import { ioTest } from "../../../permissions.ts";
+import { testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { inTime } from "../../../waiter.ts";
 import { LocalConnection } from "../../host/supervisor/local_connection.ts";
 
-const ignore = Deno.build.os === "windows";
-
-ioTest("a lab exits if only its compare host is unreachable", { ignore }, async () => {
+testWith("a POSIX shell")("a lab exits if only its compare host is unreachable", async () => {
   using folder = new TemporaryFolder();
   const { hosts } = await parseInventory("a eu manager,compare,peer\nb us peer", "hosts.txt");
   const stop = new AbortController();

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { closeInput, writeText } from "../../../../src/lab/host/launcher.ts";
 import { SupervisedHost } from "../../../../src/lab/host/supervisor/supervised_host.ts";
 import { writeExecutable } from "../../../executable_file.ts";
-import { ioTest } from "../../../permissions.ts";
+import { testWith } from "../../../requirements.ts";
 import { inTime } from "../../../waiter.ts";
 import { LocalConnection } from "./local_connection.ts";
 
@@ -31,35 +31,36 @@ async function onHost(
   }
 }
 
-const ignore = Deno.build.os === "windows";
+testWith("a POSIX shell")(
+  "a remote process's output arrives in full over two connections",
+  async () => {
+    await onHost(
+      (folder) => Promise.resolve(new LocalConnection(folder)),
+      async (host, first, folder) => {
+        const place = host.createLauncher("sh", "192.0.2.1");
+        await place.prepare!();
+        const script =
+          'read -r a; echo "$WORD $a"; read -r b; echo "$b, it\'s over"; echo no >&2; exit 3';
+        const child = place.spawn(["-c", script], { WORD: "a b" }, "piped");
+        const said = new Response(child.stderr).text();
+        let heard = "";
+        for await (const bytes of child.stdout) {
+          heard += new TextDecoder().decode(bytes);
+          // Each connection begins with no bytes at all.
+          if (bytes.length === 0) await writeText(child, heard === "" ? "one\n" : "two\n");
+          else if (heard === "a b one\n") first.break();
+        }
+        assert.equal(heard, "a b one\ntwo, it's over\n");
+        assert.equal(await said, "no\n");
+        assert.equal((await child.status).code, 3);
+        await host.close();
+        assert.deepEqual(Array.from(Deno.readDirSync(folder)), []);
+      },
+    );
+  },
+);
 
-ioTest("a remote process's output arrives in full over two connections", { ignore }, async () => {
-  await onHost(
-    (folder) => Promise.resolve(new LocalConnection(folder)),
-    async (host, first, folder) => {
-      const place = host.createLauncher("sh", "192.0.2.1");
-      await place.prepare!();
-      const script =
-        'read -r a; echo "$WORD $a"; read -r b; echo "$b, it\'s over"; echo no >&2; exit 3';
-      const child = place.spawn(["-c", script], { WORD: "a b" }, "piped");
-      const said = new Response(child.stderr).text();
-      let heard = "";
-      for await (const bytes of child.stdout) {
-        heard += new TextDecoder().decode(bytes);
-        // Each connection begins with no bytes at all.
-        if (bytes.length === 0) await writeText(child, heard === "" ? "one\n" : "two\n");
-        else if (heard === "a b one\n") first.break();
-      }
-      assert.equal(heard, "a b one\ntwo, it's over\n");
-      assert.equal(await said, "no\n");
-      assert.equal((await child.status).code, 3);
-      await host.close();
-      assert.deepEqual(Array.from(Deno.readDirSync(folder)), []);
-    },
-  );
-});
-
-ioTest("a supervisor without heartbeats stops by itself", { ignore }, async () => {
+testWith("a POSIX shell")("a supervisor without heartbeats stops by itself", async () => {
   await onHost(() => Promise.reject(new Error("no")), async (host, first, folder) => {
     const place = host.createLauncher("sh", "192.0.2.1");
     await place.prepare!();
@@ -75,18 +76,14 @@ ioTest("a supervisor without heartbeats stops by itself", { ignore }, async () =
   });
 });
 
-ioTest(
-  "closing an unused host doesn't wait",
-  { ignore },
-  async () => {
-    await onHost(() => Promise.reject(new Error("no")), async (host, first, folder) => {
-      await Deno.mkdir(`${folder}/bin`);
-      writeExecutable(`${folder}/bin/sleep`, "#!/bin/sh\nexec /bin/sleep 1000\n");
-      const spawn = first.spawn.bind(first);
-      first.spawn = (script) => spawn(`PATH=${folder}/bin:$PATH\n${script}`);
-      await host.createLauncher("sh", "192.0.2.1").prepare!();
-      await host.close();
-      assert.equal(host.orphanDeadline, null, "it has ended");
-    });
-  },
-);
+testWith("a POSIX shell")("closing an unused host doesn't wait", async () => {
+  await onHost(() => Promise.reject(new Error("no")), async (host, first, folder) => {
+    await Deno.mkdir(`${folder}/bin`);
+    writeExecutable(`${folder}/bin/sleep`, "#!/bin/sh\nexec /bin/sleep 1000\n");
+    const spawn = first.spawn.bind(first);
+    first.spawn = (script) => spawn(`PATH=${folder}/bin:$PATH\n${script}`);
+    await host.createLauncher("sh", "192.0.2.1").prepare!();
+    await host.close();
+    assert.equal(host.orphanDeadline, null, "it has ended");
+  });
+});

@@ -16,6 +16,7 @@ import type { MemberState } from "../../../../src/member/protocol/durable/store.
 import { isTransient } from "../../../../src/os/transient_error.ts";
 import { effort } from "../../../effort.ts";
 import { ioTest } from "../../../permissions.ts";
+import { testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { bytesOf, createDirectory, readFiles, readLog, STATE, writeFiles } from "./directories.ts";
 
@@ -191,7 +192,7 @@ for (const moment of ["while the member ran", "between two runs"]) {
   );
 }
 
-ioTest("a directory in use is refused until it is closed", async () => {
+testWith("POSIX files")("a directory in use is refused until it is closed", async () => {
   using folder = new TemporaryFolder();
   const directory = createDirectory(`${folder}/a`);
   Deno.symlinkSync(`${folder}/a`, `${folder}/link`);
@@ -211,7 +212,7 @@ ioTest("a file isn't taken for a directory", () => {
   assert.equal(Deno.readTextFileSync(`${folder}/file`), "mine");
 });
 
-ioTest("a path may have any characters, and missing parents", async () => {
+testWith("POSIX files")("a path may have any characters, and missing parents", async () => {
   for (const name of ["a b?mode=ro#c", "100%41", "é'\"\\", "two\nlines\t", ":memory:", "file:a "]) {
     using folder = new TemporaryFolder();
     const path = `${folder}/parent/${name}`;
@@ -239,7 +240,7 @@ ioTest("a newer format is refused and left alone, but isn't called damage", asyn
   assert.deepEqual(readFiles(String(folder)), before);
 });
 
-ioTest("a member notices that its files are deleted or replaced", async () => {
+testWith("POSIX files")("a member notices that its files are deleted or replaced", async () => {
   const accidents = [
     (path) => Deno.removeSync(path, { recursive: true }),
     (path) => Deno.removeSync(`${path}/member.db`),

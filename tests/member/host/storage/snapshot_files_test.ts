@@ -3,6 +3,7 @@ import { DataDirectory } from "../../../../src/member/host/storage/data_director
 import { BadSnapshotError } from "../../../../src/member/host/storage/snapshot_files.ts";
 import type { SnapshotInfo } from "../../../../src/member/protocol/durable/store.ts";
 import { ioTest } from "../../../permissions.ts";
+import { testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { bytesOf, createDirectory, readFiles, readSnapshot, saveSnapshot } from "./directories.ts";
 
@@ -101,7 +102,7 @@ ioTest("a snapshot that changes under a running member isn't served", async () =
   }
 });
 
-ioTest("a program's snapshot must be a regular file", async () => {
+testWith("POSIX files")("a program's snapshot must be a regular file", async () => {
   using folder = new TemporaryFolder();
   const directory = createDirectory(String(folder));
   for (const create of [() => {}, Deno.mkdirSync, (path) => Deno.symlinkSync("member.db", path)]) {

@@ -2,20 +2,21 @@ import assert from "node:assert/strict";
 import { selfCommand } from "../../../../src/os/self_command.ts";
 import { computeGuardDeadline } from "../../../../src/token_ring/host/guard/guard_deadline.ts";
 import { guardArgs } from "../../../../src/token_ring/host/guard/guard_entry.ts";
-import { ioTest } from "../../../permissions.ts";
+import { testWith } from "../../../requirements.ts";
 
-ioTest("a guard whose mpcomm was killed before it connected removes the socket", {
-  ignore: Deno.build.os === "windows",
-}, async () => {
-  const folder = await Deno.makeTempDir({ prefix: "mpcomm-guard-" });
-  const socket = `${folder}/guard`;
-  // A plain file refuses connections, like the socket of a killed process.
-  await Deno.writeTextFile(socket, "");
-  const { command, args } = selfCommand(guardArgs(socket));
-  const { code } = await new Deno.Command(command, { args }).output();
-  assert.equal(code, 1);
-  await assert.rejects(Deno.stat(folder), Deno.errors.NotFound);
-});
+testWith("Unix sockets")(
+  "a guard whose mpcomm was killed before it connected removes the socket",
+  async () => {
+    const folder = await Deno.makeTempDir({ prefix: "mpcomm-guard-" });
+    const socket = `${folder}/guard`;
+    // A plain file refuses connections, like the socket of a killed process.
+    await Deno.writeTextFile(socket, "");
+    const { command, args } = selfCommand(guardArgs(socket));
+    const { code } = await new Deno.Command(command, { args }).output();
+    assert.equal(code, 1);
+    await assert.rejects(Deno.stat(folder), Deno.errors.NotFound);
+  },
+);
 
 Deno.test("a command gets SIGTERM 300 ms and SIGKILL 100 ms before its lease expires", () => {
   assert.deepEqual(computeGuardDeadline(10_000, 1500), {

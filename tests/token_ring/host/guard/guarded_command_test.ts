@@ -2,12 +2,10 @@ import assert from "node:assert/strict";
 import { GuardConnection } from "../../../../src/token_ring/host/guard/guard_connection.ts";
 import { GuardedCommand } from "../../../../src/token_ring/host/guard/guarded_command.ts";
 import { writeExecutable } from "../../../executable_file.ts";
-import { ioTest } from "../../../permissions.ts";
+import { testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { GuardedProcess, GuardedScript } from "../guarded_process.ts";
 import { Lateness } from "../lateness.ts";
-
-const NOT_WINDOWS = Deno.build.os !== "windows";
 
 /** Runs until it is killed, and keeps printing the system clock. Needs Linux. */
 const TICKS = "while read up idle </proc/uptime; do echo $up >&9; sleep 0.02; done";
@@ -22,7 +20,7 @@ function lifetimeMs(ticks: string): number {
 }
 
 function test(name: string, fn: () => Promise<void>, isLinux = false): void {
-  ioTest({ name, fn, ignore: isLinux ? Deno.build.os !== "linux" : !NOT_WINDOWS });
+  testWith(isLinux ? "Linux" : "POSIX signals")(name, fn);
 }
 
 test("the command has the fencing number, stdin, and its exit code", async () => {
