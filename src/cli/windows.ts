@@ -1,4 +1,4 @@
-/** Features that are unavailable on Windows. docs/install.md has the same list. */
+/** Features that are unavailable on Windows. docs/platforms.md has the same list. */
 
 import { UsageError } from "./exit_codes.ts";
 

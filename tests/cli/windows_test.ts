@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { UNSUPPORTED_ON_WINDOWS } from "../../src/cli/windows.ts";
+import { asWindows } from "../as_windows.ts";
 import { ioTest } from "../permissions.ts";
 import { refuses } from "./run_here.ts";
 
@@ -14,20 +15,15 @@ const COMMAND_LINES = {
 
 ioTest("What can't work on Windows is refused there in one line", async () => {
   assert.deepEqual(Object.keys(COMMAND_LINES), Object.keys(UNSUPPORTED_ON_WINDOWS));
-  const build = Object.getOwnPropertyDescriptor(Deno, "build")!;
-  Object.defineProperty(Deno, "build", { value: { ...Deno.build, os: "windows" } });
-  try {
-    for (const [form, line] of Object.entries(COMMAND_LINES)) {
-      await refuses(line.split(" "), new RegExp(`'${form}' needs .* on Windows: use WSL`));
-    }
-  } finally {
-    Object.defineProperty(Deno, "build", build);
+  using _system = asWindows();
+  for (const [form, line] of Object.entries(COMMAND_LINES)) {
+    await refuses(line.split(" "), new RegExp(`'${form}' needs .* on Windows: use WSL`));
   }
 });
 
-ioTest("docs/install.md lists what is refused on Windows", async () => {
-  const page = await Deno.readTextFile(new URL("../../docs/install.md", import.meta.url));
-  const [section] = /^#+ Windows\n[^#]*/m.exec(page)!;
+ioTest("docs/platforms.md lists what is refused on Windows", async () => {
+  const page = await Deno.readTextFile(new URL("../../docs/platforms.md", import.meta.url));
+  const [section] = /^#+ Commands that need Unix\n[^#]*/m.exec(page)!;
   const rows = Array.from(section.matchAll(/^\| `(.+)` +\| (.+?) +\|$/gm), (row) => row.slice(1));
   assert.deepEqual(rows, Object.entries(UNSUPPORTED_ON_WINDOWS));
 });

@@ -1,0 +1,82 @@
+/** Runs the sources with Deno's Windows build. WINDOWS_DENO names the command that `.ci/wine` makes. */
+
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+import { stripVTControlCharacters } from "node:util";
+import { commandLine } from "../../src/os/shell_quote.ts";
+import { ProcessTag, type Program } from "../cli/processes.ts";
+import { optionalEnv } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
+import * as smoke from "./smoke.ts";
+
+const ROOT = fileURLToPath(new URL("../../", import.meta.url));
+const DENO = optionalEnv("WINDOWS_DENO") ?? "";
+
+/** The default suite's tests of code that differs on Windows. */
+const PLATFORM_TESTS = [
+  "tests/os/file_lock_test.ts",
+  "tests/os/process_identity_test.ts",
+  "tests/member/host/storage/snapshot_files_test.ts",
+  "tests/participant/host/log_rotation_test.ts",
+  "tests/token_ring/host/ring_vote_file_test.ts",
+];
+
+function wineTest(name: string, check: (space: smoke.Workspace) => Promise<void>): void {
+  testWith("WINDOWS_DENO, from .ci/wine", DENO !== "")(`under Wine, ${name}`, async () => {
+    // Wine's services inherit the pipes and variables of its first program, so that is an idle one.
+    await using idle = new Deno.Command(DENO, {
+      args: ["eval", "console.log(); await Deno.stdin.read(new Uint8Array(1))"],
+      stdin: "piped",
+      stdout: "piped",
+      stderr: "null",
+    }).spawn();
+    await using cleanup = new AsyncDisposableStack();
+    cleanup.defer(() => idle.stdin.close());
+    for await (const _ of idle.stdout) break;
+    await check(cleanup.use(new smoke.Workspace([DENO, "run", "-qA", `Z:${ROOT}main.ts`])));
+  });
+}
+
+/** Starts `deno task lab` on a pseudo-terminal, for which Wine makes a console. */
+function startLabInConsole(space: smoke.Workspace, options: string, tag: ProcessTag): Program {
+  const lab = `${commandLine([DENO])} task lab --peers 2 --order lamport ${smoke.LONG_TIMEOUT}`;
+  const script = `stty rows 60 cols 150; exec ${lab} ${options}`;
+  const env = { ...tag.env, SHELL: "/bin/sh", TERM: "xterm" };
+  return space.spawn(["script", "-qec", script, "/dev/null"], { cwd: ROOT, env });
+}
+
+async function assertEndsWithTable(lab: Program, expectedCode: number): Promise<void> {
+  const { code, stdout } = await lab.end();
+  assert.match(stripVTControlCharacters(stdout), /rounds\s*out\s*of\s*order/);
+  assert.equal(code, expectedCode, stdout);
+}
+
+wineTest("task lab shows its table in a console, and leaves no process", async (space) => {
+  const tag = new ProcessTag();
+  await assertEndsWithTable(startLabInConsole(space, "--messages 5", tag), 0);
+  await tag.settle(0);
+});
+
+wineTest("Ctrl-C ends a lab with the table so far, and leaves no process", async (space) => {
+  const tag = new ProcessTag();
+  const lab = startLabInConsole(space, "--messages 100000", tag);
+  await lab.output(/delivered/);
+  await lab.type("\x03");
+  await assertEndsWithTable(lab, 130);
+  await tag.settle(0);
+});
+
+wineTest("lab writes its logs and its report", smoke.checkLab);
+wineTest("manager, peer, compare and report run an experiment", smoke.checkOrderedMulticast);
+wineTest("a coordinator and a participant resume after a kill", smoke.checkPersistentMulticast);
+wineTest("a chat of two takes back a killed member", smoke.checkChat);
+wineTest("a durable group locks its folders, and resumes after a kill", smoke.checkDurableGroup);
+wineTest("a ring grants its lock, also after a kill", smoke.checkTokenRing);
+wineTest("a rumor spreads", smoke.checkGossip);
+wineTest("simulate, judge and playground work", smoke.checkOfflineCommands);
+
+wineTest("the tests of locks, files and processes pass", async (space) => {
+  const words = [DENO, "test", "-A", "--no-check", "--config=deno.json", ...PLATFORM_TESTS];
+  const { code, stdout, stderr } = await space.spawn(words, { cwd: ROOT }).end();
+  assert.equal(code, 0, stdout + stderr);
+});
