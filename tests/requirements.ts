@@ -25,6 +25,8 @@ const REQUIREMENTS = {
   "Linux": () => Deno.build.os === "linux",
   /** From util-linux's `script`. That of BSD has no such option. */
   "a pseudo-terminal": () => canRun("script", "--version"),
+  /** Four to seven at once. On Windows each takes two of Deno's threads, of which a core has four. */
+  "threads for many processes": () => isPosix() || navigator.hardwareConcurrency >= 4,
   "root": () => Deno.uid() === 0,
 };
 

@@ -39,7 +39,7 @@ function wineTest(name: string, check: (space: smoke.Workspace) => Promise<void>
 
 /** Starts `deno task lab` on a pseudo-terminal, for which Wine makes a console. */
 function startLabInConsole(space: smoke.Workspace, options: string, tag: ProcessTag): Program {
-  const lab = `${commandLine([DENO])} task lab --peers 2 --order lamport ${smoke.LONG_TIMEOUT}`;
+  const lab = `${commandLine([DENO])} task lab --order lamport ${smoke.LONG_TIMEOUT}`;
   const script = `stty rows 60 cols 150; exec ${lab} ${options}`;
   const env = { ...tag.env, SHELL: "/bin/sh", TERM: "xterm" };
   return space.spawn(["script", "-qec", script, "/dev/null"], { cwd: ROOT, env });
@@ -59,7 +59,7 @@ wineTest("task lab shows its table in a console, and leaves no process", async (
 
 wineTest("Ctrl-C ends a lab with the table so far, and leaves no process", async (space) => {
   const tag = new ProcessTag();
-  const lab = startLabInConsole(space, "--messages 100000", tag);
+  const lab = startLabInConsole(space, "--peers 2 --messages 100000", tag);
   await lab.output(/delivered/);
   await lab.type("\x03");
   await assertEndsWithTable(lab, 130);

@@ -5,32 +5,39 @@ const MAX_LINE_LENGTH = 65_536;
 export async function readLines(
   stream: ReadableStream<Uint8Array>,
   onLine: (line: string) => void,
+  afterChunk?: () => Promise<unknown> | undefined,
 ): Promise<void> {
+  const decoder = new TextDecoder();
   let partialLine = "";
-  for await (const text of stream.pipeThrough(new TextDecoderStream() as Decoder)) {
-    const lines = (partialLine + text).split("\n");
+  for await (const bytes of stream) {
+    const lines = (partialLine + decoder.decode(bytes, { stream: true })).split("\n");
     partialLine = lines.pop()!.slice(-MAX_LINE_LENGTH);
     for (const line of lines) onLine(line);
+    await afterChunk?.();
   }
 }
 
 /**
  * Resolves to the first non-null result of `match`, or to null at the end of the stream. Keeps
  * draining the stream afterwards, so that the child process doesn't block.
+ *
+ * @param drainFrom Postpones that draining until it resolves.
  */
 export async function findLine<T>(
   stream: ReadableStream<Uint8Array>,
   match: (line: string) => T | null,
+  drainFrom?: Promise<unknown>,
 ): Promise<T | null> {
   const firstMatch = Promise.withResolvers<T | null>();
+  let hasMatched = false;
   void readLines(stream, (line) => {
     const result = match(line);
-    if (result !== null) firstMatch.resolve(result);
-  }).then(() => firstMatch.resolve(null));
+    if (result === null) return;
+    hasMatched = true;
+    firstMatch.resolve(result);
+  }, () => hasMatched ? drainFrom : undefined).then(() => firstMatch.resolve(null));
   return await firstMatch.promise;
 }
-
-type Decoder = ReadableWritablePair<string, Uint8Array>;
 
 /** Returns the tail of a process's output. */
 export async function readTail(stream: ReadableStream<Uint8Array>): Promise<string> {

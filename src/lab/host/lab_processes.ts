@@ -84,8 +84,11 @@ export class LabProcesses {
     launcher: Launcher,
   ): Promise<{ readonly address: string; readonly child: LabChild }> {
     const child = this.#spawn([...args, "--json"], launcher, "piped");
-    const stderr = readTail(child.stderr);
-    const address = await findLine(child.stdout, parseListeningAddress);
+    // On Windows, each pending read of a pipe takes one of Deno's threads, four per core, and further
+    // reads wait for a free one. So a running server's output stays unread, which doesn't block it.
+    const drainFrom = Deno.build.os === "windows" ? child.status : undefined;
+    const stderr = Promise.resolve(drainFrom).then(() => readTail(child.stderr));
+    const address = await findLine(child.stdout, parseListeningAddress, drainFrom);
     if (address !== null) return { address, child };
     const { code } = await child.status;
     const errorOutput = await stderr;

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { assertRefused } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { crash, delivered, Members, put, untilDelivered, untilView } from "./member_processes.ts";
 
@@ -13,7 +14,7 @@ function untilSequencer(members: Members, name: string, memberCount: number): Pr
   );
 }
 
-ioTest(
+testWith("threads for many processes")(
   "a named member becomes the sequencer when it joins, and the group survives its crash",
   async () => {
     await using members = new Members();
@@ -42,17 +43,20 @@ ioTest(
   },
 );
 
-ioTest("auto takes the role away from a distant member", async () => {
-  await using members = new Members();
-  await members.startManager("127.0.0.1");
-  const words = [...ORDER, "--sequencer", "auto", "--failure-timeout", "10s"];
-  await put(members.start("a", [...words, "--link", "delay=200ms"]), "first");
-  await untilView(members.start("b", words), "ab");
-  members.start("c", words);
-  await members.untilStatus(({ members }) =>
-    members.filter(({ sequencer }) => sequencer === "b" || sequencer === "c").length === 3
-  );
-});
+testWith("threads for many processes")(
+  "auto takes the role away from a distant member",
+  async () => {
+    await using members = new Members();
+    await members.startManager("127.0.0.1");
+    const words = [...ORDER, "--sequencer", "auto", "--failure-timeout", "10s"];
+    await put(members.start("a", [...words, "--link", "delay=200ms"]), "first");
+    await untilView(members.start("b", words), "ab");
+    members.start("c", words);
+    await members.untilStatus(({ members }) =>
+      members.filter(({ sequencer }) => sequencer === "b" || sequencer === "c").length === 3
+    );
+  },
+);
 
 ioTest("a sequencer that the members file doesn't list is refused", async () => {
   using folder = new TemporaryFolder();

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { ask } from "../../cli/nodes.ts";
-import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 
 const TD_MS = 5000;
 
 /** The assignment's scenario, end to end, with real processes. */
-ioTest(
+testWith("threads for many processes")(
   "members that disconnect, join late or leave get exactly what the td rule promises",
   async () => {
     await using group = await PersistentGroup.startWithProcess(TD_MS / 1000);
