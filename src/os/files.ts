@@ -107,6 +107,14 @@ export async function openToRead(
   };
 }
 
+/** Opens a file or a pipe for writing. On Windows, Deno would open a folder too. */
+export async function openToWrite(path: string, options: Deno.OpenOptions): Promise<Deno.FsFile> {
+  if ((await Deno.stat(path).catch(() => null))?.isDirectory) {
+    throw Object.assign(new Deno.errors.IsADirectory("Is a directory"), { code: "EISDIR" });
+  }
+  return await Deno.open(path, { write: true, ...options });
+}
+
 /**
  * Reads a file or a pipe, or returns null if it has more than `maxBytes`. The limit applies to the
  * bytes actually read, regardless of the size that the file reports.

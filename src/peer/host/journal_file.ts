@@ -16,7 +16,7 @@ import { dirname } from "node:path";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { Journal } from "../../history/journal.ts";
 import { formatJournal } from "../../history/json_lines.ts";
-import { describeFileError } from "../../os/files.ts";
+import { describeFileError, openToWrite } from "../../os/files.ts";
 import { checkWritable } from "../../os/new_paths.ts";
 import { pause } from "../../os/pause.ts";
 
@@ -193,7 +193,7 @@ function describeWriteError(path: string, error: unknown): string {
 
 async function openExisting(path: string): Promise<Deno.FsFile | null> {
   try {
-    return await Deno.open(path, { append: true });
+    return await openToWrite(path, { append: true });
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return null;
     throw error;

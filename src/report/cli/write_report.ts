@@ -4,7 +4,7 @@ import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { isRelayed, sendReportToLab } from "../../cli/lab_relay.ts";
 import { undoOnFailure } from "../../cli/rollback.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { describeFileError, overwriteWithRollback } from "../../os/files.ts";
+import { describeFileError, openToWrite, overwriteWithRollback } from "../../os/files.ts";
 import { checkWritable, makeFolders } from "../../os/new_paths.ts";
 import { HTML_PREFIX } from "../html_prefix.ts";
 import type { PageAssets } from "../html_report.ts";
@@ -43,7 +43,7 @@ export async function checkOutputFile(
 ): Promise<void> {
   const exists = await checkOverwritable(file, option, fileType);
   try {
-    (await Deno.open(file, { write: true, create: true })).close();
+    (await openToWrite(file, { create: true })).close();
     // If the path is a symbolic link, the newly created file is its target.
     if (!exists) await Deno.remove(await Deno.realPath(file));
   } catch (error) {
