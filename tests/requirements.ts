@@ -27,6 +27,7 @@ const REQUIREMENTS = {
   "a pseudo-terminal": () => canRun("script", "--version"),
   /** Four to seven at once. On Windows each takes two of Deno's threads, of which a core has four. */
   "threads for many processes": () => isPosix() || navigator.hardwareConcurrency >= 4,
+  "Linux with ps": () => Deno.build.os === "linux" && canRun("ps", "--version"),
   "root": () => Deno.uid() === 0,
 };
 

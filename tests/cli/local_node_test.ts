@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { findMachine } from "../../src/cli/local_node.ts";
 import { freePorts } from "../free_ports.ts";
 import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 import { assertRefused, RunningProcess, runToEnd } from "./processes.ts";
 import { inFolder } from "./reports.ts";
 import { refuses } from "./run_here.ts";
@@ -61,19 +62,25 @@ for (const command of ["chat", "gossip", "tokenring"]) {
   );
 }
 
-ioTest("tokenring's name goes before the action", () =>
-  inFolder(async (folder) => {
-    await Deno.writeTextFile(`${folder}/machines.txt`, `ada 127.0.0.1:${freePorts(1)[0]}\n`);
-    const locked = await runToEnd(["tokenring", "ada", "lock", "--", "echo", "hi"], within(folder));
-    assert.deepEqual([locked.code, locked.stdout], [0, "hi\n"]);
-    const wrongOrder = /the node's name goes before the action/;
-    await refuses(["tokenring", "status", "ada"], wrongOrder);
-    await refuses(["tokenring", "lock", "ada"], wrongOrder);
-    await refuses(["tokenring", "lock", "ada", "--", "true"], wrongOrder);
-    await refuses(["tokenring", "ada", "lok"], /did you mean lock/);
-    await refuses(["tokenring", "ada", "lock", "--"], /COMMAND is missing/);
-    await refuses(["tokenring", "ada", "lock", "x", "--", "true"], /unexpected "x" before --/);
-  }));
+testWith("a Unix-only command")(
+  "tokenring's name goes before the action",
+  () =>
+    inFolder(async (folder) => {
+      await Deno.writeTextFile(`${folder}/machines.txt`, `ada 127.0.0.1:${freePorts(1)[0]}\n`);
+      const locked = await runToEnd(
+        ["tokenring", "ada", "lock", "--", "echo", "hi"],
+        within(folder),
+      );
+      assert.deepEqual([locked.code, locked.stdout], [0, "hi\n"]);
+      const wrongOrder = /the node's name goes before the action/;
+      await refuses(["tokenring", "status", "ada"], wrongOrder);
+      await refuses(["tokenring", "lock", "ada"], wrongOrder);
+      await refuses(["tokenring", "lock", "ada", "--", "true"], wrongOrder);
+      await refuses(["tokenring", "ada", "lok"], /did you mean lock/);
+      await refuses(["tokenring", "ada", "lock", "--"], /COMMAND is missing/);
+      await refuses(["tokenring", "ada", "lock", "x", "--", "true"], /unexpected "x" before --/);
+    }),
+);
 
 Deno.test("an error message offers at most eight names", () => {
   const machines = [..."abcdefghij"].map((name) => ({ name, address: { host: name, port: 1 } }));

@@ -46,7 +46,9 @@ function threadedStdout(): Writable {
       offset += await Deno.stdout.write(bytes.subarray(offset));
     }
   };
-  return new Writable({ write: (bytes, _encoding, done) => writeAll(bytes).then(() => done(), done) });
+  return new Writable({
+    write: (bytes, _encoding, done) => writeAll(bytes).then(() => done(), done),
+  });
 }
 
 function isPipe(fd: number): boolean {

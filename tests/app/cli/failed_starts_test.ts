@@ -94,6 +94,8 @@ function contentsOf(folder: string): Record<string, string> {
 for (const [line, complaint, env = {}] of STARTS) {
   const test = /^(deploy|test) |--inventory|--socket| lock /.test(line)
     ? testWith("a Unix-only command")
+    : line.includes(LONG)
+    ? testWith("POSIX files")
     : ioTest;
   test(`a start that fails changes nothing: ${line.replace(LONG, "LONG")}`, async () => {
     using folder = new TemporaryFolder();

@@ -37,7 +37,7 @@ ioTest(
       assert.equal(broken?.sentence, violation.witness);
       const html = await Deno.readTextFile(file);
       assert.match(html, /<noscript>.* was violated: .*<\/noscript>/);
-      assert.equal(provenance.command, `${violation.replay} --report ${file}`);
+      assert.equal(provenance.command, `${violation.replay} --report ${shellQuote(file)}`);
       assert.equal(facts.get("Trace hash"), violation.traceHash);
       assert.match(facts.get("Planted bug")!, /^start-twice: each start creates a token/);
       assert.match(title, /^A token ring of \d+ nodes, seed \d+$/);

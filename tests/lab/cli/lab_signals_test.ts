@@ -19,7 +19,7 @@ const LONG = [
 /** The lab, its manager, its comparison server and the peer. */
 const LONG_PROCESSES = 4;
 
-testWith("Linux")(
+testWith("Linux with ps")(
   "Ctrl-C at a terminal stops a lab gracefully, and the partial run is checked",
   async () => {
     const tag = new ProcessTag();
@@ -39,26 +39,29 @@ testWith("Linux")(
   },
 );
 
-testWith("Linux")("a second Ctrl-C stops a lab immediately, even if a process hangs", async () => {
-  const tag = new ProcessTag();
-  await using lab = await startLong(tag);
-  const others = (await tag.processes()).filter((pid) => pid !== lab.pid);
-  for (const pid of others) Deno.kill(pid, "SIGSTOP");
-  const askedAt = performance.now();
-  lab.kill("SIGINT");
-  // The lab asks the comparison server to stop, and makes it go on so that it can. It will wait
-  // for seconds for the journals of the others.
-  const end = performance.now() + BOUND_MS;
-  while (await areAllStopped(others)) assert.ok(performance.now() < end, "it was not heard");
-  lab.kill("SIGINT");
-  const ending = await lab.end();
-  await tag.settle(0);
-  const isQuick = performance.now() - askedAt < 5000;
-  if (isQuick) assert.deepEqual(ending.events, [], "nobody had the time to judge");
-  assert.equal(ending.code, 130);
-});
+testWith("Linux with ps")(
+  "a second Ctrl-C stops a lab immediately, even if a process hangs",
+  async () => {
+    const tag = new ProcessTag();
+    await using lab = await startLong(tag);
+    const others = (await tag.processes()).filter((pid) => pid !== lab.pid);
+    for (const pid of others) Deno.kill(pid, "SIGSTOP");
+    const askedAt = performance.now();
+    lab.kill("SIGINT");
+    // The lab asks the comparison server to stop, and makes it go on so that it can. It will wait
+    // for seconds for the journals of the others.
+    const end = performance.now() + BOUND_MS;
+    while (await areAllStopped(others)) assert.ok(performance.now() < end, "it was not heard");
+    lab.kill("SIGINT");
+    const ending = await lab.end();
+    await tag.settle(0);
+    const isQuick = performance.now() - askedAt < 5000;
+    if (isQuick) assert.deepEqual(ending.events, [], "nobody had the time to judge");
+    assert.equal(ending.code, 130);
+  },
+);
 
-testWith("Linux")("killing a lab stops its processes", async () => {
+testWith("Linux with ps")("killing a lab stops its processes", async () => {
   const tag = new ProcessTag();
   await using lab = await startLong(tag);
   const others = (await tag.processes()).filter((pid) => pid !== lab.pid);
@@ -72,7 +75,7 @@ testWith("Linux")("killing a lab stops its processes", async () => {
   assert.equal((await lab.end()).signal, "SIGKILL");
 });
 
-testWith("Linux")(
+testWith("Linux with ps")(
   "a lab that is interrupted while its processes start leaves none behind",
   async () => {
     const tag = new ProcessTag();

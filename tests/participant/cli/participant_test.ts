@@ -249,19 +249,22 @@ ioTest("--exec runs commands, and the exit code shows whether all succeeded", as
   assert.deepEqual(group.texts("a"), ["one; two", " \\\\", "three "]);
 });
 
-testWith("POSIX signals")("the end of a script exits only an offline participant; a signal disconnects", async () => {
-  await using group = await PersistentGroup.start();
-  const idle = await runHere(group.words("idle"), "status\n");
-  assert.equal(idle.code, 0);
-  const [a] = await group.startProcesses("a");
-  const [b] = await group.startAll("b");
-  await a!.closeInput();
-  await runCommands(b!, "msend is anybody there?");
-  await got(a!, "is anybody there?");
-  a!.kill("SIGTERM");
-  assert.equal((await a!.end()).code, 143);
-  assert.equal((await memberOf(group, "a"))?.state, "offline");
-});
+testWith("POSIX signals")(
+  "the end of a script exits only an offline participant; a signal disconnects",
+  async () => {
+    await using group = await PersistentGroup.start();
+    const idle = await runHere(group.words("idle"), "status\n");
+    assert.equal(idle.code, 0);
+    const [a] = await group.startProcesses("a");
+    const [b] = await group.startAll("b");
+    await a!.closeInput();
+    await runCommands(b!, "msend is anybody there?");
+    await got(a!, "is anybody there?");
+    a!.kill("SIGTERM");
+    assert.equal((await a!.end()).code, 143);
+    assert.equal((await memberOf(group, "a"))?.state, "offline");
+  },
+);
 
 ioTest("without --json, stdout has messages and responses, and stderr has errors", async () => {
   await using group = await PersistentGroup.start();

@@ -4,7 +4,7 @@ import { listParts, type Rotation } from "../../../src/participant/host/log_rota
 import { ParticipantLog } from "../../../src/participant/host/participant_log.ts";
 import { failFolderSyncs } from "../../failing_disk.ts";
 import { ioTest } from "../../permissions.ts";
-import {has, testWith} from "../../requirements.ts";
+import { has, testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /** Logs this many more messages, each in a separate write. Returns the warnings. */
@@ -45,7 +45,7 @@ ioTest("a log is rotated before it exceeds its size, and continues without its p
   assert.equal(parts.length, 3);
   for (const { size, mode } of [...parts, path].map((each) => Deno.statSync(each))) {
     assert.ok(size <= 1024);
-if (has("POSIX files")) assert.equal(mode! & 0o777, 0o600);
+    if (has("POSIX files")) assert.equal(mode! & 0o777, 0o600);
   }
   for (const part of parts) await Deno.remove(part);
   await logMore(path, 1);

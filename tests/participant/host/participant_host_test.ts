@@ -233,16 +233,19 @@ for (const [said, state] of [[undefined, "unregistered"], ["offline", "offline"]
   );
 }
 
-testWith("Linux")("a process at the same port of another machine counts as a replacement", async () => {
-  let host = "127.0.0.1";
-  await using stage = await Stage.open((request) =>
-    request.type === "status" ? status("online", stage.session.address.port, host) : ok(request)
-  );
-  await stage.host.register();
-  assert.equal((await stage.host.status()).state, "online");
-  host = "127.0.0.2";
-  assert.equal((await stage.host.status()).state, "offline");
-});
+testWith("Linux")(
+  "a process at the same port of another machine counts as a replacement",
+  async () => {
+    let host = "127.0.0.1";
+    await using stage = await Stage.open((request) =>
+      request.type === "status" ? status("online", stage.session.address.port, host) : ok(request)
+    );
+    await stage.host.register();
+    assert.equal((await stage.host.status()).state, "online");
+    host = "127.0.0.2";
+    assert.equal((await stage.host.status()).state, "offline");
+  },
+);
 
 ioTest(
   "a participant that listens on all addresses accepts the one that the coordinator saw",

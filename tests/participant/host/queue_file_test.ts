@@ -39,7 +39,9 @@ ioTest(
             await (queue = new QueueFile(`${folder}/a.log`, "a")).load();
             assert.deepEqual(queue.messages, messages);
           } else if (queue.messages.length > 0) await queue[step]();
-          const names = [...Deno.readDirSync(`${folder}`)].map(({ name }) => name).filter((name) => !name.endsWith("-lock"));
+          const names = [...Deno.readDirSync(`${folder}`)].map(({ name }) => name).filter((name) =>
+            !name.endsWith("-lock")
+          );
           assert.deepEqual(names, queue.messages.length === 0 ? [] : ["a.log.queue"]);
         }
         await queue.close();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { parse } from "@optique/core/parser";
 import { command as lab } from "../../../src/lab/cli/lab_command.ts";
-import { shellQuote } from "../../../src/os/shell_quote.ts";
+import { shellQuote, shellSplit } from "../../../src/os/shell_quote.ts";
 import { unpackLog, unpackMatrix } from "../../../src/report/packed_log.ts";
 import type { MulticastRunReport } from "../../../src/report/report_data.ts";
 import { assertRefused, runsOf, runToEnd } from "../../cli/processes.ts";
@@ -79,7 +79,7 @@ ioTest(
       );
       const seed = Number(facts.get("Seed"));
       assert.match(ending.stderr, new RegExp(`, seed ${seed}$`, "m"));
-      const [program, command, ...args] = report.provenance.command!.split(" ");
+      const [program, command, ...args] = shellSplit(report.provenance.command!);
       assert.deepEqual([program, command], ["mpcomm", "lab"]);
       const again = parse(lab.parser, args);
       assert.ok(again.success);

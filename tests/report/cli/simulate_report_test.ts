@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readNetworkTrace } from "../../../src/multicast/history/network_trace_file.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
-import { shellQuote } from "../../../src/os/shell_quote.ts";
+import { shellQuote, shellSplit } from "../../../src/os/shell_quote.ts";
 import { findFirstViolation } from "../../../src/report/checked_properties.ts";
 import { EventIndex } from "../../../src/report/model/event_index.ts";
 import { findInitialViolation } from "../../../src/report/model/violation_events.ts";
@@ -48,7 +48,7 @@ ioTest(
       assert.equal(trace!.faults.filter(({ kind }) => kind === "pause").length, paused);
 
       await Deno.remove(file);
-      const again = await ORDER.replay(provenance.command);
+      const again = await ORDER.replay(shellSplit(provenance.command!).join(" "));
       assert.equal(again.code, 0, again.stderr);
       assert.deepEqual((await readReport(file)).runs, runs);
     }),

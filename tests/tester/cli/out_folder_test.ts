@@ -3,7 +3,6 @@ import { readdirSync } from "node:fs";
 import { NodeLogs } from "../../../src/tester/host/node_logs.ts";
 import { RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { refuses } from "../../cli/run_here.ts";
-import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { LONG_TIMEOUT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
@@ -143,7 +142,7 @@ for line in sys.stdin:
   assert.deepEqual([alone.code, await judge()], [0, 0]);
 });
 
-ioTest("a log ends at its size limit, and says so once", () => {
+testWith("a Unix-only command")("a log ends at its size limit, and says so once", () => {
   using folder = new TemporaryFolder();
   const truncated: string[] = [];
   const listener = { onTruncated: (path) => truncated.push(path), onError: assert.fail };

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { ask } from "../../cli/nodes.ts";
 import { ProcessTag, RunningProcess } from "../../cli/processes.ts";
+import { testWith } from "../../requirements.ts";
 import { inRing, Ring, SHORT_LEASE, test } from "./rings.ts";
 
 /** A command that runs until it is ended. */
@@ -58,17 +59,20 @@ test("a restarted node waits out what it promised before it was killed", async (
   await b!.event("locked");
 });
 
-test("kill -9 of mpcomm terminates its command before others get the lock", async () => {
-  await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c");
-  const [, , c] = await ring.startAll();
-  const tag = new ProcessTag();
-  await using holder = RunningProcess.start(ring.words("b", "lock", "--", ...LONG), tag);
-  await holder.output(/on/);
-  await ask(c!, "lock");
-  holder.kill("SIGKILL");
-  await c!.event("locked");
-  assert.deepEqual(await tag.processes(), []);
-});
+testWith("Linux")(
+  "kill -9 of mpcomm terminates its command before others get the lock",
+  async () => {
+    await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c");
+    const [, , c] = await ring.startAll();
+    const tag = new ProcessTag();
+    await using holder = RunningProcess.start(ring.words("b", "lock", "--", ...LONG), tag);
+    await holder.output(/on/);
+    await ask(c!, "lock");
+    holder.kill("SIGKILL");
+    await c!.event("locked");
+    assert.deepEqual(await tag.processes(), []);
+  },
+);
 
 test("a holder that is stopped for longer than its lease has its command terminated", async () => {
   await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c");

@@ -5,7 +5,6 @@ import { testWith } from "../../../requirements.ts";
 import { DeployedHosts } from "../deploy/deployed_hosts.ts";
 import { FakeHosts } from "../fake_hosts.ts";
 
-
 /** Says that its clock shows a time thirty years from now. */
 const LATE = `case "$*" in
 *--probe) /usr/bin/env "$@" | sed -u 's/"clock":1/"clock":2/' ;;
