@@ -1,6 +1,6 @@
 /**
  * Keeps built pages in `dist/cache` for as long as the sources stay the same. The cache is in the
- * clone, so whoever can change it can change the sources too.
+ * clone, so a user who can change it can change the sources too.
  */
 
 import { createHash } from "node:crypto";

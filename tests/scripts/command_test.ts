@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { runFetching } from "../../scripts/command.ts";
-import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 
 /** Runs a command that says on stderr what is the matter, until it was started so often. */
 async function fetching(complaint: string, until: number) {
@@ -19,14 +19,14 @@ async function fetching(complaint: string, until: number) {
   }
 }
 
-ioTest("what a registry doesn't give is asked for three times", async () => {
+testWith("a POSIX shell")("what a registry doesn't give is asked for three times", async () => {
   const complaint = 'Failed loading https://registry.example/a for package \\"a\\"';
   assert.deepEqual(await fetching(complaint, 3), { success: true, stderr: "", starts: 3 });
   const { success, starts } = await fetching(complaint, 9);
   assert.deepEqual({ success, starts }, { success: false, starts: 3 });
 });
 
-ioTest("any other failure is one", async () => {
+testWith("a POSIX shell")("any other failure is one", async () => {
   const outcome = await fetching("Module not found", 2);
   assert.deepEqual(outcome, { success: false, stderr: "Module not found\n", starts: 1 });
 });

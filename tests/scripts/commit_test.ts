@@ -3,7 +3,7 @@ import config from "../../deno.json" with { type: "json" };
 import { commitDay, describeCommit } from "../../scripts/commit.ts";
 import { withCommit } from "../../scripts/program_bundle.ts";
 import { versionLine } from "../../src/cli/version.ts";
-import { ioTest } from "../permissions.ts";
+import { canRun, testWith } from "../requirements.ts";
 
 /** Runs git in `folder`, with nothing from the user's own configuration. */
 async function git(folder: string, ...words: string[]): Promise<string> {
@@ -16,30 +16,33 @@ async function git(folder: string, ...words: string[]): Promise<string> {
   return new TextDecoder().decode(output.stdout).trim();
 }
 
-ioTest("a tree is described by its commit, and by whether it has changed since", async () => {
-  const folder = await Deno.makeTempDir();
-  try {
-    assert.equal(await describeCommit(folder), "", "no repository");
-    await git(folder, "init", "--quiet");
-    assert.equal(await describeCommit(folder), "", "no commit");
-    await Deno.mkdir(`${folder}/inner`);
-    await Deno.writeTextFile(`${folder}/inner/file`, "one");
-    await git(folder, "add", ".");
-    await git(folder, "commit", "--quiet", "-m", "one");
-    const commit = (await git(folder, "rev-parse", "HEAD")).slice(0, 12);
-    assert.equal(await describeCommit(folder), commit);
-    const day = await git(folder, "log", "-1", "--format=%cd", "--date=format:%Y-%m-%d");
-    assert.match(day, /^\d{4}-\d\d-\d\d$/);
-    assert.deepEqual([await commitDay(folder), await commitDay(`${folder}/inner`)], [day, ""]);
-    assert.equal(await describeCommit(`${folder}/inner`), "", "somebody else's repository");
-    await Deno.writeTextFile(`${folder}/notes`, "git doesn't know it");
-    assert.equal(await describeCommit(folder), commit);
-    await Deno.writeTextFile(`${folder}/inner/file`, "two");
-    assert.equal(await describeCommit(folder), `${commit} with changes`);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
-});
+testWith("git", canRun("git", "--version"))(
+  "a tree is described by its commit, and by whether it has changed since",
+  async () => {
+    const folder = await Deno.makeTempDir();
+    try {
+      assert.equal(await describeCommit(folder), "", "no repository");
+      await git(folder, "init", "--quiet");
+      assert.equal(await describeCommit(folder), "", "no commit");
+      await Deno.mkdir(`${folder}/inner`);
+      await Deno.writeTextFile(`${folder}/inner/file`, "one");
+      await git(folder, "add", ".");
+      await git(folder, "commit", "--quiet", "-m", "one");
+      const commit = (await git(folder, "rev-parse", "HEAD")).slice(0, 12);
+      assert.equal(await describeCommit(folder), commit);
+      const day = await git(folder, "log", "-1", "--format=%cd", "--date=format:%Y-%m-%d");
+      assert.match(day, /^\d{4}-\d\d-\d\d$/);
+      assert.deepEqual([await commitDay(folder), await commitDay(`${folder}/inner`)], [day, ""]);
+      assert.equal(await describeCommit(`${folder}/inner`), "", "somebody else's repository");
+      await Deno.writeTextFile(`${folder}/notes`, "git doesn't know it");
+      assert.equal(await describeCommit(folder), commit);
+      await Deno.writeTextFile(`${folder}/inner/file`, "two");
+      assert.equal(await describeCommit(folder), `${commit} with changes`);
+    } finally {
+      await Deno.remove(folder, { recursive: true });
+    }
+  },
+);
 
 Deno.test("without git there is no commit to name", async () => {
   assert.equal(await describeCommit(".", { PATH: "/nonexistent" }), "");

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import plugin from "../../scripts/lint_plugin.ts";
 
-const FILE = new URL("../../src/chat/cli/a.ts", import.meta.url).pathname;
+const FILE = fileURLToPath(new URL("../../src/chat/cli/a.ts", import.meta.url));
 
 Deno.test("Code that would hide a transient error is found", () => {
   const cases: [code: string, violations: number][] = [

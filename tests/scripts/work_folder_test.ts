@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { inWorkFolder } from "../../scripts/work_folder.ts";
 import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 
 const MODULE = new URL("../../scripts/work_folder.ts", import.meta.url);
 
@@ -28,7 +29,7 @@ ioTest("the folder is there for the work, and gone after it, whatever came of it
 });
 
 for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143], ["SIGHUP", 129]] as const) {
-  ioTest(`it is gone after ${signal}, too`, async () => {
+  testWith("POSIX signals")(`it is gone after ${signal}, too`, async () => {
     await using made = await makePlace();
     const script = `
       import { inWorkFolder } from ${JSON.stringify(MODULE.href)};
