@@ -45,6 +45,12 @@ const SYSTEM_TESTS: readonly string[] = [
   "multicast/protocol/views/{paths,survivors}_test.ts",
   "multicast/simulator/{campaign,network_recorder,order_bugs,path_simulation}_test.ts",
   "persistent/simulator/replicated_simulation_test.ts",
+  "app/cli/simulate_pictures_test.ts",
+  "gossip/cli/simulate_gossip_swarm_test.ts",
+  "member/protocol/random_programs_test.ts",
+  "multicast/simulator/order_simulation_test.ts",
+  "report/cli/simulate_report_test.ts",
+  "tester/checkers/maelstrom_test.ts",
   // Hundreds of damaged directories.
   "member/host/storage/damage_test.ts",
   // Long runs of many processes.
@@ -55,7 +61,18 @@ const SYSTEM_TESTS: readonly string[] = [
   "member/client/group_test.ts",
   "compare/cli/{compare_faults,orders,paths,runs}_test.ts",
   "peer/host/view_sync_group_test.ts",
-  "persistent/cli/persistent_kills_test.ts",
+  "persistent/cli/persistent_{crowd,hostile,kills}_test.ts",
+  // Dozens of process starts. Each command keeps its main tests in the default suite.
+  "app/cli/{hostile_input,unread_output}_test.ts",
+  "chat/cli/chat_terminal_test.ts",
+  "cli/udp_option_test.ts",
+  "compare/cli/live_test.ts",
+  "lab/cli/lab_{sequencer,signals}_test.ts",
+  "member/cli/{durable_roster,sequencer}_test.ts",
+  "participant/cli/participant_queue_test.ts",
+  "peer/host/attackers_test.ts",
+  "tester/cli/{class_files,out_folder}_test.ts",
+  "token_ring/cli/tokenring_faults_test.ts",
 ];
 
 /** The files of a suite, sorted. Throws if a glob of the system suite matches nothing. */
