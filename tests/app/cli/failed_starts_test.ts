@@ -9,6 +9,7 @@ import { dirname } from "node:path";
 import { Journal } from "../../../src/history/journal.ts";
 import { writeRun } from "../../../src/multicast/host/run_folder.ts";
 import { HTML_PREFIX } from "../../../src/report/html_prefix.ts";
+import { RunningProcess } from "../../cli/processes.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
@@ -122,7 +123,11 @@ for (const [line, complaint, env = {}] of STARTS) {
 
     const variables = Object.entries({ XDG_STATE_HOME: "@/home", ...env })
       .map(([name, value]) => [name, fill(value)]);
-    await using program = startHere(line.split(" ").map(fill), Object.fromEntries(variables));
+    const args = line.split(" ").map(fill);
+    // Without --socket, a member takes over descriptors 0 and 1, which here are the test runner's.
+    await using program = args[0] === "member" && !args.includes("--socket")
+      ? RunningProcess.start(args, { env: Object.fromEntries(variables) })
+      : startHere(args, Object.fromEntries(variables));
     const { code, stdout, stderr } = await program.end();
     assert.match(stdout + stderr, complaint);
     assert.notEqual(code, 0);
