@@ -68,6 +68,12 @@ export const blocks = [
   heading("What listens, and where"),
   items(
     [
+      "all commands",
+      "Without --listen or an address in a file, --advertise replaces the defaults below. A host " +
+      "that is on no interface, or a machine's name that resolves to 127.0.1.1, 127.0.0.1 or ::1, " +
+      "means all addresses. A loopback address or localhost never does.",
+    ],
+    [
       "manager",
       "TCP, 127.0.0.1:5678 unless --listen says otherwise; 0.0.0.0:5678 in a closed group.",
     ],
