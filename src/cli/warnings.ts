@@ -35,17 +35,11 @@ export function warnIfBoundToLoopback(
   terminal.warn(`${problem}: in the file, give ${self.name} an address that everyone can reach`);
 }
 
-/**
- * Says so if a process has bound another address than the one that the user gave.
- *
- * @param isSoleMember Whether the machines file lists no other process. Nobody would then notice a
- * second process with this name on another machine, so the line is a warning.
- */
+/** Says so if a process has bound another address than the one that the user gave. */
 export function explainBinding(
   { listen, listed, advertise }: AddressSettings,
   bound: Address,
   terminal: Terminal,
-  isSoleMember = false,
 ): void {
   const given = listen ?? listed ?? advertise;
   if (given === undefined || isUnspecified(given.host)) return;
@@ -59,8 +53,7 @@ export function explainBinding(
   const line = isIP(given.host) === 0
     ? `So that others reach it as ${given.host}, this process is ${listening} (all addresses)`
     : `${given.host} isn't on an interface of this machine: assuming NAT, and ${listening} (all addresses)`;
-  if (!isSoleMember) terminal.notice(line);
-  else terminal.warn(`${line}; if ${given.host} is another machine, the two form separate groups`);
+  terminal.notice(line);
 }
 
 /** How long to wait for other members before hinting at wrong addresses. */

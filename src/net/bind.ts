@@ -6,6 +6,7 @@
 
 import {
   type Address,
+  formatAddress,
   isLoopback,
   isUnspecified,
   loopbackIfWildcard,
@@ -86,6 +87,28 @@ export async function bind<Socket>(
     }
   }
   throw listenError(firstError, address);
+}
+
+/**
+ * Refuses to assume NAT for a process that is a quorum by itself. In a larger quorum, the replies of the
+ * others show that its address leads here. Alone, it could run under one name on any number of machines.
+ *
+ * @param foreignAddress The address for which the wildcard was bound, if it isn't this machine's.
+ * @param voters Those who decide in the group.
+ * @throws {Error} naming the option with which an operator vouches for the address.
+ */
+export function requireVerifiableAddress(
+  name: string,
+  foreignAddress: Address | null,
+  voters: readonly { readonly name: string }[],
+): void {
+  if (foreignAddress === null || voters.length !== 1 || voters[0]!.name !== name) return;
+  const { host, port } = foreignAddress;
+  const wildcard = formatAddress({ host: wildcardHostFor(host), port });
+  throw new Error(
+    `${host} is not an address of this machine, and ${name} would form a group alone: run this ` +
+      `on ${name}'s machine. If this is that machine, behind NAT, give --listen ${wildcard}`,
+  );
 }
 
 /**

@@ -105,6 +105,9 @@ export class DatagramSocket {
   /** The bound address, with the actual port. */
   readonly address: Address;
 
+  /** The requested address, if it isn't this machine's and the wildcard was bound in its place. */
+  readonly foreignAddress: Address | null;
+
   /** Called with the source of each accepted datagram. The socket's address book sets it. */
   onAccepted: ((from: Deno.NetAddr) => void) | null = null;
 
@@ -134,7 +137,13 @@ export class DatagramSocket {
         throw error;
       });
     }
-    return new DatagramSocket(socket, handler, authenticator, preference);
+    return new DatagramSocket(
+      socket,
+      handler,
+      authenticator,
+      preference,
+      isForeign ? address : null,
+    );
   }
 
   private constructor(
@@ -142,7 +151,9 @@ export class DatagramSocket {
     handler: DatagramHandler,
     authenticator: Authenticator,
     preference: UdpPreference,
+    foreignAddress: Address | null,
   ) {
+    this.foreignAddress = foreignAddress;
     this.#driver = openDriver(socket, this.#onDatagram, preference);
     this.#preference = preference;
     this.#handler = handler;

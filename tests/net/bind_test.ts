@@ -6,6 +6,7 @@ import {
   advertisedAddress,
   bind,
   chooseListenAddress,
+  requireVerifiableAddress,
 } from "../../src/net/bind.ts";
 import { ioTest } from "../permissions.ts";
 
@@ -21,6 +22,14 @@ function boundHost(host: string, ips = [host]): Promise<string> {
 
 Deno.test("a name is bound at its first address that belongs to this machine", async () => {
   assert.equal(await boundHost("c", ["203.0.113.1", "10.0.0.5"]), "10.0.0.5");
+});
+
+Deno.test("NAT isn't assumed for a process that is a quorum by itself", () => {
+  const [ada, ben, foreign] = [{ name: "ada" }, { name: "ben" }, at("[2001:db8::1]:7001")];
+  assert.throws(() => requireVerifiableAddress("ada", foreign, [ada]), /--listen \[::\]:7001/);
+  requireVerifiableAddress("ada", null, [ada]);
+  requireVerifiableAddress("ada", foreign, [ada, ben]);
+  requireVerifiableAddress("ada", foreign, [ben]);
 });
 
 Deno.test("a public address and a machine's name on loopback are bound on the wildcard", async () => {

@@ -82,8 +82,7 @@ export function warnAboutAddress(
   terminal: Terminal,
 ): void {
   const { host } = bound;
-  const isSoleMember = group.kind === "static" && group.members.length === 1;
-  explainBinding(addressSettings({ name, group, listen }), bound, terminal, isSoleMember);
+  explainBinding(addressSettings({ name, group, listen }), bound, terminal);
   warnIfExposed(host, authenticator, terminal);
   if (group.kind === "static") {
     const self = group.members.find((member) => member.name === name)!;

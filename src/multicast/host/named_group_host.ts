@@ -7,6 +7,7 @@ import { Random } from "../../base/random.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
 import { type RetryOptions, retryWhileUnavailable } from "../../manager/host/manager_client.ts";
 import type { DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
+import { requireVerifiableAddress } from "../../net/bind.ts";
 import { EmulatedSender } from "../../net/emulation/emulated_sender.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { resolveHost } from "../../net/resolve.ts";
@@ -179,6 +180,10 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const address = await chooseListenAddress(options, host.#retryOptions);
     host.#socket = await host.#liveness.open(address, host);
     try {
+      const { name, group } = options;
+      if (group.kind === "static") {
+        requireVerifiableAddress(name, host.#socket.foreignAddress, group.members);
+      }
       if (options.preventsSplitBrain) host.#liveness.requireListening(host.address);
       await host.#start();
     } catch (error) {

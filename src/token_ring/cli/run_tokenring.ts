@@ -66,7 +66,7 @@ export async function runTokenring(
   };
   using _hint = hintIfAlone(machines, isAlone, terminal);
   try {
-    explainBinding({ listen, listed }, node.address, terminal, machines.length === 1);
+    explainBinding({ listen, listed }, node.address, terminal);
     warnIfExposed(node.address.host, authenticator, terminal);
     // With --listen, a proxy may forward traffic to a loopback address.
     if (listen === undefined) {

@@ -1,12 +1,13 @@
 /** Runs `mpcomm tokenring ... lock -- COMMAND`. */
 
+import { isUnspecified } from "../../base/address.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { resolveUdpPreference } from "../../cli/udp_option.ts";
 import { checkEnvironmentIsInheritable } from "../../cli/user_command.ts";
-import { explainBinding } from "../../cli/warnings.ts";
+import { explainBinding, warnIfExposed } from "../../cli/warnings.ts";
 import { CommandError } from "../../os/find_command.ts";
 import { GuardedCommand } from "../host/guard/guarded_command.ts";
 import { connectOrStartNode } from "../host/ring_access.ts";
@@ -66,6 +67,7 @@ async function loadNodeOptions(
   const { machines: path, name, next, lease, pace, state } = options;
   const machines = await loadMachines(path, (text) => terminal.warn(text));
   const self = findNodeIndex(name, machines);
+  const authenticator = await createAuthenticator(options, terminal);
   return {
     machines,
     self,
@@ -76,10 +78,13 @@ async function loadNodeOptions(
     listen: await resolveListenAddress(options, machines[self]!, terminal),
     deadNames: options.dead,
     udpPreference: resolveUdpPreference(options),
-    authenticator: await createAuthenticator(options, terminal),
+    authenticator,
     onListening: (bound) => {
       const settings = { listen: options.listen, listed: machines[self]!.address };
-      explainBinding(settings, bound, terminal, machines.length === 1);
+      explainBinding(settings, bound, terminal);
+      const { host } = settings.listen ?? settings.listed;
+      const isWidened = isUnspecified(bound.host) && !isUnspecified(host);
+      if (isWidened) warnIfExposed(bound.host, authenticator, terminal);
     },
     onEvent: (event) => {
       if (event.type === "warning") terminal.warn(event.reason);

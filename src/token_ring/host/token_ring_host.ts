@@ -4,6 +4,7 @@ import { type Address, formatAddress } from "../../base/address.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import { requireVerifiableAddress } from "../../net/bind.ts";
 import { type DatagramCounts, DatagramSocket } from "../../net/datagram_socket.ts";
 import type { UdpPreference } from "../../net/udp/udp_driver.ts";
 import { UdpMonitor } from "../../net/udp_monitor.ts";
@@ -179,6 +180,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     );
     const fileLock = new DisposableStack();
     try {
+      requireVerifiableAddress(name, socket.foreignAddress, machines);
       const boundAddress = formatAddress(socket.address);
       const path = stateFile ?? requireDefaultVotePath(list, name);
       const lock = fileLock.use(new VoteFileLock(path, name));

@@ -112,6 +112,43 @@ for (const command of NODE_COMMANDS) {
   });
 }
 
+cloudTest("a node that is a quorum by itself needs --listen behind NAT", async (cloud) => {
+  const { folder } = cloud;
+  await Deno.writeTextFile(`${folder}/one`, `ada ${PUBLIC[0]}:7001\n`);
+  const startAda = (place: number, command: string, file = "one") =>
+    start(cloud, place, `${command} --name ada --machines ${folder}/${file}`);
+  const assertRefuses = async (node: RunningProcess) => {
+    await node.complaint(/ada would form a group alone.* --listen 0.0.0.0:7001/);
+    assert.equal((await node.end()).code, 1);
+  };
+  const [ring, durable] = [`tokenring --state ${folder}/vote`, `member --data ${folder}/data`];
+  for (const command of [ring, "chat", "member", durable]) {
+    await assertRefuses(startAda(1, command));
+  }
+  await assertRefuses(startAda(1, `${ring} --listen ${PUBLIC[0]}:7001`));
+  const lock = (place: number, command: string) =>
+    start(cloud, place, `${command} ada lock --machines ${folder}/one -- true`);
+  await assertRefuses(lock(1, ring));
+  assert.equal((await lock(0, `${ring} --listen 0.0.0.0:7001`).end()).code, 0);
+
+  const member = startAda(0, `${durable} --listen 0.0.0.0:7001`);
+  await member.event("view");
+  await member.closeInput();
+  await member.end();
+  // The stored roster decides, whatever the file lists.
+  await assertRefuses(startAda(1, durable, "machines"));
+});
+
+cloudTest("a lock's temporary node warns if it widens a loopback address", async (cloud) => {
+  const { folder } = cloud;
+  cloud.point("vm", "127.0.1.1");
+  await Deno.writeTextFile(`${folder}/one`, "ada vm:7001\n");
+  const line = `tokenring ada lock --machines ${folder}/one --state ${folder}/vote -- true`;
+  const { code, stderr } = await start(cloud, 0, line).end();
+  assert.match(stderr, /anyone who can reach 0.0.0.0/);
+  assert.equal(code, 0);
+});
+
 cloudTest("a ring's clients reach their node, and learn that UDP is blocked", async (cloud) => {
   await addRule(cloud, 1, "input", "meta l4proto udp reject");
   const [, ben] = [0, 1].map((place) => startNode(cloud, "tokenring", place));

@@ -26,6 +26,7 @@ import { hashNames, randomId } from "../../../multicast/host/named_group_host.ts
 import { selectAwaited } from "../../../multicast/protocol/discovery/group_status.ts";
 import { hasSameAddress, type Member, type View } from "../../../multicast/protocol/views/view.ts";
 import { decodeMemberRequest, type MemberReply } from "../../../multicast/wire/member_requests.ts";
+import { requireVerifiableAddress } from "../../../net/bind.ts";
 import type { DatagramHandler, DatagramSocket } from "../../../net/datagram_socket.ts";
 import { EmulatedSender } from "../../../net/emulation/emulated_sender.ts";
 import type { LinkSpec } from "../../../net/emulation/link_spec.ts";
@@ -35,6 +36,7 @@ import { type AwaitedPeer, explainsSilence, UdpMonitor } from "../../../net/udp_
 import { waitAtMost } from "../../../os/pause.ts";
 import { WakeUpTimer } from "../../../os/wake_up_timer.ts";
 import { DurableGroup } from "../../protocol/durable/durable_group.ts";
+import { votersOf } from "../../protocol/durable/roster.ts";
 import type { DurableMessage, FetchReply, FetchRequest } from "../../protocol/durable/messages.ts";
 import type { DurableProgram } from "../../protocol/durable/program_feed.ts";
 import { type DurableStore, StorageError } from "../../protocol/durable/store.ts";
@@ -110,6 +112,9 @@ export class DurableHost implements DatagramHandler {
     const host = new DurableHost(options);
     host.#socket = await host.#liveness.open(await chooseListenAddress(options, undefined), host);
     try {
+      const roster = options.store.state?.view?.roster;
+      const voters = roster === undefined ? options.group.members : votersOf(roster);
+      requireVerifiableAddress(options.name, host.#socket.foreignAddress, voters);
       host.#liveness.requireListening(host.#socket.address);
       await host.#start();
     } catch (error) {
