@@ -69,9 +69,8 @@ export const blocks = [
   items(
     [
       "all commands",
-      "Without --listen or an address in a file, --advertise replaces the defaults below. A host " +
-      "that is on no interface, or a machine's name that resolves to 127.0.1.1, 127.0.0.1 or ::1, " +
-      "means all addresses. A loopback address or localhost never does.",
+      "--advertise replaces the defaults below. A host on no interface, or a name for " +
+      "127.0.1.1, means all addresses.",
     ],
     [
       "manager",
@@ -85,9 +84,8 @@ export const blocks = [
     ],
     [
       "compare",
-      "Nothing. With --live it serves a page over unencrypted HTTP, on any free port of " +
-      "127.0.0.1 unless --live-listen says otherwise. In a closed group, the page opens only " +
-      "with the link that it prints.",
+      "Nothing. --live serves a page over unencrypted HTTP, at --live-listen or any free port of " +
+      "127.0.0.1. In a closed group, the page opens only with the link that it prints.",
     ],
     ["--metrics", "HTTP at that address, open to all in closed groups too."],
     ["lab", "All of the above, on 127.0.0.1 only, unless --live-listen says otherwise."],
@@ -108,8 +106,8 @@ export const blocks = [
     ],
     [
       "participant",
-      "TCP while it is online, for the coordinator: on the address from which it connects to " +
-      "the coordinator, unless --listen says otherwise.",
+      "TCP while online, for the coordinator: --listen, or the address from which it connects " +
+      "to the coordinator.",
     ],
     [
       "tokenring, gossip",
