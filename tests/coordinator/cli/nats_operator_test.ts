@@ -176,3 +176,14 @@ withGroup("a store at max_msgs lets a member be removed, and recovers", {}, asyn
   await runCommands(ada, "msend last");
   await got(ada, "last");
 });
+
+withGroup("requests without messages don't use up a stream's max_msgs", {}, async (scene) => {
+  const { group, ada, streams } = scene;
+  await group.kill(0);
+  await streams.update("mpcomm", { max_msgs: 128 });
+  await (await group.startCoordinator(0)).event("role");
+  // Each status takes an entry, and no refused message tells the leader that the stream is filling.
+  for (let count = 0; count < 300; count++) await group.status();
+  await runCommands(ada, "msend two");
+  assert.deepEqual(await bensTextsUpTo(scene, "two"), ["one", "two"]);
+});

@@ -19,6 +19,7 @@ import type { Millis } from "../../../base/process.ts";
 import type { Checkpoint, Entry, Pong } from "../../../persistent/protocol/replication/entries.ts";
 import {
   type Call,
+  type Calls,
   type CheckpointKey,
   FullFailure,
   MissingFailure,
@@ -276,7 +277,7 @@ export class JetStream {
     const { name } = this.#location;
     switch (call.type) {
       case "append":
-        return await this.#append(call.entry, call.needsPrevious ?? false);
+        return await this.#append(call);
       case "get": {
         this.admin.requireReadable();
         const stored = await this.#manager.direct.getMessage(name, { seq: call.index });
@@ -319,10 +320,11 @@ export class JetStream {
     }
   }
 
-  async #append(entry: Entry, needsPrevious: boolean): Promise<boolean> {
+  async #append(call: Calls["append"]["args"]): Promise<boolean> {
+    const { entry, needsPrevious = false } = call;
     const data = encodeEntry(entry);
     const previousIndex = entry.index - 1;
-    if (this.admin.mayTakeSpareEntry(entry.index) && isRefusable(entry)) {
+    if (this.admin.mayTakeSpareEntry(entry.index) && (call.isRefusable || isRefusable(entry))) {
       await this.admin.throwIfSpareEntry(entry.index);
     }
     if (this.admin.mayOverflow) await this.admin.throwIfOverflow(entry.index, data.length);

@@ -103,12 +103,12 @@ export class EntryStream {
    * @throws {FullFailure} Immediately, if the servers are full. Another entry may then take the
    * index.
    */
-  *append(entry: Entry): Task<boolean> {
+  *append(entry: Entry, isRefusable = false): Task<boolean> {
     const startedAt = this.#context.now();
     // A term's first entry is a snapshot, which doesn't depend on the previous entry.
     const needsPrevious = entry.leader === null && entry.index - 1 > this.#deletedUpTo;
     for (let isInDoubt = false;; isInDoubt = true) {
-      const outcome = yield* tryCall("append", { entry, needsPrevious });
+      const outcome = yield* tryCall("append", { entry, needsPrevious, isRefusable });
       if (outcome instanceof MissingFailure) throw outcome;
       if (outcome instanceof FullFailure) {
         if (isInDoubt) return false;

@@ -177,13 +177,16 @@ export class StoreSpace {
    * and retries.
    */
   *append(entry: Entry): Task<void> {
+    // Only a store that is known to be full is compacted, so no other may use the spare entries.
+    const isRefusable = !this.#isFull && !entry.isSnapshot;
     try {
-      yield* this.#append(entry);
+      yield* this.#append(entry, isRefusable);
     } catch (error) {
       if (!(error instanceof FullFailure)) throw error;
+      const mayFitNow = (yield* this.#releaseReserve(error)) || isRefusable;
       // The coordinator has already accepted these messages, so only ending the term can roll them
       // back.
-      if (!(yield* this.#releaseReserve(error)) || entry.messages.length > 0) throw error;
+      if (!mayFitNow || entry.messages.length > 0) throw error;
       yield* this.#append(entry);
     }
   }
@@ -197,9 +200,11 @@ export class StoreSpace {
     );
   }
 
-  *#append(contents: Entry): Task<void> {
+  *#append(contents: Entry, isRefusable = false): Task<void> {
     const entry = { ...contents, rosterIndex: this.#ledger.rosterIndex };
-    if (!(yield* this.#stream.append(entry))) throw new SupersededFailure("an entry was refused");
+    if (!(yield* this.#stream.append(entry, isRefusable))) {
+      throw new SupersededFailure("an entry was refused");
+    }
     this.#ledger.apply(this.#stream.recordPosition(entry));
     if (entry.isSnapshot) this.#snapshotIndex = entry.index;
     const { members, answers, history } = entry;

@@ -15,10 +15,15 @@ export interface Calls {
   /**
    * Appends an entry if the stream ends just before the entry's index. With `needsPrevious`, the
    * stream must also still contain the previous entry. Returns false if the condition doesn't
-   * appear to hold.
+   * appear to hold. With `isRefusable`, even an entry without messages must leave the stream's spare
+   * entries unused.
    */
   append: {
-    readonly args: { readonly entry: Entry; readonly needsPrevious?: boolean };
+    readonly args: {
+      readonly entry: Entry;
+      readonly needsPrevious?: boolean;
+      readonly isRefusable?: boolean;
+    };
     readonly outcome: boolean;
   };
   /** Reads an entry. Returns null if the responding server doesn't have it. */
