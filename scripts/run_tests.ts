@@ -38,8 +38,8 @@ interface Result {
   readonly output: string;
 }
 
-/** In runs this short, V8's optimizing compiler and a small nursery cost more than they save. */
-const V8_FLAGS = "--v8-flags=--invocation-count-for-turbofan=30000,--min-semi-space-size=32";
+/** In runs this short, early optimization and parallel garbage collection only cost CPU time. */
+const V8_FLAGS = "--v8-flags=--invocation-count-for-turbofan=30000,--single-threaded-gc";
 
 /** Tests aren't type-checked. */
 const STATIC_CHECKS: readonly Step[] = [
@@ -62,8 +62,8 @@ const TEST = [
   "--preload=./scripts/run_tests/forbid_exit.ts",
 ];
 
-/** Tests of processes and sockets spend most of their time waiting. */
-const JOBS_PER_CORE = 3;
+/** Tests of processes and sockets spend most of their time waiting. System tests start more of them. */
+const JOBS_PER_CORE = Deno.args[0] === "--system" ? 3 : 4;
 
 /** The last line of `deno test`. */
 const SUMMARY = /^(?:ok|FAILED) \| (\d+) passed[^|]*\| (\d+) failed[^|\n]*(?:\| (\d+) ignored)?/gm;
