@@ -1,5 +1,3 @@
-// @ts-self-types="./all.d.ts"
-
 // What `deno test` runs without a path. An isolate for each test file would take minutes just to
 // load. `all_test.ts` checks that this list is complete.
 

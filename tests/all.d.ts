@@ -1,2 +1,0 @@
-// The types of `all.js`. They keep `deno test` from type-checking the tests that it imports.
-export {};
