@@ -73,7 +73,7 @@ launch() {
     --unit="mpcomm-deploy-$user-$1" --description="mpcomm $1, by mpcomm deploy" \
     --uid="$user" --gid="$(id -g)" --property=KillMode=mixed --property=TimeoutStopSec=10 \
     /bin/sh "$PWD/run/$1.sh" >/dev/null 2>&1; then :
-  else detach sh "$PWD/run/$1.sh"
+  else detach sh "$PWD/run/$1.sh" || exit 1
   fi
   attempts=0
   until [ -s "run/$1.pid" ]; do

@@ -79,14 +79,17 @@ export function remoteCommand(script: string): string {
 
 /**
  * A shell function: `detach COMMAND...` starts a command in its own process group, so that it
- * outlives the connection.
+ * outlives the connection. macOS has no `setsid`, but job control does the same. That takes bash,
+ * because dash ignores `set -m` without a terminal.
  */
 export const DETACH_FUNCTION = `detach() {
   if command -v setsid >/dev/null; then
     setsid "$@" </dev/null >/dev/null 2>&1 &
+  elif command -v bash >/dev/null; then
+    bash -c 'set -m; nohup "$@" &' bash "$@" </dev/null >/dev/null 2>&1
   else
-    set -m 2>/dev/null # Gives it its own process group. Some shells need a terminal for that.
-    nohup "$@" </dev/null >/dev/null 2>&1 &
+    echo "can't start a background process there: install setsid or bash" >&2
+    return 1
   fi
 }
 `;

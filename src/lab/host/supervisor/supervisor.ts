@@ -112,7 +112,7 @@ mkdir "$folder" && cd "$folder" && mkfifo ask over && cat >secret <<END || exit 
 $secret
 END
 printf %s ${shellQuote(SUPERVISOR_SCRIPT)} >supervisor || exit 1
-detach sh ./supervisor ${maxTicks} ${tickS}
+detach sh ./supervisor ${maxTicks} ${tickS} || { cd / && rm -rf "$folder"; exit 1; }
 ${CONTROL_SCRIPT}`;
 }
 

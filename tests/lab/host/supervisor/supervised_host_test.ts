@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { closeInput, writeText } from "../../../../src/lab/host/launcher.ts";
 import { SupervisedHost } from "../../../../src/lab/host/supervisor/supervised_host.ts";
 import { writeExecutable } from "../../../executable_file.ts";
-import { testWith } from "../../../requirements.ts";
+import { canRun, has, testWith } from "../../../requirements.ts";
+import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { inTime } from "../../../waiter.ts";
 import { LocalConnection } from "./local_connection.ts";
 
@@ -85,5 +86,39 @@ testWith("a POSIX shell")("closing an unused host doesn't wait", async () => {
     await host.createLauncher("sh", "192.0.2.1").prepare!();
     await host.close();
     assert.equal(host.orphanDeadline, null, "it has ended");
+  });
+});
+
+/** Lets the connection's scripts find the basic tools and `extra`, and nothing else. */
+function limitTools(connection: LocalConnection, bin: TemporaryFolder, extra = ""): void {
+  const link = `for tool in sh cat env mkdir mkfifo nohup rm sleep tail wc ${extra}; do
+    [ -e "${bin}/$tool" ] || ln -s "$(command -v $tool)" "${bin}"
+  done`;
+  const spawn = connection.spawn.bind(connection);
+  connection.spawn = (script) => spawn(`${link}\nPATH="${bin}"\n${script}`);
+}
+
+testWith("a POSIX shell and bash", has("a POSIX shell") && canRun("bash", "--version"))(
+  "without setsid, a supervisor outlives its connection",
+  async () => {
+    using bin = new TemporaryFolder();
+    await onHost((folder) => Promise.resolve(new LocalConnection(folder)), async (host, first) => {
+      limitTools(first, bin, "bash");
+      const place = host.createLauncher("sh", "192.0.2.1");
+      await place.prepare!();
+      first.break();
+      await inTime(host.getConnection(first), () => "second connection");
+      const child = place.spawn(["-c", "echo alive"], {}, "piped");
+      assert.equal(await new Response(child.stdout).text(), "alive\n");
+    });
+  },
+);
+
+testWith("a POSIX shell")("a host without setsid and bash is refused, and left clean", async () => {
+  using bin = new TemporaryFolder();
+  await onHost(() => Promise.reject(new Error("no")), async (host, first, folder) => {
+    limitTools(first, bin);
+    await assert.rejects(host.createLauncher("sh", "192.0.2.1").prepare!(), /setsid or bash/);
+    assert.deepEqual(Array.from(Deno.readDirSync(folder)), []);
   });
 });
