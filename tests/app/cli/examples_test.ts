@@ -6,8 +6,8 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { masked } from "../../cli/masked_output.ts";
-import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
-import { testWith } from "../../requirements.ts";
+import { ioTest } from "../../permissions.ts";
+import { canRun, testWith } from "../../requirements.ts";
 import { EXAMPLES, NAMES, outputOf, SHARES, VARIES } from "./examples.ts";
 
 ioTest("the examples are numbered from 01 on, each with a script and what it prints", async () => {
@@ -99,23 +99,11 @@ testWith("a POSIX shell")("every example script has valid shell syntax", async (
   }
 });
 
-/** Whether shellcheck is installed; prints a note if not. */
-async function hasShellcheck(): Promise<boolean> {
-  if (!HAS_PERMISSIONS) return false;
-  try {
-    return (await new Deno.Command("shellcheck", { args: ["--version"] }).output()).success;
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
-  const why = "no shellcheck here: its test of the examples is skipped\n";
-  Deno.stderr.writeSync(new TextEncoder().encode(why));
-  return false;
-}
-
-ioTest("shellcheck finds nothing in the scripts of the examples", {
-  ignore: !await hasShellcheck(),
-}, async () => {
-  const { stdout } = await new Deno.Command("shellcheck", { args: [...scriptsBelow(EXAMPLES)] })
-    .output();
-  assert.equal(new TextDecoder().decode(stdout), "");
-});
+testWith("shellcheck", canRun("shellcheck", "--version"))(
+  "shellcheck finds nothing in the scripts of the examples",
+  async () => {
+    const { stdout } = await new Deno.Command("shellcheck", { args: [...scriptsBelow(EXAMPLES)] })
+      .output();
+    assert.equal(new TextDecoder().decode(stdout), "");
+  },
+);

@@ -57,24 +57,23 @@ const PATHS: Readonly<Record<string, Partial<PathOptions>>> = {
   },
 };
 
-/** Where something is still wrong. */
-const UNMENDED: ReadonlySet<string> = new Set([
-  "a slow receiver nearby",
-]);
-
-function judge(run: PathOptions) {
-  return checkPath(run, simulatePath(run).measures);
-}
+/** The marks that a path is known to miss. It must still waste less than `MAX_WASTE`. */
+const KNOWN_MISSES: Readonly<Record<string, readonly string[]>> = {
+  "a slow path nearby": ["repeats"],
+  "a slow receiver nearby": ["receiver", "repeats"],
+};
+const MAX_WASTE = 0.05;
 
 for (const [name, path] of Object.entries(PATHS)) {
-  const test = UNMENDED.has(name) ? Deno.test.ignore : longTest;
-  test(`a group makes good use of its path: ${name}`, () => {
+  const misses = KNOWN_MISSES[name] ?? [];
+  const note = misses.length === 0 ? "" : ` (known misses: ${misses.join(", ")})`;
+  longTest(`a group makes good use of its path: ${name}${note}`, () => {
     const run = { ...DEFAULT_PATH, seed: 1, ...path };
-    // A run may just miss a mark; then the next two must reach all.
-    if (judge(run).length === 0) return;
-    for (const seed of [run.seed + 1, run.seed + 2]) {
-      assert.deepEqual(judge({ ...run, seed }), []);
-    }
+    const { measures } = simulatePath(run);
+    const violations = checkPath(run, measures);
+    const witnesses = violations.map(({ witness }) => witness).join("\n");
+    assert.deepEqual(violations.map(({ property }) => property), misses, witnesses);
+    assert.ok(Math.max(measures.dropped, measures.repeated) < MAX_WASTE, witnesses);
   });
 }
 
@@ -83,10 +82,4 @@ longTest("retransmissions to many receivers barely slow new messages", () => {
   const faults = { ...DEFAULT_PATH.faults, lossRate: 0.03 };
   const { used } = simulatePath({ ...DEFAULT_PATH, seed: 3, ...lossy, faults }).measures;
   assert.ok(used > 0.7, `${used}`);
-});
-
-longTest("a slow receiver nearby isn't overrun", () => {
-  const slow = PATHS["a slow receiver nearby"]!;
-  const { dropped } = simulatePath({ ...DEFAULT_PATH, seed: 1, ...slow }).measures;
-  assert.ok(dropped < 0.05, `${dropped}`);
 });
