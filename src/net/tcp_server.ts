@@ -69,13 +69,18 @@ const HANDSHAKE_TIMEOUT_MS = 10_000;
  */
 const ACCEPT_RETRY_MS = 50;
 
+/** @throws {Error} naming the address, if binding fails. */
+export function listenTcp(address: Address): Promise<Deno.TcpListener> {
+  return bind(address, (hostname) => Deno.listen({ hostname, port: address.port }));
+}
+
 /** A listening socket and its connections. */
 export class TcpServer {
   /** The bound address, with the actual port. */
   readonly address: Address;
   readonly counters: Readonly<ServerCounters>;
   readonly #counters: ServerCounters = { accepted: 0, rejectedAtLimit: 0, malformed: 0, failed: 0 };
-  readonly #listener: Listener;
+  readonly #listeners: readonly Listener[];
   readonly #handler: ConnectionHandler;
   readonly #options: ServerOptions;
   readonly #maxConnections: number;
@@ -84,7 +89,7 @@ export class TcpServer {
   readonly #runningHandlers = new Set<Promise<void>>();
   readonly #authenticator: Authenticator;
   readonly #closeController = new AbortController();
-  readonly #acceptLoop: Promise<void>;
+  readonly #acceptLoops: readonly Promise<void>[];
   #isClosed = false;
 
   /**
@@ -97,23 +102,24 @@ export class TcpServer {
     handler: ConnectionHandler,
     options: ServerOptions = {},
   ): Promise<TcpServer> {
-    const listener = await bind(
-      address,
-      (hostname) => Deno.listen({ hostname, port: address.port }),
-    );
-    return new TcpServer(listener, handler, options);
+    return new TcpServer(await listenTcp(address), handler, options);
   }
 
-  /** Serves an existing listener. */
-  constructor(listener: Listener, handler: ConnectionHandler, options: ServerOptions = {}) {
-    this.#listener = listener;
+  /** Serves one or more existing listeners. `address` is that of the first. */
+  constructor(
+    listeners: Listener | readonly Listener[],
+    handler: ConnectionHandler,
+    options: ServerOptions = {},
+  ) {
+    this.#listeners = [listeners].flat();
     this.#handler = handler;
     this.#options = options;
     this.#authenticator = options.authenticator ?? new Authenticator();
     this.#maxConnections = options.maxConnections ?? 256;
-    this.address = { host: listener.addr.hostname, port: listener.addr.port };
+    const { hostname, port } = this.#listeners[0]!.addr;
+    this.address = { host: hostname, port };
     this.counters = this.#counters;
-    this.#acceptLoop = this.#acceptUntilClosed();
+    this.#acceptLoops = this.#listeners.map((listener) => this.#acceptUntilClosed(listener));
   }
 
   /** Number of open connections. */
@@ -126,17 +132,17 @@ export class TcpServer {
     if (!this.#isClosed) {
       this.#isClosed = true;
       this.#closeController.abort();
-      this.#listener.close();
+      for (const listener of this.#listeners) listener.close();
       for (const client of this.#clients) closeClient(client);
     }
-    await this.#acceptLoop;
+    await Promise.all(this.#acceptLoops);
     await Promise.all(this.#runningHandlers);
   }
 
-  async #acceptUntilClosed(): Promise<void> {
+  async #acceptUntilClosed(listener: Listener): Promise<void> {
     while (!this.#isClosed) {
       try {
-        this.#admit(await this.#listener.accept());
+        this.#admit(await listener.accept());
       } catch {
         // Either we are closing, a connection failed before it was accepted, or there are too many
         // open files. None of these is a reason to stop serving.

@@ -45,7 +45,8 @@ export class NamedMachines extends Programs {
   start({ prefix }: Machine, ...args: string[]): RunningProcess {
     const mount = ["sh", "-c", MOUNT_AND_RUN, "-", this.#hosts, this.#resolvConf];
     // Without "multi on", glibc returns only a name's first line.
-    return this.runProcess(args, { prefix: [...prefix, ...mount], env: { RESOLV_MULTI: "on" } });
+    const env = { RESOLV_MULTI: "on", XDG_STATE_HOME: `${this.folder}/state-home` };
+    return this.runProcess(args, { prefix: [...prefix, ...mount], env });
   }
 
   /** Runs another command on a machine, which must succeed. */

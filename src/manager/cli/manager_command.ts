@@ -15,7 +15,7 @@ const parser = merge(
       "--listen",
       listenAddress(),
       "Where to listen (TCP); port 0 means any free port, which is printed (default: " +
-        "127.0.0.1:5678, or 0.0.0.0:5678 with a secret, or the address of --advertise if given)",
+        "127.0.0.1:5678, or 0.0.0.0:5678 with a secret, and also the address of --advertise)",
     ),
     advertise: maybe(
       "--advertise",

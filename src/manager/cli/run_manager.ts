@@ -44,11 +44,13 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
   const defaultHost = authenticator.cipher === null ? LOCAL_MANAGER.host : "0.0.0.0";
   const defaultAddress = { host: defaultHost, port: LOCAL_MANAGER.port };
   const listenAddress = await chooseListenAddress(options, () => defaultAddress);
-  // Adding --advertise must not make the manager forget its groups.
-  const stateAddress = options.listen ?? { host: defaultHost, port: listenAddress.port };
+  // Clients and forwarded ports may use the default address, so --advertise only adds to it. The
+  // state file belongs to the address that is always bound.
+  const ownAddress = options.listen ?? defaultAddress;
   const manager = await startManager(listenAddress, {
+    secondAddress: options.listen === undefined ? defaultAddress : undefined,
     authenticator,
-    store: await openStateFile(stateAddress, options, terminal),
+    store: await openStateFile(ownAddress, options, terminal),
     onChange: ({ type, member: { name, udp } }) => {
       terminal.event({ event: "member", change: type, name, address: formatAddress(udp) });
       terminal.print(`${name} (${formatAddress(udp)}) ${CHANGE_LABELS[type]}`);

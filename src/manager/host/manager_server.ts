@@ -3,7 +3,7 @@
 import { type Address, isLoopback, isUnspecified } from "../../base/address.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
-import { type ServerCounters, TcpServer } from "../../net/tcp_server.ts";
+import { listenTcp, type ServerCounters, TcpServer } from "../../net/tcp_server.ts";
 import { parseGroupName, type StoredGroup } from "../protocol/group_record.ts";
 import { type LeaseState, Registry } from "../protocol/registry.ts";
 import {
@@ -85,6 +85,8 @@ export interface ManagerOptions {
    * @default {performance.now}
    */
   readonly now?: () => number;
+  /** Another IP address and port at which to serve. */
+  readonly secondAddress?: Address | undefined;
   /** Authenticates clients. By default all are accepted. */
   readonly authenticator?: Authenticator | undefined;
   /** Without a store, a restarted manager starts empty. */
@@ -123,23 +125,24 @@ export class ManagerServer {
    */
   static async listen(address: Address, options: ManagerOptions = {}): Promise<ManagerServer> {
     const manager = new ManagerServer(options);
-    manager.#server = await TcpServer.listen(address, (connection) => manager.#serve(connection), {
+    using cleanup = new DisposableStack();
+    const listeners = [cleanup.use(await listenTcp(address))];
+    const { secondAddress, authenticator } = options;
+    if (secondAddress !== undefined && !covers(listeners[0]!.addr, secondAddress)) {
+      listeners.push(cleanup.use(await listenTcp(secondAddress)));
+    }
+    // Load the store only after binding the ports, so that two managers never share a store.
+    manager.#registry = new Registry({
+      leaseMs: manager.#leaseMs,
+      maxMembers: Math.min(options.maxMembers ?? MAX_MEMBERS, MAX_MEMBERS),
+      stored: options.store?.load(),
+    });
+    manager.#server = new TcpServer(listeners, (connection) => manager.#serve(connection), {
       maxConnections: MAX_CONNECTIONS,
       deadlineMs: REQUEST_DEADLINE_MS,
-      authenticator: options.authenticator,
+      authenticator,
     });
-    try {
-      // Load the store only after binding the port, so that two managers never share a store.
-      // Loading is synchronous, so it finishes before any request is served.
-      manager.#registry = new Registry({
-        leaseMs: manager.#leaseMs,
-        maxMembers: Math.min(options.maxMembers ?? MAX_MEMBERS, MAX_MEMBERS),
-        stored: options.store?.load(),
-      });
-    } catch (error) {
-      await manager.close();
-      throw error;
-    }
+    cleanup.move();
     return manager;
   }
 
@@ -362,4 +365,9 @@ function withoutDetails(member: Member): Member {
 /** Replaces a wildcard host with the request's source host. */
 function replaceWildcard(address: Address, sourceHost: string): Address {
   return isUnspecified(address.host) ? { host: sourceHost, port: address.port } : address;
+}
+
+/** Whether connections to `address` reach a listener. */
+function covers({ hostname, port }: Deno.NetAddr, address: Address): boolean {
+  return port === address.port && (hostname === address.host || isUnspecified(hostname));
 }

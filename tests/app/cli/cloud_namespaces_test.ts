@@ -186,6 +186,25 @@ cloudTest("compare names the peer that UDP doesn't reach", async (cloud) => {
   );
 });
 
+cloudTest("--advertise leaves a manager its default address and its groups", async (cloud) => {
+  const first = start(cloud, 0, "manager");
+  await first.event("listening");
+  const member = start(cloud, 0, "member --manager 127.0.0.1:5678 --group g --name ada");
+  await member.event("view");
+  await first[Symbol.asyncDispose]();
+  await member[Symbol.asyncDispose]();
+  for (const address of [`${PUBLIC[0]}:6000`, `${cloud.all[0].address}:5678`]) {
+    await using manager = start(cloud, 0, `manager --advertise ${address}`);
+    await manager.event("listening");
+    for (const [place, at] of ["127.0.0.1:5678", address].entries()) {
+      const { stderr } = await start(cloud, place, `manager list --manager ${at}`).end();
+      assert.match(stderr, /ada.* may still be alive/);
+    }
+    const { stderr } = await start(cloud, 0, `manager --advertise ${address}`).end();
+    assert.match(stderr, /by another group manager/);
+  }
+});
+
 const BULK = "--messages 5000 --payload 1000 --interval 0ms --order lamport";
 
 /** Returns the number of packets that the first machine's only counter has seen. */
