@@ -120,7 +120,6 @@ export class ReliableMulticast {
     this.#lossReporter = supportsPathFrames ? new LossReporter(self, groupSize, outbox) : null;
     this.#fec = supportsPathFrames ? new FecSender(self, groupSize, outbox) : null;
     this.#frame.from = self;
-    this.#frame.mayBatchTo = this.#batchLoss.mayBatchTo;
     this.#ackTimer = new AckTimer(maxAckDelayMs);
     this.#immediateAcks = new ImmediateAckPolicy(maxAckDelayMs);
     this.#rttSampler = new RttSampler(maxAckDelayMs > 0);
@@ -494,7 +493,10 @@ export class ReliableMulticast {
       const datagramCount = bytes / datagramBytes;
       frame.stripe = this.#fec.addToStripe(datagramCount, this.#slowestRoundTripMs(), this.#now);
     }
-    if (bytes > datagramBytes) this.#batchLoss.onMulticast(firstSeq, lastSeq, this.#now);
+    // Single datagrams aren't sampled, so they must not form batches with those of other frames.
+    const isBatch = bytes > datagramBytes;
+    if (isBatch) this.#batchLoss.onMulticast(firstSeq, lastSeq, this.#now);
+    frame.mayBatchTo = isBatch ? this.#batchLoss.mayBatchTo : null;
     this.#outbox.multicast(frame);
     this.#hasNewAcks = false;
     this.#ackTimer.markSent();
