@@ -6,6 +6,9 @@ import { pause } from "../os/pause.ts";
 import type { ByteStream } from "./authenticator.ts";
 import { openTcp } from "./tcp_client.ts";
 
+/** Windows repeats a refused connection attempt for about this long, before it reports it. */
+const REFUSAL_DELAY_MS: Millis = Deno.build.os === "windows" ? 2000 : 0;
+
 /** Longer than any check waits. */
 const STALL_MS: Millis = 2000;
 
@@ -24,7 +27,7 @@ export async function checkPort(
   try {
     // Without an authenticator, the stream is the plain connection.
     connection = await openTcp("process", address, {
-      timeoutMs,
+      timeoutMs: timeoutMs + REFUSAL_DELAY_MS,
       ...(signal && { signal }),
     }) as Deno.TcpConn;
   } catch (error) {

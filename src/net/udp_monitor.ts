@@ -1,6 +1,6 @@
 /** Runs a {@linkcode SilenceDetector} for each peer that a protocol is waiting for. */
 
-import { type Address, formatAddress, isUnspecified } from "../base/address.ts";
+import { type Address, formatAddress, isLoopback, isUnspecified } from "../base/address.ts";
 import type { Millis } from "../base/process.ts";
 import { SILENCE_TICK_MS, type SilenceCause, SilenceDetector } from "../base/silence_detector.ts";
 import type { DatagramSocket } from "./datagram_socket.ts";
@@ -115,7 +115,7 @@ export class UdpMonitor<Peer extends AwaitedPeer = AwaitedPeer> {
 
   readonly #onTraffic = ({ hostname, port }: Deno.NetAddr, isReceived: boolean): void => {
     for (const { peer, ips, detector } of this.#watches) {
-      if (peer.port !== port || !ips.includes(hostname)) continue;
+      if (peer.port !== port || !isAmong(hostname, ips)) continue;
       if (isReceived) detector.onReceived();
       else detector.onSent();
     }
@@ -131,4 +131,9 @@ export class UdpMonitor<Peer extends AwaitedPeer = AwaitedPeer> {
     const isUnverified = isUnspecified(this.#socket.address.host) && !isOwnHost(self.host);
     return isUnverified ? `${diagnosis}, and check that ${self.host} is this machine` : diagnosis;
   }
+}
+
+/** A socket on the wildcard sends from 127.0.0.1, even if it is reached at 127.0.1.1. */
+function isAmong(hostname: string, ips: readonly string[]): boolean {
+  return ips.includes(hostname) || (hostname === "127.0.0.1" && ips.some(isLoopback));
 }
