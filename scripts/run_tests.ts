@@ -1,10 +1,11 @@
 /**
  * Runs a test suite: `deno task test [PATH...]`, or `deno task test:system [PATH...]`.
+ * `deno task check` runs the static checks instead.
  *
  * `deno test` runs and reports the tests. This script adds what it can't do: it picks the
- * suite's files, lets them share isolates, and runs them in parallel processes, beside the static
- * checks. Every step runs, even after a failure. No test is retried. The last line is
- * `N passed, N failed`, followed by `, N skipped` if any were, and the exit code is 1 if any failed.
+ * suite's files, lets them share isolates, and runs them in parallel processes. Every step runs,
+ * even after a failure. No test is retried. The last line is `N passed, N failed`, followed by
+ * `, N skipped` if any were, and the exit code is 1 if any failed.
  *
  * `deno test --parallel` uses threads instead. A child that one thread spawns holds the sockets and
  * files of all others until it calls exec, so a test may find a closed port still in use.
@@ -122,9 +123,12 @@ function total(results: readonly Result[], count: "passed" | "failed" | "skipped
  * Runs the tests after their set-up. That isn't a test, so it counts only if it fails; the tests
  * that don't need it can still pass.
  */
-async function runTests(tests: readonly Step[]): Promise<Result[]> {
-  const setUp = await runSteps([SET_UP]);
-  return [...setUp.filter(({ failed }) => failed > 0), ...await runSteps(tests)];
+function runTests(args: readonly string[]): Promise<Result[]> {
+  return inWorkFolder(tmpdir(), "mpcomm-tests-", async (work) => {
+    const tests = await planTests(args, work);
+    const setUp = await runSteps([SET_UP]);
+    return [...setUp.filter(({ failed }) => failed > 0), ...await runSteps(tests)];
+  });
 }
 
 /** A file that runs by itself tries the full number of random cases: see `tests/effort.ts`. */
@@ -150,11 +154,9 @@ async function planTests(args: readonly string[], work: string): Promise<Step[]>
 }
 
 async function main(args: readonly string[]): Promise<number> {
-  const results = await inWorkFolder(tmpdir(), "mpcomm-tests-", async (work) => {
-    const tests = await planTests(args, work);
-    const checks = args.length === 0 ? STATIC_CHECKS : [];
-    return (await Promise.all([runSteps(checks), runTests(tests)])).flat();
-  });
+  const results = args.length === 1 && args[0] === "--check"
+    ? await runSteps(STATIC_CHECKS)
+    : await runTests(args);
   for (const { name, failed, output } of results) {
     if (failed > 0) process.stdout.write(`\nFAILED: ${name}\n${output}`);
   }

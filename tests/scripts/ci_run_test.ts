@@ -10,7 +10,8 @@ import { TemporaryFolder } from "../temporary_folder.ts";
 const RUN = fileURLToPath(new URL("../../.ci/run", import.meta.url));
 
 const GREEN = {
-  "task test": "echo 100 passed, 0 failed",
+  "task check": "echo 3 passed, 0 failed",
+  "task test": "echo 97 passed, 0 failed",
   "task test:system": "echo 10 passed, 0 failed, 3 skipped",
   "test": "echo 'ok | 70 passed | 0 failed | 43 ignored (1s)'",
 };

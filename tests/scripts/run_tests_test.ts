@@ -71,14 +71,17 @@ ioTest("every step runs after a failure, and each test runs and counts once", as
     "tests/b_test.ts": `let tries = 0;
       Deno.test("is flaky", () => { if (++tries === 1) throw new Error("bad luck"); });`,
   });
-  const { code, lastLine, text } = await runTests(root);
+  const checks = await runTests(root, "--check");
   for (const step of ["check", "lint", "fmt"]) {
-    assert.ok(text.includes(`FAILED: deno ${step}`), text);
+    assert.ok(checks.text.includes(`FAILED: deno ${step}`), checks.text);
   }
+  assert.deepEqual([checks.code, checks.lastLine], [1, "0 passed, 3 failed"]);
+
+  const { code, lastLine, text } = await runTests(root);
   assert.match(text, /^is flaky \.\.\. FAILED/m);
   assert.deepEqual(text.match(/^\w+ {2}tests.*/gm)?.sort(), ["FAILED  tests", "ok  tests/chat"]);
   assert.match(text, /^is ignored \.\.\. ignored/m);
-  assert.deepEqual([code, lastLine], [1, "3 passed, 5 failed, 1 skipped"]);
+  assert.deepEqual([code, lastLine], [1, "3 passed, 2 failed, 1 skipped"]);
 
   const alone = await runTests(root, "tests/chat", "tests/chat/cli");
   assert.deepEqual([alone.code, alone.lastLine], [0, "2 passed, 0 failed"]);
