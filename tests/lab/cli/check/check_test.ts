@@ -39,7 +39,7 @@ testWith("a Unix-only command")({
   },
 });
 
-testWith("a Unix-only command")({
+testWith("Linux with ps")({
   name:
     "a check of a deployment leaves it alone; an older mpcomm says that it can't try the network",
   async fn() {
