@@ -28,6 +28,8 @@ interface Step {
   readonly name: string;
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
+  /** Whether it may start before the set-up has finished. */
+  readonly isPure?: boolean;
 }
 
 /** The result of a step. A step without tests counts as one. */
@@ -126,8 +128,10 @@ function total(results: readonly Result[], count: "passed" | "failed" | "skipped
 function runTests(args: readonly string[]): Promise<Result[]> {
   return inWorkFolder(tmpdir(), "mpcomm-tests-", async (work) => {
     const tests = await planTests(args, work);
+    const pure = runSteps(tests.filter(({ isPure }) => isPure));
     const setUp = await runSteps([SET_UP]);
-    return [...setUp.filter(({ failed }) => failed > 0), ...await runSteps(tests)];
+    const others = await runSteps(tests.filter(({ isPure }) => !isPure));
+    return [...setUp.filter(({ failed }) => failed > 0), ...await pure, ...others];
   });
 }
 
@@ -150,7 +154,11 @@ async function planTests(args: readonly string[], work: string): Promise<Step[]>
     ];
   }
   const batches = await writeBatches(ROOT, filesOfSuite(ROOT, "default"), work);
-  return batches.map(({ folder, path }) => ({ name: folder, args: [...TEST, path] }));
+  return batches.map(({ folder, path, isPure }) => ({
+    name: folder,
+    args: [...TEST, path],
+    isPure,
+  }));
 }
 
 async function main(args: readonly string[]): Promise<number> {

@@ -8,18 +8,22 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
+/** The tests of these layers only compute. They share one isolate, and need no set-up. */
+const PURE_LAYERS = ["checkers", "history", "protocol", "simulator", "wire"];
+
 /** Tests of commands mostly wait, so they start first, and in small batches that run in parallel. */
-const WAITING = /\/(?:cli|released)\//;
-const WAITING_FILES_PER_BATCH = 6;
+const WAITING = /^tests\/\w+\/cli\//;
+const WAITING_FILES_PER_BATCH = 10;
 
 /** Larger batches save little more, and leave cores idle while the last ones finish. */
 const FILES_PER_BATCH = 40;
 
-/** A generated module that imports several test files of one folder. */
+/** A generated module that imports several test files. */
 export interface Batch {
-  /** `tests`, or a folder directly below it. */
+  /** `tests`, a folder directly below it, or a glob of the pure layers. */
   readonly folder: string;
   readonly path: string;
+  readonly isPure: boolean;
 }
 
 /**
@@ -31,15 +35,17 @@ export async function writeBatches(
   files: readonly string[],
   work: string,
 ): Promise<Batch[]> {
+  const { pure = [], waiting = [], other = [] } = Object.groupBy(files, kindOf);
   const groups = [
-    ...groupFiles(files.filter((file) => WAITING.test(file)), WAITING_FILES_PER_BATCH),
-    ...groupFiles(files.filter((file) => !WAITING.test(file)), FILES_PER_BATCH),
+    ...groupFiles(pure, pure.length),
+    ...groupFiles(waiting, WAITING_FILES_PER_BATCH),
+    ...groupFiles(other, FILES_PER_BATCH),
   ];
   return await Promise.all(groups.map(async (group, i) => {
     const path = join(work, `batch_${i}.js`);
     const urls = group.map((file) => pathToFileURL(join(root, file)));
     await Deno.writeTextFile(path, urls.map((url) => `import ${JSON.stringify(url)};\n`).join(""));
-    return { folder: folderOf(group[0]!), path };
+    return { folder: folderOf(group[0]!), path, isPure: kindOf(group[0]!) === "pure" };
   }));
 }
 
@@ -51,6 +57,12 @@ function groupFiles(files: readonly string[], maxSize: number): string[][] {
   });
 }
 
+function kindOf(file: string): "pure" | "waiting" | "other" {
+  if (PURE_LAYERS.includes(file.split("/")[2] ?? "")) return "pure";
+  return WAITING.test(file) ? "waiting" : "other";
+}
+
 function folderOf(file: string): string {
+  if (kindOf(file) === "pure") return `tests/*/{${PURE_LAYERS.join()}}`;
   return file.split("/").slice(0, -1).slice(0, 2).join("/");
 }

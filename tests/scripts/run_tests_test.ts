@@ -79,7 +79,11 @@ ioTest("every step runs after a failure, and each test runs and counts once", as
 
   const { code, lastLine, text } = await runTests(root);
   assert.match(text, /^is flaky \.\.\. FAILED/m);
-  assert.deepEqual(text.match(/^\w+ {2}tests.*/gm)?.sort(), ["FAILED  tests", "ok  tests/chat"]);
+  assert.deepEqual(text.match(/^\w+ {2}tests.*/gm)?.sort(), [
+    "FAILED  tests",
+    "ok  tests/*/{checkers,history,protocol,simulator,wire}",
+    "ok  tests/chat",
+  ]);
   assert.match(text, /^is ignored \.\.\. ignored/m);
   assert.deepEqual([code, lastLine], [1, "3 passed, 2 failed, 1 skipped"]);
 
