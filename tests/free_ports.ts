@@ -40,7 +40,7 @@ function reserve(): number {
   }
 }
 
-function isFree(port: number): boolean {
+export function isFree(port: number): boolean {
   try {
     Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port }).close();
     Deno.listen({ hostname: "127.0.0.1", port }).close();

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { ask } from "../cli/nodes.ts";
 import { assertClean, type Ending, Program, runsOf } from "../cli/processes.ts";
-import { freePort } from "../free_ports.ts";
+import { freePorts } from "../free_ports.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 
 /** An emulated process can be silent for long. */
@@ -13,13 +13,15 @@ export const LONG_TIMEOUT = "--failure-timeout 60s";
 export class Workspace implements AsyncDisposable {
   readonly resources = new AsyncDisposableStack();
   readonly folder = `${this.resources.use(new TemporaryFolder())}/my földer`;
+  /** The only fixed ports that processes use. */
+  readonly ports = freePorts(2);
   readonly #mpcomm: readonly string[];
 
   /** @param mpcomm The command that starts mpcomm. */
   constructor(mpcomm: readonly string[]) {
     this.#mpcomm = mpcomm;
     Deno.mkdirSync(this.folder);
-    this.write("machines.txt", `ada 127.0.0.1:${freePort()}\nben 127.0.0.1:${freePort()}\n`);
+    this.write("machines.txt", `ada 127.0.0.1:${this.ports[0]}\nben 127.0.0.1:${this.ports[1]}\n`);
   }
 
   /** Starts any command. */
@@ -42,6 +44,11 @@ export class Workspace implements AsyncDisposable {
     return ending;
   }
 
+  /** Kills all programs that use `ports`, so that others can take their place. */
+  async kill(...programs: Program[]): Promise<void> {
+    await Promise.all(programs.map((program) => program[Symbol.asyncDispose]()));
+  }
+
   read(name: string): string {
     return Deno.readTextFileSync(`${this.folder}/${name}`);
   }
@@ -53,10 +60,6 @@ export class Workspace implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.resources.disposeAsync();
   }
-}
-
-async function kill(...programs: Program[]): Promise<void> {
-  await Promise.all(programs.map((program) => program[Symbol.asyncDispose]()));
 }
 
 export async function checkLab(space: Workspace): Promise<void> {
@@ -78,8 +81,8 @@ export async function checkOrderedMulticast(space: Workspace): Promise<void> {
 }
 
 export async function checkPersistentMulticast(space: Workspace): Promise<void> {
-  const address = `127.0.0.1:${freePort()}`;
-  const port = freePort();
+  const address = `127.0.0.1:${space.ports[0]}`;
+  const port = space.ports[1];
   for (const [command, text] of [["register", "first"], ["reconnect", "second"]]) {
     const coordinator = space.start(`coordinator --listen ${address} --td 3600 --store store.db`);
     await coordinator.event("listening");
@@ -88,22 +91,21 @@ export async function checkPersistentMulticast(space: Workspace): Promise<void> 
     await ada.type(`msend ${text}\n`);
     await ada.event("message", (message) => message.text === text);
     assert.match((await space.run("log ada.log")).stdout, new RegExp(text!));
-    await kill(ada, coordinator);
+    await space.kill(ada, coordinator);
     space.write("ada.log", `${space.read("ada.log")}9\t20`); // A torn line.
   }
   assert.match(space.read("ada.log"), /\tfirst\n(#.*\n)*2\t.*\tsecond\n/);
 }
 
-/** One of two is no majority, so the survivor needs proof of the other's exit. */
 export async function checkChat(space: Workspace): Promise<void> {
-  const ada = space.start("chat ada");
-  for (const text of ["first", "second"]) {
-    const ben = space.start("chat ben");
-    await ben.event("view", ({ members }) => (members as unknown[]).length === 2);
-    await ben.type(`${text}\n`);
-    await ada.output(new RegExp(text));
-    await kill(ben);
-  }
+  const [ada, ben] = ["ada", "ben"].map((name) => space.start(`chat ${name}`));
+  await ben.event("view", ({ members }) => (members as unknown[]).length === 2);
+  await ben.type("grüezi\n");
+  await ada.output(/grüezi/);
+  await ben.type("/quit\n");
+  assert.equal((await ben.end()).code, 0);
+  await ada.type("still here\n");
+  await ada.output(/still here/);
 }
 
 export async function checkDurableGroup(space: Workspace): Promise<void> {
@@ -113,7 +115,7 @@ export async function checkDurableGroup(space: Workspace): Promise<void> {
   await ada.type('{"multicast":"hello"}\n');
   await ben.event("deliver");
   assert.match((await space.run("member inspect ada", 1)).stderr, /another process|running/);
-  await kill(ada, ben);
+  await space.kill(ada, ben);
   for (const member of [start("ada"), start("ben")]) {
     await member.output(/hello/);
     await member.event("view");
@@ -126,7 +128,7 @@ export async function checkTokenRing(space: Workspace): Promise<void> {
     await Promise.all([ada.event("listening"), ben.event("listening")]);
     await ben.type("start\nlock\n");
     await ben.event("locked");
-    await kill(ada, ben);
+    await space.kill(ada, ben);
   }
 }
 

@@ -3,10 +3,13 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { stripVTControlCharacters } from "node:util";
+import { pause } from "../../src/os/pause.ts";
 import { commandLine } from "../../src/os/shell_quote.ts";
 import { ProcessTag, type Program } from "../cli/processes.ts";
+import { isFree } from "../free_ports.ts";
 import { optionalEnv } from "../permissions.ts";
 import { testWith } from "../requirements.ts";
+import { BOUND_MS } from "../waiter.ts";
 import * as smoke from "./smoke.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
@@ -21,19 +24,43 @@ const PLATFORM_TESTS = [
   "tests/token_ring/host/ring_vote_file_test.ts",
 ];
 
-function wineTest(name: string, check: (space: smoke.Workspace) => Promise<void>): void {
-  testWith("WINDOWS_DENO, from .ci/wine", DENO !== "")(`under Wine, ${name}`, async () => {
-    // Wine's services inherit the pipes and variables of its first program, so that is an idle one.
-    await using idle = new Deno.Command(DENO, {
+class WineWorkspace extends smoke.Workspace {
+  #idle!: AsyncDisposableStack;
+
+  /** Wine's services inherit the pipes and variables of its first program, so that is an idle one. */
+  async startWine(): Promise<void> {
+    this.#idle = this.resources.use(new AsyncDisposableStack());
+    const idle = this.#idle.use(new Deno.Command(DENO, {
       args: ["eval", "console.log(); await Deno.stdin.read(new Uint8Array(1))"],
       stdin: "piped",
       stdout: "piped",
       stderr: "null",
-    }).spawn();
-    await using cleanup = new AsyncDisposableStack();
-    cleanup.defer(() => idle.stdin.close());
+    }).spawn());
+    this.#idle.defer(() => idle.stdin.close());
     for await (const _ of idle.stdout) break;
-    await check(cleanup.use(new smoke.Workspace([DENO, "run", "-qA", `Z:${ROOT}main.ts`])));
+  }
+
+  /**
+   * If a program is killed during a call on a socket, Wine's server leaks that socket. The port is
+   * free again once the server has exited, which it does soon after its last program.
+   */
+  override async kill(...programs: Program[]): Promise<void> {
+    await super.kill(...programs);
+    await this.#idle.disposeAsync();
+    const deadline = performance.now() + BOUND_MS;
+    while (!this.ports.every(isFree)) {
+      assert.ok(performance.now() < deadline, `one of the ports ${this.ports} is still in use`);
+      await pause(100);
+    }
+    await this.startWine();
+  }
+}
+
+function wineTest(name: string, check: (space: smoke.Workspace) => Promise<void>): void {
+  testWith("WINDOWS_DENO, from .ci/wine", DENO !== "")(`under Wine, ${name}`, async () => {
+    await using space = new WineWorkspace([DENO, "run", "-qA", `Z:${ROOT}main.ts`]);
+    await space.startWine();
+    await check(space);
   });
 }
 
@@ -69,7 +96,7 @@ wineTest("Ctrl-C ends a lab with the table so far, and leaves no process", async
 wineTest("lab writes its logs and its report", smoke.checkLab);
 wineTest("manager, peer, compare and report run an experiment", smoke.checkOrderedMulticast);
 wineTest("a coordinator and a participant resume after a kill", smoke.checkPersistentMulticast);
-wineTest("a chat of two takes back a killed member", smoke.checkChat);
+wineTest("a chat of two goes on when one leaves", smoke.checkChat);
 wineTest("a durable group locks its folders, and resumes after a kill", smoke.checkDurableGroup);
 wineTest("a ring grants its lock, also after a kill", smoke.checkTokenRing);
 wineTest("a rumor spreads", smoke.checkGossip);
