@@ -11,12 +11,11 @@ import { pathToFileURL } from "node:url";
 /** The tests of these layers only compute. They share one isolate, and need no set-up. */
 const PURE_LAYERS = ["checkers", "history", "protocol", "simulator", "wire"];
 
-/** Tests of commands mostly wait, so they start first, and in small batches that run in parallel. */
-const WAITING = /^tests\/\w+\/cli\//;
-const WAITING_FILES_PER_BATCH = 10;
+/** Tests of commands and hosts mostly wait, so the batches with the most of them start first. */
+const WAITING = /^tests\/\w+\/(?:cli|host)\//;
 
 /** Larger batches save little more, and leave cores idle while the last ones finish. */
-const FILES_PER_BATCH = 40;
+const FILES_PER_BATCH = 20;
 
 /** A generated module that imports several test files. */
 export interface Batch {
@@ -35,34 +34,29 @@ export async function writeBatches(
   files: readonly string[],
   work: string,
 ): Promise<Batch[]> {
-  const { pure = [], waiting = [], other = [] } = Object.groupBy(files, kindOf);
-  const groups = [
-    ...groupFiles(pure, pure.length),
-    ...groupFiles(waiting, WAITING_FILES_PER_BATCH),
-    ...groupFiles(other, FILES_PER_BATCH),
-  ];
+  const countWaiting = (group: string[]) => group.filter((file) => WAITING.test(file)).length;
+  const groups = groupFiles(files).sort((a, b) => countWaiting(b) - countWaiting(a));
   return await Promise.all(groups.map(async (group, i) => {
     const path = join(work, `batch_${i}.js`);
     const urls = group.map((file) => pathToFileURL(join(root, file)));
     await Deno.writeTextFile(path, urls.map((url) => `import ${JSON.stringify(url)};\n`).join(""));
-    return { folder: folderOf(group[0]!), path, isPure: kindOf(group[0]!) === "pure" };
+    return { folder: folderOf(group[0]!), path, isPure: isPure(group[0]!) };
   }));
 }
 
-/** Splits each folder's files evenly into groups of at most `maxSize`. */
-function groupFiles(files: readonly string[], maxSize: number): string[][] {
+/** Splits each folder's files evenly into groups. */
+function groupFiles(files: readonly string[]): string[][] {
   return [...Map.groupBy(files, folderOf).values()].flatMap((own) => {
-    const count = Math.ceil(own.length / maxSize);
+    const count = isPure(own[0]!) ? 1 : Math.ceil(own.length / FILES_PER_BATCH);
     return [...Map.groupBy(own, (_, i) => Math.floor(i * count / own.length)).values()];
   });
 }
 
-function kindOf(file: string): "pure" | "waiting" | "other" {
-  if (PURE_LAYERS.includes(file.split("/")[2] ?? "")) return "pure";
-  return WAITING.test(file) ? "waiting" : "other";
+function isPure(file: string): boolean {
+  return PURE_LAYERS.includes(file.split("/")[2] ?? "");
 }
 
 function folderOf(file: string): string {
-  if (kindOf(file) === "pure") return `tests/*/{${PURE_LAYERS.join()}}`;
+  if (isPure(file)) return `tests/*/{${PURE_LAYERS.join()}}`;
   return file.split("/").slice(0, -1).slice(0, 2).join("/");
 }

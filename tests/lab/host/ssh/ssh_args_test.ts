@@ -23,7 +23,7 @@ for (const shell of SHELLS) {
   const isMissing = await isNotThere(shell);
   ioTest({
     name: `a script gets through ${shell}, and has its input${
-      isMissing ? " (skipped: no such)" : ""
+      isMissing ? " (skipped: it needs that shell)" : ""
     }`,
     ignore: isMissing,
     async fn() {
