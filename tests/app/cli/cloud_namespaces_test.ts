@@ -207,20 +207,21 @@ cloudTest("--advertise leaves a manager its default address and its groups", asy
 
 const BULK = "--messages 5000 --payload 1000 --interval 0ms --order lamport";
 
-/** Returns the number of packets that the first machine's only counter has seen. */
+/** Returns the number of bytes that the first machine's only counter has seen. */
 async function readCounter(
   { all: [{ prefix: [command, ...args] }] }: NamedMachines,
 ): Promise<number> {
   const { stdout } = await new Deno.Command(command, { args: [...args, "nft", "list ruleset"] })
     .output();
-  return Number(/packets (\d+)/.exec(new TextDecoder().decode(stdout))![1]);
+  return Number(/bytes (\d+)/.exec(new TextDecoder().decode(stdout))![1]);
 }
 
 cloudTest("a peer stops sending batches that the network drops", async (cloud) => {
   await addRule(cloud, 0, "input", "meta l4proto udp meta length > 1500 counter drop");
   assert.equal((await (await startExperiment(cloud, BULK)).end()).code, 0);
-  const droppedCount = await readCounter(cloud);
-  assert.ok(droppedCount > 0 && droppedCount < 200, `${droppedCount} batches were dropped`);
+  const droppedBytes = await readCounter(cloud);
+  // A peer that kept batching would lose all of its 5 MB once. This one loses about a tenth.
+  assert.ok(droppedBytes > 0 && droppedBytes < 3e6, `${droppedBytes} bytes were dropped`);
 });
 
 cloudTest("peers send no datagram that the kernel's path MTU would fragment", async (cloud) => {

@@ -30,11 +30,12 @@ ioTest("one of five is killed under load, and the others continue", async () => 
   assertSameLogs(others);
   // What it delivered, as far as it is known, the others delivered in the same place.
   assert.deepEqual(others[0]!.deliveries.slice(0, killed.deliveries.length), killed.deliveries);
+  // The reason varies: the kill may come before the liveness connections are established.
   for (const { journal: { views } } of others) {
-    assert.deepEqual(views.map(({ number, left }) => [number, left]), [
-      [1, []],
-      [2, [{ process: 2, why: "ended" }]],
-    ]);
+    const departures = views.map((
+      { number, left },
+    ) => [number, left.map(({ process }) => process)]);
+    assert.deepEqual(departures, [[1, []], [2, [2]]]);
   }
 });
 
