@@ -65,8 +65,8 @@ const TEST = [
   "--preload=./scripts/run_tests/forbid_exit.ts",
 ];
 
-/** Tests often wait, system tests most of all. With more jobs, the same work takes more CPU time. */
-const JOBS_PER_CORE = Deno.args[0] === "--system" ? 3 : 2;
+/** Tests often wait. With still more jobs, the same work takes more CPU time. */
+const JOBS_PER_CORE = 2;
 
 /** The last line of `deno test`. */
 const SUMMARY = /^(?:ok|FAILED) \| (\d+) passed[^|]*\| (\d+) failed[^|\n]*(?:\| (\d+) ignored)?/gm;
