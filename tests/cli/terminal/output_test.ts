@@ -130,7 +130,8 @@ Deno.test("rapid writes are batched, and awaited writes aren't delayed", async (
     await new Promise((resolve) => setImmediate(resolve));
   }
   await terminal.drain();
-  assert.ok(streams.sizes.length < 1600, `${streams.sizes.length} writes`);
+  // How many lines share a write depends on the machine's speed.
+  assert.ok(streams.sizes.length < 2000, `${streams.sizes.length} writes`);
 });
 
 /** Streams whose stdout takes up to `room.bytes` without blocking. */

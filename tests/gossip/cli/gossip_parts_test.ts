@@ -16,6 +16,7 @@ import { FakeStreams } from "../../cli/fake_streams.ts";
 import type { PrintedEvent } from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { Waiter } from "../../waiter.ts";
 
 const REPORT: GossipNodeReport = {
@@ -98,7 +99,7 @@ Deno.test("when the file changes, added nodes and known ones that are down are c
   assert.deepEqual(unrelated.did, ["join b 8002"]);
 });
 
-ioTest(
+testWith("POSIX files")(
   "a changed machines file is read again, and a broken one is reported and ignored",
   async () => {
     const folder = await Deno.makeTempDir();
