@@ -1,12 +1,13 @@
 /**
- * Serves the log and the snapshot to processes that are catching up, and deletes what neither they
- * nor this member need any more.
+ * Serves the log and the snapshot to processes that are catching up and to backups, and deletes what
+ * neither they nor this member need any more.
  *
  * The log is kept back to the previous snapshot, so a member that was briefly away gets only the
  * entries that it lacks.
  */
 
 import type { Millis } from "../../../base/process.ts";
+import { BackupCursor } from "./backup.ts";
 import { MAX_FETCH_BYTES } from "./catch_up.ts";
 import type { DurableLog } from "./durable_log.ts";
 import type { FetchReply, FetchRequest } from "./messages.ts";
@@ -26,6 +27,7 @@ export class LogProvider {
   readonly #log: DurableLog;
   /** By the name of the process. */
   readonly #holds = new Map<string, Hold>();
+  readonly #backups = new Set<BackupCursor>();
   #snapshotIndex: number;
   #previousSnapshotIndex = 0;
   #prunedIndex = 0;
@@ -48,6 +50,13 @@ export class LogProvider {
       : this.#serveSnapshot({ ...request, maxBytes }, now);
   }
 
+  /** Starts a backup of a member that has a view. Its data is kept until the cursor is closed. */
+  openBackup(): BackupCursor {
+    const cursor = new BackupCursor(this.#log);
+    this.#backups.add(cursor);
+    return cursor;
+  }
+
   /**
    * Deletes obsolete snapshots, and some of the obsolete entries. Returns whether there are more.
    *
@@ -61,13 +70,19 @@ export class LogProvider {
       this.#previousSnapshotIndex = this.#snapshotIndex;
       this.#snapshotIndex = snapshotIndex;
     }
+    const isTooOld = (index: number) =>
+      index < store.firstIndex - 1 ||
+      (index < snapshotIndex && store.bytesAfter(index) > maxLogBytes);
     for (const [name, { index, until }] of this.#holds) {
-      const isObsolete = now >= until || index < store.firstIndex - 1 ||
-        (index < snapshotIndex && store.bytesAfter(index) > maxLogBytes) ||
+      const isObsolete = now >= until || isTooOld(index) ||
         !view?.roster.some((entry) => entry.name === name);
       if (isObsolete) this.#holds.delete(name);
     }
-    const holds = [...this.#holds.values()];
+    for (const backup of this.#backups) {
+      if (isTooOld(backup.index)) backup.close();
+      if (backup.isClosed) this.#backups.delete(backup);
+    }
+    const holds = [...this.#holds.values(), ...this.#backups];
     this.#keepSnapshots([snapshot, ...inUse, ...holds.map((hold) => hold.snapshot)]);
     const index = Math.min(this.#previousSnapshotIndex, ...holds.map((hold) => hold.index));
     if (index <= this.#prunedIndex) return false;
