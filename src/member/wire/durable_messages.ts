@@ -16,6 +16,7 @@ import {
   messages,
   nullable,
   oneOf,
+  optional,
   record,
 } from "../../codec/validation.ts";
 import type { AcceptedProposal } from "../../multicast/protocol/views/view_messages.ts";
@@ -28,6 +29,7 @@ import type {
   PaxosBody,
   PaxosMessage,
   ProcessStatus,
+  Refusal,
   Stored,
 } from "../protocol/durable/messages.ts";
 import type { RosterChange } from "../protocol/durable/roster.ts";
@@ -90,6 +92,7 @@ const decodeMembershipMessage = messages<Heartbeat | PaxosMessage>({
     addressee: nullable(
       record<KnownEntry>({ diskId: nullable(randomId), view: viewOrNone, index: count }),
     ),
+    refusal: optional(record<Refusal>({ processId: uint32, incumbent: member })),
   },
   paxos: {
     fromId: uint32,

@@ -191,6 +191,7 @@ export class DurableGroup {
         return !this.hasLeft;
       },
       warn: (reason) => this.#reporter.warn(reason),
+      reportChange: (reason) => program.onEvent({ type: "warning", reason }),
       refuse: (reason) => this.fail(reason, true),
       makeViewChange: factories.makeViewChange,
       planView: factories.planView,

@@ -88,6 +88,8 @@ export interface MembershipContext extends BootstrapContext, Pick<CatchUpContext
   startView(view: DurableView, now: Millis): void;
   /** Stops multicasting and acknowledging, until the next `startView`. */
   stopView(): void;
+  /** Like `warn`, but never suppressed as a repetition. */
+  reportChange(reason: string): void;
   /** Stops the member, because its directory is of no more use in this group. */
   refuse(reason: string): void;
   makeViewChange(...args: ConstructorParameters<typeof RosterViewChange>): RosterViewChange;

@@ -53,6 +53,12 @@ export interface KnownEntry {
   readonly index: number;
 }
 
+/** Tells a process to stop, because the voter whose name it uses is running elsewhere. */
+export interface Refusal {
+  readonly processId: number;
+  readonly incumbent: Member;
+}
+
 /** Sent to everybody at intervals, and whenever the status changes. */
 export interface Heartbeat {
   readonly type: "heartbeat";
@@ -70,6 +76,7 @@ export interface Heartbeat {
   readonly status: ProcessStatus;
   /** Null if the sender's roster doesn't have the addressee's name. */
   readonly addressee: KnownEntry | null;
+  readonly refusal?: Refusal | undefined;
 }
 
 /** Acknowledges that the sender has synced the view, and the log up to `index`. */
