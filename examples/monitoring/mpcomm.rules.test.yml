@@ -119,3 +119,23 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations: { summary: "a can't store messages: is its disk full?" }
+
+  - name: a replica diverges, and is replaced
+    interval: 1m
+    input_series:
+      - { series: 'mpcomm_member_diverged{instance="a", member="a"}', values: 0 0 0 }
+      - { series: 'mpcomm_member_diverged{instance="a", member="c"}', values: 0 1 0 }
+      - series: mpcomm_member_diverged_from_position{instance="a", member="c"}
+        values: 0 12000001 0
+      - series: mpcomm_member_diverged_to_position{instance="a", member="c"}
+        values: 0 12000345 0
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: MpcommReplicaDiverged
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: a, member: c }
+            exp_annotations:
+              summary: >-
+                The state of c differs from the other replicas, since a position from 12000001 to
+                12000345
+      - { eval_time: 2m, alertname: MpcommReplicaDiverged, exp_alerts: [] }

@@ -64,6 +64,17 @@ groups:
         annotations:
           summary: "The program of {{ $labels.instance }} doesn't read, and its group waits for it"
 
+      # Every member of the group reports it. See "Comparing replicas" in docs/durable.md.
+      - alert: MpcommReplicaDiverged
+        expr: mpcomm_member_diverged == 1
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            {{ $series := printf "{instance=%q,member=%q}" $labels.instance $labels.member -}}
+            The state of {{ $labels.member }} differs from the other replicas, since a position from
+            {{ range print "mpcomm_member_diverged_from_position" $series | query }}{{ printf "%.0f" .Value }}{{ end }} to
+            {{ range print "mpcomm_member_diverged_to_position" $series | query }}{{ printf "%.0f" .Value }}{{ end }}
+
       - alert: MpcommStoreFails
         expr: mpcomm_coordinator_store_failing == 1
         for: 1m

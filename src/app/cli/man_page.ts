@@ -76,6 +76,11 @@ export const ENVIRONMENT_VARIABLES: readonly TermDefinition[] = [
     "processes (default: 7200000, two hours).",
   ],
   [
+    "MPCOMM_PROGRAM_FEATURES",
+    "The optional events that the program of 'mpcomm member' handles, separated by commas: " +
+    "'applied' and 'expired'. The clients set it.",
+  ],
+  [
     "XDG_STATE_HOME",
     "The state folder. It holds token ring votes, a manager's named groups, and the marker files " +
     "in which members record that their group has run (default: ~/.local/state).",

@@ -8,6 +8,7 @@ import { reportReadiness } from "../../cli/service.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { ProgramEvent } from "../host/program_member.ts";
 import type { MemberPhase, StateOrigin } from "../host/program_readiness.ts";
+import { describeDivergence } from "./replica_status.ts";
 
 const STATUS_BY_PHASE: Readonly<Record<MemberPhase, string>> = {
   "joining": "Joining the group",
@@ -81,6 +82,11 @@ export class MemberNotices {
           this.setPhase("joining", `${STATUS_BY_PHASE.joining}: ${event.reason}`);
         }
         return terminal.warn(event.reason);
+      case "diverged":
+        return terminal.warn(
+          `replicas have diverged: ${describeDivergence(event.members, event.from, event.to)}; ` +
+            'see "Comparing replicas" in docs/durable.md',
+        );
       case "error":
         return event.fatal ? terminal.error(event.reason) : terminal.warn(event.reason);
     }

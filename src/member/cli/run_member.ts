@@ -62,6 +62,12 @@ const MAX_NAME_LENGTH = 64;
 /** How long the program may keep sending messages after its member is asked to stop. */
 const STOP_GRACE_MS = 2000;
 
+/**
+ * Lists the optional parts of the protocol that the program speaks. Unlike an option or a first
+ * request, a variable is ignored by older members, and is known before the member can become ready.
+ */
+const FEATURES_VARIABLE = "MPCOMM_PROGRAM_FEATURES";
+
 /** Runs a member until its program leaves, and returns the exit code. */
 export async function runMember(options: MemberOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals();
@@ -96,6 +102,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     sequencer: options.sequencer,
     failureTimeoutMs: options.failureTimeoutMs,
     format: options.format,
+    features: Deno.env.get(FEATURES_VARIABLE)?.split(",").map((feature) => feature.trim()),
     listen,
     link: options.link,
     udpPreference,

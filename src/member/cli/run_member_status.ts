@@ -19,6 +19,7 @@ import type {
 } from "../host/group_survey.ts";
 import { GroupAdminClient } from "./group_admin_client.ts";
 import type { GroupOptions } from "./operator_options.ts";
+import { describeReplicas, mergeReplicas } from "./replica_status.ts";
 
 export type MemberStatusOptions = GroupOptions & SecretOptions & OutputOptions & {
   readonly timeoutMs: Millis;
@@ -39,6 +40,7 @@ export async function runMemberStatus(
 ): Promise<number> {
   const client = await GroupAdminClient.open(options, terminal);
   const survey = await client.survey();
+  const replicas = mergeReplicas(survey);
   terminal.event({
     event: "status",
     health: survey.health,
@@ -50,7 +52,7 @@ export async function runMemberStatus(
     waitingFor: survey.missingNames,
     joiners: survey.joiners,
     members: survey.probeResults.map(probeResultToJson),
-    ...(survey.isDurable ? { roster: survey.roster.map(rosterEntryToJson) } : {}),
+    ...(survey.isDurable ? { roster: survey.roster.map(rosterEntryToJson), replicas } : {}),
   });
   if (survey.probeResults.length > 0) {
     terminal.result(formatTable(
@@ -61,11 +63,13 @@ export async function runMemberStatus(
   }
   terminal.result(describeHealth(survey));
   for (const line of describeRoster(survey)) terminal.result(line);
+  for (const line of describeReplicas(replicas)) terminal.result(line);
   const sequencers = listSequencers(survey);
   if (sequencers.length > 0) terminal.result(`Sequencer: ${nameList(sequencers)}`);
   for (const line of describeUdpModes(survey)) terminal.result(line);
   if (survey.joiners.length > 0) terminal.result(`Asking to join: ${nameList(survey.joiners)}`);
-  return EXIT_CODES[survey.health];
+  const hasDiverged = replicas.some(({ state }) => state === "diverged");
+  return hasDiverged ? EXIT_VIOLATED : EXIT_CODES[survey.health];
 }
 
 /** Describes in one line whether the group is running, and if not, what it is waiting for. */
@@ -159,6 +163,7 @@ function probeResultToJson(result: ProbeResult): Record<string, unknown> {
     group: status?.view?.group ?? null,
     view: status?.view?.number ?? null,
     position: status?.position ?? null,
+    ...(typeof status?.applied === "number" ? { applied: status.applied } : {}),
     ...(status?.sequencer === undefined ? {} : { sequencer: status.sequencer }),
     ...(status?.udp === undefined ? {} : { udp: status.udp }),
     waitingFor: status?.waitingFor ?? [],
@@ -175,7 +180,16 @@ function probeResultToRow(result: ProbeResult): string[] {
   }
   const { state, view, position } = result.status;
   const viewAndPosition = [`${view?.number ?? "-"}`, `${position ?? "-"}`];
-  return [...nameAndAddress, state, ...viewAndPosition, describeWait(result.status)];
+  return [
+    ...nameAndAddress,
+    state,
+    ...viewAndPosition,
+    describeWait(result.status) || describeBacklog(result.status),
+  ];
+}
+
+function describeBacklog({ applied, position }: StatusReply): string {
+  return typeof applied === "number" && applied !== position ? `has applied ${applied}` : "";
 }
 
 function describeWait({ reason, waitingFor, name }: StatusReply): string {

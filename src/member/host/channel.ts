@@ -5,11 +5,16 @@ import type { Snapshot } from "../protocol/replica_log.ts";
 /** The maximum size of a request. Snapshots can be large. */
 export const MAX_REQUEST_BYTES = 256 * 2 ** 20;
 
+/** A program's digest of its state. Null turns the comparison off; undefined leaves it to the member. */
+export type OwnDigest = string | null | undefined;
+
 export interface RequestHandler {
   /** Multicasts a message. The caller must not modify `content` afterwards. */
   multicast(isText: boolean, content: Uint8Array): void;
   /** Handles the program's reply to `snapshot-wanted`; null if it has written the offered file. */
-  snapshot(snapshot: Snapshot | null): void;
+  snapshot(snapshot: Snapshot | null, digest?: unknown): void;
+  /** Handles the program's reply to `applied-wanted`. */
+  applied(position: unknown): void;
   leave(): void;
   /**
    * Handles an invalid request.
@@ -24,6 +29,8 @@ export interface RequestHandler {
 export interface ChannelEvent {
   readonly event: string;
   readonly position?: number;
+  readonly from?: unknown;
+  readonly to?: unknown;
 }
 
 /** Decodes requests and encodes events. */

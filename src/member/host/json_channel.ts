@@ -151,10 +151,6 @@ export class JsonChannel implements Channel {
     if (content !== null) return this.#handler.multicast(true, content);
     const text = decoder.decode(line).trim(); // `trim` also removes a byte order mark.
     if (text === "") return;
-    const state = extractSnapshot(text);
-    if (state !== null) {
-      return this.#handler.snapshot({ isJson: true, content: encoder.encode(state) });
-    }
     let value: unknown;
     try {
       value = JSON.parse(text);
@@ -166,8 +162,11 @@ export class JsonChannel implements Channel {
         intent,
       );
     }
-    const { multicast, snapshot, "snapshot-written": isWritten, leave } = Object(value);
-    if ([multicast, snapshot, isWritten, leave].filter((field) => field !== undefined).length > 1) {
+    const { multicast, snapshot, "snapshot-written": isWritten, digest, applied, leave } = Object(
+      value,
+    );
+    const requests = [multicast, snapshot, isWritten, applied, leave];
+    if (requests.filter((field) => field !== undefined).length > 1) {
       const intent = multicast === undefined ? "snapshot" : "message";
       this.#reject("a line may have only one request", intent);
     } else if (typeof multicast === "string") {
@@ -180,10 +179,12 @@ export class JsonChannel implements Channel {
         "message",
       );
     } else if (snapshot !== undefined) {
-      const content = encoder.encode(JSON.stringify(snapshot));
-      this.#handler.snapshot({ isJson: true, content });
+      const content = encoder.encode(extractField(text, "snapshot"));
+      this.#handler.snapshot({ isJson: true, content }, digest);
     } else if (isWritten === true) {
-      this.#handler.snapshot(null);
+      this.#handler.snapshot(null, digest);
+    } else if (applied !== undefined) {
+      this.#handler.applied(applied);
     } else if (leave === true) {
       this.#handler.leave();
     } else this.#reject(`one of these is expected: ${VALID_REQUESTS}`);
@@ -208,20 +209,28 @@ function parseUnescapedMulticast(line: Uint8Array): Uint8Array | null {
 }
 
 /**
- * Returns the state in a snapshot request verbatim. Parsing and re-encoding could alter it, because
- * other languages have larger integers and preserve key order. Returns null if the line isn't
- * exactly one snapshot request.
+ * Returns a field of a valid JSON object verbatim. Parsing and re-encoding could alter it, because
+ * other languages have larger integers and preserve key order.
  */
-function extractSnapshot(line: string): string | null {
-  const [prefix] = SNAPSHOT_PATTERN.exec(line) ?? [];
-  if (prefix === undefined || !line.endsWith("}")) return null;
-  const state = line.slice(prefix.length, -1).trim();
-  try {
-    JSON.parse(state);
-    return state;
-  } catch {
-    return null;
+function extractField(json: string, name: string): string {
+  let field = "";
+  let depth = 0;
+  let isInString = false;
+  let keyStart = 1;
+  let colon = 0;
+  for (let i = 1; i < json.length; i++) {
+    const character = json[i];
+    if (character === "\\") i++;
+    else if (character === '"') isInString = !isInString;
+    else if (isInString) continue;
+    else if (depth === 0 && character === ":") colon = i;
+    else if (depth === 0 && (character === "," || character === "}")) {
+      if (JSON.parse(json.slice(keyStart, colon)) === name) field = json.slice(colon + 1, i);
+      keyStart = i + 1;
+    } else if (character === "[" || character === "{") depth++;
+    else if (character === "]" || character === "}") depth--;
   }
+  return field.trim();
 }
 
 /** Guesses which kind of request a malformed line was meant to be. */

@@ -1,6 +1,7 @@
 /** What a program's member needs from its group and its host, with or without `--data`. */
 
 import type { GroupStats, GroupTraffic } from "../../multicast/host/group_network.ts";
+import type { ReplicaVerdict } from "../protocol/durable/replica_verdicts.ts";
 import type { ProgramGroup } from "../protocol/program_group.ts";
 
 /** The part that `ProgramGroup` and `DurableGroup` have in common. */
@@ -34,6 +35,7 @@ export interface MemberGroup extends
   > {
   /** Whether stored messages are waiting for the program to read on. */
   readonly isReplaying?: boolean;
+  readonly replicas?: readonly ReplicaVerdict[];
 }
 
 /** The part that `NamedGroupHost` and `DurableHost` have in common. */

@@ -82,7 +82,10 @@ export class MsgpackChannel implements Channel {
   }
 
   writeEvent(event: ChannelEvent): void {
-    this.#write(withPosition(event, event.position));
+    const { from, to, position } = event;
+    if (typeof from === "number" && typeof to === "number") {
+      this.#write({ ...event, from: toInteger(from), to: toInteger(to) });
+    } else this.#write(withPosition(event, position));
   }
 
   #write(value: object): void {
@@ -104,14 +107,14 @@ export class MsgpackChannel implements Channel {
     }
   }
 
-  #handleSnapshot(snapshot: unknown): void {
+  #handleSnapshot(snapshot: unknown, digest: unknown): void {
     let json: string;
     try {
       json = JSON.stringify(snapshot, rejectNonJson);
     } catch (error) {
       return this.#handler.rejectRequest((error as Error).message, "snapshot");
     }
-    this.#handler.snapshot({ isJson: true, content: encoder.encode(json) });
+    this.#handler.snapshot({ isJson: true, content: encoder.encode(json) }, digest);
   }
 
   #handleFrame(frame: Uint8Array): void {
@@ -121,13 +124,16 @@ export class MsgpackChannel implements Channel {
     } catch (error) {
       return this.#handler.rejectRequest((error as Error).message);
     }
-    const { multicast, snapshot, "snapshot-written": isWritten, leave } = Object(value);
+    const { multicast, snapshot, "snapshot-written": isWritten, digest, applied, leave } = Object(
+      value,
+    );
     if (typeof multicast === "string") this.#multicastText(multicast, frame);
     else if (multicast instanceof Uint8Array) this.#handler.multicast(false, multicast);
     else if (snapshot instanceof Uint8Array) {
-      this.#handler.snapshot({ isJson: false, content: snapshot });
-    } else if (snapshot !== undefined) this.#handleSnapshot(snapshot);
-    else if (isWritten === true) this.#handler.snapshot(null);
+      this.#handler.snapshot({ isJson: false, content: snapshot }, digest);
+    } else if (snapshot !== undefined) this.#handleSnapshot(snapshot, digest);
+    else if (isWritten === true) this.#handler.snapshot(null, digest);
+    else if (applied !== undefined) this.#handler.applied(applied);
     else if (leave === true) this.#handler.leave();
     else {
       const intent = multicast === undefined ? undefined : "message";
@@ -156,8 +162,12 @@ function rejectNonJson(_key: string, value: unknown): unknown {
   return value;
 }
 
-/** The encoder would write a number above 32 bits as a float, which typed languages refuse. */
 function withPosition(event: object, position: number | undefined): object {
   if (position === undefined) return event;
-  return { ...event, position: position > 0xffff_ffff ? BigInt(position) : position };
+  return { ...event, position: toInteger(position) };
+}
+
+/** The encoder would write a number above 32 bits as a float, which typed languages refuse. */
+function toInteger(position: number): number | bigint {
+  return position > 0xffff_ffff ? BigInt(position) : position;
 }

@@ -16,11 +16,14 @@ import type {
   NamedGroupEvent,
 } from "../../multicast/protocol/discovery/named_group_events.ts";
 import { waitAtMost } from "../../os/pause.ts";
+import { type CallListener, MAX_CALL_AGE } from "../protocol/call_stamps.ts";
 import type { DurableProgram } from "../protocol/durable/program_feed.ts";
+import type { ReplicaDivergence, ReplicaVerdict } from "../protocol/durable/replica_verdicts.ts";
 import type { SnapshotInfo } from "../protocol/durable/store.ts";
 import { type Program, ProgramGroup } from "../protocol/program_group.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
 import { stateCodec } from "../wire/replica_state.ts";
+import { AppliedPosition } from "./applied_position.ts";
 import type { Channel, RequestHandler } from "./channel.ts";
 import { DelayedFaultReporter } from "./delayed_fault_reporter.ts";
 import type { SnapshotExchange } from "./durable/snapshot_exchange.ts";
@@ -102,6 +105,8 @@ export interface ProgramMemberOptions extends
    */
   readonly catchUpSlackBytes?: number;
   readonly format: ChannelFormat;
+  /** The optional parts of the protocol that the program speaks: `applied` and `expired`. */
+  readonly features?: readonly string[] | undefined;
   /** The stream of requests from the program. */
   readonly input: Readable;
   /** The stream of events to the program. */
@@ -130,6 +135,9 @@ export type ProgramStats = MemberHost["stats"] & {
   readonly unreadBytes: number;
   /** The size of the messages kept for joiners since the latest snapshot. */
   readonly logBytes: number;
+  /** Only a durable group has these. */
+  readonly appliedPosition: number | undefined;
+  readonly replicas: readonly ReplicaVerdict[];
 };
 
 /** The events that a program receives, other than deliveries and restores. */
@@ -155,13 +163,17 @@ export type ProgramEvent =
   | { readonly event: "error"; readonly reason: string; readonly fatal?: true }
   /** Only a durable group offers a file. */
   | { readonly event: "snapshot-wanted"; readonly file?: string; readonly position?: number }
-  | { readonly event: "pause" | "resume" | "left" };
+  | ({ readonly event: "diverged" } & ReplicaDivergence)
+  | { readonly event: "expired"; readonly seq: number }
+  | { readonly event: "applied-wanted" | "pause" | "resume" | "left" };
 
 export class ProgramMember implements Program, DurableProgram, RequestHandler {
   readonly #options: ProgramMemberOptions;
   readonly #channel: Channel;
   readonly #output: ProgramOutput;
   readonly #readiness: ProgramReadiness;
+  readonly #applied: AppliedPosition | undefined;
+  #deliveredPosition = 0;
   readonly #stopRequested = Promise.withResolvers<void>();
   /**
    * Null until the manager has replied. Until then, the program's messages wait in
@@ -196,6 +208,7 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
   });
   #snapshotTimer: ReturnType<typeof setTimeout> | undefined;
 
+  readonly callListener: CallListener | undefined;
   /** Why the member failed or couldn't leave gracefully. The program has already been notified. */
   failure: Error | null = null;
   /** Whether the member would fail in the same way if it were started again. */
@@ -220,10 +233,20 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
       onProgress: () => this.#updateBackpressure(),
       onTooSlow: (reason) => this.#failAndLeave(reason),
     }, options.catchUpSlackBytes);
+    if (options.features?.includes("applied")) {
+      this.#applied = new AppliedPosition(() => this.#emit({ event: "applied-wanted" }));
+    }
+    if (options.features?.includes("expired")) {
+      this.callListener = {
+        startedAt: performance.now(),
+        maxAge: MAX_CALL_AGE,
+        onExpired: (seq) => this.#emit({ event: "expired", seq }),
+      };
+    }
     this.#readiness = new ProgramReadiness(this.#output, {
       announceReady: (start) => this.#emit({ event: "ready", start }),
       onPhaseChange: (phase) => options.onPhase?.(phase),
-    });
+    }, this.#applied);
   }
 
   /** Resolves when the program asks to leave or exits, or when the member fails. */
@@ -234,7 +257,13 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
   /** Available after `onStart`. */
   get stats(): ProgramStats {
     const { stats, group } = this.#host!;
-    return { ...stats, unreadBytes: this.#output.unreadBytes, logBytes: group.logSizeBytes };
+    return {
+      ...stats,
+      unreadBytes: this.#output.unreadBytes,
+      logBytes: group.logSizeBytes,
+      appliedPosition: this.appliedPosition,
+      replicas: group.replicas ?? [],
+    };
   }
 
   /** The number of malformed datagrams received. */
@@ -267,9 +296,16 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
     );
   }
 
-  snapshot(snapshot: Snapshot | null): void {
+  snapshot(snapshot: Snapshot | null, digest?: unknown): void {
     if (this.#snapshotFiles?.isAwaited) {
-      return this.#snapshotFiles.save(snapshot, (reason) => this.rejectRequest(reason, "snapshot"));
+      if (digest !== undefined && digest !== null && typeof digest !== "string") {
+        return this.rejectRequest("a snapshot's digest must be a string or null", "snapshot");
+      }
+      return this.#snapshotFiles.save(
+        snapshot,
+        digest,
+        (reason) => this.rejectRequest(reason, "snapshot"),
+      );
     }
     if (this.#memoryGroup === null) return this.rejectRequest("no snapshot was wanted");
     if (snapshot === null) {
@@ -280,6 +316,16 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
     } catch (error) {
       this.rejectRequest((error as Error).message);
     }
+  }
+
+  applied(position: unknown): void {
+    if (this.#applied?.isConfirmed !== false) {
+      return this.rejectRequest("applied is only an answer to applied-wanted");
+    }
+    const isValid = typeof position === "number" && Number.isInteger(position) && position >= 0 &&
+      position <= this.#deliveredPosition;
+    if (isValid) this.#applied.confirm(position);
+    else this.rejectRequest(`applied takes a position from 0 to ${this.#deliveredPosition}`);
   }
 
   leave(): void {
@@ -304,9 +350,21 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
     return this.#output.unreadBytes < REPLAY_BACKLOG_BYTES;
   }
 
-  deliver(...message: Parameters<Channel["deliver"]>): void {
+  get appliedPosition(): number | undefined {
+    return this.#options.directory && this.#applied?.value;
+  }
+
+  deliver(
+    sender: string,
+    seq: number,
+    isText: boolean,
+    content: Uint8Array,
+    isSelf: boolean,
+    position?: number,
+  ): void {
     if (this.#hasSentLastEvent) return;
-    this.#channel.deliver(...message);
+    this.#deliveredPosition = position ?? 0;
+    this.#channel.deliver(sender, seq, isText, content, isSelf, position);
     this.#output.takeChunkIfFull();
   }
 
@@ -316,12 +374,17 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
 
   restoreStored(snapshot: SnapshotInfo, ownCount: number, position: number): void {
     if (this.#hasSentLastEvent) return;
+    this.#deliveredPosition = position;
     this.#snapshotFiles!.restore(this.#channel, snapshot, ownCount, position);
   }
 
   requestSnapshot(position?: number): void {
     if (position === undefined) return this.#emit({ event: "snapshot-wanted" });
     this.#emit({ event: "snapshot-wanted", file: this.#snapshotFiles!.newPath(), position });
+  }
+
+  onDivergence(divergence: ReplicaDivergence): void {
+    this.#emit({ event: "diverged", ...divergence });
   }
 
   onEvent(event: NamedGroupEvent): void {
@@ -463,6 +526,10 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
   #endTurn(group: MemberGroup): void {
     this.#applyFlowControl(group.needsSnapshot);
     this.#warnAboutSlowPrograms(group);
+    // Another request would keep a busy program from ever having confirmed all of them.
+    if (!this.#readiness.isConfirming) {
+      this.#applied?.refresh(this.#deliveredPosition, performance.now());
+    }
     this.#output.flush();
     this.#updateBackpressure();
   }

@@ -1,8 +1,9 @@
 /**
  * Tracks whether a member is ready: it is in a view, it has the state, and its program has read the
- * catch-up.
+ * catch-up, or has applied it if it reports that.
  */
 
+import type { AppliedPosition } from "./applied_position.ts";
 import type { ProgramOutput } from "./program_output.ts";
 
 /** A program with at most this backlog has caught up. In a busy group, a backlog is rarely empty. */
@@ -28,6 +29,7 @@ export interface ReadinessListener {
 export class ProgramReadiness {
   readonly #output: ProgramOutput;
   readonly #listener: ReadinessListener;
+  readonly #applied: AppliedPosition | undefined;
   #phase: MemberPhase = "joining";
   /** Whether the `ready` event has been written since the member last entered the group. */
   #isReadyAnnounced = false;
@@ -35,7 +37,8 @@ export class ProgramReadiness {
   /** The `start` field of the next `ready` event. */
   stateOrigin: StateOrigin = "joined";
 
-  constructor(output: ProgramOutput, listener: ReadinessListener) {
+  constructor(output: ProgramOutput, listener: ReadinessListener, applied?: AppliedPosition) {
+    this.#applied = applied;
     this.#output = output;
     this.#listener = listener;
     output.startCatchUp();
@@ -48,6 +51,11 @@ export class ProgramReadiness {
   /** Whether the member is in a view that can deliver, and isn't leaving. */
   get isInGroup(): boolean {
     return this.#phase === "loading" || this.#phase === "ready";
+  }
+
+  /** Whether only the program's confirmation of `ready` is missing. */
+  get isConfirming(): boolean {
+    return this.#phase === "loading" && this.#isReadyAnnounced;
   }
 
   /** Called when the member is in a view that can deliver. */
@@ -79,8 +87,9 @@ export class ProgramReadiness {
       this.#listener.announceReady(this.stateOrigin);
       this.stateOrigin = "joined";
       this.#isReadyAnnounced = true;
+      this.#applied?.request();
       this.#output.mark();
-    } else if (this.#output.hasReadMark) {
+    } else if (this.#applied?.isConfirmed ?? this.#output.hasReadMark) {
       this.#output.endCatchUp();
       this.#setPhase("ready");
     }

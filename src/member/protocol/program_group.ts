@@ -16,6 +16,7 @@ import type {
 } from "../../multicast/protocol/discovery/named_group_options.ts";
 import type { GroupStats } from "../../multicast/protocol/views/group_stats.ts";
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
+import { type CallListener, CallStamps } from "./call_stamps.ts";
 import { describeDivergence, describeFailedMerge } from "./divergence.ts";
 import {
   encodeProgramMessage,
@@ -24,6 +25,7 @@ import {
   readKind,
   readProgramSeq,
   readSeq,
+  writeKind,
 } from "./program_message.ts";
 import { ReplicaLog, type ReplicaState, type Snapshot } from "./replica_log.ts";
 
@@ -56,6 +58,8 @@ const BLOCKING_SNAPSHOT_FACTOR = 8;
 
 /** The callbacks to a program. They must not call back into the group. */
 export interface Program {
+  /** Without it, calls never expire. */
+  readonly callListener?: CallListener | undefined;
   /**
    * Delivers a message. `programSeq` is its number among the sending program's messages, from 1.
    * `content` is only valid during the call.
@@ -250,6 +254,7 @@ export class ProgramGroup extends NamedGroup {
     if (this.#isLeaving) throw new Error("A member that is leaving can't send anything");
     this.#queue.push({ programSeq: ++this.#submittedCount, isText, content });
     this.#queuedBytes += content.length;
+    this.#replica.callStamps?.submit(this.#submittedCount, content);
   }
 
   /**
@@ -316,7 +321,11 @@ export class ProgramGroup extends NamedGroup {
   }
 
   override tick(now: Millis): void {
-    if (this.#replica.hasUnhandledView) this.#onNewView();
+    const replica = this.#replica;
+    if (replica.hasUnhandledView) this.#onNewView();
+    if (replica.isStarting && this.status(now).state !== "receiving-state") {
+      replica.isStarting = replica.callStamps?.isStarting(now) ?? false;
+    }
     while (this.#canMulticastNext && this.unsentBytes < MAX_UNSENT_BYTES) {
       const { programSeq, isText, content } = this.#queue[this.#nextIndex++]!;
       this.#queuedBytes -= content.length;
@@ -393,6 +402,9 @@ class Replica implements Application {
   readonly laggingIds = new Set<number>();
   /** The IDs of the members whose messages have been delivered in the current view. */
   readonly sendersInView = new Set<number>();
+  readonly callStamps: CallStamps | undefined;
+  /** Whether the next state is the process's first, and counts as older than its calls. */
+  isStarting = true;
   isLagging = false;
   hasUnhandledView = false;
   canProvideSnapshot = true;
@@ -410,6 +422,7 @@ class Replica implements Application {
     this.#selfId = self.id;
     this.#codec = codec;
     this.#program = program;
+    this.callStamps = program.callListener && new CallStamps(program.callListener);
     this.#log = new ReplicaLog(order === "lamport" || order === "sequencer", keepsLog);
     this.#staggerFactor = 1 + self.id % 100 / 100;
   }
@@ -462,6 +475,13 @@ class Replica implements Application {
     return readSeq(message);
   }
 
+  /** Sequence numbers have no gaps, so an expired call turns into a repeat of the backpressure flag. */
+  prepareToSend(message: Uint8Array): void {
+    if (readKind(message) > MessageKind.bytes) return;
+    if (!this.callStamps?.expire(readProgramSeq(message))) return;
+    writeKind(message, this.isLagging ? MessageKind.behind : MessageKind.ready);
+  }
+
   compact(snapshot: Snapshot): void {
     const mark = this.#snapshotRequests.shift();
     if (mark === undefined) throw new Error("no snapshot was wanted");
@@ -490,6 +510,7 @@ class Replica implements Application {
     const state = this.#codec.decode(bytes);
     if (state === null) return null;
     const divergence = this.#log.findDivergence(state, isMerge);
+    if (!this.isStarting) this.callStamps?.rejoin(state.from.position - this.#log.position);
     const { needsReset, snapshot, ownCount, missedMessages, sentCountInState, toResend } = this.#log
       .restore(
         state,
@@ -513,6 +534,8 @@ class Replica implements Application {
       this.#program.restore(snapshot, ownCount);
     }
     for (const { sender, message } of missedMessages) this.#apply(sender, message);
+    this.callStamps?.settle(this.lastDeliveredOwnSeq);
+    this.isStarting = false;
     this.#requestSnapshotIfDue();
     return { ownMessageCount: sentCountInState, toResend };
   }
@@ -524,6 +547,7 @@ class Replica implements Application {
 
   onEvent(event: NamedGroupEvent): void {
     if (event.type === "view") {
+      this.isStarting = false;
       this.hasUnhandledView = true;
       this.sendersInView.clear();
     }
@@ -545,6 +569,8 @@ class Replica implements Application {
     else if (!this.hasConflict) {
       const isText = kind === MessageKind.text;
       const content = message.subarray(MESSAGE_HEADER_BYTES);
+      if (id === this.#selfId) this.callStamps?.settle(readProgramSeq(message));
+      if (!this.isStarting) this.callStamps?.deliver(content);
       this.#program.deliver(name, readProgramSeq(message), isText, content, id === this.#selfId);
     }
   }

@@ -48,6 +48,10 @@ export function readKind(message: Uint8Array): number {
     : -1;
 }
 
+export function writeKind(message: Uint8Array, kind: number): void {
+  message[0] = kind;
+}
+
 /** Returns the message's number among all of its sender's messages. */
 export function readSeq(message: Uint8Array): number {
   return readUint48(message, SEQ_OFFSET);

@@ -18,6 +18,7 @@ import {
   oneOf,
   optional,
   record,
+  text,
 } from "../../codec/validation.ts";
 import type { AcceptedProposal } from "../../multicast/protocol/views/view_messages.ts";
 import type {
@@ -30,6 +31,8 @@ import type {
   PaxosMessage,
   ProcessStatus,
   Refusal,
+  ReplicaReport,
+  StateDigest,
   Stored,
 } from "../protocol/durable/messages.ts";
 import type { RosterChange } from "../protocol/durable/roster.ts";
@@ -92,6 +95,11 @@ const decodeMembershipMessage = messages<Heartbeat | PaxosMessage>({
     addressee: nullable(
       record<KnownEntry>({ diskId: nullable(randomId), view: viewOrNone, index: count }),
     ),
+    replica: optional(record<ReplicaReport>({
+      compareAt: count,
+      digest: nullable(record<StateDigest>({ index: count, value: nullable(text(1, 100)) })),
+      wasBusy: boolean,
+    })),
     refusal: optional(record<Refusal>({ processId: uint32, incumbent: member })),
   },
   paxos: {
@@ -121,6 +129,8 @@ const stored = new Tuple<Omit<Stored, "type">>({
   view: uint32,
   index: count,
   wantsReply: boolean,
+  // Older members neither send nor read this element.
+  compareAt: (value, field) => count(value ?? 0, field),
 });
 
 /** The index of the first field, which follows the version and the code. */

@@ -69,6 +69,15 @@ export interface ReportedRosterEntry extends NamedAddress {
   readonly isVoter: boolean;
 }
 
+/** The result of comparing a program's state with the others'; see `ReplicaVerdict`. */
+export interface ReportedReplica {
+  readonly name: string;
+  readonly state: "same" | "diverged" | "unchecked";
+  readonly position: number | null;
+  readonly from: number | null;
+  readonly to: number | null;
+}
+
 /** A view as one member reports it. */
 export interface ReportedView {
   readonly group: number;
@@ -95,6 +104,10 @@ export interface StatusReply extends Omit<GroupStatus, "view"> {
   readonly udp?: UdpStatus | undefined;
   /** Only a member with `--data` reports a roster. It is empty until the member has joined. */
   readonly roster?: readonly ReportedRosterEntry[] | undefined;
+  /** Only with `--data`, and omitted by older members. */
+  readonly replicas?: readonly ReportedReplica[] | undefined;
+  /** The position that the program has applied, if it reports that. */
+  readonly applied?: number | null | undefined;
 }
 
 export type MemberReply =
@@ -110,6 +123,13 @@ const MAX_LIST_LENGTH = 4096;
 const name = requireUtf8(text(1, 64));
 const uint32 = integer(0, 2 ** 32 - 1);
 const count = integer(0, Number.MAX_SAFE_INTEGER);
+const replica = record<ReportedReplica>({
+  name,
+  state: oneOf(["same", "diverged", "unchecked"]),
+  position: nullable(count),
+  from: nullable(count),
+  to: nullable(count),
+});
 
 /**
  * Validates a decoded request.
@@ -155,6 +175,8 @@ export const decodeMemberReply: (value: unknown) => MemberReply = messages<Membe
     roster: optional(
       array(record<ReportedRosterEntry>({ name, address, isVoter: boolean }), MAX_LIST_LENGTH),
     ),
+    replicas: optional(array(replica, MAX_LIST_LENGTH)),
+    applied: optional(nullable(count)),
   },
   outcome: { outcome: oneOf(["removed", "reachable", "unknown"]) },
   ok: {},

@@ -17,6 +17,7 @@ class TestRequests implements RequestHandler {
   readonly meant: (string | undefined)[] = [];
   multicast(): void {}
   leave(): void {}
+  applied(): void {}
   snapshot(snapshot: Snapshot): void {
     this.snapshots.push(snapshot);
   }

@@ -64,7 +64,11 @@ const PAXOS_BODIES: readonly PaxosBody[] = [
 
 export const DATAGRAMS: readonly DurableMessage[] = [
   HEARTBEAT,
-  { type: "stored", fromId: 1, view: 2, index: 2 ** 40, wantsReply: true },
+  { type: "stored", fromId: 1, view: 2, index: 2 ** 40, wantsReply: true, compareAt: 7 },
+  {
+    ...HEARTBEAT,
+    replica: { compareAt: 7, digest: { index: 5, value: "json:0a" }, wasBusy: false },
+  },
   ...PAXOS_BODIES.map((body) => ({
     type: "paxos" as const,
     fromId: 1,

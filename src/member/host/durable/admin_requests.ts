@@ -19,7 +19,15 @@ export function handleAdminRequest(
       address: { host, port },
       isVoter: diskId !== null,
     }));
-    return { type: "status", ...hostFields, ...status, view: view && toReportedView(view), roster };
+    return {
+      type: "status",
+      ...hostFields,
+      ...status,
+      view: view && toReportedView(view),
+      roster,
+      replicas: group.replicas,
+      applied: group.appliedPosition ?? null,
+    };
   }
   if (request.terms !== hostFields.terms) {
     return { type: "error", reason: "This process is in another group" };

@@ -1,11 +1,17 @@
 /** Moves snapshots between a program and the files of its member's data directory. */
 
 import { Buffer } from "node:buffer";
-import { type SnapshotInfo, StorageError } from "../../protocol/durable/store.ts";
+import type { SnapshotDigest } from "../../protocol/durable/program_feed.ts";
+import {
+  type SnapshotFile,
+  type SnapshotInfo,
+  StorageError,
+} from "../../protocol/durable/store.ts";
 import type { Snapshot } from "../../protocol/replica_log.ts";
-import type { Channel } from "../channel.ts";
+import type { Channel, OwnDigest } from "../channel.ts";
 import type { DataDirectory } from "../storage/data_directory.ts";
 import type { DurableHost } from "./durable_host.ts";
+import { digestFile, digestInline } from "./snapshot_digest.ts";
 
 const READ_BYTES = 2 ** 20;
 
@@ -14,6 +20,7 @@ export class SnapshotExchange {
   readonly #host: DurableHost;
   /** Whether the program's answer is being synced. */
   #isSaving = false;
+  #offeredPath = "";
   #lastSave: Promise<void> = Promise.resolve();
 
   constructor(directory: DataDirectory, host: DurableHost) {
@@ -23,7 +30,7 @@ export class SnapshotExchange {
 
   /** Whether a snapshot has been requested, and the program hasn't answered yet. */
   get isAwaited(): boolean {
-    return this.#host.group.isSnapshotRequested && !this.#isSaving;
+    return this.#host.group.snapshotRequest !== null && !this.#isSaving;
   }
 
   /** Resolves when no snapshot is being saved. */
@@ -33,24 +40,27 @@ export class SnapshotExchange {
 
   /** Returns the path at which the program may write the next snapshot. */
   newPath(): string {
-    return this.#directory.newSnapshotPath();
+    return this.#offeredPath = this.#directory.newSnapshotPath();
   }
 
   /**
-   * Saves the program's answer in the background.
+   * Saves or digests the program's answer, as requested, in the background.
    *
    * @param snapshot Null if the program has written the file itself.
    * @param reject Called if the program's file is unusable.
    */
-  save(snapshot: Snapshot | null, reject: (reason: string) => void): void {
-    const format = snapshot === null ? "file" : snapshot.isJson ? "json" : "bytes";
+  save(snapshot: Snapshot | null, ownDigest: OwnDigest, reject: (reason: string) => void): void {
     this.#isSaving = true;
     const finish = (action: Parameters<DurableHost["actOnDisk"]>[0]) => {
       this.#isSaving = false;
       this.#host.actOnDisk(action);
     };
-    this.#lastSave = this.#directory.prepareSnapshot(format, snapshot?.content ?? null).then(
-      (file) => finish((group) => group.acceptSnapshot(file)),
+    this.#lastSave = this.#prepare(snapshot, ownDigest).then(
+      ({ file, digest }) =>
+        finish((group) => {
+          if (file === null) this.newPath(); // This deletes the file.
+          group.acceptSnapshot(file, digest);
+        }),
       (error: Error) =>
         finish(() => {
           if (error instanceof StorageError) throw error;
@@ -77,5 +87,21 @@ export class SnapshotExchange {
       offset += part.length;
     }
     channel.restore({ isJson: snapshot.format === "json", content }, own, position);
+  }
+
+  async #prepare(
+    snapshot: Snapshot | null,
+    ownDigest: OwnDigest,
+  ): Promise<{ file: SnapshotFile | null; digest: SnapshotDigest | null }> {
+    const { isSaved, isCompared } = this.#host.group.snapshotRequest!;
+    const format = snapshot === null ? "file" : snapshot.isJson ? "json" : "bytes";
+    const file = isSaved
+      ? await this.#directory.prepareSnapshot(format, snapshot?.content ?? null)
+      : null;
+    if (!isCompared) return { file, digest: null };
+    const digest = snapshot === null
+      ? await digestFile(this.#offeredPath, ownDigest)
+      : await digestInline(snapshot, ownDigest);
+    return { file, digest };
   }
 }

@@ -55,6 +55,8 @@ export class ActiveView {
   readonly process: GroupProcess;
   /** Whether all members have stored the view and its history. */
   isRunning = false;
+  /** The index of the view's latest comparison of replicas; 0 for none. Never decreases. */
+  compareAt = 0;
 
   /** The view must be on disk. */
   constructor(view: DurableView, context: ActiveViewContext) {
@@ -93,9 +95,10 @@ export class ActiveView {
     return Math.min(this.process.deadline, this.#retryAt);
   }
 
-  receive({ fromId, index, wantsReply }: Stored, now: Millis): void {
+  receive({ fromId, index, wantsReply, compareAt }: Stored, now: Millis): void {
     const from = this.view.members.findIndex(({ id }) => id === fromId);
     if (from === -1 || from === this.#self) return;
+    this.compareAt = Math.max(this.compareAt, compareAt);
     if (wantsReply) this.#sendStored(from, false);
     if (index <= this.#storedIndices[from]!) return;
     this.#storedIndices[from] = index;
@@ -153,6 +156,7 @@ export class ActiveView {
       view: this.view.number,
       index,
       wantsReply,
+      compareAt: this.compareAt,
     });
   }
 }

@@ -4,7 +4,7 @@
  * itself, with everything that any program has read.
  *
  * `ActiveView` orders and stores messages, `Membership` replaces views, `ProgramFeed` delivers the
- * log, and `LogProvider` serves it to others.
+ * log, `LogProvider` serves it to others, and `ReplicaComparison` checks the programs' states.
  *
  * Methods by role:
  *
@@ -41,9 +41,16 @@ import { EventReporter, type Wait } from "./event_reporter.ts";
 import { startingState } from "./identity.ts";
 import { LogProvider } from "./log_provider.ts";
 import { type ChangeResult, Membership, type MembershipOptions } from "./membership.ts";
-import type { DurableMessage, FetchReply, FetchRequest } from "./messages.ts";
+import type { DurableMessage, FetchReply, FetchRequest, Heartbeat } from "./messages.ts";
 import { OwnMessages } from "./own_messages.ts";
-import { type DurableProgram, ProgramFeed } from "./program_feed.ts";
+import {
+  type DurableProgram,
+  ProgramFeed,
+  type SnapshotDigest,
+  type SnapshotPurpose,
+} from "./program_feed.ts";
+import { ReplicaComparison } from "./replica_comparison.ts";
+import { type ReplicaVerdict, ReplicaVerdicts } from "./replica_verdicts.ts";
 import { type DurableView, positionAt, type Roster, type RosterChange } from "./roster.ts";
 import { RosterViewChange } from "./roster_view_change.ts";
 import type { DurableStore, SnapshotFile } from "./store.ts";
@@ -127,12 +134,15 @@ export class DurableGroup {
   readonly #feed: ProgramFeed;
   readonly #messages: OwnMessages;
   readonly #reporter: EventReporter;
+  readonly #comparison: ReplicaComparison;
+  readonly #verdicts: ReplicaVerdicts;
   readonly #exclusionBackoff = new Backoff(FIRST_EXCLUSION_MS, MAX_EXCLUSION_MS);
   /** The view in which this process multicasts, and its channel; null between views. */
   #active: ActiveView | null = null;
   #view: View | null = null;
   /** Whether the program has been told of the active view, and so has everything before it. */
   #isViewReported = false;
+  #reportedViewNumber = Infinity;
   /** Whether the program has had no room at some point of its replay in this view. */
   #hasReplayStalled = false;
   #isLagging = false;
@@ -174,7 +184,7 @@ export class DurableGroup {
     this.self = { ...self, incarnation: log.state.startCount };
     this.#provider = new LogProvider(log);
     this.#feed = new ProgramFeed(this.self, log, program, logBytes);
-    this.#messages = new OwnMessages(this.self);
+    this.#messages = new OwnMessages(this.self, this.#feed.callStamps);
     this.#reporter = new EventReporter((event) => program.onEvent(event));
     this.#membership = factories.makeMembership(options, {
       self: this.self,
@@ -182,7 +192,7 @@ export class DurableGroup {
       activity: () => this.#active && (this.#active.isRunning ? "running" : "starting"),
       isLagging: () => this.#isBlockingGroup,
       roundTripMs: () => this.#roundTripMs,
-      send: (to, message) => outbox.send(to, message),
+      send: (to, message) => outbox.send(to, this.#withReplicaReport(message)),
       fetch: (...request) => outbox.fetch(...request),
       startView: (view) => this.#startView(view),
       stopView: () => this.#stopView(),
@@ -196,6 +206,17 @@ export class DurableGroup {
       makeViewChange: factories.makeViewChange,
       planView: factories.planView,
     }, now);
+    this.#verdicts = new ReplicaVerdicts({
+      positionAt: (index) => positionAt(index, log.state.view!.recoveries),
+      onDivergence: (divergence) => program.onDivergence?.(divergence),
+    });
+    this.#comparison = new ReplicaComparison({
+      selfId: self.id,
+      log,
+      feed: this.#feed,
+      peers: this.#membership.peers,
+      verdicts: this.#verdicts,
+    });
   }
 
   /** The view in which this process is a member; null between views. */
@@ -210,6 +231,15 @@ export class DurableGroup {
   /** The position of the last entry in this member's log. */
   get position(): number {
     return positionAt(this.#log.lastIndex, this.#log.state.view?.recoveries ?? []);
+  }
+
+  get appliedPosition(): number | undefined {
+    return this.#program.appliedPosition;
+  }
+
+  /** What the comparisons that this process has seen say about each name in the roster. */
+  get replicas(): ReplicaVerdict[] {
+    return this.roster.map(({ name }) => this.#verdicts.get(name));
   }
 
   get submittedCount(): number {
@@ -233,8 +263,8 @@ export class DurableGroup {
     return this.#feed.maxLogBytes;
   }
 
-  get isSnapshotRequested(): boolean {
-    return this.#feed.isSnapshotRequested;
+  get snapshotRequest(): SnapshotPurpose | null {
+    return this.#feed.snapshotRequest;
   }
 
   get isSnapshotOverdue(): boolean {
@@ -325,7 +355,7 @@ export class DurableGroup {
 
   receive(message: DurableMessage, now: Millis): void {
     if (this.hasLeft) return;
-    if (message.type === "heartbeat") this.#membership.receiveHeartbeat(message, now);
+    if (message.type === "heartbeat") this.#receiveHeartbeat(message, now);
     else if (message.type === "paxos") this.#membership.receivePaxos(message, now);
     else if (message.view === this.#active?.view.number) this.#active.receive(message, now);
   }
@@ -374,9 +404,14 @@ export class DurableGroup {
     return this.#messages.discardWaiting();
   }
 
-  /** Stores the requested snapshot, whose file the host has synced. */
-  acceptSnapshot(file: SnapshotFile): void {
-    this.#feed.acceptSnapshot(file);
+  /**
+   * Accepts the answer to `snapshotRequest`.
+   *
+   * @param file Synced by the host; needed if the snapshot `isSaved`.
+   * @param digest Used if it `isCompared`; without one, the replica is unchecked.
+   */
+  acceptSnapshot(file: SnapshotFile | null, digest: SnapshotDigest | null = null): void {
+    this.#feed.acceptSnapshot(file, digest);
     this.#pollAt = -Infinity;
   }
 
@@ -439,7 +474,10 @@ export class DurableGroup {
       this.#updateLaggingNames();
     }
     if (this.hasLeft) return;
-    while (this.#canMulticast) this.#active!.process.multicast(this.#messages.take(), now);
+    while (this.#canMulticast) {
+      const entry = this.#messages.take();
+      if (entry !== null) this.#active!.process.multicast(entry, now);
+    }
     this.#active?.tick(now);
     if (now >= this.#pollAt) this.#poll(now);
     if (this.#isLeaving && !this.hasLeft) this.#continueLeave(now);
@@ -475,6 +513,17 @@ export class DurableGroup {
     if (this.#active?.isRunning) return "member";
     if (this.#membership.isDownloading) return "receiving-state";
     return this.#reporter.isCutOff ? "cut-off" : "joining";
+  }
+
+  #receiveHeartbeat(heartbeat: Heartbeat, now: Millis): void {
+    this.#membership.receiveHeartbeat(heartbeat, now);
+    const { groupId, lastIndex } = heartbeat.status;
+    if (groupId === this.#log.state.groupId) this.#feed.observeLog(lastIndex, now);
+  }
+
+  #withReplicaReport(message: DurableMessage): DurableMessage {
+    if (message.type !== "heartbeat") return message;
+    return { ...message, replica: this.#comparison.report(this.#active) };
   }
 
   #startView(view: DurableView): void {
@@ -522,6 +571,7 @@ export class DurableGroup {
     const active = this.#active;
     const feed = this.#feed;
     const { committedIndex } = this.#log;
+    if (active !== null && !this.#isLeaving) feed.compareAt(active.compareAt);
     if (active?.isRunning && !this.#isViewReported) {
       const index = this.#hasReplayStalled ? committedIndex : active.view.baseIndex;
       if (feed.deliverUpTo(index, true)) this.#reportView(active.view);
@@ -537,6 +587,8 @@ export class DurableGroup {
   #reportView(view: DurableView): void {
     this.#messages.settle(this.#feed.lastOwnSeq);
     this.#messages.rewind();
+    if (view.number > this.#reportedViewNumber + 1) this.#feed.callStamps?.rejoin(0);
+    this.#reportedViewNumber = view.number;
     this.#isViewReported = true;
     this.#membership.wake();
     this.#reporter.reportView(view, this.#membership);
@@ -563,6 +615,7 @@ export class DurableGroup {
     if (now - this.#ranAt > ACK_TIMEOUT_MS / 2) this.#resumedAt = now;
     this.#ranAt = now;
     this.#excludeUnresponsive(active, now);
+    this.#comparison.poll(active, now);
     if (this.needsSnapshot) DURABLE_COVERAGE_POINTS.logFull.hit();
     if (now >= this.#progressAt) {
       this.#progressAt = now + PROGRESS_INTERVAL_MS;

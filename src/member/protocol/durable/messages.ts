@@ -53,6 +53,23 @@ export interface KnownEntry {
   readonly index: number;
 }
 
+/** The digest of a program's state after the entry at `index`. */
+export interface StateDigest {
+  readonly index: number;
+  /** `METHOD:HASH`, where only those of one method compare; null if the state is opaque. */
+  readonly value: string | null;
+}
+
+/** A process's part in comparing replicas; see `ReplicaComparison`. */
+export interface ReplicaReport {
+  /** The index of the latest comparison in the sender's view; 0 for none. */
+  readonly compareAt: number;
+  /** The latest one; null before the first. */
+  readonly digest: StateDigest | null;
+  /** Whether the program was busy with another snapshot when it passed `compareAt`. */
+  readonly wasBusy: boolean;
+}
+
 /** Tells a process to stop, because the voter whose name it uses is running elsewhere. */
 export interface Refusal {
   readonly processId: number;
@@ -76,6 +93,8 @@ export interface Heartbeat {
   readonly status: ProcessStatus;
   /** Null if the sender's roster doesn't have the addressee's name. */
   readonly addressee: KnownEntry | null;
+  /** Omitted by older members. */
+  readonly replica?: ReplicaReport | undefined;
   readonly refusal?: Refusal | undefined;
 }
 
@@ -86,6 +105,8 @@ export interface Stored {
   readonly view: number;
   readonly index: number;
   readonly wantsReply: boolean;
+  /** As in `ReplicaReport`. */
+  readonly compareAt: number;
 }
 
 export type PaxosBody = Extract<

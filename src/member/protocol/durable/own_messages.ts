@@ -6,7 +6,8 @@
 import { BumpAllocator } from "../../../base/bump_allocator.ts";
 import { SendQueue } from "../../../multicast/protocol/send_queue.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
-import { encodeHeader, writeEntry } from "./log_entry.ts";
+import type { CallStamps } from "../call_stamps.ts";
+import { encodeHeader, readSeq, writeEntry } from "./log_entry.ts";
 
 export class OwnMessages {
   readonly #header: Uint8Array;
@@ -15,11 +16,15 @@ export class OwnMessages {
   /** The numbers of rejected messages that no delivery has passed yet, and the count of the others. */
   readonly #skippedSeqs: number[] = [];
   #passedSkipCount = 0;
+  readonly #callStamps: CallStamps | undefined;
+  /** The queue's numbers of expired calls, which stay in it until all before them are delivered. */
+  readonly #expired = new Set<number>();
 
   /** The number of messages that the program has submitted, including rejected ones. */
   submittedCount = 0;
 
-  constructor(self: Member) {
+  constructor(self: Member, callStamps: CallStamps | undefined) {
+    this.#callStamps = callStamps;
     this.#header = encodeHeader(self);
   }
 
@@ -44,6 +49,7 @@ export class OwnMessages {
     const entry = this.#allocator.allocate(this.#header.length + content.length);
     writeEntry(entry, this.#header, ++this.submittedCount, isText, content);
     this.#queue.push(entry);
+    this.#callStamps?.submit(this.submittedCount, content);
   }
 
   /** Skips the number of a rejected message, since programs count every message that they submit. */
@@ -51,9 +57,12 @@ export class OwnMessages {
     this.#skippedSeqs.push(++this.submittedCount);
   }
 
-  /** Returns the next entry to multicast. */
-  take(): Uint8Array {
-    return this.#queue.take();
+  /** Returns the next entry to multicast; null if that is a call that has expired. */
+  take(): Uint8Array | null {
+    const entry = this.#queue.take();
+    const number = this.multicastCount;
+    if (this.#callStamps?.expire(readSeq(entry))) this.#expired.add(number);
+    return this.#expired.has(number) ? null : entry;
   }
 
   /** Records that the messages up to `seq` have been delivered. */
@@ -62,7 +71,15 @@ export class OwnMessages {
       this.#skippedSeqs.shift();
       this.#passedSkipCount++;
     }
-    this.#queue.settle(seq - this.#passedSkipCount);
+    const queue = this.#queue;
+    queue.settle(seq - this.#passedSkipCount);
+    this.#callStamps?.settle(seq);
+    if (this.#expired.size === 0) return;
+    while (this.#expired.has(queue.settledCount + 1)) queue.settle(queue.settledCount + 1);
+    for (const number of this.#expired) {
+      if (number > queue.settledCount) break;
+      this.#expired.delete(number);
+    }
   }
 
   /** Queues the undelivered messages again. */

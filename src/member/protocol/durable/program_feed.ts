@@ -6,8 +6,10 @@
  * backlog takes no memory and the group doesn't wait for it.
  */
 
+import type { Millis } from "../../../base/process.ts";
 import type { NamedGroupEvent } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
+import { type CallListener, CallStamps } from "../call_stamps.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import type { DurableLog } from "./durable_log.ts";
 import {
@@ -18,6 +20,8 @@ import {
   readSenderName,
   readSeq,
 } from "./log_entry.ts";
+import type { StateDigest } from "./messages.ts";
+import type { ReplicaDivergence } from "./replica_verdicts.ts";
 import { positionAt } from "./roster.ts";
 import type { SenderProgress, SnapshotFile, SnapshotInfo } from "./store.ts";
 
@@ -30,6 +34,9 @@ const OVERDUE_LOG_FACTOR = 64;
 const FULL_LOG_FACTOR = 512;
 const FULL_SNAPSHOT_FACTOR = 16;
 
+/** While saving is deferred, the log may grow to this share of its limit. */
+const DEFERRED_LOG_SHARE = 1 / 8;
+
 /** The number of names whose latest message a snapshot records: the most recent ones. */
 export const MAX_SENDERS = 256;
 
@@ -37,6 +44,10 @@ export const MAX_SENDERS = 256;
 export interface DurableProgram {
   /** Whether the program has read enough to be given more of a replay. */
   readonly hasRoom: boolean;
+  /** The position that the program has last confirmed, if it reports any. */
+  readonly appliedPosition?: number | undefined;
+  /** As in `Program`. */
+  readonly callListener?: CallListener | undefined;
   /** As in `Program`, with the message's position. */
   deliver(
     sender: string,
@@ -51,6 +62,23 @@ export interface DurableProgram {
   /** Requests a snapshot of the program's state, which is that at `position`. */
   requestSnapshot(position: number): void;
   onEvent(event: NamedGroupEvent): void;
+  onDivergence?(divergence: ReplicaDivergence): void;
+}
+
+/** What a snapshot is requested for: to replace the log, to compare replicas, or both. */
+export interface SnapshotPurpose {
+  readonly isSaved: boolean;
+  readonly isCompared: boolean;
+}
+
+/** What a comparison needs of a snapshot. */
+export interface SnapshotDigest extends Pick<StateDigest, "value"> {
+  readonly sizeBytes: number;
+}
+
+interface SnapshotRequest extends SnapshotPurpose {
+  readonly mark: SnapshotMark;
+  readonly deliveredBytes: number;
 }
 
 type SnapshotMark = Omit<SnapshotInfo, keyof SnapshotFile>;
@@ -70,9 +98,18 @@ export class ProgramFeed {
   #deliveredBytes = 0;
   #bytesAtSnapshot = 0;
   #bytesAtFirstRequest = Infinity;
-  #request: { readonly mark: SnapshotMark; readonly deliveredBytes: number } | null = null;
+  #request: SnapshotRequest | null = null;
   #areRequestsSuspended = false;
+  #isSavingDeferred = false;
+  #compareAt = 0;
+  #comparedBytes = 0;
+  /** The entries up to here are older than this process, and so than its calls. */
+  #startIndex: number;
 
+  readonly callStamps: CallStamps | undefined;
+  /** See `ReplicaReport`. */
+  digest: StateDigest | null = null;
+  wasBusy = false;
   deliveredIndex = 0;
   deliveredCount = 0;
   /** The `seq` of the latest delivered message that this program sent. */
@@ -86,6 +123,8 @@ export class ProgramFeed {
     this.#log = log;
     this.#program = program;
     this.#minLogBytes = minLogBytes;
+    this.#startIndex = log.lastIndex;
+    this.callStamps = program.callListener && new CallStamps(program.callListener);
   }
 
   /** The size of the log since the snapshot at which the member pauses the group. */
@@ -96,8 +135,14 @@ export class ProgramFeed {
     );
   }
 
-  get isSnapshotRequested(): boolean {
-    return this.#request !== null;
+  /** The size of the program's state, as far as it is known. */
+  get stateBytes(): number {
+    return Math.max(this.#snapshotBytes, this.#comparedBytes);
+  }
+
+  /** Null unless the program owes a snapshot. */
+  get snapshotRequest(): SnapshotPurpose | null {
+    return this.#request;
   }
 
   get isSnapshotOverdue(): boolean {
@@ -109,6 +154,26 @@ export class ProgramFeed {
   get isBehind(): boolean {
     const { committedIndex, snapshotIndex } = this.#log;
     return this.deliveredIndex < committedIndex && snapshotIndex <= committedIndex;
+  }
+
+  /** Records the length of another member's log. */
+  observeLog(lastIndex: number, now: Millis): void {
+    if (this.deliveredIndex > 0 || !this.callStamps?.isStarting(now)) return;
+    this.#startIndex = Math.max(this.#startIndex, lastIndex);
+  }
+
+  /** Asks the program for a snapshot to compare, when it is at this index. */
+  compareAt(index: number): void {
+    if (index === this.#compareAt) return;
+    this.#compareAt = index;
+    this.wasBusy = false;
+    this.#requestSnapshotIfDue();
+  }
+
+  /** Keeps the program free for the next comparison, which a saturated one would always miss. */
+  deferSaving(isDeferred: boolean): void {
+    this.#isSavingDeferred = isDeferred;
+    this.#requestSnapshotIfDue();
   }
 
   /** Keeps the log's newest entry in memory, unless the program is far from it. */
@@ -132,6 +197,7 @@ export class ProgramFeed {
     if (snapshot !== null && this.deliveredIndex < snapshot.index) {
       if (snapshot.index > index) return false;
       this.#restore(snapshot);
+      this.#requestSnapshotIfDue();
     }
     while (this.deliveredIndex < index) {
       if (isPaced && !this.#program.hasRoom) break;
@@ -148,18 +214,18 @@ export class ProgramFeed {
     return false;
   }
 
-  /** Stores the requested snapshot, whose file the host has synced. */
-  acceptSnapshot(file: SnapshotFile): void {
-    const { mark, deliveredBytes } = this.#request!;
+  /** See `DurableGroup.acceptSnapshot`. */
+  acceptSnapshot(file: SnapshotFile | null, digest: SnapshotDigest | null): void {
+    const request = this.#request!;
+    const { index } = request.mark;
     this.#request = null;
     this.#bytesAtFirstRequest = Infinity;
-    this.#bytesAtSnapshot = Math.max(this.#bytesAtSnapshot, deliveredBytes);
-    this.snapshotsInUse = this.snapshotsInUse.filter(({ index }) => index > mark.index);
-    // A download may have overtaken it.
-    if (mark.index > this.#log.snapshotIndex) {
-      this.#log.installSnapshot({ ...mark, ...file }, "program");
-    } else DURABLE_COVERAGE_POINTS.snapshotOvertaken.hit();
-
+    this.snapshotsInUse = this.snapshotsInUse.filter((snapshot) => snapshot.index > index);
+    if (request.isSaved) this.#save(request, file!);
+    if (request.isCompared) {
+      this.digest = { index, value: digest?.value ?? null };
+      this.#comparedBytes = digest?.sizeBytes ?? 0;
+    } else this.wasBusy ||= index <= this.#compareAt && this.#compareAt < this.deliveredIndex;
     this.#requestSnapshotIfDue();
   }
 
@@ -203,6 +269,7 @@ export class ProgramFeed {
     this.deliveredCount++;
     const position = this.#positionAt(++this.deliveredIndex);
     const content = readContent(entry);
+    if (this.deliveredIndex > this.#startIndex) this.callStamps?.deliver(content);
     this.#program.deliver(sender.name, sender.seq, isTextEntry(entry), content, isSelf, position);
   }
 
@@ -223,6 +290,8 @@ export class ProgramFeed {
 
   #restore(snapshot: SnapshotInfo): void {
     this.dropBuffer();
+    const hiddenCount = snapshot.index - Math.max(this.deliveredIndex, this.#startIndex);
+    if (hiddenCount > 0) this.callStamps?.rejoin(hiddenCount);
     this.deliveredIndex = snapshot.index;
     this.#bytesAtSnapshot = this.#deliveredBytes;
     this.#senders = new Map(snapshot.senders.map((sender) => [sender.id, { ...sender }]));
@@ -231,20 +300,37 @@ export class ProgramFeed {
     this.#program.restoreStored(snapshot, this.lastOwnSeq, this.#positionAt(snapshot.index));
   }
 
+  #save({ mark, deliveredBytes }: SnapshotRequest, file: SnapshotFile): void {
+    this.#bytesAtSnapshot = Math.max(this.#bytesAtSnapshot, deliveredBytes);
+    // A download may have overtaken it.
+    if (mark.index > this.#log.snapshotIndex) {
+      this.#log.installSnapshot({ ...mark, ...file }, "program");
+    } else DURABLE_COVERAGE_POINTS.snapshotOvertaken.hit();
+  }
+
   /**
    * The threshold grows with the snapshot, which keeps the cost of snapshots proportional to that of
    * messages. It differs between members, so that their programs don't all pause at once.
    */
+  #isSavingDue(isCompared: boolean): boolean {
+    const staggerFactor = 1 + this.#self.id % 100 / 200;
+    const thresholdBytes = this.#isSavingDeferred && !isCompared
+      ? DEFERRED_LOG_SHARE * this.maxLogBytes
+      : staggerFactor * Math.max(this.#minLogBytes, this.#snapshotBytes);
+    return this.#deliveredBytes - this.#bytesAtSnapshot >= thresholdBytes &&
+      this.deliveredIndex > this.#log.snapshotIndex;
+  }
+
   #requestSnapshotIfDue(): void {
     if (this.#request !== null || this.#areRequestsSuspended) return;
-    const staggerFactor = 1 + this.#self.id % 100 / 200;
-    const thresholdBytes = staggerFactor * Math.max(this.#minLogBytes, this.#snapshotBytes);
-    if (this.#deliveredBytes - this.#bytesAtSnapshot < thresholdBytes) return;
     const index = this.deliveredIndex;
-    if (index <= this.#log.snapshotIndex) return;
+    const isCompared = index === this.#compareAt && index > (this.digest?.index ?? 0) &&
+      this.digest?.value !== null;
+    const isSaved = this.#isSavingDue(isCompared);
+    if (!isSaved && !isCompared) return;
     const senders = [...this.#senders.values()].map((sender) => ({ ...sender }));
     const mark = { index, view: this.#log.viewAt(index), senders };
-    this.#request = { mark, deliveredBytes: this.#deliveredBytes };
+    this.#request = { mark, deliveredBytes: this.#deliveredBytes, isSaved, isCompared };
     this.#bytesAtFirstRequest = Math.min(this.#bytesAtFirstRequest, this.#deliveredBytes);
     this.#program.requestSnapshot(this.#positionAt(index));
   }

@@ -4,8 +4,10 @@ import { fnv1a } from "../../../base/fnv.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { NamedGroupEvent } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { MessageNumber, ProcessNumber } from "../../history/member_history.ts";
+import type { CallListener } from "../../protocol/call_stamps.ts";
 import type { DurableGroup } from "../../protocol/durable/durable_group.ts";
 import type { DurableProgram } from "../../protocol/durable/program_feed.ts";
+import type { ReplicaDivergence } from "../../protocol/durable/replica_verdicts.ts";
 import type { SnapshotInfo } from "../../protocol/durable/store.ts";
 import type { Moment } from "./durable_options.ts";
 import type { DurableWorld } from "./durable_world.ts";
@@ -46,6 +48,9 @@ export class SimulatedDurableProgram implements DurableProgram {
   sequence: MessageNumber[] = [];
   /** The latest message that the program has sent; 0 if there is none. */
   lastSent: MessageNumber = 0;
+  /** A scene may replace these before the process's first turn. */
+  callListener: CallListener | undefined;
+  digestOf = (file: Uint8Array): string | null => `fnv:${fnv1a(file)}`;
 
   constructor(world: DurableWorld, host: ProgramHost) {
     this.#world = world;
@@ -129,6 +134,7 @@ export class SimulatedDurableProgram implements DurableProgram {
     const world = this.#world;
     const { stateBytes, faults } = world.options;
     const file = encodeState(this.sequence, stateBytes);
+    const digest = { value: this.digestOf(file), sizeBytes: file.length };
     const fileInUse = this.#fileInUse;
     this.#fileInUse = null;
     // Most snapshots are quick, so that the others can get far ahead of a slow one.
@@ -136,11 +142,20 @@ export class SimulatedDurableProgram implements DurableProgram {
       // This fails if the member has deleted the file too early.
       if (fileInUse !== null) this.#host.store.readSnapshot(fileInUse, 0, 1);
       if (world.drawFault(faults.badSnapshotRate)) return this.#spoilSnapshot(group);
+      if (!group.snapshotRequest!.isSaved) return group.acceptSnapshot(null, digest);
       world.counts.snapshots++;
       this.#host.store.prepareSnapshot(file);
-      group.acceptSnapshot({ format: this.#format, sizeBytes: file.length, checksum: fnv1a(file) });
+      group.acceptSnapshot(
+        { format: this.#format, sizeBytes: file.length, checksum: fnv1a(file) },
+        digest,
+      );
       this.#host.reach("snapshot");
     });
+  }
+
+  /** These programs are deterministic, so this is a false alarm, or a bug in the protocol. */
+  onDivergence({ members, to }: ReplicaDivergence): void {
+    this.#world.reportDefect(`the replicas ${members.join(", ")} differ at position ${to}`);
   }
 
   onEvent(event: NamedGroupEvent): void {

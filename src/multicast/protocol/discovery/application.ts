@@ -32,6 +32,8 @@ export interface Application {
    * not keep it.
    */
   deliver(sender: Member, payload: Uint8Array): number;
+  /** Called before one of this process's messages enters a group. May change it in place. */
+  prepareToSend?(payload: Uint8Array): void;
   /** Returns the current state, for a joiner. */
   saveState(): Uint8Array;
   /**

@@ -370,7 +370,9 @@ export class NamedGroup {
   #sendQueuedMessages(now: Millis): void {
     const group = this.#group;
     while (this.#queue.waitingCount > 0 && group.isWritable) {
-      group.multicast(this.#queue.take(), now);
+      const payload = this.#queue.take();
+      this.#application.prepareToSend?.(payload);
+      group.multicast(payload, now);
     }
   }
 

@@ -1,0 +1,87 @@
+/**
+ * Decides when the programs of a view take snapshots at a common index, to compare their states.
+ *
+ * ```text
+ * from time to time, the first member:  compareAt := its last index
+ * in every acknowledgement:             send compareAt
+ * after delivering entry compareAt:     ask the program for a snapshot
+ * in every heartbeat:                   send compareAt, and the digest of that snapshot
+ * ```
+ *
+ * No entry is delivered without the first member's acknowledgement, so everybody learns the index
+ * before passing it. A marker in the log would do the same, but older members couldn't read it.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import type { ActiveView } from "./active_view.ts";
+import type { DurableLog } from "./durable_log.ts";
+import type { ReplicaReport } from "./messages.ts";
+import type { Peers } from "./peers.ts";
+import type { ProgramFeed } from "./program_feed.ts";
+import type { ReplicaVerdicts } from "./replica_verdicts.ts";
+
+/**
+ * The time between comparisons is the larger of these two. All programs pause together for one, so
+ * the rate keeps that near 1 % of the time for a program that writes 25 MB a second.
+ */
+const MIN_INTERVAL_MS: Millis = 5000;
+const STATE_BYTES_PER_MS = 250;
+
+/** A view's first comparison, and one after a program was busy, come this many times sooner. */
+const EARLY_FACTOR = 5;
+
+export interface ComparisonContext {
+  readonly selfId: number;
+  readonly log: DurableLog;
+  readonly feed: ProgramFeed;
+  readonly peers: Peers;
+  readonly verdicts: ReplicaVerdicts;
+}
+
+export class ReplicaComparison {
+  readonly #context: ComparisonContext;
+  /** When this member last started a comparison, or first saw an entry. */
+  #startedAt: Millis = Infinity;
+
+  constructor(context: ComparisonContext) {
+    this.#context = context;
+  }
+
+  report(active: ActiveView | null): ReplicaReport {
+    const { digest, wasBusy } = this.#context.feed;
+    return { compareAt: active?.compareAt ?? 0, digest, wasBusy };
+  }
+
+  /** Must be called regularly in a running view. */
+  poll(active: ActiveView, now: Millis): void {
+    const { selfId, log, feed, verdicts } = this.#context;
+    const reports = this.#collectReports(active);
+    const participants = reports.filter(({ digest }) => digest?.value !== null);
+    verdicts.update(reports, now);
+    active.compareAt = Math.max(...reports.map(({ compareAt }) => compareAt));
+    const wasAnyBusy = participants.some(({ wasBusy }) => wasBusy);
+    feed.deferSaving(wasAnyBusy && participants.length > 1);
+    if (log.lastIndex > 0) this.#startedAt = Math.min(this.#startedAt, now);
+    if (participants.length < 2 || participants[0]!.id !== selfId) return;
+    const intervalMs = Math.max(MIN_INTERVAL_MS, feed.stateBytes / STATE_BYTES_PER_MS);
+    const isEarly = active.compareAt === 0 || wasAnyBusy;
+    const isDue = now - this.#startedAt >= (isEarly ? intervalMs / EARLY_FACTOR : intervalMs);
+    if (!isDue || log.lastIndex <= active.compareAt) return;
+    active.compareAt = log.lastIndex;
+    this.#startedAt = now;
+  }
+
+  /** Returns the reports of the view's members, in its order. Older members have none. */
+  #collectReports(active: ActiveView): (ReplicaReport & { id: number; name: string })[] {
+    const { selfId, peers } = this.#context;
+    return active.view.members.flatMap(({ id, name }) => {
+      if (id === selfId) return { id, name, ...this.report(active) };
+      const heartbeat = peers.find(id);
+      if (heartbeat?.replica === undefined) return [];
+      const { replica, status } = heartbeat;
+      // The index of an earlier view may be beyond its cut.
+      const compareAt = status.view === active.view.number ? replica.compareAt : 0;
+      return { id, name, ...replica, compareAt };
+    });
+  }
+}

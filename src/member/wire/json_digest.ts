@@ -1,0 +1,197 @@
+/**
+ * A 64-bit digest of a JSON value that doesn't depend on how a language writes it: on the order of
+ * keys, white space, escapes, or the notation of numbers. Members of different releases compare
+ * these digests, so the function must not change. It detects accidents, and isn't cryptographic.
+ *
+ * An object's hash is the sum of its fields' hashes. Unlike sorting the keys, as RFC 8785 does, that
+ * works on a stream, so a large state neither blocks the member nor fills its memory.
+ */
+
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const MAX_ASCII = 0x7f;
+
+const SEEDS = { string: 1, literal: 2, array: 3, object: 4 } as const;
+
+const ESCAPES: Readonly<Record<string, string>> = { b: "\b", f: "\f", n: "\n", r: "\r", t: "\t" };
+const UNICODE_ESCAPE_LENGTH = "u0000".length;
+
+const NUMBER_PATTERN = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
+
+/** By character code: whether it may occur in a number, `true`, `false` or `null`. */
+const IS_LITERAL = Array.from(
+  { length: MAX_ASCII + 1 },
+  (_, code) => /[\w.+-]/.test(String.fromCharCode(code)),
+);
+
+/** Two multiply-xorshift hashes of a sequence of 32-bit words. */
+class Hash {
+  high = 0;
+  low = 0;
+
+  constructor(seed: number) {
+    this.add(seed);
+  }
+
+  add(word: number): void {
+    const high = Math.imul(this.high ^ word, 0x85ebca6b) + 1;
+    const low = Math.imul(this.low ^ word, 0xc2b2ae35) + high;
+    this.high = high ^ (high >>> 15);
+    this.low = low ^ (low >>> 13);
+  }
+
+  addText(text: string): this {
+    for (let i = 0; i < text.length; i++) this.add(text.charCodeAt(i));
+    return this;
+  }
+
+  addHash({ high, low }: Hash): void {
+    this.add(high);
+    this.add(low);
+  }
+
+  /** Commutative, unlike `addHash`. */
+  addUnordered({ high, low }: Hash): void {
+    this.high = (this.high + high) | 0;
+    this.low = (this.low + low) | 0;
+  }
+
+  equals(other: Hash): boolean {
+    return this.high === other.high && this.low === other.low;
+  }
+
+  toHex(): string {
+    return [this.high, this.low].map((half) => (half >>> 0).toString(16).padStart(8, "0")).join("");
+  }
+}
+
+interface Container {
+  readonly hash: Hash;
+  readonly isObject: boolean;
+  /** The key whose value comes next. */
+  key: Hash | null;
+}
+
+/** Reads one valid JSON value, and ignores whatever follows it. */
+export class JsonDigest {
+  readonly #decoder = new TextDecoder();
+  readonly #wantedFields: readonly { readonly name: string; readonly key: Hash }[];
+  readonly #containers: Container[] = [];
+  /** The unfinished string, what follows its unfinished backslash, and the unfinished literal. */
+  #string: Hash | null = null;
+  #escape: string | null = null;
+  #literal = "";
+
+  /** The digest of the value; null until it is complete. */
+  value: string | null = null;
+  /** The digests of the wanted fields that the outermost object has. */
+  readonly fields = new Map<string, string>();
+
+  constructor(wantedFields: readonly string[] = []) {
+    this.#wantedFields = wantedFields.map((name) => ({
+      name,
+      key: new Hash(SEEDS.string).addText(name),
+    }));
+  }
+
+  /** Reads the next part, which may end anywhere. */
+  push(bytes: Uint8Array): void {
+    const text = this.#decoder.decode(bytes, { stream: true });
+    for (let i = 0; i < text.length && this.value === null;) {
+      if (this.#escape !== null) this.#readEscape(text[i++]!);
+      else if (this.#string !== null) i = this.#readString(this.#string, text, i);
+      else if (IS_LITERAL[text.charCodeAt(i)]) this.#literal += text[i++];
+      else if (this.#literal !== "") this.#endLiteral();
+      else this.#readPunctuation(text[i++]!);
+    }
+  }
+
+  /** Ends the input, which completes a value that is only a literal. */
+  end(): void {
+    if (this.#literal !== "") this.#endLiteral();
+  }
+
+  /** Reads up to a quote or a backslash, and returns the offset after it. */
+  #readString(hash: Hash, text: string, start: number): number {
+    for (let i = start; i < text.length; i++) {
+      const code = text.charCodeAt(i);
+      if (code === BACKSLASH) {
+        this.#escape = "";
+        return i + 1;
+      }
+      if (code === QUOTE) {
+        this.#string = null;
+        this.#complete(hash);
+        return i + 1;
+      }
+      hash.add(code);
+    }
+    return text.length;
+  }
+
+  #readEscape(character: string): void {
+    const escape = this.#escape += character;
+    if (!escape.startsWith("u")) this.#string!.addText(ESCAPES[escape] ?? escape);
+    else if (escape.length < UNICODE_ESCAPE_LENGTH) return;
+    else this.#string!.add(Number.parseInt(escape.slice(1), 16));
+    this.#escape = null;
+  }
+
+  #readPunctuation(character: string): void {
+    switch (character) {
+      case '"':
+        this.#string = new Hash(SEEDS.string);
+        return;
+      case "[":
+        this.#containers.push({ hash: new Hash(SEEDS.array), isObject: false, key: null });
+        return;
+      case "{":
+        this.#containers.push({ hash: new Hash(SEEDS.object), isObject: true, key: null });
+        return;
+      case "]":
+      case "}":
+        return this.#complete(this.#containers.pop()!.hash);
+      default:
+        return; // Commas, colons and white space say nothing new.
+    }
+  }
+
+  #endLiteral(): void {
+    this.#complete(new Hash(SEEDS.literal).addText(normalize(this.#literal)));
+    this.#literal = "";
+  }
+
+  /** Adds a finished key or value to its container. */
+  #complete(hash: Hash): void {
+    const container = this.#containers.at(-1);
+    if (container === undefined) this.value = hash.toHex();
+    else if (!container.isObject) container.hash.addHash(hash);
+    else if (container.key === null) container.key = hash;
+    else {
+      const { key } = container;
+      if (this.#containers.length === 1) this.#recordField(key, hash);
+      key.addHash(hash);
+      container.hash.addUnordered(key);
+      container.key = null;
+    }
+  }
+
+  #recordField(key: Hash, value: Hash): void {
+    const field = this.#wantedFields.find((wanted) => wanted.key.equals(key));
+    if (field !== undefined) this.fields.set(field.name, value.toHex());
+  }
+}
+
+/** Writes a number as its significant digits and an exponent. Converting it would lose digits. */
+function normalize(literal: string): string {
+  const match = NUMBER_PATTERN.exec(literal);
+  if (match === null) return literal;
+  const [, sign, whole = "", fraction = "", exponent = "0"] = match;
+  const digits = whole + fraction;
+  let start = 0;
+  let end = digits.length;
+  while (digits[start] === "0") start++;
+  if (start === end) return "0";
+  while (digits[end - 1] === "0") end--;
+  return `${sign}${digits.slice(start, end)}e${Number(exponent) + whole.length - end}`;
+}
