@@ -35,6 +35,7 @@ import {
   viewRunNumber,
 } from "../../../multicast/protocol/views/view.ts";
 import { ActiveView } from "./active_view.ts";
+import type { BackupCursor } from "./backup.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import { DurableLog } from "./durable_log.ts";
 import { EventReporter, type Wait } from "./event_reporter.ts";
@@ -374,6 +375,11 @@ export class DurableGroup {
   /** Answers another process's `fetch`. */
   serve(request: FetchRequest, now: Millis): FetchReply {
     return this.hasLeft ? { type: "unavailable" } : this.#provider.serve(request, now);
+  }
+
+  /** Starts a backup of what this member knows to be final. Returns null outside a view. */
+  openBackup(): BackupCursor | null {
+    return this.hasLeft || this.#view === null ? null : this.#provider.openBackup();
   }
 
   /** Reports that a process seems to have crashed, so that no timeout is needed. */
