@@ -52,6 +52,8 @@ export class CoordinatorHost implements RunningCoordinator {
   #cleanupTimer: ReturnType<typeof setTimeout> | undefined;
   #maintainedAt = 0;
   #storeFailure: string | null = null;
+  /** Whether `failed` has reported that the store can no longer be used. */
+  #isStoreLost = false;
   #closePromise: Promise<void> | undefined;
 
   /**
@@ -168,6 +170,7 @@ export class CoordinatorHost implements RunningCoordinator {
     await this.#server.close();
     this.#log.close();
     this.#markerWriter?.flush();
+    if (!this.#isStoreLost) this.#reportStoreFailure();
   }
 
   #scheduleCleanup(delayMs: Millis): void {
@@ -190,6 +193,7 @@ export class CoordinatorHost implements RunningCoordinator {
     try {
       this.#log.file.maintain();
     } catch (error) {
+      this.#isStoreLost = true;
       this.#fatalError.reject(error);
     }
   }

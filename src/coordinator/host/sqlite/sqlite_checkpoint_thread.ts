@@ -10,21 +10,22 @@ const WORKER_SOURCE = `
   const { DatabaseSync } = require("node:sqlite");
   parentPort.on("message", ({ path, sql }) => {
     let db;
+    let failure = null;
     try {
       db = new DatabaseSync(path);
       db.exec(sql);
-    } catch {
-      // The caller sees that there was no progress.
+    } catch (error) {
+      failure = error.message;
     }
     db?.close();
-    parentPort.postMessage(null);
+    parentPort.postMessage(failure);
   });
 `;
 
 /** Runs one checkpoint at a time, on a separate connection. */
 export class CheckpointThread {
   #worker: Worker | null = null;
-  #onDone: (() => void) | null = null;
+  #onDone: ((error: Error | null) => void) | null = null;
   #isUsable = true;
 
   /** False once the thread has failed. The caller must then run checkpoints itself. */
@@ -38,7 +39,7 @@ export class CheckpointThread {
   }
 
   /** Runs `sql` on the database at `path`, and calls back when it has succeeded or failed. */
-  run(path: string, sql: string, onDone: () => void): void {
+  run(path: string, sql: string, onDone: (error: Error | null) => void): void {
     this.#isUsable = false; // Stays false if starting the thread throws.
     this.#worker ??= this.#start();
     this.#isUsable = true;
@@ -54,17 +55,20 @@ export class CheckpointThread {
 
   #start(): Worker {
     const worker = new Worker(WORKER_SOURCE, { eval: true });
-    worker.on("message", () => this.#finish());
+    worker.on(
+      "message",
+      (failure: string | null) => this.#finish(failure === null ? null : new Error(failure)),
+    );
     worker.on("error", () => {
       this.#isUsable = false;
-      this.#finish();
+      this.#finish(null);
     });
     return worker;
   }
 
-  #finish(): void {
+  #finish(error: Error | null): void {
     const onDone = this.#onDone;
     this.#onDone = null;
-    onDone?.();
+    onDone?.(error);
   }
 }

@@ -5,9 +5,11 @@
  */
 
 import type { DatabaseSync } from "node:sqlite";
+import { checkpoint } from "../../../os/sqlite_checkpoint.ts";
 import { CheckpointThread } from "./sqlite_checkpoint_thread.ts";
 import { WRITER_PRAGMAS, type WriterConnection } from "./sqlite_connection.ts";
-import { mayBeDiskFull } from "./sqlite_errors.ts";
+import { isIoError, mayBeDiskFull } from "./sqlite_errors.ts";
+import { StoreLostError } from "./sqlite_guard.ts";
 import { fileSizeLimit } from "./sqlite_reserve.ts";
 import { addOptionalTables, readPragma } from "./sqlite_schema.ts";
 import type { DiskSpace } from "./sqlite_space.ts";
@@ -175,7 +177,7 @@ export class Checkpointer {
     this.#checkpoint("closed");
     // Truncate the WAL. A reader would keep SQLite from removing it, and a leftover WAL would
     // interfere with a restore.
-    this.#db.exec("PRAGMA wal_checkpoint(TRUNCATE)");
+    checkpoint(this.#db, "TRUNCATE");
   }
 
   /** Terminates the worker thread. */
@@ -221,18 +223,33 @@ export class Checkpointer {
   /** Runs a passive checkpoint, and returns whether it copied every frame. */
   #copyWal(): boolean {
     try {
-      const { busy, log, checkpointed } = this.#db.prepare("PRAGMA wal_checkpoint(PASSIVE)").get()!;
-      return busy === 0 && log === checkpointed;
+      return checkpoint(this.#db, "PASSIVE");
+    } catch (error) {
+      this.#stopIfDiskFailed(error);
+      throw this.#transactions.lostError ?? error;
     } finally {
       this.#listener.onMainWritten();
     }
+  }
+
+  /**
+   * Only a lack of space is worth a retry. A failed sync may drop the pages that an earlier, partial
+   * checkpoint wrote, and this connection wouldn't copy those again.
+   */
+  #stopIfDiskFailed(error: unknown): void {
+    if (!isIoError(error) || this.#space.isExhausted()) return;
+    const { path } = this.#connection;
+    const reason =
+      `the disk failed during a checkpoint; keep ${path}-wal, which has the latest changes`;
+    this.#transactions.lostError ??= new StoreLostError(path, reason, false);
   }
 
   #checkpointInBackground(): void {
     const transactions = this.#transactions;
     const checkpointedBefore = transactions.wal.checkpointed;
     const sql = `${WRITER_PRAGMAS} PRAGMA wal_checkpoint(PASSIVE)`;
-    this.#thread.run(this.#connection.realPath, sql, () => {
+    this.#thread.run(this.#connection.realPath, sql, (error) => {
+      if (error !== null && this.#db.isOpen) this.#stopIfDiskFailed(error);
       if (!this.#db.isOpen || transactions.lostError !== null) return;
       transactions.rollBack(); // The WAL's position can only be read between transactions.
       this.#blockedAtFrame = transactions.wal.log;

@@ -10,6 +10,7 @@
 
 import { realpathSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
+import { NO_AUTOMATIC_CHECKPOINTS } from "../../../os/sqlite_checkpoint.ts";
 import { dropBackupChecksum, hasBackupChecksum, verifyBackup } from "./sqlite_backup.ts";
 import {
   damagedError,
@@ -52,7 +53,7 @@ const OPENING_BUSY_TIMEOUT_MS = 200;
 
 /** The settings of every connection that writes or checkpoints. */
 export const WRITER_PRAGMAS = `
-  PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = 0; PRAGMA cache_size = -4096;
+  PRAGMA synchronous = FULL; ${NO_AUTOMATIC_CHECKPOINTS}; PRAGMA cache_size = -4096;
   -- On macOS, fsync leaves data in the drive's cache. Elsewhere these do nothing.
   PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON;
 `;

@@ -135,8 +135,15 @@ export function isAccessError(error: unknown): boolean {
  * file size limit as an I/O error.
  */
 export function mayBeDiskFull(error: unknown): boolean {
-  const mapping = ERROR_MAPPINGS.find(({ pattern }) => pattern.test((error as Error).message));
-  return mapping?.reason === DISK_FULL_REASON || mapping?.reason === IO_ERROR_REASON;
+  return reasonOf(error) === DISK_FULL_REASON || isIoError(error);
+}
+
+export function isIoError(error: unknown): boolean {
+  return reasonOf(error) === IO_ERROR_REASON;
+}
+
+function reasonOf(error: unknown): string | undefined {
+  return ERROR_MAPPINGS.find(({ pattern }) => pattern.test((error as Error).message))?.reason;
 }
 
 /**

@@ -234,7 +234,7 @@ export class StoreFile {
       if (this.#checkFiles(true) === "moved") return;
       this.#disk.checkpointer.run();
     } catch (error) {
-      // No data is lost, and the next transaction reports the failure if it persists.
+      // No data is lost. The next transaction or `maintain` reports a failure of the disk.
       if (mayBeDiskFull(error)) this.space.freeUpSpace();
       this.space.reclaim();
     }
@@ -257,7 +257,7 @@ export class StoreFile {
 
   /**
    * Closes the file. If the store is intact and has no readers, the main file then contains all
-   * data.
+   * data, or `failure` says why not.
    */
   close(): void {
     if (!this.db.isOpen) return;
@@ -269,12 +269,16 @@ export class StoreFile {
 
   /** Runs the final checkpoint. Returns false if it fails or would write into another store. */
   #runFinalCheckpoint(checkpointer: Checkpointer): boolean {
-    if (!this.#mayCheckpoint()) return false;
+    if (!this.#mayCheckpoint()) {
+      this.#writeFailure ??= this.#transactions.lostError?.message ?? null;
+      return false;
+    }
     try {
       this.space.prepareToClose();
       checkpointer.finish();
       return true;
-    } catch {
+    } catch (error) {
+      this.#writeFailure = this.#toStoreError(error).message;
       return false;
     }
   }

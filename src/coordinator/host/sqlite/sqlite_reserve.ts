@@ -41,9 +41,18 @@ export class DiskReserve {
    * otherwise null.
    */
   grow(bytes: number): string | null {
-    const targetBytes = Math.min(bytes, MAX_RESERVE_BYTES, fileSizeLimit());
+    return this.#growTo(() => Math.min(bytes, MAX_RESERVE_BYTES));
+  }
+
+  /** Tests whether the disk and the quota have any space left, by growing the reserve a little. */
+  canGrow(): boolean {
+    return this.#growTo((size) => size + CHUNK_BYTES) === null;
+  }
+
+  #growTo(target: (size: number) => number): string | null {
     try {
       let size = statSync(this.#path, { throwIfNoEntry: false })?.size ?? 0;
+      const targetBytes = Math.min(target(size), fileSizeLimit());
       if (size >= targetBytes) return null;
       using file = Deno.openSync(this.#path, { append: true, create: true });
       while (size < targetBytes) {
@@ -85,9 +94,9 @@ export class DiskReserve {
 let cachedLimit = { bytes: Infinity, readAt: -Infinity };
 
 /** Returns this process's file size limit (`ulimit -f`) in bytes. Only Linux reports it. */
-export function fileSizeLimit(): number {
+export function fileSizeLimit(maxAgeMs: number = 1000): number {
   const now = performance.now();
-  if (Deno.build.os !== "linux" || now - cachedLimit.readAt < 1000) return cachedLimit.bytes;
+  if (Deno.build.os !== "linux" || now - cachedLimit.readAt < maxAgeMs) return cachedLimit.bytes;
   try {
     const [, bytes] = /^Max file size +(\d+)/m.exec(Deno.readTextFileSync("/proc/self/limits")) ??
       [];

@@ -107,6 +107,13 @@ export class DiskSpace {
     this.#file.emptyWal();
   }
 
+  /** Whether a full disk, a quota or the file size limit may keep the main file from growing. */
+  isExhausted(): boolean {
+    const { db } = this.#file;
+    const neededBytes = readPragma(db, "page_count") * readPragma(db, "page_size");
+    return neededBytes > fileSizeLimit(0) || !this.#reserve.canGrow();
+  }
+
   /** Grows the reserve again if it was released. */
   reclaim(): void {
     this.#reserve.reclaim();

@@ -7,18 +7,10 @@
  */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { WAL_POSITION_QUERY, type WalPosition } from "../../../os/sqlite_checkpoint.ts";
 import { StoreLostError } from "./sqlite_guard.ts";
 import { IN_MEMORY } from "./sqlite_schema.ts";
 import { walSizeBytes } from "./sqlite_stamp.ts";
-
-/**
- * The total and checkpointed frame counts of the write-ahead log (WAL). The field names are the
- * columns of `PRAGMA wal_checkpoint`.
- */
-export interface WalPosition {
-  readonly log: number;
-  readonly checkpointed: number;
-}
 
 const EMPTY_WAL: WalPosition = { log: 0, checkpointed: 0 };
 
@@ -50,7 +42,7 @@ export class Transactions {
       begin: db.prepare("BEGIN IMMEDIATE"),
       commit: db.prepare("COMMIT"),
       version: db.prepare("PRAGMA data_version"),
-      wal: db.prepare("PRAGMA wal_checkpoint(NOOP)"),
+      wal: db.prepare(WAL_POSITION_QUERY),
     };
     this.#dataVersion = this.#readDataVersion();
   }

@@ -39,6 +39,7 @@ export class DataDirectory implements DurableStore {
   readonly #walIdentity: string;
   #checkedAt: Millis = -Infinity;
   #hasStateChanged = false;
+  #hasFailed = false;
 
   readonly isCopy: boolean;
 
@@ -197,22 +198,33 @@ export class DataDirectory implements DurableStore {
     try {
       return await this.#snapshots.prepare(format, content);
     } catch (error) {
-      throw error instanceof BadSnapshotError ? error : toStorageError(this.#name, error);
+      if (error instanceof BadSnapshotError) throw error;
+      this.#hasFailed = true;
+      throw toStorageError(this.#name, error);
     }
   }
 
-  /** Drops what hasn't been synced, and releases the lock. */
+  /**
+   * Drops what hasn't been synced, and releases the lock.
+   *
+   * @throws {StorageError} if the last checkpoint fails, unless an earlier call has failed.
+   */
   async close(): Promise<void> {
     await this.#snapshots.close();
-    this.#database.close();
-    this.#marker.close();
-    this.#lock.release();
+    try {
+      if (!this.#hasFailed) this.#attempt(() => this.#database.finish());
+    } finally {
+      this.#database.close();
+      this.#marker.close();
+      this.#lock.release();
+    }
   }
 
   #attempt<Result>(action: () => Result): Result {
     try {
       return action();
     } catch (error) {
+      this.#hasFailed = true;
       throw toStorageError(this.#name, error);
     }
   }

@@ -11,6 +11,11 @@ import { pathToFileURL } from "node:url";
 import { crc32 } from "node:zlib";
 import { assert } from "../../../base/assert.ts";
 import { sumBy } from "../../../base/sum.ts";
+import {
+  checkpoint,
+  NO_AUTOMATIC_CHECKPOINTS,
+  WAL_POSITION_QUERY,
+} from "../../../os/sqlite_checkpoint.ts";
 import { LOCKLESS_VFS, PAGE_BYTES } from "../../../os/sqlite_wal.ts";
 import { decodeStoredState, encodeStoredState, type StoredState } from "../../wire/stored_state.ts";
 import { Damage } from "./storage_errors.ts";
@@ -118,9 +123,9 @@ export class LogDatabase {
           PRAGMA journal_mode = WAL;
           PRAGMA synchronous = NORMAL;
           PRAGMA fullfsync = ON;
-          PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES};
-          PRAGMA wal_checkpoint(RESTART);
+          ${NO_AUTOMATIC_CHECKPOINTS};
         `);
+        checkpoint(database, "RESTART");
       }
       if (this.#hasSchema()) this.#load();
       else if (!isReadOnly) {
@@ -262,7 +267,15 @@ export class LogDatabase {
     this.#wal ??= Deno.openSync(`${this.#path}-wal`, { write: true });
     this.#wal.syncDataSync();
     this.#isInTransaction = false;
+    const walPages = this.#statement(WAL_POSITION_QUERY).get()!.log as number;
+    if (walPages >= CHECKPOINT_PAGES) checkpoint(this.#database, "PASSIVE");
     return true;
+  }
+
+  /** Drops what hasn't been committed, and runs the checkpoint whose failure `close` would hide. */
+  finish(): void {
+    if (this.#database.isTransaction) this.#database.exec("ROLLBACK");
+    checkpoint(this.#database, "PASSIVE");
   }
 
   /** Closes the database, and drops what hasn't been committed. */
