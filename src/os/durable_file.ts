@@ -105,7 +105,8 @@ function isUnsyncable(error: unknown): boolean {
   return UNSYNCABLE_ERRNOS.has(code);
 }
 
-function writeDurably(path: string, contents: string): void {
+/** Writes a file in place, and syncs it, but not its folder. */
+export function writeDurably(path: string, contents: string): void {
   using file = Deno.openSync(path, { write: true, create: true, truncate: true });
   const bytes = new TextEncoder().encode(contents);
   for (let written = 0; written < bytes.length;) written += file.writeSync(bytes.subarray(written));

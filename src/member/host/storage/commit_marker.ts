@@ -12,7 +12,7 @@ import { crc32 } from "node:zlib";
 
 /** The count as a 64-bit float, then its checksum. */
 const COUNT_BYTES = 8;
-const MARKER_BYTES = 12;
+export const MARKER_BYTES = 12;
 
 /** Returns the number of commits that the database is known to have had. */
 export function readCommitMarker(path: string): number {

@@ -1,14 +1,14 @@
 /** Locks and verifies a data directory, without changing what it holds. */
 
-import { existsSync } from "node:fs";
+import { existsSync, lstatSync } from "node:fs";
 import { join } from "node:path";
 import { type FileLock, tryLockPath } from "../../../os/file_lock.ts";
 import { PAGE_BYTES, readAt, readWal } from "../../../os/sqlite_wal.ts";
 import { TransientError } from "../../../os/transient_error.ts";
 import type { MemberState } from "../../protocol/durable/store.ts";
-import { readCommitMarker } from "./commit_marker.ts";
+import { MARKER_BYTES, readCommitMarker } from "./commit_marker.ts";
 import { LogDatabase } from "./log_database.ts";
-import { PUBLISHED_SNAPSHOT_PATTERN, type SnapshotFiles } from "./snapshot_files.ts";
+import type { SnapshotFiles } from "./snapshot_files.ts";
 import { Damage } from "./storage_errors.ts";
 
 export const DATABASE_FILE = "member.db";
@@ -17,6 +17,13 @@ export const MARKER_FILE = "member.commits";
 /** The write and read versions in SQLite's header, and their value with a write-ahead log. */
 const VERSIONS_OFFSET = 18;
 const WAL_VERSION = 2;
+
+/** The first bytes of each file that SQLite writes (https://sqlite.org/fileformat2.html), in hex. */
+const SIGNATURES: Readonly<Record<string, string>> = {
+  [DATABASE_FILE]: "53514c697465",
+  [`${DATABASE_FILE}-wal`]: "377f06",
+  [`${DATABASE_FILE}-journal`]: "d9d505f920a163d7",
+};
 
 export interface DirectoryContents {
   /** Null if no member has used the directory. */
@@ -46,16 +53,41 @@ export function lockDirectory(path: string): FileLock {
  * @throws {Damage} or an error of SQLite, if anything is missing or altered.
  */
 export function verifyDirectory(path: string, snapshots: SnapshotFiles): DirectoryContents {
-  const databasePath = join(path, DATABASE_FILE);
-  const { commitCount, ...contents } = readDatabase(databasePath);
-  const hasSnapshot = Deno.readDirSync(path).some(({ name }) =>
-    PUBLISHED_SNAPSHOT_PATTERN.test(name)
-  );
+  for (const [name, signature] of Object.entries(SIGNATURES)) {
+    verifySignature(path, name, signature);
+  }
+  const markerBytes = sizeOfRegularFile(path, MARKER_FILE);
+  if (markerBytes > MARKER_BYTES) throw foreignFileError(MARKER_FILE);
+  const { commitCount, ...contents } = readDatabase(join(path, DATABASE_FILE));
+  if (contents.state?.snapshot) snapshots.verify(contents.state.snapshot);
+  const hasSnapshot = snapshots.findPublished();
   if (commitCount < Math.max(readCommitMarker(join(path, MARKER_FILE)), Number(hasSnapshot))) {
     throw new Damage(`${DATABASE_FILE} or its write-ahead log has lost its latest changes`);
   }
-  if (contents.state?.snapshot) snapshots.verify(contents.state.snapshot);
+  // A marker may be torn, but it is empty until the first commit.
+  if (commitCount === 0 && markerBytes > 0) throw foreignFileError(MARKER_FILE);
   return contents;
+}
+
+function foreignFileError(name: string): Error {
+  return new Error(`${name} wasn't created by a member, which needs that name; move it elsewhere`);
+}
+
+/** Returns 0 for a missing file. @throws {Error} for a folder, a symbolic link or a device. */
+function sizeOfRegularFile(folder: string, name: string): number {
+  const info = lstatSync(join(folder, name), { throwIfNoEntry: false });
+  if (info?.isFile() === false) throw foreignFileError(name);
+  return info?.size ?? 0;
+}
+
+/** SQLite would overwrite or delete a file that it doesn't recognize. A crash may leave zeros. */
+function verifySignature(folder: string, name: string, signature: string): void {
+  const head = new Uint8Array(Math.min(sizeOfRegularFile(folder, name), signature.length / 2));
+  if (head.length === 0) return;
+  using file = Deno.openSync(join(folder, name));
+  readAt(file, 0, head);
+  if (signature.startsWith(head.toHex()) || head.every((byte) => byte === 0)) return;
+  throw new Damage(`${name} has an altered header, or wasn't created by a member`);
 }
 
 /**

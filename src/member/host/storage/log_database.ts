@@ -6,6 +6,7 @@
  */
 
 import { Buffer } from "node:buffer";
+import { basename } from "node:path";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
 import { crc32 } from "node:zlib";
@@ -289,7 +290,7 @@ export class LogDatabase {
     const [applicationId, format] = [pragma("application_id"), pragma("user_version")];
     if (applicationId === 0 && format === 0 && pragma("schema_version") === 0) return false;
     if (applicationId !== APPLICATION_ID || format < 1) {
-      throw new Damage("the database isn't that of a member");
+      throw new Damage(`${basename(this.#path)} isn't the database of a member`);
     }
     if (format > DATA_FORMAT) {
       throw new NewerFormatError(

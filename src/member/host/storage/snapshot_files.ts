@@ -3,6 +3,10 @@
  *
  * A snapshot's checksum is the CRC-32 of the CRC-32s of its blocks. Those stay in memory once a file
  * has been verified, so any part can be checked again before it is served.
+ *
+ * The directory may also hold a user's files. A name like `snapshot-1-20240101` doesn't make a file
+ * a snapshot; it must also have that checksum. Unfinished files can't be verified, so their names
+ * have the prefix `mpcomm-`.
  */
 
 import { Buffer } from "node:buffer";
@@ -20,12 +24,10 @@ const CHUNK_BYTES = 16 * BLOCK_BYTES;
 /** A download is synced at this interval, so that no single sync holds up the disk for long. */
 const SYNC_INTERVAL_BYTES = 8 * 2 ** 20;
 
-const NEW_SNAPSHOT = "snapshot.new";
-
-/** The names of all files that this module creates. */
-export const SNAPSHOT_FILE_PATTERN = /^(snapshot\.new|(snapshot|download|deleted)-[\da-f-]+)$/;
-
-export const PUBLISHED_SNAPSHOT_PATTERN = /^snapshot-\d+-[\da-f]{8}$/;
+const NEW_SNAPSHOT = "mpcomm-new-snapshot";
+const DELETED_PATTERN = /^mpcomm-deleted-[\da-f-]{36}$/;
+const DOWNLOAD_PATTERN = /^mpcomm-download-(\d+)-[\da-f]{8}$/;
+const PUBLISHED_PATTERN = /^snapshot-\d+-([\da-f]{8})$/;
 
 /** The program's answer is unusable, which isn't the disk's fault. */
 export class BadSnapshotError extends Error {}
@@ -97,6 +99,24 @@ export class SnapshotFiles {
     this.#verified.set(name, checksums);
   }
 
+  /** Reads the snapshots that earlier processes have left. Returns whether there are any. */
+  findPublished(): boolean {
+    for (const { name, isFile } of Deno.readDirSync(this.#folder)) {
+      const checksum = PUBLISHED_PATTERN.exec(name)?.[1];
+      if (checksum === undefined || !isFile || this.#verified.has(name)) continue;
+      const checksums = new BlockChecksums();
+      try {
+        using file = Deno.openSync(this.#path(name));
+        checksums.addFile(file);
+      } catch (error) {
+        if (error instanceof Deno.errors.PermissionDenied) continue; // It is another user's.
+        throw error;
+      }
+      if (checksums.checksum === parseInt(checksum, 16)) this.#verified.set(name, checksums);
+    }
+    return this.#verified.size > 0;
+  }
+
   read(snapshot: SnapshotInfo, offset: number, maxBytes: number): Uint8Array {
     const name = nameOf("snapshot", snapshot);
     const { blocks } = this.#verified.get(name)!;
@@ -147,7 +167,7 @@ export class SnapshotFiles {
       return this.#download.checksums.sizeBytes;
     }
     this.#closeDownload();
-    this.#deleteWhere((other) => other.startsWith("download-") && other !== name);
+    this.#deleteWhere((other) => DOWNLOAD_PATTERN.test(other) && other !== name);
     const file = Deno.openSync(this.#path(name), { read: true, write: true, create: true });
     const checksums = new BlockChecksums();
     this.#download = { snapshot, file, checksums, syncedBytes: 0 };
@@ -194,16 +214,15 @@ export class SnapshotFiles {
       this.#closeDownload();
     }
     this.#deleteWhere((name) => {
-      const [kind, index] = name.split("-");
-      return kind === "download"
-        ? Number(index) <= latestIndex
-        : kind === "snapshot" && !names.includes(name);
+      const download = DOWNLOAD_PATTERN.exec(name);
+      if (download !== null) return Number(download[1]) <= latestIndex;
+      return PUBLISHED_PATTERN.test(name) && this.#verified.has(name) && !names.includes(name);
     });
   }
 
   /** Finishes the deletions that a crash has interrupted. */
   cleanUp(): void {
-    this.#deleteWhere((name) => name.startsWith("deleted-") || name === NEW_SNAPSHOT);
+    this.#deleteWhere((name) => DELETED_PATTERN.test(name) || name === NEW_SNAPSHOT);
   }
 
   async close(): Promise<void> {
@@ -232,8 +251,8 @@ export class SnapshotFiles {
   /** Deleting a large file takes long, so it gets another name now, and goes in the background. */
   #deleteWhere(isObsolete: (name: string) => boolean): void {
     for (const { name } of [...Deno.readDirSync(this.#folder)]) {
-      if (!SNAPSHOT_FILE_PATTERN.test(name) || !isObsolete(name)) continue;
-      const path = this.#path(`deleted-${crypto.randomUUID()}`);
+      if (!isObsolete(name)) continue;
+      const path = this.#path(`mpcomm-deleted-${crypto.randomUUID()}`);
       renameFile(this.#path(name), path);
       this.#verified.delete(name);
       const deletion = Deno.remove(path, { recursive: true })
@@ -245,5 +264,6 @@ export class SnapshotFiles {
 }
 
 function nameOf(kind: "snapshot" | "download", { index, checksum }: SnapshotInfo): string {
-  return `${kind}-${index}-${checksum.toString(16).padStart(8, "0")}`;
+  const prefix = kind === "download" ? "mpcomm-download" : "snapshot";
+  return `${prefix}-${index}-${checksum.toString(16).padStart(8, "0")}`;
 }

@@ -78,7 +78,7 @@ ioTest("obsolete snapshots and downloads are deleted, and other files stay", asy
   directory.keepSnapshots(snapshots.slice(1));
   Deno.writeTextFileSync(directory.newSnapshotPath(), "unfinished");
   await directory.close();
-  Deno.writeTextFileSync(`${path}/deleted-0123`, "left by a crash");
+  Deno.writeTextFileSync(`${path}/mpcomm-deleted-${crypto.randomUUID()}`, "left by a crash");
   await DataDirectory.open(path).close();
   assert.deepEqual(
     snapshotNames(path).map((name) => name.replace(/-[\da-f]{8}$/, "")),
