@@ -4,7 +4,10 @@
  */
 
 import assert from "node:assert/strict";
-import { type GroupEvent, joinGroup } from "mpcomm";
+import { Buffer } from "node:buffer";
+import { execFileSync } from "node:child_process";
+import { setImmediate } from "node:timers/promises";
+import { type GroupEvent, type GroupOptions, joinGroup } from "mpcomm";
 import { writeExecutable } from "../../executable_file.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
@@ -114,5 +117,136 @@ exit 1
     assert.deepEqual(seen, [false, true, false, true]);
     const message = "1 message is lost";
     await Promise.all([loop, group.leave()].map((each) => assert.rejects(each, { message })));
+  },
+);
+
+/** Delivers four messages, asks for a snapshot, and hands that back. */
+const RESTORING = `#!/bin/sh
+echo '{"event":"listening","name":"ada"}'
+for n in 1 2 3 4; do
+  echo '{"event":"deliver","sender":"ada","seq":'$n',"text":"","position":'$n'}'
+done
+echo '{"event":"snapshot-wanted"}'
+read -r line
+echo '{"event":"restore","own":4,'"\${line#?}"
+echo '{"event":"left"}'
+`;
+
+async function warningsWith<State>(options: GroupOptions<State>): Promise<string[]> {
+  using folder = new TemporaryFolder();
+  writeExecutable(`${folder}/mpcomm`, RESTORING);
+  await using group = await joinGroup({ ...options, executable: `${folder}/mpcomm` });
+  return warningsOf(await Array.fromAsync(group));
+}
+
+testWith("a POSIX shell")(
+  "a value that JSON changes passes only if restore converts it back",
+  async () => {
+    const conversions: [unknown, (saved) => unknown][] = [
+      [new Job(), (saved) => Object.assign(new Job(), saved)],
+      [Buffer.from("a"), (saved) => Buffer.from(saved)],
+      [new URL("file:///a"), (saved) => new URL(saved)],
+      [Infinity, (saved) => saved ?? Infinity],
+    ];
+    for (const [value, convert] of conversions) {
+      let list: unknown[] = [];
+      const program = { apply: () => list.push(value), snapshot: () => list };
+      assert.deepEqual(
+        await warningsWith({ ...program, restore: (saved) => list = saved.map(convert) }),
+        [],
+      );
+      assert.deepEqual(list.splice(0), [value, value, value, value]);
+      await assert.rejects(
+        warningsWith({ ...program, restore: (saved) => list = saved }),
+        /snapshot, state\[0\] was/,
+      );
+    }
+  },
+);
+
+testWith("a POSIX shell")("a state of null is restored as null", async () => {
+  let owner: string | null = "ada";
+  await warningsWith({
+    apply: () => owner = null,
+    snapshot: () => owner,
+    restore: (saved) => owner = saved,
+  });
+  assert.equal(owner, null);
+});
+
+testWith("a POSIX shell")("concurrent code never sees the earlier state of a trial", async () => {
+  for (const finishRestore of [() => undefined, () => setImmediate()]) {
+    let count = 0;
+    const seen: number[] = [];
+    const watch = async () => {
+      for (let i = 0; i < 100; i++) await seen.push(count);
+    };
+    await warningsWith({
+      apply() {
+        count++;
+        watch();
+      },
+      snapshot: () => count,
+      restore(saved) {
+        count = saved;
+        return finishRestore()?.then(watch);
+      },
+    });
+    assert.deepEqual(seen, seen.toSorted());
+  }
+});
+
+testWith("a POSIX shell")("a program that skips by position keeps running", async () => {
+  let stored = 2;
+  const restored: number[] = [];
+  const warnings = await warningsWith({
+    data: "unused",
+    apply: ({ position }) => stored = Math.max(stored, position!),
+    snapshot: () => stored,
+    restore(saved) {
+      restored.push(saved);
+      stored = Math.max(stored, saved);
+    },
+  });
+  assert.equal(restored[0], 4, "there is no trial while it skips");
+  assert.match(warnings.join(), /trialRestores: false/);
+});
+
+testWith("a POSIX shell")("a snapshot with a timestamp only causes a warning", async () => {
+  const warnings = await warningsWith({
+    snapshot: () => ({ at: performance.now() }),
+    restore() {},
+  });
+  assert.match(warnings.join(), /changes without a message.*state\.at/);
+});
+
+testWith("a POSIX shell")(
+  "a loop that stops at ready, or never starts, reports its position",
+  async () => {
+    for (const position of [0, 5]) {
+      using folder = new TemporaryFolder();
+      const delivery = `echo '{"event":"deliver","sender":"b","seq":1,"text":"","position":5}'`;
+      writeExecutable(
+        `${folder}/mpcomm`,
+        `#!/bin/sh
+echo '{"event":"listening","name":"ada"}'
+${position > 0 ? delivery : ""}
+echo '{"event":"ready","start":"first"}'
+echo '{"event":"applied-wanted"}'
+read -r line
+echo "$MPCOMM_PROGRAM_FEATURES $line" >"$0.answer"
+echo '{"event":"left"}'
+`,
+      );
+      execFileSync("mkfifo", [`${folder}/mpcomm.answer`]);
+      await using group = await joinGroup({ executable: `${folder}/mpcomm`, fromNowOn: true });
+      if (position > 0) {
+        for await (const { type } of group) if (type === "ready") break;
+      }
+      assert.equal(
+        await Deno.readTextFile(`${folder}/mpcomm.answer`),
+        `applied,expired {"applied":${position}}\n`,
+      );
+    }
   },
 );

@@ -1,0 +1,174 @@
+/** A program's own messages: those that wait to be sent, and the calls that wait for a result. */
+
+import type { RequestKey } from "./envelope.ts";
+import type { MemberProcess } from "./member_process.ts";
+import type { Outcome, RequestTable } from "./request_table.ts";
+
+interface PendingCall {
+  readonly key: RequestKey | null;
+  readonly resolve: (outcome: Outcome) => void;
+  readonly reject: (reason: unknown) => void;
+}
+
+interface UnsentMessage {
+  readonly line: string;
+  readonly call: PendingCall | null;
+  /** Whether `apply` may be waiting for it, so that it can't wait for `apply` in turn. */
+  readonly mayBlockApply: boolean;
+  readonly onSent: (seq: number) => void;
+  readonly reject: (reason: unknown) => void;
+}
+
+export class Outbox {
+  readonly #member: MemberProcess;
+  /** In the program's order. */
+  readonly #unsent = new Set<UnsentMessage>();
+  readonly #unsentById = new Map<string, Set<UnsentMessage>>();
+  /** By the `seq` of their message. */
+  readonly #sentCalls = new Map<number, PendingCall>();
+  #sentCount = 0;
+  #isPaused = false;
+  /** The number of `resume` events that the program has yet to catch up with. */
+  #holdCount = 0;
+
+  constructor(member: MemberProcess) {
+    this.#member = member;
+  }
+
+  /** Whether a message waits because of the member's backpressure. */
+  get isBlocked(): boolean {
+    return this.#unsent.size > 0 && this.#hasBackpressure;
+  }
+
+  get #hasBackpressure(): boolean {
+    return this.#isPaused || this.#member.needsDrain;
+  }
+
+  multicast(line: string, mayBlockApply: boolean): Promise<number> {
+    return new Promise((onSent, reject) => {
+      this.#add({ line, call: null, mayBlockApply, onSent, reject });
+    });
+  }
+
+  call(line: string, key: RequestKey | null, signal: AbortSignal | undefined): Promise<Outcome> {
+    let abort = () => {};
+    const outcome = new Promise<Outcome>((resolve, reject) => {
+      const call = { key, resolve, reject };
+      const onSent = (seq: number) => this.#sentCalls.set(seq, call);
+      const message = { line, call, mayBlockApply: false, onSent, reject };
+      abort = () => {
+        this.#remove(message);
+        reject(signal?.reason);
+      };
+      signal?.addEventListener("abort", abort);
+      this.#add(message);
+    });
+    return signal ? outcome.finally(() => signal.removeEventListener("abort", abort)) : outcome;
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  /**
+   * Ends a pause. The events before its end may settle calls with an ID, so those are held back
+   * until the caller has applied these events and calls the returned function.
+   */
+  resume(): () => void {
+    this.#isPaused = false;
+    this.#holdCount++;
+    this.send();
+    return () => {
+      this.#holdCount--;
+      this.send();
+    };
+  }
+
+  /** Writes unsent messages until the member applies backpressure. */
+  send(): void {
+    let isHeld = false;
+    for (const message of this.#unsent) {
+      // Keep reading, or the `resume` event would never arrive.
+      if (this.#hasBackpressure) return this.#member.resumeReading();
+      if (this.#holdCount > 0 && message.call?.key) isHeld = true;
+      if (!isHeld || message.mayBlockApply) this.#write(message);
+    }
+  }
+
+  /** Writes all unsent messages, regardless of backpressure. */
+  flush(): void {
+    for (const message of this.#unsent) this.#write(message);
+  }
+
+  settle(seq: number, outcome: Outcome): void {
+    this.#sentCalls.get(seq)?.resolve(outcome);
+    this.#sentCalls.delete(seq);
+  }
+
+  /** Settles a call that the member will never deliver. */
+  expire(seq: number, requests: RequestTable): void {
+    const key = this.#sentCalls.get(seq)?.key;
+    if (key) this.settle(seq, outcomeOrExpiry(key, requests));
+  }
+
+  /** Settles the unsent calls with this ID, which are then never sent. */
+  settleUnsent(id: string, requests: RequestTable): void {
+    for (const message of this.#unsentById.get(id) ?? []) {
+      const { key, resolve } = message.call!;
+      this.#remove(message);
+      resolve(outcomeOrExpiry(key!, requests));
+    }
+  }
+
+  /**
+   * Settles the calls that a snapshot includes. After a gap in the IDs, it may include any unsent
+   * call that was retried elsewhere.
+   */
+  settleRestored(own: number, requests: RequestTable, hasGap: boolean): void {
+    for (const [seq, { key }] of this.#sentCalls) {
+      if (seq <= own) this.settle(seq, key === null ? {} : requests.outcome(key));
+    }
+    for (const id of this.#unsentById.keys()) {
+      if (hasGap || requests.has(id)) this.settleUnsent(id, requests);
+    }
+  }
+
+  rejectUnsent(reason: Error): void {
+    for (const message of this.#unsent) {
+      this.#remove(message);
+      message.reject(reason);
+    }
+  }
+
+  rejectSent(reason: Error): void {
+    for (const { reject } of this.#sentCalls.values()) reject(reason);
+  }
+
+  #add(message: UnsentMessage): void {
+    const isNext = this.#unsent.size === 0 || message.mayBlockApply;
+    if (this.#hasBackpressure) this.#member.resumeReading();
+    else if (isNext) return this.#write(message);
+    this.#unsent.add(message);
+    const id = message.call?.key?.id;
+    if (id === undefined) return;
+    this.#unsentById.set(id, (this.#unsentById.get(id) ?? new Set<UnsentMessage>()).add(message));
+  }
+
+  #remove(message: UnsentMessage): void {
+    const id = message.call?.key?.id;
+    if (!this.#unsent.delete(message) || id === undefined) return;
+    const sameId = this.#unsentById.get(id)!;
+    sameId.delete(message);
+    if (sameId.size === 0) this.#unsentById.delete(id);
+  }
+
+  #write(message: UnsentMessage): void {
+    this.#remove(message);
+    this.#member.write(message.line);
+    message.onSent(++this.#sentCount);
+  }
+}
+
+function outcomeOrExpiry(key: RequestKey, requests: RequestTable): Outcome {
+  return requests.has(key.id) ? requests.outcome(key) : { isExpired: true };
+}

@@ -1,0 +1,110 @@
+/** The outcomes of recent calls; see "Calls of the clients" in docs/PROTOCOL.md. */
+
+import { Buffer } from "node:buffer";
+import process from "node:process";
+import { CallError } from "./api.ts";
+import type { RequestKey } from "./envelope.ts";
+import { encodeState } from "./state_encoding.ts";
+
+/** All programs of a group must remember the same number of IDs, or their states diverge. */
+const MAX_REQUEST_IDS = 100_000;
+
+/** Beyond this total, the oldest results are dropped. Their IDs stay. */
+const MAX_RESULT_BYTES = 16 * 2 ** 20;
+
+/** What became of a request. Without any field, it was applied with an unknown result. */
+export interface Outcome {
+  readonly result?: unknown;
+  readonly error?: string;
+  readonly isIdReused?: true;
+  readonly isExpired?: true;
+}
+
+export type RequestRow = readonly [id: string, digest: string, outcomeJson: string];
+
+/** The latest request IDs, oldest first. It is part of the replicated state. */
+export class RequestTable {
+  readonly #digests = new Map<string, string>();
+  readonly #outcomes = new Map<string, string>();
+  #outcomeBytes = 0;
+  #newestId = "";
+  // These iterators follow the maps. A new one would have to skip all deleted entries first.
+  readonly #oldestIds = this.#digests.keys();
+  readonly #oldestOutcomeIds = this.#outcomes.keys();
+
+  constructor(rows: readonly RequestRow[]) {
+    for (const [id, digest, outcomeJson] of rows) this.add({ id, digest }, outcomeJson);
+  }
+
+  /** Whether IDs may have been both added and removed since the table was `earlier`. */
+  hasGapAfter(earlier: RequestTable): boolean {
+    return this.#digests.size === MAX_REQUEST_IDS && !this.has(earlier.#newestId);
+  }
+
+  has(id: string): boolean {
+    return this.#digests.has(id);
+  }
+
+  add({ id, digest }: RequestKey, outcomeJson: string): void {
+    this.#digests.set(id, digest);
+    this.#newestId = id;
+    if (this.#digests.size > MAX_REQUEST_IDS) {
+      const oldest = this.#oldestIds.next().value!;
+      this.#digests.delete(oldest);
+      this.#dropOutcome(oldest);
+    }
+    const length = Buffer.byteLength(outcomeJson);
+    if (length === 0 || length > MAX_RESULT_BYTES) return;
+    this.#outcomes.set(id, outcomeJson);
+    this.#outcomeBytes += length;
+    while (this.#outcomeBytes > MAX_RESULT_BYTES) {
+      this.#dropOutcome(this.#oldestOutcomeIds.next().value!);
+    }
+  }
+
+  outcome({ id, digest }: RequestKey): Outcome {
+    if (this.has(id) && this.#digests.get(id) !== digest) return { isIdReused: true };
+    return JSON.parse(this.#outcomes.get(id) ?? "{}");
+  }
+
+  rows(): RequestRow[] {
+    return Array.from(this.#digests, ([id, digest]) => [id, digest, this.#outcomes.get(id) ?? ""]);
+  }
+
+  #dropOutcome(id: string): void {
+    this.#outcomeBytes -= Buffer.byteLength(this.#outcomes.get(id) ?? "");
+    this.#outcomes.delete(id);
+  }
+}
+
+/** Returns the outcome as JSON, or an empty string if JSON would lose a part of it. */
+export function encodeOutcome({ result = null, error }: Outcome): string {
+  if (error !== undefined) return JSON.stringify({ error });
+  let problem: string;
+  try {
+    const { json, lostValue } = encodeState(result);
+    if (lostValue === null) return `{"result":${json}}`;
+    problem = `it contains ${lostValue.description}`;
+  } catch (error) {
+    problem = String(error);
+  }
+  process.stderr.write(
+    `mpcomm: warning: the result of a call with an ID must be a JSON value: ${problem}\n`,
+  );
+  return "";
+}
+
+export function resultOf(outcome: Outcome): unknown {
+  if ("result" in outcome) return outcome.result;
+  if (outcome.error !== undefined) throw new CallError(outcome.error);
+  if (outcome.isIdReused) {
+    throw new CallError("This ID was used for a different request", "id-reused");
+  }
+  if (outcome.isExpired) {
+    throw new CallError(
+      "The call expired and wasn't applied, but a retry elsewhere may have been",
+      "outcome-unknown",
+    );
+  }
+  throw new CallError("The request was applied, but its result is unknown", "result-unknown");
+}

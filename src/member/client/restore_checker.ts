@@ -1,0 +1,246 @@
+/**
+ * Checks that restoring a snapshot gives exactly the saved state, whatever the program held before.
+ *
+ * A real restore comes too late, since the log is gone by then. So there are also trial restores:
+ * after the 1st, 2nd, 4th... message, and at each snapshot that gives cause for doubt.
+ */
+
+import { setImmediate, setTimeout } from "node:timers/promises";
+import {
+  type Fingerprint,
+  MAX_TRIAL_BYTES,
+  type ProgramState,
+  type StateCopy,
+} from "./program_state.ts";
+import { type Difference, findDifference, mayHaveRemoved } from "./state_difference.ts";
+import type { EncodedState, UnsupportedValue } from "./state_encoding.ts";
+
+/** Early checks end once they and the real restores have taken this long in total. */
+const EARLY_CHECK_BUDGET_MS = 1000;
+
+/** Long enough for `Date.now()` to change. */
+const CLOCK_TICK_MS = 2;
+
+const CURE = "Make restore replace the whole state, and convert back what JSON changes";
+
+/** The program's snapshots can't be trusted, so its member must end. */
+export class SnapshotRefusal extends TypeError {}
+
+/** What a program is warned about, once each. */
+type Finding = "unsupported" | "order" | "merges" | "skips" | "unstable" | "migrated";
+
+export class RestoreChecker {
+  readonly #state: ProgramState;
+  /** The state to go back to in the next trial. */
+  #previous: StateCopy | null = null;
+  #messageCount = 0;
+  #nextEarlyCheck = 1;
+  #spentMs = 0;
+  #hasRestored = false;
+  /** Whether a restore has changed the state. One that does nothing passes any round trip. */
+  #isRestoreProven = false;
+  readonly #findings = new Set<Finding>();
+  readonly #warnings: string[] = [];
+
+  /** `initial` is null if the state can't be checked. */
+  constructor(state: ProgramState, initial: StateCopy | null) {
+    this.#state = state;
+    const encoded = initial?.encoded;
+    // A collection is rejected even while it is empty, because later snapshots would lose entries.
+    if (encoded?.lostContent) throw lossRefusal(encoded.lostContent);
+    if (initial === null || initial.isLarge) this.#nextEarlyCheck = Infinity;
+    // The initial state is never sent, so it may be a placeholder such as `Infinity` or null.
+    else if (encoded?.lostValue) this.#warnUnsupported(encoded.lostValue);
+    else if (initial.json !== "null") this.#previous = initial;
+  }
+
+  get isEarlyCheckDue(): boolean {
+    return this.#messageCount >= this.#nextEarlyCheck && this.#spentMs < EARLY_CHECK_BUDGET_MS;
+  }
+
+  /** Whether equal states have equal JSON, as far as is known. */
+  get isComparable(): boolean {
+    return !this.#findings.has("order") && !this.#findings.has("unstable");
+  }
+
+  get #allowsTrials(): boolean {
+    return this.#state.allowsTrials && !this.#findings.has("skips") &&
+      !this.#findings.has("unstable");
+  }
+
+  countMessage(): void {
+    this.#messageCount++;
+  }
+
+  takeWarnings(): string[] {
+    return this.#warnings.splice(0);
+  }
+
+  async checkEarly(own: number): Promise<void> {
+    const startMs = performance.now();
+    // Drift would hide the damage that a trial does with a faulty `restore`.
+    if (this.#messageCount === 1) await this.#detectDrift();
+    const current = await this.#copy();
+    await this.#check(current, !current.isLarge, own);
+    this.#nextEarlyCheck = current.isLarge ? Infinity : 2 * this.#messageCount;
+    this.#spentMs += performance.now() - startMs;
+  }
+
+  /** Returns the current state, for a snapshot in JSON. */
+  async checkedCopy(own: number): Promise<StateCopy> {
+    const current = await this.#copy();
+    const wantsTrial = this.#findings.has("merges") &&
+      mayHaveRemoved(JSON.parse(this.#previous!.json!), JSON.parse(current.json!));
+    await this.#check(current, wantsTrial, own);
+    return current;
+  }
+
+  /** Runs a real restore, and compares the result with what was saved. */
+  async checkRestore(
+    saved: Fingerprint,
+    sizeBytes: number,
+    own: number,
+    restore: () => unknown,
+  ): Promise<void> {
+    const isFresh = this.#messageCount === 0 && !this.#hasRestored;
+    const startMs = performance.now();
+    await restore();
+    this.#spentMs += performance.now() - startMs;
+    this.#hasRestored = true;
+    const isCheap = sizeBytes <= MAX_TRIAL_BYTES && this.#spentMs < EARLY_CHECK_BUDGET_MS;
+    if (!isCheap) this.#nextEarlyCheck = Infinity;
+    const difference = compare(saved, await this.#state.fingerprint());
+    if (difference === null) this.#isRestoreProven = true;
+    else if (!isFresh || difference.kind === "order") await this.#judge(difference);
+    else {
+      if (isCheap && this.#allowsTrials) await this.#tryRoundTrip(await this.#copy(), own);
+      this.#warn(
+        "migrated",
+        `after restoring a snapshot, ${difference.description}. That is a bug in restore, unless it ` +
+          "has migrated the snapshot of an older version",
+      );
+    }
+  }
+
+  async #copy(): Promise<StateCopy> {
+    // Once the microtasks have run, nothing interleaves with a trial of synchronous functions.
+    await setImmediate();
+    return await this.#state.copy();
+  }
+
+  async #check(current: StateCopy, wantsTrial: boolean, own: number): Promise<void> {
+    const { encoded } = current;
+    if (encoded?.lostContent) throw lossRefusal(encoded.lostContent);
+    const previous = this.#previous;
+    // A program with its own database keeps its state while it skips messages. Leave it alone.
+    const isNew = previous === null || previous.json !== current.json ||
+      previous.digest !== current.digest;
+    if (isNew && this.#allowsTrials && (wantsTrial || encoded?.needsConversion)) {
+      await this.#tryRoundTrip(current, own);
+      // The round trip may have shown that `restore` is asynchronous.
+      if (wantsTrial && previous !== null && this.#allowsTrials) {
+        await this.#tryGoingBack(previous, current, own);
+      }
+    }
+    if (encoded !== null) this.#checkUnsupported(encoded, isNew && previous !== null);
+    if (!current.isLarge || this.#findings.has("merges")) this.#previous = current;
+  }
+
+  /** Judges the values that JSON doesn't preserve, unless trials show that they come back. */
+  #checkUnsupported(
+    { lostValue, changedValue, omittedValue }: EncodedState,
+    hasChanged: boolean,
+  ): void {
+    if (omittedValue !== null) this.#warnUnsupported(omittedValue);
+    if (this.#allowsTrials && (this.#isRestoreProven || !hasChanged)) return;
+    if (lostValue !== null) throw lossRefusal(lostValue);
+    if (changedValue !== null) this.#warnUnsupported(changedValue);
+  }
+
+  async #tryRoundTrip(current: StateCopy, own: number): Promise<void> {
+    const restored = await this.#state.roundTrip(current, own).catch((cause) => {
+      throw new SnapshotRefusal(`the program can't restore its own snapshot: ${cause}`, { cause });
+    });
+    await this.#judge(compare(current, restored));
+  }
+
+  async #tryGoingBack(previous: StateCopy, current: StateCopy, own: number): Promise<void> {
+    // A program may throw to decline an older snapshot, which is like skipping it.
+    const restored = await this.#state.roundTrip(previous, own).catch(() => current);
+    await this.#tryRoundTrip(current, own);
+    const difference = compare(previous, restored);
+    const isSkipped = this.#state.settings.isDurable && current.json !== null &&
+      compare(current, restored) === null;
+    if (difference?.kind === "leftover") {
+      this.#warn(
+        "merges",
+        `after restoring an earlier snapshot, ${difference.description}. The replica will fail ` +
+          `once the program deletes something. ${CURE}`,
+      );
+    } else if (difference?.kind === "loss" && isSkipped) {
+      this.#warn(
+        "skips",
+        `restore ignored an earlier snapshot: ${difference.description}. That is a bug, unless ` +
+          "the program keeps its own database; if so, set trialRestores: false",
+      );
+    } else await this.#judge(difference);
+    this.#isRestoreProven = true;
+  }
+
+  async #judge(difference: Difference | null): Promise<void> {
+    if (difference === null) return;
+    const finding = `after restoring a snapshot, ${difference.description}`;
+    if (difference.kind === "order") {
+      return this.#warn(
+        "order",
+        `${finding}, so replicas can't be compared. Sort it, or provide digest`,
+      );
+    }
+    if (!await this.#detectDrift()) throw new SnapshotRefusal(`${finding}. ${CURE}`);
+  }
+
+  /** A snapshot that includes the time of its creation differs through no fault of `restore`. */
+  async #detectDrift(): Promise<boolean> {
+    const before = await this.#state.fingerprint();
+    await setTimeout(CLOCK_TICK_MS);
+    const drift = compare(before, await this.#state.fingerprint());
+    if (drift?.kind !== "loss") return false;
+    this.#warn(
+      "unstable",
+      `the snapshot changes without a message, so it can't be checked: ${drift.description}. ` +
+        "Leave that out, or provide digest",
+    );
+    return true;
+  }
+
+  #warnUnsupported({ description, path }: UnsupportedValue): void {
+    this.#warn(
+      "unsupported",
+      `the snapshot has ${description} at ${path}, which JSON doesn't preserve: restore will ` +
+        "receive a different value",
+    );
+  }
+
+  #warn(finding: Finding, reason: string): void {
+    if (!this.#findings.has(finding)) this.#warnings.push(reason);
+    this.#findings.add(finding);
+  }
+}
+
+/** The program's digest decides, if it has one. The JSON then only serves to name the field. */
+function compare(saved: Fingerprint, restored: Fingerprint): Difference | null {
+  const hasDigest = restored.digest !== undefined;
+  if (hasDigest && (saved.digest === undefined || saved.digest === restored.digest)) return null;
+  const difference = saved.json === null || restored.json === null || saved.json === restored.json
+    ? null
+    : findDifference(JSON.parse(saved.json), JSON.parse(restored.json));
+  if (!hasDigest || (difference !== null && difference.kind !== "order")) return difference;
+  return {
+    kind: "loss",
+    description: `the digest was ${saved.digest} and is now ${restored.digest}`,
+  };
+}
+
+function lossRefusal({ description, path }: UnsupportedValue): SnapshotRefusal {
+  return new SnapshotRefusal(`snapshot must return a JSON value, but ${path} is ${description}`);
+}

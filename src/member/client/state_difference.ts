@@ -1,0 +1,105 @@
+/** Finds where a restored state differs from the saved one. The order of keys doesn't count. */
+
+import { formatPath, TYPE_KEY } from "./state_encoding.ts";
+
+/** From the mildest: a list is reordered, something extra is present, something saved isn't. */
+const SEVERITY = { order: 1, leftover: 2, loss: 3 } as const;
+
+const MAX_SHOWN_CHARS = 40;
+
+export interface Difference {
+  readonly kind: keyof typeof SEVERITY;
+  /** Such as `state.jobs[0] is missing`. */
+  readonly description: string;
+}
+
+type Path = readonly (string | number)[];
+type Fields = Readonly<Record<string | number, unknown>>;
+
+/** Returns the first of the most severe differences between two parsed states. */
+export function findDifference(
+  saved: unknown,
+  restored: unknown,
+  path: Path = [],
+): Difference | null {
+  if (saved === restored) return null;
+  if (saved === undefined) return differenceAt(path, "leftover", "is left over");
+  if (restored === undefined) return differenceAt(path, "loss", "is missing");
+  if (Array.isArray(saved) && Array.isArray(restored)) return compareLists(saved, restored, path);
+  if (isObject(saved) && isObject(restored) && saved[TYPE_KEY] === restored[TYPE_KEY]) {
+    if (TYPE_KEY in saved) return findDifference(saved.value, restored.value, path);
+    const keys = new Set([...Object.keys(saved), ...Object.keys(restored)]);
+    return compareChildren(saved, restored, keys, path);
+  }
+  return differenceAt(path, "loss", `was ${show(saved)} and is now ${show(restored)}`);
+}
+
+/** Whether a key or an element of one parsed state may be gone in a later one. */
+export function mayHaveRemoved(earlier: unknown, later: unknown): boolean {
+  if (Array.isArray(earlier)) {
+    return !Array.isArray(later) ||
+      JSON.stringify(earlier) !== JSON.stringify(later.slice(0, earlier.length));
+  }
+  if (!isObject(earlier)) return later === undefined;
+  return !isObject(later) ||
+    Object.keys(earlier).some((key) => mayHaveRemoved(earlier[key], childOf(later, key)));
+}
+
+function compareChildren(
+  saved: object,
+  restored: object,
+  keys: Iterable<string | number>,
+  path: Path,
+): Difference | null {
+  let worst: Difference | null = null;
+  for (const key of keys) {
+    const found = findDifference(childOf(saved, key), childOf(restored, key), [...path, key]);
+    if (found === null) continue;
+    if (found.kind === "loss") return found;
+    if (worst === null || SEVERITY[found.kind] > SEVERITY[worst.kind]) worst = found;
+  }
+  return worst;
+}
+
+/** A list may stand for a set or a map, so its elements are also compared as a multiset. */
+function compareLists(saved: unknown[], restored: unknown[], path: Path): Difference | null {
+  const longer = saved.length > restored.length ? saved : restored;
+  const byIndex = compareChildren(saved, restored, longer.keys(), path);
+  if (byIndex?.kind !== "loss") return byIndex;
+  const counts = new Map<string, number>();
+  for (const text of restored.map(unorderedText)) counts.set(text, (counts.get(text) ?? 0) + 1);
+  for (const text of saved.map(unorderedText)) {
+    const count = counts.get(text);
+    if (!count) return byIndex;
+    counts.set(text, count - 1);
+  }
+  return saved.length === restored.length
+    ? differenceAt(path, "order", "is in another order")
+    : differenceAt(path, "leftover", "has elements left over");
+}
+
+function unorderedText(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(unorderedText).sort()}]`;
+  if (!isObject(value)) return JSON.stringify(value);
+  const fields = Object.keys(value).map((key) => JSON.stringify(key) + unorderedText(value[key]));
+  return `{${fields.sort()}}`;
+}
+
+function childOf(parent: object, key: string | number): unknown {
+  return Object.hasOwn(parent, key) ? (parent as Fields)[key] : undefined;
+}
+
+function isObject(value: unknown): value is Fields {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+function differenceAt(path: Path, kind: Difference["kind"], predicate: string): Difference {
+  return { kind, description: `${formatPath(path)} ${predicate}` };
+}
+
+function show(value: unknown): string {
+  if (Array.isArray(value)) return "an array";
+  if (isObject(value)) return String(value[TYPE_KEY] ?? "a plain object");
+  const text = JSON.stringify(value);
+  return text.length > MAX_SHOWN_CHARS ? `${text.slice(0, MAX_SHOWN_CHARS)}...` : text;
+}
