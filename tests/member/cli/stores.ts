@@ -12,8 +12,10 @@ export const EXAMPLE = fileURLToPath(new URL("../../../examples/14_store", impor
 /** The system's: a PATH may lead to others, which start slowly. */
 export const PYTHON = "/usr/bin/python3";
 
+export const PYTHON_STORE = [PYTHON, `${EXAMPLE}/store.py`];
+
 /** In an option, this stands for each replica's name. */
-const NAME_PLACEHOLDER = "{name}";
+export const NAME_PLACEHOLDER = "{name}";
 
 /** What of a replica is killed or stopped: the Python program, its `mpcomm member`, or both. */
 export const PARTS = ["store", "member", "both"] as const;
@@ -28,12 +30,17 @@ export class Replica implements AsyncDisposable {
   #child!: Deno.ChildProcess;
   #program!: Program;
 
-  constructor(name: string, folder: string, words: readonly string[]) {
+  constructor(
+    name: string,
+    folder: string,
+    words: readonly string[],
+    [command, ...args] = PYTHON_STORE,
+  ) {
     this.name = name;
     this.#memberFile = `${folder}/${name}`;
     this.#start = () =>
-      new Deno.Command(PYTHON, {
-        args: [`${EXAMPLE}/store.py`, `127.0.0.1:${this.port}`, "--name", name, ...words],
+      new Deno.Command(command, {
+        args: [...args, `127.0.0.1:${this.port}`, "--name", name, ...words],
         env: { PATH: `${folder}:/usr/bin:/bin`, MEMBER_FILE: this.#memberFile },
         stdin: "null",
         stdout: "piped",
@@ -56,10 +63,11 @@ export class Replica implements AsyncDisposable {
     );
   }
 
-  /** Resolves when it has said that these are in its group. */
+  /** Resolves when it has said that these are in its group. The Go store sees no views. */
   async sees(names: readonly string[]): Promise<void> {
     const all = names.toSorted().join();
     await this.#program.prints((text) => {
+      if (text === "Ready\n") return true;
       const last = text.lastIndexOf("Replicas: ");
       const end = text.indexOf("\n", last);
       return last !== -1 && end !== -1 &&
@@ -112,11 +120,20 @@ export class Stores implements AsyncDisposable {
    * listed in a file.
    */
   static async start(count: number, ...options: string[]): Promise<Stores> {
+    return await Stores.startProgram(PYTHON_STORE, count, options);
+  }
+
+  /** The same, with another command for the store. */
+  static async startProgram(
+    command: string[],
+    count: number,
+    options: readonly string[],
+  ): Promise<Stores> {
     const folder = await ProgramFolder.create();
     const members = `${folder.path}/members.txt`;
     const lines = freePorts(count).map((port, i) => `${nameOf(i)} 127.0.0.1:${port}\n`);
     Deno.writeTextFileSync(members, lines.join(""));
-    return await Stores.#start(count, folder, null, ["--members", members, ...options]);
+    return await Stores.#start(count, folder, null, ["--members", members, ...options], command);
   }
 
   /** The same, but each replica has a directory in `dataFolder` for `--data`. */
@@ -141,6 +158,7 @@ export class Stores implements AsyncDisposable {
     folder: ProgramFolder,
     manager: RunningProcess | null,
     options: readonly string[],
+    command = PYTHON_STORE,
   ): Promise<Stores> {
     const words = mpcommWords().map(quoteForShell).join(" ");
     folder.add("mpcomm", `echo $$ >"$MEMBER_FILE"\nexec ${words} "$@"`);
@@ -151,11 +169,16 @@ export class Stores implements AsyncDisposable {
           nameOf(i),
           folder.path,
           options.map((word) => word.replace(NAME_PLACEHOLDER, nameOf(i))),
+          command,
         ),
     );
     const stores = new Stores(manager, folder, replicas);
     await stores.areComplete();
     return stores;
+  }
+
+  get membersFile(): string {
+    return `${this.#folder.path}/members.txt`;
   }
 
   /** Resolves when all replicas see each other. */

@@ -5,130 +5,9 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { createHash } from "node:crypto";
-import { once } from "node:events";
-import { type AddressInfo, createServer, type Socket } from "node:net";
-import { createInterface } from "node:readline";
-import { ProgramFolder } from "../../app/cli/program_folder.ts";
-import { ioTest } from "../../permissions.ts";
-import { isInstalled, LANGUAGES, type Outcome, prepare, Replica } from "./replicas.ts";
+import { envelope, type MockMember, record, row, testEachClient } from "./mock_member.ts";
 
-/** Connects its input and output to the test. */
-const RELAY = `
-const connection = await Deno.connect({ hostname: "127.0.0.1", port: Number(Deno.args[0]) });
-Deno.stdin.readable.pipeTo(connection.writable).catch(() => {});
-await connection.readable.pipeTo(Deno.stdout.writable).catch(() => {});
-Deno.exit(1);`;
-
-/** The member's side of a replica. */
-class MockMember implements AsyncDisposable {
-  readonly replica: Replica;
-  /** The snapshot file to offer. */
-  readonly file: string;
-  readonly #socket: Socket;
-  readonly #lines: AsyncIterator<string>;
-  #seq = 0;
-  #position = 0;
-
-  static async start(
-    command: readonly string[],
-    folder: ProgramFolder,
-    usesFiles: boolean,
-  ): Promise<MockMember> {
-    const server = createServer().listen(0, "127.0.0.1");
-    await once(server, "listening");
-    folder.add("mpcomm", `exec deno eval '${RELAY}' ${(server.address() as AddressInfo).port}`);
-    const replica = new Replica(command, folder, { name: "a", isDurable: true, usesFiles });
-    const [socket] = await once(server, "connection");
-    server.close();
-    return new MockMember(replica, socket, `${folder.path}/snapshot`);
-  }
-
-  private constructor(replica: Replica, socket: Socket, file: string) {
-    this.replica = replica;
-    this.file = file;
-    this.#socket = socket.on("error", () => {}); // Some tests make the client kill its member.
-    this.#lines = createInterface(socket)[Symbol.asyncIterator]();
-    this.send({ event: "listening", name: "a" });
-    this.send({ event: "ready", start: "first" });
-  }
-
-  send(event: object): void {
-    this.#socket.write(`${JSON.stringify(event)}\n`);
-  }
-
-  /** Delivers a message of another member. */
-  deliver(text: string): void {
-    this.send({ event: "deliver", sender: "b", seq: 1, text, position: ++this.#position });
-  }
-
-  async read(): Promise<Record<string, unknown>> {
-    return JSON.parse((await this.#lines.next()).value);
-  }
-
-  /** Lets the replica make a call, and returns its message without delivering it. */
-  async beginCall(
-    request: string,
-    id?: string,
-  ): Promise<{ readonly text: unknown; readonly outcome: Promise<Outcome> }> {
-    const outcome = this.replica.call(request, id);
-    this.#seq++;
-    return { text: (await this.read()).multicast, outcome };
-  }
-
-  deliverOwn(text: unknown): void {
-    const position = ++this.#position;
-    this.send({ event: "deliver", sender: "a", seq: this.#seq, self: true, text, position });
-  }
-
-  async call(request: string, id?: string): Promise<Outcome> {
-    const { text, outcome } = await this.beginCall(request, id);
-    this.deliverOwn(text);
-    return await outcome;
-  }
-
-  async snapshot(): Promise<unknown> {
-    this.send({ event: "snapshot-wanted" });
-    return (await this.read()).snapshot;
-  }
-
-  async snapshotFile(): Promise<string> {
-    this.send({ event: "snapshot-wanted", file: this.file, position: this.#position });
-    assert.deepEqual(await this.read(), { "snapshot-written": true });
-    return Deno.readTextFileSync(this.file);
-  }
-
-  restoreFile(content: string): void {
-    Deno.writeTextFileSync(this.file, content);
-    this.send({ event: "restore", file: this.file, own: 0, position: this.#position });
-  }
-
-  exit(): void {
-    this.#socket.end();
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#socket.destroy();
-    await this.replica[Symbol.asyncDispose]();
-  }
-}
-
-function envelope(id: string, request: string): string {
-  return `\0mpcomm-call:${id}\0${request}`;
-}
-
-function row(id: string, request: string | Uint8Array, outcome: object | null): string[] {
-  const digest = createHash("sha256").update(request).digest("hex").slice(0, 16);
-  return [id, digest, outcome === null ? "" : JSON.stringify(outcome)];
-}
-
-function record(calls: readonly string[][], state?: unknown): object {
-  return { "mpcomm-snapshot": 1, calls, state };
-}
-
-type Start = (usesFiles?: boolean) => Promise<MockMember>;
-
-const TESTS: Readonly<Record<string, (start: Start) => Promise<void>>> = {
+testEachClient("calls", {
   async "without IDs, messages and snapshots are those of any other program"(start) {
     await using member = await start();
     member.send({ event: "restore", snapshot: 7, own: 0 });
@@ -146,11 +25,15 @@ const TESTS: Readonly<Record<string, (start: Start) => Promise<void>>> = {
 
   async "a retry gets the first outcome, and another request with its ID is rejected"(start) {
     await using member = await start();
+    const { text, outcome } = await member.beginCall("add", "x");
     member.deliver(envelope("x", "add"));
-    assert.deepEqual(await member.call("add", "x"), { result: [1, "add", 1] });
-    assert.deepEqual(await member.call("other", "x"), { code: "id-reused" });
+    member.deliverOwn(text);
+    assert.deepEqual(await outcome, { result: [1, "add", 1] });
+    // The client answers a known ID by itself.
+    assert.deepEqual(await member.replica.call("add", "x"), { result: [1, "add", 1] });
+    assert.deepEqual(await member.replica.call("other", "x"), { code: "id-reused" });
     assert.deepEqual(await member.call("refuse", "y"), { code: "refused" });
-    assert.deepEqual(await member.call("refuse", "y"), { code: "refused" });
+    assert.deepEqual(await member.replica.call("refuse", "y"), { code: "refused" });
     const calls = [row("x", "add", { result: [1, "add", 1] }), row("y", "refuse", { error: "no" })];
     assert.deepEqual(await member.snapshot(), record(calls, 1));
   },
@@ -193,10 +76,11 @@ const TESTS: Readonly<Record<string, (start: Start) => Promise<void>>> = {
     await using member = await start();
     const calls = Array.from({ length: 100_000 }, (_, i) => row(`${i}`, "add", { result: i }));
     member.send({ event: "restore", snapshot: record(calls, 0), own: 0 });
-    assert.deepEqual(await member.call("add", "0"), { result: 0 });
-    assert.deepEqual(await member.call("add", "new"), { result: [1, "add", 2] });
-    assert.deepEqual(await member.call("add", "1"), { result: 1 });
-    assert.deepEqual(await member.call("add", "0"), { result: [2, "add", 4] });
+    await member.settle();
+    assert.deepEqual(await member.replica.call("add", "0"), { result: 0 });
+    assert.deepEqual(await member.call("add", "new"), { result: [1, "add", 1] });
+    assert.deepEqual(await member.replica.call("add", "1"), { result: 1 });
+    assert.deepEqual(await member.call("add", "0"), { result: [2, "add", 2] });
     const { calls: kept } = await member.snapshot() as { calls: string[][] };
     assert.deepEqual([kept.length, kept[0]![0], kept.at(-1)![0]], [100_000, "2", "0"]);
   },
@@ -208,9 +92,10 @@ const TESTS: Readonly<Record<string, (start: Start) => Promise<void>>> = {
     member.deliver(envelope("kept", "add"));
     member.deliver(envelope("b", "big 9000000"));
     member.deliver(envelope("huge", "big 17000000"));
-    assert.deepEqual(await member.call("add", "old"), { code: "result-unknown" });
-    assert.deepEqual(await member.call("big 17000000", "huge"), { code: "result-unknown" });
-    assert.deepEqual(await member.call("add", "kept"), { result: [2, "add", 3] });
+    await member.call("refuse");
+    assert.deepEqual(await member.replica.call("add", "old"), { code: "result-unknown" });
+    assert.deepEqual(await member.replica.call("big 17000000", "huge"), { code: "result-unknown" });
+    assert.deepEqual(await member.replica.call("add", "kept"), { result: [2, "add", 3] });
   },
 
   async "calls outlast a cut-off, and a snapshot that includes them settles them"(start) {
@@ -251,7 +136,7 @@ const TESTS: Readonly<Record<string, (start: Start) => Promise<void>>> = {
 
   async "a snapshot goes through the offered file"(start) {
     for (const usesFiles of [false, true]) {
-      await using member = await start(usesFiles);
+      await using member = await start(usesFiles ? "count-file" : "count");
       const contentOf = (calls: string[][], state: number) =>
         usesFiles
           ? `${JSON.stringify(record(calls))}\nraw\n${state}`
@@ -260,8 +145,8 @@ const TESTS: Readonly<Record<string, (start: Start) => Promise<void>>> = {
       // The first line is longer than any buffer.
       const calls = [row("x", "add", { result: "x".repeat(3_000_000) }), row("y", "add", null)];
       member.restoreFile(contentOf(calls, 5));
-      assert.deepEqual(await member.call("add", "y"), { code: "result-unknown" });
-      assert.deepEqual(await member.call("add"), { result: [6, "add", 2] });
+      assert.deepEqual(await member.call("add"), { result: [6, "add", 1] });
+      assert.deepEqual(await member.replica.call("add", "y"), { code: "result-unknown" });
       assert.ok(await member.snapshotFile() === contentOf(calls, 6));
     }
   },
@@ -289,25 +174,71 @@ const TESTS: Readonly<Record<string, (start: Start) => Promise<void>>> = {
     }
   },
 
-  async "an unexpected exception in apply is reported, and ends the member"(start) {
+  async "an exception in apply ends the member, and names the message"(start) {
     await using member = await start();
-    const ended = member.read().then(() => "a line", () => "ended");
-    member.deliver("crash");
-    member.send({ event: "snapshot-wanted" });
-    await member.replica.complaint(/a bug/);
-    assert.equal(await ended, "ended");
+    member.send({ event: "deliver", sender: "ben", seq: 77, text: "crash", position: 1234 });
+    await member.assertEnded(
+      /a bug/,
+      /\bben\b/,
+      /\b77\b/,
+      /mpcomm member inspect a.data --position 1234/,
+    );
   },
-};
 
-for (const language of LANGUAGES) {
-  ioTest(`calls in ${language}`, { ignore: !isInstalled(language) }, async (t) => {
-    await using folder = await ProgramFolder.create();
-    const command = await prepare(language, folder);
-    for (const [name, test] of Object.entries(TESTS)) {
-      await t.step(
-        name,
-        () => test((usesFiles = false) => MockMember.start(command, folder, usesFiles)),
-      );
+  async "an expired call gets its outcome from the table, or fails"(start) {
+    await using member = await start();
+    const known = await member.beginCall("add", "x");
+    const unknown = await member.beginCall("add", "y");
+    member.deliver(envelope("x", "add"));
+    member.send({ event: "expired", seq: 2 });
+    member.send({ event: "expired", seq: 1 });
+    assert.deepEqual(await known.outcome, { result: [1, "add", 1] });
+    assert.deepEqual(await unknown.outcome, { code: "outcome-unknown" });
+    assert.deepEqual(await member.call("add"), { result: [2, "add", 2] });
+  },
+
+  async "a paused call isn't sent if it is cancelled, or delivered from elsewhere"(start) {
+    await using member = await start();
+    const { outcome } = await callDuringPause(member);
+    member.deliver(envelope("x", "add"));
+    member.send({ event: "resume" });
+    await member.settle();
+    assert.deepEqual(await outcome, { result: [1, "add", 1] });
+    assert.deepEqual(await member.call("next"), { result: [2, "next", 2] });
+  },
+
+  async "a paused call fails only if a snapshot may have forgotten its ID"(start) {
+    const calls = Array.from({ length: 100_000 }, (_, i) => row(`${i}`, "add", null));
+    for (const newestId of ["0", "forgotten"]) {
+      await using member = await start();
+      member.deliver(envelope(newestId, "add"));
+      const { outcome } = await callDuringPause(member);
+      member.restoreFile(`${JSON.stringify(record(calls, 5))}\n`);
+      member.send({ event: "resume" });
+      if (newestId === "forgotten") {
+        await member.settle();
+        assert.deepEqual(await outcome, { code: "outcome-unknown" });
+      } else {
+        const { multicast: text } = await member.read();
+        member.send({ event: "deliver", sender: "a", seq: 1, self: true, text, position: 9 });
+        assert.deepEqual(await outcome, { result: [6, "add", 9] });
+      }
     }
-  });
+  },
+
+  async "a divergence is passed on to the program"(start) {
+    await using member = await start();
+    const event = { event: "diverged", members: ["c"], from: 3, to: 9 };
+    member.send(event);
+    assert.deepEqual(await member.replica.event("diverged"), event);
+  },
+});
+
+/** Leaves a call with the ID `x` waiting in the client, and another one that has timed out. */
+async function callDuringPause(member: MockMember) {
+  member.send({ event: "pause" });
+  await member.settle();
+  const outcome = member.replica.call("add", "x");
+  assert.deepEqual(await member.replica.call("add", "cancelled", 200), { code: "other" });
+  return { outcome };
 }

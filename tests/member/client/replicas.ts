@@ -1,20 +1,40 @@
 /**
  * One replicated program, written with each of the three clients, as a process that a test controls.
  *
- * Its state is a count. Its `apply` refuses `refuse`, fails on `crash`, returns N characters for
+ * In the variants `count` and `count-file`, its state is a count.
+ * Its `apply` refuses `refuse`, fails on `crash`, returns N characters for
  * `big N`, and replaces the state for `set JSON`. Any other text increments the count, and returns
  * `[count, text, position]`. It makes a call for each line of its input, and prints the outcome.
+ *
+ * In the others, its state is `{ items, changes }`. It applies `put KEY`, `delete KEY`, `local KEY`,
+ * which stores its process ID, and `lossy`, which sets a field `balances` that JSON doesn't preserve.
+ * Its `restore` prints `loading`, and waits while there is a file `hold`.
  */
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { gunzipSync } from "node:zlib";
 import type { ProgramFolder } from "../../app/cli/program_folder.ts";
 import { Program } from "../../cli/processes.ts";
 import { HAS_PERMISSIONS } from "../../permissions.ts";
-import { EXAMPLE, PYTHON } from "../cli/stores.ts";
+import { PYTHON } from "../cli/stores.ts";
 
 export const LANGUAGES = ["TypeScript", "Python", "Go"] as const;
 export type Language = typeof LANGUAGES[number];
+
+/**
+ * - `plain`: `restore` is correct, except that it doesn't convert `balances` back.
+ * - `converting`: it does convert them back.
+ * - `merging`: it adds to the items that are there.
+ * - `forgetful`: it leaves `changes` as it is.
+ * - `unordered`: the snapshot also has a list `tags`, which `restore` reverses.
+ *
+ * With `-file`, the program writes and reads the snapshot file itself. With `-digest`, its digest is
+ * `changes`. With `-untried`, it turns trial restores off.
+ */
+export type Variant = `${"count" | "plain" | "converting" | "merging" | "forgetful" | "unordered"}${
+  | ""
+  | "-file"}${"" | "-digest"}${"" | "-untried"}`;
 
 export type Outcome = { readonly result: unknown } | { readonly code: string };
 
@@ -29,26 +49,54 @@ export function isInstalled(language: Language): boolean {
   return new Deno.Command("sh", { args: ["-c", `command -v ${command}`] }).outputSync().success;
 }
 
-/** Returns the command that starts the replica. For Go, it builds it in the folder first. */
-export async function prepare(language: Language, folder: ProgramFolder): Promise<string[]> {
-  if (language === "Python") return [PYTHON, "-B", pathOf("replicas/replica.py")];
-  if (language === "TypeScript") {
-    const config = pathOf("../../../deno.json");
-    return [Deno.execPath(), "run", "-qA", "--config", config, pathOf("replicas/replica.ts")];
-  }
-  Deno.copyFileSync(pathOf("replicas/replica.go"), `${folder.path}/replica.go`);
-  Deno.copyFileSync(pathOf("../../../examples/15_counter/mpcomm.go"), `${folder.path}/mpcomm.go`);
-  const args = ["build", "-o", "replica", "replica.go", "mpcomm.go"];
-  const { stderr } = await new Deno.Command("go", { args, cwd: folder.path }).output();
+/** Returns the command that starts a program of `replicas/`. For Go, it builds it first. */
+export async function prepare(
+  language: Language,
+  folder: ProgramFolder,
+  program = "replica",
+): Promise<string[]> {
+  const stem = pathOf(`replicas/${program}`);
+  if (language === "Python") return pythonCommand(`${stem}.py`);
+  if (language === "Go") return await buildGo(folder, `${stem}.go`);
+  return [Deno.execPath(), "run", "-qA", "--config", pathOf("../../../deno.json"), `${stem}.ts`];
+}
+
+/** Like `prepare`, with the file that programs have copied from a release. */
+export async function prepareReleased(
+  language: "Python" | "Go",
+  folder: ProgramFolder,
+): Promise<string[]> {
+  const path = Deno.makeTempDirSync({ dir: folder.path });
+  const name = language === "Go" ? "mpcomm.go" : "mpcomm.py";
+  const packed = Deno.readFileSync(pathOf(`../../released/clients/aa36f74c/${name}.gz`));
+  Deno.writeFileSync(`${path}/${name}`, gunzipSync(packed));
+  if (language === "Python") return pythonCommand(pathOf("replicas/replica.py"), path);
+  const source = Deno.readTextFileSync(pathOf("replicas/replica.go")).replace(/^\t\. ".*"$/m, "");
+  Deno.writeTextFileSync(`${path}/replica.go`, `${source}var ErrOutcomeUnknown error\n`);
+  return await buildGo(folder, `${path}/replica.go`, `${path}/${name}`);
+}
+
+export function pythonCommand(
+  source: string,
+  importPath = pathOf("../../../clients/python/src"),
+): string[] {
+  return ["env", `PYTHONPATH=${importPath}`, PYTHON, "-B", source];
+}
+
+/** Builds from within the client's module, so that the sources can import it. */
+async function buildGo(folder: ProgramFolder, ...sources: string[]): Promise<string[]> {
+  const executable = `${Deno.makeTempDirSync({ dir: folder.path })}/program`;
+  const args = ["build", "-o", executable, ...sources];
+  const { stderr } = await new Deno.Command("go", { args, cwd: pathOf("../../../clients/go") })
+    .output();
   assert.equal(new TextDecoder().decode(stderr), "");
-  return [`${folder.path}/replica`];
+  return [executable];
 }
 
 export interface ReplicaOptions {
   readonly name: string;
   readonly isDurable: boolean;
-  /** Whether the program writes and reads the snapshot file itself. */
-  readonly usesFiles: boolean;
+  readonly variant: Variant;
 }
 
 export class Replica extends Program {
@@ -58,13 +106,13 @@ export class Replica extends Program {
   constructor(
     [command, ...args]: readonly string[],
     folder: ProgramFolder,
-    { name, isDurable, usesFiles }: ReplicaOptions,
+    { name, isDurable, variant }: ReplicaOptions,
   ) {
     const data = isDurable ? ["--data", `${name}.data`] : [];
     const child = new Deno.Command(command!, {
       args: [...args, "--members", "members.txt", "--name", name, ...data],
       cwd: folder.path,
-      env: { PATH: folder.searchPath, PYTHONPATH: EXAMPLE, FILES: usesFiles ? "1" : "" },
+      env: { PATH: folder.searchPath, VARIANT: variant },
       stdin: "piped",
       stdout: "piped",
       stderr: "piped",

@@ -13,9 +13,24 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	. "mpcomm"
 )
 
-type state struct{ value any }
+func is(trait string) bool { return strings.Contains(os.Getenv("VARIANT"), trait) }
+
+type hooks struct{}
+
+func (hooks) TrialRestores() bool { return !is("untried") }
+
+func (hooks) Diverged(members []string, from, to int64) {
+	report(object{"event": "diverged", "members": members, "from": from, "to": to})
+}
+
+type state struct {
+	hooks
+	value any
+}
 
 func (s *state) Apply(message Message) any {
 	switch text := message.Text; {
@@ -38,10 +53,63 @@ func (s *state) Snapshot() any { return s.value }
 
 func (s *state) Restore(saved json.RawMessage) { json.Unmarshal(saved, &s.value) }
 
-type fileState struct{ state }
+type fields struct {
+	Items    map[string]int `json:"items"`
+	Changes  int            `json:"changes"`
+	Tags     []string       `json:"tags,omitempty"`
+	Exported int            `json:"exported,omitempty"`
+	balances int
+}
+
+type inventory struct {
+	hooks
+	fields
+}
+
+func (s *inventory) Apply(message Message) any {
+	switch verb, key, _ := strings.Cut(message.Text, " "); verb {
+	case "lossy":
+		s.balances, s.Exported = 100, 100
+	case "delete":
+		delete(s.Items, key)
+	case "local":
+		s.Items[key] = os.Getpid()
+	default:
+		s.Items[key] = 1
+	}
+	s.Changes++
+	return s.Changes
+}
+
+func (s *inventory) Snapshot() any { return s.fields }
+
+func (s *inventory) Restore(saved json.RawMessage) {
+	report(object{"event": "loading"})
+	for _, err := os.Stat("hold"); err == nil; _, err = os.Stat("hold") {
+		time.Sleep(10 * time.Millisecond)
+	}
+	var next fields
+	if is("merging") {
+		next = s.fields
+	}
+	if err := json.Unmarshal(saved, &next); err != nil {
+		panic(err)
+	}
+	switch {
+	case is("forgetful"):
+		next.Changes = s.Changes
+	case is("unordered"):
+		next.Tags = []string{next.Tags[1], next.Tags[0]}
+	case is("converting"):
+		next.balances = next.Exported
+	}
+	s.fields = next
+}
+
+type fileState struct{ State }
 
 func (s *fileState) WriteSnapshot(file io.Writer) error {
-	encoded, _ := json.Marshal(s.value)
+	encoded, _ := json.Marshal(s.Snapshot())
 	_, err := fmt.Fprintf(file, "raw\n%s", encoded)
 	return err
 }
@@ -50,6 +118,34 @@ func (s *fileState) ReadSnapshot(file io.Reader) error {
 	content, err := io.ReadAll(file)
 	s.Restore(content[4:])
 	return err
+}
+
+type digestState struct{ inventory }
+
+func (s *digestState) Digest() string { return strconv.Itoa(s.Changes) }
+
+type digestFileState struct{ fileState }
+
+func (s *digestFileState) Digest() string { return strconv.Itoa(s.Snapshot().(fields).Changes) }
+
+func newState() State {
+	initial := inventory{fields: fields{Items: map[string]int{}}}
+	if is("unordered") {
+		initial.Tags = []string{"x", "y"}
+	}
+	var base State = &initial
+	if is("count") {
+		base = &state{value: 0.0}
+	}
+	switch {
+	case is("file-digest"):
+		return &digestFileState{fileState{base}}
+	case is("file"):
+		return &fileState{base}
+	case is("digest"):
+		return &digestState{initial}
+	}
+	return base
 }
 
 type object = map[string]any
@@ -79,6 +175,8 @@ func call(group *Group, command command) {
 		outcome["code"] = "id-reused"
 	case err == ErrResultUnknown:
 		outcome["code"] = "result-unknown"
+	case err == ErrOutcomeUnknown:
+		outcome["code"] = "outcome-unknown"
 	case err.Error() == "no":
 		outcome["code"] = "refused"
 	}
@@ -86,11 +184,7 @@ func call(group *Group, command command) {
 }
 
 func main() {
-	var replica State = &state{0.0}
-	if os.Getenv("FILES") != "" {
-		replica = &fileState{state{0.0}}
-	}
-	group, err := Join(replica, os.Args[1:]...)
+	group, err := Join(newState(), os.Args[1:]...)
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -4,11 +4,14 @@ import asyncio
 import json
 import os
 import sys
+import time
 
 import mpcomm
 
+TRAITS = os.environ["VARIANT"].split("-")
 
-class State:
+
+class Count:
     value = 0
 
     def apply(self, message):
@@ -32,12 +35,54 @@ class State:
         self.value = saved
 
 
-class FileState(State):
-    def write_snapshot(self, file):
-        file.write(b"raw\n" + json.dumps(self.value).encode())
+class Inventory:
+    def __init__(self):
+        self.fields = {"changes": 0, "items": {}}
+        if "unordered" in TRAITS:
+            self.fields["tags"] = ["x", "y"]
 
-    def read_snapshot(self, file):
-        self.value = json.loads(file.read()[4:])
+    def apply(self, message):
+        verb, _, key = message["text"].partition(" ")
+        if verb == "lossy":
+            self.fields["balances"] = {1: 100}
+        elif verb == "delete":
+            del self.fields["items"][key]
+        else:
+            self.fields["items"][key] = os.getpid() if verb == "local" else 1
+        self.fields["changes"] += 1
+        return self.fields["changes"]
+
+    def snapshot(self):
+        return self.fields
+
+    def restore(self, saved):
+        report(event="loading")
+        while os.path.exists("hold"):
+            time.sleep(0.01)
+        if "merging" in TRAITS:
+            saved["items"] = {**self.fields["items"], **saved["items"]}
+        if "forgetful" in TRAITS:
+            saved["changes"] = self.fields["changes"]
+        if "unordered" in TRAITS:
+            saved["tags"].reverse()
+        if "converting" in TRAITS and "balances" in saved:
+            saved["balances"] = {int(key): value for key, value in saved["balances"].items()}
+        self.fields = {"changes": 0, **saved}
+
+
+class State(Count if "count" in TRAITS else Inventory):
+    if "file" in TRAITS:
+
+        def write_snapshot(self, file):
+            file.write(b"raw\n" + json.dumps(self.snapshot()).encode())
+
+        def read_snapshot(self, file):
+            self.restore(json.loads(file.read()[4:]))
+
+    if "digest" in TRAITS:
+
+        def digest(self):
+            return str(self.fields["changes"])
 
 
 def report(**event):
@@ -55,14 +100,14 @@ async def call(group, tag, request, id=None, timeoutMs=None):
 async def follow(group):
     try:
         async for event in group:
-            if event["event"] == "ready":
-                report(event="ready")
+            report(**event)
     except ConnectionError as error:
         report(event="failed", reason=str(error))
 
 
 async def main():
-    group = await mpcomm.join(*sys.argv[1:], state=FileState() if os.environ["FILES"] else State())
+    options = {"trial_restores": False} if "untried" in TRAITS else {}
+    group = await mpcomm.join(*sys.argv[1:], state=State(), **options)
     tasks = [asyncio.create_task(follow(group))]
     lines = asyncio.StreamReader(limit=2**24)
     await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(lines), sys.stdin)

@@ -1,32 +1,19 @@
 /** The test replica in TypeScript. `../replicas.ts` describes what it does. */
 
 import { Buffer } from "node:buffer";
+import { existsSync } from "node:fs";
 import process from "node:process";
 import { createInterface } from "node:readline";
-import { CallError, joinGroup } from "mpcomm";
+import { CallError, joinGroup, type Message } from "mpcomm";
+
+const is = (trait: string) => Deno.env.get("VARIANT")!.split("-").includes(trait);
 
 let state: unknown = 0;
 
-const files = {
-  async writeSnapshot(write: (chunk: string) => Promise<void>) {
-    await write("raw\n");
-    await write(JSON.stringify(state));
-  },
-  async readSnapshot(chunks: AsyncIterable<Uint8Array>) {
-    state = JSON.parse(Buffer.concat(await Array.fromAsync(chunks)).toString().slice(4));
-  },
-};
-
-const [, members, , name, , data] = Deno.args;
-const group = await joinGroup({
-  executable: "mpcomm",
-  members: members!,
-  name: name!,
-  data: data!,
-  ...(Deno.env.get("FILES") ? files : {}),
+const count = {
   snapshot: () => state,
   restore: (saved) => state = saved,
-  apply({ text, position }) {
+  apply({ text, position }: Message) {
     if (text === "refuse") throw new CallError("no");
     if (text === "crash") throw new Error("a bug");
     if (text.startsWith("big ")) return "x".repeat(Number(text.slice(4)));
@@ -34,6 +21,59 @@ const group = await joinGroup({
     state = Number(state) + 1;
     return [state, text, position ?? 0];
   },
+};
+
+let items: Record<string, number> = {};
+let changes = 0;
+let balances: Date | undefined;
+let tags = ["x", "y"];
+
+const inventory = {
+  snapshot: () => ({
+    items,
+    changes,
+    ...(balances && { balances }),
+    ...(is("unordered") && { tags }),
+  }),
+  restore(saved) {
+    print({ event: "loading" });
+    while (existsSync("hold")) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+    items = is("merging") ? { ...items, ...saved.items } : saved.items;
+    if (!is("forgetful")) changes = saved.changes ?? 0;
+    if (is("unordered")) tags = saved.tags.toReversed();
+    balances = is("converting") && saved.balances ? new Date(saved.balances) : saved.balances;
+  },
+  apply({ text }: Message) {
+    const [verb, key] = text.split(" ");
+    if (verb === "lossy") balances = new Date(100);
+    else if (verb === "delete") delete items[key];
+    else items[key] = verb === "local" ? Deno.pid : 1;
+    return ++changes;
+  },
+};
+
+const program = is("count") ? count : inventory;
+
+const files = {
+  async writeSnapshot(write: (chunk: string) => Promise<void>) {
+    await write("raw\n");
+    await write(JSON.stringify(program.snapshot()));
+  },
+  async readSnapshot(chunks: AsyncIterable<Uint8Array>) {
+    program.restore(JSON.parse(Buffer.concat(await Array.fromAsync(chunks)).toString().slice(4)));
+  },
+};
+
+const [, members, , name, , data] = Deno.args;
+const group = await joinGroup<unknown>({
+  executable: "mpcomm",
+  members: members!,
+  name: name!,
+  data: data!,
+  ...program,
+  ...(is("file") && files),
+  ...(is("digest") && { digest: () => `${changes}` }),
+  ...(is("untried") && { trialRestores: false }),
 });
 
 function print(event: object): void {
@@ -54,7 +94,7 @@ createInterface(process.stdin).on("line", async (line) => {
 });
 
 try {
-  for await (const { type } of group) if (type === "ready") print({ event: "ready" });
+  for await (const { type, ...fields } of group) print({ event: type, ...fields });
 } catch (error) {
   print({ event: "failed", reason: String(error) });
 }
