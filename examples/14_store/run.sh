@@ -3,8 +3,8 @@
 # killed with kill -9, the others go on, and it comes back with everything. Look at the last line: did
 # every read find the latest write, whichever replica was asked?
 #
-# store.py is the store. It takes part in a group with mpcomm.py: copy that file into your
-# own programs. Both need Python 3.9 or newer.
+# store.py is the store. It takes part in a group with mpcomm.py, which is the package in
+# clients/python as one file. Both need Python 3.9 or newer.
 dir=$(mktemp -d)
 trap 'kill $replicas $manager 2>/dev/null; wait; rm -r "$dir"' EXIT
 trap 'exit 1' INT TERM

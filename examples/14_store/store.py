@@ -40,7 +40,7 @@ PHRASES = {100: "Continue", 200: "OK", 204: "No Content", 400: "Bad Request", 40
            412: "Precondition Failed", 413: "Content Too Large", 422: "Unprocessable Content",
            501: "Not Implemented", 503: "Service Unavailable", 504: "Gateway Timeout"}
 STATUS = {status: f"HTTP/1.1 {status} {phrase}\r\n" for status, phrase in PHRASES.items()}
-CALL_ERROR_STATUS = {"id-reused": 422, "result-unknown": 504}
+CALL_ERROR_STATUS = {"id-reused": 422, "result-unknown": 504, "outcome-unknown": 504}
 
 Request = tuple[str, str, str, Optional[str]]  # method, key, value, expected ETag
 
@@ -58,7 +58,7 @@ class Values:
     """The replicated state."""
 
     def __init__(self) -> None:
-        self.values: dict[str, tuple[int, str]] = {}  # by key, each with the number of its change
+        self.values: dict[str, list[Any]] = {}  # [number of the change, value], since JSON has no tuples
         self.changes = 0
 
     def apply(self, message: dict[str, Any]) -> list[tuple[int, str, int]]:
@@ -78,7 +78,7 @@ class Values:
             return 412, "", number
         self.changes += 1
         if method == "PUT":
-            self.values[key] = self.changes, value
+            self.values[key] = [self.changes, value]
             return 204, "", self.changes
         return 204 if self.values.pop(key, None) else 404, "", 0
 

@@ -29,7 +29,13 @@ func (c *counter) Apply(message Message) any {
 
 func (c *counter) Snapshot() any { return c.total }
 
-func (c *counter) Restore(snapshot json.RawMessage) { json.Unmarshal(snapshot, &c.total) }
+func (c *counter) Restore(snapshot json.RawMessage) {
+	var total int // A new value, because json.Unmarshal merges into a map or a struct.
+	if err := json.Unmarshal(snapshot, &total); err != nil {
+		panic(err)
+	}
+	c.total = total
+}
 
 func main() {
 	if len(os.Args) < 2 {

@@ -1,8 +1,6 @@
-// A client of `mpcomm member`: copy this file into your program. It needs only Go's standard library, and
-// mpcomm on the PATH.
-//
-// All programs of a group take in the same messages in the same order. So they have the same state, also
-// those that crash and come back.
+// Code generated from clients/go by scripts/single_file_clients.ts. DO NOT EDIT.
+
+// A client of `mpcomm member` to copy into your program. Start reading at State and Join.
 
 package main
 
@@ -11,6 +9,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	mpcommEncoding "encoding"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -18,67 +17,747 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	mpcommReflect "reflect"
 	"regexp"
+	mpcommSort "sort"
 	"strings"
 	"sync"
 	"sync/atomic"
+	mpcommTime "time"
 	"unicode/utf8"
 )
 
-// State is what the programs have in common. Its methods are called one at a time. Nothing else may change
-// it, and they must not call Do or Call.
-type State interface {
-	// Apply takes in a message. What it returns is for the sender, from Do or Call. It refuses a request by
-	// returning an error. If it can't go on, it must panic, since the state may now differ from the others'.
-	Apply(message Message) any
-	// Snapshot returns all of the state, for encoding/json.
-	Snapshot() any
-	// Restore takes over a state that Snapshot has returned, in this program or another one.
-	Restore(snapshot json.RawMessage)
+// Early trials stop at a larger snapshot or a slower restore, since no message is applied during them.
+const (
+	mpcommMaxTrialBytes    = 256 << 10
+	mpcommMaxTrialDuration = 250 * mpcommTime.Millisecond
+)
+
+var mpcommErrRestoreFailed = errors.New("the program can't restore its own snapshot")
+
+// stateSample is the state at one moment.
+type mpcommStateSample struct {
+	data   []byte // JSON, or what WriteSnapshot wrote
+	image  any
+	hidden map[*mpcommFieldInfo]any
+	digest string
 }
 
-// FileState is a State that is too large for JSON. With --data, these methods are used instead of
-// Snapshot and Restore. An error from them ends the member.
-type FileState interface {
-	State
-	// WriteSnapshot writes all of the state, in any format.
-	WriteSnapshot(file io.Writer) error
-	// ReadSnapshot replaces the state with what WriteSnapshot has written.
-	ReadSnapshot(file io.Reader) error
+// snapshotChecker takes and restores the snapshots of a state, and fails if they lose something.
+//
+// A trial restores snapshots into a copy of the initial state, as a restart would. That copy can't hide a
+// loss, and the program's readers never see it. A state that can't be copied gets a trial only if JSON may
+// lose some of it.
+type mpcommSnapshotChecker struct {
+	state       State
+	template    State // the copy, or nil
+	types       mpcommTypeCache
+	initial     *mpcommStateSample // always in JSON
+	previous    *mpcommStateSample // what the next trial goes back to, or nil
+	applied     int
+	proven      map[*mpcommFieldInfo]bool // unexported fields that Restore is known to rebuild
+	now         func() mpcommTime.Time
+	mpcommWarnf func(format string, args ...any)
+	warned      map[mpcommDifferenceKind]bool
+
+	usesFiles    bool
+	hasHistory   bool // without it, the member never asks for a snapshot
+	allowsTrials bool
+	hasRestored  bool
+	isLarge      bool
+	isSlow       bool
+	isMerging    bool // whether Restore keeps some of the earlier state
+	isComparable bool // whether equal states give equal JSON
 }
 
-// Message is what a member has sent to all.
-type Message struct {
-	Sender string // the member's name
-	Seq    int    // counts its messages from 1
-	Text   string // text, or any bytes
-	// Position grows with each message for the life of the group, and is the same at all members, so it can
-	// serve as a fencing number. It is 0 without --data.
-	Position int64
+func mpcommNewSnapshotChecker(state State, isDurable, hasHistory bool) (checker *mpcommSnapshotChecker, err error) {
+	_, writesFiles := state.(FileState)
+	_, hasDigest := state.(mpcommDigester)
+	option, hasOption := state.(mpcommTrialSwitch)
+	checker = &mpcommSnapshotChecker{
+		state:        state,
+		types:        mpcommTypeCache{},
+		proven:       map[*mpcommFieldInfo]bool{},
+		warned:       map[mpcommDifferenceKind]bool{},
+		usesFiles:    isDurable && writesFiles,
+		hasHistory:   hasHistory,
+		allowsTrials: hasHistory && (!hasOption || option.TrialRestores()),
+		isComparable: true,
+		now:          mpcommTime.Now,
+		mpcommWarnf:  mpcommWarnf,
+	}
+	snapshot := state.Snapshot()
+	data, err := mpcommEncodeState(snapshot)
+	if err != nil {
+		return nil, err
+	}
+	if checker.initial, err = checker.sample(snapshot, data); err != nil {
+		return nil, err
+	}
+	if checker.allowsTrials && (hasDigest || !checker.usesFiles) {
+		checker.template = mpcommCopyState(state, checker.types)
+	}
+	if checker.template != nil {
+		checker.previous, err = checker.smallSample()
+	}
+	return checker, err
 }
 
-// Group is this program's place in a group.
-type Group struct {
-	state   State
-	input   io.WriteCloser
-	sending chan struct{} // a lock that a caller can stop waiting for
-	sent    int
-	calls   sync.Map // *pendingCall, by the number of its message
-	over    chan struct{}
-	err     error // why it is over
-	isReady atomic.Bool
-	start   string        // what the first "ready" has said
-	started chan struct{} // closed at the first "ready"
-
-	position   atomic.Int64
-	requests   *requestTable
-	hasHistory bool // whether joiners learn about earlier messages, and so about their request IDs
+// afterApply runs an early trial after the 1st, 2nd, 4th, 8th... message.
+func (checker *mpcommSnapshotChecker) afterApply() error {
+	checker.applied++
+	if checker.applied&(checker.applied-1) != 0 || checker.isLarge || checker.isSlow || !checker.hasHistory {
+		return nil
+	}
+	if checker.template == nil {
+		if checker.usesFiles {
+			return nil
+		}
+		data, err := checker.encode()
+		checker.isLarge = len(data) > mpcommMaxTrialBytes
+		return err
+	}
+	current, err := checker.smallSample()
+	if current == nil || mpcommReflect.DeepEqual(current, checker.previous) {
+		return err
+	}
+	return checker.trial(current, checker.previous)
 }
 
-// pendingCall is a message whose sender waits for the result.
-type pendingCall struct {
-	id, digest string
-	result     chan any // an error if there is no result; with an ID, a json.RawMessage otherwise
+// encode returns a snapshot of the current state as JSON.
+func (checker *mpcommSnapshotChecker) encode() ([]byte, error) {
+	snapshot := checker.state.Snapshot()
+	data, err := mpcommEncodeState(snapshot)
+	if err != nil {
+		return nil, err
+	}
+	checker.checkOrder(data)
+	var previous *mpcommStateSample
+	if checker.isMerging && !checker.isSlow {
+		previous = checker.previous
+	}
+	isSuspect := checker.types.mayLose(mpcommReflect.ValueOf(snapshot)) ||
+		bytes.Contains(data, []byte(`\ufffd`)) || // what json.Marshal writes for invalid UTF-8
+		!bytes.Equal(checker.orInitial(data), data)
+	if !isSuspect && previous == nil {
+		return data, nil
+	}
+	current, err := checker.sample(snapshot, data)
+	if err != nil {
+		return nil, err
+	}
+	if checker.allowsTrials {
+		return data, checker.trial(current, previous)
+	}
+	return data, checker.checkWithoutRestore(snapshot, current)
+}
+
+// checkOrder looks for a slice in the order of a map, which would make equal replicas look different. A small
+// map has one usual order, so a few more snapshots show whether this one is an exception.
+func (checker *mpcommSnapshotChecker) checkOrder(data []byte) {
+	if _, hasDigest := checker.state.(mpcommDigester); hasDigest || !bytes.ContainsRune(data, '[') {
+		return
+	}
+	for i := 1; i <= 4 && i*len(data) <= mpcommMaxTrialBytes && checker.isComparable; i++ {
+		if again, _ := json.Marshal(checker.state.Snapshot()); !bytes.Equal(again, data) {
+			checker.harmful(mpcommImageOfJSON(data), func() any { return mpcommImageOfJSON(again) })
+		}
+	}
+}
+
+func (checker *mpcommSnapshotChecker) jsonImage() any {
+	data, _ := json.Marshal(checker.state.Snapshot())
+	return mpcommImageOfJSON(data)
+}
+
+// restore restores a JSON snapshot.
+func (checker *mpcommSnapshotChecker) restore(data []byte) error {
+	saved := checker.orInitial(data)
+	checker.loadJSON(checker.state, saved)
+	restored, err := mpcommEncodeState(checker.state.Snapshot())
+	if err != nil {
+		return err
+	}
+	checker.isLarge = len(restored) > mpcommMaxTrialBytes
+	var found []mpcommDifference
+	if !checker.usesFiles && !bytes.Equal(saved, restored) {
+		found = checker.harmful(mpcommImageOfJSON(saved), checker.jsonImage)
+	}
+	if len(found) > 0 && checker.matchesFreshDigest(saved) {
+		found = nil
+	}
+	err = checker.afterRestore(found)
+	checker.hasRestored = checker.hasRestored || string(data) != "null"
+	return err
+}
+
+// restoreFile restores a snapshot in the program's own format.
+func (checker *mpcommSnapshotChecker) restoreFile(file io.Reader, size int64, savedDigest string) error {
+	if err := checker.loadFile(checker.state, file); err != nil {
+		return err
+	}
+	checker.isLarge = size > mpcommMaxTrialBytes
+	digest, err := mpcommProgramDigest(checker.state)
+	if err != nil {
+		return err
+	}
+	var found []mpcommDifference
+	if savedDigest != "" && digest != "" && digest != savedDigest {
+		found = mpcommDigestChange(savedDigest, digest)
+	}
+	err = checker.afterRestore(found)
+	checker.hasRestored = true
+	return err
+}
+
+// matchesFreshDigest says whether there is a Digest, in which the earlier state has left no trace, as far
+// as that can be tried.
+func (checker *mpcommSnapshotChecker) matchesFreshDigest(saved []byte) bool {
+	state, hasDigest := checker.state.(mpcommDigester)
+	if !hasDigest || checker.template == nil || checker.isSlow {
+		return hasDigest
+	}
+	fresh := mpcommCopyState(checker.template, checker.types)
+	found, _ := checker.roundTrip(fresh, &mpcommStateSample{data: saved, digest: state.Digest()})
+	return len(found) == 0
+}
+
+func (checker *mpcommSnapshotChecker) afterRestore(found []mpcommDifference) (err error) {
+	if len(found) > 0 {
+		if checker.hasRestored || checker.applied > 0 {
+			return mpcommRefusalFor(found, nil)
+		}
+		checker.mpcommWarnf("the state differs from its snapshot: %v, unless this is a migration", found[0])
+	}
+	if checker.template == nil || checker.isLarge || checker.isSlow {
+		return nil
+	}
+	if checker.previous, err = checker.smallSample(); checker.previous == nil || len(found) == 0 {
+		return err
+	}
+	return checker.trial(checker.previous, nil)
+}
+
+// trial restores the current sample. If there is a previous one, it goes back to that, and forward again.
+func (checker *mpcommSnapshotChecker) trial(current, previous *mpcommStateSample) error {
+	if previous != nil {
+		checker.previous = current
+	}
+	if checker.template == nil || previous != nil && string(previous.data) == "null" {
+		previous = nil
+	}
+	// Only going back shows whether Restore sets an unexported field of live data, or leaves it alone.
+	for field, content := range current.hidden {
+		if !checker.proven[field] && len(mpcommCompareImages(checker.initial.hidden[field], content)) > 0 {
+			checker.proven[field], previous = true, checker.initial
+		}
+	}
+	if checker.template == nil {
+		return checker.trialOn(checker.state, current, previous)
+	}
+	err := checker.trialOn(mpcommCopyState(checker.template, checker.types), current, previous)
+	if errors.Is(err, mpcommErrRestoreFailed) { // The copy may lack something that the program set up after Join.
+		checker.template, checker.proven = nil, map[*mpcommFieldInfo]bool{}
+		return checker.trial(current, nil)
+	}
+	return err
+}
+
+func (checker *mpcommSnapshotChecker) trialOn(state State, current, previous *mpcommStateSample) error {
+	if err := mpcommRefusalFor(checker.roundTrip(state, current)); err != nil || previous == nil {
+		return err
+	}
+	backwards, err := checker.roundTrip(state, previous)
+	if err != nil {
+		return err
+	}
+	// A program that skips by position may ignore an older snapshot.
+	isIgnored := len(backwards) > 0 && len(checker.compare(state, current)) == 0
+	if err := mpcommRefusalFor(checker.roundTrip(state, current)); err != nil {
+		return err
+	}
+	for _, d := range backwards {
+		if d.kind == mpcommKindHidden || d.kind != mpcommKindLeftover && !isIgnored {
+			return mpcommRefusalFor([]mpcommDifference{d}, nil)
+		}
+	}
+	if len(backwards) > 0 && !checker.isMerging {
+		checker.isMerging = true
+		checker.mpcommWarnf("restoring an older snapshot keeps some of the newer state: %v", backwards[0])
+	}
+	return nil
+}
+
+func (checker *mpcommSnapshotChecker) roundTrip(state State, sample *mpcommStateSample) (found []mpcommDifference, err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("%w: %v", mpcommErrRestoreFailed, cause)
+		}
+	}()
+	if !checker.usesFiles {
+		checker.loadJSON(state, checker.orInitial(sample.data))
+	} else if err := checker.loadFile(state, bufio.NewReader(bytes.NewReader(sample.data))); err != nil {
+		return nil, fmt.Errorf("%w: %v", mpcommErrRestoreFailed, err)
+	}
+	return checker.compare(state, sample), nil
+}
+
+func (checker *mpcommSnapshotChecker) compare(state State, sample *mpcommStateSample) (found []mpcommDifference) {
+	digest, _ := mpcommProgramDigest(state) // An invalid one differs from the sample's.
+	if digest != "" && digest == sample.digest {
+		return nil
+	}
+	if !checker.usesFiles {
+		found = checker.harmful(sample.image, func() any {
+			image, _ := mpcommImageOf(state.Snapshot(), checker.types)
+			return image
+		})
+	}
+	if len(found) == 0 && digest != sample.digest {
+		return mpcommDigestChange(sample.digest, digest)
+	}
+	return found
+}
+
+// harmful compares images, warns of the differences that a correct program may have, and returns the others.
+func (checker *mpcommSnapshotChecker) harmful(saved any, takeImage func() any) (others []mpcommDifference) {
+	restored := takeImage()
+	found := mpcommCompareImages(saved, restored)
+	if len(found) == 0 {
+		return nil
+	}
+	isUnstable := map[string]bool{}
+	// This gives a timestamp, or a text in the order of a map, the chance to change.
+	for start := mpcommTime.Now(); len(mpcommWithoutKind(found, mpcommKindValue)) < len(found); {
+		isLast := mpcommTime.Since(start) > 20*mpcommTime.Millisecond
+		for _, d := range mpcommCompareImages(restored, takeImage()) {
+			isUnstable[d.path] = d.kind == mpcommKindValue
+		}
+		if isLast || len(isUnstable) > 0 {
+			break
+		}
+	}
+	for _, d := range found {
+		if isUnstable[d.path] {
+			d = mpcommDifference{mpcommKindUnstable, d.path, "changes without a message"}
+		}
+		if d.kind != mpcommKindOrder && d.kind != mpcommKindUnstable {
+			others = append(others, d)
+		} else if _, hasDigest := checker.state.(mpcommDigester); !hasDigest {
+			checker.isComparable = false
+			checker.warnOnce(d)
+		}
+	}
+	return others
+}
+
+// checkWithoutRestore reports what json.Unmarshal would lose. Only invalid UTF-8 is beyond any Restore.
+func (checker *mpcommSnapshotChecker) checkWithoutRestore(snapshot any, current *mpcommStateSample) error {
+	if string(current.data) == "null" {
+		return mpcommRefusalFor(mpcommCompareImages(nil, mpcommImageOfJSON(checker.initial.data)), nil)
+	}
+	decoded := mpcommReflect.New(mpcommReflect.TypeOf(snapshot))
+	json.Unmarshal(current.data, decoded.Interface()) // What fails to decode shows as a difference.
+	image, _ := mpcommImageOf(decoded.Elem().Interface(), checker.types)
+	for _, d := range mpcommCompareImages(current.image, image) {
+		if d.kind == mpcommKindEncoding {
+			return mpcommRefusalFor([]mpcommDifference{d}, nil)
+		}
+		checker.warnOnce(d)
+	}
+	return nil
+}
+
+func (checker *mpcommSnapshotChecker) warnOnce(d mpcommDifference) {
+	if !checker.warned[d.kind] {
+		checker.warned[d.kind] = true
+		checker.mpcommWarnf("in a snapshot, %v", d)
+	}
+}
+
+// smallSample returns the current state, or nil if it is too large for an early trial.
+func (checker *mpcommSnapshotChecker) smallSample() (_ *mpcommStateSample, err error) {
+	var snapshot any
+	var written mpcommCappedBuffer
+	if checker.usesFiles {
+		err = checker.state.(FileState).WriteSnapshot(&written)
+	} else {
+		snapshot = checker.state.Snapshot()
+		written, err = mpcommEncodeState(snapshot)
+	}
+	if checker.isLarge = len(written) > mpcommMaxTrialBytes; checker.isLarge || err != nil {
+		return nil, err
+	}
+	return checker.sample(snapshot, written)
+}
+
+func (checker *mpcommSnapshotChecker) sample(snapshot any, data []byte) (*mpcommStateSample, error) {
+	digest, err := mpcommProgramDigest(checker.state)
+	if err != nil {
+		return nil, err
+	}
+	image, hidden := mpcommImageOf(snapshot, checker.types)
+	return &mpcommStateSample{data, image, hidden, digest}, nil
+}
+
+func (checker *mpcommSnapshotChecker) orInitial(data []byte) []byte {
+	if string(data) == "null" {
+		return checker.initial.data
+	}
+	return data
+}
+
+func (checker *mpcommSnapshotChecker) loadJSON(state State, data []byte) {
+	defer checker.noteDuration(checker.now())
+	state.Restore(append(json.RawMessage(nil), data...)) // The program may keep it, and change it.
+}
+
+func (checker *mpcommSnapshotChecker) loadFile(state State, file io.Reader) error {
+	defer checker.noteDuration(checker.now())
+	return state.(FileState).ReadSnapshot(file)
+}
+
+func (checker *mpcommSnapshotChecker) noteDuration(start mpcommTime.Time) {
+	checker.isSlow = checker.isSlow || checker.now().Sub(start) > mpcommMaxTrialDuration
+}
+
+// cappedBuffer discards what is written once it is too large for a trial.
+type mpcommCappedBuffer []byte
+
+func (buffer *mpcommCappedBuffer) Write(data []byte) (int, error) {
+	if len(*buffer) <= mpcommMaxTrialBytes {
+		*buffer = append(*buffer, data...)
+	}
+	return len(data), nil
+}
+
+// programDigest returns an empty string if the state has no Digest.
+func mpcommProgramDigest(state State) (string, error) {
+	source, hasDigest := state.(mpcommDigester)
+	if !hasDigest {
+		return "", nil
+	}
+	digest := source.Digest()
+	if digest == "" || utf8.RuneCountInString(digest) > 256 || !utf8.ValidString(digest) {
+		return digest, fmt.Errorf("a snapshot's digest must have 1 to 256 characters in UTF-8, not %.80q", digest)
+	}
+	return digest, nil
+}
+
+func mpcommDigestChange(saved, restored string) []mpcommDifference {
+	return []mpcommDifference{{mpcommKindValue, "", fmt.Sprintf("changes its digest from %q to %q", saved, restored)}}
+}
+
+// refusalFor turns the first difference into an error, unless there is an error already.
+func mpcommRefusalFor(found []mpcommDifference, err error) error {
+	if err != nil || len(found) == 0 {
+		return err
+	}
+	return fmt.Errorf("the snapshot doesn't restore the state: %v", found[0])
+}
+
+// differenceKind is a kind of difference. Its value is the cure.
+type mpcommDifferenceKind string
+
+const (
+	mpcommKindValue    mpcommDifferenceKind = "Make Restore replace the whole state with what was saved"
+	mpcommKindLeftover mpcommDifferenceKind = "Make Restore decode into a new value, since json.Unmarshal merges"
+	mpcommKindHidden   mpcommDifferenceKind = "JSON skips unexported fields: export it, rebuild it in Restore, " +
+		"or tag it `json:\"-\"` if it isn't state"
+	mpcommKindType     mpcommDifferenceKind = "Use a concrete type, or convert it back in Restore"
+	mpcommKindEncoding mpcommDifferenceKind = "JSON replaces invalid UTF-8: use []byte, or encode it"
+	mpcommKindOrder    mpcommDifferenceKind = "Replicas can't be compared until you sort the slice, or add a Digest method"
+	mpcommKindUnstable mpcommDifferenceKind = "Replicas can't be compared until you leave it out, or add a Digest method"
+)
+
+type mpcommDifference struct {
+	kind        mpcommDifferenceKind
+	path, cause string
+}
+
+func (d mpcommDifference) String() string {
+	return fmt.Sprintf("state%s %s. %s", d.path, d.cause, d.kind)
+}
+
+// compareImages returns the differences, with paths that are relative to these images.
+func mpcommCompareImages(saved, restored any) []mpcommDifference {
+	if old, now, ok := mpcommBothAs[mpcommStructImage](saved, restored); ok && old != nil && now != nil {
+		return mpcommCompareEntries(old, now, ".%s")
+	}
+	if old, now, ok := mpcommBothAs[map[string]any](saved, restored); ok {
+		return mpcommCompareEntries(old, now, "[%q]")
+	}
+	if old, now, ok := mpcommBothAs[[]any](saved, restored); ok {
+		return mpcommCompareItems(old, now)
+	}
+	if old, now, ok := mpcommBothAs[mpcommHiddenImage](saved, restored); ok {
+		if len(mpcommWithoutKind(mpcommCompareImages(old.content, now.content), mpcommKindOrder)) == 0 {
+			return nil
+		}
+		return []mpcommDifference{{mpcommKindHidden, "", "isn't restored"}}
+	}
+	if old, now, ok := mpcommBothAs[mpcommTypedImage](saved, restored); ok {
+		if saved != nil && restored != nil && old.typeName != now.typeName {
+			return []mpcommDifference{{mpcommKindType, "", "changes from " + old.typeName + " to " + now.typeName}}
+		}
+		return mpcommCompareImages(old.content, now.content)
+	}
+	if saved == restored || mpcommUnorderedText(saved) == mpcommUnorderedText(restored) {
+		return nil
+	}
+	cause := fmt.Sprintf("changes from %.60s to %.60s", mpcommUnorderedText(saved), mpcommUnorderedText(restored))
+	return []mpcommDifference{{mpcommKindOfLoss(saved), "", cause}}
+}
+
+// bothAs converts two images to a type, of which nil counts as the empty value.
+func mpcommBothAs[T any](a, b any) (T, T, bool) {
+	first, isFirst := a.(T)
+	second, isSecond := b.(T)
+	return first, second, (isFirst || a == nil) && (isSecond || b == nil)
+}
+
+func mpcommCompareEntries(saved, restored map[string]any, pathFormat string) (found []mpcommDifference) {
+	for key, item := range saved {
+		other, isRestored := restored[key]
+		if !isRestored {
+			found = append(found, mpcommDifference{mpcommKindOfLoss(key), fmt.Sprintf(pathFormat, key), "is lost"})
+			continue
+		}
+		for _, d := range mpcommCompareImages(item, other) {
+			found = append(found, mpcommDifference{d.kind, fmt.Sprintf(pathFormat, key) + d.path, d.cause})
+		}
+	}
+	for key := range restored {
+		if _, isSaved := saved[key]; !isSaved {
+			found = append(found, mpcommDifference{mpcommKindLeftover, fmt.Sprintf(pathFormat, key), "is left over: it wasn't saved"})
+		}
+	}
+	return found
+}
+
+func mpcommCompareItems(saved, restored []any) (found []mpcommDifference) {
+	if len(saved) != len(restored) {
+		kind := mpcommKindValue
+		if len(restored) > len(saved) {
+			kind = mpcommKindLeftover
+		}
+		return []mpcommDifference{{kind, "", fmt.Sprintf("changes from %d to %d items", len(saved), len(restored))}}
+	}
+	for i := range saved {
+		for _, d := range mpcommCompareImages(saved[i], restored[i]) {
+			found = append(found, mpcommDifference{d.kind, fmt.Sprintf("[%d]%s", i, d.path), d.cause})
+		}
+	}
+	if len(mpcommWithoutKind(found, mpcommKindOrder)) > 0 && mpcommUnorderedText(saved) == mpcommUnorderedText(restored) {
+		return []mpcommDifference{{mpcommKindOrder, "", "changes its order"}}
+	}
+	return found
+}
+
+func mpcommKindOfLoss(saved any) mpcommDifferenceKind {
+	if text, isText := saved.(string); isText && !utf8.ValidString(text) {
+		return mpcommKindEncoding
+	}
+	return mpcommKindValue
+}
+
+func mpcommWithoutKind(found []mpcommDifference, kind mpcommDifferenceKind) (others []mpcommDifference) {
+	for _, d := range found {
+		if d.kind != kind {
+			others = append(others, d)
+		}
+	}
+	return others
+}
+
+// unorderedText returns a text that depends neither on the order of slices nor on how numbers are written.
+func mpcommUnorderedText(image any) string {
+	var parts []string
+	switch image := image.(type) {
+	case nil:
+	// It equals an empty map or slice.
+	case []any:
+		for _, item := range image {
+			parts = append(parts, mpcommUnorderedText(item))
+		}
+	case map[string]any:
+		for key, item := range image {
+			parts = append(parts, fmt.Sprintf("%q:%s", key, mpcommUnorderedText(item)))
+		}
+	case mpcommStructImage:
+		return "struct" + mpcommUnorderedText(map[string]any(image))
+	case mpcommHiddenImage:
+		return mpcommUnorderedText(image.content)
+	case mpcommTypedImage:
+		return image.typeName + " " + mpcommUnorderedText(image.content)
+	case json.Number:
+		if number, err := image.Float64(); err == nil && strings.ContainsAny(string(image), ".eE") {
+			encoded, _ := json.Marshal(number) // Python writes 1.0 where Go writes 1.
+			return string(encoded)
+		}
+		return string(image)
+	default:
+		return fmt.Sprintf("%#v", image)
+	}
+	mpcommSort.Strings(parts)
+	return "{" + strings.Join(parts, ",") + "}"
+}
+
+// Each trial copies the initial state, so a larger one isn't copied.
+const mpcommMaxCopiedValues = 100_000
+
+// reference identifies a value in memory. A struct and its first field differ only in their type.
+type mpcommReference struct {
+	address uintptr
+	of      mpcommReflect.Type
+}
+
+type mpcommStateCopier struct {
+	types     mpcommTypeCache
+	copies    map[mpcommReference]mpcommReflect.Value // of pointers and maps
+	count     int
+	hasFailed bool
+}
+
+// copyState returns a deep copy, or nil if the state is large or holds a resource.
+func mpcommCopyState(state State, types mpcommTypeCache) State {
+	copier := mpcommStateCopier{types: types, copies: map[mpcommReference]mpcommReflect.Value{}}
+	result := copier.copyOf(mpcommReflect.ValueOf(state))
+	if copier.hasFailed {
+		return nil
+	}
+	return result.Interface().(State)
+}
+
+func (copier *mpcommStateCopier) copyOf(source mpcommReflect.Value) mpcommReflect.Value {
+	target := mpcommReflect.New(source.Type()).Elem()
+	copier.copyInto(target, mpcommAddressable(source))
+	return target
+}
+
+func (copier *mpcommStateCopier) copyInto(target, source mpcommReflect.Value) {
+	t := source.Type()
+	copier.count++
+	if copier.hasFailed || copier.count > mpcommMaxCopiedValues || copier.types.info(t).isResource {
+		copier.hasFailed = true
+		return
+	}
+	copier.copies[mpcommReferenceTo(source.Addr())] = target.Addr()
+	switch kind := t.Kind(); {
+	case kind == mpcommReflect.Struct && t.PkgPath() == "sync" && t != mpcommSyncMapType:
+	// The copy's locks start unlocked.
+	case mpcommIsMachinery(t) || mpcommPointee(t).String() == "time.Location":
+		target.Set(source)
+	case kind == mpcommReflect.Struct:
+		for i := 0; i < t.NumField(); i++ {
+			copier.copyInto(mpcommFieldOf(target, i), mpcommFieldOf(source, i))
+		}
+	case source.IsZero():
+	// So is the target.
+	case kind == mpcommReflect.Pointer || kind == mpcommReflect.Map:
+		target.Set(copier.copyReferenced(source))
+	case kind == mpcommReflect.Interface:
+		target.Set(copier.copyOf(source.Elem()))
+	case kind == mpcommReflect.Slice || kind == mpcommReflect.Array:
+		if kind == mpcommReflect.Slice {
+			target.Set(mpcommReflect.MakeSlice(t, source.Len(), source.Len()))
+		}
+		for i := 0; i < source.Len() && !copier.hasFailed; i++ {
+			copier.copyInto(target.Index(i), source.Index(i))
+		}
+	case kind == mpcommReflect.UnsafePointer:
+		copier.hasFailed = true
+	default:
+		target.Set(source)
+	}
+}
+
+// copyReferenced copies a pointer or a map, once for all that refer to it.
+func (copier *mpcommStateCopier) copyReferenced(source mpcommReflect.Value) mpcommReflect.Value {
+	if target, isCopied := copier.copies[mpcommReferenceTo(source)]; isCopied {
+		return target
+	}
+	if source.Kind() == mpcommReflect.Pointer {
+		target := mpcommReflect.New(source.Type().Elem())
+		copier.copyInto(target.Elem(), source.Elem())
+		return target
+	}
+	target := mpcommReflect.MakeMap(source.Type())
+	copier.copies[mpcommReferenceTo(source)] = target
+	for entries := source.MapRange(); entries.Next() && !copier.hasFailed; {
+		target.SetMapIndex(copier.copyOf(entries.Key()), copier.copyOf(entries.Value()))
+	}
+	return target
+}
+
+func mpcommReferenceTo(value mpcommReflect.Value) mpcommReference {
+	return mpcommReference{value.Pointer(), value.Type()}
+}
+
+func mpcommAddressable(value mpcommReflect.Value) mpcommReflect.Value {
+	if value.CanAddr() {
+		return value
+	}
+	result := mpcommReflect.New(value.Type()).Elem()
+	result.Set(value)
+	return result
+}
+
+// fieldOf gives full access to a field of an addressable struct, even an unexported one.
+func mpcommFieldOf(value mpcommReflect.Value, index int) mpcommReflect.Value {
+	field := value.Field(index)
+	if field.CanSet() {
+		return field
+	}
+	return mpcommReflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem()
+}
+
+// A cycle has no end, so the search for a field that can't be encoded stops at this depth.
+const mpcommMaxPathDepth = 16
+
+// encodeState returns JSON, or an error that names the field that can't be encoded.
+func mpcommEncodeState(snapshot any) ([]byte, error) {
+	data, err := json.Marshal(snapshot)
+	if err != nil {
+		path, _ := mpcommUnencodablePath(mpcommReflect.ValueOf(snapshot), mpcommMaxPathDepth)
+		err = fmt.Errorf("state%s can't be saved in a snapshot: %w. Convert it in Snapshot, and back in Restore",
+			path, err)
+	}
+	return data, err
+}
+
+func mpcommUnencodablePath(value mpcommReflect.Value, depth int) (path string, isFound bool) {
+	if depth == 0 || !value.IsValid() || !value.CanInterface() {
+		return "", false
+	}
+	if _, err := json.Marshal(value.Interface()); err == nil {
+		return "", false
+	}
+	children := map[string]mpcommReflect.Value{}
+	switch value.Kind() {
+	case mpcommReflect.Pointer, mpcommReflect.Interface:
+		children[""] = value.Elem()
+	case mpcommReflect.Struct:
+		for i := 0; i < value.NumField(); i++ {
+			if field := value.Type().Field(i); field.Tag.Get("json") != "-" {
+				children["."+field.Name] = value.Field(i)
+			}
+		}
+	case mpcommReflect.Map:
+		for entries := value.MapRange(); entries.Next(); {
+			children[fmt.Sprintf("[%#v]", entries.Key())] = entries.Value()
+		}
+	case mpcommReflect.Slice, mpcommReflect.Array:
+		for i := 0; i < value.Len(); i++ {
+			children[fmt.Sprintf("[%d]", i)] = value.Index(i)
+		}
+	}
+	for step, child := range children {
+		if path, isFound := mpcommUnencodablePath(child, depth-1); isFound {
+			return step + path, true
+		}
+	}
+	return "", true
 }
 
 // RefusedError is what Call returns if Apply has returned an error for a request with an ID. Only the
@@ -93,33 +772,195 @@ var ErrIDReused = errors.New("this ID was used for a different request")
 // ErrResultUnknown means that the request was applied, but this program doesn't have the result.
 var ErrResultUnknown = errors.New("applied, with an unknown result")
 
+// ErrOutcomeUnknown means that a call waited until the group may have forgotten its ID. This attempt wasn't
+// applied, but a retry at another member may have been.
+var ErrOutcomeUnknown = errors.New("the call waited too long: only a retry may have been applied")
+
 // ErrLeft is what Do, Wait and WaitReady return after this member has left in good order.
 var ErrLeft = errors.New("this member has left the group")
 
+func mpcommWarnf(format string, args ...any) {
+	fmt.Fprintf(os.Stderr, "mpcomm: warning: "+format+"\n", args...)
+}
+
+// event is a line from the member.
+type mpcommEvent struct {
+	Event string
+	Message
+	Base64   []byte // instead of a text
+	Self     bool
+	Snapshot json.RawMessage
+	File     string
+	Own      int
+	Start    string
+	Reason   string
+	Fatal    bool
+	Members  []string
+	From     json.RawMessage // a position in "diverged", but names in "cut-off"
+	To       int64
+}
+
+// read follows the events to their end, or until a snapshot fails. If the member has failed, it returns
+// ": " and the reason.
+func (group *Group) read(lines *json.Decoder) (failure string, stateErr error) {
+	for {
+		var line mpcommEvent
+		if lines.Decode(&line) != nil {
+			return failure, nil
+		}
+		switch line.Event {
+		case "ready":
+			group.isReady.Store(true)
+			if group.start == "" {
+				group.start = line.Start
+				close(group.started)
+			}
+		case "cut-off":
+			group.isReady.Store(false)
+		case "error":
+			if line.Fatal {
+				failure = ": " + line.Reason
+			}
+		case "pause", "resume":
+			group.calls.setPaused(line.Event == "pause")
+		case "expired":
+			group.calls.expire(line.Seq)
+		case "applied-wanted":
+			group.calls.reply(mpcommEncodeLine("applied", group.Position()))
+		case "diverged":
+			var from int64
+			if observer, ok := group.state.(mpcommDivergenceObserver); ok && json.Unmarshal(line.From, &from) == nil {
+				observer.Diverged(line.Members, from, line.To)
+			}
+		case "deliver":
+			if err := group.deliver(&line); err != nil {
+				return "", err
+			}
+		case "restore":
+			if err := group.restore(&line); err != nil {
+				return "", fmt.Errorf("can't restore a snapshot: %w", err)
+			}
+		case "snapshot-wanted":
+			answer, err := group.takeSnapshot(line.File)
+			if err != nil {
+				return "", fmt.Errorf("can't take a snapshot: %w", err)
+			}
+			group.calls.reply(answer)
+		}
+	}
+}
+
+func (group *Group) deliver(line *mpcommEvent) error {
+	group.position.Store(line.Position)
+	line.Text += string(line.Base64)
+	id := ""
+	if strings.HasPrefix(line.Text, mpcommCallPrefix) {
+		if header := mpcommCallHeader.FindStringSubmatch(line.Text); header != nil {
+			id, line.Text = header[1], line.Text[len(header[0]):]
+		}
+	}
+	if id != "" && group.calls.requests.has(id) {
+		if line.Self {
+			group.calls.answer(line.Seq, group.calls.requests.result(id, mpcommDigestOf(line.Text)))
+		}
+		return nil
+	}
+	result := group.apply(line.Message)
+	if err := group.checker.afterApply(); err != nil {
+		return err
+	}
+	if id != "" {
+		outcome := mpcommEncodeOutcome(result)
+		group.calls.record(id, mpcommDigestOf(line.Text), outcome)
+		if line.Self {
+			result = mpcommDecodeOutcome(outcome)
+		}
+	}
+	if line.Self {
+		group.calls.answer(line.Seq, result)
+	}
+	return nil
+}
+
+// apply names the message in a panic. That still ends the program, which may hold locks on a broken state.
+func (group *Group) apply(message Message) any {
+	defer func() {
+		if cause := recover(); cause != nil {
+			panic("mpcomm: " + group.describeFailure(message, cause))
+		}
+	}()
+	return group.state.Apply(message)
+}
+
+func (group *Group) describeFailure(message Message, cause any) string {
+	details := fmt.Sprintf("(sender %s, seq %d): %v", message.Sender, message.Seq, cause)
+	if group.data == "" {
+		return "can't apply a message " + details
+	}
+	directory := group.data
+	if !mpcommShellWord.MatchString(directory) {
+		directory = "'" + strings.ReplaceAll(directory, "'", `'\''`) + "'"
+	}
+	command := fmt.Sprintf("mpcomm member inspect %s --position %d", directory, message.Position)
+	return fmt.Sprintf("can't apply the message at position %d %s. To print it, run: %s",
+		message.Position, details, command)
+}
+
+var mpcommShellWord = regexp.MustCompile(`^[\w./:-]+$`)
+
+// Group is this program's place in a group.
+type Group struct {
+	state   State
+	checker *mpcommSnapshotChecker
+	calls   *mpcommOutbox
+	data    string // the value of --data
+	over    chan struct{}
+	err     error // why it is over
+	isReady atomic.Bool
+	start   string        // what the first "ready" has said
+	started chan struct{} // closed at the first "ready"
+
+	position   atomic.Int64
+	hasHistory bool // whether joiners learn about earlier messages, and so about their request IDs
+}
+
 // Join takes part in a group, or begins it. The options are those of `mpcomm member`.
 func Join(state State, options ...string) (*Group, error) {
-	initial, err := json.Marshal(state.Snapshot())
-	if err != nil {
+	group := &Group{state: state, over: make(chan struct{}), started: make(chan struct{}), hasHistory: true}
+	for i, option := range options {
+		switch name, value, _ := strings.Cut(option, "="); {
+		case name == "--from-now-on":
+			group.hasHistory = false
+		case option == "--data" && i+1 < len(options):
+			group.data = options[i+1]
+		case name == "--data":
+			group.data = value
+		}
+	}
+	var err error
+	if group.checker, err = mpcommNewSnapshotChecker(state, group.data != "", group.hasHistory); err != nil {
 		return nil, err
 	}
 	command := exec.Command("mpcomm", append([]string{"member"}, options...)...)
 	command.Stderr = os.Stderr // What people should know.
-	input, _ := command.StdinPipe()
-	output, _ := command.StdoutPipe()
+	command.Env = append(os.Environ(), "MPCOMM_PROGRAM_FEATURES=applied,expired")
+	input, err := command.StdinPipe()
+	if err != nil {
+		return nil, err
+	}
+	output, err := command.StdoutPipe()
+	if err != nil {
+		return nil, err
+	}
 	if err := command.Start(); err != nil {
 		return nil, err
 	}
-	group := &Group{state: state, input: input, over: make(chan struct{}), started: make(chan struct{})}
-	group.sending = make(chan struct{}, 1)
-	group.requests = newRequestTable(nil)
-	group.hasHistory = true
-	for _, option := range options {
-		group.hasHistory = group.hasHistory && option != "--from-now-on"
-	}
+	group.calls = mpcommNewOutbox()
+	go group.calls.writeTo(input)
 	lines := json.NewDecoder(output)
 	hasBegun := lines.Decode(&struct{}{}) == nil // The first line says so.
 	go func() {
-		failure, stateErr := group.read(lines, initial)
+		failure, stateErr := group.read(lines)
 		group.isReady.Store(false)
 		if stateErr != nil {
 			// A program with the wrong state must not answer calls or give snapshots.
@@ -132,6 +973,7 @@ func Join(state State, options ...string) (*Group, error) {
 		} else if err != nil {
 			group.err = fmt.Errorf("mpcomm member has ended: %w%s", err, failure)
 		}
+		group.calls.close()
 		close(group.over)
 	}()
 	if !hasBegun {
@@ -157,7 +999,7 @@ func (group *Group) Do(text string) (any, error) {
 // A call keeps waiting while the member is cut off. If the context is done, or the member ends, the request
 // may or may not take effect: retry it with the same id.
 func (group *Group) Call(ctx context.Context, id, request string, result any) error {
-	if !requestID.MatchString(id) {
+	if !mpcommRequestID.MatchString(id) {
 		return errors.New("a request ID must have 1 to 255 printable ASCII characters")
 	}
 	if id != "" && !group.hasHistory {
@@ -184,15 +1026,15 @@ func (group *Group) Position() int64 {
 
 // send multicasts a request, and waits for its result.
 func (group *Group) send(ctx context.Context, id, text string) (any, error) {
-	call := &pendingCall{id: id, result: make(chan any, 1)}
+	call := &mpcommPendingCall{id: id, cancelled: ctx.Done(), result: make(chan any, 1)}
 	if id != "" {
-		call.digest = digestOf(text)
+		call.digest = mpcommDigestOf(text)
 	}
-	if id != "" || strings.HasPrefix(text, callPrefix) { // Otherwise it would be mistaken for an envelope.
-		text = callPrefix + id + "\x00" + text
+	if id != "" || strings.HasPrefix(text, mpcommCallPrefix) { // Otherwise it would be mistaken for an envelope.
+		text = mpcommCallPrefix + id + "\x00" + text
 	}
-	if len(text) > maxMessageBytes {
-		return nil, fmt.Errorf("a message must not exceed %d bytes, got %d", maxMessageBytes, len(text))
+	if len(text) > mpcommMaxMessageBytes {
+		return nil, fmt.Errorf("a message must not exceed %d bytes, got %d", mpcommMaxMessageBytes, len(text))
 	}
 	var content any = text
 	if !utf8.ValidString(text) {
@@ -201,22 +1043,8 @@ func (group *Group) send(ctx context.Context, id, text string) (any, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	select {
-	case group.sending <- struct{}{}:
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-	group.sent++
-	group.calls.Store(group.sent, call)
-	write := func() {
-		group.input.Write(request("multicast", content)) // If that fails, the group is over.
-		<-group.sending
-	}
-	if ctx.Done() == nil {
-		write()
-	} else {
-		go write() // It blocks while the member's queue is full.
-	}
+	call.line = mpcommEncodeLine("multicast", content)
+	group.calls.add(call)
 	select {
 	case value := <-call.result:
 		return value, nil
@@ -250,7 +1078,7 @@ func (group *Group) IsReady() bool {
 // undelivered, or if the only copy of the state is lost.
 func (group *Group) Leave() error {
 	group.isReady.Store(false)
-	group.input.Close()
+	group.calls.close()
 	if err := group.Wait(); err != ErrLeft {
 		return err
 	}
@@ -263,114 +1091,466 @@ func (group *Group) Wait() error {
 	return group.err
 }
 
-func request(verb string, value any) []byte {
-	line, _ := json.Marshal(map[string]any{verb: value})
-	return append(line, '\n')
+// An image is a deep copy of a snapshot, with what JSON drops. It consists of scalars, []any, map[string]any
+// and the types below. Empty maps and slices are nil in it.
+type (
+	mpcommStructImage map[string]any
+	// hiddenImage is the value of an unexported field.
+	mpcommHiddenImage struct{ content any }
+	// typedImage is the value in an interface.
+	mpcommTypedImage struct {
+		typeName string
+		content  any
+	}
+)
+
+// walkScope limits the walk below an unexported field, where pointers may connect everything.
+type mpcommWalkScope int
+
+const (
+	mpcommScopeEncoded mpcommWalkScope = iota
+	mpcommScopeHidden
+	mpcommScopeHiddenPointee // no further pointer is followed
+)
+
+type mpcommImageBuilder struct {
+	types     mpcommTypeCache
+	ancestors map[mpcommReference]bool
+	hidden    map[*mpcommFieldInfo]any
 }
 
-// event is a line from the member.
-type event struct {
-	Event string
-	Message
-	Base64   []byte // instead of a text
-	Self     bool
-	Snapshot json.RawMessage
-	File     string
-	Own      int
-	Start    string
-	Reason   string
-	Fatal    bool
+// imageOf returns the image of a snapshot, and one value of each unexported field that has any.
+func mpcommImageOf(snapshot any, types mpcommTypeCache) (image any, hidden map[*mpcommFieldInfo]any) {
+	builder := mpcommImageBuilder{types, map[mpcommReference]bool{}, map[*mpcommFieldInfo]any{}}
+	return builder.build(mpcommReflect.ValueOf(&snapshot).Elem(), mpcommScopeEncoded), builder.hidden
 }
 
-// read follows the events to their end, or until a snapshot fails. If the member has failed, it returns
-// ": " and the reason.
-func (group *Group) read(lines *json.Decoder, initial json.RawMessage) (failure string, stateErr error) {
+// imageOfJSON returns the image of valid JSON.
+func mpcommImageOfJSON(encoded []byte) (image any) {
+	decoder := json.NewDecoder(bytes.NewReader(encoded))
+	decoder.UseNumber()
+	decoder.Decode(&image)
+	return image
+}
+
+func (builder *mpcommImageBuilder) build(value mpcommReflect.Value, scope mpcommWalkScope) any {
+	info := builder.types.info(value.Type())
+	if scope != mpcommScopeEncoded && (info.isResource || mpcommIsMachinery(value.Type())) {
+		return nil
+	}
+	if info.hasMarshaler {
+		encoded, _ := json.Marshal(mpcommAddressable(value).Addr().Interface())
+		return mpcommImageOfJSON(encoded)
+	}
+	switch value.Kind() {
+	case mpcommReflect.Interface:
+		if value.IsNil() {
+			return nil
+		}
+		if content := builder.build(value.Elem(), scope); content != nil || scope == mpcommScopeEncoded {
+			return mpcommTypedImage{value.Elem().Type().String(), content}
+		}
+		return nil
+	case mpcommReflect.Pointer, mpcommReflect.Map:
+		return builder.buildReferenced(value, scope)
+	case mpcommReflect.Struct:
+		return builder.buildStruct(mpcommAddressable(value), info, scope)
+	case mpcommReflect.Slice, mpcommReflect.Array:
+		if value.Len() == 0 {
+			return nil
+		}
+		if value.Type().Elem().Kind() == mpcommReflect.Uint8 {
+			return string(mpcommAddressable(value).Bytes())
+		}
+		items := make([]any, value.Len())
+		for i := range items {
+			items[i] = builder.build(value.Index(i), scope)
+		}
+		return items
+	case mpcommReflect.UnsafePointer:
+		return !value.IsNil()
+	}
+	return value.Interface()
+}
+
+func (builder *mpcommImageBuilder) buildReferenced(value mpcommReflect.Value, scope mpcommWalkScope) any {
+	isMap := value.Kind() == mpcommReflect.Map
+	if value.IsNil() || isMap && value.Len() == 0 {
+		return nil
+	}
+	if builder.ancestors[mpcommReferenceTo(value)] || !isMap && scope == mpcommScopeHiddenPointee {
+		return "a reference"
+	}
+	builder.ancestors[mpcommReferenceTo(value)] = true
+	defer delete(builder.ancestors, mpcommReferenceTo(value))
+	if !isMap {
+		if scope == mpcommScopeHidden {
+			scope = mpcommScopeHiddenPointee
+		}
+		return builder.build(value.Elem(), scope)
+	}
+	image := make(map[string]any, value.Len())
+	for entries := value.MapRange(); entries.Next(); {
+		image[builder.buildKey(entries.Key(), scope)] = builder.build(entries.Value(), scope)
+	}
+	return image
+}
+
+func (builder *mpcommImageBuilder) buildKey(key mpcommReflect.Value, scope mpcommWalkScope) string {
+	switch {
+	case key.Kind() == mpcommReflect.String:
+		return key.String()
+	case key.CanInt():
+		return fmt.Sprint(key.Int()) // A String method may give several keys one name.
+	case key.CanUint():
+		return fmt.Sprint(key.Uint())
+	}
+	return fmt.Sprint(builder.build(key, scope))
+}
+
+func (builder *mpcommImageBuilder) buildStruct(value mpcommReflect.Value, info *mpcommTypeInfo, scope mpcommWalkScope) any {
+	if value.Type() == mpcommSyncMapType {
+		entries := map[string]any{}
+		value.Addr().Interface().(*sync.Map).Range(func(key, item any) bool {
+			entries[fmt.Sprint(key)] = item
+			return true
+		})
+		return builder.build(mpcommReflect.ValueOf(entries), mpcommScopeHidden)
+	}
+	image := make(mpcommStructImage, len(info.fields))
+	for i := range info.fields {
+		field := &info.fields[i]
+		item := mpcommFieldOf(value, field.index)
+		if field.isHidden && scope == mpcommScopeEncoded {
+			content := builder.build(item, mpcommScopeHidden)
+			image[field.name] = mpcommHiddenImage{content}
+			if !item.IsZero() {
+				builder.hidden[field] = content
+			}
+		} else if content := builder.build(item, scope); content != nil && !(field.omitEmpty && item.IsZero()) {
+			image[field.name] = content
+		}
+	}
+	return image
+}
+
+// A call can't be withdrawn once it is in a write, so writes are about as small as a pipe's buffer.
+const mpcommMaxBatchBytes = 64 << 10
+
+// pendingCall is a message whose sender waits for the result.
+type mpcommPendingCall struct {
+	id, digest string
+	line       []byte // nil once it is sent or settled
+	cancelled  <-chan struct{}
+	result     chan any // an error if there is no result; with an ID, a json.RawMessage otherwise
+}
+
+// outbox has the calls without a result, and the lines that wait for the member.
+type mpcommOutbox struct {
+	mutex   sync.Mutex
+	changed sync.Cond
+	// Only the goroutine that reads events changes requests, so it may read them without the mutex.
+	requests   *mpcommRequestTable
+	replies    []byte               // answers to events, which overtake calls
+	unsent     []*mpcommPendingCall // oldest first
+	unsentByID map[string][]*mpcommPendingCall
+	sent       map[int]*mpcommPendingCall // by seq
+	lastSeq    int
+	isPaused   bool
+	isClosed   bool
+}
+
+func mpcommNewOutbox() *mpcommOutbox {
+	box := &mpcommOutbox{
+		requests:   mpcommNewRequestTable(nil),
+		unsentByID: map[string][]*mpcommPendingCall{},
+		sent:       map[int]*mpcommPendingCall{},
+	}
+	box.changed.L = &box.mutex
+	return box
+}
+
+// update makes a change that may give the writer something to do.
+func (box *mpcommOutbox) update(change func()) {
+	box.mutex.Lock()
+	if !box.isClosed {
+		change()
+	}
+	box.mutex.Unlock()
+	box.changed.Signal()
+}
+
+func (box *mpcommOutbox) add(call *mpcommPendingCall) {
+	box.update(func() {
+		if box.requests.has(call.id) {
+			box.settle(call, nil) // If it were sent, the ID might be evicted first.
+			return
+		}
+		for len(box.unsent) > 0 && !box.unsent[0].isWanted() {
+			box.pop() // Calls that time out must not pile up during a long pause.
+		}
+		box.unsent = append(box.unsent, call)
+		if call.id != "" {
+			box.unsentByID[call.id] = append(box.unsentByID[call.id], call)
+		}
+	})
+}
+
+func (box *mpcommOutbox) reply(line []byte) {
+	box.update(func() { box.replies = append(box.replies, line...) })
+}
+
+func (box *mpcommOutbox) setPaused(isPaused bool) {
+	box.update(func() { box.isPaused = isPaused })
+}
+
+// close makes the writer finish what is queued, and then close the member's input.
+func (box *mpcommOutbox) close() {
+	box.update(func() { box.isClosed, box.isPaused = true, false })
+}
+
+func (box *mpcommOutbox) writeTo(input io.WriteCloser) {
+	defer input.Close()
+	for batch := box.nextBatch(); batch != nil; batch = box.nextBatch() {
+		if _, err := input.Write(batch); err != nil {
+			return // The member has ended, which the reader reports.
+		}
+	}
+}
+
+// nextBatch waits for lines to write. It returns nil at the end.
+func (box *mpcommOutbox) nextBatch() []byte {
+	box.mutex.Lock()
+	defer box.mutex.Unlock()
 	for {
-		var line event
-		if lines.Decode(&line) != nil {
-			return failure, nil
+		batch := box.replies
+		box.replies = nil
+		for len(box.unsent) > 0 && !box.isPaused && len(batch) < mpcommMaxBatchBytes {
+			if call := box.pop(); call.isWanted() {
+				box.lastSeq++
+				box.sent[box.lastSeq] = call
+				batch, call.line = append(batch, call.line...), nil
+			}
 		}
-		switch line.Event {
-		case "ready":
-			group.isReady.Store(true)
-			if group.start == "" {
-				group.start = line.Start
-				close(group.started)
-			}
-		case "cut-off":
-			group.isReady.Store(false)
-		case "error":
-			if line.Fatal {
-				failure = ": " + line.Reason
-			}
-		case "deliver":
-			group.deliver(&line)
-		case "restore":
-			if err := group.restore(&line, initial); err != nil {
-				return "", fmt.Errorf("can't restore a snapshot: %w", err)
-			}
-		case "snapshot-wanted":
-			answer, err := group.takeSnapshot(line.File)
-			if err != nil {
-				return "", fmt.Errorf("can't take a snapshot: %w", err)
-			}
-			go group.input.Write(answer) // The state was read now, and is written when there is room.
+		if batch != nil || box.isClosed {
+			return batch
+		}
+		box.changed.Wait()
+	}
+}
+
+func (box *mpcommOutbox) pop() *mpcommPendingCall {
+	call := box.unsent[0]
+	box.unsent[0] = nil
+	box.unsent = box.unsent[1:]
+	if same := box.unsentByID[call.id]; len(same) == 1 && same[0] == call {
+		delete(box.unsentByID, call.id)
+	} else if len(same) > 1 && same[0] == call {
+		box.unsentByID[call.id] = same[1:]
+	}
+	return call
+}
+
+func (call *mpcommPendingCall) isWanted() bool {
+	select {
+	case <-call.cancelled:
+		return false
+	default:
+		return call.line != nil
+	}
+}
+
+// answer settles a call that was delivered.
+func (box *mpcommOutbox) answer(seq int, result any) {
+	box.mutex.Lock()
+	defer box.mutex.Unlock()
+	if call := box.sent[seq]; call != nil {
+		delete(box.sent, seq)
+		call.result <- result
+	}
+}
+
+// expire settles a call that will never be delivered.
+func (box *mpcommOutbox) expire(seq int) {
+	box.mutex.Lock()
+	defer box.mutex.Unlock()
+	if call := box.sent[seq]; call != nil {
+		delete(box.sent, seq)
+		box.settle(call, ErrOutcomeUnknown)
+	}
+}
+
+// record adds an applied request to the table.
+func (box *mpcommOutbox) record(id, digest, outcome string) {
+	box.mutex.Lock()
+	defer box.mutex.Unlock()
+	box.requests.add(id, digest, outcome)
+	box.settleUnsent(id)
+}
+
+// restore takes over the table of a snapshot that includes this program's first `own` messages.
+func (box *mpcommOutbox) restore(requests *mpcommRequestTable, own int, wasReady bool) {
+	box.mutex.Lock()
+	defer box.mutex.Unlock()
+	hasGap := wasReady && !requests.continues(box.requests)
+	box.requests = requests
+	for seq, call := range box.sent {
+		if seq <= own {
+			delete(box.sent, seq)
+			box.settle(call, ErrResultUnknown)
+		}
+	}
+	for id := range box.unsentByID {
+		if hasGap || requests.has(id) {
+			box.settleUnsent(id)
 		}
 	}
 }
 
-func (group *Group) deliver(line *event) {
+func (box *mpcommOutbox) settleUnsent(id string) {
+	for _, call := range box.unsentByID[id] {
+		box.settle(call, ErrOutcomeUnknown)
+	}
+	delete(box.unsentByID, id)
+}
+
+// settle gives a call its result from the table, or else the error.
+func (box *mpcommOutbox) settle(call *mpcommPendingCall, otherwise error) {
+	call.line = nil
+	if box.requests.has(call.id) {
+		call.result <- box.requests.result(call.id, call.digest)
+	} else {
+		call.result <- otherwise
+	}
+}
+
+// requestTable has the latest request IDs. It is part of the replicated state.
+type mpcommRequestTable struct {
+	ids          []string // oldest first
+	digests      map[string]string
+	outcomes     map[string]string // as JSON
+	outcomeBytes int
+	dropped      int // the outcomes of ids[:dropped] have been dropped
+}
+
+func mpcommNewRequestTable(rows [][3]string) *mpcommRequestTable {
+	table := &mpcommRequestTable{digests: map[string]string{}, outcomes: map[string]string{}}
+	for _, row := range rows {
+		table.add(row[0], row[1], row[2])
+	}
+	return table
+}
+
+func (table *mpcommRequestTable) has(id string) bool {
+	return table.digests[id] != ""
+}
+
+func (table *mpcommRequestTable) add(id, digest, outcome string) {
+	table.ids = append(table.ids, id)
+	table.digests[id] = digest
+	if len(table.ids) > mpcommMaxRequestIDs {
+		if table.dropped == 0 {
+			table.dropOldestOutcome()
+		}
+		delete(table.digests, table.ids[0])
+		table.ids = table.ids[1:]
+		table.dropped--
+	}
+	if len(outcome) <= mpcommMaxResultBytes {
+		table.outcomes[id] = outcome
+		table.outcomeBytes += len(outcome)
+	}
+	for table.outcomeBytes > mpcommMaxResultBytes {
+		table.dropOldestOutcome()
+	}
+}
+
+func (table *mpcommRequestTable) dropOldestOutcome() {
+	id := table.ids[table.dropped]
+	table.outcomeBytes -= len(table.outcomes[id])
+	delete(table.outcomes, id)
+	table.dropped++
+}
+
+// result returns the result of an earlier request, or an error.
+func (table *mpcommRequestTable) result(id, digest string) any {
+	if table.has(id) && table.digests[id] != digest {
+		return ErrIDReused
+	}
+	return mpcommDecodeOutcome(table.outcomes[id])
+}
+
+// continues says whether the table is sure to have every ID that was added since the earlier one.
+func (table *mpcommRequestTable) continues(earlier *mpcommRequestTable) bool {
+	return len(table.ids) < mpcommMaxRequestIDs || len(earlier.ids) > 0 && table.has(earlier.ids[len(earlier.ids)-1])
+}
+
+func (table *mpcommRequestTable) rows() [][3]string {
+	rows := make([][3]string, len(table.ids))
+	for i, id := range table.ids {
+		rows[i] = [3]string{id, table.digests[id], table.outcomes[id]}
+	}
+	return rows
+}
+
+func mpcommDigestOf(request string) string {
+	sum := sha256.Sum256([]byte(request))
+	return hex.EncodeToString(sum[:8])
+}
+
+// encodeOutcome returns what Apply has returned as JSON, or an empty string if that fails.
+func mpcommEncodeOutcome(result any) string {
+	outcome := map[string]any{"result": result}
+	if refusal, isRefusal := result.(error); isRefusal {
+		outcome = map[string]any{"error": refusal.Error()}
+	}
+	encoded, err := json.Marshal(outcome)
+	if err != nil {
+		mpcommWarnf("the result of a call with an ID must be a JSON value: %v", err)
+	}
+	return string(encoded)
+}
+
+func mpcommDecodeOutcome(encoded string) any {
+	var outcome struct {
+		Result json.RawMessage
+		Error  string
+	}
+	if json.Unmarshal([]byte(encoded), &outcome) != nil {
+		return ErrResultUnknown
+	}
+	if outcome.Result == nil {
+		return RefusedError(outcome.Error)
+	}
+	return outcome.Result
+}
+
+func (group *Group) restore(line *mpcommEvent) error {
 	group.position.Store(line.Position)
-	line.Text += string(line.Base64)
-	id := ""
-	if strings.HasPrefix(line.Text, callPrefix) {
-		if header := callHeader.FindStringSubmatch(line.Text); header != nil {
-			id, line.Text = header[1], line.Text[len(header[0]):]
-		}
-	}
-	var result any
-	if id == "" {
-		result = group.state.Apply(line.Message)
-	} else if digest := digestOf(line.Text); !group.requests.has(id) {
-		outcome := encodeOutcome(group.state.Apply(line.Message))
-		group.requests.add(id, digest, outcome)
-		if line.Self {
-			result = decodeOutcome(outcome)
-		}
-	} else if line.Self {
-		result = group.requests.result(id, digest)
-	}
-	if line.Self {
-		group.answer(line.Seq, result)
-	}
-}
-
-func (group *Group) answer(seq int, result any) {
-	if call, isOwn := group.calls.LoadAndDelete(seq); isOwn {
-		call.(*pendingCall).result <- result
-	}
-}
-
-func (group *Group) restore(line *event, initial json.RawMessage) error {
-	group.position.Store(line.Position)
-	record := snapshotRecord{Format: 1, Calls: [][3]string{}, State: line.Snapshot}
+	record := mpcommSnapshotRecord{Format: 1, Calls: [][3]string{}, State: line.Snapshot}
 	var rest *bufio.Reader // what follows the record in a file
+	var size int64
 	if line.File != "" {
 		file, err := os.Open(line.File)
 		if err != nil {
 			return err
 		}
 		defer file.Close()
+		info, err := file.Stat()
+		if err != nil {
+			return err
+		}
+		size = info.Size()
 		rest = bufio.NewReader(file)
-		if start, _ := rest.Peek(len(snapshotMagic)); string(start) != snapshotMagic {
+		if start, _ := rest.Peek(len(mpcommSnapshotMagic)); string(start) != mpcommSnapshotMagic {
 			return fmt.Errorf("%s wasn't written by an mpcomm client", line.File)
 		}
 		if line.Snapshot, err = rest.ReadBytes('\n'); err != nil {
 			return err
 		}
 	}
-	if rest != nil || isSnapshotRecord(line.Snapshot) {
-		record = snapshotRecord{}
+	if rest != nil || mpcommIsSnapshotRecord(line.Snapshot) {
+		record = mpcommSnapshotRecord{}
 		if err := json.Unmarshal(line.Snapshot, &record); err != nil {
 			return err
 		}
@@ -381,39 +1561,38 @@ func (group *Group) restore(line *event, initial json.RawMessage) error {
 	if record.Calls == nil {
 		return errors.New("the snapshot has no list of calls")
 	}
-	if string(record.State) == "null" {
-		group.state.Restore(initial)
-	} else if record.State != nil {
-		group.state.Restore(record.State)
-	} else if state, readsFiles := group.state.(FileState); !readsFiles || rest == nil {
-		return errors.New("other programs in this group use binary snapshots")
-	} else if err := state.ReadSnapshot(rest); err != nil {
-		return err
+	var err error
+	if record.State != nil {
+		err = group.checker.restore(record.State)
+	} else if _, readsFiles := group.state.(FileState); readsFiles && rest != nil {
+		err = group.checker.restoreFile(rest, size-int64(len(line.Snapshot)), record.Digest)
+	} else {
+		err = errors.New("other programs in this group use binary snapshots")
 	}
-	group.requests = newRequestTable(record.Calls)
-	group.calls.Range(func(seq, value any) bool {
-		if call := value.(*pendingCall); seq.(int) <= line.Own { // The snapshot includes it.
-			group.answer(seq.(int), group.requests.result(call.id, call.digest))
-		}
-		return true
-	})
-	return nil
+	if err == nil {
+		group.calls.restore(mpcommNewRequestTable(record.Calls), line.Own, group.start != "")
+	}
+	return err
 }
 
 // takeSnapshot returns the answer to "snapshot-wanted". The path is empty if no file was offered.
 func (group *Group) takeSnapshot(path string) (answer []byte, err error) {
-	record := snapshotRecord{Format: 1, Calls: group.requests.rows()}
+	record := mpcommSnapshotRecord{Format: 1, Calls: group.calls.requests.rows()}
 	fileState, writesFiles := group.state.(FileState)
-	if path == "" || !writesFiles {
-		if record.State, err = json.Marshal(group.state.Snapshot()); err != nil {
-			return nil, err
-		}
+	digest, err := mpcommProgramDigest(group.state)
+	if err != nil {
+		return nil, err
 	}
-	if path == "" && len(record.Calls) == 0 && !isSnapshotRecord(record.State) {
-		return request("snapshot", record.State), nil // Programs without this client can read it.
+	if path != "" && writesFiles {
+		record.Digest = digest
+	} else if record.State, err = group.checker.encode(); err != nil {
+		return nil, err
+	}
+	if path == "" && len(record.Calls) == 0 && !mpcommIsSnapshotRecord(record.State) {
+		return mpcommEncodeLine("snapshot", record.State), nil // Programs without this client can read it.
 	}
 	if path == "" {
-		return request("snapshot", record), nil
+		return mpcommEncodeLine("snapshot", record), nil
 	}
 	file, err := os.Create(path)
 	if err != nil {
@@ -432,132 +1611,289 @@ func (group *Group) takeSnapshot(path string) (answer []byte, err error) {
 	if err := writer.Flush(); err != nil {
 		return nil, err
 	}
-	return request("snapshot-written", true), file.Close()
+	written := map[string]any{"snapshot-written": true}
+	if digest != "" {
+		written["digest"] = digest
+	} else if !group.checker.isComparable {
+		written["digest"] = nil
+	}
+	answer, _ = json.Marshal(written)
+	return append(answer, '\n'), file.Close()
+}
+
+// State is what the programs have in common. Its methods are called one at a time. Nothing else may change
+// it, and they must not call Do or Call.
+//
+// The client restores some snapshots as a trial, into a copy of the state where possible, and ends the member
+// if they lose something. Tag a field `json:"-"` if it isn't part of the replicated state.
+//
+// A State may also have any of these methods:
+//
+//	// Digest returns 1 to 256 characters that are the same exactly for equal states.
+//	// Snapshots and replicas are then compared by that.
+//	Digest() string
+//	// Diverged reports that these members' states came to differ between two positions.
+//	Diverged(members []string, from, to int64)
+//	// TrialRestores returns false if Restore has side effects, and must not be tried.
+//	TrialRestores() bool
+type State interface {
+	// Apply takes in a message. What it returns is for the sender, from Do or Call. It refuses a request by
+	// returning an error. If it can't go on, it must panic, since the state may now differ from the others'.
+	Apply(message Message) any
+	// Snapshot returns all of the state, for encoding/json.
+	Snapshot() any
+	// Restore replaces the whole state with one that Snapshot has returned, in this program or another one.
+	// Decode into a new value, since json.Unmarshal merges into an existing one.
+	Restore(snapshot json.RawMessage)
+}
+
+// FileState is a State that is too large for JSON. With --data, these methods are used instead of
+// Snapshot and Restore. An error from them ends the member. They are checked only if there is a Digest.
+type FileState interface {
+	State
+	// WriteSnapshot writes all of the state, in any format.
+	WriteSnapshot(file io.Writer) error
+	// ReadSnapshot replaces the state with what WriteSnapshot has written.
+	ReadSnapshot(file io.Reader) error
+}
+
+// Message is what a member has sent to all.
+type Message struct {
+	Sender string // the member's name
+	Seq    int    // counts its messages from 1
+	Text   string // text, or any bytes
+	// Position grows with each message for the life of the group, and is the same at all members, so it can
+	// serve as a fencing number. It is 0 without --data.
+	Position int64
+}
+
+// The optional methods of a State.
+type (
+	mpcommDigester           interface{ Digest() string }
+	mpcommDivergenceObserver interface {
+		Diverged(members []string, from, to int64)
+	}
+	mpcommTrialSwitch interface{ TrialRestores() bool }
+)
+
+// typeInfo says how encoding/json treats a type.
+type mpcommTypeInfo struct {
+	fields       []mpcommFieldInfo // of a struct, without those that aren't state
+	hasMarshaler bool
+	isLossy      bool // whether JSON may lose a part of any value of it, such as a shadowed field
+	isExact      bool // whether JSON keeps every value of it, apart from invalid UTF-8
+	isResource   bool // whether it holds a channel, a file, a connection or the like
+}
+
+type mpcommFieldInfo struct {
+	index     int
+	name      string
+	isHidden  bool // whether JSON leaves it out because it is unexported
+	omitEmpty bool
+}
+
+// typeCache belongs to one goroutine.
+type mpcommTypeCache map[mpcommReflect.Type]*mpcommTypeInfo
+
+var (
+	mpcommJsonMarshalerType = mpcommReflect.TypeOf((*json.Marshaler)(nil)).Elem()
+	mpcommTextMarshalerType = mpcommReflect.TypeOf((*mpcommEncoding.TextMarshaler)(nil)).Elem()
+	mpcommSyncMapType       = mpcommReflect.TypeOf((*sync.Map)(nil)).Elem()
+	mpcommResourceName      = regexp.MustCompile(`^(os|syscall|sql|http|context)\.|^sync\.Cond$|\._Ctype_`)
+)
+
+func (types mpcommTypeCache) info(t mpcommReflect.Type) *mpcommTypeInfo {
+	if info := types[t]; info != nil {
+		return info
+	}
+	info := &mpcommTypeInfo{
+		hasMarshaler: mpcommIsMarshaler(mpcommReflect.PointerTo(t)),
+		isResource:   mpcommHoldsResource(t, map[mpcommReflect.Type]bool{}),
+	}
+	types[t] = info // A recursive type finds itself here, as inexact.
+	switch t.Kind() {
+	case mpcommReflect.Struct:
+		types.describeStruct(t, info)
+	case mpcommReflect.Pointer, mpcommReflect.Slice, mpcommReflect.Array, mpcommReflect.Map:
+		info.isExact = types.info(t.Elem()).isExact
+	default:
+		info.isExact = t.Kind() != mpcommReflect.Interface
+	}
+	if info.hasMarshaler {
+		_, readsJSON := mpcommReflect.New(t).Interface().(json.Unmarshaler)
+		_, readsText := mpcommReflect.New(t).Interface().(mpcommEncoding.TextUnmarshaler)
+		info.isLossy = !readsJSON && !readsText
+		info.isExact = mpcommIsMarshaler(t)
+	}
+	info.isExact = info.isExact && !info.isLossy
+	return info
+}
+
+func (types mpcommTypeCache) describeStruct(t mpcommReflect.Type, info *mpcommTypeInfo) {
+	info.isExact = true
+	info.isLossy = t == mpcommSyncMapType || mpcommHasDuplicateNames(t, map[string]bool{})
+	for i := 0; i < t.NumField(); i++ {
+		field := t.Field(i)
+		tag := field.Tag.Get("json")
+		isHidden := !field.IsExported() && !mpcommIsEmbeddedStruct(field)
+		if tag == "-" || mpcommIsMachinery(field.Type) || isHidden && types.info(field.Type).isResource {
+			continue
+		}
+		if field.Anonymous && t.NumField() > 1 && mpcommIsMarshaler(mpcommReflect.PointerTo(mpcommPointee(field.Type))) {
+			info.hasMarshaler, info.isLossy = false, true // A promoted marshaler skips the other fields.
+		}
+		info.fields = append(info.fields, mpcommFieldInfo{i, field.Name, isHidden, strings.Contains(tag, ",omit")})
+		info.isExact = info.isExact && !isHidden && types.info(field.Type).isExact
+	}
+}
+
+// mayLose says whether JSON may lose a part of a value that it has encoded without an error.
+func (types mpcommTypeCache) mayLose(value mpcommReflect.Value) bool {
+	if !value.IsValid() {
+		return false
+	}
+	switch info := types.info(value.Type()); {
+	case info.isExact || info.isLossy:
+		return info.isLossy
+	case info.hasMarshaler:
+		return !value.CanAddr() // Then encoding/json can't call a method with a pointer receiver.
+	}
+	switch value.Kind() {
+	case mpcommReflect.Interface:
+		return !value.IsNil() && !mpcommIsDecodedType(value.Elem().Type()) || types.mayLose(value.Elem())
+	case mpcommReflect.Pointer:
+		return types.mayLose(value.Elem())
+	case mpcommReflect.Struct:
+		for _, field := range types.info(value.Type()).fields {
+			item := value.Field(field.index)
+			if field.isHidden && !item.IsZero() || !field.isHidden && types.mayLose(item) {
+				return true
+			}
+		}
+	case mpcommReflect.Map:
+		for entries := value.MapRange(); entries.Next(); {
+			if types.mayLose(entries.Value()) {
+				return true
+			}
+		}
+	case mpcommReflect.Slice, mpcommReflect.Array:
+		for i := 0; i < value.Len(); i++ {
+			if types.mayLose(value.Index(i)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// isDecodedType says whether json.Unmarshal puts values of this type into an `any`.
+func mpcommIsDecodedType(t mpcommReflect.Type) bool {
+	switch t.String() {
+	case "string", "float64", "bool", "[]interface {}", "map[string]interface {}":
+		return true
+	}
+	return false
+}
+
+func mpcommIsMarshaler(t mpcommReflect.Type) bool {
+	return t.Implements(mpcommJsonMarshalerType) || t.Implements(mpcommTextMarshalerType)
+}
+
+// isMachinery says whether a type is a lock, a function or a logger, none of which is state.
+func mpcommIsMachinery(t mpcommReflect.Type) bool {
+	t = mpcommPointee(t)
+	return t.Kind() == mpcommReflect.Func || t.Name() == "Logger" || t.PkgPath() == "sync" && t != mpcommSyncMapType
+}
+
+func mpcommHoldsResource(t mpcommReflect.Type, seen map[mpcommReflect.Type]bool) bool {
+	if t.Kind() == mpcommReflect.Chan || t.Kind() == mpcommReflect.Struct && mpcommResourceName.MatchString(t.String()) {
+		return true
+	}
+	if seen[t] {
+		return false
+	}
+	seen[t] = true
+	switch t.Kind() {
+	case mpcommReflect.Pointer, mpcommReflect.Slice, mpcommReflect.Array:
+		return mpcommHoldsResource(t.Elem(), seen)
+	case mpcommReflect.Map:
+		return mpcommHoldsResource(t.Key(), seen) || mpcommHoldsResource(t.Elem(), seen)
+	case mpcommReflect.Struct:
+		for i := 0; i < t.NumField(); i++ {
+			if mpcommHoldsResource(t.Field(i).Type, seen) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// hasDuplicateNames says whether two fields, embedded ones included, compete for a name in JSON.
+func mpcommHasDuplicateNames(t mpcommReflect.Type, names map[string]bool) bool {
+	for i := 0; i < t.NumField(); i++ {
+		field := t.Field(i)
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		isInlined := name == "" && mpcommIsEmbeddedStruct(field)
+		if name == "-" || !field.IsExported() && !isInlined {
+			continue
+		}
+		if name == "" {
+			name = field.Name
+		}
+		isDuplicate := names[name]
+		names[name] = true
+		if isDuplicate || isInlined && mpcommHasDuplicateNames(mpcommPointee(field.Type), names) {
+			return true
+		}
+	}
+	return false
+}
+
+func mpcommIsEmbeddedStruct(field mpcommReflect.StructField) bool {
+	return field.Anonymous && mpcommPointee(field.Type).Kind() == mpcommReflect.Struct
+}
+
+func mpcommPointee(t mpcommReflect.Type) mpcommReflect.Type {
+	if t.Kind() == mpcommReflect.Pointer {
+		return t.Elem()
+	}
+	return t
 }
 
 // See "Calls of the clients" in docs/PROTOCOL.md.
 const (
-	callPrefix      = "\x00mpcomm-call:"
-	snapshotKey     = "mpcomm-snapshot"
-	snapshotMagic   = `{"` + snapshotKey + `":`
-	maxMessageBytes = 1_000_000
+	mpcommCallPrefix      = "\x00mpcomm-call:"
+	mpcommSnapshotKey     = "mpcomm-snapshot"
+	mpcommSnapshotMagic   = `{"` + mpcommSnapshotKey + `":`
+	mpcommMaxMessageBytes = 1_000_000
 	// All programs of a group must remember the same number of IDs, or their states diverge.
-	maxRequestIDs = 100_000
+	mpcommMaxRequestIDs = 100_000
 	// Beyond this total, the oldest results are dropped. Their IDs stay.
-	maxResultBytes = 16 << 20
+	mpcommMaxResultBytes = 16 << 20
 )
 
 var (
-	callHeader = regexp.MustCompile("^" + callPrefix + "([ -~]{0,255})\x00")
-	requestID  = regexp.MustCompile("^[ -~]{0,255}$")
+	mpcommCallHeader = regexp.MustCompile("^" + mpcommCallPrefix + "([ -~]{0,255})\x00")
+	mpcommRequestID  = regexp.MustCompile("^[ -~]{0,255}$")
 )
 
 // snapshotRecord is a snapshot with its request IDs. Without State, the state follows it in the file.
-type snapshotRecord struct {
+type mpcommSnapshotRecord struct {
 	Format int             `json:"mpcomm-snapshot"`
 	Calls  [][3]string     `json:"calls"`
 	State  json.RawMessage `json:"state,omitempty"`
+	Digest string          `json:"digest,omitempty"` // the program's own, of a state that follows
 }
 
-func isSnapshotRecord(snapshot json.RawMessage) bool {
+func mpcommIsSnapshotRecord(snapshot json.RawMessage) bool {
 	var fields map[string]json.RawMessage
 	// The search avoids decoding most states twice.
-	return bytes.Contains(snapshot, []byte(snapshotKey)) &&
-		json.Unmarshal(snapshot, &fields) == nil && fields[snapshotKey] != nil
+	return bytes.Contains(snapshot, []byte(mpcommSnapshotKey)) &&
+		json.Unmarshal(snapshot, &fields) == nil && fields[mpcommSnapshotKey] != nil
 }
 
-// requestTable has the latest request IDs. It is part of the replicated state.
-type requestTable struct {
-	ids          []string // oldest first
-	digests      map[string]string
-	outcomes     map[string]string // as JSON
-	outcomeBytes int
-	dropped      int // the outcomes of ids[:dropped] have been dropped
-}
-
-func newRequestTable(rows [][3]string) *requestTable {
-	table := &requestTable{digests: map[string]string{}, outcomes: map[string]string{}}
-	for _, row := range rows {
-		table.add(row[0], row[1], row[2])
-	}
-	return table
-}
-
-func (table *requestTable) has(id string) bool {
-	return table.digests[id] != ""
-}
-
-func (table *requestTable) add(id, digest, outcome string) {
-	table.ids = append(table.ids, id)
-	table.digests[id] = digest
-	if len(table.ids) > maxRequestIDs {
-		if table.dropped == 0 {
-			table.dropOldestOutcome()
-		}
-		delete(table.digests, table.ids[0])
-		table.ids = table.ids[1:]
-		table.dropped--
-	}
-	if len(outcome) <= maxResultBytes {
-		table.outcomes[id] = outcome
-		table.outcomeBytes += len(outcome)
-	}
-	for table.outcomeBytes > maxResultBytes {
-		table.dropOldestOutcome()
-	}
-}
-
-func (table *requestTable) dropOldestOutcome() {
-	id := table.ids[table.dropped]
-	table.outcomeBytes -= len(table.outcomes[id])
-	delete(table.outcomes, id)
-	table.dropped++
-}
-
-// result returns the result of an earlier request, or an error.
-func (table *requestTable) result(id, digest string) any {
-	if table.has(id) && table.digests[id] != digest {
-		return ErrIDReused
-	}
-	return decodeOutcome(table.outcomes[id])
-}
-
-func (table *requestTable) rows() [][3]string {
-	rows := make([][3]string, len(table.ids))
-	for i, id := range table.ids {
-		rows[i] = [3]string{id, table.digests[id], table.outcomes[id]}
-	}
-	return rows
-}
-
-func digestOf(request string) string {
-	sum := sha256.Sum256([]byte(request))
-	return hex.EncodeToString(sum[:8])
-}
-
-// encodeOutcome returns what Apply has returned as JSON, or an empty string if that fails.
-func encodeOutcome(result any) string {
-	outcome := map[string]any{"result": result}
-	if refusal, isRefusal := result.(error); isRefusal {
-		outcome = map[string]any{"error": refusal.Error()}
-	}
-	encoded, err := json.Marshal(outcome)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "mpcomm: warning: the result of a call with an ID must be a JSON value:", err)
-	}
-	return string(encoded)
-}
-
-func decodeOutcome(encoded string) any {
-	var outcome struct {
-		Result json.RawMessage
-		Error  string
-	}
-	if json.Unmarshal([]byte(encoded), &outcome) != nil {
-		return ErrResultUnknown
-	}
-	if outcome.Result == nil {
-		return RefusedError(outcome.Error)
-	}
-	return outcome.Result
+// encodeLine returns a line for the member. The value must be one that JSON can encode.
+func mpcommEncodeLine(verb string, value any) []byte {
+	encoded, _ := json.Marshal(value)
+	return fmt.Appendf(nil, "{%q:%s}\n", verb, encoded)
 }

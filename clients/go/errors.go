@@ -1,0 +1,30 @@
+package mpcomm
+
+import (
+	"errors"
+	"fmt"
+	"os"
+)
+
+// RefusedError is what Call returns if Apply has returned an error for a request with an ID. Only the
+// error's text is kept.
+type RefusedError string
+
+func (err RefusedError) Error() string { return string(err) }
+
+// ErrIDReused means that the ID belongs to a different request, so this one wasn't applied.
+var ErrIDReused = errors.New("this ID was used for a different request")
+
+// ErrResultUnknown means that the request was applied, but this program doesn't have the result.
+var ErrResultUnknown = errors.New("applied, with an unknown result")
+
+// ErrOutcomeUnknown means that a call waited until the group may have forgotten its ID. This attempt wasn't
+// applied, but a retry at another member may have been.
+var ErrOutcomeUnknown = errors.New("the call waited too long: only a retry may have been applied")
+
+// ErrLeft is what Do, Wait and WaitReady return after this member has left in good order.
+var ErrLeft = errors.New("this member has left the group")
+
+func warnf(format string, args ...any) {
+	fmt.Fprintf(os.Stderr, "mpcomm: warning: "+format+"\n", args...)
+}

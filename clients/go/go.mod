@@ -1,0 +1,3 @@
+module mpcomm
+
+go 1.19

@@ -1,0 +1,196 @@
+package mpcomm
+
+import (
+	"io"
+	"sync"
+)
+
+// A call can't be withdrawn once it is in a write, so writes are about as small as a pipe's buffer.
+const maxBatchBytes = 64 << 10
+
+// pendingCall is a message whose sender waits for the result.
+type pendingCall struct {
+	id, digest string
+	line       []byte // nil once it is sent or settled
+	cancelled  <-chan struct{}
+	result     chan any // an error if there is no result; with an ID, a json.RawMessage otherwise
+}
+
+// outbox has the calls without a result, and the lines that wait for the member.
+type outbox struct {
+	mutex   sync.Mutex
+	changed sync.Cond
+	// Only the goroutine that reads events changes requests, so it may read them without the mutex.
+	requests   *requestTable
+	replies    []byte         // answers to events, which overtake calls
+	unsent     []*pendingCall // oldest first
+	unsentByID map[string][]*pendingCall
+	sent       map[int]*pendingCall // by seq
+	lastSeq    int
+	isPaused   bool
+	isClosed   bool
+}
+
+func newOutbox() *outbox {
+	box := &outbox{
+		requests:   newRequestTable(nil),
+		unsentByID: map[string][]*pendingCall{},
+		sent:       map[int]*pendingCall{},
+	}
+	box.changed.L = &box.mutex
+	return box
+}
+
+// update makes a change that may give the writer something to do.
+func (box *outbox) update(change func()) {
+	box.mutex.Lock()
+	if !box.isClosed {
+		change()
+	}
+	box.mutex.Unlock()
+	box.changed.Signal()
+}
+
+func (box *outbox) add(call *pendingCall) {
+	box.update(func() {
+		if box.requests.has(call.id) {
+			box.settle(call, nil) // If it were sent, the ID might be evicted first.
+			return
+		}
+		for len(box.unsent) > 0 && !box.unsent[0].isWanted() {
+			box.pop() // Calls that time out must not pile up during a long pause.
+		}
+		box.unsent = append(box.unsent, call)
+		if call.id != "" {
+			box.unsentByID[call.id] = append(box.unsentByID[call.id], call)
+		}
+	})
+}
+
+func (box *outbox) reply(line []byte) {
+	box.update(func() { box.replies = append(box.replies, line...) })
+}
+
+func (box *outbox) setPaused(isPaused bool) {
+	box.update(func() { box.isPaused = isPaused })
+}
+
+// close makes the writer finish what is queued, and then close the member's input.
+func (box *outbox) close() {
+	box.update(func() { box.isClosed, box.isPaused = true, false })
+}
+
+func (box *outbox) writeTo(input io.WriteCloser) {
+	defer input.Close()
+	for batch := box.nextBatch(); batch != nil; batch = box.nextBatch() {
+		if _, err := input.Write(batch); err != nil {
+			return // The member has ended, which the reader reports.
+		}
+	}
+}
+
+// nextBatch waits for lines to write. It returns nil at the end.
+func (box *outbox) nextBatch() []byte {
+	box.mutex.Lock()
+	defer box.mutex.Unlock()
+	for {
+		batch := box.replies
+		box.replies = nil
+		for len(box.unsent) > 0 && !box.isPaused && len(batch) < maxBatchBytes {
+			if call := box.pop(); call.isWanted() {
+				box.lastSeq++
+				box.sent[box.lastSeq] = call
+				batch, call.line = append(batch, call.line...), nil
+			}
+		}
+		if batch != nil || box.isClosed {
+			return batch
+		}
+		box.changed.Wait()
+	}
+}
+
+func (box *outbox) pop() *pendingCall {
+	call := box.unsent[0]
+	box.unsent[0] = nil
+	box.unsent = box.unsent[1:]
+	if same := box.unsentByID[call.id]; len(same) == 1 && same[0] == call {
+		delete(box.unsentByID, call.id)
+	} else if len(same) > 1 && same[0] == call {
+		box.unsentByID[call.id] = same[1:]
+	}
+	return call
+}
+
+func (call *pendingCall) isWanted() bool {
+	select {
+	case <-call.cancelled:
+		return false
+	default:
+		return call.line != nil
+	}
+}
+
+// answer settles a call that was delivered.
+func (box *outbox) answer(seq int, result any) {
+	box.mutex.Lock()
+	defer box.mutex.Unlock()
+	if call := box.sent[seq]; call != nil {
+		delete(box.sent, seq)
+		call.result <- result
+	}
+}
+
+// expire settles a call that will never be delivered.
+func (box *outbox) expire(seq int) {
+	box.mutex.Lock()
+	defer box.mutex.Unlock()
+	if call := box.sent[seq]; call != nil {
+		delete(box.sent, seq)
+		box.settle(call, ErrOutcomeUnknown)
+	}
+}
+
+// record adds an applied request to the table.
+func (box *outbox) record(id, digest, outcome string) {
+	box.mutex.Lock()
+	defer box.mutex.Unlock()
+	box.requests.add(id, digest, outcome)
+	box.settleUnsent(id)
+}
+
+// restore takes over the table of a snapshot that includes this program's first `own` messages.
+func (box *outbox) restore(requests *requestTable, own int, wasReady bool) {
+	box.mutex.Lock()
+	defer box.mutex.Unlock()
+	hasGap := wasReady && !requests.continues(box.requests)
+	box.requests = requests
+	for seq, call := range box.sent {
+		if seq <= own {
+			delete(box.sent, seq)
+			box.settle(call, ErrResultUnknown)
+		}
+	}
+	for id := range box.unsentByID {
+		if hasGap || requests.has(id) {
+			box.settleUnsent(id)
+		}
+	}
+}
+
+func (box *outbox) settleUnsent(id string) {
+	for _, call := range box.unsentByID[id] {
+		box.settle(call, ErrOutcomeUnknown)
+	}
+	delete(box.unsentByID, id)
+}
+
+// settle gives a call its result from the table, or else the error.
+func (box *outbox) settle(call *pendingCall, otherwise error) {
+	call.line = nil
+	if box.requests.has(call.id) {
+		call.result <- box.requests.result(call.id, call.digest)
+	} else {
+		call.result <- otherwise
+	}
+}

@@ -1,0 +1,105 @@
+package mpcomm
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+)
+
+func (group *Group) restore(line *event) error {
+	group.position.Store(line.Position)
+	record := snapshotRecord{Format: 1, Calls: [][3]string{}, State: line.Snapshot}
+	var rest *bufio.Reader // what follows the record in a file
+	var size int64
+	if line.File != "" {
+		file, err := os.Open(line.File)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		info, err := file.Stat()
+		if err != nil {
+			return err
+		}
+		size = info.Size()
+		rest = bufio.NewReader(file)
+		if start, _ := rest.Peek(len(snapshotMagic)); string(start) != snapshotMagic {
+			return fmt.Errorf("%s wasn't written by an mpcomm client", line.File)
+		}
+		if line.Snapshot, err = rest.ReadBytes('\n'); err != nil {
+			return err
+		}
+	}
+	if rest != nil || isSnapshotRecord(line.Snapshot) {
+		record = snapshotRecord{}
+		if err := json.Unmarshal(line.Snapshot, &record); err != nil {
+			return err
+		}
+	}
+	if record.Format != 1 {
+		return fmt.Errorf("the snapshot has format %d, but this client reads format 1", record.Format)
+	}
+	if record.Calls == nil {
+		return errors.New("the snapshot has no list of calls")
+	}
+	var err error
+	if record.State != nil {
+		err = group.checker.restore(record.State)
+	} else if _, readsFiles := group.state.(FileState); readsFiles && rest != nil {
+		err = group.checker.restoreFile(rest, size-int64(len(line.Snapshot)), record.Digest)
+	} else {
+		err = errors.New("other programs in this group use binary snapshots")
+	}
+	if err == nil {
+		group.calls.restore(newRequestTable(record.Calls), line.Own, group.start != "")
+	}
+	return err
+}
+
+// takeSnapshot returns the answer to "snapshot-wanted". The path is empty if no file was offered.
+func (group *Group) takeSnapshot(path string) (answer []byte, err error) {
+	record := snapshotRecord{Format: 1, Calls: group.calls.requests.rows()}
+	fileState, writesFiles := group.state.(FileState)
+	digest, err := programDigest(group.state)
+	if err != nil {
+		return nil, err
+	}
+	if path != "" && writesFiles {
+		record.Digest = digest
+	} else if record.State, err = group.checker.encode(); err != nil {
+		return nil, err
+	}
+	if path == "" && len(record.Calls) == 0 && !isSnapshotRecord(record.State) {
+		return encodeLine("snapshot", record.State), nil // Programs without this client can read it.
+	}
+	if path == "" {
+		return encodeLine("snapshot", record), nil
+	}
+	file, err := os.Create(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	writer := bufio.NewWriter(file)
+	if err := json.NewEncoder(writer).Encode(record); err != nil {
+		return nil, err
+	}
+	if writesFiles {
+		if err := fileState.WriteSnapshot(writer); err != nil {
+			return nil, err
+		}
+	}
+	if err := writer.Flush(); err != nil {
+		return nil, err
+	}
+	written := map[string]any{"snapshot-written": true}
+	if digest != "" {
+		written["digest"] = digest
+	} else if !group.checker.isComparable {
+		written["digest"] = nil
+	}
+	answer, _ = json.Marshal(written)
+	return append(answer, '\n'), file.Close()
+}

@@ -1,0 +1,33 @@
+"""Errors and warnings."""
+
+import sys
+
+
+class CallError(Exception):
+    """A call has no result. `code` says why:
+
+    - "refused": `apply` raised `CallError(message)`.
+    - "id-reused": the ID belongs to a different request, so this one wasn't applied.
+    - "result-unknown": the request was applied, but this program doesn't have the result.
+    - "outcome-unknown": the call waited until the group may have forgotten its ID. This attempt wasn't
+      applied, but a retry at another member may have been."""
+
+    def __init__(self, message: str, code: str = "refused") -> None:
+        super().__init__(message)
+        self.code = code
+
+
+class MemberError(ConnectionError):
+    """The member has ended. `exit_code` is negative if a signal killed it."""
+
+    def __init__(self, message: str, exit_code: int) -> None:
+        super().__init__(message)
+        self.exit_code = exit_code
+
+
+class SnapshotError(Exception):
+    """A snapshot doesn't restore the state. The program sees it as the reason of a MemberError."""
+
+
+def warn(message: str) -> None:
+    print(f"mpcomm: warning: {message}", file=sys.stderr, flush=True)
