@@ -30,7 +30,13 @@ class TestRequests implements RequestHandler {
 Deno.test("a JSON state is restored verbatim, including its numbers and key order", () => {
   const states = ['{"at":1734855192123456789,"10":[],"9":1.0}', "5", "null", '"}"', "[1, 2]"];
   for (const state of states) {
-    for (const line of [`{"snapshot":${state}}`, `  { "snapshot" : ${state} }\r`]) {
+    for (
+      const line of [
+        `{"snapshot":${state}}`,
+        `  { "snapshot" : ${state} }\r`,
+        `{"digest":"\\",}","snapshot":${state},"other":{"snapshot":0}}`,
+      ]
+    ) {
       const requests = new TestRequests();
       const channel = new JsonChannel(requests);
       channel.receive(encoder.encode(`${line}\n`));
@@ -44,7 +50,7 @@ Deno.test("a JSON state is restored verbatim, including its numbers and key orde
 Deno.test("a state may have other fields beside it", () => {
   const requests = new TestRequests();
   new JsonChannel(requests).receive(encoder.encode('{"snapshot":[1, 2],"id":7}\n'));
-  assert.deepEqual(requests.snapshots, [{ isJson: true, content: encoder.encode("[1,2]") }]);
+  assert.deepEqual(requests.snapshots, [{ isJson: true, content: encoder.encode("[1, 2]") }]);
 });
 
 Deno.test("only invalid UTF-8 is refused, wherever a line is split", () => {

@@ -169,3 +169,16 @@ ioTest("a member that is waiting for its manager leaves when its program exits",
   await a.member.close();
   assert.deepEqual([a.events.at(-1), a.member.failure], [{ event: "left" }, null]);
 });
+
+ioTest("a program that reports what it has applied is ready only once it has", async () => {
+  await withManager(async (group) => {
+    await using a = await TestProgram.start({ name: "a", group, features: ["applied"] });
+    await put(a, 2, "read, but not applied");
+    a.say({ applied: "all" });
+    await a.until(() => a.of("error").length > 0);
+    assert.equal(a.phase, "loading");
+    assert.equal(a.of("applied-wanted").length, 1);
+    a.say({ applied: 0 });
+    await untilReady(a);
+  });
+});

@@ -30,6 +30,7 @@ export interface Operation {
 export interface ProgramSettings {
   logBytes?: number;
   keepsLog?: boolean;
+  maxCallAge?: number;
   listId?: number;
   settingsHash?: number;
   isAddressForwarded?: boolean;
@@ -42,6 +43,7 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
   /** Its state. */
   list: string[] = [];
   readonly operations: Operation[] = [];
+  readonly expired: number[] = [];
   readonly events: NamedGroupEvent[] = [];
   /** How often it received a state, and how often it was asked for a snapshot. */
   restored = 0;
@@ -50,6 +52,11 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
 
   constructor(world: VirtualPrograms, self: Member, settings: ProgramSettings) {
     const program: Program = {
+      callListener: {
+        startedAt: world.now,
+        maxAge: settings.maxCallAge ?? Infinity,
+        onExpired: (seq) => this.expired.push(seq),
+      },
       deliver: (sender, own, _isText, content) => this.#hear(sender, own, decoder.decode(content)),
       restore: (snapshot, own) => {
         this.restored++;

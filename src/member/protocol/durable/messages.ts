@@ -66,7 +66,7 @@ export interface ReplicaReport {
   readonly compareAt: number;
   /** The latest one; null before the first. */
   readonly digest: StateDigest | null;
-  /** Whether the program was busy with another snapshot when it passed `compareAt`. */
+  /** Whether another snapshot has made the program miss a comparison since then. */
   readonly wasBusy: boolean;
 }
 

@@ -166,7 +166,6 @@ export class ProgramFeed {
   compareAt(index: number): void {
     if (index === this.#compareAt) return;
     this.#compareAt = index;
-    this.wasBusy = false;
     this.#requestSnapshotIfDue();
   }
 
@@ -225,7 +224,10 @@ export class ProgramFeed {
     if (request.isCompared) {
       this.digest = { index, value: digest?.value ?? null };
       this.#comparedBytes = digest?.sizeBytes ?? 0;
-    } else this.wasBusy ||= index <= this.#compareAt && this.#compareAt < this.deliveredIndex;
+      this.wasBusy = false;
+    } else if (index <= this.#compareAt && this.#compareAt < this.deliveredIndex) {
+      this.wasBusy = this.#isSavingDeferred = true;
+    }
     this.#requestSnapshotIfDue();
   }
 
