@@ -122,6 +122,11 @@ function readToEnd(path: string): void {
   }
 }
 
+/** SQLite would delete a write-ahead log without commits, when it closes the database. */
+export function openDatabaseToRead(path: string): LogDatabase {
+  return new LogDatabase(path, hasWalCommits(`${path}-wal`) ? "read-with-wal" : "read-file");
+}
+
 function readDatabase(path: string): DirectoryContents & { readonly commitCount: number } {
   const sizeBytes = existsSync(path) ? Deno.statSync(path).size : 0;
   // Only the first page is ever written under a rollback journal, and SQLite will take it back.
@@ -131,9 +136,7 @@ function readDatabase(path: string): DirectoryContents & { readonly commitCount:
   }
   // SQLite deletes the write-ahead log of an empty database, even when it only reads.
   if (sizeBytes < PAGE_BYTES) throw new Damage(`${DATABASE_FILE} is missing or cut short`);
-  // It also deletes a log without commits, when it closes the database.
-  const mode = hasWalCommits(`${path}-wal`) ? "read-with-wal" : "read-file";
-  const database = new LogDatabase(path, mode);
+  const database = openDatabaseToRead(path);
   try {
     database.verify();
     verifyHeader(path);
