@@ -23,6 +23,7 @@ interface Slot {
 interface ObservedProgram {
   readonly name: string;
   readonly sent: MessageSent[];
+  readonly storedViews: Map<number, ViewStored>;
   /** The number of messages in the program's state, and the position of the last. */
   length: number;
   position: number;
@@ -70,6 +71,8 @@ class DurableChecker {
         return this.#checkRestore(event);
       case "view-stored":
         return this.#checkView(event);
+      case "view":
+        return this.#checkRunningView(event);
       case "voted":
         return this.#checkVote(event);
       case "ended":
@@ -91,7 +94,14 @@ class DurableChecker {
   }
 
   #addProgram(name: string): void {
-    this.#programs.push({ name, sent: [], length: 0, position: 0, mayLoseMessages: false });
+    this.#programs.push({
+      name,
+      sent: [],
+      storedViews: new Map(),
+      length: 0,
+      position: 0,
+      mayLoseMessages: false,
+    });
   }
 
   #checkDelivery(delivery: MessageDelivered): void {
@@ -177,11 +187,15 @@ class DurableChecker {
 
   #checkView(view: ViewStored): void {
     const { group, number, members, voters } = view;
+    this.#programs[view.process]!.storedViews.set(number, view);
     const first = this.#views.getOrInsert(`${group} ${number}`, view);
     const what = `stored view ${number} as ${this.#describeView(view)}`;
     if (this.#describeView(first) !== this.#describeView(view)) {
       const other = `${this.#labels[first.process]} as ${this.#describeView(first)}`;
       this.#report("one-view", view, `${what}, but ${other}`);
+    }
+    if (view.hasCutEntries) {
+      this.#report("one-view", view, `${what}, and kept entries that it cuts off`);
     }
     // The view of a bootstrap or a recovery has no members, and nothing is delivered in it.
     if (members.length === 0) return;
@@ -189,6 +203,19 @@ class DurableChecker {
     if (2 * voters.filter((name) => names.includes(name)).length <= voters.length) {
       this.#report("quorum", view, `${what}, which is no majority`);
     }
+  }
+
+  #checkRunningView(event: { process: ProcessNumber; number: number }): void {
+    const storedAt = (process: ProcessNumber) =>
+      this.#programs[process]!.storedViews.get(event.number);
+    const members = storedAt(event.process)?.members ?? [event.process];
+    const late = members.find((process) => storedAt(process) === undefined);
+    if (late === undefined) return;
+    this.#report(
+      "write-ahead",
+      event,
+      `ran view ${event.number} before ${this.#labels[late]} synced it`,
+    );
   }
 
   #describeView({ members, voters, baseIndex }: ViewStored): string {

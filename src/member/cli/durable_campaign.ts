@@ -9,6 +9,7 @@ import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { reportCampaign } from "../../simulation/cli/simulation_report.ts";
 import { checkDurable } from "../checkers/check_durable.ts";
+import { findDurablePaxosViolation } from "../checkers/durable_paxos.ts";
 import { buildDurableTimeline } from "../checkers/durable_timeline.ts";
 import { DURABLE_BUGS } from "../simulator/durable/durable_bugs.ts";
 import {
@@ -98,6 +99,8 @@ export function listDurableCountRows(counts: DurableCounts): [name: string, coun
     ["datagrams reordered", counts.reordered],
     ["datagrams cut off by partitions", counts.cut],
     ["datagrams lost to full buffers", counts.overflowed],
+    ["messages held back", counts.held],
+    ["old messages replayed", counts.replayed],
     ["partitions", counts.partitions],
     ["one-way faults and broken links", counts.oneWay],
     ["pauses", counts.paused],
@@ -126,9 +129,11 @@ export function listDurableCountRows(counts: DurableCounts): [name: string, coun
 
 /** Returns the violations of a run: those in its history, and those that the simulator detected. */
 export function findDurableViolations(result: DurableSimulationResult): FoundViolation[] {
-  const { history, garbage } = result;
+  const { history, ballots, garbage } = result;
+  const paxos = findDurablePaxosViolation(history, ballots);
   return [
     ...checkDurable(history),
+    ...(paxos === null ? [] : [{ property: "paxos", witness: paxos }]),
     ...findSimulatorViolations(result),
     ...(garbage === null ? [] : [{ property: "disk-use", witness: garbage }]),
   ];

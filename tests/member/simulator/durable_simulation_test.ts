@@ -33,7 +33,7 @@ Deno.test("durable groups keep what is promised whatever goes wrong", () => {
 });
 
 DURABLE.testOtherSeeds(effort(10));
-DURABLE.testRepetition([1, 2, 3, 4]);
+DURABLE.testRepetition([1, 2, 3, 10]);
 
 Deno.test("without faults, all programs deliver all messages", () => {
   const { history } = DURABLE.runClean(defaultDurableRun(1));
@@ -79,6 +79,10 @@ DURABLE.testBugs(DURABLE_BUGS, { from: 1, runs: 2000 }, ({ parts }) => ({ parts 
   "unsynced-accept": { witness: TWO_VIEWS, from: 8 },
   "unsynced-promise": { witness: TWO_VIEWS, from: 265 },
   "unstored-ballot": { witness: TWO_VIEWS, from: 2298 },
+  "stale-promise": { witness: /with only the promises of/ },
+  "stale-ack": { witness: /before \S+ synced it/ },
+  "stale-fetch-reply": { witness: LOST },
+  "cut-entries-kept": { witness: /kept entries that it cuts off/ },
   "unstored-view": { witness: /didn't finish in time/ },
   "old-view-resumed": { witness: LOST, from: 8 },
   "shortest-log-wins": { witness: LOST, from: 43 },

@@ -17,7 +17,13 @@ import {
   type MembershipContext,
   type MembershipOptions,
 } from "../../protocol/durable/membership.ts";
-import { type DurableMessage, NO_VIEW, type PaxosBody } from "../../protocol/durable/messages.ts";
+import {
+  type DurableMessage,
+  type FetchReply,
+  NO_VIEW,
+  type PaxosBody,
+  type PaxosMessage,
+} from "../../protocol/durable/messages.ts";
 import { type DurableView, votersOf } from "../../protocol/durable/roster.ts";
 import {
   RosterViewChange,
@@ -219,6 +225,60 @@ function cutAtDamage(store: DurableStore): DurableStore {
   return store;
 }
 
+class StaleAcknowledgements extends DurableGroup {
+  override receive(message: DurableMessage, now: Millis): void {
+    const view = this.view?.number ?? NO_VIEW;
+    super.receive(message.type === "stored" ? { ...message, view } : message, now);
+  }
+}
+
+class StalePromises extends RosterViewChange {
+  #ballot = 0;
+
+  override receive(diskId: string, message: PaxosMessage, now: Millis): void {
+    const { body } = message;
+    if (body.type !== "frozen") return super.receive(diskId, message, now);
+    super.receive(diskId, { ...message, body: { ...body, ballot: this.#ballot } }, now);
+  }
+
+  protected override storeVote(vote: Vote): void {
+    this.#ballot = vote.promisedBallot;
+    super.storeVote(vote);
+  }
+}
+
+function ignoreRequestIds(...[options, program, outbox, now]: GroupArguments): DurableGroup {
+  let latestId = 0;
+  const fetch: typeof outbox.fetch = (to, requestId, request) => {
+    latestId = requestId;
+    outbox.fetch(to, requestId, request);
+  };
+  const group = new DurableGroup(options, program, { ...outbox, fetch }, now);
+  return withOverrides(group, {
+    receiveFetchReply: (_, reply, at) => group.receiveFetchReply(latestId, reply, at),
+  });
+}
+
+/** Doesn't truncate the log for a reply that has no entries to put in their place. */
+class CutEntriesKept extends Membership {
+  readonly #reply: { isEmpty: boolean };
+
+  constructor(options: MembershipOptions, context: MembershipContext, now: Millis) {
+    const reply = { isEmpty: false };
+    const truncate = (index: number) => {
+      if (!reply.isEmpty) context.log.truncate(index);
+    };
+    super(options, { ...context, log: withOverrides(context.log, { truncate }) }, now);
+    this.#reply = reply;
+  }
+
+  override receiveFetchReply(requestId: number, reply: FetchReply | null, now: Millis): void {
+    this.#reply.isEmpty = reply?.type === "log" && reply.entries.length === 0;
+    super.receiveFetchReply(requestId, reply, now);
+    this.#reply.isEmpty = false;
+  }
+}
+
 const BUGS: readonly DurableBug[] = [
   {
     name: "ack-before-sync",
@@ -256,6 +316,34 @@ const BUGS: readonly DurableBug[] = [
       "after a power cut it uses the ballot for another proposal",
     caughtBy: "one-view",
     parts: withFactories({ makeViewChange: (...args) => new UnstoredBallot(...args) }),
+  },
+  {
+    name: "stale-promise",
+    explanation:
+      "a coordinator counts a promise for an earlier ballot, and so proposes without a quorum",
+    caughtBy: "paxos",
+    parts: withFactories({ makeViewChange: (...args) => new StalePromises(...args) }),
+  },
+  {
+    name: "stale-ack",
+    explanation: "an acknowledgement from another view counts, so a member goes on before the " +
+      "others have synced",
+    caughtBy: "write-ahead",
+    parts: { makeGroup: (...args) => new StaleAcknowledgements(...args) },
+  },
+  {
+    name: "stale-fetch-reply",
+    explanation: "a late reply passes for that of the latest request, so a member that is " +
+      "catching up stores entries at the wrong positions",
+    caughtBy: "durability",
+    parts: { makeGroup: ignoreRequestIds },
+  },
+  {
+    name: "cut-entries-kept",
+    explanation: "a member that learns of a view by catching up keeps the entries that the view " +
+      "has cut off",
+    caughtBy: "one-view",
+    parts: withFactories({ makeMembership: (...args) => new CutEntriesKept(...args) }),
   },
   {
     name: "unstored-view",

@@ -79,6 +79,7 @@ export class DurableFaultInjector {
     return [
       [faults.partitions, () => this.#partition()],
       [faults.linkCuts, () => this.#cutLink()],
+      [faults.falseSuspicions, () => this.#suspectFalsely()],
       [faults.pauses, () => this.#pause()],
       [faults.slowReads, () => this.#stallProgram()],
       [faults.crashes, () => this.#crash(1)],
@@ -153,6 +154,15 @@ export class DurableFaultInjector {
       `${a.contact.name} can't send to ${isOneWay ? "" : "or hear "}${b.contact.name} for ` +
         `${Math.round(durationMs)} ms`,
     );
+  }
+
+  #suspectFalsely(): void {
+    const [suspect, ...others] = this.#shuffledProcesses();
+    if (suspect === undefined) return;
+    for (const process of this.#random.chance(0.5) ? others : others.slice(0, 1)) {
+      this.#world.note(`loses its connection to ${suspect.name}`, process.number);
+      process.loseConnectionTo(suspect);
+    }
   }
 
   // --- Processes

@@ -85,6 +85,25 @@ export const DISK_KNOBS = {
     0,
     "Share of the requests for the log or a snapshot that fail",
   ),
+  holdRate: fault(
+    "--held-messages",
+    SHARE,
+    0,
+    "Share of the time for which each type of a member's control messages is held back; " +
+      "multicasts are held more often",
+  ),
+  staleRate: fault(
+    "--stale-messages",
+    SHARE,
+    0,
+    "Share of votes and acknowledgements with which an old one is replayed",
+  ),
+  falseSuspicions: fault(
+    "--false-suspicions",
+    FAULT_COUNT,
+    0,
+    "How often one member or all suspect a running one",
+  ),
   powerCuts: fault("--power-cuts", FAULT_COUNT, 0, "How often all machines lose power"),
   aimedCuts: fault(
     "--aimed-cuts",
@@ -207,6 +226,8 @@ export function zeroDurableCounts() {
     restoredSnapshots: 0,
     fetches: 0,
     failedFetches: 0,
+    held: 0,
+    replayed: 0,
     oneWay: 0,
     slowReads: 0,
     suspicions: 0,

@@ -12,17 +12,20 @@ import type {
   NamedGroupEvent,
 } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
+import { coordinatorOf } from "../../../multicast/protocol/views/view_change.ts";
 import { DeadlineTimer } from "../../../simulation/simulator/virtual_time.ts";
 import type { ExitKind, MessageNumber, ProcessNumber } from "../../history/member_history.ts";
 import type { DurableGroup, DurableOutbox } from "../../protocol/durable/durable_group.ts";
+import { viewAt } from "../../protocol/durable/durable_log.ts";
 import { readContent } from "../../protocol/durable/log_entry.ts";
 import type {
   DurableMessage,
   FetchRequest,
+  PaxosBody,
   PaxosMessage,
 } from "../../protocol/durable/messages.ts";
 import { type DurableView, type Roster, votersOf } from "../../protocol/durable/roster.ts";
-import { type MemberState, StorageError } from "../../protocol/durable/store.ts";
+import { type MemberState, StorageError, type Vote } from "../../protocol/durable/store.ts";
 import {
   decodeDurableMessage,
   decodeFetchReply,
@@ -35,6 +38,7 @@ import type { DatagramCodec } from "../member_parts.ts";
 import { hashNames } from "../simulated_member.ts";
 import type { Moment } from "./durable_options.ts";
 import type { DurableWorld } from "./durable_world.ts";
+import type { MessageType } from "./message_scheduler.ts";
 import { decodeMessage } from "./program_state.ts";
 import { type SimulatedDisk, SimulatedStore } from "./simulated_disk.ts";
 import { type ProgramHost, SimulatedDurableProgram } from "./simulated_durable_program.ts";
@@ -119,7 +123,7 @@ export class DurableProcess implements ProgramHost {
     this.#timer = new DeadlineTimer(world.time, () => this.#runTurn());
     this.#codec = new world.Codec({
       order: "lamport",
-      send: (to, bytes) => this.#transmit(to, this.#allocator.copy(bytes)),
+      send: (to, bytes) => this.#transmit(to, "frame", this.#allocator.copy(bytes)),
     });
     this.number = processes.push(this) - 1;
     // The high 16 bits of an ID are random, and the low 16 bits make it unique.
@@ -331,6 +335,7 @@ export class DurableProcess implements ProgramHost {
     const snapshotIndex = snapshot?.index ?? 0;
     if (this.snapshotIndices.at(-1) !== snapshotIndex) this.snapshotIndices.push(snapshotIndex);
     if (view === null) return this.reach("bootstrap");
+    this.#recordAcceptance(view, vote);
     const isNewView = view.number !== previous?.view?.number;
     if (isNewView) this.#recordView(groupId!, view);
     if (view.number === 0) this.reach("bootstrap");
@@ -347,6 +352,9 @@ export class DurableProcess implements ProgramHost {
       members: view.members.map(({ id }) => id % 2 ** 16 - 1),
       voters: votersOf(view.roster).map(({ name }) => name),
       baseIndex: view.baseIndex,
+      hasCutEntries: this.store.lastIndex > view.baseIndex &&
+        this.store.firstIndex <= view.baseIndex + 1 &&
+        viewAt(this.store.state!.viewStarts, view.baseIndex + 1) < view.number,
     });
     if (this.#launch.onViewStored(group, view)) this.reach("decision");
   }
@@ -385,7 +393,13 @@ export class DurableProcess implements ProgramHost {
   #send(to: Member, message: DurableMessage): void {
     const isEncoded = message.type !== "heartbeat" ||
       ++this.#heartbeatCount % ENCODE_INTERVAL === 0;
-    this.#transmit(to, isEncoded ? this.#allocator.copy(encodeDurableMessage(message)) : message);
+    const type = message.type === "paxos" ? message.body.type : message.type;
+    if (message.type === "paxos") this.#recordBallot(message.view, to.name, message.body);
+    this.#transmit(
+      to,
+      type,
+      isEncoded ? this.#allocator.copy(encodeDurableMessage(message)) : message,
+    );
     if (message.type === "paxos") this.#recordVote(message);
     if (message.type === "stored" && message.view !== this.#acknowledgedView) {
       this.#acknowledgedView = message.view;
@@ -413,10 +427,32 @@ export class DurableProcess implements ProgramHost {
     this.reach(type === "propose" ? "proposal" : "vote");
   }
 
-  #transmit({ host, port }: Member, datagram: Datagram): void {
-    const { network } = this.#world;
+  /** A coordinator accepts its own value by proposing it. */
+  #recordAcceptance({ number, roster }: DurableView, { accepted }: Vote): void {
+    if (accepted === null) return;
+    const isOwn = votersOf(roster)[coordinatorOf(accepted.ballot)]?.name === this.name;
+    this.#recordBallot(number, null, { ...accepted, type: isOwn ? "propose" : "accept" });
+  }
+
+  #recordBallot(view: number, to: string | null, body: PaxosBody): void {
+    const { groupId, isUnconfirmedCopy } = this.store.state!;
+    this.#world.ballots.push({
+      group: groupId!,
+      view,
+      from: this.name,
+      to,
+      body,
+      isUnconfirmedCopy,
+    });
+  }
+
+  #transmit({ name, host, port }: Member, type: MessageType, datagram: Datagram): void {
+    const { network, scheduler } = this.#world;
     const source = { machine: this.machine, port: this.#launch.contact.port };
-    network.transmit(source, network.lookUp(host)!, port, datagram);
+    scheduler.sendDatagram(
+      { from: this.name, to: name, type },
+      () => network.transmit(source, network.lookUp(host)!, port, datagram),
+    );
   }
 
   #receive(datagram: Datagram): void {
@@ -433,7 +469,7 @@ export class DurableProcess implements ProgramHost {
   /** Simulates a request over TCP. It fails if the provider exits, or if a firewall is in the way. */
   #fetch(to: Member, requestId: number, request: FetchRequest): void {
     const world = this.#world;
-    const { network, counts } = world;
+    const { network, scheduler, counts } = world;
     const provider = this.#findProcess(to.id)!;
     const encodedRequest = encodeValue(request).slice();
     const isBroken = () =>
@@ -450,13 +486,18 @@ export class DurableProcess implements ProgramHost {
       const reply = group.serve(decodeFetchRequest(decodeValue(encodedRequest)), provider.now);
       if (isBroken()) return fail();
       const encodedReply = encodeValue(reply).slice();
-      this.after(network.roundTripMs / 2, (own) => {
+      const holdMs = scheduler.drawHoldTime({ from: to.name, to: this.name, type: "fetch-reply" });
+      this.after(holdMs + network.roundTripMs / 2, (own) => {
         own.receiveFetchReply(requestId, decodeFetchReply(decodeValue(encodedReply)), this.now);
         this.reach("catch-up");
       });
     };
     counts.fetches++;
-    world.time.after(network.roundTripMs / 2, () => isBroken() ? fail() : provider.act(serve));
+    const holdMs = scheduler.drawHoldTime({ from: this.name, to: to.name, type: "fetch" });
+    world.time.after(
+      holdMs + network.roundTripMs / 2,
+      () => isBroken() ? fail() : provider.act(serve),
+    );
   }
 
   #findProcess(id: number): DurableProcess | undefined {

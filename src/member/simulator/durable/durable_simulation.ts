@@ -5,7 +5,7 @@
 
 import type { Costs } from "../../../simulation/simulator/costs.ts";
 import type { WorldResult } from "../../../simulation/simulator/world_simulation.ts";
-import type { DurableHistory } from "../../history/durable_history.ts";
+import type { DurableBallotEvent, DurableHistory } from "../../history/durable_history.ts";
 import type { DatagramCodecClass } from "../member_parts.ts";
 import { Cluster } from "./cluster.ts";
 import { DurableFaultInjector } from "./durable_fault_injector.ts";
@@ -26,6 +26,7 @@ export const DURABLE_COSTS = {
 export interface DurableSimulationResult
   extends WorldResult, Pick<Resumption, "unsettled" | "garbage"> {
   readonly history: DurableHistory;
+  readonly ballots: readonly DurableBallotEvent[];
   readonly faults: DurableCounts;
   readonly costs: Costs;
 }
@@ -58,7 +59,17 @@ export class DurableSimulation extends DurableWorld {
     if (majorityMs !== null) costs.majority = majorityMs / 1000;
     if (settleMs !== null) costs.rejoin = settleMs / 1000;
     if (seconds > 0) costs.datagrams = this.network.sentCount / seconds / this.options.members;
-    const { history, counts: faults } = this;
-    return { ...this.outcome, history, faults, unsettled, garbage, costs };
+    const { history, ballots, counts: faults } = this;
+    // After held messages, the costs would measure the scheduler rather than the protocol.
+    const hasCosts = this.options.faults.holdRate === 0;
+    return {
+      ...this.outcome,
+      history,
+      ballots,
+      faults,
+      unsettled,
+      garbage,
+      costs: hasCosts ? costs : {},
+    };
   }
 }

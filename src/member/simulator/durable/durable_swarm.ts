@@ -1,6 +1,7 @@
 /** Swarm testing for durable groups: each seed also chooses the group, the load and the faults. */
 
 import { Random } from "../../../base/random.ts";
+import { drawAsynchronousRun, isAsynchronousSeed } from "./asynchronous_swarm.ts";
 import {
   defaultDurableRun,
   type DurableFaults,
@@ -43,6 +44,7 @@ const PROFILES = [
  */
 export function drawDurableRun(seed: number): DurableSimulationOptions {
   const random = new Random([seed, OPTIONS_STREAM]);
+  if (isAsynchronousSeed(seed)) return drawAsynchronousRun(seed, random);
   const chance = (probability = 0.5) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const upTo = (max: number) => 1 + random.below(max);

@@ -4,17 +4,23 @@ import type { Millis } from "../../../base/process.ts";
 import type { Random } from "../../../base/random.ts";
 import { randomStream } from "../../../simulation/simulator/streams.ts";
 import { WorldSimulation } from "../../../simulation/simulator/world_simulation.ts";
-import type { DurableEvent, UntimedDurableEvent } from "../../history/durable_history.ts";
+import type {
+  DurableBallotEvent,
+  DurableEvent,
+  UntimedDurableEvent,
+} from "../../history/durable_history.ts";
 import type { MessageNumber, ProcessNumber } from "../../history/member_history.ts";
 import { MachineNetwork } from "../machine_network.ts";
 import type { DatagramCodecClass } from "../member_parts.ts";
 import { type DurableSimulationOptions, zeroDurableCounts } from "./durable_options.ts";
 import { type DurableParts, REAL_DURABLE_PARTS } from "./durable_parts.ts";
+import { MessageScheduler } from "./message_scheduler.ts";
 
 /** The IDs of the PRNG streams. */
 const NETWORK_STREAM = 1;
 const PROCESS_STREAM = 3;
 const DISK_STREAM = 4;
+const SCHEDULER_STREAM = 5;
 
 /** The counter for each way in which a process exits. */
 const COUNTER_BY_EXIT_KIND = {
@@ -33,7 +39,9 @@ export class DurableWorld extends WorldSimulation<DurableSimulationOptions> {
   readonly diskRandom: Random;
   readonly counts = zeroDurableCounts();
   readonly network: MachineNetwork;
+  readonly scheduler: MessageScheduler;
   readonly history: DurableEvent[] = [];
+  readonly ballots: DurableBallotEvent[] = [];
   /** The messages that any program has delivered. */
   readonly deliveredMessages = new Set<MessageNumber>();
   /** The number of messages that the programs have sent. */
@@ -48,6 +56,7 @@ export class DurableWorld extends WorldSimulation<DurableSimulationOptions> {
     const faults = { ...options.faults, transferDelayMs: 0 };
     const random = randomStream(options, NETWORK_STREAM);
     this.network = new MachineNetwork(this.time, faults, this.counts, random);
+    this.scheduler = new MessageScheduler(this, randomStream(options, SCHEDULER_STREAM));
   }
 
   get isFaultPeriod(): boolean {
