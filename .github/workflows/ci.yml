@@ -21,8 +21,9 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
-    # .ci/run installs packages of Debian 12. The tests create network and mount namespaces, which
-    # needs --privileged, and check that processes are gone, which needs an init that reaps them.
+    # .ci/run installs packages of Debian 12, and ruff from PyPI. The tests create network and mount
+    # namespaces, which needs --privileged, and check that processes are gone, which needs an init
+    # that reaps them.
     container:
       image: node:20-bookworm
       options: --privileged --init --shm-size 1g
