@@ -32,6 +32,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "scripts/release/*_test.ts",
   // Python, Go, Prometheus, other shells and man page formatters.
   "app/cli/{completion,examples_*,man,monitoring}_test.ts",
+  "clients/*_test.ts",
   "docs/programs_md_test.ts",
   "member/cli/{leaving,store}_test.ts",
   "member/client/{calls,durable_calls}_test.ts",
