@@ -51,9 +51,10 @@ export class Bootstrap {
     const isCreator = others.every(({ name }) => name > self.name);
     if (!isCreator || !this.hasAgreed) return null;
     if (!emptyPeers.every(({ status }) => status.phase === "bootstrapping")) return null;
-    const roster = this.#contacts.map(({ name, host, port }) => {
-      const diskId = emptyPeers.find(({ from }) => from.name === name)?.status.diskId ?? ownDiskId;
-      return { name, host, port, diskId };
+    const roster = this.#contacts.map(({ name }) => {
+      const peer = emptyPeers.find(({ from }) => from.name === name);
+      const { host, port } = peer?.from ?? self;
+      return { name, host, port, diskId: peer?.status.diskId ?? ownDiskId };
     });
     return { number: 0, members: [], roster, baseIndex: 0, recoveries: [], lineage: [] };
   }

@@ -15,6 +15,7 @@ export const DURABLE_COVERAGE_POINTS = {
   behindDecision: new CoveragePoint("a process learned a decision before it had the log for it"),
   copyConfirmed: new CoveragePoint("a copied directory was confirmed"),
   rollbackExposed: new CoveragePoint("a directory was exposed as outdated"),
+  duplicateRefused: new CoveragePoint("a second process of a running voter was refused"),
   removalNoticed: new CoveragePoint("a member found out that its disk had lost its vote"),
   // The program.
   logFull: new CoveragePoint("a full log paused the group"),

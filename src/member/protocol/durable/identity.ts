@@ -3,9 +3,10 @@
  * the checks that keep a disk from voting once it has forgotten what it had acknowledged.
  */
 
+import { formatAddress } from "../../../base/address.ts";
 import type { DurableLog } from "./durable_log.ts";
 import { type Heartbeat, type KnownEntry, NO_VIEW } from "./messages.ts";
-import { isMajority, votersOf } from "./roster.ts";
+import { addressIn, type DurableView, isMajority, votersOf } from "./roster.ts";
 import { type DurableStore, type MemberState, NO_VOTE } from "./store.ts";
 
 /** Returns the state with which a process starts. `newDiskId` is used if the store is empty. */
@@ -110,4 +111,24 @@ export function mayHaveOutdatedRoster(
     !peers.some(({ status }) => status.diskId === diskId && !status.isUnconfirmedCopy)
   );
   return isMajority(possibleCopies.length, view.roster);
+}
+
+/** Describes each voter that has another disk or address than in an earlier view. */
+export function describeVoterChanges(earlier: DurableView, view: DurableView): string[] {
+  return votersOf(view.roster).flatMap((voter) => {
+    const previous = votersOf(earlier.roster).find(({ name }) => name === voter.name);
+    if (previous === undefined) return [];
+    const oldAddress = formatAddress(addressIn(earlier, previous));
+    const address = formatAddress(addressIn(view, voter));
+    const changes: string[] = [];
+    if (voter.diskId !== previous.diskId) {
+      changes.push(`has replaced disk ${previous.diskId} with ${voter.diskId}`);
+    }
+    // See `isClaimant` about the first roster.
+    if (address !== oldAddress && earlier.number > 0) {
+      changes.push(`has moved from ${oldAddress} to ${address}`);
+    }
+    if (changes.length === 0) return [];
+    return `as of view ${view.number}, the voter ${voter.name} ${changes.join(", and ")}`;
+  });
 }

@@ -10,12 +10,14 @@ import { formatAddress } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
+import { isClaimant } from "./admission.ts";
 import { Bootstrap, type BootstrapContext } from "./bootstrap.ts";
 import { CatchUp, type CatchUpContext } from "./catch_up.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import type { DurableLog } from "./durable_log.ts";
 import {
   describeEntry,
+  describeVoterChanges,
   findConflict,
   invitesEmptyDisk,
   mayHaveOutdatedRoster,
@@ -32,7 +34,7 @@ import {
   type Phase,
   type ProcessStatus,
 } from "./messages.ts";
-import { Peers } from "./peers.ts";
+import { LISTEN_MS, MAX_HEARTBEAT_MS, Peers, type PeersContext } from "./peers.ts";
 import {
   applyChange,
   type DurableSuccessor,
@@ -49,17 +51,8 @@ import { type Candidate, isInStep, planMembers, planView, type ViewPlan } from "
 
 const HEARTBEATS_PER_TIMEOUT = 10;
 
-/** Heartbeats also repair a lost announcement of a restart or a view, so they are never rarer than this. */
-const MAX_HEARTBEAT_MS: Millis = 100;
-
 /** A view ends if a member hasn't installed it within this time, plus the failure timeout. */
 const INSTALL_TIMEOUT_MS: Millis = 2000;
-
-/**
- * A member whose file lists nobody else listens for this long before it runs alone with an empty or
- * copied directory. Its group may have outgrown the file.
- */
-const LISTEN_MS: Millis = 5 * MAX_HEARTBEAT_MS;
 
 /** An operator's request expires after this long, unless it is repeated. */
 const CHANGE_TTL_MS: Millis = 5000;
@@ -77,9 +70,8 @@ export interface MembershipOptions {
 }
 
 /** What the membership needs from the rest of its member. */
-export interface MembershipContext extends BootstrapContext, Pick<CatchUpContext, "log" | "fetch"> {
-  /** The state of the view in which this process multicasts; null if there is none. */
-  activity(): "starting" | "running" | null;
+export interface MembershipContext
+  extends BootstrapContext, PeersContext, Pick<CatchUpContext, "fetch"> {
   isLagging(): boolean;
   roundTripMs(): Millis;
   /** `to.id` is 0 if no process of that name is known. */
@@ -105,18 +97,25 @@ export class Membership {
   readonly #log: DurableLog;
   readonly #bootstrap: Bootstrap;
   readonly #catchUp: CatchUp;
+  /** The names in a copied or moved roster that the members file lacks. They have to call first. */
+  readonly #uncalledNames: readonly string[];
+  /** By name, the last process that was reported to use a copy. */
+  readonly #reportedCopies = new Map<string, number>();
   /** Null while this disk isn't a voter. */
   #viewChange: RosterViewChange | null = null;
   /** The successor of the stored view, once it is known. */
   #decision: DurableSuccessor | null = null;
   #installedAt: Millis;
-  /** See `LISTEN_MS`. */
+  /**
+   * A member whose file lists nobody else listens before it runs alone with an empty or copied
+   * directory. Its group may have outgrown the file.
+   */
   #hasListened: boolean;
   #hasBeenMember = false;
   #change: { readonly change: RosterChange; readonly until: Millis } | null = null;
   #serial = 0;
   #heartbeatAt: Millis = -Infinity;
-  /** The last status sent, in a form that can be compared. */
+  /** The last status sent and its number of recipients, in a form that can be compared. */
   #announcedStatus = "";
   #isWoken = true;
 
@@ -129,7 +128,11 @@ export class Membership {
     this.#log = context.log;
     this.#installedAt = now;
     this.#hasListened = this.#otherContacts.length > 0;
-    this.peers = new Peers(context.self.id, options.failureTimeoutMs);
+    this.peers = new Peers(context, options.failureTimeoutMs, now);
+    const { view, isUnconfirmedCopy } = context.log.state;
+    const roster = isUnconfirmedCopy || isClaimant(context.self, view) ? view?.roster ?? [] : [];
+    this.#uncalledNames = roster.map(({ name }) => name)
+      .filter((name) => !options.contacts.some((contact) => contact.name === name));
     this.#bootstrap = new Bootstrap(options.contacts, options.listHash, context);
     this.#catchUp = new CatchUp({
       log: context.log,
@@ -138,7 +141,15 @@ export class Membership {
       fetchBytes: options.fetchBytes,
     });
     this.#resetViewChange();
-    if (context.log.state.isUnconfirmedCopy) {
+    if (this.#uncalledNames.length > 0) {
+      context.warn(
+        `this member has been copied or moved, and doesn't contact ${
+          this.#uncalledNames.join(", ")
+        }, ` +
+          "which the members file doesn't list",
+      );
+    }
+    if (isUnconfirmedCopy) {
       context.warn(
         "the data directory has been copied, moved or restored: this member needs a majority of " +
           "the others, or everybody in the members file, which must be complete",
@@ -197,6 +208,10 @@ export class Membership {
     }
     if (!this.peers.record(heartbeat, now)) return;
     this.wake();
+    if (!this.peers.isAdmitted(from)) this.peers.update(now);
+    if (heartbeat.refusal?.processId === this.#self.id) return this.#handleRefusal(heartbeat);
+    if (!this.peers.isAdmitted(from)) return;
+    this.#reportCopy(heartbeat);
     if (
       log.state.groupId === null && invitesEmptyDisk(heartbeat, this.#self.id, log.state.diskId)
     ) {
@@ -213,9 +228,12 @@ export class Membership {
     const sender = this.peers.find(fromId);
     if (sender?.status.groupId !== this.#log.state.groupId || view !== this.#log.viewNumber) return;
     this.wake();
+    this.peers.update(now);
+    if (!this.peers.isAdmitted(sender.from)) return;
+    // That heartbeat had no effect if it arrived before the sender's admission.
+    if (provesRollback(sender, this.#log) && !this.#log.state.isUnconfirmedCopy) return;
     if (body.type === "decided") this.#decision = body.successor as DurableSuccessor;
     else if (this.#mayVote) {
-      this.peers.update(now);
       this.#observe(this.#plan());
       this.#viewChange!.receive(sender.status.diskId, message, now);
     }
@@ -313,7 +331,7 @@ export class Membership {
       isUnconfirmedCopy: state.isUnconfirmedCopy,
       isCaughtUp: this.#context.activity() !== null || this.#catchUp.isCaughtUp,
       isLagging: this.#context.isLagging(),
-      hears: this.peers.alive.map(({ from }) => from.id),
+      hears: this.peers.heardIds,
       change: this.#change?.change ?? null,
     };
   }
@@ -333,7 +351,10 @@ export class Membership {
     const status = this.#status();
     // In a running view the log grows all the time, and nobody needs each new length.
     const isActive = this.#context.activity() !== null;
-    const summary = JSON.stringify(isActive ? { ...status, lastIndex: 0 } : status);
+    const summary = JSON.stringify([
+      isActive ? { ...status, lastIndex: 0 } : status,
+      this.peers.recipients.length,
+    ]);
     if (summary === this.#announcedStatus && now < this.#heartbeatAt) return;
     this.#announcedStatus = summary;
     const { failureTimeoutMs } = this.#options;
@@ -345,13 +366,14 @@ export class Membership {
     const { state } = this.#log;
     const { settingsHash, listHash } = this.#options;
     // See `invitesEmptyDisk`.
-    const recipients = state.groupId === null ? [] : this.peers.alive.map(({ from }) => from);
+    const recipients = state.groupId === null ? [] : [...this.peers.recipients];
     for (const { name, host, port } of [...this.#otherContacts, ...state.view?.roster ?? []]) {
-      const isCovered = name === state.name || recipients.some((other) => other.name === name);
-      if (!isCovered) recipients.push({ name, host, port, id: 0, incarnation: 0 });
+      const isCovered = name === state.name || this.#uncalledNames.includes(name) ||
+        recipients.some(({ to, refusal }) => to.name === name && refusal === undefined);
+      if (!isCovered) recipients.push({ to: { name, host, port, id: 0, incarnation: 0 } });
     }
     const serial = ++this.#serial;
-    for (const to of recipients) {
+    for (const { to, refusal } of recipients) {
       const addressee = describeEntry(state, to.name);
       this.#context.send(to, {
         type: "heartbeat",
@@ -363,6 +385,7 @@ export class Membership {
         lineage: state.view?.lineage ?? [],
         status,
         addressee,
+        ...refusal && { refusal },
       });
     }
   }
@@ -402,6 +425,29 @@ export class Membership {
     this.#log.update({ diskId, vote: NO_VOTE, hasBeenVoter: false, isUnconfirmedCopy: false });
     this.#log.sync();
     this.#resetViewChange();
+  }
+
+  #handleRefusal(heartbeat: Heartbeat): void {
+    const { from, refusal } = heartbeat;
+    // Duplicates that run a view of their own take the real members for the duplicates.
+    if (!isClaimant(this.#self, this.#log.state.view) && !this.peers.isAdmitted(from)) return;
+    if (provesRemoval(heartbeat, this.#log)) return this.#refuseRemoved(heartbeat);
+    DURABLE_COVERAGE_POINTS.duplicateRefused.hit();
+    this.#context.refuse(
+      `${this.#self.name} is already running at ${formatAddress(refusal!.incumbent)}, where ` +
+        `${from.name} hears it; stop it before you move or replace it, or use mpcomm member ` +
+        "backup and restore to try the data in a separate group",
+    );
+  }
+
+  /** A copy keeps its disk's ID, so no view shows this change. */
+  #reportCopy({ from, status }: Heartbeat): void {
+    if (!status.isUnconfirmedCopy || this.#reportedCopies.get(from.name) === from.id) return;
+    if (!status.hears.includes(this.#self.id)) return;
+    this.#reportedCopies.set(from.name, from.id);
+    this.#context.reportChange(
+      `${from.name} at ${formatAddress(from)} uses a copy of its data directory`,
+    );
   }
 
   #refuseRemoved({ addressee }: Heartbeat): void {
@@ -485,7 +531,9 @@ export class Membership {
       DURABLE_COVERAGE_POINTS.copyConfirmed.hit();
       this.#log.update({ isUnconfirmedCopy: false });
     }
+    const changes = describeVoterChanges(this.#log.state.view ?? view, view);
     this.#log.installView(view);
+    for (const change of changes) this.#context.reportChange(change);
     this.#installedAt = now;
     this.#decision = null;
     this.#resetViewChange();

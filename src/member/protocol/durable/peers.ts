@@ -7,11 +7,31 @@
  * safety: quorums don't shrink, whatever is known about the dead.
  */
 
+import { formatAddress } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
-import type { Heartbeat } from "./messages.ts";
+import { hasSameAddress, type Member } from "../../../multicast/protocol/views/view.ts";
+import {
+  findIncumbent,
+  hears,
+  isClaimant,
+  mayAdmit,
+  supersedes,
+  type Witness,
+} from "./admission.ts";
+import type { DurableLog } from "./durable_log.ts";
+import type { Heartbeat, Refusal } from "./messages.ts";
+
+/** Heartbeats also repair a lost announcement of a restart or a view, so they are never rarer than this. */
+export const MAX_HEARTBEAT_MS: Millis = 100;
+
+/** A new process expects to have heard all running members after this long. */
+export const LISTEN_MS: Millis = 5 * MAX_HEARTBEAT_MS;
 
 /** A crashed process's last heartbeats may arrive after the report of its crash, but not this late. */
 const REFUTED_AFTER_MS: Millis = 500;
+
+/** The operator is warned about a claimant that has waited this long, plus the failure timeout. */
+const CLAIM_WARNING_MS: Millis = 1000;
 
 /** Silent processes are forgotten once there are this many. */
 const MAX_PEERS = 64;
@@ -21,72 +41,91 @@ interface Peer {
   receivedAt: Millis;
   crashedAt: Millis;
   excludedUntil: Millis;
+  /** How long its heartbeats have kept arriving since the latest process with its name appeared. */
+  heardMs: Millis;
+  /** Set for good, so that a duplicate doesn't take over when the incumbent restarts. */
+  refusal?: Refusal;
+}
+
+export interface PeersContext {
+  readonly self: Member;
+  readonly log: DurableLog;
+  /** The state of the view in which this process multicasts; null if there is none. */
+  activity(): "starting" | "running" | null;
+  warn(reason: string): void;
+}
+
+export interface Recipient {
+  readonly to: Member;
+  readonly refusal?: Refusal | undefined;
 }
 
 export class Peers {
-  readonly #selfId: number;
+  readonly #context: PeersContext;
   readonly #failureTimeoutMs: Millis;
-  /** By disk ID, since one process at a time speaks for a disk. */
-  readonly #peers = new Map<string, Peer>();
+  readonly #startedAt: Millis;
+  /** By process ID, in the order in which they were first heard. */
+  readonly #peers = new Map<number, Peer>();
   #updatedAt: Millis = Infinity;
 
-  /** The latest heartbeats of the processes that seem alive, as of the last `update`. */
+  /** The latest heartbeat for each name that seems alive, as of the last `update`. */
   alive: readonly Heartbeat[] = [];
   /** Those of them that also receive this process's heartbeats. */
   reachable: readonly Heartbeat[] = [];
+  /** The processes that seem alive, without the claimants to which this member objects. */
+  heardIds: readonly number[] = [];
+  /** The processes to answer. */
+  recipients: readonly Recipient[] = [];
 
-  constructor(selfId: number, failureTimeoutMs: Millis) {
-    this.#selfId = selfId;
+  constructor(context: PeersContext, failureTimeoutMs: Millis, now: Millis) {
+    this.#context = context;
     this.#failureTimeoutMs = failureTimeoutMs;
+    this.#startedAt = now;
   }
 
   /** Returns the latest heartbeat of the process with this ID, however old. */
   find(id: number): Heartbeat | undefined {
-    return this.#findPeer(id)?.heartbeat;
+    return this.#peers.get(id)?.heartbeat;
   }
 
-  /** Whether the process has crashed, or a later one has taken over its disk. */
+  /** Whether the process has crashed, or a later one has taken its place. */
   hasEnded(id: number): boolean {
-    return (this.#findPeer(id)?.crashedAt ?? 0) < Infinity;
+    return (this.#peers.get(id)?.crashedAt ?? 0) < Infinity;
+  }
+
+  /** Whether the process speaks for its name, so that its messages count. */
+  isAdmitted(process: Member): boolean {
+    const holder = this.alive.find(({ from }) => from.name === process.name);
+    if (holder !== undefined) return holder.from.id === process.id;
+    return !isClaimant(process, this.#context.log.state.view);
   }
 
   /** Records a heartbeat. Returns false if a newer one has already arrived. */
   record(heartbeat: Heartbeat, now: Millis): boolean {
-    const { from, serial, status: { diskId } } = heartbeat;
-    const known = this.#findPeer(from.id);
-    if (known !== undefined && serial <= known.heartbeat.serial) return false;
-    const holder = this.#peers.get(diskId);
-    const isSuperseded = holder !== undefined && holder !== known && this.#isAlive(holder, now) &&
-      holder.heartbeat.from.incarnation >= from.incarnation;
-    if (isSuperseded) return false;
-    this.forget(from.id);
-    if (this.#peers.size >= MAX_PEERS) this.#forgetSilent(now);
-    if (this.#peers.size >= MAX_PEERS) return false;
-    const crashedAt = known?.crashedAt ?? Infinity;
-    this.#peers.set(diskId, {
-      heartbeat,
-      receivedAt: now,
-      crashedAt: now - crashedAt < REFUTED_AFTER_MS ? crashedAt : Infinity,
-      excludedUntil: known?.excludedUntil ?? -Infinity,
-    });
+    const peer = this.#peers.get(heartbeat.from.id);
+    if (peer === undefined) return this.#add(heartbeat, now);
+    if (heartbeat.serial <= peer.heartbeat.serial) return false;
+    peer.heartbeat = heartbeat;
+    peer.heardMs += Math.min(now - peer.receivedAt, MAX_HEARTBEAT_MS);
+    peer.receivedAt = now;
+    if (now - peer.crashedAt >= REFUTED_AFTER_MS) peer.crashedAt = Infinity;
     return true;
   }
 
   /** Records that a process seems to have crashed. */
   suspect(id: number, now: Millis): void {
-    const peer = this.#findPeer(id);
+    const peer = this.#peers.get(id);
     if (peer !== undefined) peer.crashedAt = Math.min(peer.crashedAt, now);
   }
 
   /** Treats a process as silent for a while, although its heartbeats arrive. */
   exclude(id: number, until: Millis): void {
-    const peer = this.#findPeer(id);
+    const peer = this.#peers.get(id);
     if (peer !== undefined) peer.excludedUntil = until;
   }
 
   forget(id: number): void {
-    const peer = this.#findPeer(id);
-    if (peer !== undefined) this.#peers.delete(peer.heartbeat.status.diskId);
+    this.#peers.delete(id);
   }
 
   /** Applies the timeouts. Must be called at least once per heartbeat interval. */
@@ -99,25 +138,140 @@ export class Peers {
       }
     }
     this.#updatedAt = now;
-    this.alive = [...this.#peers.values()]
-      .filter((peer) => this.#isAlive(peer, now))
-      .map(({ heartbeat }) => heartbeat)
+    const { self } = this.#context;
+    const heard = [...this.#peers.values()].filter((peer) => this.#isHeard(peer, now));
+    const { admitted, waiting, refused } = this.#classify(heard, now);
+    const included = admitted.filter(({ excludedUntil }) => now >= excludedUntil);
+    const holders = this.#selectHolders(included);
+    if (this.#peers.size > holders.size) this.#forgetPredecessors(holders, now);
+    this.alive = Array.from(holders.values(), ({ heartbeat }) => heartbeat)
       .sort((a, b) => a.from.id - b.from.id);
-    this.reachable = this.alive.filter(({ status }) => status.hears.includes(this.#selfId));
+    this.reachable = this.alive.filter((peer) => hears(peer, self));
+    this.heardIds = [...included, ...waiting].map(({ heartbeat }) => heartbeat.from.id);
+    this.recipients = [
+      ...included.map(({ heartbeat }) => ({ to: heartbeat.from })),
+      ...refused.map(({ heartbeat, refusal }) => ({ to: heartbeat.from, refusal })),
+    ];
   }
 
-  #findPeer(id: number): Peer | undefined {
-    return this.#peers.values().find(({ heartbeat }) => heartbeat.from.id === id);
+  #add(heartbeat: Heartbeat, now: Millis): boolean {
+    if (this.#peers.size >= MAX_PEERS) this.#forgetSilent(now);
+    if (this.#peers.size >= MAX_PEERS) return false;
+    for (const peer of this.#named(heartbeat.from.name)) peer.heardMs = 0;
+    this.#peers.set(heartbeat.from.id, {
+      heartbeat,
+      receivedAt: now,
+      crashedAt: Infinity,
+      excludedUntil: -Infinity,
+      heardMs: 0,
+    });
+    return true;
   }
 
-  #isAlive({ heartbeat, receivedAt, crashedAt, excludedUntil }: Peer, now: Millis): boolean {
+  /** A claimant is in no class while its incumbent seems alive, but may just have stopped. */
+  #classify(
+    heard: readonly Peer[],
+    now: Millis,
+  ): Record<"admitted" | "waiting" | "refused", Peer[]> {
+    const { self, log: { state: { view } } } = this.#context;
+    const claimants = heard.filter(({ heartbeat }) => isClaimant(heartbeat.from, view));
+    const admitted = heard.filter((peer) => !claimants.includes(peer));
+    const waiting: Peer[] = [];
+    if (view === null || claimants.length === 0) return { admitted, waiting, refused: [] };
+    const witness: Witness = {
+      self,
+      view,
+      peers: Array.from(this.#selectHolders(admitted).values(), ({ heartbeat }) => heartbeat),
+      hasListened: now - this.#startedAt >= LISTEN_MS,
+    };
+    for (const claimant of claimants.filter(({ refusal }) => refusal === undefined)) {
+      const { name } = claimant.heartbeat.from;
+      const incumbent = findIncumbent(name, witness);
+      const latest = this.#named(name).findLast(({ heartbeat }) =>
+        !isClaimant(heartbeat.from, view)
+      );
+      if (incumbent !== undefined) this.#refuseIfDuplicate(claimant, incumbent.from);
+      else if (
+        mayAdmit(claimant.heartbeat, latest?.heartbeat.status.phase === "leaving", witness)
+      ) {
+        admitted.push(claimant);
+      } else {
+        waiting.push(claimant);
+        this.#warnIfStuck(claimant);
+      }
+    }
+    return { admitted, waiting, refused: claimants.filter(({ refusal }) => refusal !== undefined) };
+  }
+
+  #refuseIfDuplicate(claimant: Peer, incumbent: Member): void {
+    // A member outside a running view may have missed a move, and have the two the wrong way round.
+    if (this.#context.activity() !== "running") return;
+    if (!areConcurrent(claimant, this.#peers.get(incumbent.id)!)) return;
+    const { from } = claimant.heartbeat;
+    claimant.refusal = { processId: from.id, incumbent };
+    this.#context.warn(
+      `a second ${from.name} at ${formatAddress(from)} is refused: ${from.name} is running at ` +
+        formatAddress(incumbent),
+    );
+  }
+
+  #warnIfStuck({ heartbeat: { from }, heardMs }: Peer): void {
+    if (heardMs < CLAIM_WARNING_MS + this.#failureTimeoutMs) return;
+    this.#context.warn(
+      `${from.name} at ${formatAddress(from)} is ignored: it may still be running at its old ` +
+        "address; if it has moved, update every members file, and restart the members",
+    );
+  }
+
+  /** Returns one process for each name. */
+  #selectHolders(peers: readonly Peer[]): Map<string, Peer> {
+    const holders = new Map<string, Peer>();
+    for (const peer of peers) {
+      const { from } = peer.heartbeat;
+      const holder = holders.getOrInsert(from.name, peer);
+      if (holder === peer) continue;
+      if (supersedes(peer.heartbeat, holder.heartbeat, this.#context.self)) {
+        holders.set(from.name, peer);
+      }
+      if (areConcurrent(peer, holder)) {
+        this.#context.warn(
+          `two processes run as ${from.name}: one is ignored, and should be stopped`,
+        );
+      }
+    }
+    return holders;
+  }
+
+  /** Forgets the processes that have ended, or have lost their address, once their name is in use. */
+  #forgetPredecessors(holders: ReadonlyMap<string, Peer>, now: Millis): void {
+    const { self } = this.#context;
+    for (const [id, peer] of this.#peers) {
+      const { heartbeat, refusal } = peer;
+      const holder = holders.get(heartbeat.from.name) ?? peer;
+      if (holder === peer || refusal !== undefined || !hears(holder.heartbeat, self)) continue;
+      const hasLostAddress = hears(heartbeat, self) &&
+        hasSameAddress(heartbeat.from, holder.heartbeat.from);
+      if (hasLostAddress || !this.#isHeard(peer, now)) this.#peers.delete(id);
+    }
+  }
+
+  #named(name: string): Peer[] {
+    return [...this.#peers.values()].filter(({ heartbeat }) => heartbeat.from.name === name);
+  }
+
+  #isHeard({ heartbeat, receivedAt, crashedAt }: Peer, now: Millis): boolean {
     return crashedAt === Infinity && heartbeat.status.phase !== "leaving" &&
-      now - receivedAt < this.#failureTimeoutMs && now >= excludedUntil;
+      now - receivedAt < this.#failureTimeoutMs;
   }
 
   #forgetSilent(now: Millis): void {
-    for (const [diskId, peer] of this.#peers) {
-      if (!this.#isAlive(peer, now)) this.#peers.delete(diskId);
+    for (const [id, peer] of this.#peers) {
+      if (!this.#isHeard(peer, now)) this.#peers.delete(id);
     }
   }
+}
+
+/** Whether two processes with one name have both been heard for too long to blame late heartbeats. */
+function areConcurrent(a: Peer, b: Peer): boolean {
+  return Math.min(a.heardMs, b.heardMs) >= REFUTED_AFTER_MS;
 }

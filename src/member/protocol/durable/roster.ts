@@ -6,6 +6,7 @@
  * becomes a voter once it has caught up. Quorums count voters only.
  */
 
+import type { Address } from "../../../base/address.ts";
 import { fnv1a } from "../../../base/fnv.ts";
 import type { Member, Successor } from "../../../multicast/protocol/views/view.ts";
 
@@ -17,7 +18,7 @@ const LINEAGE_LENGTH = 32;
 
 export interface RosterEntry {
   readonly name: string;
-  /** Used if the members file doesn't list the name. */
+  /** Where the member last ran. Others send there if their members file doesn't list the name. */
   readonly host: string;
   readonly port: number;
   /** The ID of the voter's data directory; null for a learner. */
@@ -63,7 +64,17 @@ export function nextView(
     0,
     LINEAGE_LENGTH,
   );
-  return { ...view, number: view.number + 1, members, roster, baseIndex, lineage };
+  const entries = roster.map((entry) => {
+    const { host, port } = members.find(({ name }) => name === entry.name) ??
+      addressIn(view, entry);
+    return { ...entry, host, port };
+  });
+  return { ...view, number: view.number + 1, members, roster: entries, baseIndex, lineage };
+}
+
+/** Returns where a member last ran. Earlier releases record a move only in a view's members. */
+export function addressIn({ members }: DurableView, entry: RosterEntry): Address {
+  return members.find(({ name }) => name === entry.name) ?? entry;
 }
 
 /** A run of `member recover`. */

@@ -13,9 +13,14 @@ import { SimulatedDisk } from "./simulated_disk.ts";
 
 const PORT = 7000;
 
+/** A `clone` is a copy below the file system, which the member can't recognize. */
+export const DUPLICATE_DISKS = ["copy", "clone", "empty disk"] as const;
+
 /** A machine with one member. */
 export interface Server {
-  readonly contact: Contact;
+  contact: Contact;
+  /** Its members file, if that doesn't list the cluster's servers. */
+  contacts?: readonly Contact[];
   readonly machine: Machine;
   disk: SimulatedDisk;
   /** The running process; null while the member is down. */
@@ -27,6 +32,7 @@ export interface Server {
 export class Cluster {
   readonly #world: DurableWorld;
   readonly #storedViews = new Set<string>();
+  readonly #duplicateMachines = new Set<Machine>();
 
   /** The machines in the members file. */
   servers: Server[] = [];
@@ -85,6 +91,31 @@ export class Cluster {
     return server;
   }
 
+  /** Sets up another machine under a member's name. No view of the real members may include it. */
+  addDuplicate(original: Server, kind: typeof DUPLICATE_DISKS[number], extraStarts = 0): Server {
+    const machine = this.#world.network.addMachine();
+    const contact = { ...original.contact, host: machine.ip };
+    const contacts = this.servers.map((server) => server === original ? contact : server.contact);
+    const disk = kind === "empty disk" ? this.newDisk() : original.disk.copy();
+    const { state } = disk.synced;
+    disk.cached = disk.synced = {
+      ...disk.synced,
+      state: state && { ...state, startCount: state.startCount + extraStarts },
+      isCopy: kind === "copy",
+    };
+    this.#duplicateMachines.add(machine);
+    return { contact, contacts, machine, disk, process: null, startAt: Infinity };
+  }
+
+  /** Gives a stopped member another address. The running ones keep their members files. */
+  move(server: Server): void {
+    const { network } = this.#world;
+    const vacant = network.addMachine();
+    network.route(server.contact.host, vacant);
+    server.contact = { ...server.contact, host: `${server.contact.name}${vacant.number}.example` };
+    network.route(server.contact.host, server.machine);
+  }
+
   /** Takes a machine out of the members file, and switches it off. */
   removeServer(server: Server): void {
     this.servers = this.servers.filter((other) => other !== server);
@@ -121,21 +152,37 @@ export class Cluster {
   #launch(server: Server): void {
     const { contact, machine, disk } = server;
     server.startAt = Infinity;
+    const isReal = !this.#duplicateMachines.has(machine);
     server.process = new DurableProcess(this.#world, {
       contact,
       machine,
       disk,
-      contacts: this.servers.map((each) => each.contact),
+      contacts: server.contacts ?? this.servers.map((each) => each.contact),
       processes: this.processes,
-      onMoment: (moment, process) => this.onMoment(moment, process),
-      onViewStored: (groupId, view) => this.#countView(groupId, view),
+      onMoment: (moment, process) => {
+        if (isReal) this.onMoment(moment, process);
+      },
+      onViewStored: (groupId, view) => {
+        if (isReal) this.#checkForDuplicates(view);
+        return this.#countView(groupId, view);
+      },
       onView: (state) => this.#recordRunningView(state),
       onExit: (isDiskUnusable) => {
         server.process = null;
-        this.onExit(server, isDiskUnusable);
+        if (isReal) this.onExit(server, isDiskUnusable);
       },
     });
-    this.onStart(server.process);
+    if (isReal) this.onStart(server.process);
+  }
+
+  #checkForDuplicates({ number, members }: DurableView): void {
+    const duplicate = this.processes.find(({ id, machine }) =>
+      this.#duplicateMachines.has(machine) && members.some((member) => member.id === id)
+    );
+    if (duplicate === undefined) return;
+    this.#world.reportDefect(
+      `the duplicate ${duplicate.name}#${duplicate.number} took a running voter's place in view ${number}`,
+    );
   }
 
   #countView(groupId: string, { number }: DurableView): boolean {

@@ -3,6 +3,7 @@
 import type { Millis } from "../../../base/process.ts";
 import type { Random } from "../../../base/random.ts";
 import type { Cluster, Server } from "./cluster.ts";
+import { MAX_DRILL_MS, startDrill } from "./drill.ts";
 import type { DurableOperator } from "./durable_operator.ts";
 import type { DurableFaults, Moment } from "./durable_options.ts";
 import type { DurableProcess } from "./durable_process.ts";
@@ -57,7 +58,7 @@ export class DurableFaultInjector {
   readonly #aims: Moment[] = [];
   /** The faults that wait for the next power cut. */
   #deferredDiskFaults: DiskFault[] = [];
-  /** The functions that end the current pauses and free the full disks. */
+  /** The functions that end the current faults, such as pauses and full disks. */
   readonly #repairs = new Set<() => void>();
 
   constructor(world: DurableWorld, cluster: Cluster, operator: DurableOperator, random: Random) {
@@ -94,6 +95,8 @@ export class DurableFaultInjector {
       [faults.diskLosses, () => this.#injectDiskFault((servers) => this.#loseDisk(servers))],
       [faults.restores, () => this.#takeBackups()],
       [faults.disasters, () => this.#loseMajority()],
+      [faults.drills, () => this.#drill()],
+      [faults.relocations, () => this.#relocate()],
     ];
   }
 
@@ -211,6 +214,30 @@ export class DurableFaultInjector {
   #resize(): void {
     if (this.#random.chance(0.5)) this.#operator.addMember();
     else this.#operator.removeMember(this.#pick(this.#cluster.servers));
+  }
+
+  #drill(): void {
+    const server = this.#shuffledServers()
+      .find(({ process }) => (process?.group?.status.view?.members.length ?? 0) > 1);
+    if (server === undefined) return;
+    const end = startDrill(this.#world, this.#cluster, server, this.#random);
+    this.#repairAfter(this.#random.between(0, MAX_DRILL_MS), end);
+  }
+
+  #relocate(): void {
+    const cluster = this.#cluster;
+    const server = this.#pick(cluster.servers);
+    const { name, host: oldHost } = server.contact;
+    this.#crashServer(server, this.#operator.drawDownTime());
+    cluster.move(server);
+    const { host } = server.contact;
+    this.#world.counts.relocations++;
+    this.#world.note(`${name} moves to ${host}`);
+    // This stands for updating all members files.
+    this.#repairs.add(() => {
+      const { machine } = cluster.servers.find(({ contact }) => contact.name === name) ?? server;
+      for (const each of [oldHost, host]) this.#world.network.route(each, machine);
+    });
   }
 
   // --- Power

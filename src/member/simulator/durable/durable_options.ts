@@ -144,6 +144,18 @@ export const DISK_KNOBS = {
     "How often a disk is replaced by an empty one",
   ),
   restores: fault("--restores", FAULT_COUNT, 0, "How often a disk is restored from a backup"),
+  drills: fault(
+    "--drills",
+    FAULT_COUNT,
+    0,
+    "How often a copy or an empty disk is started under the name of a running member",
+  ),
+  relocations: fault(
+    "--relocations",
+    FAULT_COUNT,
+    0,
+    "How often a member restarts at another address",
+  ),
   outageDamageRate: fault(
     "--outage-damage",
     SHARE,
@@ -243,6 +255,8 @@ export function zeroDurableCounts() {
     damageFound: 0,
     diskLosses: 0,
     restores: 0,
+    drills: 0,
+    relocations: 0,
     additions: 0,
     removals: 0,
     refusedChanges: 0,

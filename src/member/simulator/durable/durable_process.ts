@@ -151,6 +151,10 @@ export class DurableProcess implements ProgramHost {
     return this.#launch.disk;
   }
 
+  get isPaused(): boolean {
+    return this.#pauseCount > 0;
+  }
+
   /** The protocol instance, for reading only; null until the first turn. */
   get group(): Readonly<DurableGroup> | null {
     return this.#group;

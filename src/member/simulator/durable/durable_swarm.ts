@@ -24,7 +24,7 @@ const OPTIONS_STREAM = 6;
  * - `disks`: disks fail, mostly in a power cut while a member is behind.
  * - `backups`: disks are restored in power cuts during view changes, several at once.
  * - `snapshots`: large and slow snapshots, downloads that break, and programs that stall.
- * - `roster`: members are added and removed, and majorities are lost.
+ * - `roster`: members are added, removed, moved and duplicated, and majorities are lost.
  */
 const PROFILES = [
   "anything",
@@ -110,6 +110,7 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
           crashes: maybeUpTo(2),
           aimedCuts: maybeUpTo(3),
           singleCutRate: 1,
+          drills: maybeUpTo(4, 0.7),
         };
       case "restarts":
         if (hasLongOutages) return { crashes: members, leaves: upTo(2), downMaxMs: 30_000 };
@@ -175,6 +176,8 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
           disasters: maybeUpTo(2, 0.3),
           partitions: maybeUpTo(2, 0.3),
           crashes: maybeUpTo(2, 0.3),
+          drills: maybeUpTo(3),
+          relocations: maybeUpTo(3),
         };
     }
   }
@@ -203,6 +206,8 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
       restores: maybeUpTo(2, 0.2),
       outageDamageRate: maybeRate(),
       disasters: maybeUpTo(1, 0.1),
+      drills: maybeUpTo(3),
+      relocations: maybeUpTo(2, 0.3),
     };
   }
 }
