@@ -103,7 +103,7 @@ ioTest(
       assert.equal(code, 1);
       assert.match(stderr, /^Job for .* failed/);
     };
-    const say = (text: string) => machine.do("sh", "-c", said("echo").replace("hello", text));
+    const say = (text: string) => machine.do("sh", "-c", said("echo say").replace("hello", text));
     let fence = 0;
 
     await t.step("the page says how they are installed, and the first one starts", async () => {
@@ -192,6 +192,23 @@ ioTest(
       }
     });
 
+    await t.step("the store starts empty only once, and then waits for its volume", async () => {
+      const [unit, data] = ["mpcomm-store@a", "/var/lib/mpcomm/store-a"];
+      const permission = page.indexOf(said("echo MPCOMM_BOOTSTRAP"));
+      const lines = page.slice(permission - 2, permission + 2);
+      await machine.do("sh", "-e", "-c", `cd /${BOUGHT}\n${lines.join("\n")}`);
+      await machine.do("systemctl", "stop", unit);
+      await machine.do("mv", data, `${data}.volume`);
+      await startFails(unit);
+      await machine.says(unit, /store-a has no data: mount its volume/);
+      await machine.do("mv", "-T", `${data}.volume`, data);
+      await machine.becomes(unit, "ActiveState", (state) => state === "active");
+      await machine.do("systemctl", "stop", unit);
+      for (const each of STARTED) {
+        assert.match(await machine.show(each, "RequiresMountsFor"), /\/var\/lib\/mpcomm\b/);
+      }
+    });
+
     await t.step("without the right to its port, one is started again and again", async () => {
       await machine.do("sh", "-c", "echo MPCOMM_LISTEN=127.0.0.1:80 > /etc/mpcomm/manager.env");
       await startFails("mpcomm-manager");
@@ -254,6 +271,7 @@ function machineFiles(): Record<string, string> {
   const files: Record<string, string> = {
     [`${BOUGHT}/group.key`]: `${SECRET}\n`,
     [`${BOUGHT}/machines.txt`]: "a 127.0.0.1:7500\n",
+    [`${BOUGHT}/store.txt`]: "a 127.0.0.1:7600\n",
     "etc/mpcomm/coordinator.env":
       `MPCOMM_TD=3600\nMPCOMM_OPTIONS=--metrics ${METRICS} --log-format json\n`,
     "etc/mpcomm/gossip.txt": "a 127.0.0.1:7400\nb 127.0.0.1:7401\n",
@@ -262,6 +280,9 @@ function machineFiles(): Record<string, string> {
   };
   for (const { name } of Deno.readDirSync(FOLDER)) {
     files[`${BOUGHT}/${name}`] = Deno.readTextFileSync(join(FOLDER, name));
+  }
+  for (const path of ["14_store/store.py", "14_store/mpcomm.py"]) {
+    files[path] = Deno.readTextFileSync(join(FOLDER, "../..", path));
   }
   // How long they wait is looked at above.
   for (const [name] of SERVICES) {
