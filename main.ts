@@ -72,6 +72,16 @@ export const COMMANDS: CommandTable = {
     brief: "Remove members from a group",
     load: () => import("./src/member/cli/member_remove_command.ts"),
   },
+  "member backup": {
+    purpose: "operations",
+    brief: "Back up a running durable group",
+    load: () => import("./src/member/cli/member_backup_command.ts"),
+  },
+  "member restore": {
+    purpose: "operations",
+    brief: "Make a new group from a backup",
+    load: () => import("./src/member/cli/member_restore_command.ts"),
+  },
   "member inspect": {
     purpose: "operations",
     brief: "Show and check a member's data directory",

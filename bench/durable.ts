@@ -1,11 +1,14 @@
 /**
  * How a durable group copes with size: a large snapshot, and a long history.
  *
- * `deno run -A bench/durable.ts [--megabytes 1000] [--messages 300000] [--only snapshot,history] [--folder DIR]`
+ * `deno run -A bench/durable.ts [--megabytes 1000] [--messages 300000] [--only snapshot,backup,history] [--folder DIR]`
  *
  * `snapshot`: three members hold a snapshot of that size, and a fourth is added. One client
  * multicasts all the while, one message at a time. A pause is the longest time between two of its
  * deliveries. Memory is the peak resident size of each member over its whole life.
+ *
+ * `backup`: three such members are backed up to the disk that they use, while that client multicasts.
+ * The backup is then restored, and a member starts with it.
  *
  * `history`: three members deliver that many messages of 100 bytes, and then ten times as many, with
  * snapshots of 1 MB. Disk use is the peak of one directory, sampled every 100 ms. A restart lasts from
@@ -122,28 +125,38 @@ async function longestPauseDuring(writer: Replica, work: Promise<unknown>): Prom
   return longestMs;
 }
 
+/** Makes three members store a snapshot, and returns the longest pause while they sync it. */
+async function saveSnapshots(
+  folder: string,
+  replicas: readonly Replica[],
+  snapshotBytes: number,
+): Promise<number> {
+  const writer = replicas[0]!;
+  // The log is pruned back to the snapshot before the last, so a small one comes first.
+  for (const bytes of [MEGABYTE, snapshotBytes]) {
+    for (const replica of replicas) replica.snapshotBytes = bytes;
+    await writer.multicast("x".repeat(100_000), 64);
+    while (replicas.some((replica) => replica.lastSnapshotBytes !== bytes)) await pause(100);
+  }
+  const isSaved = (name: string) =>
+    [...Deno.readDirSync(`${folder}/${name}`)].some((entry) =>
+      /^snapshot-\d/.test(entry.name) &&
+      Deno.statSync(`${folder}/${name}/${entry.name}`).size === snapshotBytes
+    );
+  const saving = (async () => {
+    while (!["m0", "m1", "m2"].every(isSaved)) await pause(100);
+    await pause(1000);
+  })();
+  return await longestPauseDuring(writer, saving);
+}
+
 async function measureSnapshot(folder: string, snapshotBytes: number): Promise<void> {
   const ports = freePorts(4);
   const file = writeMachines(folder, ports.slice(0, 3));
   const replicas = startThree(folder, file);
   const writer = replicas[0]!;
   try {
-    // The log is pruned back to the snapshot before the last, so a small one comes first.
-    for (const bytes of [MEGABYTE, snapshotBytes]) {
-      for (const replica of replicas) replica.snapshotBytes = bytes;
-      await writer.multicast("x".repeat(100_000), 64);
-      while (replicas.some((replica) => replica.lastSnapshotBytes !== bytes)) await pause(100);
-    }
-    const isSaved = (name: string) =>
-      [...Deno.readDirSync(`${folder}/${name}`)].some((entry) =>
-        /^snapshot-\d/.test(entry.name) &&
-        Deno.statSync(`${folder}/${name}/${entry.name}`).size === snapshotBytes
-      );
-    const saving = (async () => {
-      while (!["m0", "m1", "m2"].every(isSaved)) await pause(100);
-      await pause(1000);
-    })();
-    const savePauseMs = await longestPauseDuring(writer, saving);
+    const savePauseMs = await saveSnapshots(folder, replicas, snapshotBytes);
     const [command, ...words] = mpcommWords();
     const add = ["member", "add", "m3", `127.0.0.1:${ports[3]}`, "--machines", file];
     await runTool(command, [...words, ...add]);
@@ -160,6 +173,51 @@ async function measureSnapshot(folder: string, snapshotBytes: number): Promise<v
       ["until the new member is ready, s", (await joined / 1000).toFixed(1)],
       ["longest pause meanwhile, ms", joinPauseMs.toFixed(0)],
       ["longest pause while all three sync theirs, ms", savePauseMs.toFixed(0)],
+    ]);
+  } finally {
+    await Promise.all(replicas.map((replica) => replica.kill()));
+  }
+}
+
+/** Runs `mpcomm member ...`, and returns its duration and its peak memory. */
+async function runMeasured(...args: string[]): Promise<{ seconds: number; megabytes: number }> {
+  const [command, ...words] = mpcommWords();
+  const startedAt = performance.now();
+  const child = spawn(command, [...words, "member", ...args, "--quiet"], { stdio: "inherit" });
+  let kiB = 0;
+  while (child.exitCode === null && child.signalCode === null) {
+    kiB = await peakKiB(child.pid!) || kiB;
+    await pause(20);
+  }
+  if (child.exitCode !== 0) throw new Error(`member ${args[0]} has failed`);
+  return { seconds: (performance.now() - startedAt) / 1000, megabytes: kiB * 1024 / MEGABYTE };
+}
+
+async function measureBackup(folder: string, snapshotBytes: number): Promise<void> {
+  const file = writeMachines(folder, freePorts(3));
+  const replicas = startThree(folder, file);
+  const writer = replicas[0]!;
+  try {
+    await saveSnapshots(folder, replicas, snapshotBytes);
+    const running = runMeasured("backup", `${folder}/backup`, "--machines", file);
+    const pauseMs = await longestPauseDuring(writer, running);
+    const backup = await running;
+    const peaks = await Promise.all(replicas.map((replica) => replica.peakMegabytes()));
+    const usualPauseMs = await longestPauseDuring(writer, pause(1000 * backup.seconds));
+    const drill = `${folder}/drill`;
+    const restore = await runMeasured("restore", `${folder}/backup`, "--data", `${drill}/m0`);
+    const restored = new Replica(drill, "m0", writeMachines(drill, freePorts(1)));
+    replicas.push(restored);
+    await restored.ready;
+    if (restored.lastSnapshotBytes !== snapshotBytes) throw new Error("no snapshot was restored");
+    table([`a backup of ${snapshotBytes / MEGABYTE} MB`, ""], [
+      ["backup, s", backup.seconds.toFixed(1)],
+      ["longest pause meanwhile, ms", pauseMs.toFixed(0)],
+      ["longest pause without a backup, ms", usualPauseMs.toFixed(0)],
+      ["memory of the backup, MB", backup.megabytes.toFixed(0)],
+      ["memory of the members, MB", peaks.map(Math.round).join(", ")],
+      ["restore, s", restore.seconds.toFixed(1)],
+      ["memory of the restore, MB", restore.megabytes.toFixed(0)],
     ]);
   } finally {
     await Promise.all(replicas.map((replica) => replica.kill()));
@@ -204,12 +262,13 @@ const { values: options } = parseArgs({
   options: {
     megabytes: { type: "string", default: "1000" },
     messages: { type: "string", default: "300000" },
-    only: { type: "string", default: "snapshot,history" },
+    only: { type: "string", default: "snapshot,backup,history" },
     folder: { type: "string" },
   },
 });
 const MEASUREMENTS: Readonly<Record<string, (folder: string) => Promise<void>>> = {
   snapshot: (folder) => measureSnapshot(folder, Number(options.megabytes) * MEGABYTE),
+  backup: (folder) => measureBackup(folder, Number(options.megabytes) * MEGABYTE),
   history: (folder) => measureHistory(folder, Number(options.messages)),
 };
 for (const name of options.only.split(",")) {

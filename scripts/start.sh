@@ -111,11 +111,11 @@ mpcomm_open_cache() {
 # peer's flags, see PEER_FLAGS in src/os/self_command.ts.
 #
 # Sets mpcomm_nice to a command that lowers the priority, or to nothing. A backup yields the CPU to the
-# coordinator; with a still lower priority it might read more slowly than the store is pruned.
+# group; with a still lower priority it might read more slowly than the store is pruned.
 mpcomm_tune() {
   mpcomm_nice=
   case " $* " in
-  ' coordinator backup '*)
+  ' coordinator backup '* | ' member backup '*)
     # Where setpriority is denied, as by systemd's SystemCallFilter, nice may fail or be killed.
     if { nice -n 5 /bin/sh -c :; } 2>/dev/null; then mpcomm_nice='nice -n 5'; fi ;;
   esac
@@ -126,7 +126,8 @@ mpcomm_tune() {
   ' participant '*)
     mpcomm_set MALLOC_ARENA_MAX 1 # glibc would keep a pool for each thread.
     mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=2,--no-turbofan,--no-sparkplug,--single-threaded-gc' ;;
-  ' coordinator backup '* | ' coordinator restore '* | ' coordinator migrate '*)
+  ' coordinator backup '* | ' coordinator restore '* | ' coordinator migrate '* | \
+    ' member backup '* | ' member restore '*)
     # A copy keeps about 15 MiB, and the rest is garbage. By default V8 lets that pile up, and frees
     # buffers on another thread, so a long copy would take twice the memory of a short one.
     mpcomm_set MALLOC_ARENA_MAX 1

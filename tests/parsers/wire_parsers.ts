@@ -15,6 +15,7 @@ import {
   decodeManagerReply,
   decodeManagerRequest,
 } from "../../src/manager/wire/manager_messages.ts";
+import { decodeBackupReply, decodeBackupRequest } from "../../src/member/wire/backup_records.ts";
 import {
   decodeDurableMessage,
   decodeFetchReply,
@@ -364,6 +365,12 @@ export const WIRE_PARSERS: readonly Parser[] = [
   },
   messages("a request for a log or a snapshot", decodeFetchRequest, durable.REQUESTS),
   messages("a reply with a log or a snapshot", decodeFetchReply, durable.REPLIES),
+  messages("a request for a backup", decodeBackupRequest, [{ type: "backup", id: 7 }]),
+  messages("a reply with part of a backup", decodeBackupReply, [
+    { type: "record", bytes: Uint8Array.of(1, 2), checksum: 3 },
+    { type: "pending" },
+    { type: "error", reason: "it has stopped" },
+  ]),
   stored("a durable member's state", decodeStoredState, encodeStoredState, durable.STORED_STATE),
   {
     what: "a notice",

@@ -30,3 +30,14 @@ ioTest("a member goes on from a directory of format 1", async () => {
   assert.deepEqual(delivered(a), ["x".repeat(999_999), "first", "tab\tand é", "last"]);
   assert.deepEqual(a.events("deliver").map((event) => event.position), [3, 4, 5, 6]);
 });
+
+ioTest("a backup of format 1 becomes a group with other names", async () => {
+  await using group = new DurableMembers("xy");
+  const file = `${import.meta.dirname}/durable/format_1.backup`;
+  const { code } = await runToEnd(["member", "restore", file, "--data", group.directory("y")]);
+  assert.equal(code, 0);
+  const [x] = await group.startView("xy");
+  await put(x, "last");
+  assert.deepEqual((await x.event("restore")).snapshot, { sky: "blue" });
+  assert.deepEqual(delivered(x), ["first", "tab\tand é", "last"]);
+});

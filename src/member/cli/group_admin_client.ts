@@ -1,5 +1,5 @@
 /**
- * The client with which `member status`, `add` and `remove` query a group's members and manager.
+ * The client with which `member status`, `add`, `remove` and `backup` query a group.
  */
 
 import type { Address } from "../../base/address.ts";
@@ -25,9 +25,10 @@ export type ForgetResult = Awaited<ReturnType<typeof forgetMember>>;
 
 export class GroupAdminClient {
   readonly #options: AdminClientOptions;
-  readonly #authenticator: Authenticator;
   /** The processes in the members file or the manager's list. */
   readonly #targets: readonly SurveyTarget[];
+
+  readonly authenticator: Authenticator;
 
   /**
    * Creates a client from the members file or the manager's list.
@@ -48,7 +49,7 @@ export class GroupAdminClient {
     targets: readonly SurveyTarget[],
   ) {
     this.#options = options;
-    this.#authenticator = authenticator;
+    this.authenticator = authenticator;
     this.#targets = targets;
   }
 
@@ -64,7 +65,7 @@ export class GroupAdminClient {
 
   sendRequest(address: Address, request: MemberRequest): Promise<MemberResult> {
     return sendMemberRequest(address, request, {
-      authenticator: this.#authenticator,
+      authenticator: this.authenticator,
       timeoutMs: this.#options.timeoutMs,
     });
   }
@@ -78,7 +79,7 @@ export class GroupAdminClient {
     const options = this.#options;
     if ("members" in options) return "unknown";
     const { manager, group } = options;
-    return await forgetMember(manager, group, name, { authenticator: this.#authenticator });
+    return await forgetMember(manager, group, name, { authenticator: this.authenticator });
   }
 
   get #surveyOptions(): SurveyOptions {

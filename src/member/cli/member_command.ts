@@ -85,7 +85,8 @@ const parser = merge(
       word({ metavar: "WHEN", noun: "policy", keywords: ["always", "first", "never"] as const }),
       "always",
       "When this member may start the group with an empty state: 'always', 'first' (unless the " +
-        "group is known to have run before) or 'never'. If it may not, it exits with an error",
+        "group is known to have run before) or 'never'. If it may not, it exits with an error. " +
+        "Use 'never' for a service with --data, after the group's first start",
     ),
     replace: toggle(
       ["--replace"],
@@ -160,7 +161,10 @@ export const command: Command<MemberOptions> = {
     "With --data, a message is delivered only when it is on the disks of a majority, and any " +
     "majority resumes by itself, also after all members have stopped. Each deliver event then has " +
     "a position, which grows for the life of the group. See docs/durable.md, and mpcomm member " +
-    "add, remove, inspect and recover.",
+    "add, remove, backup, restore, inspect and recover.",
+    "The members of such a group compare their programs' snapshots from time to time. " +
+    '{"event":"diverged","members":["c"],"from":P,"to":Q} means that the state of c came to ' +
+    "differ between those positions; mpcomm member status shows it too.",
     "The exit code is 1 if the member leaves with undelivered messages, or if it holds the only " +
     "copy of the state and leaves before a joiner has received it.",
   ],
@@ -182,7 +186,7 @@ export const command: Command<MemberOptions> = {
       'The program writes {"multicast":"TEXT"}, and reads ' +
       '{"event":"deliver","sender":"a","seq":1,"text":"TEXT"}. Its own messages are delivered ' +
       "like all others. The group continues while a majority of its members can reach each " +
-      "other.",
+      "other. With --data, replicas are compared, and a difference is the event diverged.",
     ],
     options: [
       "--manager",

@@ -1,8 +1,10 @@
 /** Opens the directory of `mpcomm member --data`, and checks that it suits the other options. */
 
+import { assert } from "../../base/assert.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import type { GroupSource } from "../../multicast/host/member_address.ts";
 import { DataDirectory } from "../host/storage/data_directory.ts";
+import { claimDirectory } from "../host/storage/offline_directory.ts";
 import { MAX_ROSTER_SIZE } from "../host/durable/durable_host.ts";
 
 export interface MemberData extends AsyncDisposable {
@@ -15,7 +17,8 @@ export async function openMemberData(
   name: string,
   source: GroupSource,
 ): Promise<MemberData> {
-  if (source.kind === "static" && source.members.length > MAX_ROSTER_SIZE) {
+  assert(source.kind === "static", "--data needs --machines");
+  if (source.members.length > MAX_ROSTER_SIZE) {
     throw new UsageError(
       `--machines: a durable group has at most ${MAX_ROSTER_SIZE} members, and the file lists ` +
         source.members.length,
@@ -27,10 +30,11 @@ export async function openMemberData(
   } catch (error) {
     throw inputError(error, "--data");
   }
-  const owner = directory.state?.name ?? name;
-  if (owner !== name) {
+  const contacts = source.members.map((member) => ({ name: member.name, ...member.address }));
+  const refusal = claimDirectory(directory, name, contacts);
+  if (refusal !== null) {
     await directory.close();
-    throw new UsageError(`--data: ${path} belongs to the member ${owner}, not to ${name}`);
+    throw new UsageError(`--data: ${path} ${refusal}`);
   }
   return { directory, [Symbol.asyncDispose]: () => directory.close() };
 }

@@ -3,13 +3,22 @@
 import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { maybeArgument, outputOptions } from "../../cli/options.ts";
+import { maybe, maybeArgument, outputOptions } from "../../cli/options.ts";
+import { wholeNumber } from "../../cli/values/numbers.ts";
 import { directory } from "../../cli/values/path.ts";
 import type { MemberInspectOptions } from "./run_member_inspect.ts";
 
 const parser = merge(
   object("Arguments", {
     directory: maybeArgument(directory(), "The --data directory of a stopped member"),
+  }),
+  object("Options", {
+    position: maybe(
+      "--position",
+      wholeNumber("P", { min: 1, max: Number.MAX_SAFE_INTEGER }),
+      "Print the message at this position instead, with --json as a 'message' event. The exit " +
+        "code is 2 if the log doesn't have it",
+    ),
   }),
   outputOptions,
 );
@@ -27,6 +36,7 @@ export const command: Command<MemberInspectOptions> = {
   examples: {
     "member inspect data/a": "a summary",
     "member inspect data/a --json": "one JSON object",
+    "member inspect data/a --position 17": "the message that a program fails on",
   },
   check({ directory }) {
     if (directory === undefined) throw new UsageError("DIR is missing");

@@ -11,15 +11,21 @@ import {
   inspectDirectory,
   type Inspection,
   type StoredMember,
+  UNFINISHED_RESTORE_DAMAGE,
 } from "../host/storage/offline_directory.ts";
+import { readStoredMessage, type StoredMessage } from "../host/storage/stored_message.ts";
 
-export type MemberInspectOptions = OutputOptions & { readonly directory: string | undefined };
+export type MemberInspectOptions = OutputOptions & {
+  readonly directory: string | undefined;
+  readonly position: number | undefined;
+};
 
 const LABEL_WIDTH = 10;
 
 /** Prints what a directory holds, and returns the exit code. */
 export function runMemberInspect(options: MemberInspectOptions, terminal: Terminal): number {
   const path = options.directory!;
+  if (options.position !== undefined) return printMessage(path, options.position, terminal);
   let inspection: Inspection;
   try {
     inspection = inspectDirectory(path);
@@ -46,6 +52,33 @@ export function directoryError(error: unknown, advice: string): Error {
   return inputError(error, undefined, isInUse ? `${message}; ${advice}` : message);
 }
 
+function printMessage(path: string, position: number, terminal: Terminal): number {
+  let message: StoredMessage;
+  try {
+    message = readStoredMessage(path, position);
+  } catch (error) {
+    throw directoryError(error, "stop its member first");
+  }
+  const { sender, seq, callId, content } = message;
+  const [key, value] = typeof content === "string"
+    ? ["text", content]
+    : ["base64", content.toBase64()];
+  terminal.event({ event: "message", position, sender, seq, id: callId, [key]: value });
+  const fields: [label: string, value: string][] = [
+    ["position", String(position)],
+    ["sender", sender],
+    ["seq", String(seq)],
+    ["call ID", callId ?? "none"],
+    [key, value],
+  ];
+  terminal.result(fields.map(formatField).map(escapeControls).join("\n"));
+  return EXIT_SUCCESS;
+}
+
+function formatField([label, value]: [label: string, value: string]): string {
+  return label.padEnd(LABEL_WIDTH) + value;
+}
+
 function toEventFields(member: StoredMember): Record<string, unknown> {
   return {
     name: member.name,
@@ -70,6 +103,7 @@ function describeInspection(path: string, inspection: Inspection): string[] {
     case "empty":
       return [`${path} holds no member's data`];
     case "damaged":
+      if (inspection.damage === UNFINISHED_RESTORE_DAMAGE) return [`${path}: ${inspection.damage}`];
       return [
         `${path} is damaged: ${inspection.damage}`,
         "Move it aside, and start its member with an empty directory. If the intact directories " +
@@ -78,9 +112,7 @@ function describeInspection(path: string, inspection: Inspection): string[] {
     case "intact":
       return [
         `${path} is intact, and has ${plural(inspection.sizeBytes, "byte")}`,
-        ...describeMember(inspection.member).map(([label, value]) =>
-          label.padEnd(LABEL_WIDTH) + value
-        ),
+        ...describeMember(inspection.member).map(formatField),
       ];
   }
 }

@@ -60,7 +60,7 @@ function readRecoverable(path: string): StoredMember {
   } catch (error) {
     throw directoryError(error, IN_USE_ADVICE);
   }
-  const advice = "recover another member's directory, or a backup";
+  const advice = "recover another member's directory, or restore a backup";
   if (inspection.condition === "damaged") {
     throw new UsageError(`${path} is damaged: ${inspection.damage}; ${advice}`);
   }
@@ -69,6 +69,9 @@ function readRecoverable(path: string): StoredMember {
   }
   if (inspection.member.view === null) {
     throw new UsageError(`${path} is from a member that never finished joining a group; ${advice}`);
+  }
+  if (inspection.member.roster.length === 0) {
+    throw new UsageError(`${path} has just been restored, and needs no recovery: start a member`);
   }
   return inspection.member;
 }

@@ -9,6 +9,7 @@ import {
   oneOf,
   record,
   requireUtf8,
+  type Shape,
   text,
 } from "../../codec/validation.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
@@ -65,28 +66,34 @@ export const successor = record<DurableSuccessor>({
 
 export const lineage = array(uint32, MAX_LIST_LENGTH);
 
+export const recoveries = array(
+  record<Recovery>({ index: count, position: count }),
+  MAX_LIST_LENGTH,
+);
+
 export const durableView = record<DurableView>({
   number: uint32,
   members,
   roster,
   baseIndex: count,
   lineage,
-  recoveries: array(record<Recovery>({ index: count, position: count }), MAX_LIST_LENGTH),
+  recoveries,
 });
 
 export const viewStarts = array(record<ViewStart>({ view: uint32, index: count }), MAX_LIST_LENGTH);
 
-export const snapshotInfo = record<SnapshotInfo>({
+export const SNAPSHOT_FIELDS: Shape<Omit<SnapshotInfo, "view">> = {
   format: oneOf(["json", "bytes", "file"]),
   sizeBytes: count,
   checksum: uint32,
   index: count,
-  view: uint32,
   senders: array(
     record<SenderProgress>({ name, id: uint32, incarnation: uint32, seq: count }),
     MAX_PROCESSES,
   ),
-});
+};
+
+export const snapshotInfo = record<SnapshotInfo>({ ...SNAPSHOT_FIELDS, view: uint32 });
 
 function matching(pattern: RegExp, expected: string): Check<string> {
   return (value, field) => {

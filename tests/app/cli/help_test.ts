@@ -52,6 +52,7 @@ const MEMBERS = new Set([
   "member status",
   "member add",
   "member remove",
+  "member backup",
   ...["coordinator", "coordinator status", "coordinator remove", "participant"],
   "coordinator backup",
   "coordinator check",
@@ -91,7 +92,9 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   ],
   "member status": ["--manager HOST:PORT", "--group NAME", "--machines FILE", "--timeout DURATION"],
   "member add": ["--group NAME", "--machines FILE", "--timeout DURATION"],
-  "member inspect": ["DIR"],
+  "member backup": ["--group NAME", "--machines FILE", "--fresh", "--timeout DURATION"],
+  "member restore": ["--data DIR", "--fresh"],
+  "member inspect": ["DIR", "--position P"],
   "member recover": ["DIR", "--yes"],
   "member remove": [
     "--manager HOST:PORT",

@@ -191,3 +191,18 @@ ioTest("a read-only directory can be inspected, but not used", async () => {
     Deno.chmodSync(path, 0o700);
   }
 });
+
+ioTest("member inspect prints the message at a position, also after a recovery", async () => {
+  await using group = new DurableMembers("a");
+  const path = await runAlone(group);
+  const [, { nextPosition: position }] = (await recover(path, "--yes", "--json")).events;
+  const [a] = await group.startView("a");
+  await put(a, "\0mpcomm-call:order-7\0red\x1b[31m\n");
+  await crash(a);
+  const show = (...words) => runToEnd(["member", "inspect", path, "--position", ...words]);
+  assert.deepEqual((await show(`${position}`, "--json")).events, [
+    { event: "message", position, sender: "a", seq: 1, id: "order-7", text: "red\x1b[31m\n" },
+  ]);
+  assert.match((await show(`${position}`)).stdout, /^call ID +order-7\ntext +red\\u001b\[31m\\n$/m);
+  assertRefused(await show("2"), 2, /no message at position 2: a recovery or restore skipped it/);
+});

@@ -30,6 +30,7 @@ import { requireVerifiableAddress } from "../../../net/bind.ts";
 import type { DatagramHandler, DatagramSocket } from "../../../net/datagram_socket.ts";
 import { EmulatedSender } from "../../../net/emulation/emulated_sender.ts";
 import type { LinkSpec } from "../../../net/emulation/link_spec.ts";
+import type { TcpConnection } from "../../../net/tcp_connection.ts";
 import { shortReason } from "../../../net/tcp_errors.ts";
 import type { UdpPreference } from "../../../net/udp/udp_driver.ts";
 import { type AwaitedPeer, explainsSilence, UdpMonitor } from "../../../net/udp_monitor.ts";
@@ -42,11 +43,13 @@ import type { DurableProgram } from "../../protocol/durable/program_feed.ts";
 import { type DurableStore, StorageError } from "../../protocol/durable/store.ts";
 import {
   decodeDurableMessage,
+  decodeFetchRequest,
   encodeDurableMessage,
   isDurableDatagram,
 } from "../../wire/durable_messages.ts";
+import { isBackupRequest, serveBackup } from "../backup/backup_server.ts";
 import { handleAdminRequest } from "./admin_requests.ts";
-import { FetchClient, isFetchRequest, serveFetches } from "./fetch_connections.ts";
+import { FetchClient, isFetchRequest, serveRequests } from "./fetch_connections.ts";
 
 export { MAX_ROSTER_SIZE } from "../../protocol/durable/roster.ts";
 
@@ -136,10 +139,7 @@ export class DurableHost implements DatagramHandler {
       onExit: suspect,
       emulatesSilence: explainsSilence(options.link),
       handleRequest: (request) => this.#handleRequest(request),
-      handleSession: (request, connection) =>
-        isFetchRequest(request)
-          ? serveFetches(connection, request, (fetch) => this.#serve(fetch))
-          : null,
+      handleSession: (request, connection) => this.#handleSession(request, connection),
       authenticator,
       udpPreference,
     });
@@ -365,6 +365,14 @@ export class DurableHost implements DatagramHandler {
       }
     }
     this.actOnDisk((group) => group.receiveFetchReply(requestId, reply, performance.now()));
+  }
+
+  #handleSession(request: unknown, connection: TcpConnection): Promise<void> | null {
+    if (isBackupRequest(request)) {
+      return serveBackup(connection, request, (action) => this.actOnDisk(action));
+    }
+    if (!isFetchRequest(request)) return null;
+    return serveRequests(connection, request, (fetch) => this.#serve(decodeFetchRequest(fetch)));
   }
 
   #serve(request: FetchRequest): FetchReply {

@@ -7,11 +7,7 @@ import type { Authenticator } from "../../../net/authenticator.ts";
 import { connectTcp } from "../../../net/tcp_client.ts";
 import type { TcpConnection } from "../../../net/tcp_connection.ts";
 import type { FetchReply, FetchRequest } from "../../protocol/durable/messages.ts";
-import {
-  decodeFetchReply,
-  decodeFetchRequest,
-  MAX_FETCH_REPLY_BYTES,
-} from "../../wire/durable_messages.ts";
+import { decodeFetchReply, MAX_FETCH_REPLY_BYTES } from "../../wire/durable_messages.ts";
 
 /** A provider closes a connection after it has been idle for this long. */
 const IDLE_TIMEOUT_MS: Millis = 60_000;
@@ -22,20 +18,15 @@ export function isFetchRequest(request: unknown): boolean {
   return type === "fetch-log" || type === "fetch-snapshot";
 }
 
-/**
- * Answers requests until the connection closes.
- *
- * @throws {TypeError} if a request is invalid.
- */
-export async function serveFetches(
+/** Answers requests until the connection closes, or `serve` throws. */
+export async function serveRequests(
   connection: TcpConnection,
   firstRequest: unknown,
-  serve: (request: FetchRequest) => FetchReply,
+  serve: (request: unknown) => unknown,
 ): Promise<void> {
   connection.setDeadline(IDLE_TIMEOUT_MS);
   for (let request = firstRequest; request !== undefined; request = await connection.receive()) {
-    const reply = serve(decodeFetchRequest(request));
-    const frame = encodeFrame(reply, MAX_FETCH_REPLY_BYTES);
+    const frame = encodeFrame(serve(request), MAX_FETCH_REPLY_BYTES);
     if (!await connection.sendFrame(frame)) return;
     // Free the frame now. The garbage collector would let dozens of them pile up.
     (frame.buffer as ArrayBuffer).transfer(0);

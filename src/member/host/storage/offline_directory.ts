@@ -2,13 +2,24 @@
 
 import { join, resolve } from "node:path";
 import { sumBy } from "../../../base/sum.ts";
-import { recoverState } from "../../protocol/durable/disaster_recovery.ts";
+import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
+import {
+  foundingState,
+  isNewlyRestored,
+  recoverState,
+  UNFINISHED_RESTORE,
+} from "../../protocol/durable/disaster_recovery.ts";
 import { positionAt, type Roster } from "../../protocol/durable/roster.ts";
 import type { MemberState, SnapshotFile } from "../../protocol/durable/store.ts";
 import { DataDirectory } from "./data_directory.ts";
 import { type DirectoryContents, lockDirectory, verifyDirectory } from "./directory_contents.ts";
 import { SnapshotFiles } from "./snapshot_files.ts";
 import { describeDamage, toStorageError } from "./storage_errors.ts";
+
+const MEMBER_FILE_PATTERN =
+  /^(member\.(db(-wal|-journal)?|commits)|commit-\d+|snapshot-\d+-[\da-f]{8}|mpcomm-(new|download|deleted)-.+)$/;
+
+export const UNFINISHED_RESTORE_DAMAGE = "mpcomm member restore hasn't finished; run it again";
 
 /** What an intact directory holds, with positions instead of indexes. */
 export interface StoredMember {
@@ -61,6 +72,9 @@ export function inspectDirectory(name: string): Inspection {
     try {
       const contents = verifyDirectory(path, new SnapshotFiles(path));
       if (contents.state === null) return { condition: "empty", sizeBytes };
+      if (contents.state.name === UNFINISHED_RESTORE.name) {
+        return { condition: "damaged", damage: UNFINISHED_RESTORE_DAMAGE, sizeBytes };
+      }
       return { condition: "intact", member: summarize(contents.state, contents), sizeBytes };
     } catch (error) {
       const damage = describeDamage(error);
@@ -88,7 +102,7 @@ export async function recoverDirectory(
     const isUnchanged = state?.diskId === inspected.diskId &&
       state.startCount === inspected.startCount && state.groupId === inspected.groupId;
     if (!isUnchanged) return null;
-    const groupId = crypto.getRandomValues(new Uint8Array(16)).toHex();
+    const groupId = randomId();
     const recovered = recoverState(state, lastIndex, groupId, Date.now());
     directory.saveState(recovered);
     directory.sync();
@@ -96,6 +110,32 @@ export async function recoverDirectory(
   } finally {
     await directory.close();
   }
+}
+
+/**
+ * Prepares a directory for a member's start: a newly restored one gets the member's name and roster.
+ * Returns why the member can't use the directory; null if it can.
+ */
+export function claimDirectory(
+  directory: DataDirectory,
+  name: string,
+  contacts: readonly Contact[],
+): string | null {
+  const { state } = directory;
+  if (state === null) return null;
+  if (state.name === UNFINISHED_RESTORE.name) return `is damaged: ${UNFINISHED_RESTORE_DAMAGE}`;
+  if (isNewlyRestored(state)) directory.saveState(foundingState(state, name, contacts, randomId));
+  else if (state.name !== name) return `belongs to the member ${state.name}, not to ${name}`;
+  return null;
+}
+
+/** Whether a member may create, replace or delete a file of this name in its directory. */
+export function isMemberFile(name: string): boolean {
+  return MEMBER_FILE_PATTERN.test(name);
+}
+
+function randomId(): string {
+  return crypto.getRandomValues(new Uint8Array(16)).toHex();
 }
 
 function sizeOfFiles(path: string): number {

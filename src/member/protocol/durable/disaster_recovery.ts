@@ -1,6 +1,8 @@
-/** Turns one member's data into a new group, after a majority of the disks has been lost. */
+/** Makes a new group from one member's data or from a backup, as after the loss of a majority. */
 
 import type { Millis } from "../../../base/process.ts";
+import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
+import type { BackupHeader } from "./backup.ts";
 import { positionAt } from "./roster.ts";
 import { type MemberState, NO_VOTE } from "./store.ts";
 
@@ -9,6 +11,27 @@ const FALLBACK_POSITION_GAP = 1e12;
 
 /** Leaves room for as many messages again below `Number.MAX_SAFE_INTEGER`. */
 const MAX_CLOCK_POSITION = 2 ** 52;
+
+/** Stands for an ID that a restored directory gets when a member starts with it. */
+const NO_ID = "0".repeat(32);
+
+/**
+ * Marks a directory while a restore fills it. No member can have this name or that of a restored
+ * directory, so releases without backups refuse both.
+ */
+export const UNFINISHED_RESTORE: MemberState = {
+  name: "(unfinished restore)",
+  diskId: NO_ID,
+  startCount: 0,
+  groupId: null,
+  view: null,
+  vote: NO_VOTE,
+  hasBeenVoter: false,
+  isUnconfirmedCopy: false,
+  viewStarts: [],
+  snapshot: null,
+  progress: [],
+};
 
 /**
  * Returns the state of the only voter of a new group, whose history is this member's whole log. The
@@ -44,6 +67,67 @@ export function recoverState(
     hasBeenVoter: true,
     isUnconfirmedCopy: false,
     progress: [],
+  };
+}
+
+/** Returns the state of a restored directory, whose whole history counts as part of view 0. */
+export function restoredState(
+  { snapshot, lastIndex, recoveries }: BackupHeader,
+  unixTimeMs: Millis,
+): MemberState {
+  // The next position counts too: a recovery with no message since may already have raised it.
+  const position = firstPosition(positionAt(lastIndex + 1, recoveries), unixTimeMs);
+  return {
+    ...UNFINISHED_RESTORE,
+    name: "(restored backup)",
+    groupId: NO_ID,
+    view: {
+      number: 0,
+      members: [],
+      roster: [],
+      baseIndex: lastIndex,
+      recoveries: [...recoveries, { index: lastIndex + 1, position }],
+      lineage: [],
+    },
+    snapshot: snapshot && { ...snapshot, view: 0 },
+  };
+}
+
+/**
+ * Whether the state is from a restore, and its group has yet to start. A bootstrap also creates
+ * view 0, but without a recovery.
+ */
+export function isNewlyRestored({ view }: MemberState): boolean {
+  return view?.number === 0 && view.recoveries.length > 0;
+}
+
+/**
+ * Makes a newly restored directory the only voter of a new group, with the rest of the members file
+ * as learners. Every start repeats this until the group has run, so a wrong file leaves no trace.
+ *
+ * As an unconfirmed copy, the member waits for everybody in its file, and those with another group's
+ * data don't count. So restoring at several members, or among the original ones, starts no group.
+ */
+export function foundingState(
+  state: MemberState,
+  name: string,
+  contacts: readonly Contact[],
+  randomId: () => string,
+): MemberState {
+  const diskId = randomId();
+  const roster = contacts.map((contact) => ({
+    ...contact,
+    diskId: contact.name === name ? diskId : null,
+  }));
+  return {
+    ...state,
+    name,
+    diskId,
+    groupId: randomId(),
+    view: { ...state.view!, roster },
+    vote: NO_VOTE,
+    hasBeenVoter: true,
+    isUnconfirmedCopy: true,
   };
 }
 
