@@ -26,6 +26,11 @@ export const NOT_RUN: readonly Exception[] = [
     start: "mpcomm chat --manager 127.0.0.1:5678 --name witness --witness",
     reason: "its section begins without a manager: tests/chat/cli/chat_test.ts has a witness",
   },
+  {
+    start: "mpcomm member backup",
+    reason: "it takes a running group: tests/member/cli/durable_backup_test.ts has one",
+  },
+  { start: "mpcomm member restore", reason: "the same" },
   { start: "npx -y deno@2.9.6 task playground", reason: "it opens a browser" },
   { start: "npx -y deno@2.9.6 task test", reason: "it runs this very test" },
   { start: "npx -y deno@2.9.6 task compile", reason: "it builds the executable under test" },
