@@ -119,6 +119,8 @@ export function listDurableCountRows(counts: DurableCounts): [name: string, coun
     ["disks that rotted", counts.rots],
     ["disks lost", counts.diskLosses],
     ["disks restored from a backup", counts.restores],
+    ["duplicates of running members", counts.drills],
+    ["members moved", counts.relocations],
     ["members added", counts.additions],
     ["members removed", counts.removals],
     ["refused changes of the roster", counts.refusedChanges],

@@ -100,6 +100,7 @@ const decodeMembershipMessage = messages<Heartbeat | PaxosMessage>({
       digest: nullable(record<StateDigest>({ index: count, value: nullable(text(1, 100)) })),
       wasBusy: boolean,
     })),
+    isClaimant: optional(boolean),
     refusal: optional(record<Refusal>({ processId: uint32, incumbent: member })),
   },
   paxos: {

@@ -59,8 +59,8 @@ export function mayAdmit(
   // The incumbent's silence means little in a minority, since it may be running with the others.
   const count = voters.length + 1;
   const isQuorum = isMajority(count, view.roster) || count === votersOf(view.roster).length - 1;
-  // A later view may record the move. If it doesn't, the process remains a claimant there.
-  return hasListened && (isQuorum || claimant.status.view > view.number);
+  const hasMissedMove = claimant.status.view > view.number && claimant.isClaimant === false;
+  return hasListened && (isQuorum || hasMissedMove);
 }
 
 /** Whether a process takes the place of one with its name that was heard first. */

@@ -385,6 +385,7 @@ export class Membership {
         lineage: state.view?.lineage ?? [],
         status,
         addressee,
+        isClaimant: isClaimant(this.#self, state.view),
         ...refusal && { refusal },
       });
     }

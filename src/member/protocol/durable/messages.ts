@@ -95,6 +95,8 @@ export interface Heartbeat {
   readonly addressee: KnownEntry | null;
   /** Omitted by older members. */
   readonly replica?: ReplicaReport | undefined;
+  /** Whether the sender's own view has another address for it. Earlier releases don't say. */
+  readonly isClaimant?: boolean | undefined;
   readonly refusal?: Refusal | undefined;
 }
 

@@ -217,3 +217,11 @@ Deno.test("a member that missed a move resumes with the moved voter", () => {
   scene.start("c");
   assert.equal(scene.viewAt("c"), "ac");
 });
+
+Deno.test("a member that is cut off doesn't take a clone with a later view for a missed move", () => {
+  const scene = production();
+  for (const name of "ab") cut(scene, scene.server("c"), scene.server(name), 5000);
+  scene.run();
+  start(scene, duplicate(scene, "a", "clone"));
+  assert.equal(scene.viewAt("c"), "abc");
+});
