@@ -202,7 +202,7 @@ export class DiskSpace {
     const pageBytes = readPragma(db, "page_size");
     const freeBytes = readPragma(db, "freelist_count") * pageBytes;
     const usedBytes = readPragma(db, "page_count") * pageBytes;
-    const limitBytes = fileSizeLimit();
+    const limitBytes = fileSizeLimit(0);
     const spareBytes = Math.min(RESERVE_BYTES, limitBytes / 4);
     if (usedBytes - freeBytes + batchBytes + spareBytes > limitBytes) return describeSizeLimit();
     const usedBytesAfterBatch = usedBytes + Math.max(0, batchBytes - freeBytes);
