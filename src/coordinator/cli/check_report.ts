@@ -93,7 +93,7 @@ function describeLoss(loss: LostData, affected: readonly string[]): string {
       return `Lost: the answers to ${
         loss.count === 0 ? "some" : `at least ${loss.count}`
       } recent ` +
-        "requests; if a participant retries one, it is executed twice";
+        "requests; if a participant retries one, its outcome is unknown";
     case "history":
       return "Lost: the history of restores and deletions, if the store had one";
     case "name":

@@ -10,7 +10,7 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { newRequestId } from "../../persistent/host/coordinator_client.ts";
 import type { Coordinators } from "../../persistent/host/coordinator_selector.ts";
-import { MAX_PAYLOAD_BYTES } from "../../persistent/protocol/messages.ts";
+import { isOutcomeUnknown, MAX_PAYLOAD_BYTES } from "../../persistent/protocol/messages.ts";
 import { RequestStream } from "../host/request_stream.ts";
 
 const PROGRESS_INTERVAL_MS = 200;
@@ -105,6 +105,7 @@ class SendTracker {
   async track(lineNumber: number, pendingReply: ReturnType<RequestStream["send"]>): Promise<void> {
     try {
       const reply = await pendingReply;
+      if (isOutcomeUnknown(reply)) this.#unknownCount++;
       if (reply.type === "error") return this.fail(lineNumber, reply.reason);
       this.#acknowledgedCount++;
       this.#firstSeq ??= reply.seq;

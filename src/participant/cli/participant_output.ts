@@ -38,6 +38,8 @@ export function toLossEvent(loss: LossMarker): Record<string, unknown> {
 }
 
 export class ParticipantOutput extends SessionOutput {
+  /** Whether a queued message, whose `msend` has succeeded, may not have been stored. */
+  hasUnknownOutcome = false;
   /** Whether an outage has been reported, but not yet its end. */
   #isOutageReported = false;
   #logPath = "";
@@ -83,6 +85,16 @@ export class ParticipantOutput extends SessionOutput {
         const { seq, payload, waiting } = event;
         this.event({ event: "sent", seq, text: decoder.decode(payload), waiting });
         this.terminal.print(`a queued message is stored as message ${seq}`);
+        return;
+      }
+      case "outcome-unknown": {
+        const text = decoder.decode(event.payload);
+        this.hasUnknownOutcome = true;
+        this.event({ event: "outcome-unknown", text });
+        this.terminal.error(
+          "outcome unknown: a queued message may or may not be stored, and isn't sent again: " +
+            escapeControls(text),
+        );
         return;
       }
       case "listening":

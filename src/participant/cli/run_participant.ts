@@ -72,7 +72,7 @@ export async function runParticipant(
     prompt.close();
     if (signals.stop.aborted) await session.stop();
     await execDone;
-    if (host.logLockError !== null) exitCode = 1;
+    if (host.logLockError !== null || output.hasUnknownOutcome) exitCode = 1;
   } finally {
     prompt.close();
     await host.close();

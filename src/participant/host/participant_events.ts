@@ -24,6 +24,8 @@ export type ParticipantEvent =
     readonly payload: Uint8Array;
     readonly waiting: number;
   }
+  /** A queued message leaves the queue, although the coordinator may not have stored it. */
+  | { readonly type: "outcome-unknown"; readonly payload: Uint8Array }
   /** A delivery connection has opened. */
   | { readonly type: "connected" }
   /** The delivery connection has closed. It is reopened when possible. */
@@ -49,6 +51,8 @@ export type CommandOutcome =
     readonly reason: string;
     /** The member's status according to the coordinator. Named after the reply's wire field. */
     readonly standing?: MemberStatus | undefined;
+    /** The `code` of the coordinator's error, if it has one. */
+    readonly code?: string;
   };
 
 /** The outcome of `msend`. If the message was queued, `waiting` is the queue's length. */

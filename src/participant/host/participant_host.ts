@@ -13,11 +13,12 @@ import { pause } from "../../os/pause.ts";
 import { newRequestId } from "../../persistent/host/coordinator_client.ts";
 import { NoLeaderError } from "../../persistent/host/coordinator_selector.ts";
 import { type Gap, logEndPosition, type LogUpdate } from "../../persistent/protocol/log_state.ts";
-import type {
-  LinkCloseReason,
-  MemberId,
-  Message,
-  Reply,
+import {
+  type LinkCloseReason,
+  type MemberId,
+  type Message,
+  OUTCOME_UNKNOWN,
+  type Reply,
 } from "../../persistent/protocol/messages.ts";
 import { Participant, type ParticipantCommand } from "../../persistent/protocol/participant.ts";
 import type {
@@ -343,7 +344,9 @@ export class ParticipantHost {
       } catch (error) {
         return { ok: false, reason: (error as Error).message };
       }
-      return await execute({ type, address, takeOver });
+      const [first] = this.#queue.messages;
+      const inDoubt = first?.mayHaveBeenSent ? first.request : undefined;
+      return await execute({ type, address, takeOver, inDoubt });
     });
     if (!outcome.ok) return outcome;
     this.#sessionOptions = sessionOptions;
@@ -412,12 +415,13 @@ export class ParticipantHost {
   async #join(start: StartCommand): Promise<CommandOutcome> {
     const { signal } = this.#requests;
     for (const deadline = performance.now() + ID_CONFLICT_TIMEOUT_MS;;) {
-      const outcome = await this.#execute(start);
+      let outcome = await this.#execute(start);
+      const isNew = !outcome.ok && outcome.standing === "unknown" && !signal.aborted;
+      if (isNew) outcome = await this.#execute({ ...start, type: "register" });
       if (outcome.ok || signal.aborted) return outcome;
-      if (outcome.standing === "unknown") {
-        return await this.#execute({ ...start, type: "register" });
-      }
-      if (outcome.standing !== "online" || performance.now() > deadline) return outcome;
+      // A new request is right whether or not this one has taken effect.
+      if (outcome.code === OUTCOME_UNKNOWN) continue;
+      if (isNew || outcome.standing !== "online" || performance.now() > deadline) return outcome;
       // The coordinator may not have detected yet that this member's previous process has died.
       this.#warnOnce(outcome.reason);
       await pause(ID_CONFLICT_RETRY_MS, signal);
@@ -458,7 +462,8 @@ export class ParticipantHost {
     this.#applyLogUpdate(this.#participant.handleReply(reply));
     const { type } = request;
     if (reply.type === "error") {
-      return { ok: false, reason: reply.reason, standing: reply.standing };
+      const { reason, standing, code } = reply;
+      return { ok: false, reason, standing, ...(code === undefined ? {} : { code }) };
     }
     if (type === "disconnect" || type === "deregister") this.#sessionOptions = null;
     if (type !== "msend") await this.#log.flush();
@@ -471,14 +476,14 @@ export class ParticipantHost {
   }
 
   /**
-   * Called when a new membership has started. The coordinator may have dropped the previous
-   * membership's deduplication records, so a resent message may be stored twice.
+   * Called when a new membership has started. Another store doesn't know the message, and an older
+   * coordinator ignores `inDoubt`.
    */
   #warnAboutPossibleDuplicate(): void {
     if (!this.#queue.messages[0]?.mayHaveBeenSent) return;
     const reason =
-      "the first queued message was in flight when the earlier membership ended; it will be " +
-      "resent, and others may get it twice";
+      "the first queued message was in flight when the earlier membership ended; with another " +
+      "store or an older coordinator, others may get it twice";
     this.#options.onEvent({ type: "warning", reason });
   }
 

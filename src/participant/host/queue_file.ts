@@ -87,15 +87,15 @@ export class QueueFile {
     });
   }
 
-  /** Records that the first message is about to be sent. */
-  markSending(): Promise<void> {
+  /** Records that the first message is about to be sent, or takes that back. */
+  markSending(mayHaveBeenSent: boolean = true): Promise<void> {
     return this.#applyChange(async () => {
-      await this.#writeStatus(STATUS_BYTES.tried);
-      this.#queue.markSending();
+      await this.#writeStatus(mayHaveBeenSent ? STATUS_BYTES.tried : STATUS_BYTES.waiting);
+      this.#queue.markSending(mayHaveBeenSent);
     });
   }
 
-  /** Removes the first message, which the coordinator has stored. */
+  /** Removes the first message, which must not be sent again. */
   removeFirst(): Promise<void> {
     return this.#applyChange(async () => {
       if (this.messages.length > 1) await this.#writeStatus(STATUS_BYTES.done);

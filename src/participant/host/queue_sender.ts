@@ -4,6 +4,7 @@
  */
 
 import type { Millis } from "../../base/process.ts";
+import { OUTCOME_UNKNOWN } from "../../persistent/protocol/messages.ts";
 import type { QueuedMessage } from "../../persistent/protocol/participant_queue.ts";
 import {
   type CommandOutcome,
@@ -70,7 +71,19 @@ export class QueueSender {
       if (!first.mayHaveBeenSent && this.#stopReason === null) await queue.markSending();
       if (this.#stopReason !== null) return this.#stopReason;
       const outcome = await this.#owner.send(first);
-      if (!outcome.ok) return outcome.reason;
+      if (!outcome.ok && outcome.code === OUTCOME_UNKNOWN) {
+        // Report it first, so that a crash can't drop it silently.
+        this.#owner.onEvent({ type: "outcome-unknown", payload: first.payload });
+        await queue.removeFirst();
+        continue;
+      }
+      if (!outcome.ok) {
+        // The session had ended, so this attempt leaves no doubt for the next membership.
+        if (outcome.standing !== undefined && !first.mayHaveBeenSent) {
+          await queue.markSending(false);
+        }
+        return outcome.reason;
+      }
       await queue.removeFirst();
       this.#hasWarned = false;
       const { payload } = first;

@@ -24,7 +24,7 @@ import {
   NoReplyError,
   ProtocolMismatchError,
 } from "../../persistent/host/coordinator_selector.ts";
-import { ConnectionFence } from "../../persistent/protocol/fencing.ts";
+import { ConnectionFence, FirstAttempt } from "../../persistent/protocol/fencing.ts";
 import type { MemberId, Reply, Request } from "../../persistent/protocol/messages.ts";
 import { ReconnectBackoff } from "../../persistent/protocol/reconnect_backoff.ts";
 import { decodeCoordinatorReply } from "../../persistent/wire/persistent_messages.ts";
@@ -66,6 +66,7 @@ export interface RequestStreamOptions {
 
 interface PendingRequest {
   readonly request: Request;
+  readonly firstAttempt: FirstAttempt;
   readonly bytes: number;
   readonly reply: PromiseWithResolvers<Reply>;
 }
@@ -141,7 +142,7 @@ export class RequestStream {
     const bytes = request.type === "msend" ? request.payload.length : 0;
     const reply = Promise.withResolvers<Reply>();
     if (this.#pending.length === 0) this.#lastProgressAt = performance.now();
-    this.#pending.push({ request, bytes, reply });
+    this.#pending.push({ request, firstAttempt: new FirstAttempt(), bytes, reply });
     this.#pendingBytes += bytes;
     // Coalesce the requests of one event loop iteration into one write.
     if (!this.#isSendScheduled) setImmediate(() => this.#sendPending());
@@ -281,9 +282,9 @@ export class RequestStream {
     if (state === null) return;
     const requests: Request[] = [];
     while (state.sentCount < this.#pending.length && !state.isAwaitingToken) {
-      const { request } = this.#pending[state.sentCount++]!;
+      const { request, firstAttempt } = this.#pending[state.sentCount++]!;
       const fence = state.fences.getOrInsertComputed(request.id, newFence);
-      requests.push(fence.stamp(request));
+      requests.push(fence.stamp(request, firstAttempt));
       state.isAwaitingToken = !fence.isEstablished;
     }
     if (requests.length > 0) void state.connection.sendFrame(encodeFrames(requests));

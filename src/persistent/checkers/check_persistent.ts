@@ -52,11 +52,6 @@ function checkSequence(
       }
       previous = inheritedMessages.at(-1) ?? { seq: 0, at: -Infinity };
     }
-    if (event.event === "deleted" && event.hasLostAnswers) {
-      for (const [key, seq] of seqByRequest) {
-        if (event.first <= seq && seq <= event.lastDeleted) seqByRequest.delete(key);
-      }
-    }
     if (event.event !== "stored") continue;
     const { seq, at, handledAt, sender, request } = event;
     const key = `${sender} ${request}`;

@@ -71,11 +71,6 @@ export interface DeletedEvent {
   readonly event: "deleted";
   readonly first: number;
   readonly lastDeleted: number;
-  /**
-   * Whether the cached replies to the requests for these messages were lost too, so that a retry
-   * may store a message again.
-   */
-  readonly hasLostAnswers?: boolean;
 }
 
 /**

@@ -14,7 +14,7 @@ import { externalHosts } from "../../net/own_addresses.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { pause } from "../../os/pause.ts";
-import { ConnectionFence } from "../protocol/fencing.ts";
+import { ConnectionFence, FirstAttempt } from "../protocol/fencing.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
 import { isOutbound } from "../protocol/outbound_address.ts";
 import { ReconnectBackoff } from "../protocol/reconnect_backoff.ts";
@@ -114,13 +114,14 @@ export class CoordinatorClient {
   async send(request: Request, options: RequestOptions = {}): Promise<Reply> {
     const { timeoutMs = REQUEST_TIMEOUT_MS, isSingleAttempt, signal, onCause } = options;
     const startedAt = performance.now();
+    const firstAttempt = new FirstAttempt();
     using diagnosis = isSingleAttempt
       ? null
       : this.diagnose({ timeoutMs, waitingSince: () => startedAt, onCause });
     try {
       return await this.#withRetries(
         options,
-        (connection, address) => exchangeFenced(connection, address, request),
+        (connection, address) => exchangeFenced(connection, address, request, firstAttempt),
       );
     } catch (error) {
       throw diagnosis === null || signal?.aborted ? error : diagnosis.explain(error as Error);
@@ -249,14 +250,17 @@ async function exchangeFenced(
   connection: TcpConnection,
   address: Address,
   request: Request,
+  firstAttempt: FirstAttempt,
 ): Promise<Reply> {
   for (const fence = new ConnectionFence();;) {
-    const reply = await exchange(connection, address, fence.stamp(request));
+    const reply = await exchange(connection, address, fence.stamp(request, firstAttempt));
     if (reply.type === "status" || reply.request !== request.request && reply.type === "ok") {
       throw new UnexpectedReplyError(address, "it answered a different request");
     }
+    if (fence.mustRetry(reply)) continue;
+    const { answered: _answered, ...outcome } = reply;
     // If the coordinator couldn't parse the request, its reply has no ID.
-    if (!fence.mustRetry(reply)) return { ...reply, request: request.request };
+    return { ...outcome, request: request.request };
   }
 }
 

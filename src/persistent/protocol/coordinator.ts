@@ -21,6 +21,7 @@
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
+import { mayHaveLostReply, requestKey } from "./deduplication.ts";
 import { DeliveryLink } from "./delivery_link.ts";
 import { DeliveryLinks } from "./delivery_links.ts";
 import { FencingTokens } from "./fencing.ts";
@@ -32,6 +33,7 @@ import {
   type MemberId,
   type Message,
   type MsendRequest,
+  OUTCOME_UNKNOWN,
   type Reply,
   type Request,
   startsSession,
@@ -304,6 +306,10 @@ export class Coordinator {
   }
 
   #execute(request: Request, key: string, now: Millis): Reply {
+    if (mayHaveLostReply(request, this.#roster.get(request.id)?.record ?? null, this.#log)) {
+      PERSISTENT_COVERAGE_POINTS.outcomeUnknown.hit();
+      return outcomeUnknownReply(request.request);
+    }
     if (startsSession(request) && request.position !== undefined) {
       this.#recovery.checkLog(request.position, now);
       this.#rules.reconcile(request, now);
@@ -483,13 +489,13 @@ export class Coordinator {
     const replies = this.#heldReplies;
     this.#heldReplies = [];
     if (this.#refusedSenders.size > 0) this.#refusedSenders.clear();
+    const answered = this.#log.replyRange.upTo;
     for (const held of replies) {
-      const reply = failure === null ? held.reply : this.#replyAfterFailure(held, failure);
+      let reply = failure === null ? held.reply : this.#replyAfterFailure(held, failure);
       const isSessionGranted = reply.type === "ok" && startsSession(held.request);
-      this.#outbox.reply(
-        held.connection,
-        isSessionGranted ? { ...reply, ...this.#recovery.timeline } : reply,
-      );
+      if (isSessionGranted) reply = { ...reply, ...this.#recovery.timeline };
+      if (held.request.token !== undefined) reply = { answered, ...reply };
+      this.#outbox.reply(held.connection, reply);
     }
     this.#links.reconcile(changedMembers, this.#log.store, now);
     this.#links.retry(now);
@@ -527,10 +533,8 @@ function notStoredReply(request: string, failure: string): Reply {
   return { type: "error", request, reason: `Not stored: ${failure}` };
 }
 
-/**
- * Request IDs are only unique per member. The key is unambiguous because member IDs contain no
- * white space.
- */
-function requestKey({ id, request }: Request): string {
-  return `${id} ${request}`;
+function outcomeUnknownReply(request: string): Reply {
+  const reason = "Outcome unknown: the request may or may not have taken effect, because the " +
+    "coordinator no longer has its answers from that time";
+  return { type: "error", request, reason, code: OUTCOME_UNKNOWN };
 }

@@ -6,6 +6,7 @@ import { CoveragePoint } from "../../base/coverage.ts";
 export const PERSISTENT_COVERAGE_POINTS = {
   // Requests.
   duplicateRequest: new CoveragePoint("a duplicate request got the cached reply"),
+  outcomeUnknown: new CoveragePoint("a retry was refused because its cached reply may be gone"),
   cachedRepliesPruned: new CoveragePoint("old cached replies were pruned"),
   batchFailed: new CoveragePoint("the store failed, and a batch was rolled back"),
   takeOverRefused: new CoveragePoint("a process was prevented from replacing a live one"),

@@ -54,19 +54,38 @@ export class FencingTokens {
   }
 }
 
+/**
+ * A request's first attempt that a coordinator may have executed. A client keeps one for each
+ * request, across connections, and {@linkcode ConnectionFence.stamp} fills it in.
+ */
+export class FirstAttempt {
+  fence: ConnectionFence | null = null;
+  /** The connection's `answered` at that time. See `deduplication.ts`. */
+  answered: number | undefined = undefined;
+}
+
 /** The client's side: the token of one connection. */
 export class ConnectionFence {
   /** Null if the coordinator doesn't support tokens. */
   #token: string | null = NO_TOKEN;
+  /** From the latest reply. Older coordinators omit it. */
+  #answered: number | undefined;
 
   /** Whether the first reply has arrived. Until then, only one request may be sent. */
   get isEstablished(): boolean {
     return this.#token !== NO_TOKEN;
   }
 
-  /** Returns the request with the current token added. */
-  stamp(request: Request): Request {
-    return this.#token === null ? request : { ...request, token: this.#token };
+  /** Returns the request with the current token added, and with `since` if it is a retry. */
+  stamp(request: Request, first: FirstAttempt = new FirstAttempt()): Request {
+    const token = this.#token;
+    if (token === null) return request;
+    // On one connection, a request is repeated only after a refusal, which leaves no doubt.
+    const isRetry = first.answered !== undefined && first.fence !== this;
+    if (isRetry) return { ...request, token, since: first.answered };
+    first.fence = this;
+    first.answered = this.#answered;
+    return { ...request, token };
   }
 
   /**
@@ -74,6 +93,7 @@ export class ConnectionFence {
    * after it must be retried too.
    */
   mustRetry(reply: Reply): boolean {
+    this.#answered = reply.answered ?? this.#answered;
     if (reply.type === "error" && reply.token !== undefined) {
       this.#token = reply.token;
       return true;

@@ -11,8 +11,8 @@ export interface CoordinatorLimits {
   /** The participants' heartbeat interval. The heartbeat timeouts are multiples of it. */
   readonly heartbeatMs: Millis;
   /**
-   * How long replies are cached to deduplicate retries. Must be longer than the time for which any
-   * client keeps retrying.
+   * How long replies are cached to deduplicate retries. The outcome of a later retry may be
+   * unknown.
    */
   readonly replyRetentionMs: Millis;
   /**

@@ -3,6 +3,7 @@
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
+import { inheritQueuedReply } from "./deduplication.ts";
 import type { MemberLiveness } from "./member_liveness.ts";
 import type { MessageLog } from "./message_log.ts";
 import {
@@ -78,8 +79,9 @@ export class MembershipRules {
     PERSISTENT_COVERAGE_POINTS.readmitted.hit();
     const session = request.request;
     const offlineSince = restore.at;
+    const inherited = inheritQueuedReply(request, this.#log);
     this.#roster.startSession(
-      { id, address, state: "offline", session, cursor, offlineSince },
+      { ...inherited, id, address, state: "offline", session, cursor, offlineSince },
       now,
     );
   }
@@ -175,9 +177,9 @@ export class MembershipRules {
   /** Starts a session that receives the messages after `cursor`. */
   #startSession(request: RegisterRequest | ReconnectRequest, cursor: number, now: Millis): number {
     const { id, address, request: session } = request;
-    const previousRecord = this.#roster.get(id)?.record;
+    const inherited = this.#roster.get(id)?.record ?? inheritQueuedReply(request, this.#log);
     this.#roster.startSession(
-      { ...previousRecord, id, address, state: "online", session, cursor, offlineSince: null },
+      { ...inherited, id, address, state: "online", session, cursor, offlineSince: null },
       now,
     );
     return cursor;

@@ -4,11 +4,12 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import type { MemberRecord, MessageLog } from "./message_log.ts";
+import type { MemberRecord, MessageLog, ReplyRange } from "./message_log.ts";
 import type { MemberId, Message } from "./messages.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "./store_history.ts";
 
 interface ReplyRecord {
+  readonly number: number;
   readonly seq: number;
   readonly at: Millis;
 }
@@ -24,6 +25,9 @@ export class MemoryMessageLog implements MessageLog {
   #firstSeq = 1;
   #lastAt: Millis = 0;
   #cachedReplies = new Map<string, ReplyRecord>();
+  /** Includes the open batch. */
+  #replyCount = 0;
+  #replyRange: ReplyRange = { after: 0, upTo: 0 };
   #members = new Map<MemberId, MemberRecord>();
   /** The undo log of the open batch, applied in reverse order. */
   #undoLog: (() => void)[] = [];
@@ -41,6 +45,10 @@ export class MemoryMessageLog implements MessageLog {
 
   get lastAt(): Millis {
     return this.#lastAt;
+  }
+
+  get replyRange(): ReplyRange {
+    return this.#replyRange;
   }
 
   saveHistory(store: string, history: StoreHistory): void {
@@ -62,7 +70,8 @@ export class MemoryMessageLog implements MessageLog {
   }
 
   cacheReply(request: string, seq: number, at: Millis): void {
-    setWithUndo(this.#cachedReplies, request, { seq, at }, this.#undoLog);
+    const number = ++this.#replyCount;
+    setWithUndo(this.#cachedReplies, request, { number, seq, at }, this.#undoLog);
   }
 
   findCachedReply(request: string): number | undefined {
@@ -115,6 +124,7 @@ export class MemoryMessageLog implements MessageLog {
       throw new Error(this.failure);
     }
     this.#undoLog = [];
+    this.#replyRange = { after: this.#replyRange.after, upTo: this.#replyCount };
     this.#prune();
   }
 
@@ -126,6 +136,8 @@ export class MemoryMessageLog implements MessageLog {
     this.#firstSeq = other.#firstSeq;
     this.#lastAt = other.#lastAt;
     this.#cachedReplies = new Map(other.#cachedReplies);
+    this.#replyCount = other.#replyCount;
+    this.#replyRange = other.#replyRange;
     this.#members = new Map(other.#members);
     this.#pruneUpTo = this.#pruneRepliesBefore = 0;
   }
@@ -133,6 +145,7 @@ export class MemoryMessageLog implements MessageLog {
   /** Drops the open batch. */
   rollBack(): void {
     for (const undo of this.#undoLog.reverse()) undo();
+    this.#replyCount = this.#replyRange.upTo;
     this.#undoLog = [];
     this.#pruneUpTo = this.#pruneRepliesBefore = 0;
   }
@@ -144,8 +157,12 @@ export class MemoryMessageLog implements MessageLog {
       this.#firstSeq += prunedCount;
     }
     if (this.#pruneRepliesBefore === 0) return;
-    for (const [request, { at }] of this.#cachedReplies) {
-      if (at < this.#pruneRepliesBefore) this.#cachedReplies.delete(request);
+    for (const [request, { number, at }] of this.#cachedReplies) {
+      if (at >= this.#pruneRepliesBefore) continue;
+      this.#cachedReplies.delete(request);
+      if (number > this.#replyRange.after) {
+        this.#replyRange = { after: number, upTo: this.#replyCount };
+      }
     }
     this.#pruneRepliesBefore = 0;
   }

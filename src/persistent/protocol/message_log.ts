@@ -35,6 +35,14 @@ export interface CachedReply {
   readonly seq: number;
 }
 
+/** A store numbers its cached replies consecutively. It has all those in this range. */
+export interface ReplyRange {
+  /** Replies up to this one may have been pruned, evicted or lost. */
+  readonly after: number;
+  /** The latest committed reply. */
+  readonly upTo: number;
+}
+
 /**
  * A store of messages, members and cached replies, for one coordinator at a time. All writes go
  * into an open batch, which `commit` makes durable atomically. Reads see the open batch.
@@ -47,6 +55,7 @@ export interface MessageLog extends HistoryLog {
   readonly lastSeq: number;
   /** The time of the latest message, or 0 before the first. */
   readonly lastAt: number;
+  readonly replyRange: ReplyRange;
 
   /**
    * Reserves space for a message. Returns the reason if the store is full, otherwise null. A full

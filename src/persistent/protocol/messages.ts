@@ -53,6 +53,11 @@ interface RequestBase {
    * request may take effect after later ones.
    */
   readonly token?: string | undefined;
+  /**
+   * Only in a retry: the latest `answered` that the client had when it first sent the request.
+   * Without this field, a retry is executed again if its cached reply is gone.
+   */
+  readonly since?: number | undefined;
 }
 
 /** Starts a session that delivers messages to an address. The request ID becomes the session ID. */
@@ -62,6 +67,8 @@ interface SessionRequest extends RequestBase {
   readonly takeOver: boolean;
   /** The end of the participant's log, unless the log is new. */
   readonly position?: LogPosition | undefined;
+  /** The request ID of a queued message that has been sent, but hasn't been answered. */
+  readonly inDoubt?: string | undefined;
 }
 
 /** A request within a session. */
@@ -130,8 +137,13 @@ export type Request =
  */
 export type MemberStatus = "online" | "offline" | "unknown" | "replaced";
 
+interface ReplyBase {
+  /** The number of the store's latest cached reply. Only set if the request has a `token`. */
+  readonly answered?: number | undefined;
+}
+
 /** The request was executed and is on disk. */
-export interface OkReply {
+export interface OkReply extends ReplyBase {
   readonly type: "ok";
   readonly request: string;
   /**
@@ -145,13 +157,13 @@ export interface OkReply {
   readonly history?: History | undefined;
 }
 
-/** The request was refused, and nothing was changed. */
-export interface ErrorReply {
+/** This attempt was refused, and nothing was changed. */
+export interface ErrorReply extends ReplyBase {
   readonly type: "error";
   readonly request: string;
   /** A one-sentence explanation for the user. */
   readonly reason: string;
-  /** Identifies the error for programs. Only `no_leader` is defined; clients accept unknown codes. */
+  /** Identifies the error for programs. Clients accept unknown codes. */
   readonly code?: string | undefined;
   /** The requester's membership status, if relevant. The name is part of the wire format. */
   readonly standing?: MemberStatus;
@@ -160,6 +172,13 @@ export interface ErrorReply {
 }
 
 export type Reply = OkReply | ErrorReply;
+
+/** The code of the reply to a retry whose earlier attempts may or may not have been executed. */
+export const OUTCOME_UNKNOWN = "outcome_unknown";
+
+export function isOutcomeUnknown(reply: Reply): boolean {
+  return reply.type === "error" && reply.code === OUTCOME_UNKNOWN;
+}
 
 /** A multicast message. */
 export interface Message {

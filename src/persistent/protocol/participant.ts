@@ -28,15 +28,16 @@ import {
   NO_UPDATE,
   type Offer,
 } from "./log_state.ts";
-import type {
-  LinkCloseReason,
-  MemberId,
-  MemberStatus,
-  Message,
-  MoveRequest,
-  OkReply,
-  Reply,
-  Request,
+import {
+  isOutcomeUnknown,
+  type LinkCloseReason,
+  type MemberId,
+  type MemberStatus,
+  type Message,
+  type MoveRequest,
+  type OkReply,
+  type Reply,
+  type Request,
 } from "./messages.ts";
 import {
   COMMAND_TABLE,
@@ -57,6 +58,8 @@ export type ParticipantCommand =
     /** The address that the host is already listening on. */
     readonly address: Address;
     readonly takeOver: boolean;
+    /** The request ID of the first queued message, if it may have been sent. */
+    readonly inDoubt?: string | undefined;
   }
   | { readonly type: "disconnect" | "deregister" }
   | {
@@ -224,7 +227,7 @@ export class Participant {
     }
     this.#previousSession = this.#session;
     this.#session = request;
-    const { type, address, takeOver } = command;
+    const { type, address, takeOver, inDoubt } = command;
     this.#addresses = [address];
     this.#sessionStart = null;
     const position = logEndPosition(this.#logState);
@@ -233,6 +236,7 @@ export class Participant {
       address,
       takeOver,
       ...(position === undefined ? {} : { position }),
+      ...(inDoubt === undefined ? {} : { inDoubt }),
     };
     if (type === "register") return { type, ...fields, unlessWaiting: true };
     return { type: "reconnect", ...fields };
@@ -240,6 +244,10 @@ export class Participant {
 
   /** Handles a reply, and returns the resulting log update. */
   handleReply(reply: Reply): LogUpdate {
+    if (isOutcomeUnknown(reply)) {
+      this.handleTimeout(reply.request);
+      return NO_UPDATE;
+    }
     let update = NO_UPDATE;
     if (reply.request === this.#pendingRequest) {
       if (reply.type === "ok") update = this.#handleGrant(reply);

@@ -8,6 +8,9 @@
  *   in the queue can be in doubt;
  * - the coordinator caches its reply to a member's latest queued request.
  *
+ * If that reply is lost with the membership, the outcome of the first message is unknown. It is then
+ * reported, and isn't sent again.
+ *
  * Pipelining would be faster, but after a long absence it would be unknown which messages were
  * stored. The queue has its own file, so that every release can read the log.
  */
@@ -55,14 +58,14 @@ export class MessageQueue {
     this.#bytes += message.payload.length;
   }
 
-  /** Marks the first message as about to be sent. */
-  markSending(): void {
+  /** Marks the first message as about to be sent, or takes that back. */
+  markSending(mayHaveBeenSent: boolean = true): void {
     const [first] = this.#messages;
     assert(first !== undefined, "the queue has a message to send");
-    this.#messages[0] = { ...first, mayHaveBeenSent: true };
+    this.#messages[0] = { ...first, mayHaveBeenSent };
   }
 
-  /** Removes the first message, which the coordinator has stored. */
+  /** Removes the first message, which must not be sent again. */
   removeFirst(): void {
     const first = this.#messages.shift();
     assert(first !== undefined, "the queue has a message to remove");

@@ -56,6 +56,11 @@ export class ReplyCache {
     return this.#count;
   }
 
+  /** The number of replies that haven't been evicted. */
+  get size(): number {
+    return this.#count - this.#evictedUpTo;
+  }
+
   add(request: string, seq: number): void {
     const hash = this.#computeHash(request);
     const entryNumber = ++this.#count;

@@ -8,7 +8,7 @@ import type { Millis } from "../../base/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { Coordinator, type CoordinatorOptions } from "../protocol/coordinator.ts";
 import { DeliveryLink, type MessageSource, type WindowLimits } from "../protocol/delivery_link.ts";
-import type { CoordinatorOutbox, MessageLog } from "../protocol/message_log.ts";
+import type { CoordinatorOutbox, MessageLog, ReplyRange } from "../protocol/message_log.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { type OpenParams, type OpenResult, Participant } from "../protocol/participant.ts";
 import type { Reconnection } from "../protocol/td_rule.ts";
@@ -22,6 +22,9 @@ import { RECOVERY_BUGS } from "./recovery_bugs.ts";
 import { REPLICATION_BUGS } from "./replication/replication_bugs.ts";
 
 export type { PersistentBug };
+
+/** With this range, every retry without a cached reply is executed. */
+const NO_LOST_REPLIES: ReplyRange = { after: 0, upTo: 0 };
 
 /** Each comment compares the correct behaviour with the bug. */
 const BUGS: readonly PersistentBug[] = [
@@ -98,6 +101,16 @@ const BUGS: readonly PersistentBug[] = [
     makers: withLog(() => ({ findCachedReply: () => undefined })),
   },
   {
+    // correct: a retry from before the oldest cached reply is refused: its outcome is unknown
+    // bug:     a request without a cached reply counts as new
+    name: "late-retry-stored-twice",
+    explanation:
+      "the coordinator takes a retry for a new request once it has pruned the cached reply, so " +
+      "the message is multicast twice",
+    caughtBy: "once",
+    makers: withLog(() => ({ replyRange: NO_LOST_REPLIES })),
+  },
+  {
     // correct: offline for longer than td: deliver the messages sent in the last td
     // bug:     offline for longer than td: deliver one message for each second of td
     name: "td-as-count",
@@ -157,6 +170,7 @@ const BUGS: readonly PersistentBug[] = [
       "members have is multicast again if its sender retries",
     caughtBy: "once",
     makers: withLog((log) => ({
+      replyRange: NO_LOST_REPLIES,
       prune: (upTo) => {
         const [oldest] = log.read(upTo, 1, 1);
         log.prune(upTo, oldest?.at ?? Infinity);

@@ -138,7 +138,7 @@ function drawFaults(
 
 /**
  * Draws small protocol limits, because the real ones take minutes or thousands of messages to
- * reach. The deduplication window must still outlast the latest possible retry.
+ * reach. Some deduplication windows are shorter than a retry takes.
  */
 function drawLimits(
   random: Random,
@@ -151,7 +151,7 @@ function drawLimits(
     if (random.chance(0.5)) {
       const maxDelayMs = cutMaxMs + sleepMaxMs + DELAY_TAIL_FACTOR * delayMeanMs;
       limits.replyRetentionMs = Math.ceil(REQUEST_LIFETIME_HEARTBEATS * heartbeatMs + maxDelayMs);
-    }
+    } else limits.replyRetentionMs = Math.ceil(heartbeatMs / 2);
     if (random.chance(0.3)) limits.offlineTimeoutMs = (4 + random.below(20)) * heartbeatMs;
   }
   if (random.chance(0.3)) limits.windowBytes = 1 + random.below(300);

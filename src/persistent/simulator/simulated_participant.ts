@@ -9,7 +9,7 @@ import type { Random } from "../../base/random.ts";
 import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
 import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
-import type { MemberId, Reply, Request } from "../protocol/messages.ts";
+import { isOutcomeUnknown, type MemberId, type Reply, type Request } from "../protocol/messages.ts";
 import type { Participant, ParticipantCommand } from "../protocol/participant.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
 import type { BlockMode } from "./firewalls.ts";
@@ -292,6 +292,7 @@ export class SimulatedParticipant implements MachineIdentity {
       return onOutcome("unanswered");
     }
     this.#disk.write(core.handleReply(reply).markers);
+    if (isOutcomeUnknown(reply)) return onOutcome("unanswered");
     if (reply.type === "error") {
       this.#world.recordEvent({ event: "refused", member: this.machineNumber, request });
       return onOutcome("refused");

@@ -9,7 +9,7 @@
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
-import { ConnectionFence } from "../protocol/fencing.ts";
+import { ConnectionFence, FirstAttempt } from "../protocol/fencing.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
 import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
@@ -52,6 +52,7 @@ interface Channel {
 /** A request, from its first attempt to its outcome. */
 interface PendingRequest {
   readonly request: Request;
+  readonly firstAttempt: FirstAttempt;
   /** No attempt starts after this time. */
   deadline: Millis;
   readonly onReply: (reply: Reply | null) => void;
@@ -113,7 +114,8 @@ export class SimulatedRequests {
     }
     const deadline = this.#world.time.nowMs +
       MAX_ATTEMPTS * (1 + RETRY_DELAY_HEARTBEATS) * this.#heartbeatMs;
-    this.#startAttempt({ request, deadline, onReply }, this.#persistentChannel);
+    const pending = { request, firstAttempt: new FirstAttempt(), deadline, onReply };
+    this.#startAttempt(pending, this.#persistentChannel);
   }
 
   /** Sends a request once, on a separate connection. There may be no reply. */
@@ -146,7 +148,7 @@ export class SimulatedRequests {
     }
     const channel = openChannel ?? this.#openChannel();
     if (pending.request.type === "msend") this.#persistentChannel = channel;
-    const stampedRequest = channel.fence.stamp(pending.request);
+    const stampedRequest = channel.fence.stamp(pending.request, pending.firstAttempt);
     const attempt = { pending, channel, stampedRequest, sentAt: time.nowMs, isInFlight: true };
     this.#currentAttempt = attempt;
     if (lateRate > 0 && time.nowMs < this.#faultsEndAt && this.#random.chance(lateRate)) {
@@ -248,11 +250,12 @@ export class SimulatedRequests {
     });
   }
 
-  /** Delivers a request again, some time after it was granted. */
-  #sendDuplicate({ stampedRequest }: Attempt): void {
+  /** Delivers a retry of a request, some time after it was granted. */
+  #sendDuplicate({ stampedRequest, pending }: Attempt): void {
+    const retry = { ...stampedRequest, since: pending.firstAttempt.answered };
     this.#world.time.after(this.#random.between(0, this.#heartbeatMs), () => {
       this.#world.counts.repeated++;
-      this.#connect(this.#machine.coordinator, IGNORE_REPLY).sendToCallee(stampedRequest);
+      this.#connect(this.#machine.coordinator, IGNORE_REPLY).sendToCallee(retry);
     });
   }
 

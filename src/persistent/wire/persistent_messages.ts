@@ -206,6 +206,9 @@ const seq = integer(0, MAX_NUMBER);
 const store = text(1, 64);
 const reason = text(0, 1000);
 const token = optional(text(0, MAX_REQUEST_ID_LENGTH));
+const answered = optional(seq);
+const since = answered;
+const inDoubt = optional(request);
 const position = optional(logPosition);
 
 /** Defaults to false. */
@@ -231,12 +234,14 @@ export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = 
     takeOver: flag,
     unlessWaiting: optional(boolean),
     position,
+    inDoubt,
     token,
+    since,
   },
-  reconnect: { request, id: memberId, address, takeOver: flag, position, token },
-  move: { request, id: memberId, session, address, token },
-  disconnect: { request, id: memberId, session: optional(session), token },
-  deregister: { request, id: memberId, session: optional(session), token },
+  reconnect: { request, id: memberId, address, takeOver: flag, position, inDoubt, token, since },
+  move: { request, id: memberId, session, address, token, since },
+  disconnect: { request, id: memberId, session: optional(session), token, since },
+  deregister: { request, id: memberId, session: optional(session), token, since },
   msend: {
     request,
     id: memberId,
@@ -244,6 +249,7 @@ export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = 
     payload: bytes(MAX_PAYLOAD_BYTES),
     queued: optional(boolean),
     token,
+    since,
   },
   status: {},
 });
@@ -256,13 +262,14 @@ export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = 
 export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = messages<
   CoordinatorReply
 >({
-  ok: { request, seq, store, history: optional(history) },
+  ok: { request, seq, store, history: optional(history), answered },
   error: {
     request: text(0, MAX_REQUEST_ID_LENGTH),
     reason,
     code: optional(text(1, 64)),
     standing: optional(oneOf(MEMBER_STATUSES)),
     token: optional(text(1, MAX_REQUEST_ID_LENGTH)),
+    answered,
   },
   status: {
     store,

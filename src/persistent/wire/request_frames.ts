@@ -27,6 +27,7 @@ const PAYLOAD = encoder.encode("payload");
 const TOKEN = encoder.encode("token");
 const SEQ = encoder.encode("seq");
 const STORE = encoder.encode("store");
+const ANSWERED = encoder.encode("answered");
 const OK = encoder.encode("ok");
 
 export class MsendReader {
@@ -95,7 +96,7 @@ export class ReplyFrames {
     }
     const start = out.length;
     out.length += HEADER_BYTES;
-    out.map(4);
+    out.map(reply.answered === undefined ? 4 : 5);
     out.string(TYPE);
     out.string(OK);
     out.string(REQUEST);
@@ -104,6 +105,10 @@ export class ReplyFrames {
     out.number(reply.seq);
     out.string(STORE);
     out.string(this.#storeIdBytes);
+    if (reply.answered !== undefined) {
+      out.string(ANSWERED);
+      out.number(reply.answered);
+    }
     out.view.setUint32(start, out.length - start - HEADER_BYTES);
   }
 

@@ -5,7 +5,11 @@ import { writeReplicatedStore } from "../../../src/coordinator/host/copy/stream_
 import { JetStream } from "../../../src/coordinator/host/replication/jet_stream.ts";
 import { SqliteMessageLog } from "../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
-import { MAX_PAYLOAD_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
+import {
+  isOutcomeUnknown,
+  MAX_PAYLOAD_BYTES,
+  type Message,
+} from "../../../src/persistent/protocol/messages.ts";
 import { runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
@@ -112,6 +116,9 @@ withServer("participants go on, and nothing is stored twice", async (cluster, fo
     assert.equal((await migrate(from![1]!, to![1]!, "--fresh")).code, 0);
     await group.startCoordinator(0, to);
     assert.deepEqual(await send("one"), first);
+    // A copy renumbers its answers, so it can't tell which ones it lacks.
+    const retry = { type: "disconnect", request: "lost", id: "ben", since: 2 } as const;
+    assert.ok(isOutcomeUnknown(await new CoordinatorClient(group.addresses).send(retry)));
     await send(texts[i + 1]!);
     await got(ada!, texts[i + 1]!);
   }

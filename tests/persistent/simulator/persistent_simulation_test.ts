@@ -99,6 +99,7 @@ PERSISTENT.testBugs(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ makers
   "dedup-forgotten": { witness: /^the log of . has message \d+ twice$/ },
   "ack-before-log": { witness: /^. is online and never got message \d+$/, from: 144 },
   "retry-stored-twice": { witness: /^message \d+ of . is also stored as message \d+$/ },
+  "late-retry-stored-twice": { witness: /^message \d+ of . is also stored as message \d+$/ },
   "td-as-count": { witness: /^. is online and never got message \d+$/ },
   "replay-to-old-port": { witness: /^. is online and never got message \d+$/ },
   "sender-left-out": { witness: /^. is online and never got message \d+$/ },
@@ -119,7 +120,7 @@ PERSISTENT.testBugs(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ makers
   "new-address-untold": { witness: /^. is online and never got message \d+$/, from: 21 },
   "silent-connection-kept": { witness: /^. is online and never got message \d+$/, from: 11 },
   "no-fencing": { witness: / of . took effect after a later request$/ },
-  "tokens-repeat-after-restart": { witness: / of . took effect after a later request$/, from: 67 },
+  "tokens-repeat-after-restart": { witness: / of . took effect after a later request$/, from: 268 },
   "no-epochs": {
     witness: /^the log of . doesn't record that a restore lost its message \d+$/,
     from: 67,

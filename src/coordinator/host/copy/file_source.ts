@@ -141,7 +141,7 @@ export class FileSource implements Disposable {
   async #copyAnswers(sink: StoreSink, { state, lastAnswer }: Snapshot): Promise<void> {
     for (let lastCopiedNumber = 0;;) {
       const answers = this.#reader.answers(lastCopiedNumber).take(CHUNK_ITEMS).toArray()
-        // A coordinator that starts without stored answers restarts their numbering at 1.
+        // A coordinator that starts without stored answers restarts their numbering.
         .filter(({ n, seq }) => n <= lastAnswer && seq <= state.lastSeq);
       await this.#yieldBetweenChunks();
       if (answers.length === 0) return;

@@ -17,6 +17,7 @@ import { isFileAtPath } from "../../../os/files.ts";
 import { syncParentFolder } from "../../../persistent/host/file_paths.ts";
 import type { CachedReply } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
+import { drawInitialAnswerNumber } from "../answer_numbers.ts";
 import { addBackupChecksum } from "../sqlite/sqlite_backup.ts";
 import { toFileError, toStoreError, transientError } from "../sqlite/sqlite_errors.ts";
 import {
@@ -99,7 +100,7 @@ class TempStoreFile implements StoreSink, Disposable {
   #lastAnswerAt: Millis = 0;
   #unsyncedBytes = 0;
   #lastSeq = 0;
-  #lastAnswerNumber = 0;
+  #lastAnswerNumber = drawInitialAnswerNumber();
 
   constructor(path: string, isBackup: boolean) {
     using resources = new DisposableStack();

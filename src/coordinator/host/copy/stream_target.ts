@@ -30,6 +30,7 @@ import {
 import { call, FullFailure } from "../../../persistent/protocol/replication/tasks.ts";
 import { latestTime } from "../../../persistent/protocol/td_rule.ts";
 import { encodeAnswers, encodeMessages } from "../../../persistent/wire/stored_data.ts";
+import { drawInitialAnswerNumber } from "../answer_numbers.ts";
 import type { JetStream } from "../replication/jet_stream.ts";
 import {
   type CopyOptions,
@@ -160,7 +161,8 @@ class EntryWriter implements StoreSink {
     this.#store = store;
     this.#state = state;
     this.#time = latestTime({ lastAt, members: () => members });
-    this.#position = { ...INITIAL_POSITION, lastSeq: prunedUpTo, prunedUpTo };
+    const answered = drawInitialAnswerNumber();
+    this.#position = { ...INITIAL_POSITION, lastSeq: prunedUpTo, prunedUpTo, answered };
   }
 
   async addMessages(items: readonly Message[]): Promise<void> {

@@ -28,6 +28,7 @@ import type {
   CachedReply,
   MemberRecord,
   MessageLog,
+  ReplyRange,
 } from "../../../persistent/protocol/message_log.ts";
 import type { MemberId, Message } from "../../../persistent/protocol/messages.ts";
 import {
@@ -41,6 +42,7 @@ import {
   ReplyCache,
 } from "../../../persistent/protocol/reply_cache.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "../../../persistent/protocol/store_history.ts";
+import { drawInitialAnswerNumber } from "../answer_numbers.ts";
 import type { ClockReading } from "../machine_clock.ts";
 import type { FileOptions } from "./sqlite_connection.ts";
 import { toStoreError } from "./sqlite_errors.ts";
@@ -113,6 +115,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   #lastSeq = 0;
   #lastAt = 0;
   #lastAnswerIndex = 0;
+  /** The answers after this one have been added to `#answerLookup` without a gap. */
+  #answersAfter = 0;
   /** The open batch. Its answers are already in `#answerLookup`. */
   #pendingMessages: Message[] = [];
   #pendingAnswers: CachedReply[] = [];
@@ -157,9 +161,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     }
     for (const record of readMembers(db)) this.#members.set(record.id, record);
     this.#loadMessages();
-    for (const { request, seq } of this.answers()) this.#answerLookup.add(request, seq);
-    this.#lastAnswerIndex = (this.#statements.lastAnswer.get() as { last: number | null }).last ??
-      0;
+    this.#loadAnswers();
   }
 
   get #currentMetadata(): StoreMetadata {
@@ -293,8 +295,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 
   /**
-   * Marks messages and answers for deletion by `clean`. The latest message is kept, because the
-   * next sequence number is derived from it.
+   * Marks messages and answers for deletion by `clean`. The latest row of each is kept, because the
+   * next number is derived from it.
    */
   prune(upTo: number, answersBefore: number): void {
     this.#prunableUpTo = Math.max(this.#prunableUpTo, upTo);
@@ -374,7 +376,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     const lastDeletableSeq = this.#findDeletable(oldMessages, ({ last }) => last <= prunableUpTo);
     const lastDeletableAnswer = this.#findDeletable(
       oldAnswers,
-      ({ last, at }) => last <= evictedUpTo || at < this.#pruneAnswersBefore,
+      ({ last, at }) =>
+        last <= evictedUpTo || at < this.#pruneAnswersBefore && last < this.#lastAnswerIndex,
     );
     if (lastDeletableSeq === 0 && lastDeletableAnswer === 0) {
       // Any remaining pruned messages share a row with messages that are still needed.
@@ -399,6 +402,12 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 
   // --- reading
+
+  get replyRange(): ReplyRange {
+    const upTo = this.#lastAnswerIndex;
+    const evictedUpTo = upTo + this.#pendingAnswers.length - this.#answerLookup.size;
+    return { after: Math.max(this.#answersAfter, evictedUpTo), upTo };
+  }
 
   findCachedReply(request: string): number | undefined {
     return this.#answerLookup.find(request);
@@ -491,6 +500,20 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 
   // --- the file
+
+  #loadAnswers(): void {
+    for (const row of iterateRows<PageRow>(this.#statements.answers, 0)) {
+      const answers = decodeAnswerPage(row);
+      const indexBefore = row.last - answers.length;
+      if (indexBefore !== this.#lastAnswerIndex) this.#answersAfter = indexBefore;
+      this.#lastAnswerIndex = row.last;
+      for (const { request, seq } of answers) this.#answerLookup.add(request, seq);
+    }
+    // An earlier release, a copy or a repair may leave a used store without any answer.
+    if (this.#lastAnswerIndex === 0 && (this.lastSeq > 0 || this.#members.size > 0)) {
+      this.#answersAfter = this.#lastAnswerIndex = drawInitialAnswerNumber();
+    }
+  }
 
   #loadMessages(): void {
     const row = this.#statements.lastMessage.get() as unknown as PageRow | undefined;

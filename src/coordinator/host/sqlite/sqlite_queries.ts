@@ -80,7 +80,6 @@ export function prepareStatements(db: DatabaseSync) {
     lastMessage: selectMessagePages("at", "ORDER BY seq DESC LIMIT 1"),
     oldMessages: selectMessagePages("at, length(messages) AS bytes", "ORDER BY seq LIMIT ?"),
     answers: prepareAnswerQuery(db),
-    lastAnswer: db.prepare("SELECT max(n) AS last FROM answer_pages"),
     oldAnswers: selectAnswerPages("at, length(answers) AS bytes", "ORDER BY n LIMIT ?"),
     saveMember: prepareInsert(db, "INSERT OR REPLACE INTO members", 9),
     removeMember: db.prepare("DELETE FROM members WHERE id = ?"),

@@ -4,7 +4,7 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
-import type { MemberRecord } from "../message_log.ts";
+import type { MemberRecord, ReplyRange } from "../message_log.ts";
 import type { MemberId } from "../messages.ts";
 import { ReplyCache } from "../reply_cache.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "../store_history.ts";
@@ -12,6 +12,7 @@ import {
   type Checkpoint,
   copyPosition,
   type Entry,
+  INITIAL_POSITION,
   type Leader,
   type StreamPosition,
 } from "./entries.ts";
@@ -50,7 +51,9 @@ export class Ledger {
   #recentEntries: Entry[] = [];
   #previousRecentEntries: Entry[] = [];
   #recentBytes = 0;
-  #position!: StreamPosition;
+  /** The replies after this one have been added to the cache in order, without a gap. */
+  #repliesAfter = 0;
+  #position: StreamPosition = INITIAL_POSITION;
   #term!: string;
   #store!: string;
   #history!: StoreHistory;
@@ -105,6 +108,11 @@ export class Ledger {
    */
   findCachedReply(request: string): number | undefined {
     return this.#replyCache.find(request);
+  }
+
+  get replyRange(): ReplyRange {
+    const upTo = this.#position.answered;
+    return { after: Math.max(this.#repliesAfter, upTo - this.#replyCache.size), upTo };
   }
 
   /**
@@ -165,7 +173,7 @@ export class Ledger {
     if (entry.isSnapshot) this.#resetForSnapshot(entry);
     else if (!this.#hasAllRosterChangesBefore(entry)) this.#isComplete = false;
     if (this.#changesRoster(entry)) this.#rosterIndex = entry.index;
-    for (const { request, seq } of entry.answers) this.#replyCache.add(request, seq);
+    this.#cacheReplies(entry);
     for (const record of entry.members) this.#members.set(record.id, record);
     for (const id of entry.removed) this.#members.delete(id);
     this.#position = copyPosition(entry);
@@ -190,6 +198,7 @@ export class Ledger {
   adopt(state: Checkpoint): void {
     this.#members.clear();
     for (const record of state.members) this.#members.set(record.id, record);
+    if (state.answered !== this.#position.answered) this.#repliesAfter = state.answered;
     this.#position = copyPosition(state);
     this.#term = state.term;
     this.#store = state.store;
@@ -198,6 +207,19 @@ export class Ledger {
     this.#rosterIndex = state.index;
     this.#paddingIndexes = state.reserve ?? [];
     this.#isComplete = state.store !== "";
+  }
+
+  #cacheReplies({ answers, answered, isSnapshot }: Entry): void {
+    const answeredBefore = isSnapshot ? answered : answered - answers.length;
+    if (answeredBefore !== this.#position.answered) this.#repliesAfter = answeredBefore;
+    for (const { request, seq } of answers) {
+      if (isSnapshot) {
+        // Copies have no numbers, so one that is added breaks the order.
+        if (this.#replyCache.find(request) === seq) continue;
+        this.#repliesAfter = answered;
+      }
+      this.#replyCache.add(request, seq);
+    }
   }
 
   #resetForSnapshot({ index, term }: Entry): void {

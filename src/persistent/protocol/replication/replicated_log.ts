@@ -8,7 +8,7 @@
 
 import type { Millis } from "../../../base/process.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
-import type { MemberRecord, MessageLog } from "../message_log.ts";
+import type { MemberRecord, MessageLog, ReplyRange } from "../message_log.ts";
 import type { MemberId, Message } from "../messages.ts";
 import { PageCache } from "../page_cache.ts";
 import {
@@ -185,6 +185,10 @@ export class ReplicatedLog implements MessageLog {
   }
 
   // --- reading
+
+  get replyRange(): ReplyRange {
+    return this.#ledger.replyRange;
+  }
 
   findCachedReply(request: string): number | undefined {
     return this.#batch.findCachedReply(request) ?? this.#ledger.findCachedReply(request);

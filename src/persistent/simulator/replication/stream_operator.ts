@@ -301,7 +301,7 @@ export class StreamOperator implements OperatorObserver {
 
   #reportDeleted(first: number, lastDeleted: number): void {
     if (first <= lastDeleted) {
-      this.#world.recordEvent({ event: "deleted", first, lastDeleted, hasLostAnswers: true });
+      this.#world.recordEvent({ event: "deleted", first, lastDeleted });
     }
   }
 

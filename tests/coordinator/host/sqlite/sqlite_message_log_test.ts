@@ -384,3 +384,23 @@ function makeMisspelt(path: string): void {
 function fileBytes(path: string): number {
   return Deno.statSync(path).size + Deno.statSync(`${path}-wal`).size;
 }
+
+withStore("the range of answers follows eviction, expiry and restarts", (path) => {
+  {
+    using log = SqliteMessageLog.open(path, { answersKept: 4 });
+    for (let i = 0; i < 3; i++) store(log, 2);
+    assert.deepEqual(log.replyRange, { after: 2, upTo: 6 });
+    append(log, 1);
+    assert.deepEqual(log.replyRange, { after: 3, upTo: 6 });
+    log.prune(0, Infinity);
+    while (log.clean());
+  }
+  {
+    using log = SqliteMessageLog.open(path);
+    assert.deepEqual(log.replyRange, { after: 4, upTo: 6 });
+    // Earlier releases delete the last row too.
+    log.file.transact(() => log.file.db.exec("DELETE FROM answer_pages"));
+  }
+  using log = SqliteMessageLog.open(path);
+  assert.ok(log.replyRange.after > 6);
+});

@@ -49,3 +49,17 @@ Deno.test("an entry that doesn't continue the stream isn't the next", () => {
     false,
   ]);
 });
+
+Deno.test("the range of replies leaves out evicted ones, and all before a missing entry", () => {
+  const ledger = ledgerOf(100, 16);
+  const apply = (change: Partial<Entry>) => {
+    ledger.apply({ ...emptyEntry(ledger.position, TERM, 0), ...change });
+    return ledger.replyRange;
+  };
+  const answers = (seq: number) => [{ request: `ada ${seq}`, seq }];
+  assert.deepEqual(apply({ isSnapshot: true, answers: answers(100) }), { after: 84, upTo: 100 });
+  assert.deepEqual(apply({ answered: 103, answers: answers(103) }), { after: 102, upTo: 103 });
+  assert.deepEqual(apply({ isSnapshot: true, answers: answers(101) }), { after: 103, upTo: 103 });
+  ledger.adopt({ ...ledger.state, answered: 110 });
+  assert.deepEqual(ledger.replyRange, { after: 110, upTo: 110 });
+});
