@@ -76,6 +76,9 @@ func newSnapshotChecker(state State, isDurable, hasHistory bool) (checker *snaps
 	if err != nil {
 		return nil, err
 	}
+	if len(data) > maxTrialBytes {
+		snapshot = nil // No trial goes back to a large state, so it needs no image.
+	}
 	if checker.initial, err = checker.sample(snapshot, data); err != nil {
 		return nil, err
 	}
@@ -233,7 +236,8 @@ func (checker *snapshotChecker) trial(current, previous *stateSample) error {
 	}
 	// Only going back shows whether Restore sets an unexported field of live data, or leaves it alone.
 	for field, content := range current.hidden {
-		if !checker.proven[field] && len(compareImages(checker.initial.hidden[field], content)) > 0 {
+		isOpen := !checker.proven[field] && len(checker.initial.data) <= maxTrialBytes
+		if isOpen && len(compareImages(checker.initial.hidden[field], content)) > 0 {
 			checker.proven[field], previous = true, checker.initial
 		}
 	}

@@ -91,6 +91,9 @@ func mpcommNewSnapshotChecker(state State, isDurable, hasHistory bool) (checker 
 	if err != nil {
 		return nil, err
 	}
+	if len(data) > mpcommMaxTrialBytes {
+		snapshot = nil // No trial goes back to a large state, so it needs no image.
+	}
 	if checker.initial, err = checker.sample(snapshot, data); err != nil {
 		return nil, err
 	}
@@ -248,7 +251,8 @@ func (checker *mpcommSnapshotChecker) trial(current, previous *mpcommStateSample
 	}
 	// Only going back shows whether Restore sets an unexported field of live data, or leaves it alone.
 	for field, content := range current.hidden {
-		if !checker.proven[field] && len(mpcommCompareImages(checker.initial.hidden[field], content)) > 0 {
+		isOpen := !checker.proven[field] && len(checker.initial.data) <= mpcommMaxTrialBytes
+		if isOpen && len(mpcommCompareImages(checker.initial.hidden[field], content)) > 0 {
 			checker.proven[field], previous = true, checker.initial
 		}
 	}

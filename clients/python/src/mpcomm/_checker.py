@@ -185,13 +185,14 @@ class SnapshotChecker:
         return harmful
 
     def _check_without_restore(self, value: Any, text: str, lossy: set[type]) -> None:
-        if not lossy or (lossy <= self._reported_types and not _has_duplicate_keys(text, lossy)):
+        is_repeat = len(text) > _TRIAL_BYTES_MAX and lossy <= self._reported_types
+        if not lossy or (is_repeat and not _has_duplicate_keys(text, lossy)):
             return
         self._reported_types |= lossy
         found = list(differences(image_of(value), json.loads(text)))
         _refuse_any([each for each in found if each.kind is Kind.COLLISION])
-        for each in found:
-            self._warn_once((each.path.rpartition("[")[0], each.cause), each)
+        for each in found:  # All that lie within one top-level field count as one.
+            self._warn_once((each.path.rpartition("[")[0].partition("]")[0], each.cause), each)
 
     def _warn_once(self, key: object, difference: Difference) -> None:
         if key not in self._warned and len(self._warned) < _WARNINGS_MAX:

@@ -1,0 +1,74 @@
+"""Programs that handle the events in their own loop. The test plays the member."""
+
+import contextlib
+import io
+import json
+import tempfile
+import unittest
+from unittest import mock
+
+import mpcomm
+
+DELIVER = {"event": "deliver", "sender": "b", "seq": 1, "text": "x", "position": 7}
+READY = {"event": "ready", "start": "joined"}
+APPLIED_WANTED = {"event": "applied-wanted"}
+
+
+class OwnLoopTest(unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self):
+        self.pipe = mock.Mock()
+        self.group = mpcomm.Group()
+        self.group.connection_made(mock.Mock(get_pipe_transport=lambda fd: self.pipe))
+        self.next_event = self.group.__aiter__().__anext__
+
+    def send(self, *events):
+        self.group.pipe_data_received(1, "".join(json.dumps(event) + "\n" for event in events).encode())
+
+    def written(self):
+        return [json.loads(call.args[0]) for call in self.pipe.write.call_args_list]
+
+    async def test_a_message_counts_as_applied_when_the_next_event_is_taken(self):
+        self.send(DELIVER, READY)
+        await self.next_event()
+        self.send(APPLIED_WANTED)
+        self.assertEqual(self.written(), [])
+        self.assertEqual(await self.next_event(), READY)
+        self.assertEqual(self.written(), [{"applied": 7}])
+
+    async def test_a_loop_may_stop_at_ready(self):
+        self.send(*[DELIVER] * 9, READY)
+        self.pipe.pause_reading.assert_called_once()
+        while await self.next_event() != READY:
+            pass
+        self.pipe.resume_reading.assert_called_once()
+        self.send(APPLIED_WANTED)
+        self.assertEqual(self.written(), [{"applied": 7}])
+
+    async def test_a_program_with_nothing_to_apply_need_not_read(self):
+        self.send(*[{"event": "waiting"}] * 9)
+        self.pipe.pause_reading.assert_not_called()
+        self.send(READY, APPLIED_WANTED)
+        self.assertEqual(self.written(), [{"applied": 0}])
+
+    async def test_a_snapshot_may_have_a_digest(self):
+        with tempfile.TemporaryDirectory() as folder:
+            self.send({"event": "snapshot-wanted", "file": f"{folder}/snapshot"})
+            await self.next_event()
+            self.group.snapshot(1, digest="d")
+        self.assertEqual(self.written(), [{"snapshot-written": True, "digest": "d"}])
+
+    async def test_a_possible_loss_causes_one_warning_for_each_field(self):
+        with contextlib.redirect_stderr(io.StringIO()) as output:
+            self.group.snapshot({"a": {1: 1, 2: 2}})
+            self.group.snapshot({"a": {3: 3}, "b": {1: 1}})
+        self.assertRegex(output.getvalue(), r"\A.*warning.*'a'.*\n.*warning.*'b'.*\n\Z")
+        self.assertEqual(len(self.written()), 2)
+
+    async def test_a_certain_loss_is_never_given(self):
+        with self.assertRaisesRegex(TypeError, r"state\['a'\]"):
+            self.group.snapshot({"a": {1}})
+        with contextlib.redirect_stderr(io.StringIO()):
+            self.group.snapshot({1: 1, "1": 2})
+        with self.assertRaisesRegex(mpcomm.MemberError, "collides"):
+            await self.next_event()
+        self.assertEqual(self.written(), [])
