@@ -7,13 +7,11 @@
  * would delay the syncs of a coordinator on the same disk.
  */
 
-import { realpathSync, rmSync, statSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { rmSync, statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import type { Millis } from "../../../base/process.ts";
 import { renameFile } from "../../../os/durable_file.ts";
-import { FileLock } from "../../../os/file_lock.ts";
-import { isFileAtPath } from "../../../os/files.ts";
+import { PartialFile } from "../../../os/partial_file.ts";
 import { syncParentFolder } from "../../../persistent/host/file_paths.ts";
 import type { CachedReply } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
@@ -84,14 +82,8 @@ export async function writeStoreFile(
 /** The temporary file of a copy. Disposal removes the file, unless it has been renamed. */
 class TempStoreFile implements StoreSink, Disposable {
   readonly #path: string;
-  /**
-   * The destination with symbolic links resolved, so that the rename replaces a link's target
-   * rather than the link.
-   */
-  readonly #realPath: string;
-  readonly #tempPath: string;
+  readonly #partial: PartialFile;
   readonly #isBackup: boolean;
-  readonly #file: Deno.FsFile;
   readonly #db: DatabaseSync;
   readonly #statements: Statements;
   readonly #resources: DisposableStack;
@@ -108,19 +100,16 @@ class TempStoreFile implements StoreSink, Disposable {
     this.#isBackup = isBackup;
     try {
       const replacedStats = statSync(path, { throwIfNoEntry: false });
-      const realPath = this.#realPath = replacedStats === undefined ? path : realpathSync(path);
-      this.#tempPath = join(dirname(realPath), `.${basename(realPath)}.partial`);
       // A new store that SQLite creates gets these permissions too.
       const mode = isBackup || replacedStats !== undefined ? 0o600 : 0o644;
-      this.#file = this.#createTempFile(resources.use(new FileLock(this.#tempPath)), mode);
-      resources.defer(() => this.#isAtTempPath && rmSync(this.#tempPath));
+      this.#partial = resources.use(new PartialFile(path, mode));
       if (replacedStats !== undefined && !isBackup) this.#inheritPermissions(replacedStats);
     } catch (error) {
       throw toFileError(error, path);
     }
     try {
       const options = { readOnly: false, defensive: false }; // Defensive mode doesn't allow turning off the journal.
-      const db = this.#db = resources.use(new DatabaseSync(this.#tempPath, options));
+      const db = this.#db = resources.use(new DatabaseSync(this.#partial.path, options));
       db.exec("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF");
       db.exec("PRAGMA auto_vacuum = INCREMENTAL; BEGIN");
       createIfEmpty(db);
@@ -177,32 +166,15 @@ class TempStoreFile implements StoreSink, Disposable {
 
   /** Durably renames the file to the destination. */
   async rename(): Promise<void> {
-    if (!this.#isAtTempPath) throw transientError(this.#path, `${this.#tempPath} was removed`);
+    if (!this.#partial.isAtPath) {
+      throw transientError(this.#path, `${this.#partial.path} was removed`);
+    }
     this.#db.close();
-    await replaceStoreFile(this.#realPath, this.#tempPath);
+    await replaceStoreFile(this.#partial.destination, this.#partial.path);
   }
 
   [Symbol.dispose](): void {
     this.#resources.dispose();
-  }
-
-  get #isAtTempPath(): boolean {
-    return isFileAtPath(this.#file.statSync(), this.#tempPath);
-  }
-
-  /**
-   * Creates and locks the temporary file. Its name is fixed, so that crashes leave at most one file
-   * behind; the lock distinguishes the file of a running copy from a leftover file.
-   */
-  #createTempFile(lock: FileLock, mode: number): Deno.FsFile {
-    const openLocked = (options?: Deno.OpenOptions) => {
-      if (lock.tryAcquire(Deno.openSync(this.#tempPath, options))) return lock.file!;
-      throw transientError(this.#path, "another command is writing it");
-    };
-    if (statSync(this.#tempPath, { throwIfNoEntry: false })?.isFile()) openLocked();
-    lock.release();
-    rmSync(this.#tempPath, { force: true });
-    return openLocked({ write: true, createNew: true, mode });
   }
 
   /**
@@ -212,13 +184,13 @@ class TempStoreFile implements StoreSink, Disposable {
   #inheritPermissions({ uid, gid, mode }: { uid: number; gid: number; mode: number }): void {
     if (Deno.build.os === "windows") return;
     try {
-      Deno.chownSync(this.#tempPath, uid, gid);
+      Deno.chownSync(this.#partial.path, uid, gid);
     } catch (error) {
       // With a different owner, the same permissions would give other users access.
       if (error instanceof Deno.errors.PermissionDenied) return;
       throw error;
     }
-    Deno.chmodSync(this.#tempPath, mode & 0o666 | 0o600);
+    Deno.chmodSync(this.#partial.path, mode & 0o666 | 0o600);
   }
 
   async #flushIfDue(): Promise<void> {
@@ -255,7 +227,7 @@ class TempStoreFile implements StoreSink, Disposable {
   async #sync(): Promise<void> {
     this.#unsyncedBytes = 0;
     this.#write(() => this.#db.exec("COMMIT"));
-    await this.#file.sync().catch((error) => {
+    await this.#partial.file.sync().catch((error) => {
       throw toFileError(error, this.#path);
     });
   }
