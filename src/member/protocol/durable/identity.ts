@@ -72,7 +72,7 @@ export function findConflict(
   if (settingsHash !== ownSettingsHash) return "it has another --group";
   const advice = "compare the directories with mpcomm member inspect before you empty one";
   if (state.groupId !== null && groupId !== null && groupId !== state.groupId) {
-    return `its data directory belongs to another group, as after member recover; ${advice}`;
+    return `its data directory belongs to another group, as after member recover or restore; ${advice}`;
   }
   return provesFork(heartbeat, state)
     ? `its history differs from this member's, because a disk was rolled back; ${advice}`

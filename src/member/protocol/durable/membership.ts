@@ -14,6 +14,7 @@ import { isClaimant } from "./admission.ts";
 import { Bootstrap, type BootstrapContext } from "./bootstrap.ts";
 import { CatchUp, type CatchUpContext } from "./catch_up.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
+import { isNewlyRestored } from "./disaster_recovery.ts";
 import type { DurableLog } from "./durable_log.ts";
 import {
   describeEntry,
@@ -149,7 +150,13 @@ export class Membership {
           "which the members file doesn't list",
       );
     }
-    if (isUnconfirmedCopy) {
+    if (isNewlyRestored(context.log.state)) {
+      if (this.#otherContacts.length === 0) return;
+      context.warn(
+        "this member has a restored backup: the new group starts once everybody else in the " +
+          "members file runs with an empty data directory",
+      );
+    } else if (isUnconfirmedCopy) {
       context.warn(
         "the data directory has been copied, moved or restored: this member needs a majority of " +
           "the others, or everybody in the members file, which must be complete",
@@ -444,6 +451,8 @@ export class Membership {
   /** A copy keeps its disk's ID, so no view shows this change. */
   #reportCopy({ from, status }: Heartbeat): void {
     if (!status.isUnconfirmedCopy || this.#reportedCopies.get(from.name) === from.id) return;
+    // In view 0 it is a restored backup, which is no voter's copy; see `foundingState`.
+    if (status.view === 0 && this.#log.state.view === null) return;
     if (!status.hears.includes(this.#self.id)) return;
     this.#reportedCopies.set(from.name, from.id);
     this.#context.reportChange(
