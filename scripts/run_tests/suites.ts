@@ -63,7 +63,7 @@ const SYSTEM_TESTS: readonly string[] = [
   // Long runs of many processes.
   "chat/cli/chat_stops_test.ts",
   "lab/cli/lab_faults_test.ts",
-  "member/cli/durable_{duplicates,faults,kills,recovery}_test.ts",
+  "member/cli/durable_{backup,duplicates,faults,kills,recovery}_test.ts",
   "member/cli/operator_test.ts",
   "member/client/group_test.ts",
   "compare/cli/{compare_faults,orders,paths,runs}_test.ts",
