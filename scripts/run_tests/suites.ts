@@ -60,6 +60,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "token_ring/simulator/ring_simulation_test.ts",
   // Hundreds of damaged directories.
   "member/host/storage/damage_test.ts",
+  "os/sqlite_checkpoint_test.ts",
   // Long runs of many processes.
   "chat/cli/chat_stops_test.ts",
   "lab/cli/lab_faults_test.ts",

@@ -95,7 +95,8 @@ async function acceptConnection(path: string, stop: AbortSignal): Promise<Progra
   server.on("connection", resolve);
   server.on("error", reject);
   stop.addEventListener("abort", () => resolve(null), { once: true });
-  server.listen(path);
+  let created: string | undefined;
+  server.listen(path, () => created = identify(path));
   try {
     const socket = await promise;
     return socket && { input: socket, output: socket };
@@ -103,6 +104,15 @@ async function acceptConnection(path: string, stop: AbortSignal): Promise<Progra
     const { code, message } = error as Error & { readonly code?: string };
     throw new Error(`Can't listen at ${path}: ${SOCKET_ERROR_MESSAGES[code ?? ""] ?? message}`);
   } finally {
-    server.close(); // Also removes the socket file.
+    // Closing also removes whatever is at the path, which may be another file by now.
+    if (created === undefined || identify(path) === created) server.close();
+    else server.unref();
   }
+}
+
+/** Returns what tells a socket file from another one at its path, or "" if there is none. */
+function identify(path: string): string {
+  if (Deno.build.os === "windows") return ""; // A named pipe has no file.
+  const info = lstatSync(path, { throwIfNoEntry: false });
+  return info?.isSocket() ? `${info.ino}` : "";
 }

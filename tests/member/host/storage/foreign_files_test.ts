@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
+import { setImmediate } from "node:timers/promises";
+import { openStreams } from "../../../../src/member/host/program_streams.ts";
 import { DataDirectory } from "../../../../src/member/host/storage/data_directory.ts";
 import { ioTest } from "../../../permissions.ts";
 import { testWith } from "../../../requirements.ts";
@@ -115,4 +117,17 @@ ioTest("the empty sentinel of an earlier release is taken over", async () => {
   await directory.close();
   assert.equal(directory.isCopy, false);
   assert.deepEqual(readFiles(`${folder}`).get("commit-1"), before);
+});
+
+testWith("Unix sockets")("a file that has replaced the member's socket stays", async () => {
+  using folder = new TemporaryFolder();
+  const stop = new AbortController();
+  const streams = openStreams(`${folder}/s`, stop.signal);
+  while (namesIn(`${folder}`).length === 0) await setImmediate();
+  Deno.removeSync(`${folder}/s`);
+  Deno.writeTextFileSync(`${folder}/s`, "mine");
+  stop.abort();
+  await streams;
+  await setImmediate();
+  assert.deepEqual(namesIn(`${folder}`), ["s"]);
 });
