@@ -20,6 +20,7 @@ import {
 } from "./admission.ts";
 import type { DurableLog } from "./durable_log.ts";
 import type { Heartbeat, Refusal } from "./messages.ts";
+import type { DurableView } from "./roster.ts";
 
 /** Heartbeats also repair a lost announcement of a restart or a view, so they are never rarer than this. */
 export const MAX_HEARTBEAT_MS: Millis = 100;
@@ -29,6 +30,9 @@ export const LISTEN_MS: Millis = 5 * MAX_HEARTBEAT_MS;
 
 /** A crashed process's last heartbeats may arrive after the report of its crash, but not this late. */
 const REFUTED_AFTER_MS: Millis = 500;
+
+/** A firewall can cause the report of a crash, so a claimant also waits for this much silence. */
+const CRASH_CONFIRMED_MS: Millis = 2.5 * MAX_HEARTBEAT_MS;
 
 /** The operator is warned about a claimant that has waited this long, plus the failure timeout. */
 const CLAIM_WARNING_MS: Millis = 1000;
@@ -173,27 +177,17 @@ export class Peers {
     heard: readonly Peer[],
     now: Millis,
   ): Record<"admitted" | "waiting" | "refused", Peer[]> {
-    const { self, log: { state: { view } } } = this.#context;
+    const { view } = this.#context.log.state;
     const claimants = heard.filter(({ heartbeat }) => isClaimant(heartbeat.from, view));
     const admitted = heard.filter((peer) => !claimants.includes(peer));
     const waiting: Peer[] = [];
     if (view === null || claimants.length === 0) return { admitted, waiting, refused: [] };
-    const witness: Witness = {
-      self,
-      view,
-      peers: Array.from(this.#selectHolders(admitted).values(), ({ heartbeat }) => heartbeat),
-      hasListened: now - this.#startedAt >= LISTEN_MS,
-    };
+    const witness = this.#witness(view, admitted, now);
     for (const claimant of claimants.filter(({ refusal }) => refusal === undefined)) {
       const { name } = claimant.heartbeat.from;
       const incumbent = findIncumbent(name, witness);
-      const latest = this.#named(name).findLast(({ heartbeat }) =>
-        !isClaimant(heartbeat.from, view)
-      );
       if (incumbent !== undefined) this.#refuseIfDuplicate(claimant, incumbent.from);
-      else if (
-        mayAdmit(claimant.heartbeat, latest?.heartbeat.status.phase === "leaving", witness)
-      ) {
+      else if (mayAdmit(claimant.heartbeat, this.#hasIncumbentLeft(name, view), witness)) {
         admitted.push(claimant);
       } else {
         waiting.push(claimant);
@@ -201,6 +195,25 @@ export class Peers {
       }
     }
     return { admitted, waiting, refused: claimants.filter(({ refusal }) => refusal !== undefined) };
+  }
+
+  #witness(view: DurableView, admitted: readonly Peer[], now: Millis): Witness {
+    const suspected = this.#peers.values().filter(({ heartbeat, crashedAt, receivedAt }) =>
+      crashedAt < Infinity && now - receivedAt < CRASH_CONFIRMED_MS &&
+      heartbeat.status.phase !== "leaving" && !isClaimant(heartbeat.from, view)
+    );
+    const holders = this.#selectHolders([...suspected, ...admitted]);
+    return {
+      self: this.#context.self,
+      view,
+      peers: Array.from(holders.values(), ({ heartbeat }) => heartbeat),
+      hasListened: now - this.#startedAt >= LISTEN_MS,
+    };
+  }
+
+  #hasIncumbentLeft(name: string, view: DurableView): boolean {
+    const latest = this.#named(name).findLast(({ heartbeat }) => !isClaimant(heartbeat.from, view));
+    return latest?.heartbeat.status.phase === "leaving";
   }
 
   #refuseIfDuplicate(claimant: Peer, incumbent: Member): void {

@@ -217,6 +217,8 @@ export class DurableFaultInjector {
   }
 
   #drill(): void {
+    // While its heartbeats are held back, a voter isn't heard, and may be replaced.
+    if (this.#faults.holdRate > 0) return;
     const server = this.#shuffledServers()
       .find(({ process }) => (process?.group?.status.view?.members.length ?? 0) > 1);
     if (server === undefined) return;

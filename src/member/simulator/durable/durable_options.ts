@@ -148,7 +148,8 @@ export const DISK_KNOBS = {
     "--drills",
     FAULT_COUNT,
     0,
-    "How often a copy or an empty disk is started under the name of a running member",
+    "How often a copy or an empty disk is started under the name of a running member, unless " +
+      "messages are held back",
   ),
   relocations: fault(
     "--relocations",

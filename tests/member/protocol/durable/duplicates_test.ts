@@ -118,6 +118,13 @@ for (const kind of DUPLICATE_DISKS) {
   }
 }
 
+Deno.test("closed connections don't let a copy replace a voter whose heartbeats arrive", () => {
+  const scene = production();
+  for (const name of "bc") scene.process(name).loseConnectionTo(scene.process("a"));
+  start(scene, duplicate(scene, "a", "copy"));
+  assert.equal(scene.viewAt("a"), "abc");
+});
+
 Deno.test("one of two members restarts, and hears the copy before the original", () => {
   const scene = production("ab");
   scene.switchOff("b");
@@ -159,6 +166,8 @@ Deno.test("every member logs each new disk and address, also if it was away", ()
   scene.switchOff("e");
   scene.run();
   for (const disk of [a.disk, scene.cluster.newDisk()]) {
+    a.process!.leave();
+    scene.run(5);
     scene.cluster.replaceDisk(a, disk);
     scene.cluster.move(a);
     start(scene, [a], 40);
