@@ -9,9 +9,8 @@ import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 const CONFIG = fileURLToPath(new URL("deno.json", ROOT));
-const GO_CLIENT = fileURLToPath(new URL("examples/15_counter/mpcomm.go", ROOT));
-
-const PYTHON_CLIENT = fileURLToPath(new URL("examples/14_store/mpcomm.py", ROOT));
+const GO_CLIENT = fileURLToPath(new URL("clients/go", ROOT));
+const PYTHON_CLIENT = fileURLToPath(new URL("clients/python/src", ROOT));
 
 const hasPython = HAS_PERMISSIONS &&
   await new Deno.Command("python3", { args: ["--version"] }).output()
@@ -51,7 +50,8 @@ class Desk implements AsyncDisposable {
   start(command: string, ...args: string[]): Program {
     const child = new Deno.Command(command, {
       args,
-      env: { PATH: this.#folder.searchPath },
+      cwd: this.#folder.path,
+      env: { PATH: this.#folder.searchPath, PYTHONPATH: PYTHON_CLIENT },
       stdin: "piped",
       stdout: "piped",
       stderr: "piped",
@@ -101,8 +101,7 @@ ioTest({
     const onDeno = await startOnDeno(desk);
     await countsTo(1, onDeno);
     const source = await desk.write("python");
-    await Deno.copyFile(PYTHON_CLIENT, source.replace(/counter.python$/, "mpcomm.py"));
-    const inPython = desk.start("python3", source);
+    const inPython = desk.start("python3", "-B", source);
     await Promise.all([onDeno, inPython].map((program) => countsTo(2, program)));
   },
 });
@@ -118,9 +117,17 @@ ioTest({
     await countsTo(1, onDeno);
     const source = await desk.write("go");
     const executable = source.replace(/\.go$/, "");
-    const client = source.replace("counter", "mpcomm");
-    await Deno.copyFile(GO_CLIENT, client);
-    const built = await desk.start("go", "build", "-o", executable, source, client).end();
+    await desk.start("go", "mod", "init", "counter").end();
+    await desk.start(
+      "go",
+      "mod",
+      "edit",
+      "-require",
+      "mpcomm@v0.0.0",
+      "-replace",
+      `mpcomm=${GO_CLIENT}`,
+    ).end();
+    const built = await desk.start("go", "build", "-o", executable, source).end();
     assert.equal(built.stderr, "");
     const inGo = desk.start(executable);
     await Promise.all([onDeno, inGo].map((program) => countsTo(2, program)));
