@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { ProgramFolder } from "../../app/cli/program_folder.ts";
 import { freePorts } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { untilCompared } from "../cli/replica_verdicts.ts";
 import {
   isInstalled,
   LANGUAGES,
@@ -43,9 +44,16 @@ async function startAll(
   folder: ProgramFolder,
   commands: readonly string[][],
   variant: Variant,
+  lastVariant = variant,
 ): Promise<Replica[]> {
   const replicas = NAMES.map((name, i) =>
-    running.use(new Replica(commands[i], folder, { name, isDurable: true, variant }))
+    running.use(
+      new Replica(commands[i], folder, {
+        name,
+        isDurable: true,
+        variant: i === 2 ? lastVariant : variant,
+      }),
+    )
   );
   running.defer(() => {
     const pids = Deno.readTextFileSync(`${folder.path}/pids`).trim().split("\n");
@@ -81,6 +89,7 @@ for (const variant of ["count", "count-file"] as const) {
         const { result } = await replicas[0]!.call("add") as { result: [number, string, number] };
         assert.equal(result[0], round + 2);
         assert.ok(result[2] > (round === 0 ? 1 : FILLER_COUNT), "the position counts all messages");
+        for (const replica of replicas) assert.doesNotMatch(replica.stderr, /diverged|snapshot/);
         if (round > 0) continue;
         for (let i = 0; i < FILLER_COUNT; i++) await replicas[0]!.call(FILLER);
         for (const name of NAMES) {
@@ -93,3 +102,46 @@ for (const variant of ["count", "count-file"] as const) {
     },
   );
 }
+
+ioTest(
+  "replicas are equal whatever their order of keys, until apply isn't deterministic",
+  NEEDS_ALL,
+  async () => {
+    await using folder = await createFolder();
+    await using running = new AsyncDisposableStack();
+    // Each language's snapshot has its keys in another order.
+    const replicas = await startAll(running, folder, await prepareAll(folder), "plain");
+    await Promise.all(["put z", "put é", "put 1"].map((text) => replicas[0].call(text)));
+    assert.deepEqual(await untilCompared(`${folder.path}/members.txt`, 3, 3), [
+      "same",
+      "same",
+      "same",
+    ]);
+    await replicas[0].call("local pid");
+    for (const replica of replicas) {
+      assert.deepEqual(await replica.event("diverged"), {
+        event: "diverged",
+        members: NAMES,
+        from: 4,
+        to: 4,
+      });
+      await replica.complaint(/diverged/);
+    }
+  },
+);
+
+ioTest(
+  "opaque replicas are compared by their own digest, or are unchecked",
+  NEEDS_ALL,
+  async () => {
+    await using folder = await createFolder();
+    const commands = await prepareAll(folder);
+    for (const [round, lastVariant] of (["plain-file-digest", "plain-file"] as const).entries()) {
+      await using running = new AsyncDisposableStack();
+      const replicas = await startAll(running, folder, commands, "plain-file-digest", lastVariant);
+      await replicas[0].call("local pid"); // The digest leaves this out.
+      const verdicts = await untilCompared(`${folder.path}/members.txt`, 3 - round, 1 + round);
+      assert.deepEqual(verdicts, ["same", "same", round === 0 ? "same" : "unchecked"]);
+    }
+  },
+);

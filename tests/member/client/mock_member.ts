@@ -1,7 +1,6 @@
 /** Runs the clients' conformance scenes, in which the test plays the member. */
 
 import assert from "node:assert/strict";
-import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
