@@ -86,7 +86,8 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     args: [...RUN, "tests/member/cli/store_storm.ts"],
   },
   durable: {
-    description: "that store with --data, with 200 kills of some or all of its replicas",
+    description:
+      "a store with --data on each client, with 200 kills of some or all of its replicas",
     args: [...RUN, "tests/member/cli/durable_storm.ts"],
   },
   programs: {

@@ -2,17 +2,19 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { isInstalled, LANGUAGES } from "../client/replicas.ts";
 import { DurableMembers } from "./durable_members.ts";
-import { storm } from "./durable_storm.ts";
+import { assertClean, storm } from "./durable_storm.ts";
 import { put, untilDelivered, untilView } from "./member_processes.ts";
 
-ioTest("a durable store keeps every answered operation through kills of its replicas", async () => {
-  using folder = new TemporaryFolder();
-  const { writtenOnce, lostKeys, judge } = await storm(`${folder}`, 1, 3, 8);
-  assert.ok(writtenOnce > 0);
-  assert.deepEqual(lostKeys, []);
-  assert.equal(judge.code, 0, judge.output);
-});
+for (const language of LANGUAGES) {
+  ioTest(`a durable store in ${language} keeps every answered operation through kills`, {
+    ignore: !isInstalled(language),
+  }, async () => {
+    using folder = new TemporaryFolder();
+    assertClean(await storm(`${folder}`, 1, 3, 4, language));
+  });
+}
 
 const CAN_TRACE = HAS_PERMISSIONS && spawnSync("strace", ["-o", "/dev/null", "true"]).status === 0;
 

@@ -3,18 +3,23 @@
  * `mpcomm judge` then checks the whole history, which ends with a read of every key after a last kill
  * of all replicas.
  *
- * `deno task campaigns durable [--kills 200] [--replicas 3] [--seed S]` is a campaign. The seed
- * decides what is planned, not what comes of it: these are real processes.
+ * `deno task campaigns durable [--kills 200] [--replicas 3] [--seed S] [--client LANGUAGE]` is a
+ * campaign, by default with each client in turn. The seed decides what is planned, not what comes of
+ * it: these are real processes.
  */
 
+import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 import { Random } from "../../../src/base/random.ts";
 import type { Operation } from "../../../src/judge/history/operation.ts";
 import { pause } from "../../../src/os/pause.ts";
+import { ProgramFolder } from "../../app/cli/program_folder.ts";
 import { runToEnd } from "../../cli/processes.ts";
 import { inTime } from "../../waiter.ts";
+import { type Language, LANGUAGES, prepare } from "../client/replicas.ts";
+import { untilCompared } from "./replica_verdicts.ts";
 import { StoreClient } from "./store_clients.ts";
-import { type Replica, Stores } from "./stores.ts";
+import { NAME_PLACEHOLDER, PYTHON_STORE, type Replica, Stores } from "./stores.ts";
 
 const CONTENDED_KEYS = 3;
 const CLIENTS_PER_REPLICA = 2;
@@ -35,6 +40,24 @@ export interface StormResult {
   readonly writtenOnce: number;
   readonly lostKeys: readonly string[];
   readonly judge: { readonly code: number; readonly output: string };
+  /** The number of restarts from a snapshot under load, and of different snapshots among them. */
+  readonly restores: number;
+  readonly snapshots: number;
+  /** What the members printed about divergence, and the clients about anything. */
+  readonly alarms: readonly string[];
+  /** How each replica compares with the others at the end. */
+  readonly verdicts: readonly string[];
+}
+
+export function assertClean(
+  { writtenOnce, lostKeys, judge, restores, alarms, verdicts }: StormResult,
+): void {
+  assert.ok(writtenOnce > 0, "no write was answered");
+  assert.ok(restores > 0, "no replica restarted from a snapshot");
+  assert.deepEqual(lostKeys, []);
+  assert.equal(judge.code, 0, judge.output);
+  assert.deepEqual(alarms, []);
+  assert.deepEqual(new Set(verdicts), new Set(["same"]));
 }
 
 export async function storm(
@@ -42,10 +65,15 @@ export async function storm(
   seed: number,
   replicaCount: number,
   kills: number,
+  language: Language = "Python",
   onKill: (count: number) => void = () => {},
 ): Promise<StormResult> {
   const random = new Random([seed]);
-  await using stores = await Stores.startDurable(replicaCount, folder);
+  await using programs = await ProgramFolder.create();
+  const command = language === "Python" ? PYTHON_STORE : await prepare(language, programs, "store");
+  const options = ["--data", `${folder}/${NAME_PLACEHOLDER}`];
+  await using stores = await Stores.startProgram(command, replicaCount, options);
+  const killer = new Killer(folder, random);
   const { replicas } = stores;
   const ports = replicas.map(({ port }) => port);
   const history: Operation[] = [];
@@ -84,12 +112,15 @@ export async function storm(
   try {
     while (round < kills) {
       await pause(random.below(500));
+      if (round === Math.floor(kills / 2)) {
+        await inTime(killer.untilAllHaveSnapshots(replicas), () => "snapshot at each replica");
+      }
       const victims = chooseVictims(random, replicas);
       if (victims.length === replicas.length) totalKills++;
-      await killAndRestart(victims, random);
+      await killer.restart(victims);
       if (++round < kills && random.chance(DURING_RECOVERY)) {
         await pause(random.below(600));
-        await killAndRestart(chooseVictims(random, replicas), random);
+        await killer.restart(chooseVictims(random, replicas));
       }
       await inTime(stores.areComplete(), () => `group of all replicas after kill ${round}`);
       onKill(round);
@@ -99,11 +130,14 @@ export async function storm(
     await load;
   }
 
-  await killAndRestart(replicas, random);
+  const restored = [...killer.restored];
+  await killer.restart(replicas);
   await inTime(stores.areComplete(), () => "group of all replicas after the last kill");
   const isAnswered = ({ end }: Operation) => end < Infinity;
   const writtenOnce = history.filter((each) => each.client === "once" && isAnswered(each));
   const finalValues = await readAll(ports, history);
+  const verdicts = await untilCompared(stores.membersFile, replicaCount);
+  await Promise.all(replicas.map((replica) => killer.kill(replica)));
   const path = `${folder}/history.jsonl`;
   Deno.writeTextFileSync(path, history.map((each) => `${JSON.stringify(each)}\n`).join(""));
   const { code, stdout, stderr } = await runToEnd(["judge", path]);
@@ -114,6 +148,10 @@ export async function storm(
     lostKeys: writtenOnce.filter(({ key, value }) => finalValues.get(key) !== value)
       .map(({ key }) => key),
     judge: { code, output: stdout + stderr },
+    restores: restored.length,
+    snapshots: new Set(restored).size,
+    alarms: killer.alarms,
+    verdicts,
   };
 }
 
@@ -126,15 +164,45 @@ function chooseVictims(random: Random, replicas: readonly Replica[]): Replica[] 
   );
 }
 
-/** Kills the replicas at the same moment, and starts them again in any order. */
-async function killAndRestart(replicas: readonly Replica[], random: Random): Promise<void> {
-  for (const replica of replicas) replica.signal("both", "SIGKILL");
-  await Promise.all(replicas.map(async (replica) => {
-    const downMs = random.below(400);
-    await replica.end();
-    await pause(downMs);
-    replica.start();
-  }));
+/** Kills replicas, and records what they leave behind. */
+class Killer {
+  readonly alarms: string[] = [];
+  /** The name of the replica and the position of its snapshot, for each restart from one. */
+  readonly restored: string[] = [];
+  readonly #folder: string;
+  readonly #random: Random;
+
+  constructor(folder: string, random: Random) {
+    this.#folder = folder;
+    this.#random = random;
+  }
+
+  async kill(replica: Replica): Promise<void> {
+    replica.signal("both", "SIGKILL");
+    const { stderr } = await replica.end();
+    this.alarms.push(...stderr.match(/^(mpcomm: |.*diverged).*/gm) ?? []);
+  }
+
+  /** Kills the replicas at the same moment, and starts them again in any order. */
+  async restart(replicas: readonly Replica[]): Promise<void> {
+    await Promise.all(replicas.map(async (replica) => {
+      const downMs = this.#random.below(400);
+      await this.kill(replica);
+      const position = this.#snapshotPosition(replica);
+      if (position > 0) this.restored.push(`${replica.name} ${position}`);
+      await pause(downMs);
+      replica.start();
+    }));
+  }
+
+  async untilAllHaveSnapshots(replicas: readonly Replica[]): Promise<void> {
+    while (replicas.some((replica) => this.#snapshotPosition(replica) === 0)) await pause(100);
+  }
+
+  #snapshotPosition({ name }: Replica): number {
+    const files = [...Deno.readDirSync(`${this.#folder}/${name}`)];
+    return Math.max(0, ...files.map(({ name }) => Number(/^snapshot-(\d+)-/.exec(name)?.[1] ?? 0)));
+  }
 }
 
 async function putBallast(port: number): Promise<void> {
@@ -173,25 +241,35 @@ if (import.meta.main) {
       kills: { type: "string", default: "200" },
       replicas: { type: "string", default: "3" },
       seed: { type: "string" },
+      client: { type: "string" },
     },
   });
   const say = (line: string) => Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));
   const seed = Number(values.seed ?? Date.now() % 1_000_000);
-  const folder = Deno.makeTempDirSync({ prefix: "durable-storm-" });
-  say(`${values.kills} kills, --seed ${seed}`);
-  const { totalKills, answered, writtenOnce, lostKeys, judge } = await storm(
-    folder,
-    seed,
-    Number(values.replicas),
-    Number(values.kills),
-    (count) => count % 20 === 0 && say(`${count} kills`),
+  const languages = LANGUAGES.filter((each) =>
+    each.toLowerCase() === (values.client ?? each).toLowerCase()
   );
-  say(`${totalKills} kills hit all replicas; ${answered} operations were answered`);
-  say(`${lostKeys.length} of ${writtenOnce} keys that were written once are lost`);
-  say(judge.output.trimEnd());
-  if (lostKeys.length > 0 || judge.code !== 0) {
-    say(`The directories and the history are in ${folder}`);
-    Deno.exit(1);
+  if (languages.length === 0) {
+    say(`--client is one of ${LANGUAGES.join(", ")}`);
+    Deno.exit(2);
   }
-  Deno.removeSync(folder, { recursive: true });
+  for (const language of languages) {
+    const folder = Deno.makeTempDirSync({ prefix: "durable-storm-" });
+    say(`${values.kills} kills, --client ${language} --seed ${seed}; a failure keeps ${folder}`);
+    const result = await storm(
+      folder,
+      seed,
+      Number(values.replicas),
+      Number(values.kills),
+      language,
+      (count) => count % 20 === 0 && say(`${count} kills`),
+    );
+    const { totalKills, answered, writtenOnce, lostKeys, judge, restores, snapshots } = result;
+    say(`${totalKills} kills hit all replicas; ${answered} operations were answered`);
+    say(`${lostKeys.length} of ${writtenOnce} keys that were written once are lost`);
+    say(judge.output.trimEnd());
+    say(`${restores} restarts from ${snapshots} snapshots; ${result.alarms.length} alarms`);
+    assertClean(result);
+    Deno.removeSync(folder, { recursive: true });
+  }
 }

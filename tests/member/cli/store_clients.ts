@@ -31,7 +31,7 @@ class Connection {
   /** The answer; null if the connection has ended without one. */
   async ask(method: string, key: string, headers: string, body: string): Promise<Answer | null> {
     const request =
-      `${method} /${key} HTTP/1.1\r\nContent-Length: ${body.length}\r\n${headers}\r\n`;
+      `${method} /${key} HTTP/1.1\r\nHost: store\r\nContent-Length: ${body.length}\r\n${headers}\r\n`;
     const timer = setTimeout(() => this.close(), REQUEST_TIMEOUT_MS);
     try {
       await this.#connection.write(new TextEncoder().encode(request + body));
