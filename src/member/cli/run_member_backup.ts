@@ -112,9 +112,9 @@ async function downloadFromGroup(
   terminal: Terminal,
   options: DownloadOptions,
 ): Promise<BackupSummary & { readonly from: string }> {
-  const patienceMs = VIEW_TIMEOUT_FACTOR * options.timeoutMs;
+  const viewTimeoutMs = VIEW_TIMEOUT_FACTOR * options.timeoutMs;
   const failedNames = new Set<string>();
-  let deadline = performance.now() + patienceMs;
+  let deadline = performance.now() + viewTimeoutMs;
   // Every survey gives a valid bound. Keeping the lowest lets a busy group's commits reach it.
   let minPosition = Infinity;
   for (;; await pause(POLL_INTERVAL_MS)) {
@@ -144,7 +144,7 @@ async function downloadFromGroup(
       if (error instanceof BackupFileError || options.signal.aborted) throw error;
       terminal.warn(escapeControls(`no backup from ${member.name}: ${(error as Error).message}`));
       failedNames.add(member.name);
-      deadline = performance.now() + patienceMs;
+      deadline = performance.now() + viewTimeoutMs;
     }
   }
 }

@@ -7,24 +7,24 @@ Deno.test("a member keeps a backup's data through later snapshots, until it is c
   scene.start("abc");
   const { disk } = scene.server("a");
   const sendUntilSnapshot = () => {
-    const index = disk.synced.state.snapshot?.index;
-    while (disk.synced.state.snapshot?.index === index) scene.send("b");
+    const index = disk.synced.state!.snapshot?.index;
+    while (disk.synced.state!.snapshot?.index === index) scene.send("b");
   };
   sendUntilSnapshot();
   scene.send("b");
-  const { group } = scene.process("a");
+  const group = scene.process("a").group!;
   const { position } = group;
-  const [cursor, abandoned] = [group.openBackup(), group.openBackup()];
+  const [cursor, abandoned] = [group.openBackup()!, group.openBackup()!];
   abandoned.close();
   for (let i = 0; i < 3; i++) sendUntilSnapshot();
 
   let sizeBytes = 0;
-  const seqs = [];
+  const seqs: number[] = [];
   for (let part = cursor.read(); part !== null; part = cursor.read()) {
     if (part.type === "snapshot") sizeBytes += part.bytes.length;
     if (part.type === "log") seqs.push(...part.entries.map(readSeq));
   }
-  const { snapshot } = cursor.header;
+  const snapshot = cursor.header.snapshot!;
   assert.equal(sizeBytes, snapshot.sizeBytes);
   assert.deepEqual([seqs[0], seqs.at(-1)], [snapshot.index + 1, position]);
   cursor.close();
@@ -36,8 +36,8 @@ Deno.test("a backup leaves out what only some members have stored", () => {
   const scene = new Scene();
   scene.start("abc");
   scene.send("a");
-  const { group, program } = scene.process("a");
-  program.send();
+  const group = scene.process("a").group!;
+  scene.process("a").program.send();
   while (group.position < 2) scene.time.step();
-  assert.equal(group.openBackup().header.lastIndex, 1);
+  assert.equal(group.openBackup()!.header.lastIndex, 1);
 });
