@@ -24,13 +24,11 @@ const PURPOSE_TITLES: Readonly<Record<Purpose, string>> = {
 
 /** Returns the page of `mpcomm --help`: the commands by purpose, and the topics. */
 export function formatProgramHelp(table: CommandTable, layout: HelpLayout): string {
-  return joinBlocks([
-    ...overviewBlocks(table, layout),
-    [
-      `${heading("Topics", layout)} mpcomm help ${Object.keys(TOPICS).join("|")}`,
-      `${heading("Exit codes and common options", layout)} mpcomm --help-all`,
-    ].join("\n"),
-  ]);
+  return [
+    joinBlocks(overviewBlocks(table, layout)),
+    `${heading("Topics", layout)} mpcomm help ${Object.keys(TOPICS).join("|")}`,
+    `${heading("Exit codes and common options", layout)} mpcomm --help-all`,
+  ].join("\n");
 }
 
 /** Returns the page of `mpcomm --help-all`, which adds the common options and the exit codes. */
@@ -51,7 +49,7 @@ export function formatFullProgramHelp(table: CommandTable, layout: HelpLayout): 
 
 function overviewBlocks(table: CommandTable, layout: HelpLayout): string[] {
   return [
-    "Run, compare and check group-communication protocols. Start with: mpcomm lab",
+    "Run, compare and check group-communication protocols. Start with: mpcomm lab\n" +
     formatUsage(["COMMAND [OPTIONS | --help] | --version"], layout),
     ...Object.entries(PURPOSE_TITLES).map(([purpose, title]) => {
       const names = Object.keys(table).filter((name) => table[name]?.purpose === purpose);
