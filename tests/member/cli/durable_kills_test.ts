@@ -18,9 +18,9 @@ for (const language of LANGUAGES) {
 
 const CAN_TRACE = HAS_PERMISSIONS && spawnSync("strace", ["-o", "/dev/null", "true"]).status === 0;
 
-/** Matches `stored` for index 1: the version, the code, a process ID, a view, 1 and a flag. */
+/** Matches `stored` for index 1: version, code, process ID, view, 1, a flag and `compareAt`. */
 // deno-lint-ignore no-control-regex
-const STORED_FIRST_ENTRY = /\x96\x01\x70[^]{1,5}[\x01-\x7f]\x01[\xc2\xc3]"/;
+const STORED_FIRST_ENTRY = /\x97\x01\x70[^]{1,5}[\x01-\x7f]\x01[\xc2\xc3][\x00\x01]"/;
 
 ioTest(
   "a member syncs a message before it acknowledges or delivers it",
