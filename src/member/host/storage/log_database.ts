@@ -45,6 +45,12 @@ const SCHEMA = `
  */
 const CHECKPOINT_PAGES = 1000;
 
+/**
+ * Asking SQLite for the length of the write-ahead log would add a sixth to the CPU time of a small
+ * commit. So it is asked once per this many bytes of entries, where each commit adds a page.
+ */
+const WAL_CHECK_BYTES = 16 * PAGE_BYTES;
+
 /** A batch ends at this size, so that reading an entry never reads much else. */
 const BATCH_BYTES = 64 * 1024;
 
@@ -100,6 +106,7 @@ export class LogDatabase {
   /** The last entries of the log, which aren't in a row yet. */
   #openEntries: Uint8Array[] = [];
   #openBytes = 0;
+  #bytesSinceWalCheck = 0;
   #isInTransaction = false;
   #isStateDirty = false;
 
@@ -268,8 +275,7 @@ export class LogDatabase {
     this.#wal ??= Deno.openSync(`${this.#path}-wal`, { write: true });
     this.#wal.syncDataSync();
     this.#isInTransaction = false;
-    const walPages = this.#statement(WAL_POSITION_QUERY).get()!.log as number;
-    if (walPages >= CHECKPOINT_PAGES) checkpoint(this.#database, "PASSIVE");
+    this.#checkpointIfDue();
     return true;
   }
 
@@ -283,6 +289,14 @@ export class LogDatabase {
   close(): void {
     this.#database.close();
     this.#wal?.close();
+  }
+
+  #checkpointIfDue(): void {
+    this.#bytesSinceWalCheck += PAGE_BYTES;
+    if (this.#bytesSinceWalCheck < WAL_CHECK_BYTES) return;
+    this.#bytesSinceWalCheck = 0;
+    const walPages = this.#statement(WAL_POSITION_QUERY).get()!.log as number;
+    if (walPages >= CHECKPOINT_PAGES) checkpoint(this.#database, "PASSIVE");
   }
 
   #hasSchema(): boolean {
@@ -332,6 +346,7 @@ export class LogDatabase {
     const first = last - this.#openEntries.length + 1;
     const startOffset = endOffset - this.#openBytes;
     const data = pack(this.#openEntries);
+    this.#bytesSinceWalCheck += data.length;
     const checksum = crc32(data, checksumOf([first, last, startOffset]));
     this.#run(
       "INSERT INTO batches VALUES (?, ?, ?, ?, ?)",
