@@ -59,8 +59,8 @@ func Join(state State, options ...string) (*Group, error) {
 	if err := command.Start(); err != nil {
 		return nil, err
 	}
-	group.calls = newOutbox()
-	go group.calls.writeTo(input)
+	group.calls = newOutbox(input)
+	go group.calls.writeBatches()
 	lines := json.NewDecoder(output)
 	hasBegun := lines.Decode(&struct{}{}) == nil // The first line says so.
 	go func() {

@@ -18,6 +18,7 @@ type pendingCall struct {
 
 // outbox has the calls without a result, and the lines that wait for the member.
 type outbox struct {
+	input   io.WriteCloser
 	mutex   sync.Mutex
 	changed sync.Cond
 	// Only the goroutine that reads events changes requests, so it may read them without the mutex.
@@ -27,12 +28,14 @@ type outbox struct {
 	unsentByID map[string][]*pendingCall
 	sent       map[int]*pendingCall // by seq
 	lastSeq    int
+	isWriting  bool // One write at a time keeps the lines in the order of their numbers.
 	isPaused   bool
 	isClosed   bool
 }
 
-func newOutbox() *outbox {
+func newOutbox(input io.WriteCloser) *outbox {
 	box := &outbox{
+		input:      input,
 		requests:   newRequestTable(nil),
 		unsentByID: map[string][]*pendingCall{},
 		sent:       map[int]*pendingCall{},
@@ -52,19 +55,29 @@ func (box *outbox) update(change func()) {
 }
 
 func (box *outbox) add(call *pendingCall) {
-	box.update(func() {
-		if box.requests.has(call.id) {
-			box.settle(call, nil) // If it were sent, the ID might be evicted first.
-			return
-		}
-		for len(box.unsent) > 0 && !box.unsent[0].isWanted() {
-			box.pop() // Calls that time out must not pile up during a long pause.
-		}
-		box.unsent = append(box.unsent, call)
-		if call.id != "" {
-			box.unsentByID[call.id] = append(box.unsentByID[call.id], call)
-		}
-	})
+	box.mutex.Lock()
+	defer box.mutex.Unlock()
+	if box.isClosed {
+		return // The call fails when the member has ended.
+	}
+	if box.requests.has(call.id) {
+		box.settle(call, nil) // If it were sent, the ID might be evicted first.
+		return
+	}
+	for len(box.unsent) > 0 && !box.unsent[0].isWanted() {
+		box.pop() // Calls that time out must not pile up during a long pause.
+	}
+	box.unsent = append(box.unsent, call)
+	if call.id != "" {
+		box.unsentByID[call.id] = append(box.unsentByID[call.id], call)
+	}
+	// A lone caller that can't be cancelled may as well block in the write, which saves waking the writer.
+	if call.cancelled == nil && len(box.sent) == 0 && box.canWrite() {
+		box.writeBatch()
+	}
+	if box.canWrite() || box.isClosed {
+		box.changed.Signal()
+	}
 }
 
 func (box *outbox) reply(line []byte) {
@@ -80,34 +93,43 @@ func (box *outbox) close() {
 	box.update(func() { box.isClosed, box.isPaused = true, false })
 }
 
-func (box *outbox) writeTo(input io.WriteCloser) {
-	defer input.Close()
-	for batch := box.nextBatch(); batch != nil; batch = box.nextBatch() {
-		if _, err := input.Write(batch); err != nil {
-			return // The member has ended, which the reader reports.
+// writeBatches is the writer's goroutine.
+func (box *outbox) writeBatches() {
+	defer box.input.Close()
+	box.mutex.Lock()
+	defer box.mutex.Unlock()
+	for {
+		switch {
+		case box.canWrite():
+			box.writeBatch()
+		case box.isClosed && !box.isWriting:
+			return
+		default:
+			box.changed.Wait()
 		}
 	}
 }
 
-// nextBatch waits for lines to write. It returns nil at the end.
-func (box *outbox) nextBatch() []byte {
-	box.mutex.Lock()
-	defer box.mutex.Unlock()
-	for {
-		batch := box.replies
-		box.replies = nil
-		for len(box.unsent) > 0 && !box.isPaused && len(batch) < maxBatchBytes {
-			if call := box.pop(); call.isWanted() {
-				box.lastSeq++
-				box.sent[box.lastSeq] = call
-				batch, call.line = append(batch, call.line...), nil
-			}
+func (box *outbox) canWrite() bool {
+	return !box.isWriting && (box.replies != nil || len(box.unsent) > 0 && !box.isPaused)
+}
+
+// writeBatch needs the mutex, and releases it during the write.
+func (box *outbox) writeBatch() {
+	batch := box.replies
+	box.replies = nil
+	for len(box.unsent) > 0 && !box.isPaused && len(batch) < maxBatchBytes {
+		if call := box.pop(); call.isWanted() {
+			box.lastSeq++
+			box.sent[box.lastSeq] = call
+			batch, call.line = append(batch, call.line...), nil
 		}
-		if batch != nil || box.isClosed {
-			return batch
-		}
-		box.changed.Wait()
 	}
+	box.isWriting = true
+	box.mutex.Unlock()
+	box.input.Write(batch) // If that fails, the member has ended, which the reader reports.
+	box.mutex.Lock()
+	box.isWriting = false
 }
 
 func (box *outbox) pop() *pendingCall {

@@ -3,7 +3,6 @@ package mpcomm
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"regexp"
 )
 
@@ -42,5 +41,5 @@ func isSnapshotRecord(snapshot json.RawMessage) bool {
 // encodeLine returns a line for the member. The value must be one that JSON can encode.
 func encodeLine(verb string, value any) []byte {
 	encoded, _ := json.Marshal(value)
-	return fmt.Appendf(nil, "{%q:%s}\n", verb, encoded)
+	return []byte(`{"` + verb + `":` + string(encoded) + "}\n")
 }

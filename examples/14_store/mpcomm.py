@@ -479,7 +479,7 @@ def _unordered(image: Any) -> object:
 # loss, and the program's readers never see it. A state that can't be copied is never taken backwards.
 
 
-# Early trials stop at a larger snapshot or a slower restore, since the program stands still during them.
+# Early trials stop at a larger snapshot or a slower restore, since the program is paused during them.
 _TRIAL_BYTES_MAX = 2**18
 _TRIAL_SECONDS_MAX = 0.25
 

@@ -959,8 +959,8 @@ func Join(state State, options ...string) (*Group, error) {
 	if err := command.Start(); err != nil {
 		return nil, err
 	}
-	group.calls = mpcommNewOutbox()
-	go group.calls.writeTo(input)
+	group.calls = mpcommNewOutbox(input)
+	go group.calls.writeBatches()
 	lines := json.NewDecoder(output)
 	hasBegun := lines.Decode(&struct{}{}) == nil // The first line says so.
 	go func() {
@@ -1251,6 +1251,7 @@ type mpcommPendingCall struct {
 
 // outbox has the calls without a result, and the lines that wait for the member.
 type mpcommOutbox struct {
+	input   io.WriteCloser
 	mutex   sync.Mutex
 	changed sync.Cond
 	// Only the goroutine that reads events changes requests, so it may read them without the mutex.
@@ -1260,12 +1261,14 @@ type mpcommOutbox struct {
 	unsentByID map[string][]*mpcommPendingCall
 	sent       map[int]*mpcommPendingCall // by seq
 	lastSeq    int
+	isWriting  bool // One write at a time keeps the lines in the order of their numbers.
 	isPaused   bool
 	isClosed   bool
 }
 
-func mpcommNewOutbox() *mpcommOutbox {
+func mpcommNewOutbox(input io.WriteCloser) *mpcommOutbox {
 	box := &mpcommOutbox{
+		input:      input,
 		requests:   mpcommNewRequestTable(nil),
 		unsentByID: map[string][]*mpcommPendingCall{},
 		sent:       map[int]*mpcommPendingCall{},
@@ -1285,19 +1288,29 @@ func (box *mpcommOutbox) update(change func()) {
 }
 
 func (box *mpcommOutbox) add(call *mpcommPendingCall) {
-	box.update(func() {
-		if box.requests.has(call.id) {
-			box.settle(call, nil) // If it were sent, the ID might be evicted first.
-			return
-		}
-		for len(box.unsent) > 0 && !box.unsent[0].isWanted() {
-			box.pop() // Calls that time out must not pile up during a long pause.
-		}
-		box.unsent = append(box.unsent, call)
-		if call.id != "" {
-			box.unsentByID[call.id] = append(box.unsentByID[call.id], call)
-		}
-	})
+	box.mutex.Lock()
+	defer box.mutex.Unlock()
+	if box.isClosed {
+		return // The call fails when the member has ended.
+	}
+	if box.requests.has(call.id) {
+		box.settle(call, nil) // If it were sent, the ID might be evicted first.
+		return
+	}
+	for len(box.unsent) > 0 && !box.unsent[0].isWanted() {
+		box.pop() // Calls that time out must not pile up during a long pause.
+	}
+	box.unsent = append(box.unsent, call)
+	if call.id != "" {
+		box.unsentByID[call.id] = append(box.unsentByID[call.id], call)
+	}
+	// A lone caller that can't be cancelled may as well block in the write, which saves waking the writer.
+	if call.cancelled == nil && len(box.sent) == 0 && box.canWrite() {
+		box.writeBatch()
+	}
+	if box.canWrite() || box.isClosed {
+		box.changed.Signal()
+	}
 }
 
 func (box *mpcommOutbox) reply(line []byte) {
@@ -1313,34 +1326,43 @@ func (box *mpcommOutbox) close() {
 	box.update(func() { box.isClosed, box.isPaused = true, false })
 }
 
-func (box *mpcommOutbox) writeTo(input io.WriteCloser) {
-	defer input.Close()
-	for batch := box.nextBatch(); batch != nil; batch = box.nextBatch() {
-		if _, err := input.Write(batch); err != nil {
-			return // The member has ended, which the reader reports.
+// writeBatches is the writer's goroutine.
+func (box *mpcommOutbox) writeBatches() {
+	defer box.input.Close()
+	box.mutex.Lock()
+	defer box.mutex.Unlock()
+	for {
+		switch {
+		case box.canWrite():
+			box.writeBatch()
+		case box.isClosed && !box.isWriting:
+			return
+		default:
+			box.changed.Wait()
 		}
 	}
 }
 
-// nextBatch waits for lines to write. It returns nil at the end.
-func (box *mpcommOutbox) nextBatch() []byte {
-	box.mutex.Lock()
-	defer box.mutex.Unlock()
-	for {
-		batch := box.replies
-		box.replies = nil
-		for len(box.unsent) > 0 && !box.isPaused && len(batch) < mpcommMaxBatchBytes {
-			if call := box.pop(); call.isWanted() {
-				box.lastSeq++
-				box.sent[box.lastSeq] = call
-				batch, call.line = append(batch, call.line...), nil
-			}
+func (box *mpcommOutbox) canWrite() bool {
+	return !box.isWriting && (box.replies != nil || len(box.unsent) > 0 && !box.isPaused)
+}
+
+// writeBatch needs the mutex, and releases it during the write.
+func (box *mpcommOutbox) writeBatch() {
+	batch := box.replies
+	box.replies = nil
+	for len(box.unsent) > 0 && !box.isPaused && len(batch) < mpcommMaxBatchBytes {
+		if call := box.pop(); call.isWanted() {
+			box.lastSeq++
+			box.sent[box.lastSeq] = call
+			batch, call.line = append(batch, call.line...), nil
 		}
-		if batch != nil || box.isClosed {
-			return batch
-		}
-		box.changed.Wait()
 	}
+	box.isWriting = true
+	box.mutex.Unlock()
+	box.input.Write(batch) // If that fails, the member has ended, which the reader reports.
+	box.mutex.Lock()
+	box.isWriting = false
 }
 
 func (box *mpcommOutbox) pop() *mpcommPendingCall {
@@ -1899,5 +1921,5 @@ func mpcommIsSnapshotRecord(snapshot json.RawMessage) bool {
 // encodeLine returns a line for the member. The value must be one that JSON can encode.
 func mpcommEncodeLine(verb string, value any) []byte {
 	encoded, _ := json.Marshal(value)
-	return fmt.Appendf(nil, "{%q:%s}\n", verb, encoded)
+	return []byte(`{"` + verb + `":` + string(encoded) + "}\n")
 }

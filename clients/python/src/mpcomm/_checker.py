@@ -16,7 +16,7 @@ from ._errors import SnapshotError, warn
 from ._state import check_digest, copy_state, has_digest, parts_of
 from ._wire import to_json
 
-# Early trials stop at a larger snapshot or a slower restore, since the program stands still during them.
+# Early trials stop at a larger snapshot or a slower restore, since the program is paused during them.
 _TRIAL_BYTES_MAX = 2**18
 _TRIAL_SECONDS_MAX = 0.25
 
