@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Random } from "../../../../src/base/random.ts";
+import { mayAdmit } from "../../../../src/member/protocol/durable/admission.ts";
 import { CatchUp } from "../../../../src/member/protocol/durable/catch_up.ts";
 import { DurableLog } from "../../../../src/member/protocol/durable/durable_log.ts";
 import {
@@ -11,6 +12,9 @@ import {
 import { startingState } from "../../../../src/member/protocol/durable/identity.ts";
 import { LogProvider } from "../../../../src/member/protocol/durable/log_provider.ts";
 import type { FetchRequest, PaxosBody } from "../../../../src/member/protocol/durable/messages.ts";
+import { OwnMessages } from "../../../../src/member/protocol/durable/own_messages.ts";
+import { ReplicaVerdicts } from "../../../../src/member/protocol/durable/replica_verdicts.ts";
+import { planView } from "../../../../src/member/protocol/durable/view_plan.ts";
 import { zeroDurableCounts } from "../../../../src/member/simulator/durable/durable_options.ts";
 import {
   SimulatedDisk,
@@ -135,8 +139,7 @@ function runningVoter() {
   const log = logs.get("b")!;
   const { number: view, members, roster } = log.state.view!;
   const voter = scene.process("b");
-  function receive(body: PaxosBody) {
-    const fromId = scene.process("a").id;
+  function receive(body: PaxosBody, fromId = scene.process("a").id) {
     voter.act((group) =>
       group.receive({ type: "paxos", fromId, view, isUnconfirmedCopy: false, body }, voter.now)
     );
@@ -194,4 +197,46 @@ Deno.test("acknowledgements from another view commit nothing", () => {
     }
   });
   assert.deepEqual([log.lastIndex, log.committedIndex], [2, 1]);
+});
+
+Deno.test("a voter ignores the ballot of a running voter's duplicate", () => {
+  const { scene, log, receive } = runningVoter();
+  const duplicate = scene.cluster.addDuplicate(scene.server("a"), "copy", 5);
+  scene.cluster.start(duplicate);
+  scene.run(50);
+  receive({ type: "freeze", ballot: BALLOT }, duplicate.process!.id);
+  assert.equal(scene.viewAt("b"), "abc");
+  assert.equal(log.state.vote.promisedBallot, 0);
+});
+
+Deno.test("a member admits no claimant before it could have heard the incumbent", () => {
+  const witness = { self: HEARTBEAT.from, view: logOf([], 1, 0).state.view!, peers: [] };
+  assert.ok(!mayAdmit(HEARTBEAT, false, { ...witness, hasListened: false }));
+  assert.ok(mayAdmit(HEARTBEAT, false, { ...witness, hasListened: true }));
+});
+
+Deno.test("a learner that has been removed isn't promoted", () => {
+  const view = logOf([], 1, 0).state.view!;
+  const { from } = HEARTBEAT;
+  const status = { ...HEARTBEAT.status, view: 1, isCaughtUp: true, change: null };
+  const learner = { from: { ...from, name: "c", id: 4 }, status: { ...status, diskId: "c" } };
+  assert.deepEqual(planView(view, [{ from, status }, learner])!.members, [from]);
+});
+
+Deno.test("discarded messages don't return in the next view", () => {
+  const messages = new OwnMessages(HEARTBEAT.from, undefined);
+  messages.submit(false, Uint8Array.of(1));
+  assert.equal(messages.discardWaiting(), 1);
+  messages.rewind();
+  assert.equal(messages.waitingCount, 0);
+});
+
+Deno.test("a replica that stays different keeps the range in which it diverged", () => {
+  const verdicts = new ReplicaVerdicts({ positionAt: (index) => index, onDivergence() {} });
+  for (const index of [10, 20]) {
+    const digestOf = (name: string) => ({ index, value: name === "c" ? "json:02" : "json:01" });
+    verdicts.update([..."abc"].map((name) => ({ name, digest: digestOf(name) })), 0);
+  }
+  const { position, from, to } = verdicts.get("c");
+  assert.deepEqual([position, from, to], [20, 1, 10]);
 });
