@@ -173,8 +173,8 @@ export const command: Command<MemberOptions> = {
   examples: {
     "member --manager 127.0.0.1:5678 --group counter":
       "join or start the group counter, with JSON on stdin and stdout",
-    "member --machines machines.txt --name a --data /var/lib/counter":
-      "a durable group, which survives a power cut",
+    "member --machines machines.txt --name a --data db --bootstrap never":
+      "a durable group; omit --bootstrap at its first start",
     "member --machines machines.txt --name a --format msgpack":
       "with the members from a file, and binary messages",
   },

@@ -100,6 +100,18 @@ function describeDurableWait({ missingNames, roster, responders }: GroupSurvey):
   const wait = `The group is waiting for ${nameList(missingNames)}. Start them`;
   // Without a roster the group may be new, and then there is nothing to recover.
   if (roster.length === 0) return wait;
+  const movedNames = responders.filter(({ name, address, status }) =>
+    missingNames.includes(name) && status.roster?.length !== 0 &&
+    roster.some((entry) =>
+      entry.name === name && formatAddress(entry.address) !== formatAddress(address)
+    )
+  ).map(({ name }) => name);
+  if (movedNames.length > 0) {
+    return `The group has another address for ${nameList(movedNames)}, and is waiting for ${
+      nameList(missingNames)
+    }. ` +
+      "After a move, update every members file, and restart the members";
+  }
   const advice = `${wait} or, if half of the disks or more are lost, see mpcomm member recover`;
   const emptyNames = responders.filter(({ status }) => status.roster?.length === 0).map((
     { name },

@@ -596,7 +596,9 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
     if (bootstrap === "always" || bootstrap === "first" && !isAfterLoss) {
       return this.#options.onBootstrap?.(this.#readiness.stateOrigin);
     }
-    const problem = isAfterLoss
+    const problem = this.#options.directory !== undefined
+      ? "every member's data directory is empty (are the volumes mounted?)"
+      : isAfterLoss
       ? "the group has run before, but no member has its state any more"
       : "the group isn't running";
     this.#host!.act((group) => group.refuseBootstrap());

@@ -13,6 +13,9 @@ const MAX_ASCII = 0x7f;
 
 const SEEDS = { string: 1, literal: 2, array: 3, object: 4 } as const;
 
+/** Go writes an empty slice or map as `null` or not, depending on how it became empty. */
+const EMPTY_CONTAINER = "null";
+
 const ESCAPES: Readonly<Record<string, string>> = { b: "\b", f: "\f", n: "\n", r: "\r", t: "\t" };
 const UNICODE_ESCAPE_LENGTH = "u0000".length;
 
@@ -68,6 +71,7 @@ class Hash {
 interface Container {
   readonly hash: Hash;
   readonly isObject: boolean;
+  isEmpty: boolean;
   /** The key whose value comes next. */
   key: Hash | null;
 }
@@ -143,29 +147,45 @@ export class JsonDigest {
         this.#string = new Hash(SEEDS.string);
         return;
       case "[":
-        this.#containers.push({ hash: new Hash(SEEDS.array), isObject: false, key: null });
+        this.#containers.push({
+          hash: new Hash(SEEDS.array),
+          isObject: false,
+          isEmpty: true,
+          key: null,
+        });
         return;
       case "{":
-        this.#containers.push({ hash: new Hash(SEEDS.object), isObject: true, key: null });
+        this.#containers.push({
+          hash: new Hash(SEEDS.object),
+          isObject: true,
+          isEmpty: true,
+          key: null,
+        });
         return;
       case "]":
-      case "}":
-        return this.#complete(this.#containers.pop()!.hash);
+      case "}": {
+        const { hash, isEmpty } = this.#containers.pop()!;
+        return this.#complete(isEmpty ? hashLiteral(EMPTY_CONTAINER) : hash);
+      }
       default:
         return; // Commas, colons and white space say nothing new.
     }
   }
 
   #endLiteral(): void {
-    this.#complete(new Hash(SEEDS.literal).addText(normalize(this.#literal)));
+    this.#complete(hashLiteral(this.#literal));
     this.#literal = "";
   }
 
   /** Adds a finished key or value to its container. */
   #complete(hash: Hash): void {
     const container = this.#containers.at(-1);
-    if (container === undefined) this.value = hash.toHex();
-    else if (!container.isObject) container.hash.addHash(hash);
+    if (container === undefined) {
+      this.value = hash.toHex();
+      return;
+    }
+    container.isEmpty = false;
+    if (!container.isObject) container.hash.addHash(hash);
     else if (container.key === null) container.key = hash;
     else {
       const { key } = container;
@@ -180,6 +200,10 @@ export class JsonDigest {
     const field = this.#wantedFields.find((wanted) => wanted.key.equals(key));
     if (field !== undefined) this.fields.set(field.name, value.toHex());
   }
+}
+
+function hashLiteral(literal: string): Hash {
+  return new Hash(SEEDS.literal).addText(normalize(literal));
 }
 
 /** Writes a number as its significant digits and an exponent. Converting it would lose digits. */

@@ -22,8 +22,10 @@ const REQUEST_TIMEOUT_MS = 300;
 class Connection {
   readonly #connection: Deno.TcpConn;
   readonly #buffer = new Uint8Array(4096);
+  readonly #timeoutMs: number;
 
-  constructor(connection: Deno.TcpConn) {
+  constructor(connection: Deno.TcpConn, timeoutMs: number) {
+    this.#timeoutMs = timeoutMs;
     connection.setNoDelay(true);
     this.#connection = connection;
   }
@@ -32,7 +34,7 @@ class Connection {
   async ask(method: string, key: string, headers: string, body: string): Promise<Answer | null> {
     const request =
       `${method} /${key} HTTP/1.1\r\nHost: store\r\nContent-Length: ${body.length}\r\n${headers}\r\n`;
-    const timer = setTimeout(() => this.close(), REQUEST_TIMEOUT_MS);
+    const timer = setTimeout(() => this.close(), this.#timeoutMs);
     try {
       await this.#connection.write(new TextEncoder().encode(request + body));
       let text = "";
@@ -72,6 +74,7 @@ export class StoreClient {
   #count = 0;
   /** What it has read last of each key. */
   readonly #known = new Map<string, Pick<Answer, "etag" | "body">>();
+  timeoutMs = REQUEST_TIMEOUT_MS;
 
   /** `place`: the first replica that it asks. `history`: where it writes everything down. */
   constructor(name: string, ports: readonly number[], place: number, history: Operation[]) {
@@ -161,7 +164,10 @@ export class StoreClient {
   async #connect(): Promise<Connection | null> {
     const port = this.#ports[this.#place % this.#ports.length]!;
     try {
-      this.#connection = new Connection(await Deno.connect({ hostname: "127.0.0.1", port }));
+      this.#connection = new Connection(
+        await Deno.connect({ hostname: "127.0.0.1", port }),
+        this.timeoutMs,
+      );
     } catch {
       this.#connection = null; // Nobody is there.
     }

@@ -85,6 +85,8 @@ ioTest(
     const history: Operation[] = [];
     const ports = stores.replicas.map(({ port }) => port);
     const clients = ports.map((_, i) => new StoreClient(`c${i}`, ports, i, history));
+    // Only the kill may leave a request unanswered, not a busy machine.
+    for (const client of clients) client.timeoutMs = 60_000;
     const random = new Random([1]);
     const askAll = async () => {
       for (let i = 0; i < 20; i++) await Promise.all(clients.map((each) => each.ask("x", random)));

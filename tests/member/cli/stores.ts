@@ -39,7 +39,7 @@ export class Replica implements AsyncDisposable {
     this.name = name;
     this.#memberFile = `${folder}/${name}`;
     this.#start = () =>
-      new Deno.Command(command, {
+      new Deno.Command(command!, {
         args: [...args, `127.0.0.1:${this.port}`, "--name", name, ...words],
         env: { PATH: `${folder}:/usr/bin:/bin`, MEMBER_FILE: this.#memberFile },
         stdin: "null",

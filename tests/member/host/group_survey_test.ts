@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { describeHealth } from "../../../src/member/cli/run_member_status.ts";
 import { GroupSurvey, type SurveyTarget } from "../../../src/member/host/group_survey.ts";
 import type { MemberResult } from "../../../src/multicast/host/member_client.ts";
 import type { ReportedView, StatusReply } from "../../../src/multicast/wire/member_requests.ts";
@@ -148,4 +149,14 @@ Deno.test("a view isn't running just because one of its members hasn't noticed t
   });
   assert.equal(found.health, "blocked");
   assert.equal(found.findRemovalObjection("a"), null);
+});
+
+Deno.test("a group that waits for a moved voter isn't advised to recover", async () => {
+  const roster = ["a1", "b2", "c3"].map((process) => ({ ...target(process), isVoter: true }));
+  const waiting = { state: "cut-off", reason: "unreachable", roster } as const;
+  const found = await survey("a9 b2 c3", {
+    9: status("a9", { ...waiting, waitingFor: ["b", "c"] }),
+    2: status("b2", { ...waiting, waitingFor: ["a", "c"] }),
+  }, true);
+  assert.match(describeHealth(found), /another address for a,.* update every members file/);
 });

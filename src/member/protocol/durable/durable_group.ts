@@ -35,6 +35,7 @@ import {
   viewRunNumber,
 } from "../../../multicast/protocol/views/view.ts";
 import { ActiveView } from "./active_view.ts";
+import { isClaimant } from "./admission.ts";
 import type { BackupCursor } from "./backup.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import { DurableLog } from "./durable_log.ts";
@@ -73,6 +74,9 @@ const STALL_TIMEOUT_MS: Millis = 60_000;
 
 /** A member that acknowledges nothing for this long, plus the failure timeout, is excluded. */
 const ACK_TIMEOUT_MS: Millis = 5000;
+
+/** A moved member warns once nobody has answered it for this long, plus the failure timeout. */
+const MOVE_WARNING_MS: Millis = 1000;
 
 /** The backoff for admitting it again. Each attempt may stall the group, but a majority may need it. */
 const FIRST_EXCLUSION_MS: Millis = 10_000;
@@ -661,6 +665,14 @@ export class DurableGroup {
       const address = formatAddress(this.self);
       this.#reporter.warn(
         `${name} isn't in the group's roster: run mpcomm member add ${name} ${address}`,
+      );
+    }
+    const isIgnored = this.#membership.peers.reachable.length === 0 &&
+      now - this.#ranAt > MOVE_WARNING_MS + this.#options.failureTimeoutMs;
+    if (isIgnored && isClaimant(this.self, this.#log.state.view)) {
+      this.warn(
+        "this member has a new address, which only a running majority accepts by itself; " +
+          "otherwise update every members file, and restart the members",
       );
     }
     this.#reporter.reportWait(this.#wait, now);

@@ -145,7 +145,7 @@ export const DISK_KNOBS = {
   ),
   restores: fault("--restores", FAULT_COUNT, 0, "How often a disk is restored from a backup"),
   drills: fault(
-    "--drills",
+    "--backup-drills",
     FAULT_COUNT,
     0,
     "How often a copy or an empty disk is started under the name of a running member, unless " +

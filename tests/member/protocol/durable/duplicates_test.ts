@@ -211,6 +211,7 @@ Deno.test("a minority admits a moved voter that it saw leave, or that its file l
   scene.start("a");
   assert.equal(scene.viewAt("b"), "");
   assert.match(warningsAt(scene, "b"), /if it has moved, update every members file/);
+  assert.match(warningsAt(scene, "a"), /this member has a new address/);
   scene.switchOff("b");
   scene.start("b");
   assert.equal(scene.viewAt("b"), "ab");
