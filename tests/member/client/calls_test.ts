@@ -185,7 +185,7 @@ testEachClient("calls", {
     );
   },
 
-  async "an expired call gets its outcome from the table, or fails"(start) {
+  async "an expired call gets its outcome from the table, or is sent again"(start) {
     await using member = await start();
     const known = await member.beginCall("add", "x");
     const unknown = await member.beginCall("add", "y");
@@ -193,8 +193,49 @@ testEachClient("calls", {
     member.send({ event: "expired", seq: 2 });
     member.send({ event: "expired", seq: 1 });
     assert.deepEqual(await known.outcome, { result: [1, "add", 1] });
-    assert.deepEqual(await unknown.outcome, { code: "outcome-unknown" });
-    assert.deepEqual(await member.call("add"), { result: [2, "add", 2] });
+    member.deliverOwn(await Promise.race([member.readMulticast(), unknown.outcome.then(() => "")]));
+    assert.deepEqual(await unknown.outcome, { result: [2, "add", 2] });
+    assert.deepEqual(await member.call("add"), { result: [3, "add", 3] });
+  },
+
+  async "an expired call fails only if the table may have forgotten its ID"(start) {
+    for (const newestId of ["0", "forgotten"]) {
+      await using member = await start();
+      await member.call("add", newestId);
+      const { text, outcome } = await member.beginCall("add", "x");
+      restoreFullTable(member);
+      member.send({ event: "expired", seq: 2 });
+      if (newestId === "forgotten") {
+        await member.settle();
+        assert.deepEqual(await outcome, { code: "outcome-unknown" });
+      } else {
+        assert.equal(await Promise.race([member.readMulticast(), outcome]), text);
+        member.deliverOwn(text);
+        assert.deepEqual(await outcome, { result: [6, "add", 2] });
+      }
+    }
+  },
+
+  async "an expired call isn't sent again if it is cancelled"(start) {
+    await using member = await start();
+    const outcome = member.replica.call("add", "x", 1000);
+    await member.readMulticast();
+    assert.deepEqual(await outcome, { code: "other" });
+    member.send({ event: "expired", seq: 1 });
+    await member.settle();
+    assert.deepEqual(await member.call("next"), { result: [1, "next", 1] });
+  },
+
+  async "before the first ready, a call goes to the member despite a pause"(start) {
+    await using member = await start("count", { isReady: false });
+    member.send({ event: "pause" });
+    await member.settle();
+    const outcome = member.replica.call("add", "x", 20_000);
+    assert.equal(await Promise.race([member.readMulticast(), outcome]), envelope("x", "add"));
+    restoreFullTable(member);
+    member.send({ event: "ready", start: "joined" });
+    member.send({ event: "expired", seq: 1 });
+    assert.deepEqual(await outcome, { code: "outcome-unknown" });
   },
 
   async "a paused call isn't sent if it is cancelled, or delivered from elsewhere"(start) {
@@ -208,12 +249,11 @@ testEachClient("calls", {
   },
 
   async "a paused call fails only if a snapshot may have forgotten its ID"(start) {
-    const calls = Array.from({ length: 100_000 }, (_, i) => row(`${i}`, "add", null));
     for (const newestId of ["0", "forgotten"]) {
       await using member = await start();
       member.deliver(envelope(newestId, "add"));
       const { outcome } = await callDuringPause(member);
-      member.restoreFile(`${JSON.stringify(record(calls, 5))}\n`);
+      restoreFullTable(member);
       member.send({ event: "resume" });
       if (newestId === "forgotten") {
         await member.settle();
@@ -233,6 +273,13 @@ testEachClient("calls", {
     assert.deepEqual(await member.replica.event("diverged"), event);
   },
 });
+
+/** Restores the count 5, and the IDs 0 to 99,999. */
+function restoreFullTable(member: MockMember): void {
+  const [, digest, outcome] = row("", "add", null);
+  const calls = Array.from({ length: 100_000 }, (_, i) => [`${i}`, digest, outcome]);
+  member.restoreFile(`${JSON.stringify(record(calls, 5))}\n`);
+}
 
 /** Leaves a call with the ID `x` waiting in the client, and another one that has timed out. */
 async function callDuringPause(member: MockMember) {

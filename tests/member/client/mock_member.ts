@@ -9,6 +9,7 @@ import { ProgramFolder } from "../../app/cli/program_folder.ts";
 import { ioTest } from "../../permissions.ts";
 import {
   isInstalled,
+  type Language,
   LANGUAGES,
   type Outcome,
   prepare,
@@ -53,7 +54,6 @@ export class MockMember implements AsyncDisposable {
     this.#socket = socket.on("error", () => {}); // Some tests make the client kill its member.
     this.#lines = createInterface(socket)[Symbol.asyncIterator]();
     this.send({ event: "listening", name: "a" });
-    this.send({ event: "ready", start: "first" });
   }
 
   send(event: object): void {
@@ -77,8 +77,12 @@ export class MockMember implements AsyncDisposable {
     id?: string,
   ): Promise<{ readonly text: unknown; readonly outcome: Promise<Outcome> }> {
     const outcome = this.replica.call(request, id);
+    return { text: await this.readMulticast(), outcome };
+  }
+
+  async readMulticast(): Promise<unknown> {
     this.#seq++;
-    return { text: (await this.read()).multicast, outcome };
+    return (await this.read()).multicast;
   }
 
   deliverOwn(text: unknown): void {
@@ -151,9 +155,9 @@ export function record(calls: readonly string[][], state?: unknown): object {
   return { "mpcomm-snapshot": 1, calls, state };
 }
 
-type Start = (variant?: Variant) => Promise<MockMember>;
+type Start = (variant?: Variant, options?: { readonly isReady: boolean }) => Promise<MockMember>;
 
-export type Scenes = Readonly<Record<string, (start: Start) => Promise<void>>>;
+export type Scenes = Readonly<Record<string, (start: Start, language: Language) => Promise<void>>>;
 
 /** Declares one test for each language, with the scenes as its steps. */
 export function testEachClient(topic: string, scenes: Scenes): void {
@@ -161,11 +165,13 @@ export function testEachClient(topic: string, scenes: Scenes): void {
     ioTest(`${topic} in ${language}`, { ignore: !isInstalled(language) }, async (t) => {
       await using folder = await ProgramFolder.create();
       const command = await prepare(language, folder);
+      const start: Start = async (variant = "count", { isReady } = { isReady: true }) => {
+        const member = await MockMember.start(command, folder, variant);
+        if (isReady) member.send({ event: "ready", start: "first" });
+        return member;
+      };
       for (const [name, test] of Object.entries(scenes)) {
-        await t.step(
-          name,
-          () => test((variant = "count") => MockMember.start(command, folder, variant)),
-        );
+        await t.step(name, () => test(start, language));
       }
     });
   }

@@ -27,14 +27,24 @@ export type Language = typeof LANGUAGES[number];
  * - `converting`: it does convert them back.
  * - `merging`: it adds to the items that are there.
  * - `forgetful`: it leaves `changes` as it is.
+ * - `monotonic`: it never lowers `changes`.
+ * - `timestamped`: the snapshot also has the current time, as `seconds`.
  * - `unordered`: the snapshot also has a list `tags`, which `restore` reverses.
  *
  * With `-file`, the program writes and reads the snapshot file itself. With `-digest`, its digest is
  * `changes`. With `-untried`, it turns trial restores off.
  */
-export type Variant = `${"count" | "plain" | "converting" | "merging" | "forgetful" | "unordered"}${
-  | ""
-  | "-file"}${"" | "-digest"}${"" | "-untried"}`;
+export type Variant = `${Behavior}${"" | "-file"}${"" | "-digest"}${"" | "-untried"}`;
+
+type Behavior =
+  | "count"
+  | "plain"
+  | "converting"
+  | "merging"
+  | "forgetful"
+  | "monotonic"
+  | "timestamped"
+  | "unordered";
 
 export type Outcome = { readonly result: unknown } | { readonly code: string };
 

@@ -1,6 +1,7 @@
 /** The three clients check that a program's snapshots restore exactly. */
 
 import assert from "node:assert/strict";
+import { setTimeout } from "node:timers/promises";
 import { type MockMember, record, testEachClient } from "./mock_member.ts";
 
 function restore(member: MockMember, state: object): void {
@@ -52,10 +53,29 @@ testEachClient("restores", {
     assert.deepEqual(await member.finish(), []);
   },
 
-  async "a restore that forgets a field is refused"(start) {
+  async "a restore that forgets a field is refused, given a fresh copy"(start, language) {
     await using member = await start("forgetful");
     member.deliver("put a");
-    await member.assertEnded(/snapshot.*changes/i);
+    if (language === "TypeScript") await assertWarnedOnce(member, /changes/i);
+    else await member.assertEnded(/snapshot.*changes/i);
+  },
+
+  async "a field that never goes back only causes a warning"(start) {
+    await using member = await start("monotonic");
+    member.deliver(...FOUR_PUTS);
+    assert.equal(JSON.parse(await member.snapshotFile()).state.changes, 4);
+    await assertWarnedOnce(member, /changes/i);
+  },
+
+  async "a timestamp in whole seconds makes the snapshot unchecked"(start) {
+    await using member = await start("timestamped");
+    await member.call("put a");
+    await setTimeout(1100); // The next trial goes back to another second.
+    member.deliver(...FOUR_PUTS);
+    await member.snapshotFile({ digest: null });
+    restore(member, { items: {}, changes: 9, seconds: 1 });
+    assert.deepEqual(await member.call("put b"), { result: 10 });
+    await assertWarnedOnce(member, /seconds/i);
   },
 
   async "a merging restore only causes a warning while the state grows"(start) {

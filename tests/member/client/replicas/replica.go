@@ -58,6 +58,7 @@ type fields struct {
 	Changes  int            `json:"changes"`
 	Tags     []string       `json:"tags,omitempty"`
 	Exported int            `json:"exported,omitempty"`
+	Seconds  int64          `json:"seconds,omitempty"`
 	balances int
 }
 
@@ -81,7 +82,13 @@ func (s *inventory) Apply(message Message) any {
 	return s.Changes
 }
 
-func (s *inventory) Snapshot() any { return s.fields }
+func (s *inventory) Snapshot() any {
+	saved := s.fields
+	if is("timestamped") {
+		saved.Seconds = time.Now().Unix()
+	}
+	return saved
+}
 
 func (s *inventory) Restore(saved json.RawMessage) {
 	report(object{"event": "loading"})
@@ -95,8 +102,9 @@ func (s *inventory) Restore(saved json.RawMessage) {
 	if err := json.Unmarshal(saved, &next); err != nil {
 		panic(err)
 	}
+	next.Seconds = 0
 	switch {
-	case is("forgetful"):
+	case is("forgetful"), is("monotonic") && next.Changes < s.Changes:
 		next.Changes = s.Changes
 	case is("unordered"):
 		next.Tags = []string{next.Tags[1], next.Tags[0]}

@@ -53,6 +53,8 @@ class Inventory:
         return self.fields["changes"]
 
     def snapshot(self):
+        if "timestamped" in TRAITS:
+            return {**self.fields, "seconds": int(time.time())}
         return self.fields
 
     def restore(self, saved):
@@ -61,6 +63,9 @@ class Inventory:
             time.sleep(0.01)
         if "merging" in TRAITS:
             saved["items"] = {**self.fields["items"], **saved["items"]}
+        saved.pop("seconds", None)
+        if "monotonic" in TRAITS:
+            saved["changes"] = max(saved["changes"], self.fields["changes"])
         if "forgetful" in TRAITS:
             saved["changes"] = self.fields["changes"]
         if "unordered" in TRAITS:

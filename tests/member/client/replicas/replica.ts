@@ -34,12 +34,14 @@ const inventory = {
     changes,
     ...(balances && { balances }),
     ...(is("unordered") && { tags }),
+    ...(is("timestamped") && { seconds: Math.floor(Date.now() / 1000) }),
   }),
   restore(saved) {
     print({ event: "loading" });
     while (existsSync("hold")) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
     items = is("merging") ? { ...items, ...saved.items } : saved.items;
-    if (!is("forgetful")) changes = saved.changes ?? 0;
+    if (is("monotonic")) changes = Math.max(changes, saved.changes);
+    else if (!is("forgetful")) changes = saved.changes ?? 0;
     if (is("unordered")) tags = saved.tags.toReversed();
     balances = is("converting") && saved.balances ? new Date(saved.balances) : saved.balances;
   },
