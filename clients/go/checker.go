@@ -12,10 +12,17 @@ import (
 	"unicode/utf8"
 )
 
-// Early trials stop at a larger snapshot or a slower restore, since no message is applied during them.
 const (
+	// Early trials pause the program, so they stop at a larger snapshot, or once restores took this long in total.
 	maxTrialBytes    = 256 << 10
-	maxTrialDuration = 250 * time.Millisecond
+	maxTrialDuration = 2 * time.Second
+	// From then on, a slower restore also stops the optional trials at snapshots.
+	slowRestoreDuration = 250 * time.Millisecond
+
+	// Snapshots are repeated for this long, so that a text in the order of a map changes.
+	driftSpinDuration = 20 * time.Millisecond
+	// One more follows after this long, since a timestamp may count whole seconds.
+	driftWaitDuration = 1100 * time.Millisecond
 )
 
 var errRestoreFailed = errors.New("the program can't restore its own snapshot")
@@ -41,7 +48,10 @@ type snapshotChecker struct {
 	previous *stateSample // what the next trial goes back to, or nil
 	applied  int
 	proven   map[*fieldInfo]bool // unexported fields that Restore is known to rebuild
+	unstable map[string]bool     // paths that change without a message
+	spent    time.Duration       // in restores
 	now      func() time.Time
+	sleep    func(time.Duration)
 	warnf    func(format string, args ...any)
 	warned   map[differenceKind]bool
 
@@ -63,12 +73,14 @@ func newSnapshotChecker(state State, isDurable, hasHistory bool) (checker *snaps
 		state:        state,
 		types:        typeCache{},
 		proven:       map[*fieldInfo]bool{},
+		unstable:     map[string]bool{},
 		warned:       map[differenceKind]bool{},
 		usesFiles:    isDurable && writesFiles,
 		hasHistory:   hasHistory,
 		allowsTrials: hasHistory && (!hasOption || option.TrialRestores()),
 		isComparable: true,
 		now:          time.Now,
+		sleep:        time.Sleep,
 		warnf:        warnf,
 	}
 	snapshot := state.Snapshot()
@@ -94,7 +106,8 @@ func newSnapshotChecker(state State, isDurable, hasHistory bool) (checker *snaps
 // afterApply runs an early trial after the 1st, 2nd, 4th, 8th... message.
 func (checker *snapshotChecker) afterApply() error {
 	checker.applied++
-	if checker.applied&(checker.applied-1) != 0 || checker.isLarge || checker.isSlow || !checker.hasHistory {
+	isDue := checker.applied&(checker.applied-1) == 0
+	if !isDue || checker.isLarge || checker.spent > maxTrialDuration || !checker.hasHistory {
 		return nil
 	}
 	if checker.template == nil {
@@ -148,7 +161,7 @@ func (checker *snapshotChecker) checkOrder(data []byte) {
 	}
 	for i := 1; i <= 4 && i*len(data) <= maxTrialBytes && checker.isComparable; i++ {
 		if again, _ := json.Marshal(checker.state.Snapshot()); !bytes.Equal(again, data) {
-			checker.harmful(imageOfJSON(data), func() any { return imageOfJSON(again) })
+			checker.harmful(compareImages(imageOfJSON(data), imageOfJSON(again)), checker.jsonImage)
 		}
 	}
 }
@@ -169,7 +182,7 @@ func (checker *snapshotChecker) restore(data []byte) error {
 	checker.isLarge = len(restored) > maxTrialBytes
 	var found []difference
 	if !checker.usesFiles && !bytes.Equal(saved, restored) {
-		found = checker.harmful(imageOfJSON(saved), checker.jsonImage)
+		found = checker.harmful(compareImages(imageOfJSON(saved), imageOfJSON(restored)), checker.jsonImage)
 	}
 	if len(found) > 0 && checker.matchesFreshDigest(saved) {
 		found = nil
@@ -202,7 +215,8 @@ func (checker *snapshotChecker) restoreFile(file io.Reader, size int64, savedDig
 // as that can be tried.
 func (checker *snapshotChecker) matchesFreshDigest(saved []byte) bool {
 	state, hasDigest := checker.state.(digester)
-	if !hasDigest || checker.template == nil || checker.isSlow {
+	isFresh := !checker.hasRestored && checker.applied == 0
+	if !hasDigest || isFresh || checker.template == nil || checker.isSlow {
 		return hasDigest
 	}
 	fresh := copyState(checker.template, checker.types)
@@ -253,28 +267,36 @@ func (checker *snapshotChecker) trial(current, previous *stateSample) error {
 }
 
 func (checker *snapshotChecker) trialOn(state State, current, previous *stateSample) error {
-	if err := refusalFor(checker.roundTrip(state, current)); err != nil || previous == nil {
+	if err := checker.verify(state, current); err != nil || previous == nil {
 		return err
 	}
 	backwards, err := checker.roundTrip(state, previous)
 	if err != nil {
 		return err
 	}
-	// A program that skips by position may ignore an older snapshot.
-	isIgnored := len(backwards) > 0 && len(checker.compare(state, current)) == 0
-	if err := refusalFor(checker.roundTrip(state, current)); err != nil {
+	if err := checker.verify(state, current); err != nil {
 		return err
 	}
 	for _, d := range backwards {
-		if d.kind == kindHidden || d.kind != kindLeftover && !isIgnored {
+		if d.kind == kindHidden {
 			return refusalFor([]difference{d}, nil)
 		}
 	}
-	if len(backwards) > 0 && !checker.isMerging {
+	if checker.isMerging {
+		return nil
+	}
+	// A correct program may rely on snapshots being newer than its state, so this is no reason to refuse.
+	if kept := checker.harmful(backwards, checker.imager(state)); len(kept) > 0 {
 		checker.isMerging = true
-		checker.warnf("restoring an older snapshot keeps some of the newer state: %v", backwards[0])
+		checker.warnf("restoring an older snapshot keeps some of the newer state: %v", kept[0])
 	}
 	return nil
+}
+
+// verify restores a sample, and fails if that loses something.
+func (checker *snapshotChecker) verify(state State, sample *stateSample) error {
+	found, err := checker.roundTrip(state, sample)
+	return refusalFor(checker.harmful(found, checker.imager(state)), err)
 }
 
 func (checker *snapshotChecker) roundTrip(state State, sample *stateSample) (found []difference, err error) {
@@ -297,47 +319,64 @@ func (checker *snapshotChecker) compare(state State, sample *stateSample) (found
 		return nil
 	}
 	if !checker.usesFiles {
-		found = checker.harmful(sample.image, func() any {
-			image, _ := imageOf(state.Snapshot(), checker.types)
-			return image
-		})
+		found = compareImages(sample.image, checker.imager(state)())
 	}
-	if len(found) == 0 && digest != sample.digest {
-		return digestChange(sample.digest, digest)
+	if digest != sample.digest {
+		found = append(found, digestChange(sample.digest, digest)...)
 	}
 	return found
 }
 
-// harmful compares images, warns of the differences that a correct program may have, and returns the others.
-func (checker *snapshotChecker) harmful(saved any, takeImage func() any) (others []difference) {
-	restored := takeImage()
-	found := compareImages(saved, restored)
-	if len(found) == 0 {
-		return nil
+func (checker *snapshotChecker) imager(state State) func() any {
+	return func() any {
+		image, _ := imageOf(state.Snapshot(), checker.types)
+		return image
 	}
-	isUnstable := map[string]bool{}
-	// This gives a timestamp, or a text in the order of a map, the chance to change.
-	for start := time.Now(); len(withoutKind(found, kindValue)) < len(found); {
-		isLast := time.Since(start) > 20*time.Millisecond
-		for _, d := range compareImages(restored, takeImage()) {
-			isUnstable[d.path] = d.kind == kindValue
-		}
-		if isLast || len(isUnstable) > 0 {
-			break
-		}
+}
+
+// harmful warns of the differences that a correct program may have, and returns the others.
+func (checker *snapshotChecker) harmful(found []difference, takeImage func() any) (others []difference) {
+	if _, hasDigest := checker.state.(digester); hasDigest {
+		return withoutKind(found, kindOrder)
 	}
+	checker.probeDrift(found, takeImage)
 	for _, d := range found {
-		if isUnstable[d.path] {
-			d = difference{kindUnstable, d.path, "changes without a message"}
-		}
-		if d.kind != kindOrder && d.kind != kindUnstable {
-			others = append(others, d)
-		} else if _, hasDigest := checker.state.(digester); !hasDigest {
+		if d.kind == kindOrder {
 			checker.isComparable = false
 			checker.warnOnce(d)
+		} else if !checker.unstable[d.path] {
+			others = append(others, d)
 		}
 	}
 	return others
+}
+
+// probeDrift finds out whether the values that differ also change without a message.
+func (checker *snapshotChecker) probeDrift(found []difference, takeImage func() any) {
+	if !checker.hasUnexplainedValue(found) {
+		return
+	}
+	before, start := takeImage(), time.Now()
+	for isLast := false; !isLast && checker.hasUnexplainedValue(found); {
+		if isLast = time.Since(start) > driftSpinDuration; isLast {
+			checker.sleep(driftWaitDuration)
+		}
+		for _, d := range compareImages(before, takeImage()) {
+			if d.kind == kindValue {
+				checker.unstable[d.path], checker.isComparable = true, false
+				checker.warnOnce(difference{kindUnstable, d.path, "changes without a message"})
+			}
+		}
+	}
+}
+
+func (checker *snapshotChecker) hasUnexplainedValue(found []difference) bool {
+	for _, d := range found {
+		if d.kind == kindValue && !checker.unstable[d.path] {
+			return true
+		}
+	}
+	return false
 }
 
 // checkWithoutRestore reports what json.Unmarshal would lose. Only invalid UTF-8 is beyond any Restore.
@@ -407,7 +446,9 @@ func (checker *snapshotChecker) loadFile(state State, file io.Reader) error {
 }
 
 func (checker *snapshotChecker) noteDuration(start time.Time) {
-	checker.isSlow = checker.isSlow || checker.now().Sub(start) > maxTrialDuration
+	duration := checker.now().Sub(start)
+	checker.spent += duration
+	checker.isSlow = checker.isSlow || checker.spent > maxTrialDuration && duration > slowRestoreDuration
 }
 
 // cappedBuffer discards what is written once it is too large for a trial.

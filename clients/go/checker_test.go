@@ -102,6 +102,7 @@ func check(t *testing.T, state State, want string, steps ...step) *snapshotCheck
 	}
 	got := ""
 	checker.now = func() time.Time { return time.Time{} }
+	checker.sleep = func(time.Duration) {}
 	checker.warnf = func(format string, args ...any) { got += "warning: " + fmt.Sprintf(format, args...) + "\n" }
 	for _, step := range steps {
 		if err := step(checker); err != nil {
@@ -266,6 +267,43 @@ func TestOrderMakesReplicasIncomparable(t *testing.T) {
 	}
 }
 
+// withTimestamp saves bytes with the time in seconds, as a gzip header may.
+type withTimestamp struct {
+	program[int]
+	seconds func() byte
+}
+
+func (s *withTimestamp) Snapshot() any                 { return []any{s.value, []byte{0x8b, s.seconds()}} }
+func (s *withTimestamp) Restore(saved json.RawMessage) { json.Unmarshal(saved, &[]any{&s.value}) }
+
+func TestATimestampIsWaitedForOnce(t *testing.T) {
+	var now time.Duration
+	state := &withTimestamp{seconds: func() byte { return byte(now / time.Second) }}
+	useClock := func(checker *snapshotChecker) error {
+		now = time.Second
+		checker.sleep = func(duration time.Duration) { now += duration }
+		return nil
+	}
+	checker := check(t, state, "warning.*without a message", useClock, apply(1), apply(2), restore(`[3,"iwA="]`))
+	if checker.isComparable || now != time.Second+driftWaitDuration {
+		t.Errorf("isComparable is %v after %v", checker.isComparable, now)
+	}
+}
+
+type keepsMaximum struct{ program[[2]int] }
+
+func (s *keepsMaximum) Restore(saved json.RawMessage) {
+	old := s.value[0]
+	if s.program.Restore(saved); old > s.value[0] {
+		s.value[0] = old
+	}
+}
+
+func TestAFieldMayKeepItsNewerValueUntilThatLosesSomething(t *testing.T) {
+	check(t, &keepsMaximum{}, `warning.*\[0\]`, apply([2]int{2, 7}), snapshot([2]int{3, 8}))
+	check(t, &keepsMaximum{}, `warning.*\nrefused.*\[0\]`, apply([2]int{2, 7}), snapshot([2]int{1, 8}))
+}
+
 func TestTrialsLeaveTheLiveStateAlone(t *testing.T) {
 	live := &program[int]{}
 	check(t, live, "", apply(1), snapshot(2))
@@ -276,12 +314,12 @@ func TestTrialsLeaveTheLiveStateAlone(t *testing.T) {
 }
 
 func TestEarlyTrialsAreBounded(t *testing.T) {
-	for first, want := range map[string]int{"": 1 + 3*7, "slow": 1, strings.Repeat("x", 1<<20): 1} {
+	for first, want := range map[string]int{"": 1 + 3*7, "500ms": 1 + 3*7, "1.5s": 1 + 3, "3s": 1, strings.Repeat("x", 1<<20): 1} {
 		restores, now := 0, time.Time{}
 		state := &program[string]{fix: func(value *string) {
 			restores++
-			if *value == "slow" {
-				now = now.Add(time.Second)
+			if duration, err := time.ParseDuration(*value); err == nil {
+				now = now.Add(duration)
 			}
 		}}
 		useClock := func(checker *snapshotChecker) error {

@@ -37,6 +37,7 @@ func (group *Group) read(lines *json.Decoder) (failure string, stateErr error) {
 			group.isReady.Store(true)
 			if group.start == "" {
 				group.start = line.Start
+				group.calls.setReady()
 				close(group.started)
 			}
 		case "cut-off":

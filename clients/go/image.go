@@ -12,6 +12,8 @@ import (
 // and the types below. Empty maps and slices are nil in it.
 type (
 	structImage map[string]any
+	// bytesImage differs from a string in that it needn't be UTF-8.
+	bytesImage string
 	// hiddenImage is the value of an unexported field.
 	hiddenImage struct{ content any }
 	// typedImage is the value in an interface.
@@ -77,7 +79,7 @@ func (builder *imageBuilder) build(value reflect.Value, scope walkScope) any {
 			return nil
 		}
 		if value.Type().Elem().Kind() == reflect.Uint8 {
-			return string(addressable(value).Bytes())
+			return bytesImage(addressable(value).Bytes())
 		}
 		items := make([]any, value.Len())
 		for i := range items {

@@ -11,7 +11,8 @@ const maxBatchBytes = 64 << 10
 // pendingCall is a message whose sender waits for the result.
 type pendingCall struct {
 	id, digest string
-	line       []byte // nil once it is sent or settled
+	newestID   string // of the table, when the call was made
+	line       []byte // nil once it is settled
 	cancelled  <-chan struct{}
 	result     chan any // an error if there is no result; with an ID, a json.RawMessage otherwise
 }
@@ -30,6 +31,7 @@ type outbox struct {
 	lastSeq    int
 	isWriting  bool // One write at a time keeps the lines in the order of their numbers.
 	isPaused   bool
+	wasReady   bool
 	isClosed   bool
 }
 
@@ -67,10 +69,8 @@ func (box *outbox) add(call *pendingCall) {
 	for len(box.unsent) > 0 && !box.unsent[0].isWanted() {
 		box.pop() // Calls that time out must not pile up during a long pause.
 	}
-	box.unsent = append(box.unsent, call)
-	if call.id != "" {
-		box.unsentByID[call.id] = append(box.unsentByID[call.id], call)
-	}
+	call.newestID = box.requests.newestID()
+	box.push(call)
 	// A lone caller that can't be cancelled may as well block in the write, which saves waking the writer.
 	if call.cancelled == nil && len(box.sent) == 0 && box.canWrite() {
 		box.writeBatch()
@@ -86,6 +86,15 @@ func (box *outbox) reply(line []byte) {
 
 func (box *outbox) setPaused(isPaused bool) {
 	box.update(func() { box.isPaused = isPaused })
+}
+
+func (box *outbox) setReady() {
+	box.update(func() { box.wasReady = true })
+}
+
+// holdsCalls is false before the first "ready", when only the member can tell a call's age.
+func (box *outbox) holdsCalls() bool {
+	return box.isPaused && box.wasReady
 }
 
 // close makes the writer finish what is queued, and then close the member's input.
@@ -111,18 +120,18 @@ func (box *outbox) writeBatches() {
 }
 
 func (box *outbox) canWrite() bool {
-	return !box.isWriting && (box.replies != nil || len(box.unsent) > 0 && !box.isPaused)
+	return !box.isWriting && (box.replies != nil || len(box.unsent) > 0 && !box.holdsCalls())
 }
 
 // writeBatch needs the mutex, and releases it during the write.
 func (box *outbox) writeBatch() {
 	batch := box.replies
 	box.replies = nil
-	for len(box.unsent) > 0 && !box.isPaused && len(batch) < maxBatchBytes {
+	for len(box.unsent) > 0 && !box.holdsCalls() && len(batch) < maxBatchBytes {
 		if call := box.pop(); call.isWanted() {
 			box.lastSeq++
 			box.sent[box.lastSeq] = call
-			batch, call.line = append(batch, call.line...), nil
+			batch = append(batch, call.line...)
 		}
 	}
 	box.isWriting = true
@@ -130,6 +139,13 @@ func (box *outbox) writeBatch() {
 	box.input.Write(batch) // If that fails, the member has ended, which the reader reports.
 	box.mutex.Lock()
 	box.isWriting = false
+}
+
+func (box *outbox) push(call *pendingCall) {
+	box.unsent = append(box.unsent, call)
+	if call.id != "" {
+		box.unsentByID[call.id] = append(box.unsentByID[call.id], call)
+	}
 }
 
 func (box *outbox) pop() *pendingCall {
@@ -163,12 +179,20 @@ func (box *outbox) answer(seq int, result any) {
 	}
 }
 
-// expire settles a call that will never be delivered.
+// expire sends a call again if the table proves that no retry was applied, and otherwise settles it.
 func (box *outbox) expire(seq int) {
 	box.mutex.Lock()
 	defer box.mutex.Unlock()
-	if call := box.sent[seq]; call != nil {
-		delete(box.sent, seq)
+	call := box.sent[seq]
+	if call == nil {
+		return
+	}
+	delete(box.sent, seq)
+	isUnapplied := !box.requests.has(call.id) && box.requests.hasAllSince(call.newestID)
+	if isUnapplied && !box.isClosed {
+		box.push(call)
+		box.changed.Signal()
+	} else {
 		box.settle(call, ErrOutcomeUnknown)
 	}
 }
@@ -182,10 +206,11 @@ func (box *outbox) record(id, digest, outcome string) {
 }
 
 // restore takes over the table of a snapshot that includes this program's first `own` messages.
-func (box *outbox) restore(requests *requestTable, own int, wasReady bool) {
+func (box *outbox) restore(requests *requestTable, own int) {
 	box.mutex.Lock()
 	defer box.mutex.Unlock()
-	hasGap := wasReady && !requests.continues(box.requests)
+	mayBeOld := box.wasReady || box.isPaused
+	hasGap := mayBeOld && !requests.hasAllSince(box.requests.newestID())
 	box.requests = requests
 	for seq, call := range box.sent {
 		if seq <= own {

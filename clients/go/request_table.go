@@ -62,9 +62,16 @@ func (table *requestTable) result(id, digest string) any {
 	return decodeOutcome(table.outcomes[id])
 }
 
-// continues says whether the table is sure to have every ID that was added since the earlier one.
-func (table *requestTable) continues(earlier *requestTable) bool {
-	return len(table.ids) < maxRequestIDs || len(earlier.ids) > 0 && table.has(earlier.ids[len(earlier.ids)-1])
+func (table *requestTable) newestID() string {
+	if len(table.ids) == 0 {
+		return ""
+	}
+	return table.ids[len(table.ids)-1]
+}
+
+// hasAllSince says whether the table is sure to have every ID that was added since this one was the newest.
+func (table *requestTable) hasAllSince(id string) bool {
+	return len(table.ids) < maxRequestIDs || table.has(id)
 }
 
 func (table *requestTable) rows() [][3]string {

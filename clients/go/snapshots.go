@@ -53,7 +53,7 @@ func (group *Group) restore(line *event) error {
 		err = errors.New("other programs in this group use binary snapshots")
 	}
 	if err == nil {
-		group.calls.restore(newRequestTable(record.Calls), line.Own, group.start != "")
+		group.calls.restore(newRequestTable(record.Calls), line.Own)
 	}
 	return err
 }

@@ -479,9 +479,14 @@ def _unordered(image: Any) -> object:
 # loss, and the program's readers never see it. A state that can't be copied is never taken backwards.
 
 
-# Early trials stop at a larger snapshot or a slower restore, since the program is paused during them.
+# Early trials pause the program, so they stop at a larger snapshot, or once restores took this long in total.
 _TRIAL_BYTES_MAX = 2**18
-_TRIAL_SECONDS_MAX = 0.25
+_TRIAL_SECONDS_MAX = 2
+# From then on, a slower restore also stops the optional trials at snapshots.
+_SLOW_RESTORE_SECONDS = 0.25
+
+# The waits for a timestamp in a snapshot to change. It may count whole seconds.
+_DRIFT_WAITS_SECONDS = (0.02, 1.1)
 
 _WARNINGS_MAX = 10
 
@@ -509,6 +514,8 @@ class SnapshotChecker:
         self._has_restored = False
         self._is_large = self._is_slow = False
         self._is_merging = False  # whether restore keeps some of the earlier state
+        self._spent_seconds = 0.0
+        self._unstable_paths: set[str] = set()
         self._warned: set[object] = set()
         self._reported_types: set[type] = set()
         self._previous = self._small_sample() if self._template is not None else None
@@ -519,7 +526,7 @@ class SnapshotChecker:
     def after_apply(self) -> None:
         """Runs an early trial after the 1st, 2nd, 4th, 8th... message."""
         self._applied += 1
-        if self._applied & (self._applied - 1) or self._is_large or self._is_slow:
+        if self._applied & (self._applied - 1) or self._is_large or self._spent_seconds > _TRIAL_SECONDS_MAX:
             return
         if self._template is not None:
             current = self._small_sample()
@@ -574,7 +581,7 @@ class SnapshotChecker:
 
     def _matches_fresh_restore(self, text: str) -> bool:
         """Whether the earlier state has left no trace in the digest, as far as that can be tried."""
-        if self._template is None or self._is_slow:
+        if self._template is None or self._is_slow or not (self._has_restored or self._applied):
             return True
         fresh = copy_state(self._template)
         self._load(fresh, text)
@@ -609,43 +616,53 @@ class SnapshotChecker:
         if self._is_slow or previous.data == "null":
             return
         try:
-            backwards = self._round_trip(state, previous)
-            # A program that skips by position may ignore an older snapshot.
-            is_ignored = bool(backwards) and not self._compare(state, current)
+            self._load(state, previous.data)
+            backwards = [] if self._is_merging else self._compare(state, previous)
         finally:  # The copy shares global variables with the program.
             _refuse_any(self._round_trip(state, current))
-        if not is_ignored:
-            _refuse_any([each for each in backwards if each.kind is not Kind.LEFTOVER])
-        if backwards and not self._is_merging:
+        # A correct program may rely on snapshots being newer than its state, so this is no reason to refuse.
+        if backwards := self._without_harmless(backwards, state):
             self._is_merging = True
             warn(f"restoring an older snapshot keeps some of the newer state: {backwards[0]}")
 
     def _round_trip(self, state: Any, sample: _Sample) -> list[Difference]:
         self._load(state, sample.data)
-        return self._compare(state, sample)
+        return self._without_harmless(self._compare(state, sample), state)
 
     def _compare(self, state: Any, sample: _Sample) -> list[Difference]:
         digest = self._digest_of(state)
         if digest is not None and digest == sample.digest:
             return []
         found = [] if self._uses_files else list(differences(sample.image, image_of(state.snapshot())))
-        return self._without_harmless(found, state) or _digest_differences(sample.digest, digest)
+        return found + _digest_differences(sample.digest, digest)
 
     def _without_harmless(self, found: list[Difference], state: Any) -> list[Difference]:
         """Warns of the differences that a correct program may have, and returns the others."""
-        if not found:
-            return []
-        unstable = _unstable_paths(state) if any(each.kind is Kind.VALUE for each in found) else set()
+        self._probe_drift({each.path for each in found if each.kind is Kind.VALUE}, state)
         harmful = []
         for each in found:
-            if each.kind is Kind.VALUE and each.path in unstable:
-                each = Difference(Kind.UNSTABLE, each.path, "changes without a message")
+            if each.kind is Kind.VALUE and each.path in self._unstable_paths:
+                continue
             if each.kind not in (Kind.TUPLE, Kind.ORDER, Kind.UNSTABLE):
                 harmful.append(each)
             elif not self._has_digest:
                 self.is_comparable &= each.kind is Kind.TUPLE
                 self._warn_once(each.kind, each)
         return harmful
+
+    def _probe_drift(self, paths: set[str], state: Any) -> None:
+        """Finds out whether these fields change without a message."""
+        for seconds in _DRIFT_WAITS_SECONDS:
+            if self._has_digest or paths <= self._unstable_paths:
+                return
+            before = image_of(state.snapshot())
+            time.sleep(seconds)
+            for kind, path, _ in differences(before, image_of(state.snapshot())):
+                if kind is Kind.VALUE:
+                    self._unstable_paths.add(path)
+                    self.is_comparable = False
+                    drift = Difference(Kind.UNSTABLE, path, "changes without a message")
+                    self._warn_once(drift.kind, drift)
 
     def _check_without_restore(self, value: Any, text: str, lossy: set[type]) -> None:
         is_repeat = len(text) > _TRIAL_BYTES_MAX and lossy <= self._reported_types
@@ -690,7 +707,9 @@ class SnapshotChecker:
     def _timed(self, method: Any, argument: Any) -> None:
         started = time.monotonic()
         method(argument)
-        self._is_slow |= time.monotonic() - started > _TRIAL_SECONDS_MAX
+        seconds = time.monotonic() - started
+        self._spent_seconds += seconds
+        self._is_slow |= self._spent_seconds > _TRIAL_SECONDS_MAX and seconds > _SLOW_RESTORE_SECONDS
 
     def _digest_of(self, state: Any) -> str | None:
         return check_digest(state.digest()) if self._has_digest else None
@@ -699,12 +718,6 @@ class SnapshotChecker:
 def _refuse_any(found: list[Difference]) -> None:
     if found:
         raise SnapshotError(f"the snapshot doesn't restore the state: {found[0]}")
-
-
-def _unstable_paths(state: Any) -> set[str]:
-    before = image_of(state.snapshot())
-    time.sleep(0.02)  # A timestamp in the snapshot must change.
-    return {each.path for each in differences(before, image_of(state.snapshot()))}
 
 
 def _digest_differences(saved: str | None, restored: str | None) -> list[Difference]:
@@ -732,10 +745,11 @@ RESULT_BYTES_MAX = 16 * 2**20
 class Call:
     """A request that waits for its result."""
 
-    def __init__(self, request: str, id: str | None) -> None:
+    def __init__(self, request: str, id: str | None, newest_id: str) -> None:
         self.message = wrap(request, id)
         self.request = request
         self.id = id or ""
+        self.newest_id = newest_id  # of the table, when the call was made
         self.future: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
 
     def settle(self, outcome: dict[str, Any]) -> None:
@@ -787,9 +801,12 @@ class RequestTable:
         outcome: dict[str, Any] = json.loads(self._outcomes.get(call.id, "{}"))
         return outcome
 
-    def continues(self, earlier: RequestTable) -> bool:
-        """Whether this table is sure to have every ID that was added since the earlier one."""
-        return len(self._digests) < REQUEST_IDS_MAX or next(reversed(earlier._digests), "") in self
+    def newest_id(self) -> str:
+        return next(reversed(self._digests), "")
+
+    def has_all_since(self, id: str) -> bool:
+        """Whether the table is sure to have every ID that was added since this one was the newest."""
+        return len(self._digests) < REQUEST_IDS_MAX or id in self
 
     def rows(self) -> list[tuple[str, str, str]]:
         return [(id, digest, self._outcomes.get(id, "")) for id, digest in self._digests.items()]
@@ -954,14 +971,14 @@ class Group(asyncio.SubprocessProtocol):
             raise TypeError("call needs join(..., state=...)")
         if id is not None and not self._has_history:
             raise ValueError("request IDs don't work with --from-now-on, because joiners wouldn't know them")
-        call = Call(request, id)
+        call = Call(request, id, self._requests.newest_id())
         if self._end is not None:
             call.future.set_exception(self._error())
         elif self._is_leaving:
             call.future.set_exception(ConnectionError("this member is leaving the group"))
         elif id and id in self._requests:
             call.settle(self._requests.outcome(call, {}))  # If it were sent, the ID might be evicted first.
-        elif self._busy:
+        elif self._holds_calls():
             self._unsent_calls.add(call)
         else:
             self._sent_calls[self._send(call.message)] = call
@@ -1122,7 +1139,8 @@ class Group(asyncio.SubprocessProtocol):
         for seq in [seq for seq in self._sent_calls if seq <= event["own"]]:
             call = self._sent_calls.pop(seq)
             call.settle(self._requests.outcome(call, {}))
-        has_gap = self.start is not None and not self._requests.continues(earlier)
+        may_be_old = self.start is not None or "group" in self._busy
+        has_gap = may_be_old and not self._requests.has_all_since(earlier.newest_id())
         for id in self._unsent_calls.ids():
             if has_gap or id in self._requests:
                 self._unsent_calls.settle(id, self._requests)
@@ -1165,7 +1183,15 @@ class Group(asyncio.SubprocessProtocol):
             self._reports_due.append(self._queued_changes)
             self._report_applied()
         elif kind == "expired" and event["seq"] in self._sent_calls:
-            call = self._sent_calls.pop(event["seq"])
+            self._expire(self._sent_calls.pop(event["seq"]))
+
+    def _expire(self, call: Call) -> None:
+        """Sends a call again if the table proves that no retry was applied, and otherwise settles it."""
+        is_unapplied = call.id not in self._requests and self._requests.has_all_since(call.newest_id)
+        if is_unapplied and not self._is_leaving:
+            self._unsent_calls.add(call)
+            self._send_calls()
+        else:
             call.settle(self._requests.outcome(call, {"expired": True}))
 
     def _report_applied(self) -> None:
@@ -1187,8 +1213,12 @@ class Group(asyncio.SubprocessProtocol):
         self._sent += 1
         return self._sent
 
+    def _holds_calls(self) -> bool:
+        """Before the first `ready`, only the member can tell a call's age, so a pause holds none back."""
+        return "pipe" in self._busy or ("group" in self._busy and self.start is not None)
+
     def _send_calls(self, is_forced: bool = False) -> None:
-        while self._unsent_calls and self._end is None and (is_forced or not self._busy):
+        while self._unsent_calls and self._end is None and (is_forced or not self._holds_calls()):
             call = self._unsent_calls.pop()
             if not call.future.cancelled():
                 self._sent_calls[self._send(call.message)] = call

@@ -27,10 +27,17 @@ import (
 	"unicode/utf8"
 )
 
-// Early trials stop at a larger snapshot or a slower restore, since no message is applied during them.
 const (
+	// Early trials pause the program, so they stop at a larger snapshot, or once restores took this long in total.
 	mpcommMaxTrialBytes    = 256 << 10
-	mpcommMaxTrialDuration = 250 * mpcommTime.Millisecond
+	mpcommMaxTrialDuration = 2 * mpcommTime.Second
+	// From then on, a slower restore also stops the optional trials at snapshots.
+	mpcommSlowRestoreDuration = 250 * mpcommTime.Millisecond
+
+	// Snapshots are repeated for this long, so that a text in the order of a map changes.
+	mpcommDriftSpinDuration = 20 * mpcommTime.Millisecond
+	// One more follows after this long, since a timestamp may count whole seconds.
+	mpcommDriftWaitDuration = 1100 * mpcommTime.Millisecond
 )
 
 var mpcommErrRestoreFailed = errors.New("the program can't restore its own snapshot")
@@ -56,7 +63,10 @@ type mpcommSnapshotChecker struct {
 	previous    *mpcommStateSample // what the next trial goes back to, or nil
 	applied     int
 	proven      map[*mpcommFieldInfo]bool // unexported fields that Restore is known to rebuild
+	unstable    map[string]bool           // paths that change without a message
+	spent       mpcommTime.Duration       // in restores
 	now         func() mpcommTime.Time
+	sleep       func(mpcommTime.Duration)
 	mpcommWarnf func(format string, args ...any)
 	warned      map[mpcommDifferenceKind]bool
 
@@ -78,12 +88,14 @@ func mpcommNewSnapshotChecker(state State, isDurable, hasHistory bool) (checker 
 		state:        state,
 		types:        mpcommTypeCache{},
 		proven:       map[*mpcommFieldInfo]bool{},
+		unstable:     map[string]bool{},
 		warned:       map[mpcommDifferenceKind]bool{},
 		usesFiles:    isDurable && writesFiles,
 		hasHistory:   hasHistory,
 		allowsTrials: hasHistory && (!hasOption || option.TrialRestores()),
 		isComparable: true,
 		now:          mpcommTime.Now,
+		sleep:        mpcommTime.Sleep,
 		mpcommWarnf:  mpcommWarnf,
 	}
 	snapshot := state.Snapshot()
@@ -109,7 +121,8 @@ func mpcommNewSnapshotChecker(state State, isDurable, hasHistory bool) (checker 
 // afterApply runs an early trial after the 1st, 2nd, 4th, 8th... message.
 func (checker *mpcommSnapshotChecker) afterApply() error {
 	checker.applied++
-	if checker.applied&(checker.applied-1) != 0 || checker.isLarge || checker.isSlow || !checker.hasHistory {
+	isDue := checker.applied&(checker.applied-1) == 0
+	if !isDue || checker.isLarge || checker.spent > mpcommMaxTrialDuration || !checker.hasHistory {
 		return nil
 	}
 	if checker.template == nil {
@@ -163,7 +176,7 @@ func (checker *mpcommSnapshotChecker) checkOrder(data []byte) {
 	}
 	for i := 1; i <= 4 && i*len(data) <= mpcommMaxTrialBytes && checker.isComparable; i++ {
 		if again, _ := json.Marshal(checker.state.Snapshot()); !bytes.Equal(again, data) {
-			checker.harmful(mpcommImageOfJSON(data), func() any { return mpcommImageOfJSON(again) })
+			checker.harmful(mpcommCompareImages(mpcommImageOfJSON(data), mpcommImageOfJSON(again)), checker.jsonImage)
 		}
 	}
 }
@@ -184,7 +197,7 @@ func (checker *mpcommSnapshotChecker) restore(data []byte) error {
 	checker.isLarge = len(restored) > mpcommMaxTrialBytes
 	var found []mpcommDifference
 	if !checker.usesFiles && !bytes.Equal(saved, restored) {
-		found = checker.harmful(mpcommImageOfJSON(saved), checker.jsonImage)
+		found = checker.harmful(mpcommCompareImages(mpcommImageOfJSON(saved), mpcommImageOfJSON(restored)), checker.jsonImage)
 	}
 	if len(found) > 0 && checker.matchesFreshDigest(saved) {
 		found = nil
@@ -217,7 +230,8 @@ func (checker *mpcommSnapshotChecker) restoreFile(file io.Reader, size int64, sa
 // as that can be tried.
 func (checker *mpcommSnapshotChecker) matchesFreshDigest(saved []byte) bool {
 	state, hasDigest := checker.state.(mpcommDigester)
-	if !hasDigest || checker.template == nil || checker.isSlow {
+	isFresh := !checker.hasRestored && checker.applied == 0
+	if !hasDigest || isFresh || checker.template == nil || checker.isSlow {
 		return hasDigest
 	}
 	fresh := mpcommCopyState(checker.template, checker.types)
@@ -268,28 +282,36 @@ func (checker *mpcommSnapshotChecker) trial(current, previous *mpcommStateSample
 }
 
 func (checker *mpcommSnapshotChecker) trialOn(state State, current, previous *mpcommStateSample) error {
-	if err := mpcommRefusalFor(checker.roundTrip(state, current)); err != nil || previous == nil {
+	if err := checker.verify(state, current); err != nil || previous == nil {
 		return err
 	}
 	backwards, err := checker.roundTrip(state, previous)
 	if err != nil {
 		return err
 	}
-	// A program that skips by position may ignore an older snapshot.
-	isIgnored := len(backwards) > 0 && len(checker.compare(state, current)) == 0
-	if err := mpcommRefusalFor(checker.roundTrip(state, current)); err != nil {
+	if err := checker.verify(state, current); err != nil {
 		return err
 	}
 	for _, d := range backwards {
-		if d.kind == mpcommKindHidden || d.kind != mpcommKindLeftover && !isIgnored {
+		if d.kind == mpcommKindHidden {
 			return mpcommRefusalFor([]mpcommDifference{d}, nil)
 		}
 	}
-	if len(backwards) > 0 && !checker.isMerging {
+	if checker.isMerging {
+		return nil
+	}
+	// A correct program may rely on snapshots being newer than its state, so this is no reason to refuse.
+	if kept := checker.harmful(backwards, checker.imager(state)); len(kept) > 0 {
 		checker.isMerging = true
-		checker.mpcommWarnf("restoring an older snapshot keeps some of the newer state: %v", backwards[0])
+		checker.mpcommWarnf("restoring an older snapshot keeps some of the newer state: %v", kept[0])
 	}
 	return nil
+}
+
+// verify restores a sample, and fails if that loses something.
+func (checker *mpcommSnapshotChecker) verify(state State, sample *mpcommStateSample) error {
+	found, err := checker.roundTrip(state, sample)
+	return mpcommRefusalFor(checker.harmful(found, checker.imager(state)), err)
 }
 
 func (checker *mpcommSnapshotChecker) roundTrip(state State, sample *mpcommStateSample) (found []mpcommDifference, err error) {
@@ -312,47 +334,64 @@ func (checker *mpcommSnapshotChecker) compare(state State, sample *mpcommStateSa
 		return nil
 	}
 	if !checker.usesFiles {
-		found = checker.harmful(sample.image, func() any {
-			image, _ := mpcommImageOf(state.Snapshot(), checker.types)
-			return image
-		})
+		found = mpcommCompareImages(sample.image, checker.imager(state)())
 	}
-	if len(found) == 0 && digest != sample.digest {
-		return mpcommDigestChange(sample.digest, digest)
+	if digest != sample.digest {
+		found = append(found, mpcommDigestChange(sample.digest, digest)...)
 	}
 	return found
 }
 
-// harmful compares images, warns of the differences that a correct program may have, and returns the others.
-func (checker *mpcommSnapshotChecker) harmful(saved any, takeImage func() any) (others []mpcommDifference) {
-	restored := takeImage()
-	found := mpcommCompareImages(saved, restored)
-	if len(found) == 0 {
-		return nil
+func (checker *mpcommSnapshotChecker) imager(state State) func() any {
+	return func() any {
+		image, _ := mpcommImageOf(state.Snapshot(), checker.types)
+		return image
 	}
-	isUnstable := map[string]bool{}
-	// This gives a timestamp, or a text in the order of a map, the chance to change.
-	for start := mpcommTime.Now(); len(mpcommWithoutKind(found, mpcommKindValue)) < len(found); {
-		isLast := mpcommTime.Since(start) > 20*mpcommTime.Millisecond
-		for _, d := range mpcommCompareImages(restored, takeImage()) {
-			isUnstable[d.path] = d.kind == mpcommKindValue
-		}
-		if isLast || len(isUnstable) > 0 {
-			break
-		}
+}
+
+// harmful warns of the differences that a correct program may have, and returns the others.
+func (checker *mpcommSnapshotChecker) harmful(found []mpcommDifference, takeImage func() any) (others []mpcommDifference) {
+	if _, hasDigest := checker.state.(mpcommDigester); hasDigest {
+		return mpcommWithoutKind(found, mpcommKindOrder)
 	}
+	checker.probeDrift(found, takeImage)
 	for _, d := range found {
-		if isUnstable[d.path] {
-			d = mpcommDifference{mpcommKindUnstable, d.path, "changes without a message"}
-		}
-		if d.kind != mpcommKindOrder && d.kind != mpcommKindUnstable {
-			others = append(others, d)
-		} else if _, hasDigest := checker.state.(mpcommDigester); !hasDigest {
+		if d.kind == mpcommKindOrder {
 			checker.isComparable = false
 			checker.warnOnce(d)
+		} else if !checker.unstable[d.path] {
+			others = append(others, d)
 		}
 	}
 	return others
+}
+
+// probeDrift finds out whether the values that differ also change without a message.
+func (checker *mpcommSnapshotChecker) probeDrift(found []mpcommDifference, takeImage func() any) {
+	if !checker.hasUnexplainedValue(found) {
+		return
+	}
+	before, start := takeImage(), mpcommTime.Now()
+	for isLast := false; !isLast && checker.hasUnexplainedValue(found); {
+		if isLast = mpcommTime.Since(start) > mpcommDriftSpinDuration; isLast {
+			checker.sleep(mpcommDriftWaitDuration)
+		}
+		for _, d := range mpcommCompareImages(before, takeImage()) {
+			if d.kind == mpcommKindValue {
+				checker.unstable[d.path], checker.isComparable = true, false
+				checker.warnOnce(mpcommDifference{mpcommKindUnstable, d.path, "changes without a message"})
+			}
+		}
+	}
+}
+
+func (checker *mpcommSnapshotChecker) hasUnexplainedValue(found []mpcommDifference) bool {
+	for _, d := range found {
+		if d.kind == mpcommKindValue && !checker.unstable[d.path] {
+			return true
+		}
+	}
+	return false
 }
 
 // checkWithoutRestore reports what json.Unmarshal would lose. Only invalid UTF-8 is beyond any Restore.
@@ -422,7 +461,9 @@ func (checker *mpcommSnapshotChecker) loadFile(state State, file io.Reader) erro
 }
 
 func (checker *mpcommSnapshotChecker) noteDuration(start mpcommTime.Time) {
-	checker.isSlow = checker.isSlow || checker.now().Sub(start) > mpcommMaxTrialDuration
+	duration := checker.now().Sub(start)
+	checker.spent += duration
+	checker.isSlow = checker.isSlow || checker.spent > mpcommMaxTrialDuration && duration > mpcommSlowRestoreDuration
 }
 
 // cappedBuffer discards what is written once it is too large for a trial.
@@ -817,6 +858,7 @@ func (group *Group) read(lines *json.Decoder) (failure string, stateErr error) {
 			group.isReady.Store(true)
 			if group.start == "" {
 				group.start = line.Start
+				group.calls.setReady()
 				close(group.started)
 			}
 		case "cut-off":
@@ -1099,6 +1141,8 @@ func (group *Group) Wait() error {
 // and the types below. Empty maps and slices are nil in it.
 type (
 	mpcommStructImage map[string]any
+	// bytesImage differs from a string in that it needn't be UTF-8.
+	mpcommBytesImage string
 	// hiddenImage is the value of an unexported field.
 	mpcommHiddenImage struct{ content any }
 	// typedImage is the value in an interface.
@@ -1164,7 +1208,7 @@ func (builder *mpcommImageBuilder) build(value mpcommReflect.Value, scope mpcomm
 			return nil
 		}
 		if value.Type().Elem().Kind() == mpcommReflect.Uint8 {
-			return string(mpcommAddressable(value).Bytes())
+			return mpcommBytesImage(mpcommAddressable(value).Bytes())
 		}
 		items := make([]any, value.Len())
 		for i := range items {
@@ -1244,7 +1288,8 @@ const mpcommMaxBatchBytes = 64 << 10
 // pendingCall is a message whose sender waits for the result.
 type mpcommPendingCall struct {
 	id, digest string
-	line       []byte // nil once it is sent or settled
+	newestID   string // of the table, when the call was made
+	line       []byte // nil once it is settled
 	cancelled  <-chan struct{}
 	result     chan any // an error if there is no result; with an ID, a json.RawMessage otherwise
 }
@@ -1263,6 +1308,7 @@ type mpcommOutbox struct {
 	lastSeq    int
 	isWriting  bool // One write at a time keeps the lines in the order of their numbers.
 	isPaused   bool
+	wasReady   bool
 	isClosed   bool
 }
 
@@ -1300,10 +1346,8 @@ func (box *mpcommOutbox) add(call *mpcommPendingCall) {
 	for len(box.unsent) > 0 && !box.unsent[0].isWanted() {
 		box.pop() // Calls that time out must not pile up during a long pause.
 	}
-	box.unsent = append(box.unsent, call)
-	if call.id != "" {
-		box.unsentByID[call.id] = append(box.unsentByID[call.id], call)
-	}
+	call.newestID = box.requests.newestID()
+	box.push(call)
 	// A lone caller that can't be cancelled may as well block in the write, which saves waking the writer.
 	if call.cancelled == nil && len(box.sent) == 0 && box.canWrite() {
 		box.writeBatch()
@@ -1319,6 +1363,15 @@ func (box *mpcommOutbox) reply(line []byte) {
 
 func (box *mpcommOutbox) setPaused(isPaused bool) {
 	box.update(func() { box.isPaused = isPaused })
+}
+
+func (box *mpcommOutbox) setReady() {
+	box.update(func() { box.wasReady = true })
+}
+
+// holdsCalls is false before the first "ready", when only the member can tell a call's age.
+func (box *mpcommOutbox) holdsCalls() bool {
+	return box.isPaused && box.wasReady
 }
 
 // close makes the writer finish what is queued, and then close the member's input.
@@ -1344,18 +1397,18 @@ func (box *mpcommOutbox) writeBatches() {
 }
 
 func (box *mpcommOutbox) canWrite() bool {
-	return !box.isWriting && (box.replies != nil || len(box.unsent) > 0 && !box.isPaused)
+	return !box.isWriting && (box.replies != nil || len(box.unsent) > 0 && !box.holdsCalls())
 }
 
 // writeBatch needs the mutex, and releases it during the write.
 func (box *mpcommOutbox) writeBatch() {
 	batch := box.replies
 	box.replies = nil
-	for len(box.unsent) > 0 && !box.isPaused && len(batch) < mpcommMaxBatchBytes {
+	for len(box.unsent) > 0 && !box.holdsCalls() && len(batch) < mpcommMaxBatchBytes {
 		if call := box.pop(); call.isWanted() {
 			box.lastSeq++
 			box.sent[box.lastSeq] = call
-			batch, call.line = append(batch, call.line...), nil
+			batch = append(batch, call.line...)
 		}
 	}
 	box.isWriting = true
@@ -1363,6 +1416,13 @@ func (box *mpcommOutbox) writeBatch() {
 	box.input.Write(batch) // If that fails, the member has ended, which the reader reports.
 	box.mutex.Lock()
 	box.isWriting = false
+}
+
+func (box *mpcommOutbox) push(call *mpcommPendingCall) {
+	box.unsent = append(box.unsent, call)
+	if call.id != "" {
+		box.unsentByID[call.id] = append(box.unsentByID[call.id], call)
+	}
 }
 
 func (box *mpcommOutbox) pop() *mpcommPendingCall {
@@ -1396,12 +1456,20 @@ func (box *mpcommOutbox) answer(seq int, result any) {
 	}
 }
 
-// expire settles a call that will never be delivered.
+// expire sends a call again if the table proves that no retry was applied, and otherwise settles it.
 func (box *mpcommOutbox) expire(seq int) {
 	box.mutex.Lock()
 	defer box.mutex.Unlock()
-	if call := box.sent[seq]; call != nil {
-		delete(box.sent, seq)
+	call := box.sent[seq]
+	if call == nil {
+		return
+	}
+	delete(box.sent, seq)
+	isUnapplied := !box.requests.has(call.id) && box.requests.hasAllSince(call.newestID)
+	if isUnapplied && !box.isClosed {
+		box.push(call)
+		box.changed.Signal()
+	} else {
 		box.settle(call, ErrOutcomeUnknown)
 	}
 }
@@ -1415,10 +1483,11 @@ func (box *mpcommOutbox) record(id, digest, outcome string) {
 }
 
 // restore takes over the table of a snapshot that includes this program's first `own` messages.
-func (box *mpcommOutbox) restore(requests *mpcommRequestTable, own int, wasReady bool) {
+func (box *mpcommOutbox) restore(requests *mpcommRequestTable, own int) {
 	box.mutex.Lock()
 	defer box.mutex.Unlock()
-	hasGap := wasReady && !requests.continues(box.requests)
+	mayBeOld := box.wasReady || box.isPaused
+	hasGap := mayBeOld && !requests.hasAllSince(box.requests.newestID())
 	box.requests = requests
 	for seq, call := range box.sent {
 		if seq <= own {
@@ -1506,9 +1575,16 @@ func (table *mpcommRequestTable) result(id, digest string) any {
 	return mpcommDecodeOutcome(table.outcomes[id])
 }
 
-// continues says whether the table is sure to have every ID that was added since the earlier one.
-func (table *mpcommRequestTable) continues(earlier *mpcommRequestTable) bool {
-	return len(table.ids) < mpcommMaxRequestIDs || len(earlier.ids) > 0 && table.has(earlier.ids[len(earlier.ids)-1])
+func (table *mpcommRequestTable) newestID() string {
+	if len(table.ids) == 0 {
+		return ""
+	}
+	return table.ids[len(table.ids)-1]
+}
+
+// hasAllSince says whether the table is sure to have every ID that was added since this one was the newest.
+func (table *mpcommRequestTable) hasAllSince(id string) bool {
+	return len(table.ids) < mpcommMaxRequestIDs || table.has(id)
 }
 
 func (table *mpcommRequestTable) rows() [][3]string {
@@ -1596,7 +1672,7 @@ func (group *Group) restore(line *mpcommEvent) error {
 		err = errors.New("other programs in this group use binary snapshots")
 	}
 	if err == nil {
-		group.calls.restore(mpcommNewRequestTable(record.Calls), line.Own, group.start != "")
+		group.calls.restore(mpcommNewRequestTable(record.Calls), line.Own)
 	}
 	return err
 }

@@ -7,7 +7,6 @@ import json
 import pickle
 import sqlite3
 import threading
-import time
 import unittest
 from collections import defaultdict, namedtuple
 from unittest import mock
@@ -92,6 +91,12 @@ class CheckerTest(unittest.TestCase):
         patch = mock.patch("mpcomm._checker.time.monotonic", return_value=0)
         self.clock = patch.start()
         self.addCleanup(patch.stop)
+        patch = mock.patch("mpcomm._checker.time.sleep", self.advance)
+        patch.start()
+        self.addCleanup(patch.stop)
+
+    def advance(self, seconds):
+        self.clock.return_value += seconds
 
     def check(self, program, steps, expected, **options):
         """`expected` matches the start of the only warning or refusal, or is empty if there is none."""
@@ -153,7 +158,6 @@ class CheckerTest(unittest.TestCase):
                 self.check(program, steps, expected)
 
     def test_snapshots_that_replicas_cannot_compare(self):
-        stamped = Program(lambda old, saved: saved[0], lambda value: [value, time.time()])
         pickled = Program(
             lambda old, saved: dict(reversed(pickle.loads(bytes.fromhex(saved)).items())),
             lambda value: pickle.dumps(value).hex(),
@@ -162,11 +166,26 @@ class CheckerTest(unittest.TestCase):
             (converting(sorted), apply({"a": [2, 1]}), "warning.*order"),
             (Program(save=list), snapshot(set(map(str, range(50)))), "warning.*order of a set"),
             (Program(save=sorted), snapshot(set(map(str, range(50)))), ""),
-            (stamped, apply({"a": 1}), "warning.*without a message"),
             (pickled, apply({"a": 1, "b": 2}), "warning.*pickle"),
         ]:
             with self.subTest(expected):
                 self.assertEqual(self.check(program, [step, step], expected).is_comparable, not expected)
+
+    def test_a_timestamp_is_waited_for_once(self):
+        for precision, wait in (float, 0.02), (int, 1.12):
+            self.clock.return_value = 0
+            program = Program(
+                lambda old, saved: saved[0], lambda value, cut=precision: [value, cut(self.clock())]
+            )
+            steps = [lambda *_: self.advance(1), apply({"a": 1}), apply({"a": 2}), restore([{}, 0])]
+            self.assertFalse(self.check(program, steps, "warning.*without a message").is_comparable)
+            self.assertAlmostEqual(self.clock(), 1 + wait)
+
+    def test_a_field_may_keep_its_newer_value_until_that_loses_something(self):
+        for last, expected in (3, r"warning.*\[0\]"), (1, r"warning.*\nrefused.*\[0\]"):
+            program = Program(lambda old, saved: [max(old[0], saved[0]), saved[1]])
+            program.value = [0, "a"]
+            self.check(program, [apply([2, "b"]), snapshot([last, "c"])], expected)
 
     def test_files(self):
         for program, steps, expected in [
@@ -194,7 +213,13 @@ class CheckerTest(unittest.TestCase):
             self.clock.return_value += saved.get("seconds", 0)
             return saved
 
-        for first, count in ({}, 1 + 3 * 7), ({"seconds": 1}, 1), ({"a": "x" * 2**20}, 1):
+        for first, count in (
+            ({}, 1 + 3 * 7),
+            ({"seconds": 0.5}, 1 + 3 * 7),
+            ({"seconds": 1.5}, 1 + 3),
+            ({"seconds": 3}, 1),
+            ({"a": "x" * 2**20}, 1),
+        ):
             loads = []
             self.check(Program(load), [restore(first), *(apply({"n": n}) for n in range(100))], "")
             self.assertEqual(len(loads), count)

@@ -20,10 +20,11 @@ RESULT_BYTES_MAX = 16 * 2**20
 class Call:
     """A request that waits for its result."""
 
-    def __init__(self, request: str, id: str | None) -> None:
+    def __init__(self, request: str, id: str | None, newest_id: str) -> None:
         self.message = wrap(request, id)
         self.request = request
         self.id = id or ""
+        self.newest_id = newest_id  # of the table, when the call was made
         self.future: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
 
     def settle(self, outcome: dict[str, Any]) -> None:
@@ -75,9 +76,12 @@ class RequestTable:
         outcome: dict[str, Any] = json.loads(self._outcomes.get(call.id, "{}"))
         return outcome
 
-    def continues(self, earlier: RequestTable) -> bool:
-        """Whether this table is sure to have every ID that was added since the earlier one."""
-        return len(self._digests) < REQUEST_IDS_MAX or next(reversed(earlier._digests), "") in self
+    def newest_id(self) -> str:
+        return next(reversed(self._digests), "")
+
+    def has_all_since(self, id: str) -> bool:
+        """Whether the table is sure to have every ID that was added since this one was the newest."""
+        return len(self._digests) < REQUEST_IDS_MAX or id in self
 
     def rows(self) -> list[tuple[str, str, str]]:
         return [(id, digest, self._outcomes.get(id, "")) for id, digest in self._digests.items()]

@@ -16,9 +16,14 @@ from ._errors import SnapshotError, warn
 from ._state import check_digest, copy_state, has_digest, parts_of
 from ._wire import to_json
 
-# Early trials stop at a larger snapshot or a slower restore, since the program is paused during them.
+# Early trials pause the program, so they stop at a larger snapshot, or once restores took this long in total.
 _TRIAL_BYTES_MAX = 2**18
-_TRIAL_SECONDS_MAX = 0.25
+_TRIAL_SECONDS_MAX = 2
+# From then on, a slower restore also stops the optional trials at snapshots.
+_SLOW_RESTORE_SECONDS = 0.25
+
+# The waits for a timestamp in a snapshot to change. It may count whole seconds.
+_DRIFT_WAITS_SECONDS = (0.02, 1.1)
 
 _WARNINGS_MAX = 10
 
@@ -46,6 +51,8 @@ class SnapshotChecker:
         self._has_restored = False
         self._is_large = self._is_slow = False
         self._is_merging = False  # whether restore keeps some of the earlier state
+        self._spent_seconds = 0.0
+        self._unstable_paths: set[str] = set()
         self._warned: set[object] = set()
         self._reported_types: set[type] = set()
         self._previous = self._small_sample() if self._template is not None else None
@@ -56,7 +63,7 @@ class SnapshotChecker:
     def after_apply(self) -> None:
         """Runs an early trial after the 1st, 2nd, 4th, 8th... message."""
         self._applied += 1
-        if self._applied & (self._applied - 1) or self._is_large or self._is_slow:
+        if self._applied & (self._applied - 1) or self._is_large or self._spent_seconds > _TRIAL_SECONDS_MAX:
             return
         if self._template is not None:
             current = self._small_sample()
@@ -111,7 +118,7 @@ class SnapshotChecker:
 
     def _matches_fresh_restore(self, text: str) -> bool:
         """Whether the earlier state has left no trace in the digest, as far as that can be tried."""
-        if self._template is None or self._is_slow:
+        if self._template is None or self._is_slow or not (self._has_restored or self._applied):
             return True
         fresh = copy_state(self._template)
         self._load(fresh, text)
@@ -146,43 +153,53 @@ class SnapshotChecker:
         if self._is_slow or previous.data == "null":
             return
         try:
-            backwards = self._round_trip(state, previous)
-            # A program that skips by position may ignore an older snapshot.
-            is_ignored = bool(backwards) and not self._compare(state, current)
+            self._load(state, previous.data)
+            backwards = [] if self._is_merging else self._compare(state, previous)
         finally:  # The copy shares global variables with the program.
             _refuse_any(self._round_trip(state, current))
-        if not is_ignored:
-            _refuse_any([each for each in backwards if each.kind is not Kind.LEFTOVER])
-        if backwards and not self._is_merging:
+        # A correct program may rely on snapshots being newer than its state, so this is no reason to refuse.
+        if backwards := self._without_harmless(backwards, state):
             self._is_merging = True
             warn(f"restoring an older snapshot keeps some of the newer state: {backwards[0]}")
 
     def _round_trip(self, state: Any, sample: _Sample) -> list[Difference]:
         self._load(state, sample.data)
-        return self._compare(state, sample)
+        return self._without_harmless(self._compare(state, sample), state)
 
     def _compare(self, state: Any, sample: _Sample) -> list[Difference]:
         digest = self._digest_of(state)
         if digest is not None and digest == sample.digest:
             return []
         found = [] if self._uses_files else list(differences(sample.image, image_of(state.snapshot())))
-        return self._without_harmless(found, state) or _digest_differences(sample.digest, digest)
+        return found + _digest_differences(sample.digest, digest)
 
     def _without_harmless(self, found: list[Difference], state: Any) -> list[Difference]:
         """Warns of the differences that a correct program may have, and returns the others."""
-        if not found:
-            return []
-        unstable = _unstable_paths(state) if any(each.kind is Kind.VALUE for each in found) else set()
+        self._probe_drift({each.path for each in found if each.kind is Kind.VALUE}, state)
         harmful = []
         for each in found:
-            if each.kind is Kind.VALUE and each.path in unstable:
-                each = Difference(Kind.UNSTABLE, each.path, "changes without a message")
+            if each.kind is Kind.VALUE and each.path in self._unstable_paths:
+                continue
             if each.kind not in (Kind.TUPLE, Kind.ORDER, Kind.UNSTABLE):
                 harmful.append(each)
             elif not self._has_digest:
                 self.is_comparable &= each.kind is Kind.TUPLE
                 self._warn_once(each.kind, each)
         return harmful
+
+    def _probe_drift(self, paths: set[str], state: Any) -> None:
+        """Finds out whether these fields change without a message."""
+        for seconds in _DRIFT_WAITS_SECONDS:
+            if self._has_digest or paths <= self._unstable_paths:
+                return
+            before = image_of(state.snapshot())
+            time.sleep(seconds)
+            for kind, path, _ in differences(before, image_of(state.snapshot())):
+                if kind is Kind.VALUE:
+                    self._unstable_paths.add(path)
+                    self.is_comparable = False
+                    drift = Difference(Kind.UNSTABLE, path, "changes without a message")
+                    self._warn_once(drift.kind, drift)
 
     def _check_without_restore(self, value: Any, text: str, lossy: set[type]) -> None:
         is_repeat = len(text) > _TRIAL_BYTES_MAX and lossy <= self._reported_types
@@ -227,7 +244,9 @@ class SnapshotChecker:
     def _timed(self, method: Any, argument: Any) -> None:
         started = time.monotonic()
         method(argument)
-        self._is_slow |= time.monotonic() - started > _TRIAL_SECONDS_MAX
+        seconds = time.monotonic() - started
+        self._spent_seconds += seconds
+        self._is_slow |= self._spent_seconds > _TRIAL_SECONDS_MAX and seconds > _SLOW_RESTORE_SECONDS
 
     def _digest_of(self, state: Any) -> str | None:
         return check_digest(state.digest()) if self._has_digest else None
@@ -236,12 +255,6 @@ class SnapshotChecker:
 def _refuse_any(found: list[Difference]) -> None:
     if found:
         raise SnapshotError(f"the snapshot doesn't restore the state: {found[0]}")
-
-
-def _unstable_paths(state: Any) -> set[str]:
-    before = image_of(state.snapshot())
-    time.sleep(0.02)  # A timestamp in the snapshot must change.
-    return {each.path for each in differences(before, image_of(state.snapshot()))}
 
 
 def _digest_differences(saved: str | None, restored: str | None) -> list[Difference]:

@@ -133,14 +133,14 @@ class Group(asyncio.SubprocessProtocol):
             raise TypeError("call needs join(..., state=...)")
         if id is not None and not self._has_history:
             raise ValueError("request IDs don't work with --from-now-on, because joiners wouldn't know them")
-        call = Call(request, id)
+        call = Call(request, id, self._requests.newest_id())
         if self._end is not None:
             call.future.set_exception(self._error())
         elif self._is_leaving:
             call.future.set_exception(ConnectionError("this member is leaving the group"))
         elif id and id in self._requests:
             call.settle(self._requests.outcome(call, {}))  # If it were sent, the ID might be evicted first.
-        elif self._busy:
+        elif self._holds_calls():
             self._unsent_calls.add(call)
         else:
             self._sent_calls[self._send(call.message)] = call
@@ -301,7 +301,8 @@ class Group(asyncio.SubprocessProtocol):
         for seq in [seq for seq in self._sent_calls if seq <= event["own"]]:
             call = self._sent_calls.pop(seq)
             call.settle(self._requests.outcome(call, {}))
-        has_gap = self.start is not None and not self._requests.continues(earlier)
+        may_be_old = self.start is not None or "group" in self._busy
+        has_gap = may_be_old and not self._requests.has_all_since(earlier.newest_id())
         for id in self._unsent_calls.ids():
             if has_gap or id in self._requests:
                 self._unsent_calls.settle(id, self._requests)
@@ -344,7 +345,15 @@ class Group(asyncio.SubprocessProtocol):
             self._reports_due.append(self._queued_changes)
             self._report_applied()
         elif kind == "expired" and event["seq"] in self._sent_calls:
-            call = self._sent_calls.pop(event["seq"])
+            self._expire(self._sent_calls.pop(event["seq"]))
+
+    def _expire(self, call: Call) -> None:
+        """Sends a call again if the table proves that no retry was applied, and otherwise settles it."""
+        is_unapplied = call.id not in self._requests and self._requests.has_all_since(call.newest_id)
+        if is_unapplied and not self._is_leaving:
+            self._unsent_calls.add(call)
+            self._send_calls()
+        else:
             call.settle(self._requests.outcome(call, {"expired": True}))
 
     def _report_applied(self) -> None:
@@ -366,8 +375,12 @@ class Group(asyncio.SubprocessProtocol):
         self._sent += 1
         return self._sent
 
+    def _holds_calls(self) -> bool:
+        """Before the first `ready`, only the member can tell a call's age, so a pause holds none back."""
+        return "pipe" in self._busy or ("group" in self._busy and self.start is not None)
+
     def _send_calls(self, is_forced: bool = False) -> None:
-        while self._unsent_calls and self._end is None and (is_forced or not self._busy):
+        while self._unsent_calls and self._end is None and (is_forced or not self._holds_calls()):
             call = self._unsent_calls.pop()
             if not call.future.cancelled():
                 self._sent_calls[self._send(call.message)] = call
