@@ -47,13 +47,14 @@ type snapshotChecker struct {
 	initial  *stateSample // always in JSON
 	previous *stateSample // what the next trial goes back to, or nil
 	applied  int
+	local    localFields
 	proven   map[*fieldInfo]bool // unexported fields that Restore is known to rebuild
 	unstable map[string]bool     // paths that change without a message
 	spent    time.Duration       // in restores
 	now      func() time.Time
 	sleep    func(time.Duration)
 	warnf    func(format string, args ...any)
-	warned   map[differenceKind]bool
+	warned   map[string]bool // kinds of differences, and names of fields
 
 	usesFiles    bool
 	hasHistory   bool // without it, the member never asks for a snapshot
@@ -74,7 +75,7 @@ func newSnapshotChecker(state State, isDurable, hasHistory bool) (checker *snaps
 		types:        typeCache{},
 		proven:       map[*fieldInfo]bool{},
 		unstable:     map[string]bool{},
-		warned:       map[differenceKind]bool{},
+		warned:       map[string]bool{},
 		usesFiles:    isDurable && writesFiles,
 		hasHistory:   hasHistory,
 		allowsTrials: hasHistory && (!hasOption || option.TrialRestores()),
@@ -88,6 +89,7 @@ func newSnapshotChecker(state State, isDurable, hasHistory bool) (checker *snaps
 	if err != nil {
 		return nil, err
 	}
+	checker.local = newLocalFields(state, snapshot, checker.types)
 	if len(data) > maxTrialBytes {
 		snapshot = nil // No trial goes back to a large state, so it needs no image.
 	}
@@ -105,6 +107,7 @@ func newSnapshotChecker(state State, isDurable, hasHistory bool) (checker *snaps
 
 // afterApply runs an early trial after the 1st, 2nd, 4th, 8th... message.
 func (checker *snapshotChecker) afterApply() error {
+	checker.local.afterApply()
 	checker.applied++
 	isDue := checker.applied&(checker.applied-1) == 0
 	if !isDue || checker.isLarge || checker.spent > maxTrialDuration || !checker.hasHistory {
@@ -250,7 +253,7 @@ func (checker *snapshotChecker) trial(current, previous *stateSample) error {
 	}
 	// Only going back shows whether Restore sets an unexported field of live data, or leaves it alone.
 	for field, content := range current.hidden {
-		isOpen := !checker.proven[field] && len(checker.initial.data) <= maxTrialBytes
+		isOpen := !checker.proven[field] && !checker.local.has(field) && len(checker.initial.data) <= maxTrialBytes
 		if isOpen && len(compareImages(checker.initial.hidden[field], content)) > 0 {
 			checker.proven[field], previous = true, checker.initial
 		}
@@ -258,7 +261,13 @@ func (checker *snapshotChecker) trial(current, previous *stateSample) error {
 	if checker.template == nil {
 		return checker.trialOn(checker.state, current, previous)
 	}
-	err := checker.trialOn(copyState(checker.template, checker.types), current, previous)
+	restored := copyState(checker.template, checker.types)
+	err := checker.trialOn(restored, current, previous)
+	if err == nil && current.digest == "" && len(current.data) <= maxTrialBytes {
+		for name, d := range lostInFields(checker.state, checker.template, restored, checker.types) {
+			checker.warnOnceFor(name, d)
+		}
+	}
 	if errors.Is(err, errRestoreFailed) { // The copy may lack something that the program set up after Join.
 		checker.template, checker.proven = nil, map[*fieldInfo]bool{}
 		return checker.trial(current, nil)
@@ -319,7 +328,7 @@ func (checker *snapshotChecker) compare(state State, sample *stateSample) (found
 		return nil
 	}
 	if !checker.usesFiles {
-		found = compareImages(sample.image, checker.imager(state)())
+		found = checker.local.removeFrom(compareImages(sample.image, checker.imager(state)()))
 	}
 	if digest != sample.digest {
 		found = append(found, digestChange(sample.digest, digest)...)
@@ -387,7 +396,7 @@ func (checker *snapshotChecker) checkWithoutRestore(snapshot any, current *state
 	decoded := reflect.New(reflect.TypeOf(snapshot))
 	json.Unmarshal(current.data, decoded.Interface()) // What fails to decode shows as a difference.
 	image, _ := imageOf(decoded.Elem().Interface(), checker.types)
-	for _, d := range compareImages(current.image, image) {
+	for _, d := range checker.local.removeFrom(compareImages(current.image, image)) {
 		if d.kind == kindEncoding {
 			return refusalFor([]difference{d}, nil)
 		}
@@ -397,8 +406,12 @@ func (checker *snapshotChecker) checkWithoutRestore(snapshot any, current *state
 }
 
 func (checker *snapshotChecker) warnOnce(d difference) {
-	if !checker.warned[d.kind] {
-		checker.warned[d.kind] = true
+	checker.warnOnceFor(string(d.kind), d)
+}
+
+func (checker *snapshotChecker) warnOnceFor(key string, d difference) {
+	if !checker.warned[key] {
+		checker.warned[key] = true
 		checker.warnf("in a snapshot, %v", d)
 	}
 }

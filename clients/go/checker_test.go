@@ -8,6 +8,7 @@ import (
 	"log"
 	"math"
 	"math/big"
+	"net"
 	"net/netip"
 	"regexp"
 	"strings"
@@ -72,6 +73,7 @@ type step func(*snapshotChecker) error
 
 func apply(value any) step {
 	return func(checker *snapshotChecker) error {
+		checker.local.beforeApply()
 		checker.state.(testState).set(value)
 		return checker.afterApply()
 	}
@@ -149,6 +151,18 @@ type (
 		done   chan int
 		logger *log.Logger
 	}
+	job struct {
+		Owner string
+		done  chan int
+	}
+	scheduler struct {
+		jobs    map[string]*job
+		waiters map[string]chan int
+		timer   *time.Timer
+		group   *Group
+		service *guarded
+		conn    *net.TCPConn
+	}
 	tree struct {
 		Children []*tree
 		parent   *tree
@@ -176,6 +190,8 @@ func TestValues(t *testing.T) {
 	}
 	var concurrent sync.Map
 	concurrent.Store("a", 1)
+	resources := scheduler{nil, map[string]chan int{"a": nil}, &time.Timer{}, &Group{}, &guarded{}, &net.TCPConn{}}
+	jobs := scheduler{jobs: map[string]*job{"a": {Owner: "ada", done: make(chan int)}}}
 	queue := list.New()
 	queue.PushBack(1)
 	for name, test := range map[string]func(*testing.T){
@@ -190,10 +206,12 @@ func TestValues(t *testing.T) {
 		"embedded":      roundTrip(derived{user{Name: "ada"}}, nil, ""),
 		"empty and nil": roundTrip(optional{Items: []int{}}, nil, ""),
 		"machinery":     roundTrip(&guarded{N: 1, cache: 2, done: make(chan int), logger: log.Default()}, nil, ""),
+		"resources":     roundTrip(resources, nil, ""),
 		"rebuilt field": roundTrip(user{"ada", "ada"}, func(u *user) { u.role = u.Name }, ""),
 		"rebuilt cycle": roundTrip(root, linkRoot, ""),
 
 		"unexported":    roundTrip(map[string]user{"a": {role: "x"}}, nil, `refused.*state\["a"\].role.*unexported`),
+		"beside a chan": roundTrip(jobs, nil, "refused.*state.jobs.*unexported"),
 		"lost cycle":    roundTrip(root, nil, "refused.*parent"),
 		"int in any":    roundTrip(object{"a": 1}, nil, "refused.*from int to float64"),
 		"struct in any": roundTrip([]any{user{}}, nil, `refused.*state\[0\] changes from mpcomm.user`),
@@ -302,6 +320,51 @@ func (s *keepsMaximum) Restore(saved json.RawMessage) {
 func TestAFieldMayKeepItsNewerValueUntilThatLosesSomething(t *testing.T) {
 	check(t, &keepsMaximum{}, `warning.*\[0\]`, apply([2]int{2, 7}), snapshot([2]int{3, 8}))
 	check(t, &keepsMaximum{}, `warning.*\nrefused.*\[0\]`, apply([2]int{2, 7}), snapshot([2]int{1, 8}))
+}
+
+type selfEncoding struct {
+	users map[string]user
+	cache []user
+}
+
+func (s *selfEncoding) Apply(Message) any { return nil }
+func (s *selfEncoding) set(value any) {
+	s.users, s.cache = map[string]user{"a": value.(user)}, []user{{role: "cached"}}
+}
+
+func (s *selfEncoding) Snapshot() any {
+	data, _ := json.Marshal(s.users)
+	return json.RawMessage(data)
+}
+
+func (s *selfEncoding) Restore(saved json.RawMessage) {
+	s.users = nil
+	json.Unmarshal(saved, &s.users)
+}
+
+func TestALossInsideSnapshotCausesOneWarning(t *testing.T) {
+	check(t, &selfEncoding{cache: []user{{}}}, "", apply(user{Name: "a"}))
+	check(t, &selfEncoding{}, `warning.*state.users\["a"\].role`, apply(user{"a", "x"}), apply(user{"b", "x"}))
+}
+
+// configured is its own snapshot. It can't be copied if R is a resource.
+type configured[R any] struct {
+	N     int
+	limit int
+	_     R
+}
+
+func (s *configured[R]) Apply(Message) any             { return nil }
+func (s *configured[R]) Snapshot() any                 { return s }
+func (s *configured[R]) Restore(saved json.RawMessage) { json.Unmarshal(saved, s) }
+func (s *configured[R]) set(value any)                 { s.N, s.limit = s.N+1, value.(int) }
+
+func TestAnUnexportedScalarIsLocalUntilApplyChangesIt(t *testing.T) {
+	for limit, want := range map[int]string{5: "", 6: `refused.*state.limit.*json:"-"`} {
+		for _, state := range []State{&configured[int]{}, &configured[chan int]{}} {
+			check(t, state, want, snapshot(5), apply(5), apply(limit))
+		}
+	}
 }
 
 func TestTrialsLeaveTheLiveStateAlone(t *testing.T) {

@@ -15,7 +15,7 @@ const (
 	kindValue    differenceKind = "Make Restore replace the whole state with what was saved"
 	kindLeftover differenceKind = "Make Restore decode into a new value, since json.Unmarshal merges"
 	kindHidden   differenceKind = "JSON skips unexported fields: export it, rebuild it in Restore, " +
-		"or tag it `json:\"-\"` if it isn't state"
+		"or tag it `json:\"-\"` if it is local to this process"
 	kindType     differenceKind = "Use a concrete type, or convert it back in Restore"
 	kindEncoding differenceKind = "JSON replaces invalid UTF-8: use []byte, or encode it"
 	kindOrder    differenceKind = "Replicas can't be compared until you sort the slice, or add a Digest method"

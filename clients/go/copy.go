@@ -39,7 +39,7 @@ func (copier *stateCopier) copyOf(source reflect.Value) reflect.Value {
 func (copier *stateCopier) copyInto(target, source reflect.Value) {
 	t := source.Type()
 	copier.count++
-	if copier.hasFailed || copier.count > maxCopiedValues || copier.types.info(t).isResource {
+	if copier.hasFailed || copier.count > maxCopiedValues || copier.types.info(t).hasResource {
 		copier.hasFailed = true
 		return
 	}

@@ -90,6 +90,7 @@ func (group *Group) deliver(line *event) error {
 		}
 		return nil
 	}
+	group.checker.local.beforeApply()
 	result := group.apply(line.Message)
 	if err := group.checker.afterApply(); err != nil {
 		return err

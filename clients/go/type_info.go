@@ -3,6 +3,7 @@ package mpcomm
 import (
 	"encoding"
 	"encoding/json"
+	"io"
 	"reflect"
 	"regexp"
 	"strings"
@@ -15,7 +16,8 @@ type typeInfo struct {
 	hasMarshaler bool
 	isLossy      bool // whether JSON may lose a part of any value of it, such as a shadowed field
 	isExact      bool // whether JSON keeps every value of it, apart from invalid UTF-8
-	isResource   bool // whether it holds a channel, a file, a connection or the like
+	isResource   bool // whether it is a channel, a file, a connection, a service or the like
+	hasResource  bool // whether it is one, or has one at any depth
 }
 
 type fieldInfo struct {
@@ -32,7 +34,7 @@ var (
 	jsonMarshalerType = reflect.TypeOf((*json.Marshaler)(nil)).Elem()
 	textMarshalerType = reflect.TypeOf((*encoding.TextMarshaler)(nil)).Elem()
 	syncMapType       = reflect.TypeOf((*sync.Map)(nil)).Elem()
-	resourceName      = regexp.MustCompile(`^(os|syscall|sql|http|context)\.|^sync\.Cond$|\._Ctype_`)
+	resourceName      = regexp.MustCompile(`^(os|syscall|sql|http|context)\.|^(sync\.Cond|time\.Timer|time\.Ticker)$|\._Ctype_`)
 )
 
 func (types typeCache) info(t reflect.Type) *typeInfo {
@@ -41,7 +43,8 @@ func (types typeCache) info(t reflect.Type) *typeInfo {
 	}
 	info := &typeInfo{
 		hasMarshaler: isMarshaler(reflect.PointerTo(t)),
-		isResource:   holdsResource(t, map[reflect.Type]bool{}),
+		isResource:   isResourceType(t) || isService(pointee(t)),
+		hasResource:  holdsResource(t, map[reflect.Type]bool{}),
 	}
 	types[t] = info // A recursive type finds itself here, as inexact.
 	switch t.Kind() {
@@ -136,6 +139,41 @@ func isMarshaler(t reflect.Type) bool {
 func isMachinery(t reflect.Type) bool {
 	t = pointee(t)
 	return t.Kind() == reflect.Func || t.Name() == "Logger" || t.PkgPath() == "sync" && t != syncMapType
+}
+
+// isResourceType says whether a type is a resource, or a collection of nothing else.
+func isResourceType(t reflect.Type) bool {
+	for seen := map[reflect.Type]bool{}; !seen[t]; t = t.Elem() {
+		seen[t] = true
+		switch t.Kind() {
+		case reflect.Map:
+			if isResourceType(t.Key()) {
+				return true
+			}
+		case reflect.Pointer, reflect.Slice, reflect.Array:
+		// The element decides.
+		case reflect.Struct:
+			_, canClose := reflect.New(t).Interface().(io.Closer)
+			return resourceName.MatchString(t.String()) || canClose && holdsResource(t, map[reflect.Type]bool{})
+		default:
+			return t.Kind() == reflect.Chan
+		}
+	}
+	return false
+}
+
+// isService says whether other goroutines work in a struct, so that reading it would be a data race.
+func isService(t reflect.Type) bool {
+	return t == reflect.TypeOf((*Group)(nil)).Elem() || hasLock(t) && holdsResource(t, map[reflect.Type]bool{})
+}
+
+func hasLock(t reflect.Type) bool {
+	for i := 0; t.Kind() == reflect.Struct && i < t.NumField(); i++ {
+		if pointee(t.Field(i).Type).PkgPath() == "sync" {
+			return true
+		}
+	}
+	return false
 }
 
 func holdsResource(t reflect.Type, seen map[reflect.Type]bool) bool {

@@ -62,13 +62,14 @@ type mpcommSnapshotChecker struct {
 	initial     *mpcommStateSample // always in JSON
 	previous    *mpcommStateSample // what the next trial goes back to, or nil
 	applied     int
+	local       mpcommLocalFields
 	proven      map[*mpcommFieldInfo]bool // unexported fields that Restore is known to rebuild
 	unstable    map[string]bool           // paths that change without a message
 	spent       mpcommTime.Duration       // in restores
 	now         func() mpcommTime.Time
 	sleep       func(mpcommTime.Duration)
 	mpcommWarnf func(format string, args ...any)
-	warned      map[mpcommDifferenceKind]bool
+	warned      map[string]bool // kinds of differences, and names of fields
 
 	usesFiles    bool
 	hasHistory   bool // without it, the member never asks for a snapshot
@@ -89,7 +90,7 @@ func mpcommNewSnapshotChecker(state State, isDurable, hasHistory bool) (checker 
 		types:        mpcommTypeCache{},
 		proven:       map[*mpcommFieldInfo]bool{},
 		unstable:     map[string]bool{},
-		warned:       map[mpcommDifferenceKind]bool{},
+		warned:       map[string]bool{},
 		usesFiles:    isDurable && writesFiles,
 		hasHistory:   hasHistory,
 		allowsTrials: hasHistory && (!hasOption || option.TrialRestores()),
@@ -103,6 +104,7 @@ func mpcommNewSnapshotChecker(state State, isDurable, hasHistory bool) (checker 
 	if err != nil {
 		return nil, err
 	}
+	checker.local = mpcommNewLocalFields(state, snapshot, checker.types)
 	if len(data) > mpcommMaxTrialBytes {
 		snapshot = nil // No trial goes back to a large state, so it needs no image.
 	}
@@ -120,6 +122,7 @@ func mpcommNewSnapshotChecker(state State, isDurable, hasHistory bool) (checker 
 
 // afterApply runs an early trial after the 1st, 2nd, 4th, 8th... message.
 func (checker *mpcommSnapshotChecker) afterApply() error {
+	checker.local.afterApply()
 	checker.applied++
 	isDue := checker.applied&(checker.applied-1) == 0
 	if !isDue || checker.isLarge || checker.spent > mpcommMaxTrialDuration || !checker.hasHistory {
@@ -265,7 +268,7 @@ func (checker *mpcommSnapshotChecker) trial(current, previous *mpcommStateSample
 	}
 	// Only going back shows whether Restore sets an unexported field of live data, or leaves it alone.
 	for field, content := range current.hidden {
-		isOpen := !checker.proven[field] && len(checker.initial.data) <= mpcommMaxTrialBytes
+		isOpen := !checker.proven[field] && !checker.local.has(field) && len(checker.initial.data) <= mpcommMaxTrialBytes
 		if isOpen && len(mpcommCompareImages(checker.initial.hidden[field], content)) > 0 {
 			checker.proven[field], previous = true, checker.initial
 		}
@@ -273,7 +276,13 @@ func (checker *mpcommSnapshotChecker) trial(current, previous *mpcommStateSample
 	if checker.template == nil {
 		return checker.trialOn(checker.state, current, previous)
 	}
-	err := checker.trialOn(mpcommCopyState(checker.template, checker.types), current, previous)
+	restored := mpcommCopyState(checker.template, checker.types)
+	err := checker.trialOn(restored, current, previous)
+	if err == nil && current.digest == "" && len(current.data) <= mpcommMaxTrialBytes {
+		for name, d := range mpcommLostInFields(checker.state, checker.template, restored, checker.types) {
+			checker.warnOnceFor(name, d)
+		}
+	}
 	if errors.Is(err, mpcommErrRestoreFailed) { // The copy may lack something that the program set up after Join.
 		checker.template, checker.proven = nil, map[*mpcommFieldInfo]bool{}
 		return checker.trial(current, nil)
@@ -334,7 +343,7 @@ func (checker *mpcommSnapshotChecker) compare(state State, sample *mpcommStateSa
 		return nil
 	}
 	if !checker.usesFiles {
-		found = mpcommCompareImages(sample.image, checker.imager(state)())
+		found = checker.local.removeFrom(mpcommCompareImages(sample.image, checker.imager(state)()))
 	}
 	if digest != sample.digest {
 		found = append(found, mpcommDigestChange(sample.digest, digest)...)
@@ -402,7 +411,7 @@ func (checker *mpcommSnapshotChecker) checkWithoutRestore(snapshot any, current 
 	decoded := mpcommReflect.New(mpcommReflect.TypeOf(snapshot))
 	json.Unmarshal(current.data, decoded.Interface()) // What fails to decode shows as a difference.
 	image, _ := mpcommImageOf(decoded.Elem().Interface(), checker.types)
-	for _, d := range mpcommCompareImages(current.image, image) {
+	for _, d := range checker.local.removeFrom(mpcommCompareImages(current.image, image)) {
 		if d.kind == mpcommKindEncoding {
 			return mpcommRefusalFor([]mpcommDifference{d}, nil)
 		}
@@ -412,8 +421,12 @@ func (checker *mpcommSnapshotChecker) checkWithoutRestore(snapshot any, current 
 }
 
 func (checker *mpcommSnapshotChecker) warnOnce(d mpcommDifference) {
-	if !checker.warned[d.kind] {
-		checker.warned[d.kind] = true
+	checker.warnOnceFor(string(d.kind), d)
+}
+
+func (checker *mpcommSnapshotChecker) warnOnceFor(key string, d mpcommDifference) {
+	if !checker.warned[key] {
+		checker.warned[key] = true
 		checker.mpcommWarnf("in a snapshot, %v", d)
 	}
 }
@@ -508,7 +521,7 @@ const (
 	mpcommKindValue    mpcommDifferenceKind = "Make Restore replace the whole state with what was saved"
 	mpcommKindLeftover mpcommDifferenceKind = "Make Restore decode into a new value, since json.Unmarshal merges"
 	mpcommKindHidden   mpcommDifferenceKind = "JSON skips unexported fields: export it, rebuild it in Restore, " +
-		"or tag it `json:\"-\"` if it isn't state"
+		"or tag it `json:\"-\"` if it is local to this process"
 	mpcommKindType     mpcommDifferenceKind = "Use a concrete type, or convert it back in Restore"
 	mpcommKindEncoding mpcommDifferenceKind = "JSON replaces invalid UTF-8: use []byte, or encode it"
 	mpcommKindOrder    mpcommDifferenceKind = "Replicas can't be compared until you sort the slice, or add a Digest method"
@@ -683,7 +696,7 @@ func (copier *mpcommStateCopier) copyOf(source mpcommReflect.Value) mpcommReflec
 func (copier *mpcommStateCopier) copyInto(target, source mpcommReflect.Value) {
 	t := source.Type()
 	copier.count++
-	if copier.hasFailed || copier.count > mpcommMaxCopiedValues || copier.types.info(t).isResource {
+	if copier.hasFailed || copier.count > mpcommMaxCopiedValues || copier.types.info(t).hasResource {
 		copier.hasFailed = true
 		return
 	}
@@ -911,6 +924,7 @@ func (group *Group) deliver(line *mpcommEvent) error {
 		}
 		return nil
 	}
+	group.checker.local.beforeApply()
 	result := group.apply(line.Message)
 	if err := group.checker.afterApply(); err != nil {
 		return err
@@ -1778,13 +1792,99 @@ type (
 	mpcommTrialSwitch interface{ TrialRestores() bool }
 )
 
+// localFields has the unexported scalars of a state that is its own snapshot, by path, for as long as Apply
+// hasn't changed them. They are settings of this process, which a snapshot needn't restore.
+type mpcommLocalFields map[string]*mpcommLocalField
+
+type mpcommLocalField struct {
+	info   *mpcommFieldInfo
+	value  mpcommReflect.Value
+	before any
+}
+
+func mpcommNewLocalFields(state State, snapshot any, types mpcommTypeCache) mpcommLocalFields {
+	value := mpcommReflect.Indirect(mpcommReflect.ValueOf(state))
+	if snapshot == nil || !value.CanAddr() || mpcommPointee(mpcommReflect.TypeOf(snapshot)) != value.Type() {
+		return nil
+	}
+	fields := mpcommLocalFields{}
+	infos := types.info(value.Type()).fields
+	for i, field := range infos {
+		item := mpcommFieldOf(value, field.index)
+		isNumber := item.CanInt() || item.CanUint() || item.CanFloat()
+		if field.isHidden && (isNumber || item.Kind() == mpcommReflect.Bool || item.Kind() == mpcommReflect.String) {
+			fields["."+field.name] = &mpcommLocalField{info: &infos[i], value: item}
+		}
+	}
+	return fields
+}
+
+func (fields mpcommLocalFields) beforeApply() {
+	for _, field := range fields {
+		field.before = field.value.Interface()
+	}
+}
+
+func (fields mpcommLocalFields) afterApply() {
+	for path, field := range fields {
+		if field.before != field.value.Interface() {
+			delete(fields, path)
+		}
+	}
+}
+
+func (fields mpcommLocalFields) has(info *mpcommFieldInfo) bool {
+	field := fields["."+info.name]
+	return field != nil && field.info == info
+}
+
+func (fields mpcommLocalFields) removeFrom(found []mpcommDifference) (others []mpcommDifference) {
+	for _, d := range found {
+		if fields[d.path] == nil {
+			others = append(others, d)
+		}
+	}
+	return others
+}
+
+// lostInFields returns, by field of the state, a loss that a Snapshot hides by encoding that field itself.
+//
+// It reads only those fields of the live state that Restore has changed in the copy. They are replicated
+// state, which no other goroutine writes. A struct with its own lock may have local parts, and is skipped.
+func mpcommLostInFields(live, initial, restored State, types mpcommTypeCache) map[string]mpcommDifference {
+	contentOf := func(state State, field mpcommFieldInfo) any {
+		return mpcommFieldOf(mpcommAddressable(mpcommReflect.Indirect(mpcommReflect.ValueOf(state))), field.index).Addr().Interface()
+	}
+	lost := map[string]mpcommDifference{}
+	t := mpcommPointee(mpcommReflect.TypeOf(live))
+	for _, field := range types.info(t).fields {
+		before, _ := json.Marshal(contentOf(initial, field))
+		after, err := json.Marshal(contentOf(restored, field))
+		if err != nil || bytes.Equal(before, after) || mpcommHasLock(mpcommPointee(t.Field(field.index).Type)) {
+			continue
+		}
+		if _, err := json.Marshal(contentOf(live, field)); err != nil {
+			continue // Only what JSON can encode has an image.
+		}
+		liveImage, _ := mpcommImageOf(contentOf(live, field), types)
+		restoredImage, _ := mpcommImageOf(contentOf(restored, field), types)
+		for _, d := range mpcommCompareImages(liveImage, restoredImage) {
+			if d.kind == mpcommKindHidden || d.kind == mpcommKindType {
+				lost[field.name] = mpcommDifference{d.kind, "." + field.name + d.path, d.cause}
+			}
+		}
+	}
+	return lost
+}
+
 // typeInfo says how encoding/json treats a type.
 type mpcommTypeInfo struct {
 	fields       []mpcommFieldInfo // of a struct, without those that aren't state
 	hasMarshaler bool
 	isLossy      bool // whether JSON may lose a part of any value of it, such as a shadowed field
 	isExact      bool // whether JSON keeps every value of it, apart from invalid UTF-8
-	isResource   bool // whether it holds a channel, a file, a connection or the like
+	isResource   bool // whether it is a channel, a file, a connection, a service or the like
+	hasResource  bool // whether it is one, or has one at any depth
 }
 
 type mpcommFieldInfo struct {
@@ -1801,7 +1901,7 @@ var (
 	mpcommJsonMarshalerType = mpcommReflect.TypeOf((*json.Marshaler)(nil)).Elem()
 	mpcommTextMarshalerType = mpcommReflect.TypeOf((*mpcommEncoding.TextMarshaler)(nil)).Elem()
 	mpcommSyncMapType       = mpcommReflect.TypeOf((*sync.Map)(nil)).Elem()
-	mpcommResourceName      = regexp.MustCompile(`^(os|syscall|sql|http|context)\.|^sync\.Cond$|\._Ctype_`)
+	mpcommResourceName      = regexp.MustCompile(`^(os|syscall|sql|http|context)\.|^(sync\.Cond|time\.Timer|time\.Ticker)$|\._Ctype_`)
 )
 
 func (types mpcommTypeCache) info(t mpcommReflect.Type) *mpcommTypeInfo {
@@ -1810,7 +1910,8 @@ func (types mpcommTypeCache) info(t mpcommReflect.Type) *mpcommTypeInfo {
 	}
 	info := &mpcommTypeInfo{
 		hasMarshaler: mpcommIsMarshaler(mpcommReflect.PointerTo(t)),
-		isResource:   mpcommHoldsResource(t, map[mpcommReflect.Type]bool{}),
+		isResource:   mpcommIsResourceType(t) || mpcommIsService(mpcommPointee(t)),
+		hasResource:  mpcommHoldsResource(t, map[mpcommReflect.Type]bool{}),
 	}
 	types[t] = info // A recursive type finds itself here, as inexact.
 	switch t.Kind() {
@@ -1905,6 +2006,41 @@ func mpcommIsMarshaler(t mpcommReflect.Type) bool {
 func mpcommIsMachinery(t mpcommReflect.Type) bool {
 	t = mpcommPointee(t)
 	return t.Kind() == mpcommReflect.Func || t.Name() == "Logger" || t.PkgPath() == "sync" && t != mpcommSyncMapType
+}
+
+// isResourceType says whether a type is a resource, or a collection of nothing else.
+func mpcommIsResourceType(t mpcommReflect.Type) bool {
+	for seen := map[mpcommReflect.Type]bool{}; !seen[t]; t = t.Elem() {
+		seen[t] = true
+		switch t.Kind() {
+		case mpcommReflect.Map:
+			if mpcommIsResourceType(t.Key()) {
+				return true
+			}
+		case mpcommReflect.Pointer, mpcommReflect.Slice, mpcommReflect.Array:
+		// The element decides.
+		case mpcommReflect.Struct:
+			_, canClose := mpcommReflect.New(t).Interface().(io.Closer)
+			return mpcommResourceName.MatchString(t.String()) || canClose && mpcommHoldsResource(t, map[mpcommReflect.Type]bool{})
+		default:
+			return t.Kind() == mpcommReflect.Chan
+		}
+	}
+	return false
+}
+
+// isService says whether other goroutines work in a struct, so that reading it would be a data race.
+func mpcommIsService(t mpcommReflect.Type) bool {
+	return t == mpcommReflect.TypeOf((*Group)(nil)).Elem() || mpcommHasLock(t) && mpcommHoldsResource(t, map[mpcommReflect.Type]bool{})
+}
+
+func mpcommHasLock(t mpcommReflect.Type) bool {
+	for i := 0; t.Kind() == mpcommReflect.Struct && i < t.NumField(); i++ {
+		if mpcommPointee(t.Field(i).Type).PkgPath() == "sync" {
+			return true
+		}
+	}
+	return false
 }
 
 func mpcommHoldsResource(t mpcommReflect.Type, seen map[mpcommReflect.Type]bool) bool {

@@ -8,7 +8,7 @@ import pickle
 import sqlite3
 import threading
 import unittest
-from collections import defaultdict, namedtuple
+from collections import OrderedDict, defaultdict, namedtuple
 from unittest import mock
 
 from mpcomm._checker import SnapshotChecker
@@ -16,6 +16,7 @@ from mpcomm._errors import SnapshotError
 
 Point = namedtuple("Point", "x y")
 Color = enum.IntEnum("Color", "RED")
+Status = enum.Enum("Status", {"OPEN": "open"}, type=str)
 
 
 class Program:
@@ -123,6 +124,9 @@ class CheckerTest(unittest.TestCase):
             (Program(), {"a": (1, 2)}, r"warning.*state\['a'\] changes from tuple to list"),
             (Program(), {"a": [{7: 100}]}, r"refused.*state\['a'\]\[0\]\[7\] has a key of type int"),
             (Program(), {"a": ({7: 100},)}, r"warning.*\nrefused.*\[7\]"),
+            (Program(), {"a": [Status.OPEN]}, "warning.*from Status to str"),
+            (Program(), {Status.OPEN: 1}, "warning.*key of type Status"),
+            (Program(), OrderedDict(a=1), "warning.*from OrderedDict to dict"),
             (Program(), {None: 1}, "refused.*NoneType"),
             (Program(int_keys), {7: 1, "7": 2}, "refused.*collides"),
             (Program(), {"a": Point(1, 2)}, "refused.*from Point to list"),
@@ -158,6 +162,7 @@ class CheckerTest(unittest.TestCase):
                 self.check(program, steps, expected)
 
     def test_snapshots_that_replicas_cannot_compare(self):
+        pairs = {(n, "a") for n in range(50)}
         pickled = Program(
             lambda old, saved: dict(reversed(pickle.loads(bytes.fromhex(saved)).items())),
             lambda value: pickle.dumps(value).hex(),
@@ -166,6 +171,8 @@ class CheckerTest(unittest.TestCase):
             (converting(sorted), apply({"a": [2, 1]}), "warning.*order"),
             (Program(save=list), snapshot(set(map(str, range(50)))), "warning.*order of a set"),
             (Program(save=sorted), snapshot(set(map(str, range(50)))), ""),
+            (Program(save=lambda rows: [*map(list, rows)]), snapshot(pairs), "warning.*order of a set"),
+            (Program(save=lambda rows: sorted(map(list, rows))), snapshot(pairs), ""),
             (pickled, apply({"a": 1, "b": 2}), "warning.*pickle"),
         ]:
             with self.subTest(expected):
@@ -186,6 +193,19 @@ class CheckerTest(unittest.TestCase):
             program = Program(lambda old, saved: [max(old[0], saved[0]), saved[1]])
             program.value = [0, "a"]
             self.check(program, [apply([2, "b"]), snapshot([last, "c"])], expected)
+
+    def test_keys_that_snapshot_itself_converts(self):
+        for load, expected in (int_keys, ""), (lambda old, saved: saved, r"warning.*self.value\[7\]"):
+            program = holding(
+                {1: threading.Lock()}, Program(load, lambda value: json.loads(json.dumps(value)))
+            )
+            self.check(program, [apply({7: 1}), apply({8: 1})], expected)
+
+    def test_a_digest_method_that_does_not_fit_counts_as_none(self):
+        for method in lambda: 7, lambda text: text:
+            program = Program()
+            program.digest = method
+            self.assertIsNone(self.check(program, [apply({"a": 1})], "warning.*digest method").digest())
 
     def test_files(self):
         for program, steps, expected in [

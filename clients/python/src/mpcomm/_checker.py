@@ -11,7 +11,18 @@ import tempfile
 import time
 from typing import Any, BinaryIO, NamedTuple
 
-from ._compare import Difference, Kind, differences, encode_state, image_of, lists_in_set_order, lossy_types
+from ._compare import (
+    TOLERATED_KINDS,
+    Difference,
+    Kind,
+    differences,
+    encode_state,
+    image_of,
+    keys_lost_in_fields,
+    lists_in_set_order,
+    lossy_types,
+    stays_equal,
+)
 from ._errors import SnapshotError, warn
 from ._state import check_digest, copy_state, has_digest, parts_of
 from ._wire import to_json
@@ -78,13 +89,14 @@ class SnapshotChecker:
         lossy = lossy_types(value)
         if value is None and self._initial != "null":
             raise SnapshotError("a snapshot of None restores the initial state. Wrap the state in a list")
-        if self.is_comparable and not self._has_digest and len(text) <= _TRIAL_BYTES_MAX and '["' in text:
+        if self.is_comparable and not self._has_digest and len(text) <= _TRIAL_BYTES_MAX and "[" in text:
             self._without_harmless(list(lists_in_set_order(value, parts_of(self._state))), self._state)
+        is_suspect = any(cls is not tuple and not stays_equal(cls) for cls in lossy)
         if not self._allows_trials:
             self._check_without_restore(value, text, lossy)
         elif self._is_merging and not self._is_slow:
             self._trial(_Sample(text, image_of(value), self.digest()), self._previous)
-        elif lossy - {tuple} or (lossy and self._template is not None and len(text) <= _TRIAL_BYTES_MAX):
+        elif is_suspect or (lossy and self._template is not None and len(text) <= _TRIAL_BYTES_MAX):
             self._trial(_Sample(text, image_of(value), self.digest()), None)
         return text
 
@@ -149,6 +161,9 @@ class SnapshotChecker:
         _refuse_any(self._round_trip(state, current))
         if previous is None:
             return
+        if not self._has_digest and len(current.data) <= _TRIAL_BYTES_MAX:
+            for name, difference in keys_lost_in_fields(self._state, state):
+                self._warn_once(name, difference)
         self._previous = current
         if self._is_slow or previous.data == "null":
             return
@@ -180,10 +195,10 @@ class SnapshotChecker:
         for each in found:
             if each.kind is Kind.VALUE and each.path in self._unstable_paths:
                 continue
-            if each.kind not in (Kind.TUPLE, Kind.ORDER, Kind.UNSTABLE):
+            if each.kind not in (*TOLERATED_KINDS, Kind.ORDER, Kind.UNSTABLE):
                 harmful.append(each)
             elif not self._has_digest:
-                self.is_comparable &= each.kind is Kind.TUPLE
+                self.is_comparable &= each.kind in TOLERATED_KINDS
                 self._warn_once(each.kind, each)
         return harmful
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections import Counter, deque
+from collections import Counter, OrderedDict, deque
 from collections.abc import Iterator
 from enum import Enum
 from itertools import chain
@@ -23,11 +23,17 @@ class Kind(Enum):
 
     VALUE = "Make restore replace the whole state with what was saved"
     LEFTOVER = "Make restore replace the state instead of merging into it"
-    TYPE = "Use only JSON's types, with strings as keys, or convert it back in restore"
+    TYPE = "Use only JSON's types, or convert it back in restore"
+    KEY = "Use strings as keys, or convert them back in restore"
+    EQUAL = "It stays equal, but loses its methods and identity unless you convert it back in restore"
     COLLISION = "Use only strings as keys"
     TUPLE = "A list never equals a tuple: use a list, or convert it back in restore"
     ORDER = "Replicas can't be compared until you sort the list, or add a digest method"
     UNSTABLE = "Replicas can't be compared until you leave it out, or add a digest method"
+
+
+# With these, replicas still have the same JSON, and most programs behave the same.
+TOLERATED_KINDS = (Kind.TUPLE, Kind.EQUAL)
 
 
 class Difference(NamedTuple):
@@ -78,12 +84,17 @@ def lossy_types(value: Any) -> set[type]:
     return found
 
 
+def stays_equal(cls: type) -> bool:
+    """Whether JSON turns values of this type into equal ones, which a program can mostly use alike."""
+    return cls is OrderedDict or (issubclass(cls, Enum) and issubclass(cls, str))
+
+
 def lists_in_set_order(value: Any, parts: list[object]) -> Iterator[Difference]:
     """Finds lists that are made from a set among `parts`.
 
     Their order depends on the process's hash seed, so no trial within one process need show it."""
-    sets = [tuple(part) for part in parts if isinstance(part, (set, frozenset))]
-    orders = {each for each in sets if set(map(type, each)) == {str} and list(each) != sorted(each)}
+    sets = [_as_rows(part) for part in parts if isinstance(part, (set, frozenset))]
+    orders = {repr(each) for each in sets if _is_in_hash_order(each)}
     # A set may only be the index of a sequence, and have the same order by chance.
     sequences = [part for part in parts if isinstance(part, (list, dict, deque))]
     pending = [("state", value)] if orders else []
@@ -92,10 +103,23 @@ def lists_in_set_order(value: Any, parts: list[object]) -> Iterator[Difference]:
             pending += [(f"{path}[{key!r}]", child) for key, child in item.items()]
         elif not isinstance(item, list):
             continue
-        elif set(map(type, item)) != {str}:
-            pending += [(f"{path}[{i}]", child) for i, child in enumerate(item)]
-        elif tuple(item) in orders and item not in map(list, sequences):
+        elif repr(rows := _as_rows(item)) not in orders:
+            pending += [
+                (f"{path}[{i}]", child) for i, child in enumerate(item) if type(child) not in _SCALARS
+            ]
+        elif rows not in map(_as_rows, sequences):
             yield Difference(Kind.ORDER, path, "has the order of a set")
+
+
+def _as_rows(items: Any) -> list[Any]:
+    return [tuple(item) if isinstance(item, (list, tuple)) else item for item in list(items)]
+
+
+def _is_in_hash_order(items: list[Any]) -> bool:
+    try:
+        return set(map(type, items)) <= {str, tuple} and items != sorted(items)
+    except TypeError:  # They have no order of their own.
+        return True
 
 
 def image_of(value: Any) -> Any:
@@ -125,6 +149,8 @@ def differences(saved: Any, restored: Any, path: str = "state") -> Iterator[Diff
     (old_type, saved), (new_type, restored) = _split(saved), _split(restored)
     if old_type is not new_type and not {old_type, new_type} <= _SCALARS:
         kind = Kind.TUPLE if {old_type, new_type} == {tuple, list} else Kind.TYPE
+        if stays_equal(old_type):
+            kind = Kind.EQUAL
         yield Difference(kind, path, f"changes from {old_type.__name__} to {new_type.__name__}")
     if isinstance(saved, dict) and isinstance(restored, dict):
         yield from _dict_differences(saved, restored, path)
@@ -134,6 +160,18 @@ def differences(saved: Any, restored: Any, path: str = "state") -> Iterator[Diff
         yield Difference(Kind.UNSTABLE, path, "is a pickle that changes")
     elif saved != restored:
         yield Difference(Kind.VALUE, path, f"changes from {saved!r:.60} to {restored!r:.60}")
+
+
+def keys_lost_in_fields(live: object, restored: object) -> Iterator[tuple[str, Difference]]:
+    """Finds, by attribute, keys that `snapshot` itself turns into strings, and `restore` leaves so."""
+    for name, value in getattr(restored, "__dict__", {}).items():
+        if not isinstance(value, (dict, list)) or not value:
+            continue
+        try:
+            found = list(differences(image_of(getattr(live, name, None)), image_of(value), f"self.{name}"))
+        except (TypeError, ValueError, RuntimeError):
+            continue  # It isn't JSON, or it is a local field that another thread changes.
+        yield from ((name, each) for each in found if each.kind is Kind.KEY)
 
 
 def _split(image: Any) -> tuple[type, Any]:
@@ -154,9 +192,8 @@ def _dict_differences(saved: dict[Any, Any], restored: dict[Any, Any], path: str
             yield from differences(item, restored[key], field)
         elif text in restored:
             converted.add(text)
-            yield Difference(
-                Kind.TYPE, field, f"has a key of type {key_type.__name__}, which becomes a string"
-            )
+            kind = Kind.EQUAL if stays_equal(key_type) and text == name else Kind.KEY
+            yield Difference(kind, field, f"has a key of type {key_type.__name__}, which becomes a string")
             yield from differences(item, restored[text], field)
         else:
             yield Difference(Kind.VALUE, field, "is lost")
@@ -169,7 +206,7 @@ def _list_differences(saved: list[Any], restored: list[Any], path: str) -> Itera
     pairs = enumerate(zip(saved, restored))
     found = [each for i, (old, new) in pairs if old != new for each in differences(old, new, f"{path}[{i}]")]
     is_same_length = len(saved) == len(restored)
-    if is_same_length and all(each.kind in (Kind.TUPLE, Kind.ORDER) for each in found):
+    if is_same_length and all(each.kind in (*TOLERATED_KINDS, Kind.ORDER) for each in found):
         yield from found
     elif not Counter(map(_unordered, saved)) - Counter(map(_unordered, restored)):
         if is_same_length:

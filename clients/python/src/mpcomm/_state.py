@@ -11,7 +11,7 @@ import types
 from enum import Enum
 from typing import Any, BinaryIO, Protocol
 
-from ._errors import SnapshotError
+from ._errors import SnapshotError, warn
 
 _PARTS_MAX = 2000
 
@@ -69,10 +69,13 @@ def check_methods(state: object, uses_files: bool) -> None:
 
 
 def has_digest(state: Any) -> bool:
-    """A field named `digest`, or a method with arguments, serves some other purpose."""
+    """A field named `digest`, or a method that doesn't fit, serves some other purpose."""
+    if not callable(getattr(state, "digest", None)):
+        return False
     try:
-        inspect.signature(state.digest).bind()
-    except (AttributeError, TypeError, ValueError):
+        check_digest(state.digest())
+    except Exception as error:
+        warn(f"snapshots are compared without the state's digest method: {error}")
         return False
     return True
 
