@@ -4,8 +4,16 @@ import type { RequestKey } from "./envelope.ts";
 import type { MemberProcess } from "./member_process.ts";
 import type { Outcome, RequestTable } from "./request_table.ts";
 
-interface PendingCall {
+interface Call {
   readonly key: RequestKey | null;
+  /** The table's newest ID when the call was made. */
+  readonly newestId: string;
+  readonly signal: AbortSignal | undefined;
+}
+
+interface PendingCall extends Call {
+  /** Puts the call's message back among the unsent ones. */
+  readonly requeue: () => void;
   readonly resolve: (outcome: Outcome) => void;
   readonly reject: (reason: unknown) => void;
 }
@@ -28,7 +36,8 @@ export class Outbox {
   readonly #sentCalls = new Map<number, PendingCall>();
   #sentCount = 0;
   #isPaused = false;
-  /** The number of `resume` events that the program has yet to catch up with. */
+  #hasBeenReady = false;
+  /** The number of `resume` and `expired` events that the program has yet to catch up with. */
   #holdCount = 0;
 
   constructor(member: MemberProcess) {
@@ -38,6 +47,10 @@ export class Outbox {
   /** Whether a message waits because of the member's backpressure. */
   get isBlocked(): boolean {
     return this.#unsent.size > 0 && this.#hasBackpressure;
+  }
+
+  get hasUnsentIds(): boolean {
+    return this.#unsentById.size > 0;
   }
 
   get #hasBackpressure(): boolean {
@@ -50,10 +63,11 @@ export class Outbox {
     });
   }
 
-  call(line: string, key: RequestKey | null, signal: AbortSignal | undefined): Promise<Outcome> {
+  call(line: string, { key, newestId, signal }: Call): Promise<Outcome> {
     let abort = () => {};
     const outcome = new Promise<Outcome>((resolve, reject) => {
-      const call = { key, resolve, reject };
+      const requeue = (): void => this.#enqueue(message);
+      const call = { key, newestId, signal, requeue, resolve, reject };
       const onSent = (seq: number) => this.#sentCalls.set(seq, call);
       const message = { line, call, mayBlockApply: false, onSent, reject };
       abort = () => {
@@ -62,8 +76,14 @@ export class Outbox {
       };
       signal?.addEventListener("abort", abort);
       this.#add(message);
+      // Until the member is ready, only its stamp can tell whether a snapshot is newer than a call.
+      if (key !== null && !this.#hasBeenReady) this.flush();
     });
     return signal ? outcome.finally(() => signal.removeEventListener("abort", abort)) : outcome;
+  }
+
+  markReady(): void {
+    this.#hasBeenReady = true;
   }
 
   pause(): void {
@@ -76,11 +96,16 @@ export class Outbox {
    */
   resume(): () => void {
     this.#isPaused = false;
-    this.#holdCount++;
+    const release = this.hold();
     this.send();
+    return release;
+  }
+
+  /** Holds back the unsent calls with an ID until the returned function is called. */
+  hold(): () => void {
+    this.#holdCount++;
     return () => {
-      this.#holdCount--;
-      this.send();
+      if (--this.#holdCount === 0) this.send();
     };
   }
 
@@ -105,10 +130,17 @@ export class Outbox {
     this.#sentCalls.delete(seq);
   }
 
-  /** Settles a call that the member will never deliver. */
-  expire(seq: number, requests: RequestTable): void {
-    const key = this.#sentCalls.get(seq)?.key;
-    if (key) this.settle(seq, outcomeOrExpiry(key, requests));
+  /**
+   * Handles a call that the member will never deliver. It is queued again if the table proves that
+   * no retry has been applied.
+   */
+  expire(seq: number, requests: RequestTable, canSend: boolean): void {
+    const call = this.#sentCalls.get(seq);
+    if (!call?.key) return;
+    this.#sentCalls.delete(seq);
+    const mayBeApplied = requests.has(call.key.id) || requests.hasGapAfter(call.newestId);
+    if (canSend && !mayBeApplied && !call.signal?.aborted) call.requeue();
+    else call.resolve(outcomeOrExpiry(call.key, requests));
   }
 
   /** Settles the unsent calls with this ID, which are then never sent. */
@@ -148,6 +180,10 @@ export class Outbox {
     const isNext = this.#unsent.size === 0 || message.mayBlockApply;
     if (this.#hasBackpressure) this.#member.resumeReading();
     else if (isNext) return this.#write(message);
+    this.#enqueue(message);
+  }
+
+  #enqueue(message: UnsentMessage): void {
     this.#unsent.add(message);
     const id = message.call?.key?.id;
     if (id === undefined) return;

@@ -129,13 +129,18 @@ export class Replica<Result> implements Group<Result> {
     // A known ID isn't sent again, because it could leave the table on the way.
     const outcome = key !== null && this.#requests.has(key.id)
       ? this.#requests.outcome(key)
-      : await this.#outbox.call(line, key, signal);
+      : await this.#outbox.call(line, { key, newestId: this.#requests.newestId, signal });
     return resultOf(outcome) as Result;
   }
 
   async leave(): Promise<void> {
     const wasReported = this.#isFailureReported;
     this.#isLeaving = true;
+    if (this.#outbox.hasUnsentIds) {
+      // The events that aren't applied yet may settle those calls.
+      const applied = new Promise<void>((resolve) => this.#whenApplied(resolve));
+      await Promise.race([applied, this.#applying]);
+    }
     this.#outbox.flush();
     this.#member.closeInput();
     if (!this.#hasExited) await this.#member.waitForExit();
@@ -214,8 +219,10 @@ export class Replica<Result> implements Group<Result> {
           if (key !== null) this.#requests.add(key, ""); // A loop can't report a result.
           yield message;
         }
-      } else if (line.event === "expired") this.#outbox.expire(line.seq, this.#requests);
-      else {
+      } else if (line.event === "expired") {
+        this.#outbox.expire(line.seq, this.#requests, !this.#isLeaving);
+        this.#whenApplied(this.#outbox.hold());
+      } else {
         if (line.event === "ready") this.#isReady = this.#hasBeenReady = true;
         else if (line.event === "cut-off") this.#isReady = false;
         yield toEvent(line);
@@ -283,7 +290,7 @@ export class Replica<Result> implements Group<Result> {
       this.position = line.position;
       this.#ownSeq = line.own;
       const requests = new RequestTable(await snapshots.restore(line));
-      const hasGap = this.#hasBeenReady && requests.hasGapAfter(this.#requests);
+      const hasGap = this.#hasBeenReady && requests.hasGapAfter(this.#requests.newestId);
       this.#requests = requests;
       this.#outbox.settleRestored(line.own, requests, hasGap);
     }
@@ -356,6 +363,7 @@ export class Replica<Result> implements Group<Result> {
       this.#whenApplied(() => this.#member.write(`{"applied":${this.position ?? 0}}`));
     } else {
       if (line.event === "deliver" || line.event === "restore") this.#receivedCount++;
+      else if (line.event === "ready") this.#outbox.markReady();
       this.#pendingLines.push(line);
     }
   }

@@ -36,9 +36,14 @@ export class RequestTable {
     for (const [id, digest, outcomeJson] of rows) this.add({ id, digest }, outcomeJson);
   }
 
-  /** Whether IDs may have been both added and removed since the table was `earlier`. */
-  hasGapAfter(earlier: RequestTable): boolean {
-    return this.#digests.size === MAX_REQUEST_IDS && !this.has(earlier.#newestId);
+  /** Empty if the table is. */
+  get newestId(): string {
+    return this.#newestId;
+  }
+
+  /** Whether IDs may have been both added and removed since this one was the newest. */
+  hasGapAfter(id: string): boolean {
+    return this.#digests.size === MAX_REQUEST_IDS && !this.has(id);
   }
 
   has(id: string): boolean {
