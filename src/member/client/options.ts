@@ -107,9 +107,10 @@ export interface CheckOptions {
    */
   readonly digest?: () => string | Promise<string>;
   /**
-   * Whether the client may test the program by restoring an earlier snapshot, and then the current
-   * one. Turn it off if a restore has side effects. It is on by default if there is a `digest`, or
-   * if `snapshot` and `restore` are synchronous, so that no other code sees the earlier state.
+   * Whether the client may test the program by restoring its snapshots into the live state. Turn it
+   * off if a restore has side effects. By default, the client restores the current snapshot. With
+   * `data` it also restores an earlier one, if there is a `digest`, or if `snapshot` and `restore`
+   * are synchronous, so that no other code sees the earlier state. With `true` it always does.
    */
   readonly trialRestores?: boolean;
 }

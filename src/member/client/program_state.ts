@@ -2,6 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { Readable } from "node:stream";
+import { observingKeyTypes } from "./hidden_data.ts";
 import type { CheckOptions, FileStateOptions, StateOptions } from "./options.ts";
 import { type EncodedState, encodeState, encodeWithTypes, stringify } from "./state_encoding.ts";
 
@@ -44,9 +45,15 @@ export class ProgramState {
     this.#isAsync = settings.jsonState?.restore.constructor.name === "AsyncFunction";
   }
 
+  /** Whether to try a restore even if no value needs conversion. */
   get allowsTrials(): boolean {
     const { trialRestores, digest } = this.settings;
     return trialRestores ?? (digest !== undefined || !this.#isAsync);
+  }
+
+  /** Restoring an earlier state may repeat side effects, which only stored data is worth. */
+  get allowsGoingBack(): boolean {
+    return this.settings.trialRestores ?? (this.settings.isDurable && this.allowsTrials);
   }
 
   async digest(): Promise<string | undefined> {
@@ -70,10 +77,11 @@ export class ProgramState {
   async copy(): Promise<StateCopy> {
     const digest = await this.digest();
     if (this.settings.fileState !== null) return await this.#copyOpaque(digest);
-    const state = await this.#snapshot();
-    const encoded = encodeState(state);
+    const state = await observingKeyTypes(() => this.#snapshot());
+    // Encoding calls the program's `toJSON` methods.
+    const encoded = observingKeyTypes(() => encodeState(state));
     const needsTypes = encoded.needsConversion && encoded.lostContent === null;
-    const json = needsTypes ? encodeWithTypes(state) : encoded.json;
+    const json = needsTypes ? observingKeyTypes(() => encodeWithTypes(state)) : encoded.json;
     return { digest, json, encoded, chunks: [], isLarge: encoded.json.length > MAX_TRIAL_BYTES };
   }
 

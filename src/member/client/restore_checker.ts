@@ -12,14 +12,24 @@ import {
   type ProgramState,
   type StateCopy,
 } from "./program_state.ts";
-import { type Difference, findDifference, mayHaveRemoved } from "./state_difference.ts";
+import {
+  type Difference,
+  findDifferences,
+  isLoss,
+  mayHaveRemoved,
+  overlap,
+  worstOf,
+} from "./state_difference.ts";
 import type { EncodedState, UnsupportedValue } from "./state_encoding.ts";
 
 /** Early checks end once they and the real restores have taken this long in total. */
-const EARLY_CHECK_BUDGET_MS = 1000;
+const EARLY_CHECK_BUDGET_MS = 2000;
 
 /** Long enough for `Date.now()` to change. */
 const CLOCK_TICK_MS = 2;
+
+/** Long enough for a timestamp in whole seconds to change. */
+const DRIFT_PROBE_MS = 1100;
 
 const CURE = "Make restore replace the whole state, and convert back what JSON changes";
 
@@ -27,7 +37,15 @@ const CURE = "Make restore replace the whole state, and convert back what JSON c
 export class SnapshotRefusal extends TypeError {}
 
 /** What a program is warned about, once each. */
-type Finding = "unsupported" | "order" | "merges" | "skips" | "unstable" | "migrated";
+type Finding =
+  | "unsupported"
+  | "order"
+  | "hidden"
+  | "merges"
+  | "keeps"
+  | "skips"
+  | "unstable"
+  | "migrated";
 
 export class RestoreChecker {
   readonly #state: ProgramState;
@@ -37,8 +55,10 @@ export class RestoreChecker {
   #nextEarlyCheck = 1;
   #spentMs = 0;
   #hasRestored = false;
-  /** Whether a restore has changed the state. One that does nothing passes any round trip. */
+  /** Whether `restore` has passed a real restore, or all the trials that the program allows. */
   #isRestoreProven = false;
+  /** The fields that change without a message. */
+  readonly #driftingPaths = new Set<string>();
   readonly #findings = new Set<Finding>();
   readonly #warnings: string[] = [];
 
@@ -64,7 +84,8 @@ export class RestoreChecker {
   }
 
   get #allowsTrials(): boolean {
-    return this.#state.allowsTrials && !this.#findings.has("skips") &&
+    return this.#state.settings.trialRestores !== false && !this.#findings.has("hidden") &&
+      !this.#findings.has("skips") &&
       !this.#findings.has("unstable");
   }
 
@@ -79,7 +100,7 @@ export class RestoreChecker {
   async checkEarly(own: number): Promise<void> {
     const startMs = performance.now();
     // Drift would hide the damage that a trial does with a faulty `restore`.
-    if (this.#messageCount === 1) await this.#detectDrift();
+    if (this.#messageCount === 1) await this.#detectDrift(CLOCK_TICK_MS);
     const current = await this.#copy();
     await this.#check(current, !current.isLarge, own);
     this.#nextEarlyCheck = current.isLarge ? Infinity : 2 * this.#messageCount;
@@ -109,11 +130,15 @@ export class RestoreChecker {
     this.#hasRestored = true;
     const isCheap = sizeBytes <= MAX_TRIAL_BYTES && this.#spentMs < EARLY_CHECK_BUDGET_MS;
     if (!isCheap) this.#nextEarlyCheck = Infinity;
-    const difference = compare(saved, await this.#state.fingerprint());
-    if (difference === null) this.#isRestoreProven = true;
-    else if (!isFresh || difference.kind === "order") await this.#judge(difference);
+    const differences = compare(saved, await this.#state.fingerprint());
+    const difference = worstOf(differences);
+    if (difference === undefined) this.#isRestoreProven = true;
+    else if (!isFresh || difference.kind === "order") await this.#judge(differences);
     else {
-      if (isCheap && this.#allowsTrials) await this.#tryRoundTrip(await this.#copy(), own);
+      if (isCheap && this.#state.allowsTrials) {
+        const current = await this.#copy();
+        if (this.#allowsTrials) await this.#tryRoundTrip(current, own);
+      }
       this.#warn(
         "migrated",
         `after restoring a snapshot, ${difference.description}. That is a bug in restore, unless it ` +
@@ -125,7 +150,16 @@ export class RestoreChecker {
   async #copy(): Promise<StateCopy> {
     // Once the microtasks have run, nothing interleaves with a trial of synchronous functions.
     await setImmediate();
-    return await this.#state.copy();
+    const copy = await this.#state.copy();
+    const hidden = copy.encoded?.hiddenValue;
+    if (hidden) {
+      this.#warn(
+        "hidden",
+        `the snapshot has ${hidden.description} at ${hidden.path}, whose #private fields JSON ` +
+          "doesn't preserve. Give the class a toJSON method",
+      );
+    }
+    return copy;
   }
 
   async #check(current: StateCopy, wantsTrial: boolean, own: number): Promise<void> {
@@ -135,11 +169,13 @@ export class RestoreChecker {
     // A program with its own database keeps its state while it skips messages. Leave it alone.
     const isNew = previous === null || previous.json !== current.json ||
       previous.digest !== current.digest;
-    if (isNew && this.#allowsTrials && (wantsTrial || encoded?.needsConversion)) {
-      await this.#tryRoundTrip(current, own);
-      // The round trip may have shown that `restore` is asynchronous.
+    const needsRoundTrip = (wantsTrial && this.#state.allowsTrials) || encoded?.needsConversion;
+    if (isNew && this.#allowsTrials) {
+      if (needsRoundTrip) await this.#tryRoundTrip(current, own);
+      // The round trip may have found drift, or shown that `restore` is asynchronous.
       if (wantsTrial && previous !== null && this.#allowsTrials) {
-        await this.#tryGoingBack(previous, current, own);
+        if (this.#state.allowsGoingBack) await this.#tryGoingBack(previous, current, own);
+        this.#isRestoreProven = true;
       }
     }
     if (encoded !== null) this.#checkUnsupported(encoded, isNew && previous !== null);
@@ -168,49 +204,71 @@ export class RestoreChecker {
     // A program may throw to decline an older snapshot, which is like skipping it.
     const restored = await this.#state.roundTrip(previous, own).catch(() => current);
     await this.#tryRoundTrip(current, own);
-    const difference = compare(previous, restored);
-    const isSkipped = this.#state.settings.isDurable && current.json !== null &&
-      compare(current, restored) === null;
-    if (difference?.kind === "leftover") {
-      this.#warn(
-        "merges",
-        `after restoring an earlier snapshot, ${difference.description}. The replica will fail ` +
-          `once the program deletes something. ${CURE}`,
-      );
-    } else if (difference?.kind === "loss" && isSkipped) {
-      this.#warn(
-        "skips",
-        `restore ignored an earlier snapshot: ${difference.description}. That is a bug, unless ` +
-          "the program keeps its own database; if so, set trialRestores: false",
-      );
-    } else await this.#judge(difference);
-    this.#isRestoreProven = true;
+    const differences = compare(previous, restored);
+    if (current.json === null) return await this.#judge(differences);
+    await this.#judgeGoingBack(differences, compare(current, restored));
   }
 
-  async #judge(difference: Difference | null): Promise<void> {
-    if (difference === null) return;
-    const finding = `after restoring a snapshot, ${difference.description}`;
-    if (difference.kind === "order") {
+  /**
+   * A real restore only goes forward, so a field may keep its newer value. `changes` are what the
+   * restore did to the newer state.
+   */
+  async #judgeGoingBack(all: readonly Difference[], changes: readonly Difference[]): Promise<void> {
+    if (all.some(isLoss) && !this.#findings.has("keeps")) await this.#detectDrift(DRIFT_PROBE_MS);
+    const differences = this.#withoutDrift(all);
+    const isKept = (difference: Difference) =>
+      isLoss(difference) && !changes.some((change) => overlap(change, difference));
+    const kept = differences.find(isKept);
+    if (kept !== undefined && changes.length === 0 && this.#state.settings.isDurable) {
       return this.#warn(
-        "order",
-        `${finding}, so replicas can't be compared. Sort it, or provide digest`,
+        "skips",
+        `restore ignored an earlier snapshot: ${kept.description}. That is a bug, unless ` +
+          "the program keeps its own database; if so, set trialRestores: false",
       );
     }
-    if (!await this.#detectDrift()) throw new SnapshotRefusal(`${finding}. ${CURE}`);
+    if (kept !== undefined) {
+      this.#warn(
+        "keeps",
+        `after restoring an earlier snapshot, ${kept.description}. That is a bug in restore, ` +
+          "unless this field is meant to keep its newer value",
+      );
+    }
+    const others = differences.filter((difference) => !isKept(difference));
+    const worst = worstOf(others);
+    if (worst?.kind !== "leftover") return await this.#judge(others);
+    this.#warn(
+      "merges",
+      `after restoring an earlier snapshot, ${worst.description}. The replica will fail ` +
+        `once the program deletes something. ${CURE}`,
+    );
+  }
+
+  async #judge(differences: readonly Difference[]): Promise<void> {
+    if (this.#withoutDrift(differences).some(isLoss)) await this.#detectDrift(DRIFT_PROBE_MS);
+    const difference = worstOf(this.#withoutDrift(differences));
+    if (difference === undefined) return;
+    const finding = `after restoring a snapshot, ${difference.description}`;
+    if (difference.kind !== "order") throw new SnapshotRefusal(`${finding}. ${CURE}`);
+    this.#warn("order", `${finding}, so replicas can't be compared. Sort it, or provide digest`);
   }
 
   /** A snapshot that includes the time of its creation differs through no fault of `restore`. */
-  async #detectDrift(): Promise<boolean> {
+  async #detectDrift(waitMs: number): Promise<void> {
     const before = await this.#state.fingerprint();
-    await setTimeout(CLOCK_TICK_MS);
-    const drift = compare(before, await this.#state.fingerprint());
-    if (drift?.kind !== "loss") return false;
-    this.#warn(
-      "unstable",
-      `the snapshot changes without a message, so it can't be checked: ${drift.description}. ` +
-        "Leave that out, or provide digest",
-    );
-    return true;
+    await setTimeout(waitMs);
+    const drift = compare(before, await this.#state.fingerprint()).filter(isLoss);
+    for (const { path, description } of drift) {
+      this.#driftingPaths.add(path);
+      this.#warn(
+        "unstable",
+        `the snapshot changes without a message, so it can't be checked: ${description}. ` +
+          "Leave that out, or provide digest",
+      );
+    }
+  }
+
+  #withoutDrift(differences: readonly Difference[]): Difference[] {
+    return differences.filter(({ path }) => !this.#driftingPaths.has(path));
   }
 
   #warnUnsupported({ description, path }: UnsupportedValue): void {
@@ -228,17 +286,15 @@ export class RestoreChecker {
 }
 
 /** The program's digest decides, if it has one. The JSON then only serves to name the field. */
-function compare(saved: Fingerprint, restored: Fingerprint): Difference | null {
+function compare(saved: Fingerprint, restored: Fingerprint): Difference[] {
   const hasDigest = restored.digest !== undefined;
-  if (hasDigest && (saved.digest === undefined || saved.digest === restored.digest)) return null;
-  const difference = saved.json === null || restored.json === null || saved.json === restored.json
-    ? null
-    : findDifference(JSON.parse(saved.json), JSON.parse(restored.json));
-  if (!hasDigest || (difference !== null && difference.kind !== "order")) return difference;
-  return {
-    kind: "loss",
-    description: `the digest was ${saved.digest} and is now ${restored.digest}`,
-  };
+  if (hasDigest && (saved.digest === undefined || saved.digest === restored.digest)) return [];
+  const differences = saved.json === null || restored.json === null || saved.json === restored.json
+    ? []
+    : findDifferences(JSON.parse(saved.json), JSON.parse(restored.json));
+  if (!hasDigest || differences.some(({ kind }) => kind !== "order")) return differences;
+  const description = `the digest was ${saved.digest} and is now ${restored.digest}`;
+  return [{ kind: "loss", path: "state", description }];
 }
 
 function lossRefusal({ description, path }: UnsupportedValue): SnapshotRefusal {

@@ -2,13 +2,13 @@
 
 import { formatPath, TYPE_KEY } from "./state_encoding.ts";
 
-/** From the mildest: a list is reordered, something extra is present, something saved isn't. */
-const SEVERITY = { order: 1, leftover: 2, loss: 3 } as const;
-
 const MAX_SHOWN_CHARS = 40;
 
 export interface Difference {
-  readonly kind: keyof typeof SEVERITY;
+  /** From the mildest: a list is reordered, something extra is present, something saved isn't. */
+  readonly kind: "order" | "leftover" | "loss";
+  /** Such as `state.jobs[0]`. */
+  readonly path: string;
   /** Such as `state.jobs[0] is missing`. */
   readonly description: string;
 }
@@ -16,18 +16,30 @@ export interface Difference {
 type Path = readonly (string | number)[];
 type Fields = Readonly<Record<string | number, unknown>>;
 
-/** Returns the first of the most severe differences between two parsed states. */
-export function findDifference(
-  saved: unknown,
-  restored: unknown,
-  path: Path = [],
-): Difference | null {
-  if (saved === restored) return null;
+/** Returns the first of the most severe differences. */
+export function worstOf(differences: readonly Difference[]): Difference | undefined {
+  return differences.find(isLoss) ?? differences.find(({ kind }) => kind === "leftover") ??
+    differences[0];
+}
+
+export function isLoss({ kind }: Difference): boolean {
+  return kind === "loss";
+}
+
+/** Whether two differences concern the same field, or one's field contains the other's. */
+export function overlap({ path: a }: Difference, { path: b }: Difference): boolean {
+  const [outer, inner] = a.length < b.length ? [a, b] : [b, a];
+  return inner.startsWith(outer) && ["", ".", "["].includes(inner.charAt(outer.length));
+}
+
+/** Compares two parsed states. */
+export function findDifferences(saved: unknown, restored: unknown, path: Path = []): Difference[] {
+  if (saved === restored) return [];
   if (saved === undefined) return differenceAt(path, "leftover", "is left over");
   if (restored === undefined) return differenceAt(path, "loss", "is missing");
   if (Array.isArray(saved) && Array.isArray(restored)) return compareLists(saved, restored, path);
   if (isObject(saved) && isObject(restored) && saved[TYPE_KEY] === restored[TYPE_KEY]) {
-    if (TYPE_KEY in saved) return findDifference(saved.value, restored.value, path);
+    if (TYPE_KEY in saved) return findDifferences(saved.value, restored.value, path);
     const keys = new Set([...Object.keys(saved), ...Object.keys(restored)]);
     return compareChildren(saved, restored, keys, path);
   }
@@ -50,22 +62,17 @@ function compareChildren(
   restored: object,
   keys: Iterable<string | number>,
   path: Path,
-): Difference | null {
-  let worst: Difference | null = null;
-  for (const key of keys) {
-    const found = findDifference(childOf(saved, key), childOf(restored, key), [...path, key]);
-    if (found === null) continue;
-    if (found.kind === "loss") return found;
-    if (worst === null || SEVERITY[found.kind] > SEVERITY[worst.kind]) worst = found;
-  }
-  return worst;
+): Difference[] {
+  return [...keys].flatMap((key) =>
+    findDifferences(childOf(saved, key), childOf(restored, key), [...path, key])
+  );
 }
 
 /** A list may stand for a set or a map, so its elements are also compared as a multiset. */
-function compareLists(saved: unknown[], restored: unknown[], path: Path): Difference | null {
+function compareLists(saved: unknown[], restored: unknown[], path: Path): Difference[] {
   const longer = saved.length > restored.length ? saved : restored;
   const byIndex = compareChildren(saved, restored, longer.keys(), path);
-  if (byIndex?.kind !== "loss") return byIndex;
+  if (!byIndex.some(isLoss)) return byIndex;
   const counts = new Map<string, number>();
   for (const text of restored.map(unorderedText)) counts.set(text, (counts.get(text) ?? 0) + 1);
   for (const text of saved.map(unorderedText)) {
@@ -93,8 +100,9 @@ function isObject(value: unknown): value is Fields {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-function differenceAt(path: Path, kind: Difference["kind"], predicate: string): Difference {
-  return { kind, description: `${formatPath(path)} ${predicate}` };
+function differenceAt(keys: Path, kind: Difference["kind"], predicate: string): Difference[] {
+  const path = formatPath(keys);
+  return [{ kind, path, description: `${path} ${predicate}` }];
 }
 
 function show(value: unknown): string {

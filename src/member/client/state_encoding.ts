@@ -1,5 +1,7 @@
 /** Encodes a program's state as JSON, and finds the values that JSON doesn't preserve. */
 
+import { describeChangedKeys, hasPrivateFields } from "./hidden_data.ts";
+
 /** A value in a state that JSON doesn't preserve. */
 export interface UnsupportedValue {
   /** The kind of value, such as `an instance of Set` or `NaN`. */
@@ -17,6 +19,8 @@ export interface EncodedState {
   lostContent: UnsupportedValue | null;
   /** A value whose type changes in the JSON. */
   changedValue: UnsupportedValue | null;
+  /** An instance with `#private` fields and no `toJSON`. */
+  hiddenValue: UnsupportedValue | null;
   /** A property that is `undefined`. It reads the same after JSON has omitted it. */
   omittedValue: UnsupportedValue | null;
   /** Whether the state has a value that `restore` must convert back. */
@@ -37,13 +41,14 @@ export function encodeState(state: unknown): EncodedState {
     lostValue: null,
     lostContent: null,
     changedValue: null,
+    hiddenValue: null,
     omittedValue: null,
     needsConversion: false,
   };
   const pathKeys: (string | number)[] = [];
 
   function recordUnsupported(
-    kind: "lostValue" | "lostContent" | "changedValue" | "omittedValue",
+    kind: "lostValue" | "lostContent" | "changedValue" | "hiddenValue" | "omittedValue",
     description: string,
   ): void {
     if (result[kind] !== null) return;
@@ -90,8 +95,11 @@ export function encodeState(state: unknown): EncodedState {
     if (typeof value !== "object") return recordUnsupported("lostValue", describeValue(value));
     if (!isPlainObject(value)) {
       if (isBuiltIn(value)) return recordUnsupported("lostValue", describeValue(value));
-      recordUnsupported("changedValue", describeValue(value));
+      const isHidden = !("toJSON" in value) && hasPrivateFields(value);
+      recordUnsupported(isHidden ? "hiddenValue" : "changedValue", describeValue(value));
     }
+    const changedKeys = describeChangedKeys(value);
+    if (changedKeys !== null) recordUnsupported("changedValue", changedKeys);
     for (const key of Object.keys(value)) visitChild(key, value[key as keyof typeof value]);
   }
 
@@ -115,8 +123,10 @@ export function encodeWithTypes(state: unknown): string {
   return JSON.stringify(state, function (this: Record<string, unknown>, key, value) {
     const original = this[key];
     const isOmitted = original === undefined && !Array.isArray(this);
-    if (TYPE_KEY in this || isOmitted || hasJsonType(original)) return value;
-    return { [TYPE_KEY]: describeValue(original), value };
+    if (TYPE_KEY in this || isOmitted) return value;
+    const type = describeChangedKeys(value) ??
+      (hasJsonType(original) ? null : describeValue(original));
+    return type === null ? value : { [TYPE_KEY]: type, value };
   });
 }
 

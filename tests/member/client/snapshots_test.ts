@@ -11,6 +11,7 @@ import { type GroupEvent, type GroupOptions, joinGroup } from "mpcomm";
 import { writeExecutable } from "../../executable_file.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { envelope } from "./mock_member.ts";
 
 /** Asks for two snapshots, and delivers each answer's length. */
 const ASKING = `#!/bin/sh
@@ -164,6 +165,126 @@ testWith("a POSIX shell")(
   },
 );
 
+testWith("a POSIX shell")("an asynchronous restore must convert values back too", async () => {
+  let dates: Date[] = [];
+  const run = (convert: (saved: Date) => Date) =>
+    warningsWith({
+      apply: () => dates.push(new Date(0)),
+      snapshot: () => dates,
+      restore: async (saved) => dates = await setImmediate(saved.map(convert)),
+    });
+  assert.deepEqual(await run((saved) => new Date(saved)), []);
+  await assert.rejects(run((saved) => saved), /state\[0\] was an instance of Date/);
+});
+
+testWith("a POSIX shell")("a Map's number keys must come back as numbers", async () => {
+  const { fromEntries } = Object;
+  let balances = new Map<unknown, number>();
+  const toJSON = () => Object.fromEntries(balances);
+  for (const encode of [toJSON, () => ({ toJSON })]) {
+    const run = (key: unknown, convert: (key: string) => unknown) => {
+      balances.clear();
+      return warningsWith({
+        apply: () => balances.set(key, (balances.get(key) ?? 0) + 100),
+        snapshot: () => ({ balances: encode() }),
+        restore(saved) {
+          const entries = Object.entries<number>(saved.balances);
+          balances = new Map(entries.map(([key, value]) => [convert(key), value]));
+        },
+      });
+    };
+    await assert.rejects(run(7, String), /state.balances was .* number keys/);
+    assert.deepEqual(await run("7", String), []);
+    assert.deepEqual(await run(7, Number), []);
+    assert.deepEqual([...balances], [[7, 400]]);
+  }
+  assert.equal(Object.fromEntries, fromEntries);
+});
+
+testWith("a POSIX shell")("no trial destroys #private fields", async () => {
+  class Account {
+    #balance = 0;
+    deposit(): number {
+      return this.#balance += 100;
+    }
+  }
+  class Savings extends Account {}
+  let state = { count: 0, account: new Savings() };
+  const balances: number[] = [];
+  const warnings = await warningsWith({
+    apply: () => state.count = balances.push(state.account.deposit()),
+    snapshot: () => state,
+    restore: ({ count }) => state = { count, account: new Savings() },
+  });
+  assert.deepEqual(balances, [100, 200, 300, 400]);
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0], /Savings at state.account.*#private/);
+});
+
+testWith("a POSIX shell")("trials go back only with data or trialRestores", async () => {
+  const cases = [[{}, false], [{ data: "unused" }, true], [{ trialRestores: true }, true]] as const;
+  for (const [options, goesBack] of cases) {
+    let count = 0;
+    let hasGoneBack = false;
+    await warningsWith({
+      ...options,
+      apply: () => count++,
+      snapshot: () => count,
+      restore(saved) {
+        hasGoneBack ||= saved < count;
+        count = saved;
+      },
+    });
+    assert.equal(hasGoneBack, goesBack);
+  }
+});
+
+testWith("a POSIX shell")("a timestamp doesn't excuse the loss of another field", async () => {
+  let count = 0;
+  const warnings = warningsWith({
+    apply: () => count++,
+    snapshot: () => ({ at: performance.now(), count }),
+    restore: () => count = 0,
+  });
+  await assert.rejects(warnings, /state.count was 4/);
+});
+
+testWith("a POSIX shell")("leave doesn't send a paused call that has been delivered", async () => {
+  using folder = new TemporaryFolder();
+  const events = [
+    { event: "listening", name: "ada" },
+    { event: "ready", start: "first" },
+    { event: "pause" },
+    { event: "deliver", sender: "ben", seq: 1, text: envelope("x", "add") },
+  ];
+  writeExecutable(
+    `${folder}/mpcomm`,
+    `#!/bin/sh
+cat <<'END'
+${events.map((event) => JSON.stringify(event)).join("\n")}
+END
+cat >"$0.input"
+echo '{"event":"left"}'
+`,
+  );
+  const isApplying = Promise.withResolvers<void>();
+  const result = Promise.withResolvers<number>();
+  const group = await joinGroup({
+    executable: `${folder}/mpcomm`,
+    apply() {
+      isApplying.resolve();
+      return result.promise;
+    },
+    snapshot: () => 0,
+    restore() {},
+  });
+  await isApplying.promise;
+  const outcomes = Promise.all([group.call("add", { id: "x" }), group.leave()]);
+  result.resolve(1);
+  assert.deepEqual(await outcomes, [1, undefined]);
+  assert.doesNotMatch(Deno.readTextFileSync(`${folder}/mpcomm.input`), /multicast/);
+});
+
 testWith("a POSIX shell")("a state of null is restored as null", async () => {
   let owner: string | null = "ada";
   await warningsWith({
@@ -182,6 +303,7 @@ testWith("a POSIX shell")("concurrent code never sees the earlier state of a tri
       for (let i = 0; i < 100; i++) await seen.push(count);
     };
     await warningsWith({
+      data: "unused",
       apply() {
         count++;
         watch();
