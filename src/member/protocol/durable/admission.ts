@@ -40,22 +40,27 @@ export function findIncumbent(name: string, { self, view, peers }: Witness): Hea
   );
 }
 
+/** What a witness has seen of a claimant and its incumbent. */
+export interface Claim {
+  /** Whether it has announced its exit. A closed connection may be the work of a firewall. */
+  readonly hasIncumbentLeft: boolean;
+  /** Whether the witness has answered the claimant before its own view showed it to be one. */
+  readonly wasAnsweredEarly: boolean;
+}
+
 /**
  * Whether to admit a claimant whose incumbent the witness doesn't hear. A voter that hears the
  * incumbent objects by leaving the claimant out of `hears`.
- *
- * @param hasIncumbentLeft Whether the incumbent has announced its exit. A closed connection isn't
- * enough, since a firewall can cause one.
  */
 export function mayAdmit(
   claimant: Heartbeat,
-  hasIncumbentLeft: boolean,
+  { hasIncumbentLeft, wasAnsweredEarly }: Claim,
   { self, view, peers, hasListened }: Witness,
 ): boolean {
   const voters = peers.filter((peer) => isVoter(peer, view) && hears(peer, self));
   if (!voters.every((voter) => hears(voter, claimant.from))) return false;
-  // A claimant hears the witness only once it is admitted, or at the address in the members file.
-  if (hasIncumbentLeft || hears(claimant, self)) return true;
+  // A known claimant is answered only once it is admitted, or at the address in the members file.
+  if (hasIncumbentLeft || (hears(claimant, self) && !wasAnsweredEarly)) return true;
   // The incumbent's silence means little in a minority, since it may be running with the others.
   const count = voters.length + 1;
   const isQuorum = isMajority(count, view.roster) || count === votersOf(view.roster).length - 1;

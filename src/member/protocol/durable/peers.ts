@@ -47,6 +47,8 @@ interface Peer {
   excludedUntil: Millis;
   /** How long its heartbeats have kept arriving since the latest process with its name appeared. */
   heardMs: Millis;
+  /** See `Claim`. */
+  wasAnsweredEarly: boolean;
   /** Set for good, so that a duplicate doesn't take over when the incumbent restarts. */
   refusal?: Refusal;
 }
@@ -168,6 +170,7 @@ export class Peers {
       crashedAt: Infinity,
       excludedUntil: -Infinity,
       heardMs: 0,
+      wasAnsweredEarly: false,
     });
     return true;
   }
@@ -180,14 +183,20 @@ export class Peers {
     const { view } = this.#context.log.state;
     const claimants = heard.filter(({ heartbeat }) => isClaimant(heartbeat.from, view));
     const admitted = heard.filter((peer) => !claimants.includes(peer));
+    for (const peer of admitted) peer.wasAnsweredEarly ||= peer.heartbeat.isClaimant === true;
     const waiting: Peer[] = [];
     if (view === null || claimants.length === 0) return { admitted, waiting, refused: [] };
     const witness = this.#witness(view, admitted, now);
     for (const claimant of claimants.filter(({ refusal }) => refusal === undefined)) {
       const { name } = claimant.heartbeat.from;
       const incumbent = findIncumbent(name, witness);
+      const claim = {
+        hasIncumbentLeft: this.#hasIncumbentLeft(name, view),
+        wasAnsweredEarly: claimant.wasAnsweredEarly,
+      };
       if (incumbent !== undefined) this.#refuseIfDuplicate(claimant, incumbent.from);
-      else if (mayAdmit(claimant.heartbeat, this.#hasIncumbentLeft(name, view), witness)) {
+      else if (mayAdmit(claimant.heartbeat, claim, witness)) {
+        claimant.wasAnsweredEarly = false;
         admitted.push(claimant);
       } else {
         waiting.push(claimant);

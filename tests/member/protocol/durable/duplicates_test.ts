@@ -235,3 +235,16 @@ Deno.test("a member that is cut off doesn't take a clone with a later view for a
   start(scene, duplicate(scene, "a", "clone"));
   assert.equal(scene.viewAt("c"), "abc");
 });
+
+Deno.test("a member that learns its first view from a clone doesn't run the next one with it", () => {
+  const scene = new Scene();
+  for (const name of "abc") scene.cluster.start(scene.server(name));
+  while (![..."bc"].every((name) => scene.process(name)?.store.state?.view)) scene.time.step();
+  for (const name of "bc") cut(scene, scene.server("a"), scene.server(name), 6000);
+  scene.run();
+  assert.equal(scene.process("a").store.state!.view!.number, 0);
+  const [clone] = duplicate(scene, "c", "clone");
+  cut(scene, clone, scene.server("b"), 3000);
+  start(scene, [clone], 6000);
+  assert.equal(scene.viewAt("a"), "abc");
+});
