@@ -47,7 +47,7 @@ const STOP_READING_BYTES = 64 * 2 ** 20;
 
 /**
  * The size of the send queue at which the member fails. The queue grows this large only if the
- * member must keep reading input to get a snapshot.
+ * member must keep reading input to get a snapshot, or to stamp calls.
  */
 const MAX_QUEUED_BYTES = 2 ** 30;
 
@@ -698,9 +698,11 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
       this.#isProgramPaused = false;
       this.#emit({ event: "resume" });
     }
+    // Until the member has joined, clients rely on it to stamp each call when it is made.
+    const mustStamp = this.callListener !== undefined && this.#readiness.phase === "joining";
     if (queuedBytes > MAX_QUEUED_BYTES) {
       this.#failAndLeave("the program keeps sending and ignores the pause event");
-    } else if (queuedBytes > STOP_READING_BYTES && !needsSnapshot) input.pause();
+    } else if (queuedBytes > STOP_READING_BYTES && !needsSnapshot && !mustStamp) input.pause();
     else if (input.isPaused()) input.resume(); // A requested snapshot may be queued behind all other input.
   }
 

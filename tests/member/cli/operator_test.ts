@@ -196,7 +196,8 @@ ioTest("a replacement waits for its predecessor, unless it has --replace", async
   assert.equal(health, "blocked");
   assert.deepEqual(newB.events("view"), []);
 
-  assert.equal((await members.run("remove", ["b", "--yes"])).code, 0);
+  const removal = await members.run("remove", ["b", "--yes"]);
+  assert.equal(removal.code, 0, removal.stderr);
   await Promise.all([untilDelivered(newB, "before"), untilDelivered(newC, "before")]);
   await untilView(a!, "abc");
 });

@@ -182,3 +182,17 @@ ioTest("a program that reports what it has applied is ready only once it has", a
     await untilReady(a);
   });
 });
+
+ioTest("a member that is joining reads all calls at once, so that it can stamp them", async () => {
+  const members = ["a", "b"].map((name) => ({
+    name,
+    address: { host: "127.0.0.1", port: freePort() },
+  }));
+  const group = { kind: "static", members } as const;
+  await using a = await TestProgram.start({ name: "a", group, features: ["expired"] });
+  for (let i = 0; i < 70; i++) a.say({ multicast: MEGABYTE });
+  await a.until(() => a.of("waiting").length > 0);
+  const isPaused = a.input.isPaused();
+  a.member.onEvent({ type: "failed", reason: "Leaving would wait for the group" });
+  assert.ok(!isPaused);
+});
