@@ -46,6 +46,8 @@ export interface Claim {
   readonly hasIncumbentLeft: boolean;
   /** Whether the witness has answered the claimant before its own view showed it to be one. */
   readonly wasAnsweredEarly: boolean;
+  /** Whether the claimant has only just been heard. After an outage, the incumbent may be next. */
+  readonly isNew: boolean;
 }
 
 /**
@@ -54,7 +56,7 @@ export interface Claim {
  */
 export function mayAdmit(
   claimant: Heartbeat,
-  { hasIncumbentLeft, wasAnsweredEarly }: Claim,
+  { hasIncumbentLeft, wasAnsweredEarly, isNew }: Claim,
   { self, view, peers, hasListened }: Witness,
 ): boolean {
   const voters = peers.filter((peer) => isVoter(peer, view) && hears(peer, self));
@@ -65,7 +67,7 @@ export function mayAdmit(
   const count = voters.length + 1;
   const isQuorum = isMajority(count, view.roster) || count === votersOf(view.roster).length - 1;
   const hasMissedMove = claimant.status.view > view.number && claimant.isClaimant === false;
-  return hasListened && (isQuorum || hasMissedMove);
+  return hasListened && !isNew && (isQuorum || hasMissedMove);
 }
 
 /** Whether a process takes the place of one with its name that was heard first. */

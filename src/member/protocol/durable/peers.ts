@@ -193,6 +193,7 @@ export class Peers {
       const claim = {
         hasIncumbentLeft: this.#hasIncumbentLeft(name, view),
         wasAnsweredEarly: claimant.wasAnsweredEarly,
+        isNew: claimant.heardMs < CRASH_CONFIRMED_MS,
       };
       if (incumbent !== undefined) this.#refuseIfDuplicate(claimant, incumbent.from);
       else if (mayAdmit(claimant.heartbeat, claim, witness)) {

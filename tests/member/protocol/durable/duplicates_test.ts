@@ -248,3 +248,12 @@ Deno.test("a member that learns its first view from a clone doesn't run the next
   start(scene, [clone], 6000);
   assert.equal(scene.viewAt("a"), "abc");
 });
+
+Deno.test("a duplicate that is heard first after an outage doesn't overtake the voter", () => {
+  const scene = production();
+  const [clone] = duplicate(scene, "a", "clone");
+  scene.network.block(() => true, 2000);
+  for (const name of "bc") cut(scene, scene.server("a"), scene.server(name), 2150);
+  start(scene, [clone], 5000);
+  assert.equal(scene.viewAt("a"), "abc");
+});
