@@ -8,7 +8,7 @@
  */
 
 import { hasSameAddress, type Member } from "../../../multicast/protocol/views/view.ts";
-import type { Heartbeat } from "./messages.ts";
+import { type Heartbeat, NO_VIEW } from "./messages.ts";
 import { addressIn, type DurableView, isMajority, votersOf } from "./roster.ts";
 
 /** The member that decides about a claimant. */
@@ -30,6 +30,19 @@ export function isClaimant(process: Member, view: DurableView | null): boolean {
 }
 
 /**
+ * Whether the sender calls itself a claimant in a view that the witness doesn't have yet. An answer
+ * would later pass for an admission, so it gets one only if the members file leads to it.
+ */
+export function isUnknownClaimant(
+  heartbeat: Heartbeat,
+  self: Member,
+  view: DurableView | null,
+): boolean {
+  return heartbeat.isClaimant === true && heartbeat.status.view > (view?.number ?? NO_VIEW) &&
+    !isClaimant(heartbeat.from, view) && !hears(heartbeat, self);
+}
+
+/**
  * A duplicate with the voter's own members file advertises the voter's address, but receives nothing.
  * So a process that doesn't hear the witness needs the original disk to be the incumbent.
  */
@@ -44,8 +57,6 @@ export function findIncumbent(name: string, { self, view, peers }: Witness): Hea
 export interface Claim {
   /** Whether it has announced its exit. A closed connection may be the work of a firewall. */
   readonly hasIncumbentLeft: boolean;
-  /** Whether the witness has answered the claimant before its own view showed it to be one. */
-  readonly wasAnsweredEarly: boolean;
   /** Whether the claimant has only just been heard. After an outage, the incumbent may be next. */
   readonly isNew: boolean;
 }
@@ -56,13 +67,13 @@ export interface Claim {
  */
 export function mayAdmit(
   claimant: Heartbeat,
-  { hasIncumbentLeft, wasAnsweredEarly, isNew }: Claim,
+  { hasIncumbentLeft, isNew }: Claim,
   { self, view, peers, hasListened }: Witness,
 ): boolean {
   const voters = peers.filter((peer) => isVoter(peer, view) && hears(peer, self));
   if (!voters.every((voter) => hears(voter, claimant.from))) return false;
-  // A known claimant is answered only once it is admitted, or at the address in the members file.
-  if (hasIncumbentLeft || (hears(claimant, self) && !wasAnsweredEarly)) return true;
+  // A claimant is answered only once it is admitted, or at the address in the members file.
+  if (hasIncumbentLeft || hears(claimant, self)) return true;
   // The incumbent's silence means little in a minority, since it may be running with the others.
   const count = voters.length + 1;
   const isQuorum = isMajority(count, view.roster) || count === votersOf(view.roster).length - 1;

@@ -14,6 +14,7 @@ import {
   findIncumbent,
   hears,
   isClaimant,
+  isUnknownClaimant,
   mayAdmit,
   supersedes,
   type Witness,
@@ -47,8 +48,6 @@ interface Peer {
   excludedUntil: Millis;
   /** How long its heartbeats have kept arriving since the latest process with its name appeared. */
   heardMs: Millis;
-  /** See `Claim`. */
-  wasAnsweredEarly: boolean;
   /** Set for good, so that a duplicate doesn't take over when the incumbent restarts. */
   refusal?: Refusal;
 }
@@ -170,7 +169,6 @@ export class Peers {
       crashedAt: Infinity,
       excludedUntil: -Infinity,
       heardMs: 0,
-      wasAnsweredEarly: false,
     });
     return true;
   }
@@ -180,10 +178,11 @@ export class Peers {
     heard: readonly Peer[],
     now: Millis,
   ): Record<"admitted" | "waiting" | "refused", Peer[]> {
-    const { view } = this.#context.log.state;
+    const { self, log: { state: { view } } } = this.#context;
     const claimants = heard.filter(({ heartbeat }) => isClaimant(heartbeat.from, view));
-    const admitted = heard.filter((peer) => !claimants.includes(peer));
-    for (const peer of admitted) peer.wasAnsweredEarly ||= peer.heartbeat.isClaimant === true;
+    const admitted = heard.filter((peer) =>
+      !claimants.includes(peer) && !isUnknownClaimant(peer.heartbeat, self, view)
+    );
     const waiting: Peer[] = [];
     if (view === null || claimants.length === 0) return { admitted, waiting, refused: [] };
     const witness = this.#witness(view, admitted, now);
@@ -192,12 +191,10 @@ export class Peers {
       const incumbent = findIncumbent(name, witness);
       const claim = {
         hasIncumbentLeft: this.#hasIncumbentLeft(name, view),
-        wasAnsweredEarly: claimant.wasAnsweredEarly,
         isNew: claimant.heardMs < CRASH_CONFIRMED_MS,
       };
       if (incumbent !== undefined) this.#refuseIfDuplicate(claimant, incumbent.from);
       else if (mayAdmit(claimant.heartbeat, claim, witness)) {
-        claimant.wasAnsweredEarly = false;
         admitted.push(claimant);
       } else {
         waiting.push(claimant);

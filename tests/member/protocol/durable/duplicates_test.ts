@@ -236,7 +236,7 @@ Deno.test("a member that is cut off doesn't take a clone with a later view for a
   assert.equal(scene.viewAt("c"), "abc");
 });
 
-Deno.test("a member that learns its first view from a clone doesn't run the next one with it", () => {
+Deno.test("a member that has missed the first view doesn't run the next one with a clone", () => {
   const scene = new Scene();
   for (const name of "abc") scene.cluster.start(scene.server(name));
   while (![..."bc"].every((name) => scene.process(name)?.store.state?.view)) scene.time.step();
@@ -256,4 +256,16 @@ Deno.test("a duplicate that is heard first after an outage doesn't overtake the 
   for (const name of "bc") cut(scene, scene.server("a"), scene.server(name), 2150);
   start(scene, [clone], 5000);
   assert.equal(scene.viewAt("a"), "abc");
+});
+
+Deno.test("a member that has missed the first view resumes with a moved voter in its file", () => {
+  const scene = new Scene();
+  for (const name of "abc") scene.cluster.start(scene.server(name));
+  while (![..."bc"].every((name) => scene.process(name)?.store.state?.view)) scene.time.step();
+  scene.switchOff("a");
+  scene.run();
+  scene.switchOff("bc");
+  scene.cluster.move(scene.server("c"));
+  scene.start("ac");
+  assert.equal(scene.viewAt("a"), "ac");
 });
