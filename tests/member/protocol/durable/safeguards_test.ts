@@ -211,8 +211,9 @@ Deno.test("a voter ignores the ballot of a running voter's duplicate", () => {
 
 Deno.test("a member admits no claimant before it could have heard the incumbent", () => {
   const witness = { self: HEARTBEAT.from, view: logOf([], 1, 0).state.view!, peers: [] };
-  assert.ok(!mayAdmit(HEARTBEAT, false, { ...witness, hasListened: false }));
-  assert.ok(mayAdmit(HEARTBEAT, false, { ...witness, hasListened: true }));
+  const claim = { hasIncumbentLeft: false, isNew: false };
+  assert.ok(!mayAdmit(HEARTBEAT, claim, { ...witness, hasListened: false }));
+  assert.ok(mayAdmit(HEARTBEAT, claim, { ...witness, hasListened: true }));
 });
 
 Deno.test("a learner that has been removed isn't promoted", () => {
