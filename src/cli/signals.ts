@@ -123,14 +123,6 @@ export function catchSignals(options: SignalOptions = {}): Signals {
   return new Signals(options);
 }
 
-/** Ignores SIGXFSZ, so that a write beyond `ulimit -f` fails instead of killing the process. */
-export function ignoreSigxfsz(): Disposable | null {
-  if (Deno.build.os === "windows") return null;
-  const ignore = () => {};
-  Deno.addSignalListener("SIGXFSZ", ignore);
-  return { [Symbol.dispose]: () => Deno.removeSignalListener("SIGXFSZ", ignore) };
-}
-
 /** Returns the signals to catch. On Windows they stand for Ctrl-C, a shutdown and a closed console. */
 function stopSignals(): readonly ("SIGINT" | "SIGTERM" | "SIGHUP")[] {
   return ignoresHangUp() ? ["SIGINT", "SIGTERM"] : ["SIGINT", "SIGTERM", "SIGHUP"];

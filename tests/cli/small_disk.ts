@@ -30,3 +30,8 @@ async function canMount(): Promise<boolean> {
     await Deno.remove(dir);
   }
 }
+
+/** A prefix that limits a command's files to `blocks` of 512 or 1,024 bytes, depending on the shell. */
+export function withFileSizeLimit(blocks: number): string[] {
+  return ["sh", "-c", `ulimit -f ${blocks} && exec "$@"`, "sh"];
+}

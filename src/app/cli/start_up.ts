@@ -24,11 +24,22 @@ export async function startUp(): Promise<void> {
     separateEnvironment();
     if (Deno.build.os === "windows") return;
     keepIgnoringHangUp();
+    ignoreSigxfsz();
     reapOrphansAsInit();
     await ignoreSigusr1();
   } catch (error) {
     exitWith(EXIT_FAILURE, `can't start: ${(error as Error).message}`);
   }
+}
+
+/**
+ * Makes a write beyond `ulimit -f` fail, as on a full disk, instead of killing the process.
+ *
+ * The listener must never be removed. Deno looks for it on another thread, possibly after the failed
+ * write has been handled, and takes the signal's default action if there is none.
+ */
+function ignoreSigxfsz(): void {
+  Deno.addSignalListener("SIGXFSZ", () => {});
 }
 
 /**

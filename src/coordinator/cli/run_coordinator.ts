@@ -9,7 +9,7 @@ import type { OutputOptions } from "../../cli/options.ts";
 import { nameList, quote } from "../../cli/quote.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import { serve, type ServiceOptions } from "../../cli/service.ts";
-import { catchSignals, ignoreSigxfsz } from "../../cli/signals.ts";
+import { catchSignals } from "../../cli/signals.ts";
 import { isInBackground } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatSeconds } from "../../cli/values/numbers.ts";
@@ -63,7 +63,6 @@ export async function runCoordinator(
   terminal: Terminal,
 ): Promise<number> {
   using signals = catchSignals({ terminal });
-  using _ignoredSigxfsz = ignoreSigxfsz();
   const config = await resolveConfig(options);
   const natsLocation = parseNatsUrl("--store", options.store);
   const authenticator = await createAuthenticator(options, terminal);

@@ -7,7 +7,7 @@ import type { Address } from "../../base/address.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import type { SecretOptions } from "../../cli/secret_option.ts";
-import { catchSignals, ignoreSigxfsz } from "../../cli/signals.ts";
+import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeRange } from "../../persistent/protocol/messages.ts";
 import { type CopyResult, SourceError, withRestore } from "../host/copy/store_copy.ts";
@@ -103,7 +103,6 @@ function requireFile(path: string): void {
 async function runPlan(plan: CopyPlan, terminal: Terminal): Promise<number> {
   let target: CopyTarget | undefined;
   using signals = catchSignals({ terminal, onForcedExit: () => target?.abandon() });
-  using _ignoredSigxfsz = ignoreSigxfsz();
   await using resources = new AsyncDisposableStack();
   try {
     const source = resources.use(await plan.openSource(signals.stop));

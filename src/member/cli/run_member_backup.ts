@@ -5,7 +5,7 @@ import { EXIT_FAILURE, EXIT_SUCCESS, inputError, UsageError } from "../../cli/ex
 import type { OutputOptions } from "../../cli/options.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import type { SecretOptions } from "../../cli/secret_option.ts";
-import { catchSignals, ignoreSigxfsz } from "../../cli/signals.ts";
+import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { pause } from "../../os/pause.ts";
 import {
@@ -52,7 +52,6 @@ export async function runMemberBackup(
   const client = await GroupAdminClient.open(options, terminal);
   using resources = new DisposableStack();
   using signals = catchSignals({ terminal, onForcedExit: () => resources.dispose() });
-  using _ignoredSigxfsz = ignoreSigxfsz();
   try {
     const writer = resources.use(new BackupWriter(file, fresh));
     const { from, ...summary } = await downloadFromGroup(client, writer, terminal, {
@@ -80,7 +79,6 @@ export async function runMemberRestore(
   terminal: Terminal,
 ): Promise<number> {
   using signals = catchSignals({ terminal });
-  using _ignoredSigxfsz = ignoreSigxfsz();
   let isIncomplete = false;
   try {
     const result = await restoreBackup(file, data, {

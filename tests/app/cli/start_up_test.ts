@@ -8,6 +8,7 @@ import { pause } from "../../../src/os/pause.ts";
 import { IS_FROM_SOURCE, mpcommWords } from "../../cli/mpcomm.ts";
 import { assertRefused, Program, RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { refuses } from "../../cli/run_here.ts";
+import { withFileSizeLimit } from "../../cli/small_disk.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
@@ -107,6 +108,18 @@ testWith("the Linux executable", IS_LINUX && !IS_FROM_SOURCE)(
       clearInterval(signals);
     }
     assert.equal((await manager.stop()).code, 143);
+  },
+);
+
+testWith("the Linux executable", IS_LINUX && !IS_FROM_SOURCE)(
+  "a write beyond the file size limit is an error, not a fatal signal",
+  async () => {
+    using folder = new TemporaryFolder();
+    const words = ["playground", "--out", `${folder}/page.html`];
+    // Deno fills its caches without the limit.
+    assert.equal((await runToEnd(words)).code, 0);
+    const ending = await runToEnd(words, { prefix: withFileSizeLimit(256) });
+    assertRefused(ending, 1, /page\.html: file too large/);
   },
 );
 

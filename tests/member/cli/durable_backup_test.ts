@@ -4,13 +4,13 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { newSecret } from "../../../src/net/secret_file.ts";
 import { assertRefused, runToEnd } from "../../cli/processes.ts";
+import { withFileSizeLimit } from "../../cli/small_disk.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 import { DurableMembers } from "./durable_members.ts";
 import { crash, delivered, put, untilDelivered, untilView } from "./member_processes.ts";
 
-/** Lets a command write files of 256 or 512 KiB, depending on the shell. */
-const SMALL_DISK = { prefix: ["sh", "-c", 'trap "" XFSZ; ulimit -f 512; exec "$@"', "sh"] };
+const SMALL_DISK = { prefix: withFileSizeLimit(512) };
 
 function backUp(group: DurableMembers, file: string, words: string[] = [], options = {}) {
   return runToEnd(["member", "backup", file, "--machines", group.file, ...words], options);
