@@ -16,13 +16,17 @@ const GREEN = {
   "test": "echo 'ok | 70 passed | 0 failed | 43 ignored (1s)'",
 };
 
-async function runCi(changes: Record<string, string>) {
+async function runStages(changes: Record<string, string>) {
   using folder = new TemporaryFolder();
   const cases = Object.entries({ ...GREEN, ...changes })
     .map(([stage, script]) => `"${stage}") ${script} ;;`);
   writeExecutable(`${folder}/npx`, `#!/bin/sh\nshift 2\ncase "$*" in ${cases.join("\n")} esac\n`);
   const env = { PATH: `${folder}:${Deno.env.get("PATH")}` };
-  const { success, stdout } = await runCommand(RUN, ["--no-install"], { env });
+  return await runCommand(RUN, ["--no-install"], { env });
+}
+
+async function runCi(changes: Record<string, string>) {
+  const { success, stdout } = await runStages(changes);
   return [success, stdout.trimEnd().split("\n").at(-1)];
 }
 
@@ -35,4 +39,11 @@ ioTest("CI fails if plain deno test does, or if a suite fails or prints no total
   for (const script of ["exit 0", "echo 0 passed, 0 failed; exit 1", "echo 0 passed, 1 failed"]) {
     assert.deepEqual(await runCi({ "task test:system": script }), [false, "103 passed, 1 failed"]);
   }
+});
+
+ioTest("CI's summary has the values of a failed assertion", async () => {
+  const { stdout } = await runStages({
+    test: "echo 'error: differ:'; echo; echo '1 !== 0'; exit 1",
+  });
+  assert.match(stdout.split("== summary")[1]!, /error: differ:\n1 !== 0\n/);
 });
