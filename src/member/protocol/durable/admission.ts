@@ -53,32 +53,30 @@ export function findIncumbent(name: string, { self, view, peers }: Witness): Hea
   );
 }
 
-/** What a witness has seen of a claimant and its incumbent. */
-export interface Claim {
-  /** Whether it has announced its exit. A closed connection may be the work of a firewall. */
-  readonly hasIncumbentLeft: boolean;
-  /** Whether the claimant has only just been heard. After an outage, the incumbent may be next. */
-  readonly isNew: boolean;
-}
-
 /**
  * Whether to admit a claimant whose incumbent the witness doesn't hear. A voter that hears the
  * incumbent objects by leaving the claimant out of `hears`.
+ *
+ * An `eligible` claimant is admitted only if it stays so for a while: when an outage ends, the
+ * incumbent's links may be the last to return.
+ *
+ * @param hasIncumbentLeft Whether it has announced its exit. A closed connection may be the work of
+ * a firewall.
  */
-export function mayAdmit(
+export function judgeClaim(
   claimant: Heartbeat,
-  { hasIncumbentLeft, isNew }: Claim,
+  hasIncumbentLeft: boolean,
   { self, view, peers, hasListened }: Witness,
-): boolean {
+): "admitted" | "eligible" | "ineligible" {
   const voters = peers.filter((peer) => isVoter(peer, view) && hears(peer, self));
-  if (!voters.every((voter) => hears(voter, claimant.from))) return false;
+  if (!voters.every((voter) => hears(voter, claimant.from))) return "ineligible";
   // A claimant is answered only once it is admitted, or at the address in the members file.
-  if (hasIncumbentLeft || hears(claimant, self)) return true;
+  if (hasIncumbentLeft || hears(claimant, self)) return "admitted";
   // The incumbent's silence means little in a minority, since it may be running with the others.
   const count = voters.length + 1;
   const isQuorum = isMajority(count, view.roster) || count === votersOf(view.roster).length - 1;
   const hasMissedMove = claimant.status.view > view.number && claimant.isClaimant === false;
-  return hasListened && !isNew && (isQuorum || hasMissedMove);
+  return hasListened && (isQuorum || hasMissedMove) ? "eligible" : "ineligible";
 }
 
 /** Whether a process takes the place of one with its name that was heard first. */

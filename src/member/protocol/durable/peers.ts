@@ -15,7 +15,7 @@ import {
   hears,
   isClaimant,
   isUnknownClaimant,
-  mayAdmit,
+  judgeClaim,
   supersedes,
   type Witness,
 } from "./admission.ts";
@@ -48,6 +48,8 @@ interface Peer {
   excludedUntil: Millis;
   /** How long its heartbeats have kept arriving since the latest process with its name appeared. */
   heardMs: Millis;
+  /** The same, since it became an eligible claimant; null while it isn't one. */
+  eligibleMs: Millis | null;
   /** Set for good, so that a duplicate doesn't take over when the incumbent restarts. */
   refusal?: Refusal;
 }
@@ -111,7 +113,10 @@ export class Peers {
     if (peer === undefined) return this.#add(heartbeat, now);
     if (heartbeat.serial <= peer.heartbeat.serial) return false;
     peer.heartbeat = heartbeat;
-    peer.heardMs += Math.min(now - peer.receivedAt, MAX_HEARTBEAT_MS);
+    const elapsedMs = Math.min(now - peer.receivedAt, MAX_HEARTBEAT_MS);
+    peer.heardMs += elapsedMs;
+    if (!this.#isHeard(peer, now)) peer.eligibleMs = null;
+    if (peer.eligibleMs !== null) peer.eligibleMs += elapsedMs;
     peer.receivedAt = now;
     if (now - peer.crashedAt >= REFUTED_AFTER_MS) peer.crashedAt = Infinity;
     return true;
@@ -169,6 +174,7 @@ export class Peers {
       crashedAt: Infinity,
       excludedUntil: -Infinity,
       heardMs: 0,
+      eligibleMs: null,
     });
     return true;
   }
@@ -189,12 +195,10 @@ export class Peers {
     for (const claimant of claimants.filter(({ refusal }) => refusal === undefined)) {
       const { name } = claimant.heartbeat.from;
       const incumbent = findIncumbent(name, witness);
-      const claim = {
-        hasIncumbentLeft: this.#hasIncumbentLeft(name, view),
-        isNew: claimant.heardMs < CRASH_CONFIRMED_MS,
-      };
-      if (incumbent !== undefined) this.#refuseIfDuplicate(claimant, incumbent.from);
-      else if (mayAdmit(claimant.heartbeat, claim, witness)) {
+      if (incumbent !== undefined) {
+        claimant.eligibleMs = null;
+        this.#refuseIfDuplicate(claimant, incumbent.from);
+      } else if (this.#admits(claimant, witness)) {
         admitted.push(claimant);
       } else {
         waiting.push(claimant);
@@ -202,6 +206,17 @@ export class Peers {
       }
     }
     return { admitted, waiting, refused: claimants.filter(({ refusal }) => refusal !== undefined) };
+  }
+
+  #admits(claimant: Peer, witness: Witness): boolean {
+    const hasIncumbentLeft = this.#hasIncumbentLeft(claimant.heartbeat.from.name, witness.view);
+    const verdict = judgeClaim(claimant.heartbeat, hasIncumbentLeft, witness);
+    if (verdict !== "eligible") {
+      claimant.eligibleMs = null;
+      return verdict === "admitted";
+    }
+    claimant.eligibleMs ??= 0;
+    return Math.min(claimant.eligibleMs, claimant.heardMs) >= CRASH_CONFIRMED_MS;
   }
 
   #witness(view: DurableView, admitted: readonly Peer[], now: Millis): Witness {

@@ -269,3 +269,15 @@ Deno.test("a member that has missed the first view resumes with a moved voter in
   scene.start("ac");
   assert.equal(scene.viewAt("a"), "ac");
 });
+
+Deno.test("a duplicate that has waited for a quorum doesn't overtake the voter", () => {
+  for (const lagMs of [50, 150]) {
+    const scene = production();
+    const [clone] = duplicate(scene, "a", "clone");
+    cut(scene, scene.server("b"), scene.server("c"), 4000);
+    for (const name of "bc") cut(scene, scene.server("a"), scene.server(name), 4000 + lagMs);
+    scene.run(2000);
+    start(scene, [clone], 6000);
+    assert.equal(scene.viewAt("a"), "abc");
+  }
+});

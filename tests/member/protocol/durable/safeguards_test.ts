@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Random } from "../../../../src/base/random.ts";
-import { mayAdmit } from "../../../../src/member/protocol/durable/admission.ts";
+import { judgeClaim } from "../../../../src/member/protocol/durable/admission.ts";
 import { CatchUp } from "../../../../src/member/protocol/durable/catch_up.ts";
 import { DurableLog } from "../../../../src/member/protocol/durable/durable_log.ts";
 import {
@@ -211,9 +211,8 @@ Deno.test("a voter ignores the ballot of a running voter's duplicate", () => {
 
 Deno.test("a member admits no claimant before it could have heard the incumbent", () => {
   const witness = { self: HEARTBEAT.from, view: logOf([], 1, 0).state.view!, peers: [] };
-  const claim = { hasIncumbentLeft: false, isNew: false };
-  assert.ok(!mayAdmit(HEARTBEAT, claim, { ...witness, hasListened: false }));
-  assert.ok(mayAdmit(HEARTBEAT, claim, { ...witness, hasListened: true }));
+  assert.equal(judgeClaim(HEARTBEAT, false, { ...witness, hasListened: false }), "ineligible");
+  assert.equal(judgeClaim(HEARTBEAT, false, { ...witness, hasListened: true }), "eligible");
 });
 
 Deno.test("a learner that has been removed isn't promoted", () => {
