@@ -8,10 +8,13 @@ import (
 // A call can't be withdrawn once it is in a write, so writes are about as small as a pipe's buffer.
 const maxBatchBytes = 64 << 10
 
+// Before the first "ready", only the member can tell a call's age. So this much is sent despite a pause.
+const maxEarlyBytes = 16 << 20
+
 // pendingCall is a message whose sender waits for the result.
 type pendingCall struct {
 	id, digest string
-	newestID   string // of the table, when the call was made
+	idsAdded   int    // to the table, when the call was made
 	line       []byte // nil once it is settled
 	cancelled  <-chan struct{}
 	result     chan any // an error if there is no result; with an ID, a json.RawMessage otherwise
@@ -29,6 +32,7 @@ type outbox struct {
 	unsentByID map[string][]*pendingCall
 	sent       map[int]*pendingCall // by seq
 	lastSeq    int
+	sentBytes  int
 	isWriting  bool // One write at a time keeps the lines in the order of their numbers.
 	isPaused   bool
 	wasReady   bool
@@ -69,7 +73,7 @@ func (box *outbox) add(call *pendingCall) {
 	for len(box.unsent) > 0 && !box.unsent[0].isWanted() {
 		box.pop() // Calls that time out must not pile up during a long pause.
 	}
-	call.newestID = box.requests.newestID()
+	call.idsAdded = box.requests.added
 	box.push(call)
 	// A lone caller that can't be cancelled may as well block in the write, which saves waking the writer.
 	if call.cancelled == nil && len(box.sent) == 0 && box.canWrite() {
@@ -92,9 +96,8 @@ func (box *outbox) setReady() {
 	box.update(func() { box.wasReady = true })
 }
 
-// holdsCalls is false before the first "ready", when only the member can tell a call's age.
 func (box *outbox) holdsCalls() bool {
-	return box.isPaused && box.wasReady
+	return box.isPaused && (box.wasReady || box.sentBytes >= maxEarlyBytes)
 }
 
 // close makes the writer finish what is queued, and then close the member's input.
@@ -130,6 +133,7 @@ func (box *outbox) writeBatch() {
 	for len(box.unsent) > 0 && !box.holdsCalls() && len(batch) < maxBatchBytes {
 		if call := box.pop(); call.isWanted() {
 			box.lastSeq++
+			box.sentBytes += len(call.line)
 			box.sent[box.lastSeq] = call
 			batch = append(batch, call.line...)
 		}
@@ -180,6 +184,7 @@ func (box *outbox) answer(seq int, result any) {
 }
 
 // expire sends a call again if the table proves that no retry was applied, and otherwise settles it.
+// Other calls may overtake it: its caller is still blocked, so they are concurrent with it.
 func (box *outbox) expire(seq int) {
 	box.mutex.Lock()
 	defer box.mutex.Unlock()
@@ -188,7 +193,7 @@ func (box *outbox) expire(seq int) {
 		return
 	}
 	delete(box.sent, seq)
-	isUnapplied := !box.requests.has(call.id) && box.requests.hasAllSince(call.newestID)
+	isUnapplied := !box.requests.has(call.id) && box.requests.hasAllSince(call.idsAdded)
 	if isUnapplied && !box.isClosed {
 		box.push(call)
 		box.changed.Signal()
@@ -209,8 +214,9 @@ func (box *outbox) record(id, digest, outcome string) {
 func (box *outbox) restore(requests *requestTable, own int) {
 	box.mutex.Lock()
 	defer box.mutex.Unlock()
+	requests.follow(box.requests)
 	mayBeOld := box.wasReady || box.isPaused
-	hasGap := mayBeOld && !requests.hasAllSince(box.requests.newestID())
+	hasGap := mayBeOld && !requests.hasAllSince(box.requests.added)
 	box.requests = requests
 	for seq, call := range box.sent {
 		if seq <= own {

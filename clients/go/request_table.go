@@ -13,6 +13,7 @@ type requestTable struct {
 	outcomes     map[string]string // as JSON
 	outcomeBytes int
 	dropped      int // the outcomes of ids[:dropped] have been dropped
+	added        int // how many IDs this process has seen added, also through snapshots
 }
 
 func newRequestTable(rows [][3]string) *requestTable {
@@ -30,6 +31,7 @@ func (table *requestTable) has(id string) bool {
 func (table *requestTable) add(id, digest, outcome string) {
 	table.ids = append(table.ids, id)
 	table.digests[id] = digest
+	table.added++
 	if len(table.ids) > maxRequestIDs {
 		if table.dropped == 0 {
 			table.dropOldestOutcome()
@@ -62,16 +64,21 @@ func (table *requestTable) result(id, digest string) any {
 	return decodeOutcome(table.outcomes[id])
 }
 
-func (table *requestTable) newestID() string {
-	if len(table.ids) == 0 {
-		return ""
+// follow continues the count of the table that this one, from a snapshot, replaces.
+func (table *requestTable) follow(earlier *requestTable) {
+	table.added += earlier.added
+	// The newest ID alone proves no overlap, since it may have been used again.
+	for i := 0; i < len(table.ids) && earlier.has(table.ids[i]); i++ {
+		if table.ids[i] == earlier.ids[len(earlier.ids)-1] {
+			table.added -= i + 1
+			return
+		}
 	}
-	return table.ids[len(table.ids)-1]
 }
 
-// hasAllSince says whether the table is sure to have every ID that was added since this one was the newest.
-func (table *requestTable) hasAllSince(id string) bool {
-	return len(table.ids) < maxRequestIDs || table.has(id)
+// hasAllSince says whether the table is sure to have every ID that was added since its count had this value.
+func (table *requestTable) hasAllSince(added int) bool {
+	return table.added-added < maxRequestIDs
 }
 
 func (table *requestTable) rows() [][3]string {

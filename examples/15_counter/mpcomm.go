@@ -1299,10 +1299,13 @@ func (builder *mpcommImageBuilder) buildStruct(value mpcommReflect.Value, info *
 // A call can't be withdrawn once it is in a write, so writes are about as small as a pipe's buffer.
 const mpcommMaxBatchBytes = 64 << 10
 
+// Before the first "ready", only the member can tell a call's age. So this much is sent despite a pause.
+const mpcommMaxEarlyBytes = 16 << 20
+
 // pendingCall is a message whose sender waits for the result.
 type mpcommPendingCall struct {
 	id, digest string
-	newestID   string // of the table, when the call was made
+	idsAdded   int    // to the table, when the call was made
 	line       []byte // nil once it is settled
 	cancelled  <-chan struct{}
 	result     chan any // an error if there is no result; with an ID, a json.RawMessage otherwise
@@ -1320,6 +1323,7 @@ type mpcommOutbox struct {
 	unsentByID map[string][]*mpcommPendingCall
 	sent       map[int]*mpcommPendingCall // by seq
 	lastSeq    int
+	sentBytes  int
 	isWriting  bool // One write at a time keeps the lines in the order of their numbers.
 	isPaused   bool
 	wasReady   bool
@@ -1360,7 +1364,7 @@ func (box *mpcommOutbox) add(call *mpcommPendingCall) {
 	for len(box.unsent) > 0 && !box.unsent[0].isWanted() {
 		box.pop() // Calls that time out must not pile up during a long pause.
 	}
-	call.newestID = box.requests.newestID()
+	call.idsAdded = box.requests.added
 	box.push(call)
 	// A lone caller that can't be cancelled may as well block in the write, which saves waking the writer.
 	if call.cancelled == nil && len(box.sent) == 0 && box.canWrite() {
@@ -1383,9 +1387,8 @@ func (box *mpcommOutbox) setReady() {
 	box.update(func() { box.wasReady = true })
 }
 
-// holdsCalls is false before the first "ready", when only the member can tell a call's age.
 func (box *mpcommOutbox) holdsCalls() bool {
-	return box.isPaused && box.wasReady
+	return box.isPaused && (box.wasReady || box.sentBytes >= mpcommMaxEarlyBytes)
 }
 
 // close makes the writer finish what is queued, and then close the member's input.
@@ -1421,6 +1424,7 @@ func (box *mpcommOutbox) writeBatch() {
 	for len(box.unsent) > 0 && !box.holdsCalls() && len(batch) < mpcommMaxBatchBytes {
 		if call := box.pop(); call.isWanted() {
 			box.lastSeq++
+			box.sentBytes += len(call.line)
 			box.sent[box.lastSeq] = call
 			batch = append(batch, call.line...)
 		}
@@ -1471,6 +1475,7 @@ func (box *mpcommOutbox) answer(seq int, result any) {
 }
 
 // expire sends a call again if the table proves that no retry was applied, and otherwise settles it.
+// Other calls may overtake it: its caller is still blocked, so they are concurrent with it.
 func (box *mpcommOutbox) expire(seq int) {
 	box.mutex.Lock()
 	defer box.mutex.Unlock()
@@ -1479,7 +1484,7 @@ func (box *mpcommOutbox) expire(seq int) {
 		return
 	}
 	delete(box.sent, seq)
-	isUnapplied := !box.requests.has(call.id) && box.requests.hasAllSince(call.newestID)
+	isUnapplied := !box.requests.has(call.id) && box.requests.hasAllSince(call.idsAdded)
 	if isUnapplied && !box.isClosed {
 		box.push(call)
 		box.changed.Signal()
@@ -1500,8 +1505,9 @@ func (box *mpcommOutbox) record(id, digest, outcome string) {
 func (box *mpcommOutbox) restore(requests *mpcommRequestTable, own int) {
 	box.mutex.Lock()
 	defer box.mutex.Unlock()
+	requests.follow(box.requests)
 	mayBeOld := box.wasReady || box.isPaused
-	hasGap := mayBeOld && !requests.hasAllSince(box.requests.newestID())
+	hasGap := mayBeOld && !requests.hasAllSince(box.requests.added)
 	box.requests = requests
 	for seq, call := range box.sent {
 		if seq <= own {
@@ -1540,6 +1546,7 @@ type mpcommRequestTable struct {
 	outcomes     map[string]string // as JSON
 	outcomeBytes int
 	dropped      int // the outcomes of ids[:dropped] have been dropped
+	added        int // how many IDs this process has seen added, also through snapshots
 }
 
 func mpcommNewRequestTable(rows [][3]string) *mpcommRequestTable {
@@ -1557,6 +1564,7 @@ func (table *mpcommRequestTable) has(id string) bool {
 func (table *mpcommRequestTable) add(id, digest, outcome string) {
 	table.ids = append(table.ids, id)
 	table.digests[id] = digest
+	table.added++
 	if len(table.ids) > mpcommMaxRequestIDs {
 		if table.dropped == 0 {
 			table.dropOldestOutcome()
@@ -1589,16 +1597,21 @@ func (table *mpcommRequestTable) result(id, digest string) any {
 	return mpcommDecodeOutcome(table.outcomes[id])
 }
 
-func (table *mpcommRequestTable) newestID() string {
-	if len(table.ids) == 0 {
-		return ""
+// follow continues the count of the table that this one, from a snapshot, replaces.
+func (table *mpcommRequestTable) follow(earlier *mpcommRequestTable) {
+	table.added += earlier.added
+	// The newest ID alone proves no overlap, since it may have been used again.
+	for i := 0; i < len(table.ids) && earlier.has(table.ids[i]); i++ {
+		if table.ids[i] == earlier.ids[len(earlier.ids)-1] {
+			table.added -= i + 1
+			return
+		}
 	}
-	return table.ids[len(table.ids)-1]
 }
 
-// hasAllSince says whether the table is sure to have every ID that was added since this one was the newest.
-func (table *mpcommRequestTable) hasAllSince(id string) bool {
-	return len(table.ids) < mpcommMaxRequestIDs || table.has(id)
+// hasAllSince says whether the table is sure to have every ID that was added since its count had this value.
+func (table *mpcommRequestTable) hasAllSince(added int) bool {
+	return table.added-added < mpcommMaxRequestIDs
 }
 
 func (table *mpcommRequestTable) rows() [][3]string {

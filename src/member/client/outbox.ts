@@ -4,10 +4,16 @@ import type { RequestKey } from "./envelope.ts";
 import type { MemberProcess } from "./member_process.ts";
 import type { Outcome, RequestTable } from "./request_table.ts";
 
+/**
+ * Until the member is ready, only its stamp can tell whether a snapshot is newer than a call. So this
+ * many characters are sent despite a pause.
+ */
+const MAX_EARLY_CHARS = 16 * 2 ** 20;
+
 interface Call {
   readonly key: RequestKey | null;
-  /** The table's newest ID when the call was made. */
-  readonly newestId: string;
+  /** That of the table when the call was made. */
+  readonly addedCount: number;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -35,8 +41,13 @@ export class Outbox {
   /** By the `seq` of their message. */
   readonly #sentCalls = new Map<number, PendingCall>();
   #sentCount = 0;
+  /** The messages up to here are delivered, or have been dealt with after their expiry. */
+  #finishedSeq = 0;
+  /** The later calls that have expired. */
+  readonly #expiredSeqs = new Set<number>();
   #isPaused = false;
   #hasBeenReady = false;
+  #earlyChars = 0;
   /** The number of `resume` and `expired` events that the program has yet to catch up with. */
   #holdCount = 0;
 
@@ -53,6 +64,11 @@ export class Outbox {
     return this.#unsentById.size > 0;
   }
 
+  /** Whether calls may have had to wait here, without a stamp, before the member was ready. */
+  get hasReachedEarlyLimit(): boolean {
+    return this.#earlyChars >= MAX_EARLY_CHARS;
+  }
+
   get #hasBackpressure(): boolean {
     return this.#isPaused || this.#member.needsDrain;
   }
@@ -63,11 +79,11 @@ export class Outbox {
     });
   }
 
-  call(line: string, { key, newestId, signal }: Call): Promise<Outcome> {
+  call(line: string, { key, addedCount, signal }: Call): Promise<Outcome> {
     let abort = () => {};
     const outcome = new Promise<Outcome>((resolve, reject) => {
       const requeue = (): void => this.#enqueue(message);
-      const call = { key, newestId, signal, requeue, resolve, reject };
+      const call = { key, addedCount, signal, requeue, resolve, reject };
       const onSent = (seq: number) => this.#sentCalls.set(seq, call);
       const message = { line, call, mayBlockApply: false, onSent, reject };
       abort = () => {
@@ -76,8 +92,7 @@ export class Outbox {
       };
       signal?.addEventListener("abort", abort);
       this.#add(message);
-      // Until the member is ready, only its stamp can tell whether a snapshot is newer than a call.
-      if (key !== null && !this.#hasBeenReady) this.flush();
+      if (key !== null && !this.#hasBeenReady && !this.hasReachedEarlyLimit) this.flush();
     });
     return signal ? outcome.finally(() => signal.removeEventListener("abort", abort)) : outcome;
   }
@@ -130,17 +145,28 @@ export class Outbox {
     this.#sentCalls.delete(seq);
   }
 
+  /** Records that the member will never deliver this call. */
+  expire(seq: number): void {
+    if (this.#sentCalls.get(seq)?.key) this.#expiredSeqs.add(seq);
+  }
+
+  /** Records the delivery of an own message, after which no earlier call may be sent again. */
+  markDelivered(seq: number, requests: RequestTable): void {
+    while (this.#finishedSeq < seq) this.#finishNext(requests, false);
+  }
+
   /**
-   * Handles a call that the member will never deliver. It is queued again if the table proves that
-   * no retry has been applied.
+   * Once no message is in flight that they would follow, queues the expired calls ahead of the unsent
+   * messages. Returns whether it was time for that.
    */
-  expire(seq: number, requests: RequestTable, canSend: boolean): void {
-    const call = this.#sentCalls.get(seq);
-    if (!call?.key) return;
-    this.#sentCalls.delete(seq);
-    const mayBeApplied = requests.has(call.key.id) || requests.hasGapAfter(call.newestId);
-    if (canSend && !mayBeApplied && !call.signal?.aborted) call.requeue();
-    else call.resolve(outcomeOrExpiry(call.key, requests));
+  requeueExpired(requests: RequestTable, canSend: boolean): boolean {
+    const expiredCount = this.#expiredSeqs.size;
+    if (expiredCount === 0 || this.#finishedSeq + expiredCount < this.#sentCount) return false;
+    const later = [...this.#unsent];
+    this.#unsent.clear();
+    while (this.#finishedSeq < this.#sentCount) this.#finishNext(requests, canSend);
+    for (const message of later) this.#unsent.add(message);
+    return true;
   }
 
   /** Settles the unsent calls with this ID, which are then never sent. */
@@ -157,6 +183,7 @@ export class Outbox {
    * call that was retried elsewhere.
    */
   settleRestored(own: number, requests: RequestTable, hasGap: boolean): void {
+    this.markDelivered(own, requests);
     for (const [seq, { key }] of this.#sentCalls) {
       if (seq <= own) this.settle(seq, key === null ? {} : requests.outcome(key));
     }
@@ -174,6 +201,17 @@ export class Outbox {
 
   rejectSent(reason: Error): void {
     for (const { reject } of this.#sentCalls.values()) reject(reason);
+  }
+
+  /** An expired call is queued again only if the table proves that no retry has been applied. */
+  #finishNext(requests: RequestTable, canSend: boolean): void {
+    const seq = ++this.#finishedSeq;
+    if (!this.#expiredSeqs.delete(seq)) return;
+    const { key, addedCount, signal, requeue, resolve } = this.#sentCalls.get(seq)!;
+    this.#sentCalls.delete(seq);
+    const mayBeApplied = requests.has(key!.id) || requests.hasGapAfter(addedCount);
+    if (canSend && !mayBeApplied && !signal?.aborted) requeue();
+    else resolve(outcomeOrExpiry(key!, requests));
   }
 
   #add(message: UnsentMessage): void {
@@ -201,6 +239,7 @@ export class Outbox {
   #write(message: UnsentMessage): void {
     this.#remove(message);
     this.#member.write(message.line);
+    if (!this.#hasBeenReady) this.#earlyChars += message.line.length;
     message.onSent(++this.#sentCount);
   }
 }

@@ -129,7 +129,7 @@ export class Replica<Result> implements Group<Result> {
     // A known ID isn't sent again, because it could leave the table on the way.
     const outcome = key !== null && this.#requests.has(key.id)
       ? this.#requests.outcome(key)
-      : await this.#outbox.call(line, { key, newestId: this.#requests.newestId, signal });
+      : await this.#outbox.call(line, { key, addedCount: this.#requests.addedCount, signal });
     return resultOf(outcome) as Result;
   }
 
@@ -196,6 +196,9 @@ export class Replica<Result> implements Group<Result> {
     const { apply, snapshots, hasHistory } = this.#program;
     if (this.#isAborted) this.#throwIfFailed();
     for (;;) {
+      if (this.#outbox.requeueExpired(this.#requests, !this.#isLeaving)) {
+        this.#whenApplied(this.#outbox.hold());
+      }
       // A program that asks for the next event has applied the previous one.
       this.#markApplied();
       if (hasHistory && snapshots?.checker.isEarlyCheckDue) {
@@ -220,8 +223,7 @@ export class Replica<Result> implements Group<Result> {
           yield message;
         }
       } else if (line.event === "expired") {
-        this.#outbox.expire(line.seq, this.#requests, !this.#isLeaving);
-        this.#whenApplied(this.#outbox.hold());
+        this.#outbox.expire(line.seq);
       } else {
         if (line.event === "ready") this.#isReady = this.#hasBeenReady = true;
         else if (line.event === "cut-off") this.#isReady = false;
@@ -249,7 +251,10 @@ export class Replica<Result> implements Group<Result> {
   #admit({ position, self, seq }: Message, key: RequestKey | null): boolean {
     this.position = position;
     this.#startedCount++;
-    if (self) this.#ownSeq = seq;
+    if (self) {
+      this.#ownSeq = seq;
+      this.#outbox.markDelivered(seq, this.#requests);
+    }
     if (key !== null && this.#requests.has(key.id)) {
       if (self) this.#outbox.settle(seq, this.#requests.outcome(key));
       return false;
@@ -289,8 +294,9 @@ export class Replica<Result> implements Group<Result> {
     if (snapshots !== null) {
       this.position = line.position;
       this.#ownSeq = line.own;
-      const requests = new RequestTable(await snapshots.restore(line));
-      const hasGap = this.#hasBeenReady && requests.hasGapAfter(this.#requests.newestId);
+      const requests = new RequestTable(await snapshots.restore(line), this.#requests);
+      const mayBeOld = this.#hasBeenReady || this.#outbox.hasReachedEarlyLimit;
+      const hasGap = mayBeOld && requests.hasGapAfter(this.#requests.addedCount);
       this.#requests = requests;
       this.#outbox.settleRestored(line.own, requests, hasGap);
     }

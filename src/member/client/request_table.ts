@@ -28,22 +28,25 @@ export class RequestTable {
   readonly #outcomes = new Map<string, string>();
   #outcomeBytes = 0;
   #newestId = "";
+  #addedCount = 0;
   // These iterators follow the maps. A new one would have to skip all deleted entries first.
   readonly #oldestIds = this.#digests.keys();
   readonly #oldestOutcomeIds = this.#outcomes.keys();
 
-  constructor(rows: readonly RequestRow[]) {
+  /** `earlier` is the table that a snapshot's rows replace. */
+  constructor(rows: readonly RequestRow[], earlier?: RequestTable) {
     for (const [id, digest, outcomeJson] of rows) this.add({ id, digest }, outcomeJson);
+    if (earlier !== undefined) this.#addedCount += earlier.#addedCount - earlier.#overlapWith(rows);
   }
 
-  /** Empty if the table is. */
-  get newestId(): string {
-    return this.#newestId;
+  /** The number of IDs that this process has seen added, also through snapshots. */
+  get addedCount(): number {
+    return this.#addedCount;
   }
 
-  /** Whether IDs may have been both added and removed since this one was the newest. */
-  hasGapAfter(id: string): boolean {
-    return this.#digests.size === MAX_REQUEST_IDS && !this.has(id);
+  /** Whether IDs may have been both added and removed since `addedCount` had this value. */
+  hasGapAfter(addedCount: number): boolean {
+    return this.#addedCount - addedCount >= MAX_REQUEST_IDS;
   }
 
   has(id: string): boolean {
@@ -53,6 +56,7 @@ export class RequestTable {
   add({ id, digest }: RequestKey, outcomeJson: string): void {
     this.#digests.set(id, digest);
     this.#newestId = id;
+    this.#addedCount++;
     if (this.#digests.size > MAX_REQUEST_IDS) {
       const oldest = this.#oldestIds.next().value!;
       this.#digests.delete(oldest);
@@ -74,6 +78,15 @@ export class RequestTable {
 
   rows(): RequestRow[] {
     return Array.from(this.#digests, ([id, digest]) => [id, digest, this.#outcomes.get(id) ?? ""]);
+  }
+
+  /** Counts the first rows, with which this table ends. One ID alone may have been used again. */
+  #overlapWith(rows: readonly RequestRow[]): number {
+    for (const [i, [id]] of rows.entries()) {
+      if (!this.has(id)) break;
+      if (id === this.#newestId) return i + 1;
+    }
+    return 0;
   }
 
   #dropOutcome(id: string): void {

@@ -7,6 +7,9 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { envelope, type MockMember, record, row, testEachClient } from "./mock_member.ts";
 
+/** If `restoreFullTable` follows a table with only this ID, it was forgotten and then used again. */
+const REUSED_ID = "99999";
+
 testEachClient("calls", {
   async "without IDs, messages and snapshots are those of any other program"(start) {
     await using member = await start();
@@ -199,13 +202,13 @@ testEachClient("calls", {
   },
 
   async "an expired call fails only if the table may have forgotten its ID"(start) {
-    for (const newestId of ["0", "forgotten"]) {
+    for (const newestId of ["0", "forgotten", REUSED_ID]) {
       await using member = await start();
       await member.call("add", newestId);
       const { text, outcome } = await member.beginCall("add", "x");
       restoreFullTable(member);
       member.send({ event: "expired", seq: 2 });
-      if (newestId === "forgotten") {
+      if (newestId !== "0") {
         await member.settle();
         assert.deepEqual(await outcome, { code: "outcome-unknown" });
       } else {
@@ -213,6 +216,39 @@ testEachClient("calls", {
         member.deliverOwn(text);
         assert.deepEqual(await outcome, { result: [6, "add", 2] });
       }
+    }
+  },
+
+  async "an expired call never takes effect after a later message"(start, language) {
+    if (language === "Go") return; // Its calls block, so concurrent ones have no order.
+    for (const isRestored of [false, true]) {
+      await using member = await start();
+      const first = await member.beginCall("first", "x");
+      const second = await member.beginCall("second");
+      member.send({ event: "expired", seq: 1 });
+      await member.settle();
+      if (isRestored) member.send({ event: "restore", snapshot: 1, own: 2 });
+      else member.deliverOwn(second.text);
+      assert.deepEqual(await first.outcome, { code: "outcome-unknown" });
+      await second.outcome;
+      assert.equal(await member.snapshot(), 1);
+    }
+  },
+
+  async "expired calls are sent again in their order, before unsent ones"(start, language) {
+    if (language === "Go") return;
+    await using member = await start();
+    const { text, outcome } = await member.beginCall("earlier");
+    const calls = [await member.beginCall("first", "1"), await member.beginCall("second", "2")];
+    calls.push({ text: envelope("x", "add"), ...await callDuringPause(member) });
+    for (const seq of [2, 3]) member.send({ event: "expired", seq });
+    member.send({ event: "deliver", sender: "a", seq: 1, self: true, text, position: 0 });
+    await outcome;
+    member.send({ event: "resume" });
+    for (const call of calls) {
+      assert.equal(await member.readMulticast(), call.text);
+      member.deliverOwn(call.text);
+      assert.ok("result" in await call.outcome);
     }
   },
 
@@ -238,6 +274,19 @@ testEachClient("calls", {
     assert.deepEqual(await outcome, { code: "outcome-unknown" });
   },
 
+  async "before the first ready, a pause holds calls back after 16 MiB"(start) {
+    await using member = await start("count", { isReady: false });
+    const early = [];
+    for (let i = 0; i < 17; i++) early.push(await member.beginCall("x".repeat(990_000), "big"));
+    const { outcome } = await callDuringPause(member);
+    await member.settle();
+    restoreFullTable(member);
+    member.send({ event: "resume" });
+    assert.deepEqual(await outcome, { code: "outcome-unknown" });
+    member.exit();
+    await Promise.all(early.map((call) => call.outcome));
+  },
+
   async "a paused call isn't sent if it is cancelled, or delivered from elsewhere"(start) {
     await using member = await start();
     const { outcome } = await callDuringPause(member);
@@ -249,13 +298,13 @@ testEachClient("calls", {
   },
 
   async "a paused call fails only if a snapshot may have forgotten its ID"(start) {
-    for (const newestId of ["0", "forgotten"]) {
+    for (const newestId of ["0", "forgotten", REUSED_ID]) {
       await using member = await start();
       member.deliver(envelope(newestId, "add"));
       const { outcome } = await callDuringPause(member);
       restoreFullTable(member);
       member.send({ event: "resume" });
-      if (newestId === "forgotten") {
+      if (newestId !== "0") {
         await member.settle();
         assert.deepEqual(await outcome, { code: "outcome-unknown" });
       } else {

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 from collections import OrderedDict
+from itertools import takewhile
 from typing import Any
 
 from ._errors import CallError, warn
@@ -20,11 +21,11 @@ RESULT_BYTES_MAX = 16 * 2**20
 class Call:
     """A request that waits for its result."""
 
-    def __init__(self, request: str, id: str | None, newest_id: str) -> None:
+    def __init__(self, request: str, id: str | None, ids_added: int) -> None:
         self.message = wrap(request, id)
         self.request = request
         self.id = id or ""
-        self.newest_id = newest_id  # of the table, when the call was made
+        self.ids_added = ids_added  # to the table, when the call was made
         self.future: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
 
     def settle(self, outcome: dict[str, Any]) -> None:
@@ -52,6 +53,7 @@ class RequestTable:
         self._digests: OrderedDict[str, str] = OrderedDict()
         self._outcomes: OrderedDict[str, str] = OrderedDict()  # as JSON
         self._outcome_bytes = 0
+        self.added = 0  # how many IDs this process has seen added, also through snapshots
         for id, digest, outcome in rows:
             self.add(id, digest, outcome)
 
@@ -60,6 +62,7 @@ class RequestTable:
 
     def add(self, id: str, digest: str, outcome: str) -> None:
         self._digests[id] = digest
+        self.added += 1
         if len(self._digests) > REQUEST_IDS_MAX:
             self._outcome_bytes -= len(self._outcomes.pop(self._digests.popitem(last=False)[0], ""))
         if 0 < len(outcome) <= RESULT_BYTES_MAX:
@@ -76,12 +79,18 @@ class RequestTable:
         outcome: dict[str, Any] = json.loads(self._outcomes.get(call.id, "{}"))
         return outcome
 
-    def newest_id(self) -> str:
-        return next(reversed(self._digests), "")
+    def follow(self, earlier: RequestTable) -> None:
+        """Continues the count of the table that this one, from a snapshot, replaces."""
+        self.added += earlier.added
+        newest = next(reversed(earlier._digests), "")
+        # The newest ID alone proves no overlap, since it may have been used again.
+        shared = list(takewhile(earlier.__contains__, self._digests))
+        if newest in shared:
+            self.added -= shared.index(newest) + 1
 
-    def has_all_since(self, id: str) -> bool:
-        """Whether the table is sure to have every ID that was added since this one was the newest."""
-        return len(self._digests) < REQUEST_IDS_MAX or id in self
+    def has_all_since(self, added: int) -> bool:
+        """Whether the table is sure to have every ID that was added since its count had this value."""
+        return self.added - added < REQUEST_IDS_MAX
 
     def rows(self) -> list[tuple[str, str, str]]:
         return [(id, digest, self._outcomes.get(id, "")) for id, digest in self._digests.items()]
@@ -101,6 +110,10 @@ class CallQueue:
         self._calls[call] = None
         if call.id:
             self._by_id.setdefault(call.id, set()).add(call)
+
+    def add_first(self, call: Call) -> None:
+        self.add(call)
+        self._calls.move_to_end(call, last=False)
 
     def pop(self) -> Call:
         call, _ = self._calls.popitem(last=False)

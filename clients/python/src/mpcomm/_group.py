@@ -22,6 +22,9 @@ from ._wire import check_record, encode_record, is_record, read_record_line, to_
 EVENTS_MAX = 10_000
 UNREADY_EVENTS_MAX = 4
 
+# Before the first `ready`, only the member can tell a call's age. So this much is sent despite a pause.
+_EARLY_CHARS_MAX = 16 * 2**20
+
 _CHANGES = {"deliver", "restore"}
 _CONTROLS = {"pause", "resume", "applied-wanted", "expired"}
 _ACTIONS = {
@@ -97,6 +100,8 @@ class Group(asyncio.SubprocessProtocol):
         self._requests = RequestTable()
         self._unsent_calls = CallQueue()
         self._sent_calls: dict[int, Call] = {}  # by `seq`
+        self._finished_seq = 0  # the messages up to here are delivered, or dealt with after their expiry
+        self._expired_seqs: set[int] = set()  # the later calls that the member will never deliver
         self._snapshot_file: str | None = None  # offered by an unanswered `snapshot-wanted`
         self._has_begun = False
         self._is_aborted = False
@@ -107,6 +112,7 @@ class Group(asyncio.SubprocessProtocol):
         self._is_reading = True
         self._busy: set[str] = set()  # what can't take any more
         self._sent = 0
+        self._sent_chars = 0
         self._end: str | None = None
         self._has_left = False
         self._failure: str | None = None
@@ -133,7 +139,7 @@ class Group(asyncio.SubprocessProtocol):
             raise TypeError("call needs join(..., state=...)")
         if id is not None and not self._has_history:
             raise ValueError("request IDs don't work with --from-now-on, because joiners wouldn't know them")
-        call = Call(request, id, self._requests.newest_id())
+        call = Call(request, id, self._requests.added)
         if self._end is not None:
             call.future.set_exception(self._error())
         elif self._is_leaving:
@@ -219,6 +225,8 @@ class Group(asyncio.SubprocessProtocol):
         self.position = event.get("position")
         sender, number = event["sender"], event["seq"]
         seq = number if event.get("self") else 0
+        if seq:
+            self._mark_delivered(seq)
         call = self._sent_calls.get(seq)
         id, digest = unwrap(event)
         if id and id in self._requests:
@@ -297,12 +305,14 @@ class Group(asyncio.SubprocessProtocol):
         if "state" in record:
             event["snapshot"] = record["state"]
         earlier, self._requests = self._requests, RequestTable(record["calls"])
+        self._requests.follow(earlier)
+        self._mark_delivered(event["own"])
         # The snapshot includes these calls, so they won't be delivered.
         for seq in [seq for seq in self._sent_calls if seq <= event["own"]]:
             call = self._sent_calls.pop(seq)
             call.settle(self._requests.outcome(call, {}))
         may_be_old = self.start is not None or "group" in self._busy
-        has_gap = may_be_old and not self._requests.has_all_since(earlier.newest_id())
+        has_gap = may_be_old and not self._requests.has_all_since(earlier.added)
         for id in self._unsent_calls.ids():
             if has_gap or id in self._requests:
                 self._unsent_calls.settle(id, self._requests)
@@ -345,16 +355,32 @@ class Group(asyncio.SubprocessProtocol):
             self._reports_due.append(self._queued_changes)
             self._report_applied()
         elif kind == "expired" and event["seq"] in self._sent_calls:
-            self._expire(self._sent_calls.pop(event["seq"]))
+            self._expired_seqs.add(event["seq"])
 
-    def _expire(self, call: Call) -> None:
-        """Sends a call again if the table proves that no retry was applied, and otherwise settles it."""
-        is_unapplied = call.id not in self._requests and self._requests.has_all_since(call.newest_id)
-        if is_unapplied and not self._is_leaving:
-            self._unsent_calls.add(call)
-            self._send_calls()
-        else:
-            call.settle(self._requests.outcome(call, {"expired": True}))
+    def _mark_delivered(self, seq: int) -> None:
+        """Records the delivery of an own message, after which no earlier call may be sent again."""
+        if self._expired_seqs:
+            for call in self._take_expired(seq):
+                call.settle(self._requests.outcome(call, {"expired": True}))
+        self._finished_seq = max(self._finished_seq, seq)
+
+    def _resend_expired(self) -> None:
+        """Sends the expired calls again, once no message is in flight that they would follow."""
+        if self._finished_seq + len(self._expired_seqs) < self._sent:
+            return
+        for call in reversed(self._take_expired(self._sent)):
+            is_unapplied = call.id not in self._requests and self._requests.has_all_since(call.ids_added)
+            if is_unapplied and not self._is_leaving:
+                self._unsent_calls.add_first(call)
+            else:
+                call.settle(self._requests.outcome(call, {"expired": True}))
+        self._finished_seq = self._sent
+        self._send_calls()
+
+    def _take_expired(self, last_seq: int) -> list[Call]:
+        seqs = [seq for seq in range(self._finished_seq + 1, last_seq + 1) if seq in self._expired_seqs]
+        self._expired_seqs.difference_update(seqs)
+        return [self._sent_calls.pop(seq) for seq in seqs]
 
     def _report_applied(self) -> None:
         while self._reports_due and self._reports_due[0] <= self._applied_changes:
@@ -373,11 +399,12 @@ class Group(asyncio.SubprocessProtocol):
     def _send(self, message: str) -> int:
         self._write_line(f'{{"multicast":{to_json(message)}}}')
         self._sent += 1
+        self._sent_chars += len(message)
         return self._sent
 
     def _holds_calls(self) -> bool:
-        """Before the first `ready`, only the member can tell a call's age, so a pause holds none back."""
-        return "pipe" in self._busy or ("group" in self._busy and self.start is not None)
+        is_early = self.start is None and self._sent_chars < _EARLY_CHARS_MAX
+        return "pipe" in self._busy or ("group" in self._busy and not is_early)
 
     def _send_calls(self, is_forced: bool = False) -> None:
         while self._unsent_calls and self._end is None and (is_forced or not self._holds_calls()):
@@ -438,6 +465,8 @@ class Group(asyncio.SubprocessProtocol):
                 self._has_left = event["event"] == "left"
                 if event.get("fatal"):
                     self._failure = event["reason"]
+            if self._expired_seqs:
+                self._resend_expired()
         if self._state is not None:  # The messages are applied already, so there is no backlog to limit.
             if self._events:
                 self._changed.set()
