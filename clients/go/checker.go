@@ -54,7 +54,10 @@ type snapshotChecker struct {
 	now      func() time.Time
 	sleep    func(time.Duration)
 	warnf    func(format string, args ...any)
-	warned   map[string]bool // kinds of differences, and names of fields
+	warned   map[differenceKind]bool
+
+	// An unexported field whose map has entries from the start, so that its size needn't show a loss.
+	presetField string
 
 	usesFiles    bool
 	hasHistory   bool // without it, the member never asks for a snapshot
@@ -75,7 +78,7 @@ func newSnapshotChecker(state State, isDurable, hasHistory bool) (checker *snaps
 		types:        typeCache{},
 		proven:       map[*fieldInfo]bool{},
 		unstable:     map[string]bool{},
-		warned:       map[string]bool{},
+		warned:       map[differenceKind]bool{},
 		usesFiles:    isDurable && writesFiles,
 		hasHistory:   hasHistory,
 		allowsTrials: hasHistory && (!hasOption || option.TrialRestores()),
@@ -97,7 +100,12 @@ func newSnapshotChecker(state State, isDurable, hasHistory bool) (checker *snaps
 		return nil, err
 	}
 	if checker.allowsTrials && (hasDigest || !checker.usesFiles) {
-		checker.template = copyState(state, checker.types)
+		survey := newImageBuilder(checker.types)
+		survey.buildRoot(snapshot)
+		checker.template = copyState(state, checker.types, func(r reference) bool { return survey.encodedMaps[r] })
+		if !hasDigest {
+			checker.presetField = survey.sizedField
+		}
 	}
 	if checker.template != nil {
 		checker.previous, err = checker.smallSample()
@@ -109,6 +117,9 @@ func newSnapshotChecker(state State, isDurable, hasHistory bool) (checker *snaps
 func (checker *snapshotChecker) afterApply() error {
 	checker.local.afterApply()
 	checker.applied++
+	if checker.applied == 1 && checker.presetField != "" {
+		checker.warnf("in a snapshot, the field %s is checked only by its size. %s", checker.presetField, kindHidden)
+	}
 	isDue := checker.applied&(checker.applied-1) == 0
 	if !isDue || checker.isLarge || checker.spent > maxTrialDuration || !checker.hasHistory {
 		return nil
@@ -222,8 +233,7 @@ func (checker *snapshotChecker) matchesFreshDigest(saved []byte) bool {
 	if !hasDigest || isFresh || checker.template == nil || checker.isSlow {
 		return hasDigest
 	}
-	fresh := copyState(checker.template, checker.types)
-	found, _ := checker.roundTrip(fresh, &stateSample{data: saved, digest: state.Digest()})
+	found, _ := checker.roundTrip(checker.freshState(), &stateSample{data: saved, digest: state.Digest()})
 	return len(found) == 0
 }
 
@@ -261,18 +271,16 @@ func (checker *snapshotChecker) trial(current, previous *stateSample) error {
 	if checker.template == nil {
 		return checker.trialOn(checker.state, current, previous)
 	}
-	restored := copyState(checker.template, checker.types)
-	err := checker.trialOn(restored, current, previous)
-	if err == nil && current.digest == "" && len(current.data) <= maxTrialBytes {
-		for name, d := range lostInFields(checker.state, checker.template, restored, checker.types) {
-			checker.warnOnceFor(name, d)
-		}
-	}
+	err := checker.trialOn(checker.freshState(), current, previous)
 	if errors.Is(err, errRestoreFailed) { // The copy may lack something that the program set up after Join.
 		checker.template, checker.proven = nil, map[*fieldInfo]bool{}
 		return checker.trial(current, nil)
 	}
 	return err
+}
+
+func (checker *snapshotChecker) freshState() State {
+	return copyState(checker.template, checker.types, func(reference) bool { return true })
 }
 
 func (checker *snapshotChecker) trialOn(state State, current, previous *stateSample) error {
@@ -406,12 +414,8 @@ func (checker *snapshotChecker) checkWithoutRestore(snapshot any, current *state
 }
 
 func (checker *snapshotChecker) warnOnce(d difference) {
-	checker.warnOnceFor(string(d.kind), d)
-}
-
-func (checker *snapshotChecker) warnOnceFor(key string, d difference) {
-	if !checker.warned[key] {
-		checker.warned[key] = true
+	if !checker.warned[d.kind] {
+		checker.warned[d.kind] = true
 		checker.warnf("in a snapshot, %v", d)
 	}
 }

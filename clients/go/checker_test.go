@@ -322,29 +322,57 @@ func TestAFieldMayKeepItsNewerValueUntilThatLosesSomething(t *testing.T) {
 	check(t, &keepsMaximum{}, `warning.*\nrefused.*\[0\]`, apply([2]int{2, 7}), snapshot([2]int{1, 8}))
 }
 
-type selfEncoding struct {
-	users map[string]user
-	cache []user
+// tripwire stands for data that another goroutine writes.
+type tripwire struct{}
+
+func (tripwire) MarshalJSON() ([]byte, error) { panic("the checker read a local field") }
+
+type lockedCache struct{ entries map[string]tripwire }
+
+func (c lockedCache) MarshalJSON() ([]byte, error) { return json.Marshal(c.entries) }
+
+type caching struct {
+	program[int]
+	cache map[string]tripwire
 }
 
-func (s *selfEncoding) Apply(Message) any { return nil }
-func (s *selfEncoding) set(value any) {
-	s.users, s.cache = map[string]user{"a": value.(user)}, []user{{role: "cached"}}
+func (s *caching) set(value any) { s.value, s.cache = value.(int), map[string]tripwire{"a": {}} }
+
+func (s *caching) Restore(saved json.RawMessage) {
+	s.program.Restore(saved)
+	s.cache = nil
 }
 
-func (s *selfEncoding) Snapshot() any {
-	data, _ := json.Marshal(s.users)
-	return json.RawMessage(data)
+func TestTrialsReadNoFieldOutsideTheSnapshot(t *testing.T) {
+	check(t, &caching{cache: map[string]tripwire{}}, "", apply(1), apply(2))
 }
 
-func (s *selfEncoding) Restore(saved json.RawMessage) {
-	s.users = nil
-	json.Unmarshal(saved, &s.users)
+func TestJoinCopiesOnlyTheMapsThatJSONReads(t *testing.T) {
+	if check(t, &caching{cache: map[string]tripwire{"a": {}}}, "").template != nil {
+		t.Error("a local map was copied")
+	}
+	if check(t, &program[counts]{value: counts{"a": 1}}, "").template == nil {
+		t.Error("the snapshot's map wasn't copied")
+	}
 }
 
-func TestALossInsideSnapshotCausesOneWarning(t *testing.T) {
-	check(t, &selfEncoding{cache: []user{{}}}, "", apply(user{Name: "a"}))
-	check(t, &selfEncoding{}, `warning.*state.users\["a"\].role`, apply(user{"a", "x"}), apply(user{"b", "x"}))
+func TestAnUnexportedMapIsComparedByItsSize(t *testing.T) {
+	type hiding struct{ cache lockedCache }
+	full := hiding{lockedCache{map[string]tripwire{"a": {}}}}
+	check(t, &program[hiding]{}, "refused.*state.cache", apply(full))
+	check(t, &program[hiding]{value: full, merges: true}, "warning.*cache.*size", apply(full), apply(full))
+}
+
+func TestSharedSlicesHaveASmallImage(t *testing.T) {
+	type node struct{ next []node }
+	var root node
+	for i := 0; i < 16; i++ {
+		root = node{[]node{root, root}}
+	}
+	image, _ := imageOf(root, typeCache{})
+	if size := len(unorderedText(image)); size > 1000 {
+		t.Errorf("the image has %d bytes", size)
+	}
 }
 
 // configured is its own snapshot. It can't be copied if R is a resource.

@@ -32,16 +32,32 @@ const (
 	scopeHiddenPointee // no further pointer is followed
 )
 
+// Slices below an unexported field may share their items or form a cycle, so deeper ones count by size.
+const maxHiddenDepth = 3
+
 type imageBuilder struct {
-	types     typeCache
-	ancestors map[reference]bool
-	hidden    map[*fieldInfo]any
+	types       typeCache
+	ancestors   map[reference]bool
+	hidden      map[*fieldInfo]any
+	encodedMaps map[reference]bool // those that encoding/json iterates too
+	hiddenField string             // the unexported field that is being walked
+	hiddenDepth int                // of slices below it
+	sizedField  string             // an unexported field that has a map with entries
+}
+
+func newImageBuilder(types typeCache) *imageBuilder {
+	return &imageBuilder{
+		types:       types,
+		ancestors:   map[reference]bool{},
+		hidden:      map[*fieldInfo]any{},
+		encodedMaps: map[reference]bool{},
+	}
 }
 
 // imageOf returns the image of a snapshot, and one value of each unexported field that has any.
 func imageOf(snapshot any, types typeCache) (image any, hidden map[*fieldInfo]any) {
-	builder := imageBuilder{types, map[reference]bool{}, map[*fieldInfo]any{}}
-	return builder.build(reflect.ValueOf(&snapshot).Elem(), scopeEncoded), builder.hidden
+	builder := newImageBuilder(types)
+	return builder.buildRoot(snapshot), builder.hidden
 }
 
 // imageOfJSON returns the image of valid JSON.
@@ -52,12 +68,16 @@ func imageOfJSON(encoded []byte) (image any) {
 	return image
 }
 
+func (builder *imageBuilder) buildRoot(snapshot any) any {
+	return builder.build(reflect.ValueOf(&snapshot).Elem(), scopeEncoded)
+}
+
 func (builder *imageBuilder) build(value reflect.Value, scope walkScope) any {
 	info := builder.types.info(value.Type())
 	if scope != scopeEncoded && (info.isResource || isMachinery(value.Type())) {
 		return nil
 	}
-	if info.hasMarshaler {
+	if info.hasMarshaler && (scope == scopeEncoded || !info.hasMap) {
 		encoded, _ := json.Marshal(addressable(value).Addr().Interface())
 		return imageOfJSON(encoded)
 	}
@@ -75,27 +95,45 @@ func (builder *imageBuilder) build(value reflect.Value, scope walkScope) any {
 	case reflect.Struct:
 		return builder.buildStruct(addressable(value), info, scope)
 	case reflect.Slice, reflect.Array:
-		if value.Len() == 0 {
-			return nil
-		}
-		if value.Type().Elem().Kind() == reflect.Uint8 {
-			return bytesImage(addressable(value).Bytes())
-		}
-		items := make([]any, value.Len())
-		for i := range items {
-			items[i] = builder.build(value.Index(i), scope)
-		}
-		return items
+		return builder.buildItems(value, scope)
 	case reflect.UnsafePointer:
 		return !value.IsNil()
 	}
 	return value.Interface()
 }
 
+func (builder *imageBuilder) buildItems(value reflect.Value, scope walkScope) any {
+	if value.Kind() == reflect.Slice {
+		value = reflect.ValueOf(value.Interface()) // Read its length only once.
+	}
+	if value.Len() == 0 {
+		return nil
+	}
+	if value.Type().Elem().Kind() == reflect.Uint8 {
+		return bytesImage(addressable(value).Bytes())
+	}
+	if scope != scopeEncoded && value.Kind() == reflect.Slice {
+		if builder.hiddenDepth == maxHiddenDepth {
+			return value.Len()
+		}
+		builder.hiddenDepth++
+		defer func() { builder.hiddenDepth-- }()
+	}
+	items := make([]any, value.Len())
+	for i := range items {
+		items[i] = builder.build(value.Index(i), scope)
+	}
+	return items
+}
+
 func (builder *imageBuilder) buildReferenced(value reflect.Value, scope walkScope) any {
 	isMap := value.Kind() == reflect.Map
 	if value.IsNil() || isMap && value.Len() == 0 {
 		return nil
+	}
+	if isMap && scope != scopeEncoded {
+		builder.sizedField = builder.hiddenField
+		return value.Len() // Iterating it is a fatal error if another goroutine writes it.
 	}
 	if builder.ancestors[referenceTo(value)] || !isMap && scope == scopeHiddenPointee {
 		return "a reference"
@@ -108,6 +146,7 @@ func (builder *imageBuilder) buildReferenced(value reflect.Value, scope walkScop
 		}
 		return builder.build(value.Elem(), scope)
 	}
+	builder.encodedMaps[referenceTo(value)] = true
 	image := make(map[string]any, value.Len())
 	for entries := value.MapRange(); entries.Next(); {
 		image[builder.buildKey(entries.Key(), scope)] = builder.build(entries.Value(), scope)
@@ -129,18 +168,25 @@ func (builder *imageBuilder) buildKey(key reflect.Value, scope walkScope) string
 
 func (builder *imageBuilder) buildStruct(value reflect.Value, info *typeInfo, scope walkScope) any {
 	if value.Type() == syncMapType {
+		if scope == scopeEncoded {
+			scope = scopeHidden
+		}
 		entries := map[string]any{}
 		value.Addr().Interface().(*sync.Map).Range(func(key, item any) bool {
-			entries[fmt.Sprint(key)] = item
+			entries[fmt.Sprint(key)] = builder.build(reflect.ValueOf(&item).Elem(), scope)
 			return true
 		})
-		return builder.build(reflect.ValueOf(entries), scopeHidden)
+		if len(entries) == 0 {
+			return nil
+		}
+		return entries
 	}
 	image := make(structImage, len(info.fields))
 	for i := range info.fields {
 		field := &info.fields[i]
 		item := fieldOf(value, field.index)
 		if field.isHidden && scope == scopeEncoded {
+			builder.hiddenField = field.name
 			content := builder.build(item, scopeHidden)
 			image[field.name] = hiddenImage{content}
 			if !item.IsZero() {

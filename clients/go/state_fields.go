@@ -1,8 +1,6 @@
 package mpcomm
 
 import (
-	"bytes"
-	"encoding/json"
 	"reflect"
 )
 
@@ -59,34 +57,4 @@ func (fields localFields) removeFrom(found []difference) (others []difference) {
 		}
 	}
 	return others
-}
-
-// lostInFields returns, by field of the state, a loss that a Snapshot hides by encoding that field itself.
-//
-// It reads only those fields of the live state that Restore has changed in the copy. They are replicated
-// state, which no other goroutine writes. A struct with its own lock may have local parts, and is skipped.
-func lostInFields(live, initial, restored State, types typeCache) map[string]difference {
-	contentOf := func(state State, field fieldInfo) any {
-		return fieldOf(addressable(reflect.Indirect(reflect.ValueOf(state))), field.index).Addr().Interface()
-	}
-	lost := map[string]difference{}
-	t := pointee(reflect.TypeOf(live))
-	for _, field := range types.info(t).fields {
-		before, _ := json.Marshal(contentOf(initial, field))
-		after, err := json.Marshal(contentOf(restored, field))
-		if err != nil || bytes.Equal(before, after) || hasLock(pointee(t.Field(field.index).Type)) {
-			continue
-		}
-		if _, err := json.Marshal(contentOf(live, field)); err != nil {
-			continue // Only what JSON can encode has an image.
-		}
-		liveImage, _ := imageOf(contentOf(live, field), types)
-		restoredImage, _ := imageOf(contentOf(restored, field), types)
-		for _, d := range compareImages(liveImage, restoredImage) {
-			if d.kind == kindHidden || d.kind == kindType {
-				lost[field.name] = difference{d.kind, "." + field.name + d.path, d.cause}
-			}
-		}
-	}
-	return lost
 }

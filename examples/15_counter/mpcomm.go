@@ -69,7 +69,10 @@ type mpcommSnapshotChecker struct {
 	now         func() mpcommTime.Time
 	sleep       func(mpcommTime.Duration)
 	mpcommWarnf func(format string, args ...any)
-	warned      map[string]bool // kinds of differences, and names of fields
+	warned      map[mpcommDifferenceKind]bool
+
+	// An unexported field whose map has entries from the start, so that its size needn't show a loss.
+	presetField string
 
 	usesFiles    bool
 	hasHistory   bool // without it, the member never asks for a snapshot
@@ -90,7 +93,7 @@ func mpcommNewSnapshotChecker(state State, isDurable, hasHistory bool) (checker 
 		types:        mpcommTypeCache{},
 		proven:       map[*mpcommFieldInfo]bool{},
 		unstable:     map[string]bool{},
-		warned:       map[string]bool{},
+		warned:       map[mpcommDifferenceKind]bool{},
 		usesFiles:    isDurable && writesFiles,
 		hasHistory:   hasHistory,
 		allowsTrials: hasHistory && (!hasOption || option.TrialRestores()),
@@ -112,7 +115,12 @@ func mpcommNewSnapshotChecker(state State, isDurable, hasHistory bool) (checker 
 		return nil, err
 	}
 	if checker.allowsTrials && (hasDigest || !checker.usesFiles) {
-		checker.template = mpcommCopyState(state, checker.types)
+		survey := mpcommNewImageBuilder(checker.types)
+		survey.buildRoot(snapshot)
+		checker.template = mpcommCopyState(state, checker.types, func(r mpcommReference) bool { return survey.encodedMaps[r] })
+		if !hasDigest {
+			checker.presetField = survey.sizedField
+		}
 	}
 	if checker.template != nil {
 		checker.previous, err = checker.smallSample()
@@ -124,6 +132,9 @@ func mpcommNewSnapshotChecker(state State, isDurable, hasHistory bool) (checker 
 func (checker *mpcommSnapshotChecker) afterApply() error {
 	checker.local.afterApply()
 	checker.applied++
+	if checker.applied == 1 && checker.presetField != "" {
+		checker.mpcommWarnf("in a snapshot, the field %s is checked only by its size. %s", checker.presetField, mpcommKindHidden)
+	}
 	isDue := checker.applied&(checker.applied-1) == 0
 	if !isDue || checker.isLarge || checker.spent > mpcommMaxTrialDuration || !checker.hasHistory {
 		return nil
@@ -237,8 +248,7 @@ func (checker *mpcommSnapshotChecker) matchesFreshDigest(saved []byte) bool {
 	if !hasDigest || isFresh || checker.template == nil || checker.isSlow {
 		return hasDigest
 	}
-	fresh := mpcommCopyState(checker.template, checker.types)
-	found, _ := checker.roundTrip(fresh, &mpcommStateSample{data: saved, digest: state.Digest()})
+	found, _ := checker.roundTrip(checker.freshState(), &mpcommStateSample{data: saved, digest: state.Digest()})
 	return len(found) == 0
 }
 
@@ -276,18 +286,16 @@ func (checker *mpcommSnapshotChecker) trial(current, previous *mpcommStateSample
 	if checker.template == nil {
 		return checker.trialOn(checker.state, current, previous)
 	}
-	restored := mpcommCopyState(checker.template, checker.types)
-	err := checker.trialOn(restored, current, previous)
-	if err == nil && current.digest == "" && len(current.data) <= mpcommMaxTrialBytes {
-		for name, d := range mpcommLostInFields(checker.state, checker.template, restored, checker.types) {
-			checker.warnOnceFor(name, d)
-		}
-	}
+	err := checker.trialOn(checker.freshState(), current, previous)
 	if errors.Is(err, mpcommErrRestoreFailed) { // The copy may lack something that the program set up after Join.
 		checker.template, checker.proven = nil, map[*mpcommFieldInfo]bool{}
 		return checker.trial(current, nil)
 	}
 	return err
+}
+
+func (checker *mpcommSnapshotChecker) freshState() State {
+	return mpcommCopyState(checker.template, checker.types, func(mpcommReference) bool { return true })
 }
 
 func (checker *mpcommSnapshotChecker) trialOn(state State, current, previous *mpcommStateSample) error {
@@ -421,12 +429,8 @@ func (checker *mpcommSnapshotChecker) checkWithoutRestore(snapshot any, current 
 }
 
 func (checker *mpcommSnapshotChecker) warnOnce(d mpcommDifference) {
-	checker.warnOnceFor(string(d.kind), d)
-}
-
-func (checker *mpcommSnapshotChecker) warnOnceFor(key string, d mpcommDifference) {
-	if !checker.warned[key] {
-		checker.warned[key] = true
+	if !checker.warned[d.kind] {
+		checker.warned[d.kind] = true
 		checker.mpcommWarnf("in a snapshot, %v", d)
 	}
 }
@@ -671,15 +675,17 @@ type mpcommReference struct {
 }
 
 type mpcommStateCopier struct {
-	types     mpcommTypeCache
-	copies    map[mpcommReference]mpcommReflect.Value // of pointers and maps
-	count     int
-	hasFailed bool
+	types      mpcommTypeCache
+	copies     map[mpcommReference]mpcommReflect.Value // of pointers and maps
+	canIterate func(mpcommReference) bool
+	count      int
+	hasFailed  bool
 }
 
-// copyState returns a deep copy, or nil if the state is large or holds a resource.
-func mpcommCopyState(state State, types mpcommTypeCache) State {
-	copier := mpcommStateCopier{types: types, copies: map[mpcommReference]mpcommReflect.Value{}}
+// copyState returns a deep copy, or nil if the state is large, holds a resource, or has entries in a map
+// that it can't iterate. Iterating a map while another goroutine writes it is a fatal error.
+func mpcommCopyState(state State, types mpcommTypeCache, canIterate func(mpcommReference) bool) State {
+	copier := mpcommStateCopier{types: types, copies: map[mpcommReference]mpcommReflect.Value{}, canIterate: canIterate}
 	result := copier.copyOf(mpcommReflect.ValueOf(state))
 	if copier.hasFailed {
 		return nil
@@ -742,6 +748,10 @@ func (copier *mpcommStateCopier) copyReferenced(source mpcommReflect.Value) mpco
 	}
 	target := mpcommReflect.MakeMap(source.Type())
 	copier.copies[mpcommReferenceTo(source)] = target
+	if !copier.canIterate(mpcommReferenceTo(source)) {
+		copier.hasFailed = source.Len() > 0
+		return target
+	}
 	for entries := source.MapRange(); entries.Next() && !copier.hasFailed; {
 		target.SetMapIndex(copier.copyOf(entries.Key()), copier.copyOf(entries.Value()))
 	}
@@ -1175,16 +1185,32 @@ const (
 	mpcommScopeHiddenPointee // no further pointer is followed
 )
 
+// Slices below an unexported field may share their items or form a cycle, so deeper ones count by size.
+const mpcommMaxHiddenDepth = 3
+
 type mpcommImageBuilder struct {
-	types     mpcommTypeCache
-	ancestors map[mpcommReference]bool
-	hidden    map[*mpcommFieldInfo]any
+	types       mpcommTypeCache
+	ancestors   map[mpcommReference]bool
+	hidden      map[*mpcommFieldInfo]any
+	encodedMaps map[mpcommReference]bool // those that encoding/json iterates too
+	hiddenField string                   // the unexported field that is being walked
+	hiddenDepth int                      // of slices below it
+	sizedField  string                   // an unexported field that has a map with entries
+}
+
+func mpcommNewImageBuilder(types mpcommTypeCache) *mpcommImageBuilder {
+	return &mpcommImageBuilder{
+		types:       types,
+		ancestors:   map[mpcommReference]bool{},
+		hidden:      map[*mpcommFieldInfo]any{},
+		encodedMaps: map[mpcommReference]bool{},
+	}
 }
 
 // imageOf returns the image of a snapshot, and one value of each unexported field that has any.
 func mpcommImageOf(snapshot any, types mpcommTypeCache) (image any, hidden map[*mpcommFieldInfo]any) {
-	builder := mpcommImageBuilder{types, map[mpcommReference]bool{}, map[*mpcommFieldInfo]any{}}
-	return builder.build(mpcommReflect.ValueOf(&snapshot).Elem(), mpcommScopeEncoded), builder.hidden
+	builder := mpcommNewImageBuilder(types)
+	return builder.buildRoot(snapshot), builder.hidden
 }
 
 // imageOfJSON returns the image of valid JSON.
@@ -1195,12 +1221,16 @@ func mpcommImageOfJSON(encoded []byte) (image any) {
 	return image
 }
 
+func (builder *mpcommImageBuilder) buildRoot(snapshot any) any {
+	return builder.build(mpcommReflect.ValueOf(&snapshot).Elem(), mpcommScopeEncoded)
+}
+
 func (builder *mpcommImageBuilder) build(value mpcommReflect.Value, scope mpcommWalkScope) any {
 	info := builder.types.info(value.Type())
 	if scope != mpcommScopeEncoded && (info.isResource || mpcommIsMachinery(value.Type())) {
 		return nil
 	}
-	if info.hasMarshaler {
+	if info.hasMarshaler && (scope == mpcommScopeEncoded || !info.hasMap) {
 		encoded, _ := json.Marshal(mpcommAddressable(value).Addr().Interface())
 		return mpcommImageOfJSON(encoded)
 	}
@@ -1218,27 +1248,45 @@ func (builder *mpcommImageBuilder) build(value mpcommReflect.Value, scope mpcomm
 	case mpcommReflect.Struct:
 		return builder.buildStruct(mpcommAddressable(value), info, scope)
 	case mpcommReflect.Slice, mpcommReflect.Array:
-		if value.Len() == 0 {
-			return nil
-		}
-		if value.Type().Elem().Kind() == mpcommReflect.Uint8 {
-			return mpcommBytesImage(mpcommAddressable(value).Bytes())
-		}
-		items := make([]any, value.Len())
-		for i := range items {
-			items[i] = builder.build(value.Index(i), scope)
-		}
-		return items
+		return builder.buildItems(value, scope)
 	case mpcommReflect.UnsafePointer:
 		return !value.IsNil()
 	}
 	return value.Interface()
 }
 
+func (builder *mpcommImageBuilder) buildItems(value mpcommReflect.Value, scope mpcommWalkScope) any {
+	if value.Kind() == mpcommReflect.Slice {
+		value = mpcommReflect.ValueOf(value.Interface()) // Read its length only once.
+	}
+	if value.Len() == 0 {
+		return nil
+	}
+	if value.Type().Elem().Kind() == mpcommReflect.Uint8 {
+		return mpcommBytesImage(mpcommAddressable(value).Bytes())
+	}
+	if scope != mpcommScopeEncoded && value.Kind() == mpcommReflect.Slice {
+		if builder.hiddenDepth == mpcommMaxHiddenDepth {
+			return value.Len()
+		}
+		builder.hiddenDepth++
+		defer func() { builder.hiddenDepth-- }()
+	}
+	items := make([]any, value.Len())
+	for i := range items {
+		items[i] = builder.build(value.Index(i), scope)
+	}
+	return items
+}
+
 func (builder *mpcommImageBuilder) buildReferenced(value mpcommReflect.Value, scope mpcommWalkScope) any {
 	isMap := value.Kind() == mpcommReflect.Map
 	if value.IsNil() || isMap && value.Len() == 0 {
 		return nil
+	}
+	if isMap && scope != mpcommScopeEncoded {
+		builder.sizedField = builder.hiddenField
+		return value.Len() // Iterating it is a fatal error if another goroutine writes it.
 	}
 	if builder.ancestors[mpcommReferenceTo(value)] || !isMap && scope == mpcommScopeHiddenPointee {
 		return "a reference"
@@ -1251,6 +1299,7 @@ func (builder *mpcommImageBuilder) buildReferenced(value mpcommReflect.Value, sc
 		}
 		return builder.build(value.Elem(), scope)
 	}
+	builder.encodedMaps[mpcommReferenceTo(value)] = true
 	image := make(map[string]any, value.Len())
 	for entries := value.MapRange(); entries.Next(); {
 		image[builder.buildKey(entries.Key(), scope)] = builder.build(entries.Value(), scope)
@@ -1272,18 +1321,25 @@ func (builder *mpcommImageBuilder) buildKey(key mpcommReflect.Value, scope mpcom
 
 func (builder *mpcommImageBuilder) buildStruct(value mpcommReflect.Value, info *mpcommTypeInfo, scope mpcommWalkScope) any {
 	if value.Type() == mpcommSyncMapType {
+		if scope == mpcommScopeEncoded {
+			scope = mpcommScopeHidden
+		}
 		entries := map[string]any{}
 		value.Addr().Interface().(*sync.Map).Range(func(key, item any) bool {
-			entries[fmt.Sprint(key)] = item
+			entries[fmt.Sprint(key)] = builder.build(mpcommReflect.ValueOf(&item).Elem(), scope)
 			return true
 		})
-		return builder.build(mpcommReflect.ValueOf(entries), mpcommScopeHidden)
+		if len(entries) == 0 {
+			return nil
+		}
+		return entries
 	}
 	image := make(mpcommStructImage, len(info.fields))
 	for i := range info.fields {
 		field := &info.fields[i]
 		item := mpcommFieldOf(value, field.index)
 		if field.isHidden && scope == mpcommScopeEncoded {
+			builder.hiddenField = field.name
 			content := builder.build(item, mpcommScopeHidden)
 			image[field.name] = mpcommHiddenImage{content}
 			if !item.IsZero() {
@@ -1860,40 +1916,11 @@ func (fields mpcommLocalFields) removeFrom(found []mpcommDifference) (others []m
 	return others
 }
 
-// lostInFields returns, by field of the state, a loss that a Snapshot hides by encoding that field itself.
-//
-// It reads only those fields of the live state that Restore has changed in the copy. They are replicated
-// state, which no other goroutine writes. A struct with its own lock may have local parts, and is skipped.
-func mpcommLostInFields(live, initial, restored State, types mpcommTypeCache) map[string]mpcommDifference {
-	contentOf := func(state State, field mpcommFieldInfo) any {
-		return mpcommFieldOf(mpcommAddressable(mpcommReflect.Indirect(mpcommReflect.ValueOf(state))), field.index).Addr().Interface()
-	}
-	lost := map[string]mpcommDifference{}
-	t := mpcommPointee(mpcommReflect.TypeOf(live))
-	for _, field := range types.info(t).fields {
-		before, _ := json.Marshal(contentOf(initial, field))
-		after, err := json.Marshal(contentOf(restored, field))
-		if err != nil || bytes.Equal(before, after) || mpcommHasLock(mpcommPointee(t.Field(field.index).Type)) {
-			continue
-		}
-		if _, err := json.Marshal(contentOf(live, field)); err != nil {
-			continue // Only what JSON can encode has an image.
-		}
-		liveImage, _ := mpcommImageOf(contentOf(live, field), types)
-		restoredImage, _ := mpcommImageOf(contentOf(restored, field), types)
-		for _, d := range mpcommCompareImages(liveImage, restoredImage) {
-			if d.kind == mpcommKindHidden || d.kind == mpcommKindType {
-				lost[field.name] = mpcommDifference{d.kind, "." + field.name + d.path, d.cause}
-			}
-		}
-	}
-	return lost
-}
-
 // typeInfo says how encoding/json treats a type.
 type mpcommTypeInfo struct {
 	fields       []mpcommFieldInfo // of a struct, without those that aren't state
 	hasMarshaler bool
+	hasMap       bool // whether it is a map, or has one at any depth
 	isLossy      bool // whether JSON may lose a part of any value of it, such as a shadowed field
 	isExact      bool // whether JSON keeps every value of it, apart from invalid UTF-8
 	isResource   bool // whether it is a channel, a file, a connection, a service or the like
@@ -1923,8 +1950,9 @@ func (types mpcommTypeCache) info(t mpcommReflect.Type) *mpcommTypeInfo {
 	}
 	info := &mpcommTypeInfo{
 		hasMarshaler: mpcommIsMarshaler(mpcommReflect.PointerTo(t)),
+		hasMap:       mpcommHoldsType(t, func(t mpcommReflect.Type) bool { return t.Kind() == mpcommReflect.Map }, map[mpcommReflect.Type]bool{}),
 		isResource:   mpcommIsResourceType(t) || mpcommIsService(mpcommPointee(t)),
-		hasResource:  mpcommHoldsResource(t, map[mpcommReflect.Type]bool{}),
+		hasResource:  mpcommHoldsResource(t),
 	}
 	types[t] = info // A recursive type finds itself here, as inexact.
 	switch t.Kind() {
@@ -2034,7 +2062,7 @@ func mpcommIsResourceType(t mpcommReflect.Type) bool {
 		// The element decides.
 		case mpcommReflect.Struct:
 			_, canClose := mpcommReflect.New(t).Interface().(io.Closer)
-			return mpcommResourceName.MatchString(t.String()) || canClose && mpcommHoldsResource(t, map[mpcommReflect.Type]bool{})
+			return mpcommResourceName.MatchString(t.String()) || canClose && mpcommHoldsResource(t)
 		default:
 			return t.Kind() == mpcommReflect.Chan
 		}
@@ -2044,7 +2072,7 @@ func mpcommIsResourceType(t mpcommReflect.Type) bool {
 
 // isService says whether other goroutines work in a struct, so that reading it would be a data race.
 func mpcommIsService(t mpcommReflect.Type) bool {
-	return t == mpcommReflect.TypeOf((*Group)(nil)).Elem() || mpcommHasLock(t) && mpcommHoldsResource(t, map[mpcommReflect.Type]bool{})
+	return t == mpcommReflect.TypeOf((*Group)(nil)).Elem() || mpcommHasLock(t) && mpcommHoldsResource(t)
 }
 
 func mpcommHasLock(t mpcommReflect.Type) bool {
@@ -2056,8 +2084,14 @@ func mpcommHasLock(t mpcommReflect.Type) bool {
 	return false
 }
 
-func mpcommHoldsResource(t mpcommReflect.Type, seen map[mpcommReflect.Type]bool) bool {
-	if t.Kind() == mpcommReflect.Chan || t.Kind() == mpcommReflect.Struct && mpcommResourceName.MatchString(t.String()) {
+func mpcommHoldsResource(t mpcommReflect.Type) bool {
+	return mpcommHoldsType(t, func(t mpcommReflect.Type) bool {
+		return t.Kind() == mpcommReflect.Chan || t.Kind() == mpcommReflect.Struct && mpcommResourceName.MatchString(t.String())
+	}, map[mpcommReflect.Type]bool{})
+}
+
+func mpcommHoldsType(t mpcommReflect.Type, matches func(mpcommReflect.Type) bool, seen map[mpcommReflect.Type]bool) bool {
+	if matches(t) {
 		return true
 	}
 	if seen[t] {
@@ -2066,12 +2100,12 @@ func mpcommHoldsResource(t mpcommReflect.Type, seen map[mpcommReflect.Type]bool)
 	seen[t] = true
 	switch t.Kind() {
 	case mpcommReflect.Pointer, mpcommReflect.Slice, mpcommReflect.Array:
-		return mpcommHoldsResource(t.Elem(), seen)
+		return mpcommHoldsType(t.Elem(), matches, seen)
 	case mpcommReflect.Map:
-		return mpcommHoldsResource(t.Key(), seen) || mpcommHoldsResource(t.Elem(), seen)
+		return mpcommHoldsType(t.Key(), matches, seen) || mpcommHoldsType(t.Elem(), matches, seen)
 	case mpcommReflect.Struct:
 		for i := 0; i < t.NumField(); i++ {
-			if mpcommHoldsResource(t.Field(i).Type, seen) {
+			if mpcommHoldsType(t.Field(i).Type, matches, seen) {
 				return true
 			}
 		}
