@@ -193,6 +193,11 @@ def read_record_line(file: BinaryIO) -> bytes:
 
 _PARTS_MAX = 2000
 
+# A walk of the program's attributes ends after this many items. No early trial's snapshot has more.
+_ITEMS_MAX = 2**17
+
+_COLLECTION_TYPES = (dict, list, tuple, set, frozenset, deque)
+
 # A copy of a state shares these with the original.
 _SHARED_TYPES = (
     type,
@@ -266,12 +271,31 @@ def check_digest(digest: object) -> str:
     return digest
 
 
+def _item_count(value: object) -> int:
+    return len(value) if isinstance(value, _COLLECTION_TYPES) else 0
+
+
+def is_small_tree(value: object) -> bool:
+    """Whether nested collections have few items, if a shared one counts once for each path to it."""
+    pending: list[Any] = [value]
+    for item in pending:
+        if count := _item_count(item):
+            if len(pending) + count > _ITEMS_MAX:
+                return False
+            pending += item.values() if isinstance(item, dict) else item
+    return True
+
+
 def parts_of(state: object) -> list[object]:
     """Returns the objects that a state consists of, nearest first, and only so many."""
     parts, seen = [state], {id(state)}
+    items_left = _ITEMS_MAX
     for part in parts:
         if isinstance(part, _SHARED_TYPES) or hasattr(type(part), "__del__"):
             continue
+        if _item_count(part) > items_left:
+            continue
+        items_left -= _item_count(part)
         for referent in gc.get_referents(part):
             if id(referent) not in seen and not isinstance(referent, (str, int, float)):
                 seen.add(id(referent))
@@ -284,6 +308,8 @@ def parts_of(state: object) -> list[object]:
 def copy_state(state: object) -> Any:
     """Returns a deep copy, or None if the state is large or holds a resource, such as a file or database."""
     parts = parts_of(state)
+    if sum(map(_item_count, parts)) > _ITEMS_MAX:
+        return None
     shared = {id(part): part for part in parts if isinstance(part, _SHARED_TYPES)}
     if len(parts) == _PARTS_MAX or any(hasattr(type(part), "__del__") for part in parts):
         return None  # The copy's finalizer could release the original's resource.
@@ -377,7 +403,7 @@ def lists_in_set_order(value: Any, parts: list[object]) -> Iterator[Difference]:
     """Finds lists that are made from a set among `parts`.
 
     Their order depends on the process's hash seed, so no trial within one process need show it."""
-    sets = [_as_rows(part) for part in parts if isinstance(part, (set, frozenset))]
+    sets = [_as_rows(part) for part in parts if isinstance(part, (set, frozenset)) and is_small_tree(part)]
     orders = {repr(each) for each in sets if _is_in_hash_order(each)}
     # A set may only be the index of a sequence, and have the same order by chance.
     sequences = [part for part in parts if isinstance(part, (list, dict, deque))]
@@ -391,7 +417,7 @@ def lists_in_set_order(value: Any, parts: list[object]) -> Iterator[Difference]:
             pending += [
                 (f"{path}[{i}]", child) for i, child in enumerate(item) if type(child) not in _SCALARS
             ]
-        elif rows not in map(_as_rows, sequences):
+        elif rows not in (_as_rows(each) for each in sequences if len(each) == len(rows)):
             yield Difference(Kind.ORDER, path, "has the order of a set")
 
 
@@ -452,7 +478,10 @@ def keys_lost_in_fields(live: object, restored: object) -> Iterator[tuple[str, D
         if not isinstance(value, (dict, list)) or not value:
             continue
         try:
-            found = list(differences(image_of(getattr(live, name, None)), image_of(value), f"self.{name}"))
+            original = getattr(live, name, None)
+            if not is_small_tree(original) or not is_small_tree(value):
+                continue
+            found = list(differences(image_of(original), image_of(value), f"self.{name}"))
         except (TypeError, ValueError, RuntimeError):
             continue  # It isn't JSON, or it is a local field that another thread changes.
         yield from ((name, each) for each in found if each.kind is Kind.KEY)

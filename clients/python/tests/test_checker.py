@@ -7,6 +7,7 @@ import json
 import pickle
 import sqlite3
 import threading
+import tracemalloc
 import unittest
 from collections import OrderedDict, defaultdict, namedtuple
 from unittest import mock
@@ -200,6 +201,33 @@ class CheckerTest(unittest.TestCase):
                 {1: threading.Lock()}, Program(load, lambda value: json.loads(json.dumps(value)))
             )
             self.check(program, [apply({7: 1}), apply({8: 1})], expected)
+
+    def test_work_outside_the_snapshot_is_bounded(self):
+        def shared(old, saved):
+            value = [0]
+            for depth in range(saved[0]):
+                value = [depth + 1, value, value]
+            return value
+
+        def grow(resource):
+            return lambda program, checker: holding(resource, program)
+
+        large = ["a"] * 2**20
+        graph = Program(shared, lambda value: value[:1])
+        graph.value = [0]
+        for name, program, steps in [
+            ("shared references", graph, [apply(shared(None, [17]))]),
+            ("a large list at join", holding(large, Program()), [apply([1])]),
+            ("a large list later", holding(["a"], Program()), [grow(large), apply([1]), snapshot([1])]),
+            ("a large set", Program(), [grow(set(range(2**20))), snapshot([1])]),
+        ]:
+            with self.subTest(name):
+                tracemalloc.start()
+                try:
+                    self.check(program, steps, "")
+                    self.assertLess(tracemalloc.get_traced_memory()[1], 2**22)
+                finally:
+                    tracemalloc.stop()
 
     def test_a_digest_method_that_does_not_fit_counts_as_none(self):
         for method in lambda: 7, lambda text: text:

@@ -10,6 +10,7 @@ from itertools import chain
 from typing import Any, NamedTuple
 
 from ._errors import SnapshotError
+from ._state import is_small_tree
 from ._wire import to_json
 
 _SCALARS = frozenset({str, int, float, bool, type(None)})
@@ -93,7 +94,7 @@ def lists_in_set_order(value: Any, parts: list[object]) -> Iterator[Difference]:
     """Finds lists that are made from a set among `parts`.
 
     Their order depends on the process's hash seed, so no trial within one process need show it."""
-    sets = [_as_rows(part) for part in parts if isinstance(part, (set, frozenset))]
+    sets = [_as_rows(part) for part in parts if isinstance(part, (set, frozenset)) and is_small_tree(part)]
     orders = {repr(each) for each in sets if _is_in_hash_order(each)}
     # A set may only be the index of a sequence, and have the same order by chance.
     sequences = [part for part in parts if isinstance(part, (list, dict, deque))]
@@ -107,7 +108,7 @@ def lists_in_set_order(value: Any, parts: list[object]) -> Iterator[Difference]:
             pending += [
                 (f"{path}[{i}]", child) for i, child in enumerate(item) if type(child) not in _SCALARS
             ]
-        elif rows not in map(_as_rows, sequences):
+        elif rows not in (_as_rows(each) for each in sequences if len(each) == len(rows)):
             yield Difference(Kind.ORDER, path, "has the order of a set")
 
 
@@ -168,7 +169,10 @@ def keys_lost_in_fields(live: object, restored: object) -> Iterator[tuple[str, D
         if not isinstance(value, (dict, list)) or not value:
             continue
         try:
-            found = list(differences(image_of(getattr(live, name, None)), image_of(value), f"self.{name}"))
+            original = getattr(live, name, None)
+            if not is_small_tree(original) or not is_small_tree(value):
+                continue
+            found = list(differences(image_of(original), image_of(value), f"self.{name}"))
         except (TypeError, ValueError, RuntimeError):
             continue  # It isn't JSON, or it is a local field that another thread changes.
         yield from ((name, each) for each in found if each.kind is Kind.KEY)
