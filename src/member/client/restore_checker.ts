@@ -15,12 +15,17 @@ import {
 import {
   type Difference,
   findDifferences,
+  findUnrestored,
+  hasSameJson,
   isLoss,
+  mayBeForgotten,
   mayHaveRemoved,
   overlap,
+  type UnrestoredField,
+  valueAt,
   worstOf,
 } from "./state_difference.ts";
-import type { EncodedState, UnsupportedValue } from "./state_encoding.ts";
+import { type EncodedState, formatPath, type UnsupportedValue } from "./state_encoding.ts";
 
 /** Early checks end once they and the real restores have taken this long in total. */
 const EARLY_CHECK_BUDGET_MS = 2000;
@@ -51,6 +56,10 @@ export class RestoreChecker {
   readonly #state: ProgramState;
   /** The state to go back to in the next trial. */
   #previous: StateCopy | null = null;
+  /** Null if no trial can go back to it. */
+  readonly #initial: StateCopy | null;
+  /** What the first real restore left at its initial value, until a trial has shown why. */
+  readonly #unrestored = new Set<UnrestoredField>();
   #messageCount = 0;
   #nextEarlyCheck = 1;
   #spentMs = 0;
@@ -72,6 +81,7 @@ export class RestoreChecker {
     // The initial state is never sent, so it may be a placeholder such as `Infinity` or null.
     else if (encoded?.lostValue) this.#warnUnsupported(encoded.lostValue);
     else if (initial.json !== "null") this.#previous = initial;
+    this.#initial = this.#previous;
   }
 
   get isEarlyCheckDue(): boolean {
@@ -130,7 +140,9 @@ export class RestoreChecker {
     this.#hasRestored = true;
     const isCheap = sizeBytes <= MAX_TRIAL_BYTES && this.#spentMs < EARLY_CHECK_BUDGET_MS;
     if (!isCheap) this.#nextEarlyCheck = Infinity;
-    const differences = compare(saved, await this.#state.fingerprint());
+    const restored = await this.#state.fingerprint();
+    if (isFresh) this.#recordUnrestored(saved.json, restored.json);
+    const differences = compare(saved, restored);
     const difference = worstOf(differences);
     if (difference === undefined) this.#isRestoreProven = true;
     else if (!isFresh || difference.kind === "order") await this.#judge(differences);
@@ -145,6 +157,43 @@ export class RestoreChecker {
           "has migrated the snapshot of an older version",
       );
     }
+  }
+
+  #recordUnrestored(saved: string | null, restored: string | null): void {
+    const initial = this.#initial?.encoded?.json;
+    if (initial === undefined || saved === null || restored === null || saved === restored) return;
+    // A program with its own database may skip the whole snapshot.
+    if (restored === initial) return;
+    const fields = findUnrestored(JSON.parse(initial), JSON.parse(saved), JSON.parse(restored));
+    for (const field of fields) this.#unrestored.add(field);
+  }
+
+  /**
+   * Refuses a field that `restore` takes neither forward nor back. A migration only fails at the
+   * former, and a monotonic counter at the latter. Until a message changes the field, it may be a
+   * constant, such as a version number.
+   */
+  async #tryUnrestored(current: StateCopy, own: number): Promise<void> {
+    if (this.#unrestored.size === 0 || !this.#allowsTrials || !this.#state.allowsGoingBack) return;
+    const before = JSON.parse(current.encoded!.json);
+    const suspects = [...this.#unrestored].filter((field) => mayBeForgotten(field, before));
+    if (suspects.length === 0) return;
+    for (const field of suspects) this.#unrestored.delete(field);
+    const initial = this.#initial!;
+    const restored = await this.#state.roundTrip(initial, own).catch(() => current);
+    await this.#tryRoundTrip(current, own);
+    if (restored.json === current.json || compare(initial, restored).length === 0) return;
+    const after = JSON.parse(restored.encoded!.json);
+    const kept = suspects.filter(({ keys }) =>
+      hasSameJson(valueAt(before, keys), valueAt(after, keys))
+    );
+    if (kept.length === 0) return;
+    await this.#detectDrift(DRIFT_PROBE_MS);
+    const path = kept.map(({ keys }) => formatPath(keys)).find((path) =>
+      !this.#driftingPaths.has(path)
+    );
+    if (path === undefined) return;
+    throw new SnapshotRefusal(`restore ignores ${path}, so the snapshot's value is lost. ${CURE}`);
   }
 
   async #copy(): Promise<StateCopy> {
@@ -165,6 +214,7 @@ export class RestoreChecker {
   async #check(current: StateCopy, wantsTrial: boolean, own: number): Promise<void> {
     const { encoded } = current;
     if (encoded?.lostContent) throw lossRefusal(encoded.lostContent);
+    await this.#tryUnrestored(current, own);
     const previous = this.#previous;
     // A program with its own database keeps its state while it skips messages. Leave it alone.
     const isNew = previous === null || previous.json !== current.json ||

@@ -57,6 +57,56 @@ export function mayHaveRemoved(earlier: unknown, later: unknown): boolean {
     Object.keys(earlier).some((key) => mayHaveRemoved(earlier[key], childOf(later, key)));
 }
 
+/** A scalar or an empty collection of the initial state, which a restore should have changed. */
+export interface UnrestoredField {
+  readonly keys: Path;
+  readonly initial: unknown;
+  readonly saved: unknown;
+}
+
+/** Compares three parsed states. A field that one of them lacks has been migrated. */
+export function findUnrestored(
+  initial: unknown,
+  saved: unknown,
+  restored: unknown,
+  keys: Path = [],
+): UnrestoredField[] {
+  if (saved === undefined || restored === undefined) return [];
+  const children = Array.isArray(initial)
+    ? [...initial.keys()]
+    : Object.keys(isObject(initial) ? initial : {});
+  if (children.length === 0) {
+    return hasSameJson(initial, restored) && !hasSameJson(initial, saved)
+      ? [{ keys, initial, saved }]
+      : [];
+  }
+  return children.flatMap((key) =>
+    findUnrestored(childOf(initial, key), childOf(saved, key), childOf(restored, key), [
+      ...keys,
+      key,
+    ])
+  );
+}
+
+/**
+ * Whether a field has changed in a later state, other than away from its saved value. A counter that
+ * never goes back does that if it starts beyond the saved value.
+ */
+export function mayBeForgotten({ keys, initial, saved }: UnrestoredField, later: unknown): boolean {
+  const value = valueAt(later, keys);
+  if (value === undefined || hasSameJson(initial, value)) return false;
+  const isOrdered = typeof initial === "number" || typeof initial === "string";
+  return !isOrdered || (saved! < initial) !== (initial < value!);
+}
+
+export function valueAt(state: unknown, keys: Path): unknown {
+  return keys.reduce(childOf, state);
+}
+
+export function hasSameJson(a: unknown, b: unknown): boolean {
+  return JSON.stringify(a) === JSON.stringify(b);
+}
+
 function compareChildren(
   saved: object,
   restored: object,
@@ -92,7 +142,8 @@ function unorderedText(value: unknown): string {
   return `{${fields.sort()}}`;
 }
 
-function childOf(parent: object, key: string | number): unknown {
+function childOf(parent: unknown, key: string | number): unknown {
+  if (typeof parent !== "object" || parent === null) return undefined;
   return Object.hasOwn(parent, key) ? (parent as Fields)[key] : undefined;
 }
 
