@@ -276,7 +276,7 @@ testEachClient("calls", {
 
   async "before the first ready, a pause holds calls back after 16 MiB"(start) {
     await using member = await start("count", { isReady: false });
-    const early = [];
+    const early: { readonly outcome: Promise<unknown> }[] = [];
     for (let i = 0; i < 17; i++) early.push(await member.beginCall("x".repeat(990_000), "big"));
     const { outcome } = await callDuringPause(member);
     await member.settle();
