@@ -280,6 +280,7 @@ import "./member/cli/store_test.ts";
 import "./member/client/calls_test.ts";
 import "./member/client/durable_calls_test.ts";
 import "./member/client/group_test.ts";
+import "./member/client/restore_checker_test.ts";
 import "./member/client/restores_test.ts";
 import "./member/client/snapshots_test.ts";
 import "./member/host/backup/backup_client_test.ts";
