@@ -56,9 +56,6 @@ type snapshotChecker struct {
 	warnf    func(format string, args ...any)
 	warned   map[differenceKind]bool
 
-	// An unexported field whose map has entries from the start, so that its size needn't show a loss.
-	presetField string
-
 	usesFiles    bool
 	hasHistory   bool // without it, the member never asks for a snapshot
 	allowsTrials bool
@@ -100,12 +97,7 @@ func newSnapshotChecker(state State, isDurable, hasHistory bool) (checker *snaps
 		return nil, err
 	}
 	if checker.allowsTrials && (hasDigest || !checker.usesFiles) {
-		survey := newImageBuilder(checker.types)
-		survey.buildRoot(snapshot)
-		checker.template = copyState(state, checker.types, func(r reference) bool { return survey.encodedMaps[r] })
-		if !hasDigest {
-			checker.presetField = survey.sizedField
-		}
+		checker.template = copyState(state, checker.types)
 	}
 	if checker.template != nil {
 		checker.previous, err = checker.smallSample()
@@ -117,9 +109,6 @@ func newSnapshotChecker(state State, isDurable, hasHistory bool) (checker *snaps
 func (checker *snapshotChecker) afterApply() error {
 	checker.local.afterApply()
 	checker.applied++
-	if checker.applied == 1 && checker.presetField != "" {
-		checker.warnf("in a snapshot, the field %s is checked only by its size. %s", checker.presetField, kindHidden)
-	}
 	isDue := checker.applied&(checker.applied-1) == 0
 	if !isDue || checker.isLarge || checker.spent > maxTrialDuration || !checker.hasHistory {
 		return nil
@@ -280,7 +269,7 @@ func (checker *snapshotChecker) trial(current, previous *stateSample) error {
 }
 
 func (checker *snapshotChecker) freshState() State {
-	return copyState(checker.template, checker.types, func(reference) bool { return true })
+	return copyState(checker.template, checker.types)
 }
 
 func (checker *snapshotChecker) trialOn(state State, current, previous *stateSample) error {

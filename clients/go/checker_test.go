@@ -327,10 +327,6 @@ type tripwire struct{}
 
 func (tripwire) MarshalJSON() ([]byte, error) { panic("the checker read a local field") }
 
-type lockedCache struct{ entries map[string]tripwire }
-
-func (c lockedCache) MarshalJSON() ([]byte, error) { return json.Marshal(c.entries) }
-
 type caching struct {
 	program[int]
 	cache map[string]tripwire
@@ -347,29 +343,50 @@ func TestTrialsReadNoFieldOutsideTheSnapshot(t *testing.T) {
 	check(t, &caching{cache: map[string]tripwire{}}, "", apply(1), apply(2))
 }
 
-func TestJoinCopiesOnlyTheMapsThatJSONReads(t *testing.T) {
-	if check(t, &caching{cache: map[string]tripwire{"a": {}}}, "").template != nil {
-		t.Error("a local map was copied")
-	}
-	if check(t, &program[counts]{value: counts{"a": 1}}, "").template == nil {
-		t.Error("the snapshot's map wasn't copied")
-	}
+func TestALocalMapDoesNotPreventTrials(t *testing.T) {
+	forgetful := program[int]{fix: func(n *int) { *n = 0 }}
+	check(t, &caching{forgetful, map[string]tripwire{"a": {}}}, "refused.*from 1 to 0", apply(1))
 }
 
-func TestAnUnexportedMapIsComparedByItsSize(t *testing.T) {
-	type hiding struct{ cache lockedCache }
-	full := hiding{lockedCache{map[string]tripwire{"a": {}}}}
-	check(t, &program[hiding]{}, "refused.*state.cache", apply(full))
-	check(t, &program[hiding]{value: full, merges: true}, "warning.*cache.*size", apply(full), apply(full))
+type lazyIndex struct {
+	entries counts
+	isDirty bool
 }
 
-func TestSharedSlicesHaveASmallImage(t *testing.T) {
-	type node struct{ next []node }
-	var root node
+func (index lazyIndex) MarshalJSON() ([]byte, error) { return json.Marshal(index.entries) }
+
+func TestAnUnexportedMapIsComparedByItsContent(t *testing.T) {
+	type bank struct {
+		Names    []string
+		balances counts
+	}
+	rebuildKeys := func(b *bank) {
+		b.balances = counts{}
+		for _, name := range b.Names {
+			b.balances[name] = 0
+		}
+	}
+	t.Run("lost values", roundTrip(bank{[]string{"a"}, counts{"a": 10}}, rebuildKeys, "refused.*state.balances"))
+
+	type indexed struct {
+		Items counts
+		index lazyIndex
+	}
+	rebuild := func(s *indexed) { s.index.entries = s.Items }
+	t.Run("own marshaler", roundTrip(indexed{counts{"a": 1}, lazyIndex{counts{"a": 1}, true}}, rebuild, ""))
+}
+
+func TestSharedCollectionsHaveASmallImage(t *testing.T) {
+	type node struct {
+		items   []node
+		entries map[int]node
+	}
+	var slices, maps node
 	for i := 0; i < 16; i++ {
-		root = node{[]node{root, root}}
+		slices = node{items: []node{slices, slices}}
+		maps = node{entries: map[int]node{0: maps, 1: maps}}
 	}
-	image, _ := imageOf(root, typeCache{})
+	image, _ := imageOf([]node{slices, maps}, typeCache{})
 	if size := len(unorderedText(image)); size > 1000 {
 		t.Errorf("the image has %d bytes", size)
 	}

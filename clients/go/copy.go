@@ -14,17 +14,15 @@ type reference struct {
 }
 
 type stateCopier struct {
-	types      typeCache
-	copies     map[reference]reflect.Value // of pointers and maps
-	canIterate func(reference) bool
-	count      int
-	hasFailed  bool
+	types     typeCache
+	copies    map[reference]reflect.Value // of pointers and maps
+	count     int
+	hasFailed bool
 }
 
-// copyState returns a deep copy, or nil if the state is large, holds a resource, or has entries in a map
-// that it can't iterate. Iterating a map while another goroutine writes it is a fatal error.
-func copyState(state State, types typeCache, canIterate func(reference) bool) State {
-	copier := stateCopier{types: types, copies: map[reference]reflect.Value{}, canIterate: canIterate}
+// copyState returns a deep copy, or nil if the state is large or holds a resource.
+func copyState(state State, types typeCache) State {
+	copier := stateCopier{types: types, copies: map[reference]reflect.Value{}}
 	result := copier.copyOf(reflect.ValueOf(state))
 	if copier.hasFailed {
 		return nil
@@ -87,10 +85,6 @@ func (copier *stateCopier) copyReferenced(source reflect.Value) reflect.Value {
 	}
 	target := reflect.MakeMap(source.Type())
 	copier.copies[referenceTo(source)] = target
-	if !copier.canIterate(referenceTo(source)) {
-		copier.hasFailed = source.Len() > 0
-		return target
-	}
 	for entries := source.MapRange(); entries.Next() && !copier.hasFailed; {
 		target.SetMapIndex(copier.copyOf(entries.Key()), copier.copyOf(entries.Value()))
 	}

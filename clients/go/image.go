@@ -32,32 +32,20 @@ const (
 	scopeHiddenPointee // no further pointer is followed
 )
 
-// Slices below an unexported field may share their items or form a cycle, so deeper ones count by size.
+// Collections below an unexported field may share their items or form a cycle, so deeper ones count by size.
 const maxHiddenDepth = 3
 
 type imageBuilder struct {
 	types       typeCache
 	ancestors   map[reference]bool
 	hidden      map[*fieldInfo]any
-	encodedMaps map[reference]bool // those that encoding/json iterates too
-	hiddenField string             // the unexported field that is being walked
-	hiddenDepth int                // of slices below it
-	sizedField  string             // an unexported field that has a map with entries
-}
-
-func newImageBuilder(types typeCache) *imageBuilder {
-	return &imageBuilder{
-		types:       types,
-		ancestors:   map[reference]bool{},
-		hidden:      map[*fieldInfo]any{},
-		encodedMaps: map[reference]bool{},
-	}
+	hiddenDepth int // of slices and maps below an unexported field
 }
 
 // imageOf returns the image of a snapshot, and one value of each unexported field that has any.
 func imageOf(snapshot any, types typeCache) (image any, hidden map[*fieldInfo]any) {
-	builder := newImageBuilder(types)
-	return builder.buildRoot(snapshot), builder.hidden
+	builder := imageBuilder{types: types, ancestors: map[reference]bool{}, hidden: map[*fieldInfo]any{}}
+	return builder.build(reflect.ValueOf(&snapshot).Elem(), scopeEncoded), builder.hidden
 }
 
 // imageOfJSON returns the image of valid JSON.
@@ -68,16 +56,12 @@ func imageOfJSON(encoded []byte) (image any) {
 	return image
 }
 
-func (builder *imageBuilder) buildRoot(snapshot any) any {
-	return builder.build(reflect.ValueOf(&snapshot).Elem(), scopeEncoded)
-}
-
 func (builder *imageBuilder) build(value reflect.Value, scope walkScope) any {
 	info := builder.types.info(value.Type())
 	if scope != scopeEncoded && (info.isResource || isMachinery(value.Type())) {
 		return nil
 	}
-	if info.hasMarshaler && (scope == scopeEncoded || !info.hasMap) {
+	if info.hasMarshaler {
 		encoded, _ := json.Marshal(addressable(value).Addr().Interface())
 		return imageOfJSON(encoded)
 	}
@@ -132,8 +116,11 @@ func (builder *imageBuilder) buildReferenced(value reflect.Value, scope walkScop
 		return nil
 	}
 	if isMap && scope != scopeEncoded {
-		builder.sizedField = builder.hiddenField
-		return value.Len() // Iterating it is a fatal error if another goroutine writes it.
+		if builder.hiddenDepth == maxHiddenDepth {
+			return value.Len()
+		}
+		builder.hiddenDepth++
+		defer func() { builder.hiddenDepth-- }()
 	}
 	if builder.ancestors[referenceTo(value)] || !isMap && scope == scopeHiddenPointee {
 		return "a reference"
@@ -146,7 +133,6 @@ func (builder *imageBuilder) buildReferenced(value reflect.Value, scope walkScop
 		}
 		return builder.build(value.Elem(), scope)
 	}
-	builder.encodedMaps[referenceTo(value)] = true
 	image := make(map[string]any, value.Len())
 	for entries := value.MapRange(); entries.Next(); {
 		image[builder.buildKey(entries.Key(), scope)] = builder.build(entries.Value(), scope)
@@ -186,7 +172,6 @@ func (builder *imageBuilder) buildStruct(value reflect.Value, info *typeInfo, sc
 		field := &info.fields[i]
 		item := fieldOf(value, field.index)
 		if field.isHidden && scope == scopeEncoded {
-			builder.hiddenField = field.name
 			content := builder.build(item, scopeHidden)
 			image[field.name] = hiddenImage{content}
 			if !item.IsZero() {

@@ -14,7 +14,6 @@ import (
 type typeInfo struct {
 	fields       []fieldInfo // of a struct, without those that aren't state
 	hasMarshaler bool
-	hasMap       bool // whether it is a map, or has one at any depth
 	isLossy      bool // whether JSON may lose a part of any value of it, such as a shadowed field
 	isExact      bool // whether JSON keeps every value of it, apart from invalid UTF-8
 	isResource   bool // whether it is a channel, a file, a connection, a service or the like
@@ -44,9 +43,8 @@ func (types typeCache) info(t reflect.Type) *typeInfo {
 	}
 	info := &typeInfo{
 		hasMarshaler: isMarshaler(reflect.PointerTo(t)),
-		hasMap:       holdsType(t, func(t reflect.Type) bool { return t.Kind() == reflect.Map }, map[reflect.Type]bool{}),
 		isResource:   isResourceType(t) || isService(pointee(t)),
-		hasResource:  holdsResource(t),
+		hasResource:  holdsResource(t, map[reflect.Type]bool{}),
 	}
 	types[t] = info // A recursive type finds itself here, as inexact.
 	switch t.Kind() {
@@ -156,7 +154,7 @@ func isResourceType(t reflect.Type) bool {
 		// The element decides.
 		case reflect.Struct:
 			_, canClose := reflect.New(t).Interface().(io.Closer)
-			return resourceName.MatchString(t.String()) || canClose && holdsResource(t)
+			return resourceName.MatchString(t.String()) || canClose && holdsResource(t, map[reflect.Type]bool{})
 		default:
 			return t.Kind() == reflect.Chan
 		}
@@ -166,7 +164,7 @@ func isResourceType(t reflect.Type) bool {
 
 // isService says whether other goroutines work in a struct, so that reading it would be a data race.
 func isService(t reflect.Type) bool {
-	return t == reflect.TypeOf((*Group)(nil)).Elem() || hasLock(t) && holdsResource(t)
+	return t == reflect.TypeOf((*Group)(nil)).Elem() || hasLock(t) && holdsResource(t, map[reflect.Type]bool{})
 }
 
 func hasLock(t reflect.Type) bool {
@@ -178,14 +176,8 @@ func hasLock(t reflect.Type) bool {
 	return false
 }
 
-func holdsResource(t reflect.Type) bool {
-	return holdsType(t, func(t reflect.Type) bool {
-		return t.Kind() == reflect.Chan || t.Kind() == reflect.Struct && resourceName.MatchString(t.String())
-	}, map[reflect.Type]bool{})
-}
-
-func holdsType(t reflect.Type, matches func(reflect.Type) bool, seen map[reflect.Type]bool) bool {
-	if matches(t) {
+func holdsResource(t reflect.Type, seen map[reflect.Type]bool) bool {
+	if t.Kind() == reflect.Chan || t.Kind() == reflect.Struct && resourceName.MatchString(t.String()) {
 		return true
 	}
 	if seen[t] {
@@ -194,12 +186,12 @@ func holdsType(t reflect.Type, matches func(reflect.Type) bool, seen map[reflect
 	seen[t] = true
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Array:
-		return holdsType(t.Elem(), matches, seen)
+		return holdsResource(t.Elem(), seen)
 	case reflect.Map:
-		return holdsType(t.Key(), matches, seen) || holdsType(t.Elem(), matches, seen)
+		return holdsResource(t.Key(), seen) || holdsResource(t.Elem(), seen)
 	case reflect.Struct:
 		for i := 0; i < t.NumField(); i++ {
-			if holdsType(t.Field(i).Type, matches, seen) {
+			if holdsResource(t.Field(i).Type, seen) {
 				return true
 			}
 		}

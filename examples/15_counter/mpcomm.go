@@ -71,9 +71,6 @@ type mpcommSnapshotChecker struct {
 	mpcommWarnf func(format string, args ...any)
 	warned      map[mpcommDifferenceKind]bool
 
-	// An unexported field whose map has entries from the start, so that its size needn't show a loss.
-	presetField string
-
 	usesFiles    bool
 	hasHistory   bool // without it, the member never asks for a snapshot
 	allowsTrials bool
@@ -115,12 +112,7 @@ func mpcommNewSnapshotChecker(state State, isDurable, hasHistory bool) (checker 
 		return nil, err
 	}
 	if checker.allowsTrials && (hasDigest || !checker.usesFiles) {
-		survey := mpcommNewImageBuilder(checker.types)
-		survey.buildRoot(snapshot)
-		checker.template = mpcommCopyState(state, checker.types, func(r mpcommReference) bool { return survey.encodedMaps[r] })
-		if !hasDigest {
-			checker.presetField = survey.sizedField
-		}
+		checker.template = mpcommCopyState(state, checker.types)
 	}
 	if checker.template != nil {
 		checker.previous, err = checker.smallSample()
@@ -132,9 +124,6 @@ func mpcommNewSnapshotChecker(state State, isDurable, hasHistory bool) (checker 
 func (checker *mpcommSnapshotChecker) afterApply() error {
 	checker.local.afterApply()
 	checker.applied++
-	if checker.applied == 1 && checker.presetField != "" {
-		checker.mpcommWarnf("in a snapshot, the field %s is checked only by its size. %s", checker.presetField, mpcommKindHidden)
-	}
 	isDue := checker.applied&(checker.applied-1) == 0
 	if !isDue || checker.isLarge || checker.spent > mpcommMaxTrialDuration || !checker.hasHistory {
 		return nil
@@ -295,7 +284,7 @@ func (checker *mpcommSnapshotChecker) trial(current, previous *mpcommStateSample
 }
 
 func (checker *mpcommSnapshotChecker) freshState() State {
-	return mpcommCopyState(checker.template, checker.types, func(mpcommReference) bool { return true })
+	return mpcommCopyState(checker.template, checker.types)
 }
 
 func (checker *mpcommSnapshotChecker) trialOn(state State, current, previous *mpcommStateSample) error {
@@ -675,17 +664,15 @@ type mpcommReference struct {
 }
 
 type mpcommStateCopier struct {
-	types      mpcommTypeCache
-	copies     map[mpcommReference]mpcommReflect.Value // of pointers and maps
-	canIterate func(mpcommReference) bool
-	count      int
-	hasFailed  bool
+	types     mpcommTypeCache
+	copies    map[mpcommReference]mpcommReflect.Value // of pointers and maps
+	count     int
+	hasFailed bool
 }
 
-// copyState returns a deep copy, or nil if the state is large, holds a resource, or has entries in a map
-// that it can't iterate. Iterating a map while another goroutine writes it is a fatal error.
-func mpcommCopyState(state State, types mpcommTypeCache, canIterate func(mpcommReference) bool) State {
-	copier := mpcommStateCopier{types: types, copies: map[mpcommReference]mpcommReflect.Value{}, canIterate: canIterate}
+// copyState returns a deep copy, or nil if the state is large or holds a resource.
+func mpcommCopyState(state State, types mpcommTypeCache) State {
+	copier := mpcommStateCopier{types: types, copies: map[mpcommReference]mpcommReflect.Value{}}
 	result := copier.copyOf(mpcommReflect.ValueOf(state))
 	if copier.hasFailed {
 		return nil
@@ -748,10 +735,6 @@ func (copier *mpcommStateCopier) copyReferenced(source mpcommReflect.Value) mpco
 	}
 	target := mpcommReflect.MakeMap(source.Type())
 	copier.copies[mpcommReferenceTo(source)] = target
-	if !copier.canIterate(mpcommReferenceTo(source)) {
-		copier.hasFailed = source.Len() > 0
-		return target
-	}
 	for entries := source.MapRange(); entries.Next() && !copier.hasFailed; {
 		target.SetMapIndex(copier.copyOf(entries.Key()), copier.copyOf(entries.Value()))
 	}
@@ -1185,32 +1168,20 @@ const (
 	mpcommScopeHiddenPointee // no further pointer is followed
 )
 
-// Slices below an unexported field may share their items or form a cycle, so deeper ones count by size.
+// Collections below an unexported field may share their items or form a cycle, so deeper ones count by size.
 const mpcommMaxHiddenDepth = 3
 
 type mpcommImageBuilder struct {
 	types       mpcommTypeCache
 	ancestors   map[mpcommReference]bool
 	hidden      map[*mpcommFieldInfo]any
-	encodedMaps map[mpcommReference]bool // those that encoding/json iterates too
-	hiddenField string                   // the unexported field that is being walked
-	hiddenDepth int                      // of slices below it
-	sizedField  string                   // an unexported field that has a map with entries
-}
-
-func mpcommNewImageBuilder(types mpcommTypeCache) *mpcommImageBuilder {
-	return &mpcommImageBuilder{
-		types:       types,
-		ancestors:   map[mpcommReference]bool{},
-		hidden:      map[*mpcommFieldInfo]any{},
-		encodedMaps: map[mpcommReference]bool{},
-	}
+	hiddenDepth int // of slices and maps below an unexported field
 }
 
 // imageOf returns the image of a snapshot, and one value of each unexported field that has any.
 func mpcommImageOf(snapshot any, types mpcommTypeCache) (image any, hidden map[*mpcommFieldInfo]any) {
-	builder := mpcommNewImageBuilder(types)
-	return builder.buildRoot(snapshot), builder.hidden
+	builder := mpcommImageBuilder{types: types, ancestors: map[mpcommReference]bool{}, hidden: map[*mpcommFieldInfo]any{}}
+	return builder.build(mpcommReflect.ValueOf(&snapshot).Elem(), mpcommScopeEncoded), builder.hidden
 }
 
 // imageOfJSON returns the image of valid JSON.
@@ -1221,16 +1192,12 @@ func mpcommImageOfJSON(encoded []byte) (image any) {
 	return image
 }
 
-func (builder *mpcommImageBuilder) buildRoot(snapshot any) any {
-	return builder.build(mpcommReflect.ValueOf(&snapshot).Elem(), mpcommScopeEncoded)
-}
-
 func (builder *mpcommImageBuilder) build(value mpcommReflect.Value, scope mpcommWalkScope) any {
 	info := builder.types.info(value.Type())
 	if scope != mpcommScopeEncoded && (info.isResource || mpcommIsMachinery(value.Type())) {
 		return nil
 	}
-	if info.hasMarshaler && (scope == mpcommScopeEncoded || !info.hasMap) {
+	if info.hasMarshaler {
 		encoded, _ := json.Marshal(mpcommAddressable(value).Addr().Interface())
 		return mpcommImageOfJSON(encoded)
 	}
@@ -1285,8 +1252,11 @@ func (builder *mpcommImageBuilder) buildReferenced(value mpcommReflect.Value, sc
 		return nil
 	}
 	if isMap && scope != mpcommScopeEncoded {
-		builder.sizedField = builder.hiddenField
-		return value.Len() // Iterating it is a fatal error if another goroutine writes it.
+		if builder.hiddenDepth == mpcommMaxHiddenDepth {
+			return value.Len()
+		}
+		builder.hiddenDepth++
+		defer func() { builder.hiddenDepth-- }()
 	}
 	if builder.ancestors[mpcommReferenceTo(value)] || !isMap && scope == mpcommScopeHiddenPointee {
 		return "a reference"
@@ -1299,7 +1269,6 @@ func (builder *mpcommImageBuilder) buildReferenced(value mpcommReflect.Value, sc
 		}
 		return builder.build(value.Elem(), scope)
 	}
-	builder.encodedMaps[mpcommReferenceTo(value)] = true
 	image := make(map[string]any, value.Len())
 	for entries := value.MapRange(); entries.Next(); {
 		image[builder.buildKey(entries.Key(), scope)] = builder.build(entries.Value(), scope)
@@ -1339,7 +1308,6 @@ func (builder *mpcommImageBuilder) buildStruct(value mpcommReflect.Value, info *
 		field := &info.fields[i]
 		item := mpcommFieldOf(value, field.index)
 		if field.isHidden && scope == mpcommScopeEncoded {
-			builder.hiddenField = field.name
 			content := builder.build(item, mpcommScopeHidden)
 			image[field.name] = mpcommHiddenImage{content}
 			if !item.IsZero() {
@@ -1920,7 +1888,6 @@ func (fields mpcommLocalFields) removeFrom(found []mpcommDifference) (others []m
 type mpcommTypeInfo struct {
 	fields       []mpcommFieldInfo // of a struct, without those that aren't state
 	hasMarshaler bool
-	hasMap       bool // whether it is a map, or has one at any depth
 	isLossy      bool // whether JSON may lose a part of any value of it, such as a shadowed field
 	isExact      bool // whether JSON keeps every value of it, apart from invalid UTF-8
 	isResource   bool // whether it is a channel, a file, a connection, a service or the like
@@ -1950,9 +1917,8 @@ func (types mpcommTypeCache) info(t mpcommReflect.Type) *mpcommTypeInfo {
 	}
 	info := &mpcommTypeInfo{
 		hasMarshaler: mpcommIsMarshaler(mpcommReflect.PointerTo(t)),
-		hasMap:       mpcommHoldsType(t, func(t mpcommReflect.Type) bool { return t.Kind() == mpcommReflect.Map }, map[mpcommReflect.Type]bool{}),
 		isResource:   mpcommIsResourceType(t) || mpcommIsService(mpcommPointee(t)),
-		hasResource:  mpcommHoldsResource(t),
+		hasResource:  mpcommHoldsResource(t, map[mpcommReflect.Type]bool{}),
 	}
 	types[t] = info // A recursive type finds itself here, as inexact.
 	switch t.Kind() {
@@ -2062,7 +2028,7 @@ func mpcommIsResourceType(t mpcommReflect.Type) bool {
 		// The element decides.
 		case mpcommReflect.Struct:
 			_, canClose := mpcommReflect.New(t).Interface().(io.Closer)
-			return mpcommResourceName.MatchString(t.String()) || canClose && mpcommHoldsResource(t)
+			return mpcommResourceName.MatchString(t.String()) || canClose && mpcommHoldsResource(t, map[mpcommReflect.Type]bool{})
 		default:
 			return t.Kind() == mpcommReflect.Chan
 		}
@@ -2072,7 +2038,7 @@ func mpcommIsResourceType(t mpcommReflect.Type) bool {
 
 // isService says whether other goroutines work in a struct, so that reading it would be a data race.
 func mpcommIsService(t mpcommReflect.Type) bool {
-	return t == mpcommReflect.TypeOf((*Group)(nil)).Elem() || mpcommHasLock(t) && mpcommHoldsResource(t)
+	return t == mpcommReflect.TypeOf((*Group)(nil)).Elem() || mpcommHasLock(t) && mpcommHoldsResource(t, map[mpcommReflect.Type]bool{})
 }
 
 func mpcommHasLock(t mpcommReflect.Type) bool {
@@ -2084,14 +2050,8 @@ func mpcommHasLock(t mpcommReflect.Type) bool {
 	return false
 }
 
-func mpcommHoldsResource(t mpcommReflect.Type) bool {
-	return mpcommHoldsType(t, func(t mpcommReflect.Type) bool {
-		return t.Kind() == mpcommReflect.Chan || t.Kind() == mpcommReflect.Struct && mpcommResourceName.MatchString(t.String())
-	}, map[mpcommReflect.Type]bool{})
-}
-
-func mpcommHoldsType(t mpcommReflect.Type, matches func(mpcommReflect.Type) bool, seen map[mpcommReflect.Type]bool) bool {
-	if matches(t) {
+func mpcommHoldsResource(t mpcommReflect.Type, seen map[mpcommReflect.Type]bool) bool {
+	if t.Kind() == mpcommReflect.Chan || t.Kind() == mpcommReflect.Struct && mpcommResourceName.MatchString(t.String()) {
 		return true
 	}
 	if seen[t] {
@@ -2100,12 +2060,12 @@ func mpcommHoldsType(t mpcommReflect.Type, matches func(mpcommReflect.Type) bool
 	seen[t] = true
 	switch t.Kind() {
 	case mpcommReflect.Pointer, mpcommReflect.Slice, mpcommReflect.Array:
-		return mpcommHoldsType(t.Elem(), matches, seen)
+		return mpcommHoldsResource(t.Elem(), seen)
 	case mpcommReflect.Map:
-		return mpcommHoldsType(t.Key(), matches, seen) || mpcommHoldsType(t.Elem(), matches, seen)
+		return mpcommHoldsResource(t.Key(), seen) || mpcommHoldsResource(t.Elem(), seen)
 	case mpcommReflect.Struct:
 		for i := 0; i < t.NumField(); i++ {
-			if mpcommHoldsType(t.Field(i).Type, matches, seen) {
+			if mpcommHoldsResource(t.Field(i).Type, seen) {
 				return true
 			}
 		}
