@@ -193,7 +193,11 @@ export class RestoreChecker {
       !this.#driftingPaths.has(path)
     );
     if (path === undefined) return;
-    throw new SnapshotRefusal(`restore ignores ${path}, so the snapshot's value is lost. ${CURE}`);
+    throw new SnapshotRefusal(
+      `restore ignores ${path}, so the snapshot's value is lost. ${CURE}. If the field is local ` +
+        "to this process, leave it out of the snapshot. If a migration drops it, set " +
+        "trialRestores: false",
+    );
   }
 
   async #copy(): Promise<StateCopy> {
