@@ -34,6 +34,8 @@ testWith("POSIX files")(
     assert.equal(build(), "second");
 
     Deno.removeSync(`${root}/src/a.ts`);
+    // Within one tick of the file system's clock, the folder would be no newer than the build.
+    Deno.utimeSync(`${root}/src`, later, later);
     assert.throws(build, /deno task compile failed/);
   },
 );

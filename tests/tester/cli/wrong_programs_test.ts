@@ -44,7 +44,7 @@ const EXPECTED: Readonly<Record<string, readonly [property: string, expected: Re
   ReadsItsOwnCopy: ["linearizability", /from a stale copy/],
   NeedsNoMajority: ["linearizability", /before enough other nodes have a write/],
   DeniesWhatMayHappen: ["linearizability", /which means that the request had no effect|stale copy/],
-  WritesWithoutComparing: ["snapshot-isolation", /A lost update|A read skew/],
+  WritesWithoutComparing: ["snapshot-isolation", /A lost update|A read skew|A long fork/],
   ReadsThePast: ["strict-serializable", /had ended before.*A stale read/],
   AbortsAfterWriting: ["read-committed", /which wrote it, aborted/],
   KeepsItsOwnLists: ["read-uncommitted", /neither is a prefix of the other/],
