@@ -144,6 +144,11 @@ export class Election {
     return this.#isStarted;
   }
 
+  /** When the token or its owner was last seen. */
+  get tokenSeenAt(): Millis {
+    return this.#tokenSeenAt;
+  }
+
   /** Whether this node is requesting pre-votes or votes. */
   get isCandidate(): boolean {
     return this.#preVote !== null || this.#campaign !== null;

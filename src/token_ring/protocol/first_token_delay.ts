@@ -15,10 +15,14 @@ export class FirstTokenDelay {
    */
   readonly #staggerMs: Millis;
   #until: Millis = -Infinity;
+  /** A machine that is still silent at this time counts as absent. */
+  readonly #absentAt: Millis;
+  #hasUnreportedVote = false;
 
   constructor(options: TokenRingOptions, timing: RingTiming, now: Millis) {
     const { self, size, vote, firstTokenDelayMs = 0 } = options;
     this.#staggerMs = 2 * timing.discoveryDelayMs * self / size;
+    this.#absentAt = now + firstTokenDelayMs;
     if (firstTokenDelayMs === 0 || vote.epoch > 0 || size === 1) return;
     for (let node = 0; node < size; node++) if (node !== self) this.#silentNodes.add(node);
     this.#until = now + firstTokenDelayMs;
@@ -34,6 +38,18 @@ export class FirstTokenDelay {
     if (!this.#silentNodes.delete(node)) return false;
     if (this.#silentNodes.size === 0) this.#until = Math.min(this.#until, now + this.#staggerMs);
     return true;
+  }
+
+  /** Records this node's vote for the ring's first token. */
+  recordVote(): void {
+    this.#hasUnreportedVote = true;
+  }
+
+  /** Returns, once, the machines that the ring was started without; otherwise null. */
+  takeAbsentNodes(now: Millis): ProcessId[] | null {
+    if (!this.#hasUnreportedVote || now < this.#absentAt) return null;
+    this.#hasUnreportedVote = false;
+    return this.#silentNodes.size === 0 ? null : [...this.#silentNodes];
   }
 
   /** Ends the delay, because the ring has a token. */

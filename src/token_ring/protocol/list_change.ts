@@ -12,8 +12,8 @@
  *
  * A machine that is new to the ring has no stored state, so the new machines must not be a majority
  * of the list. If they are, they still wait once they learn of the change or of the previous list,
- * but nothing can stop them if they learn of neither. If they later discover a ring that uses the
- * previous list and has had a quorum for longer, they stop granting the lock.
+ * but only `start_quorum.ts` stops them if they learn of neither. If they later discover a ring
+ * that uses the previous list and has had a quorum for longer, they stop granting the lock.
  *
  * Joint consensus itself would keep the lock available, but nodes with the old file would have to
  * count votes from a list that they don't know. Half of the previous list isn't enough, since the
@@ -143,6 +143,11 @@ export class ListChange {
   /** Why the node must neither vote nor support a token; null if it may. */
   get waitReason(): ListWait | null {
     return this.#waitReason;
+  }
+
+  /** Whether the ring is known to use the current list. */
+  get isEstablished(): boolean {
+    return this.#isEstablished;
   }
 
   /** All epochs of earlier lists are below this. */

@@ -21,6 +21,8 @@ export interface TokenRingOutbox {
    * @param isComplete Whether the change is complete, so that the previous lists can be dropped.
    */
   storeList(floor: number, isComplete: boolean): void;
+  /** This node has voted for the ring's first token, although these machines were silent. */
+  startedWithout?(absent: readonly ProcessId[]): void;
   tokenArrived(token: Token): void;
   viewChanged(view: RingView): void;
   /**

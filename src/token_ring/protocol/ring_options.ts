@@ -52,6 +52,8 @@ export interface TokenRingOptions {
    * creates a token, because silent machines may be using another list. 0 by default.
    */
   readonly firstTokenDelayMs?: Millis;
+  /** The machines that a ring's first token needs; a majority by default. See `start_quorum.ts`. */
+  readonly startQuorum?: "majority" | "all";
   /**
    * A new epoch starts after this many grants. `GRANTS_PER_EPOCH` is the default and the maximum.
    */
@@ -65,7 +67,7 @@ export interface TokenRingStatus {
   readonly epoch: number;
   readonly sequence: number;
   readonly view: RingView;
-  /** The last known owner of the token; null if unknown. */
+  /** The last known owner of the token; null if unknown, or if it has been silent for a lease. */
   readonly owner: ProcessId | null;
   /** The fencing number of the owner's current grant; null if no grant is known. */
   readonly fence: number | null;
@@ -145,6 +147,8 @@ export function computeRingTiming(leaseMs: Millis) {
      * a ring that uses another list.
      */
     discoveryDelayMs: 80,
+    /** A node that has waited this long for the start quorum reports that it has no quorum. */
+    startWaitMs: 1500,
     /** Retransmission intervals for token requests (`want`) and join requests (`hello`). */
     wantFirstMs: 50,
     wantMaxMs: 400,

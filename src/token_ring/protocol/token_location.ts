@@ -159,6 +159,7 @@ export class TokenLocation {
   markLost(): void {
     this.dropToken();
     this.#owner = null;
+    this.#fence = null;
   }
 }
 

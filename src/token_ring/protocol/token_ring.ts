@@ -7,10 +7,11 @@
  * and its owner uses the lock only while it also holds a lease from a majority. The rules are in
  * `acceptor.ts` and `lease.ts`.
  *
- * - Getters: `deadline`, `status`, `details`, `isStarted`, `listWait`, `hasListMajority`.
+ * - Getters: `deadline`, `status`, `details`, `isStarted`, `listWait`, `hasListMajority`,
+ *   `startWait`.
  * - Network input: `receive`, `onOtherList`, `onOlderRing`.
  * - Input from the disk: `addStoppedMachine`.
- * - User commands: `start`, `lock`, `unlock`, `leave`.
+ * - User commands: `start`, `requireStartQuorum`, `lock`, `unlock`, `leave`.
  * - Time: `tick` when the deadline is reached, `slept` after the machine was suspended.
  *
  * Times are in milliseconds on each node's own monotonic clock.
@@ -41,6 +42,7 @@ import {
   type Token,
   type TokenMessage,
   type TokenVersion,
+  type Vote,
   type Want,
 } from "./messages.ts";
 import { broadcast, type LockRequestId, type TokenRingOutbox } from "./outbox.ts";
@@ -57,6 +59,7 @@ import {
   type TokenRingStatus,
 } from "./ring_options.ts";
 import { sortIntoRingOrder } from "./ring_view.ts";
+import { StartQuorum } from "./start_quorum.ts";
 import { type Handover, TokenLocation } from "./token_location.ts";
 
 export class TokenRing {
@@ -75,6 +78,9 @@ export class TokenRing {
   readonly #owner: TokenOwner;
   readonly #listChange: ListChange;
   readonly #firstTokenDelay: FirstTokenDelay;
+  readonly #startQuorum: StartQuorum;
+  /** When the wait for the start quorum is reported as a lack of quorum. */
+  #reportStartWaitAt: Millis = Infinity;
   /** The node doesn't create a token before this time. */
   readonly #earliestStartAt: Millis;
   #isWaitingForList = false;
@@ -130,6 +136,8 @@ export class TokenRing {
     this.#listChange = new ListChange(options, outbox, now);
     this.#acceptor.observeEpoch(this.#listChange.epochFloor);
     this.#firstTokenDelay = new FirstTokenDelay(options, timing, now);
+    this.#startQuorum = new StartQuorum(options, outbox, now);
+    if (this.#listChange.isEstablished) this.#startQuorum.end();
     this.#election.raiseEpochFloor(options.otherRingsEpochFloor ?? 0);
     const isFirstStart = options.history !== undefined && vote.epoch === 0 && size > 1;
     // Nodes that are started together must not all ask for votes at the same moment.
@@ -150,6 +158,7 @@ export class TokenRing {
       this.#leaveDeadline ?? Infinity,
       this.#grants.deadline,
       this.#quorum.deadline,
+      this.#startQuorum.deadline,
     );
     if (here !== null) return Math.min(deadline, this.#owner.deadline);
     const campaignAt = Math.max(this.#election.deadline, this.#firstTokenDelay.until);
@@ -202,6 +211,11 @@ export class TokenRing {
     return this.#listChange.hasMajorityReported;
   }
 
+  /** The machines that the ring's first token still waits for, with the start quorum `all`. */
+  get startWait(): readonly ProcessId[] {
+    return this.#startQuorum.missing;
+  }
+
   /** Whether a token is known to exist or has been requested. */
   get isStarted(): boolean {
     // The epoch floor doesn't show that this ring has started, since it may come from another ring
@@ -215,7 +229,7 @@ export class TokenRing {
   }
 
   get #mayCampaign(): boolean {
-    return this.isStarted && !this.#isLeaving && !this.#grants.isInUse;
+    return this.isStarted && !this.#isLeaving && !this.#grants.isInUse && !this.#startQuorum.isWaiting;
   }
 
   // --- user commands
@@ -223,6 +237,13 @@ export class TokenRing {
   /** Requests the creation of a token. Does nothing if one exists. */
   start(now: Millis): void {
     this.#election.start(Math.max(now, this.#earliestStartAt));
+    this.#reportStartWaitAt = Math.min(this.#reportStartWaitAt, now + this.#timing.startWaitMs);
+    this.#advance(now);
+  }
+
+  /** Switches to the start quorum `all`. Does nothing if the ring has had a token. */
+  requireStartQuorum(now: Millis): void {
+    this.#startQuorum.require();
     this.#advance(now);
   }
 
@@ -291,6 +312,8 @@ export class TokenRing {
         break;
       case "report":
         this.#listChange.receiveReport(from, message, now);
+        this.#startQuorum.receiveReport(from, message);
+        this.#election.raiseEpochFloor(message.floor);
         break;
       case "token":
         this.#receiveToken(from, message, now);
@@ -485,6 +508,7 @@ export class TokenRing {
 
   #receivePropose(from: ProcessId, message: Propose, now: Millis): void {
     if (isPreVote(message)) return this.#replyToPreVote(from, message, now);
+    if (this.#startQuorum.isWaiting) return; // The candidate repeats its request.
     const { epoch, lastToken: candidateVersion } = message;
     const { latestVersion } = this.#location;
     const isOutdated = this.#location.isOutdated(candidateVersion);
@@ -493,7 +517,7 @@ export class TokenRing {
     const hasVoted = epoch <= this.#acceptor.vote.epoch;
     this.#listChange.markUsed();
     if (hasVoted) RING_COVERAGE_POINTS.votedAgain.hit();
-    else this.#outbox.storeVote(this.#acceptor.castVote(epoch, from, now));
+    else this.#storeVote(this.#acceptor.castVote(epoch, from, now), candidateVersion);
     // Only the first vote postpones this node's campaign. A candidate that can't receive the vote
     // retries forever, and would otherwise keep this node from campaigning.
     if (!hasVoted || !this.#rules.hasPreVote) this.#election.votedForOther(now);
@@ -509,6 +533,13 @@ export class TokenRing {
     };
     this.#outbox.send(from, { type: "promise", ...promise });
     this.#dropSupersededToken(now);
+  }
+
+  /** @param lastToken The latest token that the candidate has seen. */
+  #storeVote(vote: Vote, lastToken: TokenVersion): void {
+    this.#outbox.storeVote(vote);
+    const isFirstToken = lastToken.epoch === 0 && !this.#listChange.isEstablished;
+    if (isFirstToken) this.#firstTokenDelay.recordVote();
   }
 
   #replyToPreVote(from: ProcessId, { epoch, lastToken }: Propose, now: Millis): void {
@@ -550,8 +581,11 @@ export class TokenRing {
 
   #advance(now: Millis): void {
     if (this.#hasLeft) return;
+    const isOwnerSilent = now >= this.#election.tokenSeenAt + this.#options.leaseMs;
+    if (isOwnerSilent && this.#location.epoch === null) this.#location.markLost();
     if (this.#listChange.waitReason !== null && !this.#advanceListWait(now)) return;
     if (this.#isWaitingForList) this.#endListWait(now);
+    if (this.#startQuorum.isWaiting) this.#advanceStartWait(now);
     this.#grants.revokeIfExpired(now);
     this.#quorum.tick(now);
     this.#dropSupersededToken(now);
@@ -559,9 +593,17 @@ export class TokenRing {
     if (this.#location.handover !== null) this.#retransmit(this.#location.handover, now);
     if (this.#location.epoch === null && this.#mayCampaign) this.#campaign(now);
     this.#announce(now);
+    const absentNodes = this.#firstTokenDelay.takeAbsentNodes(now);
+    if (absentNodes !== null) this.#outbox.startedWithout?.(absentNodes);
     if (this.#leaveDeadline === null || now < this.#leaveDeadline) return;
     RING_COVERAGE_POINTS.leftUnnoticed.hit();
     this.#finishLeaving();
+  }
+
+  #advanceStartWait(now: Millis): void {
+    if (this.#listChange.isEstablished) return this.#startQuorum.end();
+    this.#startQuorum.tick(now);
+    if (now >= this.#reportStartWaitAt) this.#quorum.suspend(now);
   }
 
   /** Advances the wait for a list change, and returns whether the wait is over. */
@@ -657,7 +699,7 @@ export class TokenRing {
     if (wonElection === null) return;
     const { vote, campaign: { epoch, sequence, viewNumber: number, voters } } = wonElection;
     this.#listChange.markUsed();
-    this.#outbox.storeVote(vote);
+    this.#storeVote(vote, latestVersion);
     // The view contains all voters, and the sequence continues from the last token seen.
     const members = sortIntoRingOrder([...voters, { node: self, incarnation, next }]);
     const waiting = this.#membership.waitingAmong(voters, false, now);

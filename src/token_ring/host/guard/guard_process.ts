@@ -33,7 +33,7 @@ import {
 } from "../../../os/process_table.ts";
 import { startProgram } from "../../../os/subprocess.ts";
 import { SleepDetector } from "../sleep_detector.ts";
-import { computeGuardDeadline, type GuardDeadline } from "./guard_deadline.ts";
+import { computeGuardDeadline, type GuardDeadline } from "../../protocol/guard_deadline.ts";
 import {
   FENCE_VARIABLE,
   GuardChannel,

@@ -40,7 +40,7 @@ import {
   listProcesses,
 } from "../../../os/process_table.ts";
 import { GuardConnection, type TerminalAttachment } from "./guard_connection.ts";
-import { computeGuardDeadline } from "./guard_deadline.ts";
+import { computeGuardDeadline } from "../../protocol/guard_deadline.ts";
 import { KILL_GRACE_MS } from "./guard_process.ts";
 
 /** How often to check whether killed processes have exited. */

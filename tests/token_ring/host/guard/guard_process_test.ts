@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { selfCommand } from "../../../../src/os/self_command.ts";
-import { computeGuardDeadline } from "../../../../src/token_ring/host/guard/guard_deadline.ts";
+import { computeGuardDeadline } from "../../../../src/token_ring/protocol/guard_deadline.ts";
 import { guardArgs } from "../../../../src/token_ring/host/guard/guard_entry.ts";
 import { testWith } from "../../../requirements.ts";
 
@@ -35,6 +35,14 @@ Deno.test("a short lease has proportional deadlines, in the same order", () => {
       1000 - leaseMs < startBy && startBy < termAt && termAt < killAt && killAt < backupKillAt &&
         backupKillAt < until,
     );
-    assert.ok(Math.abs(termAt - (1000 - 0.3 * leaseMs)) < 1e-6);
+    assert.ok(Math.abs(termAt - (1000 - 0.2 * leaseMs)) < 1e-6);
   }
+});
+
+Deno.test("the time between SIGTERM and SIGKILL grows with the lease", () => {
+  const graceMs = (leaseMs) => {
+    const { termAt, killAt } = computeGuardDeadline(100_000, leaseMs);
+    return killAt - termAt;
+  };
+  assert.deepEqual([1500, 10_000, 60_000].map(graceMs), [200, 1900, 11_900]);
 });

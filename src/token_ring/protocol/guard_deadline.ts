@@ -1,14 +1,12 @@
 /** Computes when to terminate a command before its lease expires. */
 
-import type { Millis } from "../../../base/process.ts";
+import type { Millis } from "../../base/process.ts";
 
 /**
- * How long before the lease expires the command gets SIGTERM, capped at a fraction of the lease. A
- * larger margin would terminate commands that a late extension could have saved; a smaller one
- * would leave no time to clean up.
+ * The command gets SIGTERM when this fraction of the lease is left. A larger margin would terminate
+ * commands during an outage that they must survive; a smaller one would leave less time to clean up.
  */
-const SIGTERM_MARGIN_MS: Millis = 300;
-const SIGTERM_MAX_LEASE_FRACTION = 0.3;
+const SIGTERM_LEASE_FRACTION = 0.2;
 
 /**
  * How long before the lease expires the command gets SIGKILL, capped at a fraction of the lease. A
@@ -46,7 +44,7 @@ export interface GuardDeadline {
 /** Returns the deadlines for a lease of `leaseMs` that expires at `until`. */
 export function computeGuardDeadline(until: Millis, leaseMs: Millis): GuardDeadline {
   const killMarginMs = Math.min(SIGKILL_MARGIN_MS, SIGKILL_MAX_LEASE_FRACTION * leaseMs);
-  const termAt = until - Math.min(SIGTERM_MARGIN_MS, SIGTERM_MAX_LEASE_FRACTION * leaseMs);
+  const termAt = until - SIGTERM_LEASE_FRACTION * leaseMs;
   return {
     until,
     startBy: termAt - Math.min(START_MARGIN_MS, START_MAX_LEASE_FRACTION * leaseMs),

@@ -1,0 +1,74 @@
+/**
+ * The start quorum `all`: a node neither campaigns nor votes for a ring's first token until every
+ * listed machine has reported that it uses this list.
+ *
+ * New machines can't tell a new ring from a running one that they are being added to. If they are a
+ * majority of the list, only the silent machines know the difference. One report from an
+ * established node also ends the wait, because the ring has then been started with this list.
+ */
+
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { ListReport } from "./messages.ts";
+import type { TokenRingOutbox } from "./outbox.ts";
+import type { TokenRingOptions } from "./ring_options.ts";
+
+const QUERY_INTERVAL_MS: Millis = 250;
+
+export class StartQuorum {
+  readonly #options: TokenRingOptions;
+  readonly #outbox: TokenRingOutbox;
+  readonly #unreportedNodes = new Set<ProcessId>();
+  #isRequired: boolean;
+  #nextQueryAt: Millis;
+
+  constructor(options: TokenRingOptions, outbox: TokenRingOutbox, now: Millis) {
+    const { self, size, startQuorum } = options;
+    this.#options = options;
+    this.#outbox = outbox;
+    this.#isRequired = startQuorum === "all";
+    this.#nextQueryAt = now;
+    for (let node = 0; node < size; node++) if (node !== self) this.#unreportedNodes.add(node);
+  }
+
+  /** Whether the node must neither campaign nor vote. */
+  get isWaiting(): boolean {
+    return this.#isRequired && this.#unreportedNodes.size > 0;
+  }
+
+  /** The nodes whose reports are still needed. */
+  get missing(): ProcessId[] {
+    return this.#isRequired ? [...this.#unreportedNodes] : [];
+  }
+
+  /** When `tick` must be called next. */
+  get deadline(): Millis {
+    return this.isWaiting ? this.#nextQueryAt : Infinity;
+  }
+
+  /** Requires all machines from now on, whatever the options say. */
+  require(): void {
+    this.#isRequired = true;
+  }
+
+  /** Ends the wait for good, because the ring has been started. */
+  end(): void {
+    this.#unreportedNodes.clear();
+  }
+
+  /** Queries the missing nodes, if that is due. */
+  tick(now: Millis): void {
+    if (now < this.deadline) return;
+    this.#nextQueryAt = now + QUERY_INTERVAL_MS;
+    const { incarnation } = this.#options;
+    for (const node of this.#unreportedNodes) {
+      this.#outbox.send(node, { type: "query", incarnation, isChanging: false });
+    }
+  }
+
+  receiveReport(from: ProcessId, { toIncarnation, isEstablished, previous }: ListReport): void {
+    // A previous list of the sender may still be granting the lock.
+    if (toIncarnation !== this.#options.incarnation || previous.length > 0) return;
+    if (isEstablished) this.end();
+    else this.#unreportedNodes.delete(from);
+  }
+}
