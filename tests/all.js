@@ -596,6 +596,7 @@ import "./simulation/cli/campaign_printer_test.ts";
 import "./simulation/cli/campaign_tables_test.ts";
 import "./simulation/cli/compare_costs_test.ts";
 import "./simulation/cli/shrink_test.ts";
+import "./simulation/cli/skipped_events_test.ts";
 import "./simulation/cli/worker_pool_test.ts";
 import "./simulation/host/saved_run_file_test.ts";
 import "./simulation/simulator/bottleneck_test.ts";

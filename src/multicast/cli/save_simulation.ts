@@ -21,6 +21,7 @@ import {
   describeOutcome,
   formatRunCounts,
   listBugFacts,
+  listSkippedEvents,
 } from "../../simulation/cli/simulation_report.ts";
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
 import { runInSlices, Yielder } from "../../simulation/cli/yielder.ts";
@@ -270,6 +271,7 @@ function summarizeCampaign(
     : "promised property";
   return [
     describeOutcome(tally, run, isShrunk, propertyLabel),
+    ...listSkippedEvents(run),
     ...(plan.bug === null ? [] : [`The bug: ${plan.bug.explanation}.`]),
     ...(isInconclusive
       ? ["Some properties can't be checked, because a process didn't finish."]

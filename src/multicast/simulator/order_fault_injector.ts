@@ -84,9 +84,10 @@ export class OrderFaultInjector {
     this.#nextFreeSlot = world.options.processes + world.membershipOptions.joins;
   }
 
-  inject(plannedFault: Fault): void {
+  /** @param mayRetarget False if the user has chosen the fault's process. */
+  inject(plannedFault: Fault, mayRetarget: boolean): void {
     const world = this.#world;
-    const fault = this.#retarget(plannedFault);
+    const fault = mayRetarget ? this.#retarget(plannedFault) : plannedFault;
     const node = "process" in fault ? world.slots[fault.process] : undefined;
     this.#appliedFaults.set(plannedFault, { fault, node });
     world.observer?.onFaultStart?.(this.#toProcessNumbers(fault));

@@ -3,6 +3,7 @@
  * planned.
  */
 
+import type { IntervalFault, PlannedPartition, PointFault } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import {
@@ -104,24 +105,21 @@ export function planMembershipEvents(
   }
   // Simultaneous events run in the order of this list, and a restart must follow its crash.
   const immediateRestarts: TimedEvent[] = [];
-  for (const { process, atMs } of restartPlan) {
+  for (const planned of restartPlan) {
+    const { process, atMs } = planned;
     const isImmediate = crashPlan.some((crash) => crash.process === process && crash.atMs === atMs);
-    (isImmediate ? immediateRestarts : plan).push([toMicros(atMs), { kind: "start", process }]);
+    const restart: TimedEvent = [toMicros(atMs), { kind: "start", process, planned }];
+    (isImmediate ? immediateRestarts : plan).push(restart);
   }
   for (const process of sampleProcesses(size, Math.min(leaves, size - 1), random)) {
     plan.push([drawTime(), { kind: "leave", process }]);
   }
   const cutOptions = { slots: slotCount, periodMs: faultPeriodMs, maxMs: faults.partitionMaxMs };
-  for (
-    const fault of [
-      ...drawLinkCuts(linkCuts, cutOptions, random),
-      ...listPlannedFaults(membershipOptions),
-    ]
-  ) {
-    plan.push([fault.at, { kind: "fault", fault }]);
-    if (fault.end !== Infinity) plan.push([fault.end, { kind: "recover", fault }]);
-  }
-  plan.push(...immediateRestarts);
+  plan.push(
+    ...drawLinkCuts(linkCuts, cutOptions, random).flatMap((fault) => toEvents(fault)),
+    ...listPlannedFaults(membershipOptions),
+    ...immediateRestarts,
+  );
   if (size < 2) return plan;
   for (let i = 0; i < membershipOptions.firewalls; i++) {
     plan.push(...drawFirewall(options, slotCount, random));
@@ -203,29 +201,33 @@ function drawPeriod(periodMs: Millis, maxMs: Millis, random: Random): Pick<Fault
 
 function listPlannedFaults(
   { crashPlan, pausePlan, cutPlan, slowLinkPlan }: PlannedEvents,
-): Fault[] {
+): TimedEvent[] {
+  const periodOf = ({ fromMs, untilMs }: IntervalFault | PlannedPartition) => ({
+    at: toMicros(fromMs),
+    end: toMicros(untilMs),
+  });
   return [
-    ...crashPlan.map(({ process, atMs }): Fault => {
-      return { kind: "crash", process, at: toMicros(atMs), end: Infinity };
+    ...crashPlan.flatMap((crash) => {
+      const { process, atMs } = crash;
+      return toEvents({ kind: "crash", process, at: toMicros(atMs), end: Infinity }, crash);
     }),
-    ...pausePlan.map(({ process, fromMs, untilMs }): Fault => {
-      return { kind: "pause", process, at: toMicros(fromMs), end: toMicros(untilMs) };
+    ...pausePlan.flatMap((pause) =>
+      toEvents({ kind: "pause", process: pause.process, ...periodOf(pause) }, pause)
+    ),
+    ...cutPlan.flatMap((cut) => {
+      const links = linksBetween(cut.parts);
+      return toEvents({ kind: "partition", mode: "symmetric", links, ...periodOf(cut) });
     }),
-    ...cutPlan.map(({ parts, fromMs, untilMs }): Fault => {
-      const links = linksBetween(parts);
-      return {
-        kind: "partition",
-        mode: "symmetric",
-        links,
-        at: toMicros(fromMs),
-        end: toMicros(untilMs),
-      };
-    }),
-    ...slowLinkPlan.map(({ parts, fromMs, untilMs }): Fault => {
-      const links = linksBetween(parts);
-      return { kind: "slow-link", links, at: toMicros(fromMs), end: toMicros(untilMs) };
-    }),
+    ...slowLinkPlan.flatMap((slow) =>
+      toEvents({ kind: "slow-link", links: linksBetween(slow.parts), ...periodOf(slow) })
+    ),
   ];
+}
+
+/** Returns the start of a fault, and its end if it has one. */
+function toEvents(fault: Fault, planned?: PointFault | IntervalFault): TimedEvent[] {
+  const start: TimedEvent = [fault.at, { kind: "fault", fault, planned }];
+  return fault.end === Infinity ? [start] : [start, [fault.end, { kind: "recover", fault }]];
 }
 
 /**

@@ -6,10 +6,12 @@
  * all outstanding messages must be delivered within a bound (liveness).
  */
 
+import type { IntervalFault, PointFault } from "../../base/fault_plan.ts";
 import { indicesWhere } from "../../base/indices.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { sampleProcesses, scheduleFaults } from "../../simulation/simulator/fault_schedule.ts";
+import { PlanOutcomes, type SkippedEvent } from "../../simulation/simulator/plan_outcomes.ts";
 import { planEndMs, type PlannedEvents } from "../../simulation/simulator/planned_events.ts";
 import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { Simulation } from "../../simulation/simulator/simulation.ts";
@@ -42,9 +44,11 @@ import {
   zeroOrderCounts,
 } from "./order_simulation_options.ts";
 import { OrderTraffic, type TrafficWorld } from "./order_traffic.ts";
+import { recordSendOutcomes } from "./planned_sends.ts";
 import { preferredSequencer } from "./sequencer_knob.ts";
 import { createMember, SharedDatagramBuffers } from "./simulated_channels.ts";
 import {
+  describeExit,
   excludeBlockedByCrash,
   findEarlyLeaves,
   findInvariantViolations,
@@ -94,6 +98,7 @@ export class OrderSimulation extends Simulation {
   readonly #faultInjector: OrderFaultInjector;
   readonly #ballotFaults: BallotFaults;
   readonly #ballotEvents: BallotEvent[] = [];
+  readonly #planOutcomes = new PlanOutcomes();
   /** The slots with slow receivers. */
   readonly #slowSlots: ReadonlySet<number>;
   /** The slots that a permanent fault has isolated. */
@@ -133,6 +138,7 @@ export class OrderSimulation extends Simulation {
       faults,
       links,
       plan: membershipOptions,
+      planOutcomes: this.#planOutcomes,
       capacity: linkCapacity(options),
       random: randomStream(options, STREAMS.links),
       counts: this.#counts,
@@ -230,7 +236,18 @@ export class OrderSimulation extends Simulation {
       costs: this.#computeCosts(),
       latencyBounds: this.#faultFreeTracker.computeBounds(this.#options, this.time.now),
       ballots: this.#ballotEvents,
+      skipped: this.#listSkippedEvents(),
     };
+  }
+
+  #listSkippedEvents(): SkippedEvent[] {
+    const { sendPlan = [], restartPlan = [] } = this.#options;
+    const outcomes = this.#planOutcomes;
+    recordSendOutcomes(sendPlan, this.#nodes, outcomes);
+    if (this.#hasFixedMembership) {
+      for (const restart of restartPlan) outcomes.explain(restart, "the membership was fixed");
+    }
+    return outcomes.listSkipped(this.#options);
   }
 
   #computeCosts(): Costs {
@@ -257,9 +274,9 @@ export class OrderSimulation extends Simulation {
       messages: options.messages,
       intervalMinMs: options.intervalMinMs,
       intervalMaxMs: options.intervalMaxMs,
-      plannedSendsMs: sendPlan
-        .filter(({ process, atMs }) => process === slot && atMs >= this.virtualMs)
-        .map(({ atMs }) => atMs),
+      plannedSends: sendPlan.filter(({ process, atMs }) =>
+        process === slot && atMs >= this.virtualMs
+      ),
       earliestStopMs: earliestStopMs(options),
       payloadBytes: options.payloadBytes,
       maxDatagramBytes: options.maxDatagramBytes,
@@ -324,8 +341,12 @@ export class OrderSimulation extends Simulation {
   }
 
   /** Starts a joiner in `slot`, unless a process is running there. */
-  #startJoiner(slot: number): void {
-    if (this.#nodesBySlot[slot]?.hasExited === false) return;
+  #startJoiner(slot: number, planned?: PointFault): void {
+    if (this.#nodesBySlot[slot]?.hasExited === false) {
+      if (planned !== undefined) this.#planOutcomes.explain(planned, "the process was running");
+      return;
+    }
+    if (planned !== undefined) this.#planOutcomes.confirm(planned);
     const contacts = this.#nodesBySlot.flatMap((node) =>
       node === undefined || node.slot === slot ? [] : [node.process.group.self]
     );
@@ -430,7 +451,8 @@ export class OrderSimulation extends Simulation {
     traceEvent(this.time, event.kind, "process" in event ? event.process : undefined);
     switch (event.kind) {
       case "fault":
-        return this.#faultInjector.inject(event.fault);
+        if (event.planned !== undefined) this.#recordFaultOutcome(event.planned);
+        return this.#faultInjector.inject(event.fault, event.planned === undefined);
       case "recover":
         return this.#faultInjector.recover(event.fault);
       case "add-firewall":
@@ -446,13 +468,19 @@ export class OrderSimulation extends Simulation {
         return this.#leave(this.#nodes[event.process]!);
       case "start":
         this.#pendingStarts--;
-        return this.#startJoiner(event.process);
+        return this.#startJoiner(event.process, event.planned);
       case "heal":
         return this.#heal();
       case "check-quorum":
         if (this.#pendingStarts === 0 && !this.#canMakeProgress) this.#endAt = this.time.now;
         return;
     }
+  }
+
+  #recordFaultOutcome(planned: PointFault | IntervalFault): void {
+    const node = this.#nodesBySlot[planned.process]!;
+    if (node.hasExited) this.#planOutcomes.explain(planned, describeExit(node));
+    else this.#planOutcomes.confirm(planned);
   }
 
   #heal(): void {

@@ -38,6 +38,7 @@ import {
   SHARE,
   someOf,
 } from "../../simulation/simulator/knob.ts";
+import type { SkippedEvent } from "../../simulation/simulator/plan_outcomes.ts";
 import { PLAN_KNOBS, type PlannedEvents } from "../../simulation/simulator/planned_events.ts";
 import { REGIONS_KNOB } from "../../simulation/simulator/regions.ts";
 import type { SimulatedLinks } from "../../simulation/simulator/simulated_network.ts";
@@ -406,5 +407,6 @@ export interface OrderSimulationResult {
   readonly defects: readonly string[];
   readonly costs: Costs;
   readonly latencyBounds: LatencyBounds;
+  readonly skipped: readonly SkippedEvent[];
   readonly ballots: readonly BallotEvent[];
 }

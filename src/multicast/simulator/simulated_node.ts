@@ -3,6 +3,7 @@
  * violations that a history doesn't show.
  */
 
+import type { IntervalFault, PointFault } from "../../base/fault_plan.ts";
 import type { ProcessId } from "../../base/process.ts";
 import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
 import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
@@ -38,9 +39,12 @@ export type ScheduledEvent =
   | {
     readonly kind: "fault" | "recover" | "add-firewall" | "remove-firewall";
     readonly fault: Fault;
+    /** The plan's entry, for a planned crash or pause. */
+    readonly planned?: PointFault | IntervalFault | undefined;
   }
   /** `process` is a process number for "leave", and a slot otherwise. */
-  | { readonly kind: "start" | "leave" | "isolate"; readonly process: number }
+  | { readonly kind: "leave" | "isolate"; readonly process: number }
+  | { readonly kind: "start"; readonly process: number; readonly planned?: PointFault }
   | Refusal
   | { readonly kind: "heal" | "check-quorum" };
 
@@ -165,4 +169,10 @@ export function excludeBlockedByCrash(
 export function hasNoReachableContacts(p: ProcessId, nodes: readonly SimulatedNode[]): boolean {
   const { isNonMember, waitingFor } = nodes[p]!.process.group;
   return isNonMember && waitingFor.every((contact) => !isReachable(nodes[contact]!));
+}
+
+/** Says why a node has exited, as the reason for a skipped event. */
+export function describeExit({ hasCrashed, process }: SimulatedNode): string {
+  if (hasCrashed) return "the process had crashed";
+  return process.group.hasLeft ? "the process had left" : "the process had finished";
 }

@@ -4,6 +4,7 @@
  */
 
 import { assert } from "../../base/assert.ts";
+import type { PointFault } from "../../base/fault_plan.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { Journal } from "../../history/journal.ts";
@@ -62,8 +63,8 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   readonly order: Order;
   /** See `ViewOptions.sequencer`. */
   readonly sequencer?: string | undefined;
-  /** When to multicast messages in addition to the workload's, in ascending order. */
-  readonly plannedSendsMs: readonly Millis[];
+  /** The messages to multicast in addition to the workload's, sorted by time. */
+  readonly plannedSends: readonly PointFault[];
   /** The stop marker isn't multicast before this time. */
   readonly earliestStopMs: Millis;
   readonly payloadBytes: number;
@@ -93,8 +94,6 @@ export class SimulatedProcess implements ViewSyncOutbox {
   #channels: readonly SimulatedChannel[] = [];
   readonly #group: ViewSyncGroup;
   readonly #workload: Workload;
-  /** The number of planned messages that have been multicast. */
-  #plannedSendCount = 0;
   #isInProtocolCall = false;
   /** The virtual time of the latest call into the protocol. */
   #now: Millis = 0;
@@ -102,6 +101,9 @@ export class SimulatedProcess implements ViewSyncOutbox {
   #restoredCount = 0;
 
   readonly journal: Journal;
+  readonly plannedSends: readonly PointFault[];
+  /** The sequence number of each planned message that has been multicast. */
+  readonly plannedSeqs = new Map<PointFault, number>();
   /** Whether the process is leaving or has left. */
   isLeaving = false;
   /** The first delivery whose payload differs from what its sender multicast; null if none. */
@@ -131,6 +133,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
     this.#options = options;
     this.#self = member.id;
     this.journal = new Journal(member.id);
+    this.plannedSends = options.plannedSends;
     this.#highestSeqs = new Array(size).fill(0);
     const fragmentBytes = (size: number) =>
       Math.max(MIN_FRAGMENT_BYTES, maxDatagramBytes - maxHeaderBytes(size));
@@ -263,12 +266,11 @@ export class SimulatedProcess implements ViewSyncOutbox {
 
   /** Counts the planned messages that are due, but that the process couldn't multicast yet. */
   countOverdueSends(now: Millis): number {
-    return this.#options.plannedSendsMs.slice(this.#plannedSendCount).filter((atMs) => atMs <= now)
-      .length;
+    return this.plannedSends.slice(this.plannedSeqs.size).filter(({ atMs }) => atMs <= now).length;
   }
 
   get #nextPlannedSendMs(): Millis {
-    return this.#options.plannedSendsMs.at(this.#plannedSendCount) ?? Infinity;
+    return this.plannedSends.at(this.plannedSeqs.size)?.atMs ?? Infinity;
   }
 
   /**
@@ -284,9 +286,10 @@ export class SimulatedProcess implements ViewSyncOutbox {
     workload.start(now);
     const previousCount = group.multicastCount;
     while (Math.min(workload.nextAt, this.#nextPlannedSendMs) <= now && group.isWritable) {
+      const seq = group.multicastCount + 1;
       if (workload.nextAt <= now) workload.recordMulticast(now);
-      else this.#plannedSendCount++;
-      group.multicast(makePayload(this.#self, group.multicastCount + 1, payloadBytes), now);
+      else this.plannedSeqs.set(this.plannedSends[this.plannedSeqs.size]!, seq);
+      group.multicast(makePayload(this.#self, seq, payloadBytes), now);
     }
     const isDone = workload.remainingCount === 0 && this.#nextPlannedSendMs === Infinity &&
       now >= earliestStopMs;

@@ -3,9 +3,12 @@
  * coordinator comes after them.
  */
 
+import type { IntervalFault } from "../../base/fault_plan.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Link } from "../../simulation/simulator/fault_schedule.ts";
+import type { SkippedEvent } from "../../simulation/simulator/plan_outcomes.ts";
 import { resolvePlan, schedulePlan } from "../../simulation/simulator/planned_events.ts";
+import type { PersistentEvent } from "../history/persistent_history.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import type { SimulatedUser } from "./simulated_user.ts";
 
@@ -24,6 +27,8 @@ export interface ProcessControls {
 interface PendingRestart {
   readonly machine: Machine;
   readonly start: () => void;
+  /** The planned pauses that began while the process was down. */
+  readonly pauses: IntervalFault[];
 }
 
 /** Carries out a plan, and keeps random faults from ending a planned one early. */
@@ -46,20 +51,27 @@ export class PersistentPlan {
   }
 
   schedule(): void {
-    const { options, time, counts, net } = this.#world;
+    const { options, time, counts, net, planOutcomes } = this.#world;
     const { users } = this.#controls;
     const machineOf = (process: ProcessId) => process === options.participants ? null : process;
     const participantsOn = (links: readonly Link[]) =>
       links.filter(({ to }) => to === options.participants).map(({ from }) => from);
-    for (const { process, fromMs, untilMs } of options.offlinePlan ?? []) {
-      time.at(fromMs, () => users[process]!.startOfflinePeriod());
+    for (const period of options.offlinePlan ?? []) {
+      const { process, fromMs, untilMs } = period;
+      time.at(fromMs, () => users[process]!.startOfflinePeriod(period));
       time.at(untilMs, () => users[process]!.endOfflinePeriod());
     }
     schedulePlan(resolvePlan(options), time, {
-      send: (process) => users[process]!.send(),
-      crash: (process) => this.#crash(machineOf(process)),
-      restart: (process) => this.#restart(machineOf(process)),
-      pause: (process, untilMs) => this.#pause(machineOf(process), untilMs),
+      send: (process, event) => users[process]!.send(event),
+      crash: (process, event) => {
+        this.#crash(machineOf(process));
+        planOutcomes.confirm(event);
+      },
+      restart: (process, event) => {
+        this.#restart(machineOf(process));
+        planOutcomes.confirm(event);
+      },
+      pause: (process, _, event) => this.#pause(machineOf(process), event),
       cut: (links, untilMs) => {
         for (const machine of participantsOn(links)) {
           counts.cuts++;
@@ -76,13 +88,24 @@ export class PersistentPlan {
     });
   }
 
+  /** Lists the events without effect. A send takes effect when its message is stored. */
+  listSkipped(history: readonly PersistentEvent[]): SkippedEvent[] {
+    const { options, planOutcomes } = this.#world;
+    const sends = new Map(this.#controls.users.flatMap((user) => [...user.plannedSendsByText]));
+    for (const event of history) {
+      const send = event.event === "stored" ? sends.get(event.text) : undefined;
+      if (send !== undefined) planOutcomes.confirm(send);
+    }
+    return planOutcomes.listSkipped(options);
+  }
+
   isPaused(machine: Machine): boolean {
     return this.#faultEnds.pause.has(machine);
   }
 
   /** Calls `start` after `delayMs`, or at the planned restart if the plan crashes this machine. */
   scheduleRestart(machine: Machine, delayMs: Millis, start: () => void): void {
-    const restart = { machine, start };
+    const restart: PendingRestart = { machine, start, pauses: [] };
     this.#pendingRestarts.add(restart);
     this.#world.time.after(delayMs, () => {
       if (!this.#crashedMachines.has(machine)) this.#start(restart);
@@ -103,17 +126,32 @@ export class PersistentPlan {
 
   #restart(machine: Machine): void {
     this.#crashedMachines.delete(machine);
-    this.#start(this.#pendingRestarts.values().find((restart) => restart.machine === machine)!);
+    this.#start(this.#findPendingRestart(machine)!);
     if (machine !== null) this.#controls.users[machine]!.reconnect();
+  }
+
+  #findPendingRestart(machine: Machine): PendingRestart | undefined {
+    return this.#pendingRestarts.values().find((restart) => restart.machine === machine);
   }
 
   #start(restart: PendingRestart): void {
     if (!this.#pendingRestarts.delete(restart)) return; // The planned restart came first.
     restart.start();
-    if (this.isPaused(restart.machine)) this.#controls.pause(restart.machine);
+    if (!this.isPaused(restart.machine)) return;
+    this.#controls.pause(restart.machine);
+    const { time, planOutcomes } = this.#world;
+    for (const pause of restart.pauses) if (pause.untilMs > time.nowMs) planOutcomes.confirm(pause);
   }
 
-  #pause(machine: Machine, untilMs: Millis): void {
+  #pause(machine: Machine, pause: IntervalFault): void {
+    const { planOutcomes } = this.#world;
+    const { untilMs } = pause;
+    const restart = this.#findPendingRestart(machine);
+    if (restart === undefined) planOutcomes.confirm(pause);
+    else {
+      planOutcomes.explain(pause, "the process had crashed");
+      restart.pauses.push(pause);
+    }
     this.#controls.pause(machine);
     this.#extendFault("pause", machine, untilMs, () => this.#controls.resume(machine));
   }

@@ -10,6 +10,7 @@ import type { Address } from "../../base/address.ts";
 import { assert, BrokenInvariant } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
+import { PlanOutcomes, type SkippedEvent } from "../../simulation/simulator/plan_outcomes.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import { type WorldResult, WorldSimulation } from "../../simulation/simulator/world_simulation.ts";
 import type { PersistentEvent, PersistentHistory } from "../history/persistent_history.ts";
@@ -91,11 +92,13 @@ export interface PersistentSimulationResult extends WorldResult {
   readonly stored: number;
   readonly logged: number;
   readonly costs: Costs;
+  readonly skipped: readonly SkippedEvent[];
 }
 
 export class PersistentSimulation extends WorldSimulation<PersistentSimulationOptions>
   implements PersistentWorld {
   readonly counts = noPersistentFaultCounts();
+  readonly planOutcomes = new PlanOutcomes();
   readonly net: SimulatedTcpNetwork;
   readonly waitTracker: WaitTracker;
   readonly coordinatorGroup: CoordinatorGroup;
@@ -124,6 +127,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       randomStream(options, STREAM.network),
       options,
       this.counts,
+      this.planOutcomes,
     );
     this.waitTracker = new WaitTracker(options, this.net);
     this.net.onLoss = (machine, delayMs) => this.waitTracker.recordLoss(machine, delayMs);
@@ -253,6 +257,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       unsettled: this.#unsettledReason,
       stored: storedCount,
       logged: loggedCount,
+      skipped: this.#plan.listSkipped(events),
       // The baseline costs only apply to a single coordinator with a file.
       costs: terms === undefined ? this.waitTracker.costs.costs : {},
     };

@@ -3,6 +3,7 @@
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
+import type { PlanOutcomes } from "../../simulation/simulator/plan_outcomes.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberNumber, PersistentEvent } from "../history/persistent_history.ts";
 import type { MemberSummary } from "../protocol/coordinator.ts";
@@ -41,6 +42,7 @@ export interface PersistentWorld {
   readonly spans: FaultSpans;
   readonly counts: PersistentFaultCounts;
   readonly net: SimulatedTcpNetwork;
+  readonly planOutcomes: PlanOutcomes;
   readonly waitTracker: WaitTracker;
   readonly coordinatorGroup: CoordinatorGroup;
 

@@ -8,6 +8,7 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import type { PlanOutcomes } from "../../simulation/simulator/plan_outcomes.ts";
 import { PlannedLinkFaults, resolvePlan } from "../../simulation/simulator/planned_events.ts";
 import { regionLinks } from "../../simulation/simulator/regions.ts";
 import type { SimulatedLinks } from "../../simulation/simulator/simulated_network.ts";
@@ -130,12 +131,13 @@ export class SimulatedTcpNetwork {
     random: Random,
     options: PersistentSimulationOptions,
     counts: PersistentFaultCounts,
+    planOutcomes?: PlanOutcomes,
   ) {
     this.time = time;
     this.firewalls = new Firewalls(time);
     this.#random = random;
     this.#faults = options.faults;
-    this.#plannedFaults = new PlannedLinkFaults(resolvePlan(options));
+    this.#plannedFaults = new PlannedLinkFaults(resolvePlan(options), planOutcomes);
     this.#regionLinks = regionLinks(options.regions);
     this.#coordinatorNumber = options.participants;
     this.#lossRate = options.lossRate ?? 0;

@@ -1,5 +1,6 @@
 /** The user of a participant, who registers, sends, disconnects, and reconnects after about td. */
 
+import type { IntervalFault, PointFault } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { CommandName } from "../protocol/participant_states.ts";
@@ -9,6 +10,13 @@ import type { CommandOutcome, SimulatedParticipant } from "./simulated_participa
 
 /** The maximum delay before retrying after a refusal or a timeout. */
 const RETRY_MAX_MS: Millis = 500;
+
+/** Why a planned message isn't in the store, by the outcome of its command. */
+const UNSTORED_REASONS: Readonly<Record<CommandOutcome, string>> = {
+  ok: "the message was acknowledged, but never stored",
+  refused: "the request was refused",
+  unanswered: "the coordinator didn't answer, and never stored the message",
+};
 
 export class SimulatedUser {
   readonly #world: PersistentWorld;
@@ -30,10 +38,17 @@ export class SimulatedUser {
   #hasDuplicate = false;
   /** The planned commands that are due, and wait until the participant is online and idle. */
   #plannedCommands: ("msend" | "disconnect")[] = [];
+  /** The plan's entry for each `msend` in `#plannedCommands`. */
+  readonly #dueSends: PointFault[] = [];
+  /** The planned offline periods that have begun without the participant being offline yet. */
+  #dueOfflinePeriods: IntervalFault[] = [];
   /** The number of planned offline periods that are active. */
   #offlinePeriodCount = 0;
   /** Whether the plan wants the participant back online. */
   #isReconnectDue = false;
+
+  /** The planned sends that have been attempted, by the text of their messages. */
+  readonly plannedSendsByText = new Map<string, PointFault>();
 
   constructor(world: PersistentWorld, random: Random, participant: SimulatedParticipant) {
     this.#world = world;
@@ -96,16 +111,19 @@ export class SimulatedUser {
 
   /** The number of planned messages that are due, but haven't been sent. */
   get unsentCount(): number {
-    return this.#plannedCommands.filter((command) => command === "msend").length;
+    return this.#dueSends.length;
   }
 
   /** Sends one more message, as soon as possible. */
-  send(): void {
+  send(event: PointFault): void {
+    this.#dueSends.push(event);
     this.#plannedCommands.push("msend");
     this.#runCommand();
   }
 
-  startOfflinePeriod(): void {
+  startOfflinePeriod(period: IntervalFault): void {
+    this.#dueOfflinePeriods.push(period);
+    this.#world.planOutcomes.explain(period, "the participant couldn't disconnect");
     if (this.#offlinePeriodCount++ > 0) return;
     this.#plannedCommands.push("disconnect");
     this.#runCommand();
@@ -145,8 +163,18 @@ export class SimulatedUser {
     const command = this.#chooseCommand();
     if (command === null) return;
     this.#pendingCommand = command;
-    const payload = command === "msend" ? this.#nextPayload() : new Uint8Array();
-    this.#participant.runCommand(command, payload, (outcome) => this.#onOutcome(command, outcome));
+    const text = command === "msend" ? this.#nextText() : "";
+    // Planned messages come before the user's own.
+    const send = command === "msend" ? this.#dueSends.shift() : undefined;
+    const { planOutcomes } = this.#world;
+    if (send !== undefined) {
+      this.plannedSendsByText.set(text, send);
+      planOutcomes.explain(send, "the participant stopped before the message was stored");
+    }
+    this.#participant.runCommand(command, encodePayload(text), (outcome) => {
+      if (send !== undefined) planOutcomes.explain(send, UNSTORED_REASONS[outcome]);
+      this.#onOutcome(command, outcome);
+    });
   }
 
   #chooseCommand(): CommandName | null {
@@ -156,6 +184,8 @@ export class SimulatedUser {
       case "deregistered":
         return this.#prefersJoin ? "join" : "register";
       case "offline": {
+        for (const period of this.#dueOfflinePeriods) this.#world.planOutcomes.confirm(period);
+        this.#dueOfflinePeriods = [];
         this.#plannedCommands = this.#plannedCommands.filter((command) => command === "msend");
         if (this.#offlinePeriodCount > 0) return null;
         if (this.#isHealed || this.#hasPlannedWork) return "reconnect";
@@ -168,6 +198,7 @@ export class SimulatedUser {
         // A disconnection that has failed is repeated.
         if (this.#hasPlannedWork) return this.#plannedCommands.shift() ?? "disconnect";
         this.#isReconnectDue = false;
+        this.#dueOfflinePeriods = []; // They have passed.
         if (this.#remainingMessages === 0) return null;
         if (!this.#isHealed && this.#random.chance(deregisterRate)) return "deregister";
         if (!this.#isHealed && this.#random.chance(disconnectRate)) return "disconnect";
@@ -179,11 +210,11 @@ export class SimulatedUser {
     }
   }
 
-  #nextPayload(): Uint8Array {
+  #nextText(): string {
     const text = `${this.#participant.host}:${++this.#sentCount}`;
     const { payloadBytes } = this.#world.options;
     const length = Math.max(text.length, this.#random.below(payloadBytes + 1));
-    return encodePayload(text.padEnd(length, "."));
+    return text.padEnd(length, ".");
   }
 
   #onOutcome(command: CommandName, outcome: CommandOutcome): void {

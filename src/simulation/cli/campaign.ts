@@ -113,6 +113,7 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
       this.lastRun = run;
       this.#recordFailure(run);
       if (each) printer.printRun(run);
+      printer.printSkippedEvents(run);
       printer.printViolations(run);
       await printer.waitForReader(this.stop);
       if (stopsWhenCaught ? this.isCaught(run) : stopsAtFailure && this.failedRun !== null) return;

@@ -10,7 +10,7 @@ import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { FaultCounts } from "../simulator/faults.ts";
 import type { CampaignOptions, CampaignPlan } from "./campaign_plan.ts";
 import type { CostComparison } from "./compare_costs.ts";
-import type { FinishedRun } from "./finished_run.ts";
+import { describeSkipped, type FinishedRun } from "./finished_run.ts";
 import { formatReplayCommand } from "./replay_command.ts";
 import { findCoverageGaps, type SimulationTally } from "./simulation_tally.ts";
 
@@ -19,6 +19,9 @@ import { findCoverageGaps, type SimulationTally } from "./simulation_tally.ts";
  * one violation is printed.
  */
 const MAX_PRINTED_VIOLATIONS = 5;
+
+/** The maximum number of runs whose skipped events are printed. */
+const MAX_PRINTED_SKIPPING_RUNS = 5;
 
 /**
  * With at least this number of runs, a default swarm is expected to trigger every fault and hit
@@ -31,6 +34,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
   readonly #plan: CampaignPlan<Run>;
   readonly #terminal: Terminal;
   readonly #violationCounts = new Map<string, number>();
+  #skippingRunCount = 0;
 
   constructor(plan: CampaignPlan<Run>, terminal: Terminal) {
     this.#plan = plan;
@@ -74,6 +78,18 @@ export class CampaignPrinter<Run extends FinishedRun> {
     this.#terminal.result(
       `seed ${seed}: ${traceHash}, ${formatInteger(events)} events, ${outcome}`,
     );
+  }
+
+  /** Prints a run's planned events that had no effect. JSON has those of every run. */
+  printSkippedEvents({ options: { seed }, result: { skipped = [] } }: FinishedRun): void {
+    if (skipped.length === 0) return;
+    const terminal = this.#terminal;
+    for (const event of skipped) terminal.event({ event: "skipped", seed, ...event });
+    if (++this.#skippingRunCount <= MAX_PRINTED_SKIPPING_RUNS) {
+      for (const event of skipped) terminal.result(`seed ${seed}: the ${describeSkipped(event)}.`);
+    } else if (this.#skippingRunCount === MAX_PRINTED_SKIPPING_RUNS + 1) {
+      terminal.print("More planned events without effect are counted, but not shown.");
+    }
   }
 
   /** Prints a run's violations, up to the limit for each property. */
@@ -183,6 +199,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
       traceHash: tally.traceHash,
       timesRealTime: tally.timesRealTime,
       failedRuns: tally.failedRuns,
+      skipped: tally.skippedEvents,
       violationsOf: Object.fromEntries(tally.violationCounts),
       swarm: isSwarm,
       bug: bug?.name ?? null,
@@ -197,6 +214,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
     const formatViolationCount = (value: number) =>
       value === 0 ? "0" : this.#terminal.red(formatInteger(value));
     const countRows: [string, number][] = [
+      ["planned events without effect", tally.skippedEvents],
       ...[...tally.optionalViolationCounts].map(([property, runs]): [string, number] => [
         `runs without ${propertyTitle(property)} (not promised)`,
         runs,
@@ -245,7 +263,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
   }
 
   #chooseHint(
-    { runs, failedRuns, violations, faults }: SimulationTally<Run>,
+    { runs, failedRuns, violations, skippedEvents, faults }: SimulationTally<Run>,
     options: CampaignOptions,
   ): string {
     const { bug, isSwarm, hintIfFailed, suggestedFaultOptions } = this.#plan;
@@ -254,6 +272,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
     if (failedRuns > 0) return hintIfFailed ?? hintAfterFailure(options);
     if (violations > 0) return "To see what has changed, compare with another version: --compare.";
     if (bug !== null) return `The bug wasn't caught in ${runsText}.`;
+    if (skippedEvents > 0) return "No run violated a property, but part of the plan had no effect.";
     if (!this.#plan.hadNoFaults(faults)) {
       return "No run violated a property; '--bug list' shows planted bugs that do.";
     }

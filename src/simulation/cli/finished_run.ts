@@ -1,8 +1,10 @@
 /** Simulates and checks a single run. */
 
 import type { CoveragePoint } from "../../base/coverage.ts";
+import { formatDuration } from "../../os/parse_quantity.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { Costs } from "../simulator/costs.ts";
+import type { SkippedEvent } from "../simulator/plan_outcomes.ts";
 import type { SeedOptions } from "../simulator/streams.ts";
 import type { TracedSimulation } from "./checkpoints.ts";
 import { runInSlices, type Yielder } from "./yielder.ts";
@@ -23,6 +25,8 @@ interface SimulationOutcome {
   readonly faults: object;
   readonly traceHash: string;
   readonly costs?: Costs;
+  /** The planned events that had no effect. */
+  readonly skipped?: readonly SkippedEvent[];
 }
 
 /** A finished run of any protocol. */
@@ -107,4 +111,11 @@ export function findSimulatorViolations(
     ...(unsettled === null ? [] : [{ property: "liveness", witness }]),
     ...(defect === null ? [] : [{ property: "defect", witness: defect }]),
   ];
+}
+
+/** Describes a skipped event in a sentence that lacks its first word, "the". */
+export function describeSkipped({ action, process, atMs, reason }: SkippedEvent): string {
+  return `planned --${action} of process ${process} at ${
+    formatDuration(atMs)
+  } had no effect: ${reason}`;
 }

@@ -85,10 +85,17 @@ export async function simulateBatch<Run extends FinishedRun>(
 function summarizeRun(
   { options, result, verdict, coverageHits, elapsedMs }: FinishedRun,
 ): FinishedRun {
-  const { events, virtualMs, faults, traceHash, costs } = result;
+  const { events, virtualMs, faults, traceHash, costs, skipped = [] } = result;
   return {
     options: { seed: options.seed },
-    result: { events, virtualMs, faults, traceHash, ...(costs === undefined ? {} : { costs }) },
+    result: {
+      events,
+      virtualMs,
+      faults,
+      traceHash,
+      skipped,
+      ...(costs === undefined ? {} : { costs }),
+    },
     verdict,
     coverageHits,
     elapsedMs,

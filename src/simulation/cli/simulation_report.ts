@@ -8,7 +8,7 @@ import { writeReport } from "../../report/cli/write_report.ts";
 import { REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
 import type { ReportedRun } from "../../report/simulated_run.ts";
 import type { BugDescription, SelectedRun } from "./campaign_plan.ts";
-import type { FinishedRun } from "./finished_run.ts";
+import { describeSkipped, type FinishedRun } from "./finished_run.ts";
 import { formatReplayCommand } from "./replay_command.ts";
 import { findMinimalArgs } from "./run_command_line.ts";
 
@@ -50,7 +50,7 @@ export async function reportCampaign<Run extends FinishedRun>(
         ["Trace hash", traceHash],
       ],
     },
-    summary: [describeOutcome(tally, run, isShrunk)],
+    summary: [describeOutcome(tally, run, isShrunk), ...listSkippedEvents(run)],
     ...reporter.createPart(run, { seed, runs, failedRuns, counts: plan.listCountRows(faults) }),
   });
   await writeReport(file, data, terminal);
@@ -97,6 +97,11 @@ export function describeOutcome(
   return runs === 1
     ? `The run with seed ${seed} violated a ${propertyNoun}.`
     : `${failedText} of ${runsText} runs violated a ${propertyNoun}. This is one of them, with seed ${seed}.`;
+}
+
+/** Returns a sentence for each planned event that had no effect. */
+export function listSkippedEvents({ result: { skipped = [] } }: FinishedRun): string[] {
+  return skipped.map((event) => `The ${describeSkipped(event)}.`);
 }
 
 /** Formats the number of runs and of failed runs. */

@@ -16,6 +16,8 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
   runs = 0;
   /** The number of runs that violated a required property. */
   failedRuns = 0;
+  /** The number of planned events that had no effect. */
+  skippedEvents = 0;
   events = 0;
   readonly faults: FaultCountsOf<Run>;
   /**
@@ -43,6 +45,7 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
     this.runs++;
     this.#endedAt = performance.now();
     if (verdict.violations.length > 0) this.failedRuns++;
+    this.skippedEvents += result.skipped?.length ?? 0;
     this.events += result.events;
     this.#simulationMs += elapsedMs;
     this.#virtualMs += result.virtualMs;

@@ -5,7 +5,14 @@
  * and the load stay the same. The playground relies on this.
  */
 
-import { blockedLinks, blocks, type PlannedDrop, processesOf } from "../../base/fault_plan.ts";
+import {
+  blockedLinks,
+  blocks,
+  type IntervalFault,
+  type PlannedDrop,
+  type PointFault,
+  processesOf,
+} from "../../base/fault_plan.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Link } from "./fault_schedule.ts";
 import {
@@ -16,6 +23,7 @@ import {
   PLANNED_TIMES,
   type SettingValues,
 } from "./knob.ts";
+import type { PlanOutcomes } from "./plan_outcomes.ts";
 import type { Micros, VirtualTime } from "./virtual_time.ts";
 
 /** The extra delay of a slow link: above any delay between regions, and below the timeouts. */
@@ -108,12 +116,15 @@ export function isCrashedAt(plan: PlannedEvents, process: ProcessId, atMs: Milli
   return countUntilThen(plan.crashPlan) > countUntilThen(plan.restartPlan);
 }
 
-/** Carries out planned events. Each method is called at the event's time. */
+/**
+ * Carries out planned events. Each method is called at the event's time, and gets the event for
+ * `PlanOutcomes`.
+ */
 export interface PlanTarget {
-  send(process: ProcessId): void;
-  crash(process: ProcessId): void;
-  restart(process: ProcessId): void;
-  pause(process: ProcessId, untilMs: Millis): void;
+  send(process: ProcessId, event: PointFault): void;
+  crash(process: ProcessId, event: PointFault): void;
+  restart(process: ProcessId, event: PointFault): void;
+  pause(process: ProcessId, untilMs: Millis, event: IntervalFault): void;
   cut(links: readonly Link[], untilMs: Millis): void;
   /** Only for bookkeeping: `PlannedLinkFaults` delays the traffic. */
   onSlowLinks(links: readonly Link[], untilMs: Millis): void;
@@ -121,10 +132,12 @@ export interface PlanTarget {
 
 /** Schedules all events but the drops. Faults come before the sends at the same time. */
 export function schedulePlan(plan: PlannedEvents, time: VirtualTime, target: PlanTarget): void {
-  for (const { process, atMs } of plan.crashPlan) time.at(atMs, () => target.crash(process));
-  for (const { process, atMs } of plan.restartPlan) time.at(atMs, () => target.restart(process));
-  for (const { process, fromMs, untilMs } of plan.pausePlan) {
-    time.at(fromMs, () => target.pause(process, untilMs));
+  for (const event of plan.crashPlan) time.at(event.atMs, () => target.crash(event.process, event));
+  for (const event of plan.restartPlan) {
+    time.at(event.atMs, () => target.restart(event.process, event));
+  }
+  for (const event of plan.pausePlan) {
+    time.at(event.fromMs, () => target.pause(event.process, event.untilMs, event));
   }
   for (const cut of plan.cutPlan) {
     time.at(cut.fromMs, () => target.cut(blockedLinks(cut), cut.untilMs));
@@ -132,17 +145,22 @@ export function schedulePlan(plan: PlannedEvents, time: VirtualTime, target: Pla
   for (const slowLinks of plan.slowLinkPlan) {
     time.at(slowLinks.fromMs, () => target.onSlowLinks(blockedLinks(slowLinks), slowLinks.untilMs));
   }
-  for (const { process, atMs } of plan.sendPlan) time.at(atMs, () => target.send(process));
+  for (const event of plan.sendPlan) time.at(event.atMs, () => target.send(event.process, event));
 }
 
 /** The planned faults that a network applies to each transmission. */
 export class PlannedLinkFaults {
   readonly #plan: PlannedEvents;
+  readonly #outcomes: PlanOutcomes | undefined;
   /** When each drop took effect. */
   readonly #droppedAt = new Map<PlannedDrop, Micros>();
 
-  constructor(plan: PlannedEvents) {
+  constructor(plan: PlannedEvents, outcomes?: PlanOutcomes) {
     this.#plan = plan;
+    this.#outcomes = outcomes;
+    for (const drop of plan.dropPlan) {
+      outcomes?.explain(drop, `the process sent nothing more to process ${drop.to}`);
+    }
   }
 
   extraDelayMs(from: ProcessId, to: ProcessId, now: Micros): Millis {
@@ -159,7 +177,9 @@ export class PlannedLinkFaults {
     let isDropped = false;
     for (const drop of this.#plan.dropPlan) {
       if (drop.from !== from || drop.to !== to || Math.round(drop.atMs * 1000) > now) continue;
-      if (this.#droppedAt.getOrInsert(drop, now) === now) isDropped = true;
+      if (this.#droppedAt.getOrInsert(drop, now) !== now) continue;
+      this.#outcomes?.confirm(drop);
+      isDropped = true;
     }
     return isDropped;
   }

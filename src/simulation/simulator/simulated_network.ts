@@ -6,6 +6,7 @@ import { Attacker, type AttackerOptions } from "./attacker.ts";
 import { type LinkCapacity, LinkQueues } from "./bottleneck.ts";
 import type { Fault } from "./fault_schedule.ts";
 import { type FaultCounts, type Faults, MAX_REORDER_DELAY_MS } from "./faults.ts";
+import type { PlanOutcomes } from "./plan_outcomes.ts";
 import { NO_PLANNED_EVENTS, type PlannedEvents, PlannedLinkFaults } from "./planned_events.ts";
 import type { SimulatedLink, SimulatedLinks } from "./regions.ts";
 import type { Micros } from "./virtual_time.ts";
@@ -22,6 +23,7 @@ export interface SimulatedNetworkOptions {
   readonly capacity?: LinkCapacity | undefined;
   /** The plan whose slow links and drops the network applies. */
   readonly plan?: PlannedEvents;
+  readonly planOutcomes?: PlanOutcomes;
   /** The PRNG stream reserved for links. */
   readonly random: Random;
   /** Counts faults as they occur. */
@@ -64,7 +66,10 @@ export class SimulatedNetwork {
       { length: size * size },
       (_, link) => links(Math.floor(link / size), link % size),
     );
-    this.#plannedFaults = new PlannedLinkFaults(options.plan ?? NO_PLANNED_EVENTS);
+    this.#plannedFaults = new PlannedLinkFaults(
+      options.plan ?? NO_PLANNED_EVENTS,
+      options.planOutcomes,
+    );
     this.#cutCounts = new Uint8Array(size * size);
     this.#cloggedUntil = new Float64Array(size * size);
     this.#linkQueues = capacity === undefined ? null : new LinkQueues(size * size, capacity);

@@ -17,6 +17,7 @@ function endlessCampaign(isCursed: boolean, stop = new AbortController()) {
   const printer: Partial<CampaignPrinter<FinishedRun>> = {
     showProgress() {},
     printRun: (run) => void runs.push(run),
+    printSkippedEvents() {},
     printViolations() {},
     // Other threads are heard between two turns only.
     waitForReader: () => setImmediate(),
