@@ -13,13 +13,16 @@ export const RING_COVERAGE_POINTS = {
   steppedDown: new CoveragePoint("a node without a quorum passed the token on and left the view"),
   supersededInUse: new CoveragePoint("a token was replaced while the lock was still in use"),
   epochExhausted: new CoveragePoint("a token had no grants left"),
+  idleMembersSkipped: new CoveragePoint("the token skipped members that weren't waiting"),
   // The lock.
   leaseExpired: new CoveragePoint("a lease ran out while the lock was in use"),
-  answerFromBeforeSleep: new CoveragePoint(
-    "an answer arrived to a lease request from before a sleep",
+  outdatedLeaseReply: new CoveragePoint(
+    "an answer arrived to a lease request from before a sleep or a gap in the renewals",
   ),
   withdrawnWhenDue: new CoveragePoint("a request was withdrawn when it was about to be served"),
+  supportRetransmitted: new CoveragePoint("support was repeated because the renewals had stopped"),
   // Elections.
+  candidateYielded: new CoveragePoint("a candidate voted for a rival in the same epoch"),
   votedAgain: new CoveragePoint("a candidate asked again for a vote that it already had"),
   outdatedRefused: new CoveragePoint(
     "a candidate was refused by a node that had seen a later token",

@@ -9,6 +9,11 @@
  *
  * A pre-vote is a proposal for a past epoch, because released nodes answer that, but not a new
  * datagram type. It also serves as the probe of `quorum.ts`.
+ *
+ * Between regions, a round trip is a large part of a lease. So the backoff grows with the measured
+ * round trips, and pre-votes overlap with the end of the old holder's lease. Random delays can't
+ * keep distant candidates apart, so they start in the order of their ranks. If two still request
+ * votes in the same epoch, the one with the higher incarnation yields.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -25,6 +30,19 @@ import {
   type Vote,
 } from "./messages.ts";
 import type { RingTiming } from "./ring_options.ts";
+import type { RoundTrips } from "./round_trips.ts";
+
+/**
+ * A voter gives its candidate this many round trips: enough to lose a split vote, and then to get
+ * pre-votes and votes for the next epoch.
+ */
+const CANDIDATE_ROUND_TRIPS = 3;
+
+/** Each rank starts this many round trips later, in which the one before it can request votes. */
+const ROUND_TRIPS_PER_RANK = 1.5;
+
+/** Higher ranks start with this one, which limits the delay if the nodes before them are down. */
+const MAX_RANK = 2;
 
 /** A vote request to broadcast. */
 interface Proposal {
@@ -98,6 +116,8 @@ export class Election {
   readonly #votesNeeded: number;
   readonly #isPreVoteEnabled: boolean;
   readonly #timing: RingTiming;
+  readonly #roundTrips: RoundTrips;
+  readonly #rank: (now: Millis) => number;
   readonly #acceptor: Acceptor;
   readonly #random: Random;
   /** When the election timer was last reset. */
@@ -123,6 +143,9 @@ export class Election {
       readonly self: ProcessId;
       readonly votesNeeded: number;
       readonly timing: RingTiming;
+      readonly roundTrips: RoundTrips;
+      /** Returns how many nodes should campaign before this one. */
+      readonly rank: (now: Millis) => number;
       readonly hasPreVote: boolean;
     },
     acceptor: Acceptor,
@@ -133,6 +156,8 @@ export class Election {
     this.#votesNeeded = options.votesNeeded;
     this.#isPreVoteEnabled = options.hasPreVote;
     this.#timing = options.timing;
+    this.#roundTrips = options.roundTrips;
+    this.#rank = options.rank;
     this.#acceptor = acceptor;
     this.#random = random;
     this.#timerResetAt = now;
@@ -157,22 +182,30 @@ export class Election {
   /** When `advance` must be called next. */
   get deadline(): Millis {
     return this.#campaign?.retryAt ?? this.#preVote?.retryAt ??
-      this.#timerResetAt + this.#timeoutMs;
+      this.#timeoutAt;
+  }
+
+  /** The longer the round trips, the more the rank replaces the timeout's random part. */
+  get #timeoutAt(): Millis {
+    if (this.#isTimeoutShortened) return this.#timerResetAt + this.#timeoutMs;
+    const timeoutMs = this.#timeoutMs - this.#roundTrips.longestMs;
+    return this.#timerResetAt + Math.max(this.#timing.electionTimeoutMs, timeoutMs);
   }
 
   /**
-   * Returns the reply to a pre-vote request: how long until this node would vote, or 0 if it would
-   * vote now.
+   * Returns the reply to a pre-vote request: how long the candidate must wait, or 0 if this node
+   * would vote by the time that the vote request arrives.
    *
    * @param isCandidateBetterInformed Whether the candidate has newer information about the token
    * than this node.
    */
-  preVoteWaitMs(isCandidateBetterInformed: boolean, now: Millis): Millis {
+  preVoteWaitMs(candidate: ProcessId, isCandidateBetterInformed: boolean, now: Millis): Millis {
     const freshUntil = isCandidateBetterInformed
       ? -Infinity
       : this.#tokenSeenAt + this.#timing.heartbeatFreshMs;
     if (freshUntil > now) RING_COVERAGE_POINTS.preVoteRefused.hit();
-    return Math.max(0, freshUntil - now, this.#acceptor.supportsUntil - now);
+    const requestArrivesAt = now + this.#roundTrips.to(candidate);
+    return Math.max(0, freshUntil - now, this.#acceptor.supportsUntil - requestArrivesAt);
   }
 
   /**
@@ -180,11 +213,13 @@ export class Election {
    * vote or already has it.
    *
    * @param isCandidateOutdated Whether this node has seen a later token than the candidate.
+   * @param candidateWinsTie Whether this node yields if it is a candidate in the same epoch.
    */
   checkVoteRequest(
     candidate: ProcessId,
     epoch: number,
     isCandidateOutdated: boolean,
+    candidateWinsTie: boolean,
     now: Millis,
   ): Pick<Refuse, "highestEpoch" | "waitMs"> | null {
     const { highestEpoch, supportsUntil } = this.#acceptor;
@@ -193,9 +228,10 @@ export class Election {
       RING_COVERAGE_POINTS.outdatedRefused.hit();
       return { highestEpoch, waitMs: remainingFreshMs };
     }
-    // This node has requested votes for the same epoch, so it keeps its own vote.
     if (this.#campaign?.epoch === epoch && this.#campaign.hasRequestedVotes) {
-      return { highestEpoch: epoch, waitMs: 0 };
+      if (!candidateWinsTie) return { highestEpoch: epoch, waitMs: 0 };
+      // Yielding is safe, because a candidate casts its own vote last.
+      RING_COVERAGE_POINTS.candidateYielded.hit();
     }
     if (this.#acceptor.mayVote(epoch, candidate, now)) return null;
     if (supportsUntil > now) RING_COVERAGE_POINTS.supporterRefused.hit();
@@ -233,7 +269,8 @@ export class Election {
     this.#timerResetAt = now;
     this.#campaign = null;
     this.#preVote = null;
-    this.#shortenTimeout(this.#random.between(1, 2) * this.#timing.campaignMaxMs, now);
+    const backoffMs = this.#random.between(1, 2) * this.#timing.campaignMaxMs;
+    this.#shortenTimeout(CANDIDATE_ROUND_TRIPS * this.#roundTrips.longestMs + backoffMs, now);
   }
 
   /** Records that `epoch` has superseded the current token, and campaigns immediately. */
@@ -261,7 +298,7 @@ export class Election {
     const campaign = this.#campaign;
     if (epoch !== campaign?.epoch) return;
     campaign.highestRivalEpoch = Math.max(campaign.highestRivalEpoch, highestEpoch);
-    if (waitMs > 0) campaign.retryAt = Math.min(campaign.retryAt, this.#withJitter(now + waitMs));
+    if (waitMs > 0) campaign.retryAt = Math.min(campaign.retryAt, this.#askAgainAt(from, waitMs, now));
   }
 
   /** Takes the next step if it is due. Returns the request to broadcast, if any. */
@@ -269,6 +306,8 @@ export class Election {
     const hasEnoughPreVotes = this.#preVote !== null &&
       this.#preVote.granted.size + 1 >= this.#votesNeeded;
     if (!hasEnoughPreVotes && now < this.deadline) return null;
+    // Ranks only apply to the first timeout, which expires on all nodes at about the same time.
+    const rank = this.#isTimeoutShortened ? 0 : Math.min(MAX_RANK, this.#rank(now));
     this.#isTimeoutShortened = true;
     let campaign = this.#campaign;
     if (campaign === null || this.#isOutdated(campaign)) {
@@ -287,7 +326,7 @@ export class Election {
       }
       // Before the first epoch there is no token to disturb.
       const needsPreVotes = this.#isPreVoteEnabled && this.#votesNeeded > 1 && this.#epochFloor > 0;
-      if (needsPreVotes && !hasEnoughPreVotes) return this.#askForPreVotes(now);
+      if (needsPreVotes && !hasEnoughPreVotes) return this.#askForPreVotes(rank, now);
       campaign = new Campaign(this.#epochFloor + 1, lastToken, viewNumber, now);
       this.#campaign = campaign;
     }
@@ -338,11 +377,13 @@ export class Election {
     return at + this.#random.between(0.05, 1) * this.#timing.campaignMinMs;
   }
 
-  /** Starts a round of pre-votes as soon as this node itself is allowed to vote. */
-  #askForPreVotes(now: Millis): Proposal | null {
-    const { supportsUntil } = this.#acceptor;
-    if (now < supportsUntil) {
-      this.#shortenTimeout(this.#withJitter(supportsUntil) - now, now);
+  /** Starts a round of pre-votes a round trip before this node itself is allowed to vote. */
+  #askForPreVotes(rank: number, now: Millis): Proposal | null {
+    const { longestMs } = this.#roundTrips;
+    const askAt = Math.max(now, this.#acceptor.supportsUntil - longestMs) +
+      rank * ROUND_TRIPS_PER_RANK * longestMs;
+    if (now < askAt) {
+      this.#shortenTimeout(this.#withJitter(askAt) - now, now);
       return null;
     }
     this.#preVote = { granted: new Set(), retryAt: now + this.#retryDelayMs() };
@@ -354,12 +395,17 @@ export class Election {
     if (preVote === null) return;
     this.#epochFloor = Math.max(this.#epochFloor, highestEpoch);
     if (waitMs === 0) preVote.granted.add(from);
-    else preVote.retryAt = Math.min(preVote.retryAt, this.#withJitter(now + waitMs));
+    else preVote.retryAt = Math.min(preVote.retryAt, this.#askAgainAt(from, waitMs, now));
+  }
+
+  /** Returns when to send a request so that it arrives just after a node's wait has ended. */
+  #askAgainAt(node: ProcessId, waitMs: Millis, now: Millis): Millis {
+    return this.#withJitter(now + Math.max(0, waitMs - this.#roundTrips.to(node)));
   }
 
   #retryDelayMs(): Millis {
     const { campaignMinMs, campaignMaxMs } = this.#timing;
-    return this.#random.between(campaignMinMs, campaignMaxMs);
+    return this.#roundTrips.longestMs + this.#random.between(campaignMinMs, campaignMaxMs);
   }
 
   #randomTimeoutMs(): Millis {

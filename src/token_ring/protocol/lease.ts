@@ -43,6 +43,12 @@ export class Lease {
     this.#epoch = 0;
   }
 
+  /** Releases the lease, and ignores the replies that are still in flight. */
+  discard(now: Millis): void {
+    this.release();
+    this.#minRequestSentAt = now;
+  }
+
   /**
    * Shortens the lease by the time that the machine was suspended, which the clock didn't count.
    */
@@ -66,7 +72,7 @@ export class Lease {
       this.#expiresAt = -Infinity;
     }
     if (sentAt < this.#minRequestSentAt) {
-      RING_COVERAGE_POINTS.answerFromBeforeSleep.hit();
+      RING_COVERAGE_POINTS.outdatedLeaseReply.hit();
       return false;
     }
     if (sentAt <= this.#ackedRequestSentAt[node]!) return false;

@@ -6,6 +6,7 @@
  * After that, the grant depends only on the lease, not on the token.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { Lease } from "./lease.ts";
@@ -139,6 +140,12 @@ export class LockGrants {
     return this.#lease.expiresAt(epoch) - now >= this.#minRemainingLeaseMs;
   }
 
+  /** Makes the next grant wait for the replies to a new lease request. */
+  discardLease(now: Millis): void {
+    assert(this.#grant === null, "a lease is only discarded while the lock is free");
+    this.#lease.discard(now);
+  }
+
   /**
    * Grants the next request. Requires `isGrantDue` and `mayGrant`.
    *
@@ -154,12 +161,7 @@ export class LockGrants {
     return updatedToken;
   }
 
-  /** Returns the remaining lease for this epoch; negative if it has expired. */
-  remainingLeaseMs(epoch: number, now: Millis): Millis {
-    return this.#lease.expiresAt(epoch) - now;
-  }
-
-  /** Records a node's support for the token held here, in reply to a request sent at `sentAt`. */
+  /** Records a node's support for this epoch's token, in reply to a request sent at `sentAt`. */
   recordSupport(epoch: number, node: ProcessId, sentAt: Millis): void {
     const isExtended = this.#lease.recordSupport(epoch, node, sentAt);
     if (isExtended && this.#grant?.epoch === epoch) {

@@ -8,7 +8,7 @@ import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import type { RingMember, RingView, Token } from "./messages.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
 import type { Reachability } from "./reachability.ts";
-import type { RingTiming, TokenRingOptions } from "./ring_options.ts";
+import { type RingTiming, SMALL_RING_SIZE, type TokenRingOptions } from "./ring_options.ts";
 import {
   findSuccessor,
   NO_VIEW,
@@ -139,11 +139,22 @@ export class Membership {
   }
 
   /**
-   * Clears the token request of each node that the token is about to visit. A node repeats its
-   * request if necessary.
+   * Clears the token request of each node that the token is visiting or about to visit. A node
+   * repeats its request if necessary.
    */
   clearTokenRequests(nodes: readonly ProcessId[]): void {
     for (const node of nodes) this.#machines[node]!.tokenRequestExpiresAt = -Infinity;
+  }
+
+  /**
+   * Returns how many members should try to replace a silent owner before this node. Waiting members
+   * come first, because the winner can grant the lock without passing the token.
+   */
+  electionRank(silentOwner: ProcessId | null, isSelfWaiting: boolean, now: Millis): number {
+    const members = this.#view.members.filter(({ node }) => node !== silentOwner);
+    const waiting = this.waitingAmong(members, isSelfWaiting, now);
+    const order = new Set([...waiting, ...members.map(({ node }) => node), this.#self]);
+    return [...order].indexOf(this.#self);
   }
 
   // --- views
@@ -194,13 +205,33 @@ export class Membership {
   }
 
   /**
-   * Returns the token's next hop, assuming that all members are reachable.
+   * Returns the token's next hop, assuming that this node's successor is reachable.
    *
    * @param isLeaving Whether this node removes itself from the view.
    */
   nextHop(token: Token, isLeaving: boolean, now: Millis): NextHop {
     const view = isLeaving ? this.#computeNextView(token, isLeaving, now) : token.view;
-    return { view, to: findSuccessor(token.view, this.#self, view) };
+    const successor = findSuccessor(token.view, this.#self, view);
+    if (view.members.length <= SMALL_RING_SIZE || !this.hasWaiters(now)) {
+      return { view, to: successor };
+    }
+    return { view, to: this.#skipIdleMembers(view, successor!, now) };
+  }
+
+  /**
+   * Returns the first waiting member from `successor` on. The token stops before a suspected member
+   * instead, which may be waiting without this node's knowledge, and would starve if skipped.
+   */
+  #skipIdleMembers({ members }: RingView, successor: RingMember, now: Millis): RingMember {
+    const index = members.findIndex(({ node }) => node === successor.node);
+    let to = successor;
+    for (const member of [...members.slice(index), ...members.slice(0, index)]) {
+      if (member.node === this.#self || this.#reachability.isSuspected(member.node, now)) break;
+      to = member;
+      if (this.#machines[member.node]!.tokenRequestExpiresAt > now) break;
+    }
+    if (to.node !== successor.node) RING_COVERAGE_POINTS.idleMembersSkipped.hit();
+    return to;
   }
 
   /**

@@ -43,17 +43,13 @@ export interface TokenRingOutbox {
   left(): void;
 }
 
-/**
- * Sends a message to all other machines in the file, including those outside the view, but not to
- * `except`.
- */
+/** Sends a message to all other machines in the file, including those outside the view. */
 export function broadcast(
   message: RingMessage,
   { self, size }: TokenRingOptions,
   outbox: TokenRingOutbox,
-  except: readonly ProcessId[] = [],
 ): void {
   for (let node = 0; node < size; node++) {
-    if (node !== self && !except.includes(node)) outbox.send(node, message);
+    if (node !== self) outbox.send(node, message);
   }
 }

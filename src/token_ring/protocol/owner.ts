@@ -54,10 +54,14 @@ export class HeartbeatSchedule {
   }
 
   /** Schedules a lease request, because the lock is requested or in use here. */
-  scheduleLeaseRequest(remainingLeaseMs: Millis, now: Millis): void {
-    const { leaseLowMs, heartbeatIntervalMs, leaseRetryMs } = this.#timing;
-    const intervalMs = remainingLeaseMs > leaseLowMs ? heartbeatIntervalMs : leaseRetryMs;
-    this.#dueAt = Math.min(this.#dueAt, Math.max(now, this.#leaseRequestedAt + intervalMs));
+  scheduleLeaseRequest(now: Millis): void {
+    const renewAt = this.#leaseRequestedAt + this.#timing.leaseRetryMs;
+    this.#dueAt = Math.min(this.#dueAt, Math.max(now, renewAt));
+  }
+
+  /** Returns whether the lease was requested as recently as if the lock were in use. */
+  isRenewing(now: Millis): boolean {
+    return now <= this.#leaseRequestedAt + this.#timing.leaseGapMs;
   }
 
   /** Records a heartbeat sent by this node. */
@@ -101,6 +105,8 @@ export class TokenOwner {
   readonly #probe: OwnerComponents["probe"];
   /** When to retry passing the token, after no reachable member was found. */
   #stalledUntil: Millis = -Infinity;
+  /** Whether the lock was requested or in use here at the last `advance`. */
+  #neededToken = false;
   readonly heartbeats: HeartbeatSchedule;
   /** When the token is passed on even if no other node has requested it. */
   holdUntil: Millis = Infinity;
@@ -141,6 +147,7 @@ export class TokenOwner {
     this.#acceptor.observeEpoch(token.epoch);
     this.#location.recordArrival(token);
     this.#stalledUntil = -Infinity;
+    this.#neededToken = false;
     this.holdUntil = now + this.#options.idleHoldMs;
     this.heartbeats.tokenArrived(now);
     this.#membership.adopt(token.view, token.epoch);
@@ -161,6 +168,11 @@ export class TokenOwner {
     this.#reviseView(isLeaving, now);
     if (this.isSteppingDown) return this.#stepDown(isLeaving, now);
     if (!grants.needsToken && !this.#membership.hasWaiters(now)) grants.queue.scheduleAll();
+    // With the rest of an old lease, a command could be killed before the first renewal is answered.
+    if (grants.isGrantDue && !this.#neededToken && !this.heartbeats.isRenewing(now)) {
+      grants.discardLease(now);
+    }
+    this.#neededToken = grants.needsToken;
     if (grants.isGrantDue && this.#grantIfPossible(now) === "epoch exhausted") return null;
     const { needsToken } = grants;
     if (!needsToken && (isLeaving || this.#membership.hasWaiters(now) || now >= this.holdUntil)) {
@@ -168,7 +180,7 @@ export class TokenOwner {
       const hop = this.#chooseNextHop(isLeaving, now);
       if (hop !== null || !isLeaving) return hop;
     }
-    if (needsToken) this.#scheduleLeaseRequest(now);
+    if (needsToken) this.heartbeats.scheduleLeaseRequest(now);
     if (now >= this.heartbeats.dueAt) this.#sendHeartbeat(needsToken, now);
     // A node that is a majority by itself got its lease from the heartbeat above.
     if (grants.isGrantDue) this.#grantIfPossible(now);
@@ -214,9 +226,9 @@ export class TokenOwner {
 
   /** Handles the reply to a heartbeat, which may extend the lease. */
   receiveHeartbeatAck(from: ProcessId, { epoch, sentAt, isLease }: HeartbeatAck): void {
-    const { here } = this.#location;
-    if (here === null) return;
-    if (isLease && epoch === here.epoch) this.#grants.recordSupport(epoch, from, sentAt);
+    // The token may have moved on, and be back before the next renewal is due.
+    const token = this.#location.here ?? this.#location.latestVersion;
+    if (isLease && epoch === token.epoch) this.#grants.recordSupport(epoch, from, sentAt);
   }
 
   get #token(): Token {
@@ -286,13 +298,6 @@ export class TokenOwner {
     return "granted";
   }
 
-  #scheduleLeaseRequest(now: Millis): void {
-    this.heartbeats.scheduleLeaseRequest(
-      this.#grants.remainingLeaseMs(this.#token.epoch, now),
-      now,
-    );
-  }
-
   #sendHeartbeat(requestsLease: boolean, now: Millis): void {
     const { epoch } = this.#token;
     this.#quorum.recordBroadcast(now);
@@ -302,7 +307,7 @@ export class TokenOwner {
     if (!requestsLease || this.#acceptor.isSuperseded(epoch)) return;
     this.#acceptor.support(epoch, true, now);
     this.#grants.recordSupport(epoch, this.#options.self, now);
-    this.#scheduleLeaseRequest(now);
+    this.heartbeats.scheduleLeaseRequest(now);
   }
 
   #createHeartbeat(requestsLease: boolean, now: Millis): Heartbeat {

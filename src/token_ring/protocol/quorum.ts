@@ -12,7 +12,7 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
 import type { Reachability } from "./reachability.ts";
-import { majoritySize, type RingTiming, type TokenRingOptions } from "./ring_options.ts";
+import { majoritySize, type RingTiming, SMALL_RING_SIZE, type TokenRingOptions } from "./ring_options.ts";
 
 /**
  * A check fails after this many retries. The first check allows more retries, because the other
@@ -20,12 +20,6 @@ import { majoritySize, type RingTiming, type TokenRingOptions } from "./ring_opt
  */
 const MAX_RETRIES = 6;
 const MAX_FIRST_CHECK_RETRIES = 10;
-
-/**
- * Each check probes half of the ring, so rings above this size check less often. A node's traffic
- * then doesn't grow with the ring.
- */
-const SMALL_RING_SIZE = 8;
 
 export class QuorumChecker {
   readonly #outbox: TokenRingOutbox;
@@ -56,6 +50,7 @@ export class QuorumChecker {
     this.#probe = probe;
     this.#peers = Array.from({ length: size }, (_, node) => node).filter((node) => node !== self);
     this.#repliesNeeded = majoritySize(size) - 1;
+    // Each check probes half of the ring.
     this.#intervalMs = timing.quorumCheckIntervalMs * Math.max(1, size / SMALL_RING_SIZE);
   }
 

@@ -7,6 +7,7 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
+import type { RoundTrips } from "./round_trips.ts";
 
 /** A machine is unreachable after this many unanswered requests in a row. */
 const MAX_UNANSWERED_REQUESTS = 5;
@@ -20,24 +21,31 @@ interface PeerState {
   unansweredCount: number;
   /** When the last counted request was sent. */
   requestedAt: Millis;
+  /** When the first unanswered request becomes overdue. */
+  overdueAt: Millis;
+  /** The send time of the latest heartbeat that the machine has acknowledged. */
+  ackedHeartbeatAt: Millis;
 }
 
 export class Reachability {
   readonly #retryMs: Millis;
+  readonly #roundTrips: RoundTrips;
   readonly #peers: PeerState[];
 
   /** @param retryMs How long a machine has to reply before the request is repeated. */
-  constructor(size: number, retryMs: Millis) {
+  constructor(size: number, retryMs: Millis, roundTrips: RoundTrips) {
+    this.#roundTrips = roundTrips;
     this.#retryMs = retryMs;
     this.#peers = Array.from(
       { length: size },
-      () => ({ repliedAt: -Infinity, unansweredCount: 0, requestedAt: -Infinity }),
+      () => ({ repliedAt: -Infinity, unansweredCount: 0, requestedAt: -Infinity, overdueAt: -Infinity, ackedHeartbeatAt: -Infinity }),
     );
   }
 
   recordRequest(node: ProcessId, now: Millis): void {
     if (now < this.retryAt(node)) return;
     const peer = this.#peers[node]!;
+    if (peer.unansweredCount === 0) peer.overdueAt = now + this.#roundTrips.to(node) + this.#retryMs;
     peer.unansweredCount++;
     peer.requestedAt = now;
   }
@@ -46,6 +54,17 @@ export class Reachability {
     const peer = this.#peers[node]!;
     peer.repliedAt = now;
     peer.unansweredCount = 0;
+  }
+
+  /**
+   * Records which heartbeat a machine has acknowledged, and returns whether it is a new one. A
+   * retransmitted reply doesn't show that the machine can still receive.
+   */
+  recordAckedHeartbeat(node: ProcessId, sentAt: Millis): boolean {
+    const peer = this.#peers[node]!;
+    if (sentAt <= peer.ackedHeartbeatAt) return false;
+    peer.ackedHeartbeatAt = sentAt;
+    return true;
   }
 
   /** Forgets unanswered requests, because the machine has accepted the token or has restarted. */
@@ -70,8 +89,8 @@ export class Reachability {
 
   /** Returns whether a reply is overdue. */
   isSuspected(node: ProcessId, now: Millis): boolean {
-    const { unansweredCount, requestedAt } = this.#peers[node]!;
-    return unansweredCount > 1 || (unansweredCount === 1 && now >= requestedAt + this.#retryMs);
+    const { unansweredCount, overdueAt } = this.#peers[node]!;
+    return this.isUnreachable(node) || (unansweredCount > 0 && now >= overdueAt);
   }
 
   /** Returns whether several requests in a row went unanswered. */

@@ -106,6 +106,12 @@ export function safeLeaseMs(leaseMs: Millis): Millis {
   return leaseMs * (1 - MAX_DRIFT);
 }
 
+/**
+ * In a larger ring, the token skips the members before the next waiting one, and nodes check their
+ * quorum less often. Neither the wait for a free lock nor a node's traffic then grows with the ring.
+ */
+export const SMALL_RING_SIZE = 8;
+
 /** A ring's timeouts and intervals, mostly fractions of the lease. */
 export type RingTiming = Readonly<ReturnType<typeof computeRingTiming>>;
 
@@ -116,24 +122,27 @@ export function computeRingTiming(leaseMs: Millis) {
      * lease expires.
      */
     leaseNeededMs: leaseMs / 4,
-    /**
-     * Below this remaining lease, the holder of the lock requests an extension every
-     * `leaseRetryMs`.
-     */
-    leaseLowMs: safeLeaseMs(leaseMs) / 2,
     /** The owner's heartbeat interval. Three heartbeats fit into a lease, so two may be lost. */
     heartbeatIntervalMs: safeLeaseMs(leaseMs) / 3,
     /** The delay of the first heartbeat after the token arrives. */
     firstHeartbeatMs: leaseMs / 6,
-    /** The retry interval for a lease that is needed now. */
-    leaseRetryMs: leaseMs / 15,
+    /**
+     * The interval between lease requests while the lock is requested or in use. A command gets
+     * SIGTERM 0.6 leases after the last request that succeeded. An outage and a round trip may take
+     * half a lease, and one interval is lost on each side of it, which leaves one for late timers.
+     */
+    leaseRetryMs: leaseMs / 30,
+    /** After a longer gap between lease requests, a grant waits for a new lease. */
+    leaseGapMs: leaseMs / 20,
+    /** How long a node retransmits its support after the last renewal. */
+    supportRetransmitMs: leaseMs * 0.6,
     /** The election timeout: a node campaigns after this long without a heartbeat or token. */
     electionTimeoutMs: leaseMs * 0.8,
     /** For this long after a heartbeat, a node refuses candidates with an older token version. */
     heartbeatFreshMs: leaseMs * 0.4,
     /** The next member must acknowledge the token within this time. */
     handoverTimeoutMs: leaseMs * 0.4,
-    /** The range of a candidate's random delay before a retry. */
+    /** The range of a candidate's random delay before a retry, on top of a round trip. */
     campaignMinMs: leaseMs / 10,
     campaignMaxMs: leaseMs * 0.3,
     /** The interval between quorum checks. */

@@ -59,7 +59,9 @@ import {
   type TokenRingStatus,
 } from "./ring_options.ts";
 import { sortIntoRingOrder } from "./ring_view.ts";
+import { RoundTrips } from "./round_trips.ts";
 import { StartQuorum } from "./start_quorum.ts";
+import { SupportRetransmitter } from "./support_retransmitter.ts";
 import { type Handover, TokenLocation } from "./token_location.ts";
 
 export class TokenRing {
@@ -71,6 +73,8 @@ export class TokenRing {
   readonly #election: Election;
   readonly #membership: Membership;
   readonly #reachability: Reachability;
+  readonly #roundTrips: RoundTrips;
+  readonly #supportRetransmitter: SupportRetransmitter;
   readonly #quorum: QuorumChecker;
   readonly #location: TokenLocation;
   readonly #grants: LockGrants;
@@ -109,14 +113,18 @@ export class TokenRing {
     this.#timing = timing;
     this.#lastMessageAt = now;
     this.#acceptor = new Acceptor(leaseMs, vote, isQuarantined, now, rules);
+    this.#roundTrips = new RoundTrips(size, timing.handoverTimeoutMs);
+    this.#supportRetransmitter = new SupportRetransmitter(outbox, timing);
+    const rank = (now: Millis) =>
+      this.#membership.electionRank(this.#location.owner, this.#grants.hasWaitingRequests, now);
     this.#election = new Election(
-      { self, votesNeeded, timing, hasPreVote: rules.hasPreVote },
+      { self, votesNeeded, timing, roundTrips: this.#roundTrips, rank, hasPreVote: rules.hasPreVote },
       this.#acceptor,
       random,
       now,
     );
     const probe = (node: ProcessId, now: Millis) => this.#probe(node, now);
-    this.#reachability = new Reachability(size, timing.retryMs);
+    this.#reachability = new Reachability(size, timing.retryMs, this.#roundTrips);
     this.#membership = new Membership(options, outbox, timing, this.#reachability);
     this.#quorum = new QuorumChecker(options, outbox, timing, this.#reachability, probe);
     this.#location = new TokenLocation(self);
@@ -159,6 +167,7 @@ export class TokenRing {
       this.#grants.deadline,
       this.#quorum.deadline,
       this.#startQuorum.deadline,
+      this.#supportRetransmitter.deadline,
     );
     if (here !== null) return Math.min(deadline, this.#owner.deadline);
     const campaignAt = Math.max(this.#election.deadline, this.#firstTokenDelay.until);
@@ -349,6 +358,7 @@ export class TokenRing {
       case "promise":
         if ((message.candidate ?? this.#options.self) !== this.#options.self) return;
         this.#recordReply(from, now);
+        this.#roundTrips.recordProbeReply(from, now);
         this.#membership.updateMachine(from, message.incarnation, message.next);
         this.#election.receivePromise(from, message, now);
         break;
@@ -429,8 +439,13 @@ export class TokenRing {
   #probe(node: ProcessId, now: Millis): void {
     if (now < this.#reachability.retryAt(node)) return;
     this.#reachability.recordRequest(node, now);
+    this.#propose(node, createPreVote(this.#options.incarnation, this.#location.latestVersion), now);
+  }
+
+  #propose(node: ProcessId, message: Propose, now: Millis): void {
     if (this.#shouldWithholdPreVotes(now)) return;
-    this.#outbox.send(node, createPreVote(this.#options.incarnation, this.#location.latestVersion));
+    this.#roundTrips.recordProbe(node, now);
+    this.#outbox.send(node, message);
   }
 
   /**
@@ -475,12 +490,15 @@ export class TokenRing {
     const isStalledOwner = !message.hasQuorum && message.fence === null &&
       this.#rules.hasCheckQuorum;
     const grantsLease = message.isLease && !isStalledOwner;
+    const reply: HeartbeatAck = { type: "support", epoch, incarnation, sentAt, isLease: grantsLease };
     if (!this.#location.isOutdated(message)) {
       if (!isStalledOwner) this.#election.resetTimer(now);
       this.#recordHeartbeat(from, message, now);
+      if (grantsLease) this.#supportRetransmitter.recordSupport(from, reply, now);
+      else if (message.fence === null) this.#supportRetransmitter.stop();
     }
     if (grantsLease) this.#acceptor.support(epoch, false, now);
-    this.#outbox.send(from, { type: "support", epoch, incarnation, sentAt, isLease: grantsLease });
+    this.#outbox.send(from, reply);
   }
 
   #refuseSuperseded(from: ProcessId, epoch: number): void {
@@ -496,13 +514,17 @@ export class TokenRing {
     if (isNewView && isOutsideRing && this.#isLeaving) this.#finishLeaving();
     this.#owner.heartbeats.recordReceived(now);
     this.#location.recordOwner(from, fence);
+    this.#membership.clearTokenRequests([from]);
     if (fence !== null && this.#grants.hasWaitingRequests) this.#outbox.busy(from, fence);
   }
 
   #receiveHeartbeatAck(from: ProcessId, message: HeartbeatAck, now: Millis): void {
     const { incarnation, sentAt } = message;
     if (incarnation !== this.#options.incarnation || sentAt > now || this.#isLeaving) return;
-    this.#recordReply(from, now);
+    if (this.#reachability.recordAckedHeartbeat(from, sentAt)) {
+      this.#roundTrips.addSample(from, now - sentAt);
+      this.#recordReply(from, now);
+    }
     this.#owner.receiveHeartbeatAck(from, message);
   }
 
@@ -512,7 +534,9 @@ export class TokenRing {
     const { epoch, lastToken: candidateVersion } = message;
     const { latestVersion } = this.#location;
     const isOutdated = this.#location.isOutdated(candidateVersion);
-    const refusal = this.#election.checkVoteRequest(from, epoch, isOutdated, now);
+    // Node numbers can't break a tie: they depend on the order of each node's file.
+    const winsTie = message.incarnation < this.#options.incarnation;
+    const refusal = this.#election.checkVoteRequest(from, epoch, isOutdated, winsTie, now);
     if (refusal !== null) return this.#outbox.send(from, { type: "refuse", epoch, ...refusal });
     const hasVoted = epoch <= this.#acceptor.vote.epoch;
     this.#listChange.markUsed();
@@ -545,7 +569,7 @@ export class TokenRing {
   #replyToPreVote(from: ProcessId, { epoch, lastToken }: Propose, now: Millis): void {
     const isCandidateBetterInformed = from === this.#location.owner ||
       this.#location.isNew(lastToken);
-    const waitMs = this.#election.preVoteWaitMs(isCandidateBetterInformed, now);
+    const waitMs = this.#election.preVoteWaitMs(from, isCandidateBetterInformed, now);
     this.#outbox.send(from, {
       type: "refuse",
       epoch,
@@ -557,6 +581,7 @@ export class TokenRing {
   #receiveRefuse(from: ProcessId, message: Refuse, now: Millis): void {
     const { epoch, highestEpoch } = message;
     this.#recordReply(from, now);
+    this.#roundTrips.recordProbeReply(from, now);
     this.#election.receiveRefusal(from, message, now);
     if (epoch !== this.#location.epoch || !this.#rules.isSuperseded(epoch, highestEpoch)) return;
     // One refusal is enough to retire the token. A new token is created as soon as the lock is no
@@ -588,6 +613,7 @@ export class TokenRing {
     if (this.#startQuorum.isWaiting) this.#advanceStartWait(now);
     this.#grants.revokeIfExpired(now);
     this.#quorum.tick(now);
+    this.#supportRetransmitter.tick(now);
     this.#dropSupersededToken(now);
     if (this.#location.here !== null) this.#runOwner(now);
     if (this.#location.handover !== null) this.#retransmit(this.#location.handover, now);
@@ -633,6 +659,7 @@ export class TokenRing {
     this.#listChange.markEstablished();
     this.#firstTokenDelay.end();
     this.#announcements.stopWanting();
+    this.#supportRetransmitter.stop();
     this.#quorum.start(now);
     this.#election.resetTimer(now);
     this.#owner.take(token, now);
@@ -682,7 +709,7 @@ export class TokenRing {
   /** Runs the election: requests votes, and creates a new token once it has enough votes. */
   #campaign(now: Millis): void {
     if (now < this.#firstTokenDelay.until) return;
-    const { self, incarnation, next } = this.#options;
+    const { self, size, incarnation, next } = this.#options;
     const { latestVersion } = this.#location;
     const viewNumber = this.#membership.view.number;
     const proposal = this.#election.advance(latestVersion, viewNumber, now);
@@ -692,7 +719,9 @@ export class TokenRing {
       const message: Propose = epoch === null
         ? createPreVote(incarnation, latestVersion)
         : { type: "propose", epoch, incarnation, lastToken: latestVersion };
-      if (!this.#shouldWithholdPreVotes(now)) this.#broadcast(message, voters);
+      for (let node = 0; node < size; node++) {
+        if (node !== self && !voters.includes(node)) this.#propose(node, message, now);
+      }
       this.#quorum.recordBroadcast(now, voters);
     }
     const wonElection = this.#election.tryWin(now);
@@ -745,8 +774,8 @@ export class TokenRing {
     return { type: "hello", incarnation, next };
   }
 
-  #broadcast(message: RingMessage, except?: readonly ProcessId[]): void {
-    broadcast(message, this.#options, this.#outbox, except);
+  #broadcast(message: RingMessage): void {
+    broadcast(message, this.#options, this.#outbox);
   }
 
   #finishLeaving(): void {

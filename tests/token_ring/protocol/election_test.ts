@@ -8,6 +8,7 @@ import {
   type Refuse,
 } from "../../../src/token_ring/protocol/messages.ts";
 import { computeRingTiming } from "../../../src/token_ring/protocol/ring_options.ts";
+import { RoundTrips } from "../../../src/token_ring/protocol/round_trips.ts";
 
 const LEASE_MS = 1000;
 const timing = computeRingTiming(LEASE_MS);
@@ -16,7 +17,14 @@ const NOTHING = { epoch: 0, sequence: 0 };
 /** Node 0 of five, at its first start unless it has voted. */
 function election(epoch = 0, seed = 1): { election: Election; acceptor: Acceptor } {
   const acceptor = new Acceptor(LEASE_MS, { epoch, candidate: 0 }, false, 0);
-  const options = { self: 0, votesNeeded: 3, timing, hasPreVote: true };
+  const options = {
+    self: 0,
+    votesNeeded: 3,
+    timing,
+    roundTrips: new RoundTrips(5, LEASE_MS),
+    rank: () => 0,
+    hasPreVote: true,
+  };
   return { election: new Election(options, acceptor, new Random(seed), 0), acceptor };
 }
 
@@ -72,9 +80,9 @@ Deno.test("the answers to a pre-vote give the candidate the epoch to ask for", (
 Deno.test("a node that has just seen the token gives a pre-vote only to a better-informed candidate", () => {
   const { election: one } = election(4);
   one.resetTimer(100);
-  assert.equal(one.preVoteWaitMs(false, 100), timing.heartbeatFreshMs);
-  assert.equal(one.preVoteWaitMs(true, 100), 0);
-  assert.equal(one.preVoteWaitMs(false, 100 + timing.heartbeatFreshMs), 0);
+  assert.equal(one.preVoteWaitMs(1, false, 100), timing.heartbeatFreshMs);
+  assert.equal(one.preVoteWaitMs(1, true, 100), 0);
+  assert.equal(one.preVoteWaitMs(1, false, 100 + timing.heartbeatFreshMs), 0);
 });
 
 Deno.test("a node started without a known token campaigns immediately, in the first epoch", () => {
@@ -119,12 +127,12 @@ Deno.test("each heartbeat postpones the campaign, and nodes have different timeo
 Deno.test("shortly after a heartbeat, a candidate with an older token gets no vote", () => {
   const { election: one } = election();
   one.resetTimer(100);
-  assert.deepEqual(one.checkVoteRequest(1, 1, true, 100), {
+  assert.deepEqual(one.checkVoteRequest(1, 1, true, false, 100), {
     highestEpoch: 0,
     waitMs: timing.heartbeatFreshMs,
   });
-  assert.equal(one.checkVoteRequest(1, 1, false, 100), null, "the other knows as much");
-  assert.equal(one.checkVoteRequest(1, 1, true, 100 + timing.heartbeatFreshMs), null);
+  assert.equal(one.checkVoteRequest(1, 1, false, false, 100), null, "the other knows as much");
+  assert.equal(one.checkVoteRequest(1, 1, true, false, 100 + timing.heartbeatFreshMs), null);
 });
 
 Deno.test("the candidate's own vote is cast last, when it decides", () => {

@@ -28,17 +28,14 @@ Deno.test("however fast the token circulates, some node sends a heartbeat in tim
   assert.equal(signs.dueAt, 2 * TIMES.heartbeatIntervalMs, "that is overdue");
 });
 
-Deno.test("a lease is requested immediately, then frequently, and periodically once there is enough", () => {
+Deno.test("a lease is requested immediately, and then at the retry interval", () => {
   const signs = new HeartbeatSchedule(TIMES);
   signs.tokenArrived(1000);
-  signs.scheduleLeaseRequest(0, 1000);
+  signs.scheduleLeaseRequest(1000);
   assert.equal(signs.dueAt, 1000);
   signs.recordSent(true, 1000);
-  signs.scheduleLeaseRequest(0, 1000);
+  signs.scheduleLeaseRequest(1000);
   assert.equal(signs.dueAt, 1000 + TIMES.leaseRetryMs);
-  signs.recordSent(true, 1100);
-  signs.scheduleLeaseRequest(TIMES.leaseLowMs + 1, 1100);
-  assert.equal(signs.dueAt, 1100 + TIMES.heartbeatIntervalMs);
   signs.makeDue(1200);
   assert.equal(signs.dueAt, 1200);
 });
