@@ -68,6 +68,7 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
   "time": "clock continuity",
 
   // Token ring
+  "renewal": "lease renewal",
   "exclusion": "mutual exclusion",
   "fencing": "fencing number monotonicity",
   "one-token": "token uniqueness",

@@ -23,6 +23,7 @@ const CHECKS = [
   checkExclusion,
   checkFencing,
   checkOneToken,
+  checkRenewal,
   checkMajority,
   checkLiveness,
   checkServed,
@@ -117,6 +118,15 @@ export function checkOneToken({ events }: RingHistory): RingViolation | null {
 function describeDuplicateToken({ node }: TokenArrived, firstArrival: TokenArrived): string {
   return `this one first appeared at node ${node}, and the other was created at node ${firstArrival.node} at ` +
     formatTime(firstArrival.at);
+}
+
+function checkRenewal({ killedJobs }: RingHistory): RingViolation | null {
+  const job = killedJobs.find(({ wasHolderHealthy }) => wasHolderHealthy);
+  if (job === undefined) return null;
+  const witness =
+    `the command at node ${job.node} was killed at ${formatTime(job.at)}, although the node had ` +
+    "been in contact with a majority, apart from a short outage at most";
+  return { property: "renewal", ...findingAt(job, witness) };
 }
 
 function checkMajority(history: RingHistory): RingViolation | null {
@@ -297,7 +307,9 @@ class RotationChecker {
   }
 
   #checkArrival(node: ProcessId, at: number): Finding | null {
+    const { skipsIdleMembers, wantDeliveryMs } = this.#history;
     for (const { asked, arrivalCounts } of this.#waiters.values()) {
+      if (skipsIdleMembers && at < asked.at + wantDeliveryMs) continue;
       if (++arrivalCounts[node]! < 2) continue;
       const witness =
         `the token arrived at node ${node} a second time at ${formatTime(at)}, while node ` +

@@ -32,9 +32,10 @@ function describeLongWait({ asked, idleMs }: LockWait, limitMs: number): string 
 
 /** Finds a slow recovery from a crash of the token's owner, when there was no other fault. */
 function findSlowRecovery(
-  { events, crashes, bounds: { recoveryMs } }: RingHistory,
+  { events, crashes, bounds }: RingHistory,
 ): Finding | null {
-  for (const { node, at, faultFreeUntil } of crashes) {
+  for (const { node, at, faultFreeUntil, retriesMs = 0 } of crashes) {
+    const recoveryMs = bounds.recoveryMs + retriesMs;
     if (faultFreeUntil < at + recoveryMs) continue;
     const nextArrival = events.find((event) => event.event === "arrived" && event.at > at);
     if (nextArrival !== undefined && nextArrival.at <= at + recoveryMs) continue;

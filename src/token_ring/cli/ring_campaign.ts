@@ -21,6 +21,7 @@ import {
   defaultRingRun,
   findRingViolations,
   RING_KNOBS,
+  withSwarmRegions,
 } from "./ring_run.ts";
 
 type RingRun = FinishedRun<RingSimulationOptions, RingSimulationResult>;
@@ -53,8 +54,8 @@ export function planRingCampaign(options: SimulateTokenringOptions): CampaignPla
     costDescriptions: RING_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
-      const base = isSwarm ? drawRingRun(seed) : defaultRingRun(seed);
-      return configureRingRun(base, options, bug);
+      if (!isSwarm) return configureRingRun(defaultRingRun(seed), options, bug);
+      return withSwarmRegions(configureRingRun(drawRingRun(seed), options, bug));
     },
     simulate: (run) => new RingSimulation(run),
     check: (_, result) => ({ violations: findRingViolations(result), optionalViolations: [] }),

@@ -6,11 +6,11 @@ import { formatDuration } from "../../os/parse_quantity.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import { checkFaultPeriod, checkPlannedEvents } from "../../simulation/cli/check_plan.ts";
 import { findSimulatorViolations } from "../../simulation/cli/finished_run.ts";
-import { KnobSet, type OptionValues } from "../../simulation/cli/knobs.ts";
+import { KnobSet, lookUpRegions, type OptionValues, REGION_NAMES } from "../../simulation/cli/knobs.ts";
 import { settingDefaults } from "../../simulation/simulator/knob.ts";
 import { countPlannedProcesses, planEndMs } from "../../simulation/simulator/planned_events.ts";
 import { checkRing } from "../checkers/check_ring.ts";
-import { regionDelays } from "../simulator/ring_bounds.ts";
+import { longestRoundTripMs, regionDelays } from "../simulator/ring_bounds.ts";
 import type { RingBug } from "../simulator/ring_bugs.ts";
 import { NO_RING_FAULTS, RING_FAULT_KNOBS } from "../simulator/ring_faults.ts";
 import type { RingSimulationResult } from "../simulator/ring_simulation.ts";
@@ -21,6 +21,7 @@ import {
   RING_PLAN_KNOBS,
   type RingSimulationOptions,
 } from "../simulator/ring_simulation_options.ts";
+import { drawRingRegions } from "../simulator/ring_swarm.ts";
 
 /**
  * The shortest lease, in round trips between regions. The token must be acknowledged within 0.4
@@ -61,6 +62,14 @@ export function configureRingRun(
   if (isUnset("--fault-period")) run.faultPeriodMs = Math.max(run.faultPeriodMs, planEndMs(run));
   if (isUnset("--recovery")) run.recoveryMs = RECOVERY_LEASES * run.leaseMs;
   return bug === null ? run : { ...run, makeRing: bug.makeRing };
+}
+
+/** Adds the regions that a swarm draws, unless the run has its own or its lease is too short. */
+export function withSwarmRegions(run: RingSimulationOptions): RingSimulationOptions {
+  const names = drawRingRegions(run.seed, REGION_NAMES);
+  if (names === null || run.regions !== undefined) return run;
+  const distantRun = { ...run, regions: lookUpRegions(names) };
+  return run.leaseMs < MIN_LEASE_ROUND_TRIPS * longestRoundTripMs(distantRun) ? run : distantRun;
 }
 
 function minLeaseMs(run: RingSimulationOptions): Millis {

@@ -77,6 +77,16 @@ export interface HolderCrash {
   readonly at: Millis;
   /** There was no other fault from shortly before the crash until this time. */
   readonly faultFreeUntil: Millis;
+  /** How much longer the recovery may take because datagrams were lost; 0 by default. */
+  readonly retriesMs?: Millis;
+}
+
+/** The guard terminated a command, because its lease was about to expire. */
+export interface KilledJob {
+  readonly node: ProcessId;
+  readonly at: Millis;
+  /** Whether the holder had no fault that a command isn't promised to survive. */
+  readonly wasHolderHealthy: boolean;
 }
 
 export interface Period {
@@ -118,7 +128,10 @@ export interface RingHistory {
   readonly endAt: Millis;
   /** Without faults, a node learns within this time that another node is waiting for the lock. */
   readonly wantDeliveryMs: Millis;
+  /** Whether the token may skip a node whose request the owner hasn't learned of yet. */
+  readonly skipsIdleMembers: boolean;
   readonly bounds: RingBounds;
+  readonly killedJobs: readonly KilledJob[];
   /** The crashes whose recovery time can be checked. */
   readonly crashes: readonly HolderCrash[];
   /** The periods with no faults during them or shortly before them. */
@@ -134,6 +147,7 @@ export const RING_PROPERTY_DESCRIPTIONS = {
   exclusion: "At most one node uses the lock at a time",
   fencing: "Each grant has a higher fencing number than all earlier ones",
   "one-token": "There is only one token in each epoch",
+  renewal: "A healthy holder keeps the lock through short outages",
   majority: "A connected majority gets the lock whatever links the others have lost",
   // The token reaches every node, and all nodes agree on the view.
   alive: "After the faults end, there is one token, and all nodes agree on it",

@@ -16,16 +16,19 @@ import {
 } from "./ring_simulation_options.ts";
 
 /**
- * If the holder's crash is the only fault, the token is replaced within this many leases. Recovery
- * rarely takes even half as long.
+ * If the holder's crash is the only fault, the token is replaced within this many leases and round
+ * trips, which allows for a split vote. Recovery rarely takes even half as long.
  */
-const CRASH_RECOVERY_LEASES = 3;
+const CRASH_RECOVERY = { leases: 2.5, roundTrips: 6 };
 
 /** Allows for slow clocks and rounding. */
 const SAFETY_FACTOR = 1.2;
 
-/** A delay is negligible if the lease is more than this many times as long. */
-const NEGLIGIBLE_DELAY_RATIO = 50;
+/** One exponential delay in 150 exceeds this multiple of its mean. */
+const SLOW_DELAY_RATIO = 5;
+
+/** With longer round trips, a handover of the token may time out after a single loss. */
+const MAX_ROUND_TRIP_LEASES = 0.3;
 
 /**
  * The recovery from a crash is checked only if this many leases before the crash were free of other
@@ -40,10 +43,11 @@ const FAULT_FREE_LEASES = 2;
  * @param processCount The number of processes that have run.
  */
 export function ringBounds(
-  { leaseMs, faults: { timerDelayMaxMs } }: RingSimulationOptions,
+  options: RingSimulationOptions,
   maxDelayMs: Millis,
   processCount: number,
 ): RingBounds {
+  const { leaseMs, faults: { timerDelayMaxMs } } = options;
   const { leaseRetryMs, wantFirstMs, wantMaxMs, rotationMs, campaignMinMs } = computeRingTiming(
     leaseMs,
   );
@@ -54,7 +58,7 @@ export function ringBounds(
     grantMs: SAFETY_FACTOR * (leaseRetryMs + 2 * hopMs),
     // The first token request may arrive while the token is in flight, and be missed.
     wantDeliveryMs: SAFETY_FACTOR * (Math.max(wantFirstMs, wantMaxMs) + rotationMs + 2 * hopMs),
-    recoveryMs: CRASH_RECOVERY_LEASES * leaseMs,
+    recoveryMs: crashRecoveryMs(options),
     campaigns: { processes: processCount, backoffMs: campaignMinMs / SAFETY_FACTOR },
   };
 }
@@ -82,18 +86,58 @@ export function regionDelays(
   return delays;
 }
 
+/** Returns the round trip between the most distant nodes, with late timers and slow datagrams. */
+export function longestRoundTripMs(options: RingSimulationOptions): Millis {
+  const { delayMinMs, delayMeanMs, timerDelayMaxMs } = options.faults;
+  const delayMs = delayMinMs + SLOW_DELAY_RATIO * Math.max(0, delayMeanMs - delayMinMs);
+  return 2 * (regionDelays(options).maxMs + delayMs + timerDelayMaxMs);
+}
+
 /**
- * Returns whether the network is fast and lossless, the machine list is constant, and a majority
- * remains if one node fails.
+ * Returns whether round trips fit the lease, no datagram arrives much later than the others, the
+ * machine list is constant, and a majority remains if one node fails.
  */
 export function isBenignNetwork(options: RingSimulationOptions): boolean {
-  const { nodes, leaseMs, faults, dropPlan = [] } = options;
-  const { lossRate, reorderRate, lateDuplicateRate, timerDelayMaxMs, delayMeanMs, listChanges } =
-    faults;
-  const delayMs = regionDelays(options).maxMs + delayMeanMs + timerDelayMaxMs;
-  const isFast = NEGLIGIBLE_DELAY_RATIO * delayMs < leaseMs;
-  return nodes >= 3 && isFast && dropPlan.length === 0 &&
-    lossRate + reorderRate + lateDuplicateRate + listChanges === 0;
+  const { nodes, leaseMs, faults: { reorderRate, lateDuplicateRate, listChanges } } = options;
+  return nodes >= 3 && longestRoundTripMs(options) < MAX_ROUND_TRIP_LEASES * leaseMs &&
+    reorderRate + lateDuplicateRate + listChanges === 0;
+}
+
+/**
+ * Returns the faults in order of their start, with a cut for each burst of lost datagrams. A ring
+ * must mask a single loss, but several within a lease may look like a failure.
+ *
+ * @param lossTimes When datagrams were lost, in order.
+ */
+export function withLossBursts(
+  spans: readonly FaultSpan[],
+  lossTimes: readonly Millis[],
+  { leaseMs }: RingSimulationOptions,
+): FaultSpan[] {
+  const faults = [...spans];
+  for (const [index, end] of lossTimes.entries()) {
+    const at = lossTimes[index - 1] ?? -Infinity;
+    if (end < at + leaseMs) faults.push({ kind: "cut", process: null, links: [], at, end });
+  }
+  return faults.sort((a, b) => a.at - b.at);
+}
+
+function crashRecoveryMs(options: RingSimulationOptions): Millis {
+  const { leases, roundTrips } = CRASH_RECOVERY;
+  return leases * options.leaseMs + roundTrips * longestRoundTripMs(options);
+}
+
+/** Returns how much lost datagrams may prolong the recovery from a crash: one retry for each. */
+function lossRetriesMs(
+  crashAt: Millis,
+  lossTimes: readonly Millis[],
+  options: RingSimulationOptions,
+): Millis {
+  const retryMs = computeRingTiming(options.leaseMs).campaignMaxMs + longestRoundTripMs(options);
+  const dueAt = crashAt + crashRecoveryMs(options);
+  let retriesMs = 0;
+  for (const at of lossTimes) if (at >= crashAt && at < dueAt + retriesMs) retriesMs += retryMs;
+  return retriesMs;
 }
 
 /** The crash of a node that held the token, or was about to create it. */
@@ -114,6 +158,7 @@ export interface TokenCrash {
 export function checkableCrashes(
   crashes: readonly TokenCrash[],
   spans: readonly FaultSpan[],
+  lossTimes: readonly Millis[],
   options: RingSimulationOptions,
 ): HolderCrash[] {
   const { leaseMs } = options;
@@ -128,7 +173,8 @@ export function checkableCrashes(
       }
       faultFreeUntil = Math.min(faultFreeUntil, span.at);
     }
-    return faultFreeUntil > at ? [{ node, at, faultFreeUntil }] : [];
+    if (faultFreeUntil <= at) return [];
+    return [{ node, at, faultFreeUntil, retriesMs: lossRetriesMs(at, lossTimes, options) }];
   });
 }
 

@@ -267,6 +267,24 @@ const BUGS: readonly RingBug[] = [
     caughtBy: "exclusion",
     makeRing: withChangedList(() => ({ isQuarantined: false })),
   },
+  {
+    // correct: with the start quorum `all`, the first token needs every machine.
+    name: "start-quorum-ignored",
+    explanation:
+      "new machines that are a majority of their file start without hearing from the others, so " +
+      "a ring that grows has two holders",
+    caughtBy: "exclusion",
+    makeRing: (options, ...rest) => new TokenRing({ ...options, startQuorum: "majority" }, ...rest),
+  },
+  {
+    // correct: the holder renews its lease thirty times in each lease period.
+    name: "late-renewal",
+    explanation:
+      "the holder renews its lease only a few times before it expires, so a short outage kills " +
+      "its command",
+    caughtBy: "renewal",
+    makeRing: (...args) => new RenewsRarely(...args),
+  },
 ];
 
 export const RING_BUGS: ReadonlyMap<string, RingBug> = new Map(BUGS.map((bug) => [bug.name, bug]));
@@ -398,6 +416,20 @@ class ForgetsSupportOnLeave extends TokenRing {
 class CountsLeaseFromReply extends TokenRing {
   override receive(from: ProcessId, message: RingMessage, now: Millis): void {
     super.receive(from, message.type === "support" ? { ...message, sentAt: now } : message, now);
+  }
+}
+
+/** Ignores most replies during a grant, as if their requests had never been sent. */
+class RenewsRarely extends BuggyRing {
+  #renewedAt: Millis = -Infinity;
+
+  override receive(from: ProcessId, message: RingMessage, now: Millis): void {
+    if (message.type === "support" && message.sentAt > this.#renewedAt) {
+      const isDue = message.sentAt > this.#renewedAt + this.options.leaseMs / 4;
+      if (!isDue && this.details.leaseUntil !== null) return;
+      this.#renewedAt = message.sentAt;
+    }
+    super.receive(from, message, now);
   }
 }
 

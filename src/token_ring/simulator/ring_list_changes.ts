@@ -4,7 +4,7 @@
  * machines.
  *
  * The operator follows the one rule that the protocol needs: machines that have never taken part
- * must not start a ring in which they are a majority.
+ * must not start a ring in which they are a majority or, with the start quorum `all`, alone.
  */
 
 import type { ProcessId } from "../../base/process.ts";
@@ -65,7 +65,7 @@ export class RingListChanges {
     const isFirstFile = this.#usedFileIndexes.length === 0 ||
       node.nextFile === this.#usedFileIndexes[0];
     return isFirstFile || !node.isNew ||
-      this.#hasMinorityOfNewMachines(this.#world.files[node.nextFile]!) ||
+      this.#keepsEnoughMachines(this.#world.files[node.nextFile]!) ||
       this.#nodes.every(({ isNew }) => isNew);
   }
 
@@ -83,7 +83,7 @@ export class RingListChanges {
     const machines = this.#random.chance(0.3)
       ? files[this.#usedFileIndexes[this.#random.below(this.#usedFileIndexes.length)]!]!
       : this.#drawMachines();
-    if (!this.#hasMinorityOfNewMachines(machines)) return;
+    if (!this.#keepsEnoughMachines(machines)) return;
     counts.listChanges++;
     const fileIndex = this.#useFile(machines);
     const rolloutMs = this.#random.between(0, MAX_ROLLOUT_LEASES * leaseMs);
@@ -104,8 +104,9 @@ export class RingListChanges {
     else node.crash(0);
   }
 
-  #hasMinorityOfNewMachines(machines: readonly ProcessId[]): boolean {
+  #keepsEnoughMachines(machines: readonly ProcessId[]): boolean {
     const newMachines = machines.filter((machine) => this.#nodes[machine]!.isNew);
+    if (this.#world.options.startQuorum === "all") return newMachines.length < machines.length;
     return newMachines.length < majoritySize(machines.length);
   }
 

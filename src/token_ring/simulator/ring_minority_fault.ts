@@ -5,10 +5,11 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import type { FaultSpan } from "../../history/network_trace.ts";
 import { type Link, sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
 import type { PersistentFault } from "../history/ring_history.ts";
 import { majoritySize } from "../protocol/ring_options.ts";
-import { isBenignNetwork, plannedHoldMs } from "./ring_bounds.ts";
+import { isBenignNetwork, longestRoundTripMs, plannedHoldMs } from "./ring_bounds.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
 import type { RingWorld } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
@@ -66,20 +67,22 @@ export class RingMinorityFault {
    * Returns the input for the checkers; null if other faults left no period to check. Call this
    * just before healing.
    */
-  outcome(): PersistentFault | null {
-    const { time, spans, options } = this.#world;
+  outcome(faults: readonly FaultSpan[]): PersistentFault | null {
+    const { time, options } = this.#world;
     const startedAt = this.#startedAt;
     if (startedAt === null || !isBenignNetwork(options)) return null;
-    const otherFaults = spans.all.filter(({ links }) => links !== this.#links);
-    const otherFaultsEndAt = Math.max(startedAt, ...otherFaults.map(({ end }) => end ?? Infinity));
+    const otherFaults = faults.filter(({ links }) => links !== this.#links);
+    const otherFaultsEndAt = otherFaults.reduce((latest, { end }) => Math.max(latest, end ?? Infinity), startedAt);
+    // Each node takes half a round trip to get the token, and one to get its lease.
+    const rotationMs = 1.5 * options.nodes * longestRoundTripMs(options);
     // The ring adapts as the token moves, which it doesn't while the lock is held.
-    const since = otherFaultsEndAt + ADAPTATION_LEASES * options.leaseMs + plannedHoldMs(options);
+    const since = otherFaultsEndAt + ADAPTATION_LEASES * options.leaseMs + rotationMs + plannedHoldMs(options);
     if (since >= time.nowMs) return null;
     return {
       since,
       until: time.nowMs,
       healthy: this.#healthyNodes,
-      waitMs: MAX_WAIT_LEASES * options.leaseMs,
+      waitMs: MAX_WAIT_LEASES * options.leaseMs + rotationMs,
       hasQuorum: this.#nodes.map(({ self }) => this.#hasQuorum(self)),
       reportsQuorum: this.#nodes.map(({ ringState }) => ringState?.hasNoQuorum === false),
     };

@@ -9,6 +9,7 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import type { FaultSpan } from "../../history/network_trace.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
 import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
@@ -26,12 +27,15 @@ import {
   WorldSimulation,
 } from "../../simulation/simulator/world_simulation.ts";
 import type {
+  KilledJob,
   PersistentFault,
   RingEvent,
   RingHistory,
   TokenArrived,
 } from "../history/ring_history.ts";
 import type { RingMessage } from "../protocol/messages.ts";
+import { SMALL_RING_SIZE } from "../protocol/ring_options.ts";
+import { wasHolderHealthy } from "./holder_health.ts";
 import {
   checkableCrashes,
   faultFreePeriods,
@@ -39,6 +43,7 @@ import {
   regionDelays,
   ringBounds,
   type TokenCrash,
+  withLossBursts,
 } from "./ring_bounds.ts";
 import { ringCosts } from "./ring_costs.ts";
 import { RingFaultInjector } from "./ring_fault_injector.ts";
@@ -129,6 +134,9 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   #inFlightCount = 0;
   /** Crashes of nodes that held the token, or were about to create it. */
   readonly #tokenCrashes: TokenCrash[] = [];
+  readonly #killedJobs: KilledJob[] = [];
+  /** When datagrams were lost at random or by a planned drop. */
+  readonly #lossTimes: Millis[] = [];
   /** The longest delay of a datagram after healing. */
   #maxDelayMs: Millis = 0;
   /** The number of datagrams sent by the start and by the end of the load phase. */
@@ -233,6 +241,8 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
         this.#maybeDuplicateLate(from, to, packet);
       });
     });
+    const isLost = arrivesAtMs === null && !this.#network.isCut(from, to);
+    if (isLost && this.#lossTimes.at(-1) !== this.time.nowMs) this.#lossTimes.push(this.time.nowMs);
     this.#onSend?.({ from, to, message, sentAtMs: this.time.nowMs, arrivesAtMs });
   }
 
@@ -277,9 +287,11 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       quietAt: this.#quietAt,
       endAt: this.time.nowMs,
       wantDeliveryMs: this.#tokenRequestDeliveryMs,
+      skipsIdleMembers: options.nodes > SMALL_RING_SIZE,
+      killedJobs: this.#killedJobs,
       bounds: ringBounds(options, this.#maxDelayMs, processCount),
-      crashes: checkableCrashes(this.#tokenCrashes, this.spans.all, options),
-      faultFreePeriods: faultFreePeriods(this.spans.all, options),
+      crashes: checkableCrashes(this.#tokenCrashes, this.spans.all, this.#lossTimes, options),
+      faultFreePeriods: faultFreePeriods(this.#faultsAndLossBursts, options),
       ...(this.#minorityOutcome !== null && { persistentFault: this.#minorityOutcome }),
       finalStates: this.#nodes.map(({ ringState }) => ringState),
     };
@@ -302,6 +314,10 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     const { delayMinMs, delayMeanMs, timerDelayMaxMs } = this.options.faults;
     return MAX_TOKEN_REQUEST_INTERVAL_MS + delayMinMs + 20 * (delayMeanMs - delayMinMs) +
       regionDelays(this.options).maxMs + timerDelayMaxMs;
+  }
+
+  get #faultsAndLossBursts(): FaultSpan[] {
+    return withLossBursts(this.spans.all, this.#lossTimes, this.options);
   }
 
   /** The longest total time for which the lock is held if every user holds it once. */
@@ -380,6 +396,18 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     this.#tokenCrashes.push({ node, at: this.time.nowMs, outageAt });
   }
 
+  /** Called when the guard at a node sends SIGTERM to its command. */
+  onJobKilled(node: ProcessId): void {
+    const at = this.time.nowMs;
+    const holder = this.#nodes[node]!;
+    const peers = holder.machines.filter((peer) =>
+      peer !== node && this.#nodes[peer]!.isInRingWith(holder)
+    );
+    const job = { node, at, peers, listSize: holder.machines.length };
+    const wasHealthy = wasHolderHealthy(job, this.spans.all, this.options);
+    this.#killedJobs.push({ node, at, wasHolderHealthy: wasHealthy });
+  }
+
   /** Called right after a node has reached a trigger for targeted faults. */
   onTrigger(trigger: Trigger, self: ProcessId, partner: ProcessId | null): void {
     this.#targetedFaults.onTrigger(trigger, this.#nodes[self]!, partner);
@@ -397,7 +425,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
 
   #heal(): void {
     const { recoveryMs, loadMs } = this.options;
-    this.#minorityOutcome = this.#minorityFault.outcome();
+    this.#minorityOutcome = this.#minorityFault.outcome(this.#faultsAndLossBursts);
     this.isHealed = true;
     this.#network.heal();
     this.#crashedByPlan.clear();

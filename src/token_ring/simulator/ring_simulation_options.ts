@@ -8,6 +8,7 @@ import {
   DEADLINE,
   DURATION,
   duration,
+  oneOf,
   POSITIVE_DURATION,
   range,
   setting,
@@ -75,6 +76,13 @@ export const RING_LOAD_KNOBS = {
     "Number of nodes whose user types 'start' each time the node starts",
   ),
   startMaxMs: setting("--start-max", DURATION, 0, "Longest time until the user types 'start'"),
+  startQuorum: setting(
+    "--start-quorum",
+    oneOf({ metavar: "QUORUM", noun: "start quorum", keywords: ["majority", "all"] }),
+    "majority",
+    "The machines that the first token needs: majority, or all, with which --list-changes may add " +
+      "a majority of new machines",
+  ),
   /** These nodes start at a random time during the fault period. */
   lateNodes: setting(
     "--late-nodes",

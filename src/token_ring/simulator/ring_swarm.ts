@@ -4,7 +4,7 @@ import { Random } from "../../base/random.ts";
 import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
 import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
 import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
-import { MAX_DRIFT } from "../protocol/ring_options.ts";
+import { MAX_DRIFT, SMALL_RING_SIZE } from "../protocol/ring_options.ts";
 import { NO_RING_FAULTS, type RingFaults } from "./ring_faults.ts";
 import {
   RECOVERY_LEASES,
@@ -15,6 +15,10 @@ import { POST_OUTAGE_CRASH_LEASES } from "./ring_targeted_faults.ts";
 
 /** The PRNG stream for drawing options; distinct from those that the run itself uses. */
 const OPTIONS_RANDOM_STREAM = 6;
+const REGIONS_RANDOM_STREAM = 11;
+
+/** The share of runs whose nodes are spread over regions. */
+const REGIONS_SHARE = 0.3;
 
 /**
  * The main kind of fault in a run, with its share of runs. Each run focuses on one kind, because
@@ -28,9 +32,13 @@ const OPTIONS_RANDOM_STREAM = 6;
  * - `minority`: a minority loses links until healing, mostly in one direction.
  * - `reconfiguration`: machines are added and removed, while others are isolated.
  * - `token-loss`: the token is lost, and there is no other fault.
+ * - `short-outage`: long commands meet outages, or a little loss, that they should survive.
+ * - `large`: the ring is so large that the token skips idle members.
  */
 const PROFILES = [
-  ["mixed", 0.28],
+  ["mixed", 0.2],
+  ["short-outage", 0.06],
+  ["large", 0.02],
   ["lease-expiry", 0.08],
   ["churn", 0.06],
   ["bare-quorum", 0.17],
@@ -51,6 +59,13 @@ function drawProfile(random: Random): Profile {
   return "mixed";
 }
 
+/** Draws the regions of a run from these names; null if the run is on a LAN. */
+export function drawRingRegions(seed: number, names: readonly string[]): string[] | null {
+  const random = new Random([seed, REGIONS_RANDOM_STREAM]);
+  if (!random.chance(REGIONS_SHARE)) return null;
+  return Array.from({ length: 2 + random.below(4) }, () => names[random.below(names.length)]!);
+}
+
 /**
  * Draws a run's options from its seed. Times are whole microseconds and rates are whole
  * thousandths, so that a command line can express them exactly.
@@ -62,7 +77,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
   const leaseMs = chance() ? 1500 : 500 + random.below(2500);
   const profile = drawProfile(random);
   const hasLongHolds = profile === "lease-expiry" || profile === "churn" ||
-    profile === "bare-quorum" ||
+    profile === "bare-quorum" || profile === "short-outage" ||
     (profile === "reconfiguration" && chance());
   const hasHighContention = hasLongHolds || (profile !== "token-loss" && chance(0.2));
   const nodes = drawNodeCount();
@@ -94,6 +109,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     loadMs: between(300, 1500),
     livenessMs: RING_LIVENESS_MS,
     reorderedFileRate: chance(0.1) ? between(0.3, 1) : 0,
+    startQuorum: chance(faults.listChanges > 0 ? 0.4 : 0.05) ? "all" : "majority",
   };
 
   function drawNodeCount(): number {
@@ -108,7 +124,10 @@ export function drawRingRun(seed: number): RingSimulationOptions {
       case "lease-expiry":
       case "minority":
       case "token-loss":
+      case "short-outage":
         return 3 + random.below(3);
+      case "large":
+        return SMALL_RING_SIZE + 1 + random.below(4);
       case "reconfiguration":
         return 3 + random.below(4);
       case "mixed":
@@ -122,6 +141,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
         return 30;
       case "bare-quorum":
       case "targeted":
+      case "short-outage":
         return 20;
       case "lease-expiry":
         return 12;
@@ -132,6 +152,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
       case "token-loss":
         return outageMs > 0 ? 5 + POST_OUTAGE_CRASH_LEASES : 30;
       case "mixed":
+      case "large":
         return 2 + random.below(6);
     }
   }
@@ -140,6 +161,18 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     switch (profile) {
       case "mixed":
         return drawMixedFaults();
+      case "large":
+        return chance(0.5) ? drawMixedFaults() : drawMinorityFaults();
+      case "short-outage":
+        return {
+          ...drawFastNetwork(),
+          holderCuts: 3 + random.below(6),
+          partitions: random.below(4),
+          partitionMaxMs: leaseMs / 2,
+          lossRate: chance(0.3) ? between(0, 0.05) : 0,
+          crashes: random.below(2),
+          downMaxMs: 20 * leaseMs,
+        };
       case "lease-expiry":
         return drawLeaseExpiryFaults();
       case "churn":
@@ -165,11 +198,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
           downMaxMs: between(1, leaseMs / 5),
         };
       case "minority":
-        return {
-          ...drawFastNetwork(),
-          oneWayPartitionMs: (17 + random.below(10)) * leaseMs,
-          rejectRate: chance(0.5) ? between(0.5, 1) : 0,
-        };
+        return drawMinorityFaults();
       case "reconfiguration":
         return {
           ...drawFastNetwork(),
@@ -240,6 +269,14 @@ export function drawRingRun(seed: number): RingSimulationOptions {
       pauseMaxMs: 3 * leaseMs,
       driftRate: chance() ? MAX_DRIFT : 0,
     };
+  }
+
+  function drawMinorityFaults(): RingFaults {
+        return {
+          ...drawFastNetwork(),
+          oneWayPartitionMs: (17 + random.below(10)) * leaseMs,
+          rejectRate: chance(0.5) ? between(0.5, 1) : 0,
+        };
   }
 
   function drawLeaseExpiryFaults(): RingFaults {

@@ -46,5 +46,6 @@ export interface RingWorld {
   start(self: ProcessId): void;
   onTrigger(trigger: Trigger, self: ProcessId, partner: ProcessId | null): void;
   onTokenLost(node: ProcessId, outageAt: Millis | null): void;
+  onJobKilled(node: ProcessId): void;
   onExit(self: ProcessId): void;
 }

@@ -3,12 +3,14 @@
  * user's command while the lock is held.
  *
  * The guard is a separate process: it stops the command when the lease expires by the machine's
- * clock, even while the node's process is paused or dead.
+ * clock, even while the node's process is paused or dead. A command counts as killed from SIGTERM
+ * on, but it ignores the signal, which is the worst case for mutual exclusion.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { MachineClock } from "../../simulation/simulator/simulated_machine.ts";
+import { computeGuardDeadline, type GuardDeadline } from "../protocol/guard_deadline.ts";
 import type { LockRequestId } from "../protocol/outbox.ts";
 import { PLANNED_HOLD_LEASES } from "./ring_simulation_options.ts";
 import type { RingWorld } from "./ring_world.ts";
@@ -24,6 +26,7 @@ interface LockHold {
   readonly request: LockRequestId;
   /** When the lease expires, on the machine's clock. */
   leaseUntil: Millis;
+  isCommandStarted: boolean;
 }
 
 /** The node at which a user requests the lock. */
@@ -117,8 +120,9 @@ export class SimulatedLockUser {
     counts.grants++;
     this.#pendingRequest = null;
     this.#world.record({ event: "granted", node: this.#node.self, request, fence });
-    const hold = { request, leaseUntil };
+    const hold = { request, leaseUntil, isCommandStarted: false };
     this.#hold = hold;
+    this.#startCommand(hold);
     this.#enforceLease(hold);
     this.#scheduleAction(this.#drawHoldMs(), () => {
       this.#endHold();
@@ -140,7 +144,9 @@ export class SimulatedLockUser {
 
   /** Passes a lease extension to the guard. */
   onExtended(request: LockRequestId, leaseUntil: Millis): void {
-    if (this.#hold?.request === request) this.#hold.leaseUntil = leaseUntil;
+    if (this.#hold?.request !== request) return;
+    this.#hold.leaseUntil = leaseUntil;
+    this.#startCommand(this.#hold);
   }
 
   /** Called after the machine has slept. The guard also detects the sleep, by comparing clocks. */
@@ -174,6 +180,27 @@ export class SimulatedLockUser {
       });
     }
     this.#node.lock(request);
+  }
+
+  /** Starts the command once enough of the lease is left. */
+  #startCommand(hold: LockHold): void {
+    if (hold.isCommandStarted || this.#node.clock.now > this.#guardDeadline(hold).startBy) return;
+    hold.isCommandStarted = true;
+    this.#scheduleSigterm(hold);
+  }
+
+  #scheduleSigterm(hold: LockHold): void {
+    const { leaseUntil } = hold;
+    const termAt = this.#node.clock.toVirtualTime(this.#guardDeadline(hold).termAt);
+    this.#world.time.at(Math.max(termAt, this.#world.time.nowMs), () => {
+      if (this.#hold !== hold) return;
+      if (hold.leaseUntil > leaseUntil) this.#scheduleSigterm(hold);
+      else this.#world.onJobKilled(this.#node.self);
+    });
+  }
+
+  #guardDeadline({ leaseUntil }: LockHold): GuardDeadline {
+    return computeGuardDeadline(leaseUntil, this.#world.options.leaseMs);
   }
 
   /** Stops the command when its lease expires, unless the lease is extended first. */

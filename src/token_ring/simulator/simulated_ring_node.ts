@@ -143,6 +143,11 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     return this.world.files[this.#disk.file]!;
   }
 
+  /** Returns whether this node takes part in the ring with the same machines as another node. */
+  isInRingWith(other: SimulatedRingNode): boolean {
+    return this.process?.node.listWait === null && haveSameMachines(this.#disk.file, other.#disk.file);
+  }
+
   /** Starts a process, unless one is running. */
   start(): void {
     const { options, counts, files, spans } = this.world;
@@ -169,6 +174,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         next: successorIndex < 0 ? null : successorIndex,
         leaseMs,
         idleHoldMs,
+        startQuorum: options.startQuorum,
         vote: this.#disk.vote,
         isQuarantined,
         history: { ...this.#disk.lists, ids: [this.self], deadIds: [] },

@@ -66,6 +66,8 @@ class HistoryBuilder {
       bounds: { hopMs: 1, grantMs: 100, wantDeliveryMs: 500, recoveryMs: 1000 },
       crashes: [],
       faultFreePeriods: [],
+      skipsIdleMembers: false,
+      killedJobs: [],
       finalStates: [known, known, known],
       ...change,
     };

@@ -28,6 +28,8 @@ function reportOf(
     bounds: { hopMs: 1, grantMs: 100, wantDeliveryMs: 500, recoveryMs: 1000 },
     crashes: [],
     faultFreePeriods: [],
+    skipsIdleMembers: false,
+    killedJobs: [],
     finalStates: [],
     ...changes,
   };

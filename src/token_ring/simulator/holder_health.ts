@@ -1,0 +1,62 @@
+/**
+ * Decides whether a run's faults excuse a killed command. The limits are those that the docs
+ * promise, not the protocol's own intervals, so that a protocol that renews too late fails.
+ */
+
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { FaultSpan } from "../../history/network_trace.ts";
+import { computeRingTiming, majoritySize } from "../protocol/ring_options.ts";
+import { longestRoundTripMs } from "./ring_bounds.ts";
+import type { RingSimulationOptions } from "./ring_simulation_options.ts";
+
+/** Without an outage, a command survives this share of lost or late datagrams. */
+const TOLERATED_LOSS_RATE = 0.05;
+
+/** A command that has just been killed. */
+interface Holder {
+  readonly node: ProcessId;
+  readonly at: Millis;
+  /** The size of the holder's machine list. */
+  readonly listSize: number;
+  /** The other running nodes that take part in the ring with that list. */
+  readonly peers: readonly ProcessId[];
+}
+
+/**
+ * Returns whether the holder was running, and in contact with a majority, for the last lease, apart
+ * from an outage shorter than half a lease less a round trip.
+ */
+export function wasHolderHealthy(
+  { node, at, listSize, peers }: Holder,
+  spans: readonly FaultSpan[],
+  options: RingSimulationOptions,
+): boolean {
+  const { leaseMs, faults, faultPeriodMs, dropPlan = [] } = options;
+  const since = at - leaseMs;
+  const recentSpans = spans.filter(({ end }) => end === null || end > since);
+  const wasRunning = (machine: ProcessId) => recentSpans.every(({ process }) => process !== machine);
+  const lossRate = since < faultPeriodMs ? faults.lossRate + faults.reorderRate : 0;
+  if (!wasRunning(node) || lossRate > TOLERATED_LOSS_RATE) return false;
+  const shortestLeaseMs = leaseMs / (1 + faults.driftRate / 2);
+  const outageLimitMs = shortestLeaseMs / 2 - longestRoundTripMs(options) -
+    dropPlan.length * computeRingTiming(leaseMs).leaseRetryMs;
+  const supporters = peers.filter(wasRunning).filter((peer) => {
+    const outageMs = outageBetweenMs(node, peer, recentSpans, at);
+    return outageMs < outageLimitMs && (outageMs === 0 || lossRate === 0);
+  });
+  return supporters.length + 1 >= majoritySize(listSize);
+}
+
+/** Returns the time from the first fault of the links between two nodes to the end of the last. */
+function outageBetweenMs(
+  a: ProcessId,
+  b: ProcessId,
+  spans: readonly FaultSpan[],
+  now: Millis,
+): Millis {
+  const outages = spans.filter(({ links }) =>
+    links.some(({ from, to }) => (from === a && to === b) || (from === b && to === a))
+  );
+  if (outages.length === 0) return 0;
+  return Math.max(...outages.map(({ end }) => end ?? now)) - outages[0]!.at;
+}
