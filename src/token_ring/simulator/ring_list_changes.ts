@@ -79,12 +79,13 @@ export class RingListChanges {
   }
 
   #rollOutChange(): void {
-    const { time, options: { leaseMs }, files, counts } = this.#world;
+    const { time, options: { leaseMs, startQuorum }, files, counts } = this.#world;
     const machines = this.#random.chance(0.3)
       ? files[this.#usedFileIndexes[this.#random.below(this.#usedFileIndexes.length)]!]!
       : this.#drawMachines();
     if (!this.#keepsEnoughMachines(machines)) return;
     counts.listChanges++;
+    if (startQuorum === "all") this.#blockNewMachines();
     const fileIndex = this.#useFile(machines);
     const rolloutMs = this.#random.between(0, MAX_ROLLOUT_LEASES * leaseMs);
     const isUnfinished = this.#random.chance(this.#unfinishedRate);
@@ -94,6 +95,15 @@ export class RingListChanges {
       if (isUnfinished && this.#stragglers.has(node.self)) continue;
       time.after(this.#random.between(0, rolloutMs), () => this.#restart(node, fileIndex));
     }
+  }
+
+  /** Cuts the new machines off for a while, as firewalls do that haven't been opened for them. */
+  #blockNewMachines(): void {
+    const links = this.#nodes.filter(({ isNew }) => isNew)
+      .flatMap(({ self }) => this.#injector.linksToAndFrom(self))
+      .filter(({ from, to }) => this.#nodes[from]!.isNew !== this.#nodes[to]!.isNew);
+    const maxMs = 2 * MAX_ROLLOUT_LEASES * this.#world.options.leaseMs;
+    if (links.length > 0) this.#injector.cutFor(links, this.#random.between(0, maxMs));
   }
 
   #restart(node: SimulatedRingNode, fileIndex: number): void {

@@ -380,8 +380,8 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     if (this.#crashedByPlan.has(self)) return;
     const node = this.#nodes[self]!;
     node.start();
-    if (!this.#starters.has(self)) return;
-    const { startMaxMs } = this.options;
+    const { startMaxMs, startQuorum } = this.options;
+    if (!this.#starters.has(self) && startQuorum !== "all") return;
     this.time.after(this.random.between(0, startMaxMs), () => {
       if (this.#listChanges.mayStart(node)) node.startRing();
     });

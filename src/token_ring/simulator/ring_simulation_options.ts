@@ -80,8 +80,8 @@ export const RING_LOAD_KNOBS = {
     "--start-quorum",
     oneOf({ metavar: "QUORUM", noun: "start quorum", keywords: ["majority", "all"] }),
     "majority",
-    "The machines that the first token needs: majority, or all, with which --list-changes may add " +
-      "a majority of new machines",
+    "The machines that the first token needs: majority, or all, with which every node types " +
+      "'start', and --list-changes may add a majority of new machines",
   ),
   /** These nodes start at a random time during the fault period. */
   lateNodes: setting(

@@ -101,7 +101,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     longHoldMaxMs: 2 * leaseMs,
     timedRequestRate: chance() ? 0.2 : 0,
     requestTimeoutMaxMs: between(1, 1000),
-    grantsPerEpoch: profile !== "minority" && chance(0.1) ? 2 + random.below(50) : GRANTS_PER_EPOCH,
+    grantsPerEpoch: profile !== "minority" && profile !== "large" && chance(0.1) ? 2 + random.below(50) : GRANTS_PER_EPOCH,
     faults,
     faultPeriodMs: drawFaultPeriodInLeases(faults) * leaseMs + faults.outageMs +
       faults.oneWayPartitionMs,

@@ -22,7 +22,11 @@ import type {
   Vote,
 } from "../../../src/token_ring/protocol/messages.ts";
 import type { LockRequestId, TokenRingOutbox } from "../../../src/token_ring/protocol/outbox.ts";
-import { RING_RULES, type RingRules } from "../../../src/token_ring/protocol/ring_options.ts";
+import {
+  RING_RULES,
+  type RingRules,
+  type TokenRingOptions,
+} from "../../../src/token_ring/protocol/ring_options.ts";
 import { TokenRing } from "../../../src/token_ring/protocol/token_ring.ts";
 import { deepCopy, VirtualProcess, VirtualWorld } from "../../base/virtual_world.ts";
 
@@ -37,6 +41,8 @@ export interface VirtualRingOptions {
   /** The nodes' preferred successors. */
   readonly next?: Readonly<Record<ProcessId, ProcessId>>;
   readonly rules?: RingRules;
+  /** Returns further options for a node. */
+  readonly nodeOptions?: (node: ProcessId) => Partial<TokenRingOptions>;
   /** Nodes that don't run at first. */
   readonly absent?: readonly ProcessId[];
   /** Converts the true time to a node's clock. */
@@ -61,6 +67,7 @@ export type RingEvent =
     | { readonly type: "unlocked"; readonly request: LockRequestId }
     | { readonly type: "lost"; readonly request: LockRequestId }
     | { readonly type: "busy"; readonly holder: ProcessId; readonly fence: number }
+    | { readonly type: "started without"; readonly absent: readonly ProcessId[] }
     | { readonly type: "left" }
   );
 
@@ -108,6 +115,7 @@ export class VirtualRing extends VirtualWorld {
       seed: 1,
       next: {},
       rules: RING_RULES,
+      nodeOptions: () => ({}),
       clock: (node, trueMs) => trueMs + 1e6 * (node + 1),
       ...options,
     };
@@ -137,6 +145,7 @@ export class VirtualRing extends VirtualWorld {
           isQuarantined,
           next: next[node] ?? null,
           vote: this.#votes[node]!,
+          ...this.#options.nodeOptions(node),
         },
         this.#outbox(node),
         new Random([seed, incarnation]),
@@ -262,6 +271,7 @@ export class VirtualRing extends VirtualWorld {
       send: (to, message) => this.#send(node, to, message),
       storeVote: (vote) => record({ type: "stored", vote }),
       storeList: () => {}, // The list never changes here.
+      startedWithout: (absent) => record({ type: "started without", absent }),
       tokenArrived: (token) => record({ type: "arrived", token }),
       viewChanged: (view) => record({ type: "viewed", view }),
       quorumChanged: (hasQuorum, reached) => record({ type: "quorum", hasQuorum, reached }),

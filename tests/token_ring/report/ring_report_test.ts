@@ -170,6 +170,7 @@ Deno.test("each checked property has a description, in verdict order", () => {
     "exclusion",
     "fencing",
     "one-token",
+    "renewal",
     "majority",
     "alive",
     "served",

@@ -22,7 +22,7 @@ function simulate(line: string, seed = 1) {
   const result = finish(new RingSimulation(options, (message) => sent.push(message)));
   assert.deepEqual(findRingViolations(result), [], `seed ${seed}`);
   const spans = result.spans.map(({ kind, at, end }) => `${kind} ${at}-${end}`);
-  return { sent, spans, requests: lockRequests(result.history) };
+  return { sent, spans, history: result.history, requests: lockRequests(result.history) };
 }
 
 Deno.test("a request at a paused node is granted after the pause, for four leases", () => {
@@ -66,4 +66,23 @@ Deno.test("a swarm makes every planned request, and fits its lease to the region
 Deno.test("planned holds extend the time that a ring has to adapt to a one-way fault", () => {
   const faults = "--crash 1@3s --restart 1@4s --slow-link 0/1@5s-8s";
   simulate(`--swarm --users 0 --send 0@1s,1@8s,1@8s,0@8s,2@6s ${faults}`, 1092);
+});
+
+const DISTANT = "--users 0 --regions sa-east-1,ap-southeast-2,eu-west-1";
+
+Deno.test("the timing checks apply between regions, and with a drop", () => {
+  const line = `${DISTANT} --fault-period 60s --send 0@20s --drop 1/2@24s`;
+  const { crashes, faultFreePeriods } = simulate(`${line} --crash 0@24s`).history;
+  assert.equal(crashes.length, 1);
+  assert.ok(crashes[0].retriesMs! > 0);
+  assert.deepEqual(faultFreePeriods[0], { since: 15_000, until: 24_000 });
+  assert.ok(simulate(`${line} --one-way 50s`).history.persistentFault);
+});
+
+Deno.test("a long outage excuses a killed job, and a short one kills none", () => {
+  const excuses = (cut) =>
+    simulate(`${DISTANT} --send 0@1s --cut 0/1,2@${cut}`).history.killedJobs
+      .map(({ wasHolderHealthy }) => !wasHolderHealthy);
+  assert.deepEqual(excuses("4s-5s"), [true]);
+  assert.deepEqual(excuses("4s-4.4s"), []);
 });

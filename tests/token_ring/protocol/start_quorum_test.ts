@@ -1,0 +1,63 @@
+import assert from "node:assert/strict";
+import { assertServed, epochsOf } from "./started_ring.ts";
+import { VirtualRing } from "./virtual_ring.ts";
+
+const ALL = { startQuorum: "all" } as const;
+const NEW_HISTORY = { ids: [], previous: [], floor: 0, isUsed: false, deadIds: [] };
+
+/** Returns nodes 0 and 1 of three, ten seconds after `start` at node 0. */
+function startWithoutLastNode(nodeOptions) {
+  const ring = new VirtualRing({ size: 3, absent: [2], nodeOptions });
+  ring.start(0);
+  ring.run(10_000);
+  return ring;
+}
+
+Deno.test("the first token waits for every machine, and later ones only for a majority", () => {
+  const ring = startWithoutLastNode(() => ALL);
+  assert.deepEqual(ring.of("stored"), []);
+  assert.deepEqual(ring.ring(0).startWait, [2]);
+  assert.equal(ring.ring(0).status.hasQuorum, false);
+  ring.boot(2);
+  assertServed(ring, [0, 1, 2]);
+  assert.deepEqual(ring.ring(0).startWait, []);
+  ring.kill(2);
+  ring.restart(0);
+  ring.restart(1);
+  assertServed(ring, [0, 1]);
+});
+
+Deno.test("a node with the start quorum all doesn't vote for a candidate without it", () => {
+  assert.deepEqual(startWithoutLastNode((node) => node === 1 ? ALL : {}).of("stored"), []);
+});
+
+Deno.test("the epochs of another ring on the machines don't count as a start", () => {
+  const ring = startWithoutLastNode(() => ({ ...ALL, history: { ...NEW_HISTORY, floor: 7 } }));
+  assert.deepEqual(ring.of("stored"), []);
+});
+
+Deno.test("a node that has never voted helps to replace a token while a machine is down", () => {
+  const ring = startWithoutLastNode((node) => node === 2 ? ALL : {});
+  ring.kill(0);
+  ring.restart(1);
+  ring.boot(2);
+  assertServed(ring, [1, 2]);
+});
+
+Deno.test("new machines continue above the epochs of the machine that they join", () => {
+  const oldHistory = { ...NEW_HISTORY, ids: [2], previous: [[2]], floor: 7 };
+  const ring = startWithoutLastNode((node) => node === 2 ? { history: oldHistory } : ALL);
+  ring.fate = (from, _, { type }) => from === 2 && type !== "report" ? [] : [1];
+  ring.boot(2);
+  assertServed(ring, [0]);
+  assert.ok(epochsOf(ring)[0] > 7);
+});
+
+Deno.test("a start by a majority names the absent machines, once on each voter", () => {
+  const ring = startWithoutLastNode(() => ({ firstTokenDelayMs: 1000 }));
+  ring.restart(0);
+  ring.restart(1);
+  assertServed(ring, [0, 1]);
+  const warnings = ring.of("started without").map(({ node, absent }) => [node, absent]);
+  assert.deepEqual(warnings, [[1, [2]], [0, [2]]]);
+});
