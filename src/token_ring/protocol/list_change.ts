@@ -210,18 +210,23 @@ export class ListChange {
     this.#updateWait(now);
   }
 
-  /** Handles another node's request for a report. */
+  /**
+   * Handles another node's request for a report.
+   *
+   * @param awaitsStartQuorum If so, the report must not end the other node's wait for that quorum.
+   */
   receiveQuery(
     from: ProcessId,
     { incarnation: toIncarnation, isChanging }: ListQuery,
     now: Millis,
+    awaitsStartQuorum = false,
   ): void {
     if (isChanging && !this.#isEstablished) this.#changingNodes.add(from);
     if (now >= this.#quarantineEndsAt) {
       if (isChanging) this.markUsed();
       const { previous, floor: epochFloor } = this.#state;
       const { ids } = this.#history;
-      const isEstablished = this.#isEstablished;
+      const isEstablished = this.#isEstablished && !awaitsStartQuorum;
       this.#outbox.send(from, {
         type: "report",
         toIncarnation,

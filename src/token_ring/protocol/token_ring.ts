@@ -317,7 +317,7 @@ export class TokenRing {
     }
     switch (message.type) {
       case "query":
-        this.#listChange.receiveQuery(from, message, now);
+        this.#listChange.receiveQuery(from, message, now, this.#startQuorum.isWaiting);
         break;
       case "report":
         this.#listChange.receiveReport(from, message, now);
@@ -595,6 +595,7 @@ export class TokenRing {
   #observeToken({ epoch, sequence }: TokenVersion, now: Millis): void {
     if (this.#acceptor.isSuperseded(epoch)) return;
     this.#firstTokenDelay.end();
+    this.#startQuorum.end();
     this.#quorum.start(now);
     this.#acceptor.observeEpoch(epoch);
     const hasArrived = this.#location.observeVersion({ epoch, sequence });
@@ -627,7 +628,9 @@ export class TokenRing {
   }
 
   #advanceStartWait(now: Millis): void {
-    if (this.#listChange.isEstablished) return this.#startQuorum.end();
+    // A completed change with a floor of 0 comes from a list that never had a token either.
+    const { isEstablished, epochFloor } = this.#listChange;
+    if (isEstablished && epochFloor > 0) return this.#startQuorum.end();
     this.#startQuorum.tick(now);
     if (now >= this.#reportStartWaitAt) this.#quorum.suspend(now);
   }
@@ -658,6 +661,7 @@ export class TokenRing {
   #takeToken(token: Token, now: Millis): void {
     this.#listChange.markEstablished();
     this.#firstTokenDelay.end();
+    this.#startQuorum.end();
     this.#announcements.stopWanting();
     this.#supportRetransmitter.stop();
     this.#quorum.start(now);

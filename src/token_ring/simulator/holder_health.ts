@@ -18,7 +18,7 @@ interface Holder {
   readonly at: Millis;
   /** The size of the holder's machine list. */
   readonly listSize: number;
-  /** The other running nodes that take part in the ring with that list. */
+  /** The other running nodes that the protocol allows to support the holder's token. */
   readonly peers: readonly ProcessId[];
 }
 

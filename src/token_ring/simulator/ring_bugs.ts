@@ -272,9 +272,9 @@ const BUGS: readonly RingBug[] = [
     name: "start-quorum-ignored",
     explanation:
       "new machines that are a majority of their file start without hearing from the others, so " +
-      "a ring that grows has two holders",
-    caughtBy: "exclusion",
-    makeRing: (options, ...rest) => new TokenRing({ ...options, startQuorum: "majority" }, ...rest),
+      "a ring that grows has two holders with one fencing number",
+    caughtBy: "fencing",
+    makeRing: (options, ...rest) => new TokenRing(Object.assign(options, { startQuorum: "majority" }), ...rest),
   },
   {
     // correct: the holder renews its lease thirty times in each lease period.

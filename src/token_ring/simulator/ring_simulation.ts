@@ -401,7 +401,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     const at = this.time.nowMs;
     const holder = this.#nodes[node]!;
     const peers = holder.machines.filter((peer) =>
-      peer !== node && this.#nodes[peer]!.isInRingWith(holder)
+      peer !== node && this.#nodes[peer]!.maySupport(holder)
     );
     const job = { node, at, peers, listSize: holder.machines.length };
     const wasHealthy = wasHolderHealthy(job, this.spans.all, this.options);

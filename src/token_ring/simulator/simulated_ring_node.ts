@@ -143,9 +143,11 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     return this.world.files[this.#disk.file]!;
   }
 
-  /** Returns whether this node takes part in the ring with the same machines as another node. */
-  isInRingWith(other: SimulatedRingNode): boolean {
-    return this.process?.node.listWait === null && haveSameMachines(this.#disk.file, other.#disk.file);
+  /** Returns whether this node takes part in the holder's ring, and hasn't left its epoch behind. */
+  maySupport(holder: SimulatedRingNode): boolean {
+    const { file, vote, lists } = this.#disk;
+    return this.process?.node.listWait === null && haveSameMachines(file, holder.#disk.file) &&
+      Math.max(vote.epoch, lists.floor) <= (holder.ringState?.epoch ?? 0);
   }
 
   /** Starts a process, unless one is running. */

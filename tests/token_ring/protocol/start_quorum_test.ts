@@ -61,3 +61,12 @@ Deno.test("a start by a majority names the absent machines, once on each voter",
   const warnings = ring.of("started without").map(({ node, absent }) => [node, absent]);
   assert.deepEqual(warnings, [[1, [2]], [0, [2]]]);
 });
+
+Deno.test("a change from a list that never had a token doesn't count as a start", () => {
+  const ring = startWithoutLastNode((node) => ({
+    ...ALL,
+    history: { ...NEW_HISTORY, ids: [node], previous: [[0, 1, 9]] },
+  }));
+  assert.equal(ring.ring(0).listWait, null);
+  assert.deepEqual(ring.of("stored"), []);
+});

@@ -183,7 +183,7 @@ RING.testBugs(RING_BUGS, { from: 1, runs: 400 }, ({ makeRing }) => ({ makeRing }
   "previous-list-ignored": { witness: TWO_HOLDERS },
   "new-list-forgets-epochs": { witness: LOWER_FENCE },
   "new-list-forgets-support": { witness: TWO_HOLDERS },
-  "start-quorum-ignored": { witness: TWO_HOLDERS },
+  "start-quorum-ignored": { witness: LOWER_FENCE },
   "late-renewal": { witness: /^the command at node \d+ was killed at/ },
 });
 
