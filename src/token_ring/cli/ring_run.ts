@@ -6,7 +6,12 @@ import { formatDuration } from "../../os/parse_quantity.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import { checkFaultPeriod, checkPlannedEvents } from "../../simulation/cli/check_plan.ts";
 import { findSimulatorViolations } from "../../simulation/cli/finished_run.ts";
-import { KnobSet, lookUpRegions, type OptionValues, REGION_NAMES } from "../../simulation/cli/knobs.ts";
+import {
+  KnobSet,
+  lookUpRegions,
+  type OptionValues,
+  REGION_NAMES,
+} from "../../simulation/cli/knobs.ts";
 import { settingDefaults } from "../../simulation/simulator/knob.ts";
 import { countPlannedProcesses, planEndMs } from "../../simulation/simulator/planned_events.ts";
 import { checkRing } from "../checkers/check_ring.ts";

@@ -298,7 +298,9 @@ export class Election {
     const campaign = this.#campaign;
     if (epoch !== campaign?.epoch) return;
     campaign.highestRivalEpoch = Math.max(campaign.highestRivalEpoch, highestEpoch);
-    if (waitMs > 0) campaign.retryAt = Math.min(campaign.retryAt, this.#askAgainAt(from, waitMs, now));
+    if (waitMs > 0) {
+      campaign.retryAt = Math.min(campaign.retryAt, this.#askAgainAt(from, waitMs, now));
+    }
   }
 
   /** Takes the next step if it is due. Returns the request to broadcast, if any. */

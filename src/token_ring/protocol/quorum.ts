@@ -12,7 +12,12 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
 import type { Reachability } from "./reachability.ts";
-import { majoritySize, type RingTiming, SMALL_RING_SIZE, type TokenRingOptions } from "./ring_options.ts";
+import {
+  majoritySize,
+  type RingTiming,
+  SMALL_RING_SIZE,
+  type TokenRingOptions,
+} from "./ring_options.ts";
 
 /**
  * A check fails after this many retries. The first check allows more retries, because the other

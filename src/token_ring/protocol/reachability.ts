@@ -38,14 +38,22 @@ export class Reachability {
     this.#retryMs = retryMs;
     this.#peers = Array.from(
       { length: size },
-      () => ({ repliedAt: -Infinity, unansweredCount: 0, requestedAt: -Infinity, overdueAt: -Infinity, ackedHeartbeatAt: -Infinity }),
+      () => ({
+        repliedAt: -Infinity,
+        unansweredCount: 0,
+        requestedAt: -Infinity,
+        overdueAt: -Infinity,
+        ackedHeartbeatAt: -Infinity,
+      }),
     );
   }
 
   recordRequest(node: ProcessId, now: Millis): void {
     if (now < this.retryAt(node)) return;
     const peer = this.#peers[node]!;
-    if (peer.unansweredCount === 0) peer.overdueAt = now + this.#roundTrips.to(node) + this.#retryMs;
+    if (peer.unansweredCount === 0) {
+      peer.overdueAt = now + this.#roundTrips.to(node) + this.#retryMs;
+    }
     peer.unansweredCount++;
     peer.requestedAt = now;
   }

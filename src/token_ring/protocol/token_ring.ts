@@ -118,7 +118,14 @@ export class TokenRing {
     const rank = (now: Millis) =>
       this.#membership.electionRank(this.#location.owner, this.#grants.hasWaitingRequests, now);
     this.#election = new Election(
-      { self, votesNeeded, timing, roundTrips: this.#roundTrips, rank, hasPreVote: rules.hasPreVote },
+      {
+        self,
+        votesNeeded,
+        timing,
+        roundTrips: this.#roundTrips,
+        rank,
+        hasPreVote: rules.hasPreVote,
+      },
       this.#acceptor,
       random,
       now,
@@ -238,7 +245,8 @@ export class TokenRing {
   }
 
   get #mayCampaign(): boolean {
-    return this.isStarted && !this.#isLeaving && !this.#grants.isInUse && !this.#startQuorum.isWaiting;
+    return this.isStarted && !this.#isLeaving && !this.#grants.isInUse &&
+      !this.#startQuorum.isWaiting;
   }
 
   // --- user commands
@@ -439,7 +447,11 @@ export class TokenRing {
   #probe(node: ProcessId, now: Millis): void {
     if (now < this.#reachability.retryAt(node)) return;
     this.#reachability.recordRequest(node, now);
-    this.#propose(node, createPreVote(this.#options.incarnation, this.#location.latestVersion), now);
+    this.#propose(
+      node,
+      createPreVote(this.#options.incarnation, this.#location.latestVersion),
+      now,
+    );
   }
 
   #propose(node: ProcessId, message: Propose, now: Millis): void {
@@ -490,7 +502,13 @@ export class TokenRing {
     const isStalledOwner = !message.hasQuorum && message.fence === null &&
       this.#rules.hasCheckQuorum;
     const grantsLease = message.isLease && !isStalledOwner;
-    const reply: HeartbeatAck = { type: "support", epoch, incarnation, sentAt, isLease: grantsLease };
+    const reply: HeartbeatAck = {
+      type: "support",
+      epoch,
+      incarnation,
+      sentAt,
+      isLease: grantsLease,
+    };
     if (!this.#location.isOutdated(message)) {
       if (!isStalledOwner) this.#election.resetTimer(now);
       this.#recordHeartbeat(from, message, now);

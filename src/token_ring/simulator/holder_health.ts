@@ -34,7 +34,8 @@ export function wasHolderHealthy(
   const { leaseMs, faults, faultPeriodMs, dropPlan = [] } = options;
   const since = at - leaseMs;
   const recentSpans = spans.filter(({ end }) => end === null || end > since);
-  const wasRunning = (machine: ProcessId) => recentSpans.every(({ process }) => process !== machine);
+  const wasRunning = (machine: ProcessId) =>
+    recentSpans.every(({ process }) => process !== machine);
   const lossRate = since < faultPeriodMs ? faults.lossRate + faults.reorderRate : 0;
   if (!wasRunning(node) || lossRate > TOLERATED_LOSS_RATE) return false;
   const shortestLeaseMs = leaseMs / (1 + faults.driftRate / 2);

@@ -74,11 +74,15 @@ export class RingMinorityFault {
     if (startedAt === null || !isBenignNetwork(options)) return null;
     if (options.grantsPerEpoch < GRANTS_PER_EPOCH) return null; // Tokens are replaced on purpose.
     const otherFaults = faults.filter(({ links }) => links !== this.#links);
-    const otherFaultsEndAt = otherFaults.reduce((latest, { end }) => Math.max(latest, end ?? Infinity), startedAt);
+    const otherFaultsEndAt = otherFaults.reduce(
+      (latest, { end }) => Math.max(latest, end ?? Infinity),
+      startedAt,
+    );
     // Each node takes half a round trip to get the token, and one to get its lease.
     const rotationMs = 1.5 * options.nodes * longestRoundTripMs(options);
     // The ring adapts as the token moves, which it doesn't while the lock is held.
-    const since = otherFaultsEndAt + ADAPTATION_LEASES * options.leaseMs + rotationMs + plannedHoldMs(options);
+    const since = otherFaultsEndAt + ADAPTATION_LEASES * options.leaseMs + rotationMs +
+      plannedHoldMs(options);
     if (since >= time.nowMs) return null;
     return {
       since,

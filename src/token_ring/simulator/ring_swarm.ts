@@ -101,7 +101,9 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     longHoldMaxMs: 2 * leaseMs,
     timedRequestRate: chance() ? 0.2 : 0,
     requestTimeoutMaxMs: between(1, 1000),
-    grantsPerEpoch: profile !== "minority" && profile !== "large" && chance(0.1) ? 2 + random.below(50) : GRANTS_PER_EPOCH,
+    grantsPerEpoch: profile !== "minority" && profile !== "large" && chance(0.1)
+      ? 2 + random.below(50)
+      : GRANTS_PER_EPOCH,
     faults,
     faultPeriodMs: drawFaultPeriodInLeases(faults) * leaseMs + faults.outageMs +
       faults.oneWayPartitionMs,
@@ -272,11 +274,11 @@ export function drawRingRun(seed: number): RingSimulationOptions {
   }
 
   function drawMinorityFaults(): RingFaults {
-        return {
-          ...drawFastNetwork(),
-          oneWayPartitionMs: (17 + random.below(10)) * leaseMs,
-          rejectRate: chance(0.5) ? between(0.5, 1) : 0,
-        };
+    return {
+      ...drawFastNetwork(),
+      oneWayPartitionMs: (17 + random.below(10)) * leaseMs,
+      rejectRate: chance(0.5) ? between(0.5, 1) : 0,
+    };
   }
 
   function drawLeaseExpiryFaults(): RingFaults {
