@@ -47,7 +47,8 @@ export async function runToExit(table: CommandTable, args: readonly string[]): P
     hasFailed = true;
     const terminalOptions = { command: "mpcomm", logFormat: findLogFormat(args) };
     try {
-      Deno.exit(await drainOutput(reportError(error, terminalOptions), DRAIN_TIMEOUT_MS));
+      const code = reportError(error, terminalOptions);
+      Deno.exit(await drainOutput(code, DRAIN_TIMEOUT_MS, terminalOptions));
     } catch {
       // Reporting the error failed too. Rethrowing would not help, because `exitWithError` ignores
       // a second error.
@@ -103,9 +104,13 @@ export async function runProgram(
     const code = foundCommand === undefined
       ? await runWithoutCommand(table, args, terminalOptions)
       : await runCommand(table, foundCommand, terminalOptions);
-    return await drainOutput(code, code > 128 ? DRAIN_TIMEOUT_MS : Infinity, streams);
+    return await drainOutput(code, code > 128 ? DRAIN_TIMEOUT_MS : Infinity, terminalOptions);
   } catch (error) {
-    return await drainOutput(reportError(error, terminalOptions), DRAIN_TIMEOUT_MS, streams);
+    return await drainOutput(
+      reportError(error, terminalOptions),
+      DRAIN_TIMEOUT_MS,
+      terminalOptions,
+    );
   }
 }
 
@@ -113,11 +118,16 @@ export async function runProgram(
  * Waits until all output has been read, the reader stalls for `timeoutMs`, or a signal arrives.
  * Returns the exit code.
  */
-async function drainOutput(code: number, timeoutMs: number, streams?: Streams): Promise<number> {
-  const terminal = new Terminal({ command: "mpcomm", ...streams && { streams } });
+async function drainOutput(
+  code: number,
+  timeoutMs: number,
+  terminalOptions: TerminalOptions,
+): Promise<number> {
+  const terminal = new Terminal(terminalOptions);
   if (await terminal.drain(QUICK_DRAIN_MS)) return terminal.exitCode(code);
   using signals = catchSignals();
-  await Promise.race([terminal.drain(timeoutMs), signals.untilStopped()]);
+  const isWritten = await Promise.race([terminal.drain(timeoutMs), signals.untilStopped()]);
+  if (!isWritten) await terminal.warnIfUnwritten();
   return signals.exitCode(terminal.exitCode(code));
 }
 

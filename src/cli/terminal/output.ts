@@ -142,6 +142,11 @@ export class Output {
     await this.#queues.get(sink)?.drainTo(maxBytes);
   }
 
+  /** See {@linkcode OutputQueue.waitForReader}. */
+  async waitForReader(maxBytes: number, sink: ByteSink, timeoutMs: Millis): Promise<void> {
+    await this.#queues.get(sink)?.waitForReader(maxBytes, timeoutMs);
+  }
+
   /**
    * Resolves to true once all output so far is written, or to false if a reader stalls for
    * `timeoutMs`.

@@ -18,6 +18,12 @@ import type { ByteSink } from "./write_fully.ts";
 const CHUNK_BYTES = ATOMIC_WRITE_BYTES;
 
 /**
+ * The same for a regular file. The writer thread takes one chunk per turn of the event loop, so with
+ * small chunks a busy program would print faster than its output is written.
+ */
+const FILE_CHUNK_BYTES = 2 ** 20;
+
+/**
  * Rapid writes are batched for up to this long, because waking the writer thread usually costs more
  * than the write itself.
  */
@@ -32,7 +38,7 @@ const WRITES_PER_PROBE = 100;
 interface Chunk {
   readonly sink: ByteSink;
   /** May have spare capacity beyond `length`. */
-  readonly bytes: Uint8Array;
+  bytes: Uint8Array;
   length: number;
 }
 
@@ -51,6 +57,8 @@ export class OutputQueue {
   #enqueuedBytes = 0;
   #completedBytes = 0;
   #nextCompletion = Promise.withResolvers<void>();
+  /** Whether `waitForReader` has waited in vain, and nothing has been written since. */
+  #isStalled = false;
   /** How long to delay the next write, for batching. */
   #batchDelayMs = 0;
   /**
@@ -79,7 +87,7 @@ export class OutputQueue {
   enqueue(sink: ByteSink, bytes: Uint8Array): void {
     const last = this.#entries.at(-1);
     const isSameSink = typeof last === "object" && last.sink === sink;
-    if (isSameSink && last.length + bytes.length <= last.bytes.length) {
+    if (isSameSink && tryReserve(last, bytes.length)) {
       last.bytes.set(bytes, last.length);
       last.length += bytes.length;
     } else {
@@ -123,6 +131,20 @@ export class OutputQueue {
     while (this.size > maxBytes) await this.#nextCompletion.promise;
   }
 
+  /**
+   * Like {@linkcode drainTo}, but gives up after `timeoutMs`. A reader that has read nothing in that
+   * time isn't waited for until it reads again.
+   */
+  async waitForReader(maxBytes: number, timeoutMs: Millis): Promise<void> {
+    if (this.#isStalled) return;
+    const completedBefore = this.#completedBytes;
+    const deadline = performance.now() + timeoutMs;
+    while (this.size > maxBytes && performance.now() < deadline) {
+      await waitAtMost(deadline - performance.now(), this.#nextCompletion.promise);
+      this.#isStalled = this.#completedBytes === completedBefore;
+    }
+  }
+
   async #writeLoop(): Promise<void> {
     this.#isWriting = true;
     while (this.#entries.length > 0) {
@@ -142,6 +164,7 @@ export class OutputQueue {
         this.#wasDirect = written === length;
         if (!this.#wasDirect) await this.#write(sink, bytes.subarray(written, length));
         this.#completedBytes += length;
+        this.#isStalled = false;
         this.#nextCompletion.resolve();
         this.#nextCompletion = Promise.withResolvers();
       }
@@ -171,4 +194,15 @@ export class OutputQueue {
       this.#batchDelayMs = Math.min(MAX_BATCH_DELAY_MS, 2 * this.#batchDelayMs);
     }
   }
+}
+
+/** Returns whether the chunk has room for more bytes, after growing it if its sink allows that. */
+function tryReserve(chunk: Chunk, bytes: number): boolean {
+  const neededBytes = chunk.length + bytes;
+  if (neededBytes <= chunk.bytes.length) return true;
+  if (neededBytes > FILE_CHUNK_BYTES || !chunk.sink.isFile?.()) return false;
+  const grown = new Uint8Array(Math.min(2 * neededBytes, FILE_CHUNK_BYTES));
+  grown.set(chunk.bytes);
+  chunk.bytes = grown;
+  return true;
 }

@@ -42,18 +42,25 @@ export const STANDARD_STREAMS: Streams = {
     }
   },
   isMerged() {
-    try {
-      const stdoutInfo = Deno.statSync("/dev/fd/1");
-      const stderrInfo = Deno.statSync("/dev/fd/2");
-      return stdoutInfo.dev === stderrInfo.dev && stdoutInfo.ino === stderrInfo.ino;
-    } catch {
-      return undefined; // Windows has no /dev/fd.
-    }
+    const stdoutInfo = statDescriptor(1);
+    const stderrInfo = statDescriptor(2);
+    if (stdoutInfo === null || stderrInfo === null) return undefined;
+    return stdoutInfo.dev === stderrInfo.dev && stdoutInfo.ino === stderrInfo.ino;
   },
 };
 
+function statDescriptor(descriptor: number): Deno.FileInfo | null {
+  try {
+    return Deno.statSync(`/dev/fd/${descriptor}`);
+  } catch {
+    return null; // Windows has no /dev/fd.
+  }
+}
+
 function standardSink(stream: typeof Deno.stdout, descriptor: number): ByteSink & MaybeTerminal {
+  let isFile: boolean | undefined;
   return {
+    isFile: () => isFile ??= statDescriptor(descriptor)?.isFile ?? false,
     isTerminal: () => stream.isTerminal(),
     writeSync: (bytes) => stream.writeSync(bytes),
     write: (bytes) => stream.write(bytes),

@@ -15,6 +15,7 @@
  * `--log-format json`, each text on stderr is a record for log collectors, and there is no progress.
  */
 
+import { setImmediate } from "node:timers";
 import { styleText } from "node:util";
 import type { Millis } from "../../base/process.ts";
 import { truncateToWidth } from "../../text/display_width.ts";
@@ -58,9 +59,19 @@ type Level = "info" | "warn" | "error";
 const ERASE_LINE = "\r\x1b[K";
 
 /**
- * The maximum amount of output that is queued for a reader. Further lines are dropped and counted.
+ * If more output than this is queued for a reader at the end of a turn of the event loop, further
+ * lines are dropped and counted. Within a turn nothing is written, so the reader isn't at fault.
  */
 export const MAX_QUEUED_BYTES = 16 * 2 ** 20;
+
+/** While more than this is queued for stdout, input waits, so that a script can't fill the queue. */
+const INPUT_HIGH_WATER_BYTES = MAX_QUEUED_BYTES / 4;
+
+/**
+ * The longest that a line of input waits for stdout's reader. The reader may be a program that writes
+ * all its commands first, or never reads.
+ */
+const MAX_INPUT_DELAY_MS: Millis = 2000;
 
 /**
  * While more than this many bytes are queued, commands that support backpressure wait, and progress
@@ -103,6 +114,8 @@ export class Terminal {
   readonly #output: Output;
   /** The number of dropped lines not yet reported, per sink. */
   readonly #droppedLines = new Map<ByteSink, number>();
+  /** The sinks whose queue has exceeded its limit in this turn. */
+  readonly #overflowingSinks = new Set<ByteSink>();
   #lineReader: LineReader | undefined;
   #footer: Footer | null = null;
   /** The progress text on the screen. It has a line to itself. */
@@ -136,12 +149,25 @@ export class Terminal {
 
   /** See {@linkcode Output.drain}. */
   async drain(timeoutMs?: Millis): Promise<boolean> {
-    return await this.#output.drain(timeoutMs);
+    // The number of dropped lines is only queued during the first wait.
+    return await this.#output.drain(timeoutMs) && await this.#output.drain(timeoutMs);
+  }
+
+  /** Warns if stdout hasn't been written in full, for a caller that is about to exit regardless. */
+  async warnIfUnwritten(): Promise<void> {
+    const { stdout, stderr } = this.#streams;
+    if (this.#output.queuedBytes(stdout) === 0) return;
+    this.warn("the output is incomplete: it wasn't being read");
+    await this.#output.waitForReader(0, stderr, EXIT_DRAIN_MS);
   }
 
   /** Exits after a brief attempt to flush the output. */
   async exit(code: number): Promise<never> {
-    await this.drain(EXIT_DRAIN_MS).catch(() => {});
+    try {
+      if (!await this.drain(EXIT_DRAIN_MS)) await this.warnIfUnwritten();
+    } catch {
+      // A failed write must not prevent the exit.
+    }
     Deno.exit(code);
   }
 
@@ -293,12 +319,18 @@ export class Terminal {
   }
 
   /**
-   * Waits for a line on stdin.
+   * Waits for a line on stdin, and before that for stdout's reader if it is far behind.
    *
    * @returns Null at the end of stdin, or if the signal is aborted.
    */
   async nextLine(signal?: AbortSignal): Promise<string | null> {
     this.#lineReader ??= new LineReader(this.#streams.stdin);
+    const { stdout } = this.#streams;
+    if (this.#output.queuedBytes(stdout) > INPUT_HIGH_WATER_BYTES) {
+      const room = this.#output.waitForReader(INPUT_HIGH_WATER_BYTES, stdout, MAX_INPUT_DELAY_MS);
+      await unlessAborted(room, signal);
+      if (signal?.aborted) return null;
+    }
     try {
       const line = await this.#lineReader.next(signal);
       if (line === null && !signal?.aborted) this.checkForHangUp();
@@ -390,27 +422,39 @@ export class Terminal {
   /** Returns whether the queue has room for the text. If not, counts its lines as dropped. */
   #admitOrDrop(stream: ByteSink & MaybeTerminal, text: string | Uint8Array): boolean {
     const droppedLines = this.#droppedLines.get(stream);
-    if (droppedLines === undefined && this.#output.queuedBytes(stream) <= MAX_QUEUED_BYTES) {
-      return true;
+    if (droppedLines !== undefined) {
+      this.#droppedLines.set(stream, droppedLines + countLines(text));
+      return false;
     }
-    this.#droppedLines.set(stream, (droppedLines ?? 0) + countLines(text));
-    if (droppedLines === undefined) void this.#reportDroppedLines(stream);
-    return false;
+    if (this.#isFull(stream) && !this.#overflowingSinks.has(stream)) {
+      this.#overflowingSinks.add(stream);
+      setImmediate(() => {
+        this.#overflowingSinks.delete(stream);
+        if (this.#isFull(stream)) void this.#dropLines(stream);
+      });
+    }
+    return true;
   }
 
-  /** Reports the number of dropped lines once the queue is half empty. */
-  async #reportDroppedLines(stream: ByteSink & MaybeTerminal): Promise<void> {
+  #isFull(stream: ByteSink): boolean {
+    return this.#output.queuedBytes(stream) > MAX_QUEUED_BYTES;
+  }
+
+  /** Drops lines until the queue is half empty, and then reports their number. */
+  async #dropLines(stream: ByteSink & MaybeTerminal): Promise<void> {
+    this.#droppedLines.set(stream, 0);
     await this.#output.drainTo(MAX_QUEUED_BYTES / 2, stream);
     const lineCount = this.#droppedLines.get(stream)!;
     this.#droppedLines.delete(stream);
     if (lineCount === 0) return this.#emit(stream, "");
-    const note = `[${lineCount} ${
+    const note = `${lineCount} ${
       lineCount === 1 ? "line" : "lines"
-    } dropped: the output wasn't being read]`;
+    } dropped: the output wasn't being read`;
     const isJsonOutput = this.json && stream === this.#streams.stdout;
     if (isJsonOutput) {
       this.#emit(stream, `${JSON.stringify({ event: "omitted", lines: lineCount })}\n`);
-    } else this.#printLine(stream, note, "warn");
+      this.warn(note); // A program that picks out the events it knows would never notice.
+    } else this.#printLine(stream, `[${note}]`, "warn");
   }
 }
 

@@ -10,6 +10,8 @@ export interface ByteSink {
   write?(bytes: Uint8Array): Promise<number>;
   /** Writes what it can without blocking, and returns the number of bytes. Never throws. */
   tryWrite?(bytes: Uint8Array): number;
+  /** Whether this is a regular file, where a write of any size stays in one piece. */
+  isFile?(): boolean;
 }
 
 const RETRY_MS = 2;

@@ -134,3 +134,18 @@ ioTest("manager, peer and compare: the run completes, and so does the next one",
   await manager.count("member", 2);
   await unread.event("listening");
 });
+
+testWith("a POSIX shell")("a process that is stopped with unread output says so", async () => {
+  await using nodes = Gossips.of("ada", "ben");
+  const pipe = `${nodes.folder}/unread`;
+  assert.ok((await new Deno.Command("mkfifo", { args: [pipe] }).output()).success);
+  const ada = nodes.start("ada");
+  const ben = nodes.runProcess(nodes.words("ben", "--json", "--quiet", "--peers", "ada"), {
+    prefix: ["sh", "-c", 'exec "$@" 1<>"$PIPE"', "sh"],
+    env: { PIPE: pipe },
+  });
+  await ben.type(`${`say ${"x".repeat(60_000)}\n`.repeat(20)}say last\n`);
+  await hears(ada, "last");
+  const { stderr } = await ben.stop();
+  assert.match(stderr, /warning: the output is incomplete: it wasn't being read/);
+});

@@ -198,10 +198,13 @@ for (const json of [true, false]) {
     const terminal = terminalOn(streams, { json });
     const line = "x".repeat(2 ** 20);
     const print = (text: string) => json ? terminal.event({ text }) : terminal.print(text);
-    const fitting = MAX_QUEUED_BYTES / 2 ** 20;
-    for (let i = 0; i < fitting + 3; i++) print(line);
+    const fitting = MAX_QUEUED_BYTES / 2 ** 20 + 1;
+    for (let i = 0; i < fitting + 3; i++) {
+      print(line);
+      await nextTurn();
+    }
     terminal.write("one\ntwo\n");
-    streams.open("stdout");
+    streams.open("stdout", "stderr");
     await terminal.drain();
     print("after that");
     await terminal.drain();
@@ -213,8 +216,96 @@ for (const json of [true, false]) {
       json ? '{"event":"omitted","lines":5}' : "[5 lines dropped: the output wasn't being read]",
     );
     assert.deepEqual([last, end], [json ? '{"text":"after that"}' : "after that", ""]);
+    const warning = "m: warning: 5 lines dropped: the output wasn't being read\n";
+    assert.equal(streams.read.stderr, json ? warning : "");
   });
 }
+
+function nextTurn(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
+}
+
+/** Streams whose stdout completes one write per turn, as the writer thread does. */
+function oneWritePerTurn({ isFile = false } = {}) {
+  const written: string[] = [];
+  const { stdin, stdout, stderr } = new SlowStreams();
+  const write = async (bytes: Uint8Array) => {
+    await nextTurn();
+    written.push(new TextDecoder().decode(bytes));
+    return bytes.length;
+  };
+  return {
+    stdin,
+    stdout: { ...stdout, write, isFile: () => isFile },
+    stderr,
+    lines: () => written.join("").split("\n").slice(0, -1),
+  };
+}
+
+/** A stdin with this number of empty lines. */
+function script(lineCount: number): Streams["stdin"] {
+  const read = async (buffer: Uint8Array) => {
+    await nextTurn();
+    const length = Math.min(lineCount, 100);
+    lineCount -= length;
+    buffer.fill(10, 0, length);
+    return length || null;
+  };
+  return { isTerminal: () => false, read };
+}
+
+/** Together, these are well over the queue's limit. */
+const MANY_LINES = Array.from({ length: 12_000 }, (_, i) => `${i}`.padEnd(2000));
+
+function assertComplete(lines: string[]): void {
+  assert.equal(lines.length, MANY_LINES.length);
+  assert.ok(lines.every((line, i) => line === MANY_LINES[i]));
+}
+
+Deno.test("a file keeps up with a program that prints a lot in every turn", async () => {
+  const streams = oneWritePerTurn({ isFile: true });
+  const terminal = terminalOn(streams);
+  for (const [i, line] of MANY_LINES.entries()) {
+    terminal.print(line);
+    if (i % 100 === 0) await nextTurn();
+  }
+  await terminal.drain();
+  assertComplete(streams.lines());
+});
+
+Deno.test("a reply that is larger than the queue's limit is written whole", async () => {
+  const streams = oneWritePerTurn();
+  const terminal = terminalOn(streams);
+  for (const line of MANY_LINES) terminal.print(line);
+  await terminal.drain();
+  assertComplete(streams.lines());
+});
+
+Deno.test("a script waits for a slow reader of its replies", async () => {
+  const streams = oneWritePerTurn();
+  const terminal = terminalOn({ ...streams, stdin: script(MANY_LINES.length) });
+  for (let i = 0; await terminal.nextLine() !== null; i++) terminal.print(MANY_LINES[i]);
+  await terminal.drain();
+  assertComplete(streams.lines());
+});
+
+Deno.test("a script whose replies are never read runs to its end", async () => {
+  const { stdout, stderr } = new SlowStreams();
+  const terminal = terminalOn({ stdin: script(MANY_LINES.length), stdout, stderr });
+  let count = 0;
+  while (await terminal.nextLine() !== null) terminal.print(MANY_LINES[count++]);
+  assert.equal(count, MANY_LINES.length);
+});
+
+Deno.test("the last drain includes the number of dropped lines", async () => {
+  const streams = oneWritePerTurn();
+  const terminal = terminalOn(streams);
+  for (const line of MANY_LINES) terminal.print(line);
+  await nextTurn();
+  terminal.print("summary");
+  await terminalOn(streams).drain();
+  assert.match(streams.lines().at(-1)!, /^\[\d+ lines? dropped/);
+});
 
 Deno.test("a command that applies backpressure loses nothing", async () => {
   const streams = new SlowStreams(false);
