@@ -119,7 +119,7 @@ export class GossipTransport {
       {
         receive: (bytes) => transport?.receiveDatagram(bytes),
         endTurn: () => handler.endTurn(),
-        needsTurn: () => handler.needsTurn(),
+        needsTurn: () => false, // `#receive` schedules the turns.
       },
       authenticator,
       udpPreference,
@@ -243,13 +243,15 @@ export class GossipTransport {
         return await connection.reject(reason);
       }
       this.#receive(message);
-      if (this.#handler.needsTurn()) this.scheduleTurn();
     }
   }
 
   #receive(message: GossipMessage): void {
     this.#connections.observeIncarnation(message.from.address, message.from.incarnation);
     this.#handler.receive(message);
+    // A scheduled turn comes after the output of a new rumor. If the socket ended the turn with its
+    // batch, the rumor would be forwarded first, and printed only after the nodes that this wakes.
+    if (this.#handler.needsTurn()) this.scheduleTurn();
   }
 
   #sendByTcp(to: Address, bytes: Uint8Array, dedupKey: string | null): void {

@@ -296,3 +296,18 @@ ioTest("every kind of message arrives as it was sent", async () => {
   const sorted = b.heard.toSorted((x, y) => x.type < y.type ? -1 : 1);
   assert.deepEqual(sorted, all.toSorted((x, y) => x.type < y.type ? -1 : 1));
 });
+
+ioTest("a message's output is written before the turn that forwards it", async () => {
+  await using a = await Endpoint.open();
+  await using b = await Endpoint.open();
+  for (const length of [10, 2 * MAX_UDP_BYTES]) {
+    const turnsBefore = b.turns;
+    // The output queue writes like this.
+    const turnsAtOutput = new Promise((resolve) => {
+      b.receive = () => void setImmediate(() => resolve(b.turns));
+    });
+    a.transport.send(b.address, push(length));
+    await b.until(() => b.turns > turnsBefore);
+    assert.equal(await turnsAtOutput, turnsBefore);
+  }
+});
