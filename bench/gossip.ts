@@ -3,17 +3,21 @@
  * turns, after the same pause for warming up.
  *
  * `deno run -A bench/gossip.ts [--runs 3] [--words 40] [--kills 3] [--nodes 20,50] [--only mpcomm,serf]
- * [--plain]`
+ * [--idle 60] [--plain]`
  *
  * A random node starts each rumor (a word), and one clock measures when all nodes have it. Messages
- * and bytes are each node's own counts. The driver talks to serf's agents over persistent
- * connections; an agent reports membership changes about a second late. `--plain` measures only
- * the default settings: mpcomm's, and serf's profile `lan`, both with fanout 3 every 200 ms.
+ * and bytes are each node's own counts of what it passes to UDP and TCP, while the rumors spread and
+ * then for `--idle` seconds. The default covers one period of serf's state exchange for up to 64
+ * nodes. The driver talks to serf's agents over persistent connections; an agent reports membership
+ * changes about a second late.
+ *
+ * serf's timing can only be set by a profile: `lan`, the default, has fanout 3 every 200 ms, and
+ * `local`, the fastest, every 100 ms. `--plain` measures mpcomm only with those two settings.
  */
 
 import { parseArgs } from "node:util";
 import { run } from "./peers/gossip/course.ts";
-import type { Contender, Result, Sizes } from "./peers/gossip/measurement.ts";
+import type { Contender, Result, SendRates, Sizes } from "./peers/gossip/measurement.ts";
 import { mpcomm } from "./peers/gossip/mpcomm.ts";
 import { INSTALL as SERF, serf } from "./peers/gossip/serf.ts";
 import { median, missing } from "./peers/measurement.ts";
@@ -22,11 +26,18 @@ import { advantage, complain, RATIO_LEGEND, table, write } from "./peers/output.
 const SYSTEMS = ["mpcomm", "serf"] as const;
 
 const USAGE = "usage: gossip.ts [--runs N] [--words N] [--kills N] [--nodes N,N] " +
-  `[--only ${SYSTEMS.join()}] [--plain]`;
+  `[--only ${SYSTEMS.join()}] [--idle SECONDS] [--plain]`;
 
-/** With serf's settings first. They are our defaults too, but are said, in case those change. */
-const OURS = [
+/** The IPv4 and UDP headers of a datagram. A message by TCP costs more, but those are few. */
+const HEADER_BYTES = 28;
+
+/** The settings of serf's profiles. The first are our defaults too, but are said, in case those change. */
+const LIKE_SERF = [
   mpcomm("fanout 3, 200 ms", ["--fanout", "3", "--interval", "200ms"]),
+  mpcomm("fanout 3, 100 ms", ["--fanout", "3", "--interval", "100ms"]),
+];
+
+const OTHER_MODES = [
   mpcomm("push-pull, k 2", ["--mode", "push-pull", "--k", "2"]),
   mpcomm("fanout 1", ["--fanout", "1"]),
 ];
@@ -83,6 +94,13 @@ const ROWS: readonly Row[] = [
     value: middleOf((r) => r.traffic.bytesPerSecond),
     ...{ digits: 0, isRatio: true, hasRange: true },
   },
+  idleRow("messages/s per node", 1, (idle) => idle.messagesPerSecond),
+  idleRow("bytes/s per node", 0, (idle) => idle.bytesPerSecond),
+  idleRow(
+    "bytes/s per node with headers",
+    0,
+    (idle) => idle.bytesPerSecond + HEADER_BYTES * idle.messagesPerSecond,
+  ),
   ...[0.5, 1].map((part): Row => ({
     what: `all detect a kill -9: ${part === 1 ? "worst" : "p50"}, ms`,
     value: (r) => quantile(killsOf(r), part),
@@ -100,21 +118,23 @@ const { values } = parseArgs({
     kills: { type: "string", default: "3" },
     nodes: { type: "string", default: "20,50" },
     only: { type: "string", default: SYSTEMS.join() },
-    // Only each system's default settings.
+    idle: { type: "string", default: "60" },
     plain: { type: "boolean", default: false },
   },
 });
 const [runs, words, kills] = [values.runs, values.words, values.kills].map(Number);
+const idleMs = 1000 * Number(values.idle);
 const sizes = values.nodes.split(",").map(Number);
 const systems = values.only.split(",");
 const isWrong = [runs!, words!, kills!, ...sizes].some((n) => !(Number.isInteger(n) && n > 0)) ||
+  !(Number.isFinite(idleMs) && idleMs >= 0) ||
   sizes.some((size) => size < kills! + 2) ||
   systems.some((name) => !(SYSTEMS as readonly string[]).includes(name));
 if (isWrong) {
   complain(USAGE);
   Deno.exit(2);
 }
-await main(runs!, sizes, { words: words!, kills: kills! });
+await main(runs!, sizes, { words: words!, kills: kills!, idleMs });
 
 async function main(runs: number, networks: readonly number[], sizes: Sizes): Promise<void> {
   const found = await contenders();
@@ -145,10 +165,10 @@ async function main(runs: number, networks: readonly number[], sizes: Sizes): Pr
 /** The systems that are there; says of the others how to get them. */
 async function contenders(): Promise<Contender[]> {
   const found: Contender[] = [];
-  if (systems.includes("mpcomm")) found.push(...values.plain ? OURS.slice(0, 1) : OURS);
+  if (systems.includes("mpcomm")) found.push(...LIKE_SERF, ...values.plain ? [] : OTHER_MODES);
   if (systems.includes("serf")) {
     const [absent] = await missing(["serf"], []);
-    if (absent === undefined) found.push(serf("lan"), ...values.plain ? [] : [serf("local")]);
+    if (absent === undefined) found.push(serf("lan"), serf("local"));
     else complain(`Skipping serf: ${SERF}`);
   }
   return found;
@@ -205,6 +225,11 @@ function quantile(numbers: readonly number[], part: number): number {
 
 function unseen(times: readonly number[]): number {
   return times.filter((ms) => ms === Infinity).length;
+}
+
+function idleRow(what: string, digits: number, rate: (idle: SendRates) => number): Row {
+  const value = middleOf(({ idle }) => rate(idle));
+  return { what: `idle: ${what}`, value, digits, isRatio: true, hasRange: true };
 }
 
 function sumOf(value: (result: Result) => number): Row["value"] {

@@ -8,6 +8,7 @@ import {
   type Network,
   pause,
   type Result,
+  type SendRates,
   type Sizes,
   type Traffic,
   UNSEEN_MS,
@@ -15,7 +16,7 @@ import {
 import { Observer } from "./observer.ts";
 
 /** The warm-up before measuring, during which code is compiled and membership updates die down. */
-const SETTLE_MS: Millis = 3000;
+const SETTLE_MS: Millis = 10_000;
 
 /** Between two words, and between two kills, at most; it is drawn, so that no rhythm counts. */
 const WORD_PAUSE_MS: Millis = 1000;
@@ -26,7 +27,7 @@ export async function run(
   contender: Contender,
   folder: string,
   size: number,
-  { words, kills, settleMs = SETTLE_MS, wordPauseMs = WORD_PAUSE_MS }: Sizes,
+  { words, kills, idleMs = 0, settleMs = SETTLE_MS, wordPauseMs = WORD_PAUSE_MS }: Sizes,
 ): Promise<Result> {
   const observer = new Observer();
   await using network = await contender.start(folder, size, observer);
@@ -34,9 +35,25 @@ export async function run(
   const [before, since] = [await network.count(), performance.now()];
   const wordMs = await sayWords(network, observer, size, words, wordPauseMs);
   const [after, ms] = [await network.count(), performance.now() - since];
+  const traffic = rates(before, after, size, words, ms);
+  // After the words, because both systems exchange more state once they have some.
+  const idle = await measureIdle(network, size, settleMs, idleMs);
   const killMs = await killNodes(network, observer, size, kills);
   const { repeated, falseAlarms } = observer;
-  return { wordMs, repeated, killMs, falseAlarms, traffic: rates(before, after, size, words, ms) };
+  return { wordMs, repeated, killMs, falseAlarms, traffic, idle };
+}
+
+async function measureIdle(
+  network: Network,
+  size: number,
+  settleMs: Millis,
+  idleMs: Millis,
+): Promise<SendRates> {
+  if (idleMs === 0) return { messagesPerSecond: NaN, bytesPerSecond: NaN };
+  await pause(settleMs);
+  const [before, since] = [await network.count(), performance.now()];
+  await pause(idleMs);
+  return sendRates(before, await network.count(), size, performance.now() - since);
 }
 
 async function sayWords(
@@ -84,12 +101,15 @@ function rates(
   ms: Millis,
 ): Traffic {
   const perWord = (what: keyof Counts) => (after[what] - before[what]) / size / words;
-  const perSecond = (what: keyof Counts) => (after[what] - before[what]) / size / ms * 1000;
   return {
     toldPerWord: perWord("told"),
     duplicatesPerWord: perWord("duplicates"),
     suppliedShare: perWord("supplied"),
-    messagesPerSecond: perSecond("messages"),
-    bytesPerSecond: perSecond("bytes"),
+    ...sendRates(before, after, size, ms),
   };
+}
+
+function sendRates(before: Counts, after: Counts, size: number, ms: Millis): SendRates {
+  const perSecond = (what: keyof Counts) => (after[what] - before[what]) / size / ms * 1000;
+  return { messagesPerSecond: perSecond("messages"), bytesPerSecond: perSecond("bytes") };
 }

@@ -10,8 +10,10 @@ export interface Sizes {
   readonly words: number;
   /** Nodes that are killed, one after the other. */
   readonly kills: number;
-  /** How long the network idles before the first word. */
+  /** How long the network rests before the first word, and before its idle traffic is counted. */
   readonly settleMs?: Millis;
+  /** How long idle traffic is counted; by default not at all. */
+  readonly idleMs?: Millis;
   /** The longest pause between two words. */
   readonly wordPauseMs?: Millis;
 }
@@ -34,20 +36,26 @@ export interface Result {
   readonly falseAlarms: number;
   /** What the words cost. */
   readonly traffic: Traffic;
+  /** What a node sends once all words have spread. NaN if that wasn't counted. */
+  readonly idle: SendRates;
+}
+
+/** What a node sends by UDP and TCP, on average. */
+export interface SendRates {
+  /** Messages of all kinds a second, the search for dead nodes included. */
+  readonly messagesPerSecond: number;
+  /** Their bytes, without the headers of IP, UDP and TCP. */
+  readonly bytesPerSecond: number;
 }
 
 /** What a node sends while words are said, on average. NaN where a system doesn't tell. */
-export interface Traffic {
+export interface Traffic extends SendRates {
   /** How often it passes a word on, known there or not, for each word. */
   readonly toldPerWord: number;
   /** How often a word comes to it that it knows, for each word. */
   readonly duplicatesPerWord: number;
   /** The share of words that came to it by the exchange of all that is known alone. */
   readonly suppliedShare: number;
-  /** Messages of all kinds a second, the search for dead nodes included. */
-  readonly messagesPerSecond: number;
-  /** Their bytes. */
-  readonly bytesPerSecond: number;
 }
 
 /** A word has missed somebody who hasn't got it by then. */
