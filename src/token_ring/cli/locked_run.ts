@@ -9,7 +9,7 @@ import { pause } from "../../os/pause.ts";
 import { watchSigusr1 } from "../../os/sigusr1.ts";
 import { AwakeTimer } from "../host/awake_timer.ts";
 import type { GuardedCommand } from "../host/guard/guarded_command.ts";
-import type { RingAccess } from "../host/ring_access.ts";
+import type { RingAccess, RingConnector } from "../host/ring_access.ts";
 import type { LockListener } from "../host/ring_lock.ts";
 import { describeNoQuorum } from "./tokenring_output.ts";
 
@@ -29,8 +29,8 @@ export interface LockedRunOptions {
   readonly isTry: boolean;
   /** How long to wait for the lock. */
   readonly timeoutMs: number;
-  /** Connects to the local node, or starts a temporary one. */
-  readonly connect: () => Promise<RingAccess>;
+  readonly connector: RingConnector;
+  readonly warn: (reason: string) => void;
 }
 
 export type LockedRunResult =
@@ -90,8 +90,9 @@ export class LockedRun {
     try {
       for (;;) {
         const accessOrResult = await this.#connect();
-        if ("type" in accessOrResult) return accessOrResult;
-        const result = await this.#attempt(accessOrResult);
+        const result = "type" in accessOrResult
+          ? accessOrResult
+          : await this.#attempt(accessOrResult);
         if (result.type !== "retry") return result;
         await pause(RETRY_DELAY_MS * (1 + Math.random()));
       }
@@ -102,10 +103,16 @@ export class LockedRun {
   }
 
   /** Connects to a node or starts one, unless the run is stopped first. */
-  async #connect(): Promise<RingAccess | LockedRunResult> {
-    const connecting = this.#options.connect();
+  async #connect(): Promise<RingAccess | AttemptResult> {
+    const connecting = this.#options.connector.connect((reason) => {
+      this.#waitReason = reason;
+      this.#options.warn(reason);
+    });
     const accessOrResult = await Promise.race([connecting, this.#interruption.promise]);
-    if ("type" in accessOrResult) connecting.then((lateAccess) => lateAccess.leave(null), () => {});
+    if (accessOrResult === null) return { type: "retry" };
+    if ("type" in accessOrResult) {
+      connecting.then((lateAccess) => lateAccess?.leave(null), () => {});
+    }
     return accessOrResult;
   }
 
@@ -159,7 +166,7 @@ export class LockedRun {
     resolve: (result: AttemptResult) => void,
     forwarding: DisposableStack,
   ): LockListener {
-    const { command, terminal, isTry, signals } = this.#options;
+    const { command, terminal, isTry, signals, warn } = this.#options;
     let lossReason: string | null = null;
     return {
       granted: (fence, until) => {
@@ -186,10 +193,7 @@ export class LockedRun {
       refused: (reason) => {
         if (!this.#isStarted) resolve({ type: "failed", reason, code: 1 });
       },
-      unanswered: (reason) => {
-        this.#waitReason = reason;
-        terminal.warn(reason);
-      },
+      warning: warn,
       busy: (holder, fence) => {
         if (this.#isStarted) return;
         if (isTry) return resolve({ type: "busy", holder, fence });
@@ -204,7 +208,7 @@ export class LockedRun {
         this.#waitReason = waitReason;
         if (hasQuorum) return;
         if (isTry) resolve({ type: "failed", reason: waitReason, code: 1 });
-        else terminal.warn(waitReason);
+        else warn(waitReason);
       },
     };
   }

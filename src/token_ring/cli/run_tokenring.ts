@@ -17,6 +17,7 @@ import { openPermanentNode } from "../host/permanent_node.ts";
 import { RingClient } from "../host/ring_client.ts";
 import { localNodeAddress, type RingMachine } from "../host/ring_machines.ts";
 import type { RingHostEvent, RingNode } from "../host/ring_node.ts";
+import { DEFAULT_LEASE_MS } from "../host/vote_file_format.ts";
 import {
   asUsageError,
   findNodeIndex,
@@ -94,7 +95,7 @@ export async function runTokenring(
  * subscribes.
  */
 async function openNode(
-  { lease, pace, state, listen, dead: deadNames, udp }: TokenringOptions,
+  { lease, startQuorum, pace, state, listen, dead: deadNames, udp }: TokenringOptions,
   authenticator: Authenticator,
   machines: readonly RingMachine[],
   position: RingPosition,
@@ -109,7 +110,8 @@ async function openNode(
   const options = {
     machines,
     ...position,
-    leaseMs: lease,
+    leaseMs: lease ?? DEFAULT_LEASE_MS,
+    startQuorum,
     idleHoldMs: pace,
     stateFile: state,
     listen,

@@ -8,8 +8,8 @@ import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { RejectedError } from "../../net/authenticator.ts";
 import { AwakeTimer } from "../host/awake_timer.ts";
-import { RingClient } from "../host/ring_client.ts";
-import type { RingCommand } from "../host/ring_lock.ts";
+import { assertSupportsStartQuorum, RingClient } from "../host/ring_client.ts";
+import type { RingCommand, StartQuorum } from "../host/ring_lock.ts";
 import { localNodeAddress, type RingNodeAddress } from "../host/ring_machines.ts";
 import { findNodeIndex, loadMachines, resolveListenAddress } from "./machines_file.ts";
 import { EXIT_BUSY, EXIT_TIMEOUT } from "./run_tokenring_lock.ts";
@@ -23,6 +23,7 @@ export async function runTokenringAction(
   terminal: Terminal,
 ): Promise<number> {
   const { machines: path, name, lease, timeout } = options;
+  const startQuorum = command === "unlock" ? undefined : options.startQuorum;
   const machines = await loadMachines(path, (text) => terminal.warn(text));
   const self = findNodeIndex(name, machines);
   const nodeAddress = await localNodeAddress({
@@ -33,10 +34,10 @@ export async function runTokenringAction(
     authenticator: await createAuthenticator(options, terminal),
   });
   using output = new TokenringOutput(terminal, nodeAddress.node);
-  await assertAcceptsCommands(nodeAddress, command);
+  const checkedAddress = await checkNode(nodeAddress, command, startQuorum);
   using signals = catchSignals();
   // Closing the connection cancels a lock request.
-  const client = await RingClient.connect(nodeAddress);
+  const client = await RingClient.connect(checkedAddress);
   const interruption = Promise.withResolvers<number>();
   let waitReasonSuffix = "";
   const timer = new AwakeTimer(timeout ?? Infinity, () => {
@@ -57,7 +58,8 @@ export async function runTokenringAction(
       waitReasonSuffix = hasQuorum ? "" : `: ${noQuorumMessage}`;
       if (!hasQuorum) terminal.warn(noQuorumMessage);
     },
-  }).then(({ isDone, summary, fence }) => {
+    warning: (reason) => terminal.warn(reason),
+  }, startQuorum).then(({ isDone, summary, fence }) => {
     terminal.progress("");
     if (!isDone) output.reject(command, summary);
     else if (fence === null) output.ok(command, summary);
@@ -74,11 +76,16 @@ export async function runTokenringAction(
   }
 }
 
-/** @throws {Error} if no running node accepts the command. */
-async function assertAcceptsCommands(
+/**
+ * Returns the address with the node's lease.
+ *
+ * @throws {Error} if no running node accepts the command.
+ */
+async function checkNode(
   nodeAddress: RingNodeAddress,
   command: RingCommand,
-): Promise<void> {
+  startQuorum: StartQuorum | undefined,
+): Promise<RingNodeAddress> {
   const client = await RingClient.connect(nodeAddress).catch((error) => {
     if (error.cause instanceof RejectedError) throw error;
     const hint = command === "lock" ? ", or use lock -- COMMAND" : "";
@@ -87,10 +94,11 @@ async function assertAcceptsCommands(
     });
   });
   try {
-    const { takesCommands, isTemporary } = await client.status();
-    if (takesCommands) return;
+    const status = await client.status();
+    assertSupportsStartQuorum(status, startQuorum);
+    if (status.takesCommands) return client.nodeAddress;
     throw new Error(
-      isTemporary
+      status.isTemporary
         ? `${nodeAddress.node} is a temporary node, started by 'lock -- COMMAND': start a ` +
           "permanent node first"
         : `${nodeAddress.node} runs an earlier version of mpcomm: type '${command}' in the ` +

@@ -10,8 +10,7 @@ import { checkEnvironmentIsInheritable } from "../../cli/user_command.ts";
 import { explainBinding, warnIfExposed } from "../../cli/warnings.ts";
 import { CommandError } from "../../os/find_command.ts";
 import { GuardedCommand } from "../host/guard/guarded_command.ts";
-import { connectOrStartNode } from "../host/ring_access.ts";
-import type { TokenRingHostOptions } from "../host/ring_node.ts";
+import { RingConnector, type RingConnectorOptions } from "../host/ring_access.ts";
 import { LockedRun, type LockedRunResult } from "./locked_run.ts";
 import {
   asUsageError,
@@ -38,7 +37,8 @@ export async function runTokenringLock(
   terminal: Terminal,
 ): Promise<number> {
   checkEnvironmentIsInheritable();
-  const nodeOptions = await loadNodeOptions(options, terminal);
+  const warn = withoutRepeats(terminal);
+  const connector = new RingConnector(await loadNodeOptions(options, terminal, warn));
   const command = await prepareCommand(options, terminal);
   if (typeof command === "number") return command;
   try {
@@ -49,7 +49,8 @@ export async function runTokenringLock(
       signals,
       isTry: options.try,
       timeoutMs: options.timeout ?? Infinity,
-      connect: () => connectOrStartNode(nodeOptions),
+      connector,
+      warn,
     });
     const result = await run.run();
     return result.type === "stopped" ? signals.exitCode(1) : reportResult(result, terminal);
@@ -60,10 +61,23 @@ export async function runTokenringLock(
   }
 }
 
+/**
+ * Returns a function that prints a warning unless it repeats the last one. A temporary node reports
+ * some problems both as its own and as the lock request's.
+ */
+function withoutRepeats(terminal: Terminal): (reason: string) => void {
+  let lastReason = "";
+  return (reason) => {
+    if (reason !== lastReason) terminal.warn(reason);
+    lastReason = reason;
+  };
+}
+
 async function loadNodeOptions(
   options: TokenringOptions,
   terminal: Terminal,
-): Promise<TokenRingHostOptions> {
+  warn: (reason: string) => void,
+): Promise<RingConnectorOptions> {
   const { machines: path, name, next, lease, pace, state } = options;
   const machines = await loadMachines(path, (text) => terminal.warn(text));
   const self = findNodeIndex(name, machines);
@@ -73,6 +87,7 @@ async function loadNodeOptions(
     self,
     next: resolveNext({ next, self }, machines),
     leaseMs: lease,
+    startQuorum: options.startQuorum,
     idleHoldMs: pace,
     stateFile: state,
     listen: await resolveListenAddress(options, machines[self]!, terminal),
@@ -87,7 +102,7 @@ async function loadNodeOptions(
       if (isWidened) warnIfExposed(bound.host, authenticator, terminal);
     },
     onEvent: (event) => {
-      if (event.type === "warning") terminal.warn(event.reason);
+      if (event.type === "warning") warn(event.reason);
     },
   };
 }

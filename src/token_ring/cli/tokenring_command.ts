@@ -25,13 +25,14 @@ export const command: Command<ParsedTokenringOptions> = {
     "To add, remove or move machines, restart the nodes with the new file, together or one by " +
     "one. A node remembers its previous file, and waits until a majority of those machines runs " +
     "with the new one; fencing numbers keep growing. Machines that are new to the ring must be " +
-    "a minority of the new file.",
+    "a minority of the new file, unless they run with --start-quorum all.",
     "Commands, one per line: start (create the token if it doesn't exist yet; once, at any " +
     "node), lock, unlock, status, help, quit. quit, Ctrl-C, and Ctrl-D in a terminal pass the " +
     "token on and leave the ring. When a script's input on stdin ends, the node keeps running " +
     "until it is stopped.",
     "start, lock, unlock and status also work as an ACTION, which is sent to the node running on " +
-    "this machine. lock returns once the node has the lock; the node keeps it until unlock.",
+    "this machine, and uses its lease. lock returns once the node has the lock; the node keeps " +
+    "it until unlock.",
     "lock -- COMMAND waits for the lock, and runs a command while holding it. If a node with the " +
     "given name runs on this machine, the command uses it; otherwise it becomes that node until " +
     "the command exits. The command finds its fencing number, which grows with every grant, in " +

@@ -12,11 +12,13 @@ import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
 import { udpOptions } from "../../cli/udp_option.ts";
 import { listenAddress } from "../../cli/values/address.ts";
-import { name, names } from "../../cli/values/keywords.ts";
+import { name, names, word } from "../../cli/values/keywords.ts";
 import { file } from "../../cli/values/path.ts";
 import { duration } from "../../cli/values/quantities.ts";
 import { anyText, valueParser } from "../../cli/values/value_parser.ts";
-import { MAX_LEASE_MS } from "../host/vote_file_format.ts";
+import { formatDuration } from "../../os/parse_quantity.ts";
+import { START_QUORUMS } from "../host/ring_lock.ts";
+import { DEFAULT_LEASE_MS, MAX_LEASE_MS, MIN_LEASE_MS } from "../host/vote_file_format.ts";
 import { ACTIONS, type RawArguments, type TokenringArguments } from "./tokenring_arguments.ts";
 
 /** A word that may be an action. `interpretArguments` decides what it is, and validates it. */
@@ -74,18 +76,25 @@ export const parser = merge(
         "stands for the port of --listen (default: the node's address in the file)",
     ),
     start: toggle(["--start"], "Start the ring: create the token if it doesn't exist yet"),
+    startQuorum: maybe(
+      "--start-quorum",
+      word({ metavar: "QUORUM", noun: "start quorum", keywords: START_QUORUMS }),
+      "The machines that a ring's very first token needs: majority or all. Use all on real " +
+        "machines, so that new ones can't start a second ring while the old ones are unreachable " +
+        "(default: majority; with an ACTION, the node's)",
+    ),
     pace: defaulted(
       "--pace",
       duration({ minMs: 0, maxMs: 60_000 }),
       1000,
       "How long each node keeps the token while no other node is waiting for it",
     ),
-    lease: defaulted(
+    lease: maybe(
       "--lease",
-      duration({ minMs: 300, maxMs: MAX_LEASE_MS }),
-      1500,
+      duration({ minMs: MIN_LEASE_MS, maxMs: MAX_LEASE_MS }),
       "How long a lease lasts unless it is extended. A longer one tolerates longer pauses, " +
-        "but makes the others wait longer after the holder crashes",
+        "but makes the others wait longer after the holder crashes " +
+        `(default: ${formatDuration(DEFAULT_LEASE_MS)}; with an ACTION, the node's)`,
     ),
     state: maybe(
       "--state",

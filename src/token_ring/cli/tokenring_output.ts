@@ -54,7 +54,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
         this.event({ event: "view", number: event.number, members: event.members });
         return this.notice(`In the ring: ${nameList(event.members)}`);
       case "holder":
-        return this.#printHolder(event.name, event.fence, isWaiting && event.name === this.self);
+        return this.#printHolder(event, isWaiting && event.name === this.self);
       case "quorum":
         return this.#printQuorum(event.hasQuorum, event.reached, event.machines, event.waitsFor);
       case "warning":
@@ -112,10 +112,14 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     }
   }
 
-  #printHolder(name: string | null, fence: number | null, isHeldByUser: boolean): void {
+  #printHolder(
+    { name, fence, isUnknown }: Extract<RingHostEvent, { type: "holder" }>,
+    isHeldByUser: boolean,
+  ): void {
     this.event({ event: "holder", name, fence });
-    if (name === null) this.notice("The lock is free");
-    else if (!isHeldByUser) this.notice(`${name} has the lock (fence ${fence})`);
+    if (name === null) {
+      this.notice(isUnknown ? "No holder of the lock is known" : "The lock is free");
+    } else if (!isHeldByUser) this.notice(`${name} has the lock (fence ${fence})`);
   }
 
   #printQuorum(
@@ -133,8 +137,8 @@ export class TokenringOutput extends SessionOutput implements Disposable {
       machines: machineCount,
     });
     if (hasQuorum) this.notice(`Quorum: ${reachableCount} of ${machineCount} machines reachable`);
-    // If the node is waiting for a change of the machine list to complete, a separate warning
-    // reports that.
+    // If the node is waiting for a list change or the start quorum, a separate warning reports
+    // that.
     else if (waitReason === undefined) {
       this.terminal.warn(describeNoQuorum(reachableCount, machineCount));
     }
@@ -173,17 +177,22 @@ export function describeStatus(status: RingNodeStatus, state: string | null): st
     status;
   const subject = state === null ? node : `${node} is ${state}`;
   const refusalsText = describeRefusals(status.refused);
-  if (status.waitsFor !== undefined) return `${subject}: ${status.waitsFor}`;
-  if (!isStarted) {
-    return `${subject}: no token is known yet${refusalsText === null ? "" : `; ${refusalsText}`}`;
+  const { waitsFor } = status;
+  const parts: string[] = [];
+  if (waitsFor !== undefined) parts.push(waitsFor);
+  else if (!isStarted) parts.push("no token is known yet");
+  else {
+    parts.push(
+      epoch === 0 ? "the token hasn't been seen yet" : `token ${value} of epoch ${epoch}`,
+      view.length === 0 ? "not in the ring yet" : `in the ring: ${nameList(view)}`,
+    );
   }
-  const parts = [
-    epoch === 0 ? "the token hasn't been seen yet" : `token ${value} of epoch ${epoch}`,
-    view.length === 0 ? "not in the ring yet" : `in the ring: ${nameList(view)}`,
-  ];
+  // Without a quorum, a node can't know that the lock is free: the majority may be using it.
   if (holder !== null) parts.push(`${holder} has the lock (fence ${fence})`);
-  else if (epoch > 0) parts.push("the lock is free");
-  if (hasQuorum === false) parts.push(describeNoQuorum(reached, machines));
+  else if (epoch > 0 && hasQuorum && waitsFor === undefined) parts.push("the lock is free");
+  if (hasQuorum === false && reached < majoritySize(machines)) {
+    parts.push(describeNoQuorum(reached, machines));
+  }
   if (status.waiting > 0) parts.push(`waiting here: ${status.waiting}`);
   if (status.malformed > 0) parts.push(`malformed datagrams: ${status.malformed}`);
   if (refusalsText !== null) parts.push(refusalsText);

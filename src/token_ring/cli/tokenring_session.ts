@@ -48,7 +48,7 @@ export const TOKENRING_COMMANDS: SessionCommands<TokenringSession> = new Session
 }, { ignoresCase: true });
 
 const SUCCESS_MESSAGES: Readonly<Record<RingCommand, string>> = {
-  start: "the token will be created as soon as a majority agrees",
+  start: "the token will be created as soon as enough machines agree",
   lock: "waiting for the token",
   unlock: "the lock is released",
 };
@@ -164,6 +164,11 @@ export class TokenringSession implements LockListener, CommandHandler {
 
   refused(reason: string): void {
     this.lost(reason);
+  }
+
+  warning(reason: string): void {
+    // The node's own warning event reports this in the local terminal.
+    this.#requester?.warning?.(reason);
   }
 
   busy(holder: string, fence: number): void {

@@ -21,7 +21,7 @@ const refused = (reason: string) => ({ refused: reason });
 const leadsTo = (state: RingState) => ({ leadsTo: state });
 
 const ALREADY_STARTED = refused(
-  "there is already a token, or will be as soon as a majority answers",
+  "there is already a token, or will be as soon as enough machines answer",
 );
 const NOT_HELD = refused("you don't have the lock");
 

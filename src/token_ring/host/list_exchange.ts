@@ -85,6 +85,7 @@ export interface ListExchangeHost {
   readonly onOtherList: (
     sender: RingMachine,
     list: readonly RingMachine[],
+    leaseMs: Millis,
     ageMs?: Millis,
   ) => void;
 }
@@ -221,7 +222,7 @@ export class ListExchange {
     }
     const list = Array.from({ length: size }, (_, i) => foreignList.machines[i]);
     if (!list.every((machine) => machine !== undefined)) return true;
-    if (foreignList.isOtherRing) this.#host.onOtherList(list[senderIndex]!, list, ageMs);
+    if (foreignList.isOtherRing) this.#host.onOtherList(list[senderIndex]!, list, leaseMs, ageMs);
     else void this.#verifyList(group, list, leaseMs, list[senderIndex]!, from);
     return false;
   }
@@ -245,11 +246,11 @@ export class ListExchange {
     const differences = describeDifferences({ machines: list, leaseMs }, this.#host);
     if (differences !== null) {
       const foreignList = this.#getOrCreateForeignList(listId);
-      if (foreignList.isOtherRing) return this.#host.onOtherList(sender, list);
+      if (foreignList.isOtherRing) return this.#host.onOtherList(sender, list, leaseMs);
       foreignList.isOtherRing = true;
       foreignList.buffered = [];
       for (const sender of foreignList.senders.values()) this.#announceToOtherRing(sender);
-      this.#host.onOtherList(sender, list);
+      this.#host.onOtherList(sender, list, leaseMs);
       return this.#warnOnce(`${name} (${formatAddress(from)}) is in another ring: ${differences}`);
     }
     if (this.isKnownList(listId)) return;

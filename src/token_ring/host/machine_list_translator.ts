@@ -146,7 +146,8 @@ export class MachineListTranslator {
   }
 }
 
-function formatNames(names: readonly string[]): string {
+/** Lists the first few names, and counts the rest. */
+export function formatNames(names: readonly string[]): string {
   const omittedCount = names.length - MAX_NAMES_IN_MESSAGE;
   return names.slice(0, MAX_NAMES_IN_MESSAGE).join(", ") +
     (omittedCount > 0 ? ` and ${omittedCount} more` : "");

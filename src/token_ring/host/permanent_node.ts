@@ -33,7 +33,8 @@ export async function openPermanentNode(
   options: TokenRingHostOptions,
   stop: AbortSignal,
 ): Promise<RingNode | null> {
-  const address = await localNodeAddress(options);
+  // A temporary node must hand the address over even if it has another lease.
+  const address = { ...await localNodeAddress(options), adoptsLease: true };
   const warningText =
     "another process on this machine, such as a lock -- COMMAND, is using the address of " +
     `${address.node}: this node takes part as soon as it is free`;
@@ -53,7 +54,7 @@ export async function openPermanentNode(
             WARNING_DELAY_MS,
           );
         }
-        if (portOwner === "temporary") await takeOver(address, stop);
+        if (typeof portOwner === "object") await takeOver(portOwner.temporary, stop);
         await pause(portOwner === "unknown" ? POLL_INTERVAL_MS : RETRY_DELAY_MS, stop);
       }
     }
@@ -69,7 +70,7 @@ export async function openPermanentNode(
  */
 async function probePortOwner(
   address: RingNodeAddress,
-): Promise<"nobody" | "temporary" | "permanent" | "unknown"> {
+): Promise<"nobody" | "permanent" | "unknown" | { readonly temporary: RingNodeAddress }> {
   let client: RingClient;
   try {
     client = await RingClient.connect(address);
@@ -79,7 +80,7 @@ async function probePortOwner(
   try {
     const status = await client.tryStatus();
     if (status?.isTemporary === undefined) return "unknown";
-    return status.isTemporary ? "temporary" : "permanent";
+    return status.isTemporary ? { temporary: client.nodeAddress } : "permanent";
   } catch {
     return "permanent"; // Another program is using the port.
   } finally {

@@ -3,15 +3,18 @@
  * this machine, or runs a temporary node itself.
  */
 
+import { formatAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { RejectedError } from "../../net/authenticator.ts";
 import { identifyServer } from "../../net/identify_server.ts";
 import { pause } from "../../os/pause.ts";
-import { RingClient } from "./ring_client.ts";
+import { assertSupportsStartQuorum, NoReplyError, RingClient } from "./ring_client.ts";
 import type { LockHandle, LockProvider } from "./ring_lock.ts";
-import { localNodeAddress, type RingNodeAddress } from "./ring_machines.ts";
+import { identifyRing, localNodeAddress } from "./ring_machines.ts";
 import { isAddressInUse, RingNode } from "./ring_node.ts";
+import { readLastVoteFile } from "./ring_vote_file.ts";
 import type { TokenRingHostOptions } from "./token_ring_host.ts";
+import { DEFAULT_LEASE_MS, MAX_LEASE_MS, MIN_LEASE_MS } from "./vote_file_format.ts";
 
 /**
  * How many times to retry while the node's port is taken but nothing accepts a connection, as when
@@ -30,28 +33,163 @@ export interface RingAccess extends LockProvider {
   leave(handle: LockHandle | null): Promise<void>;
 }
 
+/** Without `leaseMs` or `startQuorum`, the node's own setting applies. */
+export interface RingConnectorOptions extends Omit<TokenRingHostOptions, "leaseMs"> {
+  readonly leaseMs: Millis | undefined;
+}
+
+type NodeSettings = Pick<TokenRingHostOptions, "leaseMs" | "startQuorum">;
+
 /**
- * Connects to the local node, or starts a temporary one.
- *
- * @throws {Error} if neither is possible.
+ * Connects to the local node, or stands in for it with its settings. These come from the node while
+ * it runs, and otherwise from its state file. The file may be missing or outdated, so a temporary
+ * node without a quorum also restarts with the lease of the other machines.
  */
-export async function connectOrStartNode(options: TokenRingHostOptions): Promise<RingAccess> {
-  const address = await localNodeAddress(options);
-  for (let attempts = 1;; attempts++) {
-    try {
-      return await startTemporaryNode(options);
-    } catch (error) {
-      if (!isAddressInUse(error)) throw error;
-      const client = await connectToNode(address).catch(nullUnlessRejected);
-      if (client !== null) return client;
-      if (attempts >= MAX_ATTEMPTS) {
-        const serverDescription = await identifyServer(address.address, options.authenticator) ??
-          "something other than a node of this ring";
-        throw new Error(`${(error as Error).message} by ${serverDescription}`, { cause: error });
-      }
-    }
-    await pause(RETRY_DELAY_MS * (1 + Math.random()));
+export class RingConnector {
+  readonly #options: RingConnectorOptions;
+  /** The settings learned from a running node, which take precedence over the state file. */
+  #learnedSettings: NodeSettings | null = null;
+  /** Whether the lease was learned from a machine that had a quorum. */
+  #isLeaseConfirmed = false;
+
+  constructor(options: RingConnectorOptions) {
+    this.#options = options;
   }
+
+  /**
+   * Connects to the local node, or starts a temporary one. Returns null if the node is stopping, in
+   * which case the caller should retry.
+   *
+   * @param onOverdue Called if the node doesn't reply in time. The wait continues.
+   * @throws {Error} if neither is possible.
+   */
+  async connect(onOverdue: (reason: string) => void): Promise<RingAccess | null> {
+    const options = this.#options;
+    for (let attempts = 1;; attempts++) {
+      const settings = await this.#findSettings();
+      try {
+        return await this.#startTemporaryNode(settings);
+      } catch (error) {
+        if (!isAddressInUse(error)) throw error;
+        const address = await localNodeAddress({ ...options, ...settings });
+        const adoptsLease = options.leaseMs === undefined;
+        const client = await RingClient.connect({ ...address, adoptsLease }).catch(
+          nullUnlessRejected,
+        );
+        if (client !== null) return await this.#useNode(client, onOverdue);
+        if (attempts >= MAX_ATTEMPTS) {
+          const serverDescription = await identifyServer(address.address, options.authenticator) ??
+            "something other than a node of this ring";
+          throw new Error(`${(error as Error).message} by ${serverDescription}`, { cause: error });
+        }
+      }
+      await pause(RETRY_DELAY_MS * (1 + Math.random()));
+    }
+  }
+
+  async #findSettings(): Promise<NodeSettings> {
+    const { leaseMs, startQuorum } = this.#options;
+    const nodeSettings = this.#learnedSettings ?? await readStoredSettings(this.#options);
+    return {
+      leaseMs: leaseMs ?? nodeSettings?.leaseMs ?? DEFAULT_LEASE_MS,
+      startQuorum: startQuorum ?? nodeSettings?.startQuorum,
+    };
+  }
+
+  /** Asks the running node for its settings, and then connects again for the lock. */
+  async #useNode(
+    statusClient: RingClient,
+    onOverdue: (reason: string) => void,
+  ): Promise<RingAccess | null> {
+    const { startQuorum } = this.#options;
+    try {
+      const status = await statusClient.status(onOverdue);
+      assertSupportsStartQuorum(status, startQuorum);
+      const { leaseMs } = statusClient.nodeAddress;
+      this.#learnedSettings = { leaseMs, startQuorum: status.startQuorum };
+    } catch (error) {
+      if (error instanceof NoReplyError) return null;
+      throw error;
+    } finally {
+      statusClient.close();
+    }
+    const client = await RingClient.connect(statusClient.nodeAddress).catch(nullUnlessRejected);
+    if (client === null) return null;
+    return {
+      lock: (listener) => client.lock(listener, startQuorum),
+      async leave(handle) {
+        // A suspended node doesn't reply, but it notices the closed connection later.
+        await Promise.race([handle?.unlock(), pause(UNLOCK_TIMEOUT_MS)]);
+        client.close();
+      },
+    };
+  }
+
+  /**
+   * Runs a node until it is no longer needed, a permanent node takes over, or its lease turns out to
+   * be wrong. The node creates the token if none exists.
+   */
+  async #startTemporaryNode(settings: NodeSettings): Promise<RingAccess> {
+    const restart = Promise.withResolvers<void>();
+    let isRestarting = false;
+    const node = await RingNode.open({
+      ...this.#options,
+      ...settings,
+      isTemporary: true,
+      onOtherLease: (leaseMs, hasQuorum) => {
+        if (isRestarting || !this.#shouldAdopt(leaseMs, hasQuorum, settings.leaseMs)) return;
+        this.#learnedSettings = { ...settings, leaseMs };
+        this.#isLeaseConfirmed = hasQuorum;
+        isRestarting = true;
+        restart.resolve();
+      },
+      onEvent: (event) => {
+        if (!isRestarting) this.#options.onEvent(event);
+      },
+    });
+    node.start();
+    return {
+      lock(listener) {
+        // Leaving cancels the request, so that the caller connects again.
+        void restart.promise.then(() => node.handOver(() => true));
+        return node.lock(listener);
+      },
+      async leave(handle) {
+        // Dismiss the waiting clients first, or they would get the lock from a node that is about to
+        // exit.
+        const leaving = node.leave();
+        await handle?.unlock();
+        await leaving;
+      },
+    };
+  }
+
+  /**
+   * Returns whether to adopt another machine's lease. A lease with a quorum wins. The others are
+   * ranked, so that two temporary nodes don't swap theirs forever: the longest comes first, and the
+   * default, which may be a guess, last.
+   */
+  #shouldAdopt(leaseMs: Millis, hasQuorum: boolean, ownLeaseMs: Millis): boolean {
+    if (this.#options.leaseMs !== undefined || !isValidLease(leaseMs)) return false;
+    const rank = (ms: Millis) => ms === DEFAULT_LEASE_MS ? 0 : ms;
+    return hasQuorum || (!this.#isLeaseConfirmed && rank(leaseMs) > rank(ownLeaseMs));
+  }
+}
+
+/** Returns the settings of the node's last process, or null if they are unknown. */
+async function readStoredSettings(
+  { machines, self, listen, stateFile }: RingConnectorOptions,
+): Promise<NodeSettings | null> {
+  const { name: node, address } = machines[self]!;
+  const { ring, list } = await identifyRing(machines, DEFAULT_LEASE_MS);
+  const owner = { ring, list, machines, node, boundAddress: formatAddress(listen ?? address) };
+  // The client of a running node doesn't need the file, and a temporary node reports the error.
+  const contents = await readLastVoteFile(owner, stateFile).catch(() => null);
+  return contents !== null && isValidLease(contents.leaseMs) ? contents : null;
+}
+
+function isValidLease(leaseMs: Millis): boolean {
+  return leaseMs >= MIN_LEASE_MS && leaseMs <= MAX_LEASE_MS;
 }
 
 /**
@@ -60,35 +198,4 @@ export async function connectOrStartNode(options: TokenRingHostOptions): Promise
 function nullUnlessRejected(error: Error): null {
   if (error.cause instanceof RejectedError) throw error;
   return null;
-}
-
-/**
- * Runs a node until it is no longer needed or a permanent node takes over. The node creates the
- * token if none exists.
- */
-async function startTemporaryNode(options: TokenRingHostOptions): Promise<RingAccess> {
-  const node = await RingNode.open({ ...options, isTemporary: true });
-  node.start();
-  return {
-    lock: (listener) => node.lock(listener),
-    async leave(handle) {
-      // Dismiss the waiting clients first, or they would get the lock from a node that is about to
-      // exit.
-      const leaving = node.leave();
-      await handle?.unlock();
-      await leaving;
-    },
-  };
-}
-
-async function connectToNode(address: RingNodeAddress): Promise<RingAccess> {
-  const client = await RingClient.connect(address);
-  return {
-    lock: (listener) => client.lock(listener),
-    async leave(handle) {
-      // A suspended node doesn't reply, but it notices the closed connection later.
-      await Promise.race([handle?.unlock(), pause(UNLOCK_TIMEOUT_MS)]);
-      client.close();
-    },
-  };
 }

@@ -12,11 +12,13 @@ import {
   type RingNodeStatus,
   type RingReply,
   type RingRequest,
+  type StartQuorum,
 } from "../wire/ring_control_messages.ts";
 import { AwakeTimer } from "./awake_timer.ts";
 import { MAX_CONTROL_FRAME_BYTES } from "./ring_control.ts";
+import { parseOtherLease } from "./ring_differences.ts";
 import type { LockHandle, LockListener, LockProvider } from "./ring_lock.ts";
-import type { RingNodeAddress } from "./ring_machines.ts";
+import { identifyRing, type RingNodeAddress } from "./ring_machines.ts";
 
 /** The kind of server, for error messages. */
 const SERVER_KIND = "node of a token ring";
@@ -24,9 +26,13 @@ const SERVER_KIND = "node of a token ring";
 const REPLY_TIMEOUT_MS: Millis = 5000;
 const TIMEOUT_REASON = "no reply within 5 s";
 
+/** The connection ended without a reply. The node may be stopping, and may come back. */
+export class NoReplyError extends Error {}
+
+/** A client for one request. */
 export class RingClient implements LockProvider {
-  readonly #connection: TcpConnection;
-  readonly #nodeAddress: RingNodeAddress;
+  #connection: TcpConnection;
+  #nodeAddress: RingNodeAddress;
 
   /**
    * Connects to the node.
@@ -34,12 +40,7 @@ export class RingClient implements LockProvider {
    * @throws {Error} with one line that names the address, if the connection fails.
    */
   static async connect(node: RingNodeAddress): Promise<RingClient> {
-    const connection = await connectTcp(SERVER_KIND, node.address, {
-      maxFrameBytes: MAX_CONTROL_FRAME_BYTES,
-      timeoutMs: REPLY_TIMEOUT_MS,
-      authenticator: node.authenticator,
-    });
-    return new RingClient(connection, node);
+    return new RingClient(await openConnection(node), node);
   }
 
   private constructor(connection: TcpConnection, node: RingNodeAddress) {
@@ -47,14 +48,20 @@ export class RingClient implements LockProvider {
     this.#nodeAddress = node;
   }
 
+  /** The address for further requests. After `status`, it has the node's lease. */
+  get nodeAddress(): RingNodeAddress {
+    return this.#nodeAddress;
+  }
+
   /**
    * Requests the node's status.
    *
+   * @param onOverdue If given, a late reply is reported to it instead of ending the request.
    * @throws {Error} if the node doesn't reply, or isn't the expected node.
    */
-  async status(): Promise<RingNodeStatus> {
+  async status(onOverdue?: (reason: string) => void): Promise<RingNodeStatus> {
     try {
-      const status = await this.tryStatus();
+      const status = await this.tryStatus(onOverdue);
       if (status !== null) return status;
       throw noReplyError(this.#connection, this.#nodeAddress);
     } catch (error) {
@@ -68,22 +75,39 @@ export class RingClient implements LockProvider {
   }
 
   /** Like `status`, but returns null if the node doesn't reply or is stopping. */
-  async tryStatus(): Promise<RingNodeStatus | null> {
-    const timer = new AwakeTimer(
-      REPLY_TIMEOUT_MS,
-      () => void this.#connection.reject(TIMEOUT_REASON),
-    );
-    void this.#connection.send({ type: "status", ...requestTarget(this.#nodeAddress) });
-    const reply = await nextReply(this.#connection, this.#nodeAddress).finally(() => timer.stop());
+  async tryStatus(onOverdue?: (reason: string) => void): Promise<RingNodeStatus | null> {
+    let reply = await this.#requestStatus(onOverdue);
+    const { machines, adoptsLease } = this.#nodeAddress;
+    const leaseMs = reply?.type === "error"
+      ? reply.leaseMs ?? parseOtherLease(reply.reason)
+      : undefined;
+    if (adoptsLease && machines !== undefined && leaseMs !== undefined) {
+      const { group } = await identifyRing(machines, leaseMs);
+      this.#nodeAddress = { ...this.#nodeAddress, group, leaseMs };
+      this.close();
+      const connection = await openConnection(this.#nodeAddress).catch(() => null);
+      if (connection === null) return null; // The node has just exited.
+      this.#connection = connection;
+      reply = await this.#requestStatus(onOverdue);
+    }
     if (reply === null || reply.type === "lost") return null;
     if (reply.type !== "status") throw unexpectedReplyError(this.#nodeAddress, reply);
     const { type: _type, ...status } = reply;
     return status;
   }
 
+  async #requestStatus(onOverdue?: (reason: string) => void): Promise<RingReply | null> {
+    const timer = new AwakeTimer(REPLY_TIMEOUT_MS, () => {
+      if (onOverdue === undefined) void this.#connection.reject(TIMEOUT_REASON);
+      else onOverdue(noReplyError(this.#connection, this.#nodeAddress, TIMEOUT_REASON).message);
+    });
+    void this.#connection.send({ type: "status", ...requestTarget(this.#nodeAddress) });
+    return await nextReply(this.#connection, this.#nodeAddress).finally(() => timer.stop());
+  }
+
   /** Requests the lock. Call at most once. The lock is lost if the connection breaks. */
-  lock(listener: LockListener): LockHandle {
-    return new RemoteLock(this.#connection, this.#nodeAddress, listener);
+  lock(listener: LockListener, startQuorum?: StartQuorum): LockHandle {
+    return new RemoteLock(this.#connection, this.#nodeAddress, listener, startQuorum);
   }
 
   /**
@@ -94,7 +118,8 @@ export class RingClient implements LockProvider {
    */
   async command(
     command: RingCommand,
-    listener: Pick<LockListener, "busy" | "quorum">,
+    listener: Pick<LockListener, "busy" | "quorum" | "warning">,
+    startQuorum?: StartQuorum,
   ): Promise<
     { readonly isDone: boolean; readonly summary: string; readonly fence: number | null }
   > {
@@ -102,11 +127,14 @@ export class RingClient implements LockProvider {
       type: "command",
       ...requestTarget(this.#nodeAddress),
       command,
+      startQuorum,
+      takesWarnings: true,
     });
     for (;;) {
       const reply = await nextReply(this.#connection, this.#nodeAddress);
       if (reply === null) throw noReplyError(this.#connection, this.#nodeAddress);
       if (reply.type === "busy") listener.busy(reply.holder, reply.fence);
+      else if (reply.type === "warning") listener.warning?.(reply.reason);
       else if (reply.type === "quorum") {
         listener.quorum(reply.hasQuorum, reply.reached, reply.machines, reply.waitsFor);
       } else if (reply.type === "done") {
@@ -133,6 +161,26 @@ export class RingClient implements LockProvider {
   close(): void {
     this.#connection.close();
   }
+}
+
+/** @throws {Error} if the node would ignore the start quorum, and might create the first token. */
+export function assertSupportsStartQuorum(
+  status: RingNodeStatus,
+  startQuorum: StartQuorum | undefined,
+): void {
+  if (startQuorum !== "all" || status.startQuorum !== undefined || status.epoch > 0) return;
+  throw new Error(
+    `${status.node} runs an earlier version of mpcomm, which doesn't support --start-quorum all, ` +
+      "and it hasn't seen a token yet: restart it with this version",
+  );
+}
+
+function openConnection({ address, authenticator }: RingNodeAddress): Promise<TcpConnection> {
+  return connectTcp(SERVER_KIND, address, {
+    maxFrameBytes: MAX_CONTROL_FRAME_BYTES,
+    timeoutMs: REPLY_TIMEOUT_MS,
+    authenticator,
+  });
 }
 
 /** Returns the fields that identify the expected node and ring. */
@@ -163,7 +211,7 @@ function noReplyError(
   { address }: RingNodeAddress,
   reason = closeReason ?? "it is stopping",
 ): Error {
-  return new Error(`No answer from the node at ${formatAddress(address)} (${reason})`);
+  return new NoReplyError(`No answer from the node at ${formatAddress(address)} (${reason})`);
 }
 
 function unexpectedReplyError(node: RingNodeAddress, reply: RingReply): Error {
@@ -185,27 +233,30 @@ class RemoteLock implements LockHandle {
   readonly #nodeAddress: RingNodeAddress;
   readonly #readLoop: Promise<void>;
   readonly #heartbeatTimer: ReturnType<typeof setInterval>;
-  readonly #replyTimer: AwakeTimer;
   #listener: LockListener | null;
   #isDone = false;
-  /** Whether a valid reply has shown that the server is a node. */
-  #hasReplied = false;
 
   constructor(
     connection: TcpConnection,
     address: RingNodeAddress,
     listener: LockListener,
+    startQuorum: StartQuorum | undefined,
   ) {
     const { leaseMs } = address;
     this.#connection = connection;
     this.#nodeAddress = address;
     this.#listener = listener;
-    this.#send({ type: "lock", ...requestTarget(address), sentAt: performance.now() });
+    this.#send({
+      type: "lock",
+      ...requestTarget(address),
+      startQuorum,
+      takesWarnings: true,
+      sentAt: performance.now(),
+    });
     this.#heartbeatTimer = setInterval(
       () => this.#send({ type: "alive", sentAt: performance.now() }),
       leaseMs / 3,
     );
-    this.#replyTimer = new AwakeTimer(REPLY_TIMEOUT_MS, () => void this.#probe());
     this.#readLoop = this.#readReplies();
   }
 
@@ -222,57 +273,19 @@ class RemoteLock implements LockHandle {
       while (!this.#isDone) {
         const reply = await nextReply(this.#connection, this.#nodeAddress);
         if (reply === null) throw noReplyError(this.#connection, this.#nodeAddress);
-        if (reply.type === "error") {
-          this.#refuse(await this.#explainFailure(new Error(reply.reason)));
-        } else this.#dispatch(reply);
-        this.#hasReplied = true;
+        this.#dispatch(reply);
       }
     } catch (error) {
-      const { message } = error as Error;
-      const reason = await this.#explainFailure(error as Error);
-      // `#explainFailure` only changes the message if a different kind of server replied. A node
-      // that has exited may come back, so only a wrong server counts as a final refusal.
-      if (reason === message) this.#listener?.lost(reason);
-      else this.#refuse(reason);
+      this.#listener?.lost((error as Error).message);
     }
     this.#isDone = true;
     clearInterval(this.#heartbeatTimer);
-    this.#replyTimer.stop();
     // After losing the lock, the client stays connected, so that it can tell the node when the
     // lock's user has stopped.
     if (this.#listener === null) this.#connection.close();
   }
 
-  /**
-   * Checks whether a node that hasn't replied yet is responsive at all. A healthy node always
-   * replies to `status`.
-   */
-  async #probe(): Promise<void> {
-    if (this.#hasReplied) return;
-    try {
-      const client = await RingClient.connect(this.#nodeAddress);
-      const status = await client.tryStatus().finally(() => client.close());
-      if (status !== null || this.#hasReplied) return;
-      this.#listener?.unanswered?.(
-        noReplyError(this.#connection, this.#nodeAddress, TIMEOUT_REASON).message,
-      );
-    } catch {
-      // The lock request's own connection reports the failure.
-    }
-  }
-
-  /** Returns the reason for a failure, or describes the server found instead of a node. */
-  async #explainFailure(error: Error): Promise<string> {
-    return this.#hasReplied ? error.message : (await explainWrongServer(
-      SERVER_KIND,
-      this.#nodeAddress.address,
-      error,
-      this.#nodeAddress.authenticator,
-    ))
-      .message;
-  }
-
-  #dispatch(reply: Exclude<RingReply, { type: "error" }>): void {
+  #dispatch(reply: RingReply): void {
     const listener = this.#listener;
     switch (reply.type) {
       case "granted":
@@ -283,6 +296,10 @@ class RemoteLock implements LockHandle {
         return listener?.busy(reply.holder, reply.fence);
       case "quorum":
         return listener?.quorum(reply.hasQuorum, reply.reached, reply.machines, reply.waitsFor);
+      case "warning":
+        return listener?.warning?.(reply.reason);
+      case "error":
+        return this.#refuse(reply.reason);
       case "lost":
         this.#listener = null;
         return listener?.lost(reply.reason);

@@ -93,8 +93,10 @@ export class RingControl {
     if (request.type === "place") return await this.#serveTakeover(connection, request);
     const refusal = this.#checkFirstRequest(request);
     if (this.#isClosing) await connection.send({ type: "lost", reason: "the node is stopping" });
-    else if (refusal !== null) await connection.send({ type: "error", reason: refusal });
-    else if (request.type === "status") {
+    else if (refusal !== null) {
+      const leaseField = request.type === "status" && { leaseMs: this.#leaseMs };
+      await connection.send({ type: "error", reason: refusal, ...leaseField });
+    } else if (request.type === "status") {
       await connection.send({ type: "status", ...this.#node.status });
     } else if (request.type === "lock") await this.#serveLock(connection, request);
     else if (request.type === "command") await this.#serveCommand(connection, request);
@@ -125,8 +127,14 @@ export class RingControl {
   }
 
   async #serveLock(connection: TcpConnection, request: RingLockRequest): Promise<void> {
-    const session = new RingControlSession(connection, this.#leaseMs, request.sentAt);
+    const session = new RingControlSession(
+      connection,
+      this.#leaseMs,
+      request.sentAt,
+      request.takesWarnings,
+    );
     this.#sessions.add(session);
+    if (request.startQuorum === "all") this.#node.requireStartQuorum();
     this.#node.start(); // A client has no prompt at which to type `start`.
     session.start(this.#node);
     for (;;) {
@@ -140,7 +148,9 @@ export class RingControl {
   }
 
   /** Forwards a command from another process to the node's session. */
-  async #serveCommand(connection: TcpConnection, { command }: RingCommandRequest): Promise<void> {
+  async #serveCommand(connection: TcpConnection, request: RingCommandRequest): Promise<void> {
+    const { command, takesWarnings } = request;
+    if (request.startQuorum === "all") this.#node.requireStartQuorum();
     const finalReply = Promise.withResolvers<RingReply>();
     const repeatField = command === "lock" && { willRepeat: true };
     const cancel = this.#node.commandHandler?.execute(command, {
@@ -149,6 +159,9 @@ export class RingControl {
       refused: (reason) => finalReply.resolve({ type: "error", reason }),
       busy: (holder, fence) => void connection.send({ type: "busy", holder, fence }),
       quorum: (...quorum) => void connection.send(quorumReply(...quorum)),
+      warning: (reason) => {
+        if (takesWarnings) void connection.send({ type: "warning", reason });
+      },
     });
     if (cancel === undefined) {
       finalReply.resolve({ type: "error", reason: "this node doesn't accept commands" });
@@ -236,6 +249,7 @@ function isLocal({ remote, local }: TcpConnection): boolean {
 export class RingControlSession implements LockListener {
   readonly #connection: TcpConnection;
   readonly #leaseMs: Millis;
+  readonly #takesWarnings: boolean;
   /** Null once the request has ended. */
   #handle: LockHandle | null = null;
   /** The client's clock is at least this far ahead of ours. */
@@ -250,9 +264,11 @@ export class RingControlSession implements LockListener {
     connection: TcpConnection,
     leaseMs: Millis,
     sentAt: Millis,
+    takesWarnings = false,
   ) {
     this.#connection = connection;
     this.#leaseMs = leaseMs;
+    this.#takesWarnings = takesWarnings;
     this.#lastMessageAt = performance.now();
     this.#clockOffsetMs = sentAt - this.#lastMessageAt;
   }
@@ -319,6 +335,10 @@ export class RingControlSession implements LockListener {
     this.#send({ type: "error", reason });
     this.#handle = null;
     this.#finish();
+  }
+
+  warning(reason: string): void {
+    if (this.#takesWarnings) this.#send({ type: "warning", reason });
   }
 
   busy(holder: string, fence: number): void {

@@ -1,7 +1,8 @@
 /** Describes the differences between two ring configurations. */
 
 import { formatAddress } from "../../base/address.ts";
-import { formatDuration } from "../../os/parse_quantity.ts";
+import type { Millis } from "../../base/process.ts";
+import { formatDuration, parseDuration } from "../../os/parse_quantity.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
 import { canonicalize } from "./ring_machines.ts";
 
@@ -38,6 +39,12 @@ export function describeDifferences(theirs: RingConfig, ours: RingConfig): strin
   const omittedCount = differences.length - MAX_LISTED_DIFFERENCES;
   return differences.slice(0, MAX_LISTED_DIFFERENCES).join("; ") +
     (omittedCount > 0 ? `; and ${omittedCount} more` : "");
+}
+
+/** Extracts the lease from the refusal of a node whose release reports it only in this text. */
+export function parseOtherLease(refusal: string): Millis | undefined {
+  const lease = /: its --lease is (\d+(?:\.\d+)?(?:ms|s|m)), not /.exec(refusal)?.[1];
+  return lease === undefined ? undefined : parseDuration(lease);
 }
 
 function addressesByName({ machines }: RingConfig): Map<string, string> {

@@ -6,7 +6,12 @@
 import type { Millis } from "../../base/process.ts";
 import type { RingCommand } from "../wire/ring_control_messages.ts";
 
-export { RING_COMMANDS, type RingCommand } from "../wire/ring_control_messages.ts";
+export {
+  RING_COMMANDS,
+  type RingCommand,
+  START_QUORUMS,
+  type StartQuorum,
+} from "../wire/ring_control_messages.ts";
 
 /** Receives the events of a lock request. Times are on the clock of `performance.now()`. */
 export interface LockListener {
@@ -20,8 +25,8 @@ export interface LockListener {
   lost(reason: string): void;
   /** The request was refused, and a retry wouldn't help. This is the last event. */
   refused(reason: string): void;
-  /** The node hasn't replied yet, but still may. */
-  unanswered?(reason: string): void;
+  /** A message for the user, which doesn't end the request. */
+  warning?(reason: string): void;
   /** Another request holds the lock. Repeated periodically. */
   busy(holder: string, fence: number): void;
   /**
@@ -36,7 +41,7 @@ export interface LockListener {
 }
 
 /** Receives the events of a command from another process. */
-export interface CommandListener extends Pick<LockListener, "busy" | "quorum"> {
+export interface CommandListener extends Pick<LockListener, "busy" | "quorum" | "warning"> {
   /** The command has completed; `fence` is set if a lock was granted. This is the last event. */
   done(summary: string, fence: number | null): void;
   /** The command was refused or cancelled. This is the last event. */

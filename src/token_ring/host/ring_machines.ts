@@ -13,6 +13,7 @@ import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import { isIP } from "../../net/resolve.ts";
 import { type MachineId, MAX_NODES } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/list_datagrams.ts";
+import { DEFAULT_LEASE_MS } from "./vote_file_format.ts";
 
 export type { RingMachine };
 
@@ -115,24 +116,28 @@ export interface RingNodeAddress {
   readonly group: number;
   readonly machines?: readonly RingMachine[];
   readonly leaseMs: Millis;
+  /** Whether `leaseMs` is only a guess, which the client replaces with the node's lease. */
+  readonly adoptsLease?: boolean;
   /** Encrypts the connection if the ring has a secret. */
   readonly authenticator?: Authenticator | undefined;
 }
 
-/** Returns how local clients reach node `self`. */
+/** Returns how local clients reach node `self`. Without `leaseMs`, they adopt the node's. */
 export async function localNodeAddress(
-  { machines, self, leaseMs, authenticator, listen }: {
+  { machines, self, leaseMs: givenLeaseMs, authenticator, listen }: {
     readonly machines: readonly RingMachine[];
     readonly self: ProcessId;
-    readonly leaseMs: Millis;
+    readonly leaseMs: Millis | undefined;
     readonly authenticator?: Authenticator | undefined;
     readonly listen?: Address | undefined;
   },
 ): Promise<RingNodeAddress> {
   const { name: node, address: listedAddress } = machines[self]!;
   const address = await localAddressOf(listen ?? listedAddress);
+  const leaseMs = givenLeaseMs ?? DEFAULT_LEASE_MS;
+  const adoptsLease = givenLeaseMs === undefined;
   const { group } = await identifyRing(machines, leaseMs);
-  return { node, address, group, machines, leaseMs, authenticator };
+  return { node, address, group, machines, leaseMs, adoptsLease, authenticator };
 }
 
 /** Returns a random incarnation number, never 0. */

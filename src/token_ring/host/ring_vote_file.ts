@@ -136,7 +136,7 @@ export class RingVoteFile {
     this.otherRingsEpochFloor = otherRingsEpochFloor;
     this.#lock = owner.lock;
     this.#uptime = uptime;
-    const { ring, list, node, leaseMs } = owner;
+    const { ring, list, node, leaseMs, startQuorum } = owner;
     this.quarantineMs = Math.max(
       0,
       ...filesWithPromises.map((file) => remainingQuarantineMs(file, leaseMs, uptime())),
@@ -150,6 +150,7 @@ export class RingVoteFile {
       candidate: vote.candidate,
       // If this process is killed during its quarantine, the next process has to wait as well.
       leaseMs: Math.max(leaseMs, this.quarantineMs),
+      startQuorum,
       supportsUntilSeconds: null,
       lists,
     };
@@ -265,6 +266,23 @@ export class RingVoteFile {
   }
 }
 
+/**
+ * Reads the file of a node's last process, which may have had another machine list, without locking
+ * it. Returns null if there is none.
+ *
+ * @throws {VoteFileError} in the same cases as {@linkcode RingVoteFile.open}.
+ */
+export async function readLastVoteFile(
+  owner: Pick<VoteFileOwner, "ring" | "list" | "machines" | "boundAddress" | "node">,
+  stateFile: string | undefined,
+): Promise<VoteFileContents | null> {
+  const path = stateFile ?? requireDefaultVotePath(owner.list, owner.node);
+  const contents = await readOwnFile(path, owner);
+  if (contents !== null || stateFile !== undefined) return contents;
+  const siblings = (await readSiblingFiles(path)).map(([, sibling]) => sibling);
+  return siblings.find((file) => file.node === owner.node && isSameRing(file, owner)) ?? null;
+}
+
 function writeVoteFile(
   path: string,
   contents: VoteFileContents,
@@ -377,7 +395,7 @@ export function parseVoteFile(bytes: Uint8Array): VoteFileContents {
 /** Reads a file that must belong to this node. */
 async function readOwnFile(
   path: string,
-  { node }: VoteFileOwner,
+  { node }: Pick<VoteFileOwner, "node">,
 ): Promise<VoteFileContents | null> {
   const contents = await readVoteFile(path);
   if (contents === null || contents.node === node) return contents;

@@ -43,7 +43,10 @@ export interface InheritedState {
  * Given the file of a node with the owner's name, returns whether the file is from the owner's
  * ring, perhaps with another list. Separate rings never share an address.
  */
-export function isSameRing({ machines, lists }: VoteFileContents, owner: VoteFileOwner): boolean {
+export function isSameRing(
+  { machines, lists }: VoteFileContents,
+  owner: Pick<VoteFileOwner, "ring" | "machines" | "boundAddress">,
+): boolean {
   if (machines === owner.ring) return true;
   if (lists === undefined) return false;
   const addresses = new Set(toMachineLines(owner.machines).map(lineAddress));

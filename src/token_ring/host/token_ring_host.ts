@@ -12,14 +12,20 @@ import { CallbackQueue } from "../../os/callback_queue.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import type { RingMessage, RingView, Token, Vote } from "../protocol/messages.ts";
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
+import { majoritySize } from "../protocol/ring_options.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
-import type { RingNodeStatus } from "../wire/ring_control_messages.ts";
+import {
+  MAX_REASON_LENGTH,
+  type RingNodeStatus,
+  type StartQuorum,
+} from "../wire/ring_control_messages.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import { DelayedAcks } from "./delayed_acks.ts";
 import { ListExchange } from "./list_exchange.ts";
 import { LockRequests } from "./lock_requests.ts";
-import { MachineListTranslator } from "./machine_list_translator.ts";
+import { formatNames, MachineListTranslator } from "./machine_list_translator.ts";
+import { PeerActivity } from "./peer_activity.ts";
 import { describeDifferences } from "./ring_differences.ts";
 import type { LockHandle, LockListener, LockProvider } from "./ring_lock.ts";
 import {
@@ -43,6 +49,8 @@ export interface TokenRingHostOptions {
   readonly next: ProcessId | null;
   /** The lease duration, which must be the same on all nodes. */
   readonly leaseMs: Millis;
+  /** @default {"majority"} */
+  readonly startQuorum?: StartQuorum | undefined;
   /** How long each node keeps the token while no other node is waiting. */
   readonly idleHoldMs: Millis;
   /** The path of the state file; undefined for the default. */
@@ -62,6 +70,11 @@ export interface TokenRingHostOptions {
   readonly udpPreference?: UdpPreference | undefined;
   /** Called once the node has started. */
   readonly onListening?: (address: Address) => void;
+  /**
+   * Called repeatedly while this node has no quorum, and a machine has the same list but another
+   * lease. `hasQuorum` is whether that machine is known to have one.
+   */
+  readonly onOtherLease?: (leaseMs: Millis, hasQuorum: boolean) => void;
   /** Called for each event, after the node has handled it. */
   readonly onEvent: (event: RingHostEvent) => void;
 }
@@ -79,24 +92,38 @@ export type RingHostEvent =
     /** Why the node isn't participating in the ring yet, if that is why there is no quorum. */
     readonly waitsFor?: string | undefined;
   }
-  /** The lock's holder as last seen by this node; null if the lock is free. */
-  | { readonly type: "holder"; readonly name: string | null; readonly fence: number | null }
+  /** The lock's holder as last seen by this node; null if the lock is free, or if `isUnknown`. */
+  | {
+    readonly type: "holder";
+    readonly name: string | null;
+    readonly fence: number | null;
+    readonly isUnknown?: boolean;
+  }
   /** A problem that doesn't stop the node. */
   | { readonly type: "warning"; readonly reason: string };
+
+/**
+ * What can keep a node from granting the lock even if a majority is running: nobody has started the
+ * ring, the first token needs all machines, or the machines file is being changed.
+ */
+export const BLOCK_REASONS = ["unstarted", "start_quorum", "list_change"] as const;
+
+export type BlockReason = (typeof BLOCK_REASONS)[number];
 
 /** A node's status and counters. */
 export interface RingStats extends RingNodeStatus, DatagramCounts {
   /** How many local requests were granted, and their total waiting time. */
   readonly grants: number;
   readonly waitedMs: Millis;
+  readonly blockReason: BlockReason | null;
 }
 
 /** How often to check whether the machine has slept. */
 const SLEEP_CHECK_INTERVAL_MS: Millis = 100;
 
 /**
- * A wait for a list change to complete is reported once the reason for the wait has been the same
- * for this long.
+ * A wait for a list change or the start quorum is reported once the reason for the wait has been
+ * the same for this long.
  */
 const WAIT_WARNING_DELAY_MS: Millis = 1000;
 
@@ -125,9 +152,9 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   readonly #fileLock: DisposableStack;
   readonly #listTranslator: MachineListTranslator;
   /**
-   * The current wait for a list change to complete, and whether the user has been warned about it.
+   * The current wait for a list change or the start quorum, and whether it has been reported.
    */
-  #listWait: { readonly text: string; readonly since: Millis; isReported: boolean } | null = null;
+  #wait: { readonly text: string; readonly since: Millis; isReported: boolean } | null = null;
   /** When to next look for the state files of stopped machines; Infinity during a search. */
   #stoppedMachineSearchAt: Millis = 0;
   /** When the node first had a quorum. */
@@ -144,7 +171,8 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   readonly #requests = new LockRequests(this.#callbacks);
   readonly #acks = new DelayedAcks((to, ack) => this.#transmit(to, ack));
   #holder: { readonly node: ProcessId; readonly fence: number } | null = null;
-  #reachableCount = 1;
+  readonly #activity: PeerActivity;
+  #startQuorum: StartQuorum;
   /** When the last message arrived. */
   #lastMessageAt: Millis = -Infinity;
   readonly #sleepDetector = new SleepDetector();
@@ -164,7 +192,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
    * unavailable. The cause is a `Deno.errors.AddrInUse` if another process is using the address.
    */
   static async open(options: TokenRingHostOptions): Promise<TokenRingHost> {
-    const { machines, self, leaseMs, stateFile } = options;
+    const { machines, self, leaseMs, startQuorum, stateFile } = options;
     const { name, address } = machines[self]!;
     const { ring, list, group } = await identifyRing(machines, leaseMs);
     let host: TokenRingHost | null = null;
@@ -184,7 +212,17 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       const boundAddress = formatAddress(socket.address);
       const path = stateFile ?? requireDefaultVotePath(list, name);
       const lock = fileLock.use(new VoteFileLock(path, name));
-      const owner = { list, ring, machines, boundAddress, node: name, self, leaseMs, lock };
+      const owner = {
+        list,
+        ring,
+        machines,
+        boundAddress,
+        node: name,
+        self,
+        leaseMs,
+        startQuorum,
+        lock,
+      };
       const voteFile = stateFile === undefined
         ? await RingVoteFile.openDefault(owner, path)
         : await RingVoteFile.open(path, owner);
@@ -220,6 +258,8 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     this.#socket = socket;
     this.#voteFile = voteFile;
     this.#fileLock = fileLock;
+    this.#activity = new PeerActivity(options);
+    this.#startQuorum = options.startQuorum ?? "majority";
     this.#listTranslator = new MachineListTranslator(machines, voteFile.lists);
     this.#isNewList = !voteFile.lists.isUsed || voteFile.lists.previous.length > 0;
     this.#destinations = new RingDestinations(machines, socket);
@@ -241,7 +281,8 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
         if (!this.#isClosed) this.#emit({ type: "warning", reason });
       },
       ageMs: () => this.#ring.status.hasQuorum && this.#ring.listWait === null ? this.#ageMs : null,
-      onOtherList: (sender, list, ageMs) => {
+      onOtherList: (sender, list, leaseMs, ageMs) => {
+        this.#recordMismatch(sender, { machines: list, leaseMs }, ageMs !== undefined);
         const remoteList = this.#listTranslator.registerRemoteList(sender, list);
         if (remoteList === null) return;
         const isOtherRingOlder = ageMs !== undefined && ageMs + AGE_TOLERANCE_MS > this.#ageMs;
@@ -270,6 +311,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
         vote,
         isQuarantined: quarantineMs > 0,
         firstTokenDelayMs: FIRST_TOKEN_DELAY_MS,
+        startQuorum: this.#startQuorum,
         otherRingsEpochFloor: voteFile.otherRingsEpochFloor,
         history: this.#listTranslator.initialHistory(options.deadNames ?? []),
       },
@@ -281,7 +323,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     this.#udpMonitor = new UdpMonitor(socket, {
       self: machines[self]!.address,
       listAwaited: () => peers.filter((_, node) => this.#ring.isAwaited(node)),
-      onWarning: (reason) => this.#reportSilence(reason),
+      onWarning: (reason) => this.#reportObstacle(reason),
     });
   }
 
@@ -340,12 +382,14 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   get status(): RingNodeStatus {
     const { isStarted, epoch, sequence, view, hasQuorum } = this.#ring.status;
     const waitsFor = this.#obstacle;
+    const reachable = this.#reachableNodes;
+    const members = view.members.filter(({ node }) => reachable.includes(node));
     return {
       node: this.name,
       isStarted,
       epoch,
       value: sequence,
-      view: this.#memberNames(view),
+      view: this.#memberNames({ ...view, members }),
       holder: this.#holder === null ? null : this.#nodeName(this.#holder.node),
       fence: this.#holder?.fence ?? null,
       hasQuorum,
@@ -354,6 +398,8 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       waiting: this.#requests.waitingCount,
       malformed: this.malformed,
       isTemporary: this.#options.isTemporary ?? false,
+      leaseMs: this.#options.leaseMs,
+      startQuorum: this.#startQuorum,
       ...(waitsFor && { waitsFor }),
       refused: this.#options.authenticator?.refusalCounts,
       udp: this.#socket.status,
@@ -361,13 +407,24 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   }
 
   get stats(): RingStats {
-    return { ...this.status, ...this.counts, ...this.#requests.counts };
+    return {
+      ...this.status,
+      ...this.counts,
+      ...this.#requests.counts,
+      blockReason: this.#blockReason,
+    };
   }
 
   /** Requests the creation of a token. Does nothing if one exists. */
   start(): void {
     this.#isNewList = false;
     this.#applyInput(() => this.#ring.start(this.#now()));
+  }
+
+  /** Makes the ring's first token wait for all machines. Does nothing if there has been a token. */
+  requireStartQuorum(): void {
+    this.#startQuorum = "all";
+    this.#applyInput(() => this.#ring.requireStartQuorum(this.#now()));
   }
 
   lock(listener: LockListener): LockHandle {
@@ -445,6 +502,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     const now = this.#now();
     if (this.#ring.deadline <= now) {
       this.#ring.tick(now);
+      if (this.#holder !== null) this.#refreshHolder();
       this.#callbacks.runAll();
     }
     this.#reportWait(now);
@@ -470,6 +528,15 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     this.#persist(() => this.#voteFile.storeList(floor, isComplete));
   }
 
+  startedWithout(absent: readonly ProcessId[]): void {
+    const reason =
+      `the ring's first token was created without ${this.#formatNodes(absent)}. If an ` +
+      "absent machine runs with another machines file, the lock can have two holders; " +
+      "--start-quorum all prevents that";
+    this.#emitLater({ type: "warning", reason });
+    this.#requests.notifyWarning(reason);
+  }
+
   tokenArrived({ epoch, sequence }: Token): void {
     this.#setHolder(null);
     this.#emitLater({ type: "token", value: sequence, epoch });
@@ -481,15 +548,13 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   quorumChanged(hasQuorum: boolean, reached: number): void {
     const machines = this.#options.machines.length;
-    const needed = Math.floor(machines / 2) + 1;
-    // Keep the count consistent with `hasQuorum`: a node that replied a moment ago may be about to
-    // leave.
-    reached = hasQuorum ? Math.max(reached, needed) : Math.min(reached, needed - 1);
-    this.#reachableCount = reached;
+    reached = this.#blockReason === null
+      ? this.#clampToQuorum(reached, hasQuorum)
+      : this.#reachableCount;
     if (hasQuorum) this.#firstQuorumAt ??= performance.now();
     const waitsFor = this.#waitDescription;
     this.#emitLater({ type: "quorum", hasQuorum, reached, machines, waitsFor });
-    this.#requests.notifyQuorum(hasQuorum, reached, machines, waitsFor);
+    this.#requests.notifyQuorum(hasQuorum, reached, machines, this.#obstacle);
   }
 
   granted(request: LockRequestId, fence: number, leaseUntil: Millis): void {
@@ -502,7 +567,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   }
 
   lost(request: LockRequestId): void {
-    this.#setHolder(null);
+    this.#setHolder(null, true);
     this.#requests.notifyLost(request, "the lease has expired: no majority extended it");
   }
 
@@ -542,14 +607,8 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     } else if (this.#holder?.node === self) listener.busy(this.name, this.#holder.fence);
   }
 
-  /** Why the node can't take part in the ring, if more is known than that too few machines reply. */
-  get #obstacle(): string | undefined {
-    return this.#waitDescription ??
-      (this.#ring.status.hasQuorum ? undefined : this.#udpMonitor.warning);
-  }
-
   /** Warns the node's user, and the clients in other processes that wait for the lock. */
-  #reportSilence(reason: string): void {
+  #reportObstacle(reason: string): void {
     this.#emit({ type: "warning", reason });
     if (this.#ring.status.hasQuorum !== false) return;
     const { length } = this.#options.machines;
@@ -558,26 +617,94 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     );
   }
 
-  /** Updates the lock's holder after a heartbeat from another node. */
+  /** Updates the lock's holder after another node's heartbeat, or its absence. */
   #refreshHolder(): void {
     const { owner, fence } = this.#ring.status;
     if (owner === this.#options.self) return;
-    this.#setHolder(owner === null || fence === null ? null : { node: owner, fence });
+    this.#setHolder(
+      owner === null || fence === null ? null : { node: owner, fence },
+      owner === null,
+    );
   }
 
-  #setHolder(holder: { readonly node: ProcessId; readonly fence: number } | null): void {
+  #setHolder(
+    holder: { readonly node: ProcessId; readonly fence: number } | null,
+    isUnknown = false,
+  ): void {
     if (holder?.fence === this.#holder?.fence) return;
     this.#holder = holder;
     const name = holder === null ? null : this.#nodeName(holder.node);
-    this.#emitLater({ type: "holder", name, fence: holder?.fence ?? null });
+    this.#emitLater({ type: "holder", name, fence: holder?.fence ?? null, isUnknown });
+  }
+
+  // --- status
+
+  /** The machines that are in contact with this node's ring, including this one. */
+  get #reachableNodes(): ProcessId[] {
+    const { machines, self } = this.#options;
+    const { hasQuorum, view, owner } = this.#ring.status;
+    const now = performance.now();
+    const isActive = (node: ProcessId) => node === self || this.#activity.isActive(node, now);
+    const members = view.members.map(({ node }) => node);
+    // A node outside a working ring exchanges messages with all machines. Inside one, only the
+    // token's owner does, and the others rely on its view.
+    if (!hasQuorum || !members.includes(self)) return [...machines.keys()].filter(isActive);
+    if (owner !== self) return members;
+    return members.filter((node) => isActive(node) || !this.#ring.isAwaited(node));
+  }
+
+  get #reachableCount(): number {
+    const { length } = this.#reachableNodes;
+    const { hasQuorum } = this.#ring.status;
+    return hasQuorum === null || this.#blockReason !== null
+      ? length
+      : this.#clampToQuorum(length, hasQuorum);
+  }
+
+  /**
+   * Keeps a count of machines consistent with `hasQuorum`: a machine that sent a message a moment
+   * ago may have left since, or may be unable to receive.
+   */
+  #clampToQuorum(count: number, hasQuorum: boolean): number {
+    const needed = majoritySize(this.#options.machines.length);
+    return hasQuorum ? Math.max(count, needed) : Math.max(1, Math.min(count, needed - 1));
+  }
+
+  get #blockReason(): BlockReason | null {
+    if (this.#ring.listWait !== null) return "list_change";
+    if (!this.#ring.isStarted) return "unstarted";
+    return this.#ring.startWait.length > 0 ? "start_quorum" : null;
+  }
+
+  get #waitDescription(): string | undefined {
+    const { listWait, startWait } = this.#ring;
+    if (listWait !== null) return this.#listTranslator.describeWait(listWait);
+    if (startWait.length === 0) return undefined;
+    const names = this.#formatNodes(startWait);
+    // A node that has been in the ring without ever voting has no proof that there was a token.
+    return this.#voteFile.lists.isUsed
+      ? `no token is known (--start-quorum all): waiting for ${names}, or any node that knows of one`
+      : `the ring's first token needs all machines (--start-quorum all): waiting for ${names}`;
+  }
+
+  /** Why the node can't take part in the ring, if more is known than that too few machines reply. */
+  get #obstacle(): string | undefined {
+    const wait = this.#waitDescription;
+    if (this.#ring.listWait !== null || this.#ring.status.hasQuorum) return wait;
+    const cause = this.#activity.describeMismatch(performance.now()) ?? this.#udpMonitor.warning;
+    const text = wait !== undefined && cause !== undefined ? `${wait}; ${cause}` : wait ?? cause;
+    return text?.slice(0, MAX_REASON_LENGTH);
+  }
+
+  #recordMismatch(sender: RingMachine, config: RingConfig, senderHasQuorum: boolean): void {
+    const { leaseMs, onOtherLease } = this.#options;
+    this.#activity.recordMismatch(sender.name, config, performance.now());
+    if (onOtherLease === undefined || this.#ring.status.hasQuorum) return;
+    const hasSameMachines = describeDifferences({ ...config, leaseMs }, this.#options) === null;
+    if (hasSameMachines) onOtherLease(config.leaseMs, senderHasQuorum);
   }
 
   // --- list changes
-
-  get #waitDescription(): string | undefined {
-    const { listWait } = this.#ring;
-    return listWait === null ? undefined : this.#listTranslator.describeWait(listWait);
-  }
 
   get #ageMs(): Millis {
     return this.#firstQuorumAt === null ? 0 : performance.now() - this.#firstQuorumAt;
@@ -608,16 +735,16 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     }
   }
 
-  /** Warns the user about a wait for a list change to complete, unless the wait ends quickly. */
+  /** Warns the user about a wait for a list change or the start quorum, unless it ends quickly. */
   #reportWait(now: Millis): void {
     const text = this.#waitDescription;
-    if (text !== this.#listWait?.text) {
-      this.#listWait = text === undefined ? null : { text, since: now, isReported: false };
+    if (text !== this.#wait?.text) {
+      this.#wait = text === undefined ? null : { text, since: now, isReported: false };
     }
-    const wait = this.#listWait;
+    const wait = this.#wait;
     if (wait === null || wait.isReported || now < wait.since + WAIT_WARNING_DELAY_MS) return;
     wait.isReported = true;
-    this.#emit({ type: "warning", reason: wait.text });
+    this.#reportObstacle(wait.text);
   }
 
   // --- turns
@@ -663,6 +790,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   #dispatch({ from, message }: RingDatagram): void {
     const now = this.#now();
     this.#lastMessageAt = now;
+    this.#activity.recordMessage(from, now);
     this.#ring.receive(from, message, now);
     if (message.type === "renew") this.#refreshHolder();
     this.#callbacks.runAll();
@@ -700,6 +828,10 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   #memberNames({ members }: RingView): string[] {
     return nodeNames(this.#options.machines, members.map(({ node }) => node));
+  }
+
+  #formatNodes(nodes: readonly ProcessId[]): string {
+    return formatNames(nodeNames(this.#options.machines, nodes));
   }
 
   #nodeName(node: ProcessId): string {

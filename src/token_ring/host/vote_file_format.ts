@@ -18,6 +18,7 @@ import {
 } from "../../codec/validation.ts";
 import { MAX_EPOCH, MAX_NODES, MAX_PREVIOUS_LISTS } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/list_datagrams.ts";
+import { START_QUORUMS, type StartQuorum } from "../wire/ring_control_messages.ts";
 import type { VoteFileLock } from "./vote_file_lock.ts";
 
 /** The value of `format`, the file's first field. */
@@ -42,6 +43,7 @@ export interface VoteFileOwner {
   /** The node's index in `machines`. */
   readonly self: ProcessId;
   readonly leaseMs: Millis;
+  readonly startQuorum?: StartQuorum | undefined;
 }
 
 export interface VoteFileContents {
@@ -57,6 +59,8 @@ export interface VoteFileContents {
   readonly epoch: number;
   readonly candidate: number;
   readonly leaseMs: Millis;
+  /** The last process's `--start-quorum`, if it had one. */
+  readonly startQuorum?: StartQuorum | undefined;
   /**
    * When the last process's support expires, in seconds since boot; null if that process was killed
    * or is still running.
@@ -81,6 +85,8 @@ export interface StoredLists {
   readonly bound: string;
 }
 
+export const MIN_LEASE_MS: Millis = 300;
+export const DEFAULT_LEASE_MS: Millis = 1500;
 export const MAX_LEASE_MS: Millis = 600_000;
 
 const checkMachineLine = text(1, 512);
@@ -93,6 +99,7 @@ export const checkVoteFileContents: Check<VoteFileContents> = record<VoteFileCon
   epoch: integer(0, MAX_EPOCH),
   candidate: integer(0, MAX_NODES - 1),
   leaseMs: number(0, MAX_LEASE_MS),
+  startQuorum: optional(oneOf(START_QUORUMS)),
   supportsUntilSeconds: nullable(number(0, Number.MAX_SAFE_INTEGER)),
   lists: optional(record<StoredLists>({
     current: array(checkMachineLine, MAX_NODES),

@@ -51,6 +51,19 @@ export interface RequestTarget {
   readonly terms?: RingConfig | undefined;
 }
 
+/** How many of the listed machines a ring's first token needs. */
+export const START_QUORUMS = ["majority", "all"] as const;
+
+export type StartQuorum = (typeof START_QUORUMS)[number];
+
+/** The fields of the requests that may lead to a ring's first token. */
+export interface StartFields {
+  /** `all` switches the node to that start quorum, if its status has `startQuorum`. */
+  readonly startQuorum?: StartQuorum | undefined;
+  /** Whether the client supports `warning` replies. */
+  readonly takesWarnings?: boolean | undefined;
+}
+
 /** Dedicates the connection to passing tokens: each further frame is handled like a datagram. */
 export interface RingTokensRequest extends RequestTarget {
   readonly type: "tokens";
@@ -68,7 +81,7 @@ export type RingCommand = (typeof RING_COMMANDS)[number];
  * has `takesCommands`. A granted lock is kept only if the client confirms the grant with an `alive`
  * message.
  */
-export interface RingCommandRequest extends RequestTarget {
+export interface RingCommandRequest extends RequestTarget, StartFields {
   readonly type: "command";
   readonly command: RingCommand;
 }
@@ -94,7 +107,7 @@ export type RingLockUpdate =
   | { readonly type: "unlock" };
 
 /** Requests the lock. `sentAt` is on the client's clock. */
-export interface RingLockRequest extends RequestTarget {
+export interface RingLockRequest extends RequestTarget, StartFields {
   readonly type: "lock";
   readonly sentAt: Millis;
 }
@@ -115,6 +128,7 @@ export interface RingNodeStatus {
   readonly epoch: number;
   /** The last seen sequence number of the token. The name is part of the wire format. */
   readonly value: number;
+  /** The members of the last view, except those that this node knows to be silent. */
   readonly view: readonly string[];
   /** The lock's holder and its fencing number; null if no holder is known. */
   readonly holder: string | null;
@@ -137,9 +151,11 @@ export interface RingNodeStatus {
   readonly isTemporary?: boolean | undefined;
   /** Whether the node supports `command` requests. */
   readonly takesCommands?: boolean | undefined;
+  readonly leaseMs?: Millis | undefined;
+  readonly startQuorum?: StartQuorum | undefined;
   /**
-   * Why the node can't take part in the ring yet: a change of the machines file, or blocked UDP. The
-   * name is part of the wire format.
+   * Why the node can't take part in the ring yet: a change of the machines file, the start quorum, a
+   * machine with another file or lease, or blocked UDP. The name is part of the wire format.
    */
   readonly waitsFor?: string | undefined;
   /** Counts of the traffic that the authenticator has rejected. */
@@ -190,18 +206,26 @@ export type RingReply =
      */
     readonly willRepeat?: boolean | undefined;
   }
-  /** The request is refused. */
-  | { readonly type: "error"; readonly reason: string };
+  /** The request is refused. The refusal of `status` has the node's lease, for a retry. */
+  | { readonly type: "error"; readonly reason: string; readonly leaseMs?: Millis | undefined }
+  /** A message for the user, which doesn't end the request. */
+  | { readonly type: "warning"; readonly reason: string };
+
+/** Clients reject a reply with a longer text. */
+export const MAX_REASON_LENGTH = 1000;
 
 const MAX_SAFE = Number.MAX_SAFE_INTEGER;
 const group = integer(0, MAX_SAFE);
 /** A node's name: up to 64 characters of up to two UTF-16 code units each. */
 const name = text(1, 128);
-const reason = text(0, 1000);
+const reason = text(0, MAX_REASON_LENGTH);
 const timestamp: Check<Millis> = number(-MAX_SAFE, MAX_SAFE);
 const fence = integer(0, MAX_SAFE);
 const count = integer(0, MAX_SAFE);
 const machineCount = integer(0, MAX_NODES);
+const leaseMs = optional(number(1, MAX_SAFE));
+const startQuorum = optional(oneOf(START_QUORUMS));
+const startFields: Shape<StartFields> = { startQuorum, takesWarnings: optional(boolean) };
 const targetFields: Shape<RequestTarget> = {
   group,
   node: name,
@@ -217,13 +241,13 @@ const targetFields: Shape<RequestTarget> = {
  * @throws {TypeError} naming the invalid field.
  */
 export const decodeRingRequest: (value: unknown) => RingRequest = messages<RingRequest>({
-  lock: { ...targetFields, sentAt: timestamp },
+  lock: { ...targetFields, ...startFields, sentAt: timestamp },
   alive: { sentAt: timestamp },
   unlock: {},
   status: targetFields,
   tokens: { ...targetFields, from: name },
   place: targetFields,
-  command: { ...targetFields, command: oneOf(RING_COMMANDS) },
+  command: { ...targetFields, ...startFields, command: oneOf(RING_COMMANDS) },
 });
 
 /**
@@ -258,10 +282,13 @@ export const decodeRingReply: (value: unknown) => RingReply = messages<RingReply
     malformed: count,
     isTemporary: optional(boolean),
     takesCommands: optional(boolean),
+    leaseMs,
+    startQuorum,
     waitsFor: optional(reason),
     refused: refusals,
     udp: udpStatus,
   },
   done: { story: reason, fence: nullable(fence), willRepeat: optional(boolean) },
-  error: { reason },
+  error: { reason, leaseMs },
+  warning: { reason },
 });

@@ -409,6 +409,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "COMMAND",
     "--advertise HOST:PORT",
     "--dead NAME,...",
+    "--start-quorum QUORUM",
     "--listen HOST:PORT",
   ],
   "help": ["TOPIC"],

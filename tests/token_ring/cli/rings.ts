@@ -37,8 +37,12 @@ export class Ring extends Nodes {
 
   /** Returns the arguments for a node that keeps its state file in the folder. */
   words(name: string, ...more: string[]): string[] {
+    return this.wordsWithoutLease(name, "--lease", this.#lease, ...more);
+  }
+
+  wordsWithoutLease(name: string, ...more: string[]): string[] {
     const own = ["--name", name, "--state", `${this.folder}/${name}.json`];
-    return ["tokenring", "--machines", this.file, ...own, "--lease", this.#lease, ...more];
+    return ["tokenring", "--machines", this.file, ...own, ...more];
   }
 
   async meet(nodes: readonly Program[]): Promise<void> {
