@@ -4,7 +4,7 @@
 #
 #   0 3 * * *  /usr/local/bin/mpcomm tokenring --machines /etc/mpcomm/machines.txt --name ada lock --try -- backup
 #
-# (This script also sets a long lease, so that the job survives even if a busy machine pauses.)
+# The line takes the lease from its node. A long one lets the job survive a pause or a short outage.
 #
 # Look at the exit codes, and at what cron would mail, which is everything that a line prints. "One
 # at a time" doesn't mean "once a night": if the job ends before another machine's clock reaches
@@ -29,8 +29,8 @@ for name in ada ben cem; do
   echo "$name 127.0.0.1:$((port += 1))"
 done >"$dir/machines"
 for name in ada ben cem; do
-  mpcomm tokenring --machines "$dir/machines" --name $name --pace 50ms --lease 10s --start --json --quiet \
-    </dev/null >"$dir/$name.out" 2>&1 &
+  mpcomm tokenring --machines "$dir/machines" --name $name --pace 50ms --lease 10s \
+    --start --start-quorum all --json --quiet </dev/null >"$dir/$name.out" 2>&1 &
   nodes="$nodes $!"
 done
 
@@ -48,7 +48,7 @@ END
 
 # What cron does: runs a line of the crontab, and mails what it prints.
 cron() {
-  line="mpcomm tokenring --machines machines --lease 10s --name $1 $2"
+  line="mpcomm tokenring --machines machines --name $1 $2"
   mail=$(cd "$dir" && sh -c "$line" 2>&1)
   echo "$1, $2: exit code $?, cron mails: ${mail:-nothing}"
 }

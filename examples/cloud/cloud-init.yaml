@@ -212,8 +212,9 @@ write_files:
       # A token ring node: `systemctl enable --now mpcomm-tokenring@NAME`, where NAME is this machine's
       # name in /etc/mpcomm/machines.txt. It stores its votes in /var/lib/mpcomm/tokenring, so that it
       # can't vote twice after a restart. With --start, the first node creates the token if there has
-      # never been one. Optional settings in /etc/mpcomm/tokenring.env: MPCOMM_MACHINES (another file) and
-      # MPCOMM_OPTIONS, such as --lease 3s (the same on all nodes).
+      # never been one, as soon as all listed machines answer. Optional settings in
+      # /etc/mpcomm/tokenring.env: MPCOMM_MACHINES (another file), MPCOMM_LEASE (the same on all nodes),
+      # and MPCOMM_OPTIONS for other options, such as --metrics 127.0.0.1:9464.
 
       [Unit]
       Description=mpcomm token ring, node %i
@@ -224,10 +225,10 @@ write_files:
 
       [Service]
       Type=notify
-      Environment=MPCOMM_MACHINES=/etc/mpcomm/machines.txt MPCOMM_OPTIONS=
+      Environment=MPCOMM_MACHINES=/etc/mpcomm/machines.txt MPCOMM_LEASE=10s MPCOMM_OPTIONS=
       EnvironmentFile=-/etc/mpcomm/tokenring.env
       # Quiet: otherwise each round of the token is a line in the journal.
-      ExecStart=/usr/local/bin/mpcomm tokenring --machines ${MPCOMM_MACHINES} --name %i --start --quiet $MPCOMM_OPTIONS
+      ExecStart=/usr/local/bin/mpcomm tokenring --machines ${MPCOMM_MACHINES} --name %i --lease ${MPCOMM_LEASE} --start --start-quorum all --quiet $MPCOMM_OPTIONS
 
       User=mpcomm
       # Only processes with this secret can take part. An empty value opens the group.
