@@ -3,6 +3,7 @@
 
 import "./all_test.ts";
 import "./app/cli/advertise_test.ts";
+import "./app/cli/alerts_test.ts";
 import "./app/cli/campaigns_test.ts";
 import "./app/cli/cloud_namespaces_test.ts";
 import "./app/cli/completion_test.ts";
@@ -640,6 +641,7 @@ import "./token_ring/cli/tokenring_faults_test.ts";
 import "./token_ring/cli/tokenring_lock_test.ts";
 import "./token_ring/cli/tokenring_namespaces_test.ts";
 import "./token_ring/cli/tokenring_session_test.ts";
+import "./token_ring/cli/tokenring_settings_test.ts";
 import "./token_ring/cli/tokenring_test.ts";
 import "./token_ring/host/awake_timer_test.ts";
 import "./token_ring/host/delayed_acks_test.ts";

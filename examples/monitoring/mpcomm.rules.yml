@@ -17,11 +17,21 @@ groups:
 
       # Most members can't be reached, or the others have gone on without this one.
       - alert: MpcommCutOff
-        expr: mpcomm_group_cut_off == 1 or mpcomm_ring_quorum == 0
+        expr: >-
+          mpcomm_group_cut_off == 1
+          or (mpcomm_ring_quorum == 0 unless 2 * mpcomm_ring_reachable > mpcomm_ring_machines)
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} is cut off from its group"
+
+      # `mpcomm tokenring NAME status` says what the node waits for.
+      - alert: MpcommRingBlocked
+        expr: mpcomm_ring_blocked == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} can't grant the lock ({{ $labels.reason }})"
 
       # Somebody has gone without a goodbye.
       - alert: MpcommMemberMissed
@@ -29,8 +39,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A process stopped responding to the manager at {{ $labels.instance }}"
+      # Nodes of earlier releases only export the size of their view.
       - alert: MpcommRingNodeMissed
-        expr: mpcomm_ring_members < mpcomm_ring_machines
+        expr: (mpcomm_ring_reachable or mpcomm_ring_members) < mpcomm_ring_machines
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -31,7 +31,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "scripts/{ci_run,compile,deno_install,mutate,npm,release,run_tests,self_extracting}_test.ts",
   "scripts/release/*_test.ts",
   // Python, Go, Prometheus, other shells and man page formatters.
-  "app/cli/{completion,examples_*,man,monitoring}_test.ts",
+  "app/cli/{alerts,completion,examples_*,man,monitoring}_test.ts",
   "clients/*_test.ts",
   "docs/programs_md_test.ts",
   "member/cli/{leaving,store}_test.ts",
@@ -84,7 +84,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "released/surface_test.ts",
   "report/cli/report_test.ts",
   "tester/cli/{class_files,limits,maelstrom_form,out_folder}_test.ts",
-  "token_ring/cli/tokenring_{faults,lock}_test.ts",
+  "token_ring/cli/tokenring_{faults,lock,settings}_test.ts",
   "token_ring/host/guard/guarded_command_test.ts",
 ];
 

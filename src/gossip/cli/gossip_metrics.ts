@@ -7,12 +7,15 @@ export const GOSSIP_METRICS: Metrics<GossipNodeReport> = {
   mpcomm_gossip_nodes: labeled(
     "state",
     "gauge",
-    "Other nodes: up, lost (declared dead), left, or sought (contacts that have never answered)",
+    "Other nodes: up, lost (declared dead), left, or sought (silent contacts in no other state)",
     ({ up, peers, unansweredContacts }) => [
       ["up", up],
       ["lost", peers.filter(({ state }) => state === "dead").length],
       ["left", peers.filter(({ state }) => state === "left").length],
-      ["sought", unansweredContacts.length],
+      [
+        "sought",
+        unansweredContacts.filter(({ name }) => !peers.some((peer) => peer.name === name)).length,
+      ],
     ],
   ),
   mpcomm_gossip_heard_rumors_total: counter(

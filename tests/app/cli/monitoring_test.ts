@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import dashboard from "../../../examples/monitoring/dashboard.json" with { type: "json" };
+import ruleTests from "../../../examples/monitoring/mpcomm.rules.test.yml" with { type: "text" };
 import ruleFile from "../../../examples/monitoring/mpcomm.rules.yml" with { type: "text" };
 import type { Program } from "../../cli/processes.ts";
 import { startHere } from "../../cli/run_here.ts";
@@ -33,6 +34,15 @@ ioTest("the dashboard and the rules query only metrics that exist", async () => 
     const asked = metricsIn(question);
     assert.ok(asked.length > 0 || /\bup\b/.test(question), question);
     for (const name of asked) assert.ok(Object.hasOwn(known, name), name);
+  }
+});
+
+Deno.test("the rules' tests have each alert fire, and then clear", () => {
+  for (const [, alert] of ruleFile.matchAll(/- alert: (\w+)/g)) {
+    assert.match(
+      ruleTests,
+      new RegExp(`${alert}\\n +exp_alerts:\\n.*${alert}, exp_alerts: \\[]`, "s"),
+    );
   }
 });
 
