@@ -25,7 +25,13 @@ import {
 import { compile, EXECUTABLE } from "./peers/persistent/executable.ts";
 import { run } from "./peers/tokenring/course.ts";
 import { etcd, INSTALL as ETCD } from "./peers/tokenring/etcd.ts";
-import { CLIENTS, type Contender, type Result, type Sizes } from "./peers/tokenring/measurement.ts";
+import {
+  CLIENTS,
+  type Contender,
+  LARGE_RING_SIZE,
+  type Result,
+  type Sizes,
+} from "./peers/tokenring/measurement.ts";
 import { mpcomm } from "./peers/tokenring/mpcomm.ts";
 import { plainRing } from "./peers/tokenring/plain_ring.ts";
 
@@ -49,6 +55,10 @@ const ROWS: readonly Row[] = [
   rate("hops/s while the lock is free", (r) => r.hopsPerSecond),
   time("grant of a free lock: p50, ms", (r) => r.grantP50Ms, 2),
   time("grant of a free lock: p99, ms", (r) => r.grantP99Ms, 2),
+  time(
+    `slowest grant of a free lock in a ring of ${LARGE_RING_SIZE}, ms`,
+    (r) => r.largeRingGrantMs,
+  ),
   rate(`grants/s with ${CLIENTS} clients waiting`, (r) => r.sectionsPerSecond),
   time("next grant after kill -9, default lease, ms", (r) => r.takeoverMs),
   time("next grant after kill -9, lease of 2 s, ms", (r) => r.equalTakeoverMs),

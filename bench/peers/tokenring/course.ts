@@ -10,7 +10,7 @@ const IDLE_PAUSE_MS: Millis = 40;
 
 /** Measures everything once. */
 export async function run(contender: Contender, folder: string, sizes: Sizes): Promise<Result> {
-  const { start, kill, countHops } = contender;
+  const { start, startLargeRing, kill, countHops } = contender;
   const dir = (name: string) => Deno.makeTempDir({ dir: folder, prefix: name });
   const hopsPerSecond = await countHops?.(await dir("hops"), sizes.hopsMs) ?? NaN;
   const measured = start === null ? NOTHING : await measure(await start(await dir("lock")), sizes);
@@ -19,6 +19,9 @@ export async function run(contender: Contender, folder: string, sizes: Sizes): P
   return {
     ...measured,
     hopsPerSecond,
+    largeRingGrantMs: startLargeRing === undefined
+      ? NaN
+      : await slowestGrantMs(await startLargeRing(await dir("large")), sizes.cycles),
     takeoverMs: await kills("default"),
     equalTakeoverMs: await kills("equal"),
   };
@@ -56,6 +59,12 @@ export async function measure(service: Service, sizes: Sizes): Promise<Measured>
 export async function measureContention(service: Service, ms: Millis): Promise<number> {
   await using running = service;
   return await contend(running.clients, new Watch(), ms);
+}
+
+/** Locks against the ring's direction, which is the token's longest way. Stops the service. */
+async function slowestGrantMs(service: Service, cycles: number): Promise<Millis> {
+  await using running = service;
+  return Math.max(...await grantTimes(running.clients.toReversed(), new Watch(), cycles));
 }
 
 /** Grants to one client after the other, while nobody else waits. */

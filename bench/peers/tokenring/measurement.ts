@@ -5,6 +5,8 @@ import type { Millis } from "../../../src/base/process.ts";
 /** So many clients; of mpcomm, each is a node. */
 export const CLIENTS = 5;
 
+export const LARGE_RING_SIZE = 30;
+
 /**
  * A token goes round for so long before its hops are counted: by then all code is compiled, which
  * takes 20,000 hops of each process.
@@ -32,6 +34,8 @@ export interface Result {
   /** From asking to the grant, on an idle ring, in milliseconds. */
   readonly grantP50Ms: number;
   readonly grantP99Ms: number;
+  /** The slowest such grant in a large ring, each to the node before the previous holder. */
+  readonly largeRingGrantMs: number;
   /** Grants a second, all clients asking again as soon as they have let go. */
   readonly sectionsPerSecond: number;
   /**
@@ -68,6 +72,8 @@ export interface Contender {
   readonly setup: string;
   /** Starts it with an empty store in a folder; null if it has no lock. */
   readonly start: ((folder: string) => Promise<Service>) | null;
+  /** Starts a ring of `LARGE_RING_SIZE` nodes, if the system has rings. */
+  readonly startLargeRing?: (folder: string) => Promise<Service>;
   /** Kills holders; returns how long the next grants took, in milliseconds. */
   readonly kill: ((folder: string, lease: LeaseKind, kills: number) => Promise<Millis[]>) | null;
   /** Hops a second; null where there are no hops. */

@@ -11,6 +11,7 @@ import {
   CLIENTS,
   type Contender,
   freePorts,
+  LARGE_RING_SIZE,
   type LeaseKind,
   pause,
   type Service,
@@ -18,6 +19,7 @@ import {
 } from "./measurement.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"].slice(0, CLIENTS);
+const LARGE_RING_NAMES = Array.from({ length: LARGE_RING_SIZE }, (_, i) => NAMES[i] ?? `n${i}`);
 
 const LEASE: Readonly<Record<LeaseKind, readonly string[]>> = {
   default: [],
@@ -32,14 +34,19 @@ export function mpcomm(launch: Launcher = selfCommand, warmUpMs = WARM_UP_MS): C
   return {
     system: "mpcomm",
     setup: `${CLIENTS} nodes`,
-    start: (folder) => startService(launch, folder),
+    start: (folder) => startService(launch, folder, NAMES),
+    startLargeRing: (folder) => startService(launch, folder, LARGE_RING_NAMES),
     kill: (folder, lease, kills) => killHolders(launch, folder, lease, kills),
     countHops: (folder, ms) => countHops(launch, folder, warmUpMs, ms),
   };
 }
 
-async function startService(launch: Launcher, folder: string): Promise<Service> {
-  const ring = await Ring.start(launch, folder, ["--json"]);
+async function startService(
+  launch: Launcher,
+  folder: string,
+  names: readonly string[],
+): Promise<Service> {
+  const ring = await Ring.start(launch, folder, ["--json"], names);
   return {
     clients: ring.nodes,
     runCommand: async () => {
@@ -106,19 +113,30 @@ class Ring {
   readonly nodes: readonly Node[];
 
   /** Resolves when all are in the ring. */
-  static async start(launch: Launcher, folder: string, args: readonly string[]): Promise<Ring> {
+  static async start(
+    launch: Launcher,
+    folder: string,
+    args: readonly string[],
+    names: readonly string[] = NAMES,
+  ): Promise<Ring> {
     const machines = `${folder}/machines`;
-    const ports = freePorts(NAMES.length);
-    const lines = NAMES.map((name, i) => `${name} 127.0.0.1:${ports[i]}\n`);
+    const ports = freePorts(names.length);
+    const lines = names.map((name, i) => `${name} 127.0.0.1:${ports[i]}\n`);
     await Deno.writeTextFile(machines, lines.join(""));
-    const ring = new Ring(launch, folder, machines, args);
-    await Promise.all(ring.nodes.map((node) => node.until(isWholeRing)));
+    const ring = new Ring(launch, folder, machines, args, names);
+    await Promise.all(ring.nodes.map((node) => node.until((line) => isWholeRing(line, names))));
     return ring;
   }
 
-  private constructor(launch: Launcher, folder: string, machines: string, args: readonly string[]) {
+  private constructor(
+    launch: Launcher,
+    folder: string,
+    machines: string,
+    args: readonly string[],
+    names: readonly string[],
+  ) {
     this.machines = machines;
-    this.nodes = NAMES.map((name) =>
+    this.nodes = names.map((name) =>
       new Node(
         launch(["tokenring", "--machines", machines, "--name", name, "--start", ...args]),
         { XDG_STATE_HOME: folder },
@@ -132,9 +150,9 @@ class Ring {
 }
 
 /** Whether a line says that all are in the ring, to a program or to people. */
-function isWholeRing(line: string): boolean {
-  const isView = line.startsWith('{"event":"view"') && line.includes(JSON.stringify(NAMES));
-  return isView || line === `In the ring: ${NAMES.slice(0, -1).join(", ")} and ${NAMES.at(-1)}`;
+function isWholeRing(line: string, names: readonly string[]): boolean {
+  const isView = line.startsWith('{"event":"view"') && line.includes(JSON.stringify(names));
+  return isView || line === `In the ring: ${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 }
 
 /** A node, and the driver of its prompt. */
