@@ -13,6 +13,7 @@ import type { FaultSpan } from "../../history/network_trace.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
 import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
+import { PlanOutcomes, type SkippedEvent } from "../../simulation/simulator/plan_outcomes.ts";
 import {
   type PlannedEvents,
   resolvePlan,
@@ -93,6 +94,7 @@ export interface RingSimulationResult extends WorldResult {
   readonly history: RingHistory;
   readonly faults: RingFaultCounts;
   readonly costs: Costs;
+  readonly skipped: readonly SkippedEvent[];
   /** Why the run didn't settle in time after healing; null if it did. */
   readonly unsettled: string | null;
 }
@@ -134,6 +136,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   #inFlightCount = 0;
   /** Crashes of nodes that held the token, or were about to create it. */
   readonly #tokenCrashes: TokenCrash[] = [];
+  readonly #planOutcomes = new PlanOutcomes();
   readonly #killedJobs: KilledJob[] = [];
   /** When datagrams were lost at random or by a planned drop. */
   readonly #lossTimes: Millis[] = [];
@@ -167,6 +170,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       size: nodes,
       links: regionLinks(options.regions),
       plan,
+      planOutcomes: this.#planOutcomes,
       random: randomStream(options, RANDOM_STREAMS.links),
       faults: { ...NO_FAULTS, ...faults },
       counts: this.counts,
@@ -301,6 +305,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       history,
       costs: ringCosts(history, options, datagramCount),
       faults: { ...this.counts, epochs: this.#epochsWithToken.size },
+      skipped: this.#planOutcomes.listSkipped(options),
       unsettled: this.#unsettledReason,
     };
   }
@@ -338,35 +343,47 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       self,
       next,
     );
-    for (let user = 0; user < users; user++) this.#addUser(node, "repeating");
+    for (let user = 0; user < users; user++) this.#addUser(node, null);
     this.#nodes.push(node);
   }
 
-  #addUser(node: SimulatedRingNode, kind: "repeating" | "planned"): SimulatedLockUser {
+  #addUser(node: SimulatedRingNode, onPlannedGrant: (() => void) | null): SimulatedLockUser {
     const random = randomStream(
       this.options,
       RANDOM_STREAMS.workload,
       node.self,
       node.users.length,
     );
-    const user = new SimulatedLockUser(this, random, node, kind);
+    const user = new SimulatedLockUser(this, random, node, onPlannedGrant);
     node.users.push(user);
     return user;
   }
 
   #schedulePlan(plan: PlannedEvents, injector: RingFaultInjector): void {
+    const outcomes = this.#planOutcomes;
     schedulePlan(plan, this.time, {
-      send: (self) => this.#addUser(this.#nodes[self]!, "planned").start(),
-      crash: (self) => {
+      send: (self, event) => {
+        outcomes.explain(event, "the node stopped, or the run ended, before the lock was granted");
+        this.#addUser(this.#nodes[self]!, () => outcomes.confirm(event)).start();
+      },
+      crash: (self, event) => {
+        // A node that is already down is kept down.
+        outcomes.confirm(event);
         this.#crashedByPlan.add(self);
         this.#nodes[self]!.wake(); // A sleeping machine would ignore the crash.
         this.#nodes[self]!.crash(0);
       },
-      restart: (self) => {
+      restart: (self, event) => {
         this.#crashedByPlan.delete(self);
         this.start(self);
+        if (this.#nodes[self]!.isRunning) outcomes.confirm(event);
+        else outcomes.explain(event, "the machines file didn't list the node");
       },
-      pause: (self, untilMs) => injector.pauseUntil(self, untilMs),
+      pause: (self, untilMs, event) => {
+        if (this.#nodes[self]!.isRunning) outcomes.confirm(event);
+        else outcomes.explain(event, "the node wasn't running");
+        injector.pauseUntil(self, untilMs);
+      },
       cut: (links, untilMs) => injector.cutFor(links, untilMs - this.time.nowMs),
       onSlowLinks: (links, untilMs) => this.spans.addLinkFault("clog", links, untilMs),
     });

@@ -42,7 +42,7 @@ export class SimulatedLockUser {
   readonly #world: RingWorld;
   readonly #random: Random;
   readonly #node: LockNode;
-  readonly #isPlanned: boolean;
+  readonly #onPlannedGrant: (() => void) | null;
   #hasRequested = false;
   #pendingRequest: LockRequestId | null = null;
   #hold: LockHold | null = null;
@@ -52,14 +52,23 @@ export class SimulatedLockUser {
   #actionId = 0;
 
   /**
-   * @param kind A `repeating` user keeps requesting the lock. A `planned` user requests it once, as
-   * soon as its node is up, and has no timeout.
+   * @param onPlannedGrant Null for a user that keeps requesting the lock. A planned user requests
+   * it once, as soon as its node is up, has no timeout, and calls this when it gets the lock.
    */
-  constructor(world: RingWorld, random: Random, node: LockNode, kind: "repeating" | "planned") {
+  constructor(
+    world: RingWorld,
+    random: Random,
+    node: LockNode,
+    onPlannedGrant: (() => void) | null,
+  ) {
     this.#world = world;
     this.#random = random;
     this.#node = node;
-    this.#isPlanned = kind === "planned";
+    this.#onPlannedGrant = onPlannedGrant;
+  }
+
+  get #isPlanned(): boolean {
+    return this.#onPlannedGrant !== null;
   }
 
   /** Whether the user neither waits for the lock nor holds it. */
@@ -118,6 +127,7 @@ export class SimulatedLockUser {
       return;
     }
     counts.grants++;
+    this.#onPlannedGrant?.();
     this.#pendingRequest = null;
     this.#world.record({ event: "granted", node: this.#node.self, request, fence });
     const hold = { request, leaseUntil, isCommandStarted: false };

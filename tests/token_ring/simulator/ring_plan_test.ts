@@ -22,7 +22,13 @@ function simulate(line: string, seed = 1) {
   const result = finish(new RingSimulation(options, (message) => sent.push(message)));
   assert.deepEqual(findRingViolations(result), [], `seed ${seed}`);
   const spans = result.spans.map(({ kind, at, end }) => `${kind} ${at}-${end}`);
-  return { sent, spans, history: result.history, requests: lockRequests(result.history) };
+  return {
+    sent,
+    spans,
+    history: result.history,
+    skipped: result.skipped,
+    requests: lockRequests(result.history),
+  };
 }
 
 Deno.test("a request at a paused node is granted after the pause, for four leases", () => {
@@ -85,4 +91,11 @@ Deno.test("a long outage excuses a killed job, and a short one kills none", () =
       .map(({ wasHolderHealthy }) => !wasHolderHealthy);
   assert.deepEqual(excuses("4s-5s"), [true]);
   assert.deepEqual(excuses("4s-4.4s"), []);
+});
+
+Deno.test("a planned request that is never granted is reported", () => {
+  const { skipped } = simulate(
+    "--users 0 --send 0@1s,1@2s --crash 1@3s --restart 1@4s --stop 2@5s-6s --drop 0/2@2s",
+  );
+  assert.deepEqual(skipped.map(({ action, process }) => [action, process]), [["send", 1]]);
 });
