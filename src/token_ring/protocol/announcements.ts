@@ -16,6 +16,7 @@ export class Announcements {
   /** When to send `want` next; Infinity if no request is waiting. */
   wantAt: Millis = Infinity;
   readonly #wantBackoff: Backoff;
+  #proxyWantAt: Millis = -Infinity;
   /** Until this time, the token will probably arrive without a `want`. */
   #tokenExpectedUntil: Millis = -Infinity;
   /** When the lock was last released here. */
@@ -77,6 +78,13 @@ export class Announcements {
 
   sentWant(now: Millis): void {
     this.wantAt = now + this.#wantBackoff.next();
+  }
+
+  /** Returns whether a `want` on behalf of a joining node is due, and if so records it. */
+  claimProxyWant(now: Millis): boolean {
+    if (now < this.#proxyWantAt) return false;
+    this.#proxyWantAt = now + this.#timing.wantMaxMs;
+    return true;
   }
 
   sentHello(isStarting: boolean, now: Millis): void {

@@ -6,7 +6,7 @@ import type { Millis } from "../../base/process.ts";
  * The command gets SIGTERM when this fraction of the lease is left. A larger margin would terminate
  * commands during an outage that they must survive; a smaller one would leave less time to clean up.
  */
-const SIGTERM_LEASE_FRACTION = 0.2;
+export const SIGTERM_LEASE_FRACTION = 0.2;
 
 /**
  * How long before the lease expires the command gets SIGKILL, capped at a fraction of the lease. A

@@ -77,16 +77,16 @@ interface Grant {
 /** Grants the lock to one request at a time. */
 export class LockGrants {
   readonly #outbox: TokenRingOutbox;
-  readonly #minRemainingLeaseMs: Millis;
+  readonly #minRemainingLeaseMs: () => Millis;
   readonly #lease: Lease;
   readonly queue = new LockQueue();
   #grant: Grant | null = null;
 
-  /** @param minRemainingLeaseMs The remaining lease that a grant needs. */
+  /** @param minRemainingLeaseMs Returns the remaining lease that a grant needs. */
   constructor(
     { size, leaseMs }: TokenRingOptions,
     outbox: TokenRingOutbox,
-    minRemainingLeaseMs: Millis,
+    minRemainingLeaseMs: () => Millis,
   ) {
     this.#outbox = outbox;
     this.#minRemainingLeaseMs = minRemainingLeaseMs;
@@ -137,7 +137,7 @@ export class LockGrants {
 
   /** Returns whether enough lease is left for a grant. */
   mayGrant({ epoch }: Token, now: Millis): boolean {
-    return this.#lease.expiresAt(epoch) - now >= this.#minRemainingLeaseMs;
+    return this.#lease.expiresAt(epoch) - now >= this.#minRemainingLeaseMs();
   }
 
   /** Makes the next grant wait for the replies to a new lease request. */

@@ -17,6 +17,9 @@ import {
   withSuccessor,
 } from "./ring_view.ts";
 
+/** An owner that can reach a joining node admits it before it has sent this many token requests. */
+const MAX_OUTSIDE_REQUESTS = 6;
+
 interface MachineState {
   /** 0 until the first message from the machine. */
   incarnation: number;
@@ -29,8 +32,12 @@ interface MachineState {
   isJoining: boolean;
   /** The incarnation that has left the ring; 0 if none has. */
   leftIncarnation: number;
+  /** When this node learned that the machine is waiting. */
+  waitingSince: Millis;
   /** When the machine's last token request (`want`) expires. */
   tokenRequestExpiresAt: Millis;
+  /** The token requests that it has sent from outside the view since it last owned the token. */
+  outsideRequestCount: number;
 }
 
 /** The next member, and the view to send with the token. */
@@ -73,7 +80,9 @@ export class Membership {
       wasSkipped: false,
       isJoining: false,
       leftIncarnation: 0,
+      waitingSince: -Infinity,
       tokenRequestExpiresAt: -Infinity,
+      outsideRequestCount: 0,
     }));
   }
 
@@ -87,6 +96,7 @@ export class Membership {
     if (machine.incarnation !== 0) RING_COVERAGE_POINTS.memberReplaced.hit();
     this.#reachability.reset(node);
     machine.incarnation = incarnation;
+    machine.outsideRequestCount = 0;
     machine.tokenRequestExpiresAt = -Infinity;
     this.#needsRevision = true;
   }
@@ -112,7 +122,25 @@ export class Membership {
   }
 
   recordTokenRequest(node: ProcessId, now: Millis): void {
-    this.#machines[node]!.tokenRequestExpiresAt = now + this.#timing.wantExpiryMs;
+    const machine = this.#machines[node]!;
+    if (machine.tokenRequestExpiresAt <= now) machine.waitingSince = now;
+    machine.tokenRequestExpiresAt = now + this.#timing.wantExpiryMs;
+  }
+
+  /**
+   * Records a token request from outside the view. Returns whether this node should request the
+   * token in order to admit the sender: the token may be skipping all members that can reach it.
+   */
+  recordOutsideRequest(node: ProcessId): boolean {
+    const isOverdue = ++this.#machines[node]!.outsideRequestCount >= MAX_OUTSIDE_REQUESTS;
+    return isOverdue && this.#view.members.length > SMALL_RING_SIZE && this.isMember;
+  }
+
+  /** Records that a machine has the token, and so isn't waiting for it. */
+  recordOwner(node: ProcessId): void {
+    const machine = this.#machines[node]!;
+    machine.tokenRequestExpiresAt = -Infinity;
+    machine.outsideRequestCount = 0;
   }
 
   // --- waiting nodes
@@ -124,6 +152,12 @@ export class Membership {
       if (this.#machines[members[i]!.node]!.tokenRequestExpiresAt > now) return true;
     }
     return false;
+  }
+
+  /** Returns whether a machine has replied very recently, and since it started to wait. */
+  hasJustReplied(node: ProcessId, now: Millis): boolean {
+    const since = Math.max(this.#machines[node]!.waitingSince, now - this.#timing.retryMs);
+    return this.#reachability.repliedAt(node) >= since;
   }
 
   /** Returns the given members that are waiting for the token. */
@@ -139,8 +173,8 @@ export class Membership {
   }
 
   /**
-   * Clears the token request of each node that the token is visiting or about to visit. A node
-   * repeats its request if necessary.
+   * Clears the token request of each node that the token is about to visit. A node repeats its
+   * request if necessary.
    */
   clearTokenRequests(nodes: readonly ProcessId[]): void {
     for (const node of nodes) this.#machines[node]!.tokenRequestExpiresAt = -Infinity;
@@ -205,24 +239,22 @@ export class Membership {
   }
 
   /**
-   * Returns the token's next hop, assuming that this node's successor is reachable.
+   * Returns the token's next hop, assuming that all members are reachable.
    *
    * @param isLeaving Whether this node removes itself from the view.
    */
   nextHop(token: Token, isLeaving: boolean, now: Millis): NextHop {
     const view = isLeaving ? this.#computeNextView(token, isLeaving, now) : token.view;
-    const successor = findSuccessor(token.view, this.#self, view);
-    if (view.members.length <= SMALL_RING_SIZE || !this.hasWaiters(now)) {
-      return { view, to: successor };
-    }
-    return { view, to: this.#skipIdleMembers(view, successor!, now) };
+    return { view, to: findSuccessor(token.view, this.#self, view) };
   }
 
   /**
    * Returns the first waiting member from `successor` on. The token stops before a suspected member
-   * instead, which may be waiting without this node's knowledge, and would starve if skipped.
+   * instead, which may be waiting without this node's knowledge, and would starve if skipped. In a
+   * small ring, or if no member is waiting, returns `successor`.
    */
-  #skipIdleMembers({ members }: RingView, successor: RingMember, now: Millis): RingMember {
+  nextWaitingMember({ members }: RingView, successor: RingMember, now: Millis): RingMember {
+    if (members.length <= SMALL_RING_SIZE || !this.hasWaiters(now)) return successor;
     const index = members.findIndex(({ node }) => node === successor.node);
     let to = successor;
     for (const member of [...members.slice(index), ...members.slice(0, index)]) {
@@ -230,7 +262,6 @@ export class Membership {
       to = member;
       if (this.#machines[member.node]!.tokenRequestExpiresAt > now) break;
     }
-    if (to.node !== successor.node) RING_COVERAGE_POINTS.idleMembersSkipped.hit();
     return to;
   }
 

@@ -12,7 +12,14 @@ import type { Acceptor } from "./acceptor.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import type { LockGrants } from "./lock_grants.ts";
 import type { Membership, NextHop } from "./membership.ts";
-import { GRANTS_PER_EPOCH, type Heartbeat, type HeartbeatAck, type Token } from "./messages.ts";
+import {
+  GRANTS_PER_EPOCH,
+  type Heartbeat,
+  type HeartbeatAck,
+  type RingMember,
+  type RingView,
+  type Token,
+} from "./messages.ts";
 import { broadcast, type TokenRingOutbox } from "./outbox.ts";
 import type { QuorumChecker } from "./quorum.ts";
 import type { Reachability } from "./reachability.ts";
@@ -59,7 +66,7 @@ export class HeartbeatSchedule {
     this.#dueAt = Math.min(this.#dueAt, Math.max(now, renewAt));
   }
 
-  /** Returns whether the lease was requested as recently as if the lock were in use. */
+  /** Returns whether the last heartbeat requested a lease, as recently as during a grant. */
   isRenewing(now: Millis): boolean {
     return now <= this.#leaseRequestedAt + this.#timing.leaseGapMs;
   }
@@ -68,7 +75,7 @@ export class HeartbeatSchedule {
   recordSent(requestsLease: boolean, now: Millis): void {
     this.#dueAt = now + this.#timing.heartbeatIntervalMs;
     this.#lastHeartbeatAt = now;
-    if (requestsLease) this.#leaseRequestedAt = now;
+    this.#leaseRequestedAt = requestsLease ? now : -Infinity;
   }
 
   /** Records a heartbeat from another node. */
@@ -238,7 +245,10 @@ export class TokenOwner {
   /** Returns the next hop, or null while the next member is being probed. */
   #chooseNextHop(isLeaving: boolean, now: Millis): NextHop | null {
     const hop = this.#membership.nextHop(this.#token, isLeaving, now);
-    if (hop.to === null || !this.#reachability.isSuspected(hop.to.node, now)) return hop;
+    if (hop.to === null) return hop;
+    if (!this.#reachability.isSuspected(hop.to.node, now)) {
+      return isLeaving ? hop : this.#skipIdleMembers(hop.view, hop.to, now);
+    }
     if (!this.#rules.checksSuccessor) return hop;
     this.#probe(hop.to.node, now);
     const { view, to } = this.#membership.firstReachableHop(this.#token, hop.view);
@@ -254,6 +264,20 @@ export class TokenOwner {
       return null;
     }
     return { view: isLeaving ? view : this.#membership.bypassUnreachable(view, to, now), to };
+  }
+
+  /** Returns the hop towards the next waiting member, or null while its receiver is being probed. */
+  #skipIdleMembers(view: RingView, successor: RingMember, now: Millis): NextHop | null {
+    const to = this.#membership.nextWaitingMember(view, successor, now);
+    if (to.node === successor.node) return { view, to };
+    // The token doesn't usually take this link, so a fault in it may have gone unnoticed.
+    if (!this.#membership.hasJustReplied(to.node, now)) {
+      this.#probe(to.node, now);
+      this.#stalledUntil = this.#reachability.retryAt(to.node);
+      return null;
+    }
+    RING_COVERAGE_POINTS.idleMembersSkipped.hit();
+    return { view, to };
   }
 
   /**

@@ -4,6 +4,7 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
+import { SIGTERM_LEASE_FRACTION } from "./guard_deadline.ts";
 import type { ListState, MachineId, RingView, Vote } from "./messages.ts";
 
 /** A node's history of machine lists at start-up. */
@@ -116,12 +117,17 @@ export const SMALL_RING_SIZE = 8;
 export type RingTiming = Readonly<ReturnType<typeof computeRingTiming>>;
 
 export function computeRingTiming(leaseMs: Millis) {
+  const leaseRetryMs = leaseMs / 30;
   return {
     /**
-     * The remaining lease that a grant needs, so that the lock's user can be warned before the
-     * lease expires.
+     * Returns the remaining lease that a grant needs, so that the next renewal is answered before
+     * the command gets SIGTERM. It is never more than a new lease has left when it is confirmed.
      */
-    leaseNeededMs: leaseMs / 4,
+    leaseNeededMs(roundTripMs: Millis): Millis {
+      const renewalMs = roundTripMs + 2 * leaseRetryMs;
+      const neededMs = SIGTERM_LEASE_FRACTION * leaseMs + renewalMs;
+      return Math.max(leaseMs / 4, Math.min(neededMs, safeLeaseMs(leaseMs) - renewalMs));
+    },
     /** The owner's heartbeat interval. Three heartbeats fit into a lease, so two may be lost. */
     heartbeatIntervalMs: safeLeaseMs(leaseMs) / 3,
     /** The delay of the first heartbeat after the token arrives. */
@@ -131,7 +137,7 @@ export function computeRingTiming(leaseMs: Millis) {
      * SIGTERM 0.6 leases after the last request that succeeded. An outage and a round trip may take
      * half a lease, and one interval is lost on each side of it, which leaves one for late timers.
      */
-    leaseRetryMs: leaseMs / 30,
+    leaseRetryMs,
     /** After a longer gap between lease requests, a grant waits for a new lease. */
     leaseGapMs: leaseMs / 20,
     /** How long a node retransmits its support after the last renewal. */
@@ -142,6 +148,8 @@ export function computeRingTiming(leaseMs: Millis) {
     heartbeatFreshMs: leaseMs * 0.4,
     /** The next member must acknowledge the token within this time. */
     handoverTimeoutMs: leaseMs * 0.4,
+    /** With a longer round trip, no lease is confirmed in time for a grant. */
+    roundTripMaxMs: leaseMs * 0.55,
     /** The range of a candidate's random delay before a retry, on top of a round trip. */
     campaignMinMs: leaseMs / 10,
     campaignMaxMs: leaseMs * 0.3,

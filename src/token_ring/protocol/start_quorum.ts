@@ -8,11 +8,16 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { ListReport } from "./messages.ts";
+import type { ListReport, Propose } from "./messages.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
 import type { TokenRingOptions } from "./ring_options.ts";
 
 const QUERY_INTERVAL_MS: Millis = 250;
+
+interface DeferredProposal {
+  readonly from: ProcessId;
+  readonly message: Propose;
+}
 
 export class StartQuorum {
   readonly #options: TokenRingOptions;
@@ -20,6 +25,7 @@ export class StartQuorum {
   readonly #unreportedNodes = new Set<ProcessId>();
   #isRequired: boolean;
   #nextQueryAt: Millis;
+  #deferredProposal: DeferredProposal | null = null;
 
   constructor(options: TokenRingOptions, outbox: TokenRingOutbox, now: Millis) {
     const { self, size, startQuorum } = options;
@@ -65,10 +71,20 @@ export class StartQuorum {
     }
   }
 
-  receiveReport(from: ProcessId, { toIncarnation, isEstablished, previous }: ListReport): void {
-    // A previous list of the sender may still be granting the lock.
-    if (toIncarnation !== this.#options.incarnation || previous.length > 0) return;
+  /** Keeps the latest vote request, since its candidate may not repeat it for a third of a lease. */
+  defer(proposal: DeferredProposal): void {
+    this.#deferredProposal = proposal;
+  }
+
+  /** Returns the deferred vote request if this report ends the wait; otherwise null. */
+  receiveReport(
+    from: ProcessId,
+    { toIncarnation, isEstablished, previous }: ListReport,
+  ): DeferredProposal | null {
+    if (!this.isWaiting || toIncarnation !== this.#options.incarnation) return null;
+    if (previous.length > 0) return null; // One of those lists may still be granting the lock.
     if (isEstablished) this.end();
     else this.#unreportedNodes.delete(from);
+    return this.isWaiting ? null : this.#deferredProposal;
   }
 }

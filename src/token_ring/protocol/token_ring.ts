@@ -33,6 +33,7 @@ import {
   type HeartbeatAck,
   type Hello,
   isPreVote,
+  type ListReport,
   type MachineId,
   type MachineList,
   PRE_VOTE_EPOCH,
@@ -113,7 +114,7 @@ export class TokenRing {
     this.#timing = timing;
     this.#lastMessageAt = now;
     this.#acceptor = new Acceptor(leaseMs, vote, isQuarantined, now, rules);
-    this.#roundTrips = new RoundTrips(size, timing.handoverTimeoutMs);
+    this.#roundTrips = new RoundTrips(size, timing.roundTripMaxMs);
     this.#supportRetransmitter = new SupportRetransmitter(outbox, timing);
     const rank = (now: Millis) =>
       this.#membership.electionRank(this.#location.owner, this.#grants.hasWaitingRequests, now);
@@ -135,7 +136,11 @@ export class TokenRing {
     this.#membership = new Membership(options, outbox, timing, this.#reachability);
     this.#quorum = new QuorumChecker(options, outbox, timing, this.#reachability, probe);
     this.#location = new TokenLocation(self);
-    this.#grants = new LockGrants(options, outbox, timing.leaseNeededMs);
+    this.#grants = new LockGrants(
+      options,
+      outbox,
+      () => timing.leaseNeededMs(this.#roundTrips.longestMs),
+    );
     this.#announcements = new Announcements(timing, now);
     this.#owner = new TokenOwner(options, outbox, {
       timing,
@@ -328,9 +333,7 @@ export class TokenRing {
         this.#listChange.receiveQuery(from, message, now, this.#startQuorum.isWaiting);
         break;
       case "report":
-        this.#listChange.receiveReport(from, message, now);
-        this.#startQuorum.receiveReport(from, message);
-        this.#election.raiseEpochFloor(message.floor);
+        this.#receiveReport(from, message, now);
         break;
       case "token":
         this.#receiveToken(from, message, now);
@@ -409,6 +412,13 @@ export class TokenRing {
       (type === "renew" && this.#listChange.endsWaitOnToken);
   }
 
+  #receiveReport(from: ProcessId, report: ListReport, now: Millis): void {
+    this.#listChange.receiveReport(from, report, now);
+    this.#election.raiseEpochFloor(report.floor);
+    const proposal = this.#startQuorum.receiveReport(from, report);
+    if (proposal !== null) this.receive(proposal.from, proposal.message, now);
+  }
+
   #receiveToken(from: ProcessId, { toIncarnation, token }: TokenMessage, now: Millis): void {
     if (toIncarnation !== this.#options.incarnation) {
       return RING_COVERAGE_POINTS.tokenMisaddressed.hit();
@@ -478,8 +488,16 @@ export class TokenRing {
       if (this.#grants.isInUse) this.#owner.sendHeartbeatTo(from, now);
     } else {
       this.#receiveHello(from, message, now);
+      if (this.#membership.recordOutsideRequest(from)) this.#requestTokenFor(from, now);
     }
     this.#membership.recordTokenRequest(from, now);
+  }
+
+  /** Requests the token in order to admit a node, which must have replied when the token arrives. */
+  #requestTokenFor(joiner: ProcessId, now: Millis): void {
+    this.#probe(joiner, now);
+    if (this.#isLeaving || !this.#announcements.claimProxyWant(now)) return;
+    this.#broadcast({ ...this.#hello, type: "want" });
   }
 
   #receiveHello(from: ProcessId, { incarnation, next }: Hello | Want, now: Millis): void {
@@ -532,7 +550,7 @@ export class TokenRing {
     if (isNewView && isOutsideRing && this.#isLeaving) this.#finishLeaving();
     this.#owner.heartbeats.recordReceived(now);
     this.#location.recordOwner(from, fence);
-    this.#membership.clearTokenRequests([from]);
+    this.#membership.recordOwner(from);
     if (fence !== null && this.#grants.hasWaitingRequests) this.#outbox.busy(from, fence);
   }
 
@@ -548,7 +566,7 @@ export class TokenRing {
 
   #receivePropose(from: ProcessId, message: Propose, now: Millis): void {
     if (isPreVote(message)) return this.#replyToPreVote(from, message, now);
-    if (this.#startQuorum.isWaiting) return; // The candidate repeats its request.
+    if (this.#startQuorum.isWaiting) return this.#startQuorum.defer({ from, message });
     const { epoch, lastToken: candidateVersion } = message;
     const { latestVersion } = this.#location;
     const isOutdated = this.#location.isOutdated(candidateVersion);
@@ -580,7 +598,8 @@ export class TokenRing {
   /** @param lastToken The latest token that the candidate has seen. */
   #storeVote(vote: Vote, lastToken: TokenVersion): void {
     this.#outbox.storeVote(vote);
-    const isFirstToken = lastToken.epoch === 0 && !this.#listChange.isEstablished;
+    const isFirstToken = lastToken.epoch === 0 && !this.#listChange.isEstablished &&
+      this.#options.history?.isUsed !== true;
     if (isFirstToken) this.#firstTokenDelay.recordVote();
   }
 

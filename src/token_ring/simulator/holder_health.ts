@@ -15,6 +15,7 @@ const TOLERATED_LOSS_RATE = 0.05;
 /** A command that has just been killed. */
 interface Holder {
   readonly node: ProcessId;
+  readonly startedAt: Millis;
   readonly at: Millis;
   /** The size of the holder's machine list. */
   readonly listSize: number;
@@ -24,10 +25,11 @@ interface Holder {
 
 /**
  * Returns whether the holder was running, and in contact with a majority, for the last lease, apart
- * from an outage shorter than half a lease less a round trip.
+ * from an outage shorter than half a lease less a round trip, or one that ended before the command
+ * started.
  */
 export function wasHolderHealthy(
-  { node, at, listSize, peers }: Holder,
+  { node, startedAt, at, listSize, peers }: Holder,
   spans: readonly FaultSpan[],
   options: RingSimulationOptions,
 ): boolean {
@@ -42,22 +44,14 @@ export function wasHolderHealthy(
   const outageLimitMs = shortestLeaseMs / 2 - longestRoundTripMs(options) -
     dropPlan.length * computeRingTiming(leaseMs).leaseRetryMs;
   const supporters = peers.filter(wasRunning).filter((peer) => {
-    const outageMs = outageBetweenMs(node, peer, recentSpans, at);
-    return outageMs < outageLimitMs && (outageMs === 0 || lossRate === 0);
+    const outages = recentSpans.filter((span) => affectsLink(span, node, peer));
+    if (outages.length === 0) return true;
+    const endAt = Math.max(...outages.map(({ end }) => end ?? at));
+    return lossRate === 0 && (endAt <= startedAt || endAt - outages[0]!.at < outageLimitMs);
   });
-  return supporters.length + 1 >= majoritySize(listSize);
+  return outageLimitMs > 0 && supporters.length + 1 >= majoritySize(listSize);
 }
 
-/** Returns the time from the first fault of the links between two nodes to the end of the last. */
-function outageBetweenMs(
-  a: ProcessId,
-  b: ProcessId,
-  spans: readonly FaultSpan[],
-  now: Millis,
-): Millis {
-  const outages = spans.filter(({ links }) =>
-    links.some(({ from, to }) => (from === a && to === b) || (from === b && to === a))
-  );
-  if (outages.length === 0) return 0;
-  return Math.max(...outages.map(({ end }) => end ?? now)) - outages[0]!.at;
+function affectsLink({ links }: FaultSpan, a: ProcessId, b: ProcessId): boolean {
+  return links.some(({ from, to }) => (from === a && to === b) || (from === b && to === a));
 }

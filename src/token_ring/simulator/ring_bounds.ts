@@ -5,10 +5,11 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { FaultSpan } from "../../history/network_trace.ts";
+import type { Link } from "../../simulation/simulator/fault_schedule.ts";
 import { regionLinks } from "../../simulation/simulator/regions.ts";
 import type { HolderCrash, Period, RingBounds } from "../history/ring_history.ts";
 import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
-import { computeRingTiming } from "../protocol/ring_options.ts";
+import { computeRingTiming, SMALL_RING_SIZE } from "../protocol/ring_options.ts";
 import {
   PLANNED_HOLD_LEASES,
   RECOVERY_LEASES,
@@ -26,6 +27,9 @@ const SAFETY_FACTOR = 1.2;
 
 /** One exponential delay in 150 exceeds this multiple of its mean. */
 const SLOW_DELAY_RATIO = 5;
+
+/** A ring must mask this many losses between two nodes in a lease. More may look like a failure. */
+const MASKED_LOSSES = 2;
 
 /** With longer round trips, a handover of the token may time out after a single loss. */
 const MAX_ROUND_TRIP_LEASES = 0.3;
@@ -53,7 +57,8 @@ export function ringBounds(
   );
   const hopMs = maxDelayMs + timerDelayMaxMs;
   return {
-    hopMs: SAFETY_FACTOR * hopMs,
+    // A hop that skips members may start with a probe.
+    hopMs: SAFETY_FACTOR * hopMs * (options.nodes > SMALL_RING_SIZE ? 3 : 1),
     // One round trip to the supporters.
     grantMs: SAFETY_FACTOR * (leaseRetryMs + 2 * hopMs),
     // The first token request may arrive while the token is in flight, and be missed.
@@ -103,21 +108,24 @@ export function isBenignNetwork(options: RingSimulationOptions): boolean {
     reorderRate + lateDuplicateRate + listChanges === 0;
 }
 
-/**
- * Returns the faults in order of their start, with a cut for each burst of lost datagrams. A ring
- * must mask a single loss, but several within a lease may look like a failure.
- *
- * @param lossTimes When datagrams were lost, in order.
- */
+/** A datagram that was lost at random, or by a planned drop. */
+export interface Loss extends Link {
+  readonly at: Millis;
+}
+
+/** Returns the faults in order of their start, with a cut for each burst of lost datagrams. */
 export function withLossBursts(
   spans: readonly FaultSpan[],
-  lossTimes: readonly Millis[],
-  { leaseMs }: RingSimulationOptions,
+  losses: readonly Loss[],
+  { leaseMs, nodes }: RingSimulationOptions,
 ): FaultSpan[] {
   const faults = [...spans];
-  for (const [index, end] of lossTimes.entries()) {
-    const at = lossTimes[index - 1] ?? -Infinity;
-    if (end < at + leaseMs) faults.push({ kind: "cut", process: null, links: [], at, end });
+  const pairOf = ({ from, to }: Loss) => Math.min(from, to) * nodes + Math.max(from, to);
+  for (const pairLosses of Map.groupBy(losses, pairOf).values()) {
+    for (const [index, { at: end }] of pairLosses.entries()) {
+      const at = pairLosses[index - MASKED_LOSSES]?.at ?? -Infinity;
+      if (end < at + leaseMs) faults.push({ kind: "cut", process: null, links: [], at, end });
+    }
   }
   return faults.sort((a, b) => a.at - b.at);
 }
@@ -130,13 +138,13 @@ function crashRecoveryMs(options: RingSimulationOptions): Millis {
 /** Returns how much lost datagrams may prolong the recovery from a crash: one retry for each. */
 function lossRetriesMs(
   crashAt: Millis,
-  lossTimes: readonly Millis[],
+  losses: readonly Loss[],
   options: RingSimulationOptions,
 ): Millis {
   const retryMs = computeRingTiming(options.leaseMs).campaignMaxMs + longestRoundTripMs(options);
   const dueAt = crashAt + crashRecoveryMs(options);
   let retriesMs = 0;
-  for (const at of lossTimes) if (at >= crashAt && at < dueAt + retriesMs) retriesMs += retryMs;
+  for (const { at } of losses) if (at >= crashAt && at < dueAt + retriesMs) retriesMs += retryMs;
   return retriesMs;
 }
 
@@ -158,7 +166,7 @@ export interface TokenCrash {
 export function checkableCrashes(
   crashes: readonly TokenCrash[],
   spans: readonly FaultSpan[],
-  lossTimes: readonly Millis[],
+  losses: readonly Loss[],
   options: RingSimulationOptions,
 ): HolderCrash[] {
   const { leaseMs } = options;
@@ -174,7 +182,7 @@ export function checkableCrashes(
       faultFreeUntil = Math.min(faultFreeUntil, span.at);
     }
     if (faultFreeUntil <= at) return [];
-    return [{ node, at, faultFreeUntil, retriesMs: lossRetriesMs(at, lossTimes, options) }];
+    return [{ node, at, faultFreeUntil, retriesMs: lossRetriesMs(at, losses, options) }];
   });
 }
 

@@ -40,6 +40,7 @@ import { wasHolderHealthy } from "./holder_health.ts";
 import {
   checkableCrashes,
   faultFreePeriods,
+  type Loss,
   plannedHoldMs,
   regionDelays,
   ringBounds,
@@ -138,8 +139,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   readonly #tokenCrashes: TokenCrash[] = [];
   readonly #planOutcomes = new PlanOutcomes();
   readonly #killedJobs: KilledJob[] = [];
-  /** When datagrams were lost at random or by a planned drop. */
-  readonly #lossTimes: Millis[] = [];
+  readonly #losses: Loss[] = [];
   /** The longest delay of a datagram after healing. */
   #maxDelayMs: Millis = 0;
   /** The number of datagrams sent by the start and by the end of the load phase. */
@@ -246,7 +246,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       });
     });
     const isLost = arrivesAtMs === null && !this.#network.isCut(from, to);
-    if (isLost && this.#lossTimes.at(-1) !== this.time.nowMs) this.#lossTimes.push(this.time.nowMs);
+    if (isLost) this.#losses.push({ from, to, at: this.time.nowMs });
     this.#onSend?.({ from, to, message, sentAtMs: this.time.nowMs, arrivesAtMs });
   }
 
@@ -294,7 +294,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       skipsIdleMembers: options.nodes > SMALL_RING_SIZE,
       killedJobs: this.#killedJobs,
       bounds: ringBounds(options, this.#maxDelayMs, processCount),
-      crashes: checkableCrashes(this.#tokenCrashes, this.spans.all, this.#lossTimes, options),
+      crashes: checkableCrashes(this.#tokenCrashes, this.spans.all, this.#losses, options),
       faultFreePeriods: faultFreePeriods(this.#faultsAndLossBursts, options),
       ...(this.#minorityOutcome !== null && { persistentFault: this.#minorityOutcome }),
       finalStates: this.#nodes.map(({ ringState }) => ringState),
@@ -322,7 +322,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   }
 
   get #faultsAndLossBursts(): FaultSpan[] {
-    return withLossBursts(this.spans.all, this.#lossTimes, this.options);
+    return withLossBursts(this.spans.all, this.#losses, this.options);
   }
 
   /** The longest total time for which the lock is held if every user holds it once. */
@@ -414,13 +414,13 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   }
 
   /** Called when the guard at a node sends SIGTERM to its command. */
-  onJobKilled(node: ProcessId): void {
+  onJobKilled(node: ProcessId, startedAt: Millis): void {
     const at = this.time.nowMs;
     const holder = this.#nodes[node]!;
     const peers = holder.machines.filter((peer) =>
       peer !== node && this.#nodes[peer]!.maySupport(holder)
     );
-    const job = { node, at, peers, listSize: holder.machines.length };
+    const job = { node, startedAt, at, peers, listSize: holder.machines.length };
     const wasHealthy = wasHolderHealthy(job, this.spans.all, this.options);
     this.#killedJobs.push({ node, at, wasHolderHealthy: wasHealthy });
   }

@@ -46,6 +46,6 @@ export interface RingWorld {
   start(self: ProcessId): void;
   onTrigger(trigger: Trigger, self: ProcessId, partner: ProcessId | null): void;
   onTokenLost(node: ProcessId, outageAt: Millis | null): void;
-  onJobKilled(node: ProcessId): void;
+  onJobKilled(node: ProcessId, startedAt: Millis): void;
   onExit(self: ProcessId): void;
 }

@@ -196,16 +196,16 @@ export class SimulatedLockUser {
   #startCommand(hold: LockHold): void {
     if (hold.isCommandStarted || this.#node.clock.now > this.#guardDeadline(hold).startBy) return;
     hold.isCommandStarted = true;
-    this.#scheduleSigterm(hold);
+    this.#scheduleSigterm(hold, this.#world.time.nowMs);
   }
 
-  #scheduleSigterm(hold: LockHold): void {
+  #scheduleSigterm(hold: LockHold, startedAt: Millis): void {
     const { leaseUntil } = hold;
     const termAt = this.#node.clock.toVirtualTime(this.#guardDeadline(hold).termAt);
     this.#world.time.at(Math.max(termAt, this.#world.time.nowMs), () => {
       if (this.#hold !== hold) return;
-      if (hold.leaseUntil > leaseUntil) this.#scheduleSigterm(hold);
-      else this.#world.onJobKilled(this.#node.self);
+      if (hold.leaseUntil > leaseUntil) this.#scheduleSigterm(hold, startedAt);
+      else this.#world.onJobKilled(this.#node.self, startedAt);
     });
   }
 

@@ -46,7 +46,7 @@ function lockAtNode(): { grants: LockGrants; outputs: unknown[][] } {
     busy: record("busy"),
     left: record("left"),
   };
-  return { grants: new LockGrants(OPTIONS, outbox, NEEDED_MS), outputs };
+  return { grants: new LockGrants(OPTIONS, outbox, () => NEEDED_MS), outputs };
 }
 
 /** Two of three support the token since then. */

@@ -110,13 +110,13 @@ Deno.test("a holder that has been silent for a lease is no longer reported", () 
   assert.deepEqual([owner, fence], [null, null]);
 });
 
-Deno.test("in a ring of 30, a free lock takes one hop and two round trips", () => {
+Deno.test("in a ring of 30, a free lock takes one hop and three round trips", () => {
   const ring = distantRing(30, 310);
   ring.unlock(29, hold(ring, 29));
   for (const node of [28, 13, 12]) {
     ring.run(500);
     const hopsBefore = ring.of("arrived").length;
-    ring.runUntilGranted([[node, ring.lock(node, 1)]], 2 * 310 + 1);
+    ring.runUntilGranted([[node, ring.lock(node, 1)]], 3 * 310 + 1);
     assert.equal(ring.of("arrived").length, hopsBefore + 1);
   }
 });
@@ -134,4 +134,41 @@ Deno.test("in a large ring, a node that the busy nodes can't hear doesn't starve
     ring.runUntilGranted([[waiter, held = next]]);
   }
   assert.ok(ring.isGranted(6, unheard));
+});
+
+Deno.test("in a large ring, idle members admit a node that the busy ones can't hear", () => {
+  const ring = distantRing(10, 2);
+  ring.fate = (from, to) => from === 6 && (to === 5 || to === 7) ? [] : [1];
+  let held = hold(ring, 5);
+  let unheard;
+  for (let turn = 0; turn < 60; turn++) {
+    if (turn === 30) unheard = ring.lock(6, 1);
+    const [holder, waiter] = turn % 2 === 0 ? [5, 7] : [7, 5];
+    const next = ring.lock(waiter);
+    ring.run(100);
+    ring.unlock(holder, held);
+    ring.runUntilGranted([[waiter, held = next]]);
+  }
+  assert.ok(ring.isGranted(6, unheard));
+});
+
+Deno.test("the token doesn't skip members over a broken link", () => {
+  const ring = distantRing(12, 2);
+  ring.runUntil(() => ring.ring(1).details.hasToken, 20_000);
+  ring.runUntil(() => ring.ring(2).details.hasToken);
+  ring.fate = (from, to) => from === 2 && to === 8 ? [] : [1];
+  hold(ring, 8);
+  assert.deepEqual(epochsOf(ring), [1]);
+});
+
+Deno.test("after an outage, no job starts on a lease that is almost spent", () => {
+  for (let outageMs = 400; outageMs < 800; outageMs += 25) {
+    const ring = distantRing(3, 310);
+    ring.unlock(0, hold(ring, 0));
+    ring.run(400);
+    const startAt = ring.now + 90;
+    ring.fate = () => ring.now >= startAt && ring.now < startAt + outageMs ? [] : [155];
+    hold(ring, 0);
+    assertJobSurvives(ring, 0, LEASE_MS);
+  }
 });

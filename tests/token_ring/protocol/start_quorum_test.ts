@@ -70,3 +70,11 @@ Deno.test("a change from a list that never had a token doesn't count as a start"
   assert.equal(ring.ring(0).listWait, null);
   assert.deepEqual(ring.of("stored"), []);
 });
+
+Deno.test("a vote request that arrives during the wait needn't be repeated", () => {
+  const ring = new VirtualRing({ size: 3, absent: [2], leaseMs: 60_000, nodeOptions: () => ALL });
+  ring.run(1100);
+  ring.boot(2);
+  ring.start(2);
+  assertServed(ring, [2], 1000);
+});
