@@ -42,7 +42,10 @@ import {
   type StartMessage,
 } from "./guard_protocol.ts";
 
-/** The time between SIGTERM and SIGKILL, unless the lease expires earlier. */
+/**
+ * The time between SIGTERM and SIGKILL for processes that outlive mpcomm, the guard or the command,
+ * unless the lease expires earlier.
+ */
 export const KILL_GRACE_MS: Millis = 500;
 
 /** How often to look for new processes during termination. */
@@ -216,16 +219,16 @@ class Guard {
       return;
     }
     this.#report({ type: "ending" });
-    this.#terminate();
+    this.#terminate(this.#msUntilKill);
   }
 
   /** Terminates all processes of the command: SIGTERM, then SIGKILL for any that remain. */
-  #terminate(): void {
+  #terminate(graceMs: Millis = KILL_GRACE_MS): void {
     if (this.#isTerminating) return;
     this.#isTerminating = true;
     if (this.#child === null) return; // The command will never start.
     this.#scheduleKill(this.#msUntilKill);
-    void this.#sendSigterm();
+    void this.#sendSigterm(graceMs);
   }
 
   #scheduleKill(delayMs: Millis): void {
@@ -241,11 +244,11 @@ class Guard {
    * later. Lists the processes first, because a process can't be found once its parent has exited.
    * Listing is slow on a busy machine, and may use up to half of the remaining time.
    */
-  async #sendSigterm(): Promise<void> {
+  async #sendSigterm(graceMs: Millis): Promise<void> {
     const listTimeoutMs = Math.max(POLL_INTERVAL_MS, this.#msUntilKill / 2);
     let groups = await Promise.race([this.#listOtherGroups(), pause(listTimeoutMs)]);
     signalAndResumeGroup(Deno.pid, "SIGTERM");
-    this.#scheduleKill(KILL_GRACE_MS);
+    this.#scheduleKill(graceMs);
     for (;;) {
       for (const group of groups ?? []) {
         if (this.#signaledGroups.has(group)) continue;

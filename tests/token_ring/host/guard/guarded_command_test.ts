@@ -115,6 +115,18 @@ test("a command whose lease isn't extended may exit by itself on SIGTERM", async
   if (!isTooLate) assert.equal(await run.witness.end(), "asked\n");
 });
 
+test("a longer lease leaves the command more time after SIGTERM", async () => {
+  using lateness = new Lateness();
+  await using run = await GuardedScript.run(
+    'trap "sleep 0.7; exit 5" TERM; sleep 60 & wait',
+    20_000,
+  );
+  const { code, terminatedBy } = await run.ended;
+  assert.equal(terminatedBy, "lease");
+  // Of the 3.9 s until SIGKILL, a busy machine may spend half on listing the processes.
+  if (lateness.toleratedMs < 1000) assert.equal(code, 5);
+});
+
 test("extensions keep the command alive", async () => {
   const leaseMs = 4500;
   await using run = await GuardedScript.run("sleep 5; echo done >&9", leaseMs);
