@@ -642,14 +642,14 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   /** The machines that are in contact with this node's ring, including this one. */
   get #reachableNodes(): ProcessId[] {
     const { machines, self } = this.#options;
-    const { hasQuorum, view, owner } = this.#ring.status;
+    const { hasQuorum, view, owner, fence } = this.#ring.status;
     const now = performance.now();
     const isActive = (node: ProcessId) => node === self || this.#activity.isActive(node, now);
     const members = view.members.map(({ node }) => node);
     // A node outside a working ring exchanges messages with all machines. Inside one, only the
-    // token's owner does, and the others rely on its view.
+    // token's owner does, and the others rely on its view unless the lock is held.
     if (!hasQuorum || !members.includes(self)) return [...machines.keys()].filter(isActive);
-    if (owner !== self) return members;
+    if (owner !== self && fence === null) return members;
     return members.filter((node) => isActive(node) || !this.#ring.isAwaited(node));
   }
 

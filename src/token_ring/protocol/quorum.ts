@@ -91,13 +91,17 @@ export class QuorumChecker {
     this.#finishCheckIfMajorityReplied(now);
   }
 
-  /** Starts a check, or repeats its probes. */
-  tick(now: Millis): void {
+  /**
+   * Starts a check, or repeats its probes.
+   *
+   * @param isLockHeld If so, all machines are probed, because no moving token finds the failed ones.
+   */
+  tick(isLockHeld: boolean, now: Millis): void {
     if (now < this.#deadline) return;
     if (this.#checkStartedAt !== null) return this.#retry(this.#checkStartedAt, now);
     const repliedAt = (node: ProcessId) => Math.max(-Number.MAX_VALUE, this.#repliedAt(node));
     const latestFirst = this.#peers.toSorted((a, b) => repliedAt(b) - repliedAt(a));
-    const targets = this.#hasQuorum === true
+    const targets = this.#hasQuorum === true && !isLockHeld
       ? latestFirst.slice(0, this.#repliesNeeded)
       : latestFirst;
     for (const node of targets) this.#probe(node, now);

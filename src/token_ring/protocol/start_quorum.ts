@@ -9,7 +9,7 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { ListReport, Propose } from "./messages.ts";
-import type { TokenRingOutbox } from "./outbox.ts";
+import { broadcast, type TokenRingOutbox } from "./outbox.ts";
 import type { TokenRingOptions } from "./ring_options.ts";
 
 const QUERY_INTERVAL_MS: Millis = 250;
@@ -61,14 +61,12 @@ export class StartQuorum {
     this.#unreportedNodes.clear();
   }
 
-  /** Queries the missing nodes, if that is due. */
+  /** Queries all nodes if that is due, so that the status shows which of them still answer. */
   tick(now: Millis): void {
     if (now < this.deadline) return;
     this.#nextQueryAt = now + QUERY_INTERVAL_MS;
     const { incarnation } = this.#options;
-    for (const node of this.#unreportedNodes) {
-      this.#outbox.send(node, { type: "query", incarnation, isChanging: false });
-    }
+    broadcast({ type: "query", incarnation, isChanging: false }, this.#options, this.#outbox);
   }
 
   /** Keeps the latest vote request, since its candidate may not repeat it for a third of a lease. */

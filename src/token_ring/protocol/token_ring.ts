@@ -650,7 +650,7 @@ export class TokenRing {
     if (this.#isWaitingForList) this.#endListWait(now);
     if (this.#startQuorum.isWaiting) this.#advanceStartWait(now);
     this.#grants.revokeIfExpired(now);
-    this.#quorum.tick(now);
+    this.#quorum.tick(this.#location.fence !== null, now);
     this.#supportRetransmitter.tick(now);
     this.#dropSupersededToken(now);
     if (this.#location.here !== null) this.#runOwner(now);

@@ -122,6 +122,7 @@ test("a node that crashes while the lock is held is missed until it returns", as
   await c.end();
   await a.reaches(working(2), ["RingNodeMissed"]);
   await untilStatus(ring, "a", /in the ring: (a and b|b and a);/);
+  await untilStatus(ring, "b", /in the ring: (a and b|b and a);/);
   ring.start("c");
   await a.reaches(working(3), []);
   await a.assertAlerts();

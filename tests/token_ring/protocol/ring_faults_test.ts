@@ -346,3 +346,12 @@ Deno.test("a promise redirected to another candidate creates no second token", (
     }
   }
 });
+
+Deno.test("every node notices a machine that crashes while the lock is held", () => {
+  const ring = startedRing(5);
+  hold(ring, 0);
+  ring.kill(4);
+  ring.runUntil(() => ring.running.every((node) => ring.ring(node).isAwaited(4)), 7 * LEASE_MS);
+  ring.boot(4);
+  ring.runUntil(() => ring.running.every((node) => !ring.ring(node).isAwaited(4)), 2 * LEASE_MS);
+});

@@ -78,3 +78,20 @@ Deno.test("a vote request that arrives during the wait needn't be repeated", () 
   ring.start(2);
   assertServed(ring, [2], 1000);
 });
+
+Deno.test("nodes that wait for the start quorum keep hearing from each other", () => {
+  const ring = startWithoutLastNode(() => ALL);
+  ring.start(1);
+  ring.run(10_000);
+  const receivers = new Set();
+  ring.fate = (_, to) => (receivers.add(to), [1]);
+  ring.run(1000);
+  assert.deepEqual(receivers, new Set([0, 1, 2]));
+});
+
+Deno.test("a node that has been in the ring without voting doesn't report a first start", () => {
+  const history = { ...NEW_HISTORY, isUsed: true };
+  const ring = startWithoutLastNode(() => ({ history, firstTokenDelayMs: 1000 }));
+  assertServed(ring, [0, 1]);
+  assert.deepEqual(ring.of("started without"), []);
+});
