@@ -199,6 +199,7 @@ import "./gossip/protocol/gossip_node_test.ts";
 import "./gossip/protocol/lag_free_clock_test.ts";
 import "./gossip/protocol/member_table_test.ts";
 import "./gossip/protocol/membership_test.ts";
+import "./gossip/protocol/neighbors_test.ts";
 import "./gossip/protocol/own_record_test.ts";
 import "./gossip/protocol/pull_limiter_test.ts";
 import "./gossip/protocol/receipts_test.ts";

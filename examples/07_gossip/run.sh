@@ -1,5 +1,5 @@
 #!/bin/sh
-# Four nodes form a tree: each one adds one other node, and soon all know each other. Each says a
+# Four nodes form a tree: each one adds one other node, and rumors follow these links. Each says a
 # word, and all hear every word. Then one is killed; the others notice, and say something. When it is
 # started again, it gets everything that it missed: look at "dot is gone" in what Dot has heard.
 dir=$(mktemp -d)
@@ -24,7 +24,7 @@ until_lines() {
 start_node() {
   rm -f "$dir/$1.in"
   mkfifo "$dir/$1.in"
-  mpcomm gossip --machines "$dir/machines" --name "$1" ${2:+--peers "$2"} --json --quiet \
+  mpcomm gossip --machines "$dir/machines" --name "$1" --neighbors ${2:+--add "$2"} --json --quiet \
     <>"$dir/$1.in" >"$dir/$1.out" 2>&1 &
   nodes="$nodes $!"
 }
@@ -72,7 +72,7 @@ until_lines 1 ada '"dot","state":"down"'
 say ada "dot is gone"
 until_lines 5 cem '"rumor"'
 
-start_node dot
+start_node dot ben
 until_lines 5 dot '"rumor"'
 echo "Dot is back, and has heard:"
 heard dot

@@ -89,6 +89,9 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
   "reachable": "failure detector accuracy",
   "exchanges": "anti-entropy correctness",
   "schedule": "anti-entropy schedule",
+  "neighbors": "gossip only among neighbors",
+  "earlier": "marking of earlier rumors",
+  "apart": "network isolation",
 
   // The workloads of `mpcomm test`
   "protocol": "protocol conformance",
@@ -119,7 +122,9 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
   "strict-serializable": "strict serializability",
 }));
 
-/** Returns a property's title. An unknown ID, as in a file from a later release, is its own title. */
+/**
+ * Returns a property's title. An unknown ID, as in a file from a later release, is its own title.
+ */
 export function propertyTitle(id: string): string {
   return PROPERTY_TITLES.get(id) ?? id;
 }

@@ -1,10 +1,12 @@
 /** Checks the history of a gossip network. */
 
 import type { GossipHistory } from "../history/gossip_history.ts";
+import { checkEarlierMarks } from "./earlier.ts";
 import { checkExchanges } from "./exchanges.ts";
 import { checkFirewalls } from "./firewalls.ts";
 import { checkLatencyBounds } from "./latency.ts";
-import { checkMembers, checkPeerEvents } from "./members.ts";
+import { checkIsolation, checkMembers, checkPeerEvents } from "./members.ts";
+import { checkNeighbors } from "./neighbors.ts";
 import { checkReachCounts } from "./reach_counts.ts";
 import { checkAtMostOnce, checkIntegrity, checkQuiescence, checkSendLimits } from "./rumors.ts";
 import { checkSchedule } from "./schedule.ts";
@@ -25,6 +27,9 @@ const CHECKS = [
   checkFirewalls,
   checkExchanges,
   checkSchedule,
+  checkNeighbors,
+  checkEarlierMarks,
+  checkIsolation,
 ];
 
 /** Returns at most one violation per property, in the order of the properties. */

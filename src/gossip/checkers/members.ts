@@ -105,3 +105,12 @@ export function checkPeerEvents({ events }: GossipHistory): GossipViolation | nu
   }
   return null;
 }
+
+/** Checks that no unrelated node has accepted a message from this network. */
+export function checkIsolation({ firstMerge }: GossipHistory): GossipViolation | null {
+  if (firstMerge === null) return null;
+  const { from, to, at } = firstMerge;
+  const witness = `at ${formatTime(at)}, an unrelated node at the address of node ${to} took ` +
+    `node ${from} for a member of its network`;
+  return { property: "apart", witness, place: { message: null, processes: [from, to], at } };
+}

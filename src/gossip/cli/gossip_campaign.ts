@@ -3,16 +3,18 @@
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import { listDatagramRows } from "../../simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
+import { lookUpRegions } from "../../simulation/cli/knobs.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_report.ts";
 import { countPlannedProcesses } from "../../simulation/simulator/planned_events.ts";
+import type { Regions } from "../../simulation/simulator/regions.ts";
 import { GOSSIP_COVERAGE_POINTS } from "../protocol/coverage.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
 import { GOSSIP_COSTS } from "../simulator/gossip_costs.ts";
 import { type GossipFaultCounts, zeroGossipFaultCounts } from "../simulator/gossip_faults.ts";
 import { GossipSimulation, type GossipSimulationResult } from "../simulator/gossip_simulation.ts";
 import type { GossipSimulationOptions } from "../simulator/gossip_simulation_options.ts";
-import { drawGossipRun, fitProbesToRegions } from "../simulator/gossip_swarm.ts";
+import { drawGossipRegions, drawGossipRun, placeInRegions } from "../simulator/gossip_swarm.ts";
 import {
   checkGossipKnobs,
   GOSSIP_SHRINK_MINIMUMS,
@@ -61,9 +63,7 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
     costDescriptions: GOSSIP_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
-      const base = plain
-        ? defaultGossipRun(seed)
-        : fitProbesToRegions(drawGossipRun(seed, minNodes), options["--regions"]);
+      const base = plain ? defaultGossipRun(seed) : drawRun(seed, minNodes, options["--regions"]);
       return configureGossipRun(
         { ...base, reaction: chosenReaction ?? base.reaction },
         options,
@@ -95,6 +95,17 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
 
 serveRuns(planGossipCampaign);
 
+function drawRun(
+  seed: number,
+  minNodes: number,
+  givenRegions: Regions | undefined,
+): GossipSimulationOptions {
+  const run = drawGossipRun(seed, minNodes);
+  if (givenRegions !== undefined) return placeInRegions(run, givenRegions);
+  const names = drawGossipRegions(seed);
+  return names === null ? run : placeInRegions(run, lookUpRegions(names));
+}
+
 /** Returns the counts as table rows. An indented row is a part of the row above it. */
 export function listCountRows(counts: GossipFaultCounts): [name: string, count: number][] {
   const residue = computeResidue(counts);
@@ -116,6 +127,7 @@ export function listCountRows(counts: GossipFaultCounts): [name: string, count: 
     ["detection tests after the faults", counts.drilled],
     ["splits after the faults", counts.split],
     ["long-lived firewalls", counts.firewalls],
+    ["short outages", counts.shortOutages],
     ["restarts at a new address", counts.moved],
     ["pauses", counts.paused],
     ["connections refused", counts.refused],

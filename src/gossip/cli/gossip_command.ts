@@ -17,19 +17,23 @@ export const command: Command<GossipOptions> = {
     '"HOST:PORT"}. It can differ between machines: to join a network, it is enough to add one of ' +
     "its nodes. Nodes learn from each other which nodes are up and which are down. A node " +
     "rereads the file when it changes, and looks for missing nodes at their new addresses.",
+    "With --neighbors on every node, rumors and anti-entropy use only the links that were added, " +
+    "in both directions. Without it, a node gossips with every node of the network.",
     "Commands, one per line: add NAME (connect to this node from the file), say TEXT, list (show " +
     "the rumors that are kept), status, help, quit. quit, Ctrl-C, and Ctrl-D in a terminal " +
     "notify the other nodes and exit. When a script's input on stdin ends, the node keeps " +
     "running until it is stopped.",
     "Each new rumor is printed once, with the node that created it and the number of hops that " +
-    "it took to get here. A rumor's TEXT is everything after 'say' and one space.",
-    "With --json, stdout has the events listening, rumor, peer, ok, error and, at the end, " +
-    "summary.",
+    "it took to get here. One from before this node started is marked as earlier. A rumor's " +
+    "TEXT is everything after 'say' and one space.",
+    "With --json, stdout has the events listening, rumor, peer, neighbor, ok, error and, at the " +
+    "end, summary.",
   ],
   parser,
   examples: {
     "gossip ada": "as ada of machines.txt or peers.json; type 'add ben', then 'say hello'",
     "gossip ben --add ada,cem --generate 30s": "spread a word about every 30 seconds",
+    "gossip cem --neighbors --add ben": "gossip only with ben, and with the nodes that add cem",
     "gossip ben --machines m.txt --add ada --mode push-pull --blind --k 2 --json":
       "use another variant of rumor mongering, and print JSON for a program to read",
   },
@@ -41,7 +45,16 @@ export const command: Command<GossipOptions> = {
       "line of NAME HOST:PORT for each node.",
       "Commands: add NAME (connect to a node), say TEXT, list, status, help, quit.",
     ],
-    options: ["NAME", "--machines", "--add", "--generate", "--words", "--k", "--anti-entropy"],
+    options: [
+      "NAME",
+      "--machines",
+      "--add",
+      "--neighbors",
+      "--generate",
+      "--words",
+      "--k",
+      "--anti-entropy",
+    ],
   },
   check(options) {
     const { feedback, blind, words, generate } = options;

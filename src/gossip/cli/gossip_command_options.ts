@@ -3,7 +3,7 @@
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
 import { machinesOption, nameArgument, nameOption } from "../../cli/node_options.ts";
-import { defaulted, maybe, outputOptions, renamed } from "../../cli/options.ts";
+import { defaulted, maybe, outputOptions, renamed, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
 import { udpOptions } from "../../cli/udp_option.ts";
@@ -32,6 +32,10 @@ export const parser = merge(
       renamed("--add", "--peers"),
       names(),
       "Start by adding these nodes (default: ask in a terminal, otherwise none)",
+    ),
+    neighbors: toggle(
+      ["--neighbors"],
+      "Gossip only with the nodes that this one has added, and those that have added it",
     ),
     listen: maybe(
       "--listen",

@@ -88,6 +88,11 @@ export async function chooseSelfAndPeers(
     return { self, peers };
   }
   if (!terminal.interactive || machines.length === 1) return { self, peers: [] };
+  terminal.notice(
+    options.neighbors
+      ? "Rumors follow only the added links, in both directions (--neighbors)."
+      : "Rumors go to any node; with --neighbors, only along the added links.",
+  );
   const chosenPeers = await askForPeers(prompt, file);
   return chosenPeers === null ? null : { self, peers: chosenPeers };
 }

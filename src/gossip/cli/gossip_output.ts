@@ -10,11 +10,11 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeUdp } from "../../cli/udp_option.ts";
 import { describeRefusals } from "../../cli/warnings.ts";
 import {
+  type DeliveredRumor,
   formatRumorId,
   type GossipEvent,
   type GossipNodeReport,
   type MemberRecord,
-  type Rumor,
 } from "../host/gossip_host.ts";
 import { describeSummary, summarize } from "./gossip_summary.ts";
 
@@ -42,15 +42,16 @@ export class GossipOutput extends SessionOutput {
       this.event({ event: "rumor", ...rumorToJson(event.rumor) });
       return this.#printRumor(event.rumor);
     }
-    const { name, isUp } = event;
+    const { type, name, isUp } = event;
     const state = isUp ? "up" : "down";
-    this.event({ event: "peer", name, state });
+    this.event({ event: type, name, state });
     this.colors.assign([name]);
-    this.notice(`${this.paint(escapeControls(name), name)} is ${state}`);
+    const change = type === "peer" ? state : isUp ? "a neighbor" : "no longer a neighbor";
+    this.notice(`${this.paint(escapeControls(name), name)} is ${change}`);
   }
 
   /** Prints the response to the `list` command. */
-  printList(rumors: readonly Rumor[]): void {
+  printList(rumors: readonly DeliveredRumor[]): void {
     this.ok("list", rumors.length === 0 ? "there are no rumors" : "", {
       rumors: rumors.map(rumorToJson),
     });
@@ -60,12 +61,13 @@ export class GossipOutput extends SessionOutput {
   /** Prints the response to the `status` command. */
   printStatus(report: GossipNodeReport): void {
     const { peers, up, down, storedCount, hot, messagesSent, datagrams, frames, bytes } = report;
-    const { unsent, malformed, unansweredContacts, refused, udp } = report;
+    const { unsent, malformed, unansweredContacts, neighbors, refused, udp } = report;
     this.ok("status", "", {
       name: this.self,
       up,
       down,
       peers: peers.map(({ name, address, state }) => ({ name, address, state })),
+      ...(neighbors === null ? {} : { neighbors }),
       sought: unansweredContacts,
       kept: storedCount,
       hot,
@@ -83,6 +85,9 @@ export class GossipOutput extends SessionOutput {
     const downNames = peers.filter((peer) => !isUp(peer)).map(({ name }) => name);
     this.#printLine(`Up: ${nameList([this.self, ...upNames])}`);
     if (downNames.length > 0) this.#printLine(`Down: ${nameList(downNames)}`);
+    if (neighbors !== null) {
+      this.#printLine(`Neighbors: ${neighbors.length === 0 ? "none" : nameList(neighbors)}`);
+    }
     if (unansweredContacts.length > 0) {
       this.#printLine(`No answer: ${formatContacts(unansweredContacts)}`);
     }
@@ -103,11 +108,12 @@ export class GossipOutput extends SessionOutput {
     for (const line of describeSummary(summary)) this.notice(line);
   }
 
-  #printRumor(rumor: Rumor): void {
-    const { origin, hops } = rumor;
+  #printRumor(rumor: DeliveredRumor): void {
+    const { origin, hops, isEarlier } = rumor;
     this.colors.assign([origin]);
     const line = this.formatChatLine(origin, this.#truncate(rumor.text));
-    this.terminal.result(`${line} ${this.terminal.dim(`(hops ${hops})`)}`);
+    const mark = isEarlier ? this.terminal.dim("Earlier, ") : "";
+    this.terminal.result(`${mark}${line} ${this.terminal.dim(`(hops ${hops})`)}`);
   }
 
   #truncate(text: string): string {
@@ -130,7 +136,13 @@ function formatContacts(contacts: GossipNodeReport["unansweredContacts"]): strin
   return nameList(contacts.map(({ name, address }) => `${name} (${address})`));
 }
 
-function rumorToJson(rumor: Rumor): Readonly<Record<string, unknown>> {
-  const { text, origin, hops } = rumor;
-  return { id: formatRumorId(rumor), text, from: origin, hops };
+function rumorToJson(rumor: DeliveredRumor): Readonly<Record<string, unknown>> {
+  const { text, origin, hops, isEarlier } = rumor;
+  return {
+    id: formatRumorId(rumor),
+    text,
+    from: origin,
+    hops,
+    ...(isEarlier ? { earlier: true } : {}),
+  };
 }

@@ -11,7 +11,7 @@ import { settingDefaults } from "../../simulation/simulator/knob.ts";
 import { planEndMs } from "../../simulation/simulator/planned_events.ts";
 import { checkGossip } from "../checkers/check_gossip.ts";
 import { type GossipSwarmReport, gossipSwarmReport } from "../report/gossip_swarm_report.ts";
-import { recoveryBoundMs, spreadBoundMs } from "../simulator/gossip_bounds.ts";
+import { mayDropRumors, recoveryBoundMs, spreadBoundMs } from "../simulator/gossip_bounds.ts";
 import type { GossipBug } from "../simulator/gossip_bugs.ts";
 import { GOSSIP_FAULT_KNOBS, NO_GOSSIP_FAULTS } from "../simulator/gossip_faults.ts";
 import type { GossipSimulationResult } from "../simulator/gossip_simulation.ts";
@@ -71,18 +71,22 @@ export function configureGossipRun(
   const endMs = planEndMs(configuredRun);
   const minFaultPeriodMs = endMs === 0 ? 0 : endMs + configuredRun.suspicionMs;
   const faultPeriodMs = Math.max(base.faultPeriodMs, minFaultPeriodMs);
-  const run = GOSSIP_KNOBS.apply({ ...configuredRun, faultPeriodMs }, options);
+  const hasFounder = configuredRun.hasFounder && configuredRun.shape === "all";
+  const run = { ...GOSSIP_KNOBS.apply({ ...configuredRun, faultPeriodMs }, options), hasFounder };
   return bug === null ? run : { ...run, makeNode: bug.makeNode };
 }
 
-/** Checks a run. Without anti-entropy, rumors aren't required to reach every node. */
+/**
+ * Checks a run. Rumors aren't required to reach every node without anti-entropy, or if the only
+ * node on their path may evict them.
+ */
 export function checkGossipRun(
-  { antiEntropyMs }: GossipSimulationOptions,
+  run: GossipSimulationOptions,
   { history, defect }: GossipSimulationResult,
 ): SimulationVerdict {
   const allViolations: FoundViolation[] = checkGossip(history);
-  const isGuaranteed = ({ property }: FoundViolation) =>
-    property !== "everywhere" || antiEntropyMs !== null;
+  const reachesAll = run.antiEntropyMs !== null && (run.shape === "all" || !mayDropRumors(run));
+  const isGuaranteed = ({ property }: FoundViolation) => property !== "everywhere" || reachesAll;
   return {
     violations: [...allViolations.filter(isGuaranteed), ...findSimulatorViolations({ defect })],
     optionalViolations: allViolations.filter((violation) => !isGuaranteed(violation)),

@@ -107,7 +107,7 @@ function printSummary(node: GossipHost, output: GossipOutput, terminal: Terminal
 }
 
 function openNode(
-  { mode, blind, stop, k, fanout, interval, antiEntropy, link, listen, advertise, udp }:
+  { mode, blind, stop, k, fanout, interval, antiEntropy, link, listen, advertise, udp, neighbors }:
     GossipOptions,
   { self }: SelfAndPeers,
   authenticator: Authenticator,
@@ -122,6 +122,7 @@ function openNode(
     stop,
     k,
     fanout,
+    usesNeighbors: neighbors,
     intervalMs: interval,
     antiEntropyMs: antiEntropy,
     reaction: selectedReaction({ blind }),

@@ -53,6 +53,7 @@ export const command: Command<SimulateGossipOptions> = {
       "one rumor in a very large network",
     "simulate gossip --peers 20 --loss 20% --partitions 3 --seed 7":
       "one network with three partitions",
+    "simulate gossip --neighbors line --peers 8": "eight nodes that gossip along a line",
     "simulate gossip --say-mean off --send 0@3s --cut 0,1/2,3,4,5@2s-8s":
       "one rumor that starts during a partition",
   },

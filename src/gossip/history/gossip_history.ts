@@ -52,6 +52,8 @@ export interface RumorDelivered extends ProcessEvent {
   readonly rumor: HistoryRumorId;
   readonly text: string;
   readonly by: "self" | "rumor" | "supply";
+  /** Whether the process marked the rumor as older than itself. */
+  readonly isEarlier: boolean;
 }
 
 /** A process reported another node as up or down. */
@@ -120,9 +122,13 @@ export interface GossipLimits {
    */
   readonly latencyBoundsMs: Readonly<Record<"rumor" | "down" | "up", Millis>>;
   readonly exchange: ExchangeLimits;
+  /** The longest time that a rumor spends in transit over all its hops, without faults. */
+  readonly maxTransitMs: Millis;
+  /** The largest relative difference between the rates of two clocks. */
+  readonly driftRate: number;
 }
 
-/** A long-lived firewall in a network without other faults. */
+/** A long-lived firewall, or a short outage, in a network without other faults. */
 export interface FirewallPeriod {
   /** A noun phrase, for violation messages. */
   readonly description: string;
@@ -136,6 +142,22 @@ export interface FirewallPeriod {
   readonly recoveredAt: Millis;
 }
 
+/** A pair of nodes. Each time is Infinity until its event happens. */
+export interface GossipLink {
+  readonly ends: readonly [ProcessId, ProcessId];
+  /** When one of them first added the other. */
+  addedAt: Millis;
+  /** When one first sent the other a message of rumor mongering or anti-entropy. */
+  firstUsedAt: Millis;
+}
+
+/** A message that an unrelated node accepted, at an address where the process of `to` had run. */
+export interface NetworkMerge {
+  readonly from: ProcessId;
+  readonly to: ProcessId;
+  readonly at: Millis;
+}
+
 export interface GossipHistory {
   readonly nodes: number;
   /** In chronological order. */
@@ -145,6 +167,9 @@ export interface GossipHistory {
   /** One log for each process. */
   readonly exchanges: readonly ExchangeLog[];
   readonly firewalls: readonly FirewallPeriod[];
+  /** Their use is recorded only if the nodes gossip among neighbors. */
+  readonly links: readonly GossipLink[];
+  readonly firstMerge: NetworkMerge | null;
   /**
    * When the network settled: the faults had ended, and the nodes had been given time to reconnect.
    * Infinity if the run ended earlier.
@@ -181,9 +206,12 @@ export const GOSSIP_PROPERTY_DESCRIPTIONS = {
   bounded: "No node sends a rumor more often than its settings allow",
   measured: "A node knows how many other nodes have received its rumors",
   pace: "Without faults, all nodes soon learn of a rumor, and of a node that joins or leaves",
-  reachable: "A firewall causes no reachable node to be reported down, and no node to flap",
+  reachable: "Firewalls and short outages get no reachable node reported down, and none flaps",
   exchanges: "An anti-entropy exchange gives both nodes exactly the rumors that they are missing",
   schedule: "A node starts anti-entropy when it is due, and no more often",
+  neighbors: "With --neighbors, rumors and anti-entropy use only the links that were added",
+  earlier: "A process marks the rumors from before its start, and no others",
+  apart: "An unrelated node that takes over an address doesn't join the network",
 } as const;
 
 export type GossipProperty = keyof typeof GOSSIP_PROPERTY_DESCRIPTIONS;

@@ -21,6 +21,7 @@ import {
   type MongeringOptions,
 } from "../protocol/gossip_options.ts";
 import type {
+  DeliveredRumor,
   GossipMessage,
   MemberRecord,
   NodeName,
@@ -30,7 +31,7 @@ import type {
 import { type GossipTraffic, GossipTransport } from "./gossip_transport.ts";
 
 export { MAX_MEMBERS, MAX_RUMOR_BYTES } from "../protocol/messages.ts";
-export type { MemberRecord, Rumor } from "../protocol/messages.ts";
+export type { DeliveredRumor, MemberRecord, Rumor } from "../protocol/messages.ts";
 
 /** The default limit on the total size of the rumors stored for other nodes. */
 export const DEFAULT_KEEP_BYTES = 64 * 1024 * 1024;
@@ -44,7 +45,7 @@ const LEAVE_TIMEOUT_MS: Millis = 10_000;
 export interface GossipHostOptions
   extends
     MongeringOptions,
-    Pick<GossipOptions, "name" | "fanout" | "intervalMs" | "antiEntropyMs"> {
+    Pick<GossipOptions, "name" | "fanout" | "intervalMs" | "antiEntropyMs" | "usesNeighbors"> {
   /** The node's address in the machines file. */
   readonly address: Address;
   /** Where the node listens, on UDP and TCP, if not at `address`. */
@@ -75,14 +76,18 @@ export interface GossipHostOptions
 
 export type GossipEvent =
   /** A rumor that is new to this node, including one that it has created. */
-  | { readonly type: "rumor"; readonly rumor: Rumor }
+  | { readonly type: "rumor"; readonly rumor: DeliveredRumor }
   /** A node has come up or gone down. */
-  | { readonly type: "peer"; readonly name: NodeName; readonly isUp: boolean };
+  | { readonly type: "peer"; readonly name: NodeName; readonly isUp: boolean }
+  /** With `usesNeighbors`: a node has started or ceased to be a neighbor that is up. */
+  | { readonly type: "neighbor"; readonly name: NodeName; readonly isUp: boolean };
 
 /** A node's status and traffic. */
 export interface GossipNodeReport extends GossipStatus, GossipTraffic {
   /** The other known nodes, sorted by name. */
   readonly peers: readonly MemberRecord[];
+  /** The neighbors that are up, sorted; null without `usesNeighbors`. */
+  readonly neighbors: readonly NodeName[] | null;
   /** The contacts that the user named and that don't reply. */
   readonly unansweredContacts: readonly Contact[];
   /** Counts of the traffic that the authenticator has rejected. */
@@ -178,6 +183,7 @@ export class GossipHost implements GossipOutbox {
       ...this.#node.status,
       ...this.#transport.traffic,
       peers,
+      neighbors: this.#node.neighbors,
       unansweredContacts: this.#node.unansweredContacts,
       refused: this.#options.authenticator?.refusalCounts ?? {},
       udp: this.#transport.udpStatus,
@@ -185,7 +191,7 @@ export class GossipHost implements GossipOutbox {
   }
 
   /** The stored rumors, in order of arrival. */
-  get rumors(): readonly Rumor[] {
+  get rumors(): readonly DeliveredRumor[] {
     return this.#node.rumors;
   }
 
@@ -277,12 +283,16 @@ export class GossipHost implements GossipOutbox {
     if (!this.#isClosed) this.#transport.checkPort(address);
   }
 
-  deliver(rumor: Rumor): void {
+  deliver(rumor: DeliveredRumor): void {
     this.#pendingCallbacks.add(() => this.#options.onEvent({ type: "rumor", rumor }));
   }
 
   peerChanged(name: NodeName, isUp: boolean): void {
     this.#pendingCallbacks.add(() => this.#options.onEvent({ type: "peer", name, isUp }));
+  }
+
+  neighborChanged(name: NodeName, isUp: boolean): void {
+    this.#pendingCallbacks.add(() => this.#options.onEvent({ type: "neighbor", name, isUp }));
   }
 
   displaced(address: string): void {

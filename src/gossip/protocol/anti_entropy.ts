@@ -10,6 +10,7 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import type { Contact } from "./contacts.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { Digest, Rumor, RumorMessage, SupplyMessage } from "./messages.ts";
 import type { RumorStore } from "./rumor_store.ts";
@@ -54,7 +55,7 @@ export class AntiEntropy {
   /** When the next exchange is due. */
   #exchangeAt: Millis;
   /** The partner for the next exchange; null for a random one. */
-  #partnerAddress: string | null = null;
+  #partner: Contact | null = null;
   /** When the reply to a digest becomes overdue; Infinity if no reply is expected. */
   #replyDeadline: Millis = Infinity;
   #attempts = 0;
@@ -86,9 +87,9 @@ export class AntiEntropy {
    * Schedules an early exchange with a node that has come up, since that node may have rumors that
    * this node is missing.
    */
-  onPeerUp(address: string, now: Millis): void {
-    if (this.#intervalMs === null || this.#partnerAddress !== null) return;
-    this.#partnerAddress = address;
+  onPeerUp(peer: Contact, now: Millis): void {
+    if (this.#intervalMs === null || this.#partner !== null) return;
+    this.#partner = peer;
     this.#exchangeAt = Math.min(
       this.#exchangeAt,
       now + this.#random.float() * EARLY_EXCHANGE_WINDOW_MS,
@@ -109,10 +110,10 @@ export class AntiEntropy {
   }
 
   /**
-   * If an exchange is due, marks it as started and returns its partner: an address, or "random" for
-   * a random member. Returns null if no exchange is due.
+   * If an exchange is due, marks it as started and returns its partner: a given node, or "random"
+   * for a random member. Returns null if no exchange is due.
    */
-  takeDuePartner(now: Millis): string | "random" | null {
+  takeDuePartner(now: Millis): Contact | "random" | null {
     if (now >= this.#replyDeadline && this.#attempts < MAX_ATTEMPTS) {
       GOSSIP_COVERAGE_POINTS.exchangeRetried.hit();
       this.#expectReply(now);
@@ -120,15 +121,15 @@ export class AntiEntropy {
     }
     if (now >= this.#replyDeadline) this.#replyDeadline = Infinity;
     if (now < this.#exchangeAt) return null;
-    const address = this.#partnerAddress;
-    this.#partnerAddress = null;
+    const partner = this.#partner;
+    this.#partner = null;
     this.#earlyExchangesLeft = Math.max(0, this.#earlyExchangesLeft - 1);
     this.#exchangeAt = this.#earlyExchangesLeft > 0
       ? now + EARLY_EXCHANGE_WINDOW_MS * (0.5 + this.#random.float())
       : this.#drawNextExchangeTime(now);
     this.#attempts = 0;
     this.#expectReply(now);
-    return address ?? "random";
+    return partner ?? "random";
   }
 
   /** Returns the digest that opens an exchange. */

@@ -27,6 +27,8 @@ interface JoinRequest {
   dueAt: Millis;
   backoffMs: Millis;
   attemptsLeft: number;
+  /** Whether the contact has replied, and hasn't gone down since. */
+  isAnswered: boolean;
 }
 
 /** Tracks the unanswered join requests and the contacts that the user named. */
@@ -52,7 +54,7 @@ export class Contacts {
   /** The contacts named by the user that haven't replied yet, or have gone down. */
   get unanswered(): Contact[] {
     return this.#requests.values()
-      .filter(({ attemptsLeft, dueAt }) => attemptsLeft === Infinity && dueAt < Infinity)
+      .filter(({ attemptsLeft, isAnswered }) => attemptsLeft === Infinity && !isAnswered)
       .map(({ name, address }) => ({ name, address })).toArray();
   }
 
@@ -74,7 +76,12 @@ export class Contacts {
       dueAt: now,
       backoffMs: MIN_BACKOFF_MS,
       attemptsLeft,
+      isAnswered: false,
     });
+  }
+
+  has(name: NodeName): boolean {
+    return this.#requests.values().some((request) => request.name === name);
   }
 
   /** Records that a node of this name is up at this address. */
@@ -87,6 +94,7 @@ export class Contacts {
   markAnswered(name: NodeName): void {
     for (const [key, request] of this.#requests) {
       if (request.name !== name) continue;
+      request.isAnswered = true;
       if (request.attemptsLeft === Infinity) request.dueAt = Infinity;
       else this.#requests.delete(key);
     }
@@ -95,10 +103,27 @@ export class Contacts {
   /** Resumes the requests to a contact that has died or left. */
   markDown(name: NodeName, now: Millis): void {
     for (const request of this.#requests.values()) {
-      if (request.name !== name || request.dueAt !== Infinity) continue;
+      if (request.name !== name || !request.isAnswered) continue;
+      request.isAnswered = false;
       GOSSIP_COVERAGE_POINTS.contactRetried.hit();
       request.dueAt = now + MAX_BACKOFF_MS;
       request.backoffMs = MAX_BACKOFF_MS;
+    }
+  }
+
+  /** Repeats the request to a contact that is up, but may have forgotten that it was added. */
+  renew(name: NodeName, now: Millis): void {
+    for (const request of this.#requests.values()) {
+      if (request.name !== name || request.attemptsLeft < Infinity) continue;
+      request.dueAt = now;
+      request.backoffMs = MIN_BACKOFF_MS;
+    }
+  }
+
+  /** Repeats the requests to all contacts that have replied. */
+  renewAll(now: Millis): void {
+    for (const { name, isAnswered } of this.#requests.values()) {
+      if (isAnswered) this.renew(name, now);
     }
   }
 

@@ -24,6 +24,7 @@ export const GOSSIP_COVERAGE_POINTS = {
   memberEvicted: new CoveragePoint(
     "a node evicted a member that was down, to make room for another",
   ),
+  memberForgotten: new CoveragePoint("a node forgot a member that had been down for long"),
   refusalConfirmed: new CoveragePoint("a confirmed refusal ended a suspicion early"),
   refusalDisproved: new CoveragePoint(
     "a node whose port had refused a connection was later reached",

@@ -39,7 +39,7 @@ const PING_REPEAT_FRACTION = 1 / 2;
 const SUSPECT_PROBE_FANOUT = 32;
 
 export interface DetectorOutbox extends Pick<GossipOutbox, "checkPort"> {
-  send(address: string, body: MembershipMessage): void;
+  send(address: string, body: MembershipMessage, to?: NodeName): void;
   /** Piggybacks this record on the next message. */
   piggyback(record: MemberRecord): void;
   /** Reports a member as suspect or dead. */
@@ -248,7 +248,8 @@ export class FailureDetector {
   #probeIndirectly({ name: target, address }: MemberRecord, probeId: number): void {
     this.#outbox.checkPort(address);
     for (const helper of this.#table.sample(this.#options.indirectProbes, target)) {
-      this.#outbox.send(helper.address, { type: "ping-request", target, address, probe: probeId });
+      const request = { type: "ping-request", target, address, probe: probeId } as const;
+      this.#outbox.send(helper.address, request, helper.name);
     }
   }
 
@@ -267,7 +268,8 @@ export class FailureDetector {
     const { address } = record;
     for (const helper of this.#table.sample(SUSPECT_PROBE_FANOUT, target)) {
       this.#outbox.piggyback(record);
-      this.#outbox.send(helper.address, { type: "ping-request", target, address, probe: 0 });
+      const request = { type: "ping-request", target, address, probe: 0 } as const;
+      this.#outbox.send(helper.address, request, helper.name);
     }
   }
 

@@ -4,7 +4,8 @@
  *
  * A new rumor is hot, and the node sends it to random partners until most of them already know it
  * (`rumor_mongering.ts`). Nodes that rumor mongering misses get the rumor by anti-entropy
- * (`anti_entropy.ts`). Partners are chosen from the SWIM membership list (`membership.ts`).
+ * (`anti_entropy.ts`). Partners are chosen from the SWIM membership list (`membership.ts`), or
+ * among the neighbors (`neighbors.ts`). Either way, a node replies to whoever contacts it.
  *
  * - Getters: `deadline`, `status`, `members`, `rumors`.
  * - Network events: `receive`, `accepted`, `refused`.
@@ -33,6 +34,7 @@ import { UnconfirmedRumors } from "./graceful_leave.ts";
 import { HotRumors } from "./hot_rumors.ts";
 import { Membership } from "./membership.ts";
 import {
+  type DeliveredRumor,
   type Feedback,
   fitsRumor,
   type GossipBody,
@@ -44,9 +46,11 @@ import {
   type Push,
   type Receipt,
   type Rumor,
+  type RumorBatch,
   type RumorId,
   type SupplyMessage,
 } from "./messages.ts";
+import { Neighbors, type PartnerUse } from "./neighbors.ts";
 import {
   ArrivalLog,
   type GossipCounts,
@@ -79,10 +83,11 @@ export class GossipNode {
   readonly #outbox: GossipOutbox;
   readonly #rules: GossipRules;
   readonly #membership: Membership;
+  readonly #neighbors: Neighbors;
   readonly #hotRumors: HotRumors;
   readonly #antiEntropy: AntiEntropy;
   readonly #seen: SeenRumors;
-  readonly #store: RumorStore;
+  readonly #store: RumorStore<DeliveredRumor>;
   readonly #packer = new RumorPacker();
   readonly #requestedRumors = new RequestedRumors();
   readonly #receiptTracker = new ReceiptTracker();
@@ -102,6 +107,9 @@ export class GossipNode {
   /** Whether `join` has been called. */
   #hasContact = false;
   #isLeaving = false;
+  /** Whether an exchange has brought all the rumors that some other node had. */
+  #hasCaughtUp = false;
+  readonly #startedAt: Millis;
   #now: Millis;
 
   constructor(
@@ -116,6 +124,7 @@ export class GossipNode {
     this.#sendsFeedback = options.reaction === "feedback";
     this.#outbox = outbox;
     this.#rules = rules;
+    this.#startedAt = now;
     this.#now = now;
     this.#seen = new SeenRumors(MAX_RUNS, maxRanges);
     this.#store = new RumorStore(keepRumors, keepBytes);
@@ -135,7 +144,7 @@ export class GossipNode {
     this.#membership = new Membership(
       options,
       {
-        send: (address, body) => this.#send(address, body),
+        send: (address, body, to) => this.#transmit(address, body, to),
         checkPort: (address) => outbox.checkPort(address),
         peerChanged: (name, isUp, address) => this.#peerChanged(name, isUp, address),
         displaced: (address) => outbox.displaced(address),
@@ -143,6 +152,10 @@ export class GossipNode {
       },
       random.fork(3),
       now,
+    );
+    this.#neighbors = new Neighbors(
+      this.#membership,
+      (record, isUp) => this.#neighborChanged(record, isUp),
     );
   }
 
@@ -182,6 +195,11 @@ export class GossipNode {
     return this.#membership.members;
   }
 
+  /** The neighbors that are up, sorted; null if all members are partners. */
+  get neighbors(): readonly NodeName[] | null {
+    return this.#options.usesNeighbors ? this.#neighbors.upNames : null;
+  }
+
   /** The number of hot rumors; cheaper than `status`. */
   get hotCount(): number {
     return this.#hotRumors.count;
@@ -203,7 +221,7 @@ export class GossipNode {
   }
 
   /** The stored rumors, in order of arrival. */
-  get rumors(): readonly Rumor[] {
+  get rumors(): readonly DeliveredRumor[] {
     return [...this.#store.all];
   }
 
@@ -223,7 +241,7 @@ export class GossipNode {
     this.#now = now;
     if (wantsReceipt) this.#receiptTracker.track(rumor.seq, this.#livePeerNames(), now);
     this.#seen.add(rumor);
-    this.#storeAndDeliver(rumor);
+    this.#storeAndDeliver(rumor, now);
     const isLarge = this.#packer.isLarge(rumor);
     // Track a rumor only if its receivers will reply. They always reply to the offer of a large
     // rumor.
@@ -234,11 +252,12 @@ export class GossipNode {
     return rumor;
   }
 
-  /** Joins the contact's network, retrying until the contact replies. */
+  /** Adds a link to the contact and joins its network, retrying until the contact replies. */
   join(contact: { readonly name: NodeName; readonly address: string }, now: Millis): void {
     this.#now = now;
     this.#hasContact = true;
     this.#membership.join(contact, now);
+    this.#neighbors.add(contact.name);
   }
 
   /**
@@ -260,9 +279,9 @@ export class GossipNode {
     if (action === "leave") this.#membership.leave(this.#now);
     if (action !== "repeat") return;
     const rumors = this.#unconfirmed.nextBatch((key) => this.#store.get(key) !== undefined)
-      .map((key) => ({ ...this.#store.get(key)!, hops: 1 }));
-    for (const { address } of this.#membership.sample(this.#options.fanout)) {
-      this.#packAndSend(rumors, address);
+      .map((key) => this.#store.get(key)!);
+    for (const partner of this.#choosePartners(this.#options.fanout, "mongering")) {
+      this.#packAndSend(rumors, partner);
     }
   }
 
@@ -270,23 +289,25 @@ export class GossipNode {
 
   /** Handles a well-formed message. */
   receive(message: GossipMessage, now: Millis): void {
+    if (!this.#membership.accepts(message)) return;
     this.#now = now;
     this.#membership.receiveEnvelope(message, now);
-    const { address } = message.from;
+    this.#neighbors.receiveEnvelope(message);
+    const { from: partner } = message;
     switch (message.type) {
       case "push":
-        return this.#receivePush(message, address);
+        return this.#receivePush(message, partner);
       case "offer":
-        return this.#receiveOffer(message, address);
+        return this.#receiveOffer(message, partner);
       case "pull":
-        return this.#receivePull(address);
+        return this.#receivePull(partner);
       case "feedback":
-        return this.#receiveFeedback(message, address);
+        return this.#receiveFeedback(message, partner);
       case "receipt":
         return this.#receiveReceipt(message, message.from.name);
       case "inquiry": {
         const receipt = this.#arrivals.replyToInquiry(message.from.name, message, now);
-        if (receipt !== null) this.#send(address, receipt);
+        if (receipt !== null) this.#send(partner, receipt);
         return;
       }
       case "digest":
@@ -294,10 +315,10 @@ export class GossipNode {
         return this.#antiEntropy.replyToDigest(
           message,
           now,
-          (body) => this.#sendExchangeMessage(address, body),
+          (body) => this.#send(partner, body),
         );
       case "supply":
-        return this.#receiveSupply(message, address);
+        return this.#receiveSupply(message, partner);
       default:
         this.#membership.receive(message, now);
     }
@@ -337,8 +358,8 @@ export class GossipNode {
   #pushNewRumors(): void {
     const newKeys = this.#hotRumors.takeUnpushed(this.#now);
     if (newKeys.length === 0) return;
-    for (const { address } of this.#membership.sample(this.#options.fanout)) {
-      this.#sendRumors(newKeys, address);
+    for (const partner of this.#choosePartners(this.#options.fanout, "mongering")) {
+      this.#sendRumors(newKeys, partner);
     }
   }
 
@@ -347,39 +368,39 @@ export class GossipNode {
    */
   #runRound(): void {
     this.#hotRumors.startRound(this.#now);
-    for (const { address } of this.#membership.sample(this.#options.fanout)) {
-      if (this.#hotRumors.pushes) this.#sendRumors(this.#hotRumors.batch, address);
-      if (this.#hotRumors.pulls) this.#send(address, { type: "pull" });
+    for (const partner of this.#choosePartners(this.#options.fanout, "mongering")) {
+      if (this.#hotRumors.pushes) this.#sendRumors(this.#hotRumors.batch, partner);
+      if (this.#hotRumors.pulls) this.#send(partner, { type: "pull" });
     }
     this.#hotRumors.endRound(this.#now);
   }
 
   /** Sends rumors to one partner. */
-  #sendRumors(keys: readonly RumorKey[], address: string): void {
+  #sendRumors(keys: readonly RumorKey[], partner: Contact): void {
     const rumors: Rumor[] = [];
     for (const key of keys) {
       const rumor = this.#store.get(key);
       if (rumor === undefined) continue;
-      rumors.push({ ...rumor, hops: rumor.hops + 1 });
+      rumors.push(rumor);
       this.#hotRumors.recordSent(key);
     }
-    this.#packAndSend(rumors, address);
+    this.#packAndSend(rumors, partner);
   }
 
-  #packAndSend(rumors: readonly Rumor[], address: string): void {
+  #packAndSend(rumors: readonly Rumor[], partner: Contact): void {
     for (const message of this.#packer.pack(rumors)) {
       if (message.type === "push") this.#counts.rumorsSent += message.rumors.length;
-      this.#send(address, message);
+      this.#send(partner, message);
     }
   }
 
   // --- receiving rumors
 
-  #receivePush({ rumors }: Push, address: string): void {
+  #receivePush({ rumors, agesMs }: Push, partner: Contact): void {
     const known: RumorId[] = [];
     const fresh: RumorId[] = [];
-    for (const rumor of rumors) {
-      const isNew = this.#acceptRumor(rumor, true);
+    for (const [i, rumor] of rumors.entries()) {
+      const isNew = this.#acceptRumor(rumor, this.#now - (agesMs?.[i] ?? 0), true);
       if (!isNew) this.#counts.duplicates++;
       if (isNew) this.#makeHot(toRumorKey(rumor));
       // Feedback for a large rumor was already sent in reply to its offer.
@@ -387,7 +408,7 @@ export class GossipNode {
     }
     this.#sendReceipts();
     if (this.#sendsFeedback && known.length + fresh.length > 0) {
-      this.#send(address, { type: "feedback", known, fresh });
+      this.#send(partner, { type: "feedback", known, fresh });
     }
   }
 
@@ -395,14 +416,14 @@ export class GossipNode {
    * Replies to a pull with the hot rumors. A sender in `pull` mode never pushes its rumors, so a
    * node in `push` mode sends a pull in return to get them.
    */
-  #receivePull(address: string): void {
-    this.#sendRumors(this.#hotRumors.batch, address);
-    if (!this.#hotRumors.pulls && this.#pullLimiter.tryPull(address, this.#now)) {
-      this.#send(address, { type: "pull" });
+  #receivePull(partner: Contact): void {
+    this.#sendRumors(this.#hotRumors.batch, partner);
+    if (!this.#hotRumors.pulls && this.#pullLimiter.tryPull(partner.address, this.#now)) {
+      this.#send(partner, { type: "pull" });
     }
   }
 
-  #receiveOffer({ rumors }: Offer, address: string): void {
+  #receiveOffer({ rumors }: Offer, partner: Contact): void {
     const known: RumorId[] = [];
     const fresh: RumorId[] = [];
     for (const rumor of rumors) {
@@ -412,10 +433,10 @@ export class GossipNode {
         fresh.push(toRumorId(rumor));
       }
     }
-    if (known.length + fresh.length > 0) this.#send(address, { type: "feedback", known, fresh });
+    if (known.length + fresh.length > 0) this.#send(partner, { type: "feedback", known, fresh });
   }
 
-  #receiveFeedback({ known, fresh }: Feedback, address: string): void {
+  #receiveFeedback({ known, fresh }: Feedback, partner: Contact): void {
     // A node that sends feedback for a push expects feedback too. Feedback for an offer doesn't
     // show this, since nodes send it in every mode.
     this.#sendsFeedback ||= [...known, ...fresh].some((id) => {
@@ -435,7 +456,7 @@ export class GossipNode {
       }
       this.#counts.rumorsSent++;
       this.#unconfirmed.extendTimeout(this.#now);
-      this.#send(address, { type: "push", rumors: [{ ...rumor, hops: rumor.hops + 1 }] });
+      this.#send(partner, { type: "push", rumors: [rumor] });
     }
   }
 
@@ -447,34 +468,40 @@ export class GossipNode {
     }
   }
 
-  #receiveSupply(message: SupplyMessage, address: string): void {
+  #receiveSupply(message: SupplyMessage, partner: Contact): void {
     let isAnyNew = false;
-    for (const rumor of message.rumors) {
-      if (!this.#acceptRumor(rumor, false)) continue;
+    // Earlier releases send no ages. What they supply at first counts as older than this process.
+    const defaultAgeMs = this.#hasCaughtUp ? 0 : this.#now - this.#startedAt + 1;
+    this.#hasCaughtUp ||= !message.isMore;
+    for (const [i, rumor] of message.rumors.entries()) {
+      const createdAt = this.#now - (message.agesMs?.[i] ?? defaultAgeMs);
+      if (!this.#acceptRumor(rumor, createdAt, false)) continue;
       this.#counts.supplied++;
       isAnyNew = true;
     }
     this.#sendReceipts();
-    const reply = (body: GossipBody) => this.#send(address, body);
+    const reply = (body: GossipBody) => this.#send(partner, body);
     this.#antiEntropy.receiveSupply(message, isAnyNew, this.#now, reply);
   }
 
   /** Stores a received rumor. Returns whether it was new. */
-  #acceptRumor(rumor: Rumor, isByMongering: boolean): boolean {
+  #acceptRumor(rumor: Rumor, createdAt: Millis, isByMongering: boolean): boolean {
     const isNew = this.#seen.add(rumor);
     if (!isNew && this.#rules.remembersSeen) {
       if (isByMongering) this.#arrivals.recordDuplicate(rumor, this.#now);
       return false;
     }
     this.#requestedRumors.markReceived(toRumorKey(rumor));
-    this.#storeAndDeliver(rumor);
+    this.#storeAndDeliver(rumor, createdAt);
     this.#hopsSum += rumor.hops;
     this.#maxHops = Math.max(this.#maxHops, rumor.hops);
     this.#arrivals.recordFirst(rumor, isByMongering, this.#now);
     return isNew;
   }
 
-  #storeAndDeliver(rumor: Rumor): void {
+  #storeAndDeliver({ origin, run, seq, text, wantsReceipt, hops }: Rumor, createdAt: Millis): void {
+    const isEarlier = createdAt < this.#startedAt;
+    const rumor = { origin, run, seq, text, wantsReceipt, hops, createdAt, isEarlier };
     this.#seenCount++;
     for (const evictedKey of this.#store.add(rumor)) this.#hotRumors.forget(evictedKey);
     this.#outbox.deliver(rumor);
@@ -496,27 +523,36 @@ export class GossipNode {
 
   #sendIfUp(name: NodeName, body: GossipBody): void {
     const member = this.#membership.find(name);
-    if (member !== undefined && this.#membership.isUp(name)) this.#send(member.address, body);
+    if (member !== undefined && this.#membership.isUp(name)) this.#send(member, body);
   }
 
   // --- anti-entropy
 
-  #startExchange(partner: string): void {
-    const address = partner === "random" ? this.#membership.sample(1)[0]?.address : partner;
-    if (address !== undefined) this.#send(address, this.#antiEntropy.openingDigest());
-  }
-
-  #sendExchangeMessage(address: string, body: GossipBody): void {
-    if (body.type !== "supply") return this.#send(address, body);
-    const rumors = body.rumors.map((rumor) => ({ ...rumor, hops: rumor.hops + 1 }));
-    this.#send(address, { ...body, rumors });
+  #startExchange(due: Contact | "random"): void {
+    const partner = due === "random" ? this.#choosePartners(1, "anti-entropy")[0] : due;
+    if (partner !== undefined) this.#send(partner, this.#antiEntropy.openingDigest());
   }
 
   // --- helpers
 
+  #choosePartners(count: number, use: PartnerUse): Contact[] {
+    return this.#options.usesNeighbors
+      ? this.#neighbors.take(count, use)
+      : this.#membership.sample(count);
+  }
+
   #peerChanged(name: NodeName, isUp: boolean, address: string): void {
-    if (isUp) this.#antiEntropy.onPeerUp(address, this.#now);
+    if (isUp && !this.#options.usesNeighbors) {
+      this.#antiEntropy.onPeerUp({ name, address }, this.#now);
+    }
     this.#outbox.peerChanged(name, isUp, address);
+    this.#neighbors.peerChanged(name, isUp);
+  }
+
+  #neighborChanged(neighbor: Contact, isUp: boolean): void {
+    if (!this.#options.usesNeighbors) return;
+    if (isUp) this.#antiEntropy.onPeerUp(neighbor, this.#now);
+    this.#outbox.neighborChanged(neighbor.name, isUp, neighbor.address);
   }
 
   #livePeerNames(): NodeName[] {
@@ -526,10 +562,37 @@ export class GossipNode {
     );
   }
 
-  #send(address: string, body: GossipBody): void {
+  #send({ name, address }: Contact, body: GossipBody): void {
+    const hasRumors = (body.type === "push" || body.type === "supply") && body.rumors.length > 0;
+    this.#transmit(address, hasRumors ? { ...body, ...this.#toBatch(body.rumors) } : body, name);
+  }
+
+  /** Returns stored rumors as they are sent: with one more hop, and with their ages. */
+  #toBatch(rumors: readonly Rumor[]): RumorBatch {
+    return {
+      rumors: rumors.map(({ origin, run, seq, text, wantsReceipt, hops }) => ({
+        origin,
+        run,
+        seq,
+        text,
+        wantsReceipt,
+        hops: hops + 1,
+      })),
+      agesMs: rumors.map((rumor) =>
+        Math.floor(this.#now - this.#store.get(toRumorKey(rumor))!.createdAt)
+      ),
+    };
+  }
+
+  #transmit(address: string, body: GossipBody, to: NodeName | undefined): void {
     this.#counts.messagesSent++;
     const envelope = { from: this.#membership.self, updates: this.#membership.takeUpdates() };
-    this.#outbox.send(address, { ...body, ...envelope });
+    const receiver = to === undefined
+      ? {}
+      : this.#neighbors.hasAdded(to)
+      ? { to, isLink: true } as const
+      : { to };
+    this.#outbox.send(address, { ...body, ...envelope, ...receiver });
   }
 }
 

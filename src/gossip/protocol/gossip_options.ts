@@ -1,7 +1,7 @@
 /** A gossip node's settings, the rules that planted bugs replace, and the interface to its host. */
 
 import type { Millis } from "../../base/process.ts";
-import type { GossipMessage, NodeName, Rumor } from "./messages.ts";
+import type { DeliveredRumor, GossipMessage, NodeName } from "./messages.ts";
 
 /**
  * Which side initiates a contact: the nodes that have a rumor (push), the nodes that want one
@@ -85,6 +85,8 @@ export interface NodeLimits {
   readonly deadRetryMs?: Millis;
   /** See `MAX_SYNC_MS` in `membership.ts`. */
   readonly maxSyncMs?: Millis;
+  /** See `FORGET_AFTER_MS` in `membership.ts`. */
+  readonly forgetAfterMs?: Millis;
 }
 
 export interface GossipOptions extends MongeringOptions, MembershipOptions, NodeLimits {
@@ -101,6 +103,8 @@ export interface GossipOptions extends MongeringOptions, MembershipOptions, Node
    * milliseconds.
    */
   readonly incarnation: number;
+  /** Whether partners are chosen among the neighbors (`neighbors.ts`) instead of all members. */
+  readonly usesNeighbors?: boolean;
   /** How many partners to contact per round. */
   readonly fanout: number;
   /** The time between rounds. A new rumor is first pushed as soon as it arrives. */
@@ -154,9 +158,11 @@ export interface GossipOutbox {
    * Delivers a rumor that is new to this node. Called once per rumor, including those that the node
    * creates (with 0 hops).
    */
-  deliver(rumor: Rumor): void;
+  deliver(rumor: DeliveredRumor): void;
   /** A node has come up or gone down. */
   peerChanged(name: NodeName, isUp: boolean, address: string): void;
+  /** With `usesNeighbors`: a node has started or ceased to be a neighbor that is up. */
+  neighborChanged(name: NodeName, isUp: boolean, address: string): void;
   /** Another process, at this address, has our name and started later, so this node must stop. */
   displaced(address: string): void;
   /** The node has finished its graceful leave. */

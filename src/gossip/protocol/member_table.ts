@@ -5,6 +5,8 @@
  * if all members are up, the new member is ignored.
  */
 
+import { fnv1a } from "../../base/fnv.ts";
+import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import { MAX_MEMBERS, type MemberRecord, type MemberState, type NodeName } from "./messages.ts";
@@ -27,6 +29,8 @@ const STATE_RANK: Readonly<Record<MemberState, number>> = {
 interface Entry {
   record: MemberRecord;
   upIndex: number;
+  /** When to forget the member, if it is down. */
+  forgetAt: Millis;
 }
 
 /** Returns whether this state counts as up. A suspect counts as up. */
@@ -43,6 +47,21 @@ export function isNewer(record: MemberRecord, current: MemberRecord): boolean {
   if (record.state !== current.state) return STATE_RANK[record.state] > STATE_RANK[current.state];
   return record.address > current.address;
 }
+
+/**
+ * Returns a checksum of the members that are up, in any order. It excludes the others, because each
+ * node forgets them at its own time.
+ */
+export function checksumOf(members: readonly MemberRecord[]): number {
+  let checksum = 0;
+  for (const { name, address, incarnation, state } of members) {
+    if (!isUpState(state)) continue;
+    checksum += fnv1a(encoder.encode(`${incarnation} ${state} ${name} ${address}`));
+  }
+  return checksum % 2 ** 32;
+}
+
+const encoder = new TextEncoder();
 
 export class MemberTable {
   readonly #random: Random;
@@ -85,18 +104,32 @@ export class MemberTable {
     return (this.#entries.get(name)?.upIndex ?? -1) >= 0;
   }
 
-  /** Stores a record if it is newer than the known one. */
-  put(record: MemberRecord): MemberChange {
+  /**
+   * Stores a record if it is newer than the known one.
+   *
+   * @param forgetAt When to forget the member, if this record is the first to say that it is down.
+   */
+  put(record: MemberRecord, forgetAt: Millis): MemberChange {
     const entry = this.#entries.get(record.name);
-    if (entry === undefined) return this.#add(record);
+    if (entry === undefined) return this.#add(record, forgetAt);
     if (!isNewer(record, entry.record)) return "nothing";
     const wasUp = entry.upIndex >= 0;
     const isUp = isUpState(record.state);
     entry.record = record;
     if (isUp === wasUp) return "changed";
     if (isUp) this.#markUp(entry);
-    else this.#markDown(entry);
+    else this.#markDown(entry, forgetAt);
     return isUp ? "up" : "down";
+  }
+
+  /** Forgets the members that have been down for long enough. */
+  forgetExpired(now: Millis): void {
+    for (const [name, { forgetAt }] of this.#downEntries) {
+      if (now < forgetAt) continue;
+      GOSSIP_COVERAGE_POINTS.memberForgotten.hit();
+      this.#downEntries.delete(name);
+      this.#entries.delete(name);
+    }
   }
 
   /** Returns up to `count` distinct members that are up, chosen uniformly at random. */
@@ -111,12 +144,12 @@ export class MemberTable {
     return sampled;
   }
 
-  #add(record: MemberRecord): MemberChange {
+  #add(record: MemberRecord, forgetAt: Millis): MemberChange {
     const isUp = isUpState(record.state);
     if (this.#entries.size >= this.#capacity && !(isUp && this.#evictLongestDown())) {
       return "nothing";
     }
-    const entry = { record, upIndex: -1 };
+    const entry = { record, upIndex: -1, forgetAt };
     this.#entries.set(record.name, entry);
     if (isUp) this.#markUp(entry);
     else this.#downEntries.set(record.name, entry);
@@ -139,7 +172,8 @@ export class MemberTable {
     this.#upEntries.push(entry);
   }
 
-  #markDown(entry: Entry): void {
+  #markDown(entry: Entry, forgetAt: Millis): void {
+    entry.forgetAt = forgetAt;
     this.#swap(entry.upIndex, this.#upEntries.length - 1);
     this.#upEntries.pop();
     entry.upIndex = -1;

@@ -13,6 +13,8 @@
  *   node.
  * - Dead members are retried (`dead_member_retries.ts`), and a periodic state sync fetches a random
  *   member's full membership list. Both heal partitions and recover lost updates.
+ * - An address may pass to a node of an unrelated network. So a node ignores messages that are
+ *   meant for another name (`accepts`), and forgets members that have been down for long.
  *
  * All timeouts use lag-free time (`lag_free_clock.ts`), so a pause of this process extends them.
  */
@@ -32,9 +34,10 @@ import type {
 } from "./gossip_options.ts";
 import { GracefulLeave } from "./graceful_leave.ts";
 import { LagFreeClock } from "./lag_free_clock.ts";
-import { isNewer, isUpState, MemberTable } from "./member_table.ts";
+import { checksumOf, isNewer, isUpState, MemberTable } from "./member_table.ts";
 import type {
   Envelope,
+  GossipMessage,
   MemberRecord,
   MembershipMessage,
   NodeName,
@@ -72,12 +75,24 @@ const MIN_SYNC_MS: Millis = 1000;
 const MAX_SYNC_MS: Millis = 30_000;
 
 /**
+ * A member that has been down for this long is forgotten. A longer partition heals only through the
+ * contacts that users named, which are retried forever.
+ */
+const FORGET_AFTER_MS: Millis = 24 * 60 * 60 * 1000;
+
+/**
+ * A member that this node has never seen up is remembered only for this long, which keeps its
+ * delayed messages from reviving it. Otherwise, restarted nodes would pass it on forever.
+ */
+const TOMBSTONE_MS: Millis = 60_000;
+
+/**
  * The outputs of the membership protocol. `send` must take the piggybacked updates synchronously,
  * because some of them are meant only for that message's receiver.
  */
 export interface MembershipOutbox
   extends Pick<GossipOutbox, "checkPort" | "peerChanged" | "displaced" | "left"> {
-  send(address: string, body: MembershipMessage): void;
+  send(address: string, body: MembershipMessage, to?: NodeName): void;
 }
 
 export class Membership {
@@ -94,6 +109,8 @@ export class Membership {
   readonly #resendIntervalMs: Millis;
   readonly #claimantTimeoutMs: Millis;
   readonly #probeTimeoutMs: Millis;
+  readonly #forgetAfterMs: Millis;
+  readonly #startedAt: Millis;
   /** Another process that reportedly has our name, if any. */
   #claimant: NameClaimant | null = null;
   /** When each node was last sent our record of it. Old entries are pruned. */
@@ -132,7 +149,7 @@ export class Membership {
       options,
       this.#table,
       {
-        send: (address, body) => outbox.send(address, body),
+        send: (address, body, to) => outbox.send(address, body, to),
         checkPort: (address) => outbox.checkPort(address),
         piggyback: (record) => this.#updates.addToNextMessage(record),
         reportFailure: (record, time) => this.#applyRecord(record, time),
@@ -146,6 +163,8 @@ export class Membership {
     this.#resendIntervalMs = probeTimeoutMs / 2;
     this.#claimantTimeoutMs = CLAIMANT_TIMEOUT_IN_INTERVALS * probeIntervalMs;
     this.#probeTimeoutMs = probeTimeoutMs;
+    this.#forgetAfterMs = options.forgetAfterMs ?? FORGET_AFTER_MS;
+    this.#startedAt = now;
     this.#syncAt = now + random.between(0.5, 1) * MIN_SYNC_MS;
     this.#clock.expectCallAt(this.deadline);
   }
@@ -223,6 +242,33 @@ export class Membership {
 
   // --- network
 
+  /**
+   * Returns whether a message is meant for this node. If not, even its envelope must be ignored.
+   */
+  accepts(message: GossipMessage): boolean {
+    const { self } = this;
+    if (message.to !== undefined) return message.to === self.name;
+    switch (message.type) {
+      case "ping":
+        return message.target === self.name;
+      case "ack":
+      case "nack":
+      case "welcome": {
+        // A reply counts only from a node that this one may have asked.
+        const { name } = message.from;
+        return this.#table.get(name) !== undefined || this.#contacts.has(name) ||
+          name === self.name;
+      }
+      case "join": {
+        // An earlier release that retries a member puts its record of that member first.
+        const [retried] = message.updates;
+        return retried?.address !== self.address || retried.name === self.name;
+      }
+      default:
+        return true; // An earlier release, which doesn't name the receiver.
+    }
+  }
+
   /** Processes the envelope of any message: its sender and the piggybacked updates. */
   receiveEnvelope(envelope: Envelope, now: Millis): void {
     this.#runInLagFreeTime(now, (time) => {
@@ -256,6 +302,7 @@ export class Membership {
       if (this.#clock.isCatchingUp(now)) return;
       if (this.#gracefulLeave !== null) return this.#advanceLeave(time);
       this.#detector.tick(time);
+      this.#table.forgetExpired(time);
       for (const contact of this.#contacts.takeDue(time)) this.#sendJoin(contact);
       for (const record of this.#deadRetries.takeDue(time)) this.#sendJoin(record);
       if (this.#claimant !== null) this.#probeClaimant(this.#claimant, time);
@@ -283,13 +330,15 @@ export class Membership {
     switch (message.type) {
       case "join":
         if (this.#gracefulLeave === null) {
-          this.#outbox.send(address, { type: "welcome", members: this.members });
+          const { members } = this;
+          const isInSync = message.checksum !== undefined &&
+            message.checksum === checksumOf(members);
+          this.#outbox.send(address, { type: "welcome", members: isInSync ? [] : members }, name);
         }
         return;
       case "welcome":
         return this.#receiveWelcome(message.members, message.from, now);
       case "ping":
-        if (message.target !== this.self.name) return;
         return this.#acknowledge(message, address);
       case "ping-request":
         if (message.target === this.self.name) return this.#acknowledge(message, address);
@@ -327,13 +376,17 @@ export class Membership {
     const { upCount } = this.#table;
     for (const record of members) {
       const { name, state } = record;
+      const isTombstone = !isUpState(state) && name !== this.self.name &&
+        this.find(name) === undefined;
+      // Only a new node needs these. Others would keep handing each other what they have forgotten.
+      if (isTombstone && now >= this.#startedAt + TOMBSTONE_MS) continue;
       // Perhaps only the sender was cut off from that member, so let the member refute the report.
       const isUnconfirmedDeath = state === "dead" && this.#table.isUp(name);
       this.#applyRecord(
         isUnconfirmedDeath ? { ...record, state: "suspect" } : record,
         now,
         from,
-        !isJoiner,
+        !isJoiner && !isTombstone,
       );
       const isDisputed = isUpState(state) && this.#table.get(name)?.state === "dead";
       if (isDisputed) this.#deadRetries.dispute(name, now);
@@ -394,11 +447,15 @@ export class Membership {
     const { name, address, state } = record;
     if (this.#isStopped) return;
     if (name === this.self.name) return this.#applyOwnRecord(record, now, source);
-    const change = this.#table.put(record);
+    const previous = this.#table.get(name);
+    const keepMs = previous === undefined ? TOMBSTONE_MS : this.#forgetAfterMs;
+    const change = this.#table.put(record, now + keepMs);
     if (change === "nothing") return;
     if (shouldDisseminate) this.#disseminate(record, now);
     this.#detector.memberChanged(record, change, now);
     if (isUpState(state)) this.#contacts.recordAddress(name, address);
+    const mayHaveRestarted = previous !== undefined && record.incarnation > previous.incarnation;
+    if (mayHaveRestarted && isUpState(state)) this.#contacts.renew(name, now);
     if (change === "down") this.#contacts.markDown(name, now);
     if (change === "up" || change === "down") {
       this.#outbox.peerChanged(name, isUpState(state), address);
@@ -423,6 +480,8 @@ export class Membership {
       this.#sendCorrection(reported, this.self, now);
     } else if (outcome === "renewed") {
       this.#disseminate(this.self, now);
+      // A contact that has declared this node dead has dropped the link to it.
+      this.#contacts.renewAll(now);
       // While it was considered dead, this node missed the other members' updates.
       if (reported.state === "dead" && source !== undefined) this.#requestSync(source, now);
     }
@@ -476,12 +535,12 @@ export class Membership {
   }
 
   /**
-   * Requests a random member's full membership list. This may be the only way to recover a lost
-   * update.
+   * Requests a random member's full membership list, if it differs from ours. This may be the only
+   * way to recover a lost update.
    */
   #sync(now: Millis): void {
-    for (const record of this.#table.sample(1)) {
-      this.#sendJoin(record);
+    for (const { name, address } of this.#table.sample(1)) {
+      this.#outbox.send(address, { type: "join", checksum: checksumOf(this.members) }, name);
       this.#syncBackoff.next();
     }
     this.#syncAt = this.#nextSyncAt(now);
@@ -497,7 +556,7 @@ export class Membership {
     if (storedRecord?.state === "dead" || storedRecord?.state === "left") {
       this.#updates.addToNextMessage(storedRecord);
     }
-    this.#outbox.send(address, { type: "join" });
+    this.#outbox.send(address, { type: "join" }, name);
   }
 
   /**

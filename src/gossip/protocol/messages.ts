@@ -40,6 +40,23 @@ export interface Rumor extends RumorId {
   readonly hops: number;
 }
 
+/** A rumor at a node that has received or created it. */
+export interface DeliveredRumor extends Rumor {
+  /** When it was created, on this node's clock. The estimate is late by its time in transit. */
+  readonly createdAt: Millis;
+  /**
+   * Whether it was created before this process started, so that an earlier one may have seen it.
+   */
+  readonly isEarlier: boolean;
+}
+
+/** The rumors in a message. */
+export interface RumorBatch {
+  readonly rumors: readonly Rumor[];
+  /** The age of each rumor in whole milliseconds. Nodes of earlier releases don't send it. */
+  readonly agesMs?: readonly Millis[];
+}
+
 /** A node's membership state. Only the node itself announces `left`. */
 export type MemberState = "alive" | "suspect" | "dead" | "left";
 
@@ -63,14 +80,20 @@ export interface Envelope {
   readonly from: MemberRecord;
   /** Piggybacked membership updates, as many as fit. */
   readonly updates: readonly MemberRecord[];
+  /**
+   * The intended receiver, whose address may belong to another node by now. Absent in `ping`, `ack`
+   * and `nack`, and in the messages of earlier releases.
+   */
+  readonly to?: NodeName;
+  /** Present if the sender has added the receiver; only together with `to`. */
+  readonly isLink?: true;
 }
 
 // --- rumor mongering
 
 /** Carries the sender's hot rumors. */
-export interface Push {
+export interface Push extends RumorBatch {
   readonly type: "push";
-  readonly rumors: readonly Rumor[];
 }
 
 /** Announces the IDs of large rumors, which are sent only if the receiver requests them. */
@@ -137,9 +160,8 @@ export interface Digest {
  * The reply to a digest: the rumors that were missing from it. The name `supply` is part of the
  * wire format.
  */
-export interface SupplyMessage {
+export interface SupplyMessage extends RumorBatch {
   readonly type: "supply";
-  readonly rumors: readonly Rumor[];
   /**
    * Whether the receiver is missing more rumors, which it can fetch with another digest. The name
    * is part of the wire format.
@@ -191,8 +213,8 @@ export interface Nack {
 
 export type MembershipMessage =
   /** Requests membership and the receiver's membership list. */
-  | { readonly type: "join" }
-  /** The reply to a join: the sender's full membership list. */
+  | { readonly type: "join"; readonly checksum?: number }
+  /** The reply to a join: the sender's full membership list, or none if it has that checksum. */
   | { readonly type: "welcome"; readonly members: readonly MemberRecord[] }
   | Ping
   | PingRequest

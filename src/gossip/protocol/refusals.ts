@@ -8,7 +8,7 @@
  * Phillips and Currey, 2018). The member is declared dead if, after one probe timeout,
  *
  * - no node has reached it,
- * - all other nodes have replied, or have had a second probe timeout to do so, and
+ * - all other nodes have replied, or have had four probe timeouts to do so, and
  * - another node confirms the refusal, by a `nack` or by reporting the death, or the ports of all
  *   other members refuse connections too.
  *
@@ -40,11 +40,17 @@ import {
  */
 const PINGS_PER_TIMEOUT = 4;
 
+/**
+ * The other members have this many probe timeouts to reply. A reply takes two round trips, and
+ * between regions each may exceed a probe timeout.
+ */
+const REPLY_WAIT_IN_TIMEOUTS = 4;
+
 /** A refusal corroborates another node's report for this many probe timeouts. */
 const REFUSAL_VALIDITY_IN_TIMEOUTS = 8;
 
 export interface RefusalOutbox extends Pick<GossipOutbox, "checkPort"> {
-  send(address: string, body: MembershipMessage): void;
+  send(address: string, body: MembershipMessage, to?: NodeName): void;
 }
 
 /**
@@ -54,8 +60,8 @@ interface Verification {
   readonly record: MemberRecord;
   readonly refusedAt: Millis;
   /**
-   * The members that were asked to try the port and haven't replied; null if another node leads the
-   * verification.
+   * The members that were asked to try the port and haven't replied; null if this node doesn't lead
+   * the verification.
    */
   readonly pendingMembers: Set<NodeName> | null;
   hasNack: boolean;
@@ -108,7 +114,7 @@ export class RefusalVerifier {
   refused(address: string, silentMembers: readonly MemberRecord[], now: Millis): void {
     const isTrusted = !this.#distrustedAddresses.has(address);
     const requests = this.#takeRequests(address);
-    if (silentMembers.length + requests.length === 0) return this.#distrustUnlessVerifying(address);
+    if (silentMembers.length + requests.length === 0) return this.#awaitNextMessage(address, now);
     for (const { record, requesters } of requests) {
       const isUp = this.#table.isUp(record.name);
       if (isUp && !isTrusted) continue;
@@ -244,7 +250,7 @@ export class RefusalVerifier {
 
   #advanceVerification(verification: Verification, now: Millis): void {
     const { record: { name: target, address }, pendingMembers, refusedAt } = verification;
-    const endsAt = refusedAt + 2 * this.#timeoutMs;
+    const endsAt = refusedAt + REPLY_WAIT_IN_TIMEOUTS * this.#timeoutMs;
     if (pendingMembers === null || now >= endsAt) {
       verification.dueAt = Infinity;
       return;
@@ -260,7 +266,7 @@ export class RefusalVerifier {
       if (!this.#table.isUp(name)) pendingMembers.delete(name);
       else {
         const request = { type: "ping-request", target, address, probe: PORT_CHECK_PROBE } as const;
-        this.#outbox.send(this.#table.get(name)!.address, request);
+        this.#outbox.send(this.#table.get(name)!.address, request, name);
       }
     }
   }
@@ -268,7 +274,9 @@ export class RefusalVerifier {
   /** Applies the rule at the top of this file. */
   #isDead(verification: Verification, allPortsRefuse: boolean, now: Millis): boolean {
     const { record, refusedAt, pendingMembers, hasNack } = verification;
-    const timeoutsToWait = pendingMembers === null || pendingMembers.size === 0 ? 1 : 2;
+    const timeoutsToWait = pendingMembers === null || pendingMembers.size === 0
+      ? 1
+      : REPLY_WAIT_IN_TIMEOUTS;
     const isConfirmed = hasNack || this.#reportedDeadNames.has(record.name) || allPortsRefuse;
     return isConfirmed && now >= refusedAt + timeoutsToWait * this.#timeoutMs;
   }
@@ -290,14 +298,16 @@ export class RefusalVerifier {
   }
 
   /**
-   * Distrusts an address that has refused a connection, unless it is being verified. Its member has
-   * replied in the meantime, so the refusal doesn't indicate a crash.
+   * Handles a refusal by a member that has replied in the meantime. That reply may have been its
+   * last, so only its next message shows that the refusal was misleading.
    */
-  #distrustUnlessVerifying(address: string): void {
-    const isBeingVerified = this.#verifications.values().some(({ record }) =>
-      record.address === address
+  #awaitNextMessage(address: string, now: Millis): void {
+    if (this.#distrustedAddresses.has(address)) return;
+    const record = this.#table.records.find((member) =>
+      member.address === address && this.#table.isUp(member.name)
     );
-    if (!isBeingVerified) this.#distrust(address);
+    if (record === undefined) this.#distrust(address);
+    else if (!this.#verifications.has(record.name)) this.#startVerification(record, null, now);
   }
 
   #distrust(address: string): void {

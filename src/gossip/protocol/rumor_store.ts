@@ -21,11 +21,11 @@ export function toRumorKey({ origin, run, seq }: RumorId): RumorKey {
   return `${origin}\n${run}\n${seq}`;
 }
 
-export class RumorStore {
+export class RumorStore<Stored extends Rumor = Rumor> {
   readonly #maxRumors: number;
   readonly #maxBytes: number;
   /** In order of arrival. */
-  readonly #rumors = new Map<RumorKey, Rumor>();
+  readonly #rumors = new Map<RumorKey, Stored>();
   /** The rumors of each origin process, least recently active first. */
   readonly #keysByProcess = new Map<string, Set<RumorKey>>();
   readonly #maxProcesses: number;
@@ -42,16 +42,16 @@ export class RumorStore {
   }
 
   /** In order of arrival. */
-  get all(): Iterable<Rumor> {
+  get all(): Iterable<Stored> {
     return this.#rumors.values();
   }
 
-  get(key: RumorKey): Rumor | undefined {
+  get(key: RumorKey): Stored | undefined {
     return this.#rumors.get(key);
   }
 
   /** Stores a new rumor. Returns the keys of the rumors that were evicted to make room. */
-  add(rumor: Rumor): RumorKey[] {
+  add(rumor: Stored): RumorKey[] {
     const newKey = toRumorKey(rumor);
     this.#rumors.set(newKey, rumor);
     this.#bytes += estimateBytes(rumor);

@@ -39,6 +39,9 @@ const SYNCS_TO_SPREAD = 12;
 /** An upper bound on the ratio between a clock's rate and true time. */
 const MAX_CLOCK_RATE = 1.02;
 
+/** How long a connection takes to carry the largest rumor. */
+const MAX_TRANSMISSION_MS: Millis = 100;
+
 type RunOptions = GossipSimulationOptions;
 
 /**
@@ -52,8 +55,13 @@ function maxDelayMs({ faults, regions, slowLinkPlan }: RunOptions): Millis {
   return delayMinMs + 20 * (delayMeanMs - delayMinMs) + timerDelayMaxMs + linkDelayMs;
 }
 
+/** Returns how long a rumor may be in transit in all. Over TCP, a hop takes three trips. */
+export function maxTransitMs(run: RunOptions): Millis {
+  return run.nodes * (3 * maxDelayMs(run) + MAX_TRANSMISSION_MS);
+}
+
 /** Returns the longest one-way delay between two of these regions; 0 without regions. */
-export function maxRegionDelayMs(regions: Regions | undefined): Millis {
+function maxRegionDelayMs(regions: Regions | undefined): Millis {
   const links = regions?.links.flat() ?? [];
   return links.reduce((maxMs, { delayMs, jitterMs }) => Math.max(maxMs, delayMs + jitterMs), 0);
 }
@@ -90,11 +98,13 @@ export function recoveryBoundMs(run: RunOptions): Millis {
  * intervals. In that exchange, a node gets any rumor that all others have, and passes on any rumor
  * that no other node has. Between these extremes, the number of nodes with the rumor grows by half
  * in most intervals. If rumor stores evict old entries, a rumor may survive at a single node, which
- * must then contact every other node itself.
+ * must then contact every other node itself. Among neighbors, a rumor crosses a link within one
+ * rotation of either end, and the rotations along a path add up to at most three turns per node.
  */
 export function spreadBoundMs(run: RunOptions): Millis {
-  const { nodes, antiEntropyMs } = run;
-  const spreadIntervals = 10 + 2 * Math.ceil(Math.log2(nodes)) + FAILURE_EXPONENT / 2;
+  const { nodes, shape, antiEntropyMs } = run;
+  const pathIntervals = shape === "all" ? 2 * Math.ceil(Math.log2(nodes)) : 3 * nodes;
+  const spreadIntervals = 10 + pathIntervals + FAILURE_EXPONENT / 2;
   const intervals = mayDropRumors(run) ? FAILURE_EXPONENT * nodes : spreadIntervals;
   const exchangesMs = MAX_CLOCK_RATE * 1.5 * intervals * (antiEntropyMs ?? 10_000);
   const outageMs = maxConsecutiveFailures(run.faults.brokenConnectionRate) *
@@ -113,17 +123,21 @@ export function spreadBoundMs(run: RunOptions): Millis {
 export function propagationBoundsMs(
   run: RunOptions,
 ): Readonly<Record<"rumor" | "down" | "up", Millis>> {
-  const { nodes, probeIntervalMs, suspicionMs, faults, hasFounder } = run;
+  const { nodes, probeIntervalMs, suspicionMs, faults, hasFounder, shape } = run;
   const roundMs = (Math.min(2 * nodes, FAILURE_EXPONENT) + 3) * probeIntervalMs;
   const suspectedMs = faults.silentRate === 0 ? 0 : suspicionMs;
+  const down = MAX_CLOCK_RATE * (roundMs + suspectedMs) + 6 * maxDelayMs(run);
+  const up = MAX_CLOCK_RATE * (roundMs + joinBoundMs(run)) + 6 * maxDelayMs(run);
+  // Among neighbors, a rumor waits for each node on its path that is down.
+  const blockedMs = shape === "all" ? 0 : faults.detectionTests * (down + up);
   return {
     // A store may evict a rumor before all nodes have it. A founder (the node through which the
     // others join) may start a rumor before it knows any other node.
     rumor: mayDropRumors(run) || run.antiEntropyMs === null
       ? Infinity
-      : spreadBoundMs(run) + (hasFounder ? joinBoundMs(run) : 0),
-    down: MAX_CLOCK_RATE * (roundMs + suspectedMs) + 6 * maxDelayMs(run),
-    up: MAX_CLOCK_RATE * (roundMs + joinBoundMs(run)) + 6 * maxDelayMs(run),
+      : spreadBoundMs(run) + (hasFounder ? joinBoundMs(run) : 0) + blockedMs,
+    down,
+    up,
   };
 }
 
@@ -147,11 +161,12 @@ export function exchangeLimits(
 
 /**
  * Returns how long a node may have to resend its join request until it gets a reply. A restarted
- * founder knows no other node, and waits for the other nodes' periodic join requests.
+ * founder, or the root of a shape, knows no other node, and waits for the other nodes'
+ * periodic join requests.
  */
-function joinBoundMs({ hasFounder, faults }: RunOptions): Millis {
+function joinBoundMs({ hasFounder, shape, faults }: RunOptions): Millis {
   const unansweredJoins = maxConsecutiveFailures(1 - (1 - faults.residualLossRate) ** 2);
-  if (hasFounder) return (1 + unansweredJoins) * MAX_JOIN_RETRY_MS;
+  if (hasFounder || shape !== "all") return (1 + unansweredJoins) * MAX_JOIN_RETRY_MS;
   let retryingMs = 0;
   for (let i = 0; i < unansweredJoins; i++) retryingMs += Math.min(200 * 2 ** i, MAX_JOIN_RETRY_MS);
   return retryingMs;
@@ -181,9 +196,11 @@ export function quiescenceBoundMs(run: RunOptions): Millis {
   // In a mixed network, blind nodes send no feedback until they learn that other nodes use
   // feedback. With a limit on the rumors per message, excess rumors are queued. In both cases, the
   // number of rounds is unbounded.
+  // A leaf that never pushes waits for its turn in its neighbor's rotation.
+  const roundsPerContact = run.shape !== "all" && run.mode === "pull" ? run.nodes : 1;
   const rounds = mixedRate > 0 || maxBatchRumors !== undefined
     ? Infinity
-    : 40 + (FAILURE_EXPONENT * k) / fanout;
+    : 40 + (FAILURE_EXPONENT * k * roundsPerContact) / (run.shape === "all" ? fanout : 1);
   const hotMs = Math.min(maxHotMs + 2 * intervalMs, rounds * intervalMs);
   return MAX_CLOCK_RATE * hotMs + 4 * maxDelayMs(run) + 1000;
 }

@@ -116,7 +116,7 @@ const BUGS: readonly GossipBug[] = [
     makeNode: (...args) => withFilteredJoins(({ state }) => state !== "dead", ...args),
   },
   {
-    // correct: dead nodes are retried indefinitely.
+    // correct: dead nodes are retried for a day.
     name: "gives-up-soon",
     explanation:
       "nodes try to reach a dead node only once, so the two sides of a partition stay apart if it " +
@@ -238,6 +238,45 @@ const BUGS: readonly GossipBug[] = [
       const antiEntropyMs = options.antiEntropyMs === null ? null : 3 * options.antiEntropyMs;
       return new GossipNode({ ...options, antiEntropyMs }, ...rest);
     },
+  },
+  {
+    // correct: with `--neighbors`, a node chooses its partners among its neighbors.
+    name: "takes-shortcuts",
+    explanation:
+      "with --neighbors, nodes still choose their partners among all members, so a rumor skips " +
+      "the nodes in between",
+    caughtBy: "neighbors",
+    makeNode: (options, outbox, ...rest) => {
+      const peerChanged: GossipOutbox["peerChanged"] = (...change) => {
+        outbox.peerChanged(...change);
+        if (options.usesNeighbors) outbox.neighborChanged(...change);
+      };
+      return new GossipNode(
+        { ...options, usesNeighbors: false },
+        { ...outbox, peerChanged },
+        ...rest,
+      );
+    },
+  },
+  {
+    // correct: a rumor carries its age from node to node.
+    name: "resets-ages",
+    explanation:
+      "nodes pass on every rumor as if it had just been created, so a restarted node shows old " +
+      "rumors as new",
+    caughtBy: "earlier",
+    makeNode: withModifiedSends((message) =>
+      "agesMs" in message ? { ...message, agesMs: message.rumors.map(() => 0) } : message
+    ),
+  },
+  {
+    // correct: a message names its receiver, and any other node ignores it.
+    name: "names-no-receiver",
+    explanation:
+      "messages don't name their receiver, so an unrelated network that gets a dead node's " +
+      "address merges with this one",
+    caughtBy: "apart",
+    makeNode: withModifiedSends(({ to: _to, isLink: _isLink, ...message }) => message),
   },
 ];
 

@@ -129,6 +129,13 @@ export const GOSSIP_FAULT_KNOBS = {
     "After everything has healed: how often a firewall rejects or drops some traffic of one node " +
       "for a long time, in one direction or both",
   ),
+  shortOutages: fault(
+    "--short-outages",
+    count(0, 100),
+    0,
+    "After everything has healed: how often a node loses all its traffic for less than half of " +
+      "--suspicion; no node may be reported down",
+  ),
   /**
    * The founder leaves before the split, so that neither part can find the other through the
    * founder.
@@ -183,6 +190,8 @@ export function zeroGossipFaultCounts() {
     refused: 0,
     /** Long-lived firewalls. */
     firewalls: 0,
+    /** Short outages of one node in the healed network. */
+    shortOutages: 0,
     /** Restarts at a new address, or with a new IP address. */
     moved: 0,
     /** Processes that lost a name conflict. */

@@ -13,6 +13,7 @@ import {
 } from "../../simulation/simulator/fault_schedule.ts";
 import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
 import { NO_FAULTS, zeroFaultCounts } from "../../simulation/simulator/faults.ts";
+import type { PlanOutcomes } from "../../simulation/simulator/plan_outcomes.ts";
 import {
   type PlannedEvents,
   PlannedLinkFaults,
@@ -82,6 +83,7 @@ export class GossipNetwork {
   constructor(
     options: GossipSimulationOptions,
     plan: PlannedEvents,
+    planOutcomes: PlanOutcomes,
     time: VirtualTime,
     counts: GossipFaultCounts,
     spans: FaultSpans,
@@ -91,7 +93,7 @@ export class GossipNetwork {
     const size = options.nodes + faults.nameConflicts + faults.transientNodes;
     const links = regionLinks(options.regions);
     const planWithoutDrops = { ...plan, dropPlan: [] };
-    this.#plannedDrops = new PlannedLinkFaults(plan);
+    this.#plannedDrops = new PlannedLinkFaults(plan, planOutcomes);
     this.#options = options;
     this.#time = time;
     this.#counts = counts;

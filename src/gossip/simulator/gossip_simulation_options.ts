@@ -1,5 +1,6 @@
 /** The options of a simulated gossip network. */
 
+import { GRAPH_SHAPES } from "../../base/graph_shape.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { FAULT_PERIOD_KNOB } from "../../simulation/simulator/faults.ts";
@@ -41,7 +42,10 @@ export type GossipFactory = (
 ) => GossipNode;
 
 /** The settings shared by all nodes. */
-export type GossipSettings = Omit<GossipOptions, "name" | "address" | "run" | "incarnation">;
+export type GossipSettings = Omit<
+  GossipOptions,
+  "name" | "address" | "run" | "incarnation" | "usesNeighbors"
+>;
 
 /** The largest `k` that the commands accept. */
 export const MAX_K = 1000;
@@ -148,6 +152,11 @@ const NODE_KNOBS = {
     POSITIVE_DURATION,
     "Longest time until a node requests another node's full member list (default: 30s)",
   ),
+  forgetAfterMs: optional(
+    "--forget-after",
+    POSITIVE_DURATION,
+    "A node forgets another that has been down for this long (default: one day)",
+  ),
   wantsReceipts: setting(
     "--receipts",
     SWITCH,
@@ -160,6 +169,13 @@ const NODE_KNOBS = {
 export const GOSSIP_NETWORK_KNOBS = {
   nodes: setting(["--peers", "--nodes"], count(2, 200), 6, "Number of nodes"),
   regions: REGIONS_KNOB,
+  shape: setting(
+    "--neighbors",
+    oneOf({ metavar: "SHAPE", noun: "shape", keywords: ["all", ...GRAPH_SHAPES] }),
+    "all",
+    "Which nodes gossip with each other: all, or only the neighbors in a line, ring, binary tree " +
+      "or star. These four override --founder",
+  ),
   hasFounder: setting(
     "--founder",
     SWITCH,

@@ -3,13 +3,15 @@
  * of fault is off in some runs, because one fault can mask another.
  */
 
+import { GRAPH_SHAPES } from "../../base/graph_shape.ts";
 import { Random } from "../../base/random.ts";
 import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
+import { sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
 import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
 import { MIB_BYTES } from "../../simulation/simulator/knob.ts";
 import type { Regions } from "../../simulation/simulator/regions.ts";
-import { GOSSIP_MODES, type NodeLimits } from "../protocol/gossip_options.ts";
-import { maxRegionDelayMs, recoveryBoundMs, spreadBoundMs } from "./gossip_bounds.ts";
+import { DEFAULT_MEMBERSHIP, GOSSIP_MODES, type NodeLimits } from "../protocol/gossip_options.ts";
+import { mayDropRumors, recoveryBoundMs, spreadBoundMs } from "./gossip_bounds.ts";
 import { type GossipFaults, NO_GOSSIP_FAULTS } from "./gossip_faults.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
@@ -18,6 +20,13 @@ import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
  * uses.
  */
 const OPTIONS_STREAM = 6;
+const REGIONS_STREAM = 11;
+
+/** The share of runs whose nodes are spread over regions. */
+const REGIONS_SHARE = 0.25;
+
+/** The round trips between these take from about 70 to 310 ms. */
+const DISTANT_REGIONS = ["us-east-1", "eu-west-1", "ap-northeast-1", "sa-east-1", "ap-southeast-2"];
 
 /**
  * Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
@@ -35,6 +44,7 @@ export function drawGossipRun(seed: number, minNodes = 2): GossipSimulationOptio
   const baseOptions: GossipSimulationOptions = {
     seed,
     nodes,
+    shape: "all",
     mixedRate: 0,
     mode: chance(0.7) ? "push" : oneOf(GOSSIP_MODES),
     reaction: chance(0.7) ? "feedback" : "blind",
@@ -68,12 +78,33 @@ export function drawGossipRun(seed: number, minNodes = 2): GossipSimulationOptio
   };
   const mixedRate = chance(0.2) ? between(0, 1) : 0;
   const faults = { ...baseOptions.faults, ...drawNetworkChanges() };
-  const options = { ...baseOptions, mixedRate, faults, ...drawAntiEntropy() };
+  const options = {
+    ...baseOptions,
+    mixedRate,
+    ...drawAntiEntropy(),
+    ...drawShape(),
+    ...drawExpiry(),
+    faults: { ...faults, shortOutages: chance(0.25) ? 1 : 0 },
+  };
   return {
     ...options,
     recoveryMs: recoveryBoundMs(options),
     livenessMs: spreadBoundMs(options),
   };
+
+  /** Draws a shape, unless a node might evict a rumor before its neighbor has it. */
+  function drawShape(): Partial<GossipSimulationOptions> {
+    if (!chance(0.3) || mayDropRumors(baseOptions)) return {};
+    return { shape: oneOf(GRAPH_SHAPES), hasFounder: false };
+  }
+
+  /**
+   * Draws an early expiry of dead members, unless a split needs them because the founder is gone.
+   */
+  function drawExpiry(): NodeLimits {
+    const needsDeadMembers = baseOptions.hasFounder && faults.splits > 0;
+    return chance(0.15) && !needsDeadMembers ? { forgetAfterMs: between(5000, 15_000) } : {};
+  }
 
   /** Draws firewalls and address changes. */
   function drawNetworkChanges(): Partial<GossipFaults> {
@@ -151,6 +182,7 @@ export function drawGossipRun(seed: number, minNodes = 2): GossipSimulationOptio
       ipChangeRate: 0,
       rejectRate: 0,
       firewalls: 0,
+      shortOutages: 0,
       splits: chance(0.15) ? 1 : 0,
       detectionTests: chance(0.8) ? 1 : 0,
       driftRate: chance() ? 0.01 : 0,
@@ -159,14 +191,20 @@ export function drawGossipRun(seed: number, minNodes = 2): GossipSimulationOptio
   }
 }
 
-/** Slows a drawn run's failure detector, so that its probe timeout exceeds every round trip. */
-export function fitProbesToRegions(
+/** Draws the names of a run's regions; null if the run is on a LAN. */
+export function drawGossipRegions(seed: number): string[] | null {
+  const random = new Random([seed, REGIONS_STREAM]);
+  if (!random.chance(REGIONS_SHARE)) return null;
+  const { length } = DISTANT_REGIONS;
+  return sampleProcesses(length, 2 + random.below(length - 1), random).map((i) =>
+    DISTANT_REGIONS[i]!
+  );
+}
+
+/** Spreads a drawn run over regions, with the failure detector's timing of real nodes. */
+export function placeInRegions(
   run: GossipSimulationOptions,
-  regions: Regions | undefined,
+  regions: Regions,
 ): GossipSimulationOptions {
-  const roundTripMs = Math.ceil(2 * maxRegionDelayMs(regions));
-  if (roundTripMs === 0) return run;
-  const probeTimeoutMs = Math.ceil(run.probeTimeoutMs) + roundTripMs;
-  const probeIntervalMs = 2 * probeTimeoutMs;
-  return { ...run, probeTimeoutMs, probeIntervalMs, suspicionMs: 5 * probeIntervalMs };
+  return { ...run, ...DEFAULT_MEMBERSHIP, indirectProbes: run.indirectProbes, regions };
 }

@@ -23,6 +23,7 @@ export interface GossipWorld {
   nextRunNumber(): number;
   observe(observation: Untimed<GossipEvent>): void;
   recordSend(sender: NodeIncarnation, id: RumorId): void;
+  recordAdd(node: ProcessId, contact: ProcessId): void;
   onProcessStart(node: ProcessId): void;
   transmit(from: ProcessId, address: string, message: GossipMessage): void;
   probeConnection(from: ProcessId, address: string): void;

@@ -37,7 +37,9 @@ export function fromPacket({ content }: Packet): GossipMessage | null {
 }
 
 function estimateSize(message: GossipMessage): number {
-  return HEADER_BYTES + RECORD_BYTES * message.updates.length + estimateBodySize(message);
+  const extensionBytes = message.to === undefined ? 0 : ENTRY_BYTES;
+  return HEADER_BYTES + extensionBytes + RECORD_BYTES * message.updates.length +
+    estimateBodySize(message);
 }
 
 function estimateBodySize(message: GossipMessage): number {

@@ -23,7 +23,7 @@ import {
   type GossipOutbox,
   type MongeringOptions,
 } from "../protocol/gossip_options.ts";
-import type { GossipMessage, Rumor, RumorId } from "../protocol/messages.ts";
+import type { DeliveredRumor, GossipMessage, Rumor, RumorId } from "../protocol/messages.ts";
 import { RumorPacker } from "../protocol/rumor_packer.ts";
 import type { GossipFactory, GossipSimulationOptions } from "./gossip_simulation_options.ts";
 import type { GossipWorld } from "./gossip_world.ts";
@@ -99,8 +99,8 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   #incarnation = 0;
   #isMachineUp = true;
   #exitCount = 0;
-  /** The texts of planned rumors that wait for the process to resume or restart. */
-  readonly #pendingTexts: string[] = [];
+  /** The planned rumors that wait for the process to resume or restart. */
+  readonly #pendingRumors: { readonly text: string; readonly onStart: () => void }[] = [];
   /**
    * How rumors arrive in the current turn (one call into the protocol); "nothing" if no rumor
    * should arrive.
@@ -110,6 +110,11 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   constructor(world: GossipWorld, random: Random, self: ProcessId, start: NodeStart) {
     super(world, random, self, 1 + random.between(-0.5, 0.5) * world.options.faults.driftRate);
     this.#startOptions = start;
+  }
+
+  /** The node whose name this machine's processes have. */
+  get nameId(): ProcessId {
+    return this.#startOptions.conflictsWith?.self ?? this.self;
   }
 
   /** The address of the current or latest process. */
@@ -123,7 +128,9 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   }
 
   /** The protocol's state, for display; null if no process is running. */
-  get protocol(): Pick<GossipNode, "members" | "hotRumors" | "suspicionDeadline"> | null {
+  get protocol():
+    | Pick<GossipNode, "members" | "neighbors" | "hotRumors" | "suspicionDeadline">
+    | null {
     return this.process?.node ?? null;
   }
 
@@ -159,6 +166,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     const { now } = this.clock;
     const { clockSetBackRate } = options.faults;
     const { conflictsWith } = this.#startOptions;
+    const usesNeighbors = options.shape !== "all";
     const isFirstStart = this.#incarnation === 0;
     if (conflictsWith !== null) this.#incarnation = conflictsWith.#incarnation + 1;
     else if (!isFirstStart && this.random.chance(clockSetBackRate)) {
@@ -166,13 +174,20 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     } else this.#incarnation = Math.max(Math.floor(now), this.#incarnation + 1);
     if (!isFirstStart) this.#maybeMove();
     const { address } = this;
-    const identity = { name: nodeName(conflictsWith?.self ?? self), address };
+    const identity = { name: nodeName(this.nameId), address };
     const mixedSettings = drawMixedSettings(options, this.random.fork(run, SETTINGS_STREAM));
     const makeNode: GossipFactory = options.makeNode ?? ((...args) => new GossipNode(...args));
     const exchanges = new ExchangeRecorder(self, this.world.time, this.clock);
     this.world.exchanges.push(exchanges);
     const node = makeNode(
-      { ...options, ...mixedSettings, ...identity, run, incarnation: this.#incarnation },
+      {
+        ...options,
+        ...mixedSettings,
+        ...identity,
+        usesNeighbors,
+        run,
+        incarnation: this.#incarnation,
+      },
       this.#createOutbox(run, exchanges),
       this.random.fork(run),
       now,
@@ -225,6 +240,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   #join(contact = this.#startOptions.contact): void {
     if (contact === null) return;
     const address = this.world.addressOf(contact);
+    this.world.recordAdd(this.nameId, contact);
     this.handleInput((gossip, now) => gossip.join({ name: nodeName(contact), address }, now));
   }
 
@@ -321,14 +337,17 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   }
 
   /** Starts a rumor now, or as soon as a process is up and isn't paused. */
-  sayWhenRunning(text: string): void {
-    this.#pendingTexts.push(text);
+  sayWhenRunning(text: string, onStart: () => void): void {
+    this.#pendingRumors.push({ text, onStart });
     this.#startPendingRumors();
   }
 
   #startPendingRumors(): void {
     if (!this.isUp || this.isPaused) return;
-    for (const text of this.#pendingTexts.splice(0)) this.say(text);
+    for (const { text, onStart } of this.#pendingRumors.splice(0)) {
+      this.say(text);
+      onStart();
+    }
   }
 
   /**
@@ -364,9 +383,11 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
       deliver: (rumor) => emit(() => this.#onRumor(nodeRun, rumor)),
       peerChanged: (name, isUp, address) =>
         emit(() => {
-          exchanges.add({ step: "peer", address, isUp });
+          if (this.world.options.shape === "all") exchanges.add({ step: "peer", address, isUp });
           this.world.observe({ event: "peer", ...nodeRun, peerNode: parseNodeId(name), isUp });
         }),
+      neighborChanged: (_name, isUp, address) =>
+        emit(() => exchanges.add({ step: "peer", address, isUp })),
       displaced: (address) => emit(() => this.#onDisplaced(address)),
       left: () => emit(() => this.removeProcess("leave")),
     };
@@ -393,7 +414,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     this.world.transmit(this.self, address, message);
   }
 
-  #onRumor(nodeRun: NodeIncarnation, rumor: Rumor): void {
+  #onRumor(nodeRun: NodeIncarnation, rumor: DeliveredRumor): void {
     const by = this.#arrivalKind;
     if (by === "nothing") {
       this.world.reportDefect(`node ${this.self} reported a rumor that it hadn't received`);
@@ -402,7 +423,8 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     const rumorId = toHistoryRumor(rumor);
     this.process!.seenRumors.add(rumorId);
     this.process!.exchanges.recordDelivery(rumor);
-    this.world.observe({ event: "heard", ...nodeRun, rumor: rumorId, text: rumor.text, by });
+    const { text, isEarlier } = rumor;
+    this.world.observe({ event: "heard", ...nodeRun, rumor: rumorId, text, by, isEarlier });
   }
 
   protected override catchUp(): void {

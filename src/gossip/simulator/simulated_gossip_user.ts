@@ -11,7 +11,7 @@ const FILLER_CHARACTERS = ["o", "é", "–", "🙂"] as const;
 interface RumorSource {
   readonly self: number;
   say(text: string): void;
-  sayWhenRunning(text: string): void;
+  sayWhenRunning(text: string, onStart: () => void): void;
 }
 
 export class SimulatedGossipUser {
@@ -59,8 +59,8 @@ export class SimulatedGossipUser {
   }
 
   /** Starts one small rumor. It draws no random number, so the other rumors keep their times. */
-  startPlannedRumor(): void {
-    this.#node.sayWhenRunning(this.#createShortText());
+  startPlannedRumor(onStart: () => void): void {
+    this.#node.sayWhenRunning(this.#createShortText(), onStart);
   }
 
   #createShortText(): string {

@@ -37,6 +37,7 @@ import {
   type Rumor,
   type RumorId,
 } from "../protocol/messages.ts";
+import { readExtensions, writeExtensions } from "./extensions.ts";
 
 /** Kinds of gossip messages, distinct from other protocols'. */
 export const GossipKind = {
@@ -72,7 +73,9 @@ const ENVELOPE_INDEX = 2;
 
 /** Encodes a message into a new buffer. */
 export function encodeGossip(message: GossipMessage): Uint8Array {
-  const header = [DATAGRAM_VERSION, GossipKind[message.type], ...envelope.write(message)];
+  const { type, from } = message;
+  const updates = [...writeExtensions(message), ...message.updates];
+  const header = [DATAGRAM_VERSION, GossipKind[type], ...envelope.write({ from, updates })];
   // Copy the bytes, because the encoder reuses its buffer.
   return encodeValue([...header, ...bodies.write(message)]).slice();
 }
@@ -100,7 +103,7 @@ function readMessage(value: unknown): GossipMessage {
   if (!Array.isArray(value)) throw invalidField("message", "an array");
   if (value[0] !== DATAGRAM_VERSION) throw invalidField("format", `${DATAGRAM_VERSION}`);
   const body = bodies.read(value[1], value, ENVELOPE_INDEX + envelope.length);
-  return { ...envelope.read(value, ENVELOPE_INDEX), ...body };
+  return readExtensions({ ...envelope.read(value, ENVELOPE_INDEX), ...body });
 }
 
 // --- fields
@@ -182,9 +185,12 @@ const entries = table(
   MAX_GOSSIP_ENTRIES,
 );
 
-const envelope = new Tuple<Envelope>({ from: member, updates: members });
+/** A body without the fields that `extensions.ts` encodes. */
+type BaseBody<Body> = Body extends unknown ? Omit<Body, "agesMs" | "checksum"> : never;
 
-const bodies = new MessageTuples<GossipBody>(GossipKind, {
+const envelope = new Tuple<Pick<Envelope, "from" | "updates">>({ from: member, updates: members });
+
+const bodies = new MessageTuples<BaseBody<GossipBody>>(GossipKind, {
   push: { rumors },
   offer: { rumors: ids },
   pull: {},

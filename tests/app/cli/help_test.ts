@@ -68,7 +68,7 @@ const SERVICES = new Set([
 const BESIDE: Readonly<Record<string, readonly string[]>> = {
   "coordinator remove": ["--coordinator HOST:PORT"],
   "coordinator status": ["--watch", "--interval DURATION"],
-  "gossip": ["--listen HOST:PORT", "--advertise HOST:PORT"],
+  "gossip": ["--listen HOST:PORT", "--neighbors", "--advertise HOST:PORT"],
   "lab": ["--check-hosts", "--wait DURATION", "--warm-up RUNS", "--sequencer NAME|auto", ...FAULTS],
   "manager": ["--advertise HOST:PORT", "--state FILE", "--fresh"],
   "compare": ["--warm-up RUNS", "--sequencer NAME|auto", ...FAULTS],
@@ -344,6 +344,9 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--exchange-max DURATION",
     "--firewalls N",
     "--founder SWITCH",
+    "--forget-after DURATION",
+    "--neighbors SHAPE",
+    "--short-outages N",
     "--ip-changes PERCENT",
     "--rejects PERCENT",
     "--seed-moves PERCENT",

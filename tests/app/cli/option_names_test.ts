@@ -14,6 +14,8 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "--order": ["ORDER", "ORDER,..."],
   // The time between messages may be a range; the period of a timer can't.
   "--interval": ["DURATION", "INTERVAL"],
+  // A node gets its links from `--add`; a simulation sets those of all nodes at once.
+  "--neighbors": ["", "SHAPE"],
   // The output of `report` is one file.
   "--out": ["DIR", "FILE"],
   // A simulation needs `off` to override what a seed has chosen.

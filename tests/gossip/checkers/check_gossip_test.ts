@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
 import { checkGossip } from "../../../src/gossip/checkers/check_gossip.ts";
+import { checkEarlierMarks } from "../../../src/gossip/checkers/earlier.ts";
 import { checkExchanges } from "../../../src/gossip/checkers/exchanges.ts";
 import { checkFirewalls } from "../../../src/gossip/checkers/firewalls.ts";
 import { checkLatencyBounds } from "../../../src/gossip/checkers/latency.ts";
@@ -32,6 +33,8 @@ const LIMITS = {
   maxTotalSends: 20,
   maxRanges: Infinity,
   areReceiptsReliable: true,
+  maxTransitMs: 10,
+  driftRate: 0,
   exchange: {
     intervalMs: 10_000,
     maxSupplyRumors: 2,
@@ -70,8 +73,17 @@ class HistoryBuilder {
     heard: HistoryRumorId,
     text = `${heard.origin}`,
     by: RumorDelivered["by"] = "rumor",
+    isEarlier = false,
   ) {
-    return this.#add({ event: "heard", node, run: defaultRun(node), rumor: heard, text, by });
+    return this.#add({
+      event: "heard",
+      node,
+      run: defaultRun(node),
+      rumor: heard,
+      text,
+      by,
+      isEarlier,
+    });
   }
 
   /** A rumor that all nodes deliver. */
@@ -127,6 +139,8 @@ class HistoryBuilder {
       sendCounts: this.sends,
       exchanges: [],
       firewalls: [],
+      links: [],
+      firstMerge: null,
       settledAt: 0,
       quiescentAt: 900,
       endAt: 1000,
@@ -564,4 +578,20 @@ Deno.test("exchanges must start when they are due, and only then", () => {
     /had cooled$/,
   );
   assert.match(check(...[10, 20, 30, 40, 50].flatMap(exchange)), /without a cause/);
+});
+
+Deno.test("an old rumor must be marked as earlier, a new one must not, and one in transit may be", () => {
+  const check = (builder: HistoryBuilder, isEarlier: boolean) =>
+    checkEarlierMarks(builder.hear(1, rumor(0), "0", "supply", isEarlier).history())?.property;
+  for (const isEarlier of [false, true]) {
+    assert.equal(
+      check(new HistoryBuilder().say(0).pass(100).begin(1), isEarlier),
+      isEarlier ? undefined : "earlier",
+    );
+    assert.equal(
+      check(new HistoryBuilder().begin(1).say(0), isEarlier),
+      isEarlier ? "earlier" : undefined,
+    );
+    assert.equal(check(new HistoryBuilder().say(0).begin(1), isEarlier), undefined);
+  }
 });

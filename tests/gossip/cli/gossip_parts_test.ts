@@ -10,7 +10,7 @@ import { GossipSession, type SessionNode } from "../../../src/gossip/cli/gossip_
 import { describeSummary, summarize } from "../../../src/gossip/cli/gossip_summary.ts";
 import { watchMachines } from "../../../src/gossip/cli/run_gossip.ts";
 import { loadWords } from "../../../src/gossip/cli/word_list.ts";
-import type { GossipNodeReport, Rumor } from "../../../src/gossip/host/gossip_host.ts";
+import type { DeliveredRumor, GossipNodeReport } from "../../../src/gossip/host/gossip_host.ts";
 import { SYSTEM_CLOCK } from "../../../src/net/emulation/link_clock.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import type { PrintedEvent } from "../../cli/processes.ts";
@@ -35,6 +35,7 @@ const REPORT: GossipNodeReport = {
   supplied: 0,
   messagesSent: 0,
   peers: [],
+  neighbors: null,
   unansweredContacts: [],
   datagrams: 0,
   frames: 0,
@@ -53,13 +54,15 @@ const MACHINES = ["a", "b", "c"].map((name, i) => ({
 function sessionOf(peers: GossipNodeReport["peers"] = []) {
   const streams = new FakeStreams();
   const did: string[] = [];
-  const rumor: Rumor = {
+  const rumor: DeliveredRumor = {
     origin: "a",
     run: 255,
     seq: 1,
     text: "x",
     wantsReceipt: true,
     hops: 0,
+    createdAt: 0,
+    isEarlier: false,
   };
   const node: SessionNode = {
     join: (name, { port }) => void did.push(`join ${name} ${port}`),
@@ -75,6 +78,29 @@ function sessionOf(peers: GossipNodeReport["peers"] = []) {
   const session = new GossipSession({ machines: MACHINES, self: "a" }, node, output);
   return { session, did, streams };
 }
+
+Deno.test("a rumor from before the start is marked in text and in JSON", () => {
+  const rumor = {
+    origin: "b",
+    run: 1,
+    seq: 1,
+    text: "x",
+    wantsReceipt: true,
+    hops: 2,
+    createdAt: 0,
+  };
+  const print = (json: boolean, isEarlier: boolean) => {
+    const streams = new FakeStreams();
+    const output = new GossipOutput(new Terminal({ command: "x", json, streams }), "a");
+    output.printEvent({ type: "rumor", rumor: { ...rumor, isEarlier } });
+    return streams.out;
+  };
+  assert.equal(print(false, false), "b: x (hops 2)\n");
+  assert.equal(print(false, true), "Earlier, b: x (hops 2)\n");
+  const event = { event: "rumor", id: "b/1/1", text: "x", from: "b", hops: 2 };
+  assert.deepEqual(JSON.parse(print(true, false)), event);
+  assert.deepEqual(JSON.parse(print(true, true)), { ...event, earlier: true });
+});
 
 Deno.test("when the file changes, added nodes and known ones that are down are contacted again", () => {
   const moved = MACHINES.map(({ name, address }) => ({

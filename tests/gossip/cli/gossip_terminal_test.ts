@@ -27,6 +27,7 @@ testWith("a pseudo-terminal")(
     };
     await answer("Your name (a, b or c)?", "z", 'No machine "z": choose a, b or c');
     await answer("Your name (a, b or c)?", "a");
+    screen += "Rumors go to any node; with --neighbors, only along the added links.\n";
     const count = "How many nodes to add (or their names, or all)? [0]";
     await answer(count, "3", 'expected a whole number from 0 to 2, got "3"');
     await answer(count, "b, z", 'No machine "z": choose b or c');

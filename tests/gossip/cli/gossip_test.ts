@@ -358,3 +358,17 @@ ioTest("a node with --listen and --advertise is known at the advertised address"
   const advertised = String(address).replace("127.0.0.1", "localhost");
   assert.ok(JSON.stringify(await ask(a, "status")).includes(`"${advertised}"`));
 });
+
+ioTest("with --neighbors a rumor follows the links, also to a late node", async () => {
+  await using network = Gossips.of("a", "b", "c", "d");
+  const a = network.start("a", "--neighbors", "--add", "b");
+  const b = network.start("b", "--neighbors");
+  const c = network.start("c", "--neighbors", "--add", "b");
+  for (const name of ["a", "c"]) await b.event("neighbor", (event) => event.name === name);
+  assert.deepEqual((await ask(b, "status")).neighbors, ["a", "c"]);
+  const { id } = await ask(a, "say hello");
+  const rumor = { event: "rumor", id, text: "hello", from: "a" };
+  assert.deepEqual(await hears(c, "hello"), { ...rumor, hops: 2 });
+  const d = network.startProcess("d", "--neighbors", "--add", "c");
+  assert.equal((await hears(d, "hello")).hops, 3);
+});

@@ -111,11 +111,11 @@ Deno.test("an exchange with a random partner is due about every interval", () =>
 
 Deno.test("nodes that come up trigger one early exchange", () => {
   const side = new Side(10_000);
-  side.antiEntropy.onPeerUp("10.0.0.7:7001", 100);
-  side.antiEntropy.onPeerUp("10.0.0.8:7001", 100);
+  side.antiEntropy.onPeerUp({ name: "a", address: "10.0.0.7:7001" }, 100);
+  side.antiEntropy.onPeerUp({ name: "b", address: "10.0.0.8:7001" }, 100);
   const at = side.antiEntropy.deadline;
   assert.ok(at >= 100 && at <= 1100);
-  assert.equal(side.antiEntropy.takeDuePartner(at), "10.0.0.7:7001");
+  assert.deepEqual(side.antiEntropy.takeDuePartner(at), { name: "a", address: "10.0.0.7:7001" });
   side.answered();
   assert.ok(side.antiEntropy.deadline >= at + 5000);
 });
@@ -150,7 +150,7 @@ Deno.test("an unanswered digest is retried a few times", () => {
 
 Deno.test("without an interval there are no exchanges", () => {
   const side = new Side(null);
-  side.antiEntropy.onPeerUp("10.0.0.7:7001", 100);
+  side.antiEntropy.onPeerUp({ name: "a", address: "10.0.0.7:7001" }, 100);
   assert.equal(side.antiEntropy.deadline, Infinity);
   assert.equal(side.antiEntropy.takeDuePartner(1e9), null);
 });

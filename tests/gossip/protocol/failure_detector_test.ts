@@ -35,7 +35,7 @@ class Bench implements DetectorOutbox {
 
   learn(name: string, state: MemberState = "alive", incarnation = 1): void {
     const said = record(name, state, incarnation);
-    const change = this.table.put(said);
+    const change = this.table.put(said, 0);
     assert.notEqual(change, "nothing", `it is known that ${name} is ${state}`);
     this.detector.memberChanged(said, change, this.now);
   }
@@ -217,7 +217,7 @@ function refusedBench(): { bench: Bench; run: (ms: number) => string[] } {
 const NACK = { type: "nack", target: "ada" } as const;
 
 Deno.test("after a refusal all others are asked, and their nacks shorten the suspicion", () => {
-  for (const [nacks, afterMs] of [[["ben", "cyd"], 400], [["ben"], 800], [[], 5000]] as const) {
+  for (const [nacks, afterMs] of [[["ben", "cyd"], 400], [["ben"], 1600], [[], 5000]] as const) {
     const { bench, run } = refusedBench();
     assert.deepEqual(bench.take().filter((line) => line.startsWith("ping-request")), [
       `ping-request ada ${PORT_CHECK_PROBE} to ben:1`,
@@ -227,6 +227,14 @@ Deno.test("after a refusal all others are asked, and their nacks shorten the sus
     assert.ok(!run(afterMs - 1).includes("ada is dead"), `${nacks.length} nacks`);
     assert.ok(run(1).includes("ada is dead"), `${nacks.length} nacks`);
   }
+});
+
+Deno.test("a distant member's ack counts, although each round trip exceeds the probe timeout", () => {
+  const { bench, run } = refusedBench();
+  bench.detector.receiveNack(NACK, "ben", bench.now);
+  assert.ok(!run(2 * 500).includes("ada is dead"));
+  bench.detector.receiveAck({ type: "ack", target: "ada", probe: PORT_CHECK_PROBE });
+  assert.ok(!run(3000).includes("ada is dead"));
 });
 
 Deno.test("one member that reaches the suspect outweighs the nacks, and later refusals", () => {

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { sumBy } from "../../../src/base/sum.ts";
 import { GOSSIP_MODES } from "../../../src/gossip/protocol/gossip_options.ts";
-import { MAX_RUMOR_BYTES } from "../../../src/gossip/protocol/messages.ts";
+import { type GossipMessage, MAX_RUMOR_BYTES } from "../../../src/gossip/protocol/messages.ts";
+import { encodeGossip } from "../../../src/gossip/wire/gossip_messages.ts";
 import { effort } from "../../effort.ts";
 import { VirtualGossip, type VirtualGossipOptions } from "./virtual_gossip.ts";
 
@@ -327,4 +329,146 @@ Deno.test("memory is bounded: the oldest rumors are evicted, and don't come back
     assert.equal(network.heard(node).length, 200);
   }
   assertOnceEach(network);
+});
+
+/** Returns a message as a release without the optional fields sends it. */
+function asReleased(message: GossipMessage): GossipMessage {
+  const optional = ["to", "isLink", "checksum", "agesMs"];
+  return Object.fromEntries(
+    Object.entries(message).filter(([key]) => !optional.includes(key)),
+  ) as GossipMessage;
+}
+
+function marks(network: VirtualGossip, node: string) {
+  return Object.fromEntries(network.heard(node).map(({ text, isEarlier }) => [text, isEarlier]));
+}
+
+for (const [way, antiEntropyMs, k] of [["a supply", 1000, 1], ["a push", null, 1000]] as const) {
+  Deno.test(`after a restart, ${way} marks exactly the rumors from before it`, () => {
+    const network = joined(2, { knobs: { antiEntropyMs, k, reaction: "blind" } });
+    network.say("n0", "old");
+    runUntilAllHave(network, ["old"]);
+    assert.deepEqual(marks(network, "n1"), { old: false });
+    network.kill("n1");
+    network.isCut = () => true;
+    network.run(50);
+    network.boot("n1", "n0");
+    network.say("n0", "new");
+    network.run(1000);
+    network.isCut = () => false;
+    runUntilAllHave(network, ["old", "new"]);
+    assert.deepEqual(marks(network, "n1"), { old: true, new: false });
+  });
+}
+
+Deno.test("a rumor keeps its age when a later process passes it on", () => {
+  const network = joined(1);
+  network.say("n0", "old");
+  network.run(1000);
+  network.boot("n2");
+  network.boot("n1", "n0");
+  network.runUntil(() => network.heard("n1").length === 1);
+  network.kill("n0");
+  network.join("n2", "n1");
+  runUntilAllHave(network, ["old"]);
+  assert.deepEqual(marks(network, "n2"), { old: true });
+});
+
+Deno.test("without ages, the rumors of the first exchange are marked", () => {
+  const network = joined(1, { knobs: { maxHotMs: 500, maxSupplyRumors: 1 } });
+  network.rewrite = asReleased;
+  for (const text of ["a", "b"]) network.say("n0", text);
+  network.run(1000);
+  network.boot("n1", "n0");
+  runUntilAllHave(network, ["a", "b"]);
+  network.isCut = () => true;
+  network.say("n0", "c");
+  network.run(1000);
+  network.isCut = () => false;
+  runUntilAllHave(network, ["a", "b", "c"]);
+  assert.deepEqual(marks(network, "n1"), { a: true, b: true, c: false });
+});
+
+for (
+  const [when, downMs, isReleased] of [["at once", 0, false], ["later", 20_000, false], [
+    "from an earlier release",
+    20_000,
+    true,
+  ]] as const
+) {
+  Deno.test(`a network that takes over a dead node's address ${when} stays apart`, () => {
+    const network = joined(3);
+    if (isReleased) network.rewrite = asReleased;
+    network.kill("n1");
+    network.run(downMs);
+    network.boot("stranger", undefined, { at: "n1" });
+    network.boot("other");
+    network.join("n1", "other");
+    network.say("n0", "ours");
+    network.say("other", "theirs");
+    network.run(60_000);
+    assert.deepEqual([network.up("n2"), network.texts("n2")], [["n0"], ["ours"]]);
+    assert.deepEqual([network.up("n1"), network.texts("n1")], [["other"], ["theirs"]]);
+    assert.deepEqual(network.node("n2").unansweredContacts.map(({ name }) => name), ["n1"]);
+  });
+}
+
+Deno.test("a reply from a name that wasn't asked is ignored", () => {
+  const network = joined(2);
+  const from = { name: "stranger", address: "n1:1", incarnation: 1, state: "alive" } as const;
+  for (
+    const body of [{ type: "welcome", members: [from] }, {
+      type: "ack",
+      target: "n1",
+      probe: 1,
+    }] as const
+  ) {
+    network.node("n0").receive({ ...body, from, updates: [] }, network.now);
+  }
+  assert.deepEqual(network.up("n0"), ["n1"]);
+});
+
+Deno.test("members that are down are forgotten, although new nodes keep joining", () => {
+  const network = joined(4, { knobs: { forgetAfterMs: 200_000 } });
+  network.kill("n3");
+  network.leave("n2");
+  network.run(190_000);
+  assert.equal(network.node("n0").status.down, 2);
+  network.boot("late", "n0");
+  network.run(1000);
+  assert.equal(network.node("late").status.down, 2);
+  network.run(70_000);
+  assert.deepEqual(network.running.map((node) => network.node(node).status.down), [0, 0, 0]);
+});
+
+Deno.test("a partition heals through an added node after both sides have forgotten each other", () => {
+  const network = joined(4, { knobs: { forgetAfterMs: 60_000 } });
+  network.isCut = (from, to) => (from < "n2") !== (to < "n2");
+  network.say("n0", "apart");
+  network.run(100_000);
+  assert.ok(network.running.every((node) => network.node(node).members.length === 2));
+  network.isCut = () => false;
+  network.runUntil(() => network.isComplete, 20_000);
+  runUntilAllHave(network, ["apart"]);
+});
+
+Deno.test("an idle node's traffic doesn't grow with the network", () => {
+  const [small, large] = [3, 50].map((size) => {
+    const network = joined(size);
+    network.run(60_000);
+    network.sent = [];
+    network.run(60_000);
+    return sumBy(network.sent, (message) => encodeGossip(message).length) / size;
+  });
+  // The larger network has longer names and incarnations.
+  assert.ok(large < 1.2 * small, `${small} and ${large} bytes`);
+});
+
+Deno.test("a distant node's kill is detected early, even just after it has answered a probe", () => {
+  for (let offsetMs = 0; offsetMs < 500; offsetMs += 50) {
+    const network = joined(2, { delayMs: [155, 155] });
+    network.run(5000 + offsetMs);
+    network.kill("n1");
+    network.runUntil(() => network.isDownEverywhere("n1"), 3000);
+  }
 });

@@ -26,32 +26,32 @@ Deno.test("of two processes of one name and incarnation, all prefer the same one
 
 Deno.test("each change is reported once: up, down, or neither", () => {
   const table = new MemberTable(new Random(1));
-  assert.equal(table.put(record("ada")), "up");
-  assert.equal(table.put(record("ada")), "nothing");
-  assert.equal(table.put(record("ada", "suspect")), "changed");
+  assert.equal(table.put(record("ada"), 0), "up");
+  assert.equal(table.put(record("ada"), 0), "nothing");
+  assert.equal(table.put(record("ada", "suspect"), 0), "changed");
   assert.equal(table.isUp("ada"), true);
-  assert.equal(table.put(record("ada", "alive", 1)), "nothing");
-  assert.equal(table.put(record("ada", "dead")), "down");
+  assert.equal(table.put(record("ada", "alive", 1), 0), "nothing");
+  assert.equal(table.put(record("ada", "dead"), 0), "down");
   assert.equal(table.isUp("ada"), false);
   assert.deepEqual(table.dead, [record("ada", "dead")]);
-  assert.equal(table.put(record("ada", "left")), "changed");
+  assert.equal(table.put(record("ada", "left"), 0), "changed");
   assert.deepEqual(table.dead, []);
-  assert.equal(table.put(record("ada", "suspect", 2)), "up");
+  assert.equal(table.put(record("ada", "suspect", 2), 0), "up");
   assert.equal(table.upCount, 1);
   assert.deepEqual(table.get("ada"), record("ada", "suspect", 2));
 });
 
 Deno.test("an unknown member that is already down is stored without an up or down change", () => {
   const table = new MemberTable(new Random(1));
-  assert.equal(table.put(record("ada", "dead")), "changed");
+  assert.equal(table.put(record("ada", "dead"), 0), "changed");
   assert.equal(table.upCount, 0);
   assert.deepEqual(table.records, [record("ada", "dead")]);
 });
 
 Deno.test("sampled members are up and distinct, and never the excluded one", () => {
   const table = new MemberTable(new Random(7));
-  for (let i = 0; i < 10; i++) table.put(record(`n${i}`, i < 7 ? "alive" : "dead"));
-  table.put(record("n6", "suspect"));
+  for (let i = 0; i < 10; i++) table.put(record(`n${i}`, i < 7 ? "alive" : "dead"), 0);
+  table.put(record("n6", "suspect"), 0);
   const counts = new Map<string, number>();
   for (let i = 0; i < 6000; i++) {
     const names = table.sample(2, "n0").map(({ name }) => name);
@@ -71,7 +71,7 @@ Deno.test("sampling works while members come up and go down", () => {
   for (let incarnation = 1; incarnation <= 2000; incarnation++) {
     const name = `n${random.below(20)}`;
     const isUp = random.chance(0.5);
-    table.put(record(name, isUp ? "alive" : "dead", incarnation));
+    table.put(record(name, isUp ? "alive" : "dead", incarnation), 0);
     if (isUp) up.add(name);
     else up.delete(name);
     const drawn = table.sample(20).map((member) => member.name);
@@ -82,14 +82,14 @@ Deno.test("sampling works while members come up and go down", () => {
 
 Deno.test("in a full table, a new member evicts the one that has been down longest", () => {
   const table = new MemberTable(new Random(1), 3);
-  for (const name of ["ada", "ben", "cyd"]) table.put(record(name));
-  assert.equal(table.put(record("dan")), "nothing", "all of them are up");
-  table.put(record("ben", "dead"));
-  table.put(record("ada", "left"));
-  assert.equal(table.put(record("dan", "dead")), "nothing", "nobody makes place for the dead");
-  assert.equal(table.put(record("dan")), "up");
+  for (const name of ["ada", "ben", "cyd"]) table.put(record(name), 0);
+  assert.equal(table.put(record("dan"), 0), "nothing", "all of them are up");
+  table.put(record("ben", "dead"), 0);
+  table.put(record("ada", "left"), 0);
+  assert.equal(table.put(record("dan", "dead"), 0), "nothing", "nobody makes place for the dead");
+  assert.equal(table.put(record("dan"), 0), "up");
   assert.deepEqual(table.records.map(({ name }) => name).toSorted(), ["ada", "cyd", "dan"]);
-  assert.equal(table.put(record("eve")), "up");
+  assert.equal(table.put(record("eve"), 0), "up");
   assert.equal(table.get("ada"), undefined);
 });
 

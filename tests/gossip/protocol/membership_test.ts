@@ -509,6 +509,7 @@ class Lone {
   /** Receives a message from ben. */
   receive(message: MembershipMessage): void {
     const whole = { ...message, from: record("ben"), updates: [] };
+    if (!this.membership.accepts(whole)) return;
     this.membership.receiveEnvelope(whole, this.now);
     this.membership.receive(whole, this.now);
   }

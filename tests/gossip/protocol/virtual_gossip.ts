@@ -23,10 +23,10 @@ import {
   type GossipOutbox,
 } from "../../../src/gossip/protocol/gossip_options.ts";
 import type {
+  DeliveredRumor,
   GossipMessage,
   MemberRecord,
   NodeName,
-  Rumor,
 } from "../../../src/gossip/protocol/messages.ts";
 import { deepCopy, VirtualProcess, VirtualWorld } from "../../base/virtual_world.ts";
 
@@ -68,7 +68,7 @@ interface PeerEvent {
 /** A process of a node, and its outputs. */
 interface VirtualNode {
   readonly process: VirtualProcess<GossipNode>;
-  readonly heard: Rumor[];
+  readonly heard: DeliveredRumor[];
   readonly up: Set<NodeName>;
 }
 
@@ -92,6 +92,8 @@ export class VirtualGossip extends VirtualWorld {
   delayOf: (message: GossipMessage) => Millis;
   /** Whether messages can't go from one machine to another. */
   isCut: (from: string, to: string) => boolean = () => false;
+  /** Changes each message on its way. */
+  rewrite: (message: GossipMessage) => GossipMessage = (message) => message;
   /** Whether a firewall answers connections from one machine to another with a reset. */
   isRejected: (from: string, to: string) => boolean = () => false;
   readonly events: PeerEvent[] = [];
@@ -130,7 +132,7 @@ export class VirtualGossip extends VirtualWorld {
     if (at !== name) this.#shared.add(name);
     const run = ++this.#boots;
     const identity = { name, address: addressOf(at), run, incarnation };
-    const outputs = { heard: [] as Rumor[], up: new Set<NodeName>() };
+    const outputs = { heard: [] as DeliveredRumor[], up: new Set<NodeName>() };
     const process = new VirtualProcess(this, () =>
       new GossipNode(
         { ...KNOBS, ...this.#knobs, ...knobs, ...identity },
@@ -196,7 +198,7 @@ export class VirtualGossip extends VirtualWorld {
   }
 
   /** Returns the rumors that a node has delivered, in order. */
-  heard(at: string): readonly Rumor[] {
+  heard(at: string): readonly DeliveredRumor[] {
     return this.#at(at).heard;
   }
 
@@ -246,6 +248,7 @@ export class VirtualGossip extends VirtualWorld {
         else outputs.up.delete(peer);
         this.events.push({ at: this.now, node: name, peer, isUp });
       },
+      neighborChanged: () => {},
       displaced: () => {
         assert.ok(this.#shared.has(name), `nobody else is called ${name}`);
         this.displaced.push(name);
@@ -264,7 +267,9 @@ export class VirtualGossip extends VirtualWorld {
     if (this.#random.chance(this.loss) || this.isCut(from, to)) return;
     this.after(this.delayOf(message), () => {
       if (this.isCut(from, to)) return;
-      this.#nodes.get(to)?.process.do((node, now) => node.receive(deepCopy(message), now));
+      this.#nodes.get(to)?.process.do((node, now) =>
+        node.receive(deepCopy(this.rewrite(message)), now)
+      );
     });
   }
 

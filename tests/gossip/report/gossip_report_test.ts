@@ -20,6 +20,8 @@ function reportOf(events: readonly GossipEvent[], nodes = 3) {
     sendCounts: [],
     exchanges: [],
     firewalls: [],
+    links: [],
+    firstMerge: null,
     settledAt: 60,
     quiescentAt: Infinity,
     endAt: 100,
@@ -30,6 +32,8 @@ function reportOf(events: readonly GossipEvent[], nodes = 3) {
       maxTotalSends: 9,
       maxRanges: 9,
       areReceiptsReliable: false,
+      maxTransitMs: 0,
+      driftRate: 0,
       exchange: {
         intervalMs: 9,
         maxSupplyRumors: 9,
@@ -67,7 +71,16 @@ function said(at: number, node: number, run: number, text = "news"): GossipEvent
 
 function heard(at: number, node: number, run: number, origin: number, of: number): GossipEvent {
   const by = node === origin ? "self" : "rumor";
-  return { event: "heard", at, node, run, text: "news", by, rumor: { origin, run: of, seq: 1 } };
+  return {
+    event: "heard",
+    isEarlier: false,
+    at,
+    node,
+    run,
+    text: "news",
+    by,
+    rumor: { origin, run: of, seq: 1 },
+  };
 }
 
 Deno.test("a rumor's spread is recorded at each change, relative to the running nodes", () => {
@@ -159,6 +172,9 @@ Deno.test("each checked property has a description, in verdict order", () => {
     "reachable",
     "exchanges",
     "schedule",
+    "neighbors",
+    "earlier",
+    "apart",
   ];
   assert.deepEqual(Object.keys(GOSSIP_PROPERTY_DESCRIPTIONS), judged);
 });

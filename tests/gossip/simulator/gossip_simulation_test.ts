@@ -4,6 +4,7 @@
  */
 
 import assert from "node:assert/strict";
+import { GRAPH_SHAPES } from "../../../src/base/graph_shape.ts";
 import { listCountRows } from "../../../src/gossip/cli/gossip_campaign.ts";
 import {
   checkGossipRun,
@@ -51,6 +52,7 @@ const SELDOM: readonly (keyof GossipFaultCounts)[] = [
   "displaced",
   "refused",
   "firewalls",
+  "shortOutages",
 ];
 
 Deno.test("a dozen networks keep what is promised whatever goes wrong", () => {
@@ -101,6 +103,20 @@ Deno.test("each mode delivers rumors to all nodes", () => {
         GOSSIP.runClean(plain(1, { nodes: 5, mode, reaction, stop, antiEntropyMs: 2000 }));
       }
     }
+  }
+});
+
+Deno.test("each shape uses exactly its own links", () => {
+  const shapes = {
+    line: "01 12 23 34",
+    ring: "01 04 12 23 34",
+    tree: "01 02 13 14",
+    star: "01 02 03 04",
+  };
+  for (const shape of GRAPH_SHAPES) {
+    const { links } = GOSSIP.runClean(plain(1, { nodes: 5, shape })).history;
+    const used = links.filter(({ firstUsedAt }) => firstUsedAt < Infinity);
+    assert.equal(used.map(({ ends }) => ends.toSorted().join("")).sort().join(" "), shapes[shape]);
   }
 });
 
@@ -205,7 +221,7 @@ GOSSIP.testBugs(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNo
   },
   "tells-everybody": {
     witness: /^all nodes together sent rumor \d+ of node \d+ .* \d+ times, but at most/,
-    from: 161,
+    from: 855,
   },
   "greets-again": {
     witness: /^node \d+ was notified at .* that node \d+ is up, as it already was$/,
@@ -229,13 +245,21 @@ GOSSIP.testBugs(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNo
     witness: /although others reached it; .* a firewall that rejects/,
     from: 20,
   },
-  "believes-reports": { witness: /although others reached it/, from: 26 },
+  "believes-reports": { witness: /although others reached it/, from: 79 },
   "forgets-firewall": { witness: /for the second time; .* a firewall that rejects TCP/, from: 110 },
-  "suspects-alone": { witness: /although others reached it/, from: 146 },
+  "suspects-alone": { witness: /although others reached it/, from: 937 },
   "keeps-seed-address": { witness: /^at the end, node \d+ did not see node \d+/, from: 70 },
-  "forgets-seed-move": { witness: /^at the end, node \d+ did not see node \d+/, from: 60 },
+  "forgets-seed-move": {
+    witness: /^at the end, node \d+ did not see node \d+|^although there had been no faults since/,
+    from: 75,
+  },
   "never-asks-back": { witness: /didn't ask its partner for the rumors that it was missing$/ },
   "rare-exchanges": { witness: /hadn't started the exchange that was due .* at its interval$/ },
+  "takes-shortcuts": {
+    witness: /^node \d+ gossiped with node \d+ .* neither had added the other$/,
+  },
+  "resets-ages": { witness: /^node \d+ started at .* and delivered rumor .* as new$/ },
+  "names-no-receiver": { witness: /an unrelated node at the address of node \d+ took node/ },
 });
 
 const FOUND: readonly RegressionRun<GossipSimulationOptions>[] = [

@@ -25,6 +25,7 @@ function simulate(line: string, seed = 1) {
   return {
     run,
     sent,
+    skipped: result.skipped.map(({ action, process, reason }) => `${action} ${process}: ${reason}`),
     spans: result.spans.map(({ kind, at, end }) => `${kind} ${at}-${end}`),
     rumorTimes: result.history.events.filter(({ event }) => event === "said").map(({ at }) => at),
   };
@@ -70,6 +71,29 @@ Deno.test("a swarm's own size and faults lose no planned rumor", () => {
   for (let seed = 1; seed <= effort(20); seed++) {
     assert.equal(simulate(line, seed).rumorTimes.length, 2, `seed ${seed}`);
   }
+});
+
+Deno.test("planned events are reported if they have no effect, and only then", () => {
+  assert.deepEqual(
+    simulate("--send 1@2s --stop 1@1s-3s --crash 2@1s --restart 2@2s --drop 0/1@4s").skipped,
+    [],
+  );
+  assert.deepEqual(simulate("--late-nodes 6 --crash 1@0s --stop 2@0s-1ms").skipped, [
+    "crash 1: the process was down",
+    "stop 2: the process was down",
+  ]);
+});
+
+Deno.test("the swarm has distant regions, short outages and every shape", () => {
+  const options = parseOptions(command, ["--swarm"]);
+  assert.ok("swarm" in options);
+  const plan = planGossipCampaign(withExplicitMode(options));
+  const runs = Array.from({ length: 200 }, (_, seed) => plan.getRunOptions(seed));
+  const distant = runs.filter(({ regions }) =>
+    regions?.links.flat().some(({ delayMs }) => delayMs > 150)
+  );
+  assert.ok(distant.some(({ faults }) => faults.shortOutages > 0));
+  assert.equal(new Set(runs.map(({ shape }) => shape)).size, 5);
 });
 
 Deno.test("--stop with a rule still means --stop-rule", () => {

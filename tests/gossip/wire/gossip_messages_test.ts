@@ -34,6 +34,33 @@ for (const body of BODIES) {
   });
 }
 
+const EXTENDED: readonly GossipMessage[] = [
+  { ...ENVELOPE, type: "pull", to: "ä" },
+  { ...ENVELOPE, type: "join", to: "a", isLink: true, checksum: 2 ** 32 - 1 },
+  { ...ENVELOPE, ...GOSSIP_BODIES.push, to: "a", agesMs: [0, 86_400_000] },
+  {
+    ...ENVELOPE,
+    ...GOSSIP_BODIES.supply,
+    to: "a",
+    rumors: Array(45).fill(GOSSIP_BODIES.supply.rumors[0]),
+    agesMs: Array.from({ length: 45 }, (_, i) => 36 ** 10 - 1 - i),
+  },
+];
+
+Deno.test("optional fields round-trip, and change only the updates of the released format", () => {
+  for (const message of EXTENDED) {
+    assert.deepEqual(decodeGossip(encodeGossip(message)), message);
+    const { to: _, ...plain } = message;
+    const withoutUpdates = (each: GossipMessage) => withElements(encodeGossip(each), { 6: [] });
+    assert.deepEqual(withoutUpdates(message), withoutUpdates(plain));
+  }
+});
+
+Deno.test("an extension with an unknown tag only names the receiver", () => {
+  const message = decodeGossip(forged("pull", { 6: ["a", "-7.8:99", 0, 3] }));
+  assert.deepEqual(message, { type: "pull", from: ENVELOPE.from, updates: [], to: "a" });
+});
+
 Deno.test("an encoded message is unchanged by encoding the next one", () => {
   const first = encodeGossip(gossip(GOSSIP_BODIES.ack));
   const hex = first.toHex();
@@ -137,6 +164,8 @@ const FORGED: Record<string, Uint8Array> = {
   "too many updates": forged("pull", {
     6: Array.from({ length: MAX_MEMBERS + 1 }, (_, i) => [`n${i}`, "h:1", 1, 0]).flat(),
   }),
+  "an extension with an empty value": forged("pull", { 6: ["a", "-1..2:4", 0, 3] }),
+  "one age for two rumors": forged("push", { 6: ["a", "-1:4", 0, 3] }),
   "a rumor and a half": forged("push", { 7: ["a", 1, 1, 1, true, "text", "b"] }),
   "a rumor of nobody": forged("push", { 7: rumorWith(0, "") }),
   "a rumor of a process below 0": forged("push", { 7: rumorWith(1, -1) }),
@@ -201,7 +230,7 @@ testMessageReader<GossipMessage>({
   what: "a gossip network's message",
   read: (bytes) => decodeGossip(bytes) ?? "malformed",
   write: encodeGossip,
-  valid: VALID,
+  valid: [...VALID, ...EXTENDED.map(encodeGossip)],
   forged: FORGED,
   beginning: [0x97, 1, 34, 0xa1, 0x62],
 });
