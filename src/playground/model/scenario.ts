@@ -6,6 +6,7 @@
 import { formatMessage } from "@optique/core/message";
 import type { ValueParser } from "@optique/core/valueparser";
 import { type IntervalFault, processesOf } from "../../base/fault_plan.ts";
+import { GRAPH_SHAPES, type GraphShape } from "../../base/graph_shape.ts";
 import { type Order, ORDERS } from "../../base/process.ts";
 import { quote } from "../../cli/quote.ts";
 import { checkProcessesExist } from "../../cli/values/fault_plan.ts";
@@ -64,6 +65,8 @@ interface Settings extends Plan {
   readonly comparedOrder: Order | null;
   readonly bug: string | null;
   readonly peers: number;
+  /** In gossip: which nodes are neighbors; null if all gossip with each other. */
+  readonly shape: GraphShape | null;
   readonly regions: Regions;
   readonly lossRate: number;
   /** Whether processes also send by themselves. */
@@ -81,6 +84,7 @@ const DEFAULTS: Settings = {
   comparedOrder: null,
   bug: null,
   peers: 3,
+  shape: null,
   regions: lookUpRegions(["us-east-1", "eu-central-1", "ap-northeast-1"]),
   lossRate: 0,
   hasWorkload: true,
@@ -96,12 +100,17 @@ interface Parameter {
 
 const ORDER_PARSER = createParser(oneOf({ metavar: "ORDER", noun: "order", keywords: ORDERS }));
 
+const SHAPE_PARSER = createParser(
+  oneOf({ metavar: "SHAPE", noun: "shape", keywords: GRAPH_SHAPES }),
+);
+
 const PARAMETERS: readonly Parameter[] = [
   { name: "lesson", key: "lesson", parser: anyText("NAME") },
   { name: "order", key: "order", parser: ORDER_PARSER },
   { name: "compare", key: "comparedOrder", parser: ORDER_PARSER },
   { name: "bug", key: "bug", parser: anyText("NAME") },
   { name: "peers", key: "peers", parser: createParser(count(MIN_PEERS, MAX_PEERS)) },
+  { name: "neighbors", key: "shape", parser: SHAPE_PARSER },
   { name: "regions", key: "regions", parser: createParser(REGIONS_KNOB.kind) },
   { name: "loss", key: "lossRate", parser: createParser(SHARE) },
   { name: "workload", key: "hasWorkload", parser: createParser(SWITCH) },
@@ -151,11 +160,12 @@ export function formatScenario(scenario: Scenario): string {
 
 /** @throws {Error} with a message for the visitor, if the scenario is impossible or too large. */
 export function checkScenario(scenario: Scenario): void {
-  const { scene, order, comparedOrder, bug, lossRate } = scenario;
+  const { scene, order, comparedOrder, bug, shape, lossRate } = scenario;
   if (lossRate > MAX_LOSS_RATE) throw new RangeError(`loss: the limit is ${100 * MAX_LOSS_RATE}%`);
   if (scene !== "order" && (order !== DEFAULTS.order || comparedOrder !== null)) {
     throw new RangeError("Only ordered multicast has a choice of orders");
   }
+  if (scene !== "gossip" && shape !== null) throw new RangeError("Only gossip has neighbors");
   if (bug !== null && !listBugs(scenario).includes(bug)) {
     throw new RangeError(`There is no bug ${quote(bug)} in ${scene === "order" ? order : scene}`);
   }

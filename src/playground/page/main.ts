@@ -20,7 +20,7 @@ import { DiagramPanel } from "./diagram_panel.ts";
 import { COURSE, type CourseEntry, Guide } from "./guide.ts";
 import { NetworkMap } from "./network_map.ts";
 import { Player } from "./player.ts";
-import { comparisonSwitch, orderSwitch, settingsPanel } from "./settings.ts";
+import { comparisonSwitch, orderSwitch, settingsPanel, shapeSwitch } from "./settings.ts";
 import { sharePanel } from "./share_panel.ts";
 import { logsPanel, processesPanel, verdictsPanel } from "./state_panels.ts";
 import { timeControls } from "./time_controls.ts";
@@ -126,6 +126,7 @@ main.append(
       "div",
       {},
       orderSwitch(player),
+      shapeSwitch(player),
       new NetworkMap(player).element,
       timeControls(player),
       h("p", { class: "legend muted map-hint" }, MAP_HINT),

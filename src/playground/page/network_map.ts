@@ -1,5 +1,6 @@
 /** The map: machines, links and messages in flight, each of which the visitor can click. */
 
+import { areAdjacent } from "../../base/graph_shape.ts";
 import { h, svgElement } from "../../report/page/elements.ts";
 import {
   type Action,
@@ -63,9 +64,11 @@ export class NetworkMap {
     );
     player.onFrame((frame) => {
       const previous = this.#frame?.scenario;
-      const { scene, peers } = frame.scenario;
+      const { scene, peers, shape } = frame.scenario;
       this.#frame = frame;
-      if (previous?.scene !== scene || previous.peers !== peers) this.#build(frame.scenario);
+      if (previous?.scene !== scene || previous.peers !== peers || previous.shape !== shape) {
+        this.#build(frame.scenario);
+      }
       if (previous !== frame.scenario) this.#removeFlights(this.#flights.keys());
       this.#draw(frame);
     });
@@ -119,7 +122,8 @@ export class NetworkMap {
         path.setAttribute("d", `M${from.x} ${from.y}L${to.x} ${to.y}`);
       }
       // The links between opposite machines all cross at their middle.
-      const isDiameter = scenario.peers > 2 && b < scenario.peers && 2 * (b - a) === scenario.peers;
+      const isDiameter = scenario.shape === null && scenario.peers > 2 && b < scenario.peers &&
+        2 * (b - a) === scenario.peers;
       const { x, y } = pointOnLink(from, to, isDiameter ? 0.25 : 0.5, 0);
       label.setAttribute("transform", `translate(${x} ${y})`);
     }
@@ -150,8 +154,11 @@ export class NetworkMap {
     const description = `${this.#nameLink(link)}, ${state}`;
     if (group.getAttribute("aria-label") === description) return;
     group.setAttribute("aria-label", description);
-    group.setAttribute("class", isCut ? "cut" : isSlow ? "slow" : "");
-    setText(label, isCut || isSlow || this.#links.length <= MAX_LABELLED_LINKS ? state : "");
+    const { shape, peers } = scenario;
+    const isUnused = shape !== null && !areAdjacent(shape, ...link, peers);
+    const hasFewLinks = shape !== null || this.#links.length <= MAX_LABELLED_LINKS;
+    group.setAttribute("class", isCut ? "cut" : isSlow ? "slow" : isUnused ? "unused" : "");
+    setText(label, isCut || isSlow || hasFewLinks ? state : "");
   }
 
   #drawFlights({ flights }: Frame): void {
@@ -234,14 +241,33 @@ export class NetworkMap {
   }
 }
 
-/** Places the peers clockwise on a polygon that fills the map, and a coordinator at its centre. */
-function placeMachines({ scene, peers }: Scenario, width: number, height: number): Point[] {
-  const firstAngle = peers % 4 === 0 ? -Math.PI / peers : peers === 2 ? -Math.PI / 4 : 0;
-  const points = Array.from({ length: peers }, (_, i) => {
-    const angle = firstAngle + 2 * Math.PI * i / peers;
+/** Places the peers clockwise on a polygon, around any coordinator or hub, or else as a tree. */
+function arrangeMachines({ scene, peers, shape }: Scenario): Point[] {
+  const centre = { x: 0, y: 0 };
+  if (SCENES[scene].hasCoordinator) return [...polygon(peers), centre];
+  if (shape === "star" && peers > 3) return [centre, ...polygon(peers - 1)];
+  return shape === "tree" ? binaryTree(peers) : polygon(peers);
+}
+
+function polygon(size: number): Point[] {
+  const firstAngle = size % 4 === 0 ? -Math.PI / size : size === 2 ? -Math.PI / 4 : 0;
+  return Array.from({ length: size }, (_, i) => {
+    const angle = firstAngle + 2 * Math.PI * i / size;
     return { x: Math.sin(angle), y: -Math.cos(angle) };
   });
-  if (SCENES[scene].hasCoordinator) points.push({ x: 0, y: 0 });
+}
+
+function binaryTree(size: number): Point[] {
+  return Array.from({ length: size }, (_, i) => {
+    const depth = 31 - Math.clz32(i + 1);
+    const indexInLevel = i + 1 - 2 ** depth;
+    return { x: (indexInLevel + 0.5) / 2 ** depth, y: depth };
+  });
+}
+
+/** Scales the arrangement so that it fills the map. */
+function placeMachines(scenario: Scenario, width: number, height: number): Point[] {
+  const points = arrangeMachines(scenario);
   const remPx = parseFloat(getComputedStyle(document.documentElement).fontSize);
   const scale = (point: Point, axis: keyof Point, size: number) => {
     const values = points.map((each) => each[axis]);

@@ -1,5 +1,6 @@
 /** The controls that change the scenario as a whole. */
 
+import { GRAPH_SHAPES } from "../../base/graph_shape.ts";
 import { type Order, ORDERS } from "../../base/process.ts";
 import { h, sectionElement } from "../../report/page/elements.ts";
 import {
@@ -41,6 +42,22 @@ export function orderSwitch(player: Player): HTMLElement {
     );
     element.hidden = scenario.scene !== "order";
     replaceControls(element, h("span", {}, "Order"), ...buttons);
+  });
+  return element;
+}
+
+export function shapeSwitch(player: Player): HTMLElement {
+  const element = h("div", { class: "row orders", role: "group", "aria-label": "Neighbors" });
+  onScenario(player, ({ scenario }) => {
+    const buttons = [null, ...GRAPH_SHAPES].map((shape) =>
+      h("button", {
+        type: "button",
+        "aria-pressed": String(shape === scenario.shape),
+        onclick: () => player.change({ shape }),
+      }, shape ?? "all")
+    );
+    element.hidden = scenario.scene !== "gossip";
+    replaceControls(element, h("span", {}, "Neighbors"), ...buttons);
   });
   return element;
 }

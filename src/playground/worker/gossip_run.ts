@@ -53,6 +53,9 @@ const SETTINGS = {
   "--load": 0,
 };
 
+/** With one contact, a rumor would often stop at the neighbor that it came from. */
+const NEIGHBOR_SETTINGS = { "--founder": false, "--k": 2, "--fanout": 3 };
+
 /** The mean time between two rumors in the whole network. */
 const RUMOR_INTERVAL_MS: Millis = 2000;
 
@@ -90,11 +93,12 @@ export class GossipRun implements SceneRun {
   readonly transmissions: Transmission[] = [];
 
   constructor(scenario: Scenario) {
-    const { seed, peers, hasWorkload } = scenario;
+    const { seed, peers, shape, hasWorkload } = scenario;
     const bug = GOSSIP_BUGS.get(scenario.bug ?? "") ?? null;
     const knobValues = {
       ...commonKnobValues(scenario),
       ...SETTINGS,
+      ...(shape === null ? {} : { "--neighbors": shape, ...NEIGHBOR_SETTINGS }),
       "--say-mean": hasWorkload ? peers * RUMOR_INTERVAL_MS : null,
       "--fault-period": SCENES.gossip.faultPeriodMs,
     };
@@ -172,9 +176,13 @@ export class GossipRun implements SceneRun {
     );
     const latestName = latestRumor === null ? "" : this.#toChip(latestRumor).text;
     const facts: [string, string][] = [["members up", String(node.upNodes.length)]];
+    if (protocol.neighbors !== null) {
+      facts.push(["neighbors up", String(protocol.neighbors.length)]);
+    }
     if (latestCopy !== undefined) facts.push([`hops of ${latestName}`, String(latestCopy.hops)]);
     const queue = protocol.hotRumors.map((rumor) => this.#toChip(toHistoryRumor(rumor)));
-    const activity = queue.length > 0 ? "pushing until a partner already knows the rumor" : null;
+    const goal = protocol.neighbors === null ? "a partner already knows" : "its neighbors know";
+    const activity = queue.length > 0 ? `pushing until ${goal} the rumor` : null;
     return {
       ...identity,
       status: isPaused ? "paused" : "running",

@@ -216,3 +216,15 @@ browserTest("a broken link gets a message in plain text, and a way out", async (
     assert.equal(await visitor.text(".notice"), "");
   }
 });
+
+browserTest("the map of gossip shows the links of the chosen shape", async (browser) => {
+  const visitor = await Visitor.open(browser, "gossip?peers=5");
+  for (const [shape, links] of Object.entries({ line: 4, ring: 5, tree: 4, star: 4, all: 10 })) {
+    await visitor.press(shape);
+    assert.equal(
+      await visitor.page.getByRole("button", { name: "Link between" }).count(),
+      links,
+      shape,
+    );
+  }
+});

@@ -73,3 +73,12 @@ for (const { name } of SCENES.gossip.bugs) {
     assert.ok(replay.timeline().durationMs < SCENES.gossip.faultPeriodMs + 3000);
   });
 }
+
+Deno.test("a rumor's hops are the distances in the chosen shape", () => {
+  const distances = { line: "01234", ring: "01221", tree: "01122", star: "01111" };
+  for (const [shape, expected] of Object.entries(distances)) {
+    const replay = play(`peers=5&regions=us-east-1&neighbors=${shape}&send=0@2s`);
+    const { processes } = replay.snapshot(4000);
+    assert.equal(processes.map(({ facts }) => facts.at(-1)![1]).join(""), expected, shape);
+  }
+});

@@ -4,9 +4,9 @@ import type { Scene } from "./scene.ts";
 
 export const GOSSIP_SCENE: Scene = {
   title: "Gossip",
-  introduction: "Each node pushes a new rumor to random nodes, until one already knows it. " +
-    "Anti-entropy then repairs the nodes that it missed. Start a rumor, or crash a node and " +
-    "watch the others suspect it.",
+  introduction: "Each node pushes a new rumor to random nodes or its neighbors, until it is no " +
+    "longer news. Anti-entropy then repairs the nodes that it missed. Start a rumor, or crash a " +
+    "node and watch the others suspect it.",
   sendLabel: "Start a rumor",
   queueTitle: "Hot rumors",
   logTitle: "Known rumors",
