@@ -122,7 +122,7 @@ export interface GossipLimits {
    */
   readonly latencyBoundsMs: Readonly<Record<"rumor" | "down" | "up", Millis>>;
   readonly exchange: ExchangeLimits;
-  /** The longest time that a rumor spends in transit over all its hops, without faults. */
+  /** The longest time that a rumor spends in transit over all its hops, after the faults. */
   readonly maxTransitMs: Millis;
   /** The largest relative difference between the rates of two clocks. */
   readonly driftRate: number;

@@ -57,7 +57,9 @@ function maxDelayMs({ faults, regions, slowLinkPlan }: RunOptions): Millis {
 
 /** Returns how long a rumor may be in transit in all. Over TCP, a hop takes three trips. */
 export function maxTransitMs(run: RunOptions): Millis {
-  return run.nodes * (3 * maxDelayMs(run) + MAX_TRANSMISSION_MS);
+  // A message that a clog has delayed may arrive long after healing.
+  const cloggedMs = run.faults.clogs > 0 ? 3 * run.faults.clogMaxMs : 0;
+  return cloggedMs + run.nodes * (3 * maxDelayMs(run) + MAX_TRANSMISSION_MS);
 }
 
 /** Returns the longest one-way delay between two of these regions; 0 without regions. */

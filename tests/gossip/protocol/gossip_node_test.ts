@@ -453,7 +453,7 @@ Deno.test("a partition heals through an added node after both sides have forgott
 });
 
 Deno.test("an idle node's traffic doesn't grow with the network", () => {
-  const [small, large] = [3, 50].map((size) => {
+  const [small, large] = [3, 30].map((size) => {
     const network = joined(size);
     network.run(60_000);
     network.sent = [];

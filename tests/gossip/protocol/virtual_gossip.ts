@@ -275,11 +275,13 @@ export class VirtualGossip extends VirtualWorld {
 
   #check(from: string, to: string): void {
     if (!this.#answersChecks) return;
-    this.after(2 * this.#longestMs, () => {
+    this.after(this.#longestMs, () => {
       const isRejected = this.isRejected(from, to);
       if (!isRejected && (this.isCut(from, to) || this.isCut(to, from))) return;
       const result = !isRejected && this.#nodes.has(to) ? "accepted" : "refused";
-      this.#nodes.get(from)?.process.do((node, now) => node[result](addressOf(to), now));
+      this.after(this.#longestMs, () => {
+        this.#nodes.get(from)?.process.do((node, now) => node[result](addressOf(to), now));
+      });
     });
   }
 
