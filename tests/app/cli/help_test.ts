@@ -326,6 +326,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--late-duplicates PERCENT",
     "--grants N",
     "--list-changes N",
+    "--start-quorum QUORUM",
     "--address-changes N",
     "--one-way DURATION",
     "--other-files PERCENT",
