@@ -39,13 +39,15 @@ class Gossip implements Network {
       machines,
       ports.map((port, i) => `${nameOf(i)} 127.0.0.1:${port}\n`).join(""),
     );
-    const nodes = ports.map((_, i) => {
-      const words = ["gossip", "--machines", machines, "--name", nameOf(i), "--json", "--quiet"];
-      const peers = i === 0 ? [] : ["--peers", nameOf(0)];
-      return new Node(i, launch([...words, ...peers, ...args]), listener);
-    });
+    const nodes: Node[] = [];
     const gossip = new Gossip(nodes);
     try {
+      for (let i = 0; i < size; i++) {
+        const words = ["gossip", "--machines", machines, "--name", nameOf(i), "--json", "--quiet"];
+        const peers = i === 0 ? [] : ["--peers", nameOf(0)];
+        nodes.push(new Node(i, launch([...words, ...peers, ...args]), listener));
+        if (i === 0) await nodes[0]!.status(); // Or the others would warn that it doesn't answer.
+      }
       await Promise.all(nodes.map((node) => node.meet(size - 1)));
     } catch (error) {
       await gossip[Symbol.asyncDispose]();
