@@ -391,6 +391,7 @@ import "./multicast/report/shiviz_test.ts";
 import "./multicast/scenarios/runner_test.ts";
 import "./multicast/scenarios/scenarios_test.ts";
 import "./multicast/simulator/campaign_test.ts";
+import "./multicast/simulator/congested_paths_test.ts";
 import "./multicast/simulator/found_view_changes_test.ts";
 import "./multicast/simulator/membership_faults_test.ts";
 import "./multicast/simulator/network_recorder_test.ts";

@@ -44,7 +44,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "member/simulator/member_simulation_test.ts",
   "multicast/cli/{simulate,simulate_path}_test.ts",
   "multicast/protocol/views/{paths,sequencer_views,survivors,view_endings,view_sync_group}_test.ts",
-  "multicast/simulator/{campaign,network_recorder,order_bugs,path_simulation}_test.ts",
+  "multicast/simulator/{campaign,congested_paths,network_recorder,order_bugs,path_simulation}_test.ts",
   "persistent/simulator/replicated_simulation_test.ts",
   "app/cli/simulate_pictures_test.ts",
   "gossip/cli/simulate_gossip_swarm_test.ts",

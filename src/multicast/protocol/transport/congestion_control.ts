@@ -29,6 +29,7 @@ import { TRANSPORT_COVERAGE } from "../coverage.ts";
 import { Cubic } from "./cubic.ts";
 import { MIN_RATE_LIMIT, RATE_LIMIT_TTL_MS } from "./flow_control.ts";
 import { MIN_QUEUE_DELAY_MS, QueueDelaySamples } from "./queue_delay.ts";
+import { ThroughputHistory } from "./throughput_history.ts";
 import { WindowedMin } from "./windowed_min.ts";
 
 /**
@@ -84,7 +85,12 @@ const EPSILON_MS: Millis = 0.001;
 
 /** The initial window, unless the receiver's buffer share is smaller. */
 const INITIAL_WINDOW_BYTES = 64 * 1024;
-const MIN_WINDOW_BYTES = 6 * 1024;
+
+/**
+ * The minimum window. It must keep a short, slow path busy while the acknowledgements wait behind
+ * the other direction's data. A larger one would build a long queue at 1 Mbit/s.
+ */
+const MIN_WINDOW_BYTES = 8 * 1024;
 
 /**
  * After congestion, the window grows by a few datagrams in the first round. The step then doubles
@@ -149,8 +155,8 @@ const CATCH_UP_FRACTION = 1 / 8;
 const LOSSES_BEFORE_CUBIC = 2;
 
 /**
- * At or below this size, the window always shrinks in response to a queue, instead of competing
- * with other flows.
+ * At or below this size, a recurring queue doesn't indicate competing flows: on a slow path, even
+ * the minimum window builds one. Only a collapse of the throughput does.
  */
 const SMALL_WINDOW_BYTES = 16 * 1024;
 
@@ -196,6 +202,14 @@ interface PendingSample {
   readonly inFlightBytes: number;
 }
 
+/** A retransmission that takes the place of lost bytes in the window. */
+interface PendingRepair {
+  readonly bytes: number;
+  /** The stream's total bytes up to the end of the gap, and when the gap was reported. */
+  readonly endBytes: number;
+  readonly sentBytes: number;
+}
+
 /**
  * How the window grows. In slow start it doubles each round trip, in congestion avoidance it grows
  * in small steps, and against competing flows it grows like TCP's.
@@ -210,18 +224,25 @@ export class CongestionWindow {
   readonly #pendingSamples: PendingSample[] = [];
   #nextSampleAt: Millis = -Infinity;
   #sentBytesAtLastSample = -Infinity;
+  #latestRttMs: Millis = 0;
+  /** In stream order. `#repairBytes` is the sum of their sizes. */
+  readonly #pendingRepairs: PendingRepair[] = [];
+  #repairBytes = 0;
 
   #windowBytes: number;
   #phase: Phase = "slow-start";
   #stepBytes = 0;
   /** The growth function against competing flows. */
   #cubic: Cubic | null = null;
+  /** The round trip by which it grows. Like TCP's, it includes the queue. */
+  #cubicRttMs: Millis = 0;
   /**
    * The smoothed delivery rate, and the delivery rate of the latest round, in bytes per
    * millisecond.
    */
   #deliveryRate = 0;
   #roundDeliveryRate = 0;
+  readonly #throughput = new ThroughputHistory();
 
   /** How many times a queue has recurred after a reduction. */
   #queueRecurrences = 0;
@@ -242,6 +263,8 @@ export class CongestionWindow {
   /** The state to restore if the last round's losses turn out to be spurious. */
   #beforeLoss: { windowBytes: number; cubic: Cubic | null; lostBytes: number } | null = null;
   #hasTimedOut = false;
+  /** Whether losses have shown that a queue lies between this process and the receiver's buffer. */
+  #hasPathOverflowed = false;
 
   // A round ends when all bytes that were in flight at its start have arrived.
   #roundEndBytes = 0;
@@ -284,9 +307,22 @@ export class CongestionWindow {
     return this.#windowBytes;
   }
 
+  /**
+   * Returns the room in the window after `sentBytes` in total. Retransmissions take up room only
+   * behind a long queue: elsewhere, waiting for them would leave the path idle.
+   */
+  openBytes(sentBytes: number): number {
+    const repairBytes = this.hasLongQueue ? this.#repairBytes : 0;
+    return this.#windowBytes - (sentBytes - this.arrivedBytes) - repairBytes;
+  }
+
   /** The minimum round-trip time; Infinity if none is measured. */
   get minRoundTripMs(): Millis {
     return this.#minRtt.value;
+  }
+
+  get latestRoundTripMs(): Millis {
+    return this.#latestRttMs;
   }
 
   /** The pacing rate, in bytes per millisecond. */
@@ -331,8 +367,8 @@ export class CongestionWindow {
    */
   get #mayBeLocal(): boolean {
     const { value, count } = this.#minRtt;
-    return !this.#isNetworkPath || count === 0 ||
-      value <= LOCAL_RTT_MS + BUSY_REPLY_DELAY_MS / count;
+    const busyMs = this.#hasPathOverflowed ? 0 : BUSY_REPLY_DELAY_MS / count;
+    return !this.#isNetworkPath || count === 0 || value <= LOCAL_RTT_MS + busyMs;
   }
 
   /** Whether this path has limited the stream in this round or the previous one. */
@@ -341,7 +377,14 @@ export class CongestionWindow {
   }
 
   get isSaturated(): boolean {
-    return this.#limitingFactors.isSaturated;
+    return this.#limitingFactors.isSaturated || this.hasLongQueue;
+  }
+
+  /** Whether the stream is limited by a path whose latest round trip was far above the minimum. */
+  get hasLongQueue(): boolean {
+    const delayMs = this.#latestRttMs - this.minRoundTripMs;
+    return this.#isNetworkPath && this.isPathLimited &&
+      delayMs > Math.max(BUSY_REPLY_DELAY_MS, this.minRoundTripMs / 2);
   }
 
   /** Records that the path limits the stream, either by its window or by its pacing rate. */
@@ -392,6 +435,7 @@ export class CongestionWindow {
    * @param sentBytes The total bytes sent so far.
    */
   sample(roundTripMs: Millis, oneWayMs: Millis, sentBytes: number, now: Millis): void {
+    this.#latestRttMs = roundTripMs;
     this.#minRtt.add(roundTripMs, now);
     this.#minOneWayDelay.add(oneWayMs, now);
     if (this.#limitingFactors.roundCount === 0) {
@@ -405,7 +449,7 @@ export class CongestionWindow {
       pending = this.#pendingSamples.shift()!;
     }
     if (pending === null || this.#mayBeLocal) return;
-    this.onAcked(pending.sentBytes, sentBytes, now);
+    this.#advance(pending.sentBytes, sentBytes, now);
     const minRoundTripMs = this.#minRtt.value;
     this.#delaySamples.add(
       oneWayMs - this.#minOneWayDelay.value,
@@ -428,6 +472,11 @@ export class CongestionWindow {
   onLoss(bytes: number, datagramBytes: number): void {
     this.#lostBytes += bytes;
     this.#lostDatagrams += Math.ceil(bytes / datagramBytes);
+    if (this.#phase === "slow-start" && this.#isPathOverflowing) {
+      this.#hasPathOverflowed = true;
+      // Without a long queue, the first window may only have been reordered.
+      if (!this.#mayBeLocal && this.hasLongQueue) return this.#shrink(this.#windowBytes / 2);
+    }
     const hasOvershot = this.#lostDatagrams > MAX_RANDOM_LOSSES &&
       this.#lostBytes > OVERSHOOT_LOSS_FRACTION * this.#windowBytes;
     if (
@@ -441,6 +490,24 @@ export class CongestionWindow {
     if (this.#consecutiveLossyRounds > 0) return this.#shrink(this.#windowBytes / 2);
     this.#consecutiveLossyRounds = 1;
     this.#remainingRecoveryRounds = 1;
+  }
+
+  /** Whether most of the window is lost, and less is left than a paused receiver would buffer. */
+  get #isPathOverflowing(): boolean {
+    const remainingBytes = this.#windowBytes - this.#lostBytes;
+    return this.#lostDatagrams > MAX_RANDOM_LOSSES &&
+      remainingBytes < Math.min(this.#lostBytes, this.#bufferShareBytes);
+  }
+
+  /**
+   * Counts the retransmission of the `bytes` before `endBytes` as in flight, until it is
+   * acknowledged or later data arrives. Otherwise each loss would release both a retransmission and
+   * new data (see "pipe" in RFC 6675).
+   */
+  onRepairRequested(bytes: number, endBytes: number, sentBytes: number): void {
+    if (this.#mayBeLocal) return; // The lost bytes themselves stay in the window.
+    this.#pendingRepairs.push({ bytes, endBytes, sentBytes });
+    this.#repairBytes += bytes;
   }
 
   /**
@@ -462,7 +529,7 @@ export class CongestionWindow {
    * retransmission arrives.
    */
   onAckedOrLost(bytes: number, sentBytes: number, now: Millis): void {
-    if (!this.#mayBeLocal) this.onAcked(bytes, sentBytes, now);
+    if (!this.#mayBeLocal) this.#advance(bytes, sentBytes, now);
   }
 
   /**
@@ -470,6 +537,19 @@ export class CongestionWindow {
    * far.
    */
   onAcked(bytes: number, sentBytes: number, now: Millis): void {
+    const repairs = this.#pendingRepairs;
+    while (repairs.length > 0 && repairs[0]!.endBytes <= bytes) {
+      this.#repairBytes -= repairs.shift()!.bytes;
+    }
+    this.#advance(bytes, sentBytes, now);
+  }
+
+  /** Takes the first `bytes` bytes of the stream out of flight. */
+  #advance(bytes: number, sentBytes: number, now: Millis): void {
+    const repairs = this.#pendingRepairs;
+    while (repairs.length > 0 && repairs[0]!.sentBytes < bytes) {
+      this.#repairBytes -= repairs.shift()!.bytes;
+    }
     if (now > this.#receiverRateExpiresAt) this.#receiverRate = Infinity;
     const newBytes = bytes - this.arrivedBytes;
     if (newBytes <= 0) return;
@@ -493,7 +573,7 @@ export class CongestionWindow {
 
   #grow(arrivedBytes: number, now: Millis): void {
     if (this.#remainingRecoveryRounds > 0) return;
-    if (this.#cubic !== null) this.#setWindow(this.#cubic.bytesAt(now, this.#minRtt.value));
+    if (this.#cubic !== null) this.#setWindow(this.#cubic.bytesAt(now, this.#cubicRttMs));
     else if (this.#phase === "slow-start") this.#setWindow(this.#windowBytes + arrivedBytes);
     else if (this.#phase === "competing") {
       this.#setWindow(this.#windowBytes + CATCH_UP_FRACTION * arrivedBytes);
@@ -509,6 +589,9 @@ export class CongestionWindow {
     const rate = Math.max(0, arrivedBytes - this.#lostBytes) /
       Math.max(1, now - this.#roundStartedAt);
     this.#roundDeliveryRate = rate;
+    if (this.#isPathLimited && !this.#hasTimedOut) {
+      this.#throughput.addRound(arrivedBytes - this.#lostBytes, now - this.#roundStartedAt);
+    }
     // An application-limited round doesn't lower the estimate: the path might have carried more.
     this.#deliveryRate = Math.max(
       rate,
@@ -531,7 +614,10 @@ export class CongestionWindow {
     this.#roundEndBytes = sentBytes;
     this.#roundStartedAt = now;
     this.#arrivedBytesAtRoundStart = this.arrivedBytes;
-    this.#delaySamples.startRound();
+    // On a slow path, slow start would never end if it needed enough samples within one round.
+    if (this.#phase !== "slow-start" || this.#delaySamples.isConclusive) {
+      this.#delaySamples.startRound();
+    }
     this.#lostBytes = this.#lostDatagrams = 0;
     this.#wasPathLimited = this.#isPathLimited;
     this.#isPathLimited = this.#isWindowLimited = false;
@@ -548,7 +634,8 @@ export class CongestionWindow {
     else if (this.#mayBeLocal) return;
     else if (this.#remainingRecoveryRounds > 0) this.#continueRecovery(now);
     else if (this.#phase === "competing") this.#adjustWhileCompeting(now);
-    else if (this.#checkPersistentLoss(lossRate)) {
+    else if (this.#checkPersistentLoss(lossRate) && !this.#isQueueing) {
+      // Without a queue to show the capacity, only the loss rate says how far to back off.
       this.#saveForUndo();
       this.#shrink(this.#windowBytes * Math.max(1 - lossRate, MIN_DECREASE_FACTOR));
     } else if (this.#isQueueing) this.#reactToQueue(now);
@@ -568,14 +655,15 @@ export class CongestionWindow {
     return this.#consecutiveLossyRounds > 1;
   }
 
-  /** Returns to slow start. */
+  /** Returns to slow start. A timeout never enlarges the window. */
   #restartSlowStart(): void {
     this.#hasTimedOut = false;
     this.#cubic = null;
     this.#phase = "slow-start";
     this.#beforeProbeRtt = null;
     this.#queueRecurrences = this.#remainingRecoveryRounds = 0;
-    this.#setWindow(Math.max(INITIAL_WINDOW_BYTES, this.#windowBytes / 4));
+    const restartBytes = Math.max(INITIAL_WINDOW_BYTES, this.#windowBytes / 4);
+    this.#setWindow(Math.min(this.#windowBytes, restartBytes));
   }
 
   /**
@@ -600,6 +688,7 @@ export class CongestionWindow {
     this.#probeRttAt = now + FILTER_WINDOW_MS;
     const isOwnQueue = this.#roundDeliveryRate > OWN_QUEUE_RATE_FRACTION * rate &&
       this.#delaySamples.minDelayMs < OWN_QUEUE_DELAY_FRACTION * queueDelayMs;
+    if (isOwnQueue) this.#throughput.forgetPeak(); // The path itself may have become slower.
     const areCompetitorsGone = this.#phase === "competing" && (isOwnQueue || !this.#isQueueing);
     if (!areCompetitorsGone) return this.#setWindow(windowBytes);
     this.#cubic = null;
@@ -620,11 +709,19 @@ export class CongestionWindow {
     const arrivedBytes = fraction * (this.arrivedBytes - this.#arrivedBytesAtRoundStart);
     const { capacityBytes: sampledCapacityBytes } = this.#delaySamples;
     const capacityBytes = Math.min(this.#windowBytes, Math.max(sampledCapacityBytes, arrivedBytes));
-    this.#negatedMaxCapacity.add(-Math.min(sampledCapacityBytes, capacityBytes), now);
+    // Lost bytes inflate both estimates, and their later fall would look like competition.
+    const isInflated = this.#lostDatagrams > MAX_RANDOM_LOSSES;
+    this.#negatedMaxCapacity.add(
+      isInflated ? 0 : -Math.min(sampledCapacityBytes, capacityBytes),
+      now,
+    );
     const maxCapacityBytes = -this.#negatedMaxCapacity.value;
     const isOwnQueue = ++this.#queueRecurrences <= MAX_QUEUE_RECURRENCES &&
       capacityBytes > MIN_CAPACITY_FRACTION * maxCapacityBytes;
-    if (isOwnQueue || capacityBytes <= SMALL_WINDOW_BYTES) return this.#shrink(capacityBytes);
+    const isSmall = capacityBytes <= SMALL_WINDOW_BYTES;
+    if (isOwnQueue || (isSmall && !this.#throughput.hasCollapsed)) {
+      return this.#shrink(capacityBytes);
+    }
     this.#queueRecurrences = this.#queueFreeRounds = 0;
     this.#phase = "competing";
     this.#cubic = null;
@@ -646,12 +743,15 @@ export class CongestionWindow {
       return this.#enterAvoidance();
     }
     if (this.#lostDatagrams <= 1) return; // A single loss may be random.
+    // The next round's losses were sent before this reduction: they are the same congestion event.
+    this.#remainingRecoveryRounds = 1;
     this.#saveForUndo();
     if (this.#cubic === null && ++this.#competingLossCount < LOSSES_BEFORE_CUBIC) {
       return this.#setWindow(MIN_DECREASE_FACTOR * this.#windowBytes);
     }
     this.#cubic = new Cubic(this.#windowBytes, now);
-    this.#setWindow(this.#cubic.bytesAt(now, this.#minRtt.value));
+    this.#cubicRttMs = this.#latestRttMs;
+    this.#setWindow(this.#cubic.bytesAt(now, this.#cubicRttMs));
   }
 
   #saveForUndo(): void {

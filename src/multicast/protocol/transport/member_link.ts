@@ -111,6 +111,16 @@ export class MemberLink {
     roundTrip.sample(roundTripMs);
   }
 
+  /** Whether a segment has been requested, and still waits for its batch of retransmissions. */
+  isRepairScheduled(seq: number): boolean {
+    if (seq > this.highestRequestedSeq) return false;
+    const ranges = this.requestedRanges;
+    for (let i = 0; i + 1 < ranges.length; i += 2) {
+      if (ranges[i]! <= seq && seq <= ranges[i + 1]!) return true;
+    }
+    return false;
+  }
+
   /** Records the retransmission of `count` segments, up to `lastSeq`. */
   recordRepair(lastSeq: number, count: number, bytes: number, now: Millis): void {
     this.lastRepairedSeq = lastSeq;

@@ -301,8 +301,11 @@ export class OutgoingStream {
    * Records that these segments were lost on the way to q. `datagramBytes` is 0 for the base size.
    */
   onLoss(q: ProcessId, firstSeq: number, lastSeq: number, datagramBytes: number): void {
-    const bytes = this.#sentBytes.upTo(lastSeq) - this.#sentBytes.upTo(firstSeq - 1);
-    this.#windows[q]!.onLoss(bytes, Math.max(datagramBytes, BASE_DATAGRAM_BYTES));
+    const window = this.#windows[q]!;
+    const endBytes = this.#sentBytes.upTo(lastSeq);
+    const bytes = endBytes - this.#sentBytes.upTo(firstSeq - 1);
+    window.onLoss(bytes, Math.max(datagramBytes, BASE_DATAGRAM_BYTES));
+    window.onRepairRequested(bytes, endBytes, this.#sentBytes.totalBytes);
   }
 
   /** Records that every segment up to `seq` has either reached q or been lost. */
@@ -369,7 +372,7 @@ export class OutgoingStream {
   /** Marks the windows whose paths limit the stream, or nearly do. */
   #markBottlenecks(): void {
     for (const window of this.#peerWindows) {
-      const openBytes = window.bytes - (this.#sentBytes.totalBytes - window.arrivedBytes);
+      const openBytes = window.openBytes(this.#sentBytes.totalBytes);
       if (openBytes <= this.#queuedBytes) window.markLimiting(true);
       else if (openBytes < window.bytes / 4 || window.rate < BOTTLENECK_FACTOR * this.#pacingRate) {
         window.markLimiting(false);
@@ -384,7 +387,7 @@ export class OutgoingStream {
     let inFlightBytes = 0;
     for (const window of this.#peerWindows) {
       inFlightBytes = Math.max(inFlightBytes, this.#sentBytes.totalBytes - window.arrivedBytes);
-      const openBytes = window.bytes - (this.#sentBytes.totalBytes - window.arrivedBytes);
+      const openBytes = window.openBytes(this.#sentBytes.totalBytes);
       if (openBytes < this.#openBytes) {
         this.#openBytes = openBytes;
         this.#tightestWindow = window;

@@ -43,6 +43,11 @@ export class QueueDelaySamples {
    */
   capacityBytes = 0;
 
+  /** Whether there are enough samples to indicate a queue. */
+  get isConclusive(): boolean {
+    return this.count >= MIN_SAMPLES;
+  }
+
   /** Whether another batch of samples is complete. */
   get isBatchComplete(): boolean {
     return this.count % MIN_SAMPLES === 0;
@@ -64,7 +69,7 @@ export class QueueDelaySamples {
    * @param rate The delivery rate, in bytes per millisecond.
    */
   indicatesQueue(roundTripMs: Millis, overflowDelayMs: Millis, rate: number): boolean {
-    if (this.count < MIN_SAMPLES || this.minDelayMs === Infinity) return false;
+    if (!this.isConclusive || this.minDelayMs === Infinity) return false;
     const thresholdMs = Math.max(
       MIN_QUEUE_DELAY_MS,
       Math.min(roundTripMs * THRESHOLD_FRACTION, MAX_THRESHOLD_MS, overflowDelayMs),

@@ -58,13 +58,20 @@ export class RecentRepairs {
   /**
    * Whether these segments were retransmitted so recently that the member must have sent its
    * request before they could arrive.
+   *
+   * @param queuedSince Retransmissions after this time may still wait in a queue.
    */
-  isInFlight(first: number, last: number, now: Millis): boolean {
+  isInFlight(first: number, last: number, queuedSince: Millis, now: Millis): boolean {
     if (this.#inFlight.length === 0) return false;
     this.#inFlight = this.#inFlight.filter(({ sentAt }) =>
-      this.#roundTrip.isTooEarly(now - sentAt)
+      sentAt > queuedSince || this.#roundTrip.isTooEarly(now - sentAt)
     );
-    return this.#inFlight.some((repair) => repair.first <= first && last <= repair.last);
+    // A long range is retransmitted in several batches, in ascending order.
+    let next = first;
+    for (const repair of this.#inFlight) {
+      if (repair.first <= next && next <= repair.last) next = repair.last + 1;
+    }
+    return next > last;
   }
 
   /** Removes and returns the retransmissions whose duplicate is due. */

@@ -24,6 +24,9 @@ const MAX_TIMEOUT_RESEND_BYTES = 1024;
 /** The minimum interval between two batches of repairs. */
 const MIN_REPAIR_INTERVAL_MS: Millis = 2;
 
+/** A repair is presumed lost after this many round trips, even if no later hello is answered. */
+const MAX_QUEUED_ROUND_TRIPS = 2;
+
 export interface RepairOutbox {
   /** Returns a frame with this process's acknowledgements and clock, and no segments. */
   emptyFrame(flags?: number): Frame;
@@ -75,11 +78,13 @@ export class Retransmitter {
     gaps: readonly number[],
     now: Millis,
   ): void {
+    const queuedSince = this.#queuedSince(q, link, now);
     for (let i = 0; i + 1 < gaps.length; i += 2) {
       const first = Math.max(gaps[i]!, ackedSeq + 1);
       const last = Math.min(gaps[i + 1]!, this.#outgoing.lastSentSeq);
       if (first > last) continue; // The range has since arrived.
-      if (link.recentRepairs.isInFlight(first, last, now)) continue;
+      if (link.recentRepairs.isInFlight(first, last, queuedSince, now)) continue;
+      if (link.isRepairScheduled(last)) continue;
       if (last > link.highestRequestedSeq) {
         this.#outgoing.onLoss(q, first, last, this.#pathMtus.pathTo(q).bytes);
       } else this.#pathMtus.pathTo(q).revalidate(now);
@@ -90,6 +95,17 @@ export class Retransmitter {
       }
     }
     link.repairAt = -Infinity;
+  }
+
+  /**
+   * Returns the time since which datagrams to q may still be in a long queue; Infinity without one.
+   * The member's timers lag behind a growing queue, so it repeats its requests too early.
+   */
+  #queuedSince(q: ProcessId, link: MemberLink, now: Millis): Millis {
+    const { hasLongQueue, latestRoundTripMs } = this.#outgoing.windowTo(q);
+    if (!hasLongQueue) return Infinity;
+    // Whatever was sent before an answered hello has left the queue.
+    return Math.max(link.helloSentAt, now - MAX_QUEUED_ROUND_TRIPS * latestRoundTripMs);
   }
 
   /** Sends the due retransmissions to q, which has acknowledged all segments up to `ackedSeq`. */

@@ -214,3 +214,68 @@ Deno.test("a receiver's rate limit applies for as long as it is advertised", () 
   path.run(500);
   assert.ok(path.window.rate > 1000);
 });
+
+Deno.test("behind a long queue, a repair stays in the window until it or later data arrives", () => {
+  for (const proof of ["acknowledgement", "later data"]) {
+    const { window } = new Path(80, 5000);
+    window.sample(500, 420, 0, 0);
+    window.markLimiting(false);
+    window.onRepairRequested(3000, 10_000, 20_000);
+    window.onAckedOrLost(20_000, 30_000, 80);
+    assert.equal(window.openBytes(window.arrivedBytes), window.bytes - 3000);
+    window.markLimiting(false);
+    if (proof === "acknowledgement") window.onAcked(10_000, 30_000, 160);
+    else window.onAckedOrLost(21_000, 30_000, 160);
+    assert.equal(window.openBytes(window.arrivedBytes), window.bytes, proof);
+  }
+});
+
+Deno.test("a timeout doesn't enlarge a small window", () => {
+  const path = new Path(80, 100);
+  path.run(8000);
+  path.window.onRepeatedTimeout();
+  for (const end = path.now + 200; path.now < end; path.run(1)) {
+    assert.ok(path.window.bytes < BUFFER_SHARE_BYTES, `${path.window.bytes}`);
+  }
+});
+
+Deno.test("losses in two consecutive rounds reduce a competing window once", () => {
+  const path = new Path(80, 5000, (now) => now < 1000 ? 0 : 40);
+  path.run(4000);
+  const { window } = path;
+  const loseUntilReduced = () => {
+    const startedAt = path.now;
+    for (let before = 0; window.bytes >= before && path.now < 9000; path.run(1)) {
+      before = window.bytes;
+      window.onLoss(2000, 1000);
+    }
+    return path.now - startedAt;
+  };
+  loseUntilReduced();
+  const roundMs = path.roundTripMs + path.queueMs;
+  assert.ok(loseUntilReduced() > 1.25 * roundMs);
+});
+
+Deno.test("a competing window grows by the round trip that includes the queue", () => {
+  const path = new Path(10, 5000, (now) => now < 2000 ? 0 : 190);
+  path.run(6000);
+  path.run(8000, 0.5);
+  path.run(600);
+  const before = path.window.bytes;
+  path.run(1000);
+  assert.ok(
+    path.window.bytes > before && path.window.bytes < before + 10_000,
+    `${before}, ${path.window.bytes}`,
+  );
+});
+
+Deno.test("losing most of the first window ends slow start only behind a long queue", () => {
+  const windowAfterLoss = (queueMs: number) => {
+    const { window } = new Path(80, 5000);
+    window.markLimiting(true);
+    window.sample(80 + queueMs, queueMs, 0, 0);
+    window.onLoss(40_000, 1000);
+    return window.bytes;
+  };
+  assert.deepEqual([0, 200].map(windowAfterLoss), [BUFFER_SHARE_BYTES, BUFFER_SHARE_BYTES / 2]);
+});

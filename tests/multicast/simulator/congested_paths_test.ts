@@ -1,0 +1,35 @@
+/** Congestion control on slow and crowded paths, without random faults. */
+
+import assert from "node:assert/strict";
+import { DEFAULT_PATH, type PathOptions } from "../../../src/multicast/simulator/path_options.ts";
+import { simulatePath } from "../../../src/multicast/simulator/path_simulation.ts";
+
+function measure(mbit: number, delayMs: number, options: Partial<PathOptions> = {}) {
+  const path = { ...DEFAULT_PATH, seed: 1, bytesPerSecond: 125_000 * mbit, delayMs };
+  return simulatePath({ ...path, ...options }).measures;
+}
+
+Deno.test("a short, slow path stays busy although acknowledgements queue behind data", () => {
+  const { used } = measure(6, 2, { durationMs: 6000 });
+  assert.ok(used > 0.85, `used ${used}`);
+});
+
+Deno.test("a short path that drops the first window isn't taken for loopback", () => {
+  const { used } = measure(4, 1, { durationMs: 4000 });
+  assert.ok(used > 0.75, `used ${used}`);
+});
+
+Deno.test("retransmissions don't flood a very slow receiver", () => {
+  const { dropped, busy } = measure(2, 3, { busyMs: 22 });
+  assert.ok(dropped < 0.05 && busy > 0.95, `dropped ${dropped}, busy ${busy}`);
+});
+
+Deno.test("a repair that waits in a long queue isn't sent again", () => {
+  const { repeated } = measure(1, 95, { busyMs: 15 });
+  assert.ok(repeated < 0.08, `repeated ${repeated}`);
+});
+
+Deno.test("a small window doesn't starve beside TCP", () => {
+  const { used } = measure(2, 79, { crossTraffic: "tcp", processes: 3, durationMs: 100_000 });
+  assert.ok(used > 1 / 3 && used < 2 / 3, `used ${used}`);
+});
