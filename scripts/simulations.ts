@@ -2,7 +2,7 @@
  * Campaigns of all simulators, one after the other: `mpcomm simulate` with every protocol and order.
  *
  * ```sh
- * deno task sim --seed 1 --runs 2000   # two thousand seeds each
+ * deno task sim --seed 1 --runs 2000   # two thousand seeds each, and forty paths
  * deno task sim                        # fresh seeds until it is stopped
  * ```
  *
@@ -26,9 +26,13 @@ export const WITH_BASELINE: readonly (readonly string[])[] = [
   ["gossip"],
 ];
 
-/** All campaigns. `simulate path` isn't among them: one of its runs takes seconds. */
+/** A path takes about a second, so its campaign has only one run for this many of the others. */
+const RUNS_PER_PATH = 50;
+
+/** All campaigns. */
 export const SIMULATED: readonly (readonly string[])[] = [
   ...WITH_BASELINE,
+  ["path"],
   ["persistent", "--coordinators", "3"],
   ["order", "--order", "sequencer", "--sequencer", "mixed"],
   ["member", "--order", "sequencer", "--sequencer", "mixed"],
@@ -49,13 +53,19 @@ export async function runCampaigns(
   let worst = 0;
   do {
     for (const simulated of SIMULATED) {
-      const code = await run(["simulate", ...simulated, "--swarm", ...words]);
+      const ownWords = simulated[0] === "path" ? withPathRuns(words) : words;
+      const code = await run(["simulate", ...simulated, "--swarm", ...ownWords]);
       worst = Math.max(worst, code);
       // Wrong options, or a signal.
       if (code === 2 || code > 128) return worst;
     }
   } while (isEndless);
   return worst;
+}
+
+function withPathRuns(words: readonly string[]): readonly string[] {
+  const index = words.indexOf("--runs") + 1;
+  return words.with(index, String(Math.ceil(Number(words[index]) / RUNS_PER_PATH)));
 }
 
 async function runProgram(words: readonly string[]): Promise<number> {

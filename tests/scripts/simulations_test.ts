@@ -19,7 +19,8 @@ function ending(...codes: readonly number[]) {
 Deno.test("every protocol and order has its turn, and the worst exit code counts", async () => {
   const { calls, run } = ending(0, 3);
   assert.equal(await runCampaigns(["--seed", "1", "--runs", "3"], run), 3);
-  assert.equal(calls.length, ORDERS.length + 8);
+  assert.equal(calls.length, ORDERS.length + 9);
+  assert.ok(calls.includes("simulate path --swarm --seed 1 --runs 1"));
   assert.equal(calls[0], "simulate order --order none --swarm --seed 1 --runs 3");
   assert.ok(calls.includes("simulate member --durable --swarm --seed 1 --runs 3"));
   assert.deepEqual(calls.slice(-3), [
@@ -34,6 +35,7 @@ Deno.test("without a number of runs it goes on until a signal", async () => {
   assert.equal(await runCampaigns([], run), 130);
   assert.equal(calls.length, SIMULATED.length + 2);
   assert.equal(calls[0], "simulate order --order none --swarm --runs 2000");
+  assert.ok(calls.includes("simulate path --swarm --runs 40"));
 });
 
 ioTest("a wrong option is refused once", async () => {

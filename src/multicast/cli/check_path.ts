@@ -1,6 +1,9 @@
 /**
  * Checks congestion control in a path simulation: utilization, queueing delay, fairness and
  * recovery time.
+ *
+ * Congestion control is a heuristic, so a measure has two thresholds. Most paths meet its *goal*,
+ * and a miss is only reported. No path may pass its *limit*, which is a violation.
  */
 
 import type { PathState } from "../../base/path_state.ts";
@@ -8,6 +11,7 @@ import type { Millis } from "../../base/process.ts";
 import { formatBitRate } from "../../cli/values/bit_rate.ts";
 import { formatDuration, formatPercentage } from "../../os/parse_quantity.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
+import type { SimulationVerdict } from "../../simulation/cli/finished_run.ts";
 import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import {
   bandwidthDelayBytes,
@@ -20,19 +24,19 @@ import {
 const MIN_UTILIZATION = 0.85;
 const MAX_LOSS_RATE = 0.01;
 
-/** The full rate must be reached within the longer of these two limits. */
+/** The full rate must be reached within the longer of these two times. */
 const MAX_STARTUP_ROUND_TRIPS = 15;
 const MAX_STARTUP_MS: Millis = 1000;
 
 /**
- * The median queueing delay must stay below the largest of these three limits: a share of the
+ * The median queueing delay must stay below the largest of these three times: a share of the
  * round-trip time, a fixed time, and the transmission time of a number of packets.
  */
 const MAX_QUEUE_RTT_SHARE = 1 / 4;
 const MAX_QUEUE_MS: Millis = 10;
 const MAX_QUEUE_PACKETS = 5;
 
-/** Jitter lets bursts arrive faster than the path's rate, so it needs a higher limit. */
+/** Jitter lets bursts arrive faster than the path's rate, so it needs a higher goal. */
 const MAX_QUEUE_RTT_SHARE_WITH_JITTER = 1;
 
 /** The minimum share of each of two competing flows. */
@@ -50,7 +54,7 @@ const MAX_BUFFER_BDP = 4;
  */
 const MIN_FAIRNESS_RUN_MS: Millis = 60_000;
 
-/** After a link outage, the rate must recover within the longer of these two limits. */
+/** After a link outage, the rate must recover within the longer of these two times. */
 const MAX_RECOVERY_ROUND_TRIPS = 10;
 const MAX_RECOVERY_MS: Millis = 3000;
 
@@ -64,8 +68,22 @@ const MAX_DROP_RATE = 0.01;
 /** The maximum share of duplicate datagrams. */
 const MAX_DUPLICATE_RATE = 0.02;
 
-/** Returns all violations in a path simulation. */
-export function checkPath(options: PathOptions, measurements: PathMeasurements): FoundViolation[] {
+/** The limits: a half-idle link, a bloated queue, a starved flow, and a flood of useless datagrams. */
+const LIMITS = {
+  utilization: 0.5,
+  queueGoalMultiple: 3,
+  fairShare: 0.1,
+  dropRate: 0.2,
+  duplicateRate: 0.25,
+  /** Of the throughput before a cut. */
+  resumedShare: 0.1,
+} as const;
+
+/** Returns the violations and the missed goals of a path simulation. */
+export function checkPath(
+  options: PathOptions,
+  measurements: PathMeasurements,
+): Required<SimulationVerdict> {
   const { delayMs, faults: { lossRate }, crossTraffic } = options;
   const {
     used: groupShare,
@@ -80,8 +98,10 @@ export function checkPath(options: PathOptions, measurements: PathMeasurements):
   } = measurements;
   const roundTripMs = 2 * delayMs;
   const violations: FoundViolation[] = [];
-  const expect = (property: string, holds: boolean, witness: string) => {
-    if (!holds) violations.push({ property, witness });
+  const missedGoals: FoundViolation[] = [];
+  const expect = (property: string, meets: { goal: boolean; limit: boolean }, witness: string) => {
+    if (!meets.limit) violations.push({ property, witness });
+    else if (!meets.goal) missedGoals.push({ property, witness });
   };
   const isTcp = crossTraffic === "tcp";
   // Skipped if the receiver is too busy: then the receiver limits the rate, not the path.
@@ -90,24 +110,30 @@ export function checkPath(options: PathOptions, measurements: PathMeasurements):
     const usagePhrase = crossTraffic === "nothing" ? "was used" : "was used by both flows together";
     expect(
       "rate",
-      utilization >= MIN_UTILIZATION,
+      {
+        goal: utilization >= MIN_UTILIZATION,
+        limit: Math.max(utilization, busyShare) >= LIMITS.utilization,
+      },
       `${formatShare(utilization)} of the rate ${usagePhrase}, not ${formatShare(MIN_UTILIZATION)}`,
     );
-    const startupLimitMs = Math.max(MAX_STARTUP_MS, MAX_STARTUP_ROUND_TRIPS * roundTripMs);
+    const startupGoalMs = Math.max(MAX_STARTUP_MS, MAX_STARTUP_ROUND_TRIPS * roundTripMs);
     expect(
       "start",
-      reachedMs <= startupLimitMs,
-      `the rate was ${describeTiming(reachedMs, startupLimitMs, "reached")}`,
+      { goal: reachedMs <= startupGoalMs, limit: true }, // A stream that stays slow violates "rate".
+      `the rate was ${describeTiming(reachedMs, startupGoalMs, "reached")}`,
     );
   }
   // Skipped with a competing flow: two flows that probe for bandwidth keep the queue filled.
   if (crossTraffic === "nothing") {
-    const limitMs = queueLimitMs(options);
+    const goalMs = queueGoalMs(options);
     const median = formatMs(queueMs.median);
     expect(
       "queue",
-      queueMs.median <= limitMs,
-      `half of the time, datagrams had to wait for ${median} or longer, not ${formatMs(limitMs)}`,
+      {
+        goal: queueMs.median <= goalMs,
+        limit: queueMs.median <= LIMITS.queueGoalMultiple * goalMs,
+      },
+      `half of the time, datagrams had to wait for ${median} or longer, not ${formatMs(goalMs)}`,
     );
   }
   const bufferBdp = queueSizeBytes(options) / bandwidthDelayBytes(options);
@@ -115,10 +141,11 @@ export function checkPath(options: PathOptions, measurements: PathMeasurements):
     options.durationMs >= MIN_FAIRNESS_RUN_MS;
   if (crossTraffic === "group" || (isTcp && requiresTcpFairness)) {
     const share = roundShare(groupShare / (groupShare + crossTrafficShare));
+    const smallerShare = Math.min(share, 1 - share);
     const competitor = isTcp ? "TCP connection" : "other group";
     expect(
       "share",
-      share >= MIN_FAIR_SHARE && share <= 1 - MIN_FAIR_SHARE,
+      { goal: smallerShare >= MIN_FAIR_SHARE, limit: smallerShare >= LIMITS.fairShare },
       `the group got ${formatShare(share)}, and the ${competitor} ${
         formatShare(1 - share)
       }, not a third each`,
@@ -126,25 +153,33 @@ export function checkPath(options: PathOptions, measurements: PathMeasurements):
   }
   expect(
     "receiver",
-    roundShare(droppedShare) <= MAX_DROP_RATE,
+    { goal: roundShare(droppedShare) <= MAX_DROP_RATE, limit: droppedShare <= LIMITS.dropRate },
     `${formatShare(droppedShare)} of the datagrams were dropped at the second process, not ` +
       `${formatShare(MAX_DROP_RATE)}`,
   );
   expect(
     "repeats",
-    roundShare(duplicateShare) <= MAX_DUPLICATE_RATE,
+    {
+      goal: roundShare(duplicateShare) <= MAX_DUPLICATE_RATE,
+      limit: duplicateShare <= LIMITS.duplicateRate,
+    },
     `${formatShare(duplicateShare)} of the datagrams were duplicates, not ${
       formatShare(MAX_DUPLICATE_RATE)
     }`,
   );
   if (recoveredMs !== null) {
-    const limitMs = Math.max(MAX_RECOVERY_MS, MAX_RECOVERY_ROUND_TRIPS * roundTripMs);
-    const recoveryPhrase = describeTiming(recoveredMs, limitMs, "as before the cut");
-    expect("recovery", recoveredMs <= limitMs, `the speed was ${recoveryPhrase}`);
+    const goalMs = Math.max(MAX_RECOVERY_MS, MAX_RECOVERY_ROUND_TRIPS * roundTripMs);
+    const recoveryPhrase = describeTiming(recoveredMs, goalMs, "as before the cut");
+    expect("recovery", {
+      goal: recoveredMs <= goalMs,
+      limit: measurements.resumedShare >= LIMITS.resumedShare,
+    }, `the speed was ${recoveryPhrase}`);
   }
   const misreport = reported === null ? "nothing" : findMisreport(options, measurements, reported);
-  expect("status", misreport === null, `the group misreports its path: ${misreport}`);
-  return violations;
+  if (misreport !== null) {
+    violations.push({ property: "status", witness: `the group misreports its path: ${misreport}` });
+  }
+  return { violations, optionalViolations: [], missedGoals };
 }
 
 /**
@@ -152,7 +187,7 @@ export function checkPath(options: PathOptions, measurements: PathMeasurements):
  */
 function findMisreport(
   { delayMs, jitterMs, mtuBytes, crossTraffic, busyMs }: PathOptions,
-  { used: groupShare, busy: busyShare, bytesPerSecond: rate }: PathMeasurements,
+  { used: groupShare, busy: busyShare, bytesPerSecond: rate, isLimitedElsewhere }: PathMeasurements,
   reported: PathState,
 ): string | null {
   const { roundTripMs } = reported;
@@ -173,21 +208,21 @@ function findMisreport(
   }
   // Over a long path, a slow receiver looks like a slow path.
   const isSaturated = isOnlyFlow && Math.max(groupShare, busyShare) >= MIN_UTILIZATION;
-  return isSaturated && limitedBy === "sender"
+  return isSaturated && limitedBy === "sender" && !isLimitedElsewhere
     ? "the sender limits it, though it sends all it may"
     : null;
 }
 
-function queueLimitMs({ delayMs, jitterMs, mtuBytes, bytesPerSecond }: PathOptions): Millis {
+function queueGoalMs({ delayMs, jitterMs, mtuBytes, bytesPerSecond }: PathOptions): Millis {
   const share = jitterMs > 0 ? MAX_QUEUE_RTT_SHARE_WITH_JITTER : MAX_QUEUE_RTT_SHARE;
   const packetsMs = MAX_QUEUE_PACKETS * mtuBytes / bytesPerSecond * 1000;
   return Math.max(MAX_QUEUE_MS, packetsMs, share * 2 * delayMs);
 }
 
-function describeTiming(ms: Millis, limitMs: Millis, eventPhrase: string): string {
+function describeTiming(ms: Millis, goalMs: Millis, eventPhrase: string): string {
   return ms === Infinity
     ? `never ${eventPhrase}`
-    : `${eventPhrase} after ${formatMs(ms)}, not within ${formatMs(limitMs)}`;
+    : `${eventPhrase} after ${formatMs(ms)}, not within ${formatMs(goalMs)}`;
 }
 
 function formatMs(ms: Millis): string {

@@ -74,9 +74,9 @@ export function planPathCampaign(options: SimulatePathOptions): CampaignPlan<Pat
       };
     },
     simulate: (run) => new PathSimulation(run),
-    check: (run, { measures }) => ({
-      violations: checkPath(run, measures),
-      optionalViolations: [],
+    check: (run, { measures }) => checkPath(run, measures),
+    extraJsonFields: ({ missedGoalCounts }) => ({
+      missedGoals: Object.fromEntries(missedGoalCounts),
     }),
     writeArtifacts,
     coveragePoints: [],

@@ -6,7 +6,12 @@
 import type { PathState } from "../../base/path_state.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { DeadlineTimer, type VirtualTime } from "../../simulation/simulator/virtual_time.ts";
-import { type Frame, FrameKind, type GroupOutbox } from "../protocol/frame.ts";
+import {
+  type Frame,
+  FrameKind,
+  type GroupOutbox,
+  SEGMENT_OVERHEAD_BYTES,
+} from "../protocol/frame.ts";
 import { GroupProcess } from "../protocol/group_process.ts";
 import { maxHeaderBytes } from "../wire/datagram_writer.ts";
 import { createProbeReply, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
@@ -54,6 +59,9 @@ export class PathMember {
    */
   readonly #receivedFlags: Uint8Array[];
 
+  /** For each sender, the size of the distinct segments received. */
+  readonly streamBytes: number[];
+
   constructor(self: ProcessId, context: PathMemberContext) {
     const { processes: size, order, payloadBytes, maxDatagramBytes } = context.options;
     const { makeProcess = makeRealProcess } = context.options;
@@ -61,6 +69,7 @@ export class PathMember {
     this.#timer = new DeadlineTimer(context.time, () => this.#scheduleTick(0));
     this.#payload = new Uint8Array(payloadBytes);
     this.#receivedFlags = Array.from({ length: size }, () => new Uint8Array(2 ** 16));
+    this.streamBytes = new Array(size).fill(0);
     const channel = this.#channel = new SimulatedChannel({
       run: context.run,
       members: Array.from({ length: size }, (_, p) => createMember(p, p)),
@@ -92,9 +101,9 @@ export class PathMember {
     this.#scheduleTick(0);
   }
 
-  /** Returns the protocol's estimate of the path to another process. */
-  estimatePathTo(other: ProcessId): PathState | null {
-    return this.#group.paths[other] ?? null;
+  /** The protocol's estimates of its paths, by process. */
+  get paths(): readonly (PathState | null)[] {
+    return this.#group.paths;
   }
 
   /** Handles a datagram, and classifies it for the flow meter. */
@@ -123,7 +132,7 @@ export class PathMember {
     this.#multicastDatagrams = null;
   }
 
-  #classify({ kind, from, firstSeq, timestamps }: Frame): DatagramUsage {
+  #classify({ kind, from, firstSeq, timestamps, payloads }: Frame): DatagramUsage {
     if (timestamps.length === 0) return kind === FrameKind.parity ? "spare" : "new";
     const endSeq = firstSeq + timestamps.length;
     const received = this.#receivedFlags[from]!;
@@ -133,7 +142,8 @@ export class PathMember {
     }
     let duplicateCount = 0;
     for (let seq = firstSeq; seq < endSeq; seq++) {
-      duplicateCount += this.#receivedFlags[from]![seq]!;
+      if (this.#receivedFlags[from]![seq] === 1) duplicateCount++;
+      else this.streamBytes[from]! += payloads[seq - firstSeq]!.length + SEGMENT_OVERHEAD_BYTES;
       this.#receivedFlags[from]![seq] = 1;
     }
     return duplicateCount === timestamps.length ? "repeated" : "new";

@@ -170,7 +170,7 @@ export function queueSizeBytes(run: PathOptions): number {
 export interface PathMeasurements {
   /** The share of the bandwidth that the group used in the steady state. */
   readonly used: number;
-  /** The group's mean throughput over the whole run. */
+  /** The stream's mean goodput during the load, without packet headers and acknowledgements. */
   readonly bytesPerSecond: number;
   /** The share of the bandwidth that the cross traffic used. */
   readonly usedByOther: number;
@@ -194,8 +194,12 @@ export interface PathMeasurements {
    * if it never did, null if the link wasn't cut.
    */
   readonly recoveredMs: Millis | null;
+  /** The throughput after the cut, as a share of that before it; 1 if the link wasn't cut. */
+  readonly resumedShare: number;
   /** The first process's estimate of the path at the end of the load; null if it has none. */
   readonly estimate: PathState | null;
+  /** Whether it reported that the path to a third process limits its stream. */
+  readonly isLimitedElsewhere: boolean;
 }
 
 /**

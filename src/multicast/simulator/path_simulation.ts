@@ -56,8 +56,10 @@ export class PathSimulation extends Simulation {
   readonly #receiveBuffer: ReceiveBuffer | null;
   /** How long the second process had been busy when the load ended. */
   #totalBusyMs: Millis = 0;
-  /** The first process's estimate of the path to the second when the load ended. */
-  #estimate: PathState | null = null;
+  /** The first process's estimates of its paths when the load ended. */
+  #estimates: readonly (PathState | null)[] = [];
+  /** How much of the first process's stream the second had received by then. */
+  #streamBytes = 0;
 
   constructor(options: PathOptions) {
     super();
@@ -75,9 +77,10 @@ export class PathSimulation extends Simulation {
       counts: this.#counts,
     });
     this.#receiveBuffer = busyMs === 0 ? null : new ReceiveBuffer(this.time, busyMs);
-    const [firstMember] = this.#createGroup(1, this.#groupFlow);
+    const [firstMember, secondMember] = this.#createGroup(1, this.#groupFlow);
     this.time.at(durationMs - 1, () => {
-      this.#estimate = firstMember!.estimatePathTo(1);
+      this.#estimates = firstMember!.paths;
+      this.#streamBytes = secondMember!.streamBytes[0]!;
       this.#totalBusyMs = this.#receiveBuffer?.busyMs ?? 0;
     });
     if (crossTraffic === "group") this.#createGroup(2, this.#crossFlow);
@@ -108,7 +111,8 @@ export class PathSimulation extends Simulation {
       queueDelaysMs: this.#queueDelaysMs,
       busyMs: this.#totalBusyMs,
       droppedShare: this.#receiveBuffer?.droppedShare ?? 0,
-      estimate: this.#estimate,
+      estimates: this.#estimates,
+      streamBytes: this.#streamBytes,
     };
     const measures = measurePath(this.#options, samples);
     const faults = toPathCounts(this.#counts, measures, this.#options);

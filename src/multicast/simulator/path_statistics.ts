@@ -28,21 +28,24 @@ export interface PathSamples {
    */
   readonly busyMs: Millis;
   readonly droppedShare: number;
-  /** The first process's own estimate of the path. */
-  readonly estimate: PathState | null;
+  /** The bytes of the first process's stream that the second had received before the link cut. */
+  readonly streamBytes: number;
+  /** The first process's own estimates of its paths, by process. */
+  readonly estimates: readonly (PathState | null)[];
 }
 
 export function measurePath(options: PathOptions, samples: PathSamples): PathMeasurements {
   const { bytesPerSecond, durationMs, cutMs, delayMs } = options;
-  const { groupFlow, crossFlow, queueDelaysMs, busyMs, droppedShare, estimate } = samples;
+  const { groupFlow, crossFlow, queueDelaysMs, busyMs, droppedShare, estimates } = samples;
   const steadyStartMs = WARM_UP_SHARE * durationMs;
   const windowMs = Math.max(100, 2 * delayMs);
   const steadyDelaysMs = sortedSamplesBetween(queueDelaysMs, steadyStartMs, durationMs);
   const groupGoodput = computeGoodput([groupFlow], steadyStartMs, durationMs);
   const cutEndMs = durationMs + cutMs;
+  const endMs = queueDelaysMs.length * SAMPLE_INTERVAL_MS;
   return {
     used: groupGoodput / bytesPerSecond,
-    bytesPerSecond: computeGoodput([groupFlow], 0, durationMs),
+    bytesPerSecond: 1000 * samples.streamBytes / durationMs,
     usedByOther: computeGoodput([crossFlow], steadyStartMs, durationMs) / bytesPerSecond,
     reachedMs: timeToReach(
       [groupFlow, crossFlow],
@@ -54,12 +57,16 @@ export function measurePath(options: PathOptions, samples: PathSamples): PathMea
     queueMs: { median: quantile(steadyDelaysMs, 0.5), p99: quantile(steadyDelaysMs, 0.99) },
     busy: busyMs / durationMs,
     dropped: droppedShare,
-    estimate,
+    estimate: estimates[1] ?? null,
+    isLimitedElsewhere: estimates.slice(2).some((path) => path?.limitedBy !== "sender"),
     repeated: groupFlow.duplicateBytes / Math.max(1, groupFlow.bytes),
+    resumedShare: cutMs === 0
+      ? 1
+      : computeGoodput([groupFlow], cutEndMs, endMs) / Math.max(1, groupGoodput),
     recoveredMs: cutMs === 0 ? null : timeToReach(
       [groupFlow],
       cutEndMs,
-      queueDelaysMs.length * SAMPLE_INTERVAL_MS,
+      endMs,
       REACHED_THRESHOLD * groupGoodput,
       windowMs,
     ),

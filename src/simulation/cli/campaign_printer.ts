@@ -34,6 +34,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
   readonly #plan: CampaignPlan<Run>;
   readonly #terminal: Terminal;
   readonly #violationCounts = new Map<string, number>();
+  readonly #printedGoals = new Set<string>();
   #skippingRunCount = 0;
 
   constructor(plan: CampaignPlan<Run>, terminal: Terminal) {
@@ -92,11 +93,23 @@ export class CampaignPrinter<Run extends FinishedRun> {
     }
   }
 
-  /** Prints a run's violations, up to the limit for each property. */
+  /** Prints a run's violations and missed goals, up to the limit for each property. */
   printViolations(run: FinishedRun): void {
-    const { violations, optionalViolations } = run.verdict;
+    const { violations, optionalViolations, missedGoals = [] } = run.verdict;
     for (const violation of violations) this.#printViolation(run, violation, true);
     for (const violation of optionalViolations) this.#printViolation(run, violation, false);
+    for (const miss of missedGoals) this.#printMissedGoal(run.options.seed, miss);
+  }
+
+  /** JSON has every miss, and the text has the first of each goal. */
+  #printMissedGoal(seed: number, { property, witness }: FoundViolation): void {
+    const replay = formatReplayCommand(this.#plan, seed);
+    this.#terminal.event({ event: "goal-missed", seed, property, witness, replay });
+    if (this.#printedGoals.has(property)) return;
+    this.#printedGoals.add(property);
+    this.#terminal.result(
+      `seed ${seed}: missed the goal for ${propertyTitle(property)}: ${witness}.`,
+    );
   }
 
   #printViolation(
@@ -219,6 +232,10 @@ export class CampaignPrinter<Run extends FinishedRun> {
         `runs without ${propertyTitle(property)} (not promised)`,
         runs,
       ]),
+      ...[...tally.missedGoalCounts].map(([property, runs]): [string, number] => [
+        `missed goal: ${propertyTitle(property)}`,
+        runs,
+      ]),
       ...this.#plan.listCountRows(tally.faults),
     ];
     return [
@@ -263,7 +280,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
   }
 
   #chooseHint(
-    { runs, failedRuns, violations, skippedEvents, faults }: SimulationTally<Run>,
+    { runs, failedRuns, violations, skippedEvents, missedGoalCounts, faults }: SimulationTally<Run>,
     options: CampaignOptions,
   ): string {
     const { bug, isSwarm, hintIfFailed, suggestedFaultOptions } = this.#plan;
@@ -273,6 +290,9 @@ export class CampaignPrinter<Run extends FinishedRun> {
     if (violations > 0) return "To see what has changed, compare with another version: --compare.";
     if (bug !== null) return `The bug wasn't caught in ${runsText}.`;
     if (skippedEvents > 0) return "No run violated a property, but part of the plan had no effect.";
+    if (missedGoalCounts.size > 0) {
+      return "No run violated a property, but a performance goal was missed.";
+    }
     if (!this.#plan.hadNoFaults(faults)) {
       return "No run violated a property; '--bug list' shows planted bugs that do.";
     }

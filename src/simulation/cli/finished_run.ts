@@ -15,6 +15,8 @@ export interface SimulationVerdict {
   readonly violations: readonly FoundViolation[];
   /** Violations of other properties, which don't fail the run. */
   readonly optionalViolations: readonly FoundViolation[];
+  /** The performance goals that the run missed. They don't fail it either. */
+  readonly missedGoals?: readonly FoundViolation[];
 }
 
 /** The part of the result that all simulators share. */

@@ -1,6 +1,7 @@
 /** Builds the HTML report of a campaign's run, for all simulators except ordered multicast. */
 
 import { formatInteger } from "../../base/plural.ts";
+import { propertyTitle } from "../../base/property_title.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { commandLine } from "../../os/shell_quote.ts";
@@ -50,7 +51,11 @@ export async function reportCampaign<Run extends FinishedRun>(
         ["Trace hash", traceHash],
       ],
     },
-    summary: [describeOutcome(tally, run, isShrunk), ...listSkippedEvents(run)],
+    summary: [
+      describeOutcome(tally, run, isShrunk),
+      ...listSkippedEvents(run),
+      ...listMissedGoals(run),
+    ],
     ...reporter.createPart(run, { seed, runs, failedRuns, counts: plan.listCountRows(faults) }),
   });
   await writeReport(file, data, terminal);
@@ -102,6 +107,12 @@ export function describeOutcome(
 /** Returns a sentence for each planned event that had no effect. */
 export function listSkippedEvents({ result: { skipped = [] } }: FinishedRun): string[] {
   return skipped.map((event) => `The ${describeSkipped(event)}.`);
+}
+
+function listMissedGoals({ verdict: { missedGoals = [] } }: FinishedRun): string[] {
+  return missedGoals.map(({ property, witness }) =>
+    `The run missed the goal for ${propertyTitle(property)}: ${witness}.`
+  );
 }
 
 /** Formats the number of runs and of failed runs. */

@@ -26,6 +26,8 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
   readonly violationCounts = new Map<string, number>();
   /** For each optional property, the number of runs that violated it. */
   readonly optionalViolationCounts = new Map<string, number>();
+  /** For each performance goal, the number of runs that missed it. */
+  readonly missedGoalCounts = new Map<string, number>();
   readonly costs = new CostTally();
   /** How often the runs hit each coverage point of the plan. */
   readonly coverageHits: number[] = [];
@@ -58,6 +60,9 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
     this.#lastRunHash = result.traceHash;
     this.#hash.addHash(result.traceHash);
     for (const { property } of verdict.violations) increment(this.violationCounts, property);
+    for (const { property } of verdict.missedGoals ?? []) {
+      increment(this.missedGoalCounts, property);
+    }
     for (const { property } of verdict.optionalViolations) {
       increment(this.optionalViolationCounts, property);
     }

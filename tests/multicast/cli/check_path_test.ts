@@ -18,6 +18,8 @@ const GOOD: PathMeasurements = {
   dropped: 0,
   repeated: 0,
   recoveredMs: null,
+  resumedShare: 1,
+  isLimitedElsewhere: false,
   estimate: {
     roundTripMs: 40.3,
     bytesPerSecond: 5_900_000,
@@ -33,8 +35,8 @@ const reported = (more: Partial<PathState>) => ({ estimate: { ...GOOD.estimate!,
 /** What is said of a group on a path of 50 Mbit/s, with a round trip of 40 ms. */
 function judge(options: Partial<PathOptions>, measures: Partial<PathMeasurements>): string[] {
   const path = { ...DEFAULT_PATH, seed: 1, bytesPerSecond: 6_250_000, ...options };
-  const found = checkPath(path, { ...GOOD, ...measures });
-  return found.map(({ property, witness }) => `${property}: ${witness}`);
+  const { violations, missedGoals } = checkPath(path, { ...GOOD, ...measures });
+  return [...violations, ...missedGoals].map(({ property, witness }) => `${property}: ${witness}`);
 }
 
 const LOSSY = (lossRate: number) => ({ faults: { ...DEFAULT_PATH.faults, lossRate } });
@@ -119,5 +121,36 @@ Deno.test("a group must report its path accurately", () => {
     assert.deepEqual(judge({}, reported(wrong)), [
       `status: the group misreports its path: ${words}`,
     ]);
+  }
+});
+
+Deno.test("a path needn't be the bottleneck if another one is", () => {
+  assert.deepEqual(
+    judge({}, { ...reported({ limitedBy: "sender" }), isLimitedElsewhere: true }),
+    [],
+  );
+});
+
+Deno.test("a measure misses its goal first, and is a violation beyond its limit", () => {
+  type Measures = Partial<PathMeasurements>;
+  const cases: [string, miss: Measures, violation: Measures][] = [
+    ["rate", { used: 0.84 }, { used: 0.49 }],
+    ["queue", { queueMs: { median: 11, p99: 50 } }, { queueMs: { median: 31, p99: 50 } }],
+    ["share", { used: 0.3, usedByOther: 0.7 }, { used: 0.91, usedByOther: 0.09 }],
+    ["receiver", { dropped: 0.02 }, { dropped: 0.21 }],
+    ["repeats", { repeated: 0.03 }, { repeated: 0.26 }],
+    ["recovery", { recoveredMs: 4000 }, { recoveredMs: Infinity, resumedShare: 0.05 }],
+  ];
+  for (const [property, miss, violation] of cases) {
+    const crossTraffic = property === "share" ? "group" : "nothing";
+    const classify = (measures: Measures) => {
+      const { missedGoals, violations } = checkPath({ ...DEFAULT_PATH, seed: 1, crossTraffic }, {
+        ...GOOD,
+        ...measures,
+      });
+      return [missedGoals, violations].map((found) => found.map(({ property }) => property));
+    };
+    assert.deepEqual(classify(miss), [[property], []]);
+    assert.deepEqual(classify(violation), [[], [property]]);
   }
 });

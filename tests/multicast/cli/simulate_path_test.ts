@@ -48,6 +48,20 @@ ioTest("a report has the violation, and a line for each second", () =>
     assert.equal(events.length, 10);
   }));
 
+ioTest("a missed goal is reported, and isn't a violation", () =>
+  inFolder(async (folder) => {
+    const file = `${folder}/path.html`;
+    // This receiver needs about a second for the first window alone.
+    const line = "--bandwidth 3Mbit --delay 100ms --busy 14ms --seed 1";
+    const ending = await PATH.run(`${line} --report ${file}`);
+    const { violations, missedGoals } = only(ending, "simulation");
+    assert.deepEqual([ending.code, violations], [0, 0]);
+    const misses = ending.events.filter(({ event }) => event === "goal-missed");
+    assert.deepEqual(missedGoals, Object.fromEntries(misses.map(({ property }) => [property, 1])));
+    assert.ok((await readReport(file)).summary.join().includes(String(misses[0]!.witness)));
+    assert.match((await PATH.runForPeople(line)).stdout, /^seed 1: missed the goal for /m);
+  }));
+
 ioTest("--bug list explains each bug", () => PATH.listsBugs(PATH_BUGS));
 
 for (const bug of PATH_BUGS.values()) {

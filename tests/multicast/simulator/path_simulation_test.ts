@@ -97,7 +97,8 @@ Deno.test("a flow is measured from when it is steady to the cut", () => {
     queueDelaysMs,
     busyMs: 0,
     droppedShare: 0,
-    estimate: null,
+    estimates: [],
+    streamBytes: 0,
   };
   const { used, usedByOther, reachedMs, recoveredMs, queueMs, repeated } = measurePath(
     run,
