@@ -59,8 +59,10 @@ const PATHS: Readonly<Record<string, Partial<PathOptions>>> = {
 
 /** The marks that a path is known to miss. It must still waste less than `MAX_WASTE`. */
 const KNOWN_MISSES: Readonly<Record<string, readonly string[]>> = {
-  "a slow path nearby": ["repeats"],
-  "a slow receiver nearby": ["receiver", "repeats"],
+  "a slow path": ["rate"],
+  "a slow receiver nearby": ["receiver"],
+  "TCP with a long queue": ["share"],
+  "TCP with a very long queue": ["share"],
 };
 const MAX_WASTE = 0.05;
 
@@ -70,9 +72,10 @@ for (const [name, path] of Object.entries(PATHS)) {
   longTest(`a group makes good use of its path: ${name}${note}`, () => {
     const run = { ...DEFAULT_PATH, seed: 1, ...path };
     const { measures } = simulatePath(run);
-    const violations = checkPath(run, measures);
-    const witnesses = violations.map(({ witness }) => witness).join("\n");
-    assert.deepEqual(violations.map(({ property }) => property), misses, witnesses);
+    const { violations, missedGoals } = checkPath(run, measures);
+    assert.deepEqual(violations, []);
+    const witnesses = missedGoals.map(({ witness }) => witness).join("\n");
+    assert.deepEqual(missedGoals.map(({ property }) => property), misses, witnesses);
     assert.ok(Math.max(measures.dropped, measures.repeated) < MAX_WASTE, witnesses);
   });
 }
