@@ -74,7 +74,6 @@ export type GuardReport =
 /** One end of the connection. */
 export class GuardChannel<Outgoing extends object, Incoming extends object> {
   readonly #connection: Deno.Conn;
-  readonly #writer: WritableStreamDefaultWriter<Uint8Array>;
   readonly #encoder = new TextEncoder();
   /** Resolves when the last message has been written. */
   #lastWrite: Promise<void> = Promise.resolve();
@@ -82,13 +81,18 @@ export class GuardChannel<Outgoing extends object, Incoming extends object> {
   /** Takes ownership of the connection. */
   constructor(connection: Deno.Conn) {
     this.#connection = connection;
-    this.#writer = connection.writable.getWriter();
   }
 
   /** Sends a message. Does nothing if the other side has exited. */
   send(message: Outgoing): void {
-    this.#lastWrite = this.#writer.write(this.#encoder.encode(`${JSON.stringify(message)}\n`))
+    const bytes = this.#encoder.encode(`${JSON.stringify(message)}\n`);
+    this.#lastWrite = this.#lastWrite.then(() => this.#write(bytes))
       .catch(() => {}); // `messages` reports the closed connection.
+  }
+
+  /** Avoids `writable`, which closes the connection if a write fails, and so drops unread messages. */
+  async #write(bytes: Uint8Array): Promise<void> {
+    while (bytes.length > 0) bytes = bytes.subarray(await this.#connection.write(bytes));
   }
 
   /** Resolves when all messages have been handed to the kernel. */

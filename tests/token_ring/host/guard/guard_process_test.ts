@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { selfCommand } from "../../../../src/os/self_command.ts";
 import { computeGuardDeadline } from "../../../../src/token_ring/protocol/guard_deadline.ts";
 import { guardArgs } from "../../../../src/token_ring/host/guard/guard_entry.ts";
+import { GuardChannel } from "../../../../src/token_ring/host/guard/guard_protocol.ts";
 import { testWith } from "../../../requirements.ts";
+import { TemporaryFolder } from "../../../temporary_folder.ts";
 
 testWith("Unix sockets")(
   "a guard whose mpcomm was killed before it connected removes the socket",
@@ -45,4 +47,19 @@ Deno.test("the time between SIGTERM and SIGKILL grows with the lease", () => {
     return killAt - termAt;
   };
   assert.deepEqual([1500, 10_000, 60_000].map(graceMs), [200, 1900, 11_900]);
+});
+
+testWith("Unix sockets")("writing to a guard that has exited doesn't lose its report", async () => {
+  using folder = new TemporaryFolder();
+  const address = { transport: "unix", path: `${folder}/socket` } as const;
+  using listener = Deno.listen(address);
+  const guard = new GuardChannel(await Deno.connect(address));
+  const parent = new GuardChannel(await listener.accept());
+  const report = { type: "ended", code: 0, signal: null };
+  guard.send(report);
+  await guard.flush();
+  guard.close();
+  parent.send({ type: "extend", until: 1200, leaseMs: 1500 });
+  await parent.flush();
+  assert.deepEqual(await Array.fromAsync(parent.messages()), [report]);
 });
