@@ -121,7 +121,7 @@ export class LockedRun {
     this.#isStarted = false;
     const attempt = Promise.withResolvers<AttemptResult>();
     using forwarding = new DisposableStack();
-    const handle = access.lock(this.#createListener(attempt.resolve, forwarding));
+    const handle = access.lock(this.#createListener(access, attempt.resolve, forwarding));
     void this.#interruption.promise.then((result) => {
       if (!this.#isStarted) attempt.resolve(result);
     });
@@ -163,6 +163,7 @@ export class LockedRun {
   }
 
   #createListener(
+    { leaseMs }: RingAccess,
     resolve: (result: AttemptResult) => void,
     forwarding: DisposableStack,
   ): LockListener {
@@ -175,7 +176,7 @@ export class LockedRun {
         // This process was suspended, and the lease has already expired.
         if (until <= now) return resolve({ type: "retry" });
         this.#isStarted = true;
-        command.start({ fence, remainingMs: until - now, countedFrom: now });
+        command.start({ fence, leaseMs, remainingMs: until - now, countedFrom: now });
         void command.launched.then((wasLaunched) =>
           wasLaunched && this.#startForwardingSignals(forwarding)
         );

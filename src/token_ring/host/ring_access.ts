@@ -29,6 +29,7 @@ const UNLOCK_TIMEOUT_MS: Millis = 1000;
 
 /** A connection to a node, or a temporary node. */
 export interface RingAccess extends LockProvider {
+  readonly leaseMs: Millis;
   /** Releases the lock, if it was requested, and then leaves the ring or disconnects. */
   leave(handle: LockHandle | null): Promise<void>;
 }
@@ -116,6 +117,7 @@ export class RingConnector {
     const client = await RingClient.connect(statusClient.nodeAddress).catch(nullUnlessRejected);
     if (client === null) return null;
     return {
+      leaseMs: client.nodeAddress.leaseMs,
       lock: (listener) => client.lock(listener, startQuorum),
       async leave(handle) {
         // A suspended node doesn't reply, but it notices the closed connection later.
@@ -149,6 +151,7 @@ export class RingConnector {
     });
     node.start();
     return {
+      leaseMs: settings.leaseMs,
       lock(listener) {
         // Leaving cancels the request, so that the caller connects again.
         void restart.promise.then(() => node.handOver(() => true));

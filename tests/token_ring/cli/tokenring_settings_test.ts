@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
+import { GuardChannel } from "../../../src/token_ring/host/guard/guard_protocol.ts";
 import { identifyRing } from "../../../src/token_ring/host/ring_machines.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { inRing, Ring, SHORT_LEASE, test } from "./rings.ts";
@@ -39,6 +40,24 @@ test("every client takes the lease from its node, and is refused if it names ano
     const { code, stderr } = await runHere([...words, ...action]);
     assert.equal(code, 0, stderr);
   }
+});
+
+test("the guard's deadlines scale with the ring's lease, not with what is left of it", async () => {
+  await using ring = Ring.of("a");
+  const leases = new Set();
+  const { send } = GuardChannel.prototype;
+  using cleanup = new DisposableStack();
+  cleanup.defer(() => GuardChannel.prototype.send = send);
+  GuardChannel.prototype.send = function (message) {
+    if ("leaseMs" in message) leases.add(message.leaseMs);
+    send.call(this, message);
+  };
+  const node = ring.start("a");
+  await node.event("listening");
+  assert.equal((await runClient(ring, "a", ...JOB)).code, 0);
+  await node.stop();
+  assert.equal((await runClient(ring, "a", ...JOB)).code, 0);
+  assert.deepEqual([...leases], [60_000]);
 });
 
 test("a client with another machines file is told only that difference", async () => {

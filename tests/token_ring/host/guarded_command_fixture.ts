@@ -25,7 +25,7 @@ async function run({ command, args, leaseMs, everyMs }: Plan): Promise<number> {
     Deno.addSignalListener(signal, () => guarded.signal(signal));
   }
   say("prepared", { pid: Deno.pid });
-  guarded.start({ fence: 7_000_000_042, remainingMs: leaseMs });
+  guarded.start({ fence: 7_000_000_042, leaseMs, remainingMs: leaseMs });
   const timer = everyMs > 0 ? setInterval(() => guarded.extend(leaseMs), everyMs) : undefined;
   const end = await guarded.exited;
   clearInterval(timer);

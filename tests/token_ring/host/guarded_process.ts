@@ -82,7 +82,7 @@ export class GuardedScript implements AsyncDisposable {
     const location = await makeWitnessFifo();
     const args = ["-c", PROLOGUE + script, location.fifo];
     const command = await GuardedCommand.prepare({ command: "sh", args });
-    command.start({ fence: 1, remainingMs: leaseMs });
+    command.start({ fence: 1, leaseMs, remainingMs: leaseMs });
     return new GuardedScript(location, command);
   }
 

@@ -30,7 +30,7 @@ export interface StartMessage {
   readonly fence: number;
   /** When the lease expires. */
   readonly until: Millis;
-  /** The time left on the lease when this message was sent. */
+  /** The ring's lease duration. */
   readonly leaseMs: Millis;
   /** Whether the guard's process group has the terminal. */
   readonly hasTerminal: boolean;

@@ -6,7 +6,7 @@
  *
  * async function runFor(leaseMs: number): Promise<number> {
  *   const command = await GuardedCommand.prepare({ command: "make", args: ["deploy"] });
- *   command.start({ fence: 7, remainingMs: leaseMs });
+ *   command.start({ fence: 7, leaseMs, remainingMs: leaseMs });
  *   return (await command.exited).code;
  * }
  * ```
@@ -62,6 +62,8 @@ export interface CommandLine {
 export interface CommandGrant {
   /** The fencing number; the command gets it in MPCOMM_FENCE. */
   readonly fence: number;
+  /** The ring's lease duration, with which the margins before its expiry scale. */
+  readonly leaseMs: Millis;
   /** The time left on the lease. */
   readonly remainingMs: Millis;
   /**
@@ -142,10 +144,10 @@ export class GuardedCommand {
     return this.#launched.promise;
   }
 
-  start({ fence, remainingMs, countedFrom = performance.now() }: CommandGrant): void {
+  start({ fence, leaseMs, remainingMs, countedFrom = performance.now() }: CommandGrant): void {
     if (this.#isStarted) throw new Error("The command has already been started");
     this.#isStarted = true;
-    this.#setLease(remainingMs, countedFrom);
+    this.#setLease(countedFrom + remainingMs, leaseMs);
     const exited = this.#exited;
     const launched = this.#launched;
     this.#run(fence).then((commandExit) => {
@@ -161,7 +163,7 @@ export class GuardedCommand {
   /** Sets the time left on the lease. The parameters are as in {@linkcode CommandGrant}. */
   extend(remainingMs: Millis, countedFrom: Millis = performance.now()): void {
     if (!this.#isStarted) throw new Error("The command was not started");
-    this.#setLease(remainingMs, countedFrom);
+    this.#setLease(countedFrom + remainingMs, this.#lease!.leaseMs);
     if (this.#isRunning) this.#guard!.send({ type: "extend", ...this.#leaseOnGuardClock() });
   }
 
@@ -228,8 +230,8 @@ export class GuardedCommand {
     this.#isLockLost = false;
   }
 
-  #setLease(remainingMs: Millis, countedFrom: Millis): void {
-    this.#lease = { until: countedFrom + remainingMs, leaseMs: remainingMs };
+  #setLease(until: Millis, leaseMs: Millis): void {
+    this.#lease = { until, leaseMs };
     this.#setBackupTimer();
   }
 

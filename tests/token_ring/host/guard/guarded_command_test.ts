@@ -237,7 +237,7 @@ test("a command whose interpreter is missing could not be started", async () => 
   const command = `${folder}/script`;
   writeExecutable(command, "#!/no/such/interpreter\n");
   const guarded = await GuardedCommand.prepare({ command, args: [] });
-  guarded.start({ fence: 1, remainingMs: 10_000 });
+  guarded.start({ fence: 1, leaseMs: 10_000, remainingMs: 10_000 });
   await assert.rejects(guarded.exited, { name: "CommandError", exitCode: 127 });
 });
 
@@ -249,7 +249,7 @@ test("a command that is not needed any more leaves no guard behind", async () =>
 
 test("a command that is abandoned while it runs is ended", async () => {
   const guarded = await GuardedCommand.prepare({ command: "sleep", args: ["1000"] });
-  guarded.start({ fence: 1, remainingMs: 60_000 });
+  guarded.start({ fence: 1, leaseMs: 60_000, remainingMs: 60_000 });
   await guarded.close();
   assert.notEqual((await guarded.exited).code, 0);
 });
@@ -259,7 +259,7 @@ test("a lease that has expired when the grant arrives runs nothing", async () =>
   const args = ["-c", `touch ${folder}/ran`];
   const guarded = await GuardedCommand.prepare({ command: "sh", args });
   const countedFrom = performance.now() - 1500;
-  guarded.start({ fence: 1, remainingMs: 1400, countedFrom });
+  guarded.start({ fence: 1, leaseMs: 1400, remainingMs: 1400, countedFrom });
   assert.equal((await guarded.exited).terminatedBy, "lease");
   await assert.rejects(Deno.stat(`${folder}/ran`), Deno.errors.NotFound);
 });
@@ -268,19 +268,19 @@ test("a lock that is lost as soon as it is granted runs nothing, until it is gra
   using folder = new TemporaryFolder();
   const args = ["-c", `echo $MPCOMM_FENCE >>${folder}/ran`];
   const guarded = await GuardedCommand.prepare({ command: "sh", args });
-  guarded.start({ fence: 1, remainingMs: 60_000 });
+  guarded.start({ fence: 1, leaseMs: 60_000, remainingMs: 60_000 });
   guarded.handleLockLost();
   const { launched } = guarded;
   await guarded.exited;
   assert.equal(await launched, false);
-  guarded.start({ fence: 2, remainingMs: 60_000 });
+  guarded.start({ fence: 2, leaseMs: 60_000, remainingMs: 60_000 });
   assert.equal((await guarded.exited).code, 0);
   assert.equal(await Deno.readTextFile(`${folder}/ran`), "2\n");
 });
 
 test("a signal that comes with the grant reaches the command", async () => {
   const guarded = await GuardedCommand.prepare({ command: "sleep", args: ["1000"] });
-  guarded.start({ fence: 1, remainingMs: 60_000 });
+  guarded.start({ fence: 1, leaseMs: 60_000, remainingMs: 60_000 });
   guarded.signal("SIGTERM");
   assert.deepEqual(await guarded.exited, { code: 143, signal: "SIGTERM", terminatedBy: null });
 });
