@@ -5,7 +5,7 @@
  * A new rumor is hot, and the node sends it to random partners until most of them already know it
  * (`rumor_mongering.ts`). Nodes that rumor mongering misses get the rumor by anti-entropy
  * (`anti_entropy.ts`). Partners are chosen from the SWIM membership list (`membership.ts`), or
- * among the neighbors (`neighbors.ts`). Either way, a node replies to whoever contacts it.
+ * among the neighbors (`neighbors.ts`). Either way, a node replies to every sender.
  *
  * - Getters: `deadline`, `status`, `members`, `rumors`.
  * - Network events: `receive`, `accepted`, `refused`.

@@ -401,7 +401,7 @@ for (
     if (isReleased) network.rewrite = asReleased;
     network.kill("n1");
     network.run(downMs);
-    network.boot("stranger", undefined, { at: "n1" });
+    network.boot("outsider", undefined, { at: "n1" });
     network.boot("other");
     network.join("n1", "other");
     network.say("n0", "ours");
@@ -415,7 +415,7 @@ for (
 
 Deno.test("a reply from a name that wasn't asked is ignored", () => {
   const network = joined(2);
-  const from = { name: "stranger", address: "n1:1", incarnation: 1, state: "alive" } as const;
+  const from = { name: "outsider", address: "n1:1", incarnation: 1, state: "alive" } as const;
   for (
     const body of [{ type: "welcome", members: [from] }, {
       type: "ack",

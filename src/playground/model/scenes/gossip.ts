@@ -4,8 +4,8 @@ import type { Scene } from "./scene.ts";
 
 export const GOSSIP_SCENE: Scene = {
   title: "Gossip",
-  introduction: "Each node pushes a new rumor to random nodes or its neighbors, until it is no " +
-    "longer news. Anti-entropy then repairs the nodes that it missed. Start a rumor, or crash a " +
+  introduction: "Each node pushes a new rumor to random nodes or its neighbors, until they " +
+    "know it. Anti-entropy then repairs the nodes that it missed. Start a rumor, or crash a " +
     "node and watch the others suspect it.",
   sendLabel: "Start a rumor",
   queueTitle: "Hot rumors",

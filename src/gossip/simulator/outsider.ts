@@ -9,9 +9,9 @@ import type { GossipOutbox } from "../protocol/gossip_options.ts";
 import type { GossipMessage } from "../protocol/messages.ts";
 import type { GossipSettings } from "./gossip_simulation_options.ts";
 
-const IDENTITY = { name: "stranger", address: "stranger:1", run: 0, incarnation: 1 };
+const IDENTITY = { name: "outsider", address: "outsider:1", run: 0, incarnation: 1 };
 
-/** The stranger's output is discarded, so that it doesn't affect the run. */
+/** The outsider's output is discarded, so that it doesn't affect the run. */
 const SILENT_OUTBOX: GossipOutbox = {
   send() {},
   checkPort() {},
@@ -22,7 +22,7 @@ const SILENT_OUTBOX: GossipOutbox = {
   left() {},
 };
 
-export class Stranger {
+export class Outsider {
   readonly #node: GossipNode;
 
   constructor(settings: GossipSettings) {
