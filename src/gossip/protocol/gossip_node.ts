@@ -358,9 +358,20 @@ export class GossipNode {
   #pushNewRumors(): void {
     const newKeys = this.#hotRumors.takeUnpushed(this.#now);
     if (newKeys.length === 0) return;
-    for (const partner of this.#choosePartners(this.#options.fanout, "mongering")) {
-      this.#sendRumors(newKeys, partner);
-    }
+    for (const partner of this.#chooseFirstPartners()) this.#sendRumors(newKeys, partner);
+  }
+
+  /**
+   * Chooses the partners for a rumor's first push. Random ones would miss a share of about e^-fanout
+   * of the nodes, which would wait for the next round. So one partner is the successor: without
+   * faults, the ring of successors reaches every node. The ring alone would take a hop per node, so a
+   * single partner stays random.
+   */
+  #chooseFirstPartners(): Contact[] {
+    const { fanout, usesNeighbors } = this.#options;
+    const successor = usesNeighbors || fanout === 1 ? undefined : this.#membership.successor;
+    if (successor === undefined) return this.#choosePartners(fanout, "mongering");
+    return [successor, ...this.#membership.sample(fanout - 1, successor.name)];
   }
 
   /**

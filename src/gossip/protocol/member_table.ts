@@ -144,6 +144,17 @@ export class MemberTable {
     return sampled;
   }
 
+  /** Returns the member that follows `name` in the ring of the members that are up, sorted by name. */
+  successorOf(name: NodeName): MemberRecord | undefined {
+    let first: MemberRecord | undefined;
+    let next: MemberRecord | undefined;
+    for (const { record } of this.#upEntries) {
+      if (first === undefined || record.name < first.name) first = record;
+      if (record.name > name && (next === undefined || record.name < next.name)) next = record;
+    }
+    return next ?? first;
+  }
+
   #add(record: MemberRecord, forgetAt: Millis): MemberChange {
     const isUp = isUpState(record.state);
     if (this.#entries.size >= this.#capacity && !(isUp && this.#evictLongestDown())) {

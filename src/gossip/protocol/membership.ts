@@ -211,6 +211,11 @@ export class Membership {
     return this.#table.isUp(name);
   }
 
+  /** The next member by name that is alive or suspect. The first name follows the last. */
+  get successor(): MemberRecord | undefined {
+    return this.#table.successorOf(this.self.name);
+  }
+
   /** Returns up to `count` random other members that are alive or suspect. */
   sample(count: number, excludedName?: NodeName): MemberRecord[] {
     return this.#table.sample(count, excludedName);

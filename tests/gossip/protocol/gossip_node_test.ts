@@ -65,6 +65,23 @@ Deno.test("a rumor said anywhere in a chain of six is delivered by all, once, wi
   }
 });
 
+Deno.test("the first pushes reach every node that is up, with no more than the fanout", () => {
+  const network = joined(30, { knobs: { antiEntropyMs: null } });
+  for (const victim of ["n0", "n17", "n9"]) { // The ring's first name, a middle one, and its last.
+    network.kill(victim);
+    network.runUntil(() => network.isComplete, 120_000);
+    for (const origin of network.running.slice(0, 5)) {
+      const text = `${origin} without ${victim}`;
+      network.sent = [];
+      network.say(origin, text);
+      network.run(100); // Half an interval.
+      assert.deepEqual(network.running.filter((node) => !network.texts(node).includes(text)), []);
+      assert.equal(network.countSent("push"), 3 * network.running.length);
+      network.run(2000);
+    }
+  }
+});
+
 Deno.test("a rumor is forwarded immediately, not at the next interval", () => {
   const network = joined(20, { knobs: { intervalMs: 10_000, fanout: 4 } });
   network.say("n3", "now");
@@ -126,7 +143,7 @@ Deno.test("nodes with different settings exchange all rumors, and become quiet",
 });
 
 Deno.test("a node that a rumor missed gets it soon after the rumor has cooled", () => {
-  const knobs = { k: 1, fanout: 2 };
+  const knobs = { k: 2, fanout: 1 };
   const late: number[] = [];
   let missed = 0;
   // One in eight takes longer. The first eight seeds have three of those.

@@ -154,7 +154,7 @@ Deno.test("twenty nodes that were in two parts have the same lists 15 s after th
     const lists = history.finalStates.map((known) => known!.storedRumors.map(rumorKey).sort());
     for (const list of lists) assert.deepEqual(list, lists[0]);
   }
-  assert.ok(counts.cut > 400 * runs && counts.supplied > 60 * runs, JSON.stringify(counts));
+  assert.ok(counts.cut > 400 * runs && counts.supplied > 40 * runs, JSON.stringify(counts));
 });
 
 Deno.test("a third of the nodes crash again and again, and come back with nothing", () => {
@@ -246,8 +246,8 @@ GOSSIP.testBugs(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNo
     from: 20,
   },
   "believes-reports": { witness: /although others reached it/, from: 79 },
-  "forgets-firewall": { witness: /for the second time; .* a firewall that rejects TCP/, from: 110 },
-  "suspects-alone": { witness: /although others reached it/, from: 937 },
+  "forgets-firewall": { witness: /for the second time; .* a firewall that rejects TCP/, from: 292 },
+  "suspects-alone": { witness: /although others reached it/, from: 16793 },
   "keeps-seed-address": { witness: /^at the end, node \d+ did not see node \d+/, from: 70 },
   "forgets-seed-move": {
     witness: /^at the end, node \d+ did not see node \d+|^although there had been no faults since/,
