@@ -107,8 +107,6 @@ export class GossipNode {
   /** Whether `join` has been called. */
   #hasContact = false;
   #isLeaving = false;
-  /** Whether an exchange has brought all the rumors that some other node had. */
-  #hasCaughtUp = false;
   readonly #startedAt: Millis;
   #now: Millis;
 
@@ -411,7 +409,7 @@ export class GossipNode {
     const known: RumorId[] = [];
     const fresh: RumorId[] = [];
     for (const [i, rumor] of rumors.entries()) {
-      const isNew = this.#acceptRumor(rumor, this.#now - (agesMs?.[i] ?? 0), true);
+      const isNew = this.#acceptRumor(rumor, agesMs?.[i], true);
       if (!isNew) this.#counts.duplicates++;
       if (isNew) this.#makeHot(toRumorKey(rumor));
       // Feedback for a large rumor was already sent in reply to its offer.
@@ -481,12 +479,8 @@ export class GossipNode {
 
   #receiveSupply(message: SupplyMessage, partner: Contact): void {
     let isAnyNew = false;
-    // Earlier releases send no ages. What they supply at first counts as older than this process.
-    const defaultAgeMs = this.#hasCaughtUp ? 0 : this.#now - this.#startedAt + 1;
-    this.#hasCaughtUp ||= !message.isMore;
     for (const [i, rumor] of message.rumors.entries()) {
-      const createdAt = this.#now - (message.agesMs?.[i] ?? defaultAgeMs);
-      if (!this.#acceptRumor(rumor, createdAt, false)) continue;
+      if (!this.#acceptRumor(rumor, message.agesMs?.[i], false)) continue;
       this.#counts.supplied++;
       isAnyNew = true;
     }
@@ -496,14 +490,15 @@ export class GossipNode {
   }
 
   /** Stores a received rumor. Returns whether it was new. */
-  #acceptRumor(rumor: Rumor, createdAt: Millis, isByMongering: boolean): boolean {
+  #acceptRumor(rumor: Rumor, ageMs: Millis | undefined, isByMongering: boolean): boolean {
     const isNew = this.#seen.add(rumor);
     if (!isNew && this.#rules.remembersSeen) {
       if (isByMongering) this.#arrivals.recordDuplicate(rumor, this.#now);
       return false;
     }
     this.#requestedRumors.markReceived(toRumorKey(rumor));
-    this.#storeAndDeliver(rumor, createdAt);
+    // An age must be a lower bound, or a script would skip a new rumor as an earlier one.
+    this.#storeAndDeliver(rumor, this.#now - (ageMs ?? 0));
     this.#hopsSum += rumor.hops;
     this.#maxHops = Math.max(this.#maxHops, rumor.hops);
     this.#arrivals.recordFirst(rumor, isByMongering, this.#now);

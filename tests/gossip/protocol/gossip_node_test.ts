@@ -391,19 +391,21 @@ Deno.test("a rumor keeps its age when a later process passes it on", () => {
   assert.deepEqual(marks(network, "n2"), { old: true });
 });
 
-Deno.test("without ages, the rumors of the first exchange are marked", () => {
-  const network = joined(1, { knobs: { maxHotMs: 500, maxSupplyRumors: 1 } });
-  network.rewrite = asReleased;
-  for (const text of ["a", "b"]) network.say("n0", text);
+Deno.test("a new rumor without an age isn't marked, nor by the nodes that get it next", () => {
+  const network = joined(1, { knobs: { maxHotMs: 500 } });
+  network.rewrite = (message) => message.from.name === "n0" ? asReleased(message) : message;
+  network.boot("n1");
   network.run(1000);
-  network.boot("n1", "n0");
-  runUntilAllHave(network, ["a", "b"]);
-  network.isCut = () => true;
-  network.say("n0", "c");
+  network.boot("n2");
   network.run(1000);
-  network.isCut = () => false;
-  runUntilAllHave(network, ["a", "b", "c"]);
-  assert.deepEqual(marks(network, "n1"), { a: true, b: true, c: false });
+  network.say("n0", "new");
+  network.run(1000);
+  network.join("n1", "n0");
+  network.runUntil(() => network.heard("n1").length === 1);
+  network.kill("n0");
+  network.join("n2", "n1");
+  runUntilAllHave(network, ["new"]);
+  assert.deepEqual([marks(network, "n1"), marks(network, "n2")], [{ new: false }, { new: false }]);
 });
 
 for (
