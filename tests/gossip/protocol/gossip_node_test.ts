@@ -146,8 +146,8 @@ Deno.test("a node that a rumor missed gets it soon after the rumor has cooled", 
   const knobs = { k: 2, fanout: 1 };
   const late: number[] = [];
   let missed = 0;
-  // One in eight takes longer. The first eight seeds have three of those.
-  for (let seed = 9; seed < 9 + effort(8); seed++) {
+  // About one run in seven takes longer. With seed 1, the rumor misses no node.
+  for (let seed = 2; seed < 2 + effort(8); seed++) {
     const network = joined(20, { knobs, seed });
     network.run(30_000);
     const before = network.now;
