@@ -104,8 +104,13 @@ export class Retransmitter {
   #queuedSince(q: ProcessId, link: MemberLink, now: Millis): Millis {
     const { hasLongQueue, latestRoundTripMs } = this.#outgoing.windowTo(q);
     if (!hasLongQueue) return Infinity;
+    // The latest round trip may have measured a pause of the member instead of a queue.
+    const maxQueuedMs = Math.min(
+      MAX_QUEUED_ROUND_TRIPS * latestRoundTripMs,
+      link.roundTrip.maxTimeoutMs,
+    );
     // Whatever was sent before an answered hello has left the queue.
-    return Math.max(link.helloSentAt, now - MAX_QUEUED_ROUND_TRIPS * latestRoundTripMs);
+    return Math.max(link.helloSentAt, now - maxQueuedMs);
   }
 
   /** Sends the due retransmissions to q, which has acknowledged all segments up to `ackedSeq`. */

@@ -99,15 +99,23 @@ export class RttEstimator {
    * failed attempt.
    */
   timeoutMs(failureCount = 0): Millis {
-    const baseMs = this.#smoothedMs < 0
-      ? INITIAL_RTT_MS
-      : this.#smoothedMs + Math.max(4 * this.#deviationMs, 1);
     const factor = 2 ** Math.min(failureCount, MAX_DOUBLINGS);
-    const timeoutMs = Math.max(baseMs, MIN_TIMEOUT_MS) * factor;
-    const maxTimeoutMs = Math.max(MAX_TIMEOUT_MS, 2 * baseMs);
+    const timeoutMs = Math.max(this.#baseTimeoutMs, MIN_TIMEOUT_MS) * factor;
+    const { maxTimeoutMs } = this;
     if (timeoutMs <= maxTimeoutMs) return timeoutMs;
     TRANSPORT_COVERAGE.maxTimeoutReached.hit();
     return maxTimeoutMs;
+  }
+
+  /** The timeout at which the backoff ends. */
+  get maxTimeoutMs(): Millis {
+    return Math.max(MAX_TIMEOUT_MS, 2 * this.#baseTimeoutMs);
+  }
+
+  get #baseTimeoutMs(): Millis {
+    return this.#smoothedMs < 0
+      ? INITIAL_RTT_MS
+      : this.#smoothedMs + Math.max(4 * this.#deviationMs, 1);
   }
 
   /**

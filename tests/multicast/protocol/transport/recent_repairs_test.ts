@@ -35,8 +35,11 @@ function member({ roundTripMs = 40, hasParities = false } = {}) {
   return {
     requests,
     segments,
-    multicast(count: number) {
-      for (let time = 1; time <= count; time++) link.multicast(time, 0, new Uint8Array(1));
+    multicast(count: number, bytes = 1) {
+      for (let time = 1; time <= count; time++) link.multicast(time, 0, new Uint8Array(bytes));
+    },
+    sampleRoundTrip(ms: number) {
+      link.sampleRoundTrip(1, ms, ms - roundTripMs / 2, now);
     },
     receive(frame: Frame) {
       assert.ok(link.receive(frame, now, HANDLER));
@@ -94,6 +97,20 @@ Deno.test("the second copy of a request causes no further retransmission", () =>
   }
   sender.runUntil(100);
   assert.deepEqual(sender.segments.slice(1), [[50, 3, 1], [54, 3, 1]]);
+});
+
+Deno.test("a receiver's pause doesn't hold back a lost repair beyond the longest timeout", () => {
+  const sender = member();
+  sender.multicast(200, 1000);
+  sender.runUntil(10_000);
+  sender.sampleRoundTrip(10_000); // No later hello is answered.
+  sender.segments.length = 0;
+  for (let at = 10_000; at <= 11_500; at += 100) {
+    sender.runUntil(at);
+    sender.receive(dataFrame({ acks: [2, 0], gaps: [3, 3] }));
+  }
+  const repairs = sender.segments.filter(([, first]) => first === 3);
+  assert.deepEqual(repairs.map(([at]) => at), [10_000, 11_000]);
 });
 
 for (
