@@ -57,26 +57,13 @@ const PATHS: Readonly<Record<string, Partial<PathOptions>>> = {
   },
 };
 
-/** The marks that a path is known to miss. It must still waste less than `MAX_WASTE`. */
-const KNOWN_MISSES: Readonly<Record<string, readonly string[]>> = {
-  "a slow path": ["rate"],
-  "a slow receiver nearby": ["receiver"],
-  "TCP with a long queue": ["share"],
-  "TCP with a very long queue": ["share"],
-};
-const MAX_WASTE = 0.05;
-
 for (const [name, path] of Object.entries(PATHS)) {
-  const misses = KNOWN_MISSES[name] ?? [];
-  const note = misses.length === 0 ? "" : ` (known misses: ${misses.join(", ")})`;
-  longTest(`a group makes good use of its path: ${name}${note}`, () => {
+  longTest(`a group makes good use of its path: ${name}`, () => {
     const run = { ...DEFAULT_PATH, seed: 1, ...path };
     const { measures } = simulatePath(run);
     const { violations, missedGoals } = checkPath(run, measures);
     assert.deepEqual(violations, []);
-    const witnesses = missedGoals.map(({ witness }) => witness).join("\n");
-    assert.deepEqual(missedGoals.map(({ property }) => property), misses, witnesses);
-    assert.ok(Math.max(measures.dropped, measures.repeated) < MAX_WASTE, witnesses);
+    assert.deepEqual(missedGoals, []);
   });
 }
 

@@ -127,6 +127,12 @@ const OVERSHOOT_LOSS_FRACTION = 1 / 8;
 const MIN_DECREASE_FACTOR = 0.7;
 
 /**
+ * A reduction leaves one datagram above the estimated capacity. Small hellos measure the minimum
+ * round trip, so the estimate omits the datagram that the bottleneck is transmitting.
+ */
+const HEADROOM_BYTES = 1232;
+
+/**
  * The number of rounds to wait after a reduction: one for the queue to drain, and one to observe
  * the result.
  */
@@ -309,10 +315,12 @@ export class CongestionWindow {
 
   /**
    * Returns the room in the window after `sentBytes` in total. Retransmissions take up room only
-   * behind a long queue: elsewhere, waiting for them would leave the path idle.
+   * behind a long queue: elsewhere, waiting for them would leave the path idle. They always leave
+   * room for one sample, since only a new sample shows that the queue has drained.
    */
   openBytes(sentBytes: number): number {
-    const repairBytes = this.hasLongQueue ? this.#repairBytes : 0;
+    const maxRepairBytes = Math.max(0, this.#windowBytes - MIN_BYTES_PER_SAMPLE);
+    const repairBytes = this.hasLongQueue ? Math.min(this.#repairBytes, maxRepairBytes) : 0;
     return this.#windowBytes - (sentBytes - this.arrivedBytes) - repairBytes;
   }
 
@@ -720,7 +728,7 @@ export class CongestionWindow {
       capacityBytes > MIN_CAPACITY_FRACTION * maxCapacityBytes;
     const isSmall = capacityBytes <= SMALL_WINDOW_BYTES;
     if (isOwnQueue || (isSmall && !this.#throughput.hasCollapsed)) {
-      return this.#shrink(capacityBytes);
+      return this.#shrink(Math.min(this.#windowBytes, capacityBytes + HEADROOM_BYTES));
     }
     this.#queueRecurrences = this.#queueFreeRounds = 0;
     this.#phase = "competing";
@@ -743,8 +751,6 @@ export class CongestionWindow {
       return this.#enterAvoidance();
     }
     if (this.#lostDatagrams <= 1) return; // A single loss may be random.
-    // The next round's losses were sent before this reduction: they are the same congestion event.
-    this.#remainingRecoveryRounds = 1;
     this.#saveForUndo();
     if (this.#cubic === null && ++this.#competingLossCount < LOSSES_BEFORE_CUBIC) {
       return this.#setWindow(MIN_DECREASE_FACTOR * this.#windowBytes);

@@ -230,6 +230,15 @@ Deno.test("behind a long queue, a repair stays in the window until it or later d
   }
 });
 
+Deno.test("repairs alone never close the window, so the queue is measured again", () => {
+  const { window } = new Path(80, 5000);
+  window.sample(500, 420, 0, 0);
+  window.markLimiting(true);
+  assert.ok(window.startSample(0, 0));
+  window.onRepairRequested(2 * window.bytes, 2 * window.bytes, 2 * window.bytes);
+  assert.ok(window.startSample(window.openBytes(0), 80));
+});
+
 Deno.test("a timeout doesn't enlarge a small window", () => {
   const path = new Path(80, 100);
   path.run(8000);
@@ -239,28 +248,11 @@ Deno.test("a timeout doesn't enlarge a small window", () => {
   }
 });
 
-Deno.test("losses in two consecutive rounds reduce a competing window once", () => {
-  const path = new Path(80, 5000, (now) => now < 1000 ? 0 : 40);
-  path.run(4000);
-  const { window } = path;
-  const loseUntilReduced = () => {
-    const startedAt = path.now;
-    for (let before = 0; window.bytes >= before && path.now < 9000; path.run(1)) {
-      before = window.bytes;
-      window.onLoss(2000, 1000);
-    }
-    return path.now - startedAt;
-  };
-  loseUntilReduced();
-  const roundMs = path.roundTripMs + path.queueMs;
-  assert.ok(loseUntilReduced() > 1.25 * roundMs);
-});
-
 Deno.test("a competing window grows by the round trip that includes the queue", () => {
   const path = new Path(10, 5000, (now) => now < 2000 ? 0 : 190);
-  path.run(6000);
-  path.run(8000, 0.5);
-  path.run(600);
+  path.run(3000);
+  while (path.window.bytes > 25_000 && path.now < 20_000) path.run(1, 0.5);
+  path.run(100);
   const before = path.window.bytes;
   path.run(1000);
   assert.ok(
