@@ -76,6 +76,10 @@ const TESTS: Record<string, readonly [file: string, name: string]> = {
     "token_ring/cli/tokenring_namespaces_test.ts",
     "rejects all input",
   ],
+  "Token rings: an outage shorter than half a lease less a round trip": [
+    "token_ring/protocol/ring_regions_test.ts",
+    "a job survives half a lease",
+  ],
   "Token rings: most machines are unreachable": [
     "token_ring/cli/tokenring_test.ts",
     "a minority reports no quorum",
