@@ -54,6 +54,7 @@ const SUCCESS_MESSAGES: Readonly<Record<RingCommand, string>> = {
 };
 
 export class TokenringSession implements LockListener, CommandHandler {
+  readonly isGuarded = false;
   readonly output: TokenringOutput;
   readonly #node: SessionNode;
   readonly #quitResolvers = Promise.withResolvers<void>();

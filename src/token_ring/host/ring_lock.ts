@@ -15,6 +15,8 @@ export {
 
 /** Receives the events of a lock request. Times are on the clock of `performance.now()`. */
 export interface LockListener {
+  /** False if no command has to be killed before the lease expires. True by default. */
+  readonly isGuarded?: boolean;
   /** The lock was granted. Its user must stop by `until`, unless the lease is extended. */
   granted(fence: number, until: Millis): void;
   extended(until: Millis): void;

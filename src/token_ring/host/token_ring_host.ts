@@ -429,7 +429,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   lock(listener: LockListener): LockHandle {
     const request = this.#requests.add(listener);
-    this.#applyInput(() => this.#ring.lock(request, this.#now()));
+    this.#applyInput(() => this.#ring.lock(request, this.#now(), listener.isGuarded));
     this.#notifyWaiter(listener, request);
     return this.#createHandle(request);
   }

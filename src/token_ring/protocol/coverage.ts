@@ -16,8 +16,8 @@ export const RING_COVERAGE_POINTS = {
   idleMembersSkipped: new CoveragePoint("the token skipped members that weren't waiting"),
   // The lock.
   leaseExpired: new CoveragePoint("a lease ran out while the lock was in use"),
-  outdatedLeaseReply: new CoveragePoint(
-    "an answer arrived to a lease request from before a sleep or a gap in the renewals",
+  answerFromBeforeSleep: new CoveragePoint(
+    "an answer arrived to a lease request from before a sleep",
   ),
   withdrawnWhenDue: new CoveragePoint("a request was withdrawn when it was about to be served"),
   supportRetransmitted: new CoveragePoint("support was repeated because the renewals had stopped"),

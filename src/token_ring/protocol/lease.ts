@@ -39,14 +39,13 @@ export class Lease {
     return epoch === this.#epoch ? this.#expiresAt : -Infinity;
   }
 
-  release(): void {
-    this.#epoch = 0;
+  /** Returns whether a majority has replied to a request that was sent at `since` or later. */
+  isRenewedSince(since: Millis): boolean {
+    return this.#expiresAt >= since + this.#durationMs;
   }
 
-  /** Releases the lease, and ignores the replies that are still in flight. */
-  discard(now: Millis): void {
-    this.release();
-    this.#minRequestSentAt = now;
+  release(): void {
+    this.#epoch = 0;
   }
 
   /**
@@ -72,7 +71,7 @@ export class Lease {
       this.#expiresAt = -Infinity;
     }
     if (sentAt < this.#minRequestSentAt) {
-      RING_COVERAGE_POINTS.outdatedLeaseReply.hit();
+      RING_COVERAGE_POINTS.answerFromBeforeSleep.hit();
       return false;
     }
     if (sentAt <= this.#ackedRequestSentAt[node]!) return false;

@@ -6,7 +6,6 @@
  * After that, the grant depends only on the lease, not on the token.
  */
 
-import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { Lease } from "./lease.ts";
@@ -19,7 +18,7 @@ import type { TokenRingOptions } from "./ring_options.ts";
  * arrives are served before the token is passed on.
  */
 export class LockQueue {
-  #waiting: LockRequestId[] = [];
+  #waiting: { readonly request: LockRequestId; readonly isGuarded: boolean }[] = [];
   /** How many requests must still be served before the token is passed on. */
   #dueCount = 0;
 
@@ -35,15 +34,20 @@ export class LockQueue {
    * The next request to serve during this visit of the token; null if the token may be passed on.
    */
   get next(): LockRequestId | null {
-    return this.#dueCount > 0 ? this.#waiting[0]! : null;
+    return this.#dueCount > 0 ? this.#waiting[0]!.request : null;
   }
 
-  add(request: LockRequestId): void {
-    this.#waiting.push(request);
+  /** Whether the first request is for a command, which a guard kills before the lease expires. */
+  get isNextGuarded(): boolean {
+    return this.#waiting[0]?.isGuarded ?? false;
+  }
+
+  add(request: LockRequestId, isGuarded = true): void {
+    this.#waiting.push({ request, isGuarded });
   }
 
   remove(request: LockRequestId): void {
-    const index = this.#waiting.indexOf(request);
+    const index = this.#waiting.findIndex((entry) => entry.request === request);
     if (index < 0) return;
     this.#waiting.splice(index, 1);
     if (index >= this.#dueCount) return;
@@ -59,7 +63,7 @@ export class LockQueue {
   /** Removes and returns the next request. */
   take(): LockRequestId {
     this.#dueCount--;
-    return this.#waiting.shift()!;
+    return this.#waiting.shift()!.request;
   }
 
   clear(): void {
@@ -72,6 +76,7 @@ interface Grant {
   readonly request: LockRequestId;
   readonly epoch: number;
   readonly fence: number;
+  readonly isGuarded: boolean;
 }
 
 /** Grants the lock to one request at a time. */
@@ -101,6 +106,11 @@ export class LockGrants {
   /** Whether the lock is held here. */
   get isInUse(): boolean {
     return this.#grant !== null;
+  }
+
+  /** Whether the lock is held here by a user who can use the lease until it expires. */
+  get isHeldUnguarded(): boolean {
+    return this.#grant?.isGuarded === false;
   }
 
   /** Whether the lock is free and a request must be granted before the token is passed on. */
@@ -140,10 +150,12 @@ export class LockGrants {
     return this.#lease.expiresAt(epoch) - now >= this.#minRemainingLeaseMs();
   }
 
-  /** Makes the next grant wait for the replies to a new lease request. */
-  discardLease(now: Millis): void {
-    assert(this.#grant === null, "a lease is only discarded while the lock is free");
-    this.#lease.discard(now);
+  /**
+   * Returns whether the next request runs a command, and the lease is older than the current series
+   * of renewals. The rest of such a lease may be too short for the command to survive an outage.
+   */
+  needsNewerLease(renewingSince: Millis): boolean {
+    return this.queue.isNextGuarded && !this.#lease.isRenewedSince(renewingSince);
   }
 
   /**
@@ -154,9 +166,10 @@ export class LockGrants {
   grant(token: Token): Token {
     const { epoch } = token;
     const updatedToken = { ...token, grants: token.grants + 1 };
+    const isGuarded = this.queue.isNextGuarded;
     const request = this.queue.take();
     const fence = fencingNumber(updatedToken);
-    this.#grant = { request, epoch, fence };
+    this.#grant = { request, epoch, fence, isGuarded };
     this.#outbox.granted(request, fence, this.#lease.expiresAt(epoch));
     return updatedToken;
   }

@@ -34,6 +34,9 @@ export class HeartbeatSchedule {
   readonly #timing: RingTiming;
   #dueAt: Millis = Infinity;
   #leaseRequestedAt: Millis = -Infinity;
+  /** Whether the lock has been needed here ever since the last lease request. */
+  #isRenewing = false;
+  #renewingSince: Millis = Infinity;
   /** When this node last sent a heartbeat or received one. */
   #lastHeartbeatAt: Millis = -Infinity;
 
@@ -60,22 +63,37 @@ export class HeartbeatSchedule {
     this.#dueAt = now;
   }
 
-  /** Schedules a lease request, because the lock is requested or in use here. */
-  scheduleLeaseRequest(now: Millis): void {
-    const renewAt = this.#leaseRequestedAt + this.#timing.leaseRetryMs;
-    this.#dueAt = Math.min(this.#dueAt, Math.max(now, renewAt));
+  /**
+   * Schedules a lease request, because the lock is requested or in use here.
+   *
+   * @param mayDefer Whether the first renewal can wait for a heartbeat interval. That saves most
+   * requests while the lock changes hands quickly.
+   */
+  scheduleLeaseRequest(now: Millis, mayDefer = false): void {
+    const { heartbeatIntervalMs, leaseRetryMs } = this.#timing;
+    const retryMs = this.#renewingSince === Infinity ? 0 : leaseRetryMs;
+    const intervalMs = mayDefer && !this.#isRenewing ? heartbeatIntervalMs : retryMs;
+    this.#dueAt = Math.min(this.#dueAt, Math.max(now, this.#leaseRequestedAt + intervalMs));
   }
 
-  /** Returns whether the last heartbeat requested a lease, as recently as during a grant. */
-  isRenewing(now: Millis): boolean {
-    return now <= this.#leaseRequestedAt + this.#timing.leaseGapMs;
+  /** Called when the lock is neither requested nor in use here. */
+  stopRenewing(): void {
+    this.#isRenewing = false;
+  }
+
+  /** Returns since when the lease has been requested without a gap; Infinity during a gap. */
+  renewingSince(now: Millis): Millis {
+    const isRecent = now <= this.#leaseRequestedAt + this.#timing.leaseGapMs;
+    return this.#isRenewing || isRecent ? this.#renewingSince : Infinity;
   }
 
   /** Records a heartbeat sent by this node. */
   recordSent(requestsLease: boolean, now: Millis): void {
     this.#dueAt = now + this.#timing.heartbeatIntervalMs;
     this.#lastHeartbeatAt = now;
-    this.#leaseRequestedAt = requestsLease ? now : -Infinity;
+    this.#renewingSince = requestsLease ? Math.min(this.renewingSince(now), now) : Infinity;
+    this.#isRenewing = requestsLease;
+    if (requestsLease) this.#leaseRequestedAt = now;
   }
 
   /** Records a heartbeat from another node. */
@@ -112,8 +130,6 @@ export class TokenOwner {
   readonly #probe: OwnerComponents["probe"];
   /** When to retry passing the token, after no reachable member was found. */
   #stalledUntil: Millis = -Infinity;
-  /** Whether the lock was requested or in use here at the last `advance`. */
-  #neededToken = false;
   readonly heartbeats: HeartbeatSchedule;
   /** When the token is passed on even if no other node has requested it. */
   holdUntil: Millis = Infinity;
@@ -154,7 +170,7 @@ export class TokenOwner {
     this.#acceptor.observeEpoch(token.epoch);
     this.#location.recordArrival(token);
     this.#stalledUntil = -Infinity;
-    this.#neededToken = false;
+    this.heartbeats.stopRenewing();
     this.holdUntil = now + this.#options.idleHoldMs;
     this.heartbeats.tokenArrived(now);
     this.#membership.adopt(token.view, token.epoch);
@@ -175,11 +191,7 @@ export class TokenOwner {
     this.#reviseView(isLeaving, now);
     if (this.isSteppingDown) return this.#stepDown(isLeaving, now);
     if (!grants.needsToken && !this.#membership.hasWaiters(now)) grants.queue.scheduleAll();
-    // With the rest of an old lease, a command could be killed before the first renewal is answered.
-    if (grants.isGrantDue && !this.#neededToken && !this.heartbeats.isRenewing(now)) {
-      grants.discardLease(now);
-    }
-    this.#neededToken = grants.needsToken;
+    if (!grants.needsToken) this.heartbeats.stopRenewing();
     if (grants.isGrantDue && this.#grantIfPossible(now) === "epoch exhausted") return null;
     const { needsToken } = grants;
     if (!needsToken && (isLeaving || this.#membership.hasWaiters(now) || now >= this.holdUntil)) {
@@ -187,7 +199,7 @@ export class TokenOwner {
       const hop = this.#chooseNextHop(isLeaving, now);
       if (hop !== null || !isLeaving) return hop;
     }
-    if (needsToken) this.heartbeats.scheduleLeaseRequest(now);
+    if (needsToken) this.heartbeats.scheduleLeaseRequest(now, grants.isHeldUnguarded);
     if (now >= this.heartbeats.dueAt) this.#sendHeartbeat(needsToken, now);
     // A node that is a majority by itself got its lease from the heartbeat above.
     if (grants.isGrantDue) this.#grantIfPossible(now);
@@ -312,6 +324,7 @@ export class TokenOwner {
   #grantIfPossible(now: Millis): "granted" | "no lease" | "epoch exhausted" {
     const token = this.#token;
     if (!this.#grants.mayGrant(token, now)) return "no lease";
+    if (this.#grants.needsNewerLease(this.heartbeats.renewingSince(now))) return "no lease";
     const { grantsPerEpoch = GRANTS_PER_EPOCH } = this.#options;
     if (token.grants >= grantsPerEpoch - 1) {
       RING_COVERAGE_POINTS.epochExhausted.hit();

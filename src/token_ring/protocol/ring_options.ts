@@ -138,7 +138,7 @@ export function computeRingTiming(leaseMs: Millis) {
      * half a lease, and one interval is lost on each side of it, which leaves one for late timers.
      */
     leaseRetryMs,
-    /** After a longer gap between lease requests, a grant waits for a new lease. */
+    /** After a longer gap between lease requests, a command waits for a new lease. */
     leaseGapMs: leaseMs / 20,
     /** How long a node retransmits its support after the last renewal. */
     supportRetransmitMs: leaseMs * 0.6,

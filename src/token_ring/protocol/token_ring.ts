@@ -269,9 +269,13 @@ export class TokenRing {
     this.#advance(now);
   }
 
-  /** Requests the lock. The outbox's `granted` is called when the request is granted. */
-  lock(request: LockRequestId, now: Millis): void {
-    this.#grants.queue.add(request);
+  /**
+   * Requests the lock. The outbox's `granted` is called when the request is granted.
+   *
+   * @param isGuarded Whether it is for a command, which a guard kills before the lease expires.
+   */
+  lock(request: LockRequestId, now: Millis, isGuarded = true): void {
+    this.#grants.queue.add(request, isGuarded);
     this.#announcements.lockRequested(now);
     this.#advance(now);
   }

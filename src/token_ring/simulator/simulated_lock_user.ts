@@ -21,6 +21,9 @@ import type { RingWorld } from "./ring_world.ts";
  */
 const MAX_ORPHANED_HOLD_MS: Millis = 1000;
 
+/** One request in this many is a typed `lock`, which runs no command. */
+const TYPED_EVERY_NTH = 7;
+
 /** One period of holding the lock. */
 interface LockHold {
   readonly request: LockRequestId;
@@ -34,7 +37,7 @@ interface LockNode {
   readonly self: ProcessId;
   readonly clock: MachineClock;
   readonly isUp: boolean;
-  lock(request: LockRequestId): void;
+  lock(request: LockRequestId, isGuarded: boolean): void;
   unlock(request: LockRequestId): void;
 }
 
@@ -189,12 +192,17 @@ export class SimulatedLockUser {
         this.#release(request);
       });
     }
-    this.#node.lock(request);
+    this.#node.lock(request, this.#runsCommand(request));
+  }
+
+  #runsCommand(request: LockRequestId): boolean {
+    return this.#isPlanned || request % TYPED_EVERY_NTH !== 0;
   }
 
   /** Starts the command once enough of the lease is left. */
   #startCommand(hold: LockHold): void {
-    if (hold.isCommandStarted || this.#node.clock.now > this.#guardDeadline(hold).startBy) return;
+    if (hold.isCommandStarted || !this.#runsCommand(hold.request)) return;
+    if (this.#node.clock.now > this.#guardDeadline(hold).startBy) return;
     hold.isCommandStarted = true;
     this.#scheduleSigterm(hold, this.#world.time.nowMs);
   }

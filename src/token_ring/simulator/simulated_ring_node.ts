@@ -378,8 +378,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     this.handleInput((ring, now) => ring.start(now));
   }
 
-  lock(request: LockRequestId): void {
-    this.handleInput((ring, now) => ring.lock(request, now));
+  lock(request: LockRequestId, isGuarded: boolean): void {
+    this.handleInput((ring, now) => ring.lock(request, now, isGuarded));
   }
 
   unlock(request: LockRequestId): void {

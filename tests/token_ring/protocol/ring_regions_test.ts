@@ -172,3 +172,18 @@ Deno.test("after an outage, no job starts on a lease that is almost spent", () =
     assertJobSurvives(ring, 0, LEASE_MS);
   }
 });
+
+Deno.test("short typed locks share a lease, which a command after them doesn't rely on", () => {
+  const ring = distantRing(3, 70);
+  const lockBriefly = () => {
+    ring.runUntilGranted([[0, ring.lock(0, 1, false)]]);
+    ring.run(10);
+  };
+  lockBriefly();
+  const heartbeatsBefore = ring.sent.get("renew")!;
+  for (let i = 0; i < 30; i++) lockBriefly();
+  assert.ok(ring.sent.get("renew")! - heartbeatsBefore <= 4);
+  hold(ring, 0);
+  scheduleOutage(ring, 70, 0, ring.now);
+  assertJobSurvives(ring, 0, LEASE_MS);
+});

@@ -182,10 +182,10 @@ export class VirtualRing extends VirtualWorld {
   }
 
   /** Requests the lock. With `holdMs`, it is released that long after the grant. */
-  lock(node: ProcessId, holdMs = Infinity): LockRequestId {
+  lock(node: ProcessId, holdMs = Infinity, isGuarded = true): LockRequestId {
     const request = ++this.#requests;
     this.#holdMs.set(request, holdMs);
-    this.#at(node).do((ring, now) => ring.lock(request, now));
+    this.#at(node).do((ring, now) => ring.lock(request, now, isGuarded));
     return request;
   }
 
