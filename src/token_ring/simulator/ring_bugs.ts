@@ -425,7 +425,7 @@ class RenewsRarely extends BuggyRing {
   #renewedAt: Millis = -Infinity;
 
   override receive(from: ProcessId, message: RingMessage, now: Millis): void {
-    if (message.type === "support" && message.sentAt > this.#renewedAt) {
+    if (message.type === "support" && message.isLease && message.sentAt > this.#renewedAt) {
       const isDue = message.sentAt > this.#renewedAt + this.options.leaseMs / 4;
       if (!isDue && this.details.leaseUntil !== null) return;
       this.#renewedAt = message.sentAt;
