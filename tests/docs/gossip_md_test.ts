@@ -26,6 +26,7 @@ Deno.test("docs/gossip.md: the commands are those of the program", () => {
 
 Deno.test("docs/PROTOCOL.md: the measures of gossip are those of the program", () => {
   const nothing = {
+    neighbors: null,
     ...{
       seenCount: 0,
       storedCount: 0,
