@@ -33,6 +33,23 @@ export type MessageShapes<M extends { readonly type: string }> = {
   readonly [Type in M["type"]]: Shape<Omit<Extract<M, { readonly type: Type }>, "type">>;
 };
 
+type Checks = Readonly<Record<string, Check<unknown>>>;
+
+type OptionalKeys<S extends Checks> = {
+  [K in keyof S]: undefined extends ReturnType<S[K]> ? K : never;
+}[keyof S];
+
+/** The object that passes these checks. A field is optional if its check may return undefined. */
+export type Infer<S extends Checks> =
+  & { readonly [K in keyof Omit<S, OptionalKeys<S>>]: ReturnType<S[K]> }
+  & { readonly [K in keyof Pick<S, OptionalKeys<S>>]?: Exclude<ReturnType<S[K]>, undefined> };
+
+/** The messages of a table of shapes: all of them, or those with the given `Type`. */
+export type MessageOf<
+  Table extends Readonly<Record<string, Checks>>,
+  Type extends keyof Table = keyof Table,
+> = { [T in Type]: { readonly type: T } & Infer<Table[T]> }[Type];
+
 /**
  * A string of `min` to `max` UTF-16 code units. Control characters and line breaks are rejected,
  * because they could manipulate a terminal.

@@ -24,6 +24,7 @@ import {
   type Check,
   integer,
   invalidField,
+  type MessageOf,
   messages,
   nullable,
   number,
@@ -33,9 +34,9 @@ import {
   text,
 } from "../../codec/validation.ts";
 import { processName, reason, regionName } from "../../manager/wire/manager_messages.ts";
-import { PROCESS_PHASES, type ProcessPhase } from "../protocol/frame.ts";
+import { PROCESS_PHASES } from "../protocol/frame.ts";
 import type { WorkloadOptions } from "../protocol/workload.ts";
-import { watchFields, type WatchRequest } from "./liveness_messages.ts";
+import { watchFields } from "./liveness_messages.ts";
 
 export const MAX_MESSAGES_PER_PROCESS = 10_000_000;
 /** The largest payload of a multicast message, in bytes. */
@@ -69,210 +70,8 @@ export interface RunWorkload extends Required<WorkloadOptions> {
   readonly log: boolean;
 }
 
-/** Starts a run. */
-export interface StartRequest extends RunWorkload {
-  readonly type: "start";
-  /** Distinguishes this run's packets from earlier ones: 1 to 2^48 - 1. */
-  readonly run: number;
-  /** The receiver's process number: its index in `members`. */
-  readonly process: ProcessId;
-  readonly members: readonly RunMember[];
-  /**
-   * How many of the journal's first events to stream during the run, for live viewers. No events
-   * are streamed if this field is omitted, or if the peer is too old to support it.
-   */
-  readonly liveEvents?: number;
-  /**
-   * The server timeout: the peer considers the server dead after receiving nothing for this long.
-   * To prevent that, the server sends `alive` to all peers that support heartbeats. Older servers
-   * omit this field.
-   */
-  readonly silenceMs?: number;
-  /**
-   * The failure timeout (the name is fixed by the wire format). Omitted if the membership is fixed,
-   * because some member's release is too old for view changes.
-   */
-  readonly patienceMs?: number;
-  /**
-   * Whether all members support path feedback: probes, side ports, rate limits and loss reports.
-   * Implied if `patienceMs` is set.
-   */
-  readonly probes?: boolean;
-  /**
-   * Whether the receiver is a late joiner. The run is then already in progress, and the receiver,
-   * the last of `members`, requests to join it.
-   */
-  readonly joins?: boolean;
-  /**
-   * Whether the process waits for the `stop` request after multicasting its last message, because
-   * faults may still be injected. Valid only with `patienceMs`.
-   */
-  readonly stays?: boolean;
-  /**
-   * In sequencer order: the name of the process that should be the sequencer, or "auto". The
-   * processes multicast only once it is appointed.
-   */
-  readonly sequencer?: string;
-}
-
-export type ControlRequest =
-  | StartRequest
-  /** A heartbeat. Sent only to peers that support heartbeats (`hearsAlive`). */
-  | { readonly type: "alive" }
-  /**
-   * Exit immediately, as if by `kill -9`. This and the next two requests are only for peers that
-   * support fault injection (`plays`).
-   */
-  | { readonly type: "crash" }
-  /** Pause for this long, as if by SIGSTOP. */
-  | { readonly type: "pause"; readonly ms: number }
-  /** Drop all datagrams from and to these processes for this long. */
-  | { readonly type: "cut"; readonly from: readonly ProcessId[]; readonly ms: number }
-  /**
-   * All faults are over, so a process that was started with `stays` may finish. Unlike `finish`,
-   * this request doesn't abort the run.
-   */
-  | { readonly type: "stop" }
-  /** Abort the run, and send the journal so far. */
-  | { readonly type: "finish" }
-  /** The server has all journals, so the run can be discarded. */
-  | { readonly type: "release" }
-  /** Exit. */
-  | { readonly type: "quit" }
-  /**
-   * Opens a liveness connection from another member. It arrives here when the control port number
-   * equals the peer's UDP port number.
-   */
-  | WatchRequest;
-
-/** The peer has accepted the run, and starts it. */
-export interface AcceptedReply {
-  readonly type: "accepted";
-  /** A machine ID, which is equal for two processes if and only if they share a clock. */
-  readonly machine: string;
-  /** The process's region, even if it was assigned round-robin; null if it has none. */
-  readonly region: string | null;
-  /**
-   * The minimum delay in milliseconds that link emulation adds towards each member. The entry for
-   * the process itself is null. The whole field is null without emulation.
-   */
-  readonly delaysMs: readonly (number | null)[] | null;
-  /** Whether the peer understands heartbeats (`alive`). Older peers omit this field. */
-  readonly hearsAlive?: boolean;
-  /**
-   * Whether the peer supports fault injection: `crash`, `pause` and `cut`. Older peers omit this
-   * field.
-   */
-  readonly plays?: boolean;
-  /** Whether the peer understands `sequencer` in the start request. Older peers omit this field. */
-  readonly placesSequencer?: boolean;
-}
-
 /** A process's measurements of its network path to another process. */
 export type ReportedPath = Omit<RunPath, "from">;
-
-export interface ProgressReply {
-  readonly type: "progress";
-  readonly state: ProcessPhase;
-  /** Messages multicast so far. */
-  readonly multicast: number;
-  /** Messages delivered so far. */
-  readonly delivered: number;
-  /** The processes that block this one. */
-  readonly waitingFor: readonly ProcessId[];
-  /**
-   * The unreachable members, while this process has no quorum; otherwise omitted. The name is fixed
-   * by the wire format.
-   */
-  readonly haltedBy?: readonly ProcessId[];
-  /**
-   * The processes that don't answer this one over UDP. Omitted by older releases, and by a process
-   * whose emulated links can cause silence.
-   */
-  readonly silent?: readonly ProcessId[];
-  /**
-   * The measurements so far of the paths to the other processes. Peers that measure paths send this
-   * field periodically.
-   */
-  readonly paths?: readonly ReportedPath[];
-}
-
-/**
- * Part of the journal: the columns of history/journal.ts as bytes of little-endian arrays, all
- * for the same number of events.
- */
-export interface LogReply {
-  readonly type: "log";
-  /** The event kinds, as 8-bit integers: 0 multicast, 1 receive, 2 deliver. */
-  readonly kind: Uint8Array;
-  /** The senders' process numbers, as 32-bit unsigned integers. */
-  readonly sender: Uint8Array;
-  /** The messages' sequence numbers, as 32-bit unsigned integers. */
-  readonly seq: Uint8Array;
-  /** The logical timestamps, as 64-bit floats. */
-  readonly time: Uint8Array;
-  /** The wall-clock times in milliseconds, as 64-bit floats. */
-  readonly at: Uint8Array;
-  /** The payload sizes, as 32-bit signed integers. */
-  readonly size: Uint8Array;
-}
-
-/**
- * Reports a view that was installed after all journal events sent so far. In `left`, `why` is the
- * reason for a departure: the process left gracefully ("left"), exited ("ended") or timed out
- * ("silent").
- */
-export interface ViewInstalled extends ViewRecord {
-  readonly type: "view";
-}
-
-/** The journal is complete. Carries the transport's totals. */
-export interface EndReply {
-  readonly type: "end";
-  /** Whether the process finished the run without a `finish` request. */
-  readonly complete: boolean;
-  /** If the process didn't finish, the processes that it was waiting for. */
-  readonly waitingFor: readonly ProcessId[];
-  /** Datagrams sent. */
-  readonly datagrams: number;
-  /** The total size of those datagrams. */
-  readonly bytes: number;
-  /** Datagrams received that couldn't be decoded. */
-  readonly malformed: number;
-  /** Deliveries whose payload differs from the multicast one, which indicates a protocol bug. */
-  readonly corrupted: number;
-  /** Segments sent more than once. */
-  readonly retransmitted: number;
-  /** A summary of the deliveries, in a run without logs; otherwise null. */
-  readonly digest: DigestSummary | null;
-  /**
-   * How far the machine's clock jumped during the run, because it was set or the machine slept.
-   * Older peers omit it.
-   */
-  readonly clockJumpMs?: number;
-  /** The measurements of the paths to the other processes. Older peers omit this field. */
-  readonly paths?: readonly ReportedPath[];
-  /**
-   * Datagrams dropped by a full receive buffer, because the peer was too busy to read them. Older
-   * peers omit it.
-   */
-  readonly dropped?: number;
-  /** The fraction of the run in which the peer was busy. Older peers omit it. */
-  readonly busyRate?: number;
-  /** The sequencer at the end of the run; only present if the start request had `sequencer`. */
-  readonly sequencer?: ProcessId;
-}
-
-export type ControlReply =
-  | AcceptedReply
-  /** The peer can't start the run. */
-  | { readonly type: "refused"; readonly reason: string }
-  | ProgressReply
-  | LogReply
-  | ViewInstalled
-  | EndReply
-  /** The run failed at this process. */
-  | { readonly type: "error"; readonly reason: string };
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 const processId = integer(0, MAX_GROUP_SIZE - 1);
@@ -343,9 +142,12 @@ const digest: Check<DigestSummary> = record<DigestSummary>({
 /** Defaults to true: an older comparison server omits this field, and expects the logs. */
 const log: Check<boolean> = (value, field) => nullable(boolean)(value, field) ?? true;
 
-const decodeRequest = messages<ControlRequest>({
+const REQUESTS = {
+  /** Starts a run. */
   start: {
+    /** Distinguishes this run's packets from earlier ones: 1 to 2^48 - 1. */
     run: integer(1, 2 ** 48 - 1),
+    /** The receiver's process number: its index in `members`. */
     process: processId,
     members: array(
       record<RunMember>({ name: processName, udp: address, region: regionName }),
@@ -359,24 +161,76 @@ const decodeRequest = messages<ControlRequest>({
     payloadBytes: integer(0, MAX_PAYLOAD_BYTES),
     seed: integer(0, 2 ** 32 - 1),
     log,
+    /**
+     * How many of the journal's first events to stream during the run, for live viewers. No events
+     * are streamed if this field is omitted, or if the peer is too old to support it.
+     */
     liveEvents: optional(integer(1, MAX_LIVE_EVENTS)),
+    /**
+     * The server timeout: the peer considers the server dead after receiving nothing for this long.
+     * To prevent that, the server sends `alive` to all peers that support heartbeats. Older servers
+     * omit this field.
+     */
     silenceMs: optional(integer(100, MAX_INTERVAL_MS)),
+    /**
+     * The failure timeout (the name is fixed by the wire format). Omitted if the membership is fixed,
+     * because some member's release is too old for view changes.
+     */
     patienceMs: optional(number(1, MAX_INTERVAL_MS)),
+    /**
+     * Whether all members support path feedback: probes, side ports, rate limits and loss reports.
+     * Implied if `patienceMs` is set.
+     */
     probes: optional(boolean),
+    /**
+     * Whether the receiver is a late joiner. The run is then already in progress, and the receiver,
+     * the last of `members`, requests to join it.
+     */
     joins: optional(boolean),
+    /**
+     * Whether the process waits for the `stop` request after multicasting its last message, because
+     * faults may still be injected. Valid only with `patienceMs`.
+     */
     stays: optional(boolean),
+    /**
+     * In sequencer order: the name of the process that should be the sequencer, or "auto". The
+     * processes multicast only once it is appointed.
+     */
     sequencer: optional(processName),
   },
+  /** A heartbeat. Sent only to peers that support heartbeats (`hearsAlive`). */
   alive: {},
+  /**
+   * Exit immediately, as if by `kill -9`. This and the next two requests are only for peers that
+   * support fault injection (`plays`).
+   */
   crash: {},
+  /** Pause for this long, as if by SIGSTOP. */
   pause: { ms: interval },
+  /** Drop all datagrams from and to these processes for this long. */
   cut: { from: processIds, ms: interval },
+  /**
+   * All faults are over, so a process that was started with `stays` may finish. Unlike `finish`,
+   * this request doesn't abort the run.
+   */
   stop: {},
+  /** Abort the run, and send the journal so far. */
   finish: {},
+  /** The server has all journals, so the run can be discarded. */
   release: {},
+  /** Exit. */
   quit: {},
+  /**
+   * Opens a liveness connection from another member. It arrives here when the control port number
+   * equals the peer's UDP port number.
+   */
   watch: watchFields,
-});
+};
+
+export type ControlRequest = MessageOf<typeof REQUESTS>;
+export type StartRequest = MessageOf<typeof REQUESTS, "start">;
+
+const decodeRequest = messages<ControlRequest>(REQUESTS);
 
 /**
  * Validates a decoded request.
@@ -396,38 +250,77 @@ export function decodeControlRequest(value: unknown): ControlRequest {
   return request;
 }
 
-/**
- * Validates a decoded reply. A `log`'s contents are checked when they are appended to a journal.
- *
- * @throws {TypeError} naming the invalid field.
- */
-export const decodeControlReply: (value: unknown) => ControlReply = messages<ControlReply>({
+const REPLIES = {
+  /** The peer has accepted the run, and starts it. */
   accepted: {
+    /** A machine ID, which is equal for two processes if and only if they share a clock. */
     machine: text(1, 128),
+    /** The process's region, even if it was assigned round-robin; null if it has none. */
     region: regionName,
+    /**
+     * The minimum delay in milliseconds that link emulation adds towards each member. The entry for
+     * the process itself is null. The whole field is null without emulation.
+     */
     delaysMs: nullable(array(nullable(number(0, Number.MAX_VALUE)), MAX_GROUP_SIZE)),
+    /** Whether the peer understands heartbeats (`alive`). Older peers omit this field. */
     hearsAlive: optional(boolean),
+    /**
+     * Whether the peer supports fault injection: `crash`, `pause` and `cut`. Older peers omit this
+     * field.
+     */
     plays: optional(boolean),
+    /** Whether the peer understands `sequencer` in the start request. Older peers omit this field. */
     placesSequencer: optional(boolean),
   },
+  /** The peer can't start the run. */
   refused: { reason },
   progress: {
     state: oneOf(PROCESS_PHASES),
+    /** Messages multicast so far. */
     multicast: count,
+    /** Messages delivered so far. */
     delivered: count,
+    /** The processes that block this one. */
     waitingFor: processIds,
+    /**
+     * The unreachable members, while this process has no quorum; otherwise omitted. The name is fixed
+     * by the wire format.
+     */
     haltedBy: optional(processIds),
+    /**
+     * The processes that don't answer this one over UDP. Omitted by older releases, and by a process
+     * whose emulated links can cause silence.
+     */
     silent: optional(processIds),
+    /**
+     * The measurements so far of the paths to the other processes. Peers that measure paths send this
+     * field periodically.
+     */
     paths: optional(paths),
   },
+  /**
+   * Part of the journal: the columns of history/journal.ts as bytes of little-endian arrays, all
+   * for the same number of events.
+   */
   log: {
+    /** The event kinds, as 8-bit integers: 0 multicast, 1 receive, 2 deliver. */
     kind: bytes(MAX_LOG_EVENTS),
+    /** The senders' process numbers, as 32-bit unsigned integers. */
     sender: bytes(MAX_LOG_EVENTS * 4),
+    /** The messages' sequence numbers, as 32-bit unsigned integers. */
     seq: bytes(MAX_LOG_EVENTS * 4),
+    /** The logical timestamps, as 64-bit floats. */
     time: bytes(MAX_LOG_EVENTS * 8),
+    /** The wall-clock times in milliseconds, as 64-bit floats. */
     at: bytes(MAX_LOG_EVENTS * 8),
+    /** The payload sizes, as 32-bit signed integers. */
     size: bytes(MAX_LOG_EVENTS * 4),
   },
+  /**
+   * Reports a view that was installed after all journal events sent so far. In `left`, `why` is the
+   * reason for a departure: the process left gracefully ("left"), exited ("ended") or timed out
+   * ("silent").
+   */
   view: {
     after: count,
     restored: count,
@@ -443,20 +336,55 @@ export const decodeControlReply: (value: unknown) => ControlReply = messages<Con
     since: number(0, Number.MAX_VALUE),
     at: number(0, Number.MAX_VALUE),
   },
+  /** The journal is complete. Carries the transport's totals. */
   end: {
+    /** Whether the process finished the run without a `finish` request. */
     complete: boolean,
+    /** If the process didn't finish, the processes that it was waiting for. */
     waitingFor: processIds,
+    /** Datagrams sent. */
     datagrams: count,
+    /** The total size of those datagrams. */
     bytes: count,
+    /** Datagrams received that couldn't be decoded. */
     malformed: count,
+    /** Deliveries whose payload differs from the multicast one, which indicates a protocol bug. */
     corrupted: count,
+    /** Segments sent more than once. */
     retransmitted: count,
+    /** A summary of the deliveries, in a run without logs; otherwise null. */
     digest: nullable(digest),
+    /**
+     * How far the machine's clock jumped during the run, because it was set or the machine slept.
+     * Older peers omit it.
+     */
     clockJumpMs: optional(number(0, Number.MAX_SAFE_INTEGER)),
+    /** The measurements of the paths to the other processes. Older peers omit this field. */
     paths: optional(paths),
+    /**
+     * Datagrams dropped by a full receive buffer, because the peer was too busy to read them. Older
+     * peers omit it.
+     */
     dropped: optional(count),
+    /** The fraction of the run in which the peer was busy. Older peers omit it. */
     busyRate: optional(number(0, 1)),
+    /** The sequencer at the end of the run; only present if the start request had `sequencer`. */
     sequencer: optional(processId),
   },
+  /** The run failed at this process. */
   error: { reason },
-});
+};
+
+export type ControlReply = MessageOf<typeof REPLIES>;
+export type AcceptedReply = MessageOf<typeof REPLIES, "accepted">;
+export type ProgressReply = MessageOf<typeof REPLIES, "progress">;
+export type LogReply = MessageOf<typeof REPLIES, "log">;
+export type ViewInstalled = MessageOf<typeof REPLIES, "view">;
+export type EndReply = MessageOf<typeof REPLIES, "end">;
+
+/**
+ * Validates a decoded reply. A `log`'s contents are checked when they are appended to a journal.
+ *
+ * @throws {TypeError} naming the invalid field.
+ */
+export const decodeControlReply = messages<ControlReply>(REPLIES);
