@@ -16,6 +16,13 @@ import { type Check, integer, invalidField } from "./validation.ts";
 /** The first element of every datagram. */
 export const DATAGRAM_VERSION = 1;
 
+/**
+ * The datagram size that fits every IPv6 path: 1280 bytes (RFC 8200, section 5) minus the IPv6 and
+ * UDP headers. Tunnels often carry nothing larger, and firewalls often drop the ICMP message that
+ * would report an oversized packet.
+ */
+export const SAFE_DATAGRAM_BYTES = 1232;
+
 /** The largest payload of a UDP datagram over IPv4. */
 export const MAX_DATAGRAM_BYTES = 65_507;
 

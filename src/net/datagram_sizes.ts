@@ -1,14 +1,10 @@
 /** UDP datagram size limits. An oversized datagram is rejected or silently lost. */
 
 import { isLoopback } from "../base/address.ts";
+import { SAFE_DATAGRAM_BYTES } from "../codec/tuples.ts";
 import { LinuxSocket } from "./udp/linux_socket.ts";
 
-/**
- * The datagram size that fits every IPv6 path: 1280 bytes (RFC 8200, section 5) minus the IPv6 and
- * UDP headers. Tunnels often carry nothing larger, and firewalls often drop the ICMP message that
- * would report an oversized packet.
- */
-export const SAFE_DATAGRAM_BYTES = 1232;
+export { SAFE_DATAGRAM_BYTES };
 
 /**
  * The sizes to try over loopback, largest first. macOS rejects more than 9216 bytes

@@ -2,7 +2,6 @@
 
 import { plural } from "../../base/plural.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { GroupNetwork } from "../../multicast/host/group_network.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan, SelectedRun } from "../../simulation/cli/campaign_plan.ts";
 import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/finished_run.ts";
@@ -69,7 +68,7 @@ export function planDurableCampaign(options: SimulateMemberOptions): CampaignPla
       const run = knobs.apply(isSwarm ? drawDurableRun(seed) : defaultDurableRun(seed), options);
       return bug === null ? run : { ...run, parts: bug.parts };
     },
-    simulate: (runOptions) => new DurableSimulation(runOptions, GroupNetwork),
+    simulate: (runOptions) => new DurableSimulation(runOptions),
     check: (_, result) => ({ violations: findDurableViolations(result), optionalViolations: [] }),
     writeArtifacts,
     zeroCounts: zeroDurableCounts(),

@@ -2,7 +2,6 @@
 
 import { plural } from "../../base/plural.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { GroupNetwork } from "../../multicast/host/group_network.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan, SelectedRun } from "../../simulation/cli/campaign_plan.ts";
 import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/finished_run.ts";
@@ -65,7 +64,7 @@ export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan
       );
       return bug === null ? runOptions : { ...runOptions, parts: bug.parts };
     },
-    simulate: (runOptions) => new MemberSimulation(runOptions, GroupNetwork),
+    simulate: (runOptions) => new MemberSimulation(runOptions),
     check: (_, result) => ({ violations: findMemberViolations(result), optionalViolations: [] }),
     writeArtifacts,
     zeroCounts: zeroMemberCounts(),

@@ -1,6 +1,6 @@
 /** What a program's member needs from its group and its host, with or without `--data`. */
 
-import type { GroupStats, GroupTraffic } from "../../multicast/host/group_network.ts";
+import type { GroupStats, GroupTraffic } from "../../multicast/host/group_traffic.ts";
 import type { ReplicaVerdict } from "../protocol/durable/replica_verdicts.ts";
 import type { ProgramGroup } from "../protocol/program_group.ts";
 

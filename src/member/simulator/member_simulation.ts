@@ -24,7 +24,7 @@ import {
   type MemberSimulationOptions,
   zeroMemberCounts,
 } from "./member_options.ts";
-import { type DatagramCodecClass, type MemberParts, REAL_PARTS } from "./member_parts.ts";
+import { type MemberParts, REAL_PARTS } from "./member_parts.ts";
 import type { ManagerProcess, MemberWorld } from "./member_world.ts";
 import { RecoveryMonitor, type RecoveryResult } from "./recovery.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
@@ -53,7 +53,6 @@ export interface MemberSimulationResult extends WorldResult {
 export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
   implements MemberWorld<SimulatedMember> {
   readonly parts: MemberParts;
-  readonly Codec: DatagramCodecClass;
   readonly processRandom: Random;
   readonly counts = zeroMemberCounts();
   readonly network: MachineNetwork;
@@ -66,10 +65,9 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
   #recovery: RecoveryMonitor | null = null;
   #recoveryResult: RecoveryResult = { unsettled: null, recoveryTimeMs: null };
 
-  constructor(options: MemberSimulationOptions, Codec: DatagramCodecClass) {
+  constructor(options: MemberSimulationOptions) {
     super(options);
     this.parts = { ...REAL_PARTS, ...options.parts };
-    this.Codec = Codec;
     this.processRandom = randomStream(options, PROCESS_STREAM);
     const random = randomStream(options, NETWORK_STREAM);
     this.network = new MachineNetwork(this.time, options.faults, this.counts, random);

@@ -17,13 +17,12 @@ import type {
 import type { ProgramGroup } from "../protocol/program_group.ts";
 import type { Machine, MachineNetwork } from "./machine_network.ts";
 import type { MemberCounts, MemberSimulationOptions } from "./member_options.ts";
-import type { DatagramCodecClass, MemberParts } from "./member_parts.ts";
+import type { MemberParts } from "./member_parts.ts";
 
 /** A run in progress. */
 export interface MemberWorld<Process extends MemberProcess = MemberProcess> {
   readonly options: MemberSimulationOptions;
   readonly parts: MemberParts;
-  readonly Codec: DatagramCodecClass;
   readonly time: VirtualTime;
   /** The PRNG stream for the processes and the scheduler. */
   readonly processRandom: Random;

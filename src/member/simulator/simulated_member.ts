@@ -29,7 +29,7 @@ import {
   type Socket,
 } from "./machine_network.ts";
 import { memberName } from "./member_options.ts";
-import type { DatagramCodec } from "./member_parts.ts";
+import { GroupNetwork } from "../../multicast/wire/group_network.ts";
 import type { ContactList, MemberProcess, MemberWorld } from "./member_world.ts";
 import { SimulatedProgram } from "./simulated_program.ts";
 import { SimulatedRegistration } from "./simulated_registration.ts";
@@ -76,7 +76,7 @@ export class SimulatedMember implements MemberProcess {
   readonly #socket: Socket;
   readonly #dnsCache: DnsCache;
   readonly #routes: MemberRoutes;
-  readonly #codec: DatagramCodec;
+  readonly #codec: GroupNetwork;
   readonly #allocator = new BumpAllocator();
   readonly #registration: SimulatedRegistration | null;
   /** The virtual time at which the process started, which is time 0 on its clock. */
@@ -116,7 +116,7 @@ export class SimulatedMember implements MemberProcess {
     this.#socket = { machine, port: contact.port };
     this.#routes = new MemberRoutes(file ?? []);
     this.#dnsCache = new DnsCache(world.network);
-    this.#codec = new world.Codec({
+    this.#codec = new GroupNetwork({
       order: world.options.order,
       send: (to, bytes) => this.#send(this.#routes.addressOf(to), this.#allocator.copy(bytes)),
     });

@@ -2,7 +2,7 @@
 
 import { TRAFFIC_METRICS } from "../../cli/common_metrics.ts";
 import { counter, gauge, labeled, type Metrics } from "../../os/metrics.ts";
-import type { GroupStats, GroupTraffic } from "../host/group_network.ts";
+import type { GroupStats, GroupTraffic } from "../host/group_traffic.ts";
 
 export const GROUP_METRICS: Metrics<GroupStats & GroupTraffic> = {
   ...TRAFFIC_METRICS,

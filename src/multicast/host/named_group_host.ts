@@ -35,7 +35,8 @@ import { decodeMemberRequest, type MemberReply } from "../wire/member_requests.t
 import { encodeViewMessage, MAX_MEMBER_HOST_LENGTH } from "../wire/view_messages.ts";
 import { choosePathHints, replyToProbe } from "./datagram_paths.ts";
 import { DeathNotices } from "./death_notices.ts";
-import { GroupNetwork, type GroupTraffic } from "./group_network.ts";
+import type { GroupTraffic } from "./group_traffic.ts";
+import { GroupNetwork } from "../wire/group_network.ts";
 import { type GroupList, GroupRegistration } from "./group_registration.ts";
 import { LivenessMonitor } from "./liveness.ts";
 import {

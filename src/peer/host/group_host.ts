@@ -5,7 +5,7 @@ import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../base/process.
 import { sum } from "../../base/sum.ts";
 import { DeliveryDigest } from "../../history/delivery_digest.ts";
 import { DELIVER, Journal, type Recorder } from "../../history/journal.ts";
-import { GroupNetwork } from "../../multicast/host/group_network.ts";
+import { GroupNetwork } from "../../multicast/wire/group_network.ts";
 import type { LivenessMonitor } from "../../multicast/host/liveness.ts";
 import { LOCAL_LIMITS } from "../../multicast/protocol/limits.ts";
 import {

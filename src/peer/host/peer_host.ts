@@ -9,7 +9,7 @@ import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
 import type { Journal } from "../../history/journal.ts";
 import { replyToAnyProbe } from "../../multicast/host/datagram_paths.ts";
-import type { GroupTraffic } from "../../multicast/host/group_network.ts";
+import type { GroupTraffic } from "../../multicast/host/group_traffic.ts";
 import { LivenessMonitor } from "../../multicast/host/liveness.ts";
 import { EMPTY_GROUP_STATS, type GroupStats } from "../../multicast/protocol/views/group_stats.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";

@@ -16,14 +16,13 @@ import { DURABLE_BUGS } from "../../../src/member/simulator/durable/durable_bugs
 import { defaultDurableRun } from "../../../src/member/simulator/durable/durable_options.ts";
 import { DurableSimulation } from "../../../src/member/simulator/durable/durable_simulation.ts";
 import { drawDurableRun } from "../../../src/member/simulator/durable/durable_swarm.ts";
-import { GroupNetwork } from "../../../src/multicast/host/group_network.ts";
 import { effort } from "../../effort.ts";
 import { SimulatorTests } from "../../simulation/simulator/simulator_tests.ts";
 
 const DURABLE = new SimulatorTests({
   name: "member --durable",
   draw: drawDurableRun,
-  begin: (options) => new DurableSimulation(options, GroupNetwork),
+  begin: (options) => new DurableSimulation(options),
   countRows: ({ faults }) => listDurableCountRows(faults),
   violations: (_, result) => findDurableViolations(result),
 });

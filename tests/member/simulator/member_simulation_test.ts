@@ -9,14 +9,13 @@ import { MEMBER_BUGS } from "../../../src/member/simulator/member_bugs.ts";
 import { defaultMemberRun } from "../../../src/member/simulator/member_options.ts";
 import { MemberSimulation } from "../../../src/member/simulator/member_simulation.ts";
 import { drawMemberRun } from "../../../src/member/simulator/member_swarm.ts";
-import { GroupNetwork } from "../../../src/multicast/host/group_network.ts";
 import { effort } from "../../effort.ts";
 import { SimulatorTests } from "../../simulation/simulator/simulator_tests.ts";
 
 const MEMBER = new SimulatorTests({
   name: "member",
   draw: drawMemberRun,
-  begin: (options) => new MemberSimulation(options, GroupNetwork),
+  begin: (options) => new MemberSimulation(options),
   countRows: ({ faults }) => listCountRows(faults),
   violations: (_, result) => findMemberViolations(result),
 });

@@ -9,12 +9,8 @@
 import { type Address, formatAddress, unmapHost } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
 import { choosePathHints, replyToProbe } from "../../../multicast/host/datagram_paths.ts";
-import {
-  GroupNetwork,
-  type GroupReceiver,
-  type GroupStats,
-  type GroupTraffic,
-} from "../../../multicast/host/group_network.ts";
+import type { GroupStats, GroupTraffic } from "../../../multicast/host/group_traffic.ts";
+import { GroupNetwork, type GroupReceiver } from "../../../multicast/wire/group_network.ts";
 import { LivenessMonitor } from "../../../multicast/host/liveness.ts";
 import {
   type AddressOptions,

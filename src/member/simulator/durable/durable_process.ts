@@ -34,7 +34,7 @@ import {
   isDurableDatagram,
 } from "../../wire/durable_messages.ts";
 import type { Datagram, Machine } from "../machine_network.ts";
-import type { DatagramCodec } from "../member_parts.ts";
+import { GroupNetwork } from "../../../multicast/wire/group_network.ts";
 import { hashNames } from "../simulated_member.ts";
 import type { Moment } from "./durable_options.ts";
 import type { DurableWorld } from "./durable_world.ts";
@@ -85,7 +85,7 @@ export interface DurableLaunch {
 export class DurableProcess implements ProgramHost {
   readonly #world: DurableWorld;
   readonly #launch: DurableLaunch;
-  readonly #codec: DatagramCodec;
+  readonly #codec: GroupNetwork;
   readonly #allocator = new BumpAllocator();
   readonly #timer: DeadlineTimer;
   /** The virtual time at which the process started, which is time 0 on its clock. */
@@ -121,7 +121,7 @@ export class DurableProcess implements ProgramHost {
     this.#launch = launch;
     this.#startedAt = world.time.nowMs;
     this.#timer = new DeadlineTimer(world.time, () => this.#runTurn());
-    this.#codec = new world.Codec({
+    this.#codec = new GroupNetwork({
       order: "lamport",
       send: (to, bytes) => this.#transmit(to, "frame", this.#allocator.copy(bytes)),
     });

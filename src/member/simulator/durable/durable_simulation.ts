@@ -6,7 +6,6 @@
 import type { Costs } from "../../../simulation/simulator/costs.ts";
 import type { WorldResult } from "../../../simulation/simulator/world_simulation.ts";
 import type { DurableBallotEvent, DurableHistory } from "../../history/durable_history.ts";
-import type { DatagramCodecClass } from "../member_parts.ts";
 import { Cluster } from "./cluster.ts";
 import { DurableFaultInjector } from "./durable_fault_injector.ts";
 import { DurableOperator } from "./durable_operator.ts";
@@ -34,8 +33,8 @@ export interface DurableSimulationResult
 export class DurableSimulation extends DurableWorld {
   readonly #monitor: ResumptionMonitor;
 
-  constructor(options: DurableSimulationOptions, Codec: DatagramCodecClass) {
-    super(options, Codec);
+  constructor(options: DurableSimulationOptions) {
+    super(options);
     const cluster = new Cluster(this);
     cluster.onStart = ({ program }) => program.startLoad();
     const operator = new DurableOperator(this, cluster);

@@ -11,7 +11,6 @@ import type {
 } from "../../history/durable_history.ts";
 import type { MessageNumber, ProcessNumber } from "../../history/member_history.ts";
 import { MachineNetwork } from "../machine_network.ts";
-import type { DatagramCodecClass } from "../member_parts.ts";
 import { type DurableSimulationOptions, zeroDurableCounts } from "./durable_options.ts";
 import { type DurableParts, REAL_DURABLE_PARTS } from "./durable_parts.ts";
 import { MessageScheduler } from "./message_scheduler.ts";
@@ -33,7 +32,6 @@ const COUNTER_BY_EXIT_KIND = {
 /** A run in progress, without the parts that act on their own: faults, load and the operator. */
 export class DurableWorld extends WorldSimulation<DurableSimulationOptions> {
   readonly parts: DurableParts;
-  readonly Codec: DatagramCodecClass;
   /** The PRNG streams for the processes and the operator, and for the disks. */
   readonly processRandom: Random;
   readonly diskRandom: Random;
@@ -47,10 +45,9 @@ export class DurableWorld extends WorldSimulation<DurableSimulationOptions> {
   /** The number of messages that the programs have sent. */
   messageCount = 0;
 
-  constructor(options: DurableSimulationOptions, Codec: DatagramCodecClass) {
+  constructor(options: DurableSimulationOptions) {
     super(options);
     this.parts = { ...REAL_DURABLE_PARTS, ...options.parts };
-    this.Codec = Codec;
     this.processRandom = randomStream(options, PROCESS_STREAM);
     this.diskRandom = randomStream(options, DISK_STREAM);
     const faults = { ...options.faults, transferDelayMs: 0 };

@@ -11,7 +11,6 @@ import {
 } from "../../../../src/member/simulator/durable/durable_options.ts";
 import type { DurableProcess } from "../../../../src/member/simulator/durable/durable_process.ts";
 import { DurableWorld } from "../../../../src/member/simulator/durable/durable_world.ts";
-import { GroupNetwork } from "../../../../src/multicast/host/group_network.ts";
 
 /** Members have one-letter names, and a string such as "ab" stands for several. */
 export class Scene extends DurableWorld {
@@ -20,7 +19,7 @@ export class Scene extends DurableWorld {
   isChecked = true;
 
   constructor(options: Partial<DurableSimulationOptions> = {}) {
-    super({ ...defaultDurableRun(1), ...options }, GroupNetwork);
+    super({ ...defaultDurableRun(1), ...options });
   }
 
   server(name: string): Server {

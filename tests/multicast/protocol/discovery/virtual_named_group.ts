@@ -6,7 +6,7 @@
 import { DueQueue } from "../../../../src/base/due_queue.ts";
 import type { Millis, Order } from "../../../../src/base/process.ts";
 import { Random } from "../../../../src/base/random.ts";
-import { GroupNetwork } from "../../../../src/multicast/host/group_network.ts";
+import { GroupNetwork } from "../../../../src/multicast/wire/group_network.ts";
 import type { RemovalResult } from "../../../../src/multicast/protocol/discovery/group_status.ts";
 import type { NamedGroup } from "../../../../src/multicast/protocol/discovery/named_group.ts";
 import type { Contact } from "../../../../src/multicast/protocol/discovery/named_group_events.ts";

@@ -5,18 +5,14 @@
 
 import type { PathState } from "../../base/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
-import { SAFE_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
-import type { DatagramCounts } from "../../net/datagram_socket.ts";
+import { SAFE_DATAGRAM_BYTES } from "../../codec/tuples.ts";
 import { Frame, FrameKind, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
-import type { GroupStats } from "../protocol/views/group_stats.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import type { ViewSyncGroup, ViewSyncOutbox } from "../protocol/views/view_sync_group.ts";
-import { DatagramReader } from "../wire/datagram_reader.ts";
-import { DatagramWriter, maxHeaderBytes } from "../wire/datagram_writer.ts";
-import { decodeViewMessage, encodeViewMessage, isViewDatagram } from "../wire/view_messages.ts";
-
-export type { GroupStats };
+import { DatagramReader } from "./datagram_reader.ts";
+import { DatagramWriter, maxHeaderBytes } from "./datagram_writer.ts";
+import { decodeViewMessage, encodeViewMessage, isViewDatagram } from "./view_messages.ts";
 
 export interface GroupNetworkOptions {
   readonly order: Order;
@@ -40,11 +36,6 @@ export interface GroupNetworkOptions {
   readonly maxUnfragmentedBytes?: (to: Member) => number;
   /** Filters incoming traffic; `message` is null for a frame. By default everything is accepted. */
   readonly accepts?: (from: Member, message: ViewMessage | null) => boolean;
-}
-
-/** Counts the traffic that a process has sent, and the datagrams that it couldn't decode. */
-export interface GroupTraffic extends DatagramCounts {
-  readonly malformed: number;
 }
 
 /** The part of a group that receives traffic. */

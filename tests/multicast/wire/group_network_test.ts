@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { GroupNetwork } from "../../../src/multicast/host/group_network.ts";
+import { GroupNetwork } from "../../../src/multicast/wire/group_network.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { ViewSyncGroup } from "../../../src/multicast/protocol/views/view_sync_group.ts";
 import { encodeViewMessage } from "../../../src/multicast/wire/view_messages.ts";
