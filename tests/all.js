@@ -609,6 +609,7 @@ import "./simulation/simulator/pause_gate_test.ts";
 import "./simulation/simulator/planned_events_test.ts";
 import "./simulation/simulator/recording_stream_source_test.ts";
 import "./simulation/simulator/simulated_network_test.ts";
+import "./simulation/simulator/simulation_test.ts";
 import "./simulation/simulator/tcp_flow_test.ts";
 import "./simulation/simulator/trace_hash_test.ts";
 import "./simulation/simulator/virtual_time_test.ts";

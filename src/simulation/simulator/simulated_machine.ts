@@ -3,7 +3,6 @@
  * the process as a real host would: with input as it arrives, and at its deadlines.
  */
 
-import { BrokenInvariant } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { FaultSpans } from "./fault_spans.ts";
@@ -248,12 +247,7 @@ export class SimulatedMachine<
 
   #callProtocol(work: () => void): void {
     this.isInProtocol = true;
-    try {
-      work();
-    } catch (error) {
-      if (!(error instanceof BrokenInvariant)) throw error;
-      this.world.reportDefect(`node ${this.self}: it does not hold that ${error.message}`);
-    }
+    work();
     this.isInProtocol = false;
   }
 }

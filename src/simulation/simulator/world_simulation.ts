@@ -53,7 +53,6 @@ export class WorldSimulation<Options extends WorldOptions> extends Simulation {
   /** Whether the fault period is over. */
   protected isHealed = false;
   protected isOver = false;
-  #defect: string | null = null;
   /** When the current virtual second started, and the number of events before it. */
   #windowStartMs: Millis = 0;
   #eventsBeforeWindow = 0;
@@ -62,14 +61,6 @@ export class WorldSimulation<Options extends WorldOptions> extends Simulation {
     super();
     this.options = options;
     this.random = randomStream(options, FAULT_STREAM);
-  }
-
-  /**
-   * Ends the run because of an invariant violation that the checkers can't detect from the history.
-   */
-  reportDefect(description: string): void {
-    this.#defect ??= description;
-    this.end();
   }
 
   protected override runNextEvent(): void {
@@ -84,7 +75,7 @@ export class WorldSimulation<Options extends WorldOptions> extends Simulation {
   /** The common part of the result. */
   protected get outcome(): WorldResult {
     const { events, nowMs: virtualMs, traceHash } = this.time;
-    return { spans: this.spans.all, events, virtualMs, traceHash, defect: this.#defect };
+    return { spans: this.spans.all, events, virtualMs, traceHash, defect: this.defect };
   }
 
   /** Schedules `count` faults at random times of the fault period. */
