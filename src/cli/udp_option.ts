@@ -1,7 +1,7 @@
-/** The `--udp` option, which chooses the system calls for datagrams, and the text of its status. */
+/** The options of UDP sockets: how they are given and passed to child processes, and their status. */
 
 import { object } from "@optique/core/constructs";
-import type { UdpPreference, UdpStatus } from "../net/udp/udp_driver.ts";
+import type { SocketOptions, UdpPreference, UdpStatus } from "../net/udp/udp_driver.ts";
 import { inputError } from "./exit_codes.ts";
 import { maybe } from "./options.ts";
 import { escapeControls } from "./quote.ts";
@@ -26,17 +26,39 @@ export const udpOptions = object("Datagrams", {
 });
 
 /** The values of {@linkcode udpOptions}. */
-export interface UdpOptions {
-  readonly udp?: UdpPreference | undefined;
+export type UdpOptions = SocketOptions;
+
+const FLAGS: Readonly<Record<keyof SocketOptions, string>> = { udp: "--udp" };
+
+/**
+ * Returns the socket options of a command line, completed from the environment.
+ *
+ * @throws {UsageError} if a variable is needed and invalid.
+ */
+export function resolveSocketOptions({ udp }: UdpOptions): Required<SocketOptions> {
+  return { udp: udp ?? readPreferenceVariable() };
+}
+
+/** Returns the flags of the socket options that a command line has. */
+export function listGivenSocketFlags(options: UdpOptions): string[] {
+  const keys = Object.keys(FLAGS) as (keyof SocketOptions)[];
+  return keys.filter((key) => options[key] !== undefined).map((key) => FLAGS[key]);
+}
+
+/** Returns the variables that pass the options to a child process. */
+export function socketEnvironment({ udp = "auto" }: SocketOptions): Record<string, string> {
+  return { [UDP_VARIABLE]: udp };
 }
 
 /**
- * Returns the value of the option, or else that of the variable.
- *
- * @throws {UsageError} if the variable is needed and invalid.
+ * Returns the arguments that pass the options to a process on another host. Defaults are left out,
+ * because an older executable there may not know an option.
  */
-export function resolveUdpPreference({ udp }: UdpOptions): UdpPreference {
-  if (udp !== undefined) return udp;
+export function socketArguments({ udp = "auto" }: SocketOptions): string[] {
+  return udp === "auto" ? [] : [FLAGS.udp, udp];
+}
+
+function readPreferenceVariable(): UdpPreference {
   const text = Deno.env.get(UDP_VARIABLE) || "auto";
   try {
     return parseKeyword(text, PREFERENCES);

@@ -19,7 +19,7 @@ import { bind } from "./bind.ts";
 import { unfragmentedDatagramBytes } from "./datagram_sizes.ts";
 import { checkPort } from "./port_check.ts";
 import { openDriver } from "./udp/open_driver.ts";
-import type { UdpDriver, UdpPreference } from "./udp/udp_driver.ts";
+import type { SocketOptions, UdpDriver } from "./udp/udp_driver.ts";
 
 /**
  * While datagrams keep arriving, a receive loop lets timers and other input run at this interval.
@@ -87,7 +87,7 @@ interface SideSocket {
 
 export class DatagramSocket {
   readonly #driver: UdpDriver;
-  readonly #preference: UdpPreference;
+  readonly #options: SocketOptions;
   readonly #handler: DatagramHandler;
   readonly #authenticator: Authenticator;
   /** Null in an open group. */
@@ -124,7 +124,7 @@ export class DatagramSocket {
     address: Address,
     handler: DatagramHandler,
     authenticator = new Authenticator(),
-    preference: UdpPreference = "auto",
+    options: SocketOptions = {},
   ): Promise<DatagramSocket> {
     const { port } = address;
     const { socket, isForeign } = await bind(address, (hostname, isForeign) => ({
@@ -141,7 +141,7 @@ export class DatagramSocket {
       socket,
       handler,
       authenticator,
-      preference,
+      options,
       isForeign ? address : null,
     );
   }
@@ -150,12 +150,12 @@ export class DatagramSocket {
     socket: Deno.DatagramConn,
     handler: DatagramHandler,
     authenticator: Authenticator,
-    preference: UdpPreference,
+    options: SocketOptions,
     foreignAddress: Address | null,
   ) {
     this.foreignAddress = foreignAddress;
-    this.#driver = openDriver(socket, this.#onDatagram, preference);
-    this.#preference = preference;
+    this.#driver = openDriver(socket, this.#onDatagram, options);
+    this.#options = options;
     this.#handler = handler;
     this.#authenticator = authenticator;
     this.#cipher =
@@ -325,7 +325,7 @@ export class DatagramSocket {
     }
     return sockets.map((socket) => ({
       port: (socket.addr as Deno.NetAddr).port,
-      driver: openDriver(socket, this.#onDatagram, this.#preference),
+      driver: openDriver(socket, this.#onDatagram, this.#options),
     }));
   }
 

@@ -23,7 +23,9 @@ class Endpoint implements AsyncDisposable {
 
   static async open(preference: UdpPreference, host = "127.0.0.1"): Promise<Endpoint> {
     const endpoint = new Endpoint();
-    endpoint.socket = await DatagramSocket.open({ host, port: 0 }, endpoint, undefined, preference);
+    endpoint.socket = await DatagramSocket.open({ host, port: 0 }, endpoint, undefined, {
+      udp: preference,
+    });
     // Deno holds back a new socket's datagrams until it is known to be writable, and reorders them.
     const { port } = endpoint.address;
     endpoint.socket.send(new Uint8Array(), host === "::" ? udp("::1", port) : endpoint.address);

@@ -11,7 +11,7 @@ import { serve, type ServiceOptions } from "../../cli/service.ts";
 import type { Signals } from "../../cli/signals.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { resolveUdpPreference, type UdpOptions } from "../../cli/udp_option.ts";
+import { resolveSocketOptions, type UdpOptions } from "../../cli/udp_option.ts";
 import { describeMalformed, hintIfAlone } from "../../cli/warnings.ts";
 import { GROUP_METRICS } from "../../multicast/cli/group_metrics.ts";
 import {
@@ -132,18 +132,19 @@ async function chooseMembership(
  * only its error.
  */
 async function openHost(
-  { listen, link, udp }: ChatOptions,
+  options: ChatOptions,
   { name, group }: Membership,
   authenticator: Authenticator,
   onEvent: (event: ChatEvent) => void,
 ): Promise<ChatHost> {
+  const { listen, link } = options;
   const bufferedEvents: ChatEvent[] = [];
   let emit: (event: ChatEvent) => void = (event) => bufferedEvents.push(event);
   const host = await ChatHost.open({
     name,
     group,
     authenticator,
-    udpPreference: resolveUdpPreference({ udp }),
+    socketOptions: resolveSocketOptions(options),
     ...(listen === undefined ? {} : { listen }),
     ...(link === undefined ? {} : { link }),
     onEvent: (event) => emit(event),

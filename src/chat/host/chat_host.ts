@@ -30,7 +30,7 @@ export type ChatEvent = {
 export interface ChatHostOptions extends
   Pick<
     NamedGroupHostOptions<ChatGroup>,
-    "name" | "group" | "listen" | "link" | "authenticator" | "udpPreference"
+    "name" | "group" | "listen" | "link" | "authenticator" | "socketOptions"
   > {
   /** Called with each event, `listening` first. */
   readonly onEvent: (event: ChatEvent) => void;

@@ -11,7 +11,7 @@ import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { resolveUdpPreference } from "../../cli/udp_option.ts";
+import { resolveSocketOptions } from "../../cli/udp_option.ts";
 import {
   describeMalformed,
   explainBinding,
@@ -107,13 +107,25 @@ function printSummary(node: GossipHost, output: GossipOutput, terminal: Terminal
 }
 
 function openNode(
-  { mode, blind, stop, k, fanout, interval, antiEntropy, link, listen, advertise, udp, neighbors }:
-    GossipOptions,
+  options: GossipOptions,
   { self }: SelfAndPeers,
   authenticator: Authenticator,
   onEvent: GossipHostOptions["onEvent"],
   onWarning: Warn,
 ): Promise<GossipHost> {
+  const {
+    mode,
+    blind,
+    stop,
+    k,
+    fanout,
+    interval,
+    antiEntropy,
+    link,
+    listen,
+    advertise,
+    neighbors,
+  } = options;
   return GossipHost.open({
     ...self,
     listen,
@@ -127,7 +139,7 @@ function openNode(
     antiEntropyMs: antiEntropy,
     reaction: selectedReaction({ blind }),
     ...(link === undefined ? {} : { link }),
-    udpPreference: resolveUdpPreference({ udp }),
+    socketOptions: resolveSocketOptions(options),
     authenticator,
     onEvent,
     onWarning,

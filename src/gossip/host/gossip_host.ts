@@ -7,7 +7,7 @@ import type { UdpStatus } from "../../codec/udp_status.ts";
 import type { Authenticator, Refusals } from "../../net/authenticator.ts";
 import { advertisedAddress } from "../../net/bind.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
-import type { UdpPreference } from "../../net/udp/udp_driver.ts";
+import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { type AwaitedPeer, explainsSilence, type UdpMonitor } from "../../net/udp_monitor.ts";
 import { CallbackQueue } from "../../os/callback_queue.ts";
 import { pause } from "../../os/pause.ts";
@@ -67,8 +67,7 @@ export interface GossipHostOptions
   readonly link?: Partial<LinkSpec>;
   /** Authenticates peers; by default all are admitted. */
   readonly authenticator?: Authenticator | undefined;
-  /** @default {"auto"} */
-  readonly udpPreference?: UdpPreference | undefined;
+  readonly socketOptions?: SocketOptions | undefined;
   readonly onWarning?: (reason: string) => void;
   /** Called with each event, after the node has handled the event. */
   readonly onEvent: (event: GossipEvent) => void;
@@ -124,7 +123,7 @@ export class GossipHost implements GossipOutbox {
       },
       options.link,
       options.authenticator,
-      options.udpPreference,
+      options.socketOptions,
     );
     host = new GossipHost(options, transport);
     transport.scheduleTurn();

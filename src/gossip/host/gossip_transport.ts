@@ -14,7 +14,7 @@ import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { openTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
-import type { UdpPreference } from "../../net/udp/udp_driver.ts";
+import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import {
   type AwaitedPeer,
   explainsSilence,
@@ -94,11 +94,11 @@ export class GossipTransport {
     handler: GossipHandler,
     link: Partial<LinkSpec> = {},
     authenticator?: Authenticator,
-    udpPreference?: UdpPreference,
+    socketOptions?: SocketOptions,
   ): Promise<GossipTransport> {
     for (let attempt = 1;; attempt++) {
       try {
-        return await GossipTransport.#bind(address, handler, link, authenticator, udpPreference);
+        return await GossipTransport.#bind(address, handler, link, authenticator, socketOptions);
       } catch (error) {
         // The port that was free for UDP may be taken for TCP.
         if (address.port !== 0 || attempt === BIND_ATTEMPTS) throw error;
@@ -111,7 +111,7 @@ export class GossipTransport {
     handler: GossipHandler,
     link: Partial<LinkSpec>,
     authenticator: Authenticator | undefined,
-    udpPreference: UdpPreference | undefined,
+    socketOptions: SocketOptions | undefined,
   ): Promise<GossipTransport> {
     let transport: GossipTransport | null = null;
     const socket = await DatagramSocket.open(
@@ -122,7 +122,7 @@ export class GossipTransport {
         needsTurn: () => false, // `#receive` schedules the turns.
       },
       authenticator,
-      udpPreference,
+      socketOptions,
     );
     try {
       const server = await TcpServer.listen(

@@ -10,7 +10,7 @@ import { formatLabTerminal, RELAY_VARIABLE } from "../../cli/lab_relay.ts";
 import { loadSecretLine } from "../../cli/secret_option.ts";
 import { catchSignals, type Signals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { resolveUdpPreference } from "../../cli/udp_option.ts";
+import { resolveSocketOptions } from "../../cli/udp_option.ts";
 import { checkSenders } from "../../compare/cli/experiment_options.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
 import { resolveSequencer } from "../../multicast/cli/sequencer_option.ts";
@@ -54,7 +54,7 @@ export async function runInventoryLab(
   );
   checkSenders(rawOptions.senders, inventory.peers.length);
   resolveSequencer(rawOptions.sequencer, inventory.peers);
-  resolveUdpPreference(rawOptions);
+  resolveSocketOptions(rawOptions);
   checkFaults(rawOptions, inventory.peers.length);
   checkLiveAddress(rawOptions.liveListen);
   const options = await resolveLabOptions(rawOptions, inventory.peers.length, terminal);

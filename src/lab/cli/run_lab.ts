@@ -10,7 +10,7 @@ import { LAB_SECRET_VARIABLE, loadSecretLine } from "../../cli/secret_option.ts"
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkTopologyRereadable, loadTopology } from "../../cli/topology_file.ts";
-import { resolveUdpPreference, UDP_VARIABLE } from "../../cli/udp_option.ts";
+import { resolveSocketOptions, socketEnvironment } from "../../cli/udp_option.ts";
 import { START_PORT_VARIABLE, StartSignalListener } from "../../compare/cli/lab_messages.ts";
 import { resolveSequencer } from "../../multicast/cli/sequencer_option.ts";
 import { regionOf, type Topology } from "../../net/emulation/topology.ts";
@@ -46,13 +46,13 @@ export async function runLab(rawOptions: LabOptions, terminal: Terminal): Promis
     sequencer,
     topology: topologyName,
   };
-  const udpPreference = resolveUdpPreference(rawOptions);
+  const socketOptions = resolveSocketOptions(rawOptions);
   const secret = await loadSecretLine(rawOptions, terminal);
   using startListener = options.live ? new StartSignalListener() : null;
   const isInteractive = await acceptsEnter(options, terminal);
   const processes = new LabProcesses({
     ...labEnvironment(options, isInteractive, "all processes on one machine"),
-    [UDP_VARIABLE]: udpPreference,
+    ...socketEnvironment(socketOptions),
     ...(secret === null ? {} : { [LAB_SECRET_VARIABLE]: secret }),
     ...(startListener === null ? {} : { [START_PORT_VARIABLE]: String(startListener.port) }),
   });

@@ -11,7 +11,7 @@ import { createAuthenticator, type SecretOptions } from "../../cli/secret_option
 import { serveMetrics, type ServiceOptions } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { resolveUdpPreference, type UdpOptions } from "../../cli/udp_option.ts";
+import { resolveSocketOptions, type UdpOptions } from "../../cli/udp_option.ts";
 import { describeMalformed } from "../../cli/warnings.ts";
 import {
   createManagerSource,
@@ -77,7 +77,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
       `--group and --name can have at most ${MAX_NAME_LENGTH - 1} characters combined`,
     );
   }
-  const udpPreference = resolveUdpPreference(options);
+  const socketOptions = resolveSocketOptions(options);
   const groupSource = await loadGroupSource(options, name, terminal);
   checkSequencerName(options.sequencer, groupSource);
   const authenticator = await createAuthenticator(options, terminal);
@@ -105,7 +105,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     features: Deno.env.get(FEATURES_VARIABLE)?.split(",").map((feature) => feature.trim()),
     listen,
     link: options.link,
-    udpPreference,
+    socketOptions,
     replace: options.replace,
     keepsLog: !options.fromNowOn,
     directory: data?.directory,

@@ -76,7 +76,7 @@ type HostOptions = NamedGroupHostOptions<ProgramGroup>;
 export interface ProgramMemberOptions extends
   Pick<
     HostOptions,
-    "name" | "group" | "title" | "listen" | "link" | "replace" | "udpPreference"
+    "name" | "group" | "title" | "listen" | "link" | "replace" | "socketOptions"
   > {
   readonly authenticator: HostOptions["authenticator"];
   readonly order: Exclude<Order, "none">;

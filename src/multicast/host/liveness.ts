@@ -25,7 +25,7 @@ import { type DatagramHandler, DatagramSocket } from "../../net/datagram_socket.
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
-import type { UdpPreference } from "../../net/udp/udp_driver.ts";
+import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { pause, waitAtMost } from "../../os/pause.ts";
 import {
   hasExited,
@@ -67,8 +67,7 @@ export interface LivenessOptions {
   readonly authenticator?: Authenticator | undefined;
   /** See `ServerOptions`. */
   readonly emulatesSilence?: boolean;
-  /** @default {"auto"} */
-  readonly udpPreference?: UdpPreference | undefined;
+  readonly socketOptions?: SocketOptions | undefined;
   /**
    * The number of members to watch. Each costs one connection. This process can't prove the exit of
    * a member that it doesn't watch.
@@ -111,9 +110,9 @@ export class LivenessMonitor {
    * @throws {Error} in the same cases as `DatagramSocket.open`.
    */
   async open(udp: Address, handler: DatagramHandler): Promise<DatagramSocket> {
-    const { authenticator, udpPreference } = this.#options;
+    const { authenticator, socketOptions } = this.#options;
     for (let attempt = 1;; attempt++) {
-      const socket = await DatagramSocket.open(udp, handler, authenticator, udpPreference);
+      const socket = await DatagramSocket.open(udp, handler, authenticator, socketOptions);
       const isLastAttempt = udp.port !== 0 || attempt === MAX_PORT_ATTEMPTS;
       if (await this.listen(socket.address) || isLastAttempt) return socket;
       await socket.close();

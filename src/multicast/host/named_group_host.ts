@@ -11,7 +11,7 @@ import { requireVerifiableAddress } from "../../net/bind.ts";
 import { EmulatedSender } from "../../net/emulation/emulated_sender.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { resolveHost } from "../../net/resolve.ts";
-import type { UdpPreference } from "../../net/udp/udp_driver.ts";
+import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { explainsSilence, UdpMonitor } from "../../net/udp_monitor.ts";
 import { pause, waitAtMost } from "../../os/pause.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
@@ -96,8 +96,7 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
   readonly sharedSettings?: readonly string[];
   /** The emulated link to each other member. */
   readonly link?: Partial<LinkSpec> | undefined;
-  /** @default {"auto"} */
-  readonly udpPreference?: UdpPreference | undefined;
+  readonly socketOptions?: SocketOptions | undefined;
   /**
    * Whether all members support datagrams larger than the default size.
    *
@@ -209,7 +208,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       emulatesSilence: explainsSilence(options.link),
       handleRequest: (request) => this.#handleRequest(request),
       authenticator,
-      udpPreference: options.udpPreference,
+      socketOptions: options.socketOptions,
       ...(requiresLiveness && { watchedCount: SPLIT_BRAIN_WATCH_COUNT }),
     });
   }

@@ -3,15 +3,15 @@
 import { BatchedDriver } from "./batched_driver.ts";
 import { LinuxSocket } from "./linux_socket.ts";
 import { PortableDriver } from "./portable_driver.ts";
-import type { DatagramCallback, UdpDriver, UdpPreference } from "./udp_driver.ts";
+import type { DatagramCallback, SocketOptions, UdpDriver } from "./udp_driver.ts";
 
 /** Returns the batched driver if it is wanted and this system supports it, or the portable one. */
 export function openDriver(
   socket: Deno.DatagramConn,
   onDatagram: DatagramCallback,
-  preference: UdpPreference,
+  options: SocketOptions,
 ): UdpDriver {
-  if (preference === "portable") return new PortableDriver(socket, onDatagram);
+  if (options.udp === "portable") return new PortableDriver(socket, onDatagram);
   try {
     return new BatchedDriver(socket, LinuxSocket.find(socket), onDatagram);
   } catch (error) {

@@ -14,6 +14,12 @@ export type UdpMode = "batched" | "portable";
 /** `auto` selects the batched mode wherever it works. */
 export type UdpPreference = "auto" | "portable";
 
+/** How to set up a UDP socket. Hosts pass this value on without looking into it. */
+export interface SocketOptions {
+  /** @default {"auto"} */
+  readonly udp?: UdpPreference | undefined;
+}
+
 export interface UdpDriver {
   /** May change from `batched` to `portable`, if a system call stops working. */
   readonly mode: UdpMode;

@@ -10,7 +10,7 @@ import { catchSignals } from "../../cli/signals.ts";
 import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { loadTopology } from "../../cli/topology_file.ts";
-import { resolveUdpPreference, type UdpOptions } from "../../cli/udp_option.ts";
+import { resolveSocketOptions, type UdpOptions } from "../../cli/udp_option.ts";
 import {
   explainBinding,
   warnAboutMalformed,
@@ -49,7 +49,7 @@ export interface PeerOptions extends SecretOptions, UdpOptions, ServiceOptions, 
 /** Runs a peer until it is stopped, and returns the exit code. */
 export async function runPeer(options: PeerOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals({ terminal });
-  const udpPreference = resolveUdpPreference(options);
+  const socketOptions = resolveSocketOptions(options);
   const topology = await readTopology(options, terminal);
   const authenticator = await createAuthenticator(options, terminal);
   const log = await openLog(options, terminal);
@@ -75,7 +75,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
     topology,
     region: options.region ?? null,
     link: options.link ?? null,
-    udpPreference,
+    socketOptions,
     authenticator,
     onEvent: (event) => {
       warmUpController.abort();
@@ -119,7 +119,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
       warnIfExposed(peer.udp.host, authenticator, terminal);
       if (options.listen !== undefined) warnIfUnreachable(udp.host, manager, terminal);
       serve(terminal, authenticator, PEER_METRICS, () => peer.stats);
-      void warmUp({ cipher: authenticator.cipher, udpPreference }, warmUpController.signal);
+      void warmUp({ cipher: authenticator.cipher, socketOptions }, warmUpController.signal);
       const exitOnReplacement = replaced.promise.then(() => peer.untilIdle()).then(() =>
         exitCode = 1
       );

@@ -27,7 +27,7 @@ import { isIPv6 } from "../../net/resolve.ts";
 import { resolveReachable } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
-import type { UdpPreference } from "../../net/udp/udp_driver.ts";
+import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { explainsSilence } from "../../net/udp_monitor.ts";
 import { blockThread } from "../../os/pause.ts";
 import { LoadMeter } from "../../os/process_load.ts";
@@ -123,8 +123,7 @@ export interface PeerHostOptions extends LinkSettings {
   readonly controlPort: number;
   /** Authenticates other processes. By default all are accepted. */
   readonly authenticator?: Authenticator | undefined;
-  /** @default {"auto"} */
-  readonly udpPreference?: UdpPreference | undefined;
+  readonly socketOptions?: SocketOptions | undefined;
   /**
    * Whether the peer is the only work of its thread, which it may then block briefly.
    *
@@ -174,12 +173,12 @@ export class PeerHost implements DatagramHandler {
    */
   static async open(options: PeerHostOptions): Promise<PeerHost> {
     const peer = new PeerHost(options);
-    const { listen, controlPort, authenticator, udpPreference } = options;
+    const { listen, controlPort, authenticator, socketOptions } = options;
     peer.#machineId = await computeMachineId();
     // If both ports have the same number, liveness connections share the control port.
     const sharesControlPort = controlPort !== 0 && controlPort === listen.port;
     peer.#socket = sharesControlPort
-      ? await DatagramSocket.open(listen, peer, authenticator, udpPreference)
+      ? await DatagramSocket.open(listen, peer, authenticator, socketOptions)
       : await peer.#liveness.open(listen, peer);
     try {
       const control = { host: peer.udp.host, port: controlPort };
@@ -201,7 +200,7 @@ export class PeerHost implements DatagramHandler {
       onSuspect: (member) => void this.#run?.host.suspect(member),
       onExit: (member) => void this.#run?.host.markDead(member),
       authenticator: options.authenticator,
-      udpPreference: options.udpPreference,
+      socketOptions: options.socketOptions,
       emulatesSilence: explainsSilence(options.link ?? {}),
     });
   }

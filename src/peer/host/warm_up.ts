@@ -11,7 +11,7 @@ import type { Millis } from "../../base/process.ts";
 import type { RunWorkload } from "../../multicast/wire/control_messages.ts";
 import { Authenticator, type GroupCipher } from "../../net/authenticator.ts";
 import { DatagramSocket } from "../../net/datagram_socket.ts";
-import type { UdpPreference } from "../../net/udp/udp_driver.ts";
+import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { pause } from "../../os/pause.ts";
 import { GroupHost } from "./group_host.ts";
 
@@ -47,7 +47,7 @@ const retained: { hosts: readonly GroupHost[] } = { hosts: [] };
 export interface WarmUpOptions {
   /** Null in an open group. */
   readonly cipher: GroupCipher | null;
-  readonly udpPreference: UdpPreference;
+  readonly socketOptions: SocketOptions;
 }
 
 /**
@@ -69,7 +69,7 @@ export async function warmUp(
 /** Runs a private group, and returns whether all members delivered all messages. */
 async function runGroup(
   load: Load,
-  { cipher, udpPreference }: WarmUpOptions,
+  { cipher, socketOptions }: WarmUpOptions,
   endsAt: Millis,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -82,7 +82,7 @@ async function runGroup(
         endTurn: () => hosts[self]?.endTurn(),
       };
       const socket = await DatagramSocket
-        .open(LOOPBACK, handler, new Authenticator(cipher), udpPreference)
+        .open(LOOPBACK, handler, new Authenticator(cipher), socketOptions)
         .catch(() => null);
       // Without IPv4 loopback or free descriptors, the first run merely starts cold.
       if (socket === null) return false;

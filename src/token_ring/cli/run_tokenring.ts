@@ -5,7 +5,7 @@ import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { describeUdp, resolveUdpPreference } from "../../cli/udp_option.ts";
+import { describeUdp, resolveSocketOptions } from "../../cli/udp_option.ts";
 import {
   explainBinding,
   hintIfAlone,
@@ -95,19 +95,20 @@ export async function runTokenring(
  * subscribes.
  */
 async function openNode(
-  { lease, startQuorum, pace, state, listen, dead: deadNames, udp }: TokenringOptions,
+  options: TokenringOptions,
   authenticator: Authenticator,
   machines: readonly RingMachine[],
   position: RingPosition,
   output: TokenringOutput,
   stop: AbortSignal,
 ): Promise<[RingNode, (listener: (event: RingHostEvent) => void) => void] | null> {
+  const { lease, startQuorum, pace, state, listen, dead: deadNames } = options;
   const bufferedEvents: RingHostEvent[] = [];
   let onEvent = (event: RingHostEvent): void => {
     if (event.type === "warning") output.printEvent(event, false);
     else bufferedEvents.push(event);
   };
-  const options = {
+  const nodeOptions = {
     machines,
     ...position,
     leaseMs: lease ?? DEFAULT_LEASE_MS,
@@ -117,10 +118,10 @@ async function openNode(
     listen,
     deadNames,
     authenticator,
-    udpPreference: resolveUdpPreference({ udp }),
+    socketOptions: resolveSocketOptions(options),
     onEvent: (event: RingHostEvent) => onEvent(event),
   };
-  const node = await openPermanentNode(options, stop).catch((error) => {
+  const node = await openPermanentNode(nodeOptions, stop).catch((error) => {
     throw asUsageError(error);
   });
   if (node === null) return null;

@@ -5,7 +5,7 @@ import { escapeControls } from "../../cli/quote.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { resolveUdpPreference } from "../../cli/udp_option.ts";
+import { resolveSocketOptions } from "../../cli/udp_option.ts";
 import { checkEnvironmentIsInheritable } from "../../cli/user_command.ts";
 import { explainBinding, warnIfExposed } from "../../cli/warnings.ts";
 import { CommandError } from "../../os/find_command.ts";
@@ -92,7 +92,7 @@ async function loadNodeOptions(
     stateFile: state,
     listen: await resolveListenAddress(options, machines[self]!, terminal),
     deadNames: options.dead,
-    udpPreference: resolveUdpPreference(options),
+    socketOptions: resolveSocketOptions(options),
     authenticator,
     onListening: (bound) => {
       const settings = { listen: options.listen, listed: machines[self]!.address };

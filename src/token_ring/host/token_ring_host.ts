@@ -6,7 +6,7 @@ import { Random } from "../../base/random.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { requireVerifiableAddress } from "../../net/bind.ts";
 import { type DatagramCounts, DatagramSocket } from "../../net/datagram_socket.ts";
-import type { UdpPreference } from "../../net/udp/udp_driver.ts";
+import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { UdpMonitor } from "../../net/udp_monitor.ts";
 import { CallbackQueue } from "../../os/callback_queue.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
@@ -66,8 +66,7 @@ export interface TokenRingHostOptions {
   readonly isTemporary?: boolean;
   /** Authenticates peers; by default all are admitted. */
   readonly authenticator?: Authenticator | undefined;
-  /** @default {"auto"} */
-  readonly udpPreference?: UdpPreference | undefined;
+  readonly socketOptions?: SocketOptions | undefined;
   /** Called once the node has started. */
   readonly onListening?: (address: Address) => void;
   /**
@@ -204,7 +203,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
         needsTurn: () => host?.needsTurn() ?? false,
       },
       options.authenticator,
-      options.udpPreference,
+      options.socketOptions,
     );
     const fileLock = new DisposableStack();
     try {

@@ -144,7 +144,7 @@ ioTest("a socket with a small buffer receives at its side ports too", async () =
       endTurn: () => changed.notify(),
     },
     undefined,
-    "portable",
+    { udp: "portable" },
   );
   assert.deepEqual(socket.sidePorts, []);
   const ports = socket.openSidePorts();

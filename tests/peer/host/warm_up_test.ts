@@ -4,7 +4,7 @@ import { cipherFromSecretLine, newSecret } from "../../../src/net/secret_file.ts
 import { warmUp } from "../../../src/peer/host/warm_up.ts";
 import { ioTest } from "../../permissions.ts";
 
-const OPEN_GROUP = { cipher: null, udpPreference: "auto" } as const;
+const OPEN_GROUP = { cipher: null, socketOptions: {} } as const;
 const AMPLE_MS = 600_000;
 const NEVER = new AbortController().signal;
 
@@ -31,7 +31,9 @@ for (const udpPreference of ["auto", "portable"] as const) {
     `the warm-up delivers all messages, and closes its sockets (${udpPreference})`,
     async () => {
       using sockets = watchSockets();
-      assert.ok(await warmUp({ ...OPEN_GROUP, udpPreference }, NEVER, AMPLE_MS));
+      assert.ok(
+        await warmUp({ ...OPEN_GROUP, socketOptions: { udp: udpPreference } }, NEVER, AMPLE_MS),
+      );
       assert.equal(sockets.open.size, 0);
     },
   );

@@ -5,7 +5,7 @@ import { plural } from "../../../base/plural.ts";
 import type { ProcessId } from "../../../base/process.ts";
 import { nameList } from "../../../cli/quote.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
-import { resolveUdpPreference, type UdpOptions } from "../../../cli/udp_option.ts";
+import { resolveSocketOptions, socketArguments, type UdpOptions } from "../../../cli/udp_option.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../../net/emulation/topologies.ts";
 import { shellQuote } from "../../../os/shell_quote.ts";
 import type { LabProcesses } from "../../host/lab_processes.ts";
@@ -51,8 +51,7 @@ export async function startPeers(
 ): Promise<void> {
   const link = formatLinkOption(options);
   const { countCrashes = () => 0 } = options;
-  // Older executables on the hosts don't know the option, so the default isn't passed.
-  const udpArgs = resolveUdpPreference(options) === "auto" ? [] : ["--udp", "portable"];
+  const socketArgs = socketArguments(resolveSocketOptions(options));
   let startedCount = 0;
   await forEachHost(peers, async (host) => {
     const { ssh, launcher } = labHosts.getReadyHost(host);
@@ -70,7 +69,7 @@ export async function startPeers(
       "--region",
       host.region,
       ...topologyArgs,
-      ...udpArgs,
+      ...socketArgs,
       ...(link === null ? [] : ["--link", link]),
     ];
     await processes.superviseServer(args, countCrashes(peers.indexOf(host)), (reason) => {

@@ -28,7 +28,7 @@ import { EmulatedSender } from "../../../net/emulation/emulated_sender.ts";
 import type { LinkSpec } from "../../../net/emulation/link_spec.ts";
 import type { TcpConnection } from "../../../net/tcp_connection.ts";
 import { shortReason } from "../../../net/tcp_errors.ts";
-import type { UdpPreference } from "../../../net/udp/udp_driver.ts";
+import type { SocketOptions } from "../../../net/udp/udp_driver.ts";
 import { type AwaitedPeer, explainsSilence, UdpMonitor } from "../../../net/udp_monitor.ts";
 import { waitAtMost } from "../../../os/pause.ts";
 import { WakeUpTimer } from "../../../os/wake_up_timer.ts";
@@ -71,7 +71,7 @@ export interface DurableHostOptions extends AddressOptions {
   readonly failureTimeoutMs: Millis;
   readonly logBytes?: number | undefined;
   readonly link?: Partial<LinkSpec> | undefined;
-  readonly udpPreference?: UdpPreference | undefined;
+  readonly socketOptions?: SocketOptions | undefined;
   readonly onListening: (address: Address) => void;
   /** Called once the group exists, before its first turn. */
   readonly onStart: (host: DurableHost) => void;
@@ -124,7 +124,7 @@ export class DurableHost implements DatagramHandler {
   }
 
   private constructor(options: DurableHostOptions) {
-    const { title, group, authenticator, udpPreference } = options;
+    const { title, group, authenticator, socketOptions } = options;
     this.#options = options;
     this.#settingsHash = hashNames([title ?? "", "/durable"]);
     this.#listedAddresses = new Map(group.members.map(({ name, address }) => [name, address]));
@@ -137,7 +137,7 @@ export class DurableHost implements DatagramHandler {
       handleRequest: (request) => this.#handleRequest(request),
       handleSession: (request, connection) => this.#handleSession(request, connection),
       authenticator,
-      udpPreference,
+      socketOptions,
     });
   }
 
