@@ -1,5 +1,6 @@
 /** A table that compares runs, with a column for each order. */
 
+import { findOrderTraits } from "../base/order_traits.ts";
 import { formatInteger } from "../base/plural.ts";
 import { propertyTitle } from "../base/property_title.ts";
 import { formatTable } from "../text/table.ts";
@@ -150,7 +151,8 @@ function describeLatency(runs: readonly RunSummary[]): string {
  */
 export function describeOverflow(run: RunSummary): string[] {
   const { order, overflowed } = run;
-  if (order !== "none" || overflowed === undefined || permanentlyLost(run) === 0) return [];
+  const isBestEffort = findOrderTraits(order)?.isReliable === false;
+  if (!isBestEffort || overflowed === undefined || permanentlyLost(run) === 0) return [];
   const droppedText = overflowed === 1
     ? "1 datagram was"
     : `${formatInteger(overflowed)} datagrams were`;

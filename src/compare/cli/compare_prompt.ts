@@ -46,10 +46,6 @@ export function parseAnswer(answer: string, defaultOrders: readonly Order[]): Ex
   return { messages, orders: parseOrderList(orderWords.join(",").replace(/,+/g, ",")) };
 }
 
-export function isTotalOrder(order: Order): boolean {
-  return order === "lamport" || order === "sequencer";
-}
-
 /**
  * Returns a line that says what to type to see disorder. Returns null for the prompt if no answer
  * would show disorder with these options.

@@ -5,6 +5,7 @@
  */
 
 import { EMPTY_FAULT_PLAN } from "../../base/fault_plan.ts";
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import { plural } from "../../base/plural.ts";
 import type { Order } from "../../base/process.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED, UsageError } from "../../cli/exit_codes.ts";
@@ -43,7 +44,6 @@ import {
   describeAnswers,
   disorderHint,
   type ExperimentRequest,
-  isTotalOrder,
   parseAnswer,
   QUESTION,
 } from "./compare_prompt.ts";
@@ -281,7 +281,7 @@ class ComparisonServer {
         }
         summaries.push(event);
         this.#groupSize = comparison.size;
-        this.#hasAllowedDisorder ||= comparison.size > 1 && !isTotalOrder(order);
+        this.#hasAllowedDisorder ||= comparison.size > 1 && !ORDER_TRAITS[order].isTotal;
         const problems = comparedRun.problems.map(describeProblem);
         this.#live?.publishVerdict(event, [
           ...isCutShort ? [INTERRUPTED_PROBLEM] : [],
@@ -342,7 +342,9 @@ class ComparisonServer {
         ...this.#options,
         peers: comparison.size,
         order: orders,
-        sequencer: orders.includes("sequencer") ? this.#options.sequencer : undefined,
+        sequencer: orders.some((order) => ORDER_TRAITS[order].hasSequencer)
+          ? this.#options.sequencer
+          : undefined,
         messages,
         seed,
         faults: this.#options,
@@ -404,7 +406,7 @@ class ComparisonServer {
     const sequencer = resolveSequencer(this.#options.sequencer, comparison.members);
     const spec = {
       order,
-      ...(order === "sequencer" && sequencer !== undefined ? { sequencer } : {}),
+      ...(ORDER_TRAITS[order].hasSequencer && sequencer !== undefined ? { sequencer } : {}),
       messages,
       senders,
       outstanding,
@@ -460,7 +462,9 @@ class ComparisonServer {
   /** Warns if a run failed because an outdated peer doesn't support view changes. */
   #warnIfOutdated({ problems }: ComparedRun, order: Order, { members }: Comparison): void {
     const outdatedName = findOutdated(members);
-    if (outdatedName === null || order === "none" || this.#options.log === "none") return;
+    if (outdatedName === null || !ORDER_TRAITS[order].isReliable || this.#options.log === "none") {
+      return;
+    }
     if (problems.some(({ isCulprit }) => isCulprit)) {
       this.#terminal.warn(`${order}: ${describeOutdated(outdatedName)}`);
     }

@@ -7,6 +7,7 @@
  * is cut short.
  */
 
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import { findBottleneck } from "../../base/path_state.ts";
 import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../base/process.ts";
 import type { ViewRecord } from "../../base/view_record.ts";
@@ -60,7 +61,7 @@ export function hasViewChanges(
   members: readonly Member[],
   { order, log }: Pick<RunSpec, "order" | "log">,
 ): boolean {
-  return order !== "none" && log && members.every(({ lasting }) => lasting === true);
+  return ORDER_TRAITS[order].isReliable && log && members.every(({ lasting }) => lasting === true);
 }
 
 /** Returns the name of a member (or the manager) that is too old for view changes, or null. */
@@ -172,7 +173,7 @@ export class GroupRun {
       // `patienceMs` is the wire name of the failure timeout.
       ...(this.#hasViewChanges
         ? { patienceMs: failureTimeoutMs }
-        : workload.order !== "none" && findOutdated(members) === null
+        : ORDER_TRAITS[workload.order].isReliable && findOutdated(members) === null
         ? { probes: true }
         : {}),
     };

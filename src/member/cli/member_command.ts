@@ -2,6 +2,8 @@
 
 import { merge, object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
+import { DURABLE_ORDER, ORDER_TRAITS } from "../../base/order_traits.ts";
+import { ORDERS } from "../../base/process.ts";
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { defaulted, maybe, outputOptions, renamed, required, toggle } from "../../cli/options.ts";
@@ -60,7 +62,7 @@ const parser = merge(
       word({
         metavar: "ORDER",
         noun: "order",
-        keywords: ["lamport", "sequencer", "causal", "fifo"] as const,
+        keywords: ORDERS.filter((order) => ORDER_TRAITS[order].isReliable),
       }),
       "lamport",
       "The order of messages, the same for all members; see 'mpcomm help order'",
@@ -219,7 +221,9 @@ function checkDurable(options: MemberOptions): void {
       "--data needs --machines instead of --manager: a majority is of a fixed list",
     );
   }
-  if (options.order !== "lamport") throw new UsageError("--data needs --order lamport");
+  if (options.order !== DURABLE_ORDER) {
+    throw new UsageError(`--data needs --order ${DURABLE_ORDER}`);
+  }
   if (options.fromNowOn) {
     throw new UsageError("--data keeps the group's state, so it can't be used with --from-now-on");
   }

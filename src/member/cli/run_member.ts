@@ -29,7 +29,7 @@ import { MemberNotices, type StateKind } from "./member_notices.ts";
 
 interface CommonOptions extends SecretOptions, UdpOptions, ServiceOptions, OutputOptions {
   readonly data: string | undefined;
-  readonly order: Exclude<Order, "none">;
+  readonly order: Order;
   readonly sequencer: string | undefined;
   readonly failureTimeoutMs: Millis;
   readonly fromNowOn: boolean;

@@ -79,7 +79,7 @@ export interface ProgramMemberOptions extends
     "name" | "group" | "title" | "listen" | "link" | "replace" | "socketOptions"
   > {
   readonly authenticator: HostOptions["authenticator"];
-  readonly order: Exclude<Order, "none">;
+  readonly order: Order;
   /** The name of the preferred sequencer, or "auto". Members may differ in this. */
   readonly sequencer?: string | undefined;
   /** How long a member may be silent before the others remove it. */

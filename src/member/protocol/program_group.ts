@@ -6,6 +6,7 @@
  * notifies the other members, which stop multicasting until the program has caught up.
  */
 
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Application, RestoreResult } from "../../multicast/protocol/discovery/application.ts";
 import { NamedGroup } from "../../multicast/protocol/discovery/named_group.ts";
@@ -423,7 +424,7 @@ class Replica implements Application {
     this.#codec = codec;
     this.#program = program;
     this.callStamps = program.callListener && new CallStamps(program.callListener);
-    this.#log = new ReplicaLog(order === "lamport" || order === "sequencer", keepsLog);
+    this.#log = new ReplicaLog(ORDER_TRAITS[order].isTotal, keepsLog);
     this.#staggerFactor = 1 + self.id % 100 / 100;
   }
 

@@ -15,7 +15,8 @@
  * ```
  */
 
-import type { ProcessId } from "../../base/process.ts";
+import { isOrder } from "../../base/order_traits.ts";
+import { type Order, ORDERS, type ProcessId } from "../../base/process.ts";
 import type { LatencyEndpoint, Run } from "../../history/run.ts";
 import type { ViewChanges } from "../../history/view_changes.ts";
 import {
@@ -93,7 +94,7 @@ const CHECKS: Readonly<Record<Property, (index: MessageIndex) => Verdict>> = {
 
 /** Checks a run using only its journals. Takes about a second for a million deliveries. */
 export function checkRun(run: Run, options: CheckOptions = {}): CheckResult {
-  const isUniform = options.order !== "fifo" && options.order !== "causal";
+  const isUniform = !isOrder(options.order) || PROMISES[options.order].isUniform;
   const index = new MessageIndex(run, options.damaged, isUniform);
   const verdicts = Object.fromEntries(
     Object.entries(CHECKS).map(([property, check]) => [property, check(index)]),
@@ -117,17 +118,21 @@ export function checkRun(run: Run, options: CheckOptions = {}): CheckResult {
 const FIFO_PROPERTIES = ["integrity", "validity", "agreement", "fifo"] as const;
 const TOTAL_ORDER_PROPERTIES = [...FIFO_PROPERTIES, "causal", "total", "views"] as const;
 
-const REQUIRED_PROPERTIES: ReadonlyMap<string, readonly Property[]> = new Map<
-  string,
-  readonly Property[]
->([
+interface Promises {
+  readonly properties: readonly Property[];
+  /** Whether what a failed process delivered is compared with the others' deliveries too. */
+  readonly isUniform: boolean;
+}
+
+/** This doesn't follow from the protocols' traits, so that one mistake can't change both. */
+const PROMISES: Readonly<Record<Order, Promises>> = {
   // Best effort, but duplicates are dropped and a process delivers its own messages.
-  ["none", ["integrity", "validity"]],
-  ["fifo", [...FIFO_PROPERTIES, "views"]],
-  ["causal", [...FIFO_PROPERTIES, "causal", "views"]],
-  ["lamport", TOTAL_ORDER_PROPERTIES],
-  ["sequencer", TOTAL_ORDER_PROPERTIES],
-]);
+  none: { properties: ["integrity", "validity"], isUniform: true },
+  fifo: { properties: [...FIFO_PROPERTIES, "views"], isUniform: false },
+  causal: { properties: [...FIFO_PROPERTIES, "causal", "views"], isUniform: false },
+  lamport: { properties: TOTAL_ORDER_PROPERTIES, isUniform: true },
+  sequencer: { properties: TOTAL_ORDER_PROPERTIES, isUniform: true },
+};
 
 /**
  * Returns the properties that an order must satisfy, in reporting order.
@@ -135,15 +140,10 @@ const REQUIRED_PROPERTIES: ReadonlyMap<string, readonly Property[]> = new Map<
  * @throws {RangeError} There is no such order.
  */
 export function promised(order: string): readonly Property[] {
-  const properties = REQUIRED_PROPERTIES.get(order);
-  if (properties === undefined) {
-    throw new RangeError(
-      `There is no order ${JSON.stringify(order)}; there are ${
-        [...REQUIRED_PROPERTIES.keys()].join(", ")
-      }`,
-    );
-  }
-  return properties;
+  if (isOrder(order)) return PROMISES[order].properties;
+  throw new RangeError(
+    `There is no order ${JSON.stringify(order)}; there are ${ORDERS.join(", ")}`,
+  );
 }
 
 /** Returns the verdict of the first violated property among `properties`, or null. */

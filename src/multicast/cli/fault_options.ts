@@ -2,6 +2,7 @@
 
 import type { ValueParser } from "@optique/core/valueparser";
 import type { FaultPlan } from "../../base/fault_plan.ts";
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { Millis, Order } from "../../base/process.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { defaulted, renamed } from "../../cli/options.ts";
@@ -76,9 +77,10 @@ export function checkFaults(run: PlannedRun, peerCount: number | undefined): voi
   const optionName = firstFaultOption(run);
   if (optionName === null) return;
   const { order, log, interval, messages, timeoutMs } = run;
-  if (order?.includes("none")) {
+  const bestEffort = order?.find((name) => !ORDER_TRAITS[name].isReliable);
+  if (bestEffort !== undefined) {
     throw new UsageError(
-      `${optionName}: --order none doesn't support membership changes; use another order`,
+      `${optionName}: --order ${bestEffort} doesn't support membership changes; use another order`,
     );
   }
   if (log === "none") {

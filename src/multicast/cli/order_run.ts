@@ -1,5 +1,6 @@
 /** Turns the values of knobs into a simulated run, for `simulate order` and for the playground. */
 
+import { isOrder, ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { Order } from "../../base/process.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { checkPlannedEvents } from "../../simulation/cli/check_plan.ts";
@@ -73,7 +74,8 @@ function defaultMessageCount(run: OrderSimulationOptions): number {
 export function checkFaultPlans(options: OptionValues): void {
   const run = ORDER_KNOBS.apply(defaultOrderRun(0, "lamport"), options);
   checkPlannedEvents(run, run.processes);
-  const hasFixedMembership = run.failureTimeoutMs === null || options.order === "none";
+  const hasFixedMembership = run.failureTimeoutMs === null ||
+    (isOrder(options.order) && !ORDER_TRAITS[options.order].isReliable);
   if (hasFixedMembership && run.restartPlan !== undefined) {
     const cause = run.failureTimeoutMs === null ? "--failure-timeout none" : "the order none";
     throw new UsageError(

@@ -1,5 +1,6 @@
 /** The campaign plan of `simulate path`. */
 
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import { formatTable } from "../../text/table.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -34,9 +35,9 @@ export type PathRun = FinishedRun<PathOptions, PathResult>;
 /** Returns the plan for these command-line options. */
 export function planPathCampaign(options: SimulatePathOptions): CampaignPlan<PathRun> {
   const { order = "lamport" } = options;
-  if (order === "none") {
+  if (!ORDER_TRAITS[order].isReliable) {
     throw new UsageError(
-      "--order none: its messages aren't acknowledged, so it has no congestion control to " +
+      `--order ${order}: its messages aren't acknowledged, so it has no congestion control to ` +
         "simulate",
     );
   }

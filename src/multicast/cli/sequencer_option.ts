@@ -1,5 +1,6 @@
 /** The option `--sequencer NAME|auto`, which experiments and `member` share. */
 
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { Order } from "../../base/process.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { maybe } from "../../cli/options.ts";
@@ -18,7 +19,7 @@ export function sequencerOption(help: string) {
 
 /** @throws {UsageError} if `--sequencer` is given, but none of the orders has a sequencer. */
 export function checkSequencerOrder(sequencer: string | undefined, orders: readonly Order[]): void {
-  if (sequencer !== undefined && !orders.includes("sequencer")) {
+  if (sequencer !== undefined && !orders.some((order) => ORDER_TRAITS[order].hasSequencer)) {
     throw new UsageError("--sequencer: requires --order sequencer");
   }
 }

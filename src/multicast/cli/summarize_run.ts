@@ -1,5 +1,6 @@
 /** Summarizes a checked run, for tables, reports and the JSON output. */
 
+import { findOrderTraits } from "../../base/order_traits.ts";
 import { findBottleneck, type RunPath } from "../../base/path_state.ts";
 import {
   PROMISED_PROPERTIES,
@@ -87,7 +88,9 @@ export function buildRunSummary(description: RunDescription, result: RunResult):
     roundsOutOfOrder: measures.roundsOutOfOrder,
     lost: measures.lost,
     // The order `none` neither holds back nor retransmits messages.
-    ...(order !== "none" && measures.pending ? { undelivered: measures.pending } : {}),
+    ...(findOrderTraits(order)?.isReliable !== false && measures.pending
+      ? { undelivered: measures.pending }
+      : {}),
     duplicated: measures.duplicated,
     properties: Object.fromEntries(
       (hasViews ? PROMISED_PROPERTIES : REPORTED_PROPERTIES).map((property) => [

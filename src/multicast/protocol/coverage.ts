@@ -1,6 +1,7 @@
 /** Coverage points that simulation campaigns of ordered multicast must reach. */
 
 import { CoveragePoint } from "../../base/coverage.ts";
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { Order } from "../../base/process.ts";
 
 /** Points in the transport, which all orders use. */
@@ -53,7 +54,6 @@ export const ORDER_COVERAGE = {
     tooOld: new CoveragePoint("a message arrived so late that it was dropped as a duplicate"),
     evicted: new CoveragePoint("an incomplete message was evicted by later ones"),
   },
-  fifo: {},
 } as const satisfies Readonly<Record<string, Readonly<Record<string, CoveragePoint>>>>;
 
 /**
@@ -62,12 +62,15 @@ export const ORDER_COVERAGE = {
  */
 export function requiredCoverage(order: Order): CoveragePoint[] {
   const { windowShrunk, ...commonPoints } = TRANSPORT_COVERAGE;
+  const { isReliable, isTotal, hasClock, hasVectorClock, hasSequencer } = ORDER_TRAITS[order];
   return [
     ...Object.values(commonPoints),
-    ...(order === "none" ? [] : [windowShrunk, BUFFER_COVERAGE.reorderLimitExceeded]),
-    ...(order === "none" || order === "fifo"
-      ? []
-      : [BUFFER_COVERAGE.bufferFull, BUFFER_COVERAGE.resumed]),
-    ...Object.values(ORDER_COVERAGE[order]),
+    ...(isReliable
+      ? [windowShrunk, BUFFER_COVERAGE.reorderLimitExceeded]
+      : Object.values(ORDER_COVERAGE.none)),
+    ...(isTotal || hasVectorClock ? [BUFFER_COVERAGE.bufferFull, BUFFER_COVERAGE.resumed] : []),
+    ...(hasVectorClock ? Object.values(ORDER_COVERAGE.causal) : []),
+    ...(hasClock ? Object.values(ORDER_COVERAGE.lamport) : []),
+    ...(hasSequencer ? Object.values(ORDER_COVERAGE.sequencer) : []),
   ];
 }

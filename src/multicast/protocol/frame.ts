@@ -5,6 +5,7 @@
  * recipient must read the frame before returning, and may keep only the payloads.
  */
 
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 
 export const FrameKind = {
@@ -64,7 +65,8 @@ export const SEGMENT_OVERHEAD_BYTES = 16;
 
 /** The highest segment kind allowed in this order. */
 export function highestSegmentKind(order: Order): number {
-  return order === "causal" || order === "sequencer" ? SegmentKind.order : SegmentKind.stop;
+  const { hasVectorClock, hasSequencer } = ORDER_TRAITS[order];
+  return hasVectorClock || hasSequencer ? SegmentKind.order : SegmentKind.stop;
 }
 
 /** The size of an encoded stream position; see `positions.ts`. */

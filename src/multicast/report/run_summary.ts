@@ -1,5 +1,7 @@
 /** Summarizes the findings of a comparison in a few sentences. */
 
+import { findOrderTexts } from "../../base/order_texts.ts";
+import { findOrderTraits } from "../../base/order_traits.ts";
 import { formatInteger } from "../../base/plural.ts";
 import { propertyTitle } from "../../base/property_title.ts";
 import {
@@ -83,7 +85,7 @@ function describeDisorder(run: RunSummary): string {
     ...(undelivered > 0 ? [describePending(undelivered)] : []),
   ];
   const reasons = [...shortfalls, ...explainDisorder(run)].join(", and ");
-  return `${SENTENCE_STARTS.get(title) ?? `With ${title}`}, ${
+  return `${findOrderTexts(title)?.disorder?.opening ?? `With ${title}`}, ${
     describeComparedProcesses(run)
   } disagreed in ` +
     `${roundsText}${reasons === "" ? "" : `: ${reasons}`}.`;
@@ -112,30 +114,11 @@ function explainDisorder(run: RunSummary): string[] {
     return ["what was delivered came in the same order everywhere"];
   }
   if (promisedProperties(run).some((property) => properties[property] === "violated")) return [];
-  switch (order) {
-    case "none":
-      return ["each process delivered the messages in its own order"];
-    case "fifo":
-      return [
-        "each sender's messages came in order, but messages from different senders didn't" +
-        (properties.causal === "violated" ? ", and an answer even came before its question" : ""),
-      ];
-    case "causal":
-      return [
-        "messages came after everything that they may depend on, but those that don't depend on each " +
-        "other came in any order",
-      ];
-    default:
-      return [];
-  }
+  const cause = findOrderTexts(order)?.disorder?.cause;
+  if (cause === undefined) return [];
+  const isAnswerEarly = findOrderTraits(order)?.isReliable && properties.causal === "violated";
+  return [isAnswerEarly ? `${cause}, and an answer even came before its question` : cause];
 }
-
-/** The opening words of a sentence about a run, by run title. */
-const SENTENCE_STARTS: ReadonlyMap<string, string> = new Map([
-  ["none", "Without coordination (none)"],
-  ["fifo", "With fifo"],
-  ["causal", "With vector clocks (causal)"],
-]);
 
 /** Returns one sentence for all runs of the same size that delivered in a total order. */
 function describeOrder(runs: readonly RunSummary[]): string[] {
@@ -163,7 +146,9 @@ function describeOrderingCost(runs: readonly RunSummary[]): string[] {
   if (slowerRuns.length === 0) return [];
   const describeLatency = (run: RunSummary) =>
     `${formatMs(run.latencyMs!.p50)} with ${formatRunTitle(run)}`;
-  const reasons = new Set(slowerRuns.flatMap(({ order }) => LATENCY_CAUSES.get(order) ?? []));
+  const reasons = new Set(
+    slowerRuns.flatMap(({ order }) => findOrderTexts(order)?.latencyCause ?? []),
+  );
   return [
     `That is the price of order: median latency was ${
       formatList(slowerRuns.map(describeLatency))
@@ -185,15 +170,6 @@ function describeLatencyCoverage(run: RunSummary): string[] {
     `messages that ${receivers} delivered.`,
   ];
 }
-
-const LATENCY_CAUSES: ReadonlyMap<string, string> = new Map([
-  [
-    "lamport",
-    "lamport waits until no earlier message can arrive, and until everybody is known to have the " +
-    "message.",
-  ],
-  ["sequencer", "sequencer waits for the decision of one process on every message."],
-]);
 
 function describeComparedProcesses({ peers, views }: RunSummary): string {
   if (views !== undefined) return `those ${IN_GROUP_AT_END}`;

@@ -3,6 +3,7 @@
  * from the run itself: its observed delays, its faults, and the round trips that its load needs.
  */
 
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { Millis } from "../../base/process.ts";
 import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
@@ -70,7 +71,7 @@ export class FaultFreeTracker {
     const crashDetectionMs = crashes > 0 && silentCrashRate > 0 ? NEW_MEMBER_GRACE_MS : 0;
     const maxDeliveryMs = RETRY_ALLOWANCE_MS + crashDetectionMs + estimateTransferMs(options) +
       roundTripMs * (RECOVERY_ROUND_TRIPS + estimateRoundTrips(options));
-    const finalWaitMs = options.order === "none" ? FINAL_WAIT_MS : 0;
+    const finalWaitMs = !ORDER_TRAITS[options.order].isReliable ? FINAL_WAIT_MS : 0;
     // Without a workload, the first multicast is a planned one.
     const firstPauseMs = options.messages > 0 ? options.intervalMaxMs : earliestStopMs(options);
     return {

@@ -4,6 +4,7 @@
  */
 
 import type { IntervalFault, PlannedPartition, PointFault } from "../../base/fault_plan.ts";
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import {
@@ -42,7 +43,7 @@ export function resolveMembershipOptions(
     ...Object.fromEntries(overrides),
     ...resolvePlan(run),
   };
-  if (resolved.failureTimeoutMs !== null && run.order !== "none") return resolved;
+  if (resolved.failureTimeoutMs !== null && ORDER_TRAITS[run.order].isReliable) return resolved;
   return {
     ...resolved,
     failureTimeoutMs: null,

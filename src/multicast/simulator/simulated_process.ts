@@ -5,6 +5,7 @@
 
 import { assert } from "../../base/assert.ts";
 import type { PointFault } from "../../base/fault_plan.ts";
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { Journal } from "../../history/journal.ts";
@@ -365,7 +366,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
     this.#options.time.addToTrace(sender * this.#options.size + this.#self);
     this.#options.time.addToTrace(seq);
     this.#options.time.addToTrace(time);
-    if (this.#options.order === "none") this.#deliveredKeys.add(`${sender}:${seq}`);
+    if (!ORDER_TRAITS[this.#options.order].isReliable) this.#deliveredKeys.add(`${sender}:${seq}`);
     if (!isExpectedPayload(sender, seq, this.#options.payloadBytes, payload)) {
       this.firstCorruptedMessage ??= `${sender}:${seq}`;
     }

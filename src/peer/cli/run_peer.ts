@@ -1,6 +1,7 @@
 /** Runs `mpcomm peer`. */
 
 import { type Address, formatAddress } from "../../base/address.ts";
+import { findOrderTraits } from "../../base/order_traits.ts";
 import { inputError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import { nameList } from "../../cli/quote.ts";
@@ -264,7 +265,9 @@ const DEPARTURE_REASONS = {
 } as const;
 
 function describeCompletion(order: string): string {
-  return order === "none" ? "The run has ended" : "Every process has delivered everything";
+  return findOrderTraits(order)?.isReliable === false
+    ? "The run has ended"
+    : "Every process has delivered everything";
 }
 
 function reportRegistration(state: RegistrationState, terminal: Terminal): void {

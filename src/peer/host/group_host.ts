@@ -1,6 +1,7 @@
 /** Runs the group protocol for one process in one run, on a real socket and a real clock. */
 
 import { isLoopback } from "../../base/address.ts";
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../base/process.ts";
 import { sum } from "../../base/sum.ts";
 import { DeliveryDigest } from "../../history/delivery_digest.ts";
@@ -167,7 +168,8 @@ export class GroupHost {
     this.#options = options;
     this.#socket = socket;
     this.#initialCounts = { ...socket.counts };
-    this.#hasViewChanges = options.failureTimeoutMs !== undefined && order !== "none" && log;
+    this.#hasViewChanges = options.failureTimeoutMs !== undefined &&
+      ORDER_TRAITS[order].isReliable && log;
     this.#isWaitingForStop = this.#hasViewChanges && options.stays === true;
     this.#links = new MemberLinks(
       {
@@ -193,7 +195,9 @@ export class GroupHost {
     });
     this.#payloads = new Payloads(payloadBytes);
     this.#workload = new Workload(options, workloadRandom(seed, self));
-    if (order === "none" && options.outstanding !== null) this.#nextRttProbeAt = -Infinity;
+    if (!ORDER_TRAITS[order].isReliable && options.outstanding !== null) {
+      this.#nextRttProbeAt = -Infinity;
+    }
     // Reserve two events per message, because this process receives and delivers each one.
     this.journal = log ? Journal.withCapacity(self, 2 * size * options.messages) : null;
     this.digest = log ? null : new DeliveryDigest(self, size);

@@ -4,6 +4,7 @@
  */
 
 import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import { isThrottled } from "../../base/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
@@ -526,7 +527,7 @@ export class PeerHost implements DatagramHandler {
  * acknowledgements to measure paths with.
  */
 function buildPathReport({ host, order }: CurrentRun): { paths?: readonly ReportedPath[] } {
-  if (order === "none") return {};
+  if (!ORDER_TRAITS[order].isReliable) return {};
   return {
     paths: host.paths.map(({ to: { id: to }, path }) => {
       // Lost retransmissions count too, so the rate can exceed 1.

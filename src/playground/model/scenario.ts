@@ -7,6 +7,7 @@ import { formatMessage } from "@optique/core/message";
 import type { ValueParser } from "@optique/core/valueparser";
 import { type IntervalFault, processesOf } from "../../base/fault_plan.ts";
 import { GRAPH_SHAPES, type GraphShape } from "../../base/graph_shape.ts";
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import { type Order, ORDERS } from "../../base/process.ts";
 import { quote } from "../../cli/quote.ts";
 import { checkProcessesExist } from "../../cli/values/fault_plan.ts";
@@ -193,9 +194,10 @@ function checkActions(scenario: Scenario): void {
   if (offlinePlan.length > 0 && !hasCoordinator) {
     throw new RangeError("Only the participants of persistent multicast can go offline");
   }
-  if (scene === "order" && restartPlan.length > 0 && [order, comparedOrder].includes("none")) {
+  const bestEffort = [order, comparedOrder ?? order].find((name) => !ORDER_TRAITS[name].isReliable);
+  if (scene === "order" && restartPlan.length > 0 && bestEffort !== undefined) {
     throw new RangeError(
-      "The order none has a fixed membership, so a run with a restart needs another order",
+      `The order ${bestEffort} has a fixed membership, so a run with a restart needs another order`,
     );
   }
 }

@@ -1,6 +1,7 @@
 /** The controls that change the scenario as a whole. */
 
 import { GRAPH_SHAPES } from "../../base/graph_shape.ts";
+import { ORDER_TEXTS } from "../../base/order_texts.ts";
 import { type Order, ORDERS } from "../../base/process.ts";
 import { h, sectionElement } from "../../report/page/elements.ts";
 import {
@@ -17,14 +18,6 @@ import { button, dropdown, onScenario, replaceControls } from "./widgets.ts";
 
 const LOSS_RATES = [0, 0.01, 0.05, 0.1, 0.2, 0.3, 0.5];
 
-const ORDER_DESCRIPTIONS: Readonly<Record<Order, string>> = {
-  none: "Deliver on receipt, and never retransmit",
-  fifo: "Deliver each sender's messages in the order of sending",
-  causal: "Deliver a message after everything that its sender had seen",
-  lamport: "One order for all, by logical timestamps",
-  sequencer: "One order for all, which one process assigns",
-};
-
 function toOptions(values: readonly (string | number)[]): [string, string][] {
   return values.map((value) => [String(value), String(value)]);
 }
@@ -35,7 +28,7 @@ export function orderSwitch(player: Player): HTMLElement {
     const buttons = ORDERS.map((order) =>
       h("button", {
         type: "button",
-        title: ORDER_DESCRIPTIONS[order],
+        title: ORDER_TEXTS[order].summary,
         "aria-pressed": String(order === scenario.order),
         onclick: () => player.change({ order }),
       }, order)

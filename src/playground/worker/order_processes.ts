@@ -1,5 +1,6 @@
 /** Describes the processes of ordered multicast, from the state of their protocol objects. */
 
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import { DELIVER, type Journal } from "../../history/journal.ts";
 import { SegmentKind } from "../../multicast/protocol/frame.ts";
@@ -71,12 +72,13 @@ function describeDetails(
   const deliveredCounts = ids.map((id) => countDelivered(journal, id));
   const held = listHeldMessages(state, ids, deliveredCounts);
   const early = listEarlyMessages(journal.process, state, view, decoder);
+  const { hasClock, hasVectorClock, isReliable } = ORDER_TRAITS[order];
   const facts: [string, string][] = [];
-  if (order === "lamport") facts.push(["clock", String(state.time)]);
-  if (order === "causal") facts.push(["vector clock", deliveredCounts.join(" ")]);
-  if (order !== "none") facts.push([`view ${view.number}`, ids.map((id) => `p${id}`).join(" ")]);
+  if (hasClock) facts.push(["clock", String(state.time)]);
+  if (hasVectorClock) facts.push(["vector clock", deliveredCounts.join(" ")]);
+  if (isReliable) facts.push([`view ${view.number}`, ids.map((id) => `p${id}`).join(" ")]);
   const role = group.sequencer?.id === journal.process ? "sequencer" : null;
-  const badge = order === "lamport" ? `clock ${state.time}` : role;
+  const badge = hasClock ? `clock ${state.time}` : role;
   const details = { badge, facts, queue: [...held, ...early] };
   if (group.hasNoQuorum) {
     return { ...details, badge: "no quorum", note: "blocked: it can't reach a majority" };
@@ -88,7 +90,7 @@ function describeDetails(
     return { ...details, note: `waiting for an earlier message of p${sender}` };
   }
   if (!group.isReady) return { ...details, note: "connecting to the other members" };
-  return { ...details, note: order === "none" ? "delivers on receipt" : null };
+  return { ...details, note: isReliable ? null : "delivers on receipt" };
 }
 
 /** Each sender's held messages follow its delivered ones without a gap. */

@@ -1,5 +1,6 @@
 /** Labels the datagrams of ordered multicast, by decoding them as they are sent. */
 
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { TracedFault } from "../../history/network_trace.ts";
 import { FrameKind, SegmentKind } from "../../multicast/protocol/frame.ts";
@@ -45,7 +46,7 @@ export class TransmissionRecorder implements GroupObserver {
   ) {
     this.decoder = new PieceDecoder(order, processes);
     this.#order = order;
-    this.#labelsAcks = order === "lamport" && processes <= MAX_PROCESSES_WITH_ACK_LABELS;
+    this.#labelsAcks = ORDER_TRAITS[order].hasClock && processes <= MAX_PROCESSES_WITH_ACK_LABELS;
     this.#machineOf = machineOf;
   }
 
@@ -86,7 +87,7 @@ export class TransmissionRecorder implements GroupObserver {
     const [first] = pieces;
     if (first !== undefined) {
       const ids = pieces.map(({ sender, seq }) => `${sender}:${seq}`);
-      const timestamp = this.#order === "lamport" ? ` t=${frame.timestamps[0]}` : "";
+      const timestamp = ORDER_TRAITS[this.#order].hasClock ? ` t=${frame.timestamps[0]}` : "";
       const [firstSentAt] = ids.map((id) => this.#firstSendTimes.getOrInsert(id, now));
       const suffix = firstSentAt === now ? timestamp : " again";
       const text = ids.length === 1 ? `${ids[0]}${suffix}` : `${ids[0]} +${ids.length - 1}`;

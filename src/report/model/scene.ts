@@ -1,5 +1,7 @@
 /** The data from which a diagram is drawn, independent of the viewport. */
 
+import { findOrderTexts } from "../../base/order_texts.ts";
+import { findOrderTraits } from "../../base/order_traits.ts";
 import { hasMembershipChange, isPropertyRequired } from "../checked_properties.ts";
 import { type EventColumns, MULTICAST } from "../event_columns.ts";
 import type { MulticastRunReport } from "../report_data.ts";
@@ -67,9 +69,9 @@ export function createScene(report: MulticastRunReport, events: EventColumns): S
     names,
     sharesClock,
     extent,
-    hasTimestamps: report.summary.order === "lamport" &&
+    hasTimestamps: findOrderTraits(report.summary.order)?.hasClock === true &&
       events.time.some((time, event) => events.kind[event] === MULTICAST && !Number.isNaN(time)),
-    unloggedCauses: UNLOGGED_CAUSES.get(report.summary.order) ?? null,
+    unloggedCauses: findOrderTexts(report.summary.order)?.unloggedCauses ?? null,
     axes: { order: buildOrderAxis(index, isVisible, stallGaps(group)), time: timeAxis },
     shownEvents: Int32Array.from(events.kind, (_, event) => event).filter(isVisible),
     opensAtViewChange,
@@ -110,15 +112,6 @@ function stallGaps(group: GroupHistory | null): ReadonlyMap<number, number> {
   const stallEvents = group?.views.map(({ stallEvent }) => stallEvent) ?? [];
   return new Map(stallEvents.filter((event) => event !== NONE).map((e) => [e, STALL_COLUMNS]));
 }
-
-/**
- * For each ordering protocol, the causes of deliveries that the logs don't record. Causal order has
- * none, because a vector clock travels with its message.
- */
-const UNLOGGED_CAUSES: ReadonlyMap<string, string> = new Map([
-  ["lamport", "the acknowledgements and clocks"],
-  ["sequencer", "the sequencer's ordering messages"],
-]);
 
 function runExtent({ log, summary }: MulticastRunReport, index: EventIndex): RunExtent {
   if (log !== null && index.length < log.total) return "part";

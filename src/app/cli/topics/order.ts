@@ -1,5 +1,6 @@
 /** `mpcomm help order`. */
 
+import { ORDER_TEXTS } from "../../../base/order_texts.ts";
 import { ORDERS } from "../../../base/process.ts";
 import { examples, heading, items, papers, paragraph } from "../../../cli/topics/topic.ts";
 import { promised } from "../../../multicast/checkers/check_run.ts";
@@ -43,46 +44,10 @@ export const blocks = [
       "senders: 0:7 is message 7 of process 0.",
   ),
   heading("What a delivery waits for"),
-  items(
-    [
-      "none",
-      "Nothing. As with plain UDP, a datagram is delivered when it arrives, and a lost one stays " +
-      "lost.",
-    ],
-    ["fifo", "Earlier messages from the same sender."],
-    [
-      "causal",
-      "Everything its sender had delivered before sending it: vector clocks travel with the " +
-      "messages.",
-    ],
-    [
-      "lamport",
-      "An acknowledgement with a later timestamp from every member: up to two delays of the " +
-      "slowest link. Every process acknowledges to all others, which takes more datagrams.",
-    ],
-    [
-      "sequencer",
-      "The message, the position that the sequencer assigns to it, and enough members having " +
-      "both to survive a crash. The sequencer's location matters. It is process 0, unless " +
-      "--sequencer names another, or is 'auto' to choose by measured round trips.",
-    ],
-  ),
+  items(...ORDERS.map((order) => [order, ORDER_TEXTS[order].waitsFor] as const)),
   heading("What is not guaranteed"),
   items(
-    ["none", "Delivery or order: it is plain UDP."],
-    [
-      "fifo",
-      "Order between senders: an answer may arrive before its question.",
-    ],
-    ["causal", "Order between concurrent messages."],
-    [
-      "sequencer",
-      "Progress without the sequencer: if it fails, the others wait until a new one takes over.",
-    ],
-    [
-      "lamport",
-      "Progress while a member is silent: the others wait until it returns or is excluded.",
-    ],
+    ...ORDERS.map((order) => [order, ORDER_TEXTS[order].notGuaranteed] as const),
     [
       "all",
       "Progress without a majority. A minority delivers nothing incorrect, but it waits, and " +

@@ -7,6 +7,7 @@
  */
 
 import { type Address, formatAddress, unmapHost } from "../../../base/address.ts";
+import { DURABLE_ORDER } from "../../../base/order_traits.ts";
 import type { Millis } from "../../../base/process.ts";
 import { choosePathHints, replyToProbe } from "../../../multicast/host/datagram_paths.ts";
 import type { GroupStats, GroupTraffic } from "../../../multicast/host/group_traffic.ts";
@@ -261,7 +262,7 @@ export class DurableHost implements DatagramHandler {
       isEmulated: link !== undefined,
     });
     const network = this.#network = new GroupNetwork({
-      order: "lamport",
+      order: DURABLE_ORDER,
       maxDatagramBytes: pathHints.datagramBytes,
       send: (to, datagram, isForAll, mayBatch) =>
         this.#sender.send(this.#addressOf(to), datagram, isForAll, mayBatch),

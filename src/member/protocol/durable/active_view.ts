@@ -15,6 +15,7 @@
 
 import { Backoff } from "../../../base/backoff.ts";
 import { BumpAllocator } from "../../../base/bump_allocator.ts";
+import { DURABLE_ORDER } from "../../../base/order_traits.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { PathHints } from "../../../multicast/protocol/discovery/named_group_options.ts";
 import type { FrameOutbox } from "../../../multicast/protocol/frame.ts";
@@ -68,7 +69,7 @@ export class ActiveView {
     const allocator = new BumpAllocator();
     const size = view.members.length;
     this.process = new GroupProcess(
-      { ...pathHints, self: this.#self, size, order: "lamport", fragmentBytes },
+      { ...pathHints, self: this.#self, size, order: DURABLE_ORDER, fragmentBytes },
       {
         send: (to, frame) => frames.send(to, frame),
         multicast: (frame) => frames.multicast(frame),

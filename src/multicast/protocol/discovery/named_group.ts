@@ -16,6 +16,7 @@
  * The host calls `tick` at the end of each event loop turn in which it called any other method.
  */
 
+import { ORDER_TRAITS } from "../../../base/order_traits.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Frame } from "../frame.ts";
 import { SendQueue } from "../send_queue.ts";
@@ -480,7 +481,7 @@ export class NamedGroup {
     // member has a message before it is delivered. The same holds in a group of two.
     const { preventsSplitBrain, order } = this.#options;
     const previousSize = this.#roster.members.length;
-    const isLosingHalfSafe = order === "lamport" || previousSize === 2;
+    const isLosingHalfSafe = ORDER_TRAITS[order].heldBy === "all" || previousSize === 2;
     if (
       preventsSplitBrain &&
       (2 * lostNames.length > previousSize ||

@@ -4,6 +4,7 @@
  */
 
 import { indicesWhere } from "../../../base/indices.ts";
+import { ORDER_TRAITS } from "../../../base/order_traits.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import { type Frame, FrameKind, type FrameOutbox, type GroupOutbox } from "../frame.ts";
 import { GroupProcess } from "../group_process.ts";
@@ -170,7 +171,7 @@ export class ViewProcess implements GroupOutbox {
         // Admit no joiners during a state transfer, since each view change restarts it.
         const allHaveState = [...promises.values()].every(({ hasState }) => hasState);
         const joiners = allHaveState ? joinRequests.admissibleJoiners(promisers, this.#now) : [];
-        const chooseCut = order === "lamport" ? Math.min : Math.max;
+        const chooseCut = ORDER_TRAITS[order].heldBy === "all" ? Math.min : Math.max;
         const departures = {
           leaving: [...this.#leavingMembers].filter((p) => p !== self || !this.#areAllLeaving),
           hasCrashed: (p: ProcessId) => this.#detector.hasCrashed(p),
@@ -183,7 +184,8 @@ export class ViewProcess implements GroupOutbox {
       fetchUpToCut: (successor, sources, fetchTime) => {
         // In Lamport order all staying members already have the segments up to the cut, so a
         // leaving coordinator needn't fetch them.
-        const needsCut = order !== "lamport" || this.#stayingMembers(successor).includes(self);
+        const needsCut = ORDER_TRAITS[order].heldBy !== "all" ||
+          this.#stayingMembers(successor).includes(self);
         return !needsCut || this.#fetchUpToCut(successor, sources, fetchTime);
       },
       mayContinue: (survivors) => mayContinue(this.#describeMinority(survivors)),
