@@ -28,7 +28,9 @@ import {
   readSeq,
   writeKind,
 } from "./program_message.ts";
+import { ProgramQueue } from "./program_queue.ts";
 import { ReplicaLog, type ReplicaState, type Snapshot } from "./replica_log.ts";
+import { SnapshotRequests } from "./snapshot_requests.ts";
 
 /** A joiner that receives no part of the state for this long looks for another group. */
 const STATE_TIMEOUT_MS: Millis = 60_000;
@@ -114,21 +116,10 @@ export interface ProgramGroupOptions extends
 
 export class ProgramGroup extends NamedGroup {
   readonly #replica: Replica;
-  /** From `#nextIndex` on, the program's messages that haven't been passed to `multicast` yet. */
-  #queue: {
-    readonly programSeq: number;
-    readonly isText: boolean;
-    readonly content: Uint8Array;
-  }[] = [];
-  #nextIndex = 0;
-  #queuedBytes = 0;
-  /**
-   * The number of messages that the program has submitted, and the `programSeq` of the latest
-   * message passed to `multicast`.
-   */
-  #submittedCount = 0;
+  /** A message is settled once it is passed to `multicast`, which resends it if necessary. */
+  readonly #queue: ProgramQueue;
+  /** The `programSeq` of the latest message passed to `multicast`. */
   #lastMulticastProgramSeq = 0;
-  #isLeaving = false;
   #hasRefusedBootstrap = false;
 
   /** While this is set, the program's messages stay in the queue. The other members are not affected. */
@@ -154,14 +145,15 @@ export class ProgramGroup extends NamedGroup {
       now,
     );
     this.#replica = replica;
+    this.#queue = new ProgramQueue(replica.callStamps);
   }
 
   get queuedBytes(): number {
-    return this.#queuedBytes;
+    return this.#queue.waitingBytes;
   }
 
   get queuedCount(): number {
-    return this.#queue.length - this.#nextIndex;
+    return this.#queue.waitingCount;
   }
 
   /** The size of the messages that are kept for joiners. */
@@ -210,7 +202,7 @@ export class ProgramGroup extends NamedGroup {
 
   /** The number of messages that the program has submitted, including rejected ones. */
   get submittedCount(): number {
-    return this.#submittedCount;
+    return this.#queue.submittedCount;
   }
 
   /** Whether the program has to provide a snapshot before it can send more. */
@@ -252,10 +244,7 @@ export class ProgramGroup extends NamedGroup {
    * @throws {Error} This process is leaving.
    */
   submit(isText: boolean, content: Uint8Array): void {
-    if (this.#isLeaving) throw new Error("A member that is leaving can't send anything");
-    this.#queue.push({ programSeq: ++this.#submittedCount, isText, content });
-    this.#queuedBytes += content.length;
-    this.#replica.callStamps?.submit(this.#submittedCount, content);
+    this.#queue.submit(isText, content);
   }
 
   /**
@@ -263,16 +252,12 @@ export class ProgramGroup extends NamedGroup {
    * submit.
    */
   skipSeq(): void {
-    this.#submittedCount++;
+    this.#queue.skip();
   }
 
   /** Drops the queued messages, and returns how many there were. */
   discardQueue(): number {
-    const { queuedCount } = this;
-    this.#queue = [];
-    this.#nextIndex = 0;
-    this.#queuedBytes = 0;
-    return queuedCount;
+    return this.#queue.discardWaiting();
   }
 
   /**
@@ -286,7 +271,7 @@ export class ProgramGroup extends NamedGroup {
 
   /** Records that the program's snapshot was malformed. Returns whether one had been requested. */
   rejectSnapshot(): boolean {
-    return this.#replica.rejectSnapshot();
+    return this.#replica.requests.reject();
   }
 
   /** Requests a snapshot again, after a malformed one. */
@@ -318,7 +303,7 @@ export class ProgramGroup extends NamedGroup {
   }
 
   override leave(): void {
-    this.#isLeaving = true; // The queued messages are sent first.
+    this.#queue.isClosed = true; // The queued messages are sent first.
   }
 
   override tick(now: Millis): void {
@@ -328,23 +313,19 @@ export class ProgramGroup extends NamedGroup {
       replica.isStarting = replica.callStamps?.isStarting(now) ?? false;
     }
     while (this.#canMulticastNext && this.unsentBytes < MAX_UNSENT_BYTES) {
-      const { programSeq, isText, content } = this.#queue[this.#nextIndex++]!;
-      this.#queuedBytes -= content.length;
+      const { programSeq, isText, content } = this.#queue.take();
       this.#lastMulticastProgramSeq = programSeq;
       this.#multicast(isText ? MessageKind.text : MessageKind.bytes, content);
     }
-    if (2 * this.#nextIndex > this.#queue.length) {
-      this.#queue = this.#queue.slice(this.#nextIndex);
-      this.#nextIndex = 0;
-    }
-    if (this.#isLeaving && this.#queue.length === 0) super.leave();
+    this.#queue.settle(this.#lastMulticastProgramSeq);
+    if (this.#queue.isClosed && this.queuedCount === 0) super.leave();
     super.tick(now);
   }
 
   /** Whether the next queued message may be multicast. */
   get #canMulticastNext(): boolean {
     const { laggingIds, needsSnapshot, hasConflict } = this.#replica;
-    return this.#nextIndex < this.#queue.length && !needsSnapshot && !hasConflict &&
+    return this.queuedCount > 0 && !needsSnapshot && !hasConflict &&
       !this.isSendingPaused &&
       (laggingIds.size === 0 || this.laggingNames.length === 0);
   }
@@ -362,7 +343,7 @@ export class ProgramGroup extends NamedGroup {
   }
 
   #sendFlowControl(kind: number): void {
-    const hasStartedLeaving = this.#isLeaving && this.#queue.length === 0;
+    const hasStartedLeaving = this.#queue.isClosed && this.queuedCount === 0;
     if (!hasStartedLeaving && !this.#replica.hasConflict) this.#multicast(kind, EMPTY_CONTENT);
   }
 
@@ -383,14 +364,6 @@ class Replica implements Application {
   readonly #log: ReplicaLog;
   readonly #minSnapshotThresholdBytes: number;
   /**
-   * The log position of each pending snapshot request. An entry is null if a state has been
-   * restored since the request.
-   */
-  #snapshotRequests: (ReturnType<ReplicaLog["mark"]> | null)[] = [];
-  #areRequestsSuspended = false;
-  /** The log's size when the oldest pending snapshot was first requested. */
-  #logBytesAtRequest = Infinity;
-  /**
    * Staggers the thresholds of a group's members, so that their programs don't all take snapshots
    * at the same time.
    */
@@ -403,6 +376,8 @@ class Replica implements Application {
   readonly laggingIds = new Set<number>();
   /** The IDs of the members whose messages have been delivered in the current view. */
   readonly sendersInView = new Set<number>();
+  /** A request's log position is null if a state has been restored since. */
+  readonly requests: SnapshotRequests<{ mark: ReturnType<ReplicaLog["mark"]> | null }>;
   readonly callStamps: CallStamps | undefined;
   /** Whether the next state is the process's first, and counts as older than its calls. */
   isStarting = true;
@@ -423,6 +398,7 @@ class Replica implements Application {
     this.#selfId = self.id;
     this.#codec = codec;
     this.#program = program;
+    this.requests = new SnapshotRequests(OVERDUE_LOG_FACTOR * logBytes);
     this.callStamps = program.callListener && new CallStamps(program.callListener);
     this.#log = new ReplicaLog(ORDER_TRAITS[order].isTotal, keepsLog);
     this.#staggerFactor = 1 + self.id % 100 / 100;
@@ -459,8 +435,7 @@ class Replica implements Application {
   }
 
   get isSnapshotOverdue(): boolean {
-    return this.#log.lengthBytes - this.#logBytesAtRequest >=
-      OVERDUE_LOG_FACTOR * this.#minSnapshotThresholdBytes;
+    return this.requests.isOverdue(this.#log.lengthBytes);
   }
 
   get #snapshotThresholdBytes(): number {
@@ -484,22 +459,13 @@ class Replica implements Application {
   }
 
   compact(snapshot: Snapshot): void {
-    const mark = this.#snapshotRequests.shift();
-    if (mark === undefined) throw new Error("no snapshot was wanted");
+    const { mark } = this.requests.accept();
     if (mark !== null) this.#log.compact(snapshot, mark);
-    this.#logBytesAtRequest = Infinity;
     this.#requestSnapshotIfDue();
   }
 
-  rejectSnapshot(): boolean {
-    if (this.#snapshotRequests.length === 0) return false;
-    this.#snapshotRequests.shift();
-    this.#areRequestsSuspended = true;
-    return true;
-  }
-
   requestSnapshot(): void {
-    this.#areRequestsSuspended = false;
+    this.requests.resume();
     this.#requestSnapshotIfDue();
   }
 
@@ -517,10 +483,8 @@ class Replica implements Application {
         state,
         this.#selfId,
       );
-    this.#snapshotRequests = this.#snapshotRequests.map(() => null);
-    if (this.#logBytesAtRequest < Infinity) {
-      this.#logBytesAtRequest = Math.min(this.#logBytesAtRequest, this.#log.lengthBytes);
-    }
+    if (this.requests.pending !== null) this.requests.pending.mark = null;
+    this.requests.rebase(this.#log.lengthBytes);
     this.hasConflict ||= divergence !== null;
     if (divergence !== null) {
       return {
@@ -556,10 +520,9 @@ class Replica implements Application {
   }
 
   #requestSnapshotIfDue(): void {
-    if (this.#snapshotRequests.length > 0 || this.#areRequestsSuspended || this.hasConflict) return;
+    if (!this.requests.mayRequest || this.hasConflict) return;
     if (this.#log.lengthBytes < this.#snapshotThresholdBytes) return;
-    this.#snapshotRequests.push(this.#log.mark());
-    this.#logBytesAtRequest = Math.min(this.#logBytesAtRequest, this.#log.lengthBytes);
+    this.requests.add({ mark: this.#log.mark() }, this.#log.lengthBytes);
     this.#program.requestSnapshot();
   }
 

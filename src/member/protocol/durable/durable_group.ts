@@ -3,7 +3,8 @@
  * every member of a view, and every view is a majority of the roster. So any majority resumes by
  * itself, with everything that any program has read.
  *
- * `ActiveView` orders and stores messages, `Membership` replaces views, `ProgramFeed` delivers the
+ * `ActiveView` orders and stores messages, `AckMonitor` watches its members, and `Membership`
+ * replaces views. `ProgramSession` takes the program from one to the next, `ProgramFeed` delivers the
  * log, `LogProvider` serves it to others, and `ReplicaComparison` checks the programs' states.
  *
  * Methods by role:
@@ -18,8 +19,6 @@
  * `needsCommit`. Any of these methods may throw a `StorageError`, after which none may be called.
  */
 
-import { formatAddress } from "../../../base/address.ts";
-import { Backoff } from "../../../base/backoff.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { GroupStatus } from "../../../multicast/protocol/discovery/group_status.ts";
 import type {
@@ -34,23 +33,23 @@ import {
   type View,
   viewRunNumber,
 } from "../../../multicast/protocol/views/view.ts";
+import { AckMonitor } from "./ack_monitor.ts";
 import { ActiveView } from "./active_view.ts";
-import { isClaimant } from "./admission.ts";
 import type { BackupCursor } from "./backup.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import { DurableLog } from "./durable_log.ts";
-import { EventReporter, type Wait } from "./event_reporter.ts";
+import { EventReporter } from "./event_reporter.ts";
 import { startingState } from "./identity.ts";
 import { LogProvider } from "./log_provider.ts";
 import { type ChangeResult, Membership, type MembershipOptions } from "./membership.ts";
 import type { DurableMessage, FetchReply, FetchRequest, Heartbeat } from "./messages.ts";
-import { OwnMessages } from "./own_messages.ts";
 import {
   type DurableProgram,
   ProgramFeed,
   type SnapshotDigest,
   type SnapshotPurpose,
 } from "./program_feed.ts";
+import { ProgramSession } from "./program_session.ts";
 import { ReplicaComparison } from "./replica_comparison.ts";
 import { type ReplicaVerdict, ReplicaVerdicts } from "./replica_verdicts.ts";
 import { type DurableView, positionAt, type Roster, type RosterChange } from "./roster.ts";
@@ -63,24 +62,11 @@ const DEFAULT_LOG_BYTES = 2 ** 20;
 /** The interval of the checks that aren't urgent: garbage, timeouts and reports. */
 const POLL_INTERVAL_MS: Millis = 100;
 
-/** How often a member stores what the others have stored; see `MemberState.progress`. */
-const PROGRESS_INTERVAL_MS: Millis = 1000;
-
 /** How long a leaving member with undelivered messages waits for a view. */
 const LEAVE_TIMEOUT_MS: Millis = 5000;
 
 /** How long a member with a full log may pause the group while its program reads nothing. */
 const STALL_TIMEOUT_MS: Millis = 60_000;
-
-/** A member that acknowledges nothing for this long, plus the failure timeout, is excluded. */
-const ACK_TIMEOUT_MS: Millis = 5000;
-
-/** A moved member warns once nobody has answered it for this long, plus the failure timeout. */
-const MOVE_WARNING_MS: Millis = 1000;
-
-/** The backoff for admitting it again. Each attempt may stall the group, but a majority may need it. */
-const FIRST_EXCLUSION_MS: Millis = 10_000;
-const MAX_EXCLUSION_MS: Millis = 60_000;
 
 export interface DurableGroupOptions extends MembershipOptions {
   /** This process, with a new random ID. Its incarnation comes from the store. */
@@ -137,29 +123,20 @@ export class DurableGroup {
   readonly #membership: Membership;
   readonly #provider: LogProvider;
   readonly #feed: ProgramFeed;
-  readonly #messages: OwnMessages;
+  readonly #session: ProgramSession;
   readonly #reporter: EventReporter;
   readonly #comparison: ReplicaComparison;
   readonly #verdicts: ReplicaVerdicts;
-  readonly #exclusionBackoff = new Backoff(FIRST_EXCLUSION_MS, MAX_EXCLUSION_MS);
+  readonly #ackMonitor: AckMonitor;
   /** The view in which this process multicasts, and its channel; null between views. */
   #active: ActiveView | null = null;
   #view: View | null = null;
-  /** Whether the program has been told of the active view, and so has everything before it. */
-  #isViewReported = false;
-  #reportedViewNumber = Infinity;
-  /** Whether the program has had no room at some point of its replay in this view. */
-  #hasReplayStalled = false;
   #isLagging = false;
   #laggingNames: readonly string[] = [];
-  #isLeaving = false;
   #leaveStartedAt: Millis = Infinity;
   #pollAt: Millis = -Infinity;
-  #progressAt: Millis = -Infinity;
+  /** When this process was last in a running view, or else when it started. */
   #ranAt: Millis;
-  /** When this process last came out of a pause, during which no acknowledgement could reach it. */
-  #resumedAt: Millis = -Infinity;
-  #stall = { index: 0, since: Infinity };
   #roundTripMs: Millis = 0;
   #retransmittedCount = 0;
 
@@ -189,7 +166,10 @@ export class DurableGroup {
     this.self = { ...self, incarnation: log.state.startCount };
     this.#provider = new LogProvider(log);
     this.#feed = new ProgramFeed(this.self, log, program, logBytes);
-    this.#messages = new OwnMessages(this.self, this.#feed.callStamps);
+    this.#session = new ProgramSession(this.self, log, this.#feed, (view) => {
+      this.#membership.wake();
+      this.#reporter.reportView(view, this.#membership);
+    });
     this.#reporter = new EventReporter((event) => program.onEvent(event));
     this.#membership = factories.makeMembership(options, {
       self: this.self,
@@ -211,6 +191,12 @@ export class DurableGroup {
       makeViewChange: factories.makeViewChange,
       planView: factories.planView,
     }, now);
+    this.#ackMonitor = new AckMonitor({
+      log,
+      membership: this.#membership,
+      failureTimeoutMs: options.failureTimeoutMs,
+      warn: (reason) => this.#reporter.warn(reason),
+    });
     this.#verdicts = new ReplicaVerdicts({
       positionAt: (index) => positionAt(index, log.state.view!.recoveries),
       onDivergence: (divergence) => program.onDivergence?.(divergence),
@@ -248,15 +234,15 @@ export class DurableGroup {
   }
 
   get submittedCount(): number {
-    return this.#messages.submittedCount;
+    return this.#session.queue.submittedCount;
   }
 
   get queuedCount(): number {
-    return this.#messages.waitingCount;
+    return this.#session.queue.waitingCount;
   }
 
   get queuedBytes(): number {
-    return this.#messages.waitingBytes;
+    return this.#session.waitingBytes;
   }
 
   /** The size of the log since the latest snapshot. */
@@ -269,7 +255,7 @@ export class DurableGroup {
   }
 
   get snapshotRequest(): SnapshotPurpose | null {
-    return this.#feed.snapshotRequest;
+    return this.#feed.requests.pending;
   }
 
   get isSnapshotOverdue(): boolean {
@@ -287,7 +273,7 @@ export class DurableGroup {
 
   /** Whether the program is being given stored messages, as fast as it reads them. */
   get isReplaying(): boolean {
-    return !this.#isViewReported && this.#feed.isBehind;
+    return this.#session.isReplaying;
   }
 
   /** The names of the members that have paused the group, in view order. */
@@ -297,7 +283,7 @@ export class DurableGroup {
 
   /** Describes what may have been lost by leaving; null if nothing, or if the process is here. */
   get leaveFailure(): string | null {
-    const count = this.#messages.undeliveredCount;
+    const count = this.#session.queue.unsettledCount;
     if (!this.hasLeft || count === 0) return null;
     const messages = count === 1 ? "1 message" : `${count} messages`;
     return `the member has left while the group wasn't delivering: ${messages} of the program may ` +
@@ -307,7 +293,7 @@ export class DurableGroup {
   get stats(): GroupStats {
     const process = this.#active?.process;
     return {
-      multicastCount: this.#messages.multicastCount,
+      multicastCount: this.#session.queue.takenCount,
       deliveredCount: this.#feed.deliveredCount,
       retransmittedCount: this.#retransmittedCount + (process?.retransmittedCount ?? 0),
       viewNumber: this.#view?.number ?? 0,
@@ -320,7 +306,7 @@ export class DurableGroup {
   }
 
   get status(): GroupStatus {
-    const { names, reason } = this.#wait;
+    const { names, reason } = this.#membership.wait;
     const isWaiting = !this.#active?.isRunning && names.length > 0;
     return {
       state: this.#state,
@@ -349,7 +335,7 @@ export class DurableGroup {
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
   get deadline(): Millis {
     if (this.hasLeft) return Infinity;
-    const mayLeave = this.#isLeaving && this.#messages.undeliveredCount === 0;
+    const mayLeave = this.#isLeaving && this.#session.queue.unsettledCount === 0;
     if (this.#canMulticast || mayLeave || (this.isReplaying && this.#program.hasRoom)) {
       return -Infinity;
     }
@@ -395,23 +381,22 @@ export class DurableGroup {
   // --- Commands
 
   /**
-   * Queues a message of the program for multicast.
+   * Queues a message of the program for multicast. The content must not change afterwards.
    *
    * @throws {Error} This process is leaving.
    */
   submit(isText: boolean, content: Uint8Array): void {
-    if (this.#isLeaving) throw new Error("A member that is leaving can't send anything");
-    this.#messages.submit(isText, content);
+    this.#session.queue.submit(isText, content);
   }
 
   /** Skips the sequence number of a rejected message. */
   skipSeq(): void {
-    this.#messages.skip();
+    this.#session.queue.skip();
   }
 
   /** Drops the queued messages, and returns how many there were. */
   discardQueue(): number {
-    return this.#messages.discardWaiting();
+    return this.#session.queue.discardWaiting();
   }
 
   /**
@@ -427,7 +412,7 @@ export class DurableGroup {
 
   /** Records that the program's snapshot was unusable. Returns whether one had been requested. */
   rejectSnapshot(): boolean {
-    return this.#feed.rejectSnapshot();
+    return this.#feed.requests.reject();
   }
 
   /** Requests a snapshot again, after an unusable one. */
@@ -455,7 +440,7 @@ export class DurableGroup {
 
   /** Leaves once the program's messages are delivered. The member keeps its place in the roster. */
   leave(): void {
-    this.#isLeaving = true;
+    this.#session.queue.isClosed = true;
   }
 
   /** Warns the program and the operator, once for each reason. */
@@ -478,14 +463,14 @@ export class DurableGroup {
 
   tick(now: Millis): void {
     if (this.hasLeft) return;
-    this.#deliver();
+    this.#session.deliver(this.#active);
     if (now >= this.#membership.deadline) {
       this.#membership.tick(now);
       this.#updateLaggingNames();
     }
     if (this.hasLeft) return;
     while (this.#canMulticast) {
-      const entry = this.#messages.take();
+      const entry = this.#session.takeEntry();
       if (entry !== null) this.#active!.process.multicast(entry, now);
     }
     this.#active?.tick(now);
@@ -497,24 +482,22 @@ export class DurableGroup {
   commit(now: Millis): void {
     this.#log.sync();
     if (this.#active?.hasUnacknowledged) this.#active.acknowledge(now);
-    this.#deliver();
+    this.#session.deliver(this.#active);
   }
 
   // --- Private
+
+  get #isLeaving(): boolean {
+    return this.#session.queue.isClosed;
+  }
 
   get #isBlockingGroup(): boolean {
     return this.#isLagging || this.needsSnapshot;
   }
 
   get #canMulticast(): boolean {
-    return this.#isViewReported && this.#messages.waitingCount > 0 && !this.isSendingPaused &&
+    return this.#session.canMulticast && !this.isSendingPaused &&
       this.#laggingNames.length === 0 && this.#active!.process.isWritable;
-  }
-
-  get #wait(): Wait {
-    const { runningPeers, missingNames } = this.#membership;
-    if (runningPeers.length === 0) return { names: missingNames, reason: "unreachable" };
-    return { names: runningPeers.map(({ from }) => from.name).sort(), reason: "admission" };
   }
 
   get #state(): GroupStatus["state"] {
@@ -550,58 +533,21 @@ export class DurableGroup {
       pathHints,
       frames: this.#outbox.open(viewRunNumber(this.#view), members, position),
       send: (to, message) => this.#outbox.send(to, message),
-      onAppend: (entry) => {
-        if (this.#isViewReported) this.#feed.onAppend(entry);
-      },
+      onAppend: (entry) => this.#session.onAppend(entry),
     });
-    this.#hasReplayStalled = false;
-    this.#progressAt = -Infinity;
     this.#provider.release(members.map(({ name }) => name));
   }
 
   #stopView(): void {
     const active = this.#active;
     if (active === null) return;
-    this.#deliver();
-    this.#recordProgress();
+    this.#session.deliver(this.#active);
+    this.#ackMonitor.endView(active);
     this.#outbox.close(viewRunNumber(this.#view!));
     this.#roundTripMs = Math.min(active.process.roundTripMs, this.#options.failureTimeoutMs);
     this.#retransmittedCount += active.process.retransmittedCount;
     this.#active = this.#view = null;
-    this.#isViewReported = false;
-    this.#feed.dropBuffer();
-  }
-
-  /**
-   * Delivers the committed entries. The view is reported at its boundary or, to a program that has
-   * much to replay, once it has caught up. Only then is it known which of the program's messages the
-   * earlier views have delivered, so that the others can be multicast again.
-   */
-  #deliver(): void {
-    const active = this.#active;
-    const feed = this.#feed;
-    const { committedIndex } = this.#log;
-    if (active !== null && !this.#isLeaving) feed.compareAt(active.compareAt);
-    if (active?.isRunning && !this.#isViewReported) {
-      const index = this.#hasReplayStalled ? committedIndex : active.view.baseIndex;
-      if (feed.deliverUpTo(index, true)) this.#reportView(active.view);
-      else {
-        DURABLE_COVERAGE_POINTS.replayStalled.hit();
-        this.#hasReplayStalled = true;
-      }
-    }
-    if (feed.isBehind) feed.deliverUpTo(committedIndex, !this.#isViewReported);
-    this.#messages.settle(feed.lastOwnSeq);
-  }
-
-  #reportView(view: DurableView): void {
-    this.#messages.settle(this.#feed.lastOwnSeq);
-    this.#messages.rewind();
-    if (view.number > this.#reportedViewNumber + 1) this.#feed.callStamps?.rejoin(0);
-    this.#reportedViewNumber = view.number;
-    this.#isViewReported = true;
-    this.#membership.wake();
-    this.#reporter.reportView(view, this.#membership);
+    this.#session.endView();
   }
 
   #updateLaggingNames(): void {
@@ -613,29 +559,24 @@ export class DurableGroup {
   }
 
   #poll(now: Millis): void {
-    const feed = this.#feed;
     const hasMoreGarbage = this.#provider.collectGarbage(
-      feed.snapshotsInUse,
+      this.#feed.snapshotsInUse,
       this.maxLogBytes,
       now,
     );
     this.#pollAt = hasMoreGarbage ? now + 1 : now + POLL_INTERVAL_MS;
     const active = this.#active;
-    if (!active?.isRunning) return this.#reportWait(now);
-    if (now - this.#ranAt > ACK_TIMEOUT_MS / 2) this.#resumedAt = now;
+    if (!active?.isRunning) {
+      this.#membership.warnIfIgnored(now - this.#ranAt);
+      return this.#reporter.reportWait(this.#membership.wait, now);
+    }
+    this.#ackMonitor.poll(active, this.#ranAt, now);
     this.#ranAt = now;
-    this.#excludeUnresponsive(active, now);
     this.#comparison.poll(active, now);
     if (this.needsSnapshot) DURABLE_COVERAGE_POINTS.logFull.hit();
-    if (now >= this.#progressAt) {
-      this.#progressAt = now + PROGRESS_INTERVAL_MS;
-      this.#recordProgress();
-    }
     // A new view starts the segments' sequence numbers again, long before they run out.
     if (active.process.heldSeqs.some((seq) => seq > MAX_SEQ / 2)) this.#stopView();
-    if (!this.needsSnapshot || !this.isReplaying || feed.deliveredIndex !== this.#stall.index) {
-      this.#stall = { index: feed.deliveredIndex, since: now };
-    } else if (now - this.#stall.since >= STALL_TIMEOUT_MS) {
+    if (this.#session.measureStall(this.needsSnapshot, now) >= STALL_TIMEOUT_MS) {
       this.fail(
         `the program hasn't read its input for ${
           STALL_TIMEOUT_MS / 1000
@@ -645,60 +586,8 @@ export class DurableGroup {
     }
   }
 
-  /** Heartbeats are small, so they may pass a link that drops the messages. */
-  #excludeUnresponsive({ view, process }: ActiveView, now: Millis): void {
-    for (const [p, member] of view.members.entries()) {
-      const waitedMs = now - Math.max(process.ackOwedSince(p), this.#resumedAt);
-      if (waitedMs < ACK_TIMEOUT_MS + this.#options.failureTimeoutMs) continue;
-      this.warn(
-        `${member.name} doesn't acknowledge messages: the network may be dropping large datagrams from here to there`,
-      );
-      this.#membership.peers.exclude(member.id, now + this.#exclusionBackoff.next());
-      this.#membership.wake();
-    }
-  }
-
-  #reportWait(now: Millis): void {
-    const { runningPeers } = this.#membership;
-    if (runningPeers.length > 0 && runningPeers.every(({ addressee }) => addressee === null)) {
-      const { name } = this.self;
-      const address = formatAddress(this.self);
-      this.#reporter.warn(
-        `${name} isn't in the group's roster: run mpcomm member add ${name} ${address}`,
-      );
-    }
-    const isIgnored = this.#membership.peers.reachable.length === 0 &&
-      now - this.#ranAt > MOVE_WARNING_MS + this.#options.failureTimeoutMs;
-    if (isIgnored && isClaimant(this.self, this.#log.state.view)) {
-      this.warn(
-        "this member has a new address, which only a running majority accepts by itself; " +
-          "otherwise update every members file, and restart the members",
-      );
-    }
-    this.#reporter.reportWait(this.#wait, now);
-  }
-
-  /** Records that the other members of the running view have stored all committed entries. */
-  #recordProgress(): void {
-    if (!this.#active?.isRunning) return;
-    const { number: view, members, roster } = this.#active.view;
-    const { committedIndex: index, state: { progress } } = this.#log;
-    const diskIds = roster
-      .filter(({ name }) => name !== this.self.name && members.some((other) => other.name === name))
-      .map(({ diskId }) => diskId!);
-    const isCurrent = (diskId: string) =>
-      progress.some((disk) => disk.diskId === diskId && disk.view === view && disk.index === index);
-    if (diskIds.every(isCurrent)) return;
-    this.#log.update({
-      progress: [
-        ...progress.filter(({ diskId }) => !diskIds.includes(diskId)),
-        ...diskIds.map((diskId) => ({ diskId, view, index })),
-      ],
-    });
-  }
-
   #continueLeave(now: Millis): void {
-    if (this.#messages.undeliveredCount > 0) {
+    if (this.#session.queue.unsettledCount > 0) {
       this.#leaveStartedAt = Math.min(this.#leaveStartedAt, now);
       if (now - Math.max(this.#ranAt, this.#leaveStartedAt) < LEAVE_TIMEOUT_MS) return;
     }

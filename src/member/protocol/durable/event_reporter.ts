@@ -1,13 +1,12 @@
 /** Tells the program which view it is in, and whom its member is waiting for. */
 
 import type { Millis } from "../../../base/process.ts";
-import type { WaitReason } from "../../../multicast/protocol/discovery/group_status.ts";
 import type {
   FormerMember,
   NamedGroupEvent,
 } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
-import type { Membership } from "./membership.ts";
+import type { Membership, Wait } from "./membership.ts";
 import type { DurableView } from "./roster.ts";
 
 /** A member reports that it is cut off only after it has had no view for this long. */
@@ -15,11 +14,6 @@ const CUT_OFF_AFTER_MS: Millis = 1000;
 
 /** The number of distinct warnings that are remembered, so that each is given once. */
 const MAX_WARNINGS = 100;
-
-export interface Wait {
-  readonly names: readonly string[];
-  readonly reason: WaitReason;
-}
 
 export class EventReporter {
   readonly #emit: (event: NamedGroupEvent) => void;

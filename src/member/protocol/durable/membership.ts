@@ -8,6 +8,7 @@
 
 import { formatAddress } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
+import type { WaitReason } from "../../../multicast/protocol/discovery/group_status.ts";
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import { isClaimant } from "./admission.ts";
@@ -58,6 +59,9 @@ const INSTALL_TIMEOUT_MS: Millis = 2000;
 /** An operator's request expires after this long, unless it is repeated. */
 const CHANGE_TTL_MS: Millis = 5000;
 
+/** A moved member warns once nobody has answered it for this long, plus the failure timeout. */
+const MOVE_WARNING_MS: Millis = 1000;
+
 export interface MembershipOptions {
   /** The entries of the members file, including this member's. */
   readonly contacts: readonly Contact[];
@@ -90,6 +94,11 @@ export interface MembershipContext
 }
 
 export type ChangeResult = "done" | "pending" | { readonly refusal: string };
+
+export interface Wait {
+  readonly names: readonly string[];
+  readonly reason: WaitReason;
+}
 
 export class Membership {
   readonly #options: MembershipOptions;
@@ -197,6 +206,33 @@ export class Membership {
       .filter((voter) => voter.name !== this.#self.name)
       .filter((voter) => !reachable.some(({ status }) => status.diskId === voter.diskId))
       .map(({ name }) => name);
+  }
+
+  /** Whom this process waits for while it isn't in a running view. */
+  get wait(): Wait {
+    const { runningPeers } = this;
+    if (runningPeers.length === 0) return { names: this.missingNames, reason: "unreachable" };
+    return { names: runningPeers.map(({ from }) => from.name).sort(), reason: "admission" };
+  }
+
+  /** Warns if only an operator can end a wait that has lasted this long. */
+  warnIfIgnored(waitedMs: Millis): void {
+    const { runningPeers } = this;
+    if (runningPeers.length > 0 && runningPeers.every(({ addressee }) => addressee === null)) {
+      const { name } = this.#self;
+      const address = formatAddress(this.#self);
+      this.#context.warn(
+        `${name} isn't in the group's roster: run mpcomm member add ${name} ${address}`,
+      );
+    }
+    const isUnanswered = this.peers.reachable.length === 0 &&
+      waitedMs > MOVE_WARNING_MS + this.#options.failureTimeoutMs;
+    if (isUnanswered && isClaimant(this.#self, this.#log.state.view)) {
+      this.#context.warn(
+        "this member has a new address, which only a running majority accepts by itself; " +
+          "otherwise update every members file, and restart the members",
+      );
+    }
   }
 
   /** Makes the next tick check the membership. */

@@ -10,6 +10,7 @@ import type { Millis } from "../../../base/process.ts";
 import type { NamedGroupEvent } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import { type CallListener, CallStamps } from "../call_stamps.ts";
+import { SnapshotRequests } from "../snapshot_requests.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import type { DurableLog } from "./durable_log.ts";
 import {
@@ -94,18 +95,16 @@ export class ProgramFeed {
   /** From `#bufferOffset` on, the entries that follow `deliveredIndex`. */
   #buffer: Uint8Array[] = [];
   #bufferOffset = 0;
-  /** The size of all entries delivered, and its values at the last snapshot and the next request. */
+  /** The size of all entries delivered, and its value at the last snapshot. */
   #deliveredBytes = 0;
   #bytesAtSnapshot = 0;
-  #bytesAtFirstRequest = Infinity;
-  #request: SnapshotRequest | null = null;
-  #areRequestsSuspended = false;
   #isSavingDeferred = false;
   #compareAt = 0;
   #comparedBytes = 0;
   /** The entries up to here are older than this process, and so than its calls. */
   #startIndex: number;
 
+  readonly requests: SnapshotRequests<SnapshotRequest>;
   readonly callStamps: CallStamps | undefined;
   /** See `ReplicaReport`. */
   digest: StateDigest | null = null;
@@ -124,6 +123,7 @@ export class ProgramFeed {
     this.#program = program;
     this.#minLogBytes = minLogBytes;
     this.#startIndex = log.lastIndex;
+    this.requests = new SnapshotRequests(OVERDUE_LOG_FACTOR * minLogBytes);
     this.callStamps = program.callListener && new CallStamps(program.callListener);
   }
 
@@ -140,14 +140,8 @@ export class ProgramFeed {
     return Math.max(this.#snapshotBytes, this.#comparedBytes);
   }
 
-  /** Null unless the program owes a snapshot. */
-  get snapshotRequest(): SnapshotPurpose | null {
-    return this.#request;
-  }
-
   get isSnapshotOverdue(): boolean {
-    return this.#deliveredBytes - this.#bytesAtFirstRequest >=
-      OVERDUE_LOG_FACTOR * this.#minLogBytes;
+    return this.requests.isOverdue(this.#deliveredBytes);
   }
 
   /** Whether there are committed entries to deliver. */
@@ -215,10 +209,8 @@ export class ProgramFeed {
 
   /** See `DurableGroup.acceptSnapshot`. */
   acceptSnapshot(file: SnapshotFile | null, digest: SnapshotDigest | null): void {
-    const request = this.#request!;
+    const request = this.requests.accept();
     const { index } = request.mark;
-    this.#request = null;
-    this.#bytesAtFirstRequest = Infinity;
     this.snapshotsInUse = this.snapshotsInUse.filter((snapshot) => snapshot.index > index);
     if (request.isSaved) this.#save(request, file!);
     if (request.isCompared) {
@@ -231,17 +223,9 @@ export class ProgramFeed {
     this.#requestSnapshotIfDue();
   }
 
-  /** Records that the program's snapshot was unusable. Returns whether one had been requested. */
-  rejectSnapshot(): boolean {
-    if (this.#request === null) return false;
-    this.#request = null;
-    this.#areRequestsSuspended = true;
-    return true;
-  }
-
   /** Requests a snapshot again, after an unusable one. */
   resumeRequests(): void {
-    this.#areRequestsSuspended = false;
+    this.requests.resume();
     this.#requestSnapshotIfDue();
   }
 
@@ -324,7 +308,7 @@ export class ProgramFeed {
   }
 
   #requestSnapshotIfDue(): void {
-    if (this.#request !== null || this.#areRequestsSuspended) return;
+    if (!this.requests.mayRequest) return;
     const index = this.deliveredIndex;
     const isCompared = index === this.#compareAt && index > (this.digest?.index ?? 0) &&
       this.digest?.value !== null;
@@ -332,8 +316,8 @@ export class ProgramFeed {
     if (!isSaved && !isCompared) return;
     const senders = [...this.#senders.values()].map((sender) => ({ ...sender }));
     const mark = { index, view: this.#log.viewAt(index), senders };
-    this.#request = { mark, deliveredBytes: this.#deliveredBytes, isSaved, isCompared };
-    this.#bytesAtFirstRequest = Math.min(this.#bytesAtFirstRequest, this.#deliveredBytes);
+    const deliveredBytes = this.#deliveredBytes;
+    this.requests.add({ mark, deliveredBytes, isSaved, isCompared }, deliveredBytes);
     this.#program.requestSnapshot(this.#positionAt(index));
   }
 }

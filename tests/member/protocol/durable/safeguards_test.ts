@@ -12,9 +12,9 @@ import {
 import { startingState } from "../../../../src/member/protocol/durable/identity.ts";
 import { LogProvider } from "../../../../src/member/protocol/durable/log_provider.ts";
 import type { FetchRequest, PaxosBody } from "../../../../src/member/protocol/durable/messages.ts";
-import { OwnMessages } from "../../../../src/member/protocol/durable/own_messages.ts";
 import { ReplicaVerdicts } from "../../../../src/member/protocol/durable/replica_verdicts.ts";
 import { planView } from "../../../../src/member/protocol/durable/view_plan.ts";
+import { ProgramQueue } from "../../../../src/member/protocol/program_queue.ts";
 import { zeroDurableCounts } from "../../../../src/member/simulator/durable/durable_options.ts";
 import {
   SimulatedDisk,
@@ -224,7 +224,7 @@ Deno.test("a learner that has been removed isn't promoted", () => {
 });
 
 Deno.test("discarded messages don't return in the next view", () => {
-  const messages = new OwnMessages(HEARTBEAT.from, undefined);
+  const messages = new ProgramQueue(undefined);
   messages.submit(false, Uint8Array.of(1));
   assert.equal(messages.discardWaiting(), 1);
   messages.rewind();

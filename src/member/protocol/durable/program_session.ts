@@ -1,0 +1,124 @@
+/**
+ * Takes a program from view to view: it replays the earlier views, is told of the new one, and then
+ * multicasts in it. Only after the replay is it known which of the program's messages the earlier
+ * views have delivered, so that the others can be multicast again.
+ */
+
+import { BumpAllocator } from "../../../base/bump_allocator.ts";
+import type { Millis } from "../../../base/process.ts";
+import type { Member } from "../../../multicast/protocol/views/view.ts";
+import { ProgramQueue } from "../program_queue.ts";
+import type { ActiveView } from "./active_view.ts";
+import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
+import type { DurableLog } from "./durable_log.ts";
+import { encodeHeader, writeEntry } from "./log_entry.ts";
+import type { ProgramFeed } from "./program_feed.ts";
+import type { DurableView } from "./roster.ts";
+
+export class ProgramSession {
+  readonly #header: Uint8Array;
+  readonly #allocator = new BumpAllocator();
+  readonly #log: DurableLog;
+  readonly #feed: ProgramFeed;
+  readonly #reportView: (view: DurableView) => void;
+  /** Whether the program has been told of the active view, and so has everything before it. */
+  #isViewReported = false;
+  #reportedViewNumber = Infinity;
+  /** Whether the program has had no room at some point of its replay in this view. */
+  #hasReplayStalled = false;
+  #stall = { index: 0, since: Infinity };
+
+  /** A message is settled when it is delivered. */
+  readonly queue: ProgramQueue;
+
+  constructor(
+    self: Member,
+    log: DurableLog,
+    feed: ProgramFeed,
+    reportView: (view: DurableView) => void,
+  ) {
+    this.#header = encodeHeader(self);
+    this.#log = log;
+    this.#feed = feed;
+    this.#reportView = reportView;
+    this.queue = new ProgramQueue(feed.callStamps);
+  }
+
+  /** The size that the waiting messages will have in the log. */
+  get waitingBytes(): number {
+    return this.queue.waitingBytes + this.queue.waitingCount * this.#header.length;
+  }
+
+  get isReplaying(): boolean {
+    return !this.#isViewReported && this.#feed.isBehind;
+  }
+
+  get canMulticast(): boolean {
+    return this.#isViewReported && this.queue.waitingCount > 0;
+  }
+
+  /** Returns the next entry to multicast; null if that is a call that has expired. */
+  takeEntry(): Uint8Array | null {
+    const message = this.queue.take();
+    const { programSeq, isText, content } = message;
+    if (this.#feed.callStamps?.expire(programSeq)) message.hasExpired = true;
+    if (message.hasExpired) return null;
+    const entry = this.#allocator.allocate(this.#header.length + content.length);
+    writeEntry(entry, this.#header, programSeq, isText, content);
+    return entry;
+  }
+
+  /** Must be called with each entry that the active view appends to the log. */
+  onAppend(entry: Uint8Array): void {
+    if (this.#isViewReported) this.#feed.onAppend(entry);
+  }
+
+  /**
+   * Delivers the committed entries. The view is reported at its boundary or, to a program that has
+   * much to replay, once it has caught up.
+   */
+  deliver(active: ActiveView | null): void {
+    const feed = this.#feed;
+    const { committedIndex } = this.#log;
+    if (active !== null && !this.queue.isClosed) feed.compareAt(active.compareAt);
+    if (active?.isRunning && !this.#isViewReported) {
+      const index = this.#hasReplayStalled ? committedIndex : active.view.baseIndex;
+      if (feed.deliverUpTo(index, true)) this.#enterView(active.view);
+      else {
+        DURABLE_COVERAGE_POINTS.replayStalled.hit();
+        this.#hasReplayStalled = true;
+      }
+    }
+    if (feed.isBehind) feed.deliverUpTo(committedIndex, !this.#isViewReported);
+    this.#settle();
+  }
+
+  endView(): void {
+    this.#isViewReported = this.#hasReplayStalled = false;
+    this.#feed.dropBuffer();
+  }
+
+  /** Returns how long the group has waited for a replay that stands still. Must be called regularly. */
+  measureStall(isGroupWaiting: boolean, now: Millis): Millis {
+    const index = this.#feed.deliveredIndex;
+    if (!isGroupWaiting || !this.isReplaying || index !== this.#stall.index) {
+      this.#stall = { index, since: now };
+    }
+    return now - this.#stall.since;
+  }
+
+  #enterView(view: DurableView): void {
+    this.#settle();
+    this.queue.rewind();
+    if (view.number > this.#reportedViewNumber + 1) this.#feed.callStamps?.rejoin(0);
+    this.#reportedViewNumber = view.number;
+    this.#isViewReported = true;
+    this.#reportView(view);
+  }
+
+  #settle(): void {
+    const { lastOwnSeq, callStamps } = this.#feed;
+    this.queue.settle(lastOwnSeq);
+    callStamps?.settle(lastOwnSeq);
+  }
+}
