@@ -5,39 +5,45 @@
 
 import { crc32 } from "node:zlib";
 import { decodeValue, encodeValueToCopy } from "../../codec/msgpack.ts";
-import { array, bytes, messages, nullable, record, text } from "../../codec/validation.ts";
+import {
+  array,
+  bytes,
+  type Infer,
+  type MessageOf,
+  messages,
+  nullable,
+  record,
+  text,
+} from "../../codec/validation.ts";
 import type { BackupHeader, BackupPart } from "../protocol/durable/backup.ts";
 import { count, MAX_LIST_LENGTH, recoveries, SNAPSHOT_FIELDS, uint32 } from "./durable_fields.ts";
 
 export const MAX_RECORD_BYTES = 8 * 2 ** 20;
 
-export interface BackupRecord {
-  readonly bytes: Uint8Array;
+const RECORD_FIELDS = {
+  bytes: bytes(MAX_RECORD_BYTES),
   /** The CRC-32 of this record's bytes and all earlier ones. */
-  readonly checksum: number;
-}
+  checksum: uint32,
+};
 
-/** Asks the process with this ID for the next record of the connection's backup. */
-export interface BackupRequest {
-  readonly type: "backup";
-  readonly id: number;
-}
-
-export type BackupReply =
-  | { readonly type: "record" } & BackupRecord
-  /** The member is between two views, or has restarted. */
-  | { readonly type: "pending" }
-  | { readonly type: "error"; readonly reason: string };
-
-export const decodeBackupRequest: (value: unknown) => BackupRequest = messages<BackupRequest>({
+const REQUESTS = {
+  /** Asks the process with this ID for the next record of the connection's backup. */
   backup: { id: uint32 },
-});
+};
 
-export const decodeBackupReply: (value: unknown) => BackupReply = messages<BackupReply>({
-  record: { bytes: bytes(MAX_RECORD_BYTES), checksum: uint32 },
+const REPLIES = {
+  record: RECORD_FIELDS,
+  /** The member is between two views, or has restarted. */
   pending: {},
   error: { reason: text(0, 1000) },
-});
+};
+
+export type BackupRecord = Infer<typeof RECORD_FIELDS>;
+export type BackupRequest = MessageOf<typeof REQUESTS>;
+export type BackupReply = MessageOf<typeof REPLIES>;
+
+export const decodeBackupRequest = messages<BackupRequest>(REQUESTS);
+export const decodeBackupReply = messages<BackupReply>(REPLIES);
 
 const checkHeader = record<BackupHeader>({
   snapshot: nullable(record(SNAPSHOT_FIELDS)),

@@ -3,15 +3,7 @@
 import { sumBy } from "../../base/sum.ts";
 import { HEADER_BYTES, readFrameLength, writeFrameLength } from "../../codec/framing.ts";
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
-import {
-  array,
-  boolean,
-  type Check,
-  integer,
-  nullable,
-  record,
-  text,
-} from "../../codec/validation.ts";
+import { array, boolean, integer, nullable, record, text } from "../../codec/validation.ts";
 import type { StateCodec } from "../protocol/program_group.ts";
 import type { LogPosition, ReplicaState, SenderCounts } from "../protocol/replica_log.ts";
 
@@ -27,16 +19,7 @@ const name = text(1, 64);
  * All fields except the snapshot's content and the log. `isKept` is whether the state includes a
  * log. The field names are part of the wire format.
  */
-interface Header {
-  readonly position: number;
-  readonly digest: readonly number[];
-  readonly senders: readonly SenderCounts[];
-  readonly names: readonly { readonly id: number; readonly name: string }[];
-  readonly snapshot: { readonly isJson: boolean; readonly bytes: number } | null;
-  readonly isKept: boolean;
-}
-
-const checkHeader: Check<Header> = record<Header>({
+const checkHeader = record({
   position: count,
   digest: array(digest, 2),
   senders: array(record<SenderCounts>({ id, name, seq: count, own: count }), MAX_SENDERS),

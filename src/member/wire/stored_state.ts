@@ -16,13 +16,8 @@ import {
   viewStarts,
 } from "./durable_fields.ts";
 
-export interface StoredState {
-  readonly state: MemberState;
+const checkStoredState = record({
   /** Tells the directory that the state was written to from a copy; see `CopyDetector`. */
-  readonly fileIdentity: string;
-}
-
-const checkStoredState = record<StoredState>({
   fileIdentity: text(0, 100),
   state: record<MemberState>({
     name,
@@ -44,6 +39,8 @@ const checkStoredState = record<StoredState>({
     ),
   }),
 });
+
+export type StoredState = Readonly<ReturnType<typeof checkStoredState>>;
 
 /** The result is valid until the next call of `encodeValue`. */
 export function encodeStoredState(stored: StoredState): Uint8Array {
