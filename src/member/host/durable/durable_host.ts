@@ -6,7 +6,7 @@
  * silent, and the others continue without it.
  */
 
-import { type Address, formatAddress, unmapHost } from "../../../base/address.ts";
+import { type Address, formatAddress } from "../../../base/address.ts";
 import { DURABLE_ORDER } from "../../../base/order_traits.ts";
 import type { Millis } from "../../../base/process.ts";
 import { choosePathHints, replyToProbe } from "../../../multicast/host/datagram_paths.ts";
@@ -21,7 +21,8 @@ import {
 } from "../../../multicast/host/member_address.ts";
 import { hashNames, randomId } from "../../../multicast/host/named_group_host.ts";
 import { selectAwaited } from "../../../multicast/protocol/discovery/group_status.ts";
-import { hasSameAddress, type Member, type View } from "../../../multicast/protocol/views/view.ts";
+import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
+import type { Member, View } from "../../../multicast/protocol/views/view.ts";
 import { decodeMemberRequest, type MemberReply } from "../../../multicast/wire/member_requests.ts";
 import { requireVerifiableAddress } from "../../../net/bind.ts";
 import type { DatagramHandler, DatagramSocket } from "../../../net/datagram_socket.ts";
@@ -34,6 +35,7 @@ import { type AwaitedPeer, explainsSilence, UdpMonitor } from "../../../net/udp_
 import { waitAtMost } from "../../../os/pause.ts";
 import { WakeUpTimer } from "../../../os/wake_up_timer.ts";
 import { DurableGroup } from "../../protocol/durable/durable_group.ts";
+import { MemberAddresses } from "../../protocol/durable/member_addresses.ts";
 import { votersOf } from "../../protocol/durable/roster.ts";
 import type { DurableMessage, FetchReply, FetchRequest } from "../../protocol/durable/messages.ts";
 import type { DurableProgram } from "../../protocol/durable/program_feed.ts";
@@ -61,9 +63,6 @@ const MAX_BLOCKING_MS: Millis = 2;
 /** The operator is warned once fetches have been failing for this long. */
 const FETCH_WARNING_MS: Millis = 1000;
 
-/** The number of processes whose verified addresses are remembered. */
-const MAX_VERIFIED_PROCESSES = 256;
-
 export interface DurableHostOptions extends AddressOptions {
   readonly group: GroupSource & { readonly kind: "static" };
   readonly title?: string | undefined;
@@ -83,9 +82,8 @@ export interface DurableHostOptions extends AddressOptions {
 export class DurableHost implements DatagramHandler {
   readonly #options: DurableHostOptions;
   readonly #settingsHash: number;
-  readonly #listedAddresses: ReadonlyMap<string, Address>;
-  /** The IDs of the processes that send from the address that they advertise, oldest first. */
-  readonly #verifiedIds = new Set<number>();
+  readonly #contacts: readonly Contact[];
+  readonly #addresses: MemberAddresses;
   readonly #liveness: LivenessMonitor;
   readonly #fetchClient: FetchClient;
   readonly #timer = new WakeUpTimer(() => this.#socket.runTurn());
@@ -128,7 +126,8 @@ export class DurableHost implements DatagramHandler {
     const { title, group, authenticator, socketOptions } = options;
     this.#options = options;
     this.#settingsHash = hashNames([title ?? "", "/durable"]);
-    this.#listedAddresses = new Map(group.members.map(({ name, address }) => [name, address]));
+    this.#contacts = group.members.map(({ name, address }) => ({ name, ...address }));
+    this.#addresses = new MemberAddresses(this.#contacts);
     this.#fetchClient = new FetchClient(authenticator);
     const suspect = (member: Member) => this.act((each) => each.suspect(member, performance.now()));
     this.#liveness = new LivenessMonitor({
@@ -198,8 +197,10 @@ export class DurableHost implements DatagramHandler {
       if (!isDurableDatagram(bytes)) {
         return this.#network.receive(bytes, this.#frameReceiver, performance.now());
       }
-      const message = this.#decode(bytes, from);
-      if (message !== null) group.receive(message, performance.now());
+      const message = this.#decode(bytes);
+      if (message === null) return;
+      this.#addresses.observe(message, { host: from.hostname, port: from.port });
+      group.receive(message, performance.now());
     } catch (error) {
       this.#handleError(error);
     }
@@ -248,7 +249,7 @@ export class DurableHost implements DatagramHandler {
   }
 
   async #start(): Promise<void> {
-    const { name, group, store, program, failureTimeoutMs, logBytes, link } = this.#options;
+    const { name, store, program, failureTimeoutMs, logBytes, link } = this.#options;
     const self = {
       name,
       ...advertisedAddress(this.#options, this.#socket.address),
@@ -265,16 +266,17 @@ export class DurableHost implements DatagramHandler {
       order: DURABLE_ORDER,
       maxDatagramBytes: pathHints.datagramBytes,
       send: (to, datagram, isForAll, mayBatch) =>
-        this.#sender.send(this.#addressOf(to), datagram, isForAll, mayBatch),
-      maxUnfragmentedBytes: (to) => this.#sender.maxUnfragmentedBytes(this.#addressOf(to)),
+        this.#sender.send(this.#addresses.addressOf(to), datagram, isForAll, mayBatch),
+      maxUnfragmentedBytes: (to) =>
+        this.#sender.maxUnfragmentedBytes(this.#addresses.addressOf(to)),
     });
     this.#group = new DurableGroup(
       {
         self,
         store,
-        contacts: group.members.map((member) => ({ name: member.name, ...member.address })),
+        contacts: this.#contacts,
         settingsHash: this.#settingsHash,
-        listHash: hashNames([...this.#listedAddresses.keys()]),
+        listHash: hashNames(this.#contacts.map((contact) => contact.name)),
         failureTimeoutMs,
         logBytes,
         fragmentBytes: network.fragmentBytes,
@@ -286,7 +288,7 @@ export class DurableHost implements DatagramHandler {
         open: (...channel) => network.open(...channel),
         close: (channelId) => network.close(channelId),
         send: (to, message) =>
-          this.#sender.send(this.#addressOf(to), encodeDurableMessage(message)),
+          this.#sender.send(this.#addresses.addressOf(to), encodeDurableMessage(message)),
         fetch: (...request) => void this.#fetch(...request),
       },
       performance.now(),
@@ -303,48 +305,22 @@ export class DurableHost implements DatagramHandler {
   }
 
   #listAwaited(): AwaitedPeer[] {
-    const { roster, status } = this.group;
-    const addresses = new Map<string, Address>(this.#listedAddresses);
-    for (const entry of roster) addresses.getOrInsert(entry.name, entry);
-    addresses.delete(this.#options.name);
-    return selectAwaited(
-      status,
-      Array.from(addresses, ([name, { host, port }]) => ({ name, host, port })),
-    );
+    const { roster, status, self } = this.group;
+    const others = this.#addresses.listContacts(roster).filter(({ name }) => name !== self.name);
+    return selectAwaited(status, others);
   }
 
-  /**
-   * The members file says where a name is, since sites may reach a machine at different addresses. A
-   * process that sends from exactly the address that it advertises has moved there, though.
-   */
-  #addressOf(member: Member): Address {
-    return this.#verifiedIds.has(member.id)
-      ? member
-      : this.#listedAddresses.get(member.name) ?? member;
-  }
-
-  #decode(bytes: Uint8Array, { hostname, port }: Deno.NetAddr): DurableMessage | null {
-    let message: DurableMessage;
+  #decode(bytes: Uint8Array): DurableMessage | null {
     try {
-      message = decodeDurableMessage(bytes);
+      return decodeDurableMessage(bytes);
     } catch {
       this.#network.malformed++;
       return null;
     }
-    if (message.type !== "heartbeat") return message;
-    const { from } = message;
-    if (hasSameAddress(from, { host: unmapHost(hostname), port })) {
-      this.#verifiedIds.delete(from.id);
-      this.#verifiedIds.add(from.id);
-      if (this.#verifiedIds.size > MAX_VERIFIED_PROCESSES) {
-        this.#verifiedIds.delete(this.#verifiedIds.values().next().value!);
-      }
-    }
-    return message;
   }
 
   async #fetch(provider: Member, requestId: number, request: FetchRequest): Promise<void> {
-    const address = this.#addressOf(provider);
+    const address = this.#addresses.addressOf(provider);
     const fetchingSince = this.#fetchingSince ??= performance.now();
     let reply: FetchReply | null = null;
     try {
@@ -395,7 +371,7 @@ export class DurableHost implements DatagramHandler {
     this.#watchedView = view;
     this.#fetchingSince = null;
     const members = view.members.map((member) => {
-      const { host, port } = this.#addressOf(member);
+      const { host, port } = this.#addresses.addressOf(member);
       return { ...member, host, port };
     });
     this.#liveness.watch(view.group, self, members);
