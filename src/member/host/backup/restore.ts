@@ -1,24 +1,18 @@
 /**
  * Restores a backup into a data directory.
  *
- * The directory may be a mount point, so it can't be replaced by a rename. Instead one transaction
- * replaces what it holds. An empty directory is marked first, so that no member takes it for empty
- * after an interruption.
+ * The directory may be a mount point, so it can't be replaced by a rename. See `BackupRestore`.
  */
 
 import { existsSync, lchownSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { resolvePath } from "../../../os/files.ts";
 import type { BackupHeader } from "../../protocol/durable/backup.ts";
-import { restoredState, UNFINISHED_RESTORE } from "../../protocol/durable/disaster_recovery.ts";
+import { BackupRestore } from "../../protocol/durable/backup_restore.ts";
+import { UNFINISHED_RESTORE_DAMAGE } from "../../protocol/durable/disaster_recovery.ts";
 import { positionAt } from "../../protocol/durable/roster.ts";
-import type { MemberState, SnapshotInfo } from "../../protocol/durable/store.ts";
 import { DataDirectory } from "../storage/data_directory.ts";
-import {
-  inspectDirectory,
-  isMemberFile,
-  UNFINISHED_RESTORE_DAMAGE,
-} from "../storage/offline_directory.ts";
+import { inspectDirectory, isMemberFile } from "../storage/offline_directory.ts";
 import {
   BackupFileError,
   type BackupSummary,
@@ -53,12 +47,11 @@ export async function restoreBackup(
   try {
     const groupId = directory.state?.groupId ?? null;
     requireReplaceable(path, groupId, mayReplace); // A member may have run in the meantime.
-    if (groupId === null) {
-      directory.saveState(UNFINISHED_RESTORE);
-      directory.sync();
-      options.onIncomplete();
-    }
-    return await replaceContents(directory, file, options);
+    const restore = new BackupRestore(directory, Date.now());
+    if (groupId === null) options.onIncomplete();
+    const header = await replaceContents(restore, file, options);
+    const nextPosition = positionAt(header.lastIndex + 1, directory.state!.view!.recoveries);
+    return { ...summarizeBackup(header), nextPosition };
   } finally {
     await directory.close();
     inheritOwner(path);
@@ -85,48 +78,23 @@ function requireReplaceable(path: string, groupId: string | null, mayReplace: bo
 }
 
 async function replaceContents(
-  directory: DataDirectory,
+  restore: BackupRestore,
   file: string,
   { signal, onProgress }: CopyOptions,
-): Promise<RestoreResult> {
-  const oldState = directory.state!;
-  let state = oldState;
+): Promise<BackupHeader> {
   let header!: BackupHeader;
-  const discardDownload = () => directory.keepSnapshots(snapshotsOf(oldState, state));
   try {
     for await (const part of readBackup(file, (sizeBytes) => onProgress("copied", sizeBytes))) {
       signal.throwIfAborted();
-      if (part.type === "header") {
-        header = part.header;
-        state = restoredState(header, Date.now());
-        directory.reset(state.snapshot?.index ?? 0);
-        discardDownload(); // A killed restore may have left one.
-        if (state.snapshot !== null) directory.resumeDownload(state.snapshot);
-      } else if (part.type === "log") {
-        // The directory keeps an entry for a while, and the reader reuses its buffer.
-        for (const entry of part.entries) directory.append(new Uint8Array(entry));
-      } else directory.appendDownload(part.bytes);
+      if (part.type === "header") header = part.header;
+      restore.write(part);
     }
   } catch (error) {
-    discardDownload(); // It may have filled the disk.
+    restore.discardDownload(); // It may have filled the disk.
     throw error;
   }
-  if (state.snapshot !== null) {
-    if (!directory.finishDownload()) {
-      throw new BackupFileError(file, new SyntaxError("its snapshot has a wrong checksum"));
-    }
-    directory.publishSnapshot(state.snapshot, "download");
-    directory.syncFolder();
-  }
-  directory.saveState(state);
-  directory.sync();
-  directory.keepSnapshots(snapshotsOf(state));
-  const nextPosition = positionAt(header.lastIndex + 1, state.view!.recoveries);
-  return { ...summarizeBackup(header), nextPosition };
-}
-
-function snapshotsOf(...states: MemberState[]): SnapshotInfo[] {
-  return states.flatMap(({ snapshot }) => snapshot ?? []);
+  if (restore.finish()) return header;
+  throw new BackupFileError(file, new SyntaxError("its snapshot has a wrong checksum"));
 }
 
 /** Root often restores for a member that runs as the directory's owner. */

@@ -4,10 +4,10 @@ import { join, resolve } from "node:path";
 import { sumBy } from "../../../base/sum.ts";
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import {
-  foundingState,
-  isNewlyRestored,
+  claimStore,
   recoverState,
   UNFINISHED_RESTORE,
+  UNFINISHED_RESTORE_DAMAGE,
 } from "../../protocol/durable/disaster_recovery.ts";
 import { positionAt, type Roster } from "../../protocol/durable/roster.ts";
 import type { MemberState, SnapshotFile } from "../../protocol/durable/store.ts";
@@ -16,10 +16,10 @@ import { type DirectoryContents, lockDirectory, verifyDirectory } from "./direct
 import { SnapshotFiles } from "./snapshot_files.ts";
 import { describeDamage, toStorageError } from "./storage_errors.ts";
 
+export { UNFINISHED_RESTORE_DAMAGE };
+
 const MEMBER_FILE_PATTERN =
   /^(member\.(db(-wal|-journal)?|commits)|commit-\d+|snapshot-\d+-[\da-f]{8}|mpcomm-(new|download|deleted)-.+)$/;
-
-export const UNFINISHED_RESTORE_DAMAGE = "mpcomm member restore hasn't finished; run it again";
 
 /** What an intact directory holds, with positions instead of indexes. */
 export interface StoredMember {
@@ -112,21 +112,13 @@ export async function recoverDirectory(
   }
 }
 
-/**
- * Prepares a directory for a member's start: a newly restored one gets the member's name and roster.
- * Returns why the member can't use the directory; null if it can.
- */
+/** See `claimStore`. */
 export function claimDirectory(
   directory: DataDirectory,
   name: string,
   contacts: readonly Contact[],
 ): string | null {
-  const { state } = directory;
-  if (state === null) return null;
-  if (state.name === UNFINISHED_RESTORE.name) return `is damaged: ${UNFINISHED_RESTORE_DAMAGE}`;
-  if (isNewlyRestored(state)) directory.saveState(foundingState(state, name, contacts, randomId));
-  else if (state.name !== name) return `belongs to the member ${state.name}, not to ${name}`;
-  return null;
+  return claimStore(directory, name, contacts, randomId);
 }
 
 /** Whether a member may create, replace or delete a file of this name in its directory. */

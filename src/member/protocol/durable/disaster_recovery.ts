@@ -4,7 +4,7 @@ import type { Millis } from "../../../base/process.ts";
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { BackupHeader } from "./backup.ts";
 import { positionAt } from "./roster.ts";
-import { type MemberState, NO_VOTE } from "./store.ts";
+import { type DurableStore, type MemberState, NO_VOTE } from "./store.ts";
 
 /** If the clock is evidently wrong, a recovery raises positions by this much. */
 const FALLBACK_POSITION_GAP = 1e12;
@@ -32,6 +32,8 @@ export const UNFINISHED_RESTORE: MemberState = {
   snapshot: null,
   progress: [],
 };
+
+export const UNFINISHED_RESTORE_DAMAGE = "mpcomm member restore hasn't finished; run it again";
 
 /**
  * Returns the state of the only voter of a new group, whose history is this member's whole log. The
@@ -102,13 +104,31 @@ export function isNewlyRestored({ view }: MemberState): boolean {
 }
 
 /**
+ * Prepares a directory for a member's start: a newly restored one gets the member's name and roster.
+ * Returns why the member can't use the directory; null if it can.
+ */
+export function claimStore(
+  store: DurableStore,
+  name: string,
+  contacts: readonly Contact[],
+  randomId: () => string,
+): string | null {
+  const { state } = store;
+  if (state === null) return null;
+  if (state.name === UNFINISHED_RESTORE.name) return `is damaged: ${UNFINISHED_RESTORE_DAMAGE}`;
+  if (isNewlyRestored(state)) store.saveState(foundingState(state, name, contacts, randomId));
+  else if (state.name !== name) return `belongs to the member ${state.name}, not to ${name}`;
+  return null;
+}
+
+/**
  * Makes a newly restored directory the only voter of a new group, with the rest of the members file
  * as learners. Every start repeats this until the group has run, so a wrong file leaves no trace.
  *
  * As an unconfirmed copy, the member waits for everybody in its file, and those with another group's
  * data don't count. So restoring at several members, or among the original ones, starts no group.
  */
-export function foundingState(
+function foundingState(
   state: MemberState,
   name: string,
   contacts: readonly Contact[],
