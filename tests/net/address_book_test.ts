@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import {
-  AddressBook,
   LOOKUP_REFRESH_MS,
   LOOKUP_RETRY_MS,
   MAX_FAN_OUT,
   SILENCE_TIMEOUT_MS,
-} from "../../src/net/address_book.ts";
+} from "../../src/base/address_cache.ts";
+import { AddressBook } from "../../src/net/address_book.ts";
 import type { DatagramSocket } from "../../src/net/datagram_socket.ts";
 
 const PORT = 7001;
