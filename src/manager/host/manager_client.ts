@@ -10,7 +10,14 @@ import { explainWrongServer } from "../../net/identify_server.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import { pause } from "../../os/pause.ts";
-import { parseGroupName, type ReportedView } from "../protocol/group_record.ts";
+import { parseGroupName } from "../protocol/group_record.ts";
+import {
+  haveAllRegistered,
+  LeaseHolder,
+  type RegistrationState,
+  retryDelayMs,
+} from "../protocol/lease_holder.ts";
+import { isReplyTo, type LeaseRequest } from "../protocol/lease_requests.ts";
 import type { ForgetOutcome, ForgetRequest } from "../protocol/registry.ts";
 import {
   decodeManagerReply,
@@ -19,7 +26,6 @@ import {
   type ManagerRequest,
   type Member,
   type Registrant,
-  type ViewReport,
 } from "../wire/manager_messages.ts";
 import {
   explainUnreachable,
@@ -28,7 +34,7 @@ import {
   withReachableAddresses,
 } from "./advertised_address.ts";
 
-export type { Member };
+export type { Member, RegistrationState };
 
 export interface RequestOptions {
   /** Authenticates and encrypts the connection, if the group has a secret. */
@@ -119,7 +125,7 @@ export async function retryWhileUnavailable<Result>(
       retry?.signal.throwIfAborted();
       if (retry === undefined || !(error instanceof ManagerUnavailableError)) throw error;
       if (failureCount === 1) retry.onWarning(`${error.message}; trying again`);
-      await pause(backoffMs(failureCount), retry.signal);
+      await pause(retryDelayMs(failureCount, Math.random()), retry.signal);
     }
   }
 }
@@ -160,7 +166,7 @@ export async function fetchMemberList(
   );
   if (reply.type !== "members") throw unexpectedReplyError(manager, reply);
   const { members, upMs = Infinity, lost = [], isTruncated = false, seenAt } = reply;
-  const isComplete = upMs >= LIST_COMPLETE_AFTER_MS && !isTruncated;
+  const isComplete = haveAllRegistered(upMs) && !isTruncated;
   return { members, isComplete, lost, isForGroup: reply.group !== undefined, seenAt };
 }
 
@@ -283,42 +289,6 @@ export async function defaultListenAddress(
   return { host: listensOnAllInterfaces ? "0.0.0.0" : "127.0.0.1", port: 0 };
 }
 
-/**
- * The state of a registration.
- *
- * - `registered`: the process is in the list.
- * - `unreachable`: the manager is down or refuses the requests, and retries continue. The process
- *   may still be listed.
- * - `replaced`: the process named in `by` has taken this process's name or one of its addresses.
- *   This process doesn't register again automatically, but still reports its view.
- */
-export type RegistrationState =
-  | { readonly type: "registered" }
-  | { readonly type: "unreachable"; readonly reason: string }
-  | { readonly type: "replaced"; readonly by: string };
-
-/**
- * The retry delay after the first failure. It doubles with each further failure, and has jitter so
- * that the members of a group don't all retry together.
- */
-const INITIAL_BACKOFF_MS = 250;
-
-/**
- * The maximum delay, which bounds how long a process is missing from a restarted manager's list.
- */
-const MAX_BACKOFF_MS = 3000;
-
-/**
- * Once a manager has been running for this long, every process that can reach it has registered
- * again.
- */
-const LIST_COMPLETE_AFTER_MS = MAX_BACKOFF_MS + 500;
-
-function backoffMs(failureCount: number): number {
-  return Math.min(INITIAL_BACKOFF_MS * 2 ** (failureCount - 1), MAX_BACKOFF_MS) *
-    (0.5 + Math.random() / 2);
-}
-
 export interface RegistrationOptions extends Pick<RequestOptions, "authenticator"> {
   /**
    * The timeout for connecting to the manager. The same timeout then applies to the reply.
@@ -349,27 +319,16 @@ export class Registration {
   #advertisedRegistrant: Registrant;
   readonly #options: RegistrationOptions;
   readonly #abortController = new AbortController();
-  #state: RegistrationState = { type: "registered" };
-  /** The current lease, once one has been granted. */
-  #lease: { readonly id: string; readonly leaseMs: number } | undefined;
-  #consecutiveFailures = 0;
   /** Whether the manager is reached through loopback. */
   readonly #isManagerLocal: boolean;
   #hasWarnedUnreachable = false;
-  #groupHasExisted: boolean | undefined;
-  /**
-   * The view to report. After the process leaves a view, that view is kept until one more request
-   * has reported it.
-   */
-  #view: ReportedView | null = null;
-  #isInView = false;
-  /** Whether to take the name back from a process that replaced this one. */
-  #isReclaiming = false;
   #isClosing = false;
   /** Aborted to end the wait before the next request early. */
   #wakeController = new AbortController();
   #renewLoopDone: Promise<void> = Promise.resolve();
   #closePromise: Promise<void> | undefined;
+
+  readonly lease: LeaseHolder;
 
   /**
    * Registers a process and keeps it registered: renews the lease after a third of its duration,
@@ -385,7 +344,7 @@ export class Registration {
   ): Promise<Registration> {
     const isManagerLocal = await isLocalManager(manager, options.timeoutMs);
     const registration = new Registration(manager, registrant, options, isManagerLocal);
-    await registration.#register();
+    await registration.#refresh();
     registration.#renewLoopDone = registration.#renewLoop();
     return registration;
   }
@@ -400,29 +359,10 @@ export class Registration {
     this.#manager = manager;
     this.#registrant = this.#advertisedRegistrant = registrant;
     this.#options = options;
-  }
-
-  get state(): RegistrationState {
-    return this.#state;
-  }
-
-  /** Whether the process's program group had installed a view before the first registration. */
-  get groupHasExisted(): boolean {
-    return this.#groupHasExisted ?? false;
-  }
-
-  /** Sends the view now and with every renewal; null means that the process has left its view. */
-  reportView(view: ReportedView | null): void {
-    this.#isInView = view !== null;
-    if (view === null) return;
-    this.#view = view;
-    this.#wakeController.abort();
-  }
-
-  /** Registers again after being replaced. */
-  reclaim(): void {
-    this.#isReclaiming = true;
-    this.#wakeController.abort();
+    this.lease = new LeaseHolder(registrant, {
+      onState: (state) => options.onState?.(state),
+      onRequestDue: () => this.#wakeController.abort(),
+    });
   }
 
   /**
@@ -443,83 +383,31 @@ export class Registration {
     this.#wakeController.abort();
     // A pending request may still be granted a lease, which must then be released.
     await this.#renewLoopDone;
-    const { name, id } = this.#registrant;
-    // A member of a program group stays listed even after it was replaced, so it must still
-    // deregister.
-    if (this.#lease !== undefined && (this.#state.type !== "replaced" || id !== undefined)) {
-      try {
-        await this.#sendRequest({ type: "deregister", name, lease: this.#lease.id });
-      } catch {
-        // The lease expires by itself.
-      }
-    }
+    const request = this.lease.finalRequest();
+    if (request !== null) await this.#send(request).catch(() => {}); // The lease expires by itself.
     clearTimeout(timer);
   }
 
   async #renewLoop(): Promise<void> {
     while (!this.#isClosing) {
-      const pauseMs = this.#consecutiveFailures === 0
-        ? this.#lease!.leaseMs / 3
-        : backoffMs(this.#consecutiveFailures);
-      await pause(pauseMs, this.#wakeController.signal);
+      await pause(this.lease.delayMs(Math.random()), this.#wakeController.signal);
       this.#wakeController = new AbortController();
-      if (!this.#isClosing) await this.#refresh();
+      if (this.#isClosing) return;
+      await this.#refresh().catch((error: Error) => this.lease.handleFailure(error.message));
     }
   }
 
   async #refresh(): Promise<void> {
-    try {
-      if (this.#state.type === "replaced") await this.#refreshReplaced(this.#lease!.id);
-      else await this.#renew(this.#lease!.id);
-      this.#consecutiveFailures = 0;
-    } catch (error) {
-      this.#consecutiveFailures++;
-      if (this.#state.type === "replaced") return; // A replaced process stays `replaced`, so that it doesn't register again when the manager is back.
-      this.#setState({ type: "unreachable", reason: (error as Error).message });
-    }
-  }
-
-  async #refreshReplaced(leaseId: string): Promise<void> {
-    if (this.#isReclaiming) {
-      this.#isReclaiming = false;
-      return await this.#register();
-    }
-    // The lease is invalid, but the report keeps this process and its group listed.
-    if (this.#view !== null) {
-      await this.#sendRequest({ type: "renew", name: this.#registrant.name, lease: leaseId });
-    }
-  }
-
-  async #renew(leaseId: string): Promise<void> {
     // This machine may have moved to another network.
     const hasMoved = this.#advertisedRegistrant !== this.#registrant &&
       !isOwnHost(this.#advertisedRegistrant.udp.host);
-    if (hasMoved) return await this.#register();
-    const reply = await this.#sendRequest({
-      type: "renew",
-      name: this.#registrant.name,
-      lease: leaseId,
-    });
-    if (reply.type === "unknown") return await this.#register();
-    if (reply.type === "replaced") return this.#setState(reply);
-    if (reply.type !== "renewed") throw unexpectedReplyError(this.#manager, reply);
-    this.#lease = { id: leaseId, leaseMs: reply.leaseMs };
-    this.#setState({ type: "registered" });
-    this.#warnIfUnreachable(reply);
-  }
-
-  async #register(): Promise<void> {
-    if (this.#isManagerLocal) {
-      this.#advertisedRegistrant = await withReachableAddresses(this.#registrant, this.#manager);
+    let request = this.lease.nextRequest(hasMoved);
+    while (request !== null) {
+      const reply = await this.#send(request);
+      if (!isReplyTo(request, reply)) throw unexpectedReplyError(this.#manager, reply);
+      request = this.lease.handleReply(request, reply);
+      if (reply.type === "registered" || reply.type === "renewed") this.#warnIfUnreachable(reply);
     }
-    const reply = await this.#sendRequest({ type: "register", ...this.#advertisedRegistrant });
-    if (reply.type !== "registered") throw unexpectedReplyError(this.#manager, reply);
-    this.#lease = { id: reply.lease, leaseMs: reply.leaseMs };
-    this.#groupHasExisted ??= reply.hasExisted ?? false;
-    this.#isReclaiming = false;
-    this.#state = { type: "registered" };
-    this.#options.onState?.(this.#state);
-    this.#warnIfUnreachable(reply);
   }
 
   #warnIfUnreachable(reply: ManagerReply & { type: "registered" | "renewed" }): void {
@@ -534,22 +422,17 @@ export class Registration {
     this.#options.onUnreachable?.(advice);
   }
 
-  #setState(state: RegistrationState): void {
-    if (state.type === this.#state.type) return;
-    this.#state = state;
-    this.#options.onState?.(state);
-  }
-
-  /** Sends a request, with this process's ID and view attached. */
-  async #sendRequest(request: Exclude<ManagerRequest, { type: "list" | "forget" }>) {
+  async #send(request: LeaseRequest): Promise<ManagerReply> {
     const { timeoutMs = 5000, authenticator } = this.#options;
-    const { id } = this.#registrant;
-    const view = this.#view;
-    const viewReport: ViewReport = { ...(id === undefined ? {} : { id }), ...(view && { view }) };
     const options = { timeoutMs, authenticator, signal: this.#abortController.signal };
-    const reply = await sendManagerRequest(this.#manager, { ...request, ...viewReport }, options);
-    if (!this.#isInView && this.#view === view) this.#view = null;
-    return reply;
+    if (request.type !== "register") {
+      return await sendManagerRequest(this.#manager, request, options);
+    }
+    if (this.#isManagerLocal) {
+      this.#advertisedRegistrant = await withReachableAddresses(this.#registrant, this.#manager);
+    }
+    const registration = { ...request, ...this.#advertisedRegistrant };
+    return await sendManagerRequest(this.#manager, registration, options);
   }
 }
 

@@ -5,7 +5,13 @@ import type { Authenticator } from "../../net/authenticator.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { listenTcp, type ServerCounters, TcpServer } from "../../net/tcp_server.ts";
 import { parseGroupName, type StoredGroup } from "../protocol/group_record.ts";
-import { type LeaseState, Registry } from "../protocol/registry.ts";
+import {
+  grantLease,
+  type LeaseIssuer,
+  releaseLease,
+  renewLease,
+} from "../protocol/lease_requests.ts";
+import { Registry } from "../protocol/registry.ts";
 import {
   decodeManagerRequest,
   type ExternalAddressField,
@@ -16,7 +22,6 @@ import {
   MAX_MEMBERS,
   type Member,
   type Registrant,
-  type ViewReport,
 } from "../wire/manager_messages.ts";
 
 /**
@@ -236,13 +241,11 @@ export class ManagerServer {
       case "register":
         return this.#register(request, source, now);
       case "renew": {
-        const leaseState = this.#registry.renew(request.name, request.lease, now);
-        this.#recordView(request, now);
-        if (leaseState.type !== "valid") return invalidLeaseReply(leaseState);
-        return { type: "renewed", leaseMs: this.#leaseMs, ...this.#externalAddress };
+        const reply = renewLease(this.#issuer, request, now);
+        return reply.type === "renewed" ? { ...reply, ...this.#externalAddress } : reply;
       }
       case "deregister":
-        return this.#deregister(request, now);
+        return releaseLease(this.#issuer, request, now);
       case "list":
         if (request.group === undefined) return this.#list(now);
         return this.#listGroup(request.group, source, now);
@@ -251,8 +254,8 @@ export class ManagerServer {
     }
   }
 
-  #recordView({ name, id, view }: ViewReport & { readonly name: string }, now: number): void {
-    if (view !== undefined) this.#registry.report({ name, id }, view, now);
+  get #issuer(): LeaseIssuer<Registrant> {
+    return { registry: this.#registry, leaseMs: this.#leaseMs, onChange: this.#onChange };
   }
 
   #list(now: number): ManagerReply {
@@ -281,31 +284,9 @@ export class ManagerServer {
 
   #register(request: Request<"register">, source: RequestSource, now: number): ManagerReply {
     const registrant = toRegistrant(request, source);
-    const lease = crypto.randomUUID();
-    const group = parseGroupName(registrant.name);
-    const existenceField = group === null ? {} : { hasExisted: this.#registry.hasExisted(group) };
-    const replacedMembers = this.#registry.register(registrant, lease, now);
-    if (replacedMembers === "full") return { type: "error", reason: "The group is full" };
-    this.#recordView(request, now);
-    for (const member of replacedMembers) this.#onChange({ type: "replaced", member });
-    this.#onChange({ type: "joined", member: registrant });
-    const leaseMs = this.#leaseMs;
-    return {
-      type: "registered",
-      lease,
-      leaseMs,
-      ...this.#externalAddress,
-      seenAt: source.host,
-      ...existenceField,
-    };
-  }
-
-  #deregister(request: Request<"deregister">, now: number): ManagerReply {
-    this.#recordView(request, now);
-    const leaseState = this.#registry.deregister(request.name, request.lease, now, request.id);
-    if (leaseState.type !== "valid") return invalidLeaseReply(leaseState);
-    this.#onChange({ type: "left", member: leaseState.registrant });
-    return { type: "deregistered" };
+    const grant = grantLease(this.#issuer, request, registrant, crypto.randomUUID(), now);
+    if (grant === "full") return { type: "error", reason: "The group is full" };
+    return { ...grant, ...this.#externalAddress, seenAt: source.host };
   }
 
   #forget({ name, by, udp, id }: Request<"forget">, now: number): ManagerReply {
@@ -335,12 +316,6 @@ export class ManagerServer {
       this.#scheduleExpiry();
     }, Math.max(1, waitMs));
   }
-}
-
-function invalidLeaseReply(
-  state: Exclude<LeaseState<Registrant>, { type: "valid" }>,
-): ManagerReply {
-  return state.type === "replaced" ? { type: "replaced", by: state.by } : { type: "unknown" };
 }
 
 function toRegistrant(request: Request<"register">, source: RequestSource): Registrant {

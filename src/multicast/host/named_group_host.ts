@@ -2,7 +2,7 @@
 
 import { type Address, unmapHost } from "../../base/address.ts";
 import { fnv1a } from "../../base/fnv.ts";
-import { MAX_GROUP_SIZE, type Millis, type Order } from "../../base/process.ts";
+import type { Millis, Order } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
 import { type RetryOptions, retryWhileUnavailable } from "../../manager/host/manager_client.ts";
@@ -15,8 +15,16 @@ import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { explainsSilence, UdpMonitor } from "../../net/udp_monitor.ts";
 import { pause, waitAtMost } from "../../os/pause.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
-import { GroupNumbers } from "../protocol/discovery/group_numbers.ts";
+import { GroupExistence } from "../protocol/discovery/group_existence.ts";
+import {
+  applyGroupList,
+  type GroupList,
+  isBlockedByPredecessor,
+  REPLACE_POLL_INTERVAL_MS,
+  staticGroupList,
+} from "../protocol/discovery/group_list.ts";
 import { selectAwaited } from "../protocol/discovery/group_status.ts";
+import { LEAVE_POLL_INTERVAL_MS, LeaveDeadline } from "../protocol/discovery/leave_deadline.ts";
 import { MemberRoutes } from "../protocol/discovery/member_routes.ts";
 import type { NamedGroup } from "../protocol/discovery/named_group.ts";
 import type {
@@ -37,7 +45,7 @@ import { choosePathHints, replyToProbe } from "./datagram_paths.ts";
 import { DeathNotices } from "./death_notices.ts";
 import type { GroupTraffic } from "./group_traffic.ts";
 import { GroupNetwork } from "../wire/group_network.ts";
-import { type GroupList, GroupRegistration } from "./group_registration.ts";
+import { GroupRegistration } from "./group_registration.ts";
 import { LivenessMonitor } from "./liveness.ts";
 import {
   type AddressOptions,
@@ -51,20 +59,6 @@ import {
 import { handleMemberRequest } from "./member_server.ts";
 
 export type { FormerMember, GroupSource, ListedMember, MemberStatus };
-
-/**
- * The timeout for a graceful leave. Time spent transferring the state to a joiner doesn't count.
- */
-const LEAVE_TIMEOUT_MS: Millis = 60_000;
-
-/** How often a leaving member checks whether a state transfer is in progress. */
-const LEAVE_POLL_INTERVAL_MS: Millis = 1000;
-
-/**
- * How often a joiner with `replace` checks whether it is blocked by an earlier process with its
- * name.
- */
-const REPLACE_POLL_INTERVAL_MS: Millis = 250;
 
 /**
  * The number of members to watch if split brain must be prevented. The last survivor on a machine
@@ -161,11 +155,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   #replacementTask: Promise<void> | undefined;
   readonly #closeController = new AbortController();
   #closePromise: Promise<void> | undefined;
-  #didGroupExistEarlier = false;
-  /** The IDs of the processes that asked to join while this one wasn't in a group yet. */
-  readonly #otherJoinerIds = new Set<number>();
-  /** The ID of the other joiner that created the group; 0 if none did. */
-  #creatorId = 0;
+  #existence!: GroupExistence;
 
   /**
    * Opens the socket, registers with the manager if there is one, and starts the member.
@@ -234,7 +224,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
 
   /** Whether the group is known to have existed before this process joined or recreated it. */
   get hasGroupExisted(): boolean {
-    return this.#didGroupExistEarlier;
+    return this.#existence.hasExisted;
   }
 
   get isClosed(): boolean {
@@ -284,12 +274,10 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const drained = this.#leaveCompletion.promise.then(() => this.#sender.drained()).then(() =>
       isDrained = true
     );
-    let deadline = performance.now() + LEAVE_TIMEOUT_MS;
-    while (!isDrained && performance.now() < deadline) {
+    const deadline = new LeaveDeadline(performance.now());
+    while (!isDrained && !deadline.enforce(group, performance.now())) {
       await waitAtMost(LEAVE_POLL_INTERVAL_MS, drained);
-      if (group.isHandingOverState) deadline = performance.now() + LEAVE_TIMEOUT_MS;
     }
-    if (!group.hasLeft) group.abandon();
   }
 
   /** Closes the member without a graceful leave. */
@@ -340,7 +328,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
         id: this.#id,
         incarnation: 0,
       };
-      const list = { contacts, isComplete: true, hasExisted: false, dead: [] };
+      const list = staticGroupList(contacts);
       await this.#join(self, "static", list, isAddressForwarded(this.#options, this.address));
     }
     if (replace) this.#replacementTask = this.#replacePredecessor();
@@ -378,12 +366,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     // If the socket is bound to a wildcard address, the manager lists the source address that it
     // sees, which may belong to a NAT router.
     await this.#join(self, "open", list, isForwarded || !isBoundTo(selfEntry, this.address));
-    const group = this.#group!;
-    registration.watch(
-      () => group.isSearching,
-      (list) => this.#applyList(list),
-      () => group.members[0]?.id === id,
-    );
+    registration.watch(this.group, (list) => this.#applyList(list));
   }
 
   async #join(
@@ -413,12 +396,18 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       },
       maxUnfragmentedBytes: (to) => this.#sender.maxUnfragmentedBytes(routes.addressOf(to)),
       accepts: (_from, message) => {
-        if (message !== null) this.#inspectViewMessage(message, listId);
+        if (message !== null) this.#inspectViewMessage(message);
         return true;
       },
     });
     this.#network = network;
     this.#routes = routes;
+    this.#existence = new GroupExistence({
+      selfId: self.id,
+      listId,
+      settingsHash: this.#settingsHash,
+      onPeerBootstrap: this.#options.onPeerBootstrap,
+    });
     const context: GroupContext = {
       self,
       kind,
@@ -449,17 +438,11 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
    * Passes the list of possible members to the group, and forwards the list's proofs of death to
    * the other contacts.
    */
-  #applyList({ contacts, isComplete, hasExisted, dead }: GroupList): void {
-    const { name } = this.#options;
-    this.#didGroupExistEarlier ||= hasExisted;
-    this.#contacts = contacts.filter((contact) => contact.name !== name);
-    this.act((group) => {
-      for (const contact of dead) group.markContactDead(contact);
-      group.setContacts(contacts, isComplete);
-      // Once this process is a member, the other processes no longer need the proofs.
-      if (group.status(performance.now()).state === "member") return;
-      this.#deathNotices.sendProofs(dead, this.#contacts);
-    });
+  #applyList(list: GroupList): void {
+    this.#existence.recordList(list);
+    this.#contacts = list.contacts.filter(({ name }) => name !== this.#options.name);
+    const proofs = this.act((group) => applyGroupList(group, list, performance.now()));
+    this.#deathNotices.sendProofs(proofs, this.#contacts);
   }
 
   /**
@@ -469,10 +452,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const { name } = this.#options;
     const { signal } = this.#closeController;
     while (!signal.aborted) {
-      const { state, reason, waitingFor } = this.#group!.status(performance.now());
-      const isBlocked = reason === "name-conflict" || reason === "outdated" ||
-        waitingFor.includes(name);
-      if (state === "joining" && isBlocked) {
+      if (isBlockedByPredecessor(name, this.group.status(performance.now()))) {
         this.act((group) => group.remove(name, performance.now()));
         this.#deathNotices.sendRemoval(name, this.#contacts);
         // If the manager is down, the registration prints a warning, and the next iteration
@@ -504,23 +484,10 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
    * Inspects a view message before the group handles it, to learn routes and whether the group
    * existed before.
    */
-  #inspectViewMessage(message: ViewMessage, listId: number): void {
-    const { group, body } = message;
+  #inspectViewMessage(message: ViewMessage): void {
     const { hostname, port } = this.#datagramSource;
     this.#routes.recordSource(message, { host: unmapHost(hostname), port }, this.#view);
-    const isWaiting = this.#view === null && this.#otherJoinerIds.size < MAX_GROUP_SIZE;
-    if (body.type === "join" && isWaiting) this.#otherJoinerIds.add(message.from.id);
-    const isOurGroup = body.type === "terms"
-      ? body.terms === this.#settingsHash
-      : body.type === "inside" && new GroupNumbers(listId).includes(group);
-    if (!isOurGroup || !("members" in body)) return;
-    const isSoleCreator = message.view === 1 && body.members.length === 1;
-    if (isSoleCreator && this.#otherJoinerIds.delete(message.from.id)) {
-      this.#options.onPeerBootstrap?.();
-      this.#creatorId = message.from.id;
-    }
-    if (message.from.id === this.#creatorId && message.view <= 1) return; // The creator may still refuse to start.
-    this.#didGroupExistEarlier ||= body.members.every(({ id }) => id !== this.#id);
+    this.#existence.recordMessage(message);
   }
 
   #sendViewMessage(to: Member, message: ViewMessage): void {
@@ -532,7 +499,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   /** Reports a new view to the manager, and opens liveness connections to its members. */
   #handleViewChange({ view, self }: NamedGroup): void {
     if (view === this.#view) return;
-    this.#didGroupExistEarlier ||= view === null;
+    this.#existence.recordView(view);
     this.#view = view;
     this.#registration?.reportView(view);
     if (view === null) return this.#liveness.unwatch();

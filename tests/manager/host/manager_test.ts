@@ -212,7 +212,7 @@ ioTest("the later of two processes with one name wins, and the other stops renew
   assert.deepEqual(await states.next(), { type: "registered" });
   const second = await Registration.open(manager.address, registrant("ada", 3000));
   assert.deepEqual(await states.next(), { type: "replaced", by: "ada" });
-  assert.equal(first.state.type, "replaced");
+  assert.equal(first.lease.state.type, "replaced");
   await first.close();
   assert.deepEqual(manager.members().map(({ udp }) => udp.port), [3000]);
   await second.close();

@@ -8,12 +8,13 @@ import {
 } from "../../../src/manager/host/manager_client.ts";
 import { type ManagerOptions, ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import type { Registrant } from "../../../src/manager/wire/manager_messages.ts";
-import { isProvenDead } from "../../../src/multicast/host/death_proof.ts";
 import {
-  type GroupList,
   GroupRegistration,
   type GroupRegistrationOptions,
+  LOCAL_KERNEL,
 } from "../../../src/multicast/host/group_registration.ts";
+import { isProvenDead } from "../../../src/multicast/protocol/discovery/death_proof.ts";
+import type { GroupList } from "../../../src/multicast/protocol/discovery/group_list.ts";
 import { externalHosts } from "../../../src/net/own_addresses.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { pause } from "../../../src/os/pause.ts";
@@ -160,15 +161,15 @@ testWith("Linux")({
 ioTest("without an identity, only free loopback ports prove a death", () => {
   const udp = { host: "127.0.0.1", port: freePort() };
   const entry = { name: "g/a", udp, control: udp };
-  assert.equal(isProvenDead(entry, true), true);
-  assert.equal(isProvenDead(entry, false), false, "it may be another machine's");
-  assert.equal(isProvenDead({ ...entry, isAddressForwarded: true }, true), false);
-  assert.equal(isProvenDead({ name: "g/a", udp: udpOf(1) }, true), false);
+  assert.equal(isProvenDead(entry, true, LOCAL_KERNEL), true);
+  assert.equal(isProvenDead(entry, false, LOCAL_KERNEL), false, "it may be another machine's");
+  assert.equal(isProvenDead({ ...entry, isAddressForwarded: true }, true, LOCAL_KERNEL), false);
+  assert.equal(isProvenDead({ name: "g/a", udp: udpOf(1) }, true, LOCAL_KERNEL), false);
   const socket = Deno.listenDatagram({ hostname: udp.host, port: udp.port, transport: "udp" });
-  assert.equal(isProvenDead(entry, true), false);
+  assert.equal(isProvenDead(entry, true, LOCAL_KERNEL), false);
   socket.close();
   using _control = Deno.listen({ hostname: udp.host, port: udp.port });
-  assert.equal(isProvenDead(entry, true), false);
+  assert.equal(isProvenDead(entry, true, LOCAL_KERNEL), false);
 });
 
 testWith("a boot ID", Deno.build.os !== "windows")(
@@ -179,6 +180,7 @@ testWith("a boot ID", Deno.build.os !== "windows")(
       isProvenDead(
         { name: "g/a", udp: { host, port: freePort() }, identity, isAddressForwarded },
         true,
+        LOCAL_KERNEL,
       );
     assert.equal(at("203.0.113.1", false), false);
     assert.equal(at("127.0.0.1", false), true);
@@ -231,7 +233,8 @@ ioTest("an operator's request is refused for a member that still renews", async 
 ioTest("the first member of a view polls the list even when it isn't seeking", async () => {
   await using manager = await listen();
   await using a = await open(manager.address, "a", 1, { title: undefined });
-  const list = await new Promise<GroupList>((resolve) => a.watch(() => false, resolve, () => true));
+  const group = { isSearching: false, members: viewOf(2, { a: 1, b: 2 }).members };
+  const list = await new Promise<GroupList>((resolve) => a.watch(group, resolve));
   assert.deepEqual(list.contacts, [{ name: "a", ...udpOf(1) }]);
 });
 
