@@ -6,8 +6,7 @@
 import { nameList } from "../../cli/quote.ts";
 import { reportReadiness } from "../../cli/service.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import type { ProgramEvent } from "../host/program_member.ts";
-import type { MemberPhase, StateOrigin } from "../host/program_readiness.ts";
+import type { MemberPhase, ProgramEvent, StateOrigin } from "../host/program_member.ts";
 import { describeDivergence } from "./replica_status.ts";
 
 const STATUS_BY_PHASE: Readonly<Record<MemberPhase, string>> = {

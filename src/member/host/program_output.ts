@@ -1,25 +1,9 @@
-/**
- * Buffers the events that a program hasn't read yet.
- *
- * A program with a large backlog applies backpressure: the whole group waits for it. The exception
- * is a joiner that is still reading its catch-up (the snapshot and the log). The group doesn't wait
- * for a joiner, which fails instead if its backlog exceeds a limit.
- */
+/** Buffers the events that a program hasn't read yet. */
 
 import type { Writable } from "node:stream";
 import { waitAtMost } from "../../os/pause.ts";
+import { type OutputProgress, ProgramBacklog } from "../protocol/program_backlog.ts";
 import type { Channel } from "./channel.ts";
-
-/**
- * A program whose backlog exceeds this size counts as lagging until it has read the whole backlog.
- */
-const BACKPRESSURE_THRESHOLD_BYTES = 16 * 2 ** 20;
-
-/** How far a joiner's backlog may exceed its initial catch-up. */
-const CATCH_UP_SLACK_BYTES = 256 * 2 ** 20;
-
-/** A program that blocks the group fails if it reads nothing for this long. */
-const READ_TIMEOUT_MS = 60_000;
 
 /** How long a program that was too slow may take to read its final events. */
 const FINAL_READ_TIMEOUT_MS = 2000;
@@ -41,35 +25,32 @@ export interface ReadListener {
 }
 
 /** Writes a channel's events to the program's stream. */
-export class ProgramOutput {
+export class ProgramOutput implements OutputProgress {
   readonly #stream: Writable;
   readonly #channel: Pick<Channel, "bufferedBytes" | "takeOutput">;
   readonly #listener: ReadListener;
-  readonly #slackBytes: number;
   /** Output taken from the channel. Each chunk holds whole events. */
   #chunks: Uint8Array[] = [];
   #chunkBytes = 0;
   /** The unwritten part of the current chunk. */
   #chunkTail: Uint8Array = new Uint8Array(0);
   #writtenBytes = 0;
-  #markOffset = 0;
-  #isLagging = false;
-  #isTooSlow = false;
   #isEnded = false;
-  /** The catch-up's offset in the output, and its size (Infinity until it is complete). */
-  #catchUp: { readonly from: number; sizeBytes: number } | null = null;
   #readTimer: ReturnType<typeof setTimeout> | undefined;
+
+  /** `onProgress` is called when the program has read up to its mark. */
+  readonly backlog: ProgramBacklog;
 
   constructor(
     stream: Writable,
     channel: Pick<Channel, "bufferedBytes" | "takeOutput">,
     listener: ReadListener,
-    slackBytes = CATCH_UP_SLACK_BYTES,
+    slackBytes?: number,
   ) {
     this.#stream = stream;
     this.#channel = channel;
     this.#listener = listener;
-    this.#slackBytes = slackBytes;
+    this.backlog = new ProgramBacklog(this, slackBytes);
     for (const event of ["drain", "close"]) stream.on(event, () => this.#handleProgress());
   }
 
@@ -83,46 +64,8 @@ export class ProgramOutput {
     return this.#writtenBytes - this.#stream.writableLength;
   }
 
-  /** Whether the program has read all events before the latest {@linkcode mark}. */
-  get hasReadMark(): boolean {
-    return this.readBytes >= this.#markOffset;
-  }
-
-  /** Whether the backlog has exceeded 16 MiB, and hasn't been empty since. */
-  get isLagging(): boolean {
-    return this.#isLagging;
-  }
-
-  /** Whether the program is a joiner that the group doesn't wait for. */
-  get isCatchingUp(): boolean {
-    return this.#catchUp !== null;
-  }
-
-  /**
-   * Called when the member isn't in any view. The events that follow are the program's catch-up.
-   */
-  startCatchUp(): void {
-    this.#catchUp = { from: this.#totalBytes, sizeBytes: Infinity };
-    this.#stopReadTimer();
-  }
-
-  /**
-   * Called when the member is in a view. Records the size of the catch-up, which bounds the backlog
-   * from now on.
-   */
-  limitCatchUp(): void {
-    if (this.#catchUp?.sizeBytes !== Infinity) return;
-    this.#catchUp.sizeBytes = this.#totalBytes - this.#catchUp.from;
-  }
-
-  /** Called when the program has caught up: the group waits for it from now on. */
-  endCatchUp(): void {
-    this.#catchUp = null;
-  }
-
-  /** Marks the end of the events so far. `onProgress` is called when the program has read them. */
-  mark(): void {
-    this.#markOffset = this.#totalBytes;
+  get totalBytes(): number {
+    return this.#writtenBytes + this.#unwrittenBytes;
   }
 
   /**
@@ -139,21 +82,7 @@ export class ProgramOutput {
     else {while (this.#unwrittenBytes > 0 && this.#stream.writableLength < WRITE_SIZE_BYTES) {
         this.#write();
       }}
-    const { unreadBytes } = this;
-    this.#isLagging = !this.#isTooSlow &&
-      unreadBytes > (this.#isLagging ? 0 : BACKPRESSURE_THRESHOLD_BYTES);
-    if (this.#catchUp !== null) {
-      if (unreadBytes <= this.#catchUp.sizeBytes + this.#slackBytes) return;
-      return this.#failAsTooSlow(
-        "the program can't catch up: it reads more slowly than the group writes, and has fallen a " +
-          `further ${
-            this.#slackBytes / 2 ** 20
-          } MiB behind since it joined; make it read faster, ` +
-          "or start it when the group is less busy",
-      );
-    }
-    if (!this.#isLagging) this.#stopReadTimer();
-    else if (this.#readTimer === undefined) this.#startReadTimer();
+    this.#checkBacklog();
   }
 
   /**
@@ -166,13 +95,9 @@ export class ProgramOutput {
     if (this.#stream.destroyed) return;
     while (this.#unwrittenBytes > 0) this.#write();
     const flushed = new Promise<void>((resolve) => this.#stream.end(resolve));
-    if (!this.#isTooSlow) return await flushed;
+    if (!this.backlog.isTooSlow) return await flushed;
     await waitAtMost(FINAL_READ_TIMEOUT_MS, flushed);
     this.#stream.destroy();
-  }
-
-  get #totalBytes(): number {
-    return this.#writtenBytes + this.#unwrittenBytes;
   }
 
   get #unwrittenBytes(): number {
@@ -193,7 +118,7 @@ export class ProgramOutput {
     }
     const piece = this.#chunkTail.subarray(0, WRITE_SIZE_BYTES);
     this.#chunkTail = this.#chunkTail.subarray(WRITE_SIZE_BYTES);
-    const isBeforeMark = this.#writtenBytes < this.#markOffset;
+    const isBeforeMark = this.#writtenBytes < this.backlog.markOffset;
     this.#writtenBytes += piece.length;
     // "drain" is only emitted after a write that fills the stream, so progress towards the mark
     // needs a write callback.
@@ -213,28 +138,24 @@ export class ProgramOutput {
     this.#chunkBytes = 0;
   }
 
-  #startReadTimer(): void {
-    const { readBytes } = this;
-    this.#readTimer = setTimeout(() => {
-      if (this.readBytes > readBytes) return this.#startReadTimer();
-      this.#failAsTooSlow(
-        `the program hasn't read its input for ${
-          READ_TIMEOUT_MS / 1000
-        } s and is blocking the group`,
-      );
-    }, READ_TIMEOUT_MS);
+  #checkBacklog(): void {
+    const now = performance.now();
+    const failure = this.backlog.update(now);
+    const { deadline } = this.backlog;
+    if (deadline === Infinity) this.#stopReadTimer();
+    else {
+      this.#readTimer ??= setTimeout(() => {
+        this.#readTimer = undefined;
+        this.#checkBacklog();
+      }, deadline - now);
+    }
+    if (failure === null) return;
+    this.#discard();
+    this.#listener.onTooSlow(failure);
   }
 
   #stopReadTimer(): void {
     clearTimeout(this.#readTimer);
     this.#readTimer = undefined;
-  }
-
-  #failAsTooSlow(reason: string): void {
-    this.#isTooSlow = true;
-    this.#isLagging = false;
-    this.#catchUp = null;
-    this.#discard();
-    this.#listener.onTooSlow(reason);
   }
 }

@@ -58,12 +58,12 @@ Deno.test("a program with a large backlog shows its progress, and is behind unti
   const { output } = reader;
   reader.add(20);
   while (output.readBytes < 20 * MIB) {
-    assert.ok(output.isLagging);
+    assert.ok(output.backlog.isLagging);
     const before = output.readBytes;
     await reader.read();
     assert.ok(output.readBytes > before && output.readBytes <= before + MIB);
   }
-  assert.ok(!output.isLagging);
+  assert.ok(!output.backlog.isLagging);
   assert.deepEqual(reader.failures, []);
 });
 
@@ -72,16 +72,16 @@ Deno.test("a program that has closed its input isn't behind, and nothing is kept
   reader.add(20);
   await reader.close();
   reader.add(20);
-  assert.deepEqual([reader.output.isLagging, reader.output.unreadBytes], [false, 0]);
+  assert.deepEqual([reader.output.backlog.isLagging, reader.output.unreadBytes], [false, 0]);
 });
 
 Deno.test("a joiner's backlog may exceed a catch-up of any size by the slack, and no more", () => {
   const reader = new Reader(4 * MIB);
-  reader.output.startCatchUp();
+  reader.output.backlog.startCatchUp();
   reader.add(30);
-  reader.output.limitCatchUp();
+  reader.output.backlog.limitCatchUp();
   reader.add(4);
-  reader.output.limitCatchUp(); // Another view doesn't raise the bound.
+  reader.output.backlog.limitCatchUp(); // Another view doesn't raise the bound.
   assert.equal(reader.failures.length, 0);
   reader.add(1);
   assert.match(reader.failures.join(), /^the program can't catch up: .* 4 MiB behind/);

@@ -8,7 +8,7 @@ import {
   ProgramMember,
   type ProgramMemberOptions,
 } from "../../../src/member/host/program_member.ts";
-import type { MemberPhase } from "../../../src/member/host/program_readiness.ts";
+import type { MemberPhase } from "../../../src/member/protocol/program_readiness.ts";
 import { Authenticator } from "../../../src/net/authenticator.ts";
 import { Waiter } from "../../waiter.ts";
 

@@ -9,8 +9,9 @@
  * Pausing the group indefinitely would let one listener stop all writers.
  */
 
+import type { Millis } from "../../base/process.ts";
 import { DelayedFaultReporter } from "./delayed_fault_reporter.ts";
-import type { MemberGroup } from "./member_host.ts";
+import type { ProgramGroup } from "./program_group.ts";
 import type { MemberPhase } from "./program_readiness.ts";
 
 /**
@@ -21,6 +22,18 @@ const FULL_LOG_GRACE_MS = 3000;
 
 const SNAPSHOT_HINT = 'answer snapshot-wanted with {"snapshot":STATE}, or start all members with ' +
   "--from-now-on if they have no state";
+
+export type LimitedGroup = Pick<
+  ProgramGroup,
+  | "self"
+  | "queuedCount"
+  | "laggingNames"
+  | "hasOtherCopy"
+  | "isSnapshotOverdue"
+  | "isLogFull"
+  | "logSizeBytes"
+  | "maxLogBytes"
+>;
 
 export interface LogLimitActions {
   warn(reason: string): void;
@@ -41,8 +54,12 @@ export class LogLimit {
     );
   }
 
-  /** Must be called after each iteration of the host's event loop. */
-  check(group: MemberGroup, phase: MemberPhase): void {
+  get deadline(): Millis {
+    return this.#fullLogReporter.deadline;
+  }
+
+  /** Must be called after each iteration of the host's event loop, and at the deadline. */
+  check(group: LimitedGroup, phase: MemberPhase, now: Millis): void {
     if (!group.isSnapshotOverdue) this.#hasWarned = false;
     // A program that is still loading hasn't seen the snapshot request yet.
     else if (!this.#hasWarned && phase === "ready") {
@@ -54,22 +71,21 @@ export class LogLimit {
           `messages and will stop at ${formatMib(group.maxLogBytes)}: ${SNAPSHOT_HINT}`,
       );
     }
-    if (!group.isLogFull) return this.#fullLogReporter.set("");
+    if (!group.isLogFull) return this.#fullLogReporter.set("", now);
     const reason =
       "the program hasn't given a snapshot, and this member has reached its limit of " +
       `${formatMib(group.maxLogBytes)} of messages: ${SNAPSHOT_HINT}`;
-    if (phase === "leaving") {
-      if (group.queuedCount > 0) this.#actions.failAndLeave(reason);
-    } else this.#fullLogReporter.set(phase !== "cut-off" && mayLeave(group) ? reason : "");
-  }
-
-  close(): void {
-    this.#fullLogReporter.set("");
+    if (phase === "leaving" && group.queuedCount > 0) this.#actions.failAndLeave(reason);
+    // A leave neither starts nor ends the grace period.
+    const isFailing = phase === "leaving"
+      ? this.deadline < Infinity
+      : phase !== "cut-off" && mayLeave(group);
+    this.#fullLogReporter.set(isFailing ? reason : "", now);
   }
 }
 
 /** Returns whether this member is the next to leave, and another member has the state. */
-function mayLeave({ hasOtherCopy, laggingNames, self }: MemberGroup): boolean {
+function mayLeave({ hasOtherCopy, laggingNames, self }: LimitedGroup): boolean {
   return hasOtherCopy && laggingNames.at(-1) === self.name;
 }
 

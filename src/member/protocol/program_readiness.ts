@@ -3,11 +3,9 @@
  * catch-up, or has applied it if it reports that.
  */
 
+import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { AppliedPosition } from "./applied_position.ts";
-import type { ProgramOutput } from "./program_output.ts";
-
-/** A program with at most this backlog has caught up. In a busy group, a backlog is rarely empty. */
-const MAX_CAUGHT_UP_BACKLOG_BYTES = 2 ** 20;
+import type { ProgramBacklog } from "./program_backlog.ts";
 
 /** `loading`: the member is in a view, and its program is still reading the catch-up. */
 export type MemberPhase = "joining" | "loading" | "ready" | "cut-off" | "leaving";
@@ -27,7 +25,7 @@ export interface ReadinessListener {
 }
 
 export class ProgramReadiness {
-  readonly #output: ProgramOutput;
+  readonly #backlog: ProgramBacklog;
   readonly #listener: ReadinessListener;
   readonly #applied: AppliedPosition | undefined;
   #phase: MemberPhase = "joining";
@@ -37,11 +35,11 @@ export class ProgramReadiness {
   /** The `start` field of the next `ready` event. */
   stateOrigin: StateOrigin = "joined";
 
-  constructor(output: ProgramOutput, listener: ReadinessListener, applied?: AppliedPosition) {
+  constructor(backlog: ProgramBacklog, listener: ReadinessListener, applied?: AppliedPosition) {
     this.#applied = applied;
-    this.#output = output;
+    this.#backlog = backlog;
     this.#listener = listener;
-    output.startCatchUp();
+    backlog.startCatchUp();
   }
 
   get phase(): MemberPhase {
@@ -58,21 +56,16 @@ export class ProgramReadiness {
     return this.#phase === "loading" && this.#isReadyAnnounced;
   }
 
-  /** Called when the member is in a view that can deliver. */
-  enterView(): void {
-    this.#output.limitCatchUp();
-    if (this.#phase !== "joining" && this.#phase !== "cut-off") return;
-    this.#isReadyAnnounced = false;
-    this.#setPhase("loading");
-  }
-
-  /**
-   * Called when the member can't deliver. `isExcluded` means that the other members have removed
-   * this member, so its program has to catch up again.
-   */
-  loseQuorum(isExcluded: boolean): void {
-    if (isExcluded) this.#output.startCatchUp();
-    if (this.isInGroup) this.#setPhase("cut-off");
+  /** Must be called with each event of the group. */
+  handleEvent(event: NamedGroupEvent, isInView: boolean): void {
+    if (event.type === "view") {
+      this.#enterView();
+      this.update();
+    } else if (event.type === "outside") this.#loseQuorum(true);
+    else if (event.type === "blocked") {
+      if (event.names.length > 0) this.#loseQuorum(false);
+      else if (this.#phase === "cut-off" && isInView) this.#enterView();
+    }
   }
 
   /** Called when the member is leaving or has failed. */
@@ -82,17 +75,34 @@ export class ProgramReadiness {
 
   /** Must be called after entering a view, and whenever the program has read something. */
   update(): void {
-    if (this.#phase !== "loading" || this.#output.unreadBytes > MAX_CAUGHT_UP_BACKLOG_BYTES) return;
+    if (this.#phase !== "loading" || !this.#backlog.isNearlyEmpty) return;
     if (!this.#isReadyAnnounced) {
       this.#listener.announceReady(this.stateOrigin);
       this.stateOrigin = "joined";
       this.#isReadyAnnounced = true;
       this.#applied?.request();
-      this.#output.mark();
-    } else if (this.#applied?.isConfirmed ?? this.#output.hasReadMark) {
-      this.#output.endCatchUp();
+      this.#backlog.mark();
+    } else if (this.#applied?.isConfirmed ?? this.#backlog.hasReadMark) {
+      this.#backlog.endCatchUp();
       this.#setPhase("ready");
     }
+  }
+
+  /** Called when the member is in a view that can deliver. */
+  #enterView(): void {
+    this.#backlog.limitCatchUp();
+    if (this.#phase !== "joining" && this.#phase !== "cut-off") return;
+    this.#isReadyAnnounced = false;
+    this.#setPhase("loading");
+  }
+
+  /**
+   * Called when the member can't deliver. `isExcluded` means that the other members have removed
+   * this member, so its program has to catch up again.
+   */
+  #loseQuorum(isExcluded: boolean): void {
+    if (isExcluded) this.#backlog.startCatchUp();
+    if (this.isInGroup) this.#setPhase("cut-off");
   }
 
   #setPhase(phase: MemberPhase): void {

@@ -1,0 +1,56 @@
+/** Decides who waits for a program that can't keep up: the whole group, or only the program. */
+
+import type { ProgramBacklog } from "./program_backlog.ts";
+import type { ProgramGroup } from "./program_group.ts";
+import type { MemberPhase } from "./program_readiness.ts";
+
+type ThrottledGroup = Pick<
+  ProgramGroup,
+  "isSendingPaused" | "setLagging" | "isLogFull" | "logSizeBytes" | "maxLogBytes"
+>;
+
+/** A group, and the way to change it. */
+export interface BackpressureTarget {
+  readonly group: Readonly<ThrottledGroup>;
+  act(action: (group: ThrottledGroup) => void): void;
+}
+
+export class Backpressure {
+  readonly #backlog: ProgramBacklog;
+  #isBlockingGroup = false;
+  /** Whether the next update is multicast even if nothing has changed. */
+  #isAnnouncementDue = false;
+
+  constructor(backlog: ProgramBacklog) {
+    this.#backlog = backlog;
+  }
+
+  /** Whether this member has asked the group to wait. */
+  get isBlockingGroup(): boolean {
+    return this.#isBlockingGroup;
+  }
+
+  /**
+   * Must be called with each view. Another member with a full log can leave only once it knows that
+   * this member has the state, and any message from this member proves that.
+   */
+  enterView({ logSizeBytes, maxLogBytes }: Readonly<ThrottledGroup>): void {
+    this.#isAnnouncementDue ||= logSizeBytes >= maxLogBytes;
+  }
+
+  /** @param hasProgramEnded Whether the program has had its last event, and so owes no snapshot. */
+  update(target: BackpressureTarget, phase: MemberPhase, hasProgramEnded: boolean): void {
+    const { isLagging, isCatchingUp } = this.#backlog;
+    // The group doesn't wait for a joiner that is catching up. So a lagging joiner holds back the
+    // messages that it sends, because delivering them would add to its backlog.
+    const isHeld = isLagging && isCatchingUp && phase !== "leaving";
+    if (isHeld !== target.group.isSendingPaused) {
+      target.act((group) => group.isSendingPaused = isHeld);
+    }
+    const isBlocking = isLagging && !isCatchingUp || target.group.isLogFull && !hasProgramEnded;
+    if (isBlocking === this.#isBlockingGroup && !this.#isAnnouncementDue) return;
+    this.#isBlockingGroup = isBlocking;
+    this.#isAnnouncementDue = false;
+    target.act((group) => group.setLagging(isBlocking));
+  }
+}
