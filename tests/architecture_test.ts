@@ -245,3 +245,20 @@ Deno.test("names in comments, texts and members don't make a protocol impure", (
   `;
   assert.deepEqual(violations("src/chat/protocol/a.ts", code), []);
 });
+
+Deno.test("comparing an order with a name is reported", () => {
+  const file = "src/multicast/protocol/planted.ts";
+  for (
+    const code of [
+      `order === "lamport";`,
+      `"none" !== this.options.order;`,
+      `orders.includes("sequencer");`,
+      `switch (order) { case "fifo": break; default: }`,
+    ]
+  ) {
+    assert.deepEqual(violations(file, code), [
+      "Don't compare an order with a name: use ORDER_TRAITS",
+    ]);
+  }
+  assert.deepEqual(violations(file, `log === "none"; const run = { order: "lamport" };`), []);
+});
