@@ -1,6 +1,6 @@
 /**
- * Measures what the runs of default swarms usually cost, and writes it where `mpcomm simulate` finds
- * it. To be run when a change of a protocol or of its swarm has changed these costs on purpose.
+ * Measures what the fixed scenarios cost, and writes it where `mpcomm simulate` finds it. To be run
+ * when a change of a protocol has changed these costs on purpose.
  *
  * ```sh
  * deno run -A scripts/baseline_costs.ts               # all simulators, which takes a while
@@ -11,6 +11,12 @@
 import { fileURLToPath } from "node:url";
 import process from "node:process";
 import { selfCommand } from "../src/os/self_command.ts";
+import {
+  COST_SCENARIOS,
+  type CostScenario,
+  scenarioCostName,
+} from "../src/simulation/cli/cost_scenarios.ts";
+import type { CampaignCosts, CostStats } from "../src/simulation/cli/cost_tally.ts";
 import { reason, runCommand } from "./command.ts";
 import { runScript, UsageError } from "./command_line.ts";
 import { WITH_BASELINE } from "./simulations.ts";
@@ -20,7 +26,9 @@ const FILE = fileURLToPath(new URL("../src/simulation/cli/baseline_costs.json", 
 /** Far from the seeds with which people begin. */
 const SEED = 1_000_000_000;
 /** Five times as many as in a campaign that is compared with them, so that these say more. */
-const RUNS = 10_000;
+const SCENARIO_RUNS = 500;
+/** The same, for a swarm that draws its fixed scenarios itself. */
+const SWARM_RUNS = 10_000;
 
 /** Measures the simulators `wanted`, or all, and returns the exit code. */
 async function measure(wanted: readonly string[]): Promise<number> {
@@ -32,19 +40,44 @@ async function measure(wanted: readonly string[]): Promise<number> {
     if (wanted.length > 0 && !wanted.includes(words[0]!)) continue;
     const name = words.filter((word) => word !== "--order").join(" ");
     process.stdout.write(`${name} ...\n`);
-    const campaign = ["simulate", ...words, "--swarm", "--seed", String(SEED)];
-    const { command, args } = selfCommand([...campaign, "--runs", String(RUNS), "--json"]);
-    const { stdout, stderr } = await runCommand(command, args);
-    const events = stdout.split("\n").filter((line) => line !== "").map((line) => JSON.parse(line));
-    const totals = events.findLast(({ event }) => event === "simulation");
-    if (totals === undefined) throw new Error(reason(stderr));
-    // That the costs have changed is why they are measured.
-    const broken = events.find(({ promised, property }) => promised && property !== "costs");
-    if (broken !== undefined) throw new Error(`${broken.property} was violated: ${broken.replay}`);
-    baseline[name] = totals.costs;
+    const scenarios = COST_SCENARIOS[name];
+    baseline[name] = scenarios === undefined
+      ? await simulate([...words, "--swarm"], SWARM_RUNS)
+      : await measureScenarios(words, scenarios);
     await Deno.writeTextFile(FILE, inLines(JSON.stringify(baseline)));
   }
   return 0;
+}
+
+async function measureScenarios(
+  words: readonly string[],
+  scenarios: readonly CostScenario[],
+): Promise<CampaignCosts> {
+  // Only gossip's knobs don't turn its swarm off.
+  const command = words[0] === "gossip" ? [...words, "--plain"] : words;
+  const costs: Record<string, CostStats> = {};
+  for (const scenario of scenarios) {
+    const knobs = Object.entries(scenario.knobs).flat();
+    const measured = await simulate([...command, ...knobs], SCENARIO_RUNS);
+    for (const [kind, stats] of Object.entries(measured)) {
+      costs[scenarioCostName(scenario, kind)] = stats;
+    }
+  }
+  return costs;
+}
+
+/** Runs a campaign, and returns its costs. */
+async function simulate(words: readonly string[], runs: number): Promise<CampaignCosts> {
+  const campaign = ["simulate", ...words, "--seed", String(SEED)];
+  const { command, args } = selfCommand([...campaign, "--runs", String(runs), "--json"]);
+  const { stdout, stderr } = await runCommand(command, args);
+  const events = stdout.split("\n").filter((line) => line !== "").map((line) => JSON.parse(line));
+  const totals = events.findLast(({ event }) => event === "simulation");
+  if (totals === undefined) throw new Error(reason(stderr));
+  // That the costs have changed is why they are measured.
+  const broken = events.find(({ promised, property }) => promised && property !== "costs");
+  if (broken !== undefined) throw new Error(`${broken.property} was violated: ${broken.replay}`);
+  return totals.costs;
 }
 
 /** Gives each kind of cost a line, so that changes can be read. */

@@ -16,7 +16,8 @@ import {
 } from "./campaign_plan.ts";
 import { CampaignPrinter } from "./campaign_printer.ts";
 import { compareCosts } from "./compare_costs.ts";
-import { printCosts } from "./cost_table.ts";
+import { describeCosts, planCostScenarios, scenarioCostName } from "./cost_scenarios.ts";
+import { MIN_RUNS_FOR_TABLE, printCosts } from "./cost_table.ts";
 import { type FinishedRun, simulateRun } from "./finished_run.ts";
 import { loadBaselineCosts, readCosts } from "./reference_costs.ts";
 import { simulateBatch } from "./run_worker.ts";
@@ -31,6 +32,9 @@ export type { CampaignOptions };
  * The default number of runs with `--bug`. Every planted bug is caught within this number of runs.
  */
 const MAX_BUG_RUNS = 1000;
+
+/** The number of runs of each fixed scenario. They vary little, so few reveal a regression. */
+const SCENARIO_RUNS = 100;
 
 /**
  * Runs a campaign, prints its results, and returns the exit code.
@@ -56,17 +60,39 @@ export async function runCampaign<Run extends FinishedRun>(
   const printer = new CampaignPrinter(plan, terminal);
   printer.printStart(seed);
   await campaign.run(printer);
+  const scenarios = await runCostScenarios(campaign, terminal);
   terminal.progress("");
   const baseline = plan.isDefaultSwarm ? await loadBaselineCosts(plan) : null;
   const comparisons = baseline === null ? [] : compareCosts(tally.costs, baseline);
   printer.printCostRegression(seed, tally, comparisons);
   printer.printTotals(seed, tally);
   printer.printUncovered(tally);
-  printCosts(tally, { earlier: earlierCosts, baseline }, plan, terminal);
+  printCosts(tally, { earlier: earlierCosts, baseline }, describeCosts(plan), terminal);
   await onEnd?.(campaign);
-  await processSelectedRun(campaign, terminal);
+  const failed = [campaign, ...scenarios].find(({ failedRun }) => failedRun !== null);
+  await processSelectedRun(failed ?? campaign, terminal);
   printer.printHint(tally, options);
   return signals.exitCode(campaignExitCode(campaign));
+}
+
+/** After a long default swarm, runs the fixed scenarios, and adds their costs to its totals. */
+async function runCostScenarios<Run extends FinishedRun>(
+  { plan: swarm, options, stop, seed, tally }: Campaign<Run>,
+  terminal: Terminal,
+): Promise<Campaign<Run>[]> {
+  if (!swarm.isDefaultSwarm || swarm.bug !== null || tally.runs < MIN_RUNS_FOR_TABLE) return [];
+  const campaigns: Campaign<Run>[] = [];
+  for (const { scenario, plan } of planCostScenarios(swarm)) {
+    const campaign = new Campaign(
+      plan,
+      { ...options, seed, runs: SCENARIO_RUNS, each: false },
+      stop,
+    );
+    await campaign.run(new CampaignPrinter(plan, terminal));
+    tally.addScenario(campaign.tally, (kind) => scenarioCostName(scenario, kind));
+    campaigns.push(campaign);
+  }
+  return campaigns;
 }
 
 function campaignExitCode<Run extends FinishedRun>({ plan, tally }: Campaign<Run>): number {

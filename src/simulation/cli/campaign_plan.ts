@@ -86,6 +86,7 @@ export interface CampaignPlan<Run extends FinishedRun> extends RunPlan<Run> {
 /** The part of `KnobSet` that `RunCommandLine` needs. */
 interface Knobs<Options> {
   read(run: Options): OptionValues;
+  parse(texts: Readonly<Record<string, string>>): OptionValues;
   toArgs(options: OptionValues): string[];
   accepts(flag: string, value: unknown): boolean;
   isCount(flag: string, value: number): boolean;

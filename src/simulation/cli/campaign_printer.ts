@@ -10,6 +10,7 @@ import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { FaultCounts } from "../simulator/faults.ts";
 import type { CampaignOptions, CampaignPlan } from "./campaign_plan.ts";
 import type { CostComparison } from "./compare_costs.ts";
+import { describeCosts } from "./cost_scenarios.ts";
 import { describeSkipped, type FinishedRun } from "./finished_run.ts";
 import { formatReplayCommand } from "./replay_command.ts";
 import { findCoverageGaps, type SimulationTally } from "./simulation_tally.ts";
@@ -159,7 +160,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
       `in ${formatInteger(highCostRuns)} of ${formatInteger(runs)} runs, against ${
         formatInteger(Math.round(expected))
       } in ` +
-      `the baseline, this was above ${threshold}: ${plan.costDescriptions[kind] ?? kind}`;
+      `the baseline, this was above ${threshold}: ${describeCosts(plan)[kind] ?? kind}`;
     const replayCommand = formatReplayCommand(plan, seed, plan.settings, tally.runs);
     const { traceHash } = tally;
     tally.violationCounts.set(property, 1);

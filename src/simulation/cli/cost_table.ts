@@ -9,7 +9,7 @@ import type { CampaignCosts } from "./cost_tally.ts";
 import type { SimulationTally } from "./simulation_tally.ts";
 
 /** Campaigns with fewer runs print the table only with `--compare`. */
-const MIN_RUNS_FOR_TABLE = 1000;
+export const MIN_RUNS_FOR_TABLE = 1000;
 
 /** The costs to compare with. */
 interface ReferenceCosts {
@@ -26,7 +26,7 @@ interface ReferenceCosts {
 export function printCosts(
   { costs: tally, runs }: SimulationTally,
   { earlier, baseline }: ReferenceCosts,
-  { costDescriptions }: { readonly costDescriptions: Readonly<Record<string, string>> },
+  costDescriptions: Readonly<Record<string, string>>,
   terminal: Terminal,
 ): void {
   const { stats } = tally;

@@ -45,6 +45,13 @@ export class CostTally {
     }
   }
 
+  /** Takes over the costs of another tally, under names that this one doesn't have. */
+  include(other: CostTally, rename: (kind: string) => string): void {
+    for (const [kind, counts] of other.#histograms) {
+      this.#histograms.set(rename(kind), new Map(counts));
+    }
+  }
+
   /** Returns the number of runs whose cost was above `value`. */
   countAbove(kind: string, value: number): number {
     let runs = 0;

@@ -140,6 +140,21 @@ export class KnobSet<Run extends AnyRun> {
     }
   }
 
+  /**
+   * Parses the values of knobs, which are keyed by flag.
+   *
+   * @throws {RangeError} if a knob is unknown, or its value is invalid.
+   */
+  parse(texts: Readonly<Record<string, string>>): OptionValues {
+    const values: Record<string, unknown> = {};
+    for (const [flag, text] of Object.entries(texts)) {
+      const result = this.#entries.get(flag)?.parser.parse(text);
+      if (!result?.success) throw new RangeError(`Invalid knob: ${flag} ${text}`);
+      values[flag] = result.value;
+    }
+    return values;
+  }
+
   /** Returns whether the options set any knob. */
   isAnySet(options: OptionValues): boolean {
     return this.#entries.keys().some((flag) => options[flag] !== undefined);

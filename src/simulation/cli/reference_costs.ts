@@ -14,15 +14,18 @@ interface CampaignKind {
   readonly variant?: string;
 }
 
+/** Returns the name under which a simulator's baseline is recorded. */
+export function baselineName({ protocol, order, variant }: CampaignKind): string {
+  return [protocol, order, variant].filter((word) => word !== undefined).join(" ");
+}
+
 /**
- * Returns the baseline costs of a default swarm, or null if none are recorded. To record them, run
+ * Returns the baseline costs of the fixed scenarios, or null if there are none. To record them, run
  * `deno run -A scripts/baseline_costs.ts`.
  */
-export async function loadBaselineCosts(
-  { protocol, order, variant }: CampaignKind,
-): Promise<CampaignCosts | null> {
+export async function loadBaselineCosts(kind: CampaignKind): Promise<CampaignCosts | null> {
   const { default: baseline } = await import("./baseline_costs.json", { with: { type: "json" } });
-  const name = [protocol, order, variant].filter((word) => word !== undefined).join(" ");
+  const name = baselineName(kind);
   return (baseline as unknown as Readonly<Record<string, CampaignCosts>>)[name] ?? null;
 }
 

@@ -68,6 +68,15 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
     }
   }
 
+  /** Adds the costs and the violations of a fixed scenario. Its runs count in no other total. */
+  addScenario(other: SimulationTally<Run>, renameCost: (kind: string) => string): void {
+    this.costs.include(other.costs, renameCost);
+    this.failedRuns += other.failedRuns;
+    for (const [property, runs] of other.violationCounts) {
+      increment(this.violationCounts, property, runs);
+    }
+  }
+
   /** The number of violations, counting each property once per run. */
   get violations(): number {
     return sum([...this.violationCounts.values()]);
@@ -101,8 +110,8 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
   }
 }
 
-function increment(counts: Map<string, number>, key: string): void {
-  counts.set(key, (counts.get(key) ?? 0) + 1);
+function increment(counts: Map<string, number>, key: string, amount = 1): void {
+  counts.set(key, (counts.get(key) ?? 0) + amount);
 }
 
 /**

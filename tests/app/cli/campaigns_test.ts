@@ -16,6 +16,7 @@ import { planPersistentCampaign } from "../../../src/persistent/cli/persistent_c
 import { command as persistent } from "../../../src/persistent/cli/simulate_persistent_command.ts";
 import type { CampaignPlan } from "../../../src/simulation/cli/campaign_plan.ts";
 import { compareCosts } from "../../../src/simulation/cli/compare_costs.ts";
+import { planCostScenarios, scenarioCostName } from "../../../src/simulation/cli/cost_scenarios.ts";
 import { simulateRun } from "../../../src/simulation/cli/finished_run.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
 import { loadBaselineCosts } from "../../../src/simulation/cli/reference_costs.ts";
@@ -56,7 +57,16 @@ async function check<Run extends FinishedRun>(
   const wordless = Object.keys(tally.costs.stats).filter((kind) => !plan.costDescriptions[kind]);
   assert.deepEqual(wordless, [], "costs are named in words");
   const baseline = await loadBaselineCosts(plan) ?? {};
-  const changed = compareCosts(tally.costs, baseline).filter(({ change }) => change !== null);
+  for (const { scenario, plan: scenarioPlan } of planCostScenarios(plan)) {
+    assert.ok(!scenarioPlan.isSwarm);
+    tally.addScenario(
+      await runCampaign(scenarioPlan, 30),
+      (kind) => scenarioCostName(scenario, kind),
+    );
+  }
+  const comparisons = compareCosts(tally.costs, baseline);
+  assert.ok(comparisons.length > Object.keys(baseline).length / 2, "the baseline is in use");
+  const changed = comparisons.filter(({ change }) => change !== null);
   assert.deepEqual(changed, [], "if this is on purpose: deno run -A scripts/baseline_costs.ts");
 }
 
@@ -93,6 +103,17 @@ ioTest("everything still happens to token rings", async () => {
     "datagrams lost to full buffers",
     "a token was replaced while the lock was still in use",
   ]);
+});
+
+ioTest("slower timers show in a fixed scenario's costs", async () => {
+  const swarm = planRingCampaign(parseOptions(tokenring, SWARM));
+  const [{ scenario }] = planCostScenarios(swarm);
+  const args = [...Object.entries(scenario.knobs).flat(), "--late-max", "100ms"];
+  const slower = await runCampaign(planRingCampaign(parseOptions(tokenring, args)), 60);
+  const tally = await runCampaign(swarm, 0);
+  tally.addScenario(slower, (kind) => scenarioCostName(scenario, kind));
+  const comparisons = compareCosts(tally.costs, await loadBaselineCosts(swarm));
+  assert.ok(comparisons.find(({ kind }) => kind === "holder-repair").change.isMore);
 });
 
 ioTest("everything still happens to gossip networks", async () => {
