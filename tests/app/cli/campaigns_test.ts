@@ -105,10 +105,10 @@ ioTest("everything still happens to token rings", async () => {
   ]);
 });
 
-ioTest("slower timers show in a fixed scenario's costs", async () => {
+ioTest("a slower takeover shows in a fixed scenario's costs", async () => {
   const swarm = planRingCampaign(parseOptions(tokenring, SWARM));
   const [{ scenario }] = planCostScenarios(swarm);
-  const args = [...Object.entries(scenario.knobs).flat(), "--late-max", "100ms"];
+  const args = [...Object.entries(scenario.knobs).flat(), "--delay-min", "50ms"];
   const slower = await runCampaign(planRingCampaign(parseOptions(tokenring, args)), 60);
   const tally = await runCampaign(swarm, 0);
   tally.addScenario(slower, (kind) => scenarioCostName(scenario, kind));
