@@ -1,36 +1,48 @@
 /** Queues the actions of a simulated process while it is paused, and drops them after a crash. */
 export class PauseGate {
-  /** The actions queued during the pause, in order; null if the process is not paused. */
-  #queuedActions: (() => void)[] | null = null;
+  /** The number of overlapping pauses in effect. */
+  #pauseCount = 0;
+  readonly #queuedActions: (() => void)[] = [];
   #isCrashed = false;
 
   get isPaused(): boolean {
-    return this.#queuedActions !== null;
+    return this.#pauseCount > 0;
   }
 
   get isCrashed(): boolean {
     return this.#isCrashed;
   }
 
+  get queuedCount(): number {
+    return this.#queuedActions.length;
+  }
+
   /** Runs `action` now, or when the process resumes, or never if it crashes first. */
   run(action: () => void): void {
     if (this.#isCrashed) return;
-    if (this.#queuedActions === null) action();
-    else this.#queuedActions.push(action);
+    if (this.isPaused) this.#queuedActions.push(action);
+    else action();
   }
 
-  /** Pauses the process. Returns false if it was already paused. */
+  /** Starts a pause. Returns false if the process was already paused. */
   pause(): boolean {
-    if (this.#queuedActions !== null) return false;
-    this.#queuedActions = [];
-    return true;
+    return ++this.#pauseCount === 1;
   }
 
-  /** Ends the pause, and runs the queued actions. */
+  /** Ends one pause, and returns whether it was the last. If so, call `runQueued`. */
+  endPause(): boolean {
+    return this.isPaused && --this.#pauseCount === 0;
+  }
+
+  /** Runs the queued actions in order, until one of them pauses the process again. */
+  runQueued(): void {
+    while (this.queuedCount > 0 && !this.isPaused) this.run(this.#queuedActions.shift()!);
+  }
+
+  /** Ends all pauses, and runs the queued actions. */
   resume(): void {
-    const queuedActions = this.#queuedActions ?? [];
-    this.#queuedActions = null;
-    for (const action of queuedActions) this.run(action);
+    this.#pauseCount = 0;
+    this.runQueued();
   }
 
   crash(): void {

@@ -152,10 +152,17 @@ export function schedulePlan(plan: PlannedEvents, time: VirtualTime, target: Pla
 export class PlannedLinkFaults {
   readonly #plan: PlannedEvents;
   readonly #outcomes: PlanOutcomes | undefined;
+  readonly #numberOf: (process: ProcessId) => ProcessId;
   /** When each drop took effect. */
   readonly #droppedAt = new Map<PlannedDrop, Micros>();
 
-  constructor(plan: PlannedEvents, outcomes?: PlanOutcomes) {
+  /** @param numberOf Returns the number that a sender or receiver has in the plan. */
+  constructor(
+    plan: PlannedEvents,
+    outcomes?: PlanOutcomes,
+    numberOf = (process: ProcessId): ProcessId => process,
+  ) {
+    this.#numberOf = numberOf;
     this.#plan = plan;
     this.#outcomes = outcomes;
     for (const drop of plan.dropPlan) {
@@ -167,7 +174,9 @@ export class PlannedLinkFaults {
     const nowMs = now / 1000;
     for (const slowLinks of this.#plan.slowLinkPlan) {
       const isActive = slowLinks.fromMs <= nowMs && nowMs < slowLinks.untilMs;
-      if (isActive && blocks(slowLinks, from, to)) return SLOW_LINK_DELAY_MS;
+      if (isActive && blocks(slowLinks, this.#numberOf(from), this.#numberOf(to))) {
+        return SLOW_LINK_DELAY_MS;
+      }
     }
     return 0;
   }
@@ -176,7 +185,8 @@ export class PlannedLinkFaults {
   shouldDrop(from: ProcessId, to: ProcessId, now: Micros): boolean {
     let isDropped = false;
     for (const drop of this.#plan.dropPlan) {
-      if (drop.from !== from || drop.to !== to || Math.round(drop.atMs * 1000) > now) continue;
+      if (drop.from !== this.#numberOf(from) || drop.to !== this.#numberOf(to)) continue;
+      if (Math.round(drop.atMs * 1000) > now) continue;
       if (this.#droppedAt.getOrInsert(drop, now) !== now) continue;
       this.#outcomes?.confirm(drop);
       isDropped = true;

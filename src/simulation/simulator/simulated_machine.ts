@@ -6,58 +6,11 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { FaultSpans } from "./fault_spans.ts";
+import { MachineClock, SimulatedHost } from "./simulated_host.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 
 /** A process whose timer fires more often than this in a millisecond is busy-waiting. */
 const MAX_TICKS_PER_MS = 100;
-
-/** A machine's clock, with its own rate and offset. */
-export class MachineClock {
-  readonly #time: VirtualTime;
-  readonly #rate: number;
-  #offsetMs: Millis;
-  /** The virtual time at which the clock was stopped; null while it runs. */
-  #stoppedSince: Millis | null = null;
-
-  constructor(time: VirtualTime, rate: number, offsetMs: Millis) {
-    this.#time = time;
-    this.#rate = rate;
-    this.#offsetMs = offsetMs;
-  }
-
-  get now(): Millis {
-    return this.#offsetMs + (this.#stoppedSince ?? this.#time.nowMs) * this.#rate;
-  }
-
-  /** Whether the clock is stopped, because the machine is asleep. */
-  get isStopped(): boolean {
-    return this.#stoppedSince !== null;
-  }
-
-  stop(): void {
-    this.#stoppedSince ??= this.#time.nowMs;
-  }
-
-  /** Restarts the clock. Returns how far it would have advanced while it was stopped. */
-  resume(): Millis {
-    const missedMs = (this.#time.nowMs - (this.#stoppedSince ?? this.#time.nowMs)) * this.#rate;
-    this.#offsetMs -= missedMs;
-    this.#stoppedSince = null;
-    return missedMs;
-  }
-
-  /** Returns the virtual time at which the clock reads `reading`, assuming that it doesn't stop. */
-  toVirtualTime(reading: Millis): Millis {
-    return (reading - this.#offsetMs) / this.#rate;
-  }
-
-  /** Runs `action` when the clock reads `reading`, plus a delay of `lateMs`. */
-  at(reading: Millis, lateMs: Millis, action: () => void): void {
-    // The extra microsecond compensates for rounding between the two clocks.
-    const atMs = Math.max(this.#time.nowMs, this.toVirtualTime(reading)) + lateMs + 0.001;
-    this.#time.at(atMs, action);
-  }
-}
 
 interface MachineWorld {
   readonly options: {
@@ -81,8 +34,8 @@ interface MachineWorld {
 export interface MachineProcess<Node> {
   /** The protocol node, which is the same code as in production. */
   readonly node: Node;
-  /** The deadline of the current timer, by the machine's clock; Infinity if no timer is set. */
-  tickAt: Millis;
+  /** Ignored: the host keeps the timer. */
+  readonly tickAt?: Millis;
   isLeaving: boolean;
 }
 
@@ -97,28 +50,26 @@ export class SimulatedMachine<
   Node extends Tickable,
   World extends MachineWorld,
   Process extends MachineProcess<Node> = MachineProcess<Node>,
-> {
+> extends SimulatedHost {
   readonly self: ProcessId;
-  readonly clock: MachineClock;
   protected readonly world: World;
   protected readonly random: Random;
   /** The running process; null while the machine is down. */
   protected process: Process | null = null;
+  /** `catchUp` decides when an overdue timer fires. */
+  protected override readonly queuesTimers = false;
   protected isInProtocol = false;
-  /** The number of overlapping pauses in effect. */
-  #pauseCount = 0;
-  /** The input that arrived during a pause, in order. */
-  #bufferedInputs: (() => void)[] = [];
   #bufferedBytes = 0;
   /** How often the timer has fired in the millisecond that started at `#tickWindowStart`. */
   #tickCount = 0;
   #tickWindowStart: Millis = 0;
 
   constructor(world: World, random: Random, self: ProcessId, rate: number) {
+    const clock = new MachineClock(world.time, rate, Math.floor(random.between(0, 1e6)));
+    super(clock, world.options.faults.timerDelayMaxMs, random);
     this.world = world;
     this.random = random;
     this.self = self;
-    this.clock = new MachineClock(world.time, rate, Math.floor(random.between(0, 1e6)));
   }
 
   /** Whether a process is running and isn't leaving. */
@@ -126,37 +77,24 @@ export class SimulatedMachine<
     return this.process !== null && !this.process.isLeaving;
   }
 
-  get isPaused(): boolean {
-    return this.#pauseCount > 0;
-  }
-
-  pause(): void {
-    this.#pauseCount++;
+  override pause(): void {
+    super.pause();
     this.world.spans.start("pause", this.self);
   }
 
-  /** Ends one pause. The process continues when the last one has ended. */
-  resume(): void {
-    if (this.#pauseCount === 0 || --this.#pauseCount > 0) return;
+  protected override onResume(): void {
     this.world.spans.end("pause", this.self);
     this.catchUp();
-  }
-
-  /** Ends all pauses. */
-  heal(): void {
-    if (this.#pauseCount === 0) return;
-    this.#pauseCount = 1;
-    this.resume();
   }
 
   /** Lets the process catch up after a pause. */
   protected catchUp(): void {
     // Timers may fire before or after the buffered input is read.
     if (this.random.chance(0.5)) this.#tick();
-    while (this.#bufferedInputs.length > 0 && !this.isPaused) this.#bufferedInputs.shift()!();
-    if (this.#bufferedInputs.length === 0) this.#bufferedBytes = 0;
+    this.gate.runQueued();
+    if (this.gate.queuedCount === 0) this.#bufferedBytes = 0;
     // The timer may have fired during the pause.
-    if (this.process !== null) this.process.tickAt = Infinity;
+    this.clearTimer();
     this.setTimer();
   }
 
@@ -174,8 +112,7 @@ export class SimulatedMachine<
     this.world.spans.start(reason, this.self);
     this.world.spans.end("pause", this.self);
     this.process = null;
-    this.#pauseCount = 0;
-    this.#bufferedInputs = [];
+    this.reset();
     this.#bufferedBytes = 0;
   }
 
@@ -196,43 +133,26 @@ export class SimulatedMachine<
   protected handleInput(input: (node: Node, now: Millis) => void): void {
     const { process } = this;
     if (process === null) return;
-    const runInput = () => {
-      if (this.process !== process) return;
+    this.gate.run(() => {
       this.#callProtocol(() => input(process.node, this.clock.now));
-      this.setTimer();
-    };
-    if (this.isPaused) this.#bufferedInputs.push(runInput);
-    else runInput();
-  }
-
-  /** Sets a timer for the process's deadline. */
-  protected setTimer(): void {
-    const { process } = this;
-    if (process === null || this.isPaused) return;
-    const { deadline } = process.node;
-    if (deadline === Infinity || !this.needsTimer(deadline, process.tickAt)) return;
-    process.tickAt = deadline;
-    const { timerDelayMaxMs } = this.world.options.faults;
-    const lateMs = timerDelayMaxMs > 0 ? this.random.between(0, timerDelayMaxMs) : 0;
-    this.clock.at(deadline, lateMs, () => {
-      if (this.process !== process || process.tickAt !== deadline || this.isPaused) return;
-      this.#tick();
       this.setTimer();
     });
   }
 
-  /**
-   * Returns whether `deadline` needs a new timer, given that the current timer is set for `tickAt`.
-   * An early timer is harmless, because the deadline is read again when the timer fires.
-   */
-  protected needsTimer(deadline: Millis, tickAt: Millis): boolean {
-    return deadline < tickAt;
+  /** Sets a timer for the process's deadline. */
+  protected setTimer(): void {
+    if (this.process !== null && !this.isPaused) this.wakeBy(this.process.node.deadline);
+  }
+
+  protected override onTimer(): void {
+    this.#tick();
+    this.setTimer();
   }
 
   #tick(): void {
     const { process } = this;
     if (process === null || this.isPaused) return;
-    process.tickAt = Infinity;
+    this.clearTimer();
     const { nowMs } = this.world.time;
     if (nowMs - this.#tickWindowStart >= 1) {
       this.#tickCount = 0;

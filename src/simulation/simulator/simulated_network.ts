@@ -1,17 +1,22 @@
 /** A simulated datagram network: decides whether and when each datagram arrives. */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { Attacker, type AttackerOptions } from "./attacker.ts";
 import { type LinkCapacity, LinkQueues } from "./bottleneck.ts";
 import type { Fault } from "./fault_schedule.ts";
+import type { FaultSpans } from "./fault_spans.ts";
 import { type FaultCounts, type Faults, MAX_REORDER_DELAY_MS } from "./faults.ts";
 import type { PlanOutcomes } from "./plan_outcomes.ts";
 import { NO_PLANNED_EVENTS, type PlannedEvents, PlannedLinkFaults } from "./planned_events.ts";
 import type { SimulatedLink, SimulatedLinks } from "./regions.ts";
-import type { Micros } from "./virtual_time.ts";
+import type { Micros, VirtualTime } from "./virtual_time.ts";
 
 export type { SimulatedLink, SimulatedLinks };
+
+/** Selects directed links. */
+export type LinkPredicate = (from: ProcessId, to: ProcessId) => boolean;
 
 export interface SimulatedNetworkOptions {
   /** The number of processes. */
@@ -24,6 +29,10 @@ export interface SimulatedNetworkOptions {
   /** The plan whose slow links and drops the network applies. */
   readonly plan?: PlannedEvents;
   readonly planOutcomes?: PlanOutcomes;
+  /** Returns a process's number in the plan, if that differs from its number in the network. */
+  readonly planNumberOf?: (process: ProcessId) => ProcessId;
+  /** Where `block` schedules and records partitions. */
+  readonly timeline?: { readonly time: VirtualTime; readonly spans: FaultSpans };
   /** The PRNG stream reserved for links. */
   readonly random: Random;
   /** Counts faults as they occur. */
@@ -41,15 +50,16 @@ export type TransmitOutcome = "cut" | "lost" | "passed" | "doubled";
 /** The links between all pairs of processes. */
 export class SimulatedNetwork {
   readonly #options: SimulatedNetworkOptions;
-  readonly #size: number;
+  #size: number;
   readonly #random: Random;
   readonly #meanExtraDelayMs: Millis;
-  /** The link from p to q is at `p * size + q`; null without a topology. */
-  readonly #links: readonly SimulatedLink[] | null;
-  /** The number of partitions that cut each link, indexed like `#links`. */
-  readonly #cutCounts: Uint8Array;
+  /** The links of the topology that have been used. Like the next two maps, it is by `linkKey`. */
+  readonly #links = new Map<number, SimulatedLink>();
+  /** The number of calls of `cut` that are in effect on each link. */
+  readonly #cutCounts = new Map<number, number>();
   /** When each link's clog ends. */
-  readonly #cloggedUntil: Float64Array;
+  readonly #cloggedUntil = new Map<number, Micros>();
+  #firewalls: { readonly isBlocked: LinkPredicate }[] = [];
   /** Null if capacity is unlimited. */
   readonly #linkQueues: LinkQueues | null;
   readonly #attacker: Attacker | null;
@@ -57,25 +67,29 @@ export class SimulatedNetwork {
   #isHealed = false;
 
   constructor(options: SimulatedNetworkOptions) {
-    const { size, faults, links, capacity, random, attacker } = options;
+    const { size, faults, capacity, random, attacker } = options;
     this.#options = options;
     this.#size = size;
     this.#random = random;
     this.#meanExtraDelayMs = Math.max(0, faults.delayMeanMs - faults.delayMinMs);
-    this.#links = links === null ? null : Array.from(
-      { length: size * size },
-      (_, link) => links(Math.floor(link / size), link % size),
-    );
     this.#plannedFaults = new PlannedLinkFaults(
       options.plan ?? NO_PLANNED_EVENTS,
       options.planOutcomes,
+      options.planNumberOf,
     );
-    this.#cutCounts = new Uint8Array(size * size);
-    this.#cloggedUntil = new Float64Array(size * size);
     this.#linkQueues = capacity === undefined ? null : new LinkQueues(size * size, capacity);
     this.#attacker = attacker === undefined || faults.attackerRate === 0
       ? null
       : new Attacker(size, faults.attackerRate, attacker);
+  }
+
+  /** Adds a process, which gets the next number. */
+  grow(): void {
+    assert(
+      this.#linkQueues === null && this.#attacker === null,
+      "a network with queues or an attacker has a fixed size",
+    );
+    this.#size++;
   }
 
   /** Registers a process that has started on a machine. Must be called before the process sends. */
@@ -98,12 +112,12 @@ export class SimulatedNetwork {
     targetedLossRate = 0,
     bytes = 0,
   ): TransmitOutcome {
-    const link = from * this.#size + to;
+    const link = linkKey(from, to);
     const { faults, counts } = this.#options;
-    const topologyLink = this.#links?.[link];
+    const topologyLink = this.#findTopologyLink(from, to);
     const isDropped = this.#plannedFaults.shouldDrop(from, to, now);
     if (this.#attacker?.intercept(from, to, now / 1000)) counts.forged++;
-    if (this.#cutCounts[link]! > 0) {
+    if (this.isCut(from, to)) {
       counts.cut++;
       return "cut";
     }
@@ -117,7 +131,9 @@ export class SimulatedNetwork {
       counts.swallowed++;
       return "lost";
     }
-    const departure = this.#linkQueues === null ? now : this.#linkQueues.enqueue(link, now, bytes);
+    const departure = this.#linkQueues === null
+      ? now
+      : this.#linkQueues.enqueue(from * this.#size + to, now, bytes);
     if (departure === null) {
       counts.overflowed++;
       return "lost";
@@ -142,38 +158,81 @@ export class SimulatedNetwork {
     return this.#linkQueues?.waitMs(from * this.#size + to, now) ?? 0;
   }
 
+  /** Returns the mean delay that the topology, the plan and clogs now add to a link. */
+  extraDelayMs(from: ProcessId, to: ProcessId, now: Micros): Millis {
+    const cloggedMs = Math.max(0, (this.#cloggedUntil.get(linkKey(from, to)) ?? 0) - now) / 1000;
+    return cloggedMs + (this.#findTopologyLink(from, to)?.delayMs ?? 0) +
+      this.#plannedFaults.extraDelayMs(from, to, now);
+  }
+
+  /** Partitions the network until `untilMs` or until it heals, and counts and records the fault. */
+  block(isBlocked: LinkPredicate, untilMs: Millis): void {
+    const { timeline, counts } = this.#options;
+    assert(timeline !== undefined, "a network with timed partitions has a timeline");
+    const processes = Array.from({ length: this.#size }, (_, process) => process);
+    const links = processes.flatMap((from) =>
+      processes.filter((to) => to !== from && isBlocked(from, to)).map((to) => ({ from, to }))
+    );
+    counts.partitions++;
+    timeline.spans.addLinkFault("cut", links, untilMs);
+    timeline.time.at(untilMs, this.addFirewall(isBlocked));
+  }
+
+  /**
+   * Cuts links until the returned function is called or the network heals. The predicate is asked
+   * for each datagram, so it also covers processes that are added later.
+   */
+  addFirewall(isBlocked: LinkPredicate): () => void {
+    const firewall = { isBlocked };
+    this.#firewalls.push(firewall);
+    return () => {
+      this.#firewalls = this.#firewalls.filter((other) => other !== firewall);
+    };
+  }
+
   /** Cuts a link. It stays cut until `restoreLink` has been called as often as `cut`. */
   cut(from: ProcessId, to: ProcessId): void {
-    this.#cutCounts[from * this.#size + to]! += 1;
+    const link = linkKey(from, to);
+    this.#cutCounts.set(link, (this.#cutCounts.get(link) ?? 0) + 1);
   }
 
   isCut(from: ProcessId, to: ProcessId): boolean {
-    return this.#cutCounts[from * this.#size + to]! > 0;
+    if ((this.#cutCounts.get(linkKey(from, to)) ?? 0) > 0) return true;
+    return from !== to && this.#firewalls.some(({ isBlocked }) => isBlocked(from, to));
   }
 
   /** Undoes one cut. */
   restoreLink(from: ProcessId, to: ProcessId): void {
-    this.#cutCounts[from * this.#size + to]! -= 1;
+    const link = linkKey(from, to);
+    this.#cutCounts.set(link, this.#cutCounts.get(link)! - 1);
   }
 
   /** Delays the datagrams on a link until after `until`. */
   clog(from: ProcessId, to: ProcessId, until: Micros): void {
-    const link = from * this.#size + to;
-    this.#cloggedUntil[link] = Math.max(this.#cloggedUntil[link]!, until);
+    const link = linkKey(from, to);
+    this.#cloggedUntil.set(link, Math.max(this.#cloggedUntil.get(link) ?? 0, until));
   }
 
   /**
-   * Stops all random loss, duplication, reordering and clogs. Links stay cut until the caller
-   * restores them.
+   * Stops all random loss, duplication, reordering, clogs and firewalls. After `cut`, a link stays
+   * cut until the caller restores it.
    */
   heal(): void {
     this.#isHealed = true;
-    this.#cloggedUntil.fill(0);
+    this.#cloggedUntil.clear();
+    this.#firewalls = [];
+  }
+
+  #findTopologyLink(from: ProcessId, to: ProcessId): SimulatedLink | undefined {
+    const { links } = this.#options;
+    if (links === null) return undefined;
+    const link = linkKey(from, to);
+    return this.#links.get(link) ?? this.#links.getOrInsert(link, links(from, to));
   }
 
   #drawArrivalTime(link: number, topologyLink: SimulatedLink | undefined, now: Micros): Micros {
     const delayMs = this.#drawDelayMs(topologyLink);
-    const cloggedUntil = this.#cloggedUntil[link]!;
+    const cloggedUntil = this.#cloggedUntil.get(link) ?? 0;
     if (cloggedUntil > now) this.#options.counts.clogged++;
     return Math.max(now, cloggedUntil) + Math.max(1, Math.round(delayMs * 1000));
   }
@@ -202,6 +261,10 @@ export class SimulatedNetwork {
     if (this.#isHealed || (rate === 0 && linkRate === 0)) return false;
     return this.#random.chance(rate + linkRate - rate * linkRate);
   }
+}
+
+function linkKey(from: ProcessId, to: ProcessId): number {
+  return from * 2 ** 16 + to;
 }
 
 /** Detects datagrams that were overtaken by a later datagram on the same link. */

@@ -9,7 +9,7 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import type { MachineClock } from "../../simulation/simulator/simulated_machine.ts";
+import type { MachineClock } from "../../simulation/simulator/simulated_host.ts";
 import { computeGuardDeadline, type GuardDeadline } from "../protocol/guard_deadline.ts";
 import type { LockRequestId } from "../protocol/outbox.ts";
 import { PLANNED_HOLD_LEASES } from "./ring_simulation_options.ts";
