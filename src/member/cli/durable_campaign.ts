@@ -29,6 +29,7 @@ import {
   MEMBER_SHRINK_MINIMUMS,
   type SimulateMemberOptions,
 } from "./member_knobs.ts";
+import { checkMemberPlan, configureDurableRun } from "./simulated_run.ts";
 
 type DurableRun = FinishedRun<DurableSimulationOptions, DurableSimulationResult>;
 
@@ -57,6 +58,7 @@ export function planDurableCampaign(options: SimulateMemberOptions): CampaignPla
       knobs,
       shrinkMinimums: MEMBER_SHRINK_MINIMUMS,
       otherOptions: () => ({ durable: true }),
+      check: checkMemberPlan,
       describe: ({ members }) => plural(members, "member"),
       plan: (knobValues) =>
         planDurableCampaign({ ...options, swarm: false, ...knobs.unsetAll(), ...knobValues }),
@@ -65,7 +67,10 @@ export function planDurableCampaign(options: SimulateMemberOptions): CampaignPla
     costDescriptions: DURABLE_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
-      const run = knobs.apply(isSwarm ? drawDurableRun(seed) : defaultDurableRun(seed), options);
+      const run = configureDurableRun(
+        isSwarm ? drawDurableRun(seed) : defaultDurableRun(seed),
+        options,
+      );
       return bug === null ? run : { ...run, parts: bug.parts };
     },
     simulate: (runOptions) => new DurableSimulation(runOptions),
@@ -97,6 +102,7 @@ export function listDurableCountRows(counts: DurableCounts): [name: string, coun
     ["datagrams duplicated", counts.duplicated],
     ["datagrams reordered", counts.reordered],
     ["datagrams cut off by partitions", counts.cut],
+    ["datagrams delayed by slow links", counts.clogged],
     ["datagrams lost to full buffers", counts.overflowed],
     ["messages held back", counts.held],
     ["old messages replayed", counts.replayed],

@@ -24,6 +24,7 @@ import {
   MEMBER_SHRINK_MINIMUMS,
   type SimulateMemberOptions,
 } from "./member_knobs.ts";
+import { checkMemberPlan, configureMemberRun } from "./simulated_run.ts";
 
 type MemberRun = FinishedRun<MemberSimulationOptions, MemberSimulationResult>;
 
@@ -50,6 +51,7 @@ export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan
     commandLine: {
       knobs: MEMBER_KNOBS,
       shrinkMinimums: MEMBER_SHRINK_MINIMUMS,
+      check: checkMemberPlan,
       describe: ({ members }) => plural(members, "member"),
       plan: (knobValues) =>
         planMemberCampaign({ ...options, swarm: false, ...MEMBER_KNOBS.unsetAll(), ...knobValues }),
@@ -58,7 +60,7 @@ export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan
     costDescriptions: MEMBER_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
-      const runOptions = MEMBER_KNOBS.apply(
+      const runOptions = configureMemberRun(
         isSwarm ? drawMemberRun(seed) : defaultMemberRun(seed),
         options,
       );
@@ -93,6 +95,7 @@ export function listCountRows(counts: MemberCounts): [name: string, count: numbe
     ["datagrams duplicated", counts.duplicated],
     ["datagrams reordered", counts.reordered],
     ["datagrams cut off by partitions", counts.cut],
+    ["datagrams delayed by slow links", counts.clogged],
     ["datagrams lost to full buffers", counts.overflowed],
     ["partitions", counts.partitions],
     ["  by a rejecting firewall", counts.rejecting],

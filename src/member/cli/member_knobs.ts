@@ -18,6 +18,7 @@ import { MEMBER_BUGS } from "../simulator/member_bugs.ts";
 import {
   MEMBER_FAULT_KNOBS,
   MEMBER_LOAD_KNOBS,
+  MEMBER_PLAN_KNOBS,
   type MemberSimulationOptions,
 } from "../simulator/member_options.ts";
 
@@ -32,6 +33,7 @@ export const parser = merge(
   }),
   object("Group and load", knobOptions(MEMBER_LOAD_KNOBS)),
   object("Faults", knobOptions(MEMBER_FAULT_KNOBS)),
+  object("Planned events", knobOptions(MEMBER_PLAN_KNOBS)),
   object("Durable groups", {
     durable: toggle(
       ["--durable"],
@@ -48,6 +50,7 @@ export type SimulateMemberOptions = InferValue<typeof parser>;
 export const MEMBER_KNOBS = new KnobSet<MemberSimulationOptions>(
   MEMBER_LOAD_KNOBS,
   MEMBER_FAULT_KNOBS,
+  MEMBER_PLAN_KNOBS,
 );
 
 export const DURABLE_KNOB_SET = new KnobSet<DurableSimulationOptions>(DURABLE_KNOBS);

@@ -16,6 +16,7 @@ import {
   parser,
   type SimulateMemberOptions,
 } from "./member_knobs.ts";
+import { checkMemberPlan } from "./simulated_run.ts";
 
 export const command: Command<SimulateMemberOptions> = {
   usage: ["simulate member [OPTIONS]", "simulate member --bug list"],
@@ -39,6 +40,8 @@ export const command: Command<SimulateMemberOptions> = {
     "simulate member --bug refusal-is-proof": "see a bug being caught",
     "simulate member --peers 5 --partitions 2 --rejects 100% --seed 7 --timeline":
       "show how five members behave behind rejecting firewalls",
+    "simulate member --crash 2@1s --restart 2@3s --cut 0/1,2@5s-8s --timeline":
+      "crash c, restart it, and then cut a off",
   },
   shortHelp: {
     description: [
@@ -66,6 +69,7 @@ export const command: Command<SimulateMemberOptions> = {
   check(options) {
     checkDelays(options);
     checkDurableOptions(options);
+    checkMemberPlan(options);
     checkSequencerOrder(options["--sequencer"], [options["--order"] ?? "lamport"]);
   },
   async run(options, terminal) {

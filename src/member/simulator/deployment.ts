@@ -3,11 +3,12 @@
  * processes, and rolls out changes of the members file.
  */
 
-import type { Millis } from "../../base/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Contact } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { View } from "../../multicast/protocol/views/view.ts";
 import { HOST_NAME_SUFFIX, type Machine } from "./machine_network.ts";
 import { memberName } from "./member_options.ts";
+import type { PlannedMembers } from "./member_plan.ts";
 import type { MemberWorld } from "./member_world.ts";
 import { SimulatedMember } from "./simulated_member.ts";
 
@@ -34,10 +35,13 @@ interface Slot {
 }
 
 /** Starts and restarts the processes. */
-export class Deployment {
+export class Deployment implements PlannedMembers {
   readonly #world: MemberWorld<SimulatedMember>;
   readonly #onStart: (process: SimulatedMember) => void;
   #slots: Slot[] = [];
+  readonly #initialSlots: readonly Slot[];
+  /** The members that the plan has crashed. */
+  readonly #keptDown = new Set<Slot>();
   /** The latest members file; null with a manager. */
   #membersFile: readonly Contact[] | null = null;
   #nameCount = 0;
@@ -54,9 +58,10 @@ export class Deployment {
     this.#onStart = onStart;
     for (let i = 0; i < members; i++) {
       this.#addSlot(
-        i % membersPerMachine === 0 ? network.addMachine() : this.#slots[i - 1]!.machine,
+        i % membersPerMachine === 0 ? network.addSite() : this.#slots[i - 1]!.machine,
       );
     }
+    this.#initialSlots = [...this.#slots];
     this.#writeMembersFile();
     for (const slot of this.#slots) {
       time.after(processRandom.between(0, 100), () => this.#start(slot));
@@ -97,7 +102,7 @@ export class Deployment {
 
   /** Adds a member on a new machine. */
   addMember(): void {
-    const slot = this.#addSlot(this.#world.network.addMachine());
+    const slot = this.#addSlot(this.#world.network.addSite());
     this.#writeMembersFile();
     this.#start(slot);
   }
@@ -111,9 +116,32 @@ export class Deployment {
     process.leave();
   }
 
+  isInService(member: ProcessId): boolean {
+    const slot = this.#initialSlots[member]!;
+    return !slot.isRetired && this.#slots.includes(slot);
+  }
+
+  processOf(member: ProcessId): SimulatedMember | null {
+    const { process } = this.#initialSlots[member]!;
+    return process?.isRunning ? process : null;
+  }
+
+  keepDown(member: ProcessId): void {
+    const slot = this.#initialSlots[member]!;
+    this.#keptDown.add(slot);
+    slot.process?.exit("crashed");
+  }
+
+  bringUp(member: ProcessId): void {
+    const slot = this.#initialSlots[member]!;
+    this.#keptDown.delete(slot);
+    this.#start(slot);
+  }
+
   /** From now on, restarts processes promptly and on the same machine. */
   heal(): void {
     this.#isHealed = true;
+    this.#keptDown.clear();
     for (const slot of this.#slots) if (!slot.process?.isRunning) this.#startAfter(slot, 0);
   }
 
@@ -142,6 +170,7 @@ export class Deployment {
 
   #start(slot: Slot): void {
     if (slot.process?.isRunning || slot.isRetired || !this.#slots.includes(slot)) return;
+    if (this.#keptDown.has(slot)) return;
     const contact = this.#createContact(slot);
     this.#world.network.route(contact.host, slot.machine);
     slot.process = new SimulatedMember(this.#world, {
@@ -150,7 +179,7 @@ export class Deployment {
       file: this.#membersFile,
       onView: (process, view) => this.onView(process, view),
       onExit: (process) => {
-        if (slot.process === process) this.#restart(slot, process);
+        if (slot.process === process && !this.#keptDown.has(slot)) this.#restart(slot, process);
       },
     });
     this.#onStart(slot.process);
@@ -178,7 +207,7 @@ export class Deployment {
   }
 
   #moveToNewMachine(slot: Slot): void {
-    slot.machine = this.#world.network.addMachine();
+    slot.machine = this.#world.network.addMachine(slot.machine.site);
     if (this.#world.options.addressing === "ip") this.#writeMembersFile();
   }
 

@@ -53,6 +53,7 @@ export class FaultInjector {
       [faults.managerRestarts, () => this.#restartManager()],
       [faults.removals, () => this.#simulateOperator(this.#random.chance(faults.wrongRemovalRate))],
       [faults.slowReads, () => this.#stallProgram()],
+      [faults.clogs, () => this.#clogLink()],
     ];
   }
 
@@ -89,12 +90,11 @@ export class FaultInjector {
     const durationMs = this.#drawDuration(this.#faults.partitionMaxMs);
     const isOneWay = mode === "one-way";
     const isOutbound = this.#random.chance(0.5);
-    network.block((from, to) => {
+    network.partition((from, to) => {
       const crossesFirewall = isolatedMachines.has(from) !== isolatedMachines.has(to);
       return crossesFirewall && (!isOneWay || isolatedMachines.has(from) === isOutbound);
     }, durationMs);
     const isRejecting = this.#random.chance(this.#faults.rejectRate);
-    counts.partitions++;
     if (isOneWay) counts.oneWay++;
     if (isRejecting) this.#rejectConnections(isolatedMachines);
     const direction = !isOneWay ? "to and from" : isOutbound ? "from" : "to";
@@ -130,6 +130,17 @@ export class FaultInjector {
       `machine ${source.number} can't send to machine ${target.number} for ${
         Math.round(durationMs)
       } ms`,
+    );
+  }
+
+  #clogLink(): void {
+    const [source, target] = this.#pickProcesses(2).map(({ machine }) => machine);
+    if (source === undefined || target === undefined || source === target) return;
+    const durationMs = this.#random.between(0, this.#faults.clogMaxMs);
+    this.#world.network.clog(source, target, durationMs);
+    this.#world.note(
+      `the link from machine ${source.number} to machine ${target.number} is clogged for ` +
+        `${Math.round(durationMs)} ms`,
     );
   }
 

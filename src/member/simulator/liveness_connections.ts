@@ -26,7 +26,8 @@ export function closeConnections(
     if (!process.isRunning && !network.canConnect(watcher.machine, process.machine)) continue;
     const isLocal = watcher.machine === process.machine;
     const isProof = isLocal && !process.isRunning;
-    watcher.after(isLocal ? 1 : 1.5 * network.roundTripMs, () => {
+    const roundTripMs = network.roundTripBetween(watcher.machine, process.machine);
+    watcher.after(isLocal ? 1 : 1.5 * roundTripMs, () => {
       counts[isProof ? "proofs" : "suspicions"]++;
       watcher.act((group) => isProof ? group.markDead(member) : group.suspect(member));
     });

@@ -1,9 +1,17 @@
 /** The machines of a simulated group, their addresses, and the firewalls between them. */
 
-import type { Millis } from "../../base/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
 import type { FaultCounts, Faults } from "../../simulation/simulator/faults.ts";
-import { ReorderDetector, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
+import type { PlanOutcomes } from "../../simulation/simulator/plan_outcomes.ts";
+import { type PlannedEvents, resolvePlan } from "../../simulation/simulator/planned_events.ts";
+import { regionLinks, type Regions } from "../../simulation/simulator/regions.ts";
+import {
+  type LinkPredicate,
+  ReorderDetector,
+  SimulatedNetwork,
+} from "../../simulation/simulator/simulated_network.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberFaults } from "./member_options.ts";
 
@@ -29,9 +37,17 @@ const TRACKED_MACHINES = 16;
 /** All host names end with this. */
 export const HOST_NAME_SUFFIX = ".example";
 
+/** The site of a machine that no plan can name, such as the manager's. It is in the first region. */
+const NO_SITE: ProcessId = -1;
+
 export class Machine {
   /** Machines are numbered from 1. */
   readonly number: number;
+  /**
+   * The machine's number in planned link faults, which also determines its region. A member that
+   * moves to another machine stays at its site.
+   */
+  readonly site: ProcessId;
   /** The machine's initial IP address. It routes to the machine even after an address change. */
   readonly ip: string;
   /** The number of times that the machine's IP address has changed. */
@@ -41,8 +57,9 @@ export class Machine {
   /** The receiver at each bound port. */
   readonly ports = new Map<number, (datagram: Datagram, from: Socket) => void>();
 
-  constructor(number: number) {
+  constructor(number: number, site: ProcessId) {
     this.number = number;
+    this.site = site;
     this.ip = `10.0.${number >> 8}.${number & 255}`;
   }
 }
@@ -58,39 +75,80 @@ export type Datagram = Uint8Array | object;
 /** Returns whether traffic from one machine to another is blocked. */
 export type Firewall = (from: Machine, to: Machine) => boolean;
 
-type NetworkFaults = Faults & Pick<MemberFaults, "transferDelayMs">;
+type NetworkFaults = Faults & Partial<Pick<MemberFaults, "transferDelayMs">>;
+
+interface NetworkWorld {
+  readonly options: Partial<PlannedEvents> & {
+    readonly faults: NetworkFaults;
+    readonly faultPeriodMs: Millis;
+    readonly regions?: Regions;
+  };
+  readonly time: VirtualTime;
+  readonly counts: FaultCounts;
+  readonly spans: FaultSpans;
+  readonly planOutcomes: PlanOutcomes;
+}
 
 export class MachineNetwork {
   readonly #time: VirtualTime;
   readonly #faults: NetworkFaults;
+  readonly #faultPeriodMs: Millis;
   readonly #counts: FaultCounts;
   readonly #links: SimulatedNetwork;
   readonly #arrivalOrder = new ReorderDetector(TRACKED_MACHINES);
   /** The machine to which each IP address and host name currently routes. */
   readonly #hosts = new Map<string, Machine>();
-  readonly #firewalls = new Set<Firewall>();
-  #machineCount = 0;
+  /** All machines, by their number in `#links`. */
+  readonly #machines: Machine[] = [];
+  #siteCount = 0;
   #isHealed = false;
 
-  constructor(time: VirtualTime, faults: NetworkFaults, counts: FaultCounts, random: Random) {
+  constructor({ options, time, counts, spans, planOutcomes }: NetworkWorld, random: Random) {
+    const { faults, regions } = options;
     this.#time = time;
     this.#faults = faults;
+    this.#faultPeriodMs = options.faultPeriodMs;
     this.#counts = counts;
-    // All links have the same properties, so one simulated link draws all delays and losses.
-    this.#links = new SimulatedNetwork({ size: 1, faults, links: null, random, counts });
+    const siteOf = (index: number) => this.#machines[index]!.site;
+    const links = regionLinks(regions);
+    this.#links = new SimulatedNetwork({
+      size: 0,
+      faults,
+      links: links && ((from, to) => links(Math.max(0, siteOf(from)), Math.max(0, siteOf(to)))),
+      plan: resolvePlan(options),
+      planOutcomes,
+      planNumberOf: siteOf,
+      timeline: { time, spans },
+      random,
+      counts,
+    });
   }
 
   get sentCount(): number {
     return this.#arrivalOrder.sentCount;
   }
 
-  /** The mean round-trip time. */
+  /** The mean round-trip time, without regions and faults. */
   get roundTripMs(): Millis {
     return 2 * this.#faults.delayMeanMs;
   }
 
-  addMachine(): Machine {
-    const machine = new Machine(++this.#machineCount);
+  /** Returns the mean time that a request over TCP and its reply now take. */
+  roundTripBetween(a: Machine, b: Machine): Millis {
+    const { now } = this.#time;
+    return this.roundTripMs + this.#links.extraDelayMs(indexOf(a), indexOf(b), now) +
+      this.#links.extraDelayMs(indexOf(b), indexOf(a), now);
+  }
+
+  /** Adds the first machine of a new site. */
+  addSite(): Machine {
+    return this.addMachine(this.#siteCount++);
+  }
+
+  addMachine(site: ProcessId = NO_SITE): Machine {
+    const machine = new Machine(this.#machines.length + 1, site);
+    this.#machines.push(machine);
+    this.#links.grow();
     this.#hosts.set(machine.ip, machine);
     return machine;
   }
@@ -106,8 +164,18 @@ export class MachineNetwork {
 
   /** Adds a firewall for the given time, or until the network heals. */
   block(firewall: Firewall, durationMs: Millis): void {
-    this.#firewalls.add(firewall);
-    this.#time.after(durationMs, () => this.#firewalls.delete(firewall));
+    this.#time.after(durationMs, this.#links.addFirewall(this.#toPredicate(firewall)));
+  }
+
+  /** Like `block`, for a firewall that counts as a partition. */
+  partition(firewall: Firewall, durationMs: Millis): void {
+    this.#links.block(this.#toPredicate(firewall), this.#time.nowMs + durationMs);
+  }
+
+  /** Holds back what one machine sends to another for the given time, within the fault period. */
+  clog(from: Machine, to: Machine, durationMs: Millis): void {
+    const untilMs = Math.min(this.#time.nowMs + durationMs, this.#faultPeriodMs);
+    this.#links.clog(indexOf(from), indexOf(to), Math.round(untilMs * 1000));
   }
 
   /** Returns whether TCP works between two machines, which needs both directions. */
@@ -119,8 +187,7 @@ export class MachineNetwork {
   transmit(source: Socket, to: Machine, port: number, datagram: Datagram): void {
     const from = source.machine;
     const datagramNumber = this.#arrivalOrder.nextNumber();
-    if (this.#isBlocked(from, to)) return void this.#counts.cut++;
-    const queuedMs = this.#enqueue(from, datagram);
+    const queuedMs = this.#enqueue(from, to, datagram);
     if (queuedMs === null) return void this.#counts.overflowed++;
     const arrive = () => {
       const sender = from.number % TRACKED_MACHINES;
@@ -130,31 +197,42 @@ export class MachineNetwork {
       }
       to.ports.get(port)?.(datagram, source);
     };
-    this.#links.transmit(0, 0, 0, (micros) => this.#time.after(queuedMs + micros / 1000, arrive));
+    const { now } = this.#time;
+    this.#links.transmit(
+      indexOf(from),
+      indexOf(to),
+      now,
+      (at) => this.#time.after(queuedMs + (at - now) / 1000, arrive),
+    );
   }
 
   /** From now on, no datagram is blocked, lost or held back. */
   heal(): void {
     this.#isHealed = true;
-    this.#firewalls.clear();
     this.#links.heal();
   }
 
   #isBlocked(from: Machine, to: Machine): boolean {
-    if (from === to) return false;
-    for (const firewall of this.#firewalls) if (firewall(from, to)) return true;
-    return false;
+    return this.#links.isCut(indexOf(from), indexOf(to));
+  }
+
+  #toPredicate(firewall: Firewall): LinkPredicate {
+    return (from, to) => firewall(this.#machines[from]!, this.#machines[to]!);
   }
 
   /** Returns how long a datagram waits for its sender's link; null if it is dropped there. */
-  #enqueue(from: Machine, datagram: Datagram): Millis | null {
+  #enqueue(from: Machine, to: Machine, datagram: Datagram): Millis | null {
     const isBulk = datagram instanceof Uint8Array && datagram.length > BULK_THRESHOLD_BYTES;
-    if (!isBulk || this.#isHealed) return 0;
+    if (!isBulk || this.#isHealed || this.#isBlocked(from, to)) return 0;
     const { nowMs } = this.#time;
     if (from.linkBusyUntil - nowMs > MAX_QUEUE_DELAY_MS) return null;
-    from.linkBusyUntil = Math.max(nowMs, from.linkBusyUntil) + this.#faults.transferDelayMs;
+    from.linkBusyUntil = Math.max(nowMs, from.linkBusyUntil) + (this.#faults.transferDelayMs ?? 0);
     return from.linkBusyUntil - nowMs;
   }
+}
+
+function indexOf({ number }: Machine): number {
+  return number - 1;
 }
 
 /** A cached name resolution. */

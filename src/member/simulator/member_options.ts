@@ -32,6 +32,8 @@ import {
   SHARE,
   SWITCH,
 } from "../../simulation/simulator/knob.ts";
+import { PLAN_KNOBS } from "../../simulation/simulator/planned_events.ts";
+import { REGIONS_KNOB } from "../../simulation/simulator/regions.ts";
 import type { SeedOptions } from "../../simulation/simulator/streams.ts";
 import type { MemberParts } from "./member_parts.ts";
 
@@ -45,6 +47,7 @@ export const MEMBER_LOAD_KNOBS = {
     "Number of members on each machine; when one exits, the kernel gives the others proof of its " +
       "exit",
   ),
+  regions: REGIONS_KNOB,
   discovery: setting(
     "--discovery",
     oneOf({ metavar: "KIND", noun: "discovery", keywords: ["file", "manager"] }),
@@ -115,6 +118,8 @@ export const MEMBER_FAULT_KNOBS = {
   ...DELIVERY_KNOBS,
   duplicateRate: DISORDER_KNOBS.duplicateRate,
   reorderRate: DISORDER_KNOBS.reorderRate,
+  clogs: DISORDER_KNOBS.clogs,
+  clogMaxMs: DISORDER_KNOBS.clogMaxMs,
   partitions: {
     ...PARTITION_KNOBS.partitions,
     kind: FAULT_COUNT,
@@ -159,6 +164,11 @@ export const MEMBER_FAULT_KNOBS = {
     "How often a program stops reading its input, for up to --pause-max",
   ),
   pauseMaxMs: PROCESS_KNOBS.pauseMaxMs,
+  driftRate: MACHINE_KNOBS.driftRate,
+  timerDelayMaxMs: {
+    ...MACHINE_KNOBS.timerDelayMaxMs,
+    help: "Longest time by which a member's timers fire late",
+  },
   crashes: PROCESS_KNOBS.crashes,
   massCrashes: fault(
     "--mass-crashes",
@@ -254,6 +264,20 @@ export const MEMBER_FAULT_KNOBS = {
   ),
 };
 
+export const MEMBER_PLAN_KNOBS = {
+  ...PLAN_KNOBS,
+  crashPlan: {
+    ...PLAN_KNOBS.crashPlan,
+    help:
+      "Crashes at a given time, such as 2@3s for c; members a, b, c are 0, 1, 2 (default: none)",
+  },
+  restartPlan: {
+    ...PLAN_KNOBS.restartPlan,
+    help:
+      "When a member is restarted after --crash, such as 2@6s (default: when the fault period ends)",
+  },
+};
+
 export interface MemberFaults extends Faults, FaultValues<typeof MEMBER_FAULT_KNOBS> {}
 
 export const NO_MEMBER_FAULTS: MemberFaults = Object.freeze({
@@ -266,6 +290,7 @@ export interface MemberSimulationOptions
   extends
     SeedOptions,
     SettingValues<typeof MEMBER_LOAD_KNOBS>,
+    SettingValues<typeof MEMBER_PLAN_KNOBS>,
     SettingValues<typeof MEMBER_FAULT_KNOBS> {
   readonly faults: MemberFaults;
   /** The parts that a planted bug replaces. */

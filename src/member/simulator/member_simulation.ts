@@ -7,6 +7,7 @@ import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { Registrant, Registry, RegistryOptions } from "../../manager/protocol/registry.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
+import { PlanOutcomes, type SkippedEvent } from "../../simulation/simulator/plan_outcomes.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import { type WorldResult, WorldSimulation } from "../../simulation/simulator/world_simulation.ts";
 import type {
@@ -25,6 +26,7 @@ import {
   zeroMemberCounts,
 } from "./member_options.ts";
 import { type MemberParts, REAL_PARTS } from "./member_parts.ts";
+import { MemberPlan } from "./member_plan.ts";
 import type { ManagerProcess, MemberWorld } from "./member_world.ts";
 import { RecoveryMonitor, type RecoveryResult } from "./recovery.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
@@ -33,6 +35,7 @@ import { replacePredecessor } from "./simulated_operator.ts";
 /** The IDs of the PRNG streams. */
 const NETWORK_STREAM = 1;
 const PROCESS_STREAM = 3;
+const CLOCK_STREAM = 7;
 
 /** The counter for each way in which a process exits. */
 const COUNTER_BY_EXIT_KIND = {
@@ -48,12 +51,15 @@ export interface MemberSimulationResult extends WorldResult {
   /** Why the healed group didn't recover; null if it did. */
   readonly unsettled: string | null;
   readonly costs: Costs;
+  readonly skipped: readonly SkippedEvent[];
 }
 
 export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
   implements MemberWorld<SimulatedMember> {
   readonly parts: MemberParts;
   readonly processRandom: Random;
+  readonly clockRandom: Random;
+  readonly planOutcomes = new PlanOutcomes();
   readonly counts = zeroMemberCounts();
   readonly network: MachineNetwork;
   readonly manager: SimulatedManager | null;
@@ -61,6 +67,7 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
 
   readonly #history: MemberEvent[] = [];
   readonly #deployment: Deployment;
+  readonly #plan: MemberPlan;
   #messageCount = 0;
   #recovery: RecoveryMonitor | null = null;
   #recoveryResult: RecoveryResult = { unsettled: null, recoveryTimeMs: null };
@@ -69,8 +76,8 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
     super(options);
     this.parts = { ...REAL_PARTS, ...options.parts };
     this.processRandom = randomStream(options, PROCESS_STREAM);
-    const random = randomStream(options, NETWORK_STREAM);
-    this.network = new MachineNetwork(this.time, options.faults, this.counts, random);
+    this.clockRandom = randomStream(options, CLOCK_STREAM);
+    this.network = new MachineNetwork(this, randomStream(options, NETWORK_STREAM));
     this.manager = options.discovery === "manager" ? new SimulatedManager(this) : null;
     this.#deployment = new Deployment(this, (process) => {
       if (options.replacesPredecessor) replacePredecessor(this, process);
@@ -78,6 +85,7 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
     });
     const injector = new FaultInjector(this, this.#deployment, this.random);
     for (const [count, inject] of injector.plan) this.scheduleFaults(count, inject);
+    this.#plan = new MemberPlan(this, this.#deployment);
     this.time.at(options.faultPeriodMs, () => this.#heal());
   }
 
@@ -103,7 +111,10 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
     const { unsettled, recoveryTimeMs } = this.#recoveryResult;
     const history = this.#history;
     const costs = computeMemberCosts(history, this.options, recoveryTimeMs, this.network.sentCount);
-    return { ...this.outcome, history, faults: this.counts, unsettled, costs };
+    const skipped = this.#plan.listSkipped((message) =>
+      history.some((event) => event.event === "delivered" && event.message === message)
+    );
+    return { ...this.outcome, history, faults: this.counts, unsettled, costs, skipped };
   }
 
   #heal(): void {
@@ -111,7 +122,7 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
     this.record({ event: "healed" });
     this.network.heal();
     this.#deployment.heal();
-    for (const process of this.processes) process.resume();
+    for (const process of this.processes) process.heal();
     this.#recovery = new RecoveryMonitor(this, this.#deployment, (result) => {
       this.#recoveryResult = result;
       this.end();

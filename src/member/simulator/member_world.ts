@@ -26,6 +26,8 @@ export interface MemberWorld<Process extends MemberProcess = MemberProcess> {
   readonly time: VirtualTime;
   /** The PRNG stream for the processes and the scheduler. */
   readonly processRandom: Random;
+  /** The PRNG stream for drift and late timers. */
+  readonly clockRandom: Random;
   readonly counts: MemberCounts;
   readonly network: MachineNetwork;
   /** Null if the members are listed in a file. */

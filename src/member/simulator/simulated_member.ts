@@ -16,8 +16,9 @@ import type { NamedGroupOutbox } from "../../multicast/protocol/discovery/named_
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
 import type { ViewMessage } from "../../multicast/protocol/views/view_messages.ts";
 import { preferredSequencer } from "../../multicast/simulator/sequencer_knob.ts";
+import { SimulatedHost, startClock } from "../../simulation/simulator/simulated_host.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
-import type { ExitKind, ProcessNumber } from "../history/member_history.ts";
+import type { ExitKind, MessageNumber, ProcessNumber } from "../history/member_history.ts";
 import type { ProgramGroup } from "../protocol/program_group.ts";
 import { stateCodec } from "../wire/replica_state.ts";
 import { attestPredecessor, closeConnections } from "./liveness_connections.ts";
@@ -39,6 +40,9 @@ const PROTOCOL_STREAM = 5;
 
 /** A graceful leave times out after this long, as in `NamedGroupHost`. */
 const LEAVE_TIMEOUT_MS: Millis = 60_000;
+
+/** How often a planned message checks whether the protocol has started. */
+const START_POLL_MS: Millis = 10;
 
 /** A paused process's socket holds this many datagrams. */
 const MAX_BUFFERED_DATAGRAMS = 100;
@@ -70,7 +74,7 @@ export interface LaunchOptions {
   onExit(member: SimulatedMember): void;
 }
 
-export class SimulatedMember implements MemberProcess {
+export class SimulatedMember extends SimulatedHost implements MemberProcess {
   readonly #world: MemberWorld<SimulatedMember>;
   readonly #launchOptions: LaunchOptions;
   readonly #socket: Socket;
@@ -79,14 +83,9 @@ export class SimulatedMember implements MemberProcess {
   readonly #codec: GroupNetwork;
   readonly #allocator = new BumpAllocator();
   readonly #registration: SimulatedRegistration | null;
-  /** The virtual time at which the process started, which is time 0 on its clock. */
-  readonly #startedAt: Millis;
   /** Null until the first list of contacts has arrived. */
   #group: ProgramGroup | null = null;
   #listedAt: Millis;
-  #timerAt: Millis = Infinity;
-  /** The actions that are deferred until the process resumes; null if the process isn't paused. */
-  #deferredActions: (() => void)[] | null = null;
   #failureReason: string | null = null;
   #hasUnrecordedView = false;
   #viewMessageCount = 0;
@@ -109,10 +108,12 @@ export class SimulatedMember implements MemberProcess {
 
   /** Starts the process. */
   constructor(world: MemberWorld<SimulatedMember>, launchOptions: LaunchOptions) {
+    const { time, clockRandom, options: { faults } } = world;
+    super(startClock(time, faults.driftRate, clockRandom), faults.timerDelayMaxMs, clockRandom);
     const { contact, machine, file } = launchOptions;
     this.#world = world;
     this.#launchOptions = launchOptions;
-    this.#startedAt = this.#listedAt = world.time.nowMs;
+    this.#listedAt = world.time.nowMs;
     this.#socket = { machine, port: contact.port };
     this.#routes = new MemberRoutes(file ?? []);
     this.#dnsCache = new DnsCache(world.network);
@@ -138,7 +139,7 @@ export class SimulatedMember implements MemberProcess {
     this.#registration = world.manager && new SimulatedRegistration(world, world.manager, this);
     attestPredecessor(world, this);
     if (file === null) return;
-    const list = { contacts: file, dead: [], isComplete: true, listedAt: this.#startedAt };
+    const list = { contacts: file, dead: [], isComplete: true, listedAt: this.#listedAt };
     this.after(0, () => this.setContacts(list));
   }
 
@@ -163,10 +164,6 @@ export class SimulatedMember implements MemberProcess {
     return this.exitKind === null;
   }
 
-  get isPaused(): boolean {
-    return this.#deferredActions !== null;
-  }
-
   /** Whether the process's address still routes to it. */
   get isAddressable(): boolean {
     return this.#world.network.lookUp(this.contact.host) === this.machine;
@@ -175,11 +172,6 @@ export class SimulatedMember implements MemberProcess {
   /** The protocol instance, for reading only; null until the first list of contacts has arrived. */
   get group(): Readonly<ProgramGroup> | null {
     return this.#group;
-  }
-
-  /** The time on the process's own clock. */
-  get now(): Millis {
-    return this.#world.time.nowMs - this.#startedAt;
   }
 
   /**
@@ -192,7 +184,7 @@ export class SimulatedMember implements MemberProcess {
 
   /** Runs an action after a delay, unless the process has exited. A pause delays it further. */
   after(delayMs: Millis, action: () => void): void {
-    this.#world.time.after(delayMs, () => this.#runOrDefer(action));
+    this.#world.time.after(delayMs, () => this.gate.run(action));
   }
 
   /** Runs an action on the protocol instance, and then runs the protocol's timers. */
@@ -238,7 +230,7 @@ export class SimulatedMember implements MemberProcess {
       const other = processes.findLast((process) =>
         process.machine === machine && process.contact.port === port
       );
-      other?.after(1.5 * network.roundTripMs, () => handle(other));
+      other?.after(1.5 * network.roundTripBetween(this.machine, machine), () => handle(other));
     }
   }
 
@@ -255,15 +247,10 @@ export class SimulatedMember implements MemberProcess {
     });
   }
 
-  /** Stops the process, as SIGSTOP does. */
-  pause(): void {
-    this.#deferredActions ??= [];
-  }
-
-  resume(): void {
-    const deferred = this.#deferredActions ?? [];
-    this.#deferredActions = null;
-    for (const action of deferred) this.#runOrDefer(action);
+  /** Makes the program send a message, once the protocol has started and any pause is over. */
+  sendWhenReady(onSent: (message: MessageNumber) => void): void {
+    if (this.#group === null) this.after(START_POLL_MS, () => this.sendWhenReady(onSent));
+    else this.gate.run(() => this.program.send(onSent));
   }
 
   /**
@@ -275,6 +262,7 @@ export class SimulatedMember implements MemberProcess {
     if (!this.isRunning) return;
     const world = this.#world;
     this.exitKind = exitKind;
+    this.gate.crash();
     this.hasLostPower = isSilent;
     this.machine.ports.delete(this.contact.port);
     world.record({ event: "ended", process: this.number, how: exitKind, reason });
@@ -333,6 +321,10 @@ export class SimulatedMember implements MemberProcess {
     this.#launchOptions.onView(this, view);
   }
 
+  protected override onTimer(): void {
+    this.act(() => {});
+  }
+
   #makeGroup(): ProgramGroup {
     const { options, parts } = this.#world;
     const codec = this.#codec;
@@ -384,12 +376,6 @@ export class SimulatedMember implements MemberProcess {
     this.#floodWindowStart = this.now;
   }
 
-  #runOrDefer(action: () => void): void {
-    if (!this.isRunning) return;
-    if (this.#deferredActions === null) action();
-    else this.#deferredActions.push(action);
-  }
-
   #send({ host, port }: Address, datagram: Datagram): void {
     const { network } = this.#world;
     const machine = host.endsWith(HOST_NAME_SUFFIX)
@@ -399,9 +385,9 @@ export class SimulatedMember implements MemberProcess {
   }
 
   #receive(datagram: Datagram, from: Socket): void {
-    if (this.#deferredActions !== null) {
-      if (this.#deferredActions.length >= MAX_BUFFERED_DATAGRAMS) this.#world.counts.overflowed++;
-      else this.#deferredActions.push(() => this.#receive(datagram, from));
+    if (this.isPaused) {
+      if (this.gate.queuedCount >= MAX_BUFFERED_DATAGRAMS) this.#world.counts.overflowed++;
+      else this.gate.run(() => this.#receive(datagram, from));
       return;
     }
     this.#dnsCache.recordArrival(from, this.now);
@@ -434,19 +420,8 @@ export class SimulatedMember implements MemberProcess {
       deadline = group.deadline;
     }
     if (this.#failureReason !== null) return this.exit("failed", this.#failureReason);
-    if (!group.hasLeft) return this.#setTimer(deadline);
+    if (!group.hasLeft) return this.wakeBy(deadline);
     this.exit(group.leaveFailure === null ? "left" : "leave-failed", group.leaveFailure);
-  }
-
-  #setTimer(deadline: Millis): void {
-    if (deadline >= this.#timerAt) return;
-    this.#timerAt = deadline;
-    // Virtual time is rounded to microseconds, so add one to keep the timer from firing early.
-    this.after(deadline - this.now + 0.001, () => {
-      if (this.#timerAt !== deadline) return;
-      this.#timerAt = Infinity;
-      this.act(() => {});
-    });
   }
 }
 

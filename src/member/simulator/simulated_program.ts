@@ -37,12 +37,13 @@ export class SimulatedProgram implements Program {
   }
 
   /** Multicasts a new message, unless the member is leaving or hasn't started. */
-  send(): void {
+  send(onSent?: (message: MessageNumber) => void): void {
     if (this.#member.isLeaving) return;
     this.#member.act((group) => {
       const message = this.#world.nextMessageNumber();
       this.undelivered.add(message);
       this.#world.record({ event: "sent", process: this.#member.number, message });
+      onSent?.(message);
       group.submit(false, encodeNumbers([message], 0));
     });
   }

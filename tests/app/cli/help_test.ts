@@ -235,6 +235,11 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--window-bytes BYTES",
   ],
   "simulate member": [
+    ...PLAN,
+    "--clogs N",
+    "--clog-max DURATION",
+    "--drift PERCENT",
+    "--late-max DURATION",
     ...CAMPAIGN,
     "--absentees SWITCH",
     "--aimed-cuts N",

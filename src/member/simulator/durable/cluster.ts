@@ -1,11 +1,12 @@
 /** The machines of a simulated durable group: their disks, their processes and their power. */
 
-import type { Millis } from "../../../base/process.ts";
+import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import { type DurableView, isMajority, type Roster } from "../../protocol/durable/roster.ts";
 import type { MemberState } from "../../protocol/durable/store.ts";
 import type { Machine } from "../machine_network.ts";
 import { memberName } from "../member_options.ts";
+import type { PlannedMembers } from "../member_plan.ts";
 import type { Moment } from "./durable_options.ts";
 import { DurableProcess } from "./durable_process.ts";
 import type { DurableWorld } from "./durable_world.ts";
@@ -29,10 +30,13 @@ export interface Server {
   startAt: Millis;
 }
 
-export class Cluster {
+export class Cluster implements PlannedMembers {
   readonly #world: DurableWorld;
   readonly #storedViews = new Set<string>();
   readonly #duplicateMachines = new Set<Machine>();
+  readonly #initialServers: readonly Server[];
+  /** The members that the plan has crashed. */
+  readonly #keptDown = new Set<Server>();
 
   /** The machines in the members file. */
   servers: Server[] = [];
@@ -49,6 +53,7 @@ export class Cluster {
   constructor(world: DurableWorld) {
     this.#world = world;
     for (let i = 0; i < world.options.members; i++) this.addServer(memberName(i));
+    this.#initialServers = [...this.servers];
   }
 
   get runningProcesses(): DurableProcess[] {
@@ -83,7 +88,7 @@ export class Cluster {
   }
 
   addServer(name: string): Server {
-    const machine = this.#world.network.addMachine();
+    const machine = this.#world.network.addSite();
     const contact = { name, host: `${name}.example`, port: PORT };
     this.#world.network.route(contact.host, machine);
     const server = { contact, machine, disk: this.newDisk(), process: null, startAt: Infinity };
@@ -149,9 +154,29 @@ export class Cluster {
     server.disk = disk;
   }
 
+  isInService(member: ProcessId): boolean {
+    return this.servers.includes(this.#initialServers[member]!);
+  }
+
+  processOf(member: ProcessId): DurableProcess | null {
+    return this.#initialServers[member]!.process;
+  }
+
+  keepDown(member: ProcessId): void {
+    const server = this.#initialServers[member]!;
+    this.#keptDown.add(server);
+    server.process?.kill(false);
+  }
+
+  bringUp(member: ProcessId): void {
+    const server = this.#initialServers[member]!;
+    if (this.#keptDown.delete(server)) this.#launch(server);
+  }
+
   #launch(server: Server): void {
     const { contact, machine, disk } = server;
     server.startAt = Infinity;
+    if (this.#keptDown.has(server) && this.#world.isFaultPeriod) return;
     const isReal = !this.#duplicateMachines.has(machine);
     server.process = new DurableProcess(this.#world, {
       contact,

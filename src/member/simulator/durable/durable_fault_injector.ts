@@ -97,6 +97,7 @@ export class DurableFaultInjector {
       [faults.disasters, () => this.#loseMajority()],
       [faults.drills, () => this.#drill()],
       [faults.relocations, () => this.#relocate()],
+      [faults.clogs, () => this.#clogLink()],
     ];
   }
 
@@ -119,12 +120,11 @@ export class DurableFaultInjector {
     const durationMs = this.#random.between(0, this.#faults.partitionMaxMs);
     const isOneWay = mode === "one-way";
     const isOutbound = this.#random.chance(0.5);
-    network.block(
+    network.partition(
       (from, to) =>
         machines.has(from) !== machines.has(to) && (!isOneWay || machines.has(from) === isOutbound),
       durationMs,
     );
-    counts.partitions++;
     if (isOneWay) counts.oneWay++;
     const isRejecting = this.#random.chance(this.#faults.rejectRate);
     const direction = !isOneWay ? "to and from" : isOutbound ? "from" : "to";
@@ -155,6 +155,17 @@ export class DurableFaultInjector {
     );
     this.#world.note(
       `${a.contact.name} can't send to ${isOneWay ? "" : "or hear "}${b.contact.name} for ` +
+        `${Math.round(durationMs)} ms`,
+    );
+  }
+
+  #clogLink(): void {
+    const [a, b] = this.#shuffledServers();
+    if (a === undefined || b === undefined) return;
+    const durationMs = this.#random.between(0, this.#faults.clogMaxMs);
+    this.#world.network.clog(a.machine, b.machine, durationMs);
+    this.#world.note(
+      `the link from ${a.contact.name} to ${b.contact.name} is clogged for ` +
         `${Math.round(durationMs)} ms`,
     );
   }

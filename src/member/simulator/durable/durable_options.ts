@@ -23,7 +23,7 @@ import {
   SWITCH,
 } from "../../../simulation/simulator/knob.ts";
 import type { SeedOptions } from "../../../simulation/simulator/streams.ts";
-import { MEMBER_FAULT_KNOBS, MEMBER_LOAD_KNOBS } from "../member_options.ts";
+import { MEMBER_FAULT_KNOBS, MEMBER_LOAD_KNOBS, MEMBER_PLAN_KNOBS } from "../member_options.ts";
 import type { DurableParts } from "./durable_parts.ts";
 
 /**
@@ -177,10 +177,11 @@ export const DISK_KNOBS = {
   ),
 };
 
-const { members, failureTimeoutMs, interval, logBytes, stateBytes } = MEMBER_LOAD_KNOBS;
+const { members, regions, failureTimeoutMs, interval, logBytes, stateBytes } = MEMBER_LOAD_KNOBS;
 
 export const DURABLE_KNOBS = {
   members,
+  regions,
   failureTimeoutMs,
   interval,
   logBytes,
@@ -190,6 +191,8 @@ export const DURABLE_KNOBS = {
   lossRate: MEMBER_FAULT_KNOBS.lossRate,
   duplicateRate: MEMBER_FAULT_KNOBS.duplicateRate,
   reorderRate: MEMBER_FAULT_KNOBS.reorderRate,
+  clogs: MEMBER_FAULT_KNOBS.clogs,
+  clogMaxMs: MEMBER_FAULT_KNOBS.clogMaxMs,
   partitions: MEMBER_FAULT_KNOBS.partitions,
   partitionModes: MEMBER_FAULT_KNOBS.partitionModes,
   partitionMaxMs: MEMBER_FAULT_KNOBS.partitionMaxMs,
@@ -198,6 +201,8 @@ export const DURABLE_KNOBS = {
   pauses: MEMBER_FAULT_KNOBS.pauses,
   slowReads: MEMBER_FAULT_KNOBS.slowReads,
   pauseMaxMs: MEMBER_FAULT_KNOBS.pauseMaxMs,
+  driftRate: MEMBER_FAULT_KNOBS.driftRate,
+  timerDelayMaxMs: MEMBER_FAULT_KNOBS.timerDelayMaxMs,
   crashes: MEMBER_FAULT_KNOBS.crashes,
   massCrashes: MEMBER_FAULT_KNOBS.massCrashes,
   silentCrashRate: MEMBER_FAULT_KNOBS.silentCrashRate,
@@ -207,6 +212,7 @@ export const DURABLE_KNOBS = {
   resizes: MEMBER_FAULT_KNOBS.resizes,
   faultPeriodMs: MEMBER_FAULT_KNOBS.faultPeriodMs,
   livenessMs: MEMBER_FAULT_KNOBS.livenessMs,
+  ...MEMBER_PLAN_KNOBS,
   ...DISK_KNOBS,
 };
 

@@ -13,7 +13,7 @@ import type {
 } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import { coordinatorOf } from "../../../multicast/protocol/views/view_change.ts";
-import { DeadlineTimer } from "../../../simulation/simulator/virtual_time.ts";
+import { SimulatedHost, startClock } from "../../../simulation/simulator/simulated_host.ts";
 import type { ExitKind, MessageNumber, ProcessNumber } from "../../history/member_history.ts";
 import type { DurableGroup, DurableOutbox } from "../../protocol/durable/durable_group.ts";
 import { viewAt } from "../../protocol/durable/durable_log.ts";
@@ -82,14 +82,11 @@ export interface DurableLaunch {
   onExit(isDiskUnusable: boolean): void;
 }
 
-export class DurableProcess implements ProgramHost {
+export class DurableProcess extends SimulatedHost implements ProgramHost {
   readonly #world: DurableWorld;
   readonly #launch: DurableLaunch;
   readonly #codec: GroupNetwork;
   readonly #allocator = new BumpAllocator();
-  readonly #timer: DeadlineTimer;
-  /** The virtual time at which the process started, which is time 0 on its clock. */
-  readonly #startedAt: Millis;
   /** The members of each view in which the process has multicast. */
   readonly #views: (readonly Member[])[] = [];
   #group: DurableGroup | null = null;
@@ -97,7 +94,6 @@ export class DurableProcess implements ProgramHost {
   /** Whether the process is in a turn or in a sync. */
   #isBusy = false;
   #isCommitDue = false;
-  #pauseCount = 0;
   #failure: { readonly reason: string; readonly isPermanent: boolean } | null = null;
   #heartbeatCount = 0;
   #acknowledgedView = -1;
@@ -116,11 +112,11 @@ export class DurableProcess implements ProgramHost {
   readonly snapshotIndices: number[] = [];
 
   constructor(world: DurableWorld, launch: DurableLaunch) {
+    const { time, clockRandom, options: { faults } } = world;
+    super(startClock(time, faults.driftRate, clockRandom), faults.timerDelayMaxMs, clockRandom);
     const { contact, machine, disk, processes } = launch;
     this.#world = world;
     this.#launch = launch;
-    this.#startedAt = world.time.nowMs;
-    this.#timer = new DeadlineTimer(world.time, () => this.#runTurn());
     this.#codec = new GroupNetwork({
       order: "lamport",
       send: (to, bytes) => this.#transmit(to, "frame", this.#allocator.copy(bytes)),
@@ -136,7 +132,7 @@ export class DurableProcess implements ProgramHost {
     this.program = new SimulatedDurableProgram(world, this);
     world.record({ event: "started", process: this.number, name: contact.name });
     machine.ports.set(contact.port, (datagram) => this.#receive(datagram));
-    this.#timer.fireBy(world.time.nowMs);
+    time.after(0, () => this.#runTurn());
   }
 
   get name(): string {
@@ -151,18 +147,9 @@ export class DurableProcess implements ProgramHost {
     return this.#launch.disk;
   }
 
-  get isPaused(): boolean {
-    return this.#pauseCount > 0;
-  }
-
   /** The protocol instance, for reading only; null until the first turn. */
   get group(): Readonly<DurableGroup> | null {
     return this.#group;
-  }
-
-  /** The time on the process's own clock. */
-  get now(): Millis {
-    return this.#world.time.nowMs - this.#startedAt;
   }
 
   /** Runs an action in the process's next turn, unless the process has exited. */
@@ -191,14 +178,9 @@ export class DurableProcess implements ProgramHost {
     this.act((group) => group.leave());
   }
 
-  /** Stops the process, as SIGSTOP does. Pauses may overlap. */
-  pause(): void {
-    this.#pauseCount++;
-  }
-
-  resume(): void {
-    this.#pauseCount--;
-    this.#runTurn();
+  /** Makes the program send a message in the next turn. */
+  sendWhenReady(onSent: (message: MessageNumber) => void): void {
+    this.program.send(onSent);
   }
 
   /** @param isSilent Whether its connections stay open, because the whole machine is down. */
@@ -209,11 +191,12 @@ export class DurableProcess implements ProgramHost {
   }
 
   /** Closes the liveness connection to a process, if both are in this one's view. */
-  loseConnectionTo({ id }: DurableProcess): void {
+  loseConnectionTo({ id, machine }: DurableProcess): void {
     const member = this.#group?.view?.members.find((each) => each.id === id);
     if (member === undefined || !this.isRunning) return;
     this.#world.counts.suspicions++;
-    this.after(1.5 * this.#world.network.roundTripMs, (group) => group.suspect(member, this.now));
+    const roundTripMs = this.#world.network.roundTripBetween(this.machine, machine);
+    this.after(1.5 * roundTripMs, (group) => group.suspect(member, this.now));
   }
 
   /** Handles an event that the protocol reports to the program. */
@@ -258,8 +241,18 @@ export class DurableProcess implements ProgramHost {
 
   // --- Turns
 
+  protected override onTimer(): void {
+    this.#runTurn();
+  }
+
+  /** The input has waited in the inbox, as it does during a sync. */
+  protected override onResume(): void {
+    super.onResume();
+    this.#runTurn();
+  }
+
   #runTurn(): void {
-    if (!this.isRunning || this.#isBusy || this.#pauseCount > 0) return;
+    if (!this.isRunning || this.#isBusy || this.isPaused) return;
     this.#isBusy = true;
     try {
       this.#work(this.#group ??= this.#makeGroup());
@@ -272,7 +265,6 @@ export class DurableProcess implements ProgramHost {
   }
 
   #work(group: DurableGroup): void {
-    const world = this.#world;
     const { now } = this;
     if (this.#isCommitDue) group.commit(now);
     this.#isCommitDue = false;
@@ -287,8 +279,7 @@ export class DurableProcess implements ProgramHost {
       const { deadline } = group;
       if (deadline <= now || this.#inbox.length > 0) continue;
       this.#isBusy = false;
-      // Virtual time is rounded to microseconds, so add one to keep the timer from firing early.
-      return this.#timer.fireBy(world.time.nowMs + deadline - now + 0.001);
+      return this.wakeBy(deadline);
     }
     throw new Error("its deadline never advances past the current time");
   }
@@ -476,13 +467,14 @@ export class DurableProcess implements ProgramHost {
     const { network, scheduler, counts } = world;
     const provider = this.#findProcess(to.id)!;
     const encodedRequest = encodeValue(request).slice();
+    const roundTripMs = () => network.roundTripBetween(this.machine, provider.machine);
     const isBroken = () =>
       !provider.isRunning || !network.canConnect(this.machine, provider.machine) ||
       world.drawFault(world.options.faults.fetchFailureRate / 2);
     const fail = () => {
       counts.failedFetches++;
       this.after(
-        network.roundTripMs,
+        roundTripMs(),
         (group) => group.receiveFetchReply(requestId, null, this.now),
       );
     };
@@ -491,7 +483,7 @@ export class DurableProcess implements ProgramHost {
       if (isBroken()) return fail();
       const encodedReply = encodeValue(reply).slice();
       const holdMs = scheduler.drawHoldTime({ from: to.name, to: this.name, type: "fetch-reply" });
-      this.after(holdMs + network.roundTripMs / 2, (own) => {
+      this.after(holdMs + roundTripMs() / 2, (own) => {
         own.receiveFetchReply(requestId, decodeFetchReply(decodeValue(encodedReply)), this.now);
         this.reach("catch-up");
       });
@@ -499,7 +491,7 @@ export class DurableProcess implements ProgramHost {
     counts.fetches++;
     const holdMs = scheduler.drawHoldTime({ from: this.name, to: to.name, type: "fetch" });
     world.time.after(
-      holdMs + network.roundTripMs / 2,
+      holdMs + roundTripMs() / 2,
       () => isBroken() ? fail() : provider.act(serve),
     );
   }

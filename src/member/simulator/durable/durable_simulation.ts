@@ -4,8 +4,10 @@
  */
 
 import type { Costs } from "../../../simulation/simulator/costs.ts";
+import type { SkippedEvent } from "../../../simulation/simulator/plan_outcomes.ts";
 import type { WorldResult } from "../../../simulation/simulator/world_simulation.ts";
 import type { DurableBallotEvent, DurableHistory } from "../../history/durable_history.ts";
+import { MemberPlan } from "../member_plan.ts";
 import { Cluster } from "./cluster.ts";
 import { DurableFaultInjector } from "./durable_fault_injector.ts";
 import { DurableOperator } from "./durable_operator.ts";
@@ -28,9 +30,11 @@ export interface DurableSimulationResult
   readonly ballots: readonly DurableBallotEvent[];
   readonly faults: DurableCounts;
   readonly costs: Costs;
+  readonly skipped: readonly SkippedEvent[];
 }
 
 export class DurableSimulation extends DurableWorld {
+  readonly #plan: MemberPlan;
   readonly #monitor: ResumptionMonitor;
 
   constructor(options: DurableSimulationOptions) {
@@ -41,6 +45,7 @@ export class DurableSimulation extends DurableWorld {
     const injector = new DurableFaultInjector(this, cluster, operator, this.random);
     this.#monitor = new ResumptionMonitor(this, cluster, operator, () => this.end());
     for (const [count, inject] of injector.plan()) this.scheduleFaults(count, inject);
+    this.#plan = new MemberPlan(this, cluster);
     this.time.at(options.faultPeriodMs, () => {
       this.isHealed = true;
       this.note("the faults end");
@@ -69,6 +74,7 @@ export class DurableSimulation extends DurableWorld {
       unsettled,
       garbage,
       costs: hasCosts ? costs : {},
+      skipped: this.#plan.listSkipped((message) => this.deliveredMessages.has(message)),
     };
   }
 }

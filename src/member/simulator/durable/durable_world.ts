@@ -2,6 +2,7 @@
 
 import type { Millis } from "../../../base/process.ts";
 import type { Random } from "../../../base/random.ts";
+import { PlanOutcomes } from "../../../simulation/simulator/plan_outcomes.ts";
 import { randomStream } from "../../../simulation/simulator/streams.ts";
 import { WorldSimulation } from "../../../simulation/simulator/world_simulation.ts";
 import type {
@@ -20,6 +21,7 @@ const NETWORK_STREAM = 1;
 const PROCESS_STREAM = 3;
 const DISK_STREAM = 4;
 const SCHEDULER_STREAM = 5;
+const CLOCK_STREAM = 7;
 
 /** The counter for each way in which a process exits. */
 const COUNTER_BY_EXIT_KIND = {
@@ -32,9 +34,11 @@ const COUNTER_BY_EXIT_KIND = {
 /** A run in progress, without the parts that act on their own: faults, load and the operator. */
 export class DurableWorld extends WorldSimulation<DurableSimulationOptions> {
   readonly parts: DurableParts;
-  /** The PRNG streams for the processes and the operator, and for the disks. */
+  /** The PRNG streams for the processes and the operator, for the disks, and for the clocks. */
   readonly processRandom: Random;
   readonly diskRandom: Random;
+  readonly clockRandom: Random;
+  readonly planOutcomes = new PlanOutcomes();
   readonly counts = zeroDurableCounts();
   readonly network: MachineNetwork;
   readonly scheduler: MessageScheduler;
@@ -50,9 +54,8 @@ export class DurableWorld extends WorldSimulation<DurableSimulationOptions> {
     this.parts = { ...REAL_DURABLE_PARTS, ...options.parts };
     this.processRandom = randomStream(options, PROCESS_STREAM);
     this.diskRandom = randomStream(options, DISK_STREAM);
-    const faults = { ...options.faults, transferDelayMs: 0 };
-    const random = randomStream(options, NETWORK_STREAM);
-    this.network = new MachineNetwork(this.time, faults, this.counts, random);
+    this.clockRandom = randomStream(options, CLOCK_STREAM);
+    this.network = new MachineNetwork(this, randomStream(options, NETWORK_STREAM));
     this.scheduler = new MessageScheduler(this, randomStream(options, SCHEDULER_STREAM));
   }
 

@@ -77,8 +77,8 @@ export class SimulatedDurableProgram implements DurableProgram {
     });
   }
 
-  send(): void {
-    this.#host.act((group) => this.#submit(group));
+  send(onSent?: (message: MessageNumber) => void): void {
+    this.#host.act((group) => this.#submit(group, onSent));
   }
 
   /** Stops reading for a while. */
@@ -168,11 +168,12 @@ export class SimulatedDurableProgram implements DurableProgram {
     this.#host.after(SNAPSHOT_RETRY_MS, () => group.requestSnapshot());
   }
 
-  #submit(group: DurableGroup): void {
+  #submit(group: DurableGroup, onSent?: (message: MessageNumber) => void): void {
     const world = this.#world;
     if (this.#host.isLeaving) return;
     if (world.drawFault(world.options.faults.badMessageRate)) return group.skipSeq();
     const message = this.lastSent = ++world.messageCount;
+    onSent?.(message);
     group.submit(false, encodeMessage(message));
     world.record({ event: "sent", process: this.#host.number, message, seq: group.submittedCount });
   }
