@@ -84,7 +84,9 @@ export function checkGossipRun(
   run: GossipSimulationOptions,
   { history, defect }: GossipSimulationResult,
 ): SimulationVerdict {
-  const allViolations: FoundViolation[] = checkGossip(history);
+  // A defect cuts the run short, so only safety can be checked.
+  const settledAt = defect === null ? history.settledAt : Infinity;
+  const allViolations: FoundViolation[] = checkGossip({ ...history, settledAt });
   const reachesAll = run.antiEntropyMs !== null && (run.shape === "all" || !mayDropRumors(run));
   const isGuaranteed = ({ property }: FoundViolation) => property !== "everywhere" || reachesAll;
   return {

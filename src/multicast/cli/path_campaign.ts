@@ -7,7 +7,7 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatBitRate } from "../../cli/values/bit_rate.ts";
 import type { CampaignPlan, SelectedRun } from "../../simulation/cli/campaign_plan.ts";
 import { listDatagramRows } from "../../simulation/cli/campaign_printer.ts";
-import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
+import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { reportCampaign } from "../../simulation/cli/simulation_report.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
@@ -75,7 +75,10 @@ export function planPathCampaign(options: SimulatePathOptions): CampaignPlan<Pat
       };
     },
     simulate: (run) => new PathSimulation(run),
-    check: (run, { measures }) => checkPath(run, measures),
+    check: (run, { measures, defect }) =>
+      defect === null
+        ? checkPath(run, measures)
+        : { violations: findSimulatorViolations({ defect }), optionalViolations: [] },
     extraJsonFields: ({ missedGoalCounts }) => ({
       missedGoals: Object.fromEntries(missedGoalCounts),
     }),

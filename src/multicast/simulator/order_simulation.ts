@@ -229,6 +229,7 @@ export class OrderSimulation extends Simulation {
       virtualMs: this.virtualMs,
       traceHash: this.traceHash,
       defects: [
+        ...(this.defect === null ? [] : [this.defect]),
         ...this.#invariantViolations,
         ...this.#nodes.flatMap(findInvariantViolations),
         ...findEarlyLeaves(this.#nodes),
@@ -393,6 +394,7 @@ export class OrderSimulation extends Simulation {
     crashed: ReadonlySet<ProcessId>,
     unfinished: readonly UnfinishedProcess[],
   ): readonly UnfinishedProcess[] {
+    if (this.defect !== null) return []; // The run was cut short.
     if (this.#hasFixedMembership) {
       return excludeBlockedByCrash(crashed, unfinished);
     }

@@ -255,4 +255,6 @@ export interface PathResult {
   readonly events: number;
   readonly virtualMs: Millis;
   readonly traceHash: string;
+  /** The broken invariant that cut the run short, and so voids its measurements; null if none. */
+  readonly defect: string | null;
 }

@@ -124,6 +124,7 @@ export class PathSimulation extends Simulation {
       events,
       virtualMs,
       traceHash,
+      defect: this.defect,
     };
   }
 

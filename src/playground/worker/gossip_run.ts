@@ -26,6 +26,7 @@ import {
   toHistoryRumor,
 } from "../../gossip/simulator/simulated_gossip_node.ts";
 import type { Step } from "../../report/model/steps/step.ts";
+import { findSimulatorViolations } from "../../simulation/cli/finished_run.ts";
 import type {
   Chip,
   DiagramData,
@@ -158,7 +159,10 @@ export class GossipRun implements SceneRun {
     // In a network that hasn't settled, the checkers check safety only.
     const violations = isOver
       ? checkGossipRun(this.simulation.options, this.simulation.result()).violations
-      : checkGossip({ ...history, settledAt: Infinity });
+      : [
+        ...checkGossip({ ...history, settledAt: Infinity }),
+        ...findSimulatorViolations(this.simulation),
+      ];
     return toVerdicts(SHOWN_PROPERTIES, violations, isOver);
   }
 

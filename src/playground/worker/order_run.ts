@@ -22,6 +22,7 @@ import type {
 import { describeLinks } from "../../report/model/lanes/fault_bars.ts";
 import { buildFaultSteps } from "../../report/model/steps/fault_steps.ts";
 import type { Step } from "../../report/model/steps/step.ts";
+import { findSimulatorViolations } from "../../simulation/cli/finished_run.ts";
 import type { DiagramData, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
 import { regionOf, type Scenario, SCENES } from "../model/scenario.ts";
 import { describeProcesses } from "./order_processes.ts";
@@ -121,7 +122,10 @@ export class OrderRun implements SceneRun {
         });
       }
     }
-    for (const { property, witness } of isOver ? checkSimulation(order, result).violations : []) {
+    const violations = isOver
+      ? checkSimulation(order, result).violations
+      : findSimulatorViolations(this.simulation);
+    for (const { property, witness } of violations) {
       verdicts.set(property, { property, isPromised: true, outcome: "violated", witness });
     }
     return [...verdicts.values()].filter(({ property, outcome }) =>

@@ -1,6 +1,7 @@
 /** What every scene must keep, checked on random sequences of a visitor's actions. */
 
 import assert from "node:assert/strict";
+import { BrokenInvariant } from "../../../src/base/assert.ts";
 import { Random } from "../../../src/base/random.ts";
 import {
   listDropActions,
@@ -117,5 +118,23 @@ export function testSceneContract(name: string, opening: Scenario, Run: SceneRun
       const { command, traceHash } = new Replay(after, Run).timeline();
       assert.deepEqual(await simulateCommand(command), { code: 0, traceHash }, command);
     }
+  });
+
+  Deno.test(`${name}: a broken invariant is shown from then on, and the run can be replayed`, () => {
+    class BrokenRun extends Run {
+      constructor(scenario: Scenario) {
+        super(scenario);
+        this.simulation.time.at(1000, () => {
+          throw new BrokenInvariant("the test's invariant holds");
+        });
+      }
+    }
+    const replay = new Replay(opening, BrokenRun);
+    const violatedAt = (timeMs: number) =>
+      replay.snapshot(timeMs).verdicts
+        .filter(({ isPromised, outcome }) => isPromised && outcome === "violated")
+        .map(({ property }) => property);
+    assert.deepEqual([999, 1001, Infinity].map(violatedAt), [[], ["defect"], ["defect"]]);
+    assert.match(replay.timeline().command, /^mpcomm simulate .* --seed \d+$/);
   });
 }
