@@ -325,7 +325,7 @@ export class TokenOwner {
     const token = this.#token;
     if (!this.#grants.mayGrant(token, now)) return "no lease";
     if (this.#grants.needsNewerLease(this.heartbeats.renewingSince(now))) return "no lease";
-    const { grantsPerEpoch = GRANTS_PER_EPOCH } = this.#options;
+    const grantsPerEpoch = this.#options.grantsPerEpoch?.() ?? GRANTS_PER_EPOCH;
     if (token.grants >= grantsPerEpoch - 1) {
       RING_COVERAGE_POINTS.epochExhausted.hit();
       this.#location.retire(token.epoch);

@@ -56,9 +56,10 @@ export interface TokenRingOptions {
   /** The machines that a ring's first token needs; a majority by default. See `start_quorum.ts`. */
   readonly startQuorum?: "majority" | "all";
   /**
-   * A new epoch starts after this many grants. `GRANTS_PER_EPOCH` is the default and the maximum.
+   * Returns after how many grants a new epoch starts. `GRANTS_PER_EPOCH` is the default and the
+   * maximum; the simulator lowers it for a part of a run.
    */
-  readonly grantsPerEpoch?: number;
+  readonly grantsPerEpoch?: () => number;
 }
 
 export interface TokenRingStatus {

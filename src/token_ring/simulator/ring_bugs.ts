@@ -275,7 +275,7 @@ const BUGS: readonly RingBug[] = [
       "a ring that grows has two holders with one fencing number",
     caughtBy: "fencing",
     makeRing: (options, ...rest) =>
-      new TokenRing(Object.assign(options, { startQuorum: "majority" }), ...rest),
+      new TokenRing({ ...options, startQuorum: "majority" }, ...rest),
   },
   {
     // correct: the holder renews its lease thirty times in each lease period.

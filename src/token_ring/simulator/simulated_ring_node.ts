@@ -167,7 +167,6 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     const successorIndex = this.#preferredSuccessor === null
       ? -1
       : this.machines.indexOf(this.#preferredSuccessor);
-    const { world } = this;
     const node = makeRing(
       {
         self,
@@ -180,9 +179,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         vote: this.#disk.vote,
         isQuarantined,
         history: { ...this.#disk.lists, ids: [this.self], deadIds: [] },
-        get grantsPerEpoch() {
-          return world.isHealed ? GRANTS_PER_EPOCH : options.grantsPerEpoch;
-        },
+        grantsPerEpoch: () => this.world.isHealed ? GRANTS_PER_EPOCH : options.grantsPerEpoch,
       },
       this.#createOutbox(incarnation),
       this.random.fork(incarnation),

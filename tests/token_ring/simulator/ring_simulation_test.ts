@@ -148,6 +148,13 @@ Deno.test("who is elected after an outage crashes, and the repair of that is jud
   assert.ok(judged >= 2, `${judged}`);
 });
 
+Deno.test("--grants ends with the fault period, even if a planted bug copies the options", () => {
+  // Without restarts, this bug has no effect.
+  const { makeRing } = RING_BUGS.get("no-quarantine")!;
+  const { faults } = RING.runClean({ ...defaultRingRun(1), grantsPerEpoch: 5, makeRing });
+  assert.ok(faults.epochs > 1);
+});
+
 const TWO_TOKENS = /^in epoch \d+ token \d+ arrived at node \d/;
 const TWO_HOLDERS = /^node \d got the lock at .* while node \d used it until/;
 const HELD_UP = /although the lock was free|^the token was replaced at/;
