@@ -249,7 +249,7 @@ class RemoteLock implements LockHandle {
     this.#send({
       type: "lock",
       ...requestTarget(address),
-      startQuorum,
+      ...(startQuorum && { startQuorum }),
       takesWarnings: true,
       sentAt: performance.now(),
     });

@@ -381,6 +381,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   get status(): RingNodeStatus {
     const { isStarted, epoch, sequence, view, hasQuorum } = this.#ring.status;
     const waitsFor = this.#obstacle;
+    const refused = this.#options.authenticator?.refusalCounts;
     const reachable = this.#reachableNodes;
     const members = view.members.filter(({ node }) => reachable.includes(node));
     return {
@@ -400,7 +401,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       leaseMs: this.#options.leaseMs,
       startQuorum: this.#startQuorum,
       ...(waitsFor && { waitsFor }),
-      refused: this.#options.authenticator?.refusalCounts,
+      ...(refused && { refused }),
       udp: this.#socket.status,
     };
   }

@@ -15,201 +15,36 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import { type Refusals, refusals } from "../../codec/refusals.ts";
-import { type UdpStatus, udpStatus } from "../../codec/udp_status.ts";
+import { refusals } from "../../codec/refusals.ts";
+import { udpStatus } from "../../codec/udp_status.ts";
 import {
   address,
   array,
   boolean,
   type Check,
+  type Infer,
   integer,
+  type MessageOf,
   messages,
   nullable,
   number,
   oneOf,
   optional,
   record,
-  type Shape,
   text,
 } from "../../codec/validation.ts";
 import { MAX_EPOCH, MAX_NODES } from "../protocol/messages.ts";
 import type { RingConfig, RingMachine } from "./list_datagrams.ts";
-
-/** Identifies the node that the request is meant for. Any other node refuses the request. */
-export interface RequestTarget {
-  /**
-   * The ring's ID, which identifies the machine list and the lease duration. The name is part of
-   * the wire format.
-   */
-  readonly group: number;
-  /** The node's name. */
-  readonly node: string;
-  /**
-   * The configuration that `group` identifies. It is included because the node may list the same
-   * machines in a different order. The name is part of the wire format.
-   */
-  readonly terms?: RingConfig | undefined;
-}
 
 /** How many of the listed machines a ring's first token needs. */
 export const START_QUORUMS = ["majority", "all"] as const;
 
 export type StartQuorum = (typeof START_QUORUMS)[number];
 
-/** The fields of the requests that may lead to a ring's first token. */
-export interface StartFields {
-  /** `all` switches the node to that start quorum, if its status has `startQuorum`. */
-  readonly startQuorum?: StartQuorum | undefined;
-  /** Whether the client supports `warning` replies. */
-  readonly takesWarnings?: boolean | undefined;
-}
-
-/** Dedicates the connection to passing tokens: each further frame is handled like a datagram. */
-export interface RingTokensRequest extends RequestTarget {
-  readonly type: "tokens";
-  /** The sender's name. */
-  readonly from: string;
-}
-
 /** The user commands, given at the node's prompt or from another process. */
 export const RING_COMMANDS = ["start", "lock", "unlock"] as const;
 
 export type RingCommand = (typeof RING_COMMANDS)[number];
-
-/**
- * Runs a command as if it were typed at the node's prompt. Only supported by a node whose status
- * has `takesCommands`. A granted lock is kept only if the client confirms the grant with an `alive`
- * message.
- */
-export interface RingCommandRequest extends RequestTarget, StartFields {
-  readonly type: "command";
-  readonly command: RingCommand;
-}
-
-/**
- * Asks the node to exit so that another process can take over its address. Only supported by a node
- * whose status has `isTemporary`. The wire format calls this request `place`.
- */
-export interface RingTakeoverRequest extends RequestTarget {
-  readonly type: "place";
-}
-
-/** The messages that a client sends while it waits for or holds the lock. */
-export type RingLockUpdate =
-  /**
-   * A heartbeat, with its send time on the client's clock. A client that stops sending heartbeats
-   * loses the lock when its lease expires.
-   */
-  | { readonly type: "alive"; readonly sentAt: Millis }
-  /**
-   * Releases the lock, or cancels the request. The client must already have stopped using the lock.
-   */
-  | { readonly type: "unlock" };
-
-/** Requests the lock. `sentAt` is on the client's clock. */
-export interface RingLockRequest extends RequestTarget, StartFields {
-  readonly type: "lock";
-  readonly sentAt: Millis;
-}
-
-/** Every request a node may receive. */
-export type RingRequest =
-  | RingLockRequest
-  | RingLockUpdate
-  | ({ readonly type: "status" } & RequestTarget)
-  | RingTokensRequest
-  | RingTakeoverRequest
-  | RingCommandRequest;
-
-export interface RingNodeStatus {
-  readonly node: string;
-  /** Whether a token is known to exist or has been requested. */
-  readonly isStarted: boolean;
-  readonly epoch: number;
-  /** The last seen sequence number of the token. The name is part of the wire format. */
-  readonly value: number;
-  /** The members of the last view, except those that this node knows to be silent. */
-  readonly view: readonly string[];
-  /** The lock's holder and its fencing number; null if no holder is known. */
-  readonly holder: string | null;
-  readonly fence: number | null;
-  /**
-   * Whether a majority replies (null if unknown). `machines` is the number of machines, and
-   * `reached` is how many of them reply.
-   */
-  readonly hasQuorum: boolean | null;
-  readonly reached: number;
-  readonly machines: number;
-  /** The number of lock requests waiting at this node. */
-  readonly waiting: number;
-  /** The number of malformed datagrams. */
-  readonly malformed: number;
-  /**
-   * Whether the node was started by `lock -- COMMAND`. Such a node hands its address over to a
-   * permanent node.
-   */
-  readonly isTemporary?: boolean | undefined;
-  /** Whether the node supports `command` requests. */
-  readonly takesCommands?: boolean | undefined;
-  readonly leaseMs?: Millis | undefined;
-  readonly startQuorum?: StartQuorum | undefined;
-  /**
-   * Why the node can't take part in the ring yet: a change of the machines file, the start quorum, a
-   * machine with another file or lease, or blocked UDP. The name is part of the wire format.
-   */
-  readonly waitsFor?: string | undefined;
-  /** Counts of the traffic that the authenticator has rejected. */
-  readonly refused?: Refusals | undefined;
-  readonly udp?: UdpStatus | undefined;
-}
-
-/** Every reply a node may send. */
-export type RingReply =
-  /**
-   * The client holds the lock, and must stop using it by `until`. That time is on the client's own
-   * clock, so the message's delay doesn't matter.
-   */
-  | { readonly type: "granted"; readonly fence: number; readonly until: Millis }
-  | { readonly type: "extended"; readonly until: Millis }
-  /**
-   * The client has lost the lock, or won't get it: its lease has expired, or the node is stopping.
-   */
-  | { readonly type: "lost"; readonly reason: string }
-  | { readonly type: "unlocked" }
-  /** Another client holds the lock. Sent repeatedly. */
-  | { readonly type: "busy"; readonly holder: string; readonly fence: number }
-  /**
-   * Whether a majority replies. `reached` is the number of machines that reply, including this one.
-   * Without a majority the lock can't be granted.
-   */
-  | {
-    readonly type: "quorum";
-    readonly hasQuorum: boolean;
-    readonly reached: number;
-    readonly machines: number;
-    /** See {@linkcode RingNodeStatus.waitsFor}. */
-    readonly waitsFor?: string | undefined;
-  }
-  /** The reply to `status`. */
-  | ({ readonly type: "status" } & RingNodeStatus)
-  /**
-   * The command has completed. `story` is the result message for the user; the name is part of the
-   * wire format. `fence` is set if the lock was granted.
-   */
-  | {
-    readonly type: "done";
-    readonly story: string;
-    readonly fence: number | null;
-    /**
-     * Whether the node will send a second `done` in reply to the client's confirmation of the
-     * grant.
-     */
-    readonly willRepeat?: boolean | undefined;
-  }
-  /** The request is refused. The refusal of `status` has the node's lease, for a retry. */
-  | { readonly type: "error"; readonly reason: string; readonly leaseMs?: Millis | undefined }
-  /** A message for the user, which doesn't end the request. */
-  | { readonly type: "warning"; readonly reason: string };
 
 /** Clients reject a reply with a longer text. */
 export const MAX_REASON_LENGTH = 1000;
@@ -225,70 +60,163 @@ const count = integer(0, MAX_SAFE);
 const machineCount = integer(0, MAX_NODES);
 const leaseMs = optional(number(1, MAX_SAFE));
 const startQuorum = optional(oneOf(START_QUORUMS));
-const startFields: Shape<StartFields> = { startQuorum, takesWarnings: optional(boolean) };
-const targetFields: Shape<RequestTarget> = {
+
+/** Identifies the node that the request is meant for. Any other node refuses the request. */
+const targetFields = {
+  /** The ring's ID, which identifies the machine list and the lease duration. */
   group,
+  /** The node's name. */
   node: name,
+  /**
+   * The configuration that `group` identifies. It is included because the node may list the same
+   * machines in a different order.
+   */
   terms: optional(record<RingConfig>({
     machines: array(record<RingMachine>({ name, address }), MAX_NODES),
     leaseMs: number(0, MAX_SAFE),
   })),
 };
 
+/** The fields of the requests that may lead to a ring's first token. */
+const startFields = {
+  /** `all` switches the node to that start quorum, if its status has `startQuorum`. */
+  startQuorum,
+  /** Whether the client supports `warning` replies. */
+  takesWarnings: optional(boolean),
+};
+
+const REQUESTS = {
+  /** Requests the lock. `sentAt` is on the client's clock. */
+  lock: { ...targetFields, ...startFields, sentAt: timestamp },
+  /**
+   * A heartbeat, with its send time on the client's clock. A client that stops sending heartbeats
+   * loses the lock when its lease expires.
+   */
+  alive: { sentAt: timestamp },
+  /**
+   * Releases the lock, or cancels the request. The client must already have stopped using the lock.
+   */
+  unlock: {},
+  status: targetFields,
+  /**
+   * Dedicates the connection to passing tokens: each further frame is handled like a datagram.
+   * `from` is the sender's name.
+   */
+  tokens: { ...targetFields, from: name },
+  /**
+   * Asks the node to exit so that another process can take over its address. Only supported by a
+   * node whose status has `isTemporary`.
+   */
+  place: targetFields,
+  /**
+   * Runs a command as if it were typed at the node's prompt. Only supported by a node whose status
+   * has `takesCommands`. A granted lock is kept only if the client confirms the grant with an
+   * `alive` message.
+   */
+  command: { ...targetFields, ...startFields, command: oneOf(RING_COMMANDS) },
+};
+
+export type RequestTarget = Infer<typeof targetFields>;
+/** Every request a node may receive. */
+export type RingRequest = MessageOf<typeof REQUESTS>;
+export type RingLockRequest = MessageOf<typeof REQUESTS, "lock">;
+/** The messages that a client sends while it waits for or holds the lock. */
+export type RingLockUpdate = MessageOf<typeof REQUESTS, "alive" | "unlock">;
+export type RingTokensRequest = MessageOf<typeof REQUESTS, "tokens">;
+export type RingTakeoverRequest = MessageOf<typeof REQUESTS, "place">;
+export type RingCommandRequest = MessageOf<typeof REQUESTS, "command">;
+
 /**
  * Validates a decoded request.
  *
  * @throws {TypeError} naming the invalid field.
  */
-export const decodeRingRequest: (value: unknown) => RingRequest = messages<RingRequest>({
-  lock: { ...targetFields, ...startFields, sentAt: timestamp },
-  alive: { sentAt: timestamp },
-  unlock: {},
-  status: targetFields,
-  tokens: { ...targetFields, from: name },
-  place: targetFields,
-  command: { ...targetFields, ...startFields, command: oneOf(RING_COMMANDS) },
-});
+export const decodeRingRequest: (value: unknown) => RingRequest = messages<RingRequest>(REQUESTS);
 
-/**
- * Validates a decoded reply.
- *
- * @throws {TypeError} naming the invalid field.
- */
-export const decodeRingReply: (value: unknown) => RingReply = messages<RingReply>({
+const statusFields = {
+  node: name,
+  /** Whether a token is known to exist or has been requested. */
+  isStarted: boolean,
+  epoch: integer(0, MAX_EPOCH),
+  /** The last seen sequence number of the token. */
+  value: count,
+  /** The members of the last view, except those that this node knows to be silent. */
+  view: array(name, MAX_NODES),
+  /** The lock's holder and its fencing number; null if no holder is known. */
+  holder: nullable(name),
+  fence: nullable(fence),
+  /** Whether a majority replies; null if unknown. */
+  hasQuorum: nullable(boolean),
+  /** How many of the `machines` reply, including this one. */
+  reached: machineCount,
+  machines: machineCount,
+  /** The number of lock requests waiting at this node. */
+  waiting: count,
+  /** The number of malformed datagrams. */
+  malformed: count,
+  /**
+   * Whether the node was started by `lock -- COMMAND`. Such a node hands its address over to a
+   * permanent node.
+   */
+  isTemporary: optional(boolean),
+  /** Whether the node supports `command` requests. */
+  takesCommands: optional(boolean),
+  leaseMs,
+  startQuorum,
+  /**
+   * Why the node can't take part in the ring yet: a change of the machines file, the start quorum, a
+   * machine with another file or lease, or blocked UDP.
+   */
+  waitsFor: optional(reason),
+  /** Counts of the traffic that the authenticator has rejected. */
+  refused: refusals,
+  udp: udpStatus,
+};
+
+const REPLIES = {
+  /**
+   * The client holds the lock, and must stop using it by `until`. That time is on the client's own
+   * clock, so the message's delay doesn't matter.
+   */
   granted: { fence, until: timestamp },
   extended: { until: timestamp },
+  /**
+   * The client has lost the lock, or won't get it: its lease has expired, or the node is stopping.
+   */
   lost: { reason },
   unlocked: {},
+  /** Another client holds the lock. Sent repeatedly. */
   busy: { holder: name, fence },
+  /** Whether a majority replies, as in the status. Without one the lock can't be granted. */
   quorum: {
     hasQuorum: boolean,
     reached: machineCount,
     machines: machineCount,
     waitsFor: optional(reason),
   },
-  status: {
-    node: name,
-    isStarted: boolean,
-    epoch: integer(0, MAX_EPOCH),
-    value: count,
-    view: array(name, MAX_NODES),
-    holder: nullable(name),
+  status: statusFields,
+  /** The command has completed. */
+  done: {
+    /** The result message for the user. */
+    story: reason,
+    /** Set if the lock was granted. */
     fence: nullable(fence),
-    hasQuorum: nullable(boolean),
-    reached: machineCount,
-    machines: machineCount,
-    waiting: count,
-    malformed: count,
-    isTemporary: optional(boolean),
-    takesCommands: optional(boolean),
-    leaseMs,
-    startQuorum,
-    waitsFor: optional(reason),
-    refused: refusals,
-    udp: udpStatus,
+    /** Whether the node will send a second `done` when the client has confirmed the grant. */
+    willRepeat: optional(boolean),
   },
-  done: { story: reason, fence: nullable(fence), willRepeat: optional(boolean) },
+  /** The request is refused. The refusal of `status` has the node's lease, for a retry. */
   error: { reason, leaseMs },
+  /** A message for the user, which doesn't end the request. */
   warning: { reason },
-});
+};
+
+export type RingNodeStatus = Infer<typeof statusFields>;
+/** Every reply a node may send. */
+export type RingReply = MessageOf<typeof REPLIES>;
+
+/**
+ * Validates a decoded reply.
+ *
+ * @throws {TypeError} naming the invalid field.
+ */
+export const decodeRingReply: (value: unknown) => RingReply = messages<RingReply>(REPLIES);
