@@ -9,7 +9,7 @@ import type { CommandHandler } from "./ring_lock.ts";
 import { TokenRingHost, type TokenRingHostOptions } from "./token_ring_host.ts";
 
 export { VoteFileError } from "./ring_vote_file.ts";
-export { BLOCK_REASONS } from "./token_ring_host.ts";
+export { BLOCK_REASONS } from "./ring_diagnosis.ts";
 export type { RingNodeStatus };
 export type { RingHostEvent, RingStats, TokenRingHostOptions } from "./token_ring_host.ts";
 

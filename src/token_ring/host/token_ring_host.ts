@@ -12,20 +12,16 @@ import { CallbackQueue } from "../../os/callback_queue.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import type { RingMessage, RingView, Token, Vote } from "../protocol/messages.ts";
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
-import { majoritySize } from "../protocol/ring_options.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
-import {
-  MAX_REASON_LENGTH,
-  type RingNodeStatus,
-  type StartQuorum,
-} from "../wire/ring_control_messages.ts";
+import type { RingNodeStatus, StartQuorum } from "../wire/ring_control_messages.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import { DelayedAcks } from "./delayed_acks.ts";
+import { ListChangeHost } from "./list_change_host.ts";
 import { ListExchange } from "./list_exchange.ts";
 import { LockRequests } from "./lock_requests.ts";
 import { formatNames, MachineListTranslator } from "./machine_list_translator.ts";
-import { PeerActivity } from "./peer_activity.ts";
+import { type BlockReason, RingDiagnosis } from "./ring_diagnosis.ts";
 import { describeDifferences } from "./ring_differences.ts";
 import type { LockHandle, LockListener, LockProvider } from "./ring_lock.ts";
 import {
@@ -101,14 +97,6 @@ export type RingHostEvent =
   /** A problem that doesn't stop the node. */
   | { readonly type: "warning"; readonly reason: string };
 
-/**
- * What can keep a node from granting the lock even if a majority is running: nobody has started the
- * ring, the first token needs all machines, or the machines file is being changed.
- */
-export const BLOCK_REASONS = ["unstarted", "start_quorum", "list_change"] as const;
-
-export type BlockReason = (typeof BLOCK_REASONS)[number];
-
 /** A node's status and counters. */
 export interface RingStats extends RingNodeStatus, DatagramCounts {
   /** How many local requests were granted, and their total waiting time. */
@@ -120,26 +108,8 @@ export interface RingStats extends RingNodeStatus, DatagramCounts {
 /** How often to check whether the machine has slept. */
 const SLEEP_CHECK_INTERVAL_MS: Millis = 100;
 
-/**
- * A wait for a list change or the start quorum is reported once the reason for the wait has been
- * the same for this long.
- */
-const WAIT_WARNING_DELAY_MS: Millis = 1000;
-
 /** A new ring delays its first token for this long if some machines are silent. */
 const FIRST_TOKEN_DELAY_MS: Millis = 1000;
-
-/**
- * How often a node that is waiting for the machines of its previous list looks for the state files
- * of stopped machines.
- */
-const STOPPED_MACHINE_SEARCH_INTERVAL_MS: Millis = 500;
-
-/**
- * If the ages of two rings differ by less than this, both rings stop. Otherwise network delay could
- * make each ring consider itself the older one.
- */
-const AGE_TOLERANCE_MS: Millis = 250;
 
 export class TokenRingHost implements TokenRingOutbox, LockProvider {
   readonly #options: TokenRingHostOptions;
@@ -149,19 +119,8 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   readonly #tokenLink: RingTokenLink;
   readonly #voteFile: RingVoteFile;
   readonly #fileLock: DisposableStack;
-  readonly #listTranslator: MachineListTranslator;
-  /**
-   * The current wait for a list change or the start quorum, and whether it has been reported.
-   */
-  #wait: { readonly text: string; readonly since: Millis; isReported: boolean } | null = null;
-  /** When to next look for the state files of stopped machines; Infinity during a search. */
-  #stoppedMachineSearchAt: Millis = 0;
-  /** When the node first had a quorum. */
-  #firstQuorumAt: Millis | null = null;
-  /**
-   * Whether the node is using this list for the first time and hasn't received the `start` command.
-   */
-  #isNewList: boolean;
+  readonly #listChanges: ListChangeHost;
+  readonly #diagnosis: RingDiagnosis;
   readonly #ring: TokenRing;
   readonly #udpMonitor: UdpMonitor;
   readonly #leaveFinished = Promise.withResolvers<void>();
@@ -170,7 +129,6 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   readonly #requests = new LockRequests(this.#callbacks);
   readonly #acks = new DelayedAcks((to, ack) => this.#transmit(to, ack));
   #holder: { readonly node: ProcessId; readonly fence: number } | null = null;
-  readonly #activity: PeerActivity;
   #startQuorum: StartQuorum;
   /** When the last message arrived. */
   #lastMessageAt: Millis = -Infinity;
@@ -228,10 +186,9 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       const warn = (reason: string) => options.onEvent({ type: "warning", reason });
       if (voteFile.warning !== null) warn(voteFile.warning);
       await voteFile.waitForLongerLease(warn);
-      host = new this(options, group, socket, voteFile, fileLock);
-      const deadNamesWarning = host.#listTranslator.describeIgnoredDeadNames(
-        options.deadNames ?? [],
-      );
+      const translator = new MachineListTranslator(machines, voteFile.lists);
+      host = new this(options, group, socket, voteFile, translator, fileLock);
+      const deadNamesWarning = translator.describeIgnoredDeadNames(options.deadNames ?? []);
       if (deadNamesWarning !== null) warn(deadNamesWarning);
       options.onListening?.(socket.address);
       socket.scheduleTurn();
@@ -248,19 +205,20 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     listId: number,
     socket: DatagramSocket,
     voteFile: RingVoteFile,
+    translator: MachineListTranslator,
     fileLock: DisposableStack,
   ) {
     const incarnation = newIncarnation();
     const { machines, self, next, leaseMs, idleHoldMs } = options;
     const { vote, quarantineMs } = voteFile;
+    const warn = (reason: string) => {
+      if (!this.#isClosed) this.#emit({ type: "warning", reason });
+    };
     this.#options = options;
     this.#socket = socket;
     this.#voteFile = voteFile;
     this.#fileLock = fileLock;
-    this.#activity = new PeerActivity(options);
     this.#startQuorum = options.startQuorum ?? "majority";
-    this.#listTranslator = new MachineListTranslator(machines, voteFile.lists);
-    this.#isNewList = !voteFile.lists.isUsed || voteFile.lists.previous.length > 0;
     this.#destinations = new RingDestinations(machines, socket);
     this.#listExchange = new ListExchange({
       self,
@@ -276,20 +234,11 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
         this.receive(bytes, { transport: "udp", hostname, port });
         if (this.needsTurn()) socket.scheduleTurn();
       },
-      warn: (reason) => {
-        if (!this.#isClosed) this.#emit({ type: "warning", reason });
-      },
-      ageMs: () => this.#ring.status.hasQuorum && this.#ring.listWait === null ? this.#ageMs : null,
+      warn,
+      ageMs: () => this.#ring.ageMs(performance.now()),
       onOtherList: (sender, list, leaseMs, ageMs) => {
         this.#recordMismatch(sender, { machines: list, leaseMs }, ageMs !== undefined);
-        const remoteList = this.#listTranslator.registerRemoteList(sender, list);
-        if (remoteList === null) return;
-        const isOtherRingOlder = ageMs !== undefined && ageMs + AGE_TOLERANCE_MS > this.#ageMs;
-        this.#applyInput(() => {
-          if (isOtherRingOlder) {
-            this.#ring.onOlderRing(remoteList.sender, remoteList.list, this.#now());
-          } else this.#ring.onOtherList(remoteList.sender, remoteList.list, this.#now());
-        });
+        this.#listChanges.onOtherList(sender, list, ageMs);
       },
     });
     this.#tokenLink = new RingTokenLink(
@@ -312,7 +261,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
         firstTokenDelayMs: FIRST_TOKEN_DELAY_MS,
         startQuorum: this.#startQuorum,
         otherRingsEpochFloor: voteFile.otherRingsEpochFloor,
-        history: this.#listTranslator.initialHistory(options.deadNames ?? []),
+        history: translator.initialHistory(options.deadNames ?? []),
       },
       this,
       new Random([incarnation, self]),
@@ -323,6 +272,20 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       self: machines[self]!.address,
       listAwaited: () => peers.filter((_, node) => this.#ring.isAwaited(node)),
       onWarning: (reason) => this.#reportObstacle(reason),
+    });
+    this.#listChanges = new ListChangeHost({
+      ring: this.#ring,
+      voteFile,
+      translator,
+      isDefaultFolder: options.stateFile === undefined,
+      applyInput: (input) => this.#applyInput(() => input(this.#now())),
+      warn,
+    });
+    this.#diagnosis = new RingDiagnosis(options, {
+      ring: this.#ring,
+      voteFile,
+      translator,
+      udpMonitor: this.#udpMonitor,
     });
   }
 
@@ -370,7 +333,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
    * the case after the machine list has changed.
    */
   get expectsStart(): boolean {
-    return this.#isNewList && this.#voteFile.lists.floor > 0;
+    return this.#listChanges.expectsStart;
   }
 
   /** Rejects if the node can't store its vote. The node then stops sending. */
@@ -380,9 +343,9 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   get status(): RingNodeStatus {
     const { isStarted, epoch, sequence, view, hasQuorum } = this.#ring.status;
-    const waitsFor = this.#obstacle;
+    const waitsFor = this.#diagnosis.obstacle;
     const refused = this.#options.authenticator?.refusalCounts;
-    const reachable = this.#reachableNodes;
+    const reachable = this.#diagnosis.reachableNodes;
     const members = view.members.filter(({ node }) => reachable.includes(node));
     return {
       node: this.name,
@@ -393,7 +356,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       holder: this.#holder === null ? null : this.#nodeName(this.#holder.node),
       fence: this.#holder?.fence ?? null,
       hasQuorum,
-      reached: this.#reachableCount,
+      reached: this.#diagnosis.reachableCount,
       machines: this.#options.machines.length,
       waiting: this.#requests.waitingCount,
       malformed: this.malformed,
@@ -411,13 +374,13 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       ...this.status,
       ...this.counts,
       ...this.#requests.counts,
-      blockReason: this.#blockReason,
+      blockReason: this.#diagnosis.blockReason,
     };
   }
 
   /** Requests the creation of a token. Does nothing if one exists. */
   start(): void {
-    this.#isNewList = false;
+    this.#listChanges.recordStart();
     this.#applyInput(() => this.#ring.start(this.#now()));
   }
 
@@ -505,10 +468,9 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       if (this.#holder !== null) this.#refreshHolder();
       this.#callbacks.runAll();
     }
-    this.#reportWait(now);
-    if (now >= this.#stoppedMachineSearchAt && this.#shouldSwitchStoppedMachines) {
-      void this.#switchStoppedMachines();
-    }
+    const wait = this.#diagnosis.takeLongWait(now);
+    if (wait !== null) this.#reportObstacle(wait);
+    this.#listChanges.searchIfDue(now);
     this.#scheduleNextTurn(now);
   }
 
@@ -529,8 +491,8 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   }
 
   startedWithout(absent: readonly ProcessId[]): void {
-    const reason =
-      `the ring's first token was created without ${this.#formatNodes(absent)}. If an ` +
+    const names = formatNames(nodeNames(this.#options.machines, absent));
+    const reason = `the ring's first token was created without ${names}. If an ` +
       "absent machine runs with another machines file, the lock can have two holders; " +
       "--start-quorum all prevents that";
     this.#emitLater({ type: "warning", reason });
@@ -548,13 +510,10 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   quorumChanged(hasQuorum: boolean, reached: number): void {
     const machines = this.#options.machines.length;
-    reached = this.#blockReason === null
-      ? this.#clampToQuorum(reached, hasQuorum)
-      : this.#reachableCount;
-    if (hasQuorum) this.#firstQuorumAt ??= performance.now();
-    const waitsFor = this.#waitDescription;
+    reached = this.#diagnosis.countAtQuorumChange(reached, hasQuorum);
+    const waitsFor = this.#diagnosis.waitDescription;
     this.#emitLater({ type: "quorum", hasQuorum, reached, machines, waitsFor });
-    this.#requests.notifyQuorum(hasQuorum, reached, machines, this.#obstacle);
+    this.#requests.notifyQuorum(hasQuorum, reached, machines, this.#diagnosis.obstacle);
   }
 
   granted(request: LockRequestId, fence: number, leaseUntil: Millis): void {
@@ -603,7 +562,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     const { machines, self } = this.#options;
     if (!this.#requests.isWaiting(request)) return;
     if (hasQuorum === false) {
-      listener.quorum(false, this.#reachableCount, machines.length, this.#obstacle);
+      listener.quorum(false, this.#diagnosis.reachableCount, machines.length, this.#diagnosis.obstacle);
     } else if (this.#holder?.node === self) listener.busy(this.name, this.#holder.fence);
   }
 
@@ -613,7 +572,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     if (this.#ring.status.hasQuorum !== false) return;
     const { length } = this.#options.machines;
     this.#applyInput(() =>
-      this.#requests.notifyQuorum(false, this.#reachableCount, length, this.#obstacle)
+      this.#requests.notifyQuorum(false, this.#diagnosis.reachableCount, length, this.#diagnosis.obstacle)
     );
   }
 
@@ -635,116 +594,6 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     this.#holder = holder;
     const name = holder === null ? null : this.#nodeName(holder.node);
     this.#emitLater({ type: "holder", name, fence: holder?.fence ?? null, isUnknown });
-  }
-
-  // --- status
-
-  /** The machines that are in contact with this node's ring, including this one. */
-  get #reachableNodes(): ProcessId[] {
-    const { machines, self } = this.#options;
-    const { hasQuorum, view, owner, fence } = this.#ring.status;
-    const now = performance.now();
-    const isActive = (node: ProcessId) => node === self || this.#activity.isActive(node, now);
-    const members = view.members.map(({ node }) => node);
-    // A node outside a working ring exchanges messages with all machines. Inside one, only the
-    // token's owner does, and the others rely on its view unless the lock is held.
-    if (!hasQuorum || !members.includes(self)) return [...machines.keys()].filter(isActive);
-    if (owner !== self && fence === null) return members;
-    return members.filter((node) => isActive(node) || !this.#ring.isAwaited(node));
-  }
-
-  get #reachableCount(): number {
-    const { length } = this.#reachableNodes;
-    const { hasQuorum } = this.#ring.status;
-    return hasQuorum === null || this.#blockReason !== null
-      ? length
-      : this.#clampToQuorum(length, hasQuorum);
-  }
-
-  /**
-   * Keeps a count of machines consistent with `hasQuorum`: a machine that sent a message a moment
-   * ago may have left since, or may be unable to receive.
-   */
-  #clampToQuorum(count: number, hasQuorum: boolean): number {
-    const needed = majoritySize(this.#options.machines.length);
-    return hasQuorum ? Math.max(count, needed) : Math.max(1, Math.min(count, needed - 1));
-  }
-
-  get #blockReason(): BlockReason | null {
-    if (this.#ring.listWait !== null) return "list_change";
-    if (!this.#ring.isStarted) return "unstarted";
-    return this.#ring.startWait.length > 0 ? "start_quorum" : null;
-  }
-
-  get #waitDescription(): string | undefined {
-    const { listWait, startWait } = this.#ring;
-    if (listWait !== null) return this.#listTranslator.describeWait(listWait);
-    if (startWait.length === 0) return undefined;
-    const names = this.#formatNodes(startWait);
-    // A node that has been in the ring without ever voting has no proof that there was a token.
-    return this.#voteFile.lists.isUsed
-      ? `no token is known (--start-quorum all): waiting for ${names}, or any node that knows of one`
-      : `the ring's first token needs all machines (--start-quorum all): waiting for ${names}`;
-  }
-
-  /** Why the node can't take part in the ring, if more is known than that too few machines reply. */
-  get #obstacle(): string | undefined {
-    const wait = this.#waitDescription;
-    if (this.#ring.listWait !== null || this.#ring.status.hasQuorum) return wait;
-    const cause = this.#activity.describeMismatch(performance.now()) ?? this.#udpMonitor.warning;
-    const text = wait !== undefined && cause !== undefined ? `${wait}; ${cause}` : wait ?? cause;
-    return text?.slice(0, MAX_REASON_LENGTH);
-  }
-
-  #recordMismatch(sender: RingMachine, config: RingConfig, senderHasQuorum: boolean): void {
-    const { leaseMs, onOtherLease } = this.#options;
-    this.#activity.recordMismatch(sender.name, config, performance.now());
-    if (onOtherLease === undefined || this.#ring.status.hasQuorum) return;
-    const hasSameMachines = describeDifferences({ ...config, leaseMs }, this.#options) === null;
-    if (hasSameMachines) onOtherLease(config.leaseMs, senderHasQuorum);
-  }
-
-  // --- list changes
-
-  get #ageMs(): Millis {
-    return this.#firstQuorumAt === null ? 0 : performance.now() - this.#firstQuorumAt;
-  }
-
-  /**
-   * Whether to switch the state files of stopped machines to this node's list. They are only
-   * switched to a list that a majority is using, and so never to a list with a typo. A folder given
-   * by `--state` may contain unrelated files, so it isn't searched.
-   */
-  get #shouldSwitchStoppedMachines(): boolean {
-    return this.#ring.listWait !== null && this.#voteFile.lists.previous.length > 0 &&
-      this.#ring.hasListMajority && this.#options.stateFile === undefined;
-  }
-
-  async #switchStoppedMachines(): Promise<void> {
-    this.#stoppedMachineSearchAt = Infinity;
-    try {
-      for (const report of await this.#voteFile.switchStoppedMachines()) {
-        this.#applyInput(() =>
-          this.#ring.addStoppedMachine(this.#listTranslator.toStoppedMachine(report), this.#now())
-        );
-      }
-      this.#stoppedMachineSearchAt = performance.now() + STOPPED_MACHINE_SEARCH_INTERVAL_MS;
-    } catch (error) {
-      // Don't retry. The warning about the wait tells the user what else to do.
-      if (!this.#isClosed) this.#emit({ type: "warning", reason: (error as Error).message });
-    }
-  }
-
-  /** Warns the user about a wait for a list change or the start quorum, unless it ends quickly. */
-  #reportWait(now: Millis): void {
-    const text = this.#waitDescription;
-    if (text !== this.#wait?.text) {
-      this.#wait = text === undefined ? null : { text, since: now, isReported: false };
-    }
-    const wait = this.#wait;
-    if (wait === null || wait.isReported || now < wait.since + WAIT_WARNING_DELAY_MS) return;
-    wait.isReported = true;
-    this.#reportObstacle(wait.text);
   }
 
   // --- turns
@@ -790,10 +639,18 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   #dispatch({ from, message }: RingDatagram): void {
     const now = this.#now();
     this.#lastMessageAt = now;
-    this.#activity.recordMessage(from, now);
+    this.#diagnosis.activity.recordMessage(from, now);
     this.#ring.receive(from, message, now);
     if (message.type === "renew") this.#refreshHolder();
     this.#callbacks.runAll();
+  }
+
+  #recordMismatch(sender: RingMachine, config: RingConfig, senderHasQuorum: boolean): void {
+    const { leaseMs, onOtherLease } = this.#options;
+    this.#diagnosis.activity.recordMismatch(sender.name, config, performance.now());
+    if (onOtherLease === undefined || this.#ring.status.hasQuorum) return;
+    const hasSameMachines = describeDifferences({ ...config, leaseMs }, this.#options) === null;
+    if (hasSameMachines) onOtherLease(config.leaseMs, senderHasQuorum);
   }
 
   #transmit(to: ProcessId, message: RingMessage): void {
@@ -828,10 +685,6 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   #memberNames({ members }: RingView): string[] {
     return nodeNames(this.#options.machines, members.map(({ node }) => node));
-  }
-
-  #formatNodes(nodes: readonly ProcessId[]): string {
-    return formatNames(nodeNames(this.#options.machines, nodes));
   }
 
   #nodeName(node: ProcessId): string {

@@ -42,6 +42,12 @@ const QUERY_INTERVAL_MS: Millis = 250;
  */
 export const EPOCHS_SKIPPED_FOR_DEAD = 1000;
 
+/**
+ * A node also yields to a ring that seems younger by less than this. Otherwise network delay could
+ * make each ring consider itself the older one.
+ */
+const AGE_TOLERANCE_MS: Millis = 250;
+
 /** The history of a node that has never had another list. */
 const NO_HISTORY: ListHistory = { ids: [], previous: [], floor: 0, isUsed: true, deadIds: [] };
 
@@ -68,6 +74,19 @@ export type ListWait =
 export interface StoppedMachine extends Pick<ListReport, "ids" | "previous" | "floor"> {
   /** The longest time for which its last promise may still hold. */
   readonly quarantineMs: Millis;
+}
+
+/** A ring with another list, as one of its nodes has described it. */
+export interface OtherRing {
+  readonly sender: MachineId;
+  readonly list: MachineList;
+  /** How long ago the sender first had a quorum; undefined unless it is known to have one now. */
+  readonly ageMs: Millis | undefined;
+}
+
+/** Returns whether a node that first had a quorum `ownAgeMs` ago must yield to the other ring. */
+export function isOlderRing({ ageMs }: OtherRing, ownAgeMs: Millis): boolean {
+  return ageMs !== undefined && ageMs + AGE_TOLERANCE_MS > ownAgeMs;
 }
 
 /** Returns the state to store when a node that had `oldList` is started with a new list. */

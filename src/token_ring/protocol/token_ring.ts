@@ -8,8 +8,8 @@
  * `acceptor.ts` and `lease.ts`.
  *
  * - Getters: `deadline`, `status`, `details`, `isStarted`, `listWait`, `hasListMajority`,
- *   `startWait`.
- * - Network input: `receive`, `onOtherList`, `onOlderRing`.
+ *   `startWait`, `ageMs`.
+ * - Network input: `receive`, `onOtherList`.
  * - Input from the disk: `addStoppedMachine`.
  * - User commands: `start`, `requireStartQuorum`, `lock`, `unlock`, `leave`.
  * - Time: `tick` when the deadline is reached, `slept` after the machine was suspended.
@@ -24,7 +24,7 @@ import { Announcements } from "./announcements.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { Election } from "./election.ts";
 import { FirstTokenDelay } from "./first_token_delay.ts";
-import { ListChange, type ListWait, type StoppedMachine } from "./list_change.ts";
+import { isOlderRing, ListChange, type ListWait, type OtherRing, type StoppedMachine } from "./list_change.ts";
 import { LockGrants } from "./lock_grants.ts";
 import { Membership, type NextHop } from "./membership.ts";
 import {
@@ -34,8 +34,6 @@ import {
   type Hello,
   isPreVote,
   type ListReport,
-  type MachineId,
-  type MachineList,
   PRE_VOTE_EPOCH,
   type Propose,
   type Refuse,
@@ -245,6 +243,11 @@ export class TokenRing {
       this.#location.latestVersion.epoch > 0;
   }
 
+  /** Returns the age to announce to other rings; null if this node can't grant the lock. */
+  ageMs(now: Millis): Millis | null {
+    return this.#quorum.hasQuorum && this.listWait === null ? this.#quorum.ageMs(now) : null;
+  }
+
   get #isLeaving(): boolean {
     return this.#leaveDeadline !== null;
   }
@@ -389,17 +392,12 @@ export class TokenRing {
     return this.#quorum.hasQuorum !== true || this.#reachability.isUnreachable(node);
   }
 
-  /** Handles the discovery that `sender` uses another list, which overlaps this node's list. */
-  onOtherList(sender: MachineId, list: MachineList, now: Millis): void {
-    if (this.#hasLeft) return;
-    this.#listChange.recordOtherList(sender, list, now);
-    this.#advance(now);
-  }
-
-  /** Like `onOtherList`, but the other ring has had a quorum for longer than this node's ring. */
-  onOlderRing(sender: MachineId, list: MachineList, now: Millis): void {
-    if (this.#hasLeft || this.#isLeaving) return;
-    this.#listChange.yieldTo(sender, list, now);
+  /** Handles the discovery of a ring whose list overlaps this node's list. */
+  onOtherList(other: OtherRing, now: Millis): void {
+    const mustYield = isOlderRing(other, this.#quorum.ageMs(now));
+    if (this.#hasLeft || (mustYield && this.#isLeaving)) return;
+    if (mustYield) this.#listChange.yieldTo(other.sender, other.list, now);
+    else this.#listChange.recordOtherList(other.sender, other.list, now);
     this.#advance(now);
   }
 
