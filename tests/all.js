@@ -668,6 +668,7 @@ import "./token_ring/protocol/lock_grants_test.ts";
 import "./token_ring/protocol/owner_test.ts";
 import "./token_ring/protocol/ring_faults_test.ts";
 import "./token_ring/protocol/ring_idle_test.ts";
+import "./token_ring/protocol/ring_invariants_test.ts";
 import "./token_ring/protocol/ring_lock_test.ts";
 import "./token_ring/protocol/ring_loss_test.ts";
 import "./token_ring/protocol/ring_membership_test.ts";

@@ -16,6 +16,7 @@
  * votes in the same epoch, the one with the higher incarnation yields.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { Acceptor } from "./acceptor.ts";
@@ -281,6 +282,7 @@ export class Election {
 
   /** Handles a vote for this node. */
   receivePromise(from: ProcessId, message: PromiseMessage, now: Millis): void {
+    assert(from !== this.#self, "a candidate's own vote is counted only once");
     const { epoch } = message;
     if (epoch === this.#campaign?.epoch) this.#campaign.addVote(from, message);
     // A node with an older release that is still in this epoch treats a pre-vote request as a real

@@ -20,6 +20,7 @@
  * two halves could move to different lists.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import {
@@ -189,6 +190,7 @@ export class ListChange {
    * has no previous lists.
    */
   markEstablished(): void {
+    assert(this.#state.previous.length === 0, "no token is used before a list change is complete");
     if (this.#isEstablished) return;
     this.#isEstablished = true;
     this.#waitReason = null;

@@ -6,10 +6,11 @@
  * After that, the grant depends only on the lease, not on the token.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { Lease } from "./lease.ts";
-import { fencingNumber, type Token } from "./messages.ts";
+import { fencingNumber, GRANTS_PER_EPOCH, type Token } from "./messages.ts";
 import type { LockRequestId, TokenRingOutbox } from "./outbox.ts";
 import type { TokenRingOptions } from "./ring_options.ts";
 
@@ -166,6 +167,9 @@ export class LockGrants {
   grant(token: Token): Token {
     const { epoch } = token;
     const updatedToken = { ...token, grants: token.grants + 1 };
+    assert(this.#grant === null, "a node grants the lock to one request at a time");
+    assert(this.#lease.expiresAt(epoch) > -Infinity, "a grant has a lease for its token's epoch");
+    assert(updatedToken.grants < GRANTS_PER_EPOCH, "a fencing number stays within its epoch");
     const isGuarded = this.queue.isNextGuarded;
     const request = this.queue.take();
     const fence = fencingNumber(updatedToken);

@@ -7,6 +7,7 @@
  * view until it has a quorum again.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Acceptor } from "./acceptor.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
@@ -167,6 +168,7 @@ export class TokenOwner {
 
   /** Takes ownership of a token that was received or created here. */
   take(token: Token, now: Millis): void {
+    assert(!this.#acceptor.isSuperseded(token.epoch), "a superseded token is never taken");
     this.#acceptor.observeEpoch(token.epoch);
     this.#location.recordArrival(token);
     this.#stalledUntil = -Infinity;
@@ -212,6 +214,7 @@ export class TokenOwner {
    * @param wantsItBack Whether to add this node to the token's waiting list.
    */
   pass({ view, to }: NextHop, wantsItBack: boolean, now: Millis): Token | null {
+    assert(!this.#grants.isInUse, "the token stays while the lock is held");
     const token = this.#token;
     const waiting = this.#membership.waitingAmong(view.members, wantsItBack, now);
     const nextToken = { ...token, sequence: token.sequence + 1, view, waiting };
@@ -331,6 +334,7 @@ export class TokenOwner {
       this.#location.retire(token.epoch);
       return "epoch exhausted";
     }
+    assert(!this.#acceptor.isSuperseded(token.epoch), "a superseded token grants nothing");
     this.#location.updateToken(this.#grants.grant(token));
     return "granted";
   }

@@ -1,5 +1,6 @@
 /** Tracks where the token is: here, in transit to the next member, or elsewhere. */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { RingMember, Token, TokenVersion } from "./messages.ts";
 
@@ -115,6 +116,7 @@ export class TokenLocation {
 
   /** Records that the token was sent to the next member. */
   recordHandover(handover: Handover): void {
+    assert(this.#here !== null, "only the node that has the token passes it on");
     const { epoch, sequence } = handover.token;
     this.#here = null;
     this.#handover = handover;

@@ -17,6 +17,7 @@
  * Times are in milliseconds on each node's own monotonic clock.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { Acceptor } from "./acceptor.ts";
@@ -599,6 +600,8 @@ export class TokenRing {
 
   /** @param lastToken The latest token that the candidate has seen. */
   #storeVote(vote: Vote, lastToken: TokenVersion): void {
+    assert(this.listWait === null, "a node doesn't vote while another list may grant the lock");
+    assert(!this.#startQuorum.isWaiting, "a node doesn't vote before it has its start quorum");
     this.#outbox.storeVote(vote);
     const isFirstToken = lastToken.epoch === 0 && !this.#listChange.isEstablished &&
       this.#options.history?.isUsed !== true;

@@ -1,0 +1,103 @@
+/** Tests that no well-formed input breaks an invariant of a node, however little sense it makes. */
+
+import assert from "node:assert/strict";
+import { Random } from "../../../src/base/random.ts";
+import { GRANTS_PER_EPOCH, MAX_EPOCH } from "../../../src/token_ring/protocol/messages.ts";
+import { TokenRing } from "../../../src/token_ring/protocol/token_ring.ts";
+import { RingDatagramCodec } from "../../../src/token_ring/wire/ring_datagrams.ts";
+import { effort } from "../../effort.ts";
+import { firstSeed } from "../../seeds.ts";
+import { RING_MESSAGES } from "../wire/ring_fixture.ts";
+
+const NODES = [0, 1, 2];
+const CODECS = NODES.map((self) => new RingDatagramCodec({ group: 1, self, size: NODES.length }));
+const TYPES = [...Object.keys(RING_MESSAGES), "token", "support", "support", "promise"];
+
+/** Returns values for the fields of all messages, close enough to the node's state to affect it. */
+function drawFields(pick, status, now) {
+  const drawVersion = () => ({
+    epoch: Math.min(MAX_EPOCH, Math.max(1, status.epoch + pick(-1, 0, 0, 0, 0, 1, 2))),
+    sequence: Math.max(0, status.sequence + pick(-1, 0, 1, 5)),
+  });
+  const drawNodes = () => NODES.filter(() => pick(true, true, false));
+  const drawProcess = () => ({ incarnation: pick(1, 1, 1, 2), next: pick(null, ...NODES) });
+  const view = {
+    number: pick(0, status.view.number + 1),
+    members: drawNodes().map((node) => ({ node, ...drawProcess() })),
+  };
+  const grants = pick(0, 5, GRANTS_PER_EPOCH - 2, GRANTS_PER_EPOCH);
+  return {
+    ...drawVersion(),
+    ...drawProcess(),
+    toIncarnation: pick(1, 1, 1, 2),
+    token: { ...drawVersion(), grants, view, waiting: drawNodes() },
+    lastToken: drawVersion(),
+    view,
+    viewNumber: view.number,
+    sentAt: now + pick(0, 0, -500, 500),
+    isLease: pick(true, true, false),
+    fence: pick(null, 7),
+    hasQuorum: pick(true, false),
+    highestEpoch: drawVersion().epoch,
+    waitMs: pick(0, 100),
+    isChanging: pick(true, false),
+    floor: pick(0, drawVersion().epoch),
+    isEstablished: pick(true, false),
+    ids: drawNodes(),
+    previous: pick([], [drawNodes()]),
+  };
+}
+
+/** Returns the options of node 0, with a state file that needn't be consistent. */
+function drawOptions(pick) {
+  return {
+    self: 0,
+    size: NODES.length,
+    incarnation: 1,
+    next: null,
+    leaseMs: 1000,
+    idleHoldMs: 100,
+    startQuorum: pick("majority", "all"),
+    vote: { epoch: pick(0, 0, 1, 3, MAX_EPOCH), candidate: pick(0, 1, 63) },
+    isQuarantined: pick(true, false),
+    history: {
+      ids: pick([0], []),
+      previous: pick([], [], [[0, 1]], [[]]),
+      floor: pick(0, 2),
+      isUsed: pick(true, false),
+      deadIds: [],
+    },
+  };
+}
+
+Deno.test("random well-formed messages and state files break no invariant", () => {
+  const random = new Random(firstSeed());
+  const pick = (...values) => values[random.below(values.length)];
+  const outputs = new Set();
+  const outbox = new Proxy({}, { get: (_, name) => () => outputs.add(name) }) as never;
+  for (let run = 0; run < effort(400); run++) {
+    let now = 0;
+    let request = 0;
+    const ring = new TokenRing(drawOptions(pick), outbox, random, now);
+    const otherInputs = [
+      () => ring.start(now),
+      () => ring.lock(++request, now, pick(true, false)),
+      () => ring.unlock(request - pick(0, 1, 2), now),
+      () => ring.tick(now += pick(100, 1000)),
+      () => ring.slept(pick(1, 1000), now),
+      () => ring.requireStartQuorum(now),
+      () => ring.onOtherList({ sender: 1, list: [0, 1, 9], ageMs: pick(undefined, 0, now) }, now),
+    ];
+    for (let step = 0; step < 300; step++) {
+      now += pick(0, 1, 30);
+      if (step === 280) ring.leave(now);
+      if (random.chance(0.3)) pick(...otherInputs)();
+      const message = { type: pick(...TYPES), ...drawFields(pick, ring.status, now) };
+      const decoded = CODECS[0].decode(pick(...CODECS).encode(message));
+      if (typeof decoded === "object") ring.receive(decoded.from, decoded.message, now);
+    }
+  }
+  for (const output of ["storeVote", "storeList", "granted", "extended", "lost", "left"]) {
+    assert.ok(outputs.has(output), `no input led to ${output}`);
+  }
+});
