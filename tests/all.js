@@ -673,6 +673,7 @@ import "./token_ring/protocol/ring_lock_test.ts";
 import "./token_ring/protocol/ring_loss_test.ts";
 import "./token_ring/protocol/ring_membership_test.ts";
 import "./token_ring/protocol/ring_regions_test.ts";
+import "./token_ring/protocol/ring_regressions_test.ts";
 import "./token_ring/protocol/ring_start_test.ts";
 import "./token_ring/protocol/ring_view_test.ts";
 import "./token_ring/protocol/start_quorum_test.ts";

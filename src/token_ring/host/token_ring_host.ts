@@ -562,7 +562,12 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     const { machines, self } = this.#options;
     if (!this.#requests.isWaiting(request)) return;
     if (hasQuorum === false) {
-      listener.quorum(false, this.#diagnosis.reachableCount, machines.length, this.#diagnosis.obstacle);
+      listener.quorum(
+        false,
+        this.#diagnosis.reachableCount,
+        machines.length,
+        this.#diagnosis.obstacle,
+      );
     } else if (this.#holder?.node === self) listener.busy(this.name, this.#holder.fence);
   }
 
@@ -572,7 +577,12 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     if (this.#ring.status.hasQuorum !== false) return;
     const { length } = this.#options.machines;
     this.#applyInput(() =>
-      this.#requests.notifyQuorum(false, this.#diagnosis.reachableCount, length, this.#diagnosis.obstacle)
+      this.#requests.notifyQuorum(
+        false,
+        this.#diagnosis.reachableCount,
+        length,
+        this.#diagnosis.obstacle,
+      )
     );
   }
 

@@ -274,8 +274,7 @@ const BUGS: readonly RingBug[] = [
       "new machines that are a majority of their file start without hearing from the others, so " +
       "a ring that grows has two holders with one fencing number",
     caughtBy: "fencing",
-    makeRing: (options, ...rest) =>
-      new TokenRing({ ...options, startQuorum: "majority" }, ...rest),
+    makeRing: (options, ...rest) => new TokenRing({ ...options, startQuorum: "majority" }, ...rest),
   },
   {
     // correct: the holder renews its lease thirty times in each lease period.

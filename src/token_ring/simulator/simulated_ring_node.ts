@@ -348,7 +348,9 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     otherRingFiles.add(file);
     time.after(this.random.between(0, maxListFetchMs), () => {
       if (otherRingFiles !== this.#otherRingFiles) return; // The process has exited.
-      this.handleInput((ring, now) => ring.onOtherList({ sender, list: files[file]!, ageMs: undefined }, now));
+      this.handleInput((ring, now) =>
+        ring.onOtherList({ sender, list: files[file]!, ageMs: undefined }, now)
+      );
     });
   }
 
