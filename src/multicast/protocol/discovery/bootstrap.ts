@@ -7,7 +7,7 @@
  * with the latest view has the newest state, so it creates the group, and the others receive that
  * state.
  *
- * A program group (see `NamedGroupOptions.preventsSplitBrain`) is created only if no contact can be
+ * A program group (see `BootstrapRules.awaitsAllContacts`) is created only if no contact can be
  * in another group: each contact is requesting to join, is proven dead, or was removed by an
  * operator.
  *
@@ -18,6 +18,7 @@
 import type { Millis } from "../../../base/process.ts";
 import { hasSameAddress, type Member } from "../views/view.ts";
 import type { AwaitedMembers, Contact } from "./named_group_events.ts";
+import type { NamedGroupOptions } from "./named_group_options.ts";
 
 /** If a group exists, one of its members replies to a join request within this time. */
 const REPLY_TIMEOUT_MS: Millis = 1000;
@@ -28,20 +29,11 @@ const REPLY_TIMEOUT_MS: Millis = 1000;
  */
 const ADMISSION_TIMEOUT_MS: Millis = 2000;
 
-/** A former chat member recreates the group within this time. */
-const RECREATE_TIMEOUT_MS: Millis = 2000;
-
 /**
  * The maximum number of processes whose last view is remembered. Dropping an entry is harmless,
  * because a waiting joiner repeats its request.
  */
 const MAX_TRACKED_PROCESSES = 1000;
-
-/**
- * The time that a running group needs to announce itself to the processes in its members file, if
- * their files differ from the group's. Those processes then withdraw their join requests.
- */
-const ANNOUNCE_TIMEOUT_MS: Millis = 400;
 
 /**
  * How long a manager's list of contacts stays valid: an older list may omit a running group. A
@@ -51,13 +43,29 @@ const CONTACT_LIST_TTL_MS: Millis = 1500;
 
 const NONE_AWAITED: AwaitedMembers = { names: [] };
 
+/** How cautious a process is about creating a group. */
+export interface BootstrapRules {
+  /** Whether no group is created while a contact may be in another group. */
+  readonly awaitsAllContacts: boolean;
+  /** How long a new process leaves it to a former member to recreate the group. */
+  readonly recreateTimeoutMs: Millis;
+  /**
+   * The time that a running group needs to announce itself to the processes in its members file, if
+   * their files differ from the group's. Those processes then withdraw their join requests.
+   */
+  readonly announceTimeoutMs: Millis;
+  /** Whether the process may hold the group's state. */
+  isFormerMember(member: Member, lastViewNumber: number): boolean;
+}
+
 /**
  * What a process knows about the other possible members, while it looks for a group or has no
  * quorum.
  */
 export class Bootstrap {
+  /** Whether only the contacts can ever be members. */
   readonly #isStatic: boolean;
-  readonly #preventsSplitBrain: boolean;
+  readonly #rules: BootstrapRules;
   #contacts: readonly Contact[] = [];
   /** Whether the contacts include every process that can be in a group. */
   #isListComplete = true;
@@ -79,16 +87,9 @@ export class Bootstrap {
   /** The contacts known to be dead. Cleared when this process is in a view again. */
   #deadContacts: readonly Contact[] = [];
 
-  /**
-   * `isStatic`: only the contacts can ever be members. `preventsSplitBrain`: no group is created
-   * while a contact may be in another group.
-   */
-  constructor(
-    { isStatic, preventsSplitBrain }: { isStatic: boolean; preventsSplitBrain: boolean },
-    now: Millis,
-  ) {
-    this.#isStatic = isStatic;
-    this.#preventsSplitBrain = preventsSplitBrain;
+  constructor(kind: NamedGroupOptions["kind"], rules: BootstrapRules, now: Millis) {
+    this.#isStatic = kind === "static";
+    this.#rules = rules;
     this.#searchStartedAt = now;
   }
 
@@ -181,8 +182,7 @@ export class Bootstrap {
 
   /** Whether every process that can be in a group is either present or dead. */
   areAllAccountedFor(present: readonly Member[], dead: readonly Member[] = []): boolean {
-    return !this.#preventsSplitBrain ||
-      (this.#isListComplete && this.absentContacts(present, dead).length === 0);
+    return this.#isListComplete && this.absentContacts(present, dead).length === 0;
   }
 
   /**
@@ -215,8 +215,9 @@ export class Bootstrap {
   ): readonly Member[] | null {
     if (now - this.#lastReplyAt < REPLY_TIMEOUT_MS) return null;
     if (this.#isStatic && isFirstJoin) return this.#staticInitialMembers(self, joiners, now);
-    if (!this.areAllAccountedFor([self, ...joiners])) return null;
-    if (this.#preventsSplitBrain && !this.isListed(self, now)) return null;
+    if (this.#rules.awaitsAllContacts) {
+      if (!this.areAllAccountedFor([self, ...joiners]) || !this.isListed(self, now)) return null;
+    }
     const isAlone = isFirstJoin && this.#contacts.every(({ name }) => name === self.name);
     if (!isAlone && now - this.#searchStartedAt < REPLY_TIMEOUT_MS) return null;
     return joiners.some((other) => this.#hasPrecedence(other, self)) ? null : [self];
@@ -231,7 +232,7 @@ export class Bootstrap {
         ? NONE_AWAITED
         : this.#awaitedGroupMembers(self, now);
     }
-    if (!this.#isStatic && !this.#preventsSplitBrain) return NONE_AWAITED;
+    if (!this.#isStatic && !this.#rules.awaitsAllContacts) return NONE_AWAITED;
     const names = [...new Set(this.absentContacts([self, ...joiners]).map(({ name }) => name))];
     if (names.length > 0) {
       return { names, reason: names.includes(self.name) ? "name-conflict" : "unreachable" };
@@ -241,7 +242,7 @@ export class Bootstrap {
       this.#isFormerMember(other) && this.#hasPrecedence(other, self)
     );
     if (
-      !this.#preventsSplitBrain || formerMembers.length === 0 ||
+      this.#rules.recreateTimeoutMs < Infinity || formerMembers.length === 0 ||
       now - this.#searchStartedAt < ADMISSION_TIMEOUT_MS
     ) {
       return NONE_AWAITED;
@@ -279,9 +280,9 @@ export class Bootstrap {
     const areAllPresent = members.length === liveContacts.length;
     this.#allPresentSince = areAllPresent ? Math.min(this.#allPresentSince, now) : Infinity;
     const mustWaitForFormerMember = members.some((member) => this.#isFormerMember(member)) &&
-      (this.#preventsSplitBrain || now - this.#allPresentSince < RECREATE_TIMEOUT_MS);
+      now - this.#allPresentSince < this.#rules.recreateTimeoutMs;
     if (!areAllPresent || mustWaitForFormerMember) return null;
-    if (this.#preventsSplitBrain && now - this.#allPresentSince < ANNOUNCE_TIMEOUT_MS) return null;
+    if (now - this.#allPresentSince < this.#rules.announceTimeoutMs) return null;
     return members.every(({ name }) => self.name <= name) ? members : null;
   }
 
@@ -340,12 +341,8 @@ export class Bootstrap {
     return a === b ? candidate.id < other.id : a! < b!;
   }
 
-  /**
-   * Whether the process may hold the group's state. A process with an incarnation above 0 has been
-   * in a group, but may not have received the state there.
-   */
-  #isFormerMember({ id, incarnation }: Member): boolean {
-    return this.#preventsSplitBrain ? this.#lastView(id) > 0 : incarnation > 0;
+  #isFormerMember(member: Member): boolean {
+    return this.#rules.isFormerMember(member, this.#lastView(member.id));
   }
 
   #lastView(id: number): number {

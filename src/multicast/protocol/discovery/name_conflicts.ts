@@ -4,7 +4,7 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
-import { hasSameAddress, hasTakenPort, type Member } from "../views/view.ts";
+import type { Member } from "../views/view.ts";
 import { ConditionTimers } from "./condition_timers.ts";
 
 /**
@@ -13,15 +13,22 @@ import { ConditionTimers } from "./condition_timers.ts";
  */
 const NAME_TAKEN_AFTER_MS: Millis = 3000;
 
+/** What counts as evidence that the holder of a name is dead, or alive. */
+export interface NameRules {
+  /** Whether the joiner's address shows that this member is dead. */
+  hasReplaced(joiner: Member, isForwarded: boolean, member: Member): boolean;
+  /** Whether a rejection from this member shows that the holder still uses its name. */
+  confirmsNameHolder(rejecter: Member, nameHolder: Member): boolean;
+}
+
 /** The conflicts that one process sees, as a member or as the joiner. */
 export class NameConflicts {
-  readonly #preventsSplitBrain: boolean;
+  readonly #rules: NameRules;
   /** Keyed by the joiner's ID. */
   readonly #conflictDurations = new ConditionTimers();
 
-  /** @param preventsSplitBrain True for a program group, false for a chat. */
-  constructor(preventsSplitBrain: boolean) {
-    this.#preventsSplitBrain = preventsSplitBrain;
+  constructor(rules: NameRules) {
+    this.#rules = rules;
   }
 
   /**
@@ -33,23 +40,15 @@ export class NameConflicts {
     isForwarded: boolean,
     members: readonly Member[],
   ): Member | undefined {
-    const isReplaced = (member: Member) =>
-      this.#preventsSplitBrain
-        ? hasTakenPort(joiner, isForwarded, member)
-        : hasSameAddress(joiner, member);
     return members.find((member) =>
-      member.name === joiner.name && member.id !== joiner.id && !isReplaced(member)
+      member.name === joiner.name && member.id !== joiner.id &&
+      !this.#rules.hasReplaced(joiner, isForwarded, member)
     );
   }
 
-  /**
-   * Records that a member has rejected a joiner, and returns whether the name is taken.
-   *
-   * In a program group only the holder's own rejection counts, because a dead member stays in a
-   * view that has no quorum.
-   */
+  /** Records that a member has rejected a joiner, and returns whether the name is taken. */
   recordRejection(joiner: Member, nameHolder: Member, rejecter: Member, now: Millis): boolean {
-    if (this.#preventsSplitBrain && rejecter.id !== nameHolder.id) return false;
+    if (!this.#rules.confirmsNameHolder(rejecter, nameHolder)) return false;
     return this.#conflictDurations.observe(joiner.id, now) >= NAME_TAKEN_AFTER_MS;
   }
 

@@ -16,7 +16,6 @@
  * The host calls `tick` at the end of each event loop turn in which it called any other method.
  */
 
-import { ORDER_TRAITS } from "../../../base/order_traits.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Frame } from "../frame.ts";
 import { SendQueue } from "../send_queue.ts";
@@ -29,18 +28,13 @@ import { EventNotifier } from "./event_notifier.ts";
 import { describeLosses, GracefulLeave } from "./graceful_leave.ts";
 import { GroupDiscovery } from "./group_discovery.ts";
 import type { GroupStatus, RemovalResult } from "./group_status.ts";
+import type { Membership } from "./membership.ts";
 import type { Contact, MemberStatus } from "./named_group_events.ts";
 import type { NamedGroupOptions, NamedGroupOutbox } from "./named_group_options.ts";
 import { Roster } from "./roster.ts";
 
 /** How often to check the timeouts of discovery and leaving, while any of them is running. */
 const POLL_INTERVAL_MS: Millis = 100;
-
-/**
- * How long to wait for other processes: long enough for them to register again after a manager
- * restart.
- */
-const DISCOVERY_TIMEOUT_MS: Millis = 5000;
 
 /** A warning follows if the sequencer can't be placed for this long. */
 const PLACEMENT_TIMEOUT_MS: Millis = 5000;
@@ -49,6 +43,7 @@ export class NamedGroup {
   readonly #options: NamedGroupOptions;
   readonly #application: Application;
   readonly #discovery: GroupDiscovery;
+  readonly #membership: Membership;
   readonly #notifier: EventNotifier;
   readonly #queue = new SendQueue();
   /** The number of this process's messages that another member is known to have. */
@@ -97,6 +92,7 @@ export class NamedGroup {
       hasHistory: () => application.hasHistory,
       onMergeFailed: () => this.#leaveWithConflict(application.describeUnmerged()),
     }, now);
+    this.#membership = this.#discovery.membership;
   }
 
   /** Whether the process has left the group. It then has nothing more to do. */
@@ -120,11 +116,12 @@ export class NamedGroup {
     const otherNames = this.members.filter(({ id }) => id !== self.id).map(({ name }) => name);
     const pendingJoiners = this.#group.pendingJoiners(this.#tickedAt).map(({ name }) => name);
     const isLastWithState = otherNames.every((name) => this.#stateReceivers.includes(name));
+    const { hasUnconfirmedMessages = false, isMerging = false } = this.#membership.attempt ?? {};
     return describeLosses({
       undeliveredCount: this.undeliveredCount,
-      hasUnconfirmedMessages: !this.#group.isSettled || this.#discovery.hasUnconfirmedMessages,
-      isUnmerged: (this.#discovery.isMerging && this.#application.hasHistory) ||
-        (this.#discovery.isSplit && holdsState && isLastWithState),
+      hasUnconfirmedMessages: !this.#group.isSettled || hasUnconfirmedMessages,
+      isUnmerged: (isMerging && this.#application.hasHistory) ||
+        (this.#discovery.policy.isSplit && holdsState && isLastWithState),
       joiners: holdsState && isLastWithState
         ? [...new Set([...this.#stateReceivers, ...pendingJoiners])]
         : [],
@@ -179,7 +176,7 @@ export class NamedGroup {
   }
 
   get stats(): GroupStats {
-    const { stats } = this.#discovery;
+    const { stats } = this.#membership;
     const { multicastCount, deliveredCount, retransmittedCount } = stats;
     if (this.hasLeft) {
       return { ...EMPTY_GROUP_STATS, multicastCount, deliveredCount, retransmittedCount };
@@ -218,7 +215,7 @@ export class NamedGroup {
   status(now: Millis): GroupStatus {
     const { view } = this.#group;
     const isWaiting = !this.hasLeft &&
-      (this.#discovery.isNonMember || this.#roster.unreachable.length > 0);
+      (this.#membership.isNonMember || this.#roster.unreachable.length > 0);
     const { names = [], reason = null } = isWaiting ? this.#discovery.awaitedMembers(now) : {};
     return {
       state: this.#state,
@@ -325,10 +322,10 @@ export class NamedGroup {
     if (this.#historyConflict === null) this.#sendQueuedMessages(now);
     this.#discovery.tick(now);
     // Report on every tick: the reason can change while the same members are unreachable.
-    if (this.#roster.unreachable.length > 0 && !this.#discovery.isNonMember) {
+    if (this.#roster.unreachable.length > 0 && !this.#membership.isNonMember) {
       this.#notifier.reportNoQuorum(this.#discovery.awaitedMembers(now));
     }
-    this.#notifier.tick(now, this.#discovery.isNonMember);
+    this.#notifier.tick(now, this.#membership.isNonMember);
     if (now >= this.#placementCheckAt) this.#checkPlacement();
     if (this.members.length > 1) {
       this.#replicatedCount = Math.max(this.#replicatedCount, this.#queue.settledCount);
@@ -341,13 +338,13 @@ export class NamedGroup {
   }
 
   get #group(): ViewSyncGroup {
-    return this.#discovery.group;
+    return this.#membership.group;
   }
 
   get #state(): GroupStatus["state"] {
     if (this.hasLeft) return "left";
     if (this.#gracefulLeave.hasStarted) return "leaving";
-    if (this.#discovery.isNonMember) return "joining";
+    if (this.#membership.isNonMember) return "joining";
     if (this.view === null) return "receiving-state";
     return this.#roster.unreachable.length > 0 ? "cut-off" : "member";
   }
@@ -383,17 +380,19 @@ export class NamedGroup {
 
   #continueLeave(now: Millis): void {
     const { isProvidingState } = this.#group;
+    const { policy } = this.#discovery;
     this.#trackStateReceivers();
     // The last member admits a joiner that is already waiting, so that the state survives.
     const isNeededByJoiner = this.members.length === 1 && this.#application.hasHistory &&
       this.#group.pendingJoiners(now).length > 0;
-    const cannotRequestLeave = this.#roster.unreachable.length > 0 || this.#discovery.isNonMember ||
+    const cannotRequestLeave = this.#roster.unreachable.length > 0 ||
+      this.#membership.isNonMember ||
       isNeededByJoiner;
     const mayFindRecipient = this.unreplicatedCount > 0 &&
-      (this.view === null || this.#mayDiscoverOthers(now));
+      (this.view === null || policy.mayDiscoverOthers(now));
     const areMessagesDelivered = this.#discovery.isNameRefused || this.#historyConflict !== null ||
       this.inFlightCount === 0 && !mayFindRecipient && !isNeededByJoiner &&
-        !this.#mustConfirmMessages;
+        !policy.mustConfirmMessages;
     const decision = this.#gracefulLeave.decide({
       areMessagesDelivered,
       cannotRequestLeave,
@@ -422,18 +421,6 @@ export class NamedGroup {
     }
   }
 
-  /** Whether this process has to rejoin to find out if the others have its messages. */
-  get #mustConfirmMessages(): boolean {
-    return this.#options.preventsSplitBrain && this.#discovery.hasUnconfirmedMessages;
-  }
-
-  /** Whether this process may be alone only because it hasn't discovered the others yet. */
-  #mayDiscoverOthers(now: Millis): boolean {
-    const { kind, preventsSplitBrain } = this.#options;
-    return kind === "open" && !preventsSplitBrain && this.members.length === 1 &&
-      now - this.#startedAt < DISCOVERY_TIMEOUT_MS;
-  }
-
   #deliver(senderId: number, payload: Uint8Array): void {
     const member = this.#roster.members.find(({ id }) => id === senderId);
     if (member === undefined) return; // A malformed message, which all members ignore.
@@ -443,7 +430,8 @@ export class NamedGroup {
 
   /** Restores the state that the group has reached without this process. */
   #restore(bytes: Uint8Array): void {
-    const restored = this.#application.restoreState(bytes, this.#discovery.isMerging);
+    const isMerging = this.#membership.attempt?.isMerging ?? false;
+    const restored = this.#application.restoreState(bytes, isMerging);
     if (restored === null) return;
     if (restored.conflict !== undefined) return this.#leaveWithConflict(restored.conflict);
     // After a merge, each member resends its own messages that the winning group is missing.
@@ -474,24 +462,6 @@ export class NamedGroup {
   }
 
   #installView({ number, members, departures }: ViewSyncEvent & { type: "view" }): void {
-    const lostNames = departures.filter(({ why }) => why !== "left").map(({ member }) =>
-      member.name
-    );
-    // With Lamport ordering, losing exactly half of the members loses no messages, because every
-    // member has a message before it is delivered. The same holds in a group of two.
-    const { preventsSplitBrain, order } = this.#options;
-    const previousSize = this.#roster.members.length;
-    const isLosingHalfSafe = ORDER_TRAITS[order].heldBy === "all" || previousSize === 2;
-    if (
-      preventsSplitBrain &&
-      (2 * lostNames.length > previousSize ||
-        (2 * lostNames.length === previousSize && previousSize > 0 && !isLosingHalfSafe))
-    ) {
-      const reason =
-        `the group continues without a majority: if ${lostNames.join(", ")} delivered ` +
-        "messages while out of contact, those are lost";
-      this.#notifier.emit({ type: "warning", reason, isMinority: true });
-    }
     this.#roster.unreachable = [];
     if (this.#options.sequencer !== undefined) {
       this.#placementCheckAt = Math.max(this.#tickedAt, this.#startedAt) + PLACEMENT_TIMEOUT_MS;

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Bootstrap } from "../../../../src/multicast/protocol/discovery/bootstrap.ts";
+import { ProgramPolicy } from "../../../../src/multicast/protocol/discovery/program_policy.ts";
 
 /** A process that requests to join. */
 function joiner(id: number) {
@@ -7,7 +8,7 @@ function joiner(id: number) {
 }
 
 Deno.test("the last views of joiners are bounded, and those that keep requesting stay tracked", () => {
-  const bootstrap = new Bootstrap({ isStatic: false, preventsSplitBrain: true }, 0);
+  const bootstrap = new Bootstrap("open", ProgramPolicy.bootstrapRules, 0);
   const departed = joiner(1);
   const waiting = joiner(2);
   bootstrap.recordLastView(departed, 5);
