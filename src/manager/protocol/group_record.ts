@@ -20,6 +20,7 @@
  */
 
 import { type Address, isLoopback } from "../../base/address.ts";
+import { assert } from "../../base/assert.ts";
 
 /** A process that may be in a group. */
 export interface RecordedProcess {
@@ -126,6 +127,7 @@ export class GroupRecord {
    * it replaces.
    */
   register(process: RecordedProcess): void {
+    assert(this.#leaseHolder(process.name) === undefined, "a name has at most one lease");
     this.#entries = this.#entries.filter((entry) => !isReplacedBy(entry.process, process));
     this.#departed = this.#departed.filter((candidate) => !isSameProcess(candidate, process));
     for (const entry of this.#entries) {
@@ -139,7 +141,8 @@ export class GroupRecord {
   /** Records a renewal. The process is alive, so it no longer counts as excluded. */
   renew(name: string): void {
     const entry = this.#leaseHolder(name);
-    if (entry !== undefined) entry.isExcluded = false;
+    assert(entry !== undefined, "a process stays recorded while it renews its lease");
+    entry.isExcluded = false;
   }
 
   /**
@@ -148,7 +151,7 @@ export class GroupRecord {
    */
   expireLease(name: string): void {
     const entry = this.#leaseHolder(name);
-    if (entry === undefined) return;
+    assert(entry !== undefined, "a process stays recorded until its lease ends");
     entry.hasLease = false;
     if (entry.isExcluded) this.#entries = this.#entries.filter((candidate) => candidate !== entry);
   }
@@ -193,6 +196,10 @@ export class GroupRecord {
     );
     this.#addUnregisteredMembers();
     this.#trim();
+    assert(
+      this.#entries.every(({ hasLease, isExcluded }) => hasLease || !isExcluded),
+      "every lost process is part of the stored state",
+    );
   }
 
   #installView(view: ReportedView, previous: ReportedView | undefined): void {
@@ -204,6 +211,10 @@ export class GroupRecord {
       this.#views.splice(Math.max(0, endedViewIndex), 1);
     }
     this.#views.push(view);
+    assert(
+      this.#views.length <= MAX_VIEWS,
+      "a record has no more views than a state file may hold",
+    );
     for (const entry of this.#entries) {
       if (this.#isInView(entry.process)) entry.isExcluded = false;
       else if (includesProcess(previous?.members ?? [], entry.process)) entry.isExcluded = true;

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
+import fc from "fast-check";
 import {
   MAX_NON_MEMBERS,
   MAX_VIEWS,
   type ReportedView,
 } from "../../../src/manager/protocol/group_record.ts";
 import { type Registrant, Registry } from "../../../src/manager/protocol/registry.ts";
+import { effort } from "../../effort.ts";
 
 const LEASE_MS = 9000;
 
@@ -304,4 +306,54 @@ Deno.test("a full registry refuses a new group rather than forget one that may b
   assert.equal(manager.registry.register(other, "L", manager.now), "full");
   manager.deregister(a);
   assert.deepEqual(manager.registry.register(other, "L", manager.now), []);
+});
+
+Deno.test("no stored state and no sequence of requests breaks an invariant", () => {
+  const address = fc.record({
+    host: fc.constantFrom("127.0.0.1", "pod", "POD"),
+    port: fc.integer({ min: 1, max: 2 }),
+  });
+  const process = fc.record({
+    name: fc.constantFrom("g/a", "g/b", "h/a", "i/a", "peer"),
+    id: fc.constantFrom(undefined, 1, 2),
+    udp: address,
+    control: address,
+    isAddressForwarded: fc.constantFrom(undefined, false, true),
+  });
+  const processes = fc.array(process, { maxLength: 4 });
+  const anyView = fc.record({
+    group: fc.nat(MAX_VIEWS + 2),
+    number: fc.nat(4),
+    members: processes,
+  });
+  const storedGroup = fc.record({
+    name: fc.constantFrom("g", "h"),
+    processes,
+    views: fc.array(anyView, { maxLength: MAX_VIEWS }),
+    departed: processes,
+  });
+  const request = fc.record({
+    verb: fc.constantFrom("register", "renew", "report", "deregister", "forget"),
+    sender: process,
+    reported: anyView,
+    by: fc.constantFrom("operator", "replacement", "proof"),
+    waitMs: fc.nat(LEASE_MS / 4),
+  });
+  const property = fc.property(
+    fc.array(storedGroup, { maxLength: 2 }),
+    fc.array(request, { minLength: 50 }),
+    (stored, requests) => {
+      const registry = new Registry({ leaseMs: LEASE_MS, maxMembers: 2, stored });
+      let now = 0;
+      for (const { verb, sender, reported, by, waitMs } of requests) {
+        now += waitMs;
+        if (verb === "register") registry.register(sender, "lease", now);
+        else if (verb === "renew") registry.renew(sender.name, "lease", now);
+        else if (verb === "report") registry.report(sender, reported, now);
+        else if (verb === "deregister") registry.deregister(sender.name, "lease", now, sender.id);
+        else registry.forget({ ...sender, by }, now);
+      }
+    },
+  );
+  fc.assert(property, { numRuns: effort(300) });
 });

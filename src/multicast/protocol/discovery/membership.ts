@@ -19,7 +19,7 @@ import {
   type GroupCounts,
   type GroupStats,
 } from "../views/group_stats.ts";
-import type { Member } from "../views/view.ts";
+import { type Member, positionOf } from "../views/view.ts";
 import type { ViewMessage, ViewMessageBody } from "../views/view_messages.ts";
 import type { Minority } from "../views/view_options.ts";
 import {
@@ -165,11 +165,23 @@ export class Membership {
 
   tick(now: Millis): void {
     this.#group.tick(now);
-    this.#formerGroupNumber = this.#group.view?.group ?? this.#formerGroupNumber;
+    const { view, isNonMember, hasLeft } = this.#group;
+    this.#formerGroupNumber = view?.group ?? this.#formerGroupNumber;
+    assert(hasLeft || isNonMember === this.isNonMember, "the phase agrees with the group");
+    // The process would otherwise ignore the membership messages of its own group.
+    assert(
+      view === null || this.groupNumbers.includes(view.group),
+      "a member uses its group's list ID",
+    );
   }
 
   /** Installs the first view of a new group, to which a former group's message counts don't apply. */
   createGroup(groupNumber: number, members: readonly Member[], now: Millis): void {
+    assert(this.isNonMember, "a process is in one group at a time");
+    assert(
+      positionOf(this.#group.self, members) !== -1,
+      "a group's first view includes its creator",
+    );
     if (this.#formerGroupNumber !== 0) this.#discardGroup(this.#group.self);
     this.#group.create(groupNumber, members, now, this.#rules.lastViewNumber() + 1);
   }
@@ -199,6 +211,8 @@ export class Membership {
 
   /** Abandons the group, and joins another one as a new incarnation. */
   switchGroup(members: readonly Member[], now: Millis): void {
+    // Each new incarnation restarts the join requests, which would flood the other processes.
+    assert(!this.isNonMember, "only a process in a view abandons its group");
     this.#enter("joining").mayCreateAlone = true;
     this.#discardGroup({ ...this.#group.self, incarnation: this.#group.self.incarnation + 1 });
     this.#bootstrap.restart(now);
