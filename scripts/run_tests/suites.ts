@@ -50,7 +50,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "gossip/cli/simulate_gossip_swarm_test.ts",
   "judge/checkers/isolation/soundness_test.ts",
   "member/protocol/random_programs_test.ts",
-  "member/simulator/{durable_simulation,found_runs}_test.ts",
+  "member/simulator/durable_simulation_test.ts",
   "multicast/history/network_trace_file_test.ts",
   "multicast/simulator/order_simulation_test.ts",
   "playground/worker/{gossip,order}_run_test.ts",

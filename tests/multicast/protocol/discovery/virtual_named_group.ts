@@ -40,6 +40,8 @@ export class VirtualProcess<Group extends NamedGroup> {
   isStopped = false;
   /** The process's own contacts, if they differ from the world's. */
   contacts: readonly Contact[] | null = null;
+  /** A process that is cut off from the manager keeps its last list of contacts. */
+  isCutOffFromManager = false;
   readonly #network: GroupNetwork;
 
   constructor(
@@ -157,7 +159,7 @@ export class VirtualNamedGroupWorld<Process extends VirtualProcess<NamedGroup>> 
       this.#contacts = this.#contacts.filter((entry) => entry.name !== name);
       this.#contacts.push(this.#contact(name));
     }
-    for (const entry of this.processes) if (entry.isActive) entry.group.setContacts(this.#contacts);
+    for (const entry of this.processes) if (entry.isActive) this.#pollContacts(entry);
   }
 
   /** Empties the manager's list. */
@@ -202,15 +204,16 @@ export class VirtualNamedGroupWorld<Process extends VirtualProcess<NamedGroup>> 
   runUntil(condition: () => boolean, limitMs: Millis = 60_000): boolean {
     const end = this.now + limitMs;
     // End the turn of whatever the test has called. A resumed process reads the list again.
-    for (const { group, isActive, contacts } of this.processes) {
-      if (!isActive) continue;
-      group.setContacts(contacts ?? this.#contacts);
-      group.tick(this.now);
+    for (const process of this.processes) {
+      if (!process.isActive) continue;
+      this.#pollContacts(process);
+      process.group.tick(this.now);
     }
     for (;;) {
-      for (const { group, isActive, contacts } of this.processes) {
+      for (const process of this.processes) {
+        const { group, isActive } = process;
         if (!isActive || group.deadline > this.now) continue;
-        if (group.isSearching) group.setContacts(contacts ?? this.#contacts); // It polls the manager.
+        if (group.isSearching) this.#pollContacts(process);
         group.tick(this.now);
       }
       if (condition()) return true;
@@ -255,6 +258,10 @@ export class VirtualNamedGroupWorld<Process extends VirtualProcess<NamedGroup>> 
         group.markDead(member);
       }
     }
+  }
+
+  #pollContacts({ group, contacts, isCutOffFromManager }: Process): void {
+    if (!isCutOffFromManager) group.setContacts(contacts ?? this.#contacts);
   }
 
   #contact(name: string): Contact {
