@@ -12,7 +12,6 @@ import { findDurablePaxosViolation } from "../checkers/durable_paxos.ts";
 import { buildDurableTimeline } from "../checkers/durable_timeline.ts";
 import { DURABLE_BUGS } from "../simulator/durable/durable_bugs.ts";
 import {
-  defaultDurableRun,
   type DurableCounts,
   type DurableSimulationOptions,
   zeroDurableCounts,
@@ -23,7 +22,6 @@ import {
   DurableSimulation,
   type DurableSimulationResult,
 } from "../simulator/durable/durable_simulation.ts";
-import { drawDurableRun } from "../simulator/durable/durable_swarm.ts";
 import {
   DURABLE_KNOB_SET,
   MEMBER_SHRINK_MINIMUMS,
@@ -67,10 +65,7 @@ export function planDurableCampaign(options: SimulateMemberOptions): CampaignPla
     costDescriptions: DURABLE_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
-      const run = configureDurableRun(
-        isSwarm ? drawDurableRun(seed) : defaultDurableRun(seed),
-        options,
-      );
+      const run = configureDurableRun(seed, isSwarm, options);
       return bug === null ? run : { ...run, parts: bug.parts };
     },
     simulate: (runOptions) => new DurableSimulation(runOptions),

@@ -16,9 +16,7 @@ import {
   type MemberSimulationOptions,
   zeroMemberCounts,
 } from "../simulator/member_options.ts";
-import { defaultMemberRun } from "../simulator/member_options.ts";
 import { MemberSimulation, type MemberSimulationResult } from "../simulator/member_simulation.ts";
-import { drawMemberRun } from "../simulator/member_swarm.ts";
 import {
   MEMBER_KNOBS,
   MEMBER_SHRINK_MINIMUMS,
@@ -60,10 +58,7 @@ export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan
     costDescriptions: MEMBER_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
-      const runOptions = configureMemberRun(
-        isSwarm ? drawMemberRun(seed) : defaultMemberRun(seed),
-        options,
-      );
+      const runOptions = configureMemberRun(seed, isSwarm, options);
       return bug === null ? runOptions : { ...runOptions, parts: bug.parts };
     },
     simulate: (runOptions) => new MemberSimulation(runOptions),

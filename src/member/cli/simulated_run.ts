@@ -2,10 +2,16 @@
 
 import { UsageError } from "../../cli/exit_codes.ts";
 import { checkFaultPeriod, checkPlannedEvents } from "../../simulation/cli/check_plan.ts";
-import type { OptionValues } from "../../simulation/cli/knobs.ts";
+import { lookUpRegions, type OptionValues, REGION_NAMES } from "../../simulation/cli/knobs.ts";
 import { countPlannedProcesses, planEndMs } from "../../simulation/simulator/planned_events.ts";
-import type { DurableSimulationOptions } from "../simulator/durable/durable_options.ts";
+import {
+  defaultDurableRun,
+  type DurableSimulationOptions,
+} from "../simulator/durable/durable_options.ts";
+import { drawDurableRun, hasOwnTiming } from "../simulator/durable/durable_swarm.ts";
 import { defaultMemberRun, type MemberSimulationOptions } from "../simulator/member_options.ts";
+import { drawMemberRun } from "../simulator/member_swarm.ts";
+import { drawRegionNames } from "../simulator/timing_swarm.ts";
 import { DURABLE_KNOB_SET, MEMBER_KNOBS } from "./member_knobs.ts";
 
 type AnyRun = MemberSimulationOptions | DurableSimulationOptions;
@@ -13,20 +19,30 @@ type AnyRun = MemberSimulationOptions | DurableSimulationOptions;
 /** These faults act between machines, so each member that they name needs its own. */
 const PLANNED_LINK_FLAGS = ["--cut", "--slow-link", "--drop"];
 
-/** Returns `base` with the given knobs. */
+/** Returns the swarm's run or the default run, with the given knobs. */
 export function configureMemberRun(
-  base: MemberSimulationOptions,
-  options: OptionValues,
+  seed: number,
+  isSwarm: boolean,
+  options: OptionValues = {},
 ): MemberSimulationOptions {
+  const base = isSwarm ? withSwarmRegions(drawMemberRun(seed)) : defaultMemberRun(seed);
   const run = fitToPlan(MEMBER_KNOBS.apply(base, options));
   return findLinkFlag(options) === undefined ? run : { ...run, membersPerMachine: 1 };
 }
 
-/** Returns `base` with the given knobs. */
+/** Like `configureMemberRun`, for a durable group. */
 export function configureDurableRun(
-  base: DurableSimulationOptions,
-  options: OptionValues,
+  seed: number,
+  isSwarm: boolean,
+  options: OptionValues = {},
 ): DurableSimulationOptions {
+  const defaults = defaultDurableRun(seed);
+  let base = isSwarm ? drawDurableRun(seed) : defaults;
+  if (isSwarm && !hasOwnTiming(seed)) base = withSwarmRegions(base);
+  if (base.regions !== undefined || options["--regions"] !== undefined) {
+    // A swarm's tiny replies take a round trip for each entry, which would outlast `--liveness`.
+    base = { ...base, fetchBytes: defaults.fetchBytes };
+  }
   return fitToPlan(DURABLE_KNOB_SET.apply(base, options));
 }
 
@@ -39,6 +55,11 @@ export function checkMemberPlan(options: OptionValues): void {
   if (linkFlag !== undefined && run.membersPerMachine > 1) {
     throw new UsageError(`${linkFlag} acts on links between machines, and needs --per-machine 1`);
   }
+}
+
+function withSwarmRegions<Run extends AnyRun>(run: Run): Run {
+  const names = drawRegionNames(run.seed, REGION_NAMES);
+  return names === null ? run : { ...run, regions: lookUpRegions(names) };
 }
 
 /** Makes the group and the fault period large enough for the plan. */

@@ -9,6 +9,7 @@ import {
   type MemberSimulationOptions,
   NO_MEMBER_FAULTS,
 } from "./member_options.ts";
+import { drawTimingFaults } from "./timing_swarm.ts";
 
 /** The ID of the PRNG stream for drawing options. It differs from the IDs that the run uses. */
 const OPTIONS_STREAM = 6;
@@ -68,7 +69,7 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
     intervalMaxMs: between(1000, 4000),
     logBytes: hasLargeState || chance() ? 30 + random.below(200) : 16 * 2 ** 20,
     stateBytes: hasLargeState ? 1000 * (2 + random.below(20)) : 0,
-    faults: { ...drawBaseFaults(), ...drawFaults() },
+    faults: { ...drawBaseFaults(), ...drawFaults(), ...drawTimingFaults(seed) },
     faultPeriodMs: 1000 * (profile === "manager" ? 14 : 5 + random.below(6)),
   };
   return {

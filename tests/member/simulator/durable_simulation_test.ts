@@ -12,16 +12,16 @@ import {
 } from "../../../src/member/cli/durable_campaign.ts";
 import { isDurable } from "../../../src/member/cli/member_knobs.ts";
 import { command } from "../../../src/member/cli/simulate_member_command.ts";
+import { configureDurableRun } from "../../../src/member/cli/simulated_run.ts";
 import { DURABLE_BUGS } from "../../../src/member/simulator/durable/durable_bugs.ts";
 import { defaultDurableRun } from "../../../src/member/simulator/durable/durable_options.ts";
 import { DurableSimulation } from "../../../src/member/simulator/durable/durable_simulation.ts";
-import { drawDurableRun } from "../../../src/member/simulator/durable/durable_swarm.ts";
 import { effort } from "../../effort.ts";
 import { SimulatorTests } from "../../simulation/simulator/simulator_tests.ts";
 
 const DURABLE = new SimulatorTests({
   name: "member --durable",
-  draw: drawDurableRun,
+  draw: (seed) => configureDurableRun(seed, true),
   begin: (options) => new DurableSimulation(options),
   countRows: ({ faults }) => listDurableCountRows(faults),
   violations: (_, result) => findDurableViolations(result),

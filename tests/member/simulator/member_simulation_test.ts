@@ -5,6 +5,7 @@
 
 import assert from "node:assert/strict";
 import { findMemberViolations, listCountRows } from "../../../src/member/cli/member_campaign.ts";
+import { configureMemberRun } from "../../../src/member/cli/simulated_run.ts";
 import { MEMBER_BUGS } from "../../../src/member/simulator/member_bugs.ts";
 import { defaultMemberRun } from "../../../src/member/simulator/member_options.ts";
 import { MemberSimulation } from "../../../src/member/simulator/member_simulation.ts";
@@ -14,7 +15,7 @@ import { SimulatorTests } from "../../simulation/simulator/simulator_tests.ts";
 
 const MEMBER = new SimulatorTests({
   name: "member",
-  draw: drawMemberRun,
+  draw: (seed) => configureMemberRun(seed, true),
   begin: (options) => new MemberSimulation(options),
   countRows: ({ faults }) => listCountRows(faults),
   violations: (_, result) => findMemberViolations(result),

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
+import { FaultSpans } from "../../../src/simulation/simulator/fault_spans.ts";
 import {
   type Faults,
   NO_FAULTS,
@@ -9,6 +10,7 @@ import {
   type SimulatedLinks,
   SimulatedNetwork,
 } from "../../../src/simulation/simulator/simulated_network.ts";
+import { VirtualTime } from "../../../src/simulation/simulator/virtual_time.ts";
 
 const LINK = { delayMs: 0, jitterMs: 0, lossRate: 0, duplicateRate: 0, reorderRate: 0 };
 
@@ -129,4 +131,31 @@ Deno.test("links of a topology have their own delays and faults", () => {
   assert.ok(new Set(jittered).size > 100);
   assert.deepEqual(arrivals(network, 2, 0, 0), []);
   assert.equal(counts.lost, 1);
+});
+
+Deno.test("a partition is counted and recorded, covers later processes, and ends by itself", () => {
+  const time = new VirtualTime();
+  const spans = new FaultSpans(time);
+  const counts = zeroFaultCounts();
+  const network = new SimulatedNetwork({
+    size: 2,
+    faults: NO_FAULTS,
+    links: null,
+    random: new Random(1),
+    counts,
+    timeline: { time, spans },
+  });
+  network.block((from) => from === 0, 5);
+  network.grow();
+  assert.deepEqual([arrivals(network, 0, 2, 0), arrivals(network, 2, 0, 0)], [[], [1000]]);
+  assert.deepEqual([counts.partitions, counts.cut], [1, 1]);
+  assert.deepEqual(spans.all, [{
+    kind: "cut",
+    process: null,
+    links: [{ from: 0, to: 1 }],
+    at: 0,
+    end: 5,
+  }]);
+  time.step();
+  assert.deepEqual(arrivals(network, 0, 2, time.now), [6000]);
 });

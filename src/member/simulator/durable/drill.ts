@@ -26,10 +26,13 @@ export function startDrill(
   let supporters = cluster.runningProcesses.filter(({ group }) =>
     group?.view?.number === view!.number
   );
+  // A link that is clogged or slow can silence the original as a firewall does.
+  const maxRoundTripMs = network.roundTripMs + world.options.failureTimeoutMs / 4;
   const isOriginalHeard = () => {
     supporters = supporters.filter((process) =>
       process.isRunning && !process.isLeaving && !process.isPaused &&
-      network.canConnect(process.machine, original.machine)
+      network.canConnect(process.machine, original.machine) &&
+      network.roundTripBetween(process.machine, original.machine) < maxRoundTripMs
     );
     return supporters.includes(original) && isMajority(supporters.length, roster) &&
       original.group!.roster.length === roster.length;

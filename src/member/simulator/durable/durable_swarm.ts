@@ -1,6 +1,7 @@
 /** Swarm testing for durable groups: each seed also chooses the group, the load and the faults. */
 
 import { Random } from "../../../base/random.ts";
+import { drawTimingFaults } from "../timing_swarm.ts";
 import { drawAsynchronousRun, isAsynchronousSeed } from "./asynchronous_swarm.ts";
 import {
   defaultDurableRun,
@@ -50,7 +51,7 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
   const upTo = (max: number) => 1 + random.below(max);
   const maybeUpTo = (max: number, probability = 0.4) => chance(probability) ? upTo(max) : 0;
   const maybeRate = (probability = 0.4, max = 1) => chance(probability) ? between(0.1, max) : 0;
-  const profile = PROFILES[random.below(PROFILES.length)]!;
+  const profile = drawProfile(random);
   const needsThree = profile === "votes" || profile === "disks";
   const members = profile === "backups"
     ? 2 + upTo(3)
@@ -71,7 +72,11 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
     stateBytes: hasLongDownloads || (hasSnapshots && chance(0.3)) ? 50 * upTo(10) : 0,
     fetchBytes: hasLongDownloads || chance() ? 20 * upTo(10) : 64 * 1024,
     replayWindow: chance(0.3) ? upTo(5) : 1000,
-    faults: { ...drawBaseFaults(), ...drawFaults() },
+    faults: {
+      ...drawBaseFaults(),
+      ...drawFaults(),
+      ...(hasOwnTiming(seed) ? {} : drawTimingFaults(seed)),
+    },
     faultPeriodMs: endsInBootstrap ? 100 : hasLongOutages ? 10_000 : 1000 * (2 + random.below(3)),
     livenessMs: 20_000,
   };
@@ -210,4 +215,16 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
       relocations: maybeUpTo(2, 0.3),
     };
   }
+}
+
+/**
+ * Whether a run's faults rely on its timing, so that regions and other delays would mask them: it
+ * has the message scheduler, or needs syncs that are slower than the network.
+ */
+export function hasOwnTiming(seed: number): boolean {
+  return isAsynchronousSeed(seed) || drawProfile(new Random([seed, OPTIONS_STREAM])) === "votes";
+}
+
+function drawProfile(random: Random): typeof PROFILES[number] {
+  return PROFILES[random.below(PROFILES.length)]!;
 }
