@@ -112,8 +112,8 @@ ioTest("a slower takeover shows in a fixed scenario's costs", async () => {
   const slower = await runCampaign(planRingCampaign(parseOptions(tokenring, args)), 60);
   const tally = await runCampaign(swarm, 0);
   tally.addScenario(slower, (kind) => scenarioCostName(scenario, kind));
-  const comparisons = compareCosts(tally.costs, await loadBaselineCosts(swarm));
-  assert.ok(comparisons.find(({ kind }) => kind === "holder-repair").change.isMore);
+  const comparisons = compareCosts(tally.costs, await loadBaselineCosts(swarm) ?? {});
+  assert.ok(comparisons.find(({ kind }) => kind === "holder-repair")?.change?.isMore);
 });
 
 ioTest("everything still happens to gossip networks", async () => {

@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import { ORDER_TRAITS } from "../../../src/base/order_traits.ts";
 import { ORDERS } from "../../../src/base/process.ts";
 import { Random } from "../../../src/base/random.ts";
-import { GroupNode } from "../../../src/multicast/node/group_node.ts";
+import { type Datagram, GroupNode } from "../../../src/multicast/node/group_node.ts";
 import { ioTest } from "../../permissions.ts";
 
 const member = (id) => ({ id, incarnation: 0, name: `p${id}`, host: "localhost", port: 7000 + id });
 
 class Replica {
-  log = [];
+  log: number[] = [];
   /** For each view, its members and the number of deliveries before it. */
-  views = [];
+  views: [number[], number][] = [];
   node;
 
   constructor(id, options = {}) {
@@ -40,7 +40,7 @@ class Network {
   replicas = new Map();
   now = 0;
   #random = new Random(1);
-  #inFlight = [];
+  #inFlight: Datagram[] = [];
 
   runUntil(isDone) {
     for (const limit = this.now + 30_000; !isDone(); this.now++) {
@@ -92,7 +92,7 @@ for (const order of ORDERS.filter((order) => ORDER_TRAITS[order].isReliable)) {
     network.runUntil(() => a.node.hasLeft);
     network.replicas.delete(0);
     network.runUntil(() =>
-      [b, d].every(({ log, views }) => log.length === 5 && views.at(-1)[0].length === 2)
+      [b, d].every(({ log, views }) => log.length === 5 && views.at(-1)![0].length === 2)
     );
 
     assert.deepEqual(b.views.map(([ids]) => ids), [[0, 1, 2], [0, 1], [0, 1, 3], [1, 3]]);
@@ -130,7 +130,7 @@ Deno.test("an application can't call its node from a callback", () => {
 ioTest("the example in ARCHITECTURE.md prints the same text for each replica", async () => {
   const root = new URL("../../../", import.meta.url);
   const page = await Deno.readTextFile(new URL("ARCHITECTURE.md", root));
-  const [, code] = /```ts(.*?)```/s.exec(page);
+  const [, code] = /```ts(.*?)```/s.exec(page)!;
   const child = new Deno.Command(Deno.execPath(), {
     args: ["run", "--quiet", "--check", "-"],
     cwd: root,
