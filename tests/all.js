@@ -304,6 +304,7 @@ import "./member/protocol/durable/disaster_recovery_test.ts";
 import "./member/protocol/durable/duplicates_test.ts";
 import "./member/protocol/durable/durable_group_test.ts";
 import "./member/protocol/durable/misconfiguration_test.ts";
+import "./member/protocol/durable/nonsense_test.ts";
 import "./member/protocol/durable/replica_comparison_test.ts";
 import "./member/protocol/durable/safeguards_test.ts";
 import "./member/protocol/program_group_test.ts";

@@ -11,6 +11,7 @@
  * leaves gracefully, so that the other side keeps its quorum.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { Divergence, MessageRange } from "./divergence.ts";
 import { readKind, readProgramSeq, readSeq } from "./program_message.ts";
@@ -197,6 +198,10 @@ export class ReplicaLog {
 
   /** Stores a snapshot taken at a mark, and discards the log before the mark. */
   compact(snapshot: Snapshot, { lengthBytes, ...mark }: ReturnType<ReplicaLog["mark"]>): void {
+    assert(
+      mark.position >= this.#snapshotPosition.position && lengthBytes <= this.#lengthBytes,
+      "a snapshot covers a prefix of the log",
+    );
     this.#snapshot = snapshot;
     this.#snapshotPosition = mark;
     this.#bytes.copyWithin(0, lengthBytes, this.#lengthBytes);

@@ -13,6 +13,7 @@
  * delivery from persistence in the same way (Jha et al. 2019).
  */
 
+import { assert } from "../../../base/assert.ts";
 import { Backoff } from "../../../base/backoff.ts";
 import { BumpAllocator } from "../../../base/bump_allocator.ts";
 import { DURABLE_ORDER } from "../../../base/order_traits.ts";
@@ -62,6 +63,7 @@ export class ActiveView {
   /** The view must be on disk. */
   constructor(view: DurableView, context: ActiveViewContext) {
     const { self, log, fragmentBytes, pathHints, frames, onAppend } = context;
+    assert(log.viewNumber === view.number, "a view is stored before it is used");
     this.view = view;
     this.#context = context;
     this.#self = view.members.findIndex(({ id }) => id === self.id);
@@ -98,7 +100,7 @@ export class ActiveView {
 
   receive({ fromId, index, wantsReply, compareAt }: Stored, now: Millis): void {
     const from = this.view.members.findIndex(({ id }) => id === fromId);
-    if (from === -1 || from === this.#self) return;
+    if (from === -1 || from === this.#self || index < this.view.baseIndex) return;
     this.compareAt = Math.max(this.compareAt, compareAt);
     if (wantsReply) this.#sendStored(from, false);
     if (index <= this.#storedIndices[from]!) return;
@@ -108,7 +110,9 @@ export class ActiveView {
 
   /** Acknowledges the whole log, which must be synced. */
   acknowledge(now: Millis): void {
-    this.#storedIndices[this.#self] = this.#context.log.lastIndex;
+    const { lastIndex, state: { vote } } = this.#context.log;
+    assert(vote.promisedBallot === 0, "a member acknowledges nothing after it has promised");
+    this.#storedIndices[this.#self] = lastIndex;
     for (let p = 0; p < this.#storedIndices.length; p++) {
       // A member that installs the view later would have missed the first acknowledgement.
       if (p !== this.#self) this.#sendStored(p, this.#storedIndices[p] === NOT_INSTALLED);

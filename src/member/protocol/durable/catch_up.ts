@@ -118,6 +118,7 @@ export class CatchUp {
 
   #isAhead({ status, addressee }: Heartbeat): boolean {
     const log = this.#log;
+    if (status.groupId === null) return false;
     if (status.groupId !== log.state.groupId || status.phase === "copying") return false;
     if (addressee === null || status.view < log.lastView) return false;
     return status.view > log.viewNumber ||
@@ -182,12 +183,14 @@ export class CatchUp {
     const log = this.#log;
     const { entries, viewStarts, view, lastIndex } = reply;
     if (view.number < Math.max(log.viewNumber, log.lastView)) return false;
+    if (view.baseIndex < log.baseIndex) return false;
     let index = after;
     for (const entry of entries) {
       const entryView = viewAt(viewStarts, ++index);
       const isPresent = index <= log.finalIndex ||
         (index <= log.lastIndex && log.viewAt(index) === entryView);
       if (isPresent) continue;
+      if (entryView < log.viewAt(index - 1) || entryView > view.number) return false;
       // Only a conflict proves that an entry was cut. Until then, a vote may depend on it.
       log.truncate(index - 1);
       log.append(entry, entryView);
@@ -225,6 +228,9 @@ export class CatchUp {
       DURABLE_COVERAGE_POINTS.downloadDiscarded.hit();
       return false;
     }
+    // A view that was installed during the download may have made the snapshot's last entry final.
+    const { index, view } = snapshot;
+    if (index <= this.#log.finalIndex && this.#log.viewAt(index) !== view) return false;
     this.#log.installSnapshot(snapshot, "download");
     return true;
   }

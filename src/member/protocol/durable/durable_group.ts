@@ -19,6 +19,7 @@
  * `needsCommit`. Any of these methods may throw a `StorageError`, after which none may be called.
  */
 
+import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { GroupStatus } from "../../../multicast/protocol/discovery/group_status.ts";
 import type {
@@ -520,6 +521,7 @@ export class DurableGroup {
   }
 
   #startView(view: DurableView): void {
+    assert(this.#active === null, "a view ends before the next one starts");
     const { number, members } = view;
     const { fragmentBytes, pathHints = {} } = this.#options;
     // The first 48 bits of the group's ID keep its frames apart from those of other groups.

@@ -49,6 +49,10 @@ export class DurableLog {
     return this.#state.view?.number ?? NO_VIEW;
   }
 
+  get baseIndex(): number {
+    return this.#state.view?.baseIndex ?? 0;
+  }
+
   get lastIndex(): number {
     return this.store.lastIndex;
   }
@@ -69,7 +73,7 @@ export class DurableLog {
 
   /** The log up to here is known to be part of the group's history for good. */
   get finalIndex(): number {
-    return Math.max(this.#committedIndex, this.snapshotIndex, this.#state.view?.baseIndex ?? 0);
+    return Math.max(this.#committedIndex, this.snapshotIndex, this.baseIndex);
   }
 
   /** Whether the member has no view yet, or entries of a view that it hasn't installed. */
@@ -90,13 +94,16 @@ export class DurableLog {
   }
 
   update(changes: Partial<MemberState>): void {
+    const { groupId, view } = this.#state;
     this.#state = { ...this.#state, ...changes };
+    assert(view === null || this.#state.groupId === groupId, "a disk with a view keeps its group");
     this.store.saveState(this.#state);
     this.#needsSync = true;
   }
 
   append(entry: Uint8Array, view: number): void {
     if (view !== this.lastView) {
+      assert(view > this.lastView, "the views of entries never decrease");
       this.update({ viewStarts: [...this.#state.viewStarts, { view, index: this.lastIndex + 1 }] });
     }
     this.store.append(entry);
@@ -115,6 +122,7 @@ export class DurableLog {
   }
 
   commit(index: number): void {
+    assert(index <= this.lastIndex, "a committed entry is in the log");
     this.#committedIndex = Math.max(this.#committedIndex, index);
   }
 
@@ -127,6 +135,8 @@ export class DurableLog {
   /** Stores a view in one transaction with its history, which must be in the log. */
   installView(view: DurableView): void {
     assert(view.baseIndex <= this.lastIndex, "a view needs its history");
+    assert(view.number > this.viewNumber, "the numbers of stored views increase");
+    assert(view.baseIndex >= this.baseIndex, "a view's history includes that of earlier views");
     const { diskId, hasBeenVoter, progress } = this.#state;
     const isVoter = (id: string) => view.roster.some((entry) => entry.diskId === id);
     this.update({
@@ -144,9 +154,11 @@ export class DurableLog {
    */
   installSnapshot(snapshot: SnapshotInfo, source: "download" | "program"): void {
     const { index, view } = snapshot;
+    assert(index > this.snapshotIndex, "a snapshot replaces only an earlier one");
     this.store.publishSnapshot(snapshot, source);
     this.store.syncFolder();
     if (index > this.lastIndex || this.viewAt(index) !== view) {
+      assert(index > this.finalIndex, "a snapshot that replaces the log covers its final entries");
       DURABLE_COVERAGE_POINTS.logReplaced.hit();
       this.store.reset(index);
       this.update({ viewStarts: [{ view, index }] });

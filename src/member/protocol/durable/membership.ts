@@ -314,7 +314,10 @@ export class Membership {
     const log = this.#log;
     this.peers.update(now);
     this.#hasListened ||= now - this.#installedAt >= LISTEN_MS;
-    if (this.#isGroupGone) log.update({ groupId: null });
+    if (this.#isGroupGone) {
+      this.#catchUp.cancel();
+      log.update({ groupId: null });
+    }
     if (log.state.groupId === null && this.#hasListened) this.#tryBootstrap(now);
     if (this.#change !== null && now >= this.#change.until) this.#change = null;
     if (this.#context.activity() !== null && this.#hasViewEnded(now)) this.#context.stopView();
@@ -565,6 +568,12 @@ export class Membership {
     this.#context.stopView();
     if (log.isCopying || log.lastIndex < view.baseIndex) {
       return DURABLE_COVERAGE_POINTS.behindDecision.hit();
+    }
+    if (view.baseIndex < log.finalIndex) {
+      this.#decision = null;
+      return this.#context.warn(
+        `view ${view.number} is ignored: it lacks committed messages, as after a disk was rolled back`,
+      );
     }
     log.truncate(view.baseIndex);
     this.#installView(view, now);

@@ -6,6 +6,7 @@
  * backlog takes no memory and the group doesn't wait for it.
  */
 
+import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { NamedGroupEvent } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
@@ -186,6 +187,7 @@ export class ProgramFeed {
    * it `isPaced` and the program has no room.
    */
   deliverUpTo(index: number, isPaced: boolean): boolean {
+    assert(index <= this.#log.committedIndex, "only committed entries are delivered");
     const { snapshot } = this.#log.state;
     if (snapshot !== null && this.deliveredIndex < snapshot.index) {
       if (snapshot.index > index) return false;

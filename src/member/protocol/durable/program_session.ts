@@ -4,6 +4,7 @@
  * views have delivered, so that the others can be multicast again.
  */
 
+import { assert } from "../../../base/assert.ts";
 import { BumpAllocator } from "../../../base/bump_allocator.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
@@ -108,6 +109,10 @@ export class ProgramSession {
   }
 
   #enterView(view: DurableView): void {
+    assert(
+      this.#feed.deliveredIndex >= view.baseIndex,
+      "messages are resent only after the earlier views are delivered",
+    );
     this.#settle();
     this.queue.rewind();
     if (view.number > this.#reportedViewNumber + 1) this.#feed.callStamps?.rejoin(0);

@@ -9,6 +9,7 @@
  *   from a member of it, whose log has everything that was delivered.
  */
 
+import { assert } from "../../../base/assert.ts";
 import { indicesWhere } from "../../../base/indices.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import { CoordinatorTimer } from "../../../multicast/protocol/views/coordinator_timer.ts";
@@ -118,7 +119,7 @@ export class RosterViewChange {
       sendViewMessage: (to, body) => this.#send(to, body as PaxosBody),
       planProposal: (promises) => this.#planProposal(promises),
       // A process outside a running view always copies from the most advanced one.
-      fetchUpToCut: ({ cut }) => log.lastIndex >= cut[0]!,
+      fetchUpToCut: ({ cut }) => log.finalIndex <= cut[0]! && cut[0]! <= log.lastIndex,
       mayContinue: () => false,
     }, detector);
     this.#paxos.restoreVote(log.state.vote);
@@ -179,6 +180,11 @@ export class RosterViewChange {
   protected storeVote(vote: Vote): void {
     const { log } = this.#context;
     const stored = log.state.vote;
+    assert(
+      log.viewNumber === this.#view.number && !log.isCopying,
+      "a vote refers to the log of the view that it ends",
+    );
+    assert(vote.promisedBallot >= stored.promisedBallot, "a stored promise is never taken back");
     const isStored = vote.promisedBallot === stored.promisedBallot &&
       vote.accepted?.ballot === stored.accepted?.ballot;
     if (!isStored) log.update({ vote });

@@ -59,10 +59,10 @@ function connect(log: DurableLog, source: DurableLog) {
     lastIndex,
   };
   /** Serves the next request, and returns the function that delivers its reply. */
-  function request() {
+  function request(changes = {}) {
     catchUp.tick([{ ...HEARTBEAT, status }], 0);
     const [id, sent] = requests.pop()!;
-    const reply = provider.serve(sent, 0);
+    const reply = { ...provider.serve(sent, 0), ...changes };
     return () => catchUp.receive(id, reply, 0);
   }
   function exchange(count: number) {
@@ -101,6 +101,20 @@ Deno.test("a reply from a view that has ended meanwhile is ignored", () => {
   log.installView({ ...log.state.view!, number: 2, baseIndex: 1 });
   deliver();
   assert.deepEqual(entriesOf(log), [1]);
+});
+
+Deno.test("a reply that contradicts the order of views is ignored", () => {
+  const source = logOf([2, 2], 3, 2);
+  const contradictions = [
+    { viewStarts: [{ view: 1, index: 1 }] },
+    { viewStarts: [{ view: 4, index: 1 }] },
+    { view: { ...source.state.view, baseIndex: 0 } },
+  ];
+  for (const changes of contradictions) {
+    const log = logOf([2], 2, 1);
+    connect(log, source).request(changes)();
+    assert.deepEqual([log.viewNumber, log.lastIndex], [2, 1]);
+  }
 });
 
 Deno.test("a log is served only where it matches, and not while it is being copied", () => {
@@ -168,6 +182,16 @@ Deno.test("a decision removes the entries after its cut", () => {
   log.append(log.store.read(1, 1)[0], view);
   receive({ type: "decided", successor: successorAt(1) });
   assert.deepEqual([log.viewNumber, log.lastIndex], [view + 1, 1]);
+});
+
+Deno.test("a voter neither accepts nor installs a view that cuts off committed entries", () => {
+  for (const type of ["propose", "decided"] as const) {
+    const { scene, log, view, receive, successorAt } = runningVoter();
+    receive({ type, ballot: BALLOT, successor: successorAt(0) } as PaxosBody);
+    assert.deepEqual([log.viewNumber, log.lastIndex, log.state.vote.accepted], [view, 1, null]);
+    scene.run();
+    assert.equal(scene.viewAt("b"), "abc");
+  }
 });
 
 Deno.test("a voter with entries of a later view neither promises nor installs a decision", () => {
