@@ -307,6 +307,7 @@ import "./member/protocol/durable/misconfiguration_test.ts";
 import "./member/protocol/durable/nonsense_test.ts";
 import "./member/protocol/durable/replica_comparison_test.ts";
 import "./member/protocol/durable/safeguards_test.ts";
+import "./member/protocol/join_floods_test.ts";
 import "./member/protocol/program_group_test.ts";
 import "./member/protocol/random_programs_test.ts";
 import "./member/protocol/replica_log_test.ts";

@@ -9,13 +9,9 @@ import { Random } from "../../../src/base/random.ts";
 import { effort } from "../../effort.ts";
 import { type VirtualProgram, VirtualPrograms } from "./virtual_programs.ts";
 
-/** Seeds in which a process outside kept abandoning its group, and flooded the others. */
-const FLOODS = [636, 1036];
-
 for (const kind of ["static", "open"] as const) {
   Deno.test(`whatever happens to its members, a replicated program is like a single one: ${kind}`, () => {
     for (let seed = 1; seed <= effort(40); seed++) runRandom(kind, seed);
-    for (const seed of FLOODS) runRandom(kind, seed);
   });
 }
 

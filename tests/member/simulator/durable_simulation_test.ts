@@ -1,6 +1,6 @@
 /**
- * The simulator of durable groups: a short campaign, that a seed repeats its run, that each planted
- * bug is caught, and runs that campaigns have found.
+ * The simulator of durable groups: a short campaign, that a seed repeats its run, and that each
+ * planted bug is caught.
  */
 
 import assert from "node:assert/strict";
@@ -8,7 +8,6 @@ import { parseOptions } from "../../../src/cli/parse_options.ts";
 import {
   findDurableViolations,
   listDurableCountRows,
-  planDurableCampaign,
 } from "../../../src/member/cli/durable_campaign.ts";
 import { isDurable } from "../../../src/member/cli/member_knobs.ts";
 import { command } from "../../../src/member/cli/simulate_member_command.ts";
@@ -50,24 +49,6 @@ Deno.test("the bugs and knobs of durable groups imply --durable, and the others 
   assert.throws(() => parse("--durable --discovery manager"), /--discovery doesn't apply/);
   assert.throws(() => parse("--rots 1 --bug silent-merge"), /silent-merge doesn't apply/);
 });
-
-/** What happens in each run, and its options. Each failed before its fix. */
-const FOUND: Readonly<Record<string, string>> = {
-  "the creator of a group loses its disk during the bootstrap":
-    "--seed 29 --fault-period 100ms --disk-losses 1 --aimed-cuts 1 --cut-at bootstrap " +
-    "--outage-damage 50% --delay-min 5ms --liveness 6s",
-  "a backup from before the bootstrap is restored in a power cut":
-    "--seed 161 --fault-period 1s --interval 0-200ms --restores 4 --crashes 3 --aimed-cuts 5 " +
-    "--cut-at delivery,decision --outage-damage 80% --liveness 8s",
-};
-
-for (const [what, words] of Object.entries(FOUND)) {
-  Deno.test(`nothing is violated if ${what}`, () => {
-    const options = parseOptions(command, ["--durable", ...words.split(" ")]);
-    const run = planDurableCampaign(options).getRunOptions(options.seed!);
-    DURABLE.runClean(run, `mpcomm simulate member --durable ${words}`);
-  });
-}
 
 const LOST = /where \w#\d+ had delivered|differs from the delivered/;
 const TWO_VIEWS = /stored view \d+ as .* but/;

@@ -96,6 +96,20 @@ for (const age of ["from before the bootstrap", "of a member"]) {
   });
 }
 
+Deno.test("a backup from before the bootstrap gives up its disk ID, which has voted since", () => {
+  const scene = new Scene();
+  scene.start("a");
+  const backup = scene.server("a").disk.copy();
+  const { diskId } = backup.synced.state!;
+  scene.start("bc");
+  scene.switchOff("abc");
+  scene.cluster.replaceDisk(scene.server("a"), backup);
+  scene.start("a");
+  assert.notEqual(backup.synced.state!.diskId, diskId);
+  scene.start("bc");
+  assert.equal(scene.viewAt("a"), "abc");
+});
+
 Deno.test("a recent backup doesn't vote before it has what its witnesses have", () => {
   const scene = withLaggingMember();
   scene.run();
