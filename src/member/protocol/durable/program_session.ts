@@ -99,7 +99,7 @@ export class ProgramSession {
     this.#feed.dropBuffer();
   }
 
-  /** Returns how long the group has waited for a replay that stands still. Must be called regularly. */
+  /** Returns how long the group has waited for a stalled replay. Must be called regularly. */
   measureStall(isGroupWaiting: boolean, now: Millis): Millis {
     const index = this.#feed.deliveredIndex;
     if (!isGroupWaiting || !this.isReplaying || index !== this.#stall.index) {

@@ -17,9 +17,14 @@ const PORT = 7000;
 /** A `clone` is a copy below the file system, which the member can't recognize. */
 export const DUPLICATE_DISKS = ["copy", "clone", "empty disk"] as const;
 
+/** How a moved member is listed. Behind NAT, it advertises a private address that leads nowhere. */
+export const ADDRESS_KINDS = ["IP address", "host name", "NAT"] as const;
+
 /** A machine with one member. */
 export interface Server {
   contact: Contact;
+  /** The host that it advertises behind NAT. */
+  privateHost?: string | undefined;
   /** Its members file, if that doesn't list the cluster's servers. */
   contacts?: readonly Contact[];
   readonly machine: Machine;
@@ -34,6 +39,8 @@ export class Cluster implements PlannedMembers {
   readonly #world: DurableWorld;
   readonly #storedViews = new Set<string>();
   readonly #duplicateMachines = new Set<Machine>();
+  /** The IP addresses of the machines that have moved. */
+  readonly #movedIps = new Map<Machine, string>();
   readonly #initialServers: readonly Server[];
   /** The members that the plan has crashed. */
   readonly #keptDown = new Set<Server>();
@@ -42,7 +49,7 @@ export class Cluster implements PlannedMembers {
   servers: Server[] = [];
   /** All processes so far, indexed by number. */
   readonly processes: DurableProcess[] = [];
-  /** The latest view that is known to have run, or that a recovery has created. */
+  /** The latest view that is known to have run, or that a recovery or a restore has created. */
   latest: { readonly groupId: string; readonly view: DurableView } | null = null;
 
   onStart: (process: DurableProcess) => void = () => {};
@@ -113,12 +120,25 @@ export class Cluster implements PlannedMembers {
   }
 
   /** Gives a stopped member another address. The running ones keep their members files. */
-  move(server: Server): void {
+  move(server: Server, kind: typeof ADDRESS_KINDS[number] = "IP address"): void {
     const { network } = this.#world;
+    const { contact, machine } = server;
     const vacant = network.addMachine();
-    network.route(server.contact.host, vacant);
-    server.contact = { ...server.contact, host: `${server.contact.name}${vacant.number}.example` };
-    network.route(server.contact.host, server.machine);
+    const host = kind === "host name" ? `${contact.name}${vacant.number}.example` : vacant.ip;
+    server.contact = { ...contact, host };
+    server.privateHost = kind === "NAT" ? network.addMachine().ip : undefined;
+    this.#movedIps.set(machine, vacant.ip);
+    network.route(contact.host, vacant);
+    network.route(host, machine);
+  }
+
+  hasMoved({ machine }: Server): boolean {
+    return this.#movedIps.has(machine);
+  }
+
+  /** Whether the member has moved to an IP address that it both advertises and sends from. */
+  hasDirectAddress({ contact, privateHost, machine }: Server): boolean {
+    return privateHost === undefined && contact.host === this.#movedIps.get(machine);
   }
 
   /** Takes a machine out of the members file, and switches it off. */
@@ -179,11 +199,12 @@ export class Cluster implements PlannedMembers {
     if (this.#keptDown.has(server) && this.#world.isFaultPeriod) return;
     const isReal = !this.#duplicateMachines.has(machine);
     server.process = new DurableProcess(this.#world, {
-      contact,
+      contact: { ...contact, host: server.privateHost ?? contact.host },
       machine,
       disk,
       contacts: server.contacts ?? this.servers.map((each) => each.contact),
       processes: this.processes,
+      sourceHostOf: (sender) => this.#movedIps.get(sender) ?? sender.ip,
       onMoment: (moment, process) => {
         if (isReal) this.onMoment(moment, process);
       },

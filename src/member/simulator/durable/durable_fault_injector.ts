@@ -2,7 +2,7 @@
 
 import type { Millis } from "../../../base/process.ts";
 import type { Random } from "../../../base/random.ts";
-import type { Cluster, Server } from "./cluster.ts";
+import { ADDRESS_KINDS, type Cluster, type Server } from "./cluster.ts";
 import { MAX_DRILL_MS, startDrill } from "./drill.ts";
 import type { DurableOperator } from "./durable_operator.ts";
 import type { DurableFaults, Moment } from "./durable_options.ts";
@@ -240,17 +240,13 @@ export class DurableFaultInjector {
   #relocate(): void {
     const cluster = this.#cluster;
     const server = this.#pick(cluster.servers);
-    const { name, host: oldHost } = server.contact;
+    // Only a move to an IP address tests that the others follow it by themselves.
+    const kind = this.#random.chance(0.5) ? "IP address" : this.#pick(ADDRESS_KINDS);
     this.#crashServer(server, this.#operator.drawDownTime());
-    cluster.move(server);
-    const { host } = server.contact;
+    cluster.move(server, kind);
+    const { name, host } = server.contact;
     this.#world.counts.relocations++;
-    this.#world.note(`${name} moves to ${host}`);
-    // This stands for updating all members files.
-    this.#repairs.add(() => {
-      const { machine } = cluster.servers.find(({ contact }) => contact.name === name) ?? server;
-      for (const each of [oldHost, host]) this.#world.network.route(each, machine);
-    });
+    this.#world.note(`${name} moves to ${host} (${kind})`);
   }
 
   // --- Power

@@ -1,10 +1,15 @@
 /**
  * The operator of a simulated durable group, and the service manager that restarts its members. The
- * operator replaces unusable disks, adds and removes members, and recovers from a lost majority.
+ * operator replaces unusable disks, adds and removes members, updates members files, and recovers
+ * from a lost majority.
  */
 
+import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
-import { recoverState } from "../../protocol/durable/disaster_recovery.ts";
+import { BackupCursor } from "../../protocol/durable/backup.ts";
+import { BackupRestore } from "../../protocol/durable/backup_restore.ts";
+import { isNewlyRestored, recoverState } from "../../protocol/durable/disaster_recovery.ts";
+import { DurableLog } from "../../protocol/durable/durable_log.ts";
 import { readContent } from "../../protocol/durable/log_entry.ts";
 import {
   applyChange,
@@ -16,12 +21,15 @@ import { memberName } from "../member_options.ts";
 import type { Cluster, Server } from "./cluster.ts";
 import type { DurableWorld } from "./durable_world.ts";
 import { decodeMessage, decodeState } from "./program_state.ts";
-import { fileName, type SimulatedDisk } from "./simulated_disk.ts";
+import { fileName, type SimulatedDisk, SimulatedStore } from "./simulated_disk.ts";
 
 const POLL_INTERVAL_MS: Millis = 100;
 
 /** The operator recovers a group once it has lacked a majority of intact disks for this long. */
 const RECOVER_AFTER_MS: Millis = 1000;
+
+/** After the fault period, members have this long to find a moved one by themselves. */
+const UPDATE_FILES_AFTER_MS: Millis = 1000;
 
 /** After the fault period, a member that exits is restarted this soon. */
 const RESTART_MS: Millis = 100;
@@ -39,7 +47,7 @@ export class DurableOperator {
   readonly #retiring = new Set<Server>();
   #majorityLostAt: Millis = Infinity;
 
-  /** While this is set, the operator does nothing, and only the service manager works. */
+  /** While this is set, the operator only updates members files. The service manager works on. */
   isAway = false;
 
   constructor(world: DurableWorld, cluster: Cluster) {
@@ -119,8 +127,15 @@ export class DurableOperator {
 
   #poll(): void {
     this.#world.time.after(POLL_INTERVAL_MS, () => this.#poll());
-    if (this.isAway) return;
+    this.#updateFiles();
     const cluster = this.#cluster;
+    // A restored backup has no roster until its group has started.
+    if (this.isAway || cluster.latest?.view.roster.length === 0) return;
+    for (const server of cluster.servers) {
+      // This is a copy of the restored directory from before then, which would wait for good.
+      const { state } = server.disk.cached;
+      if (state !== null && isNewlyRestored(state)) this.#wipe(server);
+    }
     const { nowMs } = this.#world.time;
     const isStuck = !cluster.isMajority(cluster.servers) &&
       cluster.runningProcesses.every(({ group }) => !group?.view);
@@ -129,6 +144,27 @@ export class DurableOperator {
     this.#switchOffRemoved();
     const change = this.pendingChange;
     if (change !== null) this.#request(change);
+  }
+
+  /**
+   * Restarts the members that need a new members file, as docs/durable.md describes. A running view
+   * must find a member at a new IP address without that.
+   */
+  #updateFiles(): void {
+    const { time, options } = this.#world;
+    const cluster = this.#cluster;
+    if (time.nowMs < options.faultPeriodMs + UPDATE_FILES_AFTER_MS) return;
+    for (const process of cluster.runningProcesses) {
+      const needsUpdate = (server: Server) => {
+        const listed = process.contacts.find(({ name }) => name === server.contact.name);
+        if (listed?.host === server.contact.host) return false;
+        if (listed === undefined && !cluster.hasMoved(server)) return false;
+        return !cluster.hasDirectAddress(server) || !process.group?.view;
+      };
+      if (!cluster.servers.some(needsUpdate)) continue;
+      this.#world.note("is restarted with a new members file", process.number);
+      process.kill(false);
+    }
   }
 
   #request(change: RosterChange): void {
@@ -155,7 +191,7 @@ export class DurableOperator {
     }
   }
 
-  /** Runs `member recover` on any usable disk, and starts the others with empty ones. */
+  /** Makes a new group from any usable disk, and starts the others with empty ones. */
   #recover(): void {
     const world = this.#world;
     const cluster = this.#cluster;
@@ -166,22 +202,44 @@ export class DurableOperator {
     if (survivors.length === 0) return;
     const source = survivors[world.processRandom.below(survivors.length)]!;
     for (const { process } of cluster.servers) process?.kill(false);
-    const { disk, contact: { name } } = source;
-    const { state: oldState, firstIndex, entries } = disk.cached;
-    const state = recoverState(
-      oldState!,
-      firstIndex + entries.length - 1,
-      world.drawId(),
-      START_UNIX_TIME_MS + world.time.nowMs,
-    );
-    disk.cached = disk.synced = { state, firstIndex, entries, isCopy: false };
-    disk.isRestored = false;
-    cluster.latest = { groupId: state.groupId!, view: state.view! };
+    const { name } = source.contact;
+    const history = this.#readHistory(source.disk);
+    const unixTimeMs = START_UNIX_TIME_MS + world.time.nowMs;
+    const keptCount = world.processRandom.chance(0.5)
+      ? this.#recoverDisk(source.disk, unixTimeMs)
+      : this.#restoreBackup(source, unixTimeMs);
+    const { groupId, view } = source.disk.cached.state!;
+    cluster.latest = { groupId: groupId!, view: view! };
+    source.disk.losePower(); // Both commands have reported that their work is durable.
     this.#retiring.delete(source);
     this.#majorityLostAt = Infinity;
     world.counts.recoveries++;
-    world.record({ event: "recovered", name, sequence: this.#readHistory(disk) });
+    world.record({ event: "recovered", name, sequence: history.slice(0, keptCount) });
     for (const server of cluster.servers) if (server !== source) this.#wipeAfterRecovery(server);
+  }
+
+  /** Runs `member recover`, and returns the number of messages that it keeps. */
+  #recoverDisk(disk: SimulatedDisk, unixTimeMs: Millis): number {
+    const store = openStore(disk);
+    store.saveState(recoverState(store.state!, store.lastIndex, this.#world.drawId(), unixTimeMs));
+    store.sync();
+    disk.isRestored = false;
+    return store.lastIndex;
+  }
+
+  /**
+   * Runs `member restore` on a new disk, with a backup from the member's last view or snapshot. Returns
+   * the number of messages in the backup.
+   */
+  #restoreBackup(server: Server, unixTimeMs: Millis): number {
+    const oldStore = openStore(server.disk);
+    const backup = new BackupCursor(new DurableLog(oldStore, oldStore.state!));
+    this.#world.note(`an operator restores a backup at ${server.contact.name}`);
+    this.#cluster.replaceDisk(server);
+    const restore = new BackupRestore(openStore(server.disk), unixTimeMs);
+    for (let part = backup.read(); part !== null; part = backup.read()) restore.write(part);
+    assert(restore.finish(), "the backup of an intact disk can be restored");
+    return backup.header.lastIndex;
   }
 
   /** A member that can't run alone may be forgotten at first, and start with its old directory. */
@@ -205,4 +263,10 @@ export class DurableOperator {
       ...later.map((entry) => decodeMessage(readContent(entry))),
     ];
   }
+}
+
+/** Opens the disk of a stopped member, after making room on it. */
+function openStore(disk: SimulatedDisk): SimulatedStore {
+  disk.isFull = false;
+  return new SimulatedStore(disk, { onSyncStart() {}, onSynced() {}, onSnapshotStep() {} });
 }

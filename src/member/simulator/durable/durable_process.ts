@@ -4,6 +4,7 @@
  * and then blocks in a sync.
  */
 
+import type { Address } from "../../../base/address.ts";
 import { BumpAllocator } from "../../../base/bump_allocator.ts";
 import type { Millis } from "../../../base/process.ts";
 import { decodeValue, encodeValue } from "../../../codec/msgpack.ts";
@@ -15,9 +16,11 @@ import type { Member } from "../../../multicast/protocol/views/view.ts";
 import { coordinatorOf } from "../../../multicast/protocol/views/view_change.ts";
 import { SimulatedHost, startClock } from "../../../simulation/simulator/simulated_host.ts";
 import type { ExitKind, MessageNumber, ProcessNumber } from "../../history/member_history.ts";
+import { claimStore } from "../../protocol/durable/disaster_recovery.ts";
 import type { DurableGroup, DurableOutbox } from "../../protocol/durable/durable_group.ts";
 import { viewAt } from "../../protocol/durable/durable_log.ts";
 import { readContent } from "../../protocol/durable/log_entry.ts";
+import { MemberAddresses } from "../../protocol/durable/member_addresses.ts";
 import type {
   DurableMessage,
   FetchRequest,
@@ -65,6 +68,7 @@ type Action = (group: DurableGroup) => void;
 
 /** The parameters with which a process is started. */
 export interface DurableLaunch {
+  /** The name and the address that the process advertises. */
   readonly contact: Contact;
   readonly machine: Machine;
   readonly disk: SimulatedDisk;
@@ -72,6 +76,8 @@ export interface DurableLaunch {
   readonly contacts: readonly Contact[];
   /** All processes so far, indexed by number. The new process adds itself. */
   readonly processes: DurableProcess[];
+  /** Returns the IP address from which a machine's datagrams arrive. */
+  sourceHostOf(machine: Machine): string;
   /** May stop any process, including this one. */
   onMoment(moment: Moment, process: DurableProcess): void;
   /** Called when a process has synced a view. Returns whether it is the first to do so. */
@@ -86,6 +92,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   readonly #world: DurableWorld;
   readonly #launch: DurableLaunch;
   readonly #codec: GroupNetwork;
+  readonly #addresses: MemberAddresses;
   readonly #allocator = new BumpAllocator();
   /** The members of each view in which the process has multicast. */
   readonly #views: (readonly Member[])[] = [];
@@ -117,6 +124,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     const { contact, machine, disk, processes } = launch;
     this.#world = world;
     this.#launch = launch;
+    this.#addresses = new MemberAddresses(launch.contacts);
     this.#codec = new GroupNetwork({
       order: "lamport",
       send: (to, bytes) => this.#transmit(to, "frame", this.#allocator.copy(bytes)),
@@ -131,7 +139,9 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     });
     this.program = new SimulatedDurableProgram(world, this);
     world.record({ event: "started", process: this.number, name: contact.name });
-    machine.ports.set(contact.port, (datagram) => this.#receive(datagram));
+    machine.ports.set(contact.port, (datagram, from) => {
+      this.#receive(datagram, { host: launch.sourceHostOf(from.machine), port: from.port });
+    });
     time.after(0, () => this.#runTurn());
   }
 
@@ -141,6 +151,11 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
 
   get machine(): Machine {
     return this.#launch.machine;
+  }
+
+  /** The members file as of the start. */
+  get contacts(): readonly Contact[] {
+    return this.#launch.contacts;
   }
 
   get disk(): SimulatedDisk {
@@ -320,6 +335,8 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       logBytes,
       fetchBytes,
     };
+    const refusal = claimStore(this.store, contact.name, contacts, options.randomId);
+    if (refusal !== null) throw new Error(`its directory ${refusal}`);
     const group = world.parts.makeGroup(options, this.program, outbox, this.now);
     this.id = group.self.id;
     return group;
@@ -331,7 +348,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     if (this.snapshotIndices.at(-1) !== snapshotIndex) this.snapshotIndices.push(snapshotIndex);
     if (view === null) return this.reach("bootstrap");
     this.#recordAcceptance(view, vote);
-    const isNewView = view.number !== previous?.view?.number;
+    const isNewView = view.number !== previous?.view?.number || groupId !== previous.groupId;
     if (isNewView) this.#recordView(groupId!, view);
     if (view.number === 0) this.reach("bootstrap");
     const oldRoster = isNewView ? previous?.view?.roster : vote.accepted?.successor.roster;
@@ -441,35 +458,41 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     });
   }
 
-  #transmit({ name, host, port }: Member, type: MessageType, datagram: Datagram): void {
+  #transmit(to: Member, type: MessageType, datagram: Datagram): void {
+    const { host, port } = this.#addresses.addressOf(to);
     const { network, scheduler } = this.#world;
     const source = { machine: this.machine, port: this.#launch.contact.port };
     scheduler.sendDatagram(
-      { from: this.name, to: name, type },
+      { from: this.name, to: to.name, type },
       () => network.transmit(source, network.lookUp(host)!, port, datagram),
     );
   }
 
-  #receive(datagram: Datagram): void {
+  #receive(datagram: Datagram, source: Address): void {
     if (this.#inbox.length >= MAX_BUFFERED_DATAGRAMS) return void this.#world.counts.overflowed++;
     this.act((group) => {
       const { now } = this;
-      if (!(datagram instanceof Uint8Array)) return group.receive(datagram as DurableMessage, now);
-      if (isDurableDatagram(datagram)) return group.receive(decodeDurableMessage(datagram), now);
-      const receiveFrame = group.receiveFrame.bind(group);
-      this.#codec.receive(datagram, { receive: () => false, receiveFrame }, now);
+      const isEncoded = datagram instanceof Uint8Array;
+      if (isEncoded && !isDurableDatagram(datagram)) {
+        const receiveFrame = group.receiveFrame.bind(group);
+        return this.#codec.receive(datagram, { receive: () => false, receiveFrame }, now);
+      }
+      const message = isEncoded ? decodeDurableMessage(datagram) : datagram as DurableMessage;
+      this.#addresses.observe(message, source);
+      group.receive(message, now);
     });
   }
 
-  /** Simulates a request over TCP. It fails if the provider exits, or if a firewall is in the way. */
+  /** Simulates a request over TCP. It fails if the provider exits, is elsewhere, or is cut off. */
   #fetch(to: Member, requestId: number, request: FetchRequest): void {
     const world = this.#world;
     const { network, scheduler, counts } = world;
     const provider = this.#findProcess(to.id)!;
+    const isElsewhere = network.lookUp(this.#addresses.addressOf(to).host) !== provider.machine;
     const encodedRequest = encodeValue(request).slice();
     const roundTripMs = () => network.roundTripBetween(this.machine, provider.machine);
     const isBroken = () =>
-      !provider.isRunning || !network.canConnect(this.machine, provider.machine) ||
+      isElsewhere || !provider.isRunning || !network.canConnect(this.machine, provider.machine) ||
       world.drawFault(world.options.faults.fetchFailureRate / 2);
     const fail = () => {
       counts.failedFetches++;

@@ -187,6 +187,22 @@ Deno.test("every member logs each new disk and address, also if it was away", ()
   assert.match(warningsAt(scene, "e"), /^.*a has replaced disk .* moved from a.example:7000.*$/);
 });
 
+for (const kind of ["host name", "NAT"] as const) {
+  Deno.test(`a move that no source address confirms needs new members files: ${kind}`, () => {
+    const scene = production();
+    scene.switchOff("a");
+    scene.cluster.move(scene.server("a"), kind);
+    scene.start("a");
+    assert.equal(scene.viewAt("b"), "bc");
+    assert.match(warningsAt(scene, "a"), /update every members file/);
+    for (const name of "bc") {
+      scene.switchOff(name);
+      scene.start(name);
+    }
+    assert.equal(scene.viewAt("a"), "abc");
+  });
+}
+
 Deno.test("a whole group moves to other addresses without waiting for a timeout", () => {
   const scene = production();
   scene.switchOff("abc");
