@@ -11,6 +11,7 @@
  * message is stable.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { ProcessId } from "../../base/process.ts";
 
 export class AckMatrix {
@@ -54,6 +55,7 @@ export class AckMatrix {
    * segment `seq`.
    */
   accept(sender: ProcessId, seq: number, time: number): void {
+    assert(seq > this.ownRow[sender]!, "a process never takes back an acknowledgement");
     this.#rows[this.#self]![sender] = seq;
     this.#rows[sender]![sender] = seq;
     if (time > this.#completeTimes[sender]!) this.#completeTimes[sender] = time;
@@ -69,6 +71,7 @@ export class AckMatrix {
    * frame carried new information.
    */
   merge(from: ProcessId, acks: Uint32Array, sentSeq: number, clock: number): boolean {
+    assert(from !== this.#self, "no frame changes a process's own acknowledgements");
     const row = this.#rows[from]!;
     let isNew = clock > this.#completeTimes[from]! && clock > this.#pendingClock[from]!;
     for (let p = 0; p < row.length; p++) {

@@ -5,6 +5,8 @@
  * in the next view or group.
  */
 
+import { assert } from "../../base/assert.ts";
+
 /** Replaces a settled payload, so that its memory is freed before the array is compacted. */
 const SETTLED_PLACEHOLDER = new Uint8Array(0);
 
@@ -50,6 +52,7 @@ export class SendQueue {
 
   /** Returns the oldest waiting message, which is now in flight. */
   take(): Uint8Array {
+    assert(this.waitingCount > 0, "only a waiting message is taken");
     const payload = this.#payloads[this.#takenCount++ - this.#removedCount]!;
     this.#waitingBytes -= payload.length;
     return payload;

@@ -20,6 +20,12 @@ class NoFreezeGroup extends GroupProcess {
   override freeze(): void {
     this.isFrozen = true;
   }
+
+  /** The process has already accepted the late segments itself. */
+  override flush(...[cut, , now]: FlushArgs): void {
+    super.freeze();
+    super.flush(cut, [], now);
+  }
 }
 
 /** Creates a group whose members keep acknowledging and delivering during a view change. */

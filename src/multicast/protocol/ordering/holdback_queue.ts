@@ -6,6 +6,7 @@
  * no heap: its head is the earliest of the per-sender heads, and an insertion takes constant time.
  */
 
+import { assert } from "../../../base/assert.ts";
 import type { ProcessId } from "../../../base/process.ts";
 import { SegmentBuffer } from "../transport/segment_buffer.ts";
 
@@ -142,11 +143,13 @@ export class SegmentQueue {
   /** Appends a segment: `seq` is one more than the previous one's. The queue must not be full. */
   push(seq: number, time: number, kind: number, payload: Uint8Array): void {
     if (this.#count === 0) this.#firstSeq = seq;
+    assert(seq === this.lastSeq + 1, "a sender's held-back segments are consecutive");
     this.#buffer.put(this.#firstSeq, seq, time, kind, payload);
     this.#count++;
   }
 
   pop(): void {
+    assert(this.#count > 0, "only a held-back segment is delivered");
     this.#buffer.drop(this.#firstSeq);
     this.#firstSeq++;
     this.#count--;

@@ -4,6 +4,7 @@
  * 1989).
  */
 
+import { assert } from "../../../base/assert.ts";
 import type { ProcessId } from "../../../base/process.ts";
 
 /**
@@ -71,6 +72,7 @@ export class VectorClock {
 
   /** Records that p's segments up to `seq` have been delivered. */
   advance(p: ProcessId, seq: number): void {
+    assert(seq >= this.#entries[p]!, "a vector clock never decreases");
     this.#entries[p] = seq;
   }
 

@@ -32,6 +32,7 @@
  * gaps, timeouts and acknowledgements.
  */
 
+import { assert } from "../../../base/assert.ts";
 import type { ProcessId } from "../../../base/process.ts";
 import { ORDER_COVERAGE } from "../coverage.ts";
 import { SegmentKind } from "../frame.ts";
@@ -143,7 +144,10 @@ export class SequencerOrdering implements Ordering {
       const batch = positions.slice(0, positionLimit);
       if (transport.freeSlots <= 0) return; // The send queue is full, because a member isn't sending acknowledgements.
       this.multicast(SegmentKind.order, writePositions(batch));
-      for (const [p, seq] of batch) this.#lastSequencedSeqs[p] = seq;
+      for (const [p, seq] of batch) {
+        assert(seq > this.#lastSequencedSeqs[p]!, "a segment is sequenced only once");
+        this.#lastSequencedSeqs[p] = seq;
+      }
       positions = positions.slice(positionLimit);
     }
   }
@@ -152,6 +156,10 @@ export class SequencerOrdering implements Ordering {
   #multicastPlacement(): void {
     // If the send queue has room, `#assignPositions` has left nothing unsequenced.
     while (this.#context.transport.freeSlots > 0 && this.freeSlots > 0) {
+      assert(
+        !this.#placement.isSequencing || this.#unsequencedPositions().length === 0,
+        "the sequencer orders all that it holds before it hands over",
+      );
       const payload = this.#placement.takeSegment(this.isUniform);
       if (payload === null) return;
       this.multicast(SegmentKind.order, payload);

@@ -7,6 +7,7 @@
  * timer, so it isn't requested again before the retransmission can have arrived.
  */
 
+import { assert } from "../../../base/assert.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import { BUFFER_COVERAGE, TRANSPORT_COVERAGE } from "../coverage.ts";
 import type { GroupLimits } from "../limits.ts";
@@ -279,6 +280,7 @@ export class IncomingStream {
   }
 
   #passToConsumer(seq: number, time: number, kind: number, payload: Uint8Array): void {
+    assert(seq === this.#lastInOrderSeq + 1, "a stream is passed on without gaps or repeats");
     this.#lastInOrderSeq = seq;
     this.#nackRetries = 0;
     this.#consumer.accept(seq, time, kind, payload);

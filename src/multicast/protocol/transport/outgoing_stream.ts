@@ -3,6 +3,7 @@
  * windows of all paths and the pacer allow, and keeps them until they are stable.
  */
 
+import { assert } from "../../../base/assert.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import { type Frame, MAX_SEQ, SEGMENT_OVERHEAD_BYTES } from "../frame.ts";
 import type { GroupLimits } from "../limits.ts";
@@ -272,6 +273,10 @@ export class OutgoingStream {
       this.#openBytes -= bytes;
       allowedBytes -= bytes;
     }
+    assert(
+      this.hasUnsent === (this.#queuedBytes !== 0),
+      "the queued bytes are those of the unsent segments",
+    );
     const hasBacklog = this.hasUnsent && !this.#pacer.isCoalescing;
     if (this.#openBytes <= this.#queuedBytes || hasBacklog) this.#markBottlenecks();
     this.#pacer.hasBacklog = hasBacklog || this.#openBytes <= 0;
@@ -316,6 +321,7 @@ export class OutgoingStream {
 
   /** Records that every segment up to `seq` has reached q. */
   onAcked(q: ProcessId, seq: number, now: Millis): void {
+    assert(seq <= this.#lastSentSeq, "only a sent segment is acknowledged");
     this.#windows[q]!.onAcked(this.#sentBytes.upTo(seq), this.#sentBytes.totalBytes, now);
     this.#updateLimits();
   }
@@ -332,6 +338,8 @@ export class OutgoingStream {
    * the number of bytes appended.
    */
   fillFrame(frame: Frame, firstSeq: number, lastSeq: number, maxBytes: number): number {
+    assert(firstSeq > this.#stableSeq, "a released segment is never sent again");
+    assert(lastSeq <= this.#lastSentSeq, "a frame carries no segment that waits for the window");
     frame.firstSeq = firstSeq;
     let bytes = 0;
     for (let seq = firstSeq; seq <= lastSeq && bytes < maxBytes; seq++) {

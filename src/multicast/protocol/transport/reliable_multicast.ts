@@ -23,6 +23,7 @@
  * later than a timeout does.
  */
 
+import { assert } from "../../../base/assert.ts";
 import type { PathState } from "../../../base/path_state.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { AckMatrix } from "../ack_matrix.ts";
@@ -273,6 +274,7 @@ export class ReliableMulticast {
    * @throws {RangeError} The queue is full.
    */
   multicast(time: number, kind: number, payload: Uint8Array): number {
+    assert(time === 0 || time > this.#clock, "a timestamp is above every announced clock");
     const seq = this.#outgoing.push(time, kind, payload);
     this.#retainedSegments?.retain(this.#self, seq, kind, payload);
     this.#ackMatrix.recordMulticast(seq);

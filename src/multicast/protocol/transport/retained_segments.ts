@@ -3,6 +3,7 @@
  * forwards them to the members that are missing them.
  */
 
+import { assert } from "../../../base/assert.ts";
 import type { ProcessId } from "../../../base/process.ts";
 import { SegmentBuffer } from "./segment_buffer.ts";
 
@@ -52,6 +53,9 @@ export class RetainedSegments {
   }
 
   #dropOldest(sender: ProcessId): void {
-    this.#segments[sender]!.drop(this.#oldestSeqs[sender]!++);
+    const segments = this.#segments[sender]!;
+    const seq = this.#oldestSeqs[sender]!++;
+    assert(segments.has(seq), "a segment is retained before it becomes stable");
+    segments.drop(seq);
   }
 }

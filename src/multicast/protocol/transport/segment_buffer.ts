@@ -1,5 +1,7 @@
 /** A growable ring buffer of segments, indexed by sequence number, with one array per field. */
 
+import { assert } from "../../../base/assert.ts";
+
 /**
  * Each view has several buffers per member. V8 keeps a typed array of up to 64 bytes on its heap,
  * which is far cheaper than allocating a larger one.
@@ -28,6 +30,7 @@ export class SegmentBuffer {
    * must keep all stored sequence numbers below `firstSeq + maxCapacity`.
    */
   put(firstSeq: number, seq: number, time: number, kind: number, payload: Uint8Array): void {
+    assert(seq >= firstSeq, "no segment is stored behind the window");
     if (seq - firstSeq > this.#mask) this.#grow(firstSeq, seq);
     const i = seq & this.#mask;
     this.#seqs[i] = seq;

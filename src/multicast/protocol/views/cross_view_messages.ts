@@ -7,6 +7,7 @@
  * each message only once.
  */
 
+import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
 import { sum } from "../../../base/sum.ts";
 import { SendQueue } from "../send_queue.ts";
@@ -175,6 +176,7 @@ export class CrossViewMessages {
 
   /** Marks this process's first `count` messages as settled. */
   settle(count: number): void {
+    assert(count <= this.#queue.count, "a view settles only messages that were multicast");
     this.#queue.settle(count);
   }
 

@@ -10,6 +10,7 @@
  * both. A suspicion lets a majority exclude the member. Only a proof of death reduces the quorum.
  */
 
+import { assert } from "../../../base/assert.ts";
 import { indicesWhere } from "../../../base/indices.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { ViewMessageBody } from "./view_messages.ts";
@@ -343,6 +344,7 @@ export class FailureDetector {
   }
 
   #sendReport(): void {
+    assert(!this.isSuspected(this.#self), "a member never suspects itself");
     this.#isReportSent = true;
     // An isolated member may never see its suspicions refuted, so it reports suspected crashes as
     // mere silence. The suspected members get the report too, because they may still receive this

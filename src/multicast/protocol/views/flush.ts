@@ -6,6 +6,7 @@
  * received it.
  */
 
+import { assert } from "../../../base/assert.ts";
 import { RetryTimer } from "../../../base/backoff.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { Frame, FrameOutbox } from "../frame.ts";
@@ -74,6 +75,7 @@ export class Flush {
 
   /** Returns the segments up to the cut that were received since the freeze. */
   segmentsUpTo(cut: readonly number[]): Segment[] {
+    assert(this.#holds(cut), "a member ends a view with all segments up to the cut");
     return this.#lateSegments.filter(({ sender, seq }) => seq <= cut[sender]!);
   }
 
@@ -87,7 +89,7 @@ export class Flush {
     roundTripMs: Millis,
     now: Millis,
   ): boolean {
-    if (cut.every((seq, p) => seq <= this.#heldSeqs[p]!)) return true;
+    if (this.#holds(cut)) return true;
     const request = this.#request;
     const isPending = request !== null && sources.includes(request.from);
     const timeoutMs = SOURCE_TIMEOUT_MS + 4 * roundTripMs;
@@ -114,7 +116,8 @@ export class Flush {
   /** Handles another member's request for the segments after `heldSeqs`. */
   serve(member: Member, run: number, heldSeqs: readonly number[]): void {
     const to = positionOf(member, this.#view.members);
-    if (to === -1 || this.#outgoingTransfers.has(run)) return;
+    if (to === -1 || heldSeqs.length !== this.#heldSeqs.length) return;
+    if (this.#outgoingTransfers.has(run)) return;
     const parts = encodeSegmentParts(this.#segmentsAfter(heldSeqs));
     this.#outgoingTransfers.set(run, this.#openTransfer(run, this.#self, to, parts));
   }
@@ -166,8 +169,13 @@ export class Flush {
     for (const { run } of this.#transfers()) this.#outbox.close(run);
   }
 
+  #holds(cut: readonly number[]): boolean {
+    return cut.every((seq, p) => seq <= this.#heldSeqs[p]!);
+  }
+
   #accept(segment: Segment): void {
     const { sender, seq } = segment;
+    if (sender === this.#self) return; // This member has all segments that it has really sent.
     if (seq !== (this.#heldSeqs[sender] ?? Infinity) + 1) return;
     this.#heldSeqs[sender] = seq;
     this.#lateSegments.push(segment);

@@ -59,6 +59,10 @@ export function nextView(
   return { group, number: number + 1, members: successor.members, joiners: successor.joiners };
 }
 
+export function hasSameCut(a: Successor, b: Successor): boolean {
+  return a.cut.length === b.cut.length && a.cut.every((seq, p) => seq === b.cut[p]);
+}
+
 /** Run numbers have 48 bits. */
 const MAX_RUN_NUMBER = 2 ** 48 - 1;
 

@@ -22,7 +22,7 @@ import { RetryTimer } from "../../../base/backoff.ts";
 import { indicesWhere } from "../../../base/indices.ts";
 import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../../base/process.ts";
 import { sum } from "../../../base/sum.ts";
-import { isQuorum, positionOf, type Successor, type View } from "./view.ts";
+import { hasSameCut, isQuorum, positionOf, type Successor, type View } from "./view.ts";
 import type { AcceptedProposal, FrozenPromise, ViewMessageBody } from "./view_messages.ts";
 import { hasBrokenLink } from "./view_proposal.ts";
 
@@ -192,7 +192,7 @@ export class ViewChange {
         if (body.ballot === this.#ownBallot) this.#acceptors.add(from);
         return;
       case "outbid":
-        if (this.#ownBallot > 0) this.#promisedBallot = Math.max(this.#promisedBallot, body.ballot);
+        if (this.#ownBallot > 0 && body.ballot > this.#promisedBallot) this.#promise(body.ballot);
         return;
     }
   }
@@ -200,6 +200,7 @@ export class ViewChange {
   /** Records a decision that another process has announced. */
   learn(successor: Successor): void {
     this.decision ??= successor;
+    assert(hasSameCut(this.decision, successor), "all decisions of a view have the same cut");
   }
 
   /**
@@ -245,9 +246,19 @@ export class ViewChange {
     return true;
   }
 
+  #promise(ballot: number): void {
+    assert(ballot >= this.#promisedBallot, "promised ballots never decrease");
+    this.#promisedBallot = ballot;
+  }
+
+  #accept(ballot: number, successor: Successor): void {
+    assert(ballot === this.#promisedBallot, "a member accepts only in its promised ballot");
+    this.#acceptedProposal = { ballot, successor };
+  }
+
   #freeze(ballot: number): FrozenPromise {
     const { held, time, unheard, hasState } = this.#context.freeze();
-    this.#promisedBallot = ballot;
+    this.#promise(ballot);
     return {
       type: "frozen",
       ballot,
@@ -262,7 +273,7 @@ export class ViewChange {
   #receiveProposal(proposal: AcceptedProposal & { readonly from: ProcessId }): void {
     if (this.#rejectIfStale(proposal.from, proposal.ballot)) return;
     this.#context.freeze();
-    this.#promisedBallot = proposal.ballot;
+    this.#promise(proposal.ballot);
     this.#pendingProposal = proposal;
   }
 
@@ -275,7 +286,7 @@ export class ViewChange {
     const { from, ballot, successor } = this.#pendingProposal;
     if (ballot < this.#promisedBallot) this.#pendingProposal = null;
     else if (this.#context.fetchUpToCut(successor, [from], now)) {
-      this.#acceptedProposal = { ballot, successor };
+      this.#accept(ballot, successor);
       this.#pendingProposal = null;
       this.#context.sendViewMessage(from, { type: "accept", ballot });
     }
@@ -312,7 +323,7 @@ export class ViewChange {
     if (!this.#context.fetchUpToCut(successor, sources, now)) return;
     if (this.#highestAccepted(this.#promises) === null) this.#newValueBallot = this.#ownBallot;
     this.#proposal = successor;
-    this.#acceptedProposal = { ballot: this.#ownBallot, successor };
+    this.#accept(this.#ownBallot, successor);
     this.#acceptors.add(this.#self);
     this.#retryTimer.restart();
   }

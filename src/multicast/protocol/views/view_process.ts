@@ -3,6 +3,7 @@
  * flush and state transfers.
  */
 
+import { assert } from "../../../base/assert.ts";
 import { indicesWhere } from "../../../base/indices.ts";
 import { ORDER_TRAITS } from "../../../base/order_traits.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
@@ -13,9 +14,11 @@ import { CoordinatorTimer } from "./coordinator_timer.ts";
 import { FailureDetector, NEW_MEMBER_GRACE_MS } from "./failure_detector.ts";
 import { Flush } from "./flush.ts";
 import type { JoinRequests } from "./join_requests.ts";
+import { fitsView } from "./message_validity.ts";
 import { StateTransfers } from "./state_transfers.ts";
 import { deliveredByPosition, type GroupState } from "./transfer_encoding.ts";
 import {
+  hasSameCut,
   isQuorum,
   type Member,
   positionOf,
@@ -100,6 +103,8 @@ export class ViewProcess implements GroupOutbox {
   /** The maximum fragment size for transfers, which run as groups of two. */
   readonly #transferFragmentBytes: number;
   readonly #mayContinue: (minority: Minority) => boolean;
+  /** Whether the cut is what every survivor has, so that no member fetches segments. */
+  readonly #isCutHeldByAll: boolean;
   /** The members that were suspected of crashing since the last tick. */
   readonly #newSuspects: ProcessId[] = [];
   /** Null until this member freezes. */
@@ -135,6 +140,10 @@ export class ViewProcess implements GroupOutbox {
     factories: ViewFactories,
     now: Millis,
   ) {
+    assert(
+      (state === null) === view.joiners.includes(self),
+      "exactly the joiners start a view without the state",
+    );
     this.view = view;
     this.self = self;
     this.#outbox = outbox;
@@ -148,6 +157,7 @@ export class ViewProcess implements GroupOutbox {
       mayContinue = () => false,
     } = options;
     this.#mayContinue = mayContinue;
+    this.#isCutHeldByAll = ORDER_TRAITS[order].heldBy === "all";
     const { datagramBytes, largerDatagramSizes, isLocal } = options;
     const size = view.members.length;
     const sendViewMessage = (to: ProcessId, body: ViewMessageBody) =>
@@ -171,7 +181,7 @@ export class ViewProcess implements GroupOutbox {
         // Admit no joiners during a state transfer, since each view change restarts it.
         const allHaveState = [...promises.values()].every(({ hasState }) => hasState);
         const joiners = allHaveState ? joinRequests.admissibleJoiners(promisers, this.#now) : [];
-        const chooseCut = ORDER_TRAITS[order].heldBy === "all" ? Math.min : Math.max;
+        const chooseCut = this.#isCutHeldByAll ? Math.min : Math.max;
         const departures = {
           leaving: [...this.#leavingMembers].filter((p) => p !== self || !this.#areAllLeaving),
           hasCrashed: (p: ProcessId) => this.#detector.hasCrashed(p),
@@ -184,8 +194,7 @@ export class ViewProcess implements GroupOutbox {
       fetchUpToCut: (successor, sources, fetchTime) => {
         // In Lamport order all staying members already have the segments up to the cut, so a
         // leaving coordinator needn't fetch them.
-        const needsCut = ORDER_TRAITS[order].heldBy !== "all" ||
-          this.#stayingMembers(successor).includes(self);
+        const needsCut = !this.#isCutHeldByAll || this.#stayingMembers(successor).includes(self);
         return !needsCut || this.#fetchUpToCut(successor, sources, fetchTime);
       },
       mayContinue: (survivors) => mayContinue(this.#describeMinority(survivors)),
@@ -311,7 +320,24 @@ export class ViewProcess implements GroupOutbox {
     return Math.min(this.#membershipDueAt, this.process.deadline);
   }
 
-  /** Handles a membership message from a member of this view. */
+  /** Whether a correct member could have sent this message in this view. */
+  isValid(body: ViewMessageBody): boolean {
+    const { decision } = this.#viewChange;
+    if (body.type === "decided" && decision !== null && !hasSameCut(decision, body.successor)) {
+      return false;
+    }
+    return fitsView(body, this.view, (successor) => this.#canFollow(successor));
+  }
+
+  /** Whether this member has what the successor expects of it, or can fetch it. */
+  #canFollow({ members, joiners, cut }: Successor): boolean {
+    const nextPosition = positionOf(this.view.members[this.self]!, members);
+    if (nextPosition === -1 || joiners.includes(nextPosition)) return true;
+    const { heldSeqs } = this.process;
+    return this.hasState && (!this.#isCutHeldByAll || cut.every((seq, p) => seq <= heldSeqs[p]!));
+  }
+
+  /** Handles a valid membership message from a member of this view. */
   receive(from: ProcessId, body: ViewMessageBody, now: Millis): void {
     this.#now = now;
     this.#detector.recordHeartbeat(from, now);
@@ -345,9 +371,11 @@ export class ViewProcess implements GroupOutbox {
     }
   }
 
-  /** Records a decision that another process has announced. */
+  /** Records a valid decision that another process has announced. */
   learnDecision(successor: Successor, from: Member): void {
     this.#viewChange.learn(successor);
+    // A staying member has promised, and so is already frozen, unless the decision is forged.
+    if (this.#stayingMembers(successor).includes(this.self)) this.#freeze();
     const p = positionOf(from, this.view.members);
     if (p === -1 || positionOf(from, successor.members) !== -1) this.#isDecisionHandedOver = true;
     if (p !== -1) {
@@ -417,6 +445,7 @@ export class ViewProcess implements GroupOutbox {
 
   /** Starts delivery from the transferred state. The buffered messages are delivered first. */
   start(state: GroupState): void {
+    assert(!this.hasState, "a member takes over the state at most once in a view");
     this.#deliveredBefore = deliveredByPosition(this.view.members, state);
     this.isOpen = this.frozenAt === Infinity;
     for (const { sender, seq, time, payload } of this.#bufferedEvents) {
@@ -429,7 +458,7 @@ export class ViewProcess implements GroupOutbox {
   /** Delivers the view's remaining messages, up to the cut. */
   flush(now: Millis): void {
     this.#now = now;
-    if (!this.hasState) return;
+    assert(this.hasState, "only a member with the group's state flushes a view");
     const { cut } = this.successor!;
     this.process.flush(cut, this.#flush?.segmentsUpTo(cut) ?? [], now);
   }

@@ -26,6 +26,7 @@ import { CrossViewMessages } from "./cross_view_messages.ts";
 import { EndedViews } from "./ended_views.ts";
 import { JoinClient } from "./join_client.ts";
 import { JoinRequests } from "./join_requests.ts";
+import { hasStateProvider } from "./message_validity.ts";
 import type { GroupState } from "./transfer_encoding.ts";
 import {
   isSameMember,
@@ -385,6 +386,7 @@ export class ViewSyncGroup {
       }
       return true;
     }
+    if (!viewProcess.isValid(body)) return false;
     const p = positionOf(sender, viewProcess.view.members);
     if (body.type === "decided") viewProcess.learnDecision(body.successor, sender); // A joiner may learn of the decision first.
     else if (p === -1) return false;
@@ -464,6 +466,7 @@ export class ViewSyncGroup {
   /** Ends the current view, and installs the next one if this process is a member of it. */
   #changeView(viewProcess: ViewProcess, successor: Successor, now: Millis): void {
     const { view } = viewProcess;
+    assert(hasStateProvider(successor), "the first member of a view has the group's state");
     this.#endedViews.recordDecision(view.number, successor);
     const nextPosition = positionOf(this.#self, successor.members);
     if (nextPosition !== -1) this.#endedViews.notifyExcluded(view, successor);
@@ -577,7 +580,7 @@ export class ViewSyncGroup {
     } else if (body.type === "decided") {
       const { successor } = body;
       const position = positionOf(this.#self, successor.members);
-      if (!successor.joiners.includes(position)) return;
+      if (!successor.joiners.includes(position) || !hasStateProvider(successor)) return;
       this.#endedViews.recordDecision(viewNumber, successor);
       this.#installView(
         nextView({ group, number: viewNumber }, successor),

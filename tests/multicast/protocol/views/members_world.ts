@@ -66,21 +66,24 @@ export class Peer implements ViewSyncOutbox {
   receive(bytes: Uint8Array): void {
     const { now } = this.#world;
     if (isViewDatagram(bytes)) {
-      this.group.receive(decodeViewMessage(bytes), now);
+      const message = decodeViewMessage(bytes);
+      if (!this.group.receive(message, now)) {
+        this.#world.onGarbage(`${this.id} rejected a message of type ${message.body.type}`);
+      }
       return;
     }
     for (const [run, { reader, frame }] of this.#runs) {
       const result = reader.read(bytes, frame);
       if (result === "other run") continue;
-      if (result === "malformed") throw new Error(`${this.id} got a malformed datagram`);
-      this.group.receiveFrame(run, frame, now);
+      if (result === "malformed") this.#world.onGarbage(`${this.id} got a malformed datagram`);
+      else this.group.receiveFrame(run, frame, now);
       return;
     }
   }
 
   open(run: number, members: readonly Member[], self: number): FrameOutbox {
     const size = members.length;
-    const reader = new DatagramReader(run, self, size, highestSegmentKind("causal"));
+    const reader = new DatagramReader(run, self, size, highestSegmentKind(this.#world.order));
     this.#runs.set(run, { reader, frame: new Frame(size) });
     const writer = new DatagramWriter(run, 300);
     const send = (to: Member, bytes: Uint8Array) => this.#world.send(this, to.port, bytes.slice());
@@ -107,7 +110,9 @@ export class Peer implements ViewSyncOutbox {
 
   deliver(sender: number, seq: number, _time: number, payload: Uint8Array): void {
     const name = `${sender}:${seq}`;
-    if (new TextDecoder().decode(payload).trimEnd() !== name) throw new Error(`${name} is garbled`);
+    if (new TextDecoder().decode(payload).trimEnd() !== name) {
+      this.#world.onGarbage(`${name} is garbled`);
+    }
     this.log.push(name);
   }
 
@@ -142,6 +147,10 @@ export class World {
   delayOf: (from: Peer, to: Peer) => Millis = () => this.#random.between(1, 2);
   /** Returns the option `sequencer` of the process that is being added. */
   preferenceOf: (id: number) => string | undefined = () => undefined;
+  /** Called when a process receives or delivers what no correct process sends. */
+  onGarbage = (description: string): void => {
+    throw new Error(description);
+  };
 
   constructor(
     readonly order: Order = "lamport",
