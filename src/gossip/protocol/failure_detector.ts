@@ -14,6 +14,7 @@
  * record, from any source, must be passed to `memberChanged`.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
@@ -185,6 +186,7 @@ export class FailureDetector {
 
   tick(now: Millis): void {
     for (const name of this.#suspicions.expired(now)) {
+      assert(this.#table.get(name)?.state === "suspect", "a refuted suspicion never expires");
       GOSSIP_COVERAGE_POINTS.suspicionExpired.hit();
       this.#reportFailure(name, "dead", now);
     }

@@ -19,6 +19,7 @@
  * node that is pulled from pulls back, and one that gets feedback gives feedback.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { AntiEntropy } from "./anti_entropy.ts";
@@ -389,7 +390,7 @@ export class GossipNode {
     const rumors: Rumor[] = [];
     for (const key of keys) {
       const rumor = this.#store.get(key);
-      if (rumor === undefined) continue;
+      assert(rumor !== undefined, "a hot rumor is stored");
       rumors.push(rumor);
       this.#hotRumors.recordSent(key);
     }

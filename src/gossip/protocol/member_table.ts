@@ -5,6 +5,7 @@
  * if all members are up, the new member is ignored.
  */
 
+import { assert } from "../../base/assert.ts";
 import { fnv1a } from "../../base/fnv.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
@@ -110,6 +111,10 @@ export class MemberTable {
    * @param forgetAt When to forget the member, if this record is the first to say that it is down.
    */
   put(record: MemberRecord, forgetAt: Millis): MemberChange {
+    assert(
+      this.#upEntries.length + this.#downEntries.size === this.#entries.size,
+      "every member is either up or down",
+    );
     const entry = this.#entries.get(record.name);
     if (entry === undefined) return this.#add(record, forgetAt);
     if (!isNewer(record, entry.record)) return "nothing";
@@ -184,6 +189,7 @@ export class MemberTable {
   }
 
   #markDown(entry: Entry, forgetAt: Millis): void {
+    assert(this.#upEntries[entry.upIndex] === entry, "a member that is up is at its index");
     entry.forgetAt = forgetAt;
     this.#swap(entry.upIndex, this.#upEntries.length - 1);
     this.#upEntries.pop();

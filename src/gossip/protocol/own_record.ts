@@ -3,6 +3,7 @@
  * name conflicts with other processes.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import { isNewer, isUpState } from "./member_table.ts";
@@ -45,6 +46,7 @@ export class OwnRecord {
 
   /** Raises our incarnation above this record's. Returns false if the number would overflow. */
   supersede({ incarnation }: MemberRecord): boolean {
+    assert(incarnation >= this.#record.incarnation, "a node's incarnation never decreases");
     if (!Number.isSafeInteger(incarnation + 1)) return false;
     this.#record = { ...this.#record, incarnation: incarnation + 1 };
     return true;

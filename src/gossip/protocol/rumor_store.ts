@@ -1,5 +1,6 @@
 /** The bounded store of rumors that a node keeps for other nodes. The oldest are evicted first. */
 
+import { assert } from "../../base/assert.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { Rumor, RumorId } from "./messages.ts";
 import { MAX_RUNS } from "./seen_rumors.ts";
@@ -53,6 +54,9 @@ export class RumorStore<Stored extends Rumor = Rumor> {
   /** Stores a new rumor. Returns the keys of the rumors that were evicted to make room. */
   add(rumor: Stored): RumorKey[] {
     const newKey = toRumorKey(rumor);
+    // A forged rumor may have taken the ID of one that this node creates later.
+    const replaced = this.#rumors.get(newKey);
+    if (replaced !== undefined) this.#bytes -= estimateBytes(replaced);
     this.#rumors.set(newKey, rumor);
     this.#bytes += estimateBytes(rumor);
     const originKey = processKey(rumor);
@@ -69,6 +73,10 @@ export class RumorStore<Stored extends Rumor = Rumor> {
       GOSSIP_COVERAGE_POINTS.storeFull.hit();
       evictedKeys.push(this.#evict(key));
     }
+    assert(
+      (this.#bytes === 0) === (this.size === 0),
+      "the byte count is that of the stored rumors",
+    );
     return evictedKeys;
   }
 

@@ -3,6 +3,7 @@
  * sequence numbers for each origin process, which is compact because gaps are rare.
  */
 
+import { assert } from "../../base/assert.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { DigestEntry, NodeName, RumorId } from "./messages.ts";
 
@@ -136,6 +137,11 @@ function insert(ranges: SeqRange[], seq: number, maxRanges: number): boolean {
     touchesNext ? nextRange![1] : seq,
   ];
   ranges.splice(startIndex, Number(touchesPrevious) + Number(touchesNext), mergedRange);
+  assert(
+    (ranges[startIndex - 1]?.[1] ?? -Infinity) + 1 < mergedRange[0] &&
+      mergedRange[1] + 1 < (ranges[startIndex + 1]?.[0] ?? Infinity),
+    "the seen ranges are ascending and not adjacent",
+  );
   if (ranges.length > maxRanges) {
     GOSSIP_COVERAGE_POINTS.gapSkipped.hit();
     ranges.splice(0, 2, [ranges[0]![0], ranges[1]![1]]);

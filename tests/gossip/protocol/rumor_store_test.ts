@@ -54,3 +54,10 @@ Deno.test("beyond the process limit, the least recently heard process loses all 
   for (const run of [1, 2, 3]) small.add(of(run, 1));
   assert.deepEqual([...small.all].map(({ run }) => run), [2, 3]);
 });
+
+Deno.test("a rumor that replaces one with its ID takes no further room", () => {
+  const store = new RumorStore(10, 300);
+  store.add(rumor(1, "forged"));
+  assert.deepEqual(store.add(rumor(1)), []);
+  assert.equal(store.get(toRumorKey(rumor(1)))?.text, "word");
+});

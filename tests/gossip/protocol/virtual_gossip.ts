@@ -31,7 +31,7 @@ import type {
 import { deepCopy, VirtualProcess, VirtualWorld } from "../../base/virtual_world.ts";
 
 /** The command's default settings. */
-const KNOBS: Omit<GossipOptions, "name" | "address" | "run" | "incarnation"> = {
+export const KNOBS: Omit<GossipOptions, "name" | "address" | "run" | "incarnation"> = {
   ...DEFAULT_MEMBERSHIP,
   mode: "push",
   reaction: "feedback",
