@@ -491,3 +491,13 @@ Deno.test("a distant node's kill is detected early, even just after it has answe
     network.runUntil(() => network.isDownEverywhere("n1"), 3000);
   }
 });
+
+Deno.test("a leaving node waits until a large rumor whose connection broke is requested again", () => {
+  const network = joined(2, { knobs: { antiEntropyMs: null } });
+  const text = "long ".repeat(10_000);
+  network.delayOf = ({ type }) =>
+    type === "push" && network.countSent("push") === 1 ? Infinity : HOP_MS;
+  network.say("n1", text);
+  assert.equal(unheardAfterLeaving(network, "n1", 10_000), 0);
+  assert.deepEqual(network.texts("n0"), [text]);
+});

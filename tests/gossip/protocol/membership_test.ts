@@ -697,3 +697,26 @@ Deno.test("a welcome that arrives after its sender has left doesn't end the join
   lone.run(6000);
   assert.match(lone.types(), /join ben:1/);
 });
+
+Deno.test("contacts that leave, and come back knowing only each other, are found again", () => {
+  const network = startedNetwork(4, { seed: 1 });
+  network.leave("n0");
+  network.leave("n1");
+  network.run(20_000);
+  assert.deepEqual(["n0", "n1"].map((name) => network.known("n2", name)?.state), ["left", "left"]);
+  network.boot("n0");
+  network.boot("n1", "n0");
+  network.runUntil(() => network.isComplete, 20_000);
+});
+
+Deno.test("a contact is found at its own address after a namesake elsewhere has come and gone", () => {
+  const network = newNetwork({ seed: 1 });
+  network.boot("n1", "n0");
+  network.boot("n0", "n1", { at: "elsewhere" });
+  network.run(1000);
+  assert.equal(network.known("n1", "n0")?.address, "elsewhere:1");
+  network.kill("elsewhere");
+  network.runUntil(() => network.isDownEverywhere("n0"), 20_000);
+  network.boot("n0");
+  network.runUntil(() => network.isComplete, 20_000);
+});

@@ -200,7 +200,35 @@ Deno.test("without anti-entropy a residue is no violation, and it is reported", 
   assert.ok(unreached > 0.05 * toReach && unreached < 0.4 * toReach, `${unreached} of ${toReach}`);
 });
 
-GOSSIP.testBugs(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNode }), {
+Deno.test("suspects-alone is caught by reachable on most seeds, and the real protocol passes", () => {
+  const { makeNode, caughtBy } = GOSSIP_BUGS.get("suspects-alone")!;
+  // Indirect probes and piggybacked updates nearly always hide this bug, so both are starved. One
+  // firewall in three leaves a node a single link.
+  const scenario = {
+    nodes: 5,
+    indirectProbes: 0,
+    maxQueuedUpdates: 1,
+    probeIntervalMs: 200,
+    probeTimeoutMs: 100,
+    suspicionMs: 1000,
+    faultPeriodMs: 100,
+    loadMs: 0,
+    faults: { ...NO_GOSSIP_FAULTS, detectionTests: 0, firewalls: 60 },
+  };
+  const caughtSeeds = [1, 2, 3].filter((seed) => {
+    const options = plain(seed, { ...scenario, makeNode });
+    return checkGossipRun(options, finish(new GossipSimulation(options))).violations.some(
+      ({ property, witness }) =>
+        property === caughtBy && /although others reached it/.test(witness),
+    );
+  });
+  assert.ok(caughtSeeds.length >= 2, `only on the seeds ${caughtSeeds}`);
+  GOSSIP.runClean(plain(caughtSeeds[0], scenario), `seed ${caughtSeeds[0]}`);
+});
+
+const SWARM_BUGS = new Map([...GOSSIP_BUGS].filter(([name]) => name !== "suspects-alone"));
+
+GOSSIP.testBugs(SWARM_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNode }), {
   "never-stops": { witness: /^node \d+ was still spreading \d+ rumors? at the end/ },
   "forgets-seen": {
     witness: /^node \d+ heard rumor \d+ of node \d+ .* again at .* s, after hearing it/,
@@ -247,7 +275,6 @@ GOSSIP.testBugs(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNo
   },
   "believes-reports": { witness: /although others reached it/, from: 79 },
   "forgets-firewall": { witness: /for the second time; .* a firewall that rejects TCP/, from: 292 },
-  "suspects-alone": { witness: /although others reached it/, from: 16793 },
   "keeps-seed-address": { witness: /^at the end, node \d+ did not see node \d+/, from: 70 },
   "forgets-seed-move": {
     witness: /^at the end, node \d+ did not see node \d+|^although there had been no faults since/,
@@ -271,92 +298,6 @@ const FOUND: readonly RegressionRun<GossipSimulationOptions>[] = [
     options: { nodes: 4, k: 1, keepBytes: 5000, largeRate: 0.3, antiEntropyMs: 500 },
   },
   {
-    // Nobody tried them again who had said goodbye, and they knew none but each other.
-    title: "those leave and come back through whom the others have joined",
-    seeds: [2, 23, 24],
-    options: {
-      nodes: 4,
-      faults: { ...NO_GOSSIP_FAULTS, leaves: 12, downMaxMs: 3000 },
-      antiEntropyMs: 1000,
-      meanRumorIntervalMs: 5000,
-      loadMs: 0,
-    },
-  },
-  {
-    // The other one asked again after three seconds, but the origin had left after two.
-    title: "a node leaves while the connection breaks over which its last rumor is sent",
-    seeds: [4, 5, 8],
-    options: {
-      nodes: 2,
-      largeRate: 0.5,
-      antiEntropyMs: 1000,
-      faults: { ...NO_GOSSIP_FAULTS, brokenConnectionRate: 0.3, detectionTests: 5 },
-      faultPeriodMs: 100,
-    },
-  },
-  {
-    // It then looked for its contact only where the other one had been.
-    title: "a node meets another one of its contact's name, which soon is gone",
-    seeds: [288],
-    options: {
-      nodes: 4,
-      antiEntropyMs: 1000,
-      faultPeriodMs: 5000,
-      meanRumorIntervalMs: 5000,
-      loadMs: 0,
-      lateNodes: 1,
-      faults: {
-        ...NO_GOSSIP_FAULTS,
-        nameConflicts: 1,
-        linkCuts: 8,
-        partitions: 2,
-        partitionMaxMs: 5000,
-        crashes: 3,
-        leaves: 3,
-        silentRate: 1,
-        downMaxMs: 4000,
-      },
-    },
-  },
-  {
-    // All seemed to have everything, but a rumor that short lists had dropped was still under way.
-    title: "a dropped rumor comes back while the last nodes fall silent",
-    seeds: [1_000_002_983],
-    options: {
-      nodes: 8,
-      stop: "coin",
-      k: 4,
-      probeIntervalMs: 152.331,
-      probeTimeoutMs: 70,
-      indirectProbes: 2,
-      suspicionMs: 700,
-      keepRumors: 20,
-      deadRetryMs: 518.52,
-      meanRumorIntervalMs: 814.504,
-      largeRate: 0.09,
-      faultPeriodMs: 7208.785,
-      loadMs: 900,
-      faults: {
-        ...NO_GOSSIP_FAULTS,
-        delayMinMs: 2.307,
-        delayMeanMs: 3.18,
-        lossRate: 0.051,
-        brokenConnectionRate: 0.3,
-        reorderRate: 0.248,
-        clogs: 6,
-        partitions: 2,
-        linkCuts: 5,
-        partitionMaxMs: 2459.394,
-        crashes: 6,
-        outages: 1,
-        leaves: 2,
-        downMaxMs: 128.624,
-        permanentDepartures: 2,
-        pauses: 1,
-      },
-    },
-  },
-  {
     // The bound on tellings counted only the rounds in which a rumor is hot.
     title: "a leaving node repeats a rumor for longer than rumors stay hot",
     seeds: [1, 2, 3],
@@ -374,3 +315,14 @@ const FOUND: readonly RegressionRun<GossipSimulationOptions>[] = [
 ];
 
 GOSSIP.testRegressions(FOUND, plain);
+
+Deno.test("a run goes on if a rumor turns up just before its end", () => {
+  const options = plain(1, { nodes: 3, faultPeriodMs: 1000, loadMs: 0 });
+  const { virtualMs: endMs } = finish(new GossipSimulation(options));
+  const simulation = new GossipSimulation(options);
+  // The same happens when a rumor that all nodes have evicted is still in flight.
+  simulation.time.at(endMs - 0.01, () => simulation.nodes[0].say("late"));
+  const result = finish(simulation);
+  assert.deepEqual(checkGossipRun(options, result).violations, []);
+  assert.ok(result.virtualMs > endMs);
+});

@@ -271,3 +271,17 @@ Deno.test("losing most of the first window ends slow start only behind a long qu
   };
   assert.deepEqual([0, 200].map(windowAfterLoss), [BUFFER_SHARE_BYTES, BUFFER_SHARE_BYTES / 2]);
 });
+
+Deno.test("a sender whose first windows are all lost keeps sending", () => {
+  const window = new CongestionWindow(BUFFER_SHARE_BYTES, true);
+  window.sample(80, 0, 0, 0);
+  let sentBytes = 0;
+  for (let now = 80; now <= 800; now += 80) {
+    const { bytes } = window;
+    sentBytes += bytes;
+    window.markLimiting(true);
+    window.onLoss(bytes, 1000);
+    window.onAckedOrLost(sentBytes, sentBytes, now);
+    assert.ok(window.rate > 1, `${window.rate} bytes per ms after ${now} ms`);
+  }
+});

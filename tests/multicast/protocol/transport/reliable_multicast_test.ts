@@ -348,3 +348,52 @@ Deno.test("only a frame of several datagrams may be batched, since only its loss
     assert.deepEqual(mayBatch, [expected]);
   }
 });
+
+Deno.test("lost acknowledgements don't distort the round-trip estimate", () => {
+  const link = new Link();
+  link.measure(40);
+  const { timeoutMs } = link;
+  for (const now of [100, 200, 300]) {
+    link.multicast();
+    link.tick(now);
+  }
+  link.acknowledge(340, 3); // The first to arrive, 240 ms after the timed segment.
+  assert.equal(link.timeoutMs, timeoutMs);
+  assert.ok(link.shouldMeasure(340), "only a hello can tell whether the path has become slower");
+});
+
+Deno.test("a retransmission that is lost before the first round-trip sample is repeated", () => {
+  const link = new Link();
+  link.multicast();
+  link.multicast();
+  link.tick(0);
+  for (const now of [10, 100]) {
+    link.tick(now);
+    const sentBefore = link.sent.length;
+    link.acknowledge(now, 0, [1, 1]);
+    link.tick(now);
+    assert.deepEqual(link.sent.slice(sentBefore).map(({ timestamps }) => timestamps), [[10]]);
+  }
+});
+
+Deno.test("a process that was paused during the handshake doesn't set the pace", () => {
+  const link = new Link();
+  link.measure(71_000, 71_000);
+  for (let i = 0; i < 100; i++) link.multicast(1000);
+  for (let now = 71_000; now < 76_000; now += 40) {
+    link.acknowledge(now, link.transmitted);
+    link.tick(now);
+  }
+  assert.equal(link.transmitted, 100);
+});
+
+Deno.test("a process requests missing segments at the normal rate after a long pause", () => {
+  const link = new Link();
+  link.measure(15_000, 15_000);
+  assert.ok(link.shouldMeasure(15_000));
+  link.measure(40, 15_040);
+  link.measure(15_030, 15_050); // The reply to another hello from before the pause.
+  link.receive(15_100, 2, 2);
+  for (let now = 15_100; now < 15_600; now += 10) link.tick(now);
+  assert.deepEqual(link.requests.slice(0, 3), [[1, 1], [1, 1], [1, 1]]);
+});

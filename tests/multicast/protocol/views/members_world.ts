@@ -51,7 +51,7 @@ export class Peer implements ViewSyncOutbox {
     const mayContinue = () => survivorsMayContinue;
     const sequencer = world.preferenceOf(id);
     const options = { order, sequencer, fragmentBytes: () => 100, failureTimeoutMs, mayContinue };
-    this.group = new ViewSyncGroup(self, options, this);
+    this.group = new ViewSyncGroup(self, { ...options, limits: world.limits }, this);
   }
 
   get self(): Member {
@@ -147,6 +147,8 @@ export class World {
   delayOf: (from: Peer, to: Peer) => Millis = () => this.#random.between(1, 2);
   /** Returns the option `sequencer` of the process that is being added. */
   preferenceOf: (id: number) => string | undefined = () => undefined;
+  /** The limits of the processes that are added from now on. */
+  limits = {};
   /** Called when a process receives or delivers what no correct process sends. */
   onGarbage = (description: string): void => {
     throw new Error(description);
@@ -182,6 +184,12 @@ export class World {
   /** Kills a process. Its death shows only by its silence. */
   kill(...ids: number[]): void {
     for (const id of ids) this.peers[id]!.isAlive = false;
+  }
+
+  /** Kills a process, and gives all others proof of it. */
+  killWithProof(peer: Peer): void {
+    this.kill(peer.id);
+    for (const { group } of this.alive) group.markDead(peer.self);
   }
 
   /** A new process that joins in place of a dead one. */

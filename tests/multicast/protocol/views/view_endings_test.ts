@@ -20,12 +20,6 @@ function startWithJoiner(order: Order): { world: World; peers: [Peer, Peer, Peer
   return { world, peers: [first, second, joiner] };
 }
 
-/** Kills a process, and gives all others proof of it. */
-function killWithProof(world: World, peer: Peer): void {
-  world.kill(peer.id);
-  for (const { group } of world.alive) group.markDead(peer.self);
-}
-
 /** Asserts that the dead member's log is a prefix of the others'. */
 function assertDeadLogsArePrefixes({ peers, alive }: World): void {
   const { log } = alive[0]!;
@@ -39,7 +33,7 @@ Deno.test("a joiner that is missing a message still joins, if its view ends befo
   world.filter = withoutFrames(first, joiner);
   world.runFor(8);
   assert.equal(joiner.restoredCount, -1, "its state is still in transit");
-  killWithProof(world, second);
+  world.killWithProof(second);
   world.runFor(20);
   world.filter = () => true;
   assert.ok(world.runUntil(() => world.isSettled));
@@ -51,7 +45,7 @@ Deno.test("sequencer: a dead member's deliveries aren't lost if only a joiner ha
   world.filter = withoutFrames(first, second);
   world.runFor(8);
   assert.equal(joiner.restoredCount, -1, "its state is still in transit");
-  killWithProof(world, first);
+  world.killWithProof(first);
   assert.ok(world.runUntil(() => world.isSettled));
   assertDeadLogsArePrefixes(world);
 });
@@ -63,7 +57,7 @@ Deno.test("sequencer: a dead member's deliveries aren't lost if only a leaving m
   world.runFor(100);
   world.filter = withoutFrames(first, second);
   world.runFor(20);
-  killWithProof(world, first);
+  world.killWithProof(first);
   third.group.leave();
   assert.ok(world.runUntil(() => third.group.hasLeft));
   world.kill(third.id);

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../../src/base/process.ts";
 import { World } from "./members_world.ts";
+import { Scene } from "./scene.ts";
 
 /** The orders that support view changes. */
 const VIEW_SYNC_ORDERS = ORDERS.filter((order) => order !== "none");
@@ -257,4 +258,13 @@ Deno.test("a leaving member is removed immediately, and all its messages are del
   assert.ok(world.now - since < 100);
   const view = world.peers[1]!.events.at(-1)!;
   assert.ok(view.type === "view" && view.departures[0]!.why === "left" && events.length === 1);
+});
+
+Deno.test("a sender whose last message fills its queue sends its stop marker a little later", () => {
+  const scene = new Scene(2, "lamport", { limits: { holdbackLimit: 8 } });
+  const [a, b] = scene.peers;
+  a.group.multicast(new TextEncoder().encode("0:1".padEnd(800)), scene.now); // Eight fragments.
+  for (const { group } of [a, b]) group.stop(scene.now);
+  scene.waitUntil(() => b.group.areAllFinished);
+  assert.deepEqual(b.log, ["0:1"]);
 });

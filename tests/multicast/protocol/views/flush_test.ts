@@ -1,0 +1,71 @@
+/** Members that are missing segments when their view ends. */
+
+import assert from "node:assert/strict";
+import type { Order } from "../../../../src/base/process.ts";
+import { Scene } from "./scene.ts";
+
+/** Of four members, the coordinator a starts to leave while d is missing a message of b. */
+function leaveWhileOneLags(order: Order): Scene {
+  const scene = new Scene(4, order);
+  const [a, b, , d] = scene.peers;
+  scene.drop({ to: d, type: "frame" });
+  scene.multicast(b);
+  a.group.leave();
+  scene.waitUntilSent({ from: a, type: "propose" });
+  return scene;
+}
+
+for (const order of ["fifo", "causal", "sequencer"] as const) {
+  Deno.test(`${order}: a leaving coordinator fetches the messages of its cut, for the others`, () => {
+    const scene = new Scene(3, order);
+    const [a, b, c] = scene.peers;
+    scene.drop({ from: b, type: "frame" });
+    scene.multicast(b);
+    a.group.leave();
+    scene.waitUntilSent({ from: b, type: "frozen" });
+    scene.heal();
+    scene.waitForView(b, c);
+    assert.deepEqual(c.log, ["1:1"]);
+  });
+
+  Deno.test(`${order}: once a view is decided, a member stops asking the coordinator that left`, () => {
+    const scene = leaveWhileOneLags(order);
+    const [a, b, c, d] = scene.peers;
+    scene.drop({ to: a, type: "want" });
+    scene.waitUntil(() => d.group.view?.number === 2, 200);
+    scene.waitForView(b, c, d);
+    assert.deepEqual(d.log, ["1:1"]);
+  });
+
+  Deno.test(`${order}: a member fetches from those that are silent because they have moved on`, () => {
+    const scene = leaveWhileOneLags(order);
+    const [a, b, c, d] = scene.peers;
+    const exclusion = { type: "freeze", view: 2 } as const;
+    scene.drop({ to: d }, exclusion);
+    scene.waitUntil(() => a.group.hasLeft && d.group.suspectedMembers.length === 3);
+    scene.drop(exclusion);
+    scene.waitUntil(() => d.group.view?.number === 2);
+    assert.deepEqual([b.log, c.log, d.log], [["1:1"], ["1:1"], ["1:1"]]);
+  });
+
+  Deno.test(`${order}: a member rejoins if the others have discarded what it is missing`, () => {
+    const scene = leaveWhileOneLags(order);
+    const [, b, c, d] = scene.peers;
+    scene.drop({ type: "want" });
+    scene.waitForView(b, c);
+    scene.heal();
+    scene.waitForView(b, c, d);
+    assert.deepEqual([d.self.incarnation, d.log], [1, ["1:1"]]);
+  });
+
+  Deno.test(`${order}: a member whose first source has crashed asks another, whatever their order`, () => {
+    const scene = leaveWhileOneLags(order);
+    const [a, b, c, d] = scene.peers;
+    // The member that announced the decision last comes first among the sources: b, and later c.
+    scene.drop({ type: "want" }, { to: d, type: "decided", from: a }, { to: d, from: c });
+    scene.waitUntilSent({ from: d, to: b, type: "want" });
+    scene.kill(b.id);
+    scene.heal();
+    scene.waitUntil(() => d.log.length === 1, 1500);
+  });
+}

@@ -1,0 +1,105 @@
+/** Members that are excluded while they are ahead of their group, and then rejoin. */
+
+import assert from "node:assert/strict";
+import { ORDER_TRAITS } from "../../../../src/base/order_traits.ts";
+import { type Order, ORDERS } from "../../../../src/base/process.ts";
+import { Scene } from "./scene.ts";
+
+/** Of five members, d and e are excluded together, after e has delivered a message of d. */
+function excludeTwo(order: Order): Scene {
+  const scene = new Scene(5, order);
+  const [a, b, c, d, e] = scene.peers;
+  scene.separate(d, e);
+  scene.multicast(d);
+  assert.deepEqual([a.log, e.log], [[], ["3:1"]]);
+  scene.waitForView(a, b, c);
+  return scene;
+}
+
+for (const order of ["fifo", "causal"] as const) {
+  Deno.test(`${order}: a member that is excluded twice delivers nothing twice`, () => {
+    const scene = excludeTwo(order);
+    const [a, b, c, d, e] = scene.peers;
+    scene.separate(d);
+    scene.waitForView(a, b, c, e);
+    scene.drop({ from: e }, { to: e });
+    scene.waitForView(a, b, c);
+    scene.drop();
+    scene.waitForView(a, b, c, e);
+    scene.heal();
+    scene.waitUntil(() => a.log.length > 0);
+    scene.runFor(100);
+    assert.deepEqual(e.log, ["3:1"]);
+  });
+
+  Deno.test(`${order}: a joiner delivers nothing twice if its provider is ahead of the group`, () => {
+    const scene = excludeTwo(order);
+    const [a, b, c, d, e] = scene.peers;
+    scene.separate(d);
+    scene.waitForView(a, b, c, e);
+    for (const { group } of [a, b, c]) group.leave();
+    scene.waitForView(e);
+    const joiner = scene.add();
+    joiner.group.join([e.self]);
+    scene.waitForView(e, joiner);
+    assert.deepEqual(joiner.log, ["3:1"]);
+    scene.heal();
+    scene.waitForView(d, e, joiner);
+    scene.multicast(d);
+    assert.deepEqual(joiner.log, ["3:1", "3:2"]);
+  });
+}
+
+// The checker's side of this scene is in ../../checkers/views_test.ts.
+Deno.test("causal: a reply's sender may rejoin before the question's", () => {
+  const scene = excludeTwo("causal");
+  const [a, b, c, d, e] = scene.peers;
+  scene.separate(d);
+  scene.waitForView(a, b, c, e);
+  scene.multicast(e);
+  scene.heal();
+  scene.waitUntil(() => scene.isSettled);
+  assert.deepEqual([a.log, e.log], [["4:1", "3:1"], ["3:1", "4:1"]]);
+});
+
+Deno.test("a rejoining member's clock doesn't go back", () => {
+  const scene = new Scene(3, "lamport");
+  const [a, b, c] = scene.peers;
+  scene.separate(c);
+  for (let i = 0; i < 10; i++) scene.multicast(c);
+  scene.waitForView(a, b);
+  assert.deepEqual([a, c].map(({ group }) => group.inspect()!.time), [0, 10]);
+  scene.heal();
+  scene.waitUntil(() => c.self.incarnation === 1 && !c.group.isNonMember);
+  assert.equal(c.group.inspect()!.time, 10);
+});
+
+for (const order of ORDERS.filter((order) => ORDER_TRAITS[order].isReliable)) {
+  for (const when of ["before", "after"]) {
+    Deno.test(`${order}: a member that starts to leave ${when} its exclusion rejoins with its messages`, () => {
+      const scene = new Scene(3, order);
+      const [a, b, c] = scene.peers;
+      scene.separate(c);
+      scene.multicast(c);
+      if (when === "before") c.group.leave();
+      scene.waitForView(a, b);
+      scene.heal();
+      scene.waitUntil(() => c.group.isNonMember);
+      if (when === "after") c.group.leave();
+      scene.waitUntil(() => c.group.hasLeft);
+      assert.deepEqual([a.log, b.log], [["2:1"], ["2:1"]]);
+    });
+  }
+}
+
+Deno.test("a member list with a process's former incarnation triggers no join request", () => {
+  const scene = new Scene(3, "lamport");
+  const [a, b, c] = scene.peers;
+  const { group, number: view, members } = a.group.view!;
+  scene.drop({ from: c });
+  scene.waitUntil(() => c.group.isNonMember);
+  scene.runFor(1000);
+  const { deadline } = c.group;
+  c.group.receive({ group, view, from: b.self, body: { type: "inside", members } }, scene.now);
+  assert.equal(c.group.deadline, deadline, "or requests and replies would trigger each other");
+});
