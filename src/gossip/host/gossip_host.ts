@@ -15,6 +15,8 @@ import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import type { Contact } from "../protocol/contacts.ts";
 import { GossipNode, type GossipStatus } from "../protocol/gossip_node.ts";
 import {
+  DEFAULT_KEEP_BYTES,
+  DEFAULT_KEEP_RUMORS,
   DEFAULT_MEMBERSHIP,
   type GossipOptions,
   type GossipOutbox,
@@ -32,12 +34,6 @@ import { type GossipTraffic, GossipTransport } from "./gossip_transport.ts";
 
 export { MAX_MEMBERS, MAX_RUMOR_BYTES } from "../protocol/messages.ts";
 export type { DeliveredRumor, MemberRecord, Rumor } from "../protocol/messages.ts";
-
-/** The default limit on the total size of the rumors stored for other nodes. */
-export const DEFAULT_KEEP_BYTES = 64 * 1024 * 1024;
-
-/** The default limit on the number of rumors stored for other nodes. */
-export const DEFAULT_KEEP_RUMORS = 100_000;
 
 /** A leaving node stops waiting if no further rumor is confirmed within this time. */
 const LEAVE_TIMEOUT_MS: Millis = 10_000;

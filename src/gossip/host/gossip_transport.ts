@@ -27,15 +27,10 @@ import {
   decodeGossip,
   encodeGossip,
   MAX_GOSSIP_BYTES,
+  MAX_UDP_BYTES,
   readGossip,
 } from "../wire/gossip_messages.ts";
 import { GOSSIP_DEADLINE_MS, GossipConnections } from "./gossip_connections.ts";
-
-/**
- * Larger messages are sent by TCP. Datagrams of this size cross every internet path without
- * fragmentation.
- */
-export const MAX_UDP_BYTES = 1200;
 
 /** The maximum number of concurrent incoming connections. */
 const MAX_CONNECTIONS = 128;

@@ -64,6 +64,12 @@ export const DEFAULT_MEMBERSHIP: MembershipOptions = {
   suspicionMs: 5000,
 };
 
+/** The default limit on the total size of the rumors stored for other nodes. */
+export const DEFAULT_KEEP_BYTES = 64 * 1024 * 1024;
+
+/** The default limit on the number of rumors stored for other nodes. */
+export const DEFAULT_KEEP_RUMORS = 100_000;
+
 /**
  * Overrides of a node's capacities and time limits; undefined for the production values. With
  * smaller limits, a simulation reaches in seconds the states that otherwise take hours.

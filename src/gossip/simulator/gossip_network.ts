@@ -22,6 +22,7 @@ import { regionLinks } from "../../simulation/simulator/regions.ts";
 import { ReorderDetector, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
+import { MAX_UDP_BYTES } from "../wire/gossip_messages.ts";
 import type { GossipFaultCounts } from "./gossip_faults.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
@@ -41,9 +42,6 @@ const RANDOM_STREAMS = {
  * allow connections in the other direction.
  */
 export type BlockingMode = "drop" | "reject" | "reject-tcp";
-
-/** Messages above this size are sent over a connection. */
-const MAX_DATAGRAM_BYTES = 1200;
 
 /** A connection's throughput. */
 const CONNECTION_BYTES_PER_MS = 10_000;
@@ -138,7 +136,7 @@ export class GossipNetwork {
 
   /** Returns whether a message of this size is sent by UDP. */
   isDatagram(bytes: number): boolean {
-    return bytes <= MAX_DATAGRAM_BYTES;
+    return bytes <= MAX_UDP_BYTES;
   }
 
   /** Returns whether a firewall refuses connections from one node to another. */

@@ -12,7 +12,6 @@ import {
   HOUR_MS,
   type KnobsFor,
   MEMORY_SIZE,
-  MIB_BYTES,
   oneOf,
   optional,
   PERIOD,
@@ -26,6 +25,8 @@ import { PLAN_KNOBS } from "../../simulation/simulator/planned_events.ts";
 import { REGIONS_KNOB } from "../../simulation/simulator/regions.ts";
 import type { GossipNode } from "../protocol/gossip_node.ts";
 import {
+  DEFAULT_KEEP_BYTES,
+  DEFAULT_KEEP_RUMORS,
   DEFAULT_MEMBERSHIP,
   GOSSIP_MODES,
   type GossipOptions,
@@ -102,13 +103,13 @@ const NODE_KNOBS = {
   keepRumors: setting(
     "--keep-rumors",
     count(1, 1_000_000),
-    100_000,
+    DEFAULT_KEEP_RUMORS,
     "Largest number of rumors that a node keeps",
   ),
   keepBytes: setting(
     "--keep-bytes",
     MEMORY_SIZE,
-    64 * MIB_BYTES,
+    DEFAULT_KEEP_BYTES,
     "Maximum memory for the rumors that a node keeps",
   ),
   maxRanges: optional(

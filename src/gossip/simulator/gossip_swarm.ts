@@ -8,9 +8,14 @@ import { Random } from "../../base/random.ts";
 import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
 import { sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
 import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
-import { MIB_BYTES } from "../../simulation/simulator/knob.ts";
 import type { Regions } from "../../simulation/simulator/regions.ts";
-import { DEFAULT_MEMBERSHIP, GOSSIP_MODES, type NodeLimits } from "../protocol/gossip_options.ts";
+import {
+  DEFAULT_KEEP_BYTES,
+  DEFAULT_KEEP_RUMORS,
+  DEFAULT_MEMBERSHIP,
+  GOSSIP_MODES,
+  type NodeLimits,
+} from "../protocol/gossip_options.ts";
 import { mayDropRumors, recoveryBoundMs, spreadBoundMs } from "./gossip_bounds.ts";
 import { type GossipFaults, NO_GOSSIP_FAULTS } from "./gossip_faults.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
@@ -58,10 +63,10 @@ export function drawGossipRun(seed: number, minNodes = 2): GossipSimulationOptio
     indirectProbes: random.below(4),
     suspicionMs: 5 * probeIntervalMs,
     wantsReceipts: chance(0.5),
-    keepRumors: hasSmallRumorStore && chance(0.7) ? 1 + random.below(50) : 100_000,
+    keepRumors: hasSmallRumorStore && chance(0.7) ? 1 + random.below(50) : DEFAULT_KEEP_RUMORS,
     keepBytes: hasSmallRumorStore && chance(0.7)
       ? 2000 + random.below(chance(0.7) ? 10_000 : 200_000)
-      : 64 * MIB_BYTES,
+      : DEFAULT_KEEP_BYTES,
     ...drawLimits(),
     hasFounder: chance(0.3),
     lateNodes: chance(0.3) ? random.below(nodes) : 0,

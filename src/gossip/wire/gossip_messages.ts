@@ -59,6 +59,12 @@ export const GossipKind = {
 
 export const MAX_GOSSIP_BYTES = 4 * 1024 * 1024;
 
+/**
+ * Larger messages are sent by TCP. Datagrams of this size cross every internet path without
+ * fragmentation.
+ */
+export const MAX_UDP_BYTES = 1200;
+
 /** The maximum number of rumors or digest entries in a message. */
 export const MAX_GOSSIP_ENTRIES = 10_000;
 

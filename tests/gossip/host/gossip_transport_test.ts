@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers";
 import { formatAddress } from "../../../src/base/address.ts";
-import {
-  type GossipHandler,
-  GossipTransport,
-  MAX_UDP_BYTES,
-} from "../../../src/gossip/host/gossip_transport.ts";
+import { type GossipHandler, GossipTransport } from "../../../src/gossip/host/gossip_transport.ts";
 import type { GossipMessage } from "../../../src/gossip/protocol/messages.ts";
-import { encodeGossip, MAX_GOSSIP_BYTES } from "../../../src/gossip/wire/gossip_messages.ts";
+import {
+  encodeGossip,
+  MAX_GOSSIP_BYTES,
+  MAX_UDP_BYTES,
+} from "../../../src/gossip/wire/gossip_messages.ts";
 import type { LinkSpec } from "../../../src/net/emulation/link_spec.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { freePort } from "../../free_ports.ts";
