@@ -538,11 +538,7 @@ export class OrderSimulation extends Simulation {
   #runTick(p: ProcessId): void {
     const node = this.#nodes[p]!;
     if (node.hasExited || node.pauseCount > 0) return;
-    const { nowMs } = this.time;
-    const { process } = node;
-    const isDue = process.group.deadline <= nowMs;
-    if (isDue) process.advance(nowMs);
-    if (process.multicastDue(nowMs) || isDue) process.tick(nowMs);
+    node.process.endTurn(this.time.nowMs);
     this.#updateDone(node);
     this.#scheduleTickAtDeadline(p, this.time.now + 1);
   }

@@ -13,6 +13,7 @@ import {
   SEGMENT_OVERHEAD_BYTES,
 } from "../protocol/frame.ts";
 import { GroupProcess } from "../protocol/group_process.ts";
+import { finishTurn, MAX_MULTICASTS_PER_TURN } from "../protocol/turn.ts";
 import { maxHeaderBytes } from "../wire/datagram_writer.ts";
 import { createProbeReply, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import type { DatagramUsage } from "./flow_meter.ts";
@@ -23,9 +24,6 @@ import {
   type SharedDatagramBuffers,
   SimulatedChannel,
 } from "./simulated_channels.ts";
-
-/** A tick ends after this many multicasts, as in a real host. */
-const MAX_MULTICASTS_PER_TICK = 512;
 
 /** The delay before the next tick, if a process still has work after a tick. */
 const TICK_DELAY_MS: Millis = 0.05;
@@ -161,13 +159,13 @@ export class PathMember {
   #runTick(): void {
     const now = this.#context.time.nowMs;
     const group = this.#group;
-    const isDue = group.deadline <= now;
-    if (isDue) group.advance(now);
-    let multicastCount = 0;
-    for (; group.isWritable && multicastCount < MAX_MULTICASTS_PER_TICK; multicastCount++) {
-      group.multicast(this.#payload, now);
-    }
-    if (multicastCount > 0 || isDue) group.tick(now);
+    finishTurn(group, now, () => {
+      let count = 0;
+      for (; group.isWritable && count < MAX_MULTICASTS_PER_TURN; count++) {
+        group.multicast(this.#payload, now);
+      }
+      return count > 0;
+    });
     if (group.isWritable || group.deadline <= now) this.#scheduleTick(TICK_DELAY_MS);
     else this.#setTimer(group.deadline);
   }

@@ -11,8 +11,10 @@ import type { Random } from "../../base/random.ts";
 import { Journal } from "../../history/journal.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { type BallotEvent, type BallotMessage, isBallotMessage } from "../history/ballot_log.ts";
+import { JournalState, MAX_ENCODED_PROCESSES } from "../history/journal_state.ts";
 import { type Frame, FrameKind, type FrameOutbox } from "../protocol/frame.ts";
 import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
+import { finishTurn, MAX_MULTICASTS_PER_TURN } from "../protocol/turn.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import type { ViewOptions } from "../protocol/views/view_options.ts";
@@ -24,7 +26,6 @@ import {
 import { Workload, type WorkloadOptions } from "../protocol/workload.ts";
 import { maxHeaderBytes } from "../wire/datagram_writer.ts";
 import { isViewDatagram } from "../wire/view_messages.ts";
-import { restoreDeliveries, saveDeliveries } from "./application_state.ts";
 import type { FaultTarget } from "./fault_targets.ts";
 import {
   getSlot,
@@ -95,11 +96,10 @@ export class SimulatedProcess implements ViewSyncOutbox {
   #channels: readonly SimulatedChannel[] = [];
   readonly #group: ViewSyncGroup;
   readonly #workload: Workload;
+  readonly #journalState: JournalState;
   #isInProtocolCall = false;
   /** The virtual time of the latest call into the protocol. */
   #now: Millis = 0;
-  /** The number of deliveries restored by state transfer. It is recorded with the next view. */
-  #restoredCount = 0;
 
   readonly journal: Journal;
   readonly plannedSends: readonly PointFault[];
@@ -134,6 +134,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
     this.#options = options;
     this.#self = member.id;
     this.journal = new Journal(member.id);
+    this.#journalState = new JournalState(this.journal, MAX_ENCODED_PROCESSES);
     this.plannedSends = options.plannedSends;
     this.#highestSeqs = new Array(size).fill(0);
     const fragmentBytes = (size: number) =>
@@ -278,15 +279,17 @@ export class SimulatedProcess implements ViewSyncOutbox {
    * Multicasts the messages that are due, and the stop marker after the last one. Returns whether
    * it sent anything.
    */
-  multicastDue(now: Millis): boolean {
+  #multicastDue(now: Millis): boolean {
     const group = this.#group;
     if (group.state !== "running") return false;
     const { payloadBytes, earliestStopMs } = this.#options;
     const workload = this.#workload;
-    this.#enterProtocol(now);
     workload.start(now);
     const previousCount = group.multicastCount;
-    while (Math.min(workload.nextAt, this.#nextPlannedSendMs) <= now && group.isWritable) {
+    while (
+      Math.min(workload.nextAt, this.#nextPlannedSendMs) <= now && group.isWritable &&
+      group.multicastCount < previousCount + MAX_MULTICASTS_PER_TURN
+    ) {
       const seq = group.multicastCount + 1;
       if (workload.nextAt <= now) workload.recordMulticast(now);
       else this.plannedSeqs.set(this.plannedSends[this.plannedSeqs.size]!, seq);
@@ -295,20 +298,13 @@ export class SimulatedProcess implements ViewSyncOutbox {
     const isDone = workload.remainingCount === 0 && this.#nextPlannedSendMs === Infinity &&
       now >= earliestStopMs;
     if (isDone) group.stop(now);
-    this.#isInProtocolCall = false;
     return group.multicastCount > previousCount || isDone;
   }
 
-  /** Delivers the messages that are ready. */
-  advance(now: Millis): void {
+  /** Runs the work that is due. */
+  endTurn(now: Millis): void {
     this.#enterProtocol(now);
-    this.#group.advance(now);
-    this.#isInProtocolCall = false;
-  }
-
-  tick(now: Millis): void {
-    this.#enterProtocol(now);
-    this.#group.tick(now);
+    finishTurn(this.#group, now, () => this.#multicastDue(now));
     this.#isInProtocolCall = false;
   }
 
@@ -373,11 +369,11 @@ export class SimulatedProcess implements ViewSyncOutbox {
   }
 
   saveState(): Uint8Array {
-    return saveDeliveries(this.journal);
+    return this.#journalState.save();
   }
 
   restoreState(state: Uint8Array): void {
-    this.#restoredCount = restoreDeliveries(this.journal, state);
+    this.#journalState.restore(state);
   }
 
   onEvent(event: ViewSyncEvent): void {
@@ -390,16 +386,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
       });
     }
     if (event.type !== "view" || this.#options.failureTimeoutMs === Infinity) return;
-    this.journal.recordView({
-      after: this.journal.length,
-      restored: this.#restoredCount,
-      number: event.number,
-      members: event.members.map(({ id }) => id),
-      left: event.departures.map(({ member, why }) => ({ process: member.id, why })),
-      since: event.blockedSince,
-      at: this.#now,
-    });
-    this.#restoredCount = 0;
+    this.#journalState.recordView(event, event.blockedSince, this.#now);
   }
 }
 

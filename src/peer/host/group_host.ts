@@ -3,9 +3,10 @@
 import { isLoopback } from "../../base/address.ts";
 import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../base/process.ts";
-import { sum } from "../../base/sum.ts";
 import { DeliveryDigest } from "../../history/delivery_digest.ts";
-import { DELIVER, Journal, type Recorder } from "../../history/journal.ts";
+import { Journal, type Recorder } from "../../history/journal.ts";
+import { JournalState } from "../../multicast/history/journal_state.ts";
+import { finishTurn, MAX_MULTICASTS_PER_TURN } from "../../multicast/protocol/turn.ts";
 import { GroupNetwork } from "../../multicast/wire/group_network.ts";
 import type { LivenessMonitor } from "../../multicast/host/liveness.ts";
 import { LOCAL_LIMITS } from "../../multicast/protocol/limits.ts";
@@ -33,12 +34,6 @@ import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import { WallClock } from "../../os/wall_clock.ts";
 import { MemberLinks } from "./member_links.ts";
 import { Payloads } from "./payload.ts";
-
-/** Flags the first byte of a two-byte process number. Numbers below this value take one byte. */
-const TWO_BYTE_FLAG = 0x80;
-
-/** The maximum number of multicasts in one turn of the event loop. */
-const MAX_MULTICASTS_PER_TURN = 512;
 
 /**
  * The interval for measuring round trips, if the workload needs them and messages aren't
@@ -116,6 +111,8 @@ export class GroupHost {
   readonly #hasViewChanges: boolean;
   readonly #completed = Promise.withResolvers<void>();
   readonly #recorder: Recorder;
+  /** Null if no log is kept. */
+  readonly #journalState: JournalState | null;
   readonly #initialCounts: { readonly datagrams: number; readonly bytes: number };
   readonly #clock = new WallClock();
   readonly #startedAt: Millis = performance.now();
@@ -133,8 +130,6 @@ export class GroupHost {
   #isClosed = false;
   /** How many of its own messages this process has delivered. */
   #ownDeliveredCount = 0;
-  /** The number of deliveries received by state transfer. It is recorded with the next view. */
-  #restoredCount = 0;
 
   /** This process's events; null if no log is kept. */
   readonly journal: Journal | null;
@@ -200,6 +195,7 @@ export class GroupHost {
     }
     // Reserve two events per message, because this process receives and delivers each one.
     this.journal = log ? Journal.withCapacity(self, 2 * size * options.messages) : null;
+    this.#journalState = this.journal && new JournalState(this.journal);
     this.digest = log ? null : new DeliveryDigest(self, size);
     this.#recorder = (this.journal ?? this.digest)!;
     const { fragmentBytes } = this.#network;
@@ -369,10 +365,7 @@ export class GroupHost {
   endTurn(): void {
     if (this.#isClosed) return;
     this.#setClock(performance.now());
-    // Deliver first and multicast afterwards, so that acknowledgements are piggybacked.
-    const isDue = this.#group.deadline <= this.#now;
-    if (isDue) this.#group.advance(this.#now);
-    if (this.#multicastDueMessages() || isDue) this.#group.tick(this.#now);
+    finishTurn(this.#group, this.#now, () => this.#multicastDueMessages());
     if (!this.#isComplete && this.#group.areAllFinished) {
       this.#isComplete = true;
       this.#completed.resolve();
@@ -432,7 +425,7 @@ export class GroupHost {
       },
       onReceive: (sender, seq, time) => this.#recorder.receive(sender, seq, time, this.#wallNow),
       deliver: (sender, seq, time, payload) => this.#deliver(sender, seq, time, payload),
-      saveState: () => encodeDeliveries(this.journal!),
+      saveState: () => this.#journalState!.save(),
       restoreState: (state) => this.#restoreState(state),
       onEvent: (event) => this.#handleEvent(event),
     };
@@ -452,9 +445,7 @@ export class GroupHost {
 
   /** Applies a state transfer: the deliveries that this process missed. */
   #restoreState(state: Uint8Array): void {
-    const restoredCounts = restoreDeliveries(this.journal!, state);
-    this.#restoredCount = sum(restoredCounts);
-    const ownRestoredCount = restoredCounts[this.#options.self]!;
+    const ownRestoredCount = this.#journalState!.restore(state)[this.#options.self]!;
     this.#ownDeliveredCount += ownRestoredCount;
     for (let i = ownRestoredCount; i > 0; i--) this.#workload.recordDelivery(this.#now, 0);
   }
@@ -466,16 +457,8 @@ export class GroupHost {
     if (event.type !== "view") return;
     this.#options.liveness?.watch(this.#options.run, this.#group.self, event.members);
     if (this.#isComplete) return; // The log is being sent to the comparison server.
-    this.journal!.recordView({
-      after: this.journal!.length,
-      restored: this.#restoredCount,
-      number: event.number,
-      members: event.members.map(({ id }) => id),
-      left: event.departures.map(({ member, why }) => ({ process: member.id, why })),
-      since: this.#wallNow - (this.#now - Math.max(event.blockedSince, this.#startedAt)),
-      at: this.#wallNow,
-    });
-    this.#restoredCount = 0;
+    const blockedMs = this.#now - Math.max(event.blockedSince, this.#startedAt);
+    this.#journalState!.recordView(event, this.#wallNow - blockedMs, this.#wallNow);
   }
 
   // --- the workload
@@ -520,39 +503,4 @@ export class GroupHost {
       this.#timer.set(nextTurnAt, this.#now);
     }
   }
-}
-
-/**
- * Encodes a journal's deliveries, which are the state that joiners receive. Each sender's messages
- * are delivered in order, so the list of senders is enough.
- */
-function encodeDeliveries(journal: Journal): Uint8Array {
-  const { kind, sender } = journal.columns();
-  const state = new Uint8Array(2 * kind.length);
-  let offset = 0;
-  for (let i = 0; i < kind.length; i++) {
-    if (kind[i] !== DELIVER) continue;
-    const process = sender[i]!;
-    if (process >= TWO_BYTE_FLAG) state[offset++] = TWO_BYTE_FLAG | (process >>> 7);
-    state[offset++] = process & 0x7f;
-  }
-  return state.slice(0, offset);
-}
-
-/** Appends the deliveries that the journal is missing, and returns their count per sender. */
-function restoreDeliveries(journal: Journal, state: Uint8Array): readonly number[] {
-  const { kind, sender } = journal.columns();
-  const existingCounts = new Array<number>(MAX_GROUP_SIZE).fill(0);
-  for (let i = 0; i < kind.length; i++) if (kind[i] === DELIVER) existingCounts[sender[i]!]!++;
-  const counts = new Array<number>(MAX_GROUP_SIZE).fill(0);
-  for (let offset = 0; offset < state.length; offset++) {
-    const firstByte = state[offset]!;
-    const process: ProcessId = firstByte < TWO_BYTE_FLAG
-      ? firstByte
-      : (firstByte & 0x7f) << 7 | (state[++offset] ?? 0);
-    if (process >= MAX_GROUP_SIZE) break; // A valid state never has such a number.
-    const seq = ++counts[process]!;
-    if (seq > existingCounts[process]!) journal.deliver(process, seq, NaN, NaN);
-  }
-  return counts.map((count, process) => Math.max(0, count - existingCounts[process]!));
 }
