@@ -674,6 +674,7 @@ import "./token_ring/host/ring_vote_file_test.ts";
 import "./token_ring/host/sleep_detector_test.ts";
 import "./token_ring/host/token_ring_host_test.ts";
 import "./token_ring/protocol/acceptor_test.ts";
+import "./token_ring/protocol/client_lease_test.ts";
 import "./token_ring/protocol/election_test.ts";
 import "./token_ring/protocol/first_token_delay_test.ts";
 import "./token_ring/protocol/lease_test.ts";

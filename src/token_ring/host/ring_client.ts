@@ -5,6 +5,7 @@ import type { Millis } from "../../base/process.ts";
 import { explainWrongServer } from "../../net/identify_server.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { clientHeartbeatIntervalMs } from "../protocol/client_lease.ts";
 import {
   decodeRingReply,
   type RequestTarget,
@@ -255,7 +256,7 @@ class RemoteLock implements LockHandle {
     });
     this.#heartbeatTimer = setInterval(
       () => this.#send({ type: "alive", sentAt: performance.now() }),
-      leaseMs / 3,
+      clientHeartbeatIntervalMs(leaseMs),
     );
     this.#readLoop = this.#readReplies();
   }

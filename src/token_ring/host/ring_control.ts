@@ -1,12 +1,6 @@
 /**
  * The TCP port of a token ring node. Processes on the same machine connect to request the lock or
  * the status, and the predecessor in the ring sends tokens here.
- *
- * A client sends heartbeats that contain a reading of its clock. All times sent to the client are
- * on that clock, so message delays don't matter. A client that falls silent, because it was
- * stopped, keeps the lock only until the last lease expiry that was sent to it. The same holds if
- * the connection breaks: the client may have been killed, and its command may run until that
- * expiry.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -14,6 +8,7 @@ import type { Authenticator } from "../../net/authenticator.ts";
 import { isIP } from "../../net/resolve.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
+import { ClientLease } from "../protocol/client_lease.ts";
 import {
   decodeRingRequest,
   type RequestTarget,
@@ -248,15 +243,10 @@ function isLocal({ remote, local }: TcpConnection): boolean {
 /** A client that is waiting for the lock or holding it. */
 export class RingControlSession implements LockListener {
   readonly #connection: TcpConnection;
-  readonly #leaseMs: Millis;
+  readonly #lease: ClientLease;
   readonly #takesWarnings: boolean;
   /** Null once the request has ended. */
   #handle: LockHandle | null = null;
-  /** The client's clock is at least this far ahead of ours. */
-  #clockOffsetMs: Millis;
-  #lastMessageAt: Millis;
-  /** The last lease expiry sent to the client, on our clock. */
-  #grantedUntil: Millis = -Infinity;
   #releaseTimer: ReturnType<typeof setTimeout> | undefined;
   readonly #finished = Promise.withResolvers<void>();
 
@@ -267,10 +257,8 @@ export class RingControlSession implements LockListener {
     takesWarnings = false,
   ) {
     this.#connection = connection;
-    this.#leaseMs = leaseMs;
+    this.#lease = new ClientLease(leaseMs, sentAt, performance.now());
     this.#takesWarnings = takesWarnings;
-    this.#lastMessageAt = performance.now();
-    this.#clockOffsetMs = sentAt - this.#lastMessageAt;
   }
 
   /** Requests the lock. */
@@ -279,9 +267,8 @@ export class RingControlSession implements LockListener {
   }
 
   async handle(update: RingLockUpdate): Promise<void> {
-    this.#lastMessageAt = performance.now();
     if (update.type === "alive") {
-      this.#clockOffsetMs = Math.max(this.#clockOffsetMs, update.sentAt - this.#lastMessageAt);
+      this.#lease.receiveHeartbeat(update.sentAt, performance.now());
       return;
     }
     await this.#release();
@@ -310,19 +297,15 @@ export class RingControlSession implements LockListener {
   // --- LockListener
 
   granted(fence: number, until: Millis): void {
-    this.#grantedUntil = until;
-    this.#send({ type: "granted", fence, until: until + this.#clockOffsetMs });
+    this.#send({ type: "granted", fence, until: this.#lease.grant(until) });
   }
 
   extended(until: Millis): void {
-    if (this.#releaseTimer !== undefined) return; // The release is already scheduled.
-    if (performance.now() - this.#lastMessageAt > this.#leaseMs) {
+    const extension = this.#lease.extend(until, performance.now());
+    if (extension === "silent") {
       this.#send({ type: "lost", reason: "silent for longer than a lease" });
       this.#releaseAtExpiry();
-      return;
-    }
-    this.#grantedUntil = until;
-    this.#send({ type: "extended", until: until + this.#clockOffsetMs });
+    } else if (extension !== "ended") this.#send({ type: "extended", until: extension });
   }
 
   lost(reason: string): void {
@@ -360,7 +343,7 @@ export class RingControlSession implements LockListener {
 
   #releaseAtExpiry(): void {
     if (this.#handle === null) return this.#finish();
-    const remainingMs = this.#grantedUntil - performance.now();
+    const remainingMs = this.#lease.end() - performance.now();
     if (remainingMs <= 0) void this.#release();
     else this.#releaseTimer ??= setTimeout(() => void this.#release(), remainingMs);
   }

@@ -14,6 +14,7 @@ import { computeGuardDeadline, type GuardDeadline } from "../protocol/guard_dead
 import type { LockRequestId } from "../protocol/outbox.ts";
 import { PLANNED_HOLD_LEASES } from "./ring_simulation_options.ts";
 import type { RingWorld } from "./ring_world.ts";
+import type { RequestListener, SimulatedLockClient } from "./simulated_lock_client.ts";
 
 /**
  * How long the lock may stay in use after its node's process has crashed, unless the lease expires
@@ -24,12 +25,20 @@ const MAX_ORPHANED_HOLD_MS: Millis = 1000;
 /** One request in this many is a typed `lock`, which runs no command. */
 const TYPED_EVERY_NTH = 7;
 
+/** One command in this many is run by a client in another process than the node. */
+const CLIENT_EVERY_NTH = 3;
+
+/** In a run with crashes, this share of the clients is killed. Likewise, pauses stop them. */
+const CLIENT_FAULT_RATE = 0.1;
+
 /** One period of holding the lock. */
 interface LockHold {
   readonly request: LockRequestId;
   /** When the lease expires, on the machine's clock. */
   leaseUntil: Millis;
   isCommandStarted: boolean;
+  /** Whether the client was killed or stopped, so that only the guard ends the command. */
+  isAbandoned: boolean;
 }
 
 /** The node at which a user requests the lock. */
@@ -37,11 +46,12 @@ interface LockNode {
   readonly self: ProcessId;
   readonly clock: MachineClock;
   readonly isUp: boolean;
+  connect(request: LockRequestId, user: RequestListener): SimulatedLockClient;
   lock(request: LockRequestId, isGuarded: boolean): void;
   unlock(request: LockRequestId): void;
 }
 
-export class SimulatedLockUser {
+export class SimulatedLockUser implements RequestListener {
   readonly #world: RingWorld;
   readonly #random: Random;
   readonly #node: LockNode;
@@ -49,6 +59,8 @@ export class SimulatedLockUser {
   #hasRequested = false;
   #pendingRequest: LockRequestId | null = null;
   #hold: LockHold | null = null;
+  /** The client that made the latest request; null if the node's own process did. */
+  #client: SimulatedLockClient | null = null;
   /** Whether the user cancels its request when the token arrives, rather than after a timeout. */
   #cancelsOnToken = false;
   /** Identifies the latest scheduled action; scheduling a new one cancels the previous one. */
@@ -122,6 +134,7 @@ export class SimulatedLockUser {
 
   /** Takes the lock, unless the grant arrives after its lease has expired. */
   onGranted(request: LockRequestId, fence: number, leaseUntil: Millis): void {
+    if (!this.ownsRequest(request)) return; // It was withdrawn meanwhile.
     const { counts } = this.#world;
     if (this.#node.clock.now >= leaseUntil) {
       counts.late++;
@@ -133,11 +146,13 @@ export class SimulatedLockUser {
     this.#onPlannedGrant?.();
     this.#pendingRequest = null;
     this.#world.record({ event: "granted", node: this.#node.self, request, fence });
-    const hold = { request, leaseUntil, isCommandStarted: false };
+    const hold = { request, leaseUntil, isCommandStarted: false, isAbandoned: false };
     this.#hold = hold;
     this.#startCommand(hold);
     this.#enforceLease(hold);
     this.#scheduleAction(this.#drawHoldMs(), () => {
+      hold.isAbandoned = this.#hold === hold && this.#injectClientFault();
+      if (hold.isAbandoned) return;
       this.#endHold();
       this.#release(request);
     });
@@ -192,7 +207,20 @@ export class SimulatedLockUser {
         this.#release(request);
       });
     }
-    this.#node.lock(request, this.#runsCommand(request));
+    const runsCommand = this.#runsCommand(request);
+    const hasClient = runsCommand && !this.#isPlanned && request % CLIENT_EVERY_NTH === 0;
+    this.#client = hasClient ? this.#node.connect(request, this) : null;
+    this.#node.lock(request, runsCommand);
+  }
+
+  /** Sometimes kills or stops the client before it releases the lock. Returns whether it did. */
+  #injectClientFault(): boolean {
+    const { options: { faults }, isHealed } = this.#world;
+    if (this.#client === null || isHealed) return false;
+    if (faults.crashes > 0 && this.#random.chance(CLIENT_FAULT_RATE)) this.#client.kill();
+    else if (faults.pauses > 0 && this.#random.chance(CLIENT_FAULT_RATE)) this.#client.stop();
+    else return false;
+    return true;
   }
 
   #runsCommand(request: LockRequestId): boolean {
@@ -211,7 +239,7 @@ export class SimulatedLockUser {
     const { leaseUntil } = hold;
     const termAt = this.#node.clock.toVirtualTime(this.#guardDeadline(hold).termAt);
     this.#world.time.at(Math.max(termAt, this.#world.time.nowMs), () => {
-      if (this.#hold !== hold) return;
+      if (this.#hold !== hold || hold.isAbandoned) return;
       if (hold.leaseUntil > leaseUntil) this.#scheduleSigterm(hold, startedAt);
       else this.#world.onJobKilled(this.#node.self, startedAt);
     });
@@ -230,6 +258,7 @@ export class SimulatedLockUser {
       if (this.#lastLeaseMicros(hold) > endsAtMicros) return this.#enforceLease(hold);
       counts.leasesLost++;
       this.#endHold();
+      if (hold.isAbandoned) this.start();
     });
   }
 

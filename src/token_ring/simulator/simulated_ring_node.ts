@@ -25,6 +25,11 @@ import { RingCodecs } from "../wire/ring_codecs.ts";
 import { readListId } from "../wire/ring_datagrams.ts";
 import type { RingFactory, SimulatedRing } from "./ring_simulation_options.ts";
 import type { RingPacket, RingWorld } from "./ring_world.ts";
+import {
+  type ClientConnection,
+  type RequestListener,
+  SimulatedLockClient,
+} from "./simulated_lock_client.ts";
 import type { SimulatedLockUser } from "./simulated_lock_user.ts";
 
 /** The number of machines files that list all machines. */
@@ -72,6 +77,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** The files that the process knows to belong to another ring. */
   #otherRingFiles = new Set<number>();
   readonly users: SimulatedLockUser[] = [];
+  readonly #clients = new Map<LockRequestId, SimulatedLockClient>();
   #incarnation = 0;
   #exitCount = 0;
   /** The sender of the latest datagram. */
@@ -377,11 +383,26 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     this.handleInput((ring, now) => ring.start(now));
   }
 
+  /** Starts a client process, through which `user` gets the outputs for its request. */
+  connect(request: LockRequestId, user: RequestListener): SimulatedLockClient {
+    const connection: ClientConnection = {
+      time: this.world.time,
+      clock: this.clock,
+      send: (handle) => this.handleInput((_, now) => handle(now)),
+      unlock: () => this.unlock(request),
+    };
+    const client = new SimulatedLockClient(connection, user, this.world.options.leaseMs);
+    this.#clients.set(request, client);
+    return client;
+  }
+
   lock(request: LockRequestId, isGuarded: boolean): void {
     this.handleInput((ring, now) => ring.lock(request, now, isGuarded));
   }
 
   unlock(request: LockRequestId): void {
+    this.#clients.get(request)?.stop();
+    this.#clients.delete(request);
     this.handleInput((ring, now) => ring.unlock(request, now));
   }
 
@@ -403,7 +424,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     };
     const { self, world } = this;
     const findUser = (request: LockRequestId) =>
-      this.users.find((user) => user.ownsRequest(request));
+      this.#clients.get(request) ?? this.users.find((user) => user.ownsRequest(request));
     return {
       send: (to, message) =>
         step(() => {
@@ -509,6 +530,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   protected override removeProcess(cause: "crash" | "leave"): void {
     super.removeProcess(cause);
     this.#exitCount++;
+    for (const client of this.#clients.values()) client.stop();
+    this.#clients.clear();
     this.#unreportedSleepMs = 0;
     this.#activePauseCount = 0;
     this.#pendingFault = null;
