@@ -14,6 +14,7 @@ import { withNewFolder } from "../../os/new_paths.ts";
 import { pause } from "../../os/pause.ts";
 import { fallbackUnlessTransient } from "../../os/transient_error.ts";
 import { MAX_PREVIOUS_LISTS, type Vote } from "../protocol/messages.ts";
+import { remainingQuarantineMs, supportExpirySeconds } from "../protocol/quarantine.ts";
 import { lineName } from "./ring_machines.ts";
 import {
   type InheritedState,
@@ -253,10 +254,7 @@ export class RingVoteFile {
    * @throws {VoteFileError} if the file can't be written.
    */
   recordExit(supportMs: Millis): void {
-    // The uptime has a resolution of one second, and may be about to increase.
-    const supportsUntilSeconds = supportMs > 0
-      ? this.#uptime() + 1 + Math.ceil(supportMs / 1000)
-      : 0;
+    const supportsUntilSeconds = supportExpirySeconds(supportMs, this.#uptime());
     this.#contents = { ...this.#contents, supportsUntilSeconds };
     this.#write();
   }
@@ -349,22 +347,6 @@ function fileOwner(path: string): number | null {
   } catch {
     return null;
   }
-}
-
-/**
- * Returns the longest time for which the previous process's support may still hold.
- *
- * A reboot resets the uptime. If the uptime exceeds the stored value, the support has expired
- * whether or not there was a reboot: after a reboot, the machine has been up for longer than any
- * support lasts.
- */
-function remainingQuarantineMs(
-  storedContents: VoteFileContents,
-  leaseMs: Millis,
-  uptimeSeconds: number,
-): Millis {
-  const until = storedContents.supportsUntilSeconds;
-  return until !== null && uptimeSeconds >= until ? 0 : Math.max(storedContents.leaseMs, leaseMs);
 }
 
 async function readVoteFile(path: string): Promise<VoteFileContents | null> {

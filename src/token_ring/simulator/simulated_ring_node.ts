@@ -19,6 +19,11 @@ import {
   type Vote,
 } from "../protocol/messages.ts";
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
+import {
+  remainingQuarantineMs,
+  type StoredSupport,
+  supportExpirySeconds,
+} from "../protocol/quarantine.ts";
 import type { TokenRingDetails } from "../protocol/ring_options.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import { RingCodecs } from "../wire/ring_codecs.ts";
@@ -53,11 +58,7 @@ interface Disk {
   /** The index of the machines file whose node numbers the state uses. */
   file: number;
   lists: ListState;
-  /**
-   * When this node's promises expire, on the machine's clock; Infinity while a process runs, and
-   * after a crash.
-   */
-  supportsUntil: Millis;
+  supportsUntilSeconds: StoredSupport["supportsUntilSeconds"];
 }
 
 export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld> {
@@ -67,7 +68,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     vote: { epoch: 0, candidate: 0 },
     file: 0,
     lists: { previous: [], floor: 0, isUsed: false },
-    supportsUntil: -Infinity,
+    supportsUntilSeconds: 0,
   };
   /**
    * The index of the machines file that the next process will use. Its lines may be reordered at
@@ -163,9 +164,10 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     if (!files[this.nextFile]!.includes(this.self)) return spans.start("late", this.self);
     const { leaseMs, idleHoldMs } = options;
     const makeRing: RingFactory = options.makeRing ?? ((...args) => new TokenRing(...args));
-    const isQuarantined = this.clock.now < this.#disk.supportsUntil;
+    const isQuarantined =
+      remainingQuarantineMs({ ...this.#disk, leaseMs }, leaseMs, this.#uptimeSeconds) > 0;
     if (isQuarantined) counts.quarantined++;
-    this.#disk.supportsUntil = Infinity;
+    this.#disk.supportsUntilSeconds = null;
     const incarnation = 1 + this.random.below(0xffff_fffe);
     this.#incarnation = incarnation;
     this.#loadMachinesFile();
@@ -260,6 +262,11 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       // An exit has already ended the pause.
       if (this.#exitCount === exitCount) super.resume();
     });
+  }
+
+  /** The whole seconds since boot, including sleep. */
+  get #uptimeSeconds(): number {
+    return Math.floor((this.clock.now + this.#totalSleptMs) / 1000);
   }
 
   get isAsleep(): boolean {
@@ -522,7 +529,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
    * process.
    */
   #onLeft(): void {
-    this.#disk.supportsUntil = this.process!.node.status.supportsUntil;
+    const supportMs = this.process!.node.status.supportsUntil - this.clock.now;
+    this.#disk.supportsUntilSeconds = supportExpirySeconds(supportMs, this.#uptimeSeconds);
     this.removeProcess("leave");
     this.world.onExit(this.self);
   }
