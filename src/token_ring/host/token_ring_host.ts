@@ -14,11 +14,11 @@ import type { RingMessage, RingView, Token, Vote } from "../protocol/messages.ts
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
+import { ListExchange } from "../wire/list_exchange.ts";
 import type { RingNodeStatus, StartQuorum } from "../wire/ring_control_messages.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import { DelayedAcks } from "./delayed_acks.ts";
 import { ListChangeHost } from "./list_change_host.ts";
-import { ListExchange } from "./list_exchange.ts";
 import { LockRequests } from "./lock_requests.ts";
 import { formatNames, MachineListTranslator } from "./machine_list_translator.ts";
 import { type BlockReason, RingDiagnosis } from "./ring_diagnosis.ts";
@@ -227,6 +227,11 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       group: listId,
       isEncrypted: (options.authenticator?.cipher ?? null) !== null,
       destinations: this.#destinations,
+      now: () => performance.now(),
+      computeListId: (config, onId) => {
+        void identifyRing(config.machines, config.leaseMs).then(({ group }) => onId(group));
+      },
+      describeDifferences: (config) => describeDifferences(config, { machines, leaseMs }),
       send: (bytes, { host: hostname, port }) => {
         if (!this.#isClosed) socket.send(bytes, { transport: "udp", hostname, port });
       },

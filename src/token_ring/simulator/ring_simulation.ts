@@ -70,8 +70,6 @@ const RANDOM_STREAMS = {
   firewalls: 10,
 } as const;
 
-const LIST_FETCH_MAX_MS: Millis = 300;
-
 /** The longest delay of a late duplicate, in leases. */
 const LATE_DUPLICATE_LEASES = 2;
 
@@ -229,7 +227,8 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     this.#network.onProcessStart(node);
   }
 
-  transmit(from: ProcessId, to: ProcessId, packet: RingPacket, message: RingMessage): void {
+  /** Sends a datagram. `message` is null for a part of a machine list. */
+  transmit(from: ProcessId, to: ProcessId, packet: RingPacket, message: RingMessage | null): void {
     const sendIndex = this.#reorderDetector.nextNumber();
     let arrivesAtMs: Millis | null = null;
     this.#network.transmit(from, to, Math.round(this.time.nowMs * 1000), (at) => {
@@ -241,12 +240,13 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       this.time.at(at / 1000, () => {
         this.#inFlightCount--;
         if (this.#reorderDetector.recordArrival(sendIndex, from, to)) this.counts.reordered++;
-        this.#nodes[to]!.receive(packet, this.#nodes[from]!);
+        this.#nodes[to]!.receive(packet, from);
         this.#maybeDuplicateLate(from, to, packet);
       });
     });
     const isLost = arrivesAtMs === null && !this.#network.isCut(from, to);
     if (isLost) this.#losses.push({ from, to, at: this.time.nowMs });
+    if (message === null) return;
     this.#onSend?.({ from, to, message, sentAtMs: this.time.nowMs, arrivesAtMs });
   }
 
@@ -269,13 +269,8 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     ) return;
     this.counts.echoed++;
     this.time.after(this.#duplicateRandom.between(0, LATE_DUPLICATE_LEASES * leaseMs), () => {
-      this.#nodes[to]!.receive(packet, this.#nodes[from]!);
+      this.#nodes[to]!.receive(packet, from);
     });
-  }
-
-  /** The longest time that a node needs to fetch another node's machine list. */
-  get maxListFetchMs(): Millis {
-    return this.isHealed ? 0 : LIST_FETCH_MAX_MS;
   }
 
   // --- the run

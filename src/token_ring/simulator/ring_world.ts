@@ -8,15 +8,13 @@ import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { Untimed } from "../../simulation/simulator/world_simulation.ts";
 import type { RingEvent } from "../history/ring_history.ts";
 import type { RingMessage } from "../protocol/messages.ts";
+import type { RingDatagramCodec } from "../wire/ring_datagrams.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import type { RingFaultCounts } from "./ring_faults.ts";
 import type { RingSimulationOptions } from "./ring_simulation_options.ts";
 
-/**
- * A datagram in flight: either its bytes, or its decoded content and the index of the machines file
- * whose node numbers it uses.
- */
-export type RingPacket = Uint8Array | (RingDatagram & { readonly file: number });
+/** A datagram in flight: either its bytes, or its content and the codec that would encode it. */
+export type RingPacket = Uint8Array | (RingDatagram & { readonly codec: RingDatagramCodec });
 
 /**
  * The moments at which a targeted fault can hit a node. `vote`: it has stored or sent a vote for
@@ -36,12 +34,11 @@ export interface RingWorld {
   readonly files: (readonly ProcessId[])[];
   readonly isHealed: boolean;
   readonly isQuiet: boolean;
-  readonly maxListFetchMs: Millis;
   onProcessStart(node: ProcessId): void;
   reportDefect(description: string): void;
   nextRequestId(): number;
   record(observation: Untimed<RingEvent>): void;
-  transmit(from: ProcessId, to: ProcessId, packet: RingPacket, message: RingMessage): void;
+  transmit(from: ProcessId, to: ProcessId, packet: RingPacket, message: RingMessage | null): void;
   isRejected(from: ProcessId, to: ProcessId): boolean;
   start(self: ProcessId): void;
   onTrigger(trigger: Trigger, self: ProcessId, partner: ProcessId | null): void;

@@ -26,10 +26,10 @@ import {
 } from "../protocol/quarantine.ts";
 import type { TokenRingDetails } from "../protocol/ring_options.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
-import { RingCodecs } from "../wire/ring_codecs.ts";
-import { readListId } from "../wire/ring_datagrams.ts";
+import type { ListExchange } from "../wire/list_exchange.ts";
 import type { RingFactory, SimulatedRing } from "./ring_simulation_options.ts";
 import type { RingPacket, RingWorld } from "./ring_world.ts";
+import { createListExchange, RING_PORT } from "./simulated_list_exchange.ts";
 import {
   type ClientConnection,
   type RequestListener,
@@ -63,7 +63,8 @@ interface Disk {
 
 export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld> {
   readonly #preferredSuccessor: ProcessId | null;
-  #codecs: RingCodecs;
+  /** The latest process's list exchange; null before the first process. */
+  #listExchange: ListExchange | null = null;
   readonly #disk: Disk = {
     vote: { epoch: 0, candidate: 0 },
     file: 0,
@@ -75,8 +76,6 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
    * start-up.
    */
   nextFile = 0;
-  /** The files that the process knows to belong to another ring. */
-  #otherRingFiles = new Set<number>();
   readonly users: SimulatedLockUser[] = [];
   readonly #clients = new Map<LockRequestId, SimulatedLockClient>();
   #incarnation = 0;
@@ -112,7 +111,6 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     const drift = (hasMaxDrift ? Math.sign(random.float() - 0.5) : random.between(-1, 1)) / 2;
     super(world, random, self, 1 + drift * faults.driftRate);
     this.#preferredSuccessor = preferredSuccessor;
-    this.#codecs = this.#createCodecs(0, self);
   }
 
   /** The process's view of the ring; null if no process is running. */
@@ -193,6 +191,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       this.random.fork(incarnation),
       this.clock.now,
     );
+    this.#listExchange = this.#createListExchange(node, incarnation);
     this.registerProcess({ node, tickAt: Infinity, isLeaving: false });
     for (const user of this.users) user.start();
     this.setTimer();
@@ -216,14 +215,24 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       this.#disk.lists = computeStateAfterListChange({ ...lists, vote }, this.machines, isNewList);
     }
     this.#disk.file = fileIndex;
-    this.#otherRingFiles = new Set();
-    this.#codecs = this.#createCodecs(fileIndex, self);
   }
 
-  #createCodecs(file: number, self: ProcessId): RingCodecs {
-    const { options: { faults }, files } = this.world;
-    const size = files[file]!.length;
-    return new RingCodecs({ group: file, self, size, isEncrypted: faults.attackerRate > 0 });
+  #createListExchange(ring: SimulatedRing, incarnation: number): ListExchange {
+    const { self, world, clock } = this;
+    return createListExchange(world, {
+      self,
+      file: this.#disk.file,
+      now: () => clock.now,
+      defer: (work) =>
+        world.time.after(0, () => {
+          if (incarnation === this.#incarnation) this.handleInput(work);
+        }),
+      send: (bytes, to) =>
+        this.#performOutput(incarnation, () => world.transmit(self, to, bytes, null)),
+      receive: (bytes, from) => this.#dispatch(ring, bytes, from),
+      ageMs: () => ring.ageMs(clock.now),
+      onOtherRing: (other) => ring.onOtherList(other, clock.now),
+    });
   }
 
   /** Kills the process now, or after `afterSteps` more steps. */
@@ -336,53 +345,27 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   // --- input
 
-  receive(packet: RingPacket, from: SimulatedRingNode): void {
+  receive(packet: RingPacket, from: ProcessId): void {
     if (this.process === null) return;
     const isEncoded = packet instanceof Uint8Array;
     if (!this.reserveBuffer(isEncoded ? packet.length : ASSUMED_DATAGRAM_BYTES)) return;
-    this.handleInput((ring, now) => {
-      const file = isEncoded ? readListId(packet) : packet.file;
-      if (!haveSameMachines(file, this.#disk.file)) return this.#reportOtherRing(from.self, file);
-      const decoded = isEncoded ? this.#codecs.decode(packet) : packet;
-      if (decoded === "malformed") this.world.reportDefect("a datagram is malformed");
-      else if (decoded === "other ring") this.#fetchList(from, packet as Uint8Array);
-      else {
-        this.#lastSender = from.self;
-        ring.receive(decoded.from, decoded.message, now);
-      }
-    });
+    this.handleInput((ring) => this.#dispatch(ring, packet, from));
   }
 
-  /** Reports to the protocol, after a delay, that a node has a different machine list. */
-  #reportOtherRing(sender: ProcessId, file: number): void {
-    const { time, files, maxListFetchMs } = this.world;
-    const otherRingFiles = this.#otherRingFiles;
-    if (otherRingFiles.has(file)) return;
-    otherRingFiles.add(file);
-    time.after(this.random.between(0, maxListFetchMs), () => {
-      if (otherRingFiles !== this.#otherRingFiles) return; // The process has exited.
-      this.handleInput((ring, now) =>
-        ring.onOtherList({ sender, list: files[file]!, ageMs: undefined }, now)
-      );
-    });
+  #dispatch(ring: SimulatedRing, packet: RingPacket, from: ProcessId): void {
+    const decoded = this.#decode(packet, from);
+    if (decoded === "malformed") this.world.reportDefect("a datagram is malformed");
+    else if (decoded !== null) {
+      this.#lastSender = from;
+      ring.receive(decoded.from, decoded.message, this.clock.now);
+    }
   }
 
-  /**
-   * Fetches another node's machine list, and then decodes the datagram if it was encoded for that
-   * list.
-   */
-  #fetchList(peer: SimulatedRingNode, bytes: Uint8Array): void {
-    const codecs = this.#codecs;
-    this.world.time.after(this.random.between(0, this.world.maxListFetchMs), () => {
-      if (codecs !== this.#codecs) return; // The process has exited.
-      const { file: peerFile } = peer.#disk;
-      if (!haveSameMachines(peerFile, this.#disk.file)) return;
-      if (!codecs.isKnownList(peerFile)) {
-        const peerNumbers = this.machines.map((machine) => peer.machines.indexOf(machine));
-        codecs.addList(peerFile, peerNumbers, this.machines.indexOf(peer.self));
-      }
-      if (codecs.isKnownList(readListId(bytes))) this.receive(bytes, peer);
-    });
+  #decode(packet: RingPacket, from: ProcessId): ReturnType<ListExchange["decode"]> {
+    const isEncoded = packet instanceof Uint8Array;
+    if (!isEncoded && packet.codec.group === this.#disk.file) return packet;
+    const bytes = isEncoded ? packet : packet.codec.encode(packet.message);
+    return this.#listExchange!.decode(bytes, { hostname: `${from}`, port: RING_PORT });
   }
 
   /** Simulates the user typing `start`. */
@@ -495,11 +478,12 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
    * can skip the codec.
    */
   #toPacket(to: ProcessId, message: RingMessage): RingPacket {
+    const codec = this.#listExchange!.codecFor(to);
     const mayOrdersDiffer = this.world.options.reorderedFileRate > 0;
     if (mayOrdersDiffer || ++this.#sentCount % ENCODE_EVERY_NTH === 0) {
-      return this.#codecs.codecFor(to).encode(message);
+      return codec.encode(message);
     }
-    return { from: this.machines.indexOf(this.self), message, file: this.#disk.file };
+    return { from: this.machines.indexOf(this.self), message, codec };
   }
 
   /** Performs one output of the process, unless a pending fault hits first. */

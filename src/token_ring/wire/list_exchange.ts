@@ -11,15 +11,14 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import {
   decodeListPart,
   encodeListPart,
+  type RingConfig,
   type RingListPart,
   type RingMachine,
   splitList,
-} from "../wire/list_datagrams.ts";
-import { RingCodecs } from "../wire/ring_codecs.ts";
-import { readListId, type RingDatagramCodec } from "../wire/ring_datagrams.ts";
-import type { RingDatagram } from "../wire/ring_templates.ts";
-import { describeDifferences } from "./ring_differences.ts";
-import { identifyRing, type RingDestinations } from "./ring_machines.ts";
+} from "./list_datagrams.ts";
+import { RingCodecs } from "./ring_codecs.ts";
+import { readListId, type RingDatagramCodec } from "./ring_datagrams.ts";
+import type { RingDatagram } from "./ring_templates.ts";
 
 /** The minimum interval between requests for the same list. */
 const REQUEST_INTERVAL_MS: Millis = 300;
@@ -62,6 +61,12 @@ interface ForeignList {
   isOtherRing: boolean;
 }
 
+/** The source address of a datagram. */
+interface Sender {
+  readonly hostname: string;
+  readonly port: number;
+}
+
 /** The node's configuration and callbacks. */
 export interface ListExchangeHost {
   readonly self: ProcessId;
@@ -71,7 +76,13 @@ export interface ListExchangeHost {
   readonly group: number;
   /** Whether the ring has a secret, so that its datagrams are encrypted. */
   readonly isEncrypted: boolean;
-  readonly destinations: RingDestinations;
+  /** Tells whether a listed machine has this IP address and port, or this IP address. */
+  readonly destinations: { hasAddress(address: Address): boolean; hasHost(host: string): boolean };
+  readonly now: () => Millis;
+  /** Computes the list ID of a configuration, and calls `onId` in a later turn. */
+  readonly computeListId: (config: RingConfig, onId: (listId: number) => void) => void;
+  /** Describes how a configuration differs from the node's; null if it is the same ring. */
+  readonly describeDifferences: (config: RingConfig) => string | null;
   readonly send: (bytes: Uint8Array, to: Address) => void;
   /** Handles a buffered datagram. */
   readonly receive: (bytes: Uint8Array, from: Address) => void;
@@ -117,7 +128,7 @@ export class ListExchange {
    * Decodes a datagram. Returns null if it is part of the list exchange or uses an unknown list,
    * and so isn't for the ring protocol.
    */
-  decode(bytes: Uint8Array, from?: Deno.NetAddr): RingDatagram | "malformed" | null {
+  decode(bytes: Uint8Array, from?: Sender): RingDatagram | "malformed" | null {
     const decoded = this.#codecs.decode(bytes);
     if (decoded === "malformed") return this.#receiveListPart(bytes, from) ? null : decoded;
     if (decoded !== "other ring") return decoded;
@@ -132,7 +143,7 @@ export class ListExchange {
   /** Handles a datagram that uses an unknown list. */
   #receiveWithUnknownList(bytes: Uint8Array, from: Address): void {
     const foreignList = this.#getOrCreateForeignList(readListId(bytes));
-    const now = performance.now();
+    const now = this.#host.now();
     const { senders } = foreignList;
     const key = formatAddress(from);
     if (!senders.has(key)) {
@@ -166,7 +177,7 @@ export class ListExchange {
    * otherwise new machines could create a second token.
    */
   #announceToOtherRing(sender: { readonly address: Address; sentAt: Millis }): void {
-    const now = performance.now();
+    const now = this.#host.now();
     if (now < sender.sentAt + ANNOUNCE_INTERVAL_MS) return;
     sender.sentAt = now;
     this.#sendParts(splitList(this.#host.machines), false, sender.address);
@@ -197,7 +208,7 @@ export class ListExchange {
    * Handles a part of another node's list, or a request for our list. Returns false for any other
    * datagram.
    */
-  #receiveListPart(bytes: Uint8Array, sender: Deno.NetAddr | undefined): boolean {
+  #receiveListPart(bytes: Uint8Array, sender: Sender | undefined): boolean {
     const part = decodeListPart(bytes);
     if (part === null || sender === undefined) return false;
     const from = { host: sender.hostname, port: sender.port };
@@ -223,27 +234,27 @@ export class ListExchange {
     const list = Array.from({ length: size }, (_, i) => foreignList.machines[i]);
     if (!list.every((machine) => machine !== undefined)) return true;
     if (foreignList.isOtherRing) this.#host.onOtherList(list[senderIndex]!, list, leaseMs, ageMs);
-    else void this.#verifyList(group, list, leaseMs, list[senderIndex]!, from);
+    else {
+      // Verify the list, so that an ID denotes the same list on all nodes.
+      this.#host.computeListId({ machines: list, leaseMs }, (listId) => {
+        if (listId === group) this.#addList(group, list, leaseMs, list[senderIndex]!, from);
+        else this.#foreignLists.delete(group);
+      });
+    }
     return false;
   }
 
-  /**
-   * Handles a complete list. The list is verified against its ID, so that an ID denotes the same
-   * list on all nodes.
-   */
-  async #verifyList(
+  /** Handles a complete list that matches its ID. */
+  #addList(
     listId: number,
     list: readonly RingMachine[],
     leaseMs: Millis,
     sender: RingMachine,
     from: Address,
-  ): Promise<void> {
+  ): void {
     const { name } = sender;
     const { machines } = this.#host;
-    if ((await identifyRing(list, leaseMs)).group !== listId) {
-      return void this.#foreignLists.delete(listId);
-    }
-    const differences = describeDifferences({ machines: list, leaseMs }, this.#host);
+    const differences = this.#host.describeDifferences({ machines: list, leaseMs });
     if (differences !== null) {
       const foreignList = this.#getOrCreateForeignList(listId);
       if (foreignList.isOtherRing) return this.#host.onOtherList(sender, list, leaseMs);

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import type { Address } from "../../../src/base/address.ts";
-import { ListExchange } from "../../../src/token_ring/host/list_exchange.ts";
 import { describeDifferences } from "../../../src/token_ring/host/ring_differences.ts";
 import {
   identifyRing,
@@ -9,8 +8,9 @@ import {
 } from "../../../src/token_ring/host/ring_machines.ts";
 import type { RingMessage } from "../../../src/token_ring/protocol/messages.ts";
 import { decodeListPart } from "../../../src/token_ring/wire/list_datagrams.ts";
+import { ListExchange } from "../../../src/token_ring/wire/list_exchange.ts";
 import { Waiter } from "../../waiter.ts";
-import { RING_MESSAGES } from "../wire/ring_fixture.ts";
+import { RING_MESSAGES } from "./ring_fixture.ts";
 
 const NAMES = ["ada", "ben", "cem", "dan", "eva", "fay", "gil"];
 const MACHINES: RingMachine[] = NAMES.map((name, i) => ({
@@ -26,6 +26,9 @@ class Node {
   readonly #changed = new Waiter(() => `${this.name} heard ${this.heard.length}`);
   /** How many datagrams about lists it has sent. */
   listDatagrams = 0;
+  now = 0;
+  /** Resolves once the latest list has been compared with its ID. */
+  verified = Promise.resolve();
 
   private constructor(
     readonly name: string,
@@ -48,6 +51,12 @@ class Node {
       group: (await identifyRing(machines, leaseMs)).group,
       isEncrypted: false,
       destinations: new RingDestinations(machines, { address, onAccepted: null }),
+      now: () => node.now,
+      computeListId: (config, onId) => {
+        node.verified = identifyRing(config.machines, config.leaseMs)
+          .then(({ group }) => onId(group));
+      },
+      describeDifferences: (config) => describeDifferences(config, { machines, leaseMs }),
       send(bytes, { host }) {
         node.listDatagrams++;
         all.get(host)?.receive(bytes, address);
@@ -66,7 +75,7 @@ class Node {
   }
 
   receive(bytes: Uint8Array, { host: hostname, port }: Address): void {
-    const reading = this.lists.decode(bytes, { transport: "udp", hostname, port });
+    const reading = this.lists.decode(bytes, { hostname, port });
     assert.notEqual(reading, "malformed");
     if (reading === null || reading === "malformed") return;
     this.heard.push({ from: this.machines[reading.from]!.name, message: reading.message });
@@ -162,7 +171,7 @@ Deno.test("every node of another list learns of the ring: immediately, late, or 
   for (const node of [dan, eva]) node.send(RING_MESSAGES.hello, ada);
   await Promise.all([ada, dan, eva].map((node) => node.warned()));
   for (const name of ["fay", "dan"]) {
-    await new Promise((resolve) => setTimeout(resolve, 60));
+    ada.now += 60;
     const late = await Node.open(all, name, MACHINES);
     late.send(RING_MESSAGES.hello, ada);
     assert.match(await late.warned(), /^ada .* is in another ring/);
@@ -196,8 +205,10 @@ Deno.test("a list that doesn't match its ID is rejected", async () => {
   changed.set(new TextEncoder().encode("eva"), text.indexOf("fay"));
   receive(changed, MACHINES[1]!.address);
   const { group } = await identifyRing(liar.machines, 1500);
+  await ada.verified;
   assert.ok(!ada.lists.isKnownList(group));
   receive(part!, MACHINES[1]!.address);
-  while (!ada.lists.isKnownList(group)) await new Promise((resolve) => setTimeout(resolve));
+  await ada.verified;
+  assert.ok(ada.lists.isKnownList(group));
   assert.deepEqual(ada.warnings, []);
 });
