@@ -4,7 +4,8 @@
  * machines.
  *
  * The operator follows the one rule that the protocol needs: machines that have never taken part
- * must not start a ring in which they are a majority or, with the start quorum `all`, alone.
+ * must not start a ring in which they are a majority or, with the start quorum `all`, alone. Once in
+ * a run, a change that would break the rule starts a `RivalRing` instead.
  */
 
 import type { ProcessId } from "../../base/process.ts";
@@ -13,6 +14,7 @@ import { sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
 import { majoritySize } from "../protocol/ring_options.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
 import type { RingWorld } from "./ring_world.ts";
+import { RivalRing } from "./rival_ring.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /** The longest time from a change of the file to the restart of a node, in leases. */
@@ -32,6 +34,7 @@ export class RingListChanges {
    * restarted.
    */
   #stragglers: ReadonlySet<ProcessId> = new Set();
+  #hasStartedRival = false;
 
   constructor(
     world: RingWorld,
@@ -83,7 +86,8 @@ export class RingListChanges {
     const machines = this.#random.chance(0.3)
       ? files[this.#usedFileIndexes[this.#random.below(this.#usedFileIndexes.length)]!]!
       : this.#drawMachines();
-    if (!this.#keepsEnoughMachines(machines)) return;
+    if (!this.#keepsEnoughMachines(machines)) return this.#startRivalRing();
+    if (machines.some((machine) => this.#nodes[machine]!.isRival)) return;
     counts.listChanges++;
     if (startQuorum === "all") this.#blockNewMachines();
     const fileIndex = this.#useFile(machines);
@@ -95,6 +99,20 @@ export class RingListChanges {
       if (isUnfinished && this.#stragglers.has(node.self)) continue;
       time.after(this.#random.between(0, rolloutMs), () => this.#restart(node, fileIndex));
     }
+  }
+
+  /** Starts the machines that no file has listed, if there are enough of them and enough time. */
+  #startRivalRing(): void {
+    const { files, options: { startQuorum, faultPeriodMs } } = this.#world;
+    if (this.#hasStartedRival || startQuorum === "all") return;
+    const listedMachines = this.#usedFileIndexes.flatMap((index) => files[index]!);
+    const rivals = this.#nodes.filter(({ self }) => !listedMachines.includes(self));
+    const oldNode = this.#nodes.find(({ hasQuorumSince }) => hasQuorumSince < Infinity);
+    if (rivals.length < 2 || oldNode === undefined) return;
+    const ring = new RivalRing(this.#world, oldNode, rivals);
+    if (ring.endAt >= faultPeriodMs) return;
+    this.#hasStartedRival = true;
+    ring.start(this.#findOrAddFile(ring.machines), this.#injector);
   }
 
   /** Cuts the new machines off for a while, as firewalls do that haven't been opened for them. */
@@ -125,16 +143,18 @@ export class RingListChanges {
     return sampleProcesses(size, 1 + this.#random.below(size), this.#random);
   }
 
-  /**
-   * Returns the index of the file with these machines, adding the file if it is new. Records the
-   * file as used.
-   */
+  /** Like `#findOrAddFile`, and records the file as used. */
   #useFile(machines: readonly ProcessId[]): number {
+    const fileIndex = this.#findOrAddFile(machines);
+    this.#usedFileIndexes.push(fileIndex);
+    return fileIndex;
+  }
+
+  /** Returns the index of the file with these machines, adding the file if it is new. */
+  #findOrAddFile(machines: readonly ProcessId[]): number {
     const { files } = this.#world;
     const sortedMachines = machines.toSorted((a, b) => a - b);
     const existingIndex = files.findIndex((file) => file.join() === sortedMachines.join());
-    const fileIndex = existingIndex >= 0 ? existingIndex : files.push(sortedMachines) - 1;
-    this.#usedFileIndexes.push(fileIndex);
-    return fileIndex;
+    return existingIndex >= 0 ? existingIndex : files.push(sortedMachines) - 1;
   }
 }

@@ -230,6 +230,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   /** Sends a datagram. `message` is null for a part of a machine list. */
   transmit(from: ProcessId, to: ProcessId, packet: RingPacket, message: RingMessage | null): void {
     const sendIndex = this.#reorderDetector.nextNumber();
+    const { isRival } = this.#nodes[from]!;
     let arrivesAtMs: Millis | null = null;
     this.#network.transmit(from, to, Math.round(this.time.nowMs * 1000), (at) => {
       arrivesAtMs ??= at / 1000;
@@ -240,8 +241,10 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       this.time.at(at / 1000, () => {
         this.#inFlightCount--;
         if (this.#reorderDetector.recordArrival(sendIndex, from, to)) this.counts.reordered++;
+        // The datagrams of a rival ring must not outlive its state files.
+        if (isRival && !this.#nodes[from]!.isRival) return;
         this.#nodes[to]!.receive(packet, from);
-        this.#maybeDuplicateLate(from, to, packet);
+        if (!isRival) this.#maybeDuplicateLate(from, to, packet);
       });
     });
     const isLost = arrivesAtMs === null && !this.#network.isCut(from, to);

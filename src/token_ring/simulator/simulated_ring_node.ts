@@ -61,21 +61,27 @@ interface Disk {
   supportsUntilSeconds: StoredSupport["supportsUntilSeconds"];
 }
 
+const EMPTY_DISK: Readonly<Disk> = {
+  vote: { epoch: 0, candidate: 0 },
+  file: 0,
+  lists: { previous: [], floor: 0, isUsed: false },
+  supportsUntilSeconds: 0,
+};
+
 export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld> {
   readonly #preferredSuccessor: ProcessId | null;
   /** The latest process's list exchange; null before the first process. */
   #listExchange: ListExchange | null = null;
-  readonly #disk: Disk = {
-    vote: { epoch: 0, candidate: 0 },
-    file: 0,
-    lists: { previous: [], floor: 0, isUsed: false },
-    supportsUntilSeconds: 0,
-  };
+  #disk: Disk = { ...EMPTY_DISK };
   /**
    * The index of the machines file that the next process will use. Its lines may be reordered at
    * start-up.
    */
   nextFile = 0;
+  /** The file that replaces `nextFile` while the machine is in a `RivalRing`; otherwise null. */
+  rivalFile: number | null = null;
+  /** Since when the process has reported a quorum, in virtual time; Infinity if it has none. */
+  hasQuorumSince: Millis = Infinity;
   readonly users: SimulatedLockUser[] = [];
   readonly #clients = new Map<LockRequestId, SimulatedLockClient>();
   #incarnation = 0;
@@ -140,7 +146,16 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** Whether the machine has never taken part in the ring. */
   get isNew(): boolean {
     const { isUsed, previous } = this.#disk.lists;
-    return !isUsed && previous.length === 0;
+    return this.isRival || (!isUsed && previous.length === 0);
+  }
+
+  get isRival(): boolean {
+    return this.rivalFile !== null;
+  }
+
+  /** Whether a process is running, and isn't waiting because of another list. */
+  get takesPart(): boolean {
+    return this.process?.node.listWait === null;
   }
 
   /** The machines in this node's file. The process numbers them by their index in this list. */
@@ -151,7 +166,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** Returns whether this node takes part in the holder's ring, and hasn't left its epoch behind. */
   maySupport(holder: SimulatedRingNode): boolean {
     const { file, vote, lists } = this.#disk;
-    return this.process?.node.listWait === null && haveSameMachines(file, holder.#disk.file) &&
+    return this.takesPart && haveSameMachines(file, holder.#disk.file) &&
       Math.max(vote.epoch, lists.floor) <= (holder.ringState?.epoch ?? 0);
   }
 
@@ -159,7 +174,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   start(): void {
     const { options, counts, files, spans } = this.world;
     if (this.process !== null) return;
-    if (!files[this.nextFile]!.includes(this.self)) return spans.start("late", this.self);
+    const file = this.rivalFile ?? this.nextFile;
+    if (!files[file]!.includes(this.self)) return spans.start("late", this.self);
     const { leaseMs, idleHoldMs } = options;
     const makeRing: RingFactory = options.makeRing ?? ((...args) => new TokenRing(...args));
     const isQuarantined =
@@ -168,7 +184,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     this.#disk.supportsUntilSeconds = null;
     const incarnation = 1 + this.random.below(0xffff_fffe);
     this.#incarnation = incarnation;
-    this.#loadMachinesFile();
+    this.#loadMachinesFile(file);
     const self = this.machines.indexOf(this.self);
     const successorIndex = this.#preferredSuccessor === null
       ? -1
@@ -200,11 +216,11 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /**
    * Loads the machines file. The user may have reordered its lines, or added or removed machines.
    */
-  #loadMachinesFile(): void {
+  #loadMachinesFile(file: number): void {
     const { options: { reorderedFileRate }, files } = this.world;
-    const isReordered = this.nextFile === 0 && reorderedFileRate > 0 &&
+    const isReordered = file === 0 && reorderedFileRate > 0 &&
       this.random.chance(reorderedFileRate);
-    const fileIndex = isReordered ? 1 + this.random.below(FULL_FILE_COUNT - 1) : this.nextFile;
+    const fileIndex = isReordered ? 1 + this.random.below(FULL_FILE_COUNT - 1) : file;
     const self = files[fileIndex]!.indexOf(this.self);
     if (fileIndex !== this.#disk.file) this.#disk.vote = renumberedVote(this.#disk.vote, self);
     if (!haveSameMachines(fileIndex, this.#disk.file)) {
@@ -240,6 +256,14 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     if (this.process === null || this.isAsleep) return;
     if (afterSteps > 0) this.#pendingFault = { steps: afterSteps, inject: () => this.#crashNow() };
     else this.#crashNow();
+  }
+
+  /** Kills the process of a rival ring, and deletes its state file. */
+  removeRival(): void {
+    this.wake();
+    this.#crashNow();
+    this.#disk = { ...EMPTY_DISK };
+    this.rivalFile = null;
   }
 
   /** Pauses the process now, or after `afterSteps` more steps. */
@@ -387,6 +411,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   }
 
   lock(request: LockRequestId, isGuarded: boolean): void {
+    if (this.isRival) return;
     this.handleInput((ring, now) => ring.lock(request, now, isGuarded));
   }
 
@@ -438,13 +463,16 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         }),
       tokenArrived: ({ epoch, sequence }) =>
         step(() => {
+          if (this.isRival) return;
           world.counts.hops++;
           world.record({ event: "arrived", node: self, epoch, sequence });
           for (const user of this.users) user.onTokenArrived();
           world.onTrigger("arrival", self, this.#lastSender);
         }),
       viewChanged: () => {}, // Checked at the end of the run.
-      quorumChanged: () => {}, // The simulator doesn't need this.
+      quorumChanged: (hasQuorum) => {
+        this.hasQuorumSince = hasQuorum && this.isRunning ? world.time.nowMs : Infinity;
+      },
       busy: () => {}, // The simulator doesn't need this.
       granted: (request, fence, until) => {
         const sleptBeforeMs = this.#totalSleptMs;
@@ -522,6 +550,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   protected override removeProcess(cause: "crash" | "leave"): void {
     super.removeProcess(cause);
     this.#exitCount++;
+    this.hasQuorumSince = Infinity;
     for (const client of this.#clients.values()) client.stop();
     this.#clients.clear();
     this.#unreportedSleepMs = 0;

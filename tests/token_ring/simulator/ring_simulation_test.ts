@@ -8,6 +8,7 @@ import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import { listCountRows } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { defaultRingRun, findRingViolations } from "../../../src/token_ring/cli/ring_run.ts";
 import type { LockEnded, LockGranted } from "../../../src/token_ring/history/ring_history.ts";
+import { TokenRing } from "../../../src/token_ring/protocol/token_ring.ts";
 import { RING_BUGS } from "../../../src/token_ring/simulator/ring_bugs.ts";
 import {
   NO_RING_FAULTS,
@@ -145,6 +146,24 @@ Deno.test("--grants ends with the fault period, even if a planted bug copies the
   const { makeRing } = RING_BUGS.get("no-quarantine")!;
   const { faults } = RING.runClean({ ...defaultRingRun(1), grantsPerEpoch: 5, makeRing });
   assert.ok(faults.epochs > 1);
+});
+
+Deno.test("a ring of new machines that ignores an older ring is caught", () => {
+  class IgnoresAge extends TokenRing {
+    override onOtherList(other, now) {
+      super.onOtherList({ ...other, ageMs: undefined }, now);
+    }
+  }
+  const makeRing = (options, outbox, random, now) => new IgnoresAge(options, outbox, random, now);
+  const faults = { ...NO_RING_FAULTS, listChanges: 8 };
+  for (let seed = 1; seed <= 100; seed++) {
+    const options = { ...defaultRingRun(seed), nodes: 5, faults, faultPeriodMs: 30_000 };
+    const violations = findRingViolations(finish(new RingSimulation({ ...options, makeRing })));
+    if (violations.some(({ witness }) => /didn't yield to the older ring/.test(witness))) {
+      return void RING.runClean(options);
+    }
+  }
+  assert.fail("no run had a rival ring that kept running");
 });
 
 const TWO_TOKENS = /^in epoch \d+ token \d+ arrived at node \d/;
