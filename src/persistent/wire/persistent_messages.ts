@@ -17,15 +17,17 @@
  * ```
  */
 
-import { type ProcessIdentity, processIdentity } from "../../codec/process_identity.ts";
-import { type Refusals, refusals } from "../../codec/refusals.ts";
+import { processIdentity } from "../../codec/process_identity.ts";
+import { refusals } from "../../codec/refusals.ts";
 import {
   address,
   array,
   boolean,
   bytes,
   type Check,
+  type Infer,
   integer,
+  type MessageOf,
   messages,
   nullable,
   number,
@@ -38,167 +40,20 @@ import {
 import type { MemberSummary } from "../protocol/coordinator.ts";
 import {
   DURABILITY_LEVELS,
-  type LinkCloseReason,
   MAX_MEMBERS,
   MAX_PAYLOAD_BYTES,
   MAX_REQUEST_ID_LENGTH,
-  type MemberId,
   type Message,
   type Reply,
   type Request,
 } from "../protocol/messages.ts";
-import type { OpenParams } from "../protocol/participant.ts";
-import type { LogPosition } from "../protocol/store_history.ts";
 import { history, logPosition } from "./history_fields.ts";
 import { fromColumns, memberId } from "./message_columns.ts";
 
 const MAX_NUMBER = Number.MAX_SAFE_INTEGER;
 
-// --- requests: participant to coordinator
-
-/** Any request to a coordinator. `status` asks about the coordinator and its members. */
-export type CoordinatorRequest = Request | { readonly type: "status" };
-
-/** The coordinator's throughput in the last few seconds. */
-export interface ThroughputRates {
-  readonly storedPerSecond: number;
-  /** Acknowledged messages per second, counted once per member. */
-  readonly deliveredPerSecond: number;
-}
-
-/** A server of a replicated store. */
-export interface ServerView {
-  readonly name: string;
-  /** `away` means that the server is unreachable. The values are part of the wire format. */
-  readonly state: "leader" | "follower" | "away";
-  /** Whether the server syncs writes to disk before confirming them, or null if that is unknown. */
-  readonly syncs: boolean | null;
-}
-
-/** The durability that an acknowledgement guarantees. Field names are part of the wire format. */
-export interface Acknowledgement {
-  /** The durability level. */
-  readonly means: (typeof DURABILITY_LEVELS)[number];
-  /** Only for a replicated store. */
-  readonly servers?: readonly ServerView[] | undefined;
-  /** Why these servers provide a durability level below `disk`. */
-  readonly why?: string | undefined;
-}
-
-export interface CoordinatorStatus {
-  /** Identifies the store. It changes when the store is reset. */
-  readonly store: string;
-  /** The persistence threshold in milliseconds. */
-  readonly tdMs: number;
-  /** The latest message's sequence number; 0 before the first. */
-  readonly lastSeq: number;
-  /** The number of messages retained for members that may still need them. */
-  readonly kept: number;
-  /** Milliseconds since the coordinator started. */
-  readonly uptimeMs: number;
-  readonly rates: ThroughputRates;
-  /** Sorted by ID. */
-  readonly members: readonly MemberSummary[];
-  /** The connections that the coordinator has refused. */
-  readonly refused?: Refusals | undefined;
-  /** Older coordinators omit it. */
-  readonly acknowledgement?: Acknowledgement | undefined;
-  /** For a replicated store, the `HOST:PORT` of the leader, whose status this is. */
-  readonly leader?: string | undefined;
-  /**
-   * The store's absolute path, URL without credentials, or `:memory:`. Older coordinators omit it.
-   */
-  readonly location?: string | undefined;
-  /** Whether the coordinator supports `move`. Older coordinators don't. */
-  readonly acceptsMove?: boolean | undefined;
-  /**
-   * Whether the coordinator supports outbound addresses and `receive`. Older coordinators don't.
-   */
-  readonly acceptsReceive?: boolean | undefined;
-}
-
-/**
- * Any reply from a coordinator. An error's `request` is empty if the request couldn't be parsed.
- */
-export type CoordinatorReply = Reply | ({ readonly type: "status" } & CoordinatorStatus);
-
-// --- deliveries: coordinator to participant
-
-/**
- * The first message of a participant that opens a delivery connection itself. The coordinator
- * either replies with `open`, or replies with `error` and closes the connection.
- */
-export interface ReceiveMessage {
-  readonly type: "receive";
-  readonly id: MemberId;
-  readonly session: string;
-}
-
-/** Opens a delivery connection. The messages with sequence numbers above `after` will follow. */
-export interface OpenMessage extends OpenParams {
-  readonly type: "open";
-  /** Whether the coordinator will send `alive` every second to a participant that asks for it. */
-  readonly alive?: boolean;
-}
-
-/** The coordinator's heartbeat. */
-export interface AliveMessage {
-  readonly type: "alive";
-}
-
-/**
- * Consecutive messages. The first message may have any sequence number above that of the last
- * delivered message. On the wire, the messages are columns in one flat array.
- */
-export interface DeliverMessage {
-  readonly type: "deliver";
-  readonly messages: readonly Message[];
-}
-
-/** The last message before the coordinator closes the connection. */
-export interface CloseMessage {
-  readonly type: "close";
-  readonly why: LinkCloseReason;
-}
-
-/** The coordinator's messages on a delivery connection. */
-export type DeliveryMessage = OpenMessage | DeliverMessage | CloseMessage | AliveMessage;
-
-/** The participant's messages on a delivery connection. */
-export type DeliveryReply =
-  /**
-   * Accepts `open`. Each message up to `logged` is either in the participant's log or wasn't meant
-   * for the participant.
-   */
-  | {
-    readonly type: "opened";
-    readonly id: MemberId;
-    readonly session: string;
-    readonly logged: number;
-    /**
-     * The send time of message `logged`, if it is in the log. A different message with the same
-     * sequence number has a different time.
-     */
-    readonly at?: number;
-    /**
-     * The end of the log, if it contradicts the store's history. The participant then accepts no
-     * messages.
-     */
-    readonly diverged?: LogPosition | undefined;
-    /**
-     * Whether the participant expects `alive`, and treats silence as a failure of the coordinator.
-     * The name is part of the wire format.
-     */
-    readonly watches?: boolean;
-    /** Lets a coordinator on the same machine ask the kernel whether this process has exited. */
-    readonly process?: ProcessIdentity | undefined;
-  }
-  /** Acknowledges all messages up to `seq`. Repeated every second as a heartbeat. */
-  | { readonly type: "logged"; readonly seq: number }
-  /** Refuses the last message. The participant then closes the connection. */
-  | { readonly type: "error"; readonly reason: string };
-
-// --- validation
+/** Lets a sender set an optional field to undefined, which the receiver treats as missing. */
+type AllowUndefined<T> = { [K in keyof T]: undefined extends T[K] ? T[K] | undefined : T[K] };
 
 const request: Check<string> = text(1, MAX_REQUEST_ID_LENGTH);
 const session = request;
@@ -216,6 +71,11 @@ const flag: Check<boolean> = (value, field) => nullable(boolean)(value, field) ?
 
 const MEMBER_STATUSES = ["online", "offline", "unknown", "replaced"] as const;
 const LINK_CLOSE_REASONS = ["replaced", "left", "silent", "invalid"] as const;
+
+// --- requests: participant to coordinator
+
+/** Any request to a coordinator. `status` asks about the coordinator and its members. */
+export type CoordinatorRequest = Request | { readonly type: "status" };
 
 /**
  * Validates a decoded request. Its payload is a view into the received frame.
@@ -254,6 +114,83 @@ export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = 
   status: {},
 });
 
+const THROUGHPUT_RATES = {
+  storedPerSecond: number(0, MAX_NUMBER),
+  /** Acknowledged messages per second, counted once per member. */
+  deliveredPerSecond: number(0, MAX_NUMBER),
+};
+
+const SERVER_VIEW = {
+  name: text(0, 1000),
+  /** `away` means that the server is unreachable. */
+  state: oneOf(["leader", "follower", "away"]),
+  /** Whether the server syncs writes to disk before confirming them, or null if that is unknown. */
+  syncs: nullable(boolean),
+};
+
+/** A server of a replicated store. */
+export type ServerView = Infer<typeof SERVER_VIEW>;
+
+const ACKNOWLEDGEMENT = {
+  means: oneOf(DURABILITY_LEVELS),
+  /** Only for a replicated store. */
+  servers: optional(array(record<ServerView>(SERVER_VIEW), 64)),
+  /** Why these servers provide a durability level below `disk`. */
+  why: optional(text(0, 10_000)),
+};
+
+/** The durability that an acknowledgement guarantees. */
+export type Acknowledgement = Infer<typeof ACKNOWLEDGEMENT>;
+
+const COORDINATOR_STATUS = {
+  /** Identifies the store. It changes when the store is reset. */
+  store,
+  /** The persistence threshold. */
+  tdMs: number(0, MAX_NUMBER),
+  /** The latest message's sequence number; 0 before the first. */
+  lastSeq: seq,
+  /** The number of messages retained for members that may still need them. */
+  kept: integer(0, MAX_NUMBER),
+  uptimeMs: number(0, MAX_NUMBER),
+  /** The throughput in the last few seconds. */
+  rates: record<Infer<typeof THROUGHPUT_RATES>>(THROUGHPUT_RATES),
+  /** Sorted by ID. */
+  members: array(
+    record<MemberSummary>({
+      id: memberId,
+      state: oneOf(["online", "offline"]),
+      address,
+      connected: boolean,
+      backlog: integer(0, MAX_NUMBER),
+      inFlight: integer(0, MAX_NUMBER),
+      lastAckAgeMs: nullable(number(0, MAX_NUMBER)),
+      offlineMs: nullable(number(0, MAX_NUMBER)),
+    }),
+    MAX_MEMBERS,
+  ),
+  /** The connections that the coordinator has refused. */
+  refused: refusals,
+  /** Older coordinators omit it. */
+  acknowledgement: optional(record<Acknowledgement>(ACKNOWLEDGEMENT)),
+  /** For a replicated store, the `HOST:PORT` of the leader, whose status this is. */
+  leader: optional(text(1, 300)),
+  /**
+   * The store's absolute path, URL without credentials, or `:memory:`. Older coordinators omit it.
+   */
+  location: optional(text(1, 10_000)),
+  /** Whether the coordinator supports `move`. Older coordinators don't. */
+  acceptsMove: optional(boolean),
+  /** Whether the coordinator supports outbound addresses and `receive`. Older ones don't. */
+  acceptsReceive: optional(boolean),
+};
+
+export type CoordinatorStatus = AllowUndefined<Infer<typeof COORDINATOR_STATUS>>;
+
+/**
+ * Any reply from a coordinator. An error's `request` is empty if the request couldn't be parsed.
+ */
+export type CoordinatorReply = Reply | ({ readonly type: "status" } & CoordinatorStatus);
+
 /**
  * Validates a decoded reply.
  *
@@ -271,105 +208,102 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
     token: optional(text(1, MAX_REQUEST_ID_LENGTH)),
     answered,
   },
-  status: {
-    store,
-    tdMs: number(0, MAX_NUMBER),
-    lastSeq: seq,
-    kept: integer(0, MAX_NUMBER),
-    uptimeMs: number(0, MAX_NUMBER),
-    rates: record<ThroughputRates>({
-      storedPerSecond: number(0, MAX_NUMBER),
-      deliveredPerSecond: number(0, MAX_NUMBER),
-    }),
-    members: array(
-      record<MemberSummary>({
-        id: memberId,
-        state: oneOf(["online", "offline"]),
-        address,
-        connected: boolean,
-        backlog: integer(0, MAX_NUMBER),
-        inFlight: integer(0, MAX_NUMBER),
-        lastAckAgeMs: nullable(number(0, MAX_NUMBER)),
-        offlineMs: nullable(number(0, MAX_NUMBER)),
-      }),
-      MAX_MEMBERS,
-    ),
-    refused: refusals,
-    acknowledgement: optional(record<Acknowledgement>({
-      means: oneOf(DURABILITY_LEVELS),
-      servers: optional(array(
-        record<ServerView>({
-          name: text(0, 1000),
-          state: oneOf(["leader", "follower", "away"]),
-          syncs: nullable(boolean),
-        }),
-        64,
-      )),
-      why: optional(text(0, 10_000)),
-    })),
-    leader: optional(text(1, 300)),
-    location: optional(text(1, 10_000)),
-    acceptsMove: optional(boolean),
-    acceptsReceive: optional(boolean),
-  },
+  status: COORDINATOR_STATUS,
 });
+
+// --- deliveries: coordinator to participant
+
+const RECEIVE = { receive: { id: memberId, session } };
+
+/**
+ * The first message of a participant that opens a delivery connection itself. The coordinator
+ * either replies with `open`, or replies with `error` and closes the connection.
+ */
+export type ReceiveMessage = MessageOf<typeof RECEIVE>;
 
 /**
  * Validates a decoded `receive`.
  *
  * @throws {TypeError} naming the invalid field.
  */
-export const decodeReceive: (value: unknown) => ReceiveMessage = messages<ReceiveMessage>({
-  receive: { id: memberId, session },
-});
+export const decodeReceive = messages<ReceiveMessage>(RECEIVE);
+
+const DELIVERY_REPLIES = {
+  /** Accepts `open`. */
+  opened: {
+    id: memberId,
+    session,
+    /** Each message up to this one is either in the participant's log or wasn't meant for it. */
+    logged: seq,
+    /**
+     * The send time of message `logged`, if it is in the log. A different message with the same
+     * sequence number has a different time.
+     */
+    at: optional(seq),
+    /**
+     * The end of the log, if it contradicts the store's history. The participant then accepts no
+     * messages.
+     */
+    diverged: position,
+    /** Whether the participant expects `alive`, and treats silence as the coordinator's failure. */
+    watches: optional(boolean),
+    /** Lets a coordinator on the same machine ask the kernel whether this process has exited. */
+    process: optional(processIdentity),
+  },
+  /** Acknowledges all messages up to `seq`. Repeated every second as a heartbeat. */
+  logged: { seq },
+  /** Refuses the last message. The participant then closes the connection. */
+  error: { reason },
+};
+
+/** The participant's messages on a delivery connection. */
+export type DeliveryReply = MessageOf<typeof DELIVERY_REPLIES>;
 
 /**
  * Validates a participant's message on a delivery connection.
  *
  * @throws {TypeError} naming the invalid field.
  */
-export const decodeDeliveryReply: (value: unknown) => DeliveryReply = messages<DeliveryReply>({
-  opened: {
-    id: memberId,
-    session,
-    logged: seq,
-    at: optional(seq),
-    diverged: position,
-    watches: optional(boolean),
-    process: optional(processIdentity),
-  },
-  logged: { seq },
-  error: { reason },
-});
+export const decodeDeliveryReply = messages<DeliveryReply>(DELIVERY_REPLIES);
 
-/** A `deliver` as it is on the wire. */
-interface DeliverColumns {
-  readonly type: "deliver";
-  readonly first: number;
-  readonly messages: readonly unknown[];
-}
+const columns: Check<readonly unknown[]> = (value, field) => {
+  if (!Array.isArray(value) || value.length === 0 || value.length % 3 !== 0) {
+    throw new TypeError(`Field ${field} must be an array of three elements for each message`);
+  }
+  return value;
+};
 
-const decodeColumns = messages<OpenMessage | DeliverColumns | CloseMessage | AliveMessage>({
+const DELIVERIES = {
+  /** Opens a delivery connection. The messages with sequence numbers above `after` will follow. */
   open: {
     store,
     history: optional(history),
     id: memberId,
     session,
     after: seq,
+    /** Whether the coordinator will send `alive` every second to a participant that asks for it. */
     alive: optional(boolean),
   },
+  /** The coordinator's heartbeat. */
   alive: {},
+  /** The last message before the coordinator closes the connection. */
   close: { why: oneOf(LINK_CLOSE_REASONS) },
-  deliver: {
-    first: integer(1, MAX_NUMBER),
-    messages: (value, field) => {
-      if (!Array.isArray(value) || value.length === 0 || value.length % 3 !== 0) {
-        throw new TypeError(`Field ${field} must be an array of three elements for each message`);
-      }
-      return value;
-    },
-  },
-});
+  /**
+   * Consecutive messages, as columns in one flat array. `first` may be any sequence number above
+   * that of the last delivered message.
+   */
+  deliver: { first: integer(1, MAX_NUMBER), messages: columns },
+};
+
+export type OpenMessage = AllowUndefined<MessageOf<typeof DELIVERIES, "open">>;
+
+/** The coordinator's messages on a delivery connection, with the columns of `deliver` decoded. */
+export type DeliveryMessage =
+  | OpenMessage
+  | MessageOf<typeof DELIVERIES, "alive" | "close">
+  | { readonly type: "deliver"; readonly messages: readonly Message[] };
+
+const decodeColumns = messages<MessageOf<typeof DELIVERIES>>(DELIVERIES);
 
 /**
  * Validates the coordinator's message on a delivery connection. Payloads are views into the
