@@ -517,6 +517,7 @@ import "./persistent/protocol/clock_test.ts";
 import "./persistent/protocol/coordinator_test.ts";
 import "./persistent/protocol/deduplication_test.ts";
 import "./persistent/protocol/fencing_test.ts";
+import "./persistent/protocol/invariants_test.ts";
 import "./persistent/protocol/memory_message_log_test.ts";
 import "./persistent/protocol/outbound_address_test.ts";
 import "./persistent/protocol/participant_test.ts";

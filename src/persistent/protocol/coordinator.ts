@@ -19,6 +19,7 @@
  */
 
 import type { Address } from "../../base/address.ts";
+import { assert } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import { mayHaveLostReply, requestKey } from "./deduplication.ts";
@@ -339,6 +340,7 @@ export class Coordinator {
   }
 
   #append({ request, id, payload, queued }: MsendRequest, key: string, at: Millis): number {
+    assert(at >= this.#log.lastAt, "the times of messages never decrease");
     if (this.#batch.length === 0) this.#recovery.saveEpoch();
     const seq = this.#log.lastSeq + 1;
     const message = { seq, at, sender: id, payload };
@@ -464,6 +466,10 @@ export class Coordinator {
     this.#log.prune(upTo, mayPruneReplies ? at - replyRetentionMs : 0);
     for (const member of this.#roster.values()) {
       if (member.record === null || member.cursor >= upTo) continue;
+      assert(
+        member.record.state === "offline" || member.hasExited,
+        "a member that may be online loses no message to pruning",
+      );
       PERSISTENT_COVERAGE_POINTS.prunedPastCursor.hit();
       // The member has been silent for longer than td, so it loses these messages even if it turns
       // out to be alive, unless the batch fails.

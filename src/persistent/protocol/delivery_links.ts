@@ -3,6 +3,7 @@
  * it closes.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import type { DeliveryLink } from "./delivery_link.ts";
@@ -134,13 +135,14 @@ export class DeliveryLinks {
     const { liveness, pushScheduler } = this.#context;
     const member = this.#membersByLink.get(link);
     if (member === undefined) return; // The connection has closed in the meantime.
+    // Acknowledgements from an old session don't apply to the current one.
+    const isCurrent = isCurrentSession(member, member.link!.session);
     if (!member.link!.acknowledge(seq, pushScheduler.lastSeq)) {
       this.reopen(member, "invalid", now);
-      liveness.suspect(member);
+      if (isCurrent) liveness.suspect(member);
       return;
     }
-    // Acknowledgements from an old session don't apply to the current one.
-    if (!isCurrentSession(member, member.link!.session)) return;
+    if (!isCurrent) return;
     this.#deliveredCount += Math.max(0, seq - member.cursor);
     member.cursor = Math.max(member.cursor, seq);
     if (member.link!.sentUpTo < pushScheduler.lastSeq) pushScheduler.wake(member);
@@ -227,7 +229,8 @@ export class DeliveryLinks {
   }
 
   #connect(member: Member): void {
-    const { id, address, session } = member.record!;
+    assert(member.record?.state === "online", "only online members are connected");
+    const { id, address, session } = member.record;
     member.retryAt = Infinity;
     member.dialedSession = member.connectingSession = session;
     member.awaitsParticipant = isOutbound(address);

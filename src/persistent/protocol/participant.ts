@@ -404,6 +404,7 @@ export class Participant {
    */
   deliver(link: number, messages: readonly Message[]): readonly Message[] | null {
     if (link !== this.#link) return [];
+    assert(this.isListening, "a participant logs messages only during a session");
     const firstSeq = messages[0]!.seq;
     const receivedUpTo = this.#logState.logged;
     if (firstSeq > receivedUpTo + 1) return null;
@@ -424,6 +425,7 @@ export class Participant {
   takeAcknowledgement(now: Millis): { readonly link: number; readonly seq: number } | null {
     if (this.#link === null) return null;
     if (this.#syncedUpTo === this.#acknowledgedUpTo && now < this.#acknowledgeAt) return null;
+    assert(this.#syncedUpTo <= this.#logState.logged, "only logged messages are acknowledged");
     this.#acknowledgedUpTo = this.#syncedUpTo;
     this.#acknowledgeAt = now + this.#heartbeatMs;
     return { link: this.#link, seq: this.#syncedUpTo };

@@ -8,6 +8,7 @@
  * without waiting for its slot, so that it doesn't fall further behind.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
 import type { WindowLimits } from "./delivery_link.ts";
 import type { CoordinatorLimits } from "./limits.ts";
@@ -169,8 +170,12 @@ export class PushScheduler {
   }
 
   /** Pushes pending messages to a member. Returns whether anything was sent. */
-  #pushTo({ link }: Member): boolean {
+  #pushTo({ link, record }: Member): boolean {
     if (link === null) return false; // The connection has closed in the meantime.
+    assert(
+      record?.state === "online" && record.session === link.session,
+      "messages go only to a member's current session",
+    );
     const source = { log: this.#log, recent: this.#recentMessages };
     const { sentUpTo } = link;
     for (let page; (page = link.takeNextPage(source, this.#window)) !== null;) {

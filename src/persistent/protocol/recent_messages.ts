@@ -3,6 +3,7 @@
  * without reading the store.
  */
 
+import { assert } from "../../base/assert.ts";
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import type { CoordinatorLimits } from "./limits.ts";
 import type { Message } from "./messages.ts";
@@ -63,6 +64,7 @@ export class RecentMessages {
   /** Adds committed messages. */
   add(messages: readonly Message[]): void {
     for (const page of splitIntoPages(messages, this.#limits.pageMessages)) {
+      assert(page.messages[0]!.seq > this.#lastSeq, "a committed sequence number isn't reused");
       this.#pages.push(page);
       this.#messageCount += page.messages.length;
       this.#bytes += page.bytes;

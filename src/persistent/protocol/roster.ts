@@ -3,6 +3,7 @@
  * transaction). The changes are kept if the batch commits, and undone if it fails.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
 import type { DeliveryLink } from "./delivery_link.ts";
 import type { MemberRecord, MessageLog } from "./message_log.ts";
@@ -121,8 +122,9 @@ export class Roster {
    * Applies `change` to a member's record, and saves the record with the member's current cursor.
    */
   save(member: Member, change: Partial<MemberRecord>): void {
+    assert(member.record !== null, "only a new session brings a removed member back");
     this.#saveUndo(member);
-    member.record = { ...member.record!, cursor: member.cursor, ...change };
+    member.record = { ...member.record, cursor: member.cursor, ...change };
     this.#log.saveMember(member.record);
   }
 

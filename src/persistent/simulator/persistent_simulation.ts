@@ -7,7 +7,7 @@
  */
 
 import type { Address } from "../../base/address.ts";
-import { assert, BrokenInvariant } from "../../base/assert.ts";
+import { assert } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { PlanOutcomes, type SkippedEvent } from "../../simulation/simulator/plan_outcomes.ts";
@@ -167,15 +167,6 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   get isCoordinatorPausedByPlan(): boolean {
     return this.#plan.isPaused(null);
-  }
-
-  protected override runNextEvent(): void {
-    try {
-      super.runNextEvent();
-    } catch (error) {
-      if (!(error instanceof BrokenInvariant)) throw error;
-      this.reportDefect(`invariant violated: ${error.message}`);
-    }
   }
 
   recordEvent(event: PersistentEvent): void {

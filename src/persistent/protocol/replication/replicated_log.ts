@@ -6,6 +6,7 @@
  * rule is applied, and `load` after a cache miss.
  */
 
+import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
 import type { MemberRecord, MessageLog, ReplyRange } from "../message_log.ts";
@@ -93,6 +94,11 @@ export class ReplicatedLog implements MessageLog {
     return this.#pruneRepliesBefore;
   }
 
+  /** Whether there are changes that `write` hasn't taken yet. */
+  get hasOpenBatch(): boolean {
+    return this.#batch.hasChanges(this.#ledger.position);
+  }
+
   /** Whether a write is due even without input. */
   get isWriteDue(): boolean {
     return this.#snapshotCopyBeforeIndex !== null || this.#unrecordedDeletions.length > 0 ||
@@ -166,8 +172,9 @@ export class ReplicatedLog implements MessageLog {
    * still the leader.
    */
   *write(time: Millis, isForced: boolean): Task<void> {
-    const { position } = this.#ledger;
-    if (isForced || this.#batch.hasChanges(position)) {
+    const { position, term } = this.#ledger;
+    assert(term === this.#term, "a leader writes only in its own term");
+    if (isForced || this.hasOpenBatch) {
       if (this.#batch.isSplit) REPLICATION_COVERAGE_POINTS.batchSplit.hit();
       const entries = this.#batch.toEntries(position, this.#term, time);
       this.#batch = new OpenBatch(this.#entryBytes);

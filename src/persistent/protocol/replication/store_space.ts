@@ -15,6 +15,7 @@
  * against `max_msgs`, so the host keeps spare entries below that limit (`stream_admin.ts`).
  */
 
+import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
 import { emptyEntry, type Entry, snapshotEntry } from "./entries.ts";
@@ -202,6 +203,7 @@ export class StoreSpace {
 
   *#append(contents: Entry, isRefusable = false): Task<void> {
     const entry = { ...contents, rosterIndex: this.#ledger.rosterIndex };
+    assert(this.#ledger.isContinuedBy(entry), "a leader's entry continues the ledger");
     if (!(yield* this.#stream.append(entry, isRefusable))) {
       throw new SupersededFailure("an entry was refused");
     }

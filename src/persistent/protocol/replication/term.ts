@@ -7,6 +7,7 @@
  * coordinator, the servers look like a slow disk, and the end of the term looks like a crash.
  */
 
+import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Coordinator, CoordinatorCore, MemberSummary } from "../coordinator.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
@@ -243,6 +244,7 @@ export class Term implements CoordinatorCore {
     if (ledger.position.index > index) this.#context.reportFailure(space.fullReason);
     for (const deletion of deletions) this.#context.warn(describeDeletion(deletion));
     yield* this.#maintenance.saveRoster();
+    assert(!log.hasOpenBatch, "a turn's changes are in the stream before it replies");
     this.#coordinator.endTurn(this.#context.groupTime());
     for (const onConfirmed of this.#confirmationCallbacks.splice(0)) onConfirmed();
     if (log.cacheMisses.size > 0 && !this.#isLoading) this.#context.run(this.#loadMissedMessages());
