@@ -192,3 +192,20 @@ Deno.test("a member may skip exactly the deleted messages, with a marker", () =>
     "loss: the log of B skips message 3 as deleted, but it wasn't deleted",
   ]);
 });
+
+Deno.test("a retransmitted delivery may arrive after a restore has removed its member", () => {
+  const run = new LossBuilder();
+  run.register(A, 0);
+  run.register(B, 1);
+  run.store(2);
+  const withMessage = run.events.at(-1)!;
+  run.change("deregister", B, 3);
+  run.register(B, 4);
+  const withNewMembership = run.events.findLast(({ event }) => event === "register")!;
+  // The first restore gives B its old membership back, and the message is sent to it.
+  run.restore(withMessage, false, 5);
+  run.change("reconnect", B, 6);
+  run.restore(withNewMembership, false, 7);
+  run.take(B, 1);
+  assert.deepEqual(run.check(false), []);
+});

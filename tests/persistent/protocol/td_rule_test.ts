@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import type { CoordinatorOptions } from "../../../src/persistent/protocol/coordinator.ts";
 import { CoordinatorHost } from "./coordinator_host.ts";
+import { Group } from "./group.ts";
 
 const TD_MS = 2000;
 
@@ -142,4 +143,15 @@ Deno.test("a slow online member never loses messages", () => {
   host.drop(link);
   host.wait(TD_MS * 10);
   assert.deepEqual(host.texts(host.open("B", 1)), ["m2", "m3"]);
+});
+
+Deno.test("a member that asks to leave, and stays because there is no answer, misses nothing", () => {
+  const group = new Group();
+  const ada = group.member("ada").join();
+  const ben = group.member("ben").join();
+  ben.core.startCommand({ type: "deregister" }, "lost");
+  group.restart();
+  ada.send("meanwhile");
+  ben.core.handleTimeout("lost");
+  assert.deepEqual([ben.core.state, ben.lines], ["online", ["meanwhile"]]);
 });

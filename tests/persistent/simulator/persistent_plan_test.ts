@@ -75,8 +75,3 @@ Deno.test("a swarm's random faults don't end planned crashes", () => {
     assert.deepEqual(new Set(crashes.map(({ process }) => process)), new Set([0, null]));
   }
 });
-
-Deno.test("a retransmitted delivery may arrive after a restore has removed its member", () => {
-  const { faults } = simulate("--swarm --loss 20%", 599);
-  assert.ok(faults.restores > 0 && faults.lost > 0);
-});

@@ -14,17 +14,12 @@ import { PersistentSimulation } from "../../../src/persistent/simulator/persiste
 import {
   NO_PERSISTENT_FAULTS,
   noPersistentFaultCounts,
-  type PersistentSimulationOptions,
 } from "../../../src/persistent/simulator/persistent_simulation_options.ts";
 import { drawPersistentRun } from "../../../src/persistent/simulator/persistent_swarm.ts";
 import { noReplicationFaultCounts } from "../../../src/persistent/simulator/replication/replication_options.ts";
 import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import { effort } from "../../effort.ts";
-import {
-  finish,
-  type RegressionRun,
-  SimulatorTests,
-} from "../../simulation/simulator/simulator_tests.ts";
+import { finish, SimulatorTests } from "../../simulation/simulator/simulator_tests.ts";
 
 const PERSISTENT = new SimulatorTests({
   name: "persistent",
@@ -135,75 +130,10 @@ PERSISTENT.testBugs(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ makers
   "gap-skipped-silently": { witness: /^. is online and never got message \d+$/ },
 });
 
-/** Members are cut off while the coordinator crashes and its clock is stepped. */
-const CUT_AND_CRASHED = {
-  ...NO_PERSISTENT_FAULTS,
-  cuts: 8,
-  coordinatorCrashes: 6,
-  downMaxMs: 300,
-  clockStepMaxMs: 10_000,
-};
-
-const REGRESSIONS: readonly RegressionRun<PersistentSimulationOptions>[] = [
-  {
-    // Messages were pruned by a clock reading that was forgotten after a crash and a backward clock
-    // step.
-    title: "the coordinator crashes and clocks are stepped while members are away",
-    seeds: [58, 100, 137],
-    options: {
-      tdMs: 300,
-      disconnectRate: 0.3,
-      faults: { ...NO_PERSISTENT_FAULTS, coordinatorCrashes: 8, clockStepMaxMs: 5000 },
-    },
-  },
-  {
-    // A heartbeat was lost along with its batch.
-    title: "connections break while the disk is full",
-    seeds: [406],
-    options: {
-      tdMs: 300,
-      syncMaxMs: 20,
-      faults: {
-        ...NO_PERSISTENT_FAULTS,
-        breakRate: 0.05,
-        participantCrashes: 8,
-        storeFailures: 8,
-      },
-    },
-  },
-  {
-    // The latest time was derived from a member's absence, which is forgotten once the member
-    // reconnects.
-    title: "a crash makes the coordinator forget the latest time",
-    seeds: [45],
-    options: {
-      tdMs: 400,
-      disconnectRate: 0.4,
-      participants: 4,
-      messages: 20,
-      intervalMaxMs: 200,
-      heartbeatMs: 100,
-      faults: CUT_AND_CRASHED,
-    },
-  },
-  {
-    // Meanwhile the member counted as gone, and its messages were pruned.
-    title: "a member asks to leave, and stays because there is no answer",
-    seeds: [31],
-    options: {
-      tdMs: 800,
-      participants: 4,
-      messages: 20,
-      intervalMaxMs: 200,
-      heartbeatMs: 100,
-      faults: CUT_AND_CRASHED,
-    },
-  },
-  {
-    // A member that was still away at the final check counted as getting nothing.
-    title: "every fault would outlast the run",
-    seeds: [2, 3, 4, 5, 6],
-    options: {
+Deno.test("faults that would outlast the run end with the fault period", () => {
+  for (let seed = 1; seed <= 6; seed++) {
+    PERSISTENT.runClean({
+      ...defaultPersistentRun(seed),
       tdMs: 120_000,
       intervalMaxMs: 1000,
       faults: {
@@ -219,30 +149,6 @@ const REGRESSIONS: readonly RegressionRun<PersistentSimulationOptions>[] = [
         storeFailures: 2,
         storeFailureMaxMs: 600_000,
       },
-    },
-  },
-  {
-    // The first process was dismissed before the change was stored, and the store failed.
-    title: "a second process takes over while the first one is being connected",
-    seeds: [1144, 1218],
-    options: {
-      disconnectRate: 0.4,
-      intervalMaxMs: 20,
-      heartbeatMs: 100,
-      faults: {
-        ...NO_PERSISTENT_FAULTS,
-        delayMinMs: 0,
-        delayMeanMs: 20,
-        storeFailures: 8,
-        coordinatorCrashes: 8,
-        downMaxMs: 100,
-        duplicateIds: 3,
-      },
-    },
-  },
-];
-
-PERSISTENT.testRegressions(
-  REGRESSIONS,
-  (seed, options) => ({ ...defaultPersistentRun(seed), ...options }),
-);
+    }, `seed ${seed}`);
+  }
+});

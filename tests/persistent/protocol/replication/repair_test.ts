@@ -4,6 +4,7 @@
 
 import assert from "node:assert/strict";
 import type { Entry } from "../../../../src/persistent/protocol/replication/entries.ts";
+import type { StoredCheckpoint } from "../../../../src/persistent/protocol/replication/tasks.ts";
 import type { StoreHistory } from "../../../../src/persistent/protocol/store_history.ts";
 import { entryAt } from "../../../../src/persistent/simulator/replication/stream_states.ts";
 import { type Actor, NO_ANSWER, Stage } from "./stage.ts";
@@ -141,6 +142,28 @@ for (const damage of ["deleted", "damaged"] as const) {
     assert.deepEqual([lossesOf(stage), historyOf(stage).deletions], [[], [{ first: 2, last: 2 }]]);
   });
 }
+
+Deno.test("after a trim, the bucket's checkpoint counts even if its own entry was deleted padding", () => {
+  const [stage, one] = group();
+  // A large message grows the reserve. Its own entry waits, so the bucket's copy is of the padding.
+  one.payloadBytes = 500_000;
+  one.delayOf = (call) => call.type === "append" && call.entry.messages.length > 0 ? 6000 : 1;
+  one.give("msend", "ada", "large");
+  while (one.seq !== 4) stage.pass(1);
+  one.kill();
+  const padding = entriesOf(stage).findLast((entry) => entry.padding !== undefined)!;
+  const { checkpoint } = stage.perform({
+    type: "getCheckpoint",
+    key: "latest",
+  }) as StoredCheckpoint;
+  assert.equal(checkpoint.index, padding.index);
+
+  stage.states.delete(padding.index, stage.time.nowMs);
+  stage.states.purge(indexOf(stage, 1), stage.time.nowMs);
+  restart(stage);
+  assert.deepEqual(lossesOf(stage), []);
+  assert.deepEqual(deliverToBen(stage), [1, 2, 3, 4]);
+});
 
 Deno.test("a new leader names the needed messages that the stream has lost", () => {
   const [stage, one] = group();
