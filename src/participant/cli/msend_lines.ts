@@ -8,8 +8,7 @@ import type { Signals } from "../../cli/signals.ts";
 import { BYTE_DECODER, LineReader } from "../../cli/terminal/line_reader.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import { newRequestId } from "../../persistent/host/coordinator_client.ts";
-import type { Coordinators } from "../../persistent/host/coordinator_selector.ts";
+import { type Coordinators, newRequestId } from "../../persistent/host/coordinator_client.ts";
 import { isOutcomeUnknown, MAX_PAYLOAD_BYTES } from "../../persistent/protocol/messages.ts";
 import { RequestStream } from "../host/request_stream.ts";
 

@@ -10,11 +10,8 @@ import type { Authenticator } from "../../net/authenticator.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { pause } from "../../os/pause.ts";
-import {
-  type CoordinatorSelector,
-  NoReplyError,
-  ProtocolMismatchError,
-} from "../../persistent/host/coordinator_selector.ts";
+import { NoReplyError, ProtocolMismatchError } from "../../persistent/host/coordinator_errors.ts";
+import type { CoordinatorSelector } from "../../persistent/protocol/failover.ts";
 import { ReconnectBackoff } from "../../persistent/protocol/reconnect_backoff.ts";
 import {
   decodeCoordinatorReply,

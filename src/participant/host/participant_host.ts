@@ -11,7 +11,7 @@ import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { pause } from "../../os/pause.ts";
 import { newRequestId } from "../../persistent/host/coordinator_client.ts";
-import { NoLeaderError } from "../../persistent/host/coordinator_selector.ts";
+import { NoLeaderError } from "../../persistent/host/coordinator_errors.ts";
 import { type Gap, logEndPosition, type LogUpdate } from "../../persistent/protocol/log_state.ts";
 import {
   type LinkCloseReason,

@@ -3,7 +3,7 @@
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import type { Coordinators } from "../../persistent/host/coordinator_selector.ts";
+import type { Coordinators } from "../../persistent/protocol/failover.ts";
 import type { MemberId } from "../../persistent/protocol/messages.ts";
 import type { Rotation } from "./log_rotation.ts";
 import type { ParticipantEvent } from "./participant_events.ts";

@@ -8,7 +8,8 @@ import {
   CoordinatorClient,
   type RequestOptions,
 } from "../../persistent/host/coordinator_client.ts";
-import { CoordinatorSelector } from "../../persistent/host/coordinator_selector.ts";
+import { CoordinatorSelector } from "../../persistent/protocol/failover.ts";
+import { RequestRouter } from "../../persistent/protocol/fencing.ts";
 import type { Reply, Request } from "../../persistent/protocol/messages.ts";
 import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
 import type { ParticipantHostOptions } from "./participant_options.ts";
@@ -22,6 +23,7 @@ export class ParticipantRequests {
   readonly #onWarning: (reason: string) => void;
   readonly #selector: CoordinatorSelector;
   readonly #client: CoordinatorClient;
+  readonly #router = new RequestRouter();
   #stream: RequestStream | null = null;
   #cancelController = new AbortController();
 
@@ -49,11 +51,9 @@ export class ParticipantRequests {
    */
   async send(request: Request, timeoutMs: Millis | undefined): Promise<Reply> {
     const options = this.#retryOptions(timeoutMs);
-    if (request.type !== "msend") {
-      // An attempt of this request may still be in flight. Reconnecting the stream fences that
-      // attempt off, so that it can't take effect after the next `msend`.
-      return await this.#client.send(request, options).finally(() => this.#stream?.reconnect());
-    }
+    const route = this.#router.route(request);
+    if (route === "own connection") return await this.#client.send(request, options);
+    if (route === "reconnected stream") this.#stream?.reconnect();
     const { authenticator } = this.#options;
     const stream = this.#stream ??= new RequestStream(this.#selector, {
       ...options,

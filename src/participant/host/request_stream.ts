@@ -1,11 +1,6 @@
 /**
- * Pipelined requests to a coordinator over a persistent connection.
- *
- * Replies arrive in request order. When the connection breaks, pending requests are resent on a new
- * connection, in order and with the same IDs, so the coordinator executes each only once. With
- * several coordinators, the new connection goes to the next coordinator. Each connection has its
- * own fencing token, so a request delayed on an earlier connection can't take effect after requests
- * on the new one.
+ * Runs a `RequestPipeline` on a persistent connection to a coordinator, and reconnects as its
+ * `RetrySchedule` says.
  */
 
 import { addAbortListener } from "node:events";
@@ -19,21 +14,17 @@ import { pause } from "../../os/pause.ts";
 import { CoordinatorClient, REQUEST_TIMEOUT_MS } from "../../persistent/host/coordinator_client.ts";
 import {
   AttemptErrors,
-  type Coordinators,
-  CoordinatorSelector,
   NoReplyError,
   ProtocolMismatchError,
-} from "../../persistent/host/coordinator_selector.ts";
-import { ConnectionFence, FirstAttempt } from "../../persistent/protocol/fencing.ts";
-import type { MemberId, Reply, Request } from "../../persistent/protocol/messages.ts";
-import { ReconnectBackoff } from "../../persistent/protocol/reconnect_backoff.ts";
+} from "../../persistent/host/coordinator_errors.ts";
+import {
+  type Coordinators,
+  CoordinatorSelector,
+  RetrySchedule,
+} from "../../persistent/protocol/failover.ts";
+import type { Reply, Request } from "../../persistent/protocol/messages.ts";
+import { RequestPipeline } from "../../persistent/protocol/request_pipeline.ts";
 import { decodeCoordinatorReply } from "../../persistent/wire/persistent_messages.ts";
-
-/** The size of the send window. A larger window hides more latency. */
-const MAX_PENDING_REQUESTS = 1024;
-
-/** The size of the send window in payload bytes. */
-const MAX_PENDING_BYTES = 4 * 1024 * 1024;
 
 /**
  * An idle connection is closed after this time, because a NAT that has dropped its mapping would
@@ -64,44 +55,18 @@ export interface RequestStreamOptions {
   readonly onCause?: (cause: string) => void;
 }
 
-interface PendingRequest {
-  readonly request: Request;
-  readonly firstAttempt: FirstAttempt;
-  readonly bytes: number;
-  readonly reply: PromiseWithResolvers<Reply>;
-}
-
-/** The state of one connection. */
-interface ConnectionState {
-  readonly connection: TcpConnection;
-  /** The fencing state of each member that has sent requests on this connection. */
-  readonly fences: Map<MemberId, ConnectionFence>;
-  /**
-   * Whether the last request sent asks for a fencing token. No other request may be sent until its
-   * reply arrives.
-   */
-  isAwaitingToken: boolean;
-  /** How many of the oldest pending requests have been sent with the current token. */
-  sentCount: number;
-  /** How many of the next replies are for requests with a stale token. */
-  staleReplyCount: number;
-}
-
 export class RequestStream {
   readonly #selector: CoordinatorSelector;
   readonly #options: RequestStreamOptions;
   readonly #timeoutMs: number;
   readonly #closeController = new AbortController();
-  /** Oldest first. */
-  #pending: PendingRequest[] = [];
+  readonly #pipeline = new RequestPipeline<PromiseWithResolvers<Reply>>();
+  readonly #retries: RetrySchedule;
   #isSendScheduled = false;
-  #pendingBytes = 0;
   #capacityAvailable: PromiseWithResolvers<void> | null = null;
-  #connectionState: ConnectionState | null = null;
+  #connection: TcpConnection | null = null;
   #runLoop: Promise<void> | null = null;
   #failure: Error | null = null;
-  /** When the last reply arrived, or when the stream started waiting for a reply. */
-  #lastProgressAt = 0;
 
   /**
    * Creates a stream to one coordinator or to any of several. It connects when there is a request
@@ -114,10 +79,12 @@ export class RequestStream {
     this.#selector = CoordinatorSelector.of(coordinators);
     this.#options = options;
     this.#timeoutMs = options.timeoutMs ?? REQUEST_TIMEOUT_MS;
+    const limits = { timeoutMs: this.#timeoutMs };
+    this.#retries = new RetrySchedule(this.#selector, limits, performance.now());
   }
 
   get pendingCount(): number {
-    return this.#pending.length;
+    return this.#pipeline.pendingCount;
   }
 
   /**
@@ -125,7 +92,7 @@ export class RequestStream {
    * in memory.
    */
   async waitForCapacity(): Promise<void> {
-    while (this.#isFull && this.#failure === null) {
+    while (this.#pipeline.isFull && this.#failure === null) {
       this.#capacityAvailable ??= Promise.withResolvers();
       await this.#capacityAvailable.promise;
     }
@@ -139,11 +106,9 @@ export class RequestStream {
    */
   send(request: Request): Promise<Reply> {
     if (this.#failure !== null) return Promise.reject(this.#failure);
-    const bytes = request.type === "msend" ? request.payload.length : 0;
     const reply = Promise.withResolvers<Reply>();
-    if (this.#pending.length === 0) this.#lastProgressAt = performance.now();
-    this.#pending.push({ request, firstAttempt: new FirstAttempt(), bytes, reply });
-    this.#pendingBytes += bytes;
+    if (this.pendingCount === 0) this.#retries.recordProgress(performance.now());
+    this.#pipeline.add(request, reply);
     // Coalesce the requests of one event loop iteration into one write.
     if (!this.#isSendScheduled) setImmediate(() => this.#sendPending());
     this.#isSendScheduled = true;
@@ -156,9 +121,9 @@ export class RequestStream {
    * connection.
    */
   reconnect(): void {
-    const state = this.#connectionState;
-    this.#connectionState = null;
-    state?.connection.close();
+    const connection = this.#connection;
+    this.#connection = null;
+    connection?.close();
   }
 
   /** Closes the stream and abandons the pending requests. */
@@ -167,47 +132,36 @@ export class RequestStream {
     await this.#runLoop;
   }
 
-  get #isFull(): boolean {
-    return this.#pending.length >= MAX_PENDING_REQUESTS ||
-      this.#pendingBytes >= MAX_PENDING_BYTES;
-  }
-
   /** Keeps a connection open, and reconnects as long as requests are pending. */
   async #run(): Promise<void> {
-    const backoff = new ReconnectBackoff();
     const failures = new AttemptErrors(this.#selector);
     using stallDiagnosis = new CoordinatorClient(this.#selector, this.#options.authenticator)
       .diagnose({
         timeoutMs: this.#timeoutMs,
-        waitingSince: () => this.#pending.length === 0 ? null : this.#lastProgressAt,
+        waitingSince: () => this.pendingCount === 0 ? null : this.#retries.progressAt,
         onCause: this.#options.onCause,
       });
     let progressAtLastWarning = -1;
-    let failedAttempts = 0;
     for (;;) {
-      const address = this.#selector.candidates[0]!;
+      const address = this.#selector.current;
       const error = await this.#runConnection(address, () => {
-        this.#selector.markSucceeded(address);
-        backoff.reset();
+        this.#retries.succeeded(address);
         failures.clear();
-        failedAttempts = 0;
       }).catch((error: Error) => error);
-      if (this.#failure !== null || this.#pending.length === 0) break;
+      if (this.#failure !== null || this.pendingCount === 0) break;
       if (error === null) continue;
-      this.#selector.markFailed(address);
       failures.add(address, error);
-      const hasTriedAll = ++failedAttempts % this.#selector.addresses.length === 0;
-      const retryAt = hasTriedAll ? backoff.nextAttemptAt(performance.now()) : performance.now();
-      if (failures.isPermanent || retryAt - this.#lastProgressAt > this.#timeoutMs) {
+      const delayMs = this.#retries.failed(address, performance.now());
+      if (failures.isPermanent || delayMs === null) {
         this.#fail(stallDiagnosis.explain(failures.error));
         break;
       }
-      if (!hasTriedAll) continue;
-      if (progressAtLastWarning !== this.#lastProgressAt) {
+      if (delayMs === 0) continue;
+      if (progressAtLastWarning !== this.#retries.progressAt) {
         this.#options.onWarning?.(failures.error.message);
       }
-      progressAtLastWarning = this.#lastProgressAt;
-      await pause(retryAt - performance.now(), this.#closeController.signal);
+      progressAtLastWarning = this.#retries.progressAt;
+      await pause(delayMs, this.#closeController.signal);
     }
     this.#runLoop = null;
   }
@@ -228,17 +182,10 @@ export class RequestStream {
     using _stop = addAbortListener(signal, () => connection.close());
     const openedAt = performance.now();
     let exceededTimeoutMs: number | null = null;
-    const state: ConnectionState = {
-      connection,
-      fences: new Map(),
-      isAwaitingToken: false,
-      sentCount: 0,
-      staleReplyCount: 0,
-    };
     const watchdog = setInterval(() => {
       exceededTimeoutMs = this.#exceededTimeout(openedAt, attemptTimeoutMs);
-      const isIdle = this.#pending.length === 0 &&
-        performance.now() - this.#lastProgressAt >= IDLE_TIMEOUT_MS;
+      const isIdle = this.pendingCount === 0 &&
+        performance.now() - this.#retries.progressAt >= IDLE_TIMEOUT_MS;
       if (isIdle) this.reconnect();
       else if (exceededTimeoutMs !== null) connection.close();
       else if (this.#exceededTimeout(openedAt, ADDRESS_CHECK_MS) !== null) {
@@ -248,7 +195,8 @@ export class RequestStream {
       }
     }, Math.min(IDLE_TIMEOUT_MS, Math.max(1, Math.min(this.#timeoutMs, attemptTimeoutMs) / 8)));
     try {
-      this.#connectionState = state;
+      this.#connection = connection;
+      this.#pipeline.startConnection();
       this.#sendPending();
       for (let isFirstReply = true;;) {
         let hasCompletedRequest = false;
@@ -257,17 +205,17 @@ export class RequestStream {
         for (const body of splitFrames(frames)) {
           const message = connection.decode(body);
           if (message === undefined) break;
-          if (this.#handleReply(state, message, address)) hasCompletedRequest = true;
+          if (this.#handleReply(message, address)) hasCompletedRequest = true;
         }
         if (!this.#isSendScheduled) this.#sendPending();
         if (!hasCompletedRequest) continue;
-        this.#lastProgressAt = performance.now();
+        this.#retries.recordProgress(performance.now());
         if (isFirstReply) onFirstReply();
         isFirstReply = false;
       }
-      if (this.#connectionState !== state) return null;
+      if (this.#connection !== connection) return null;
     } finally {
-      this.#connectionState = null;
+      this.#connection = null;
       clearInterval(watchdog);
     }
     const reason = exceededTimeoutMs === null
@@ -278,16 +226,9 @@ export class RequestStream {
 
   #sendPending(): void {
     this.#isSendScheduled = false;
-    const state = this.#connectionState;
-    if (state === null) return;
-    const requests: Request[] = [];
-    while (state.sentCount < this.#pending.length && !state.isAwaitingToken) {
-      const { request, firstAttempt } = this.#pending[state.sentCount++]!;
-      const fence = state.fences.getOrInsertComputed(request.id, newFence);
-      requests.push(fence.stamp(request, firstAttempt));
-      state.isAwaitingToken = !fence.isEstablished;
-    }
-    if (requests.length > 0) void state.connection.sendFrame(encodeFrames(requests));
+    if (this.#connection === null) return;
+    const requests = this.#pipeline.takeRequests();
+    if (requests.length > 0) void this.#connection.sendFrame(encodeFrames(requests));
   }
 
   /**
@@ -295,10 +236,8 @@ export class RequestStream {
    * detected while a request is pending.
    */
   #exceededTimeout(openedAt: number, attemptTimeoutMs: number): number | null {
-    if (this.#pending.length === 0) return null;
-    const now = performance.now();
-    if (now - Math.max(openedAt, this.#lastProgressAt) >= attemptTimeoutMs) return attemptTimeoutMs;
-    return now - this.#lastProgressAt >= this.#timeoutMs ? this.#timeoutMs : null;
+    if (this.pendingCount === 0) return null;
+    return this.#retries.exceededTimeout(openedAt, attemptTimeoutMs, performance.now());
   }
 
   /**
@@ -306,36 +245,14 @@ export class RequestStream {
    *
    * @throws {ProtocolMismatchError} if the message isn't the expected reply.
    */
-  #handleReply(state: ConnectionState, message: unknown, address: Address): boolean {
+  #handleReply(message: unknown, address: Address): boolean {
     try {
       const reply = decodeCoordinatorReply(message);
-      if (state.staleReplyCount > 0) {
-        state.staleReplyCount--;
-        return false;
-      }
-      const oldest = this.#pending[0];
-      if (reply.type === "status" || oldest === undefined || state.sentCount === 0) {
-        throw new Error("it sent an answer without a request");
-      }
-      // The error reply to an unparsable request has no request ID. It belongs to the oldest
-      // pending request, which is the last one that the coordinator read.
-      const isParseError = reply.type === "error" && reply.request === "";
-      const { request } = oldest.request;
-      if (reply.request !== request && !isParseError) {
-        throw new Error("its answers are out of order");
-      }
-      state.sentCount--;
-      const mustRetry = state.fences.get(oldest.request.id)!.mustRetry(reply);
-      if (mustRetry) {
-        state.staleReplyCount = state.sentCount;
-        state.sentCount = 0;
-      }
-      if (state.sentCount === 0) state.isAwaitingToken = false;
-      if (mustRetry) return false;
-      this.#pending.shift();
-      this.#pendingBytes -= oldest.bytes;
-      oldest.reply.resolve(isParseError ? { ...reply, request } : reply);
-      if (!this.#isFull) this.#signalCapacity();
+      const completed = this.#pipeline.handleReply(reply);
+      if (completed === null || reply.type === "status") return false;
+      const { request } = completed.request;
+      completed.caller.resolve(reply.request === request ? reply : { ...reply, request });
+      if (!this.#pipeline.isFull) this.#signalCapacity();
       return true;
     } catch (error) {
       throw new ProtocolMismatchError(address, (error as Error).message);
@@ -346,11 +263,10 @@ export class RequestStream {
     if (this.#failure !== null) return;
     this.#failure = failure;
     this.#closeController.abort(failure);
-    for (const { reply } of this.#pending) {
+    for (const reply of this.#pipeline.abandon()) {
       reply.promise.catch(() => {}); // The caller of `send` may never await this promise.
       reply.reject(failure);
     }
-    this.#pending = [];
     this.#signalCapacity();
   }
 
@@ -358,8 +274,4 @@ export class RequestStream {
     this.#capacityAvailable?.resolve();
     this.#capacityAvailable = null;
   }
-}
-
-function newFence(): ConnectionFence {
-  return new ConnectionFence();
 }

@@ -22,14 +22,19 @@ export function checkRequestOrder(
   const sentRequests = new Map<string, SentRequest>();
   /** For each log: the position of the latest request that was granted or refused. */
   const lastDecidedPositions = members.map(() => -1);
-  for (const event of events) {
+  /** For each log: the position of the first of its latest pipelined requests. */
+  const pipelineStarts = members.map(() => -1);
+  for (const [index, event] of events.entries()) {
+    if (event.event === "restored") {
+      // The pending requests may have been undone, and then take effect again, in order.
+      for (const [log, start] of pipelineStarts.entries()) {
+        lastDecidedPositions[log] = Math.min(lastDecidedPositions[log]!, start);
+      }
+    }
     if (!("request" in event) || event.event === "acknowledged") continue;
     if (event.event === "requested") {
-      sentRequests.set(event.request, {
-        log: event.member,
-        position: sentRequests.size,
-        isRefused: false,
-      });
+      if (!event.isPipelined) pipelineStarts[event.member] = index;
+      sentRequests.set(event.request, { log: event.member, position: index, isRefused: false });
       continue;
     }
     const request = sentRequests.get(event.request);

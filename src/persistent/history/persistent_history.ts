@@ -109,8 +109,13 @@ export type PersistentEvent =
    * clock.
    */
   | { readonly event: "renamed"; readonly at: Millis }
-  /** A participant's process sent a new request. A process has at most one outstanding request. */
-  | { readonly event: "requested"; readonly member: MemberNumber; readonly request: string }
+  /** A participant's process sent a request. If `isPipelined`, earlier ones were still pending. */
+  | {
+    readonly event: "requested";
+    readonly member: MemberNumber;
+    readonly request: string;
+    readonly isPipelined?: boolean;
+  }
   /** The process received a refusal of its request. */
   | { readonly event: "refused"; readonly member: MemberNumber; readonly request: string }
   /**

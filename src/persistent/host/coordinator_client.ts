@@ -14,10 +14,10 @@ import { externalHosts } from "../../net/own_addresses.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { pause } from "../../os/pause.ts";
-import { ConnectionFence, FirstAttempt } from "../protocol/fencing.ts";
+import { type Coordinators, CoordinatorSelector, RetrySchedule } from "../protocol/failover.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
 import { isOutbound } from "../protocol/outbound_address.ts";
-import { ReconnectBackoff } from "../protocol/reconnect_backoff.ts";
+import { RequestPipeline } from "../protocol/request_pipeline.ts";
 import { isNoLeaderReply } from "../wire/no_leader.ts";
 import {
   type CoordinatorReply,
@@ -27,13 +27,13 @@ import {
 } from "../wire/persistent_messages.ts";
 import {
   AttemptErrors,
-  type Coordinators,
-  CoordinatorSelector,
   NoLeaderError,
   NoReplyError,
   ProtocolMismatchError,
-} from "./coordinator_selector.ts";
+} from "./coordinator_errors.ts";
 import { StallDiagnosis, type StallOptions } from "./stall_diagnosis.ts";
+
+export type { Coordinators };
 
 export interface RequestOptions {
   /**
@@ -114,14 +114,15 @@ export class CoordinatorClient {
   async send(request: Request, options: RequestOptions = {}): Promise<Reply> {
     const { timeoutMs = REQUEST_TIMEOUT_MS, isSingleAttempt, signal, onCause } = options;
     const startedAt = performance.now();
-    const firstAttempt = new FirstAttempt();
+    const pipeline = new RequestPipeline<null>();
+    pipeline.add(request, null);
     using diagnosis = isSingleAttempt
       ? null
       : this.diagnose({ timeoutMs, waitingSince: () => startedAt, onCause });
     try {
       return await this.#withRetries(
         options,
-        (connection, address) => exchangeFenced(connection, address, request, firstAttempt),
+        (connection, address) => exchangeFenced(connection, address, pipeline),
       );
     } catch (error) {
       throw diagnosis === null || signal?.aborted ? error : diagnosis.explain(error as Error);
@@ -182,34 +183,35 @@ export class CoordinatorClient {
     { timeoutMs = REQUEST_TIMEOUT_MS, isSingleAttempt = false, signal, onWarning }: RequestOptions,
     operation: Operation<T>,
   ): Promise<T> {
-    const deadline = performance.now() + timeoutMs;
+    const limits = { timeoutMs, isSingleRound: isSingleAttempt };
+    const retries = new RetrySchedule(this.#selector, limits, performance.now());
+    const deadline = retries.progressAt + timeoutMs;
     const attemptTimeoutMs = Math.min(
       ATTEMPT_TIMEOUT_MS,
       this.#selector.attemptTimeoutMs(timeoutMs),
     );
-    const backoff = new ReconnectBackoff();
     const failures = new AttemptErrors(this.#selector);
     for (let round = 1;; round++) {
+      let delayMs: number | null = null;
       for (const address of this.#selector.candidates) {
         const attemptMs = Math.ceil(
           Math.max(1, Math.min(attemptTimeoutMs, deadline - performance.now())),
         );
         try {
           const result = await this.#attempt(address, attemptMs, signal, operation);
-          this.#selector.markSucceeded(address);
+          retries.succeeded(address);
           return result;
         } catch (error) {
           if (signal?.aborted) throw signal.reason;
-          this.#selector.markFailed(address);
+          delayMs = retries.failed(address, performance.now());
           failures.add(address, error as Error);
         }
-        if (performance.now() >= deadline) break;
+        if (delayMs === null) break;
       }
       if (failures.isPermanent) throw await this.#explainMismatch(failures.error);
-      const retryAt = isSingleAttempt ? Infinity : backoff.nextAttemptAt(performance.now());
-      if (retryAt >= deadline) throw failures.error;
+      if (delayMs === null) throw failures.error;
       if (round === 1) onWarning?.(failures.error.message);
-      await pause(retryAt - performance.now(), signal);
+      await pause(delayMs, signal);
     }
   }
 
@@ -245,22 +247,24 @@ function getLocalHost(connection: TcpConnection): Promise<string> {
   return Promise.resolve(connection.local.host);
 }
 
-/** Gets a fencing token for the connection, and sends the request with it. */
+/** Gets a fencing token for the connection, and sends the pipeline's only request with it. */
 async function exchangeFenced(
   connection: TcpConnection,
   address: Address,
-  request: Request,
-  firstAttempt: FirstAttempt,
+  pipeline: RequestPipeline<null>,
 ): Promise<Reply> {
-  for (const fence = new ConnectionFence();;) {
-    const reply = await exchange(connection, address, fence.stamp(request, firstAttempt));
+  pipeline.startConnection();
+  for (;;) {
+    const request = pipeline.takeRequests()[0]!;
+    const reply = await exchange(connection, address, request);
     if (reply.type === "status" || reply.request !== request.request && reply.type === "ok") {
       throw new UnexpectedReplyError(address, "it answered a different request");
     }
-    if (fence.mustRetry(reply)) continue;
-    const { answered: _answered, ...outcome } = reply;
     // If the coordinator couldn't parse the request, its reply has no ID.
-    return { ...outcome, request: request.request };
+    const identifiedReply = { ...reply, request: request.request };
+    if (pipeline.handleReply(identifiedReply) === null) continue;
+    const { answered: _answered, ...outcome } = identifiedReply;
+    return outcome;
   }
 }
 

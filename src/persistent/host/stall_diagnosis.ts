@@ -9,7 +9,7 @@
 
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
-import { NoLeaderError, NoReplyError } from "./coordinator_selector.ts";
+import { NoLeaderError, NoReplyError } from "./coordinator_errors.ts";
 
 /**
  * A request counts as stalled after this time, or sooner with a short timeout. This exceeds a

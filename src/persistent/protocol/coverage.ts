@@ -15,6 +15,7 @@ export const PERSISTENT_COVERAGE_POINTS = {
     "an old process was prevented from disconnecting a live one",
   ),
   fenced: new CoveragePoint("a request with an outdated fencing token was refused"),
+  pipelineFenced: new CoveragePoint("several pipelined requests were resent with a new token"),
   // Restores.
   restoreDetected: new CoveragePoint("a participant's log showed that the store had been restored"),
   readmitted: new CoveragePoint("a member that a restore had removed was readmitted"),

@@ -102,3 +102,23 @@ export class ConnectionFence {
     return false;
   }
 }
+
+/**
+ * Chooses the connection for each request of a participant. Messages share a stream, and every
+ * other request has its own connection.
+ */
+export class RequestRouter {
+  /**
+   * Whether another connection may have a later token than the stream. The stream would be given
+   * that same token, so an attempt that is still in flight there could take effect after a later
+   * message.
+   */
+  #isStreamOutdated = false;
+
+  route({ type }: Request): "own connection" | "stream" | "reconnected stream" {
+    const wasOutdated = this.#isStreamOutdated;
+    this.#isStreamOutdated = type !== "msend";
+    if (type !== "msend") return "own connection";
+    return wasOutdated ? "reconnected stream" : "stream";
+  }
+}

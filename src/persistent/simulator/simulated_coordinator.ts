@@ -47,6 +47,7 @@ interface Incarnation {
   readonly wallMs: Millis;
   /** The expected reading of the coordinator's clock when the process started. */
   readonly clockMs: Millis;
+  /** The connection of each pending request. */
   readonly connections: Map<number, RequestConnection>;
   readonly links: SimulatedLinks;
   /** The events that take effect when the open batch is committed. */
@@ -376,11 +377,11 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   accept(connection: RequestConnection): ConnectionEnd<Request> | null {
     const incarnation = this.#process;
     if (incarnation === null) return null;
-    const connectionId = ++this.#lastId;
     return {
       receive: (request) => {
         // An idle connection is reset when it is used after a crash.
         if (this.#process !== incarnation) return connection.closeCallee();
+        const connectionId = ++this.#lastId;
         incarnation.connections.set(connectionId, connection);
         this.#gate.run(() =>
           this.#handleInput(
@@ -389,7 +390,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
           )
         );
       },
-      closed: () => incarnation.connections.delete(connectionId),
+      closed: () => {}, // The requests are executed regardless.
     };
   }
 

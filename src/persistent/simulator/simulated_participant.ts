@@ -37,6 +37,8 @@ interface Incarnation {
   address: Address;
   readonly links: Map<number, DeliveryConnection>;
   readonly requests: SimulatedRequests;
+  /** The number of commands that await their replies. */
+  pendingCount: number;
   readonly timer: DeadlineTimer;
   readonly gate: PauseGate;
 }
@@ -58,11 +60,6 @@ export class SimulatedParticipant implements MachineIdentity {
   readonly machineNumber: MemberNumber;
   readonly id: MemberId;
   readonly member: MemberNumber;
-  /**
-   * The coordinator that this machine sends its requests to. Different machines start with
-   * different coordinators.
-   */
-  coordinator: number;
   readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #disk: ParticipantDisk;
@@ -100,7 +97,6 @@ export class SimulatedParticipant implements MachineIdentity {
     this.machineNumber = machineNumber;
     this.id = id;
     this.member = member;
-    this.coordinator = machineNumber % (world.options.coordinators ?? 1);
     this.#disk = new ParticipantDisk(world, random, machineNumber, () => this.#onSynced());
     this.#heartbeatMs = world.options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
   }
@@ -108,6 +104,11 @@ export class SimulatedParticipant implements MachineIdentity {
   /** The participant's own view of its state; null while the process is down. */
   get state(): ParticipantState | null {
     return this.#process?.core.state ?? null;
+  }
+
+  /** The coordinator that the running process sends its requests to. */
+  get coordinator(): number {
+    return this.#process!.requests.coordinator;
   }
 
   /** The current host name, in a form that is valid in an address. */
@@ -191,7 +192,14 @@ export class SimulatedParticipant implements MachineIdentity {
       core: factories.makeParticipant(this.id, this.#disk.durableState, heartbeatMs),
       address: { host: this.hostName, port: 0 },
       links: new Map(),
-      requests: new SimulatedRequests(this.#world, this.#random, this, whenRunning),
+      requests: new SimulatedRequests({
+        world: this.#world,
+        random: this.#random,
+        machineNumber: this.machineNumber,
+        heartbeatMs: this.#heartbeatMs,
+        whenRunning,
+      }),
+      pendingCount: 0,
       timer: new DeadlineTimer(
         this.#world.time,
         () => gate.run(() => this.#acknowledgeSoon(incarnation)),
@@ -256,9 +264,12 @@ export class SimulatedParticipant implements MachineIdentity {
         event: "requested",
         member: this.machineNumber,
         request: request.request,
+        isPipelined: incarnation.pendingCount++ > 0,
       });
-      const onReply = (reply: Reply | null) =>
+      const onReply = (reply: Reply | null) => {
+        incarnation.pendingCount--;
         this.#onReply(incarnation, request, reply, onOutcome);
+      };
       incarnation.requests.send(request, onReply);
     });
   }
@@ -353,7 +364,7 @@ export class SimulatedParticipant implements MachineIdentity {
     if (request === null) return;
     this.#requestCount++;
     incarnation.requests.sendOnce(request, (reply) => {
-      if (reply.type === "ok" || reply.standing === undefined) return;
+      if (reply?.type !== "error" || reply.standing === undefined) return;
       core.applyStatus(reply.standing, stateVersion);
       if (core.state !== "online") this.onForcedOffline();
     });

@@ -1,17 +1,24 @@
 /**
- * Sends a participant's requests as a real host does: `msend` on a persistent connection, and every
- * other request on a new connection. Each connection has its own fencing token.
+ * Runs a participant's request pipelines on simulated connections.
  *
  * The network or a proxy may delay a request, and deliver it long after the process has abandoned
  * the request or has crashed.
  */
 
+import type { Address } from "../../base/address.ts";
+import { BrokenInvariant } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
-import { ConnectionFence, FirstAttempt } from "../protocol/fencing.ts";
+import { CoordinatorSelector, RetrySchedule } from "../protocol/failover.ts";
+import { RequestRouter } from "../protocol/fencing.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
-import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
+import {
+  type PendingRequest,
+  RequestPipeline,
+  StrayReplyError,
+} from "../protocol/request_pipeline.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import {
   type ConnectionEnd,
@@ -20,242 +27,262 @@ import {
 } from "./simulated_connection.ts";
 
 /**
- * The maximum number of attempts, each with a timeout of one heartbeat interval. A paused process
- * makes fewer attempts.
+ * A process gives up after this many heartbeat intervals. It abandons a connection after one, which
+ * is sooner than a real host does, so that short runs have many retries.
  */
-const MAX_ATTEMPTS = 8;
-/** The delay between attempts, in heartbeat intervals. */
-const RETRY_DELAY_HEARTBEATS = 0.1;
+const REQUEST_TIMEOUT_HEARTBEATS = 9;
 
 /** How long duplicates of a granted request may still arrive, in heartbeat intervals. */
-export const REQUEST_LIFETIME_HEARTBEATS: number = MAX_ATTEMPTS * (1 + RETRY_DELAY_HEARTBEATS) + 2;
+export const REQUEST_LIFETIME_HEARTBEATS: number = REQUEST_TIMEOUT_HEARTBEATS + 2;
 
 const TIME_RESOLUTION_MS: Millis = 0.001;
 
 /** The caller's side of a connection whose reply is ignored. */
 const IGNORE_REPLY: ConnectionEnd<Reply> = { receive: () => {}, closed: () => {} };
 
-/** The machine that sends the requests. */
+/** The reply is null if the process has given up. */
+type OnReply = (reply: Reply | null) => void;
+
+/** The process that sends the requests. */
 export interface RequestSource {
+  readonly world: PersistentWorld;
+  readonly random: Random;
   readonly machineNumber: MemberNumber;
-  /** The coordinator that the machine sends its requests to. */
-  coordinator: number;
-}
-
-/** A connection and its fencing token. */
-interface Channel {
-  readonly connection: RequestConnection;
-  readonly coordinator: number;
-  readonly fence: ConnectionFence;
-}
-
-/** A request, from its first attempt to its outcome. */
-interface PendingRequest {
-  readonly request: Request;
-  readonly firstAttempt: FirstAttempt;
-  /** No attempt starts after this time. */
-  deadline: Millis;
-  readonly onReply: (reply: Reply | null) => void;
-}
-
-/** An attempt that is waiting for its reply. */
-interface Attempt {
-  readonly pending: PendingRequest;
-  readonly channel: Channel;
-  /** The request, stamped with the channel's fencing token. */
-  readonly stampedRequest: Request;
-  readonly sentAt: Millis;
-  /**
-   * Whether the request is still on its way: it hasn't arrived, and hasn't been rescheduled to
-   * arrive late.
-   */
-  isInFlight: boolean;
+  readonly heartbeatMs: Millis;
+  /** Runs an action as soon as the process isn't paused, or never if it crashes first. */
+  whenRunning(action: () => void): void;
 }
 
 /** Sends the requests of one process. */
 export class SimulatedRequests {
-  readonly #world: PersistentWorld;
-  readonly #random: Random;
-  readonly #machine: RequestSource;
-  readonly #whenRunning: (action: () => void) => void;
-  readonly #heartbeatMs: Millis;
-  /** The persistent connection for `msend`; null until the next `msend` opens it. */
-  #persistentChannel: Channel | null = null;
-  #currentAttempt: Attempt | null = null;
-  /** Whether the timeout timer is running, for the current attempt or an earlier one. */
-  #isTimerSet = false;
+  readonly #source: RequestSource;
+  /** The port in each address is the coordinator's number. */
+  readonly #selector: CoordinatorSelector;
+  readonly #router = new RequestRouter();
+  readonly #singleRequestClients = new Set<SimulatedClient>();
+  #stream: SimulatedClient | null = null;
 
-  /**
-   * @param whenRunning Runs an action as soon as the process isn't paused. If the process has
-   * crashed, the action never runs.
-   */
-  constructor(
-    world: PersistentWorld,
-    random: Random,
-    machine: RequestSource,
-    whenRunning: (action: () => void) => void,
-  ) {
-    this.#world = world;
-    this.#random = random;
-    this.#machine = machine;
-    this.#whenRunning = whenRunning;
-    this.#heartbeatMs = world.options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
+  constructor(source: RequestSource) {
+    const { coordinators = 1 } = source.world.options;
+    this.#source = source;
+    // Different machines start with different coordinators.
+    this.#selector = CoordinatorSelector.of(Array.from({ length: coordinators }, (_, i) => ({
+      host: "coordinators",
+      port: (source.machineNumber + i) % coordinators,
+    })));
   }
 
-  /**
-   * Sends a request, with retries. The reply is null if all attempts fail. Only one request may be
-   * outstanding.
-   */
-  send(request: Request, onReply: (reply: Reply | null) => void): void {
-    if (request.type !== "msend") {
-      // The next message must not overtake this request, so it needs a new token.
-      this.#persistentChannel?.connection.releaseCaller();
-      this.#persistentChannel = null;
-    }
-    const deadline = this.#world.time.nowMs +
-      MAX_ATTEMPTS * (1 + RETRY_DELAY_HEARTBEATS) * this.#heartbeatMs;
-    const pending = { request, firstAttempt: new FirstAttempt(), deadline, onReply };
-    this.#startAttempt(pending, this.#persistentChannel);
+  /** The coordinator that the process tries first. */
+  get coordinator(): number {
+    return this.#selector.current.port;
   }
 
-  /** Sends a request once, on a separate connection. There may be no reply. */
-  sendOnce(request: Request, onReply: (reply: Reply) => void): void {
-    const fence = new ConnectionFence();
-    const connection = this.#connect(this.#machine.coordinator, {
-      ...IGNORE_REPLY,
-      receive: (reply) =>
-        this.#whenRunning(() => {
-          if (fence.mustRetry(reply)) return connection.sendToCallee(fence.stamp(request));
-          connection.releaseCaller();
-          onReply(reply);
-        }),
+  /** Sends a request, with retries. */
+  send(request: Request, onReply: OnReply): void {
+    const route = this.#router.route(request);
+    if (route === "own connection") return this.#sendAlone(request, false, onReply);
+    if (route === "reconnected stream") this.#stream?.disconnect();
+    this.#stream ??= new SimulatedClient(this.#source, this.#selector, false);
+    this.#stream.send(request, (reply) => {
+      if (reply === null) this.#stream = null;
+      onReply(reply);
     });
-    connection.sendToCallee(fence.stamp(request));
+  }
+
+  /** Sends a request to each coordinator at most once. */
+  sendOnce(request: Request, onReply: OnReply): void {
+    this.#sendAlone(request, true, onReply);
   }
 
   crash(): void {
-    if (this.#currentAttempt !== null) this.#abandon(this.#currentAttempt);
+    this.#stream?.disconnect();
+    for (const client of this.#singleRequestClients) client.disconnect();
   }
 
-  // --- attempts
+  #sendAlone(request: Request, isSingleRound: boolean, onReply: OnReply): void {
+    const client = new SimulatedClient(this.#source, this.#selector, isSingleRound);
+    this.#singleRequestClients.add(client);
+    client.send(request, (reply) => {
+      this.#singleRequestClients.delete(client);
+      client.disconnect();
+      onReply(reply);
+    });
+  }
+}
 
-  /** Sends a request on `openChannel`, or on a new channel if `openChannel` is null. */
-  #startAttempt(pending: PendingRequest, openChannel: Channel | null): void {
+/** A connection, and the requests on it. */
+interface Channel {
+  readonly address: Address;
+  readonly connection: RequestConnection;
+  /** Oldest first. */
+  readonly unanswered: { readonly request: Request; readonly sentAt: Millis }[];
+  /** How many of those have reached the coordinator. */
+  arrivedCount: number;
+  /** Whether its requests have been rescheduled to arrive late. */
+  isDelayed: boolean;
+}
+
+/** The connections and the timer of one pipeline. */
+class SimulatedClient {
+  readonly #source: RequestSource;
+  readonly #world: PersistentWorld;
+  readonly #selector: CoordinatorSelector;
+  readonly #pipeline = new RequestPipeline<OnReply>();
+  readonly #retries: RetrySchedule;
+  readonly #timer: DeadlineTimer;
+  #channel: Channel | null = null;
+  #isBackingOff = false;
+
+  constructor(source: RequestSource, selector: CoordinatorSelector, isSingleRound: boolean) {
+    const { time } = source.world;
+    const timeoutMs = REQUEST_TIMEOUT_HEARTBEATS * source.heartbeatMs;
+    this.#source = source;
+    this.#world = source.world;
+    this.#selector = selector;
+    this.#retries = new RetrySchedule(selector, { timeoutMs, isSingleRound }, time.nowMs);
+    this.#timer = new DeadlineTimer(time, () => source.whenRunning(() => this.#checkTimeout()));
+  }
+
+  send(request: Request, onReply: OnReply): void {
+    if (this.#pipeline.pendingCount === 0) this.#retries.recordProgress(this.#world.time.nowMs);
+    this.#pipeline.add(request, onReply);
+    if (!this.#isBackingOff) this.#sendPending();
+  }
+
+  /** Closes the connection. The requests in flight are lost, or arrive late. */
+  disconnect(): void {
+    const channel = this.#channel;
+    if (channel === null) return;
+    this.#channel = null;
+    if (channel.unanswered.length === 0) return channel.connection.releaseCaller();
+    channel.connection.break();
+    if (this.#mayDelay(channel) && this.#source.random.chance(0.5)) this.#deliverLate(channel);
+  }
+
+  #sendPending(): void {
     const { time, options: { faults: { lateRate } } } = this.#world;
-    if (time.nowMs > pending.deadline) {
-      this.#persistentChannel = null;
-      return pending.onReply(null);
+    const channel = this.#channel ??= this.#openChannel();
+    for (const request of this.#pipeline.takeRequests()) {
+      channel.unanswered.push({ request, sentAt: time.nowMs });
+      if (this.#mayDelay(channel) && this.#source.random.chance(lateRate)) {
+        this.#deliverLate(channel);
+        channel.connection.break();
+      } else channel.connection.sendToCallee(request);
     }
-    const channel = openChannel ?? this.#openChannel();
-    if (pending.request.type === "msend") this.#persistentChannel = channel;
-    const stampedRequest = channel.fence.stamp(pending.request, pending.firstAttempt);
-    const attempt = { pending, channel, stampedRequest, sentAt: time.nowMs, isInFlight: true };
-    this.#currentAttempt = attempt;
-    if (lateRate > 0 && time.nowMs < this.#faultsEndAt && this.#random.chance(lateRate)) {
-      this.#deliverLate(attempt);
-      channel.connection.break();
-      // The user may abort, as with Ctrl-C.
-      if (this.#random.chance(0.5)) pending.deadline = time.nowMs;
-    } else channel.connection.sendToCallee(stampedRequest);
-    this.#startReplyTimer();
+    this.#setTimer(channel);
   }
 
   #openChannel(): Channel {
-    const { coordinator } = this.#machine;
-    const callerEnd: ConnectionEnd<Reply> = {
-      receive: (reply) => this.#whenRunning(() => this.#receive(channel, reply)),
-      closed: () =>
-        this.#whenRunning(() => {
-          if (this.#persistentChannel === channel) this.#persistentChannel = null;
-          if (this.#currentAttempt?.channel === channel) this.#retry(this.#currentAttempt);
-        }),
+    const address = this.#selector.current;
+    const ifCurrent = (action: () => void) =>
+      this.#source.whenRunning(() => {
+        if (this.#channel === channel) action();
+      });
+    const connection = this.#connect(address, {
+      receive: (reply) => ifCurrent(() => this.#receive(channel, reply)),
+      closed: () => ifCurrent(() => this.#onFailure(channel)),
+    }, () => channel.arrivedCount++);
+    const channel: Channel = {
+      address,
+      connection,
+      unanswered: [],
+      arrivedCount: 0,
+      isDelayed: false,
     };
-    const connection = this.#connect(coordinator, callerEnd, () => {
-      if (this.#currentAttempt?.channel === channel) this.#currentAttempt.isInFlight = false;
-    });
-    const channel: Channel = { connection, coordinator, fence: new ConnectionFence() };
+    this.#pipeline.startConnection();
     return channel;
   }
 
   #receive(channel: Channel, reply: Reply): void {
-    const attempt = this.#currentAttempt;
-    if (attempt?.channel !== channel) return; // The attempt was abandoned.
-    this.#currentAttempt = null;
-    this.#world.waitTracker.recordWaitEnd(this.#machine.machineNumber, attempt.sentAt);
-    if (channel.fence.mustRetry(reply)) return this.#startAttempt(attempt.pending, channel);
-    if (channel !== this.#persistentChannel) channel.connection.releaseCaller();
-    const { repeatRate } = this.#world.options.faults;
-    if (reply.type === "ok" && this.#random.chance(repeatRate)) this.#sendDuplicate(attempt);
-    attempt.pending.onReply(reply);
+    const { time, waitTracker, options: { faults: { repeatRate } } } = this.#world;
+    const { request, sentAt } = channel.unanswered.shift()!;
+    channel.arrivedCount--;
+    waitTracker.recordWaitEnd(this.#source.machineNumber, sentAt);
+    const completed = this.#matchReply(reply);
+    this.#sendPending();
+    if (completed === null) return;
+    this.#retries.recordProgress(time.nowMs);
+    this.#retries.succeeded(channel.address);
+    if (reply.type === "ok" && this.#source.random.chance(repeatRate)) {
+      this.#sendDuplicate({ ...request, since: completed.firstAttempt.answered });
+    }
+    completed.caller(reply);
   }
 
-  /** Starts the timer that retries a request after a timeout. One timer serves all attempts. */
-  #startReplyTimer(): void {
-    if (this.#isTimerSet) return;
-    this.#isTimerSet = true;
-    const { time, waitTracker } = this.#world;
-    time.at(this.#currentAttempt!.sentAt + this.#heartbeatMs, () =>
-      this.#whenRunning(() => {
-        this.#isTimerSet = false;
-        const attempt = this.#currentAttempt;
-        if (attempt === null) return;
-        const { sentAt, channel } = attempt;
-        if (time.nowMs - sentAt < this.#heartbeatMs - TIME_RESOLUTION_MS) {
-          return this.#startReplyTimer();
-        }
-        if (!channel.connection.isBroken) {
-          waitTracker.recordWaitEnd(this.#machine.machineNumber, sentAt);
-        }
-        this.#retry(attempt);
+  /** Both sides run our code, so a stray reply is a bug. */
+  #matchReply(reply: Reply): PendingRequest<OnReply> | null {
+    try {
+      return this.#pipeline.handleReply(reply);
+    } catch (error) {
+      if (!(error instanceof StrayReplyError)) throw error;
+      throw new BrokenInvariant("each reply is for the oldest pending request", { cause: error });
+    }
+  }
+
+  #setTimer({ unanswered: [oldest] }: Channel): void {
+    if (oldest === undefined) return;
+    const waitingSince = Math.max(oldest.sentAt, this.#retries.progressAt);
+    this.#timer.fireBy(waitingSince + this.#source.heartbeatMs + TIME_RESOLUTION_MS);
+  }
+
+  #checkTimeout(): void {
+    const channel = this.#channel;
+    const sentAt = channel?.unanswered[0]?.sentAt;
+    if (channel === null || sentAt === undefined) return;
+    const { machineNumber, heartbeatMs, world: { time, waitTracker } } = this.#source;
+    if (this.#retries.exceededTimeout(sentAt, heartbeatMs, time.nowMs) === null) {
+      return this.#setTimer(channel);
+    }
+    if (!channel.connection.isBroken) waitTracker.recordWaitEnd(machineNumber, sentAt);
+    this.#onFailure(channel);
+  }
+
+  #onFailure({ address, isDelayed }: Channel): void {
+    const { time } = this.#world;
+    this.disconnect();
+    if (this.#pipeline.pendingCount === 0) return;
+    const delayMs = this.#retries.failed(address, time.nowMs);
+    const isCancelled = isDelayed && this.#source.random.chance(0.5); // As with Ctrl-C.
+    if (delayMs === null || isCancelled) {
+      for (const onReply of this.#pipeline.abandon()) onReply(null);
+      return;
+    }
+    this.#isBackingOff = true;
+    time.after(delayMs, () =>
+      this.#source.whenRunning(() => {
+        this.#isBackingOff = false;
+        this.#sendPending();
       }));
-  }
-
-  /** Tries the next coordinator, after a delay. */
-  #retry(attempt: Attempt): void {
-    const { time, options: { coordinators = 1 } } = this.#world;
-    this.#abandon(attempt);
-    this.#machine.coordinator = (this.#machine.coordinator + 1) % coordinators;
-    const startNextAttempt = () => this.#startAttempt(attempt.pending, null);
-    time.after(
-      RETRY_DELAY_HEARTBEATS * this.#heartbeatMs,
-      () => this.#whenRunning(startNextAttempt),
-    );
-  }
-
-  /** Ends an attempt without a reply. A request in flight is lost, or arrives late. */
-  #abandon(attempt: Attempt): void {
-    const { time, options: { faults: { lateRate } } } = this.#world;
-    this.#currentAttempt = this.#persistentChannel = null;
-    attempt.channel.connection.break();
-    const mayBeLate = attempt.isInFlight && lateRate > 0 && time.nowMs < this.#faultsEndAt;
-    if (mayBeLate && this.#random.chance(0.5)) this.#deliverLate(attempt);
   }
 
   // --- faults
 
-  get #faultsEndAt(): Millis {
-    return this.#world.options.faultPeriodMs;
+  /**
+   * Whether the unanswered requests may arrive late. They then use another connection, so none of
+   * them may have arrived yet: TCP wouldn't let the others overtake it.
+   */
+  #mayDelay({ arrivedCount, isDelayed }: Channel): boolean {
+    const { time, options: { faults, faultPeriodMs } } = this.#world;
+    return faults.lateRate > 0 && time.nowMs < faultPeriodMs && arrivedCount === 0 && !isDelayed;
   }
 
-  /** Delivers a request at a random later time in the fault period. */
-  #deliverLate(attempt: Attempt): void {
-    const { time, counts, options: { faults } } = this.#world;
-    attempt.isInFlight = false;
-    const maxDelayMs = Math.min(faults.lateMaxMs, this.#faultsEndAt - time.nowMs);
-    time.after(this.#random.between(0, maxDelayMs), () => {
-      counts.lateRequests++;
-      this.#connect(attempt.channel.coordinator, IGNORE_REPLY).sendToCallee(
-        attempt.stampedRequest,
-      );
+  /** Delivers the unanswered requests at a random later time in the fault period. */
+  #deliverLate(channel: Channel): void {
+    const { time, counts, options: { faults, faultPeriodMs } } = this.#world;
+    channel.isDelayed = true;
+    const maxDelayMs = Math.min(faults.lateMaxMs, faultPeriodMs - time.nowMs);
+    time.after(this.#source.random.between(0, maxDelayMs), () => {
+      counts.lateRequests += channel.unanswered.length;
+      const connection = this.#connect(channel.address, IGNORE_REPLY);
+      for (const { request } of channel.unanswered) connection.sendToCallee(request);
     });
   }
 
   /** Delivers a retry of a request, some time after it was granted. */
-  #sendDuplicate({ stampedRequest, pending }: Attempt): void {
-    const retry = { ...stampedRequest, since: pending.firstAttempt.answered };
-    this.#world.time.after(this.#random.between(0, this.#heartbeatMs), () => {
+  #sendDuplicate(retry: Request): void {
+    this.#world.time.after(this.#source.random.between(0, this.#source.heartbeatMs), () => {
       this.#world.counts.repeated++;
-      this.#connect(this.#machine.coordinator, IGNORE_REPLY).sendToCallee(retry);
+      this.#connect(this.#selector.current, IGNORE_REPLY).sendToCallee(retry);
     });
   }
 
@@ -264,12 +291,12 @@ export class SimulatedRequests {
    * request has arrived.
    */
   #connect(
-    coordinator: number,
+    { port: coordinator }: Address,
     callerEnd: ConnectionEnd<Reply>,
     onArrival?: () => void,
   ): RequestConnection {
     let callee: ConnectionEnd<Request> | null = null;
-    const route = { machine: this.#machine.machineNumber, coordinator, isFromCoordinator: false };
+    const route = { machine: this.#source.machineNumber, coordinator, isFromCoordinator: false };
     const connection: RequestConnection = new SimulatedConnection(
       this.#world.net,
       route,

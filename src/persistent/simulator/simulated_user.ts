@@ -11,6 +11,12 @@ import type { CommandOutcome, SimulatedParticipant } from "./simulated_participa
 /** The maximum delay before retrying after a refusal or a timeout. */
 const RETRY_MAX_MS: Millis = 500;
 
+/**
+ * If commands needn't be apart, another message follows a message with this probability, without
+ * waiting for the reply, as with `msend --stdin`.
+ */
+const PIPELINE_PROBABILITY = 0.3;
+
 /** Why a planned message isn't in the store, by the outcome of its command. */
 const UNSTORED_REASONS: Readonly<Record<CommandOutcome, string>> = {
   ok: "the message was acknowledged, but never stored",
@@ -163,6 +169,11 @@ export class SimulatedUser {
     const command = this.#chooseCommand();
     if (command === null) return;
     this.#pendingCommand = command;
+    while (command === "msend" && this.#drawIsPipelined()) {
+      this.#remainingMessages--;
+      // The outcomes come in order, so it is enough to wait for the last.
+      this.#participant.runCommand(command, encodePayload(this.#nextText()), () => {});
+    }
     const text = command === "msend" ? this.#nextText() : "";
     // Planned messages come before the user's own.
     const send = command === "msend" ? this.#dueSends.shift() : undefined;
@@ -175,6 +186,11 @@ export class SimulatedUser {
       if (send !== undefined) planOutcomes.explain(send, UNSTORED_REASONS[outcome]);
       this.#onOutcome(command, outcome);
     });
+  }
+
+  #drawIsPipelined(): boolean {
+    return this.#world.options.intervalMinMs === 0 && this.#remainingMessages > 0 &&
+      this.#dueSends.length === 0 && this.#random.chance(PIPELINE_PROBABILITY);
   }
 
   #chooseCommand(): CommandName | null {

@@ -120,11 +120,29 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
   accept(coordinator: number, connection: RequestConnection): ConnectionEnd<Request> | null {
     const process = this.#processes[coordinator];
     if (process === undefined) return null;
-    const sendReply = (reply: unknown) =>
-      reply === null ? connection.closeCallee() : connection.sendToCaller(reply as Reply);
+    const unread: Request[] = [];
+    let pendingCount = 0;
+    let isClosed = false;
+    // A follower relays each request separately, so it takes one at a time to keep their order.
+    const read = () => {
+      while (!isClosed && unread.length > 0 && (pendingCount === 0 || process.term !== null)) {
+        pendingCount++;
+        process.handleRequest({ request: unread.shift()!, reply: sendReply });
+      }
+    };
+    const sendReply = (reply: unknown) => {
+      pendingCount--;
+      isClosed ||= reply === null;
+      if (isClosed) return connection.closeCallee();
+      connection.sendToCaller(reply as Reply);
+      read();
+    };
     return {
       receive: (request) =>
-        process.whenRunning(() => process.handleRequest({ request, reply: sendReply })),
+        process.whenRunning(() => {
+          unread.push(request);
+          read();
+        }),
       closed: () => {}, // The request is executed regardless.
     };
   }
