@@ -494,7 +494,9 @@ export class Coordinator {
     const changedMembers = failure === null ? this.#roster.commit() : this.#roster.rollBack();
     const replies = this.#heldReplies;
     this.#heldReplies = [];
-    if (this.#refusedSenders.size > 0) this.#refusedSenders.clear();
+    if (failure !== null || this.#refusedSenders.size > 0) {
+      this.#fenceRefusedSenders(replies, failure !== null);
+    }
     const answered = this.#log.replyRange.upTo;
     for (const held of replies) {
       let reply = failure === null ? held.reply : this.#replyAfterFailure(held, failure);
@@ -506,6 +508,19 @@ export class Coordinator {
     this.#links.reconcile(changedMembers, this.#log.store, now);
     this.#links.retry(now);
     this.#pushScheduler.push(now, (member, last) => this.#links.skip(member, last, now));
+  }
+
+  /**
+   * Revokes the tokens of the members whose messages the store couldn't take. If such a refusal is
+   * lost, the client resends the message, so those pipelined behind it must not be stored before.
+   */
+  #fenceRefusedSenders(replies: readonly HeldReply[], hasBatchFailed: boolean): void {
+    for (const { request: { type, id }, reply } of replies) {
+      const isFenced = reply.type === "error" && reply.token !== undefined;
+      if (type !== "msend" || isFenced) continue;
+      if (hasBatchFailed || this.#refusedSenders.has(id)) this.#tokens.revoke(id);
+    }
+    this.#refusedSenders.clear();
   }
 
   /** Returns the reason if the commit fails, otherwise null. */

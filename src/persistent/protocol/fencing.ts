@@ -45,6 +45,11 @@ export class FencingTokens {
     return token === NO_TOKEN || currentToken === undefined ? this.#issue(id) : currentToken;
   }
 
+  /** Fences off a member's requests in flight. Its client resends them after its earlier replies. */
+  revoke(id: MemberId): void {
+    this.#tokens.delete(id);
+  }
+
   #issue(id: MemberId): string {
     const token = `${this.#epoch}/${(++this.#issuedCount).toString(36)}`;
     this.#tokens.delete(id);

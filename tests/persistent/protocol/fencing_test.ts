@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { ConnectionFence } from "../../../src/persistent/protocol/fencing.ts";
 import type { Request } from "../../../src/persistent/protocol/messages.ts";
+import { RequestPipeline } from "../../../src/persistent/protocol/request_pipeline.ts";
 import { Group } from "./group.ts";
 
 const address = { host: "ben", port: 1 };
@@ -80,3 +81,33 @@ Deno.test("a client without tokens is served, and so is one whose coordinator ha
   assert.equal(fence.mustRetry(reply), false);
   assert.deepEqual([fence.isEstablished, fence.stamp(msend("next"))], [true, msend("next")]);
 });
+
+const STORE_FAULTS = {
+  "a failed commit": (failure: string | null) => ({ failure }),
+  "a full store": (reason: string | null) => ({ reserveSpace: () => reason }),
+};
+
+for (const [name, fault] of Object.entries(STORE_FAULTS)) {
+  Deno.test(`pipelined messages keep their order if the refusal for ${name} is lost`, () => {
+    const group = new Group();
+    const ben = group.member("ben").join();
+    const pipeline = new RequestPipeline<null>();
+    const exchange = () => {
+      for (const request of pipeline.takeRequests()) pipeline.handleReply(group.handle(request));
+    };
+    pipeline.add(msend("first"), null);
+    pipeline.add(msend("second"), null);
+    exchange(); // For the token.
+
+    const [first, second] = pipeline.takeRequests();
+    Object.assign(group.log, fault("the disk is full"));
+    assert.equal(group.handle(first).type, "error");
+    Object.assign(group.log, fault(null));
+    group.handle(second);
+
+    pipeline.startConnection(); // Neither reply has arrived.
+    while (pipeline.pendingCount > 0) exchange();
+    group.wait(100);
+    assert.deepEqual(ben.lines, ["first", "second"]);
+  });
+}
