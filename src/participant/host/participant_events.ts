@@ -2,7 +2,9 @@
 
 import type { Address } from "../../base/address.ts";
 import type { Gap } from "../../persistent/protocol/log_state.ts";
-import type { LinkCloseReason, MemberStatus, Message } from "../../persistent/protocol/messages.ts";
+import type { LinkCloseReason, Message } from "../../persistent/protocol/messages.ts";
+import type { CommandOutcome } from "../../persistent/protocol/participant_commands.ts";
+import type { QueueEvent } from "../../persistent/protocol/participant_queue.ts";
 import type { ParticipantState } from "../../persistent/protocol/participant_states.ts";
 import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
 
@@ -14,18 +16,7 @@ export type ParticipantEvent =
   | { readonly type: "outbound" }
   /** A message has been written to the log and synced to disk. */
   | { readonly type: "message"; readonly message: Message }
-  /**
-   * The coordinator has stored a queued message as `seq`. `waiting` is the number of messages left
-   * in the queue.
-   */
-  | {
-    readonly type: "sent";
-    readonly seq: number;
-    readonly payload: Uint8Array;
-    readonly waiting: number;
-  }
-  /** A queued message leaves the queue, although the coordinator may not have stored it. */
-  | { readonly type: "outcome-unknown"; readonly payload: Uint8Array }
+  | QueueEvent
   /** A delivery connection has opened. */
   | { readonly type: "connected" }
   /** The delivery connection has closed. It is reopened when possible. */
@@ -39,21 +30,6 @@ export type ParticipantEvent =
     readonly why: LinkCloseReason | null;
   }
   | { readonly type: "warning"; readonly reason: string };
-
-/**
- * The result of a command: either the coordinator has stored the command, or the command failed for
- * `reason`.
- */
-export type CommandOutcome =
-  | { readonly ok: true; readonly seq: number }
-  | {
-    readonly ok: false;
-    readonly reason: string;
-    /** The member's status according to the coordinator. Named after the reply's wire field. */
-    readonly standing?: MemberStatus | undefined;
-    /** The `code` of the coordinator's error, if it has one. */
-    readonly code?: string;
-  };
 
 /** The outcome of `msend`. If the message was queued, `waiting` is the queue's length. */
 export type MsendOutcome = CommandOutcome | { readonly ok: true; readonly waiting: number };

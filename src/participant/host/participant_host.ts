@@ -13,14 +13,19 @@ import { pause } from "../../os/pause.ts";
 import { newRequestId } from "../../persistent/host/coordinator_client.ts";
 import { NoLeaderError } from "../../persistent/host/coordinator_errors.ts";
 import { type Gap, logEndPosition, type LogUpdate } from "../../persistent/protocol/log_state.ts";
-import {
-  type LinkCloseReason,
-  type MemberId,
-  type Message,
-  OUTCOME_UNKNOWN,
-  type Reply,
+import type {
+  LinkCloseReason,
+  MemberId,
+  Message,
+  Reply,
 } from "../../persistent/protocol/messages.ts";
 import { Participant, type ParticipantCommand } from "../../persistent/protocol/participant.ts";
+import {
+  type CommandOutcome,
+  JoinSequence,
+  refusalOutcome,
+} from "../../persistent/protocol/participant_commands.ts";
+import { requestInDoubt } from "../../persistent/protocol/participant_queue.ts";
 import type {
   CommandName,
   ParticipantState,
@@ -29,7 +34,6 @@ import { showsRestore } from "../../persistent/protocol/store_history.ts";
 import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
 import { DeliveryRoute } from "./delivery_route.ts";
 import {
-  type CommandOutcome,
   formatQueuedCount,
   type MsendOutcome,
   type ParticipantEvent,
@@ -53,13 +57,6 @@ export type {
   ParticipantState,
   ParticipantStatus,
 };
-
-/**
- * The maximum time that the coordinator needs to detect that another process with this ID has died.
- * `join` keeps retrying for this long.
- */
-const ID_CONFLICT_TIMEOUT_MS: Millis = 5000;
-const ID_CONFLICT_RETRY_MS: Millis = 250;
 
 /** How often `join` tries to lock the log while another process holds it. */
 const LOCK_RETRY_MS: Millis = 1000;
@@ -127,7 +124,7 @@ export class ParticipantHost {
     this.#queue = queue;
     this.#queueSender = new QueueSender(this.#queue, {
       refusalReason: () => this.#participant.refusalReason("msend"),
-      send: ({ request, payload }) => this.#multicast({ type: "msend", payload, queued: request }),
+      send: (command) => this.#multicast(command),
       onEvent: options.onEvent,
     });
     this.#log = log;
@@ -344,8 +341,7 @@ export class ParticipantHost {
       } catch (error) {
         return { ok: false, reason: (error as Error).message };
       }
-      const [first] = this.#queue.messages;
-      const inDoubt = first?.mayHaveBeenSent ? first.request : undefined;
+      const inDoubt = requestInDoubt(this.#queue);
       return await execute({ type, address, takeOver, inDoubt });
     });
     if (!outcome.ok) return outcome;
@@ -414,17 +410,14 @@ export class ParticipantHost {
 
   async #join(start: StartCommand): Promise<CommandOutcome> {
     const { signal } = this.#requests;
-    for (const deadline = performance.now() + ID_CONFLICT_TIMEOUT_MS;;) {
-      let outcome = await this.#execute(start);
-      const isNew = !outcome.ok && outcome.standing === "unknown" && !signal.aborted;
-      if (isNew) outcome = await this.#execute({ ...start, type: "register" });
+    for (const sequence = new JoinSequence(performance.now());;) {
+      const outcome = await this.#execute({ ...start, type: sequence.command });
       if (outcome.ok || signal.aborted) return outcome;
-      // A new request is right whether or not this one has taken effect.
-      if (outcome.code === OUTCOME_UNKNOWN) continue;
-      if (isNew || outcome.standing !== "online" || performance.now() > deadline) return outcome;
-      // The coordinator may not have detected yet that this member's previous process has died.
+      const delayMs = sequence.failed(outcome, performance.now());
+      if (delayMs === null) return outcome;
+      if (delayMs === 0) continue;
       this.#warnOnce(outcome.reason);
-      await pause(ID_CONFLICT_RETRY_MS, signal);
+      await pause(delayMs, signal);
     }
   }
 
@@ -461,10 +454,7 @@ export class ParticipantHost {
     }
     this.#applyLogUpdate(this.#participant.handleReply(reply));
     const { type } = request;
-    if (reply.type === "error") {
-      const { reason, standing, code } = reply;
-      return { ok: false, reason, standing, ...(code === undefined ? {} : { code }) };
-    }
+    if (reply.type === "error") return refusalOutcome(reply);
     if (type === "disconnect" || type === "deregister") this.#sessionOptions = null;
     if (type !== "msend") await this.#log.flush();
     if (!("address" in request)) return { ok: true, seq: reply.seq };
@@ -480,7 +470,7 @@ export class ParticipantHost {
    * coordinator ignores `inDoubt`.
    */
   #warnAboutPossibleDuplicate(): void {
-    if (!this.#queue.messages[0]?.mayHaveBeenSent) return;
+    if (requestInDoubt(this.#queue) === undefined) return;
     const reason =
       "the first queued message was in flight when the earlier membership ended; with another " +
       "store or an older coordinator, others may get it twice";

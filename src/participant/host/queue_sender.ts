@@ -4,13 +4,10 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import { OUTCOME_UNKNOWN } from "../../persistent/protocol/messages.ts";
-import type { QueuedMessage } from "../../persistent/protocol/participant_queue.ts";
-import {
-  type CommandOutcome,
-  formatQueuedCount,
-  type ParticipantEvent,
-} from "./participant_events.ts";
+import type { ParticipantCommand } from "../../persistent/protocol/participant.ts";
+import type { CommandOutcome } from "../../persistent/protocol/participant_commands.ts";
+import { drainQueue, type QueueStep } from "../../persistent/protocol/participant_queue.ts";
+import { formatQueuedCount, type ParticipantEvent } from "./participant_events.ts";
 import type { QueueFile } from "./queue_file.ts";
 
 const RETRY_MS: Millis = 1000;
@@ -18,7 +15,7 @@ const RETRY_MS: Millis = 1000;
 export interface QueueOwner {
   /** Returns why the participant can't multicast now, or null if it can. */
   readonly refusalReason: () => string | null;
-  readonly send: (message: QueuedMessage) => Promise<CommandOutcome>;
+  readonly send: (command: ParticipantCommand) => Promise<CommandOutcome>;
   readonly onEvent: (event: ParticipantEvent) => void;
 }
 
@@ -66,35 +63,24 @@ export class QueueSender {
   }
 
   async #sendAll(): Promise<string | null> {
-    const queue = this.#queue;
-    for (let first; (first = queue.messages[0]) !== undefined;) {
-      if (!first.mayHaveBeenSent && this.#stopReason === null) await queue.markSending();
-      if (this.#stopReason !== null) return this.#stopReason;
-      const outcome = await this.#owner.send(first);
-      if (!outcome.ok && outcome.code === OUTCOME_UNKNOWN) {
-        // Report it first, so that a crash can't drop it silently.
-        this.#owner.onEvent({ type: "outcome-unknown", payload: first.payload });
-        await queue.removeFirst();
-        continue;
-      }
-      if (!outcome.ok) {
-        // The session had ended, so this attempt leaves no doubt for the next membership.
-        if (outcome.standing !== undefined && !first.mayHaveBeenSent) {
-          await queue.markSending(false);
-        }
-        return outcome.reason;
-      }
-      await queue.removeFirst();
-      this.#hasWarned = false;
-      const { payload } = first;
-      this.#owner.onEvent({
-        type: "sent",
-        seq: outcome.seq,
-        payload,
-        waiting: queue.messages.length,
-      });
+    const steps = drainQueue(this.#queue, () => this.#stopReason);
+    let step = steps.next();
+    while (!step.done) step = steps.next(await this.#perform(step.value));
+    return step.value;
+  }
+
+  #perform(step: QueueStep): Promise<CommandOutcome | void> | void {
+    switch (step.type) {
+      case "mark":
+        return this.#queue.markSending(step.mayHaveBeenSent);
+      case "remove":
+        return this.#queue.removeFirst();
+      case "send":
+        return this.#owner.send(step.command);
+      case "report":
+        if (step.event.type === "sent") this.#hasWarned = false;
+        return this.#owner.onEvent(step.event);
     }
-    return null;
   }
 
   get #stopReason(): string | null {

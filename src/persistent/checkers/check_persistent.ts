@@ -18,6 +18,7 @@ export function checkPersistent(history: PersistentHistory): PersistentViolation
   const timelines = new Timelines(history.events);
   const violations = [
     checkDurability(history, timelines),
+    checkQueues(history),
     checkSequence(history, timelines),
     ...checkLogs(history, timelines),
     ...checkTdRule(history, timelines),
@@ -101,6 +102,19 @@ function checkDurability(
     const name = members[member];
     const witness = `${name} got an acknowledgement for message ${seq}, which ${problem}`;
     return violationAt("durable", witness, seq);
+  }
+  return null;
+}
+
+/** Checks that no message leaves an offline queue silently before it is acknowledged. */
+function checkQueues({ events, members }: PersistentHistory): PersistentViolation | null {
+  const acknowledgedRequests = new Set<string>();
+  for (const event of events) {
+    if (event.event === "acknowledged") acknowledgedRequests.add(event.request);
+    if (event.event !== "dequeued" || acknowledgedRequests.has(event.request)) continue;
+    const witness = `${members[event.member]} dropped a queued message that wasn't acknowledged`;
+    const place = { message: null, processes: [event.member], at: null };
+    return { property: "durable", witness, place };
   }
   return null;
 }

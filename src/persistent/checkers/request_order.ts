@@ -31,7 +31,9 @@ export function checkRequestOrder(
         lastDecidedPositions[log] = Math.min(lastDecidedPositions[log]!, start);
       }
     }
-    if (!("request" in event) || event.event === "acknowledged") continue;
+    if (!("request" in event) || event.event === "acknowledged" || event.event === "dequeued") {
+      continue;
+    }
     if (event.event === "requested") {
       if (!event.isPipelined) pipelineStarts[event.member] = index;
       sentRequests.set(event.request, { log: event.member, position: index, isRefused: false });

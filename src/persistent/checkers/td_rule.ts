@@ -96,6 +96,7 @@ class TdChecker {
         );
       case "requested":
         return this.#ledgers[this.#ownerOfLog(event.member)]!.recordRequest(event.member);
+      case "dequeued":
       case "refused":
       case "acknowledged":
         return; // These don't change what a member is owed.

@@ -7,7 +7,7 @@ import type { MemberNumber } from "../history/persistent_history.ts";
  * The checked properties. The names are part of the `--json` output.
  *
  * - `durable`: an acknowledged message stays stored, unless the store is restored or messages are
- *   deleted.
+ *   deleted. A queued message stays queued until it is acknowledged or reported as unknown.
  * - `once`: no request is stored twice, and no message is in a log twice.
  * - `order`: all logs follow one sequence with the payloads that were sent, and the timestamps in
  *   that sequence never decrease.

@@ -116,6 +116,8 @@ export type PersistentEvent =
     readonly request: string;
     readonly isPipelined?: boolean;
   }
+  /** The process removed a message from its offline queue, without reporting an unknown outcome. */
+  | { readonly event: "dequeued"; readonly member: MemberNumber; readonly request: string }
   /** The process received a refusal of its request. */
   | { readonly event: "refused"; readonly member: MemberNumber; readonly request: string }
   /**

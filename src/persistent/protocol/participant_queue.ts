@@ -16,6 +16,9 @@
  */
 
 import { assert } from "../../base/assert.ts";
+import { OUTCOME_UNKNOWN } from "./messages.ts";
+import type { ParticipantCommand } from "./participant.ts";
+import type { CommandOutcome } from "./participant_commands.ts";
 
 /**
  * The maximum number of queued messages. They are sent one at a time, and later commands wait for
@@ -71,4 +74,69 @@ export class MessageQueue {
     assert(first !== undefined, "the queue has a message to remove");
     this.#bytes -= first.payload.length;
   }
+}
+
+/** Returns the ID that a request for a session must name as `inDoubt`. See `deduplication.ts`. */
+export function requestInDoubt(
+  { messages: [first] }: Pick<MessageQueue, "messages">,
+): string | undefined {
+  return first?.mayHaveBeenSent ? first.request : undefined;
+}
+
+/** What the user is told about a message that leaves the queue. */
+export type QueueEvent =
+  /**
+   * The coordinator has stored a queued message as `seq`. `waiting` is the number of messages left
+   * in the queue.
+   */
+  | {
+    readonly type: "sent";
+    readonly seq: number;
+    readonly payload: Uint8Array;
+    readonly waiting: number;
+  }
+  /** A queued message leaves the queue, although the coordinator may not have stored it. */
+  | { readonly type: "outcome-unknown"; readonly payload: Uint8Array };
+
+/** What a host does for {@linkcode drainQueue}. A change is on disk before the next step. */
+export type QueueStep =
+  | { readonly type: "mark"; readonly mayHaveBeenSent: boolean }
+  | { readonly type: "remove" }
+  /** The host resumes the generator with the command's outcome. */
+  | { readonly type: "send"; readonly command: ParticipantCommand }
+  | { readonly type: "report"; readonly event: QueueEvent };
+
+/**
+ * Sends the queued messages one at a time. Returns why some can't be sent, or null.
+ *
+ * @param stopReason Returns why no message may be sent now, or null.
+ */
+export function* drainQueue(
+  queue: Pick<MessageQueue, "messages">,
+  stopReason: () => string | null,
+): Generator<QueueStep, string | null, CommandOutcome | void> {
+  for (let first; (first = queue.messages[0]) !== undefined;) {
+    const { request, payload, mayHaveBeenSent: wasInDoubt } = first;
+    if (!wasInDoubt && stopReason() === null) yield { type: "mark", mayHaveBeenSent: true };
+    const reason = stopReason();
+    if (reason !== null) return reason;
+    assert(requestInDoubt(queue) === request, "a queued message is marked before it is sent");
+    const outcome = (yield { type: "send", command: { type: "msend", payload, queued: request } })!;
+    if (outcome.ok) {
+      yield { type: "remove" };
+      const waiting = queue.messages.length;
+      yield { type: "report", event: { type: "sent", seq: outcome.seq, payload, waiting } };
+    } else if (outcome.code === OUTCOME_UNKNOWN) {
+      // Report it first, so that a crash can't drop it silently.
+      yield { type: "report", event: { type: "outcome-unknown", payload } };
+      yield { type: "remove" };
+    } else {
+      // The session had ended, so this attempt leaves no doubt for the next membership.
+      if (outcome.standing !== undefined && !wasInDoubt) {
+        yield { type: "mark", mayHaveBeenSent: false };
+      }
+      return outcome.reason;
+    }
+  }
+  return null;
 }

@@ -8,6 +8,7 @@ import type { Random } from "../../base/random.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
 import { applyMarker, type LogMarker, type LogState } from "../protocol/log_state.ts";
 import type { Message } from "../protocol/messages.ts";
+import { MessageQueue } from "../protocol/participant_queue.ts";
 import { decodePayload } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 
@@ -19,6 +20,8 @@ export class ParticipantDisk {
   durableState: LogState = { store: null, logged: 0, isMember: false };
   /** The state after all writes, durable or not. */
   writtenState: LogState = this.durableState;
+  /** The offline queue, which has its own file. */
+  readonly queue = new MessageQueue();
   readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #logNumber: MemberNumber;

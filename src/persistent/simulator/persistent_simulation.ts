@@ -79,6 +79,7 @@ const EVENT_CODES: Readonly<Record<PersistentEvent["event"], number>> = {
   marker: 19,
   requested: 20,
   refused: 21,
+  dequeued: 22,
 };
 
 export interface PersistentSimulationResult extends WorldResult {

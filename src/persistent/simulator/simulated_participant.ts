@@ -9,15 +9,17 @@ import type { Random } from "../../base/random.ts";
 import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
 import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
-import { isOutcomeUnknown, type MemberId, type Reply, type Request } from "../protocol/messages.ts";
+import type { MemberId } from "../protocol/messages.ts";
 import type { Participant, ParticipantCommand } from "../protocol/participant.ts";
+import { requestInDoubt } from "../protocol/participant_queue.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
 import type { BlockMode } from "./firewalls.ts";
 import { ParticipantDisk } from "./participant_disk.ts";
 import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
+import { type OutcomeKind, SimulatedCommands } from "./simulated_commands.ts";
 import type { ConnectionEnd, Delivery, DeliveryConnection } from "./simulated_connection.ts";
-import { SimulatedRequests } from "./simulated_requests.ts";
+import { type RequestSource, SimulatedRequests } from "./simulated_requests.ts";
 
 const PORTS_PER_MACHINE = 5;
 
@@ -37,8 +39,7 @@ interface Incarnation {
   address: Address;
   readonly links: Map<number, DeliveryConnection>;
   readonly requests: SimulatedRequests;
-  /** The number of commands that await their replies. */
-  pendingCount: number;
+  readonly commands: SimulatedCommands;
   readonly timer: DeadlineTimer;
   readonly gate: PauseGate;
 }
@@ -52,8 +53,6 @@ export interface MachineIdentity {
   readonly id: MemberId;
   readonly member: MemberNumber;
 }
-
-export type CommandOutcome = "ok" | "refused" | "unanswered";
 
 export class SimulatedParticipant implements MachineIdentity {
   readonly host: string;
@@ -168,7 +167,7 @@ export class SimulatedParticipant implements MachineIdentity {
 
   /**
    * Crashes the process after `steps` more steps. Steps are the points between receiving a message
-   * and acknowledging it.
+   * and acknowledging it, and around each change to the queue.
    */
   crashAfter(steps: number): void {
     if (this.#process !== null) this.#stepsUntilCrash ??= steps;
@@ -187,19 +186,29 @@ export class SimulatedParticipant implements MachineIdentity {
     const factories = this.#world.options.makers!;
     const { heartbeatMs } = this.#world.options;
     const gate = new PauseGate();
-    const whenRunning = (action: () => void) => gate.run(action);
+    const source: RequestSource = {
+      world: this.#world,
+      random: this.#random,
+      machineNumber: this.machineNumber,
+      heartbeatMs: this.#heartbeatMs,
+      whenRunning: (action) => gate.run(action),
+    };
+    const core = factories.makeParticipant(this.id, this.#disk.durableState, heartbeatMs);
+    const requests = new SimulatedRequests(source);
     const incarnation: Incarnation = {
-      core: factories.makeParticipant(this.id, this.#disk.durableState, heartbeatMs),
+      core,
       address: { host: this.hostName, port: 0 },
       links: new Map(),
-      requests: new SimulatedRequests({
-        world: this.#world,
-        random: this.#random,
-        machineNumber: this.machineNumber,
-        heartbeatMs: this.#heartbeatMs,
-        whenRunning,
+      requests,
+      commands: new SimulatedCommands({
+        ...source,
+        member: this.member,
+        core,
+        disk: this.#disk,
+        requests,
+        newRequestId: () => this.#newRequestId(),
+        step: () => this.#step(),
       }),
-      pendingCount: 0,
       timer: new DeadlineTimer(
         this.#world.time,
         () => gate.run(() => this.#acknowledgeSoon(incarnation)),
@@ -251,27 +260,31 @@ export class SimulatedParticipant implements MachineIdentity {
   runCommand(
     name: CommandName,
     payload: Uint8Array,
-    onOutcome: (outcome: CommandOutcome) => void,
+    onOutcome: (outcome: OutcomeKind) => void,
   ): void {
     const incarnation = this.#process!;
     incarnation.gate.run(() => {
       if (incarnation.core.refusalReason(name) !== null) return onOutcome("refused");
-      const request = incarnation.core.startCommand(
-        this.#makeCommand(incarnation, name, payload),
-        `${this.host}-${++this.#requestCount}`,
-      );
-      this.#world.recordEvent({
-        event: "requested",
-        member: this.machineNumber,
-        request: request.request,
-        isPipelined: incarnation.pendingCount++ > 0,
-      });
-      const onReply = (reply: Reply | null) => {
-        incarnation.pendingCount--;
-        this.#onReply(incarnation, request, reply, onOutcome);
-      };
-      incarnation.requests.send(request, onReply);
+      incarnation.commands.run(this.#makeCommand(incarnation, name, payload), onOutcome);
     });
+  }
+
+  /** Whether `enqueue` is allowed. */
+  get isQueueing(): boolean {
+    return this.#process?.core.isQueueing ?? false;
+  }
+
+  get hasQueued(): boolean {
+    return this.#disk.queue.messages.length > 0;
+  }
+
+  enqueue(payload: Uint8Array): void {
+    this.#disk.queue.add({ request: this.#newRequestId(), payload, mayHaveBeenSent: false });
+  }
+
+  sendQueued(onOutcome: (outcome: OutcomeKind) => void): void {
+    const { gate, commands } = this.#process!;
+    gate.run(() => commands.sendQueued(onOutcome));
   }
 
   #makeCommand(
@@ -285,37 +298,12 @@ export class SimulatedParticipant implements MachineIdentity {
     const port = this.machineNumber * PORTS_PER_MACHINE + 1 +
       this.#random.below(this.#random.chance(0.5) ? 1 : PORTS_PER_MACHINE);
     const address = incarnation.address = { host: this.hostName, port };
-    return { type: name, address, takeOver: this.#alwaysTakesOver || this.#random.chance(0.5) };
+    const takeOver = this.#alwaysTakesOver || this.#random.chance(0.5);
+    return { type: name, address, takeOver, inDoubt: requestInDoubt(this.#disk.queue) };
   }
 
-  /**
-   * Handles a reply; `reply` is null if the request was abandoned. A membership change is complete
-   * once it is in the log.
-   */
-  #onReply(
-    { core }: Incarnation,
-    { type, request }: Request,
-    reply: Reply | null,
-    onOutcome: (outcome: CommandOutcome) => void,
-  ): void {
-    if (reply === null) {
-      core.handleTimeout(request);
-      return onOutcome("unanswered");
-    }
-    this.#disk.write(core.handleReply(reply).markers);
-    if (isOutcomeUnknown(reply)) return onOutcome("unanswered");
-    if (reply.type === "error") {
-      this.#world.recordEvent({ event: "refused", member: this.machineNumber, request });
-      return onOutcome("refused");
-    }
-    if (type !== "msend") return this.#disk.flush(() => onOutcome("ok"));
-    this.#world.recordEvent({
-      event: "acknowledged",
-      member: this.member,
-      request,
-      seq: reply.seq,
-    });
-    onOutcome("ok");
+  #newRequestId(): string {
+    return `${this.host}-${++this.#requestCount}`;
   }
 
   // --- status checks
@@ -356,13 +344,8 @@ export class SimulatedParticipant implements MachineIdentity {
     const { core } = incarnation;
     const { stateVersion } = core;
     incarnation.address = { host: this.hostName, port: incarnation.address.port };
-    const request = core.move(
-      incarnation.address,
-      recordedAddress,
-      `${this.host}-${this.#requestCount + 1}`,
-    );
+    const request = core.move(incarnation.address, recordedAddress, this.#newRequestId());
     if (request === null) return;
-    this.#requestCount++;
     incarnation.requests.sendOnce(request, (reply) => {
       if (reply?.type !== "error" || reply.standing === undefined) return;
       core.applyStatus(reply.standing, stateVersion);

@@ -203,7 +203,9 @@ class SimulatedClient {
     if (completed === null) return;
     this.#retries.recordProgress(time.nowMs);
     this.#retries.succeeded(channel.address);
-    if (reply.type === "ok" && this.#source.random.chance(repeatRate)) {
+    // A client must not repeat a queued message after the next one, which replaces its cached reply.
+    const isQueued = request.type === "msend" && request.queued === true;
+    if (reply.type === "ok" && !isQueued && this.#source.random.chance(repeatRate)) {
       this.#sendDuplicate({ ...request, since: completed.firstAttempt.answered });
     }
     completed.caller(reply);

@@ -6,7 +6,8 @@ import type { Random } from "../../base/random.ts";
 import type { CommandName } from "../protocol/participant_states.ts";
 import { encodePayload } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
-import type { CommandOutcome, SimulatedParticipant } from "./simulated_participant.ts";
+import type { OutcomeKind } from "./simulated_commands.ts";
+import type { SimulatedParticipant } from "./simulated_participant.ts";
 
 /** The maximum delay before retrying after a refusal or a timeout. */
 const RETRY_MAX_MS: Millis = 500;
@@ -17,8 +18,11 @@ const RETRY_MAX_MS: Millis = 500;
  */
 const PIPELINE_PROBABILITY = 0.3;
 
+/** The probability of queueing a message, and each further one, after a random disconnection. */
+const QUEUE_PROBABILITY = 0.4;
+
 /** Why a planned message isn't in the store, by the outcome of its command. */
-const UNSTORED_REASONS: Readonly<Record<CommandOutcome, string>> = {
+const UNSTORED_REASONS: Readonly<Record<OutcomeKind, string>> = {
   ok: "the message was acknowledged, but never stored",
   refused: "the request was refused",
   unanswered: "the coordinator didn't answer, and never stored the message",
@@ -107,9 +111,9 @@ export class SimulatedUser {
 
   /** Whether the user has nothing more to do. */
   get isDone(): boolean {
-    const { state } = this.#participant;
+    const { state, hasQueued } = this.#participant;
     if (!this.#isHealed || this.#isWaiting || this.#plannedCommands.length > 0) return false;
-    return (state === "online" && this.#remainingMessages === 0) ||
+    return (state === "online" && this.#remainingMessages === 0 && !hasQueued) ||
       (state === "deregistered" && !this.#isInDoubt && !this.#hasDuplicate);
   }
 
@@ -166,6 +170,10 @@ export class SimulatedUser {
 
   #runCommand(): void {
     if (this.#isWaiting || this.isDone) return;
+    if (this.#participant.state === "online" && this.#participant.hasQueued) {
+      this.#pendingCommand = "msend";
+      return this.#participant.sendQueued((outcome) => this.#onOutcome("msend", outcome));
+    }
     const command = this.#chooseCommand();
     if (command === null) return;
     this.#pendingCommand = command;
@@ -198,13 +206,14 @@ export class SimulatedUser {
     switch (this.#participant.state) {
       case "unregistered":
       case "deregistered":
-        return this.#prefersJoin ? "join" : "register";
+        return this.#prefersJoin || this.#isHealed ? "join" : "register";
       case "offline": {
         for (const period of this.#dueOfflinePeriods) this.#world.planOutcomes.confirm(period);
         this.#dueOfflinePeriods = [];
         this.#plannedCommands = this.#plannedCommands.filter((command) => command === "msend");
         if (this.#offlinePeriodCount > 0) return null;
         if (this.#isHealed || this.#hasPlannedWork) return "reconnect";
+        if (this.#participant.hasQueued) return "join";
         // Tests that this request doesn't deregister the duplicate process.
         if (this.#hasDuplicate && this.#random.chance(0.2)) return "deregister";
         if (!this.#random.chance(deregisterRate)) return "reconnect";
@@ -233,14 +242,17 @@ export class SimulatedUser {
     return text.padEnd(length, ".");
   }
 
-  #onOutcome(command: CommandName, outcome: CommandOutcome): void {
+  #onOutcome(command: CommandName, outcome: OutcomeKind): void {
     this.#pendingCommand = null;
     if (outcome !== "refused") this.#isInDoubt = outcome === "unanswered";
     if (outcome === "refused") this.#prefersJoin = !this.#prefersJoin;
     if (outcome !== "ok") return this.#scheduleCommand(this.#random.between(0, RETRY_MAX_MS));
-    if (this.#hasPlannedWork) return this.#scheduleCommand(0);
+    if (this.#hasPlannedWork || this.#participant.hasQueued) return this.#scheduleCommand(0);
     if (this.#isHealed) return this.#scheduleCommand(this.#drawPauseMs());
-    if (command === "disconnect") return this.#scheduleCommand(this.#drawOfflineMs());
+    if (command === "disconnect") {
+      if (this.#offlinePeriodCount === 0) this.#queueMessages();
+      return this.#scheduleCommand(this.#drawOfflineMs());
+    }
     // A restore can only undo a deregistration that lasts for some time.
     const { faults, faultPeriodMs } = this.#world.options;
     const staysDeregistered = command === "deregister" && faults.restores > 0 &&
@@ -248,6 +260,14 @@ export class SimulatedUser {
     this.#scheduleCommand(
       staysDeregistered ? this.#random.between(0, faultPeriodMs / 2) : this.#drawPauseMs(),
     );
+  }
+
+  #queueMessages(): void {
+    if (!this.#participant.isQueueing) return;
+    while (this.#remainingMessages > 0 && this.#random.chance(QUEUE_PROBABILITY)) {
+      this.#remainingMessages--;
+      this.#participant.enqueue(encodePayload(this.#nextText()));
+    }
   }
 
   #drawPauseMs(): Millis {

@@ -209,3 +209,28 @@ Deno.test("a retransmitted delivery may arrive after a restore has removed its m
   run.take(B, 1);
   assert.deepEqual(run.check(false), []);
 });
+
+Deno.test("pipelined requests that a restore has undone take effect again, but only in order", () => {
+  const check = (...requests: string[]) => {
+    const run = new LossBuilder();
+    run.ask(A, "earlier");
+    run.ask(A, "one");
+    run.events.push({ event: "requested", member: A, request: "two", isPipelined: true });
+    for (const request of ["one", "two"]) run.store(1, { request });
+    run.restore(null, false, 2);
+    for (const request of requests) run.store(3, { request });
+    return run.violations().map(({ property }) => property);
+  };
+  assert.deepEqual(check("one", "two"), []);
+  assert.deepEqual(check("two", "one"), ["fifo"]);
+  assert.deepEqual(check("earlier"), ["fifo"]);
+});
+
+Deno.test("only an acknowledged message may leave the queue silently", () => {
+  const run = new LossBuilder();
+  run.events.push({ event: "acknowledged", member: A, request: "m1", seq: run.store(1) });
+  run.events.push({ event: "dequeued", member: A, request: "m1" });
+  assert.deepEqual(run.check(), []);
+  run.events.push({ event: "dequeued", member: A, request: "m2" });
+  assert.deepEqual(run.check(), ["durable: A dropped a queued message that wasn't acknowledged"]);
+});
