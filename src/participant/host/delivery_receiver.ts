@@ -70,9 +70,9 @@ export class DeliveryReceiver {
     clearTimeout(this.#acknowledgementTimer);
   }
 
-  /** Acknowledges the messages up to `seq`, which are now on disk. */
-  acknowledgeLogged(seq: number): void {
-    this.#participant.markSynced(seq);
+  /** Acknowledges the messages of `store` up to `seq`, which are now on disk. */
+  acknowledgeLogged(seq: number, store: string | null): void {
+    this.#participant.markSynced(seq, store);
     this.#acknowledge();
   }
 
@@ -125,11 +125,10 @@ export class DeliveryReceiver {
   #acceptOpen(
     connection: TcpConnection,
     { id, session, alive }: OpenMessage,
-    { logged, update, replaces }: OpenResult & { readonly type: "opened" },
+    { logged, at, update, replaces }: OpenResult & { readonly type: "opened" },
   ): void {
     this.#events.onUpdate(update);
     if (replaces !== null) this.#links.get(replaces)?.close();
-    const { logged: lastLogged, at } = this.#log.state;
     const processIdentity = ownIdentity();
     const opened: DeliveryReply = {
       type: "opened",
@@ -137,7 +136,7 @@ export class DeliveryReceiver {
       session,
       logged,
       ...(processIdentity === null ? {} : { process: processIdentity }),
-      ...(lastLogged === logged && at !== undefined ? { at } : {}),
+      ...(at === undefined ? {} : { at }),
       ...(alive ? { watches: true } : {}),
     };
     void connection.send(opened);

@@ -22,6 +22,7 @@ import { pause } from "../../os/pause.ts";
 import { newRequestId } from "../../persistent/host/coordinator_client.ts";
 import type { LogUpdate } from "../../persistent/protocol/log_state.ts";
 import type { LinkCloseReason } from "../../persistent/protocol/messages.ts";
+import { Outage } from "../../persistent/protocol/outage.ts";
 import { outboundAddress } from "../../persistent/protocol/outbound_address.ts";
 import type { Participant } from "../../persistent/protocol/participant.ts";
 import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
@@ -111,24 +112,6 @@ class DeliveryPort {
   }
 }
 
-/**
- * How long the coordinator is given to connect after `join`: enough for a few round trips, even
- * between continents. Falling back to an outbound connection unnecessarily is harmless.
- */
-const JOIN_GRACE_MS: Millis = 1000;
-
-/**
- * The delay before the first poll after a lost connection. It is longer than a leader failover
- * takes, so that the members of a large group don't all poll the new leader simultaneously.
- */
-const RECONNECT_GRACE_MS: Millis = 3000;
-
-/** The coordinator retries connecting at least this often. */
-const COORDINATOR_RETRY_MS: Millis = 2000;
-
-/** The default polling interval, and the minimum time before the user is warned. */
-const POLL_INTERVAL_MS: Millis = 5000;
-
 const PORT_REQUIRED_ERROR =
   "The coordinator runs an earlier version, which delivers only to an open port";
 
@@ -147,32 +130,12 @@ export interface RouteContext {
 
 type Diagnosis = "unanswered" | "blocked" | "move refused";
 
-/** A period in which the participant is online but has no delivery connection. */
-class Outage {
+/** An outage, with those who wait for it and the warnings that it has caused. */
+class WatchedOutage extends Outage {
   readonly endController = new AbortController();
   /** Resolves when the outage has ended, or when nothing more can be done about it. */
   readonly diagnosed = Promise.withResolvers<void>();
-  /**
-   * How long the coordinator has been replying to requests without opening a delivery connection.
-   * Null if it isn't known to be replying.
-   */
-  blockedMs: Millis | null = null;
-  /** This member's address in the coordinator's latest status. */
-  #registeredAddress: string | null = null;
   readonly #reportedDiagnoses = new Set<Diagnosis>();
-
-  /**
-   * Records a status reply in which this member has `registeredAddress`. Returns how long that
-   * address has been unreachable, or 0 if the address is new.
-   */
-  recordStatusReply(registeredAddress: Address): Millis {
-    const address = formatAddress(registeredAddress);
-    if (this.blockedMs === null || (this.#registeredAddress ?? address) !== address) {
-      this.blockedMs = 0;
-    }
-    this.#registeredAddress = address;
-    return this.blockedMs;
-  }
 
   /** Records a diagnosis, and returns true if it is new, so that each warning is shown once. */
   markReported(diagnosis: Diagnosis): boolean {
@@ -196,7 +159,7 @@ export class DeliveryRoute {
   #isOpen = false;
   #hasConnected = false;
   #hasReportedFallback = false;
-  #outage: Outage | null = null;
+  #outage: WatchedOutage | null = null;
   #closing: Promise<unknown> | undefined;
 
   /** The route starts out closed. */
@@ -276,7 +239,8 @@ export class DeliveryRoute {
   update(): void {
     if (this.#isOpen && this.#context.participant.state === "online" && !this.isConnected) {
       this.#connectOutbound();
-      if (this.#outage === null) void this.#diagnose(this.#outage = new Outage());
+      const options = { hasConnected: this.#hasConnected, mayFallBack: this.#mayFallBack };
+      if (this.#outage === null) void this.#diagnose(this.#outage = new WatchedOutage(options));
       return;
     }
     this.#outage?.endController.abort();
@@ -291,9 +255,9 @@ export class DeliveryRoute {
     await diagnosed?.promise;
   }
 
-  /** Acknowledges the messages up to `seq`, which are now on disk. */
-  acknowledgeLogged(seq: number): void {
-    this.#receiver.acknowledgeLogged(seq);
+  /** Acknowledges the messages of `store` up to `seq`, which are now on disk. */
+  acknowledgeLogged(seq: number, store: string | null): void {
+    this.#receiver.acknowledgeLogged(seq, store);
   }
 
   /** Closes the port and all connections. */
@@ -349,30 +313,19 @@ export class DeliveryRoute {
 
   // --- diagnosing an outage
 
-  async #diagnose(outage: Outage): Promise<void> {
+  async #diagnose(outage: WatchedOutage): Promise<void> {
     const { signal } = outage.endController;
-    const { disconnectedPollMs = POLL_INTERVAL_MS } = this.#context.options;
-    // A coordinator that has just granted the session is known to be up. But a restarting
-    // coordinator replies to requests before it opens delivery connections. So after a lost
-    // connection, the port counts as blocked only after two status replies.
-    outage.blockedMs = this.#hasConnected ? null : 0;
-    const firstWaitMs = this.#hasConnected
-      ? RECONNECT_GRACE_MS
-      : this.#mayFallBack
-      ? JOIN_GRACE_MS
-      : POLL_INTERVAL_MS;
-    for (let waitMs = firstWaitMs, pollNumber = 1; !signal.aborted; pollNumber++) {
-      await pause(Math.min(waitMs, disconnectedPollMs), signal);
+    const { disconnectedPollMs = Infinity } = this.#context.options;
+    for (let pollNumber = 1; !signal.aborted; pollNumber++) {
+      await pause(Math.min(outage.pollDelayMs, disconnectedPollMs), signal);
       if (signal.aborted) return;
-      if (outage.blockedMs !== null) outage.blockedMs += waitMs;
+      outage.startPoll();
       await this.#poll(outage);
       if (!this.isOutbound || pollNumber > 1) outage.diagnosed.resolve();
-      const isPortSuspected = pollNumber === 1 && outage.blockedMs === 0 && this.#mayFallBack;
-      waitMs = isPortSuspected ? COORDINATOR_RETRY_MS : POLL_INTERVAL_MS;
     }
   }
 
-  async #poll(outage: Outage): Promise<void> {
+  async #poll(outage: WatchedOutage): Promise<void> {
     const { options, participant } = this.#context;
     const { stateVersion } = participant;
     const isWaiting = () =>
@@ -383,16 +336,16 @@ export class DeliveryRoute {
     if (status instanceof Error) return this.#reportUnanswered(outage, status.message);
     const registeredAddress = status.members.find(({ id }) => id === options.id)?.address;
     if (registeredAddress === undefined) return; // A command was in progress, so the status wasn't applied.
-    const blockedMs = outage.recordStatusReply(registeredAddress);
+    outage.recordStatusReply(registeredAddress);
     const hasNewPort = status.acceptsMove === true && await this.#rebind(status, isWaiting);
     if (!isWaiting()) return;
-    const shouldFallBack = !hasNewPort && blockedMs > 0 && this.#mayFallBack &&
+    const shouldFallBack = !hasNewPort && outage.shouldFallBack &&
       !this.isOutbound && status.acceptsReceive === true;
     if (shouldFallBack) this.#fallBack(registeredAddress);
-    if (hasNewPort || shouldFallBack) outage.blockedMs = null;
+    if (hasNewPort || shouldFallBack) outage.clearSuspicion();
     if (status.acceptsMove) await this.#announceAddress(outage, registeredAddress);
     this.update();
-    if (isWaiting() && (outage.blockedMs ?? 0) >= POLL_INTERVAL_MS) {
+    if (isWaiting() && outage.shouldWarn) {
       this.#reportBlocked(outage, registeredAddress, status);
     }
   }
@@ -430,7 +383,7 @@ export class DeliveryRoute {
   }
 
   /** Sends the delivery address to the coordinator, unless that address is already registered. */
-  async #announceAddress(outage: Outage, registeredAddress: Address): Promise<void> {
+  async #announceAddress(outage: WatchedOutage, registeredAddress: Address): Promise<void> {
     const { participant, requests } = this.#context;
     const { stateVersion } = participant;
     const deliveryAddress = this.#deliveryAddress;
@@ -449,8 +402,8 @@ export class DeliveryRoute {
     }
   }
 
-  #reportUnanswered(outage: Outage, reason: string): void {
-    outage.blockedMs = null;
+  #reportUnanswered(outage: WatchedOutage, reason: string): void {
+    outage.clearSuspicion();
     if (outage.markReported("unanswered")) {
       this.#context.options.onEvent({ type: "unanswered", reason });
     }
@@ -458,7 +411,7 @@ export class DeliveryRoute {
 
   /** Warns that no messages arrive although the coordinator replies to requests. */
   #reportBlocked(
-    outage: Outage,
+    outage: WatchedOutage,
     registeredAddress: Address,
     { acceptsReceive }: CoordinatorStatus,
   ): void {

@@ -140,7 +140,7 @@ export class ParticipantHost {
       onStateChange: (closeReason) => this.#onStateChange(closeReason),
     });
     log.setListener({
-      onDurable: (seq) => this.#route.acknowledgeLogged(seq),
+      onDurable: (seq, store) => this.#route.acknowledgeLogged(seq, store),
       onLogged: (messages) => {
         for (const message of messages) options.onEvent({ type: "message", message });
       },

@@ -20,8 +20,8 @@ import { MessageLineWriter } from "./participant_log_line.ts";
 const RETRY_MS = 1000;
 
 export interface LogListener {
-  /** Called when the log is on disk up to message `seq` of the coordinator's current store. */
-  readonly onDurable: (seq: number) => void;
+  /** Called when the log is on disk up to message `seq` of `store`. */
+  readonly onDurable: (seq: number, store: string | null) => void;
   /** Called with the messages that have just been synced to disk. */
   readonly onLogged: (messages: readonly Message[]) => void;
   /**
@@ -167,7 +167,7 @@ export class ParticipantLog {
       const state = this.#state;
       if (await this.#writeBatch(this.#lines.borrow())) {
         this.#durableState = state;
-        if (state.store === this.#state.store) this.#listener?.onDurable(state.logged);
+        this.#listener?.onDurable(state.logged, state.store);
         if (batch.messages.length > 0) this.#listener?.onLogged(batch.messages);
       }
       batch.written.resolve();

@@ -87,6 +87,8 @@ export type OpenResult =
     readonly type: "opened";
     /** The position to report to the coordinator. */
     readonly logged: number;
+    /** The send time of message `logged`, if the log ends with it. */
+    readonly at?: Millis | undefined;
     /** Must be written to the log before any message from this connection. */
     readonly update: LogUpdate;
     /** The previous connection, which the host must close. */
@@ -395,7 +397,9 @@ export class Participant {
     this.#link = link;
     this.#acknowledgedUpTo = this.#syncedUpTo;
     this.#acknowledgeAt = now + this.#heartbeatMs;
-    return { type: "opened", logged: this.#syncedUpTo, update, replaces };
+    const result = { type: "opened", logged: this.#syncedUpTo, update, replaces } as const;
+    const { logged, at } = this.#logState;
+    return logged === result.logged && at !== undefined ? { ...result, at } : result;
   }
 
   /**
@@ -415,9 +419,10 @@ export class Participant {
     return newMessages;
   }
 
-  /** Records that all messages up to `seq` are on disk. */
-  markSynced(seq: number): void {
-    if (seq > this.#logState.logged) return; // The message is from the previous store.
+  /** Records that all messages of `store` up to `seq` are on disk. */
+  markSynced(seq: number, store: string | null = this.#logState.store): void {
+    // The log may have moved to another store during the write.
+    if (store !== this.#logState.store || seq > this.#logState.logged) return;
     this.#syncedUpTo = Math.max(this.#syncedUpTo, seq);
   }
 

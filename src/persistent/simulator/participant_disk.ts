@@ -18,8 +18,6 @@ type LogLine = Message | LogMarker;
 export class ParticipantDisk {
   /** The state that a process finds when it starts. */
   durableState: LogState = { store: null, logged: 0, isMember: false };
-  /** The state after all writes, durable or not. */
-  writtenState: LogState = this.durableState;
   /** The offline queue, which has its own file. */
   readonly queue = new MessageQueue();
   readonly #world: PersistentWorld;
@@ -60,7 +58,6 @@ export class ParticipantDisk {
 
   /** Appends lines to the log. */
   write(lines: readonly LogLine[]): void {
-    this.writtenState = stateAfter(this.writtenState, lines);
     this.#unsyncedLines.push(...lines);
     this.#sync();
   }
@@ -85,7 +82,6 @@ export class ParticipantDisk {
   crash(): void {
     this.#crashCount++;
     this.#makeDurable(this.#random.below(this.#unsyncedLines.length + 1));
-    this.writtenState = this.durableState;
     this.#unsyncedLines = [];
     this.#pendingFlush = null;
     this.#isSyncing = false;

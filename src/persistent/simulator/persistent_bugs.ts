@@ -312,7 +312,7 @@ function cursorByCount(reconnection: Reconnection, log: Pick<MessageLog, "firstS
 class NoDedupParticipant extends Participant {
   override open(link: number, args: OpenParams, now: Millis): OpenResult {
     const result = super.open(link, args, now);
-    return result.type === "opened" ? { ...result, logged: args.after } : result;
+    return result.type === "opened" ? { ...result, logged: args.after, at: undefined } : result;
   }
 
   override deliver(link: number, messages: readonly Message[]): readonly Message[] | null {
@@ -344,7 +344,7 @@ class OverreportingParticipant extends Participant {
       return result;
     }
     this.markSynced(this.#lastReceivedSeq);
-    return { ...result, logged: Math.max(result.logged, this.#lastReceivedSeq) };
+    return { ...result, logged: Math.max(result.logged, this.#lastReceivedSeq), at: undefined };
   }
 
   override deliver(link: number, messages: readonly Message[]): readonly Message[] | null {

@@ -9,7 +9,8 @@ import type { Random } from "../../base/random.ts";
 import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
 import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
-import type { MemberId } from "../protocol/messages.ts";
+import type { LinkCloseReason, MemberId } from "../protocol/messages.ts";
+import { Outage } from "../protocol/outage.ts";
 import type { Participant, ParticipantCommand } from "../protocol/participant.ts";
 import { requestInDoubt } from "../protocol/participant_queue.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
@@ -26,11 +27,8 @@ const PORTS_PER_MACHINE = 5;
 /** The maximum delay of the crash that is injected after a reconnect during a disk failure. */
 const FOLLOW_UP_CRASH_MAX_MS: Millis = 50;
 
-/**
- * How often an online participant without a delivery connection requests its status, in heartbeat
- * intervals.
- */
-const STATUS_CHECK_HEARTBEATS = 5;
+/** How often a participant closes its half-open delivery connections, in heartbeat intervals. */
+const IDLE_CHECK_HEARTBEATS = 5;
 
 /** A process from its start to its crash. */
 interface Incarnation {
@@ -38,6 +36,9 @@ interface Incarnation {
   /** The address at which the process listens, if it is listening. */
   address: Address;
   readonly links: Map<number, DeliveryConnection>;
+  /** Whether the latest session has had a delivery connection. */
+  hasConnected: boolean;
+  outage: Outage | null;
   readonly requests: SimulatedRequests;
   readonly commands: SimulatedCommands;
   readonly timer: DeadlineTimer;
@@ -199,6 +200,8 @@ export class SimulatedParticipant implements MachineIdentity {
       core,
       address: { host: this.hostName, port: 0 },
       links: new Map(),
+      hasConnected: false,
+      outage: null,
       requests,
       commands: new SimulatedCommands({
         ...source,
@@ -216,7 +219,7 @@ export class SimulatedParticipant implements MachineIdentity {
       gate,
     };
     this.#process = incarnation;
-    this.#scheduleStatusCheck(incarnation);
+    this.#scheduleIdleCheck(incarnation);
   }
 
   crash(): void {
@@ -265,7 +268,10 @@ export class SimulatedParticipant implements MachineIdentity {
     const incarnation = this.#process!;
     incarnation.gate.run(() => {
       if (incarnation.core.refusalReason(name) !== null) return onOutcome("refused");
-      incarnation.commands.run(this.#makeCommand(incarnation, name, payload), onOutcome);
+      incarnation.commands.run(this.#makeCommand(incarnation, name, payload), (outcome) => {
+        this.#updateOutage(incarnation);
+        onOutcome(outcome);
+      });
     });
   }
 
@@ -294,6 +300,7 @@ export class SimulatedParticipant implements MachineIdentity {
   ): ParticipantCommand {
     if (name === "msend") return { type: name, payload };
     if (name === "disconnect" || name === "deregister") return { type: name };
+    incarnation.hasConnected = false;
     // Often reuse the same port.
     const port = this.machineNumber * PORTS_PER_MACHINE + 1 +
       this.#random.below(this.#random.chance(0.5) ? 1 : PORTS_PER_MACHINE);
@@ -306,25 +313,47 @@ export class SimulatedParticipant implements MachineIdentity {
     return `${this.host}-${++this.#requestCount}`;
   }
 
-  // --- status checks
+  // --- outages
 
-  /**
-   * Checks the status periodically, so that the participant doesn't wait forever for a coordinator
-   * that will never connect to it.
-   */
-  #scheduleStatusCheck(incarnation: Incarnation): void {
-    this.#world.time.after(STATUS_CHECK_HEARTBEATS * this.#heartbeatMs, () => {
-      if (this.#process !== incarnation) return;
-      incarnation.gate.run(() => this.#checkStatus(incarnation));
-      this.#scheduleStatusCheck(incarnation);
-    });
+  /** Stands for a real host's timeout on the coordinator's heartbeats. */
+  #scheduleIdleCheck(incarnation: Incarnation): void {
+    this.#world.time.after(
+      IDLE_CHECK_HEARTBEATS * this.#heartbeatMs,
+      () =>
+        incarnation.gate.run(() => {
+          for (const [link, { isBroken }] of incarnation.links) {
+            if (isBroken) this.#closeLink(incarnation, link);
+          }
+          this.#scheduleIdleCheck(incarnation);
+        }),
+    );
+  }
+
+  /** Reacts to a change of the participant's state or connection. */
+  #updateOutage(incarnation: Incarnation): void {
+    const { core, links, hasConnected } = incarnation;
+    if (core.state !== "online" || links.size > 0) incarnation.outage = null;
+    else if (incarnation.outage === null) {
+      // Outbound connections aren't simulated.
+      incarnation.outage = new Outage({ hasConnected, mayFallBack: false });
+      this.#schedulePoll(incarnation, incarnation.outage);
+    }
+  }
+
+  #schedulePoll(incarnation: Incarnation, outage: Outage): void {
+    const delayMs = outage.pollDelayMs * this.#heartbeatMs / DEFAULT_HEARTBEAT_MS;
+    this.#world.time.after(delayMs, () =>
+      incarnation.gate.run(() => {
+        this.#updateOutage(incarnation);
+        if (incarnation.outage !== outage) return;
+        outage.startPoll();
+        this.#checkStatus(incarnation);
+        this.#schedulePoll(incarnation, outage);
+      }));
   }
 
   #checkStatus(incarnation: Incarnation): void {
-    const { core, links } = incarnation;
-    if (core.state !== "online" || links.values().some((link) => !link.isBroken)) return;
-    // A real host closes a connection on which the coordinator's heartbeats have stopped.
-    for (const link of links.keys()) this.#closeLink(incarnation, link);
+    const { core } = incarnation;
     const { stateVersion } = core;
     this.#world.queryStatus(this, (member) =>
       incarnation.gate.run(() => {
@@ -368,11 +397,7 @@ export class SimulatedParticipant implements MachineIdentity {
     incarnation.links.set(link, connection);
     return {
       receive: (message) => incarnation.gate.run(() => this.#receive(incarnation, link, message)),
-      closed: () =>
-        incarnation.gate.run(() => {
-          incarnation.links.delete(link);
-          incarnation.core.linkClosed(link, null);
-        }),
+      closed: () => incarnation.gate.run(() => this.#onLinkClosed(incarnation, link, null)),
     };
   }
 
@@ -390,10 +415,10 @@ export class SimulatedParticipant implements MachineIdentity {
           return this.#closeLink(incarnation, link);
         }
         if (openResult.replaces !== null) this.#closeLink(incarnation, openResult.replaces);
+        incarnation.hasConnected = true;
+        this.#updateOutage(incarnation);
         this.#disk.write(openResult.update.markers);
-        const { logged } = openResult;
-        const { writtenState } = this.#disk;
-        const at = writtenState.logged === logged ? writtenState.at : undefined;
+        const { logged, at } = openResult;
         links.get(link)?.sendToCaller({ type: "opened", logged, at });
         this.#injectFollowUpCrash(incarnation);
         return incarnation.timer.fireBy(incarnation.core.deadline);
@@ -412,8 +437,7 @@ export class SimulatedParticipant implements MachineIdentity {
       }
       case "end": {
         const wasOnline = core.state === "online";
-        links.delete(link);
-        core.linkClosed(link, message.why);
+        this.#onLinkClosed(incarnation, link, message.why);
         if (wasOnline && core.state !== "online") this.onForcedOffline();
       }
     }
@@ -421,8 +445,13 @@ export class SimulatedParticipant implements MachineIdentity {
 
   #closeLink(incarnation: Incarnation, link: number): void {
     incarnation.links.get(link)?.closeCallee();
+    this.#onLinkClosed(incarnation, link, null);
+  }
+
+  #onLinkClosed(incarnation: Incarnation, link: number, reason: LinkCloseReason | null): void {
     incarnation.links.delete(link);
-    incarnation.core.linkClosed(link, null);
+    incarnation.core.linkClosed(link, reason);
+    this.#updateOutage(incarnation);
   }
 
   #injectFollowUpReset(incarnation: Incarnation, link: number): void {
@@ -447,10 +476,8 @@ export class SimulatedParticipant implements MachineIdentity {
     const incarnation = this.#process!;
     this.#step();
     incarnation.gate.run(() => {
-      const { durableState, writtenState } = this.#disk;
-      if (durableState.store === writtenState.store) {
-        incarnation.core.markSynced(durableState.logged);
-      }
+      const { logged, store } = this.#disk.durableState;
+      incarnation.core.markSynced(logged, store);
       this.#acknowledgeSoon(incarnation);
       this.#disk.startNextSync();
     });

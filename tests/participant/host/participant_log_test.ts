@@ -319,13 +319,13 @@ function duringSync(act: () => void): Promise<void> {
 }
 
 testLog(
-  "messages of the previous store aren't reported as durable once another has started",
+  "messages are reported as durable with their own store, although another has started",
   async (path) => {
     const log = await ParticipantLog.open(path, "a");
     const logged: number[] = [];
-    const durable: number[] = [];
+    const durable: unknown[] = [];
     log.setListener({
-      onDurable: (seq) => durable.push(seq),
+      onDurable: (seq, store) => durable.push([seq, store]),
       onLogged: (messages) => logged.push(...messages.map(({ seq }) => seq)),
       onWarning: assert.fail,
     });
@@ -339,7 +339,8 @@ testLog(
     await log.flush();
     log.append([message(8)]);
     await log.close();
-    assert.deepEqual([logged, durable], [[1, 2, 7, 8], [7, 8]]);
+    assert.deepEqual(logged, [1, 2, 7, 8]);
+    assert.deepEqual(durable, [[1, STORE], [7, "store-2"], [8, "store-2"]]);
   },
 );
 

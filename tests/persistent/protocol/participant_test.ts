@@ -290,6 +290,9 @@ Deno.test("a pending write for the previous store doesn't acknowledge messages o
   participant.markSynced(100);
   deliver(participant, 1, 2, 2);
   assert.equal(participant.takeAcknowledgement(0), null);
+  deliver(participant, 3, 100, 2);
+  participant.markSynced(100, MEMBER.store);
+  assert.equal(participant.takeAcknowledgement(0), null);
 });
 
 Deno.test("messages that aren't on disk yet are neither acknowledged nor written twice", () => {

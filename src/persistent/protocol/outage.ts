@@ -1,0 +1,91 @@
+/**
+ * A period in which a participant is online but has no delivery connection. It polls the
+ * coordinator's status, to learn whether its session has ended, its address has changed, or its port
+ * is blocked.
+ */
+
+import { type Address, formatAddress } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+
+/**
+ * How long the coordinator is given to connect after `join`: enough for a few round trips, even
+ * between continents. Falling back to an outbound connection unnecessarily is harmless.
+ */
+const JOIN_GRACE_MS: Millis = 1000;
+
+/**
+ * The delay before the first poll after a lost connection. It is longer than a leader failover
+ * takes, so that the members of a large group don't all poll the new leader simultaneously.
+ */
+const RECONNECT_GRACE_MS: Millis = 3000;
+
+/** The coordinator retries connecting at least this often. */
+const COORDINATOR_RETRY_MS: Millis = 2000;
+
+/** The polling interval, and the minimum time before the user is warned. */
+const POLL_INTERVAL_MS: Millis = 5000;
+
+export interface OutageOptions {
+  /** Whether the session has had a delivery connection. */
+  readonly hasConnected: boolean;
+  /** Whether the participant may use an outbound connection if its port is blocked. */
+  readonly mayFallBack: boolean;
+}
+
+export class Outage {
+  readonly #options: OutageOptions;
+  #pollCount = 0;
+  /**
+   * How long the coordinator has been replying to requests without opening a delivery connection.
+   * Null if it isn't known to be replying.
+   */
+  #blockedMs: Millis | null;
+  /** This member's address in the coordinator's latest status. */
+  #registeredAddress: string | null = null;
+
+  constructor(options: OutageOptions) {
+    this.#options = options;
+    // A coordinator that has just granted the session is known to be up. But a restarting
+    // coordinator replies to requests before it opens delivery connections. So after a lost
+    // connection, the port counts as blocked only after two status replies.
+    this.#blockedMs = options.hasConnected ? null : 0;
+  }
+
+  /** How long to wait before the next `startPoll`. */
+  get pollDelayMs(): Millis {
+    const { hasConnected, mayFallBack } = this.#options;
+    if (this.#pollCount === 0 && hasConnected) return RECONNECT_GRACE_MS;
+    if (this.#pollCount === 0 && mayFallBack) return JOIN_GRACE_MS;
+    const isPortSuspected = this.#pollCount === 1 && this.#blockedMs === 0 && mayFallBack;
+    return isPortSuspected ? COORDINATOR_RETRY_MS : POLL_INTERVAL_MS;
+  }
+
+  /** Whether to replace the port with an outbound connection. */
+  get shouldFallBack(): boolean {
+    return this.#options.mayFallBack && (this.#blockedMs ?? 0) > 0;
+  }
+
+  /** Whether to warn the user that no messages arrive although the coordinator replies. */
+  get shouldWarn(): boolean {
+    return (this.#blockedMs ?? 0) >= POLL_INTERVAL_MS;
+  }
+
+  startPoll(): void {
+    if (this.#blockedMs !== null) this.#blockedMs += this.pollDelayMs;
+    this.#pollCount++;
+  }
+
+  /** Records a status reply in which this member has `registeredAddress`. */
+  recordStatusReply(registeredAddress: Address): void {
+    const address = formatAddress(registeredAddress);
+    if (this.#blockedMs === null || (this.#registeredAddress ?? address) !== address) {
+      this.#blockedMs = 0;
+    }
+    this.#registeredAddress = address;
+  }
+
+  /** Stops blaming the route, because the poll had no reply or the route has been replaced. */
+  clearSuspicion(): void {
+    this.#blockedMs = null;
+  }
+}
