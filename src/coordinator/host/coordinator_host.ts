@@ -5,6 +5,7 @@ import type { Millis } from "../../base/process.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import type { TcpServer } from "../../net/tcp_server.ts";
 import { Coordinator } from "../../persistent/protocol/coordinator.ts";
+import { lossAtStart } from "../../persistent/protocol/progress_marker.ts";
 import { type Loss, recordRestore } from "../../persistent/protocol/store_history.ts";
 import { ActiveCoordinator, PUSH_OPTIONS } from "./active_coordinator.ts";
 import type {
@@ -17,7 +18,7 @@ import type {
 import { bootIdOrRandom, MachineClock } from "./machine_clock.ts";
 import { listenForRequests } from "./request_connections.ts";
 import type { SqliteMessageLog } from "./sqlite/sqlite_message_log.ts";
-import { lossSince, MarkerWriter, readMarker } from "./sqlite/store_marker.ts";
+import { MarkerWriter, readMarker } from "./sqlite/store_marker.ts";
 
 /**
  * How often to look for data to delete, and the pause between two deletion steps. The pause leaves
@@ -213,9 +214,7 @@ export class CoordinatorHost implements RunningCoordinator {
  * @throws {Error} with a one-line message that names the file, if the restore can't be recorded.
  */
 function recordIfRestored(log: SqliteMessageLog, now: Millis): Loss | null {
-  const marker = readMarker(log.file.realPath);
-  const backupLoss = log.isBackup ? { after: log.lastSeq, upTo: log.lastSeq } : null;
-  const loss = (marker && lossSince(marker, log)) ?? backupLoss;
+  const loss = lossAtStart(log, readMarker(log.file.realPath), log.isBackup);
   if (loss === null) return null;
   recordRestore(log, crypto.randomUUID(), loss, Math.max(now, log.lastAt));
   log.markAsBackup(false);

@@ -6,6 +6,12 @@
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { PersistentEvent } from "../history/persistent_history.ts";
+import {
+  lossAtStart,
+  markerOf,
+  type ProgressMarker,
+  type StoreProgress,
+} from "../protocol/progress_marker.ts";
 import { recordRestore } from "../protocol/store_history.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import { SimulatedStore } from "./simulated_store.ts";
@@ -96,25 +102,16 @@ export class StoreOperator {
   #restore({ copy, lastChange }: Backup, now: Millis): void {
     const { counts, spans, waitTracker, options: { faults } } = this.#world;
     const store = this.#store;
-    const lastSeqBefore = store.lastSeq;
+    const marker = markerOf(this.#progress);
     store.copyFrom(copy);
     const restoredLastSeq = store.lastSeq;
     const isRecorded = this.#random.chance(faults.recordedRestoreRate);
     if (isRecorded) {
-      // A backup only shows where it ends. A marker file next to the store also shows how much was
-      // lost.
-      const upTo = this.#random.chance(0.5)
-        ? restoredLastSeq
-        : Math.max(restoredLastSeq, lastSeqBefore);
-      const name = `restored-${++this.#restoreCount}`;
-      store.edit(() =>
-        recordRestore(
-          store,
-          name,
-          { after: restoredLastSeq, upTo },
-          Math.max(now, store.latestTime),
-        )
-      );
+      // A plain copy is sure to be detected only if it is shorter than the marker says.
+      const hasMarker = this.#random.chance(0.5);
+      const isBackup = !hasMarker || marker.store !== store.store ||
+        marker.lastSeq <= restoredLastSeq;
+      this.#recordIfRestored(hasMarker ? marker : null, isBackup, now);
       counts.recordedRestores++;
     }
     counts.restores++;
@@ -125,6 +122,19 @@ export class StoreOperator {
     }
     waitTracker.recordRestore(restoredLastSeq);
     spans.addInstantFault("restore", null);
+  }
+
+  get #progress(): StoreProgress {
+    const { store, history, lastSeq } = this.#store;
+    return { store, history, lastSeq, changedAt: 0 };
+  }
+
+  #recordIfRestored(marker: ProgressMarker | null, isBackup: boolean, now: Millis): void {
+    const store = this.#store;
+    const loss = lossAtStart(this.#progress, marker, isBackup);
+    if (loss === null) return;
+    const name = `restored-${++this.#restoreCount}`;
+    store.edit(() => recordRestore(store, name, loss, Math.max(now, store.latestTime)));
   }
 
   /** Deletes the oldest messages, some in the middle, or all. */

@@ -9,6 +9,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import { MAX_LOAD_BYTES } from "../../../persistent/protocol/page_cache.ts";
+import { lossSince } from "../../../persistent/protocol/progress_marker.ts";
 import type { Loss } from "../../../persistent/protocol/store_history.ts";
 import { hasBackupChecksum, verifyBackupChecksum } from "../sqlite/sqlite_backup.ts";
 import {
@@ -19,7 +20,7 @@ import {
 } from "../sqlite/sqlite_errors.ts";
 import { lockWal } from "../sqlite/sqlite_inspect.ts";
 import { SqliteReader } from "../sqlite/sqlite_reader.ts";
-import { lossSince, readMarker } from "../sqlite/store_marker.ts";
+import { readMarker } from "../sqlite/store_marker.ts";
 import {
   CHUNK_ITEMS,
   MAX_SNAPSHOT_ATTEMPTS,

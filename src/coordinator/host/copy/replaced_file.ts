@@ -5,6 +5,7 @@
 
 import { describeFileError } from "../../../os/files.ts";
 import { isTransient } from "../../../os/transient_error.ts";
+import { lossSince } from "../../../persistent/protocol/progress_marker.ts";
 import { hasBackupChecksum } from "../sqlite/sqlite_backup.ts";
 import {
   requireWritable,
@@ -15,7 +16,7 @@ import {
 import { fileIdentity, isOpenInProcess, lockWal } from "../sqlite/sqlite_inspect.ts";
 import { SqliteReader } from "../sqlite/sqlite_reader.ts";
 import { isStoreFile } from "../sqlite/sqlite_schema.ts";
-import { lossSince, readMarker, type StoreMarker } from "../sqlite/store_marker.ts";
+import { readMarker, type StoreMarker } from "../sqlite/store_marker.ts";
 import { lostUpTo, type StoreHead } from "./store_copy.ts";
 
 /**

@@ -12,10 +12,11 @@ import {
   type Message,
 } from "../../../persistent/protocol/messages.ts";
 import { MAX_LOAD_BYTES, MAX_LOAD_MESSAGES } from "../../../persistent/protocol/page_cache.ts";
+import { lossSince } from "../../../persistent/protocol/progress_marker.ts";
 import { type Deletion, EMPTY_HISTORY } from "../../../persistent/protocol/store_history.ts";
 import type { StoreSink } from "../copy/store_copy.ts";
 import { LATEST_FORMAT } from "../sqlite/sqlite_schema.ts";
-import { lossSince, type StoreMarker } from "../sqlite/store_marker.ts";
+import type { StoreMarker } from "../sqlite/store_marker.ts";
 import { type Findings, findUnrecordedGaps, type LostData } from "./findings.ts";
 import { DECODERS, type Row, type RowItems, type StoreRows } from "./store_rows.ts";
 

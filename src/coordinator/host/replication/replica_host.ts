@@ -14,6 +14,7 @@ import type { TcpConnection } from "../../../net/tcp_connection.ts";
 import type { TcpServer } from "../../../net/tcp_server.ts";
 import { pause } from "../../../os/pause.ts";
 import type { CoordinatorOutbox } from "../../../persistent/protocol/message_log.ts";
+import { ClientRouting } from "../../../persistent/protocol/replication/client_routing.ts";
 import type { Leader } from "../../../persistent/protocol/replication/entries.ts";
 import { Replica, type ReplicaOutbox } from "../../../persistent/protocol/replication/replica.ts";
 import type { Call } from "../../../persistent/protocol/replication/tasks.ts";
@@ -242,11 +243,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     this.#roleController = new AbortController();
   }
 
-  /**
-   * Serves a client's connection. While there is no leader, requests other than `status` get no
-   * reply. An error reply would imply that the request had no effect, but an earlier attempt may
-   * have been executed.
-   */
+  /** Serves a client's connection. While there is no leader, only `status` gets a reply. */
   async #serve(connection: TcpConnection): Promise<void> {
     const initialFrames = await connection.receiveFrames();
     if (initialFrames === undefined) return;
@@ -270,31 +267,34 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     initialFrames: Uint8Array,
   ): Promise<string | null> {
     let relayFailure: string | null = null;
-    for (const deadline = performance.now() + LEADER_WAIT_MS; performance.now() < deadline;) {
-      if (this.#closeController.signal.aborted) return null;
-      if (this.#activeCoordinator !== null) {
-        return this.#activeCoordinator.serve(connection, initialFrames).then(() => null);
-      }
+    const routing = new ClientRouting(performance.now() + LEADER_WAIT_MS);
+    while (!this.#closeController.signal.aborted) {
       const { signal } = this.#roleController;
-      const options = {
-        authenticator: this.#options.authenticator,
-        signal,
-        localAddresses: this.#relayAddresses,
-      };
-      try {
-        if (this.#leader !== null) {
-          return await relay(connection, initialFrames, this.#leader.address, options).then(() =>
-            null
-          );
-        }
-      } catch (error) {
-        if (!signal.aborted) relayFailure = (error as Error).message;
+      const step = routing.next(this.#activeCoordinator !== null, this.#leader, performance.now());
+      switch (step.type) {
+        case "serve":
+          await this.#activeCoordinator!.serve(connection, initialFrames);
+          return null;
+        case "relay":
+          try {
+            const { authenticator } = this.#options;
+            const options = { authenticator, signal, localAddresses: this.#relayAddresses };
+            await relay(connection, initialFrames, step.address, options);
+            return null;
+          } catch (error) {
+            if (!signal.aborted) relayFailure = (error as Error).message;
+          }
+          break;
+        case "wait":
+          await pause(step.ms, signal);
+          break;
+        case "close":
+          return this.#leader !== null && relayFailure !== null
+            ? relayFailure
+            : `${NO_LEADER_TEXTS.noLeader}: ${this.#storeFailure ?? "one is taking over"}`;
       }
-      await pause(deadline - performance.now(), signal);
     }
-    return this.#leader !== null && relayFailure !== null
-      ? relayFailure
-      : `${NO_LEADER_TEXTS.noLeader}: ${this.#storeFailure ?? "one is taking over"}`;
+    return null;
   }
 
   /**

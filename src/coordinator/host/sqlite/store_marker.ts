@@ -10,39 +10,20 @@ import { realpathSync } from "node:fs";
 import { crc32 } from "node:zlib";
 import { describeFileError } from "../../../os/files.ts";
 import {
-  compareLogWithStore,
-  type Epoch,
-  type Loss,
-  type StoreHistory,
-  withEpoch,
-} from "../../../persistent/protocol/store_history.ts";
+  markerOf,
+  type ProgressMarker,
+  type StoreProgress,
+} from "../../../persistent/protocol/progress_marker.ts";
 
 const MARKER_FORMAT = 1;
 
 /** The marker is padded to a fixed size and overwritten in place, which needs no free space. */
 const MARKER_BYTES = 2048;
 
-/** Only the latest epochs are recorded. */
-const MAX_MARKER_EPOCHS = 8;
-
 /** The minimum time between two writes of the marker. */
 const WRITE_INTERVAL_MS = 100;
 
-export interface StoreProgress {
-  readonly store: string;
-  readonly history: StoreHistory;
-  readonly lastSeq: number;
-  /** When a request last changed a membership, or 0 if that is unknown. */
-  readonly changedAt: number;
-}
-
-export interface StoreMarker {
-  readonly store: string;
-  /** The store's names before its restores. */
-  readonly formerNames: readonly string[];
-  readonly epochs: readonly Epoch[];
-  readonly lastSeq: number;
-  readonly changedAt: number;
+export interface StoreMarker extends ProgressMarker {
   /**
    * The stamp ID of a checkpoint in progress, if nothing was committed after that stamp. Otherwise
    * null.
@@ -63,30 +44,6 @@ export function readMarker(path: string): StoreMarker | null {
   } catch {
     return null;
   }
-}
-
-/**
- * Returns the range of messages that a store has lost since a marker was written, or null if the
- * store isn't behind the marker.
- */
-export function lossSince(marker: StoreMarker, progress: StoreProgress): Loss | null {
-  const { store, history, lastSeq, changedAt } = progress;
-  const formerNames = history.restores.map((restore) => restore.store);
-  if (formerNames.includes(marker.store)) return null; // The marker is stale.
-  // Treat the marker as the log of a member that has received every message.
-  const epochs = withEpoch(history.epochs, { id: "next", after: lastSeq });
-  const relation = compareLogWithStore(
-    { store: marker.store, logged: marker.lastSeq, epochs: marker.epochs, isMember: true },
-    { store, history: { ...history, epochs } },
-  );
-  const isRenamed = [store, ...formerNames].some((name) => marker.formerNames.includes(name));
-  if (marker.store !== store && !isRenamed) return null; // The marker describes another store.
-  const lastIntactSeq = relation.type === "diverged"
-    ? Math.min(relation.loss.after, lastSeq)
-    : lastSeq;
-  const isBehind = marker.store !== store || lastIntactSeq < marker.lastSeq ||
-    changedAt < marker.changedAt;
-  return isBehind ? { after: lastIntactSeq, upTo: Math.max(lastIntactSeq, marker.lastSeq) } : null;
 }
 
 /**
@@ -143,13 +100,8 @@ export class MarkerWriter {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#writtenAt = performance.now();
-    const { store, history, lastSeq, changedAt } = this.#progress;
     const marker: StoreMarker = {
-      store,
-      formerNames: history.restores.map((restore) => restore.store),
-      epochs: history.epochs.slice(-MAX_MARKER_EPOCHS),
-      lastSeq,
-      changedAt,
+      ...markerOf(this.#progress),
       checkpoint: this.#checkpointStampId,
     };
     const json = JSON.stringify({ format: MARKER_FORMAT, ...marker });

@@ -10,6 +10,7 @@
 import type { Address } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
 import { PauseGate } from "../../../simulation/simulator/pause_gate.ts";
+import { ClientRouting } from "../../protocol/replication/client_routing.ts";
 import type { Leader, Pong } from "../../protocol/replication/entries.ts";
 import { GroupClock } from "../../protocol/replication/group_clock.ts";
 import { REPLICATION_LIMITS, type ReplicationLimits } from "../../protocol/replication/limits.ts";
@@ -83,7 +84,7 @@ export class SimulatedReplica implements TermProcess {
   #recoveryPlan: RecoveryPlan | null = null;
   /** The requests that were relayed to the leader, and those that are waiting for a leader. */
   readonly #relayedRequests = new Set<Requester>();
-  readonly #waitingRequests = new Set<Requester>();
+  readonly #waitingRequests = new Map<Requester, ClientRouting>();
   readonly #gate = new PauseGate();
   /** The number of steps before a planned crash. */
   #stepsUntilCrash = Infinity;
@@ -212,7 +213,7 @@ export class SimulatedReplica implements TermProcess {
       const isClean = random.chance(0.5);
       this.term?.end(isClean);
       if (isClean) {
-        for (const requester of [...this.#relayedRequests, ...this.#waitingRequests]) {
+        for (const requester of [...this.#relayedRequests, ...this.#waitingRequests.keys()]) {
           requester.reply(null);
         }
       }
@@ -257,18 +258,29 @@ export class SimulatedReplica implements TermProcess {
 
   /** Handles a participant's request. */
   handleRequest(requester: Requester): void {
-    if (this.term !== null) return this.term.handleRequest(requester);
-    if (this.leader !== null) return this.#relay(requester, this.leader);
-    this.#waitingRequests.add(requester);
-    const { time, options: { heartbeatMs = DEFAULT_HEARTBEAT_MS } } = this.#cluster.world;
-    time.after(LEADER_WAIT_HEARTBEATS * heartbeatMs, () =>
-      this.whenRunning(() => {
-        if (this.#waitingRequests.delete(requester)) requester.reply(null);
-      }));
+    const { heartbeatMs = DEFAULT_HEARTBEAT_MS } = this.#cluster.world.options;
+    this.#route(requester, new ClientRouting(this.now() + LEADER_WAIT_HEARTBEATS * heartbeatMs));
   }
 
-  /** Relays a request to the leader. A request is relayed only once, to avoid loops. */
-  #relay(requester: Requester, { address }: Leader): void {
+  #route(requester: Requester, routing: ClientRouting): void {
+    const step = routing.next(this.term !== null, this.leader, this.now());
+    switch (step.type) {
+      case "serve":
+        return this.term!.handleRequest(requester);
+      case "relay":
+        return this.#relay(requester, step.address, routing);
+      case "wait":
+        this.#waitingRequests.set(requester, routing);
+        return this.#cluster.world.time.after(Math.ceil(step.ms), () =>
+          this.whenRunning(() => {
+            if (this.#waitingRequests.delete(requester)) this.#route(requester, routing);
+          }));
+      case "close":
+        return requester.reply(null);
+    }
+  }
+
+  #relay(requester: Requester, address: Address, routing: ClientRouting): void {
     if (!this.step()) return;
     const { world: { time }, servers } = this.#cluster;
     const relayReply: Requester["reply"] = (answer) =>
@@ -280,12 +292,12 @@ export class SimulatedReplica implements TermProcess {
     time.after(servers.drawDelayMs(), () => {
       if (!this.#relayedRequests.has(requester)) return; // The connection was closed while connecting.
       const leader = this.#machine.processAt(address);
-      if (leader === undefined) return relayReply(null);
-      leader.whenRunning(() =>
-        leader.term === null
-          ? relayReply(null)
-          : leader.handleRequest({ ...requester, reply: relayReply })
-      );
+      if (leader !== undefined) {
+        return leader.whenRunning(() => leader.handleRequest({ ...requester, reply: relayReply }));
+      }
+      this.whenRunning(() => {
+        if (this.#relayedRequests.delete(requester)) this.#route(requester, routing);
+      });
     });
   }
 
@@ -302,7 +314,7 @@ export class SimulatedReplica implements TermProcess {
   #serveWaitingRequests(): void {
     const requesters = [...this.#waitingRequests];
     this.#waitingRequests.clear();
-    for (const requester of requesters) this.handleRequest(requester);
+    for (const [requester, routing] of requesters) this.#route(requester, routing);
   }
 }
 
