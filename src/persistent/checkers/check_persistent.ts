@@ -4,7 +4,11 @@
  * which member gets which message.
  */
 
-import type { PersistentHistory } from "../history/persistent_history.ts";
+import type {
+  PersistentEvent,
+  PersistentHistory,
+  StoredEvent,
+} from "../history/persistent_history.ts";
 import { Timelines } from "../history/timelines.ts";
 import { checkLatencyBounds } from "./latency_bounds.ts";
 import { checkGroupTime, checkStaleLeaders } from "./leader_terms.ts";
@@ -58,7 +62,7 @@ function checkSequence(
     const key = `${sender} ${request}`;
     const messageLabel = `message ${seq} of ${members[sender]}`;
     const otherSeq = seqByRequest.get(key);
-    if (otherSeq !== undefined) {
+    if (otherSeq !== undefined && !mayBeStoredAgain(event, events.slice(0, index))) {
       const witness = `${messageLabel} is also stored as message ${otherSeq}`;
       return { ...violationAt("once", witness, seq), otherSeq };
     }
@@ -84,6 +88,26 @@ function checkSequence(
     previous = event;
   }
   return null;
+}
+
+/**
+ * A store keeps the reply to only one queued message per member. So a queued message may be stored
+ * again if a process with another log has had a session in between.
+ */
+function mayBeStoredAgain(
+  { isQueued, sender, request }: StoredEvent,
+  earlierEvents: readonly PersistentEvent[],
+): boolean {
+  if (!isQueued) return false;
+  const firstIndex = earlierEvents.findIndex((event) =>
+    event.event === "stored" && event.request === request
+  );
+  const logs = new Set<number>();
+  for (const event of earlierEvents.slice(firstIndex)) {
+    const startsSession = event.event === "register" || event.event === "reconnect";
+    if (startsSession && event.member === sender) logs.add(event.log ?? sender);
+  }
+  return logs.size > 1;
 }
 
 /** Checks that every acknowledged message is stored under the acknowledged sequence number. */

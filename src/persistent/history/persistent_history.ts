@@ -14,6 +14,8 @@ export interface StoredEvent {
   readonly request: string;
   /** The session ID in the request, if any. */
   readonly session?: string | undefined;
+  /** Whether the message came from an offline queue. */
+  readonly isQueued?: boolean | undefined;
   readonly text: string;
   /** The timestamp assigned to the message. */
   readonly at: Millis;

@@ -41,7 +41,7 @@ export function drawPersistentRun(seed: number): PersistentSimulationOptions {
     seed,
     participants: chance(0.99) ? 2 + random.below(3) : 1,
     tdMs: chance(0.15) ? 0 : chance(0.2) ? 1 + random.below(10) : 10 + random.below(1000),
-    messages: 5 + random.below(36),
+    messages: 5 + random.below(46),
     intervalMinMs: 0,
     intervalMaxMs: between(1, isLong ? 1000 : 100),
     gridMs: isOnGrid ? 1 + random.below(5) : 0,

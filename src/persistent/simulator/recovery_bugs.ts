@@ -143,6 +143,10 @@ class CounterOnlyTokens extends FencingTokens {
       request,
     );
   }
+
+  override revoke(id: MemberId): void {
+    this.#tokensByMember.get(id)?.revoke(id);
+  }
 }
 
 class StallingLink extends DeliveryLink {

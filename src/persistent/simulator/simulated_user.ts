@@ -16,7 +16,7 @@ const RETRY_MAX_MS: Millis = 500;
  * If commands needn't be apart, another message follows a message with this probability, without
  * waiting for the reply, as with `msend --stdin`.
  */
-const PIPELINE_PROBABILITY = 0.3;
+const PIPELINE_PROBABILITY = 0.15;
 
 /** The probability of queueing a message, and each further one, after a random disconnection. */
 const QUEUE_PROBABILITY = 0.4;
@@ -285,6 +285,6 @@ export class SimulatedUser {
     const { tdMs } = this.#world.options;
     const { delayMinMs } = this.#world.options.faults;
     if (this.#random.chance(0.4)) return this.#random.between(0, 3 * tdMs);
-    return Math.max(0, tdMs - 4 * delayMinMs - 1 + this.#random.below(3));
+    return Math.max(0, tdMs - 4 * delayMinMs + this.#random.below(2) - this.#random.below(2));
   }
 }

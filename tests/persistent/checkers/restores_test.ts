@@ -234,3 +234,18 @@ Deno.test("only an acknowledged message may leave the queue silently", () => {
   run.events.push({ event: "dequeued", member: A, request: "m2" });
   assert.deepEqual(run.check(), ["durable: A dropped a queued message that wasn't acknowledged"]);
 });
+
+Deno.test("only a queued message may be stored again, and only after a session with another log", () => {
+  const isStoredTwice = (isQueued: boolean, log: number) => {
+    const run = new LossBuilder();
+    run.register(A, 0);
+    run.store(1, { request: "again", isQueued });
+    run.events.push({ event: "reconnect", member: A, log, request: "other", lastSeq: 1, at: 2 });
+    run.change("reconnect", A, 3);
+    run.store(4, { request: "again", isQueued });
+    return run.violations(false).some(({ property }) => property === "once");
+  };
+  assert.equal(isStoredTwice(true, B), false);
+  assert.equal(isStoredTwice(true, A), true);
+  assert.equal(isStoredTwice(false, B), true);
+});

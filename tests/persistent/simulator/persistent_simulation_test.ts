@@ -29,11 +29,11 @@ const PERSISTENT = new SimulatorTests({
   violations: (_, result) => findPersistentViolations(result),
 });
 
-Deno.test("dozens of groups keep their guarantees under all faults", () => {
+Deno.test("hundreds of groups keep their guarantees under all faults", () => {
   const faults = noPersistentFaultCounts();
   let stored = 0;
   let logged = 0;
-  const runs = effort(100, 100);
+  const runs = effort(400, 400);
   for (let seed = 1; seed <= runs; seed++) {
     const result = PERSISTENT.real(seed);
     addFaultCounts(faults, result.faults);
@@ -92,7 +92,7 @@ PERSISTENT.testBugs(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ makers
   "online-before-replay": { witness: /^the log of . has message \d+ after message \d+$/ },
   "seconds-instead-of-milliseconds": { witness: /^. got message \d+, which it shouldn't get$/ },
   "dedup-forgotten": { witness: /^the log of . has message \d+ twice$/ },
-  "ack-before-log": { witness: /^. is online and never got message \d+$/, from: 144 },
+  "ack-before-log": { witness: /^. is online and never got message \d+$/ },
   "retry-stored-twice": { witness: /^message \d+ of . is also stored as message \d+$/ },
   "late-retry-stored-twice": { witness: /^message \d+ of . is also stored as message \d+$/ },
   "td-as-count": { witness: /^. is online and never got message \d+$/ },
@@ -100,32 +100,27 @@ PERSISTENT.testBugs(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ makers
   "sender-left-out": { witness: /^. is online and never got message \d+$/ },
   "clock-goes-back": {
     witness: /^message \d+ of . has time \d+, but the previous message has time \d+$/,
-    from: 42,
   },
   "received-taken-for-logged": {
     witness: /^. is online and never got message \d+$/,
-    from: 500,
   },
   "answers-pruned-with-messages": {
     witness: /^message \d+ of . is also stored as message \d+$/,
-    from: 7,
   },
-  "window-freed-by-page": { witness: /^. is online and never got message \d+$/, from: 7 },
-  "refusal-taken-for-exit": { witness: /^. is online and never got message \d+$/, from: 21 },
-  "new-address-untold": { witness: /^. is online and never got message \d+$/, from: 21 },
-  "silent-connection-kept": { witness: /^. is online and never got message \d+$/, from: 11 },
+  "window-freed-by-page": { witness: /^. is online and never got message \d+$/ },
+  "refusal-taken-for-exit": { witness: /^. is online and never got message \d+$/, from: 60 },
+  "new-address-untold": { witness: /^. is online and never got message \d+$/ },
+  "silent-connection-kept": { witness: /^. is online and never got message \d+$/ },
   "no-fencing": { witness: / of . took effect after a later request$/ },
-  "tokens-repeat-after-restart": { witness: / of . took effect after a later request$/, from: 268 },
+  "tokens-repeat-after-restart": { witness: / of . took effect after a later request$/, from: 858 },
   "no-epochs": {
     witness: /^the log of . doesn't record that a restore lost its message \d+$/,
-    from: 67,
   },
-  "restore-replays-from-cursor": { witness: /^the log of . has message \d+ twice$/, from: 12 },
+  "restore-replays-from-cursor": { witness: /^the log of . has message \d+ twice$/ },
   "no-readmission": {
     witness: /^. was forgotten in a restore, and never got message \d+$/,
-    from: 35,
   },
-  "revived-member-kept": { witness: /^. got message \d+, which it shouldn't get$/, from: 42 },
+  "revived-member-kept": { witness: /^. got message \d+, which it shouldn't get$/, from: 255 },
   "gap-stalls-member": { witness: /^. is online and never got message \d+$/ },
   "gap-skipped-silently": { witness: /^. is online and never got message \d+$/ },
 });

@@ -65,12 +65,13 @@ Deno.test("dozens of replicated groups keep their guarantees under all faults", 
   const faults = noPersistentFaultCounts();
   const coveragePoints = Object.values(REPLICATION_COVERAGE_POINTS);
   const before = coveragePoints.map(({ hits }) => hits);
-  for (let seed = 1; seed <= effort(92, 92); seed++) {
+  const unreached = () => coveragePoints.filter(({ hits }, i) => hits === before[i]);
+  for (let seed = 1; seed <= effort(92, 92) || seed <= 400 && unreached().length > 0; seed++) {
     addFaultCounts(faults, REPLICATED.real(seed).faults);
   }
   const never = Object.entries(faults).filter(([, count]) => count === 0).map(([kind]) => kind);
   assert.deepEqual(never.filter((kind) => !FILE_ONLY_FAULTS.includes(kind)), []);
-  assert.deepEqual(coveragePoints.filter(({ hits }, i) => hits === before[i]), []);
+  assert.deepEqual(unreached(), []);
 });
 
 REPLICATED.testOtherSeeds(effort(10));
@@ -93,34 +94,34 @@ Deno.test("a power cut loses acknowledged messages unless the servers sync", () 
 const ON_SERVERS = new Map(PERSISTENT_BUGS.entries().filter(([, bug]) => bug.needsServers));
 
 REPLICATED.testBugs(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ makers }), {
-  "append-without-index": { witness: /^message \d+ of . follows message \d+$/, from: 11 },
+  "append-without-index": { witness: /^message \d+ of . follows message \d+$/ },
   "answer-before-stored": { witness: /^. got an acknowledgement for message \d+, which is/ },
   "deposed-leader-refuses": {
     witness: /^coordinator \d answered a request that arrived \d+ ms/,
-    from: 206,
+    from: 53,
   },
   "deposed-leader-tells-status": { witness: /^coordinator \d answered a status request/, from: 12 },
   "lagging-taken-for-deleted": { witness: /^. is online and never got message \d+$/, from: 11 },
   "leader-keeps-old-address": {
     witness: /coordinator \d relays to .*, the leader's old address/,
-    from: 16,
+    from: 25,
   },
   "purge-unnoticed": {
     witness: /^the log of . wrongly records that its store was replaced$/,
-    from: 13,
+    from: 92,
   },
   "members-only-in-stream": {
     witness: /^the log of . records a restore, but there was none$/,
-    from: 89,
+    from: 172,
   },
   "trimmed-taken-for-failure": {
     witness: /had healed: . has not acknowledged \d+ messages$/,
-    from: 30,
+    from: 34,
   },
   "snapshot-restore-unrecorded": {
     witness: /^the log of . doesn't record a restore that the store/,
-    from: 20,
+    from: 161,
   },
-  "full-store-without-reserve": { witness: /had healed: no coordinator is the leader$/, from: 619 },
+  "full-store-without-reserve": { witness: /had healed: no coordinator is the leader$/, from: 18 },
   "own-clock": { witness: /^the group's time jumped (ahead|back) by \d+ ms when coordinator \d/ },
 });
