@@ -709,7 +709,7 @@ Deno.test("contacts that leave, and come back knowing only each other, are found
   network.runUntil(() => network.isComplete, 20_000);
 });
 
-Deno.test("a contact is found at its own address after a namesake elsewhere has come and gone", () => {
+Deno.test("a contact is found at its own address after a name conflict elsewhere has ended", () => {
   const network = newNetwork({ seed: 1 });
   network.boot("n1", "n0");
   network.boot("n0", "n1", { at: "elsewhere" });

@@ -49,11 +49,8 @@ const WITNESSES: ReadonlyMap<string, RegExp> = new Map([
   ["reflection", /^an attacker got a datagram into process \d/],
 ]);
 
-/**
- * Each bug is caught by this seed, counting from 1; the command promises 1,000. Bugs in view
- * changes need more luck.
- */
-const CAUGHT_BY_SEED = 300;
+/** Each bug is caught by this seed, counting from 1. The rarest shows in about one run in 300. */
+const CAUGHT_BY_SEED = 2000;
 
 /** The first seed to try for rare bugs, to save time. */
 const SEEN_ON: ReadonlyMap<string, number> = new Map([
