@@ -386,7 +386,7 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
         ),
       onListening: (address) => this.#handleListening(address),
       onStart: (_contacts, host) => this.#handleStart(host, new MemorySnapshots(host)),
-      onPeerBootstrap: () => this.#bootstrapGuard.handlePeerBootstrap(this.#host!.hasGroupExisted),
+      onPeerBootstrap: (hasExisted) => this.#bootstrapGuard.handlePeerBootstrap(hasExisted),
       onWarning: (reason) => {
         this.#events.warn(reason);
         this.#firstWarning.resolve();

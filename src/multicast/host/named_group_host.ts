@@ -120,7 +120,7 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
   /** Called once this process starts to request admission. */
   readonly onStart?: (contacts: readonly Contact[], host: NamedGroupHost<Group>) => void;
   /** Called when another process that was waiting to join creates the group with an empty state. */
-  readonly onPeerBootstrap?: () => void;
+  readonly onPeerBootstrap?: (hasGroupExisted: boolean) => void;
   /** Called at the end of each event loop turn. */
   readonly onTurn?: (group: Group) => void;
   /**

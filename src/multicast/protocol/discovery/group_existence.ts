@@ -14,14 +14,27 @@ export interface GroupExistenceOptions {
   /** See `NamedGroupOptions`. */
   readonly listId: number;
   readonly settingsHash: number;
-  /** Called when another process that was waiting to join creates the group with an empty state. */
-  readonly onPeerBootstrap?: (() => void) | undefined;
+  /**
+   * Called when another process that was waiting to join creates the group with an empty state.
+   * `hasExisted` doesn't count that new group.
+   */
+  readonly onPeerBootstrap?: ((hasExisted: boolean) => void) | undefined;
+}
+
+/** A group that has sent this process a list of members without it. */
+interface Sighting {
+  readonly group: number;
+  readonly firstMemberId: number | undefined;
+  readonly highestView: number;
 }
 
 export class GroupExistence {
   readonly #options: GroupExistenceOptions;
   readonly #groupNumbers: GroupNumbers;
+  /** Whether there is evidence other than `#sighting`. */
   #hasExisted = false;
+  /** Datagrams are reordered, so this group may yet turn out to be one that has just been created. */
+  #sighting: Sighting | null = null;
   #isInView = false;
   /** The IDs of the processes that asked to join while this one wasn't in a group yet. */
   readonly #otherJoinerIds = new Set<number>();
@@ -35,7 +48,7 @@ export class GroupExistence {
 
   /** Whether the group is known to have existed before this process joined or recreated it. */
   get hasExisted(): boolean {
-    return this.#hasExisted;
+    return this.#hasExisted || this.#sighting !== null;
   }
 
   recordList({ hasExisted }: GroupList): void {
@@ -57,12 +70,20 @@ export class GroupExistence {
       ? body.terms === settingsHash
       : body.type === "inside" && this.#groupNumbers.includes(group);
     if (!isOurGroup || !("members" in body)) return;
+    const firstMemberId = body.members[0]?.id;
+    const sighting = this.#sighting;
+    const isSighted = sighting?.group === group && sighting.firstMemberId === firstMemberId;
+    const highestView = isSighted ? Math.max(view, sighting.highestView) : view;
+    this.#hasExisted ||= sighting !== null && !isSighted;
     const isSoleCreator = view === 1 && body.members.length === 1;
     if (isSoleCreator && this.#otherJoinerIds.delete(from.id)) {
-      onPeerBootstrap?.();
+      onPeerBootstrap?.(this.#hasExisted);
       this.#creatorId = from.id;
     }
-    if (from.id === this.#creatorId && view <= 1) return; // The creator may still refuse to start.
-    this.#hasExisted ||= body.members.every(({ id }) => id !== selfId);
+    const mayStillRefuse = from.id === this.#creatorId && highestView <= 1;
+    if (mayStillRefuse) this.#sighting = null;
+    else if (body.members.every(({ id }) => id !== selfId)) {
+      this.#sighting = { group, firstMemberId, highestView };
+    }
   }
 }
