@@ -33,6 +33,7 @@ import {
   type ProcessIdentity,
   processState,
 } from "../../os/process_identity.ts";
+import { ExitDetector } from "../protocol/views/exit_detector.ts";
 import { isSameMember, type Member } from "../protocol/views/view.ts";
 import {
   decodeWatchReply,
@@ -231,14 +232,12 @@ export class LivenessMonitor {
 class LivenessConnection {
   readonly #options: LivenessOptions;
   readonly #closeController = new AbortController();
-  /**
-   * The member's identity, if the local kernel has confirmed that the process runs on this machine.
-   * A matching boot ID isn't enough, because virtual machines restored from the same snapshot share
-   * their boot ID.
-   */
-  #localIdentity: ProcessIdentity | null = null;
-  /** The member's identity, on whichever machine it runs. */
-  #identity: ProcessIdentity | undefined;
+  readonly #detector = new ExitDetector<ProcessIdentity>({
+    stateOf: processState,
+    isSameIdentity,
+    onSuspect: () => this.#options.onSuspect(this.member),
+    onExit: () => this.#reportExit(),
+  });
   /** Cancels polling the kernel; null while not polling. */
   #pollController: AbortController | null = null;
 
@@ -259,22 +258,16 @@ class LivenessConnection {
 
   async #watch(): Promise<void> {
     const { signal } = this.#closeController;
-    /** Whether the member confirmed its identity and then closed the connection. */
-    let hasClosed = false;
     const backoff = new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS);
     while (!signal.aborted) {
       const startedAt = performance.now();
       const outcome = await this.#connect();
       if (signal.aborted) return;
-      if (outcome === "refused" && hasClosed) {
-        hasClosed = false;
-        this.#options.onSuspect(this.member);
-      }
+      if (outcome === "refused") this.#detector.handleRefusal();
       if (outcome === "closed" || outcome === "broken") {
-        hasClosed = outcome === "closed";
+        this.#detector.handleDisconnect(outcome);
         backoff.reset();
-        const identity = this.#localIdentity;
-        if (identity !== null) await waitAtMost(PROOF_WAIT_MS, this.#pollForExit(identity));
+        if (this.#detector.isLocal) await waitAtMost(PROOF_WAIT_MS, this.#pollForExit());
         if (performance.now() - startedAt > MAX_BACKOFF_MS) continue;
       }
       await pause(backoff.next(), signal);
@@ -282,11 +275,11 @@ class LivenessConnection {
   }
 
   /** Polls the kernel until the process has exited or replies on a new connection. */
-  async #pollForExit(identity: ProcessIdentity): Promise<void> {
+  async #pollForExit(): Promise<void> {
     const { signal } = this.#pollController = new AbortController();
     const backoff = new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS);
     while (!signal.aborted) {
-      if (hasExited(identity)) return this.#reportExit();
+      if (this.#detector.checkKernel()) return;
       await pause(backoff.next(), signal);
     }
   }
@@ -322,19 +315,16 @@ class LivenessConnection {
     const close = () => connection.close();
     signal.addEventListener("abort", close);
     try {
-      const identityField = this.#identity && { identity: this.#identity };
+      const { identity } = this.#detector;
+      const identityField = identity && { identity };
       void connection.send({ type: "watch", group, id, ...identityField } satisfies WatchRequest);
       const reply = decodeWatchReply(await connection.receive());
       if (reply.type === "exited") {
-        if (identityField !== undefined) this.#reportExit();
+        this.#detector.handleAttestation();
         return "unknown";
       }
-      const identity = this.#identity = reply.identity;
       this.#stopPolling();
-      // A process that was seen running may have exited since it sent this reply.
-      const isLocal = identity !== undefined &&
-        (isSameIdentity(identity, this.#localIdentity) || processState(identity) === "running");
-      this.#localIdentity = isLocal ? identity : null;
+      this.#detector.handleConfirmation(reply.identity);
       while (await connection.receive() !== undefined);
       return connection.isClosedByPeer ? "closed" : "broken";
     } catch {
@@ -346,6 +336,6 @@ class LivenessConnection {
   }
 }
 
-function isSameIdentity(a: ProcessIdentity, b: ProcessIdentity | null): boolean {
-  return a.scope === b?.scope && a.pid === b.pid && a.startTicks === b.startTicks;
+function isSameIdentity(a: ProcessIdentity, b: ProcessIdentity): boolean {
+  return a.scope === b.scope && a.pid === b.pid && a.startTicks === b.startTicks;
 }
