@@ -8,8 +8,11 @@ import {
   type RemovalAccepted,
   type ViewInstalled,
 } from "../history/member_history.ts";
+import { BackpressureChecker } from "./backpressure.ts";
+import { BootstrapChecker } from "./bootstrap.ts";
 import { CleanLeaveChecker } from "./clean_leave.ts";
 import { DurabilityChecker } from "./durability.ts";
+import { LeaveTimeoutChecker } from "./leave_timeout.ts";
 import { type Checker, ObservedGroup } from "./observed_group.ts";
 import { OneSequenceChecker, SplitDetectionChecker } from "./one_sequence.ts";
 
@@ -28,6 +31,9 @@ export function checkMembers(history: MemberHistory): MemberViolation[] {
     new CleanLeaveChecker(),
     new IntegrityChecker(),
     new SelfRecoveryChecker(),
+    new BackpressureChecker(),
+    new BootstrapChecker(),
+    new LeaveTimeoutChecker(),
   ];
   const witnesses = new Map<string, string>();
   const group = new ObservedGroup();

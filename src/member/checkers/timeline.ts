@@ -23,10 +23,16 @@ const EXIT_DESCRIPTIONS = {
   "failed": "stops with an error",
 } as const;
 
-/** Describes the events of a history, except for the simulator's own inspections. */
+const BACKLOG_DESCRIPTIONS = {
+  none: "keeps up with its input",
+  joiner: "falls behind while it catches up",
+  member: "falls behind",
+} as const;
+
+/** Describes the events of a history, except for checks that changed nothing. */
 export function buildTimeline(history: MemberHistory): TimelineEntry[] {
   const labels = listProcessLabels(history);
-  return history.filter(({ event }) => event !== "inspected").map((event) => {
+  return history.filter((event) => !isRoutine(event)).map((event) => {
     const subject = "process" in event && event.process !== null ? `${labels[event.process]} ` : "";
     return {
       at: event.at,
@@ -38,6 +44,11 @@ export function buildTimeline(history: MemberHistory): TimelineEntry[] {
 
 export function describeExit({ how, reason }: ProcessExited): string {
   return EXIT_DESCRIPTIONS[how] + (reason === null ? "" : `: ${reason}`);
+}
+
+function isRoutine(event: MemberEvent): boolean {
+  return event.event === "inspected" || event.event === "leave-polled" && !event.hasTimedOut ||
+    event.event === "bootstrap-decided" && !event.isRefused;
 }
 
 function describeEvent(event: MemberEvent, labels: readonly string[]): string {
@@ -58,6 +69,18 @@ function describeEvent(event: MemberEvent, labels: readonly string[]): string {
     }
     case "bootstrap":
       return "announces a start with empty state";
+    case "bootstrap-decided":
+      return "refuses to start with empty state";
+    case "earlier-run":
+      return `learns from the ${event.source} that the group has run before`;
+    case "ready":
+      return `is ready (${event.origin})`;
+    case "reading":
+      if (event.isBlocking === null) return "has a full log";
+      return BACKLOG_DESCRIPTIONS[event.backlog] +
+        (event.isBlocking ? ", and blocks the group" : "");
+    case "leave-polled":
+      return "gives up its graceful leave";
     case "removed":
       return `accepts the ${event.isWrong ? "wrong " : ""}removal of ${event.name}`;
     case "ended":

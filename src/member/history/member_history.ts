@@ -4,6 +4,8 @@
  */
 
 import type { Millis } from "../../base/process.ts";
+import type { BootstrapPolicy } from "../protocol/bootstrap_guard.ts";
+import type { StateOrigin } from "../protocol/program_readiness.ts";
 
 /** Identifies a process of a run, counting from 0. A restarted member is a new process. */
 export type ProcessNumber = number;
@@ -55,6 +57,24 @@ export interface ProcessExited {
   readonly reason: string | null;
 }
 
+/** Whether a program keeps up with its input, and what its member does about that. */
+export interface ReadingState {
+  /** Who has a large backlog: a joiner that hasn't become ready, or a member that has. */
+  readonly backlog: "none" | "joiner" | "member";
+  /** Whether the member asks the group to wait; null while its log is full. */
+  readonly isBlocking: boolean | null;
+}
+
+/** A leaving member has checked its deadline. */
+export interface LeavePolled {
+  readonly event: "leave-polled";
+  readonly process: ProcessNumber;
+  /** The time on the process's own clock. */
+  readonly clock: Millis;
+  readonly isHandingOverState: boolean;
+  readonly hasTimedOut: boolean;
+}
+
 /** An event without its timestamp. */
 export type UntimedEvent =
   | {
@@ -80,6 +100,23 @@ export type UntimedEvent =
   | BootstrapAnnounced
   | RemovalAccepted
   | ProcessExited
+  | LeavePolled
+  | { readonly event: "reading"; readonly process: ProcessNumber } & ReadingState
+  /** The program was told that it is ready, and where its state came from. */
+  | { readonly event: "ready"; readonly process: ProcessNumber; readonly origin: StateOrigin }
+  /** The process had access to a record that the group has run before. */
+  | {
+    readonly event: "earlier-run";
+    readonly process: ProcessNumber;
+    readonly source: "run marker" | "manager";
+  }
+  /** The process was about to start the group with empty state, and applied `--bootstrap`. */
+  | {
+    readonly event: "bootstrap-decided";
+    readonly process: ProcessNumber;
+    readonly policy: BootstrapPolicy;
+    readonly isRefused: boolean;
+  }
   /**
    * - `leaving`: the process was asked to leave.
    * - `registered`: the manager granted the process a lease.

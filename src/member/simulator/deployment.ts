@@ -6,6 +6,7 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Contact } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { View } from "../../multicast/protocol/views/view.ts";
+import type { BootstrapPolicy } from "../protocol/bootstrap_guard.ts";
 import { HOST_NAME_SUFFIX, type Machine } from "./machine_network.ts";
 import { memberName } from "./member_options.ts";
 import type { PlannedMembers } from "./member_plan.ts";
@@ -44,6 +45,8 @@ export class Deployment implements PlannedMembers {
   readonly #keptDown = new Set<Slot>();
   /** The latest members file; null with a manager. */
   #membersFile: readonly Contact[] | null = null;
+  /** After a refusal, the operator follows its advice for all later processes. */
+  #bootstrap: BootstrapPolicy;
   #nameCount = 0;
   #isRollingOut = false;
   #isHealed = false;
@@ -56,6 +59,7 @@ export class Deployment implements PlannedMembers {
     const { options: { members, membersPerMachine }, network, processRandom, time } = world;
     this.#world = world;
     this.#onStart = onStart;
+    this.#bootstrap = world.options.bootstrap;
     for (let i = 0; i < members; i++) {
       this.#addSlot(
         i % membersPerMachine === 0 ? network.addSite() : this.#slots[i - 1]!.machine,
@@ -177,8 +181,10 @@ export class Deployment implements PlannedMembers {
       contact,
       machine: slot.machine,
       file: this.#membersFile,
+      bootstrap: this.#bootstrap,
       onView: (process, view) => this.onView(process, view),
       onExit: (process) => {
+        if (process.hasRefusedBootstrap) this.#bootstrap = "always";
         if (slot.process === process && !this.#keptDown.has(slot)) this.#restart(slot, process);
       },
     });

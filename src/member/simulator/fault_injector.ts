@@ -18,6 +18,8 @@ const OPERATOR_POLL_MS: Millis = 1000;
 /** The group doesn't grow beyond this many members. */
 const MAX_MEMBERS = 7;
 
+const PROGRAM_FAULTS = ["reads nothing", "reads slowly", "gives no snapshot"] as const;
+
 export class FaultInjector {
   readonly #world: MemberWorld<SimulatedMember>;
   readonly #deployment: Deployment;
@@ -25,13 +27,18 @@ export class FaultInjector {
   readonly #faults: MemberFaults;
   /** The number of upcoming state transfers to disrupt. */
   #pendingTransferFaults = 0;
+  /** The number of upcoming joiners whose programs are slow. */
+  #pendingSlowJoiners = 0;
 
   constructor(world: MemberWorld<SimulatedMember>, deployment: Deployment, random: Random) {
     this.#world = world;
     this.#deployment = deployment;
     this.#random = random;
     this.#faults = world.options.faults;
-    deployment.onView = (process, view) => this.#disruptTransfer(process, view);
+    deployment.onView = (process, view) => {
+      this.#disruptTransfer(process, view);
+      this.#stallJoiner(process, view);
+    };
   }
 
   /** Each fault, with the number of times to inject it. */
@@ -155,7 +162,7 @@ export class FaultInjector {
   #changeAddress(): void {
     const [process] = this.#pickProcesses(1);
     if (process === undefined || this.#world.options.addressing !== "name") return;
-    process.machine.addressChanges++;
+    this.#world.network.changeAddress(process.machine);
     this.#world.counts.addressChanges++;
     this.#world.note(`machine ${process.machine.number} gets another IP address`);
   }
@@ -171,13 +178,29 @@ export class FaultInjector {
   }
 
   #stallProgram(): void {
-    const [process] = this.#pickProcesses(1);
-    if (process === undefined) return;
-    const durationMs = this.#drawDuration(this.#faults.pauseMaxMs);
-    this.#world.counts.slowReads++;
-    this.#world.note(`has a program that reads nothing for ${Math.round(durationMs)} ms`, process);
-    process.after(0, () => process.act((group) => group.setLagging(true)));
-    process.after(durationMs, () => process.act((group) => group.setLagging(false)));
+    this.#pendingSlowJoiners++;
+    for (const process of this.#pickProcesses(1)) this.#stall(process);
+  }
+
+  #stallJoiner(process: SimulatedMember, { members, joiners }: View): void {
+    const isJoiner = joiners.some((position) => members[position]!.id === process.id);
+    if (!isJoiner || this.#pendingSlowJoiners === 0) return;
+    this.#pendingSlowJoiners--;
+    this.#stall(process);
+  }
+
+  #stall(process: SimulatedMember): void {
+    const { time, counts, options: { faultPeriodMs } } = this.#world;
+    const durationMs = Math.min(
+      this.#drawDuration(this.#faults.pauseMaxMs),
+      faultPeriodMs - time.nowMs,
+    );
+    if (durationMs <= 0) return;
+    const fault = PROGRAM_FAULTS[this.#random.below(PROGRAM_FAULTS.length)]!;
+    counts.slowReads++;
+    this.#world.note(`has a program that ${fault} for ${Math.round(durationMs)} ms`, process);
+    if (fault === "gives no snapshot") process.program.ignoreSnapshotRequests(durationMs);
+    else process.program.pipe.slowDown(fault === "reads nothing" ? 0 : 1, durationMs);
   }
 
   #crash(victims: readonly SimulatedMember[]): void {

@@ -4,6 +4,7 @@
  */
 
 import type { Millis } from "../../base/process.ts";
+import { ExitDetector } from "../../multicast/protocol/views/exit_detector.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { MemberProcess, MemberWorld } from "./member_world.ts";
 
@@ -16,20 +17,21 @@ const MAX_RECONNECT_DELAY_MS: Millis = 1000;
  * causes.
  */
 export function closeConnections(
-  { network, counts }: MemberWorld,
+  world: MemberWorld,
   process: MemberProcess,
   watchers: readonly MemberProcess[],
 ): void {
+  const { network } = world;
   for (const watcher of watchers) {
     const member = findWatchedMember(watcher, process);
     if (member === undefined) continue;
     if (!process.isRunning && !network.canConnect(watcher.machine, process.machine)) continue;
     const isLocal = watcher.machine === process.machine;
-    const isProof = isLocal && !process.isRunning;
     const roundTripMs = network.roundTripBetween(watcher.machine, process.machine);
     watcher.after(isLocal ? 1 : 1.5 * roundTripMs, () => {
-      counts[isProof ? "proofs" : "suspicions"]++;
-      watcher.act((group) => isProof ? group.markDead(member) : group.suspect(member));
+      const detector = confirmedDetector(world, watcher, process, member);
+      detector.handleDisconnect("closed");
+      if (!detector.checkKernel()) detector.handleRefusal();
     });
   }
 }
@@ -39,9 +41,10 @@ export function closeConnections(
  * process, which asks its kernel and attests that the previous process has exited.
  */
 export function attestPredecessor(
-  { processes, network, processRandom, counts }: MemberWorld,
+  world: MemberWorld,
   process: MemberProcess,
 ): void {
+  const { processes, network, processRandom } = world;
   const { machine, contact: { port } } = process;
   const predecessor = processes.findLast((other) =>
     other !== process && other.machine === machine && other.contact.port === port
@@ -53,13 +56,37 @@ export function attestPredecessor(
     if (process.isPaused || !network.canConnect(watcher.machine, machine)) {
       return watcher.after(MAX_RECONNECT_DELAY_MS, () => connect(watcher));
     }
-    counts.proofs++;
-    watcher.act((group) => group.markDead(member));
+    confirmedDetector(world, watcher, predecessor, member).handleAttestation();
   };
   for (const watcher of processes) {
     if (findWatchedMember(watcher, predecessor) === undefined) continue;
     watcher.after(processRandom.between(0, MAX_RECONNECT_DELAY_MS), () => connect(watcher));
   }
+}
+
+/** Returns the watcher's detector, to which the process confirmed its identity while it ran. */
+function confirmedDetector(
+  { counts }: MemberWorld,
+  watcher: MemberProcess,
+  process: MemberProcess,
+  member: Member,
+): ExitDetector<MemberProcess> {
+  let state: "running" | "exited" = "running";
+  const detector = new ExitDetector<MemberProcess>({
+    stateOf: ({ machine }) => machine === watcher.machine ? state : "unknown",
+    isSameIdentity: Object.is,
+    onSuspect: () => {
+      counts.suspicions++;
+      watcher.act((group) => group.suspect(member));
+    },
+    onExit: () => {
+      counts.proofs++;
+      watcher.act((group) => group.markDead(member));
+    },
+  });
+  detector.handleConfirmation(process);
+  if (!process.isRunning) state = "exited";
+  return detector;
 }
 
 /** Returns the process's entry in the watcher's view; undefined if the watcher doesn't watch it. */

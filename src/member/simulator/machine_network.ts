@@ -22,13 +22,6 @@ const BULK_THRESHOLD_BYTES = 1000;
 const MAX_QUEUE_DELAY_MS: Millis = 300;
 
 /**
- * As in `AddressBook`: a peer counts as silent after `SILENCE_TIMEOUT_MS`, and its name is then resolved
- * again every `RESOLVE_INTERVAL_MS`.
- */
-const SILENCE_TIMEOUT_MS: Millis = 1000;
-const RESOLVE_INTERVAL_MS: Millis = 2000;
-
-/**
  * Arrival order is tracked separately for this many machines. Additional machines share counters
  * with earlier ones.
  */
@@ -48,10 +41,9 @@ export class Machine {
    * moves to another machine stays at its site.
    */
   readonly site: ProcessId;
-  /** The machine's initial IP address. It routes to the machine even after an address change. */
-  readonly ip: string;
-  /** The number of times that the machine's IP address has changed. */
-  addressChanges = 0;
+  ip: string;
+  /** The names of the members that have left a run marker on the machine's disk. */
+  readonly runMarkers = new Set<string>();
   /** When the machine's link will have sent all queued bulk datagrams. */
   linkBusyUntil: Millis = 0;
   /** The receiver at each bound port. */
@@ -101,6 +93,7 @@ export class MachineNetwork {
   /** All machines, by their number in `#links`. */
   readonly #machines: Machine[] = [];
   #siteCount = 0;
+  #addressChangeCount = 0;
   #isHealed = false;
 
   constructor({ options, time, counts, spans, planOutcomes }: NetworkWorld, random: Random) {
@@ -151,6 +144,14 @@ export class MachineNetwork {
     this.#links.grow();
     this.#hosts.set(machine.ip, machine);
     return machine;
+  }
+
+  /** Gives the machine a new IP address. Its host names follow, and the old address leads nowhere. */
+  changeAddress(machine: Machine): void {
+    const count = ++this.#addressChangeCount;
+    this.#hosts.delete(machine.ip);
+    machine.ip = `10.1.${count >> 8}.${count & 255}`;
+    this.#hosts.set(machine.ip, machine);
   }
 
   /** Routes a host name or a proxy's address to this machine. */
@@ -235,60 +236,6 @@ function indexOf({ number }: Machine): number {
   return number - 1;
 }
 
-/** A cached name resolution. */
-interface DnsEntry {
-  readonly machine: Machine;
-  /** The machine's number of address changes when the name was resolved. */
-  readonly addressChanges: number;
-  readonly resolvedAt: Millis;
-}
-
-/**
- * One process's cache of resolved host names. It keeps an address for as long as datagrams arrive
- * from the peer.
- */
-export class DnsCache {
-  readonly #network: MachineNetwork;
-  readonly #entries = new Map<string, DnsEntry>();
-  /** When the last datagram from each socket arrived, by `socketKey`. */
-  readonly #lastArrivalAt = new Map<number, Millis>();
-
-  constructor(network: MachineNetwork) {
-    this.#network = network;
-  }
-
-  /** Records that a datagram has arrived from this socket. */
-  recordArrival({ machine, port }: Socket, now: Millis): void {
-    this.#lastArrivalAt.set(socketKey(machine, port), now);
-  }
-
-  /**
-   * Returns the machine that datagrams for a host name reach; undefined if no machine has the
-   * cached address.
-   */
-  resolve(host: string, port: number, now: Millis): Machine | undefined {
-    const cacheKey = `${host}:${port}`;
-    let entry = this.#entries.get(cacheKey);
-    if (entry === undefined || this.#needsRefresh(entry, port, now)) {
-      const machine = this.#network.lookUp(host);
-      if (machine === undefined) return undefined;
-      entry = { machine, addressChanges: machine.addressChanges, resolvedAt: now };
-      this.#entries.set(cacheKey, entry);
-    }
-    return entry.addressChanges === entry.machine.addressChanges ? entry.machine : undefined;
-  }
-
-  #needsRefresh(
-    { machine, addressChanges, resolvedAt }: DnsEntry,
-    port: number,
-    now: Millis,
-  ): boolean {
-    if (now - resolvedAt < RESOLVE_INTERVAL_MS) return false;
-    const lastArrivalAt = this.#lastArrivalAt.get(socketKey(machine, port)) ?? -Infinity;
-    return addressChanges !== machine.addressChanges || now - lastArrivalAt >= SILENCE_TIMEOUT_MS;
-  }
-}
-
-function socketKey(machine: Machine, port: number): number {
-  return machine.number * 2 ** 16 + port;
+export function isHostName(host: string): boolean {
+  return host.endsWith(HOST_NAME_SUFFIX);
 }

@@ -76,6 +76,13 @@ export const MEMBER_LOAD_KNOBS = {
     "Whether a member declares an unreachable process with the same name dead, as with " +
       "'mpcomm member --replace'",
   ),
+  bootstrap: setting(
+    "--bootstrap",
+    oneOf({ metavar: "WHEN", noun: "bootstrap policy", keywords: ["always", "first", "never"] }),
+    "always",
+    "When a member may start the group with empty state: always, first or never; after a " +
+      "refusal, members are started with always",
+  ),
   order: setting(
     "--order",
     oneOf({ metavar: "ORDER", noun: "total order", keywords: ["lamport", "sequencer"] }),
@@ -161,7 +168,8 @@ export const MEMBER_FAULT_KNOBS = {
     "--slow-reads",
     FAULT_COUNT,
     0,
-    "How often a program stops reading its input, for up to --pause-max",
+    "How often a program and the next joiner stop reading their input or answering requests " +
+      "for snapshots, for up to --pause-max",
   ),
   pauseMaxMs: PROCESS_KNOBS.pauseMaxMs,
   driftRate: MACHINE_KNOBS.driftRate,

@@ -13,6 +13,11 @@ import { drawTimingFaults } from "./timing_swarm.ts";
 
 /** The ID of the PRNG stream for drawing options. It differs from the IDs that the run uses. */
 const OPTIONS_STREAM = 6;
+const LONG_RUN_STREAM = 16;
+
+/** A few runs last long enough to reach the timeouts of a minute. */
+const LONG_RUN_SHARE = 0.04;
+const LONG_FAULT_PERIOD_MS = 150_000;
 
 /**
  * The main kind of fault in a run, with its share of runs. Each run focuses on one kind, because
@@ -45,6 +50,30 @@ type Profile = typeof PROFILES[number][0];
  * so that a command line can express them exactly.
  */
 export function drawMemberRun(seed: number): MemberSimulationOptions {
+  const random = new Random([seed, LONG_RUN_STREAM]);
+  const bootstrap = random.chance(0.85) ? "always" : random.chance(0.85) ? "first" : "never";
+  const run = random.chance(LONG_RUN_SHARE) ? drawLongRun(seed, random) : drawShortRun(seed);
+  return { ...run, bootstrap };
+}
+
+/** Draws a small group in which state transfers or slow programs outlast a leave's timeout. */
+function drawLongRun(seed: number, random: Random): MemberSimulationOptions {
+  const hasSlowTransfers = random.chance(0.5);
+  const faults = hasSlowTransfers
+    ? { transferFaults: 2, transferDelayMs: 100, delayMinMs: 100, delayMeanMs: 100 }
+    : { slowReads: 3, pauseMaxMs: LONG_FAULT_PERIOD_MS, leaves: 3 };
+  return {
+    ...defaultMemberRun(seed),
+    members: 2,
+    failureTimeoutMs: 5000,
+    logBytes: 30,
+    stateBytes: hasSlowTransfers ? 800_000 : 0,
+    faults: { ...NO_MEMBER_FAULTS, ...faults },
+    faultPeriodMs: LONG_FAULT_PERIOD_MS,
+  };
+}
+
+function drawShortRun(seed: number): MemberSimulationOptions {
   const random = new Random([seed, OPTIONS_STREAM]);
   const chance = (probability = 0.5) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;

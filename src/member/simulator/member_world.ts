@@ -3,6 +3,7 @@
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { Registrant, Registry } from "../../manager/protocol/registry.ts";
+import type { GroupList } from "../../multicast/protocol/discovery/group_list.ts";
 import type {
   Contact,
   NamedGroupEvent,
@@ -55,6 +56,7 @@ export interface MemberProcess {
   readonly contact: Contact;
   readonly machine: Machine;
   readonly group: Readonly<ProgramGroup> | null;
+  readonly now: Millis;
   readonly isRunning: boolean;
   readonly isPaused: boolean;
   readonly isLeaving: boolean;
@@ -62,9 +64,10 @@ export interface MemberProcess {
   readonly hasLostPower: boolean;
   after(delayMs: Millis, action: () => void): void;
   act(action: (group: ProgramGroup) => void): void;
-  setContacts(list: ContactList): void;
+  applyList(list: GroupList, listedAt: Millis): void;
   handleEvent(event: NamedGroupEvent): void;
   recordView(): void;
+  leave(): void;
   exit(exitKind: ExitKind, reason?: string | null): void;
 }
 
@@ -74,13 +77,4 @@ export interface ManagerProcess {
   readonly uptimeMs: Millis;
   connectFrom(from: Machine): Registry<Registrant> | null;
   restart(downMs: Millis, isReset: boolean): void;
-}
-
-/** The possible members of the group, from a members file or the manager. */
-export interface ContactList {
-  readonly contacts: readonly Contact[];
-  /** The listed processes that have exited, according to the local kernel. */
-  readonly dead: readonly Contact[];
-  readonly isComplete: boolean;
-  readonly listedAt: Millis;
 }

@@ -4,9 +4,20 @@
  */
 
 import { type Address, formatAddress } from "../../base/address.ts";
+import { AddressCache } from "../../base/address_cache.ts";
 import { BumpAllocator } from "../../base/bump_allocator.ts";
 import { fnv1a } from "../../base/fnv.ts";
 import type { Millis } from "../../base/process.ts";
+import { GroupExistence } from "../../multicast/protocol/discovery/group_existence.ts";
+import {
+  applyGroupList,
+  type GroupList,
+  staticGroupList,
+} from "../../multicast/protocol/discovery/group_list.ts";
+import {
+  LEAVE_POLL_INTERVAL_MS,
+  LeaveDeadline,
+} from "../../multicast/protocol/discovery/leave_deadline.ts";
 import { MemberRoutes } from "../../multicast/protocol/discovery/member_routes.ts";
 import type {
   Contact,
@@ -19,27 +30,19 @@ import { preferredSequencer } from "../../multicast/simulator/sequencer_knob.ts"
 import { SimulatedHost, startClock } from "../../simulation/simulator/simulated_host.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import type { ExitKind, MessageNumber, ProcessNumber } from "../history/member_history.ts";
+import { BootstrapGuard, type BootstrapPolicy } from "../protocol/bootstrap_guard.ts";
 import type { ProgramGroup } from "../protocol/program_group.ts";
 import { stateCodec } from "../wire/replica_state.ts";
 import { attestPredecessor, closeConnections } from "./liveness_connections.ts";
-import {
-  type Datagram,
-  DnsCache,
-  HOST_NAME_SUFFIX,
-  type Machine,
-  type Socket,
-} from "./machine_network.ts";
+import { type Datagram, isHostName, type Machine, type Socket } from "./machine_network.ts";
 import { memberName } from "./member_options.ts";
 import { GroupNetwork } from "../../multicast/wire/group_network.ts";
-import type { ContactList, MemberProcess, MemberWorld } from "./member_world.ts";
+import type { MemberProcess, MemberWorld } from "./member_world.ts";
 import { SimulatedProgram } from "./simulated_program.ts";
 import { SimulatedRegistration } from "./simulated_registration.ts";
 
 /** The ID of the protocol's PRNG streams. Each process has a separate stream with this ID. */
 const PROTOCOL_STREAM = 5;
-
-/** A graceful leave times out after this long, as in `NamedGroupHost`. */
-const LEAVE_TIMEOUT_MS: Millis = 60_000;
 
 /** How often a planned message checks whether the protocol has started. */
 const START_POLL_MS: Millis = 10;
@@ -68,6 +71,7 @@ export interface LaunchOptions {
   readonly machine: Machine;
   /** The process's members file; null with a manager. */
   readonly file: readonly Contact[] | null;
+  readonly bootstrap: BootstrapPolicy;
   /** Called when the process has installed a view. The callback must not call the protocol. */
   onView(member: SimulatedMember, view: View): void;
   /** Called when the process has exited. */
@@ -78,11 +82,12 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
   readonly #world: MemberWorld<SimulatedMember>;
   readonly #launchOptions: LaunchOptions;
   readonly #socket: Socket;
-  readonly #dnsCache: DnsCache;
+  readonly #addresses: AddressCache;
   readonly #routes: MemberRoutes;
   readonly #codec: GroupNetwork;
   readonly #allocator = new BumpAllocator();
-  readonly #registration: SimulatedRegistration | null;
+  readonly #existence: GroupExistence;
+  readonly #bootstrapGuard: BootstrapGuard;
   /** Null until the first list of contacts has arrived. */
   #group: ProgramGroup | null = null;
   #listedAt: Millis;
@@ -96,6 +101,8 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
   /** The process's member ID in views. */
   readonly id: number;
   readonly program: SimulatedProgram;
+  /** Null with a members file. */
+  readonly registration: SimulatedRegistration | null;
   /** The last view that the process has installed; null until the process has the group's state. */
   lastView: View | null = null;
   /** The latest list of possible members. */
@@ -105,6 +112,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
   exitKind: ExitKind | null = null;
   /** Whether the process died with its machine, so that no kernel can attest its exit. */
   hasLostPower = false;
+  hasRefusedBootstrap = false;
 
   /** Starts the process. */
   constructor(world: MemberWorld<SimulatedMember>, launchOptions: LaunchOptions) {
@@ -116,7 +124,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
     this.#listedAt = world.time.nowMs;
     this.#socket = { machine, port: contact.port };
     this.#routes = new MemberRoutes(file ?? []);
-    this.#dnsCache = new DnsCache(world.network);
+    this.#addresses = this.#makeAddressCache();
     this.#codec = new GroupNetwork({
       order: world.options.order,
       send: (to, bytes) => this.#send(this.#routes.addressOf(to), this.#allocator.copy(bytes)),
@@ -135,12 +143,17 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
       address,
       listed: listedNames,
     });
+    this.#bootstrapGuard = this.#makeBootstrapGuard();
+    this.#existence = new GroupExistence({
+      selfId: this.id,
+      listId: hashNames(file ?? []),
+      settingsHash: SETTINGS_HASH,
+      onPeerBootstrap: (hasExisted) => this.#bootstrapGuard.handlePeerBootstrap(hasExisted),
+    });
     machine.ports.set(contact.port, (datagram, from) => this.#receive(datagram, from));
-    this.#registration = world.manager && new SimulatedRegistration(world, world.manager, this);
+    this.registration = world.manager && new SimulatedRegistration(world, world.manager, this);
     attestPredecessor(world, this);
-    if (file === null) return;
-    const list = { contacts: file, dead: [], isComplete: true, listedAt: this.#listedAt };
-    this.after(0, () => this.setContacts(list));
+    if (file !== null) this.after(0, () => this.applyList(staticGroupList(file), this.#listedAt));
   }
 
   get contact(): Contact {
@@ -200,16 +213,14 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
   }
 
   /** Passes a list of contacts to the protocol. The first list starts the protocol. */
-  setContacts({ contacts, dead, isComplete, listedAt }: ContactList): void {
+  applyList(list: GroupList, listedAt: Millis): void {
     this.#group ??= this.#makeGroup();
-    this.contacts = contacts;
+    this.contacts = list.contacts;
     this.#listedAt = listedAt;
-    this.act((group) => {
-      for (const contact of dead) group.markContactDead(contact);
-      group.setContacts(contacts, isComplete);
-    });
-    // As in the real host, proofs of exit aren't forwarded while the group is running.
-    if (dead.length === 0 || this.#group.status(this.now).state === "member") return;
+    this.#existence.recordList(list);
+    let dead: readonly Contact[] = [];
+    this.act((group) => dead = applyGroupList(group, list, this.now));
+    if (dead.length === 0) return;
     this.sendToContacts((other) =>
       other.act((group) => {
         for (const contact of dead) group.markContactDead(contact);
@@ -241,9 +252,10 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
     this.#world.record({ event: "leaving", process: this.number });
     this.after(0, () => {
       if (this.#group === null) return this.exit("left");
+      this.program.pipe.readiness.leave();
       this.act((group) => group.leave());
       if (this.#group.isHandingOverState) this.#world.counts.leftMidTransfer++;
-      this.after(LEAVE_TIMEOUT_MS, () => this.exit("leave-failed", "the leave timed out"));
+      this.#pollLeave(new LeaveDeadline(this.now));
     });
   }
 
@@ -266,7 +278,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
     this.hasLostPower = isSilent;
     this.machine.ports.delete(this.contact.port);
     world.record({ event: "ended", process: this.number, how: exitKind, reason });
-    if (exitKind !== "crashed") this.#registration?.close();
+    if (exitKind !== "crashed") this.registration?.close();
     if (!isSilent) closeConnections(world, this, world.processes);
     this.#launchOptions.onExit(this);
   }
@@ -280,7 +292,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
         this.#hasUnrecordedView = true;
         return this.recordView();
       case "bootstrap":
-        return world.record({ event: "bootstrap", process, listedAt: this.#listedAt });
+        return this.#handleBootstrap();
       case "failed":
         this.#failureReason = event.reason;
         return;
@@ -317,12 +329,74 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
     const { group, number } = view;
     this.lastView = view;
     this.#world.record({ event: "view", process: this.number, group, number, members, joiners });
-    this.#registration?.report();
+    this.machine.runMarkers.add(this.name);
     this.#launchOptions.onView(this, view);
   }
 
   protected override onTimer(): void {
     this.act(() => {});
+  }
+
+  #pollLeave(deadline: LeaveDeadline): void {
+    this.act((group) => {
+      const { number: process, now: clock } = this;
+      const { isHandingOverState } = group;
+      const hasTimedOut = deadline.enforce(group, clock);
+      this.#world.record({
+        event: "leave-polled",
+        process,
+        clock,
+        isHandingOverState,
+        hasTimedOut,
+      });
+    });
+    this.after(LEAVE_POLL_INTERVAL_MS, () => this.#pollLeave(deadline));
+  }
+
+  #handleBootstrap(): void {
+    const process = this.number;
+    const refusal = this.#bootstrapGuard.handleBootstrap(this.#existence.hasExisted);
+    this.hasRefusedBootstrap = refusal !== null;
+    const { bootstrap: policy } = this.#launchOptions;
+    this.#world.record({
+      event: "bootstrap-decided",
+      process,
+      policy,
+      isRefused: refusal !== null,
+    });
+    if (refusal === null) {
+      return this.#world.record({ event: "bootstrap", process, listedAt: this.#listedAt });
+    }
+    this.#failureReason = refusal;
+    this.#group!.refuseBootstrap();
+    this.program.pipe.readiness.leave();
+  }
+
+  #makeBootstrapGuard(): BootstrapGuard {
+    const hasRunBefore = this.machine.runMarkers.has(this.name);
+    if (hasRunBefore) {
+      this.#world.record({ event: "earlier-run", process: this.number, source: "run marker" });
+    }
+    return new BootstrapGuard({
+      policy: this.#launchOptions.bootstrap,
+      hasRunBefore,
+      isDurable: false,
+      onEmptyStart: (origin) => this.program.pipe.readiness.stateOrigin = origin,
+    });
+  }
+
+  #makeAddressCache(): AddressCache {
+    const { network } = this.#world;
+    return new AddressCache(this.contact, {
+      now: () => this.now,
+      familyOf: (host) => isHostName(host) ? 0 : 4,
+      isOwnHost: (ip) => ip === this.machine.ip,
+      lookUp: (host, _family, onDone) =>
+        this.after(network.roundTripMs, () => {
+          const machine = network.lookUp(host);
+          onDone(machine === undefined ? null : [machine.ip]);
+        }),
+    });
   }
 
   #makeGroup(): ProgramGroup {
@@ -376,12 +450,12 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
     this.#floodWindowStart = this.now;
   }
 
-  #send({ host, port }: Address, datagram: Datagram): void {
+  #send(to: Address, datagram: Datagram): void {
     const { network } = this.#world;
-    const machine = host.endsWith(HOST_NAME_SUFFIX)
-      ? this.#dnsCache.resolve(host, port, this.now)
-      : network.lookUp(host);
-    if (machine !== undefined) network.transmit(this.#socket, machine, port, datagram);
+    for (const { hostname, port } of this.#addresses.find(to).addresses) {
+      const machine = network.lookUp(hostname);
+      if (machine !== undefined) network.transmit(this.#socket, machine, port, datagram);
+    }
   }
 
   #receive(datagram: Datagram, from: Socket): void {
@@ -390,10 +464,11 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
       else this.gate.run(() => this.#receive(datagram, from));
       return;
     }
-    this.#dnsCache.recordArrival(from, this.now);
+    this.#addresses.recordArrival(from.machine.ip, from.port);
     this.act((group) => {
       const receive = (message: ViewMessage, now: Millis) => {
         this.#routes.recordSource(message, { host: from.machine.ip, port: from.port }, group.view);
+        this.#existence.recordMessage(message);
         return group.receive(message, now);
       };
       if (!(datagram instanceof Uint8Array)) return void receive(datagram as ViewMessage, this.now);
@@ -403,7 +478,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
   }
 
   #runTimers(group: ProgramGroup): void {
-    const { now } = this;
+    const { now, program: { pipe } } = this;
     let deadline = -Infinity;
     for (
       let ticks = 0;
@@ -417,11 +492,15 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
       }
       group.tick(now);
       this.recordView();
-      deadline = group.deadline;
+      this.#existence.recordView(group.view);
+      this.registration?.reportView(group.view);
+      pipe.endTurn(group, now);
+      deadline = Math.min(group.deadline, pipe.deadline);
     }
     if (this.#failureReason !== null) return this.exit("failed", this.#failureReason);
     if (!group.hasLeft) return this.wakeBy(deadline);
-    this.exit(group.leaveFailure === null ? "left" : "leave-failed", group.leaveFailure);
+    if (group.leaveFailure !== null) return this.exit("leave-failed", group.leaveFailure);
+    this.exit(pipe.failure === null ? "left" : "failed", pipe.failure);
   }
 }
 

@@ -3,13 +3,19 @@
  * `--replace`.
  */
 
-import type { Millis } from "../../base/process.ts";
+import {
+  isBlockedByPredecessor,
+  REPLACE_POLL_INTERVAL_MS,
+} from "../../multicast/protocol/discovery/group_list.ts";
+import {
+  type ProbeResult,
+  Survey,
+  type SurveyedStatus,
+  type SurveyTarget,
+} from "../protocol/survey.ts";
 import type { MemberWorld } from "./member_world.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
-import { toRegistryName } from "./simulated_registration.ts";
-
-/** How often a process with `--replace` checks whether its predecessor is blocking it. */
-const REPLACE_POLL_MS: Millis = 250;
+import { GROUP_NAME, listRegistered } from "./simulated_registration.ts";
 
 /**
  * Determines which names the operator removes, among those that a stuck process waits for.
@@ -44,8 +50,10 @@ export function removeAwaitedMembers(
     network.canConnect(stuckProcess.machine, machine)
   );
   const responsive = connected.filter(({ isPaused }) => !isPaused);
+  const survey = surveyGroup(world, stuckProcess, responsive);
   let isAccepted = false;
   for (const name of listAwaitedNames(stuckProcess)) {
+    if (responsive.some((process) => mustRemoveUnaided(world, process, name))) continue;
     const liveProcesses = running.filter((process) =>
       process.name === name && (process.lastView !== null || !connected.includes(process))
     );
@@ -56,7 +64,7 @@ export function removeAwaitedMembers(
       )
     );
     if (isWrong && policy !== "unsafe") continue;
-    if (isRemovalRefused(name, connected)) continue;
+    if (survey.findRemovalObjection(name) !== null) continue;
     for (const process of responsive) {
       process.act((group) => {
         if (group.remove(name, process.now) !== "removed") return;
@@ -64,7 +72,7 @@ export function removeAwaitedMembers(
         world.record({ event: "removed", process: process.number, name, isWrong });
       });
     }
-    const request = { by: "operator", name: toRegistryName(name) } as const;
+    const request = { by: "operator", name: `${GROUP_NAME}/${name}` } as const;
     if (manager?.connectFrom(stuckProcess.machine)?.forget(request, time.nowMs) !== "forgotten") {
       continue;
     }
@@ -75,38 +83,55 @@ export function removeAwaitedMembers(
 }
 
 /**
- * Returns whether `member remove` refuses to remove this name. Like `GroupSurvey`, it refuses if a
- * process with that name replies, unless that process is only the replacement for a suspected
- * process.
+ * Returns whether the process has to get rid of this name by itself: with `--replace`, or because
+ * the manager lists a process that has exited on its machine. An operator would hide its failure.
  */
-function isRemovalRefused(name: string, connected: readonly SimulatedMember[]): boolean {
-  const responsive = connected.filter(({ isPaused }) => !isPaused);
-  // A paused process's kernel still accepts the connection.
-  if (
-    connected.some((process) => process.name === name && process.isPaused && process.isAddressable)
-  ) {
+function mustRemoveUnaided(
+  { options, manager, processes, time }: MemberWorld<SimulatedMember>,
+  process: SimulatedMember,
+  name: string,
+): boolean {
+  if (!listAwaitedNames(process).includes(name)) return false;
+  if (options.replacesPredecessor && process.name === name && process.lastView === null) {
     return true;
   }
-  const replies = responsive.flatMap(({ name, id, group, now, isAddressable }) =>
-    group === null || !isAddressable ? [] : [{ name, id, status: group.status(now) }]
+  const lost = manager?.connectFrom(process.machine)?.listLost(GROUP_NAME, time.nowMs) ?? [];
+  return processes.some(({ id, name: otherName, machine, isRunning, hasLostPower }) =>
+    otherName === name && machine === process.machine && !isRunning && !hasLostPower &&
+    lost.some((entry) => entry.id === id && "control" in entry)
   );
-  const members = replies.flatMap(({ status }) => status.view?.members ?? []);
-  const hasPredecessor =
-    members.some((member) => member.name === name && replies.every(({ id }) => id !== member.id)) ||
-    replies.some(({ status }) =>
-      status.reason === "outdated" && status.waitingFor.includes(name)
-    ) ||
-    responsive.some((process) =>
-      process.contacts.some((contact) =>
-        contact.name === name && contact.id !== undefined &&
-        replies.every(({ id }) => id !== contact.id)
-      )
+}
+
+/** Surveys the group as `member remove` does on the machine of the given process. */
+function surveyGroup(
+  world: MemberWorld<SimulatedMember>,
+  { file, contacts, machine }: SimulatedMember,
+  responsive: readonly SimulatedMember[],
+): Survey<SurveyedStatus> {
+  const { manager, network, time: { nowMs } } = world;
+  const registry = manager?.connectFrom(machine);
+  const targets = registry
+    ? [...listRegistered(registry, nowMs), ...registry.listLost(GROUP_NAME, nowMs)]
+      .map(({ name, udp }) => ({ name: name.slice(GROUP_NAME.length + 1), address: udp }))
+    : contacts.map((contact) => ({ name: contact.name, address: contact }));
+  const probe = (target: SurveyTarget): ProbeResult => {
+    const { name, address: { host, port } } = target;
+    const process = responsive.find(({ contact, machine }) =>
+      contact.name === name && contact.port === port && machine === network.lookUp(host)
     );
-  return replies.some(({ name: replierName, id, status: { state, reason, waitingFor } }) => {
-    if (waitingFor.includes(replierName)) return false;
-    const isJoiner = state === "joining" && members.every((member) => member.id !== id);
-    return replierName === name && !(isJoiner && (hasPredecessor || reason === "name-conflict"));
-  });
+    if (!process?.group) return { ...target, kind: "unreachable", detail: "no answer" };
+    return { ...target, kind: "answered", status: statusOf(process) };
+  };
+  const rounds = Survey.collect(targets, file !== null);
+  let round = rounds.next();
+  while (!round.done) round = rounds.next(round.value.map(probe));
+  return new Survey(round.value);
+}
+
+function statusOf({ name, id, group, now }: SimulatedMember): SurveyedStatus {
+  const { view, ...status } = group!.status(now);
+  const members = group!.members.map((member) => ({ ...member, address: member }));
+  return { ...status, name, id, position: group!.position, view: view && { ...view, members } };
 }
 
 /**
@@ -128,16 +153,12 @@ export function replacePredecessor(
     target.act((group) => {
       if (group.remove(name, target.now) === "removed") recordRemoval(target);
     });
-  process.after(REPLACE_POLL_MS, () => {
+  process.after(REPLACE_POLL_INTERVAL_MS, () => {
     replacePredecessor(world, process);
     const status = process.group?.status(process.now);
-    if (status?.state !== "joining") return;
-    const { reason, waitingFor } = status;
-    if (reason !== "name-conflict" && reason !== "outdated" && !waitingFor.includes(name)) return;
+    if (status === undefined || !isBlockedByPredecessor(name, status)) return;
     remove(process);
     process.sendToContacts(remove);
-    const request = { by: "replacement", name: toRegistryName(name) } as const;
-    const outcome = world.manager?.connectFrom(process.machine)?.forget(request, world.time.nowMs);
-    if (outcome === "forgotten") recordRemoval(process);
+    process.registration?.forgetPredecessors(() => recordRemoval(process));
   });
 }

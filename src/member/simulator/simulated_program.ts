@@ -6,6 +6,7 @@ import type { MessageNumber } from "../history/member_history.ts";
 import type { Program } from "../protocol/program_group.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
 import type { MemberProcess, MemberWorld } from "./member_world.ts";
+import { SimulatedPipe } from "./simulated_pipe.ts";
 
 /** A program stops sending while this many of its messages are undelivered. */
 const MAX_UNDELIVERED = 3;
@@ -13,9 +14,14 @@ const MAX_UNDELIVERED = 3;
 /** The longest time that a program needs to take a snapshot. */
 const MAX_SNAPSHOT_DELAY_MS: Millis = 200;
 
+const SNAPSHOT_POLL_MS: Millis = 500;
+
 export class SimulatedProgram implements Program {
   readonly #world: MemberWorld;
   readonly #member: MemberProcess;
+  #ignoresSnapshotsUntil: Millis | null = null;
+
+  readonly pipe: SimulatedPipe;
   /** The program's state. */
   sequence: MessageNumber[] = [];
   /** The messages that this program has sent, and that haven't been delivered to it yet. */
@@ -24,6 +30,15 @@ export class SimulatedProgram implements Program {
   constructor(world: MemberWorld, member: MemberProcess) {
     this.#world = world;
     this.#member = member;
+    this.pipe = new SimulatedPipe(world, member);
+  }
+
+  /**
+   * Answers no request for a snapshot for the given time. If the log is full by then, the program
+   * leaves it to its member to unblock the others.
+   */
+  ignoreSnapshotRequests(durationMs: Millis): void {
+    this.#ignoresSnapshotsUntil = this.#world.time.nowMs + durationMs;
   }
 
   /** Sends messages at random intervals while `shouldSend` returns true. */
@@ -52,6 +67,7 @@ export class SimulatedProgram implements Program {
     this.#member.recordView();
     const message = decodeNumbers(content)[0]!;
     this.sequence.push(message);
+    this.pipe.writeDelivery();
     this.undelivered.delete(message);
     this.#world.counts.delivered++;
     this.#world.record({ event: "delivered", process: this.#member.number, message });
@@ -67,14 +83,24 @@ export class SimulatedProgram implements Program {
   requestSnapshot(): void {
     const { options, counts, processRandom } = this.#world;
     const content = encodeNumbers(this.sequence, options.stateBytes);
-    this.#member.after(processRandom.between(0, MAX_SNAPSHOT_DELAY_MS), () => {
+    const answer = () => {
+      if (this.#isIgnoringSnapshots) return this.#member.after(SNAPSHOT_POLL_MS, answer);
+      this.#ignoresSnapshotsUntil = null;
       counts.snapshots++;
       this.#member.act((group) => group.acceptSnapshot({ isJson: false, content }));
-    });
+    };
+    this.#member.after(processRandom.between(0, MAX_SNAPSHOT_DELAY_MS), answer);
   }
 
   onEvent(event: NamedGroupEvent): void {
     this.#member.handleEvent(event);
+    this.pipe.handleEvent(event, this.#member.group!);
+  }
+
+  get #isIgnoringSnapshots(): boolean {
+    if (this.#ignoresSnapshotsUntil === null) return false;
+    const { isLogFull, members } = this.#member.group!;
+    return this.#world.time.nowMs < this.#ignoresSnapshotsUntil || isLogFull && members.length > 1;
   }
 }
 

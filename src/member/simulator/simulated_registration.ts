@@ -1,199 +1,226 @@
-/**
- * Simulates the requests that `GroupRegistration` and `Registration` send to the manager: a process
- * registers, renews its lease, reports its view, and reads the member list.
- */
+/** Runs a process's `LeaseHolder` and `GroupDirectory` on simulated connections to the manager. */
 
+import { assert } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
-import { isSameAddress, type RecordedProcess } from "../../manager/protocol/group_record.ts";
+import {
+  haveAllRegistered,
+  LeaseHolder,
+  retryDelayMs,
+} from "../../manager/protocol/lease_holder.ts";
+import {
+  grantLease,
+  type LeaseReply,
+  type LeaseRequest,
+  releaseLease,
+  renewLease,
+} from "../../manager/protocol/lease_requests.ts";
 import type { Registrant, Registry } from "../../manager/protocol/registry.ts";
-import type { Contact } from "../../multicast/protocol/discovery/named_group_events.ts";
+import type { ListedProcess, LocalKernel } from "../../multicast/protocol/discovery/death_proof.ts";
+import {
+  type DirectoryCall,
+  type DirectoryOutcome,
+  type DirectoryTask,
+  GroupDirectory,
+  LIST_POLL_INTERVAL_MS,
+} from "../../multicast/protocol/discovery/group_directory.ts";
+import type { View } from "../../multicast/protocol/views/view.ts";
+import { isHostName } from "./machine_network.ts";
 import type { ManagerProcess, MemberProcess, MemberWorld } from "./member_world.ts";
 
-const GROUP_NAME = "group";
+export const GROUP_NAME = "group";
 
-/**
- * How often a process reads the member list: while it searches for other members, and while it is
- * the first member of a view.
- */
-const DISCOVERY_POLL_MS: Millis = 500;
-const FIRST_MEMBER_POLL_MS: Millis = 2000;
-
-/**
- * Processes that were proven dead are remembered as long as the member list is read at least this
- * often.
- */
-const DEATH_RETENTION_MS: Millis = 5000;
-
-/** The initial and the maximum delay before a failed request is retried. */
-const INITIAL_RETRY_MS: Millis = 250;
-const MAX_RETRY_MS: Millis = 3000;
-
-/** Within this time, all members that can reach a restarted manager have registered again. */
-const LIST_COMPLETE_AFTER_MS: Millis = MAX_RETRY_MS + 500;
-
-/** Returns a member's name in the manager's list. */
-export function toRegistryName(name: string): string {
-  return `${GROUP_NAME}/${name}`;
-}
+const UNREACHABLE = new Error("the manager is unreachable");
 
 export class SimulatedRegistration {
   readonly #world: MemberWorld;
   readonly #manager: ManagerProcess;
   readonly #member: MemberProcess;
   readonly #registrant: Registrant;
-  #leaseId: string | null = null;
+  readonly #directory: GroupDirectory<ListedProcess>;
+  readonly #lease: LeaseHolder;
   #leaseCount = 0;
-  /** Whether another process has registered under the same name. */
-  #isReplaced = false;
-  #failureCount = 0;
-  /** The contacts that were proven dead. They are included in every `ContactList`. */
-  #deadContacts: readonly Contact[] = [];
-  #listReadAt: Millis = -Infinity;
+  /** Only the latest renewal timer fires. */
+  #timerCount = 0;
+  /** The virtual time at which the manager created the latest list. */
+  #listedAt: Millis = 0;
 
   /** Starts registering the process with the manager. */
   constructor(world: MemberWorld, manager: ManagerProcess, member: MemberProcess) {
     const { contact: { name, host, port }, id, number } = member;
+    const udp = { host, port };
     this.#world = world;
     this.#manager = manager;
     this.#member = member;
+    this.#directory = new GroupDirectory(
+      { name, title: GROUP_NAME, id, udp },
+      kernelOf(world, member),
+    );
     this.#registrant = {
-      name: toRegistryName(name),
-      udp: { host, port },
+      name: this.#directory.listedName,
+      udp,
       control: { host, port: 20_000 + number },
       id,
       isAddressForwarded: world.options.addressing === "forwarded",
     };
-    this.#refreshAfter(0);
+    this.#lease = new LeaseHolder(this.#registrant, { onRequestDue: () => this.#refreshAfter(0) });
+    this.#open(1);
   }
 
-  /** Reports the process's new view to the manager. */
-  report(): void {
-    this.#member.after(this.#world.network.roundTripMs, () => {
-      const registry = this.#manager.connectFrom(this.#member.machine);
-      if (registry !== null) this.#reportView(registry);
+  reportView(view: View | null): void {
+    this.#directory.reportView(view, this.#lease);
+  }
+
+  /** `onForgotten` is called at the moment at which the manager forgets a process. */
+  forgetPredecessors(onForgotten: () => void): void {
+    this.#run(this.#directory.forgetSuperseded(this.#member.name), (isForgotten) => {
+      if (isForgotten) onForgotten();
     });
   }
 
-  /** Releases the lease, if the manager is reachable. */
   close(): void {
-    if (this.#leaseId === null) return;
-    const { name, id } = this.#registrant;
-    this.#manager.connectFrom(this.#member.machine)?.deregister(name, this.#leaseId, this.#now, id);
+    const request = this.#lease.finalRequest();
+    const registry = this.#manager.connectFrom(this.#member.machine);
+    if (request !== null && registry !== null) this.#serveLease(registry, request);
   }
 
-  get #now(): Millis {
-    return this.#world.time.nowMs;
+  get #roundTripMs(): Millis {
+    return this.#world.network.roundTripBetween(this.#member.machine, this.#manager.machine);
   }
 
-  #refreshAfter(delayMs: Millis): void {
-    const { options: { leaseMs }, network, processRandom } = this.#world;
-    this.#member.after(delayMs + network.roundTripMs, () => {
-      const registry = this.#manager.connectFrom(this.#member.machine);
-      this.#failureCount = registry === null ? this.#failureCount + 1 : 0;
-      if (registry !== null) this.#refresh(registry);
-      const retryMs = Math.min(INITIAL_RETRY_MS * 2 ** (this.#failureCount - 1), MAX_RETRY_MS);
-      this.#refreshAfter(registry === null ? retryMs * processRandom.between(0.5, 1) : leaseMs / 3);
+  /** Calls `action` when a request arrives at the manager; with null if it is unreachable. */
+  #connect(action: (registry: Registry<Registrant> | null) => void): void {
+    const member = this.#member;
+    member.after(this.#roundTripMs, () => action(this.#manager.connectFrom(member.machine)));
+  }
+
+  #open(attempt: number): void {
+    const { processRandom, time } = this.#world;
+    this.#connect((registry) => {
+      if (registry === null) {
+        const delayMs = retryDelayMs(attempt, processRandom.float());
+        return this.#member.after(delayMs, () => this.#open(attempt + 1));
+      }
+      const nameHolder = this.#directory.findNameHolder(listRegistered(registry, time.nowMs));
+      if (nameHolder !== undefined && this.#doesReply(nameHolder)) {
+        return this.#member.exit("failed", `${this.#member.name} is already in the group`);
+      }
+      if (registry.hasExisted(GROUP_NAME)) {
+        this.#world.record({
+          event: "earlier-run",
+          process: this.#member.number,
+          source: "manager",
+        });
+      }
+      this.#refresh(registry);
+      this.#poll();
     });
   }
 
-  #refresh(registry: Registry<Registrant>): void {
-    if (this.#leaseId === null) return this.#registerFirstTime(registry);
-    if (!this.#isReplaced) {
-      const { type } = registry.renew(this.#registrant.name, this.#leaseId, this.#now);
-      this.#isReplaced = type === "replaced";
-      if (type === "unknown") this.#register(registry);
-    }
-    this.#reportView(registry);
-  }
-
-  #registerFirstTime(registry: Registry<Registrant>): void {
-    if (this.#isNameTaken(registry)) {
-      return this.#member.exit("failed", `${this.#member.name} is already in the group`);
-    }
-    this.#register(registry);
-    this.#pollAfter(0);
-  }
-
-  /** Returns whether another process is registered under this name, and replies to requests. */
-  #isNameTaken(registry: Registry<Registrant>): boolean {
+  #doesReply({ id }: Registrant): boolean {
     const { processes, network } = this.#world;
-    const registration = registry.members(this.#now)
-      .find(({ registrant }) => registrant.name === this.#registrant.name);
-    const other = processes.find(({ id }) => id === registration?.registrant.id);
-    if (other === undefined || isSameAddress(other.contact, this.#member.contact)) return false;
+    const other = processes.find((process) => process.id === id)!;
     return other.isRunning && !other.isPaused && other.isAddressable &&
       network.canConnect(this.#member.machine, other.machine);
   }
 
-  #register(registry: Registry<Registrant>): void {
-    this.#leaseId = `${this.#member.number}.${++this.#leaseCount}`;
-    this.#isReplaced = false;
-    registry.register(this.#registrant, this.#leaseId, this.#now);
-    this.#world.record({ event: "registered", process: this.#member.number });
-  }
-
-  #reportView(registry: Registry<Registrant>): void {
-    const view = this.#member.group?.view ?? null;
-    if (view === null) return;
-    const members = view.members.map(({ name, host, port, id }) => ({
-      name: toRegistryName(name),
-      udp: { host, port },
-      id,
-    }));
-    registry.report(
-      this.#registrant,
-      { group: view.group, number: view.number, members },
-      this.#now,
-    );
-  }
-
-  #pollAfter(delayMs: Millis): void {
-    this.#member.after(delayMs + this.#world.network.roundTripMs, () => {
-      const registry = this.#manager.connectFrom(this.#member.machine);
-      if (registry !== null && this.#needsList) this.#readList(registry);
-      this.#pollAfter(DISCOVERY_POLL_MS);
+  #refreshAfter(delayMs: Millis): void {
+    const timer = ++this.#timerCount;
+    this.#member.after(delayMs, () => {
+      if (timer === this.#timerCount) this.#connect((registry) => this.#refresh(registry));
     });
   }
 
-  get #needsList(): boolean {
-    const { group, id } = this.#member;
-    if (group === null || group.isSearching || this.#isReplaced) return true;
-    return group.members[0]!.id === id && this.#now - this.#listReadAt >= FIRST_MEMBER_POLL_MS;
+  #refresh(registry: Registry<Registrant> | null): void {
+    let request = this.#lease.nextRequest(false);
+    while (request !== null && registry !== null) {
+      request = this.#lease.handleReply(request, this.#serveLease(registry, request));
+    }
+    if (request !== null) this.#lease.handleFailure(UNREACHABLE.message);
+    this.#refreshAfter(this.#lease.delayMs(this.#world.processRandom.float()));
   }
 
-  #readList(registry: Registry<Registrant>): void {
-    const now = this.#now;
-    if (now - this.#listReadAt > DEATH_RETENTION_MS) this.#deadContacts = [];
-    this.#listReadAt = now;
-    const registered = registry.members(now).map(({ registrant }) => registrant);
-    const isNameFree = registered.every(({ name }) => name !== this.#registrant.name);
-    if (this.#isReplaced && isNameFree) this.#register(registry);
-    const entries = [...registered, ...registry.listLost(GROUP_NAME, now)];
-    const dead = entries.filter((entry) => this.#isProvenDead(entry));
-    for (const { name, udp, id } of dead) registry.forget({ by: "proof", name, udp, id }, now);
-    this.#world.counts.proofs += dead.length;
-    const contacts = entries.filter((entry) => !dead.includes(entry))
-      .map((entry) => this.#toContact(entry));
-    this.#deadContacts = [
-      ...this.#deadContacts,
-      ...dead.map(({ name, udp, id }) => this.#toContact({ name, udp, id })),
-    ];
-    const isComplete = this.#manager.uptimeMs >= LIST_COMPLETE_AFTER_MS;
-    const list = { contacts, dead: this.#deadContacts, isComplete, listedAt: now };
-    this.#member.after(this.#world.network.roundTripMs / 2, () => this.#member.setContacts(list));
+  #serveLease(registry: Registry<Registrant>, request: LeaseRequest): LeaseReply {
+    const { options: { leaseMs }, time: { nowMs } } = this.#world;
+    const issuer = { registry, leaseMs };
+    if (request.type === "renew") return renewLease(issuer, request, nowMs);
+    if (request.type === "deregister") return releaseLease(issuer, request, nowMs);
+    const process = this.#member.number;
+    const token = `${process}.${++this.#leaseCount}`;
+    const grant = grantLease(issuer, request, this.#registrant, token, nowMs);
+    assert(grant !== "full", "no run fills the registry");
+    this.#world.record({ event: "registered", process });
+    return grant;
   }
 
-  /**
-   * Returns whether the local kernel proves that this process has exited. After a power loss, the
-   * kernel has no record of the process.
-   */
-  #isProvenDead({ id }: RecordedProcess): boolean {
-    const other = this.#world.processes.find((process) => process.id === id);
-    return other?.machine === this.#member.machine && !other.isRunning && !other.hasLostPower;
+  #poll(): void {
+    const member = this.#member;
+    const task = member.group === null
+      ? this.#directory.read(this.#lease)
+      : this.#directory.poll(this.#lease, member.group, member.now);
+    this.#run(task, (list) => {
+      const listedAt = this.#listedAt;
+      member.after(this.#roundTripMs / 2, () => {
+        if (list !== null) member.applyList(list, listedAt);
+        member.after(LIST_POLL_INTERVAL_MS, () => this.#poll());
+      });
+    });
   }
 
-  #toContact({ name, udp, id, isSuperseded }: RecordedProcess): Contact {
-    const contact = { name: name.slice(GROUP_NAME.length + 1), host: udp.host, port: udp.port, id };
-    return isSuperseded && id !== this.#member.id ? { ...contact, isSuperseded } : contact;
+  /** Runs a task, and passes its result to `onDone`; null if it has failed. */
+  #run<Result>(
+    task: DirectoryTask<Result>,
+    onDone: (result: Result | null) => void,
+    step = task.next(),
+  ): void {
+    if (step.done) return onDone(step.value);
+    const call = step.value;
+    this.#connect((registry) => {
+      try {
+        step = registry === null ? task.throw(UNREACHABLE) : task.next(this.#serve(registry, call));
+      } catch (error) {
+        if (error === UNREACHABLE) return onDone(null);
+        throw error;
+      }
+      this.#run(task, onDone, step);
+    });
   }
+
+  #serve(registry: Registry<Registrant>, call: DirectoryCall): DirectoryOutcome<ListedProcess> {
+    const { time: { nowMs }, counts } = this.#world;
+    if (call.type === "forget") {
+      if (call.request.by === "proof") counts.proofs++;
+      return registry.forget(call.request, nowMs);
+    }
+    this.#listedAt = nowMs;
+    return {
+      members: listRegistered(registry, nowMs),
+      lost: registry.listLost(GROUP_NAME, nowMs),
+      isComplete: haveAllRegistered(this.#manager.uptimeMs),
+      isForGroup: true,
+      isManagerLocal: false,
+      receivedAt: this.#member.now,
+    };
+  }
+}
+
+export function listRegistered(registry: Registry<Registrant>, now: Millis): Registrant[] {
+  return registry.members(now).map(({ registrant }) => registrant);
+}
+
+function kernelOf(
+  { processes }: MemberWorld,
+  { machine }: MemberProcess,
+): LocalKernel<ListedProcess> {
+  return {
+    stateOf({ id, control }) {
+      // An entry that comes from a view has neither a control address nor a process identity.
+      if (control === undefined) return "unknown";
+      const process = processes.find((candidate) => candidate.id === id)!;
+      if (process.machine !== machine || process.hasLostPower) return "other-boot";
+      return process.isRunning ? "running" : "exited";
+    },
+    isIpAddress: (host) => !isHostName(host),
+    isOwnHost: (host) => host === machine.ip,
+    canBind: ({ port }) => !machine.ports.has(port),
+  };
 }

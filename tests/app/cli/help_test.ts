@@ -280,6 +280,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--each",
     "--fault-period DURATION",
     "--fixed-ports SWITCH",
+    "--bootstrap WHEN",
     "--interval INTERVAL",
     "--lease DURATION",
     "--leaves N",

@@ -188,3 +188,49 @@ Deno.test("an operator may be needed only without a majority of the latest view"
   assert.deepEqual(stuck(0), []);
   assert.deepEqual(stuck(0, 2), ["self-recovery"]);
 });
+
+Deno.test("the group waits for a member that falls behind, but not for a joiner", () => {
+  const violated = (backlog: "none" | "joiner" | "member", isBlocking: boolean | null) =>
+    new HistoryWriter().add({ event: "reading", process: 0, backlog, isBlocking }).violated;
+  assert.deepEqual(violated("member", true), []);
+  assert.deepEqual(violated("joiner", false), []);
+  assert.deepEqual(violated("none", null), []);
+  assert.deepEqual(violated("member", false), ["receiver"]);
+  assert.deepEqual(violated("joiner", true), ["receiver"]);
+  assert.deepEqual(violated("none", true), ["receiver"]);
+});
+
+Deno.test("a joiner that is behind holds back its own messages until it leaves", () => {
+  const behind = () =>
+    new HistoryWriter().add({ event: "reading", process: 0, backlog: "joiner", isBlocking: false });
+  assert.deepEqual(behind().deliver(2, 1, 0, 2).violated, []);
+  assert.deepEqual(behind().deliver(2, 0, 1, 2).violated, ["receiver"]);
+  assert.deepEqual(behind().add({ event: "leaving", process: 0 }).deliver(2, 0, 1, 2).violated, []);
+});
+
+Deno.test("a leave times out a minute after its last state transfer", () => {
+  const poll = (clock: number, isHandingOverState: boolean, hasTimedOut: boolean) =>
+    ({ event: "leave-polled", process: 0, clock, isHandingOverState, hasTimedOut }) as const;
+  const leaving = () =>
+    new HistoryWriter().add(poll(0, false, false)).add(poll(70_000, true, false));
+  assert.deepEqual(leaving().add(poll(130_000, false, true)).violated, []);
+  assert.deepEqual(leaving().add(poll(129_000, false, true)).violated, ["clean-leave"]);
+  assert.deepEqual(leaving().add(poll(130_000, true, true)).violated, ["clean-leave"]);
+  assert.deepEqual(leaving().add(poll(130_000, false, false)).violated, ["clean-leave"]);
+});
+
+Deno.test("a start with empty state obeys its policy, and says whether a state was lost", () => {
+  const restarted = (policy: "always" | "first", isRefused: boolean) =>
+    new HistoryWriter().end("crashed", 0, 1, 2).start("a")
+      .add({ event: "earlier-run", process: 3, source: "run marker" })
+      .add({ event: "bootstrap-decided", process: 3, policy, isRefused });
+  assert.deepEqual(restarted("first", true).violated, []);
+  assert.deepEqual(restarted("first", false).violated, ["loss"]);
+  assert.deepEqual(restarted("always", true).violated, ["loss"]);
+  const ready = (origin: "first" | "after-loss") =>
+    restarted("always", false).bootstrap(3, 2, [3]).add({ event: "ready", process: 3, origin });
+  assert.deepEqual(ready("after-loss").violated, []);
+  assert.deepEqual(ready("first").violated, ["loss"]);
+  const falseAlarm = new HistoryWriter().add({ event: "ready", process: 0, origin: "after-loss" });
+  assert.deepEqual(falseAlarm.violated, ["loss"]);
+});

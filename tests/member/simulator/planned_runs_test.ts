@@ -75,10 +75,10 @@ for (const variant of ["", " --durable"]) {
   });
 
   test("a swarm fits its runs to the plan, and draws regions and faults of timing", () => {
-    const swarm = plan("--swarm --cut 0/2@1s-30s");
+    const swarm = plan("--swarm --cut 0/2@1s-300s");
     const runs = Array.from({ length: 200 }, (_, seed) => swarm.getRunOptions(seed));
     for (const { members, faultPeriodMs, membersPerMachine = 1 } of runs) {
-      assert.deepEqual([members >= 3, faultPeriodMs, membersPerMachine], [true, 30_000, 1]);
+      assert.deepEqual([members >= 3, faultPeriodMs, membersPerMachine], [true, 300_000, 1]);
     }
     assert.ok(runs.some(({ regions }) => regions !== undefined));
     for (const knob of ["clogs", "driftRate", "timerDelayMaxMs"]) {

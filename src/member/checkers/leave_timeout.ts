@@ -1,0 +1,26 @@
+/** Checks that a leave times out after a minute, and never during a state transfer. */
+
+import type { Millis } from "../../base/process.ts";
+import { formatTime, type MemberEvent, type ProcessNumber } from "../history/member_history.ts";
+import type { Checker, ObservedGroup } from "./observed_group.ts";
+
+const PROMISED_TIMEOUT_MS: Millis = 60_000;
+
+export class LeaveTimeoutChecker implements Checker {
+  readonly property = "clean-leave";
+  /** When each process started to leave or last transferred the state, on its own clock. */
+  readonly #waitingSince = new Map<ProcessNumber, Millis>();
+
+  check(event: MemberEvent, group: ObservedGroup): string | null {
+    if (event.event !== "leave-polled") return null;
+    const { process, clock, isHandingOverState, hasTimedOut, at } = event;
+    if (isHandingOverState) this.#waitingSince.delete(process);
+    const since = this.#waitingSince.getOrInsert(process, clock);
+    const isOverdue = clock >= since + PROMISED_TIMEOUT_MS;
+    if (hasTimedOut === isOverdue) return null;
+    const subject = `at ${formatTime(at)}, ${group.processes[process]!.label}`;
+    if (isHandingOverState) return `${subject} gave up its leave during a state transfer`;
+    const action = hasTimedOut ? "gave up its leave" : "was still leaving";
+    return `${subject} ${action} after waiting for ${formatTime(clock - since)}`;
+  }
+}
