@@ -29,7 +29,7 @@ export class GroupSurvey extends Survey<StatusReply> {
     while (!round.done) {
       round = rounds.next(await Promise.all(round.value.map((target) => probe(target, options))));
     }
-    return new GroupSurvey(round.value);
+    return new GroupSurvey(round.value, targets);
   }
 
   /** Repeats the survey for the processes that responded. */

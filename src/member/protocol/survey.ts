@@ -51,6 +51,8 @@ export type GroupHealth = "running" | "split" | "blocked" | "unknown" | "down";
 
 /** A snapshot of the statuses of a group's processes. */
 export class Survey<Status extends SurveyedStatus> {
+  readonly #listedTargets: readonly SurveyTarget[];
+
   /** One result per process: the targets in order, then the members discovered through views. */
   readonly probeResults: readonly ProbeResult<Status>[];
 
@@ -82,7 +84,12 @@ export class Survey<Status extends SurveyedStatus> {
     return probeResults;
   }
 
-  constructor(probeResults: readonly ProbeResult<Status>[]) {
+  /** @param listedTargets The entries of the members file or of the manager's list. */
+  constructor(
+    probeResults: readonly ProbeResult<Status>[],
+    listedTargets: readonly SurveyTarget[] = [],
+  ) {
+    this.#listedTargets = listedTargets;
     this.probeResults = probeResults;
   }
 
@@ -179,6 +186,10 @@ export class Survey<Status extends SurveyedStatus> {
       status.view?.members.some((member) => member.id === id)
     );
     if (state !== "joining" || isInView) return false;
+    // A predecessor with the same address has no probe result of its own.
+    const count = (targets: readonly SurveyTarget[]) =>
+      targets.filter((target) => target.name === name).length;
+    if (count(this.#listedTargets) > count(this.responders)) return true;
     return reason === "name-conflict" || this.findRespondersWithSilentMember(name).length > 0 ||
       this.probeResults.some((other) => other.name === name && other.kind === "unreachable") ||
       this.responders.some(({ status }) =>

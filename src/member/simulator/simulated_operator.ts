@@ -125,7 +125,7 @@ function surveyGroup(
   const rounds = Survey.collect(targets, file !== null);
   let round = rounds.next();
   while (!round.done) round = rounds.next(round.value.map(probe));
-  return new Survey(round.value);
+  return new Survey(round.value, targets);
 }
 
 function statusOf({ name, id, group, now }: SimulatedMember): SurveyedStatus {

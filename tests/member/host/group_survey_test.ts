@@ -160,3 +160,15 @@ Deno.test("a group that waits for a moved voter isn't advised to recover", async
   }, true);
   assert.match(describeHealth(found), /another address for a,.* update every members file/);
 });
+
+Deno.test("a lost process can be removed while its successor waits at the same address", async () => {
+  const waiting = { waitingFor: ["b"], reason: "unreachable" } as const;
+  const answers = {
+    1: status("a1", { state: "cut-off", view: view(3, "a1 c3"), ...waiting }),
+    2: status("b2", { state: "joining", waitingFor: ["c"], reason: "unreachable" }),
+  };
+  const listedOnce = await survey("a1 b2", answers);
+  assert.match(listedOnce.findRemovalObjection("b")!, /b is running/);
+  const listedTwice = await survey("a1 b2 b2", answers);
+  assert.equal(listedTwice.findRemovalObjection("b"), null);
+});
