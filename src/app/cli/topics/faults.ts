@@ -46,7 +46,7 @@ export const blocks = [
   items(
     [
       "links",
-      "all but path: --delay-min, --delay-mean. order, tokenring and gossip: --loss, --duplicate, --reorder, " +
+      "all but path: --delay-min, --delay-mean. order, member, tokenring and gossip: --loss, --duplicate, --reorder, " +
       "--clogs, --clog-max",
     ],
     ["slow links", "order and path: --bandwidth, --queue, --mtu. path: --beside"],
@@ -80,7 +80,7 @@ export const blocks = [
     ["duplicate names", "persistent: --duplicate-ids. gossip: --name-conflicts"],
     [
       "clocks",
-      "persistent: --clock-step-max, --coordinator-sleeps. tokenring and gossip: --drift, --late-max. " +
+      "persistent: --clock-step-max, --coordinator-sleeps. member, tokenring and gossip: --drift, --late-max. " +
       "tokenring: --sleeps. gossip: --clock-set-back",
     ],
   ),
