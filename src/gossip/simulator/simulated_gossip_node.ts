@@ -203,7 +203,6 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
       startedAt: this.world.time.nowMs,
       createdCount: 0,
       awaitsAcks,
-      tickAt: Infinity,
       isLeaving: false,
     });
     this.world.observe({ event: "began", node: self, run });

@@ -97,7 +97,7 @@ export class OrderFaultInjector {
     switch (fault.kind) {
       case "pause":
         world.counts.paused++;
-        if (node !== undefined) node.pauseCount++;
+        node?.gate.pause();
         return;
       case "crash":
         if (node !== undefined && !node.hasExited) this.#crash(node);
@@ -126,13 +126,8 @@ export class OrderFaultInjector {
     }
     // Clogs expire, and crashes are permanent.
     if (fault.kind !== "pause" || node === undefined) return;
-    if (--node.pauseCount > 0 || node.hasExited) return;
-    const { bufferedPackets } = node;
-    node.bufferedPackets = [];
-    for (const packet of bufferedPackets) {
-      node.bufferedBytes -= packet.bytes.length;
-      world.traffic.deliver(packet);
-    }
+    if (!node.gate.endPause() || node.hasExited) return;
+    node.gate.runQueued();
     world.scheduleTick(node.number, world.time.now);
   }
 
@@ -206,7 +201,7 @@ export class OrderFaultInjector {
     // While a restarted process listens on the same port, the connection isn't refused.
     const latestNode = slots[refusingNode.slot]!;
     if (node.hasExited || (latestNode !== refusingNode && !latestNode.hasExited)) return;
-    if (node.pauseCount > 0) return schedule(now + PAUSED_RETRY_MICROS, { kind, process, from });
+    if (node.gate.isPaused) return schedule(now + PAUSED_RETRY_MICROS, { kind, process, from });
     const { self: member } = refusingNode.process.group;
     if (kind === "exit" && this.shareHost(node, refusingNode)) {
       node.process.confirmExit(member, now / 1000);
@@ -219,7 +214,7 @@ export class OrderFaultInjector {
     const { restartMaxMs, silentCrashRate, moveRate, failureTimeoutMs } = world.membershipOptions;
     world.counts.crashed++;
     node.hasCrashed = node.hasExited = true;
-    for (const packet of node.bufferedPackets) world.traffic.drop(packet);
+    node.gate.resume(); // Reports the buffered packets as dropped.
     world.updateFinished(node);
     if (failureTimeoutMs === null) return;
     node.isSilentCrash = silentCrashRate > 0 && this.#membershipRandom.chance(silentCrashRate);

@@ -11,6 +11,7 @@ import { indicesWhere } from "../../base/indices.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { sampleProcesses, scheduleFaults } from "../../simulation/simulator/fault_schedule.ts";
+import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
 import { PlanOutcomes, type SkippedEvent } from "../../simulation/simulator/plan_outcomes.ts";
 import { planEndMs, type PlannedEvents } from "../../simulation/simulator/planned_events.ts";
 import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
@@ -310,8 +311,7 @@ export class OrderSimulation extends Simulation {
       isIsolated: this.#isolatedSlots.has(slot),
       isDone: false,
       hasExited: false,
-      pauseCount: 0,
-      bufferedPackets: [],
+      gate: new PauseGate(),
       bufferedBytes: 0,
       busyUntil: 0,
       isTickScheduled: false,
@@ -537,7 +537,7 @@ export class OrderSimulation extends Simulation {
   /** Runs one step as a host would: delivers, multicasts the messages that are due, and ticks. */
   #runTick(p: ProcessId): void {
     const node = this.#nodes[p]!;
-    if (node.hasExited || node.pauseCount > 0) return;
+    if (node.hasExited || node.gate.isPaused) return;
     node.process.endTurn(this.time.nowMs);
     this.#updateDone(node);
     this.#scheduleTickAtDeadline(p, this.time.now + 1);

@@ -96,7 +96,7 @@ export class OrderTraffic {
     time.addToTrace(bytes.length);
     if (node.isSlow && time.now < options.faultPeriodMs * 1000) {
       this.#bufferForSlowReceiver(node, packet);
-    } else if (node.pauseCount > 0) this.#bufferForPausedReceiver(node, packet);
+    } else if (node.gate.isPaused) this.#bufferForPausedReceiver(node, packet);
     else this.deliver(packet);
   }
 
@@ -107,7 +107,7 @@ export class OrderTraffic {
     // The packet may have been buffered by an earlier process in this slot.
     node.bufferedBytes = Math.max(0, node.bufferedBytes - packet.bytes.length);
     if (node.hasExited) return this.drop(packet);
-    if (node.pauseCount > 0) this.#bufferForPausedReceiver(node, packet);
+    if (node.gate.isPaused) this.#bufferForPausedReceiver(node, packet);
     else this.deliver(packet);
   }
 
@@ -138,7 +138,12 @@ export class OrderTraffic {
 
   /** Buffers a packet for a paused process, as the kernel would. */
   #bufferForPausedReceiver(node: SimulatedNode, packet: Packet): void {
-    if (this.#reserveBuffer(node, packet)) node.bufferedPackets.push(packet);
+    if (!this.#reserveBuffer(node, packet)) return;
+    node.gate.run(() => {
+      node.bufferedBytes -= packet.bytes.length;
+      if (node.hasCrashed) this.drop(packet);
+      else this.deliver(packet);
+    });
   }
 
   /**

@@ -6,6 +6,7 @@
 import type { IntervalFault, PointFault } from "../../base/fault_plan.ts";
 import type { ProcessId } from "../../base/process.ts";
 import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
+import type { PauseGate } from "../../simulation/simulator/pause_gate.ts";
 import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { countDelivered, countMulticast } from "./application_state.ts";
 import type { UnfinishedProcess } from "./order_simulation_options.ts";
@@ -91,10 +92,8 @@ export interface SimulatedNode {
    */
   isDone: boolean;
   hasExited: boolean;
-  /** The number of overlapping pauses in effect. */
-  pauseCount: number;
-  /** The packets that arrived during a pause. */
-  bufferedPackets: Packet[];
+  /** Holds back the packets that arrive during a pause. */
+  readonly gate: PauseGate;
   bufferedBytes: number;
   busyUntil: Micros;
   /** Whether a tick is scheduled for the current instant. */

@@ -28,10 +28,10 @@ export function describeProcesses(
 ): ProcessState[] {
   const latestNodes = [...new Map(nodes.map((node) => [node.slot, node])).values()];
   const logs = latestNodes.map(({ process }) => listDeliveries(process.journal));
-  return latestNodes.map(({ number, process, hasCrashed, pauseCount }, machine) => ({
+  return latestNodes.map(({ number, process, hasCrashed, gate }, machine) => ({
     name: `p${number}`,
     process: number,
-    status: hasCrashed ? "crashed" : pauseCount > 0 ? "paused" : "running",
+    status: hasCrashed ? "crashed" : gate.isPaused ? "paused" : "running",
     countdown: null,
     ...(hasCrashed ? NO_DETAILS : withOverdueSends(
       describeDetails(process, order, decoder),

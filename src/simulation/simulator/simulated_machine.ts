@@ -34,8 +34,6 @@ interface MachineWorld {
 export interface MachineProcess<Node> {
   /** The protocol node, which is the same code as in production. */
   readonly node: Node;
-  /** Ignored: the host keeps the timer. */
-  readonly tickAt?: Millis;
   isLeaving: boolean;
 }
 

@@ -208,7 +208,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       this.clock.now,
     );
     this.#listExchange = this.#createListExchange(node, incarnation);
-    this.registerProcess({ node, tickAt: Infinity, isLeaving: false });
+    this.registerProcess({ node, isLeaving: false });
     for (const user of this.users) user.start();
     this.setTimer();
   }
