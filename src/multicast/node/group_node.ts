@@ -11,7 +11,7 @@
  * gets. The hosts avoid those copies by using {@linkcode ViewSyncGroup} directly.
  */
 
-import { ORDER_TRAITS } from "../../base/order_traits.ts";
+import { findOrderTraits } from "../../base/order_traits.ts";
 import type { Millis, Order } from "../../base/process.ts";
 import { type Member, positionOf } from "../protocol/views/view.ts";
 import { type ViewSyncEvent, ViewSyncGroup } from "../protocol/views/view_sync_group.ts";
@@ -61,7 +61,9 @@ export class GroupNode {
   /** @throws {RangeError} if an option is invalid. */
   constructor(self: Member, application: Application, options: GroupNodeOptions = {}) {
     const { order = "lamport", failureTimeoutMs = 1000 } = options;
-    if (!ORDER_TRAITS[order].isReliable) throw new RangeError(`The order ${order} has no views`);
+    if (!findOrderTraits(order)?.isReliable) {
+      throw new RangeError(`The order ${order} has no views`);
+    }
     if (!(failureTimeoutMs > 0)) throw new RangeError("The failure timeout must be positive");
     const network = this.#network = new GroupNetwork({
       order,
@@ -111,9 +113,12 @@ export class GroupNode {
   /**
    * Asks these members to admit this node. A restarted process must have a new ID.
    *
-   * @throws {RangeError} if there is no contact, or one is invalid.
+   * @throws {RangeError} if there is no contact other than this node, or one is invalid.
    */
   join(contacts: readonly Member[]): void {
+    if (contacts.every(({ id }) => id === this.#group.self.id)) {
+      throw new RangeError("The contacts must include another node");
+    }
     this.#start(0, contacts);
     this.#group.join(contacts);
   }
@@ -150,6 +155,7 @@ export class GroupNode {
 
   #start(group: number, members: readonly Member[]): void {
     if (this.#hasStarted) throw new TypeError("The node has already created or joined a group");
+    if (this.#group.hasLeft) throw new TypeError("The node has left");
     // The other members would silently drop every message with a value that they can't decode.
     try {
       const from = this.#group.self;

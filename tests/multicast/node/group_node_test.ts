@@ -104,6 +104,7 @@ for (const order of ORDERS.filter((order) => ORDER_TRAITS[order].isReliable)) {
 
 Deno.test("a node refuses misuse, and stays usable", () => {
   assert.throws(() => new Replica(0, { order: "none" }), /has no views/);
+  assert.throws(() => new Replica(0, { order: "total" }), RangeError);
   assert.throws(() => new Replica(0, { failureTimeoutMs: NaN }), /must be positive/);
   const { node, log } = new Replica(0);
   assert.throws(() => node.create(1, [member(1)], 0), /must include this node/);
@@ -112,6 +113,7 @@ Deno.test("a node refuses misuse, and stays usable", () => {
   }
   assert.throws(() => node.create(1, [member(0), member(0)], 0), /different members/);
   assert.throws(() => node.join([]), RangeError);
+  assert.throws(() => node.join([member(0)]), /another node/);
   assert.throws(() => node.join([{ ...member(1), port: 0 }]), /port/);
   node.create(1, [member(0)], 0);
   assert.throws(() => node.join([member(1)]), /already/);
@@ -119,6 +121,13 @@ Deno.test("a node refuses misuse, and stays usable", () => {
   assert.ok(node.multicast(Uint8Array.of(7), 0));
   node.poll(0);
   assert.deepEqual(log, [7]);
+});
+
+Deno.test("a node that has left can't start", () => {
+  const { node } = new Replica(0);
+  node.leave();
+  assert.throws(() => node.create(1, [member(0)], 0), /has left/);
+  assert.throws(() => node.join([member(1)]), /has left/);
 });
 
 Deno.test("an application can't call its node from a callback", () => {
