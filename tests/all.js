@@ -617,6 +617,7 @@ import "./scripts/work_folder_test.ts";
 import "./simulation/cli/campaign_printer_test.ts";
 import "./simulation/cli/campaign_tables_test.ts";
 import "./simulation/cli/compare_costs_test.ts";
+import "./simulation/cli/cost_scenarios_test.ts";
 import "./simulation/cli/shrink_test.ts";
 import "./simulation/cli/skipped_events_test.ts";
 import "./simulation/cli/worker_pool_test.ts";

@@ -59,15 +59,20 @@ export async function runCampaign<Run extends FinishedRun>(
   const { seed, tally } = campaign;
   const printer = new CampaignPrinter(plan, terminal);
   printer.printStart(seed);
-  await campaign.run(printer);
-  const scenarios = await runCostScenarios(campaign, terminal);
+  // An endless campaign ends with a signal, after which nothing more is simulated.
+  const runsBeforeScenarios = options.runs === Infinity ? MIN_RUNS_FOR_TABLE : options.runs;
+  let scenarios: Campaign<Run>[] = [];
+  await campaign.run(printer, async () => {
+    if (tally.runs === runsBeforeScenarios) scenarios = await runCostScenarios(campaign, terminal);
+  });
   terminal.progress("");
   const baseline = plan.isDefaultSwarm ? await loadBaselineCosts(plan) : null;
   const comparisons = baseline === null ? [] : compareCosts(tally.costs, baseline);
   printer.printCostRegression(seed, tally, comparisons);
   printer.printTotals(seed, tally);
   printer.printUncovered(tally);
-  printCosts(tally, { earlier: earlierCosts, baseline }, describeCosts(plan), terminal);
+  const references = { earlier: earlierCosts, baseline: comparisons.length > 0 ? baseline : null };
+  printCosts(tally, references, describeCosts(plan), terminal);
   await onEnd?.(campaign);
   const failed = [campaign, ...scenarios].find(({ failedRun }) => failedRun !== null);
   await processSelectedRun(failed ?? campaign, terminal);
@@ -75,7 +80,7 @@ export async function runCampaign<Run extends FinishedRun>(
   return signals.exitCode(campaignExitCode(campaign));
 }
 
-/** After a long default swarm, runs the fixed scenarios, and adds their costs to its totals. */
+/** In a long default swarm, runs the fixed scenarios, and adds their costs to its totals. */
 async function runCostScenarios<Run extends FinishedRun>(
   { plan: swarm, options, stop, seed, tally }: Campaign<Run>,
   terminal: Terminal,
@@ -125,8 +130,12 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
     this.tally = new SimulationTally(plan.optionalProperties ?? [], plan.zeroCounts);
   }
 
-  /** Simulates the runs, and prints violations as they occur. */
-  async run(printer: CampaignPrinter<Run>): Promise<void> {
+  /**
+   * Simulates the runs, and prints violations as they occur.
+   *
+   * @param afterRun Awaited after each run has been counted and printed.
+   */
+  async run(printer: CampaignPrinter<Run>, afterRun?: () => Promise<void>): Promise<void> {
     const plan = this.plan;
     const { runs = plan.bug === null ? 1 : MAX_BUG_RUNS, each } = this.options;
     const yielder = new Yielder(this.stop, () => printer.showProgress(this.tally, runs));
@@ -142,7 +151,9 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
       printer.printSkippedEvents(run);
       printer.printViolations(run);
       await printer.waitForReader(this.stop);
-      if (stopsWhenCaught ? this.isCaught(run) : stopsAtFailure && this.failedRun !== null) return;
+      await afterRun?.();
+      const hasFailed = this.tally.failedRuns > 0;
+      if (stopsWhenCaught ? this.isCaught(run) : stopsAtFailure && hasFailed) return;
     }
   }
 
