@@ -685,6 +685,7 @@ import "./token_ring/protocol/lease_test.ts";
 import "./token_ring/protocol/list_change_test.ts";
 import "./token_ring/protocol/lock_grants_test.ts";
 import "./token_ring/protocol/owner_test.ts";
+import "./token_ring/protocol/quarantine_test.ts";
 import "./token_ring/protocol/ring_faults_test.ts";
 import "./token_ring/protocol/ring_idle_test.ts";
 import "./token_ring/protocol/ring_invariants_test.ts";

@@ -73,6 +73,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** The latest process's list exchange; null before the first process. */
   #listExchange: ListExchange | null = null;
   #disk: Disk = { ...EMPTY_DISK };
+  /** The exact uptime at which the last process's support expires, to check the quarantine. */
+  #supportsUntilMs: Millis = -Infinity;
   /**
    * The index of the machines file that the next process will use. Its lines may be reordered at
    * start-up.
@@ -181,6 +183,11 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     const isQuarantined =
       remainingQuarantineMs({ ...this.#disk, leaseMs }, leaseMs, this.#uptimeSeconds) > 0;
     if (isQuarantined) counts.quarantined++;
+    else if (this.#uptimeMs < this.#supportsUntilMs) {
+      this.world.reportDefect(
+        `node ${this.self} skipped its quarantine while it supported a token`,
+      );
+    }
     this.#disk.supportsUntilSeconds = null;
     const incarnation = 1 + this.random.below(0xffff_fffe);
     this.#incarnation = incarnation;
@@ -263,6 +270,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     this.wake();
     this.#crashNow();
     this.#disk = { ...EMPTY_DISK };
+    this.#supportsUntilMs = -Infinity;
     this.rivalFile = null;
   }
 
@@ -297,9 +305,14 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     });
   }
 
-  /** The whole seconds since boot, including sleep. */
+  /** The time since boot, including sleep. */
+  get #uptimeMs(): Millis {
+    return this.clock.now + this.#totalSleptMs;
+  }
+
+  /** The uptime as a process sees it. */
   get #uptimeSeconds(): number {
-    return Math.floor((this.clock.now + this.#totalSleptMs) / 1000);
+    return Math.floor(this.#uptimeMs / 1000);
   }
 
   get isAsleep(): boolean {
@@ -548,6 +561,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   }
 
   protected override removeProcess(cause: "crash" | "leave"): void {
+    this.#supportsUntilMs = this.process!.node.status.supportsUntil + this.#totalSleptMs;
     super.removeProcess(cause);
     this.#exitCount++;
     this.hasQuorumSince = Infinity;
