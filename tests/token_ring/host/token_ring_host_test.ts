@@ -85,12 +85,12 @@ class Nodes implements AsyncDisposable {
     return all;
   }
 
-  async openNode(self: number): Promise<RingNode> {
+  async openNode(self: number, leaseMs = LEASE_MS): Promise<RingNode> {
     return this.nodes[self] = await RingNode.open({
       machines: this.machines,
       self,
       next: null,
-      leaseMs: LEASE_MS,
+      leaseMs,
       idleHoldMs: this.idleHoldMs,
       stateFile: `${this.folder}/${self}.json`,
       onEvent: (event) => {
@@ -142,6 +142,23 @@ ioTest("three hosts make a ring, and its lock has one holder at a time", async (
     left.delete(i);
     await handles[i]!.unlock();
   }
+});
+
+ioTest("a node that is restarted with a shorter lease waits out its last grant", async () => {
+  await using all = await Nodes.open(1);
+  const [first, second] = [new RecordingListener(), new RecordingListener()];
+  all.nodes[0].start();
+  all.nodes[0].lock(first);
+  await first.hears("granted");
+  await all.nodes[0].close();
+
+  const restarted = await all.openNode(0, LEASE_MS / 10);
+  restarted.lock(second);
+  await second.hears("granted");
+  assert.ok(performance.now() >= first.until, "the lock has two holders");
+  assert.ok(second.fence > first.fence);
+  const warning = all.events.find((event) => event.type === "warning");
+  assert.match(warning?.reason ?? "", /longer lease: it will take part in 3 s$/);
 });
 
 ioTest("a lease is extended as long as a majority answers, and lost afterwards", async () => {
