@@ -9,18 +9,16 @@ import { effort } from "../../effort.ts";
 import { firstSeed } from "../../seeds.ts";
 import { RING_MESSAGES } from "../wire/ring_fixture.ts";
 
-const NODES = [0, 1, 2];
-const CODECS = NODES.map((self) => new RingDatagramCodec({ group: 1, self, size: NODES.length }));
 const TYPES = [...Object.keys(RING_MESSAGES), "token", "support", "support", "promise"];
 
 /** Returns values for the fields of all messages, close enough to the node's state to affect it. */
-function drawFields(pick, status, now) {
+function drawFields(pick, nodes, status, now) {
   const drawVersion = () => ({
     epoch: Math.min(MAX_EPOCH, Math.max(1, status.epoch + pick(-1, 0, 0, 0, 0, 1, 2))),
     sequence: Math.max(0, status.sequence + pick(-1, 0, 1, 5)),
   });
-  const drawNodes = () => NODES.filter(() => pick(true, true, false));
-  const drawProcess = () => ({ incarnation: pick(1, 1, 1, 2), next: pick(null, ...NODES) });
+  const drawNodes = () => nodes.filter(() => pick(true, true, false));
+  const drawProcess = () => ({ incarnation: pick(1, 1, 1, 2), next: pick(null, ...nodes) });
   const view = {
     number: pick(0, status.view.number + 1),
     members: drawNodes().map((node) => ({ node, ...drawProcess() })),
@@ -49,10 +47,10 @@ function drawFields(pick, status, now) {
 }
 
 /** Returns the options of node 0, with a state file that needn't be consistent. */
-function drawOptions(pick) {
+function drawOptions(pick, size) {
   return {
     self: 0,
-    size: NODES.length,
+    size,
     incarnation: 1,
     next: null,
     leaseMs: 1000,
@@ -63,9 +61,9 @@ function drawOptions(pick) {
     history: {
       ids: pick([0], []),
       previous: pick([], [], [[0, 1]], [[]]),
-      floor: pick(0, 2),
+      floor: pick(0, 0, 2, 2, MAX_EPOCH),
       isUsed: pick(true, false),
-      deadIds: [],
+      deadIds: pick([], [1]),
     },
   };
 }
@@ -78,7 +76,12 @@ Deno.test("random well-formed messages and state files break no invariant", () =
   for (let run = 0; run < effort(400); run++) {
     let now = 0;
     let request = 0;
-    const ring = new TokenRing(drawOptions(pick), outbox, random, now);
+    const size = pick(1, 2, 3, 3, 5);
+    const nodes = Array.from({ length: size }, (_, node) => node);
+    const numbers = pick(undefined, nodes.toReversed());
+    const codecs = nodes.map((self) => new RingDatagramCodec({ group: 1, self, size, numbers }));
+    const stopped = { ids: [1], previous: [], floor: pick(0, 5), quarantineMs: pick(0, 1000) };
+    const ring = new TokenRing(drawOptions(pick, size), outbox, random, now);
     const otherInputs = [
       () => ring.start(now),
       () => ring.lock(++request, now, pick(true, false)),
@@ -86,14 +89,15 @@ Deno.test("random well-formed messages and state files break no invariant", () =
       () => ring.tick(now += pick(100, 1000)),
       () => ring.slept(pick(1, 1000), now),
       () => ring.requireStartQuorum(now),
+      () => ring.addStoppedMachine(stopped, now),
       () => ring.onOtherList({ sender: 1, list: [0, 1, 9], ageMs: pick(undefined, 0, now) }, now),
     ];
     for (let step = 0; step < 300; step++) {
       now += pick(0, 1, 30);
       if (step === 280) ring.leave(now);
       if (random.chance(0.3)) pick(...otherInputs)();
-      const message = { type: pick(...TYPES), ...drawFields(pick, ring.status, now) };
-      const decoded = CODECS[0].decode(pick(...CODECS).encode(message));
+      const message = { type: pick(...TYPES), ...drawFields(pick, nodes, ring.status, now) };
+      const decoded = codecs[0].decode(pick(...codecs).encode(message));
       if (typeof decoded === "object") ring.receive(decoded.from, decoded.message, now);
     }
   }
