@@ -1,6 +1,6 @@
 /**
  * Checks a membership message against the view that it concerns. The codec can't, because it doesn't
- * know the view. No correct member sends a message that fails these checks.
+ * know the view. No correct member of that view sends a message that fails these checks.
  */
 
 import type { ProcessId } from "../../../base/process.ts";

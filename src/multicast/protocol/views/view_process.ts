@@ -14,7 +14,7 @@ import { CoordinatorTimer } from "./coordinator_timer.ts";
 import { FailureDetector, NEW_MEMBER_GRACE_MS } from "./failure_detector.ts";
 import { Flush } from "./flush.ts";
 import type { JoinRequests } from "./join_requests.ts";
-import { fitsView } from "./message_validity.ts";
+import { fitsView, hasStateProvider } from "./message_validity.ts";
 import { StateTransfers } from "./state_transfers.ts";
 import { deliveredByPosition, type GroupState } from "./transfer_encoding.ts";
 import {
@@ -322,9 +322,13 @@ export class ViewProcess implements GroupOutbox {
 
   /** Whether a correct member could have sent this message in this view. */
   isValid(body: ViewMessageBody): boolean {
-    const { decision } = this.#viewChange;
-    if (body.type === "decided" && decision !== null && !hasSameCut(decision, body.successor)) {
-      return false;
+    if (body.type === "decided") {
+      const { decision } = this.#viewChange;
+      const { successor } = body;
+      if (decision !== null && !hasSameCut(decision, successor)) return false;
+      // After a split brain, the decision may end another view with this number. An excluded member
+      // doesn't use the cut, and has to learn that the group has continued without it.
+      if (!this.#stayingMembers(successor).includes(this.self)) return hasStateProvider(successor);
     }
     return fitsView(body, this.view, (successor) => this.#canFollow(successor));
   }

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { ORDER_TRAITS } from "../../../../src/base/order_traits.ts";
 import { type Order, ORDERS } from "../../../../src/base/process.ts";
+import { World } from "./members_world.ts";
 import { Scene } from "./scene.ts";
 
 /** Of five members, d and e are excluded together, after e has delivered a message of d. */
@@ -102,4 +103,21 @@ Deno.test("a member list with a process's former incarnation triggers no join re
   const { deadline } = c.group;
   c.group.receive({ group, view, from: b.self, body: { type: "inside", members } }, scene.now);
   assert.equal(c.group.deadline, deadline, "or requests and replies would trigger each other");
+});
+
+Deno.test("a member that was wrongly declared dead rejoins, although its own view has another size", () => {
+  const world = World.create(3, 0, "lamport", true);
+  const [a, b, c] = world.peers;
+  world.runFor(50);
+  // An operator lets c continue alone during a partition, so the group has two views numbered 2.
+  world.filter = (from, to) => [a, b].includes(from) === [a, b].includes(to);
+  for (const { self } of [a, b]) c.group.markDead(self);
+  assert.ok(world.runUntil(() => a.members.length === 2 && c.members.length === 1));
+  const d = world.add();
+  d.group.join([c.self]);
+  assert.ok(world.runUntil(() => d.group.isReady));
+  // Without a quorum, a contacts c, which replies with the decision that ended its own view 2.
+  world.kill(b.id);
+  world.filter = () => true;
+  assert.ok(world.runUntil(() => a.members.join() === [c.id, d.id, a.id].join()));
 });
