@@ -14,7 +14,13 @@ import type { GroupProcess } from "../group_process.ts";
 import type { Segment } from "../transport/retained_segments.ts";
 import { Transfer } from "./transfer.ts";
 import { decodeSegmentPart, encodeSegmentParts } from "./transfer_encoding.ts";
-import { type Member, positionOf, transferRunNumber, type View } from "./view.ts";
+import {
+  isTransferRunNumber,
+  type Member,
+  positionOf,
+  transferRunNumber,
+  type View,
+} from "./view.ts";
 import type { ViewMessageBody } from "./view_messages.ts";
 
 const FIRST_RETRY_MS: Millis = 20;
@@ -117,7 +123,8 @@ export class Flush {
   serve(member: Member, run: number, heldSeqs: readonly number[]): void {
     const to = positionOf(member, this.#view.members);
     if (to === -1 || heldSeqs.length !== this.#heldSeqs.length) return;
-    if (this.#outgoingTransfers.has(run)) return;
+    // Any other run number may belong to a view, whose channel the transfer would replace.
+    if (!isTransferRunNumber(run, this.#view, to) || this.#outgoingTransfers.has(run)) return;
     const parts = encodeSegmentParts(this.#segmentsAfter(heldSeqs));
     this.#outgoingTransfers.set(run, this.#openTransfer(run, this.#self, to, parts));
   }

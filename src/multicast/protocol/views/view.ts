@@ -85,6 +85,12 @@ export function transferRunNumber(view: View, receiver: ProcessId, attempt = 0):
   return 1 + (viewRunNumber(view) - 1 + transferIndex * TRANSFER_RUN_STRIDE) % MAX_RUN_NUMBER;
 }
 
+/** Whether `run` is the run number of any transfer to `receiver`. */
+export function isTransferRunNumber(run: number, view: View, receiver: ProcessId): boolean {
+  const offset = (run - transferRunNumber(view, receiver) + MAX_RUN_NUMBER) % MAX_RUN_NUMBER;
+  return run === transferRunNumber(view, receiver, Math.floor(offset / TRANSFER_RUN_STRIDE));
+}
+
 export interface MemberPath {
   readonly to: Member;
   readonly path: PathState;

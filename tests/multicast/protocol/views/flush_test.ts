@@ -2,6 +2,10 @@
 
 import assert from "node:assert/strict";
 import type { Order } from "../../../../src/base/process.ts";
+import {
+  isTransferRunNumber,
+  transferRunNumber,
+} from "../../../../src/multicast/protocol/views/view.ts";
 import { Scene } from "./scene.ts";
 
 /** Of four members, the coordinator a starts to leave while d is missing a message of b. */
@@ -69,3 +73,17 @@ for (const order of ["fifo", "causal", "sequencer"] as const) {
     scene.waitUntil(() => d.log.length === 1, 1500);
   });
 }
+
+Deno.test("a transfer's run number is recognized, also where run numbers wrap around", () => {
+  for (const group of [1, 2 ** 48 - 300 * 2 ** 32, 2 ** 48 - 1]) {
+    const view = { group, number: 3, members: [], joiners: [] };
+    for (const receiver of [0, 1, 199]) {
+      for (const attempt of [1, 2, 255, 256, 257]) {
+        const run = transferRunNumber(view, receiver, attempt);
+        assert.ok(isTransferRunNumber(run, view, receiver));
+        assert.ok(!isTransferRunNumber(run, view, receiver + 1));
+        assert.ok(!isTransferRunNumber(run, { ...view, number: 4 }, receiver));
+      }
+    }
+  }
+});

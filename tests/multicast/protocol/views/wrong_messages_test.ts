@@ -8,7 +8,12 @@ import { ORDERS } from "../../../../src/base/process.ts";
 import { Random } from "../../../../src/base/random.ts";
 import { decodeValue, encodeValue } from "../../../../src/codec/msgpack.ts";
 import { MAX_SEQ } from "../../../../src/multicast/protocol/frame.ts";
-import type { Successor, View } from "../../../../src/multicast/protocol/views/view.ts";
+import {
+  type Successor,
+  transferRunNumber,
+  type View,
+  viewRunNumber,
+} from "../../../../src/multicast/protocol/views/view.ts";
 import type { ViewMessageBody } from "../../../../src/multicast/protocol/views/view_messages.ts";
 import {
   decodeViewMessage,
@@ -18,6 +23,7 @@ import {
 import { effort } from "../../../effort.ts";
 import { mutate } from "../../../codec/mutate.ts";
 import { type Peer, World } from "./members_world.ts";
+import { Scene } from "./scene.ts";
 
 /** Returns a successor that keeps everybody, for a view in which nothing was sent. */
 function successorOf({ members }: View, changes: Partial<Successor> = {}): Successor {
@@ -87,6 +93,19 @@ Deno.test("a joiner rejects a decision that treats it as having the state", () =
   assert.equal(receiveFromFirst(world, joiner, { type: "decided", successor }), false);
 });
 
+Deno.test("a request for segments can't take over the channel of the next view", () => {
+  const scene = new Scene(4, "fifo");
+  const [a, b, c, d] = scene.peers;
+  scene.killWithProof(d);
+  scene.waitUntil(() => c.members.length === 3);
+  const view = c.group.view!;
+  const body = { type: "want", run: viewRunNumber(view), held: [0, 0, 0, 0] } as const;
+  c.group.receive({ group: view.group, view: view.number - 1, from: a.self, body }, scene.now);
+  scene.waitForView(a, b, c);
+  scene.multicast(b);
+  assert.deepEqual([c.group.view, c.log], [view, ["1:1"]]);
+});
+
 /** Returns a membership message that a member of this view could send, but at a random moment. */
 function inventDatagram(view: View, random: Random): Uint8Array {
   const { members } = view;
@@ -104,6 +123,7 @@ function inventDatagram(view: View, random: Random): Uint8Array {
     { type: "outbid", ballot },
     { type: "decided", successor },
     { type: "want", run: view.group + random.below(4), held },
+    { type: "want", run: transferRunNumber(view, random.below(members.length), 1), held },
     { type: "join", heard: members.map(({ id }) => id) },
     { type: "inside", members },
     { type: "terms", terms: 1, members },
