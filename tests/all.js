@@ -392,6 +392,7 @@ import "./multicast/protocol/views/failure_detector_test.ts";
 import "./multicast/protocol/views/false_reports_test.ts";
 import "./multicast/protocol/views/flush_test.ts";
 import "./multicast/protocol/views/graceful_leave_test.ts";
+import "./multicast/protocol/views/join_client_test.ts";
 import "./multicast/protocol/views/paths_test.ts";
 import "./multicast/protocol/views/rejoin_test.ts";
 import "./multicast/protocol/views/sequencer_views_test.ts";

@@ -4,15 +4,21 @@
  */
 
 import { RetryTimer } from "../../../base/backoff.ts";
-import type { Millis } from "../../../base/process.ts";
+import { MAX_GROUP_SIZE, type Millis } from "../../../base/process.ts";
 import { isSameMember, type Member, positionOf } from "./view.ts";
 import type { ViewMessageBody } from "./view_messages.ts";
 
 const FIRST_RETRY_MS: Millis = 20;
 const MAX_RETRY_MS: Millis = 500;
 
+/** Leaves room for all responders and one whole member list. */
+const MAX_ADDED_CONTACTS = 2 * MAX_GROUP_SIZE;
+
 export class JoinClient {
-  readonly #responderIds = new Set<number>();
+  /** The processes that have replied, by ID, oldest first; at most as many as a request can list. */
+  readonly #responders = new Map<number, Member>();
+  /** The number of contacts that `start` was given. They come first, and are never dropped. */
+  #initialCount = 0;
   readonly #retryTimer = new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS);
 
   /**
@@ -35,19 +41,33 @@ export class JoinClient {
 
   /** Starts sending requests to these contacts, which must not include this process. */
   start(contacts: readonly Member[]): void {
-    this.#responderIds.clear();
+    this.#responders.clear();
     this.#setContacts(contacts);
+    this.#initialCount = this.contacts.length;
   }
 
-  recordReply({ id }: Member): void {
-    this.#responderIds.add(id);
+  recordReply(responder: Member): void {
+    this.#responders.set(responder.id, responder);
+    if (this.#forwardingMarker.length + this.#responders.size <= MAX_GROUP_SIZE) return;
+    // If the oldest responder is still a member, it replies again.
+    const [oldestId] = this.#responders.keys();
+    this.#responders.delete(oldestId!);
   }
 
-  /** Adds a group's members to the contacts. */
+  /**
+   * Adds a group's members to the contacts. At the limit, drops the added contacts that have not
+   * replied and aren't among these members.
+   */
   addContacts(members: readonly Member[]): void {
     const isKnown = (member: Member) => this.contacts.some((other) => isSameMember(other, member));
     const newContacts = members.filter((member) => !isKnown(member));
-    if (newContacts.length > 0) this.#setContacts([...this.contacts, ...newContacts]);
+    if (newContacts.length === 0) return;
+    this.#setContacts([...this.contacts, ...newContacts]);
+    if (this.contacts.length <= this.#initialCount + MAX_ADDED_CONTACTS) return;
+    const needed = [...members, ...this.#responders.values()];
+    this.contacts = this.contacts.filter((contact, i) =>
+      i < this.#initialCount || positionOf(contact, needed) !== -1
+    );
   }
 
   /** Sends the requests if they are due. */
@@ -55,7 +75,7 @@ export class JoinClient {
     if (this.contacts.length === 0 || !this.#retryTimer.fireIfDue(now)) return;
     const body: ViewMessageBody = {
       type: "join",
-      heard: [...this.#forwardingMarker, ...this.#responderIds],
+      heard: [...this.#forwardingMarker, ...this.#responders.keys()],
     };
     for (const member of this.contacts) send(member, body);
   }
