@@ -9,20 +9,21 @@ import { DeadlineTimer, type VirtualTime } from "../../simulation/simulator/virt
 import {
   type Frame,
   FrameKind,
+  type FrameOutbox,
   type GroupOutbox,
   SEGMENT_OVERHEAD_BYTES,
 } from "../protocol/frame.ts";
 import { GroupProcess } from "../protocol/group_process.ts";
 import { finishTurn, MAX_MULTICASTS_PER_TURN } from "../protocol/turn.ts";
-import { maxHeaderBytes } from "../wire/datagram_writer.ts";
+import { GroupNetwork, type GroupReceiver } from "../wire/group_network.ts";
 import { createProbeReply, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import type { DatagramUsage } from "./flow_meter.ts";
 import type { MakeProcess, PathOptions } from "./path_options.ts";
 import {
   createMember,
+  getSlot,
   listProbeSizes,
   type SharedDatagramBuffers,
-  SimulatedChannel,
 } from "./simulated_channels.ts";
 
 /** The delay before the next tick, if a process still has work after a tick. */
@@ -43,13 +44,26 @@ interface PathMemberContext {
   maxUnfragmentedBytes(to: ProcessId): number;
 }
 
+interface OutgoingDatagram {
+  readonly to: ProcessId;
+  readonly bytes: Uint8Array;
+  readonly mayBatch: boolean;
+}
+
 export class PathMember {
   readonly #context: PathMemberContext;
   readonly #group: GroupProcess;
-  readonly #channel: SimulatedChannel;
+  readonly #network: GroupNetwork;
+  readonly #channel: FrameOutbox;
+  readonly #receiver: GroupReceiver = {
+    receive: () => false, // The membership is fixed.
+    receiveFrame: (_run, frame, now) => this.#receiveFrame(frame, now),
+  };
+  /** The class of the datagram that is being received. */
+  #usage: DatagramUsage = "new";
   readonly #payload: Uint8Array;
   /** The datagrams of the frame that is being multicast; otherwise null. */
-  #multicastDatagrams: { readonly to: ProcessId; readonly bytes: Uint8Array }[] | null = null;
+  #multicastDatagrams: OutgoingDatagram[] | null = null;
   #isTickScheduled = false;
   readonly #timer: DeadlineTimer;
   /**
@@ -68,19 +82,18 @@ export class PathMember {
     this.#payload = new Uint8Array(payloadBytes);
     this.#receivedFlags = Array.from({ length: size }, () => new Uint8Array(2 ** 16));
     this.streamBytes = new Array(size).fill(0);
-    const channel = this.#channel = new SimulatedChannel({
-      run: context.run,
-      members: Array.from({ length: size }, (_, p) => createMember(p, p)),
-      self,
+    this.#network = new GroupNetwork({
       order,
-      faultTargets: [],
       maxDatagramBytes,
-      datagrams: context.datagrams,
-      transmit: (to, bytes) => {
+      allocator: context.datagrams.allocator,
+      send: (member, bytes, _isMulticastOrParity, mayBatch = false) => {
+        const to = getSlot(member);
         if (this.#multicastDatagrams === null) context.transmit(to, bytes);
-        else this.#multicastDatagrams.push({ to, bytes });
+        else this.#multicastDatagrams.push({ to, bytes, mayBatch });
       },
     });
+    const members = Array.from({ length: size }, (_, p) => createMember(p, p));
+    const channel = this.#channel = this.#network.open(context.run, members, self);
     const outbox: GroupOutbox = {
       send: (to, frame) => channel.send(to, frame),
       multicast: (frame) => this.#multicast(frame),
@@ -89,7 +102,7 @@ export class PathMember {
       onReceive() {},
       deliver: (sender, seq) => context.time.addToTrace(sender * 2 ** 32 + seq),
     };
-    const fragmentBytes = maxDatagramBytes - maxHeaderBytes(size);
+    const fragmentBytes = this.#network.fragmentBytes(size);
     const options = { self, size, order, fragmentBytes, datagramBytes: maxDatagramBytes };
     const mtuBytes = context.options.interfaceMtuBytes ?? context.options.mtuBytes;
     this.#group = makeProcess(
@@ -111,12 +124,16 @@ export class PathMember {
       this.#context.transmit(from, reply);
       return "new";
     }
-    const { frame, reader } = this.#channel;
-    if (reader.read(bytes, frame) !== "frame") return "new";
-    const usage = this.#classify(frame);
-    this.#group.receive(frame, this.#context.time.nowMs);
+    this.#usage = "new";
+    this.#network.receive(bytes, this.#receiver, this.#context.time.nowMs);
+    return this.#usage;
+  }
+
+  #receiveFrame(frame: Frame, now: Millis): boolean {
+    this.#usage = this.#classify(frame);
+    const isValid = this.#group.receive(frame, now);
     this.#scheduleTick(0);
-    return usage;
+    return isValid;
   }
 
   /** Sends a frame's datagrams. If a process gets several, they form a batch where that is allowed. */
@@ -124,8 +141,8 @@ export class PathMember {
     this.#multicastDatagrams = [];
     this.#channel.multicast(frame);
     const hasSeveral = this.#multicastDatagrams.length > this.#context.options.processes - 1;
-    for (const { to, bytes } of this.#multicastDatagrams) {
-      this.#context.transmit(to, bytes, hasSeveral && frame.mayBatchTo?.[to] === true);
+    for (const { to, bytes, mayBatch } of this.#multicastDatagrams) {
+      this.#context.transmit(to, bytes, hasSeveral && mayBatch);
     }
     this.#multicastDatagrams = null;
   }

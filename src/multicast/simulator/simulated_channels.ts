@@ -1,15 +1,11 @@
-/** Converts a simulated process's frames to and from datagrams, using the real codecs. */
+/** The addresses, datagram sizes and shared buffers of the simulated processes' channels. */
 
-import type { Order, ProcessId } from "../../base/process.ts";
 import { BumpAllocator } from "../../base/bump_allocator.ts";
 import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
-import { Frame, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage, ViewMessageBody } from "../protocol/views/view_messages.ts";
-import { DatagramReader } from "../wire/datagram_reader.ts";
-import { DatagramWriter } from "../wire/datagram_writer.ts";
+import type { ViewCodec } from "../wire/group_network.ts";
 import { decodeViewMessage, encodeViewMessage } from "../wire/view_messages.ts";
-import { type FaultTarget, isTargetedFrame } from "./fault_targets.ts";
 
 /**
  * Buffers and caches that all processes share, because creating them per process would dominate the
@@ -53,65 +49,6 @@ export function createMember(slot: number, id: number): Member {
   return { id, incarnation: 0, name: `p${id}`, host: "10.0.0.1", port: slot + 1 };
 }
 
-interface ChannelOptions {
-  readonly run: number;
-  readonly members: readonly Member[];
-  readonly self: ProcessId;
-  readonly order: Order;
-  readonly faultTargets: readonly FaultTarget[];
-  readonly maxDatagramBytes: number;
-  readonly datagrams: SharedDatagramBuffers;
-  readonly transmit: Transmit;
-}
-
-/** Encodes and decodes the frames that one process sends and receives under one run number. */
-export class SimulatedChannel implements FrameOutbox {
-  readonly #options: ChannelOptions;
-  readonly #slots: readonly number[];
-  readonly #writer: DatagramWriter;
-  /** The receiver of the frame being written. */
-  #receiver: ProcessId = 0;
-  #isTargeted = false;
-
-  readonly run: number;
-  readonly reader: DatagramReader;
-  readonly frame: Frame;
-
-  constructor(options: ChannelOptions) {
-    const { run, members, self, order, maxDatagramBytes } = options;
-    this.#options = options;
-    this.run = run;
-    this.#slots = members.map(getSlot);
-    this.#writer = new DatagramWriter(run, maxDatagramBytes);
-    this.reader = new DatagramReader(run, self, members.length, highestSegmentKind(order));
-    this.frame = new Frame(members.length);
-  }
-
-  send(to: ProcessId, frame: Frame): void {
-    this.#receiver = to;
-    this.#isTargeted = isTargetedFrame(this.#options.faultTargets, frame, true);
-    this.#writer.write(frame, this.#transmitToOne);
-  }
-
-  multicast(frame: Frame): void {
-    this.#isTargeted = isTargetedFrame(this.#options.faultTargets, frame, false);
-    this.#writer.write(frame, this.#transmitToAll);
-  }
-
-  readonly #transmitToOne = (datagram: Uint8Array): void => {
-    const { transmit, datagrams } = this.#options;
-    transmit(this.#slots[this.#receiver]!, datagrams.allocator.copy(datagram), this.#isTargeted);
-  };
-
-  readonly #transmitToAll = (datagram: Uint8Array): void => {
-    const { self, transmit, datagrams } = this.#options;
-    const bytes = datagrams.allocator.copy(datagram);
-    for (let q = 0; q < this.#slots.length; q++) {
-      if (q !== self) transmit(this.#slots[q]!, bytes, this.#isTargeted);
-    }
-  };
-}
-
 interface EncodedMessage {
   readonly message: ViewMessage;
   readonly bytes: Uint8Array;
@@ -121,7 +58,7 @@ interface EncodedMessage {
  * Encodes and decodes view messages with the real codec, but caches the results: many messages go
  * to several members, and heartbeats, reports and requests repeat constantly.
  */
-class ViewMessageCache {
+class ViewMessageCache implements ViewCodec {
   readonly #allocator: BumpAllocator;
   /** The latest encoded message of each type, by the sender's ID. */
   readonly #encoded: Map<ViewMessageBody["type"], EncodedMessage>[] = [];

@@ -24,14 +24,12 @@ import {
   type ViewSyncOutbox,
 } from "../protocol/views/view_sync_group.ts";
 import { Workload, type WorkloadOptions } from "../protocol/workload.ts";
-import { maxHeaderBytes } from "../wire/datagram_writer.ts";
-import { isViewDatagram } from "../wire/view_messages.ts";
-import type { FaultTarget } from "./fault_targets.ts";
+import { GroupNetwork, type GroupReceiver } from "../wire/group_network.ts";
+import { type FaultTarget, isTargetedFrame } from "./fault_targets.ts";
 import {
   getSlot,
   listProbeSizes,
   type SharedDatagramBuffers,
-  SimulatedChannel,
   type Transmit,
 } from "./simulated_channels.ts";
 
@@ -92,8 +90,13 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
 export class SimulatedProcess implements ViewSyncOutbox {
   readonly #options: SimulatedProcessOptions;
   readonly #self: ProcessId;
-  /** Newest first, because nearly all frames belong to the newest channel. */
-  #channels: readonly SimulatedChannel[] = [];
+  readonly #network: GroupNetwork;
+  readonly #receiver: GroupReceiver = {
+    receive: (message, now) => this.#receiveMessage(message, now),
+    receiveFrame: (run, frame, now) => this.#receiveFrame(run, frame, now),
+  };
+  /** Whether faults are aimed at the frame or message that is being sent. */
+  #isTargeted = false;
   readonly #group: ViewSyncGroup;
   readonly #workload: Workload;
   readonly #journalState: JournalState;
@@ -117,8 +120,6 @@ export class SimulatedProcess implements ViewSyncOutbox {
    */
   readonly #highestSeqs: number[];
   readonly #deliveredKeys = new Set<string>();
-  /** The number of invalid datagrams. In a simulation, each one is an invariant violation. */
-  malformedCount = 0;
 
   constructor(options: SimulatedProcessOptions) {
     const {
@@ -129,6 +130,8 @@ export class SimulatedProcess implements ViewSyncOutbox {
       mtuBytes,
       limits,
       failureTimeoutMs,
+      datagrams,
+      transmit,
     } = options;
     const makeGroup = options.makeGroup ?? makeRealGroup;
     this.#options = options;
@@ -137,8 +140,15 @@ export class SimulatedProcess implements ViewSyncOutbox {
     this.#journalState = new JournalState(this.journal, MAX_ENCODED_PROCESSES);
     this.plannedSends = options.plannedSends;
     this.#highestSeqs = new Array(size).fill(0);
+    this.#network = new GroupNetwork({
+      order,
+      maxDatagramBytes,
+      send: (to, bytes) => transmit(getSlot(to), bytes, this.#isTargeted),
+      viewCodec: datagrams.viewMessageCache,
+      allocator: datagrams.allocator,
+    });
     const fragmentBytes = (size: number) =>
-      Math.max(MIN_FRAGMENT_BYTES, maxDatagramBytes - maxHeaderBytes(size));
+      Math.max(MIN_FRAGMENT_BYTES, this.#network.fragmentBytes(size));
     this.#group = makeGroup(member, {
       order,
       sequencer: options.sequencer,
@@ -175,6 +185,11 @@ export class SimulatedProcess implements ViewSyncOutbox {
     >
   > {
     return this.#group;
+  }
+
+  /** The number of invalid datagrams. In a simulation, each one is an invariant violation. */
+  get malformedCount(): number {
+    return this.#network.malformed;
   }
 
   /** Starts the group with these initial members. */
@@ -214,29 +229,19 @@ export class SimulatedProcess implements ViewSyncOutbox {
 
   receive(bytes: Uint8Array, now: Millis): void {
     this.#enterProtocol(now);
-    const isValid = isViewDatagram(bytes)
-      ? this.#receiveMessage(bytes, now)
-      : this.#receiveFrame(bytes, now);
-    if (!isValid) this.malformedCount++;
+    this.#network.receive(bytes, this.#receiver, now);
     this.#isInProtocolCall = false;
   }
 
-  #receiveMessage(bytes: Uint8Array, now: Millis): boolean {
-    const { datagrams, ballots } = this.#options;
-    const message = datagrams.viewMessageCache.decode(bytes);
+  #receiveMessage(message: ViewMessage, now: Millis): boolean {
+    const { ballots } = this.#options;
     if (isBallotMessage(message)) ballots.push({ kind: "received", process: this.#self, message });
     return this.#group.receive(message, now);
   }
 
-  /** Returns whether the datagram is valid. Frames of other views are ignored. */
-  #receiveFrame(bytes: Uint8Array, now: Millis): boolean {
-    for (const { run, reader, frame } of this.#channels) {
-      const result = reader.read(bytes, frame);
-      if (result === "other run") continue;
-      if (result !== "frame" || !this.#group.receiveFrame(run, frame, now)) return false;
-      if (frame.kind === FrameKind.bestEffort) this.#checkBestEffort(frame);
-      return true;
-    }
+  #receiveFrame(run: number, frame: Frame, now: Millis): boolean {
+    if (!this.#group.receiveFrame(run, frame, now)) return false;
+    if (frame.kind === FrameKind.bestEffort) this.#checkBestEffort(frame);
     return true;
   }
 
@@ -317,36 +322,34 @@ export class SimulatedProcess implements ViewSyncOutbox {
   // --- outbox
 
   open(run: number, members: readonly Member[], self: ProcessId): FrameOutbox {
-    const { order, faultTargets, maxDatagramBytes, datagrams, transmit } = this.#options;
-    const channel = new SimulatedChannel({
-      run,
-      members,
-      self,
-      order,
-      faultTargets,
-      maxDatagramBytes,
-      datagrams,
-      transmit,
-    });
-    this.#channels = [channel, ...this.#channels];
-    this.#options.listener.onConnect(this.#self, members);
-    return channel;
+    const { faultTargets, listener } = this.#options;
+    const channel = this.#network.open(run, members, self);
+    listener.onConnect(this.#self, members);
+    return {
+      send: (to, frame) => {
+        this.#isTargeted = isTargetedFrame(faultTargets, frame, true);
+        channel.send(to, frame);
+      },
+      multicast: (frame) => {
+        this.#isTargeted = isTargetedFrame(faultTargets, frame, false);
+        channel.multicast(frame);
+      },
+    };
   }
 
   close(run: number): void {
-    this.#channels = this.#channels.filter((channel) => channel.run !== run);
+    this.#network.close(run);
   }
 
   sendViewMessage(to: Member, message: ViewMessage): void {
-    const isTargeted = message.body.type === "decided" &&
-      this.#options.faultTargets.includes("decisions");
-    const { transmit, datagrams, ballots, listener } = this.#options;
-    const bytes = datagrams.viewMessageCache.encode(message);
+    const { faultTargets, datagrams, ballots, listener } = this.#options;
     if (isBallotMessage(message)) {
       ballots.push({ kind: "sent", message });
+      const bytes = datagrams.viewMessageCache.encode(message);
       if (!listener.interceptBallot(getSlot(to), message, bytes)) return;
     }
-    transmit(getSlot(to), bytes, isTargeted);
+    this.#isTargeted = message.body.type === "decided" && faultTargets.includes("decisions");
+    this.#network.sendViewMessage(to, message);
   }
 
   onMulticast(seq: number, time: number, sizeBytes: number): void {

@@ -3,6 +3,7 @@
  * each view. Every view has its own channel, whose ID is sent in a frame's run number field.
  */
 
+import type { BumpAllocator } from "../../base/bump_allocator.ts";
 import type { PathState } from "../../base/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import { SAFE_DATAGRAM_BYTES } from "../../codec/tuples.ts";
@@ -36,7 +37,19 @@ export interface GroupNetworkOptions {
   readonly maxUnfragmentedBytes?: (to: Member) => number;
   /** Filters incoming traffic; `message` is null for a frame. By default everything is accepted. */
   readonly accepts?: (from: Member, message: ViewMessage | null) => boolean;
+  /** Replaces the codec of view messages, for example with one that caches its results. */
+  readonly viewCodec?: ViewCodec;
+  /** If given, each datagram of a frame is copied once for all receivers, and `send` may keep it. */
+  readonly allocator?: BumpAllocator;
 }
+
+export interface ViewCodec {
+  encode(message: ViewMessage): Uint8Array;
+  /** @throws {Error} if the datagram is malformed. */
+  decode(bytes: Uint8Array): ViewMessage;
+}
+
+const DEFAULT_VIEW_CODEC: ViewCodec = { encode: encodeViewMessage, decode: decodeViewMessage };
 
 /** The part of a group that receives traffic. */
 export type GroupReceiver = Pick<ViewSyncGroup, "receive" | "receiveFrame">;
@@ -52,6 +65,7 @@ interface Channel {
 export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "sendViewMessage"> {
   readonly #options: GroupNetworkOptions;
   readonly #maxDatagramBytes: number;
+  readonly #viewCodec: ViewCodec;
   /** Newest first, because nearly all frames belong to the newest channel. */
   #channels: readonly Channel[] = [];
 
@@ -61,6 +75,7 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
   constructor(options: GroupNetworkOptions) {
     this.#options = options;
     this.#maxDatagramBytes = options.maxDatagramBytes ?? SAFE_DATAGRAM_BYTES;
+    this.#viewCodec = options.viewCodec ?? DEFAULT_VIEW_CODEC;
   }
 
   /** Returns the maximum fragment size in a view with `memberCount` members. */
@@ -96,9 +111,10 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
       ...this.#channels,
     ];
     const writer = new DatagramWriter(channelId, this.#maxDatagramBytes);
-    const { send, maxUnfragmentedBytes } = this.#options;
+    const { send, maxUnfragmentedBytes, allocator } = this.#options;
     let mayBatchTo: Frame["mayBatchTo"] = null;
-    const sendToAll = (datagram: Uint8Array): void => {
+    const sendToAll = (bytes: Uint8Array): void => {
+      const datagram = allocator?.copy(bytes) ?? bytes;
       for (let q = 0; q < memberCount; q++) {
         if (q !== self) send(members[q]!, datagram, true, mayBatchTo?.[q]);
       }
@@ -106,7 +122,10 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
     return {
       send: (to, frame) => {
         const isParity = frame.kind === FrameKind.parity;
-        writer.write(frame, (bytes) => send(members[to]!, bytes, isParity));
+        writer.write(
+          frame,
+          (bytes) => send(members[to]!, allocator?.copy(bytes) ?? bytes, isParity),
+        );
       },
       multicast: (frame) => {
         mayBatchTo = frame.mayBatchTo;
@@ -122,13 +141,13 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
   }
 
   sendViewMessage(to: Member, message: ViewMessage): void {
-    this.#options.send(to, encodeViewMessage(message));
+    this.#options.send(to, this.#viewCodec.encode(message));
   }
 
   #receiveMessage(bytes: Uint8Array, group: GroupReceiver, now: Millis): boolean {
     let message: ViewMessage;
     try {
-      message = decodeViewMessage(bytes);
+      message = this.#viewCodec.decode(bytes);
     } catch {
       return false;
     }
