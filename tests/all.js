@@ -488,6 +488,7 @@ import "./participant/host/log_rotation_test.ts";
 import "./participant/host/participant_host_test.ts";
 import "./participant/host/participant_log_test.ts";
 import "./participant/host/queue_file_test.ts";
+import "./participant/host/torn_markers_test.ts";
 import "./participant/host/windows_log_test.ts";
 import "./peer/cli/peer_test.ts";
 import "./peer/host/attackers_test.ts";

@@ -10,7 +10,7 @@
  */
 
 import { LineBuffer, printableAscii } from "../../os/line_buffer.ts";
-import type { LogState } from "../../persistent/protocol/log_state.ts";
+import { type LogState, storeMarkerNeedsEpochs } from "../../persistent/protocol/log_state.ts";
 import type { MemberId, Message } from "../../persistent/protocol/messages.ts";
 import {
   type Epoch,
@@ -195,7 +195,7 @@ export interface LogTail {
   /** The log's owner, or null if the log is new. */
   readonly id: MemberId | null;
   readonly state: LogState;
-  /** The total length of the complete lines, in bytes. Anything after them is a torn write. */
+  /** The length of the intact part, in bytes. Anything after it is a torn write. */
   readonly length: number;
 }
 
@@ -232,6 +232,30 @@ export async function readLogTail(file: SeekableFile, size: number): Promise<Log
   }
   const intactLength = await endOfCompleteLines(file, size);
   await rejectJoinedLines(file, intactLength, size);
+  const tail = await readTailAt(file, intactLength);
+  if (tail.id === null) await rejectForeignTail(file, intactLength, size);
+  return await readTailBeforeTornMarker(file, tail) ?? tail;
+}
+
+/** If the last line is a `store` marker that has lost its epochs, returns the tail without it. */
+async function readTailBeforeTornMarker(
+  file: SeekableFile,
+  { id, length }: LogTail,
+): Promise<LogTail | null> {
+  const bytes = await readRange(file, Math.max(0, length - MAX_LINE_HEAD_BYTES), length);
+  const line = bytes.subarray(bytes.lastIndexOf(NEWLINE, -2) + 1);
+  if (parseMarkerLine(new TextDecoder().decode(line).trimEnd())?.type !== "store") return null;
+  try {
+    const previous = await readTailAt(file, length - line.length);
+    return previous.id === id && storeMarkerNeedsEpochs(previous.state) ? previous : null;
+  } catch (error) {
+    if (error instanceof SyntaxError) return null; // Damage before the last `store` is tolerated.
+    throw error;
+  }
+}
+
+/** Reads the state after the complete lines in the first `intactLength` bytes. */
+async function readTailAt(file: SeekableFile, intactLength: number): Promise<LogTail> {
   let lastSeq: number | null = null;
   let lastMessageAt: number | undefined;
   let isMember = true;
@@ -263,7 +287,6 @@ export async function readLogTail(file: SeekableFile, size: number): Promise<Log
     };
   }
   if (lastSeq !== null) throw notALogError();
-  await rejectForeignTail(file, intactLength, size);
   return { id: null, length: intactLength, state: { store: null, logged: 0, isMember: false } };
 }
 

@@ -114,6 +114,15 @@ export function applyMarker(state: LogState, marker: LogMarker): LogState {
   }
 }
 
+/**
+ * Whether a `store` marker that follows this state is complete only with an `epochs` marker. Alone,
+ * it would erase the epochs that reveal a restore. So if a crash leaves it as the log's last line, it
+ * is removed like any torn write.
+ */
+export function storeMarkerNeedsEpochs({ epochs = [] }: LogState): boolean {
+  return epochs.length > 0;
+}
+
 /** Returns the markers that start a new file of an existing log. */
 export function headerMarkers({ store, logged, isMember, epochs = [] }: LogState, id: MemberId) {
   const markers: LogMarker[] = [];
@@ -165,7 +174,8 @@ export function applyOffer(state: LogState, offer: Offer): OfferResult | null {
     offer.grantedRequest !== null ||
     after === agreedUpTo;
   const epochs = offer.history?.epochs ?? [];
-  if (isVerified && epochs.at(-1)?.id !== previousEpochs.at(-1)?.id) {
+  const hasNewEpochs = isVerified && epochs.at(-1)?.id !== previousEpochs.at(-1)?.id;
+  if (hasNewEpochs || needsStoreMarker && storeMarkerNeedsEpochs(state)) {
     markers.push({ type: "epochs", epochs });
   }
   return { markers, gaps, agreedUpTo };

@@ -6,7 +6,12 @@
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
-import { applyMarker, type LogMarker, type LogState } from "../protocol/log_state.ts";
+import {
+  applyMarker,
+  type LogMarker,
+  type LogState,
+  storeMarkerNeedsEpochs,
+} from "../protocol/log_state.ts";
 import type { Message } from "../protocol/messages.ts";
 import { MessageQueue } from "../protocol/participant_queue.ts";
 import { decodePayload } from "./payload_text.ts";
@@ -78,10 +83,14 @@ export class ParticipantDisk {
     flush.onDurable();
   }
 
-  /** Simulates a crash. A random prefix of the unsynced lines survives. */
+  /** Simulates a crash. A random prefix of the unsynced lines survives, less a torn marker. */
   crash(): void {
     this.#crashCount++;
-    this.#makeDurable(this.#random.below(this.#unsyncedLines.length + 1));
+    const lines = this.#unsyncedLines.slice(0, this.#random.below(this.#unsyncedLines.length + 1));
+    const last = lines.at(-1);
+    const isTorn = last !== undefined && "store" in last &&
+      storeMarkerNeedsEpochs(stateAfter(this.durableState, lines.slice(0, -1)));
+    this.#makeDurable(isTorn ? lines.length - 1 : lines.length);
     this.#unsyncedLines = [];
     this.#pendingFlush = null;
     this.#isSyncing = false;
