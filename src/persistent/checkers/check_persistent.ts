@@ -4,6 +4,7 @@
  * which member gets which message.
  */
 
+import type { Millis } from "../../base/process.ts";
 import type {
   PersistentEvent,
   PersistentHistory,
@@ -41,19 +42,19 @@ export function checkPersistent(history: PersistentHistory): PersistentViolation
  * stored once, and timestamps match the clock and never decrease.
  */
 function checkSequence(
-  { events, members }: PersistentHistory,
+  { events, members, replyRetentionMs = 0 }: PersistentHistory,
   timelines: Timelines,
 ): PersistentViolation | null {
-  const seqByRequest = new Map<string, number>();
+  const messagesByRequest = new Map<string, StoredEvent>();
   let previous = { seq: 0, at: -Infinity };
   for (const [index, event] of events.entries()) {
     if (event.event === "restored") {
       const inheritedMessages = timelines.at(index).inheritedEvents.filter((event) =>
         event.event === "stored"
       );
-      seqByRequest.clear();
-      for (const { sender, request, seq } of inheritedMessages) {
-        seqByRequest.set(`${sender} ${request}`, seq);
+      messagesByRequest.clear();
+      for (const message of inheritedMessages) {
+        messagesByRequest.set(`${message.sender} ${message.request}`, message);
       }
       previous = inheritedMessages.at(-1) ?? { seq: 0, at: -Infinity };
     }
@@ -61,12 +62,14 @@ function checkSequence(
     const { seq, at, handledAt, sender, request } = event;
     const key = `${sender} ${request}`;
     const messageLabel = `message ${seq} of ${members[sender]}`;
-    const otherSeq = seqByRequest.get(key);
-    if (otherSeq !== undefined && !mayBeStoredAgain(event, events.slice(0, index))) {
-      const witness = `${messageLabel} is also stored as message ${otherSeq}`;
-      return { ...violationAt("once", witness, seq), otherSeq };
+    const copy = messagesByRequest.get(key);
+    if (
+      copy !== undefined && !mayBeStoredAgain(event, copy, events.slice(0, index), replyRetentionMs)
+    ) {
+      const witness = `${messageLabel} is also stored as message ${copy.seq}`;
+      return { ...violationAt("once", witness, seq), otherSeq: copy.seq };
     }
-    seqByRequest.set(key, seq);
+    messagesByRequest.set(key, event);
     if (seq !== previous.seq + 1) {
       const witness = `${messageLabel} follows message ${previous.seq}`;
       return { ...violationAt("order", witness, seq), otherSeq: previous.seq };
@@ -92,18 +95,17 @@ function checkSequence(
 
 /**
  * A store keeps the reply to only one queued message per member. So a queued message may be stored
- * again if a process with another log has had a session in between.
+ * again if a process with another log has had a session in between, and the reply has expired.
  */
 function mayBeStoredAgain(
-  { isQueued, sender, request }: StoredEvent,
+  { isQueued, sender, at }: StoredEvent,
+  previousCopy: StoredEvent,
   earlierEvents: readonly PersistentEvent[],
+  replyRetentionMs: Millis,
 ): boolean {
-  if (!isQueued) return false;
-  const firstIndex = earlierEvents.findIndex((event) =>
-    event.event === "stored" && event.request === request
-  );
+  if (!isQueued || at - previousCopy.at < replyRetentionMs) return false;
   const logs = new Set<number>();
-  for (const event of earlierEvents.slice(firstIndex)) {
+  for (const event of earlierEvents.slice(earlierEvents.indexOf(previousCopy))) {
     const startsSession = event.event === "register" || event.event === "reconnect";
     if (startsSession && event.member === sender) logs.add(event.log ?? sender);
   }

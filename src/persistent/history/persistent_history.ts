@@ -221,6 +221,8 @@ export interface PersistentHistory {
   readonly heartbeatTimeoutMs: Millis;
   /** The coordinator must not mark a member offline after a shorter silence than this. */
   readonly offlineTimeoutMs?: Millis;
+  /** The store keeps each reply for at least this long; omitted if it may drop replies sooner. */
+  readonly replyRetentionMs?: Millis;
   /** In chronological order. */
   readonly events: readonly PersistentEvent[];
   /**

@@ -236,16 +236,18 @@ Deno.test("only an acknowledged message may leave the queue silently", () => {
 });
 
 Deno.test("only a queued message may be stored again, and only after a session with another log", () => {
-  const isStoredTwice = (isQueued: boolean, log: number) => {
+  const isStoredTwice = (isQueued: boolean, log: number, retryTimes = [20]) => {
     const run = new LossBuilder();
     run.register(A, 0);
     run.store(1, { request: "again", isQueued });
     run.events.push({ event: "reconnect", member: A, log, request: "other", lastSeq: 1, at: 2 });
     run.change("reconnect", A, 3);
-    run.store(4, { request: "again", isQueued });
+    for (const at of retryTimes) run.store(at, { request: "again", isQueued });
     return run.violations(false).some(({ property }) => property === "once");
   };
   assert.equal(isStoredTwice(true, B), false);
   assert.equal(isStoredTwice(true, A), true);
   assert.equal(isStoredTwice(false, B), true);
+  assert.equal(isStoredTwice(true, B, [4]), true, "the reply hasn't expired");
+  assert.equal(isStoredTwice(true, B, [20, 40]), true, "one session excuses only one copy");
 });
