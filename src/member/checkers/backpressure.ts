@@ -3,20 +3,24 @@
  * joiner, which holds back its own messages instead.
  */
 
+import type { DurableEvent } from "../history/durable_history.ts";
 import {
   formatTime,
   type MemberEvent,
   type MessageNumber,
   type ProcessNumber,
 } from "../history/member_history.ts";
-import type { Checker, ObservedGroup } from "./observed_group.ts";
+import type { Checker } from "./observed_group.ts";
 
 export class BackpressureChecker implements Checker {
   readonly property = "receiver";
   /** For each lagging joiner, the messages that its program has sent since it fell behind. */
   readonly #heldMessages = new Map<ProcessNumber, Set<MessageNumber>>();
 
-  check(event: MemberEvent, group: ObservedGroup): string | null {
+  check(
+    event: MemberEvent | DurableEvent,
+    group: { readonly processes: readonly { readonly label: string }[] },
+  ): string | null {
     const describe = (process: ProcessNumber, fault: string) =>
       `at ${formatTime(event.at)}, ${group.processes[process]!.label} ${fault}`;
     if (event.event === "sent") this.#heldMessages.get(event.process)?.add(event.message);

@@ -11,6 +11,7 @@ import {
   type VoteSent,
 } from "../history/durable_history.ts";
 import type { MessageNumber, ProcessNumber } from "../history/member_history.ts";
+import { BackpressureChecker } from "./backpressure.ts";
 import type { MemberViolation } from "./check_members.ts";
 
 /** A place in the group's one sequence of messages. */
@@ -33,8 +34,15 @@ interface ObservedProgram {
 
 /** Returns the first violation of each property. */
 export function checkDurable(history: DurableHistory): MemberViolation[] {
-  const checker = new DurableChecker(listDurableLabels(history));
-  for (const event of history) checker.check(event);
+  const labels = listDurableLabels(history);
+  const checker = new DurableChecker(labels);
+  const backpressure = new BackpressureChecker();
+  const group = { processes: labels.map((label) => ({ label })) };
+  for (const event of history) {
+    checker.check(event);
+    const witness = backpressure.check(event, group);
+    if (witness !== null) checker.witnesses.getOrInsert(backpressure.property, witness);
+  }
   return Array.from(checker.witnesses, ([property, witness]) => ({ property, witness }));
 }
 

@@ -6,7 +6,7 @@ import {
   listDurableLabels,
 } from "../history/durable_history.ts";
 import { formatTime } from "../history/member_history.ts";
-import { describeExit, type TimelineEntry } from "./timeline.ts";
+import { describeExit, describePipeEvent, type TimelineEntry } from "./timeline.ts";
 
 export function buildDurableTimeline(history: DurableHistory): TimelineEntry[] {
   const labels = listDurableLabels(history);
@@ -39,6 +39,12 @@ function describeEvent(event: DurableEvent, labels: readonly string[]): string {
       return `sends ${event.type} with ballot ${event.ballot} to end view ${event.view}`;
     case "view":
       return `tells its program of view ${event.number}`;
+    case "ready":
+      return "is ready";
+    case "reading":
+      return describePipeEvent(event);
+    case "leaving":
+      return "is asked to leave";
     case "ended":
       return describeExit(event);
     case "damage-found":

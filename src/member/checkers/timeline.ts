@@ -6,6 +6,7 @@ import {
   listProcessLabels,
   type MemberEvent,
   type MemberHistory,
+  type PipeEvent,
   type ProcessExited,
 } from "../history/member_history.ts";
 
@@ -74,11 +75,8 @@ function describeEvent(event: MemberEvent, labels: readonly string[]): string {
     case "earlier-run":
       return `learns from the ${event.source} that the group has run before`;
     case "ready":
-      return `is ready (${event.origin})`;
     case "reading":
-      if (event.isBlocking === null) return "has a full log";
-      return BACKLOG_DESCRIPTIONS[event.backlog] +
-        (event.isBlocking ? ", and blocks the group" : "");
+      return describePipeEvent(event);
     case "leave-polled":
       return "gives up its graceful leave";
     case "removed":
@@ -102,4 +100,10 @@ function describeEvent(event: MemberEvent, labels: readonly string[]): string {
     case "note":
       return event.text;
   }
+}
+
+export function describePipeEvent(event: PipeEvent): string {
+  if (event.event === "ready") return `is ready (${event.origin})`;
+  if (event.isBlocking === null) return "has a full log";
+  return BACKLOG_DESCRIPTIONS[event.backlog] + (event.isBlocking ? ", and blocks the group" : "");
 }

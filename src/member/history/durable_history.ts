@@ -2,7 +2,7 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { BallotBody } from "../../multicast/history/ballot_log.ts";
-import type { MessageNumber, ProcessExited, ProcessNumber } from "./member_history.ts";
+import type { MessageNumber, PipeEvent, ProcessExited, ProcessNumber } from "./member_history.ts";
 
 export type { DurableSuccessor } from "../protocol/durable/roster.ts";
 
@@ -80,6 +80,8 @@ export type UntimedDurableEvent =
   | ViewStored
   | VoteSent
   | ProcessExited
+  | PipeEvent
+  | { readonly event: "leaving"; readonly process: ProcessNumber }
   /** The program has been told of a view. */
   | { readonly event: "view"; readonly process: ProcessNumber; readonly number: number }
   /** The process has found damage. `hasRotted`: whether a fault of its disk explains that. */

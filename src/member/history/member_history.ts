@@ -65,6 +65,11 @@ export interface ReadingState {
   readonly isBlocking: boolean | null;
 }
 
+export type PipeEvent =
+  | { readonly event: "reading"; readonly process: ProcessNumber } & ReadingState
+  /** The program was told that it is ready, and where its state came from. */
+  | { readonly event: "ready"; readonly process: ProcessNumber; readonly origin: StateOrigin };
+
 /** A leaving member has checked its deadline. */
 export interface LeavePolled {
   readonly event: "leave-polled";
@@ -101,9 +106,7 @@ export type UntimedEvent =
   | RemovalAccepted
   | ProcessExited
   | LeavePolled
-  | { readonly event: "reading"; readonly process: ProcessNumber } & ReadingState
-  /** The program was told that it is ready, and where its state came from. */
-  | { readonly event: "ready"; readonly process: ProcessNumber; readonly origin: StateOrigin }
+  | PipeEvent
   /** The process had access to a record that the group has run before. */
   | {
     readonly event: "earlier-run";

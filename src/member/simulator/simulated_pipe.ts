@@ -2,22 +2,38 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_group_events.ts";
-import type { ReadingState } from "../history/member_history.ts";
+import type { PipeEvent, ProcessNumber, ReadingState } from "../history/member_history.ts";
 import { Backpressure } from "../protocol/backpressure.ts";
-import { LogLimit } from "../protocol/log_limit.ts";
+import { type LimitedGroup, LogLimit } from "../protocol/log_limit.ts";
 import { type OutputProgress, ProgramBacklog } from "../protocol/program_backlog.ts";
 import type { ProgramGroup } from "../protocol/program_group.ts";
 import { ProgramReadiness } from "../protocol/program_readiness.ts";
-import type { MemberProcess, MemberWorld } from "./member_world.ts";
 
 /** Each delivery counts as this large, so that two unread ones reach the real threshold. */
 const DELIVERY_BYTES = 12 * 2 ** 20;
 const LAGGING_DELIVERY_COUNT = 2;
 const READY_EVENT_BYTES = 30;
 
+type PipedGroup =
+  & LimitedGroup
+  & Pick<ProgramGroup, "view" | "isSendingPaused" | "setLagging" | "discardQueue">;
+
+/** What a pipe needs from its process, with or without a disk. */
+export interface PipeOwner {
+  readonly number: ProcessNumber;
+  after(delayMs: Millis, action: () => void): void;
+  act(action: (group: PipedGroup) => void): void;
+  handleEvent(event: NamedGroupEvent): void;
+  leave(): void;
+}
+
+interface PipeHistory {
+  record(event: PipeEvent): void;
+}
+
 export class SimulatedPipe implements OutputProgress {
-  readonly #world: MemberWorld;
-  readonly #member: MemberProcess;
+  readonly #world: PipeHistory;
+  readonly #member: PipeOwner;
   readonly #backlog = new ProgramBacklog(this);
   readonly #backpressure = new Backpressure(this.#backlog);
   readonly #logLimit: LogLimit;
@@ -36,7 +52,7 @@ export class SimulatedPipe implements OutputProgress {
   /** Why the member has given up on its program, and is leaving. */
   failure: string | null = null;
 
-  constructor(world: MemberWorld, member: MemberProcess) {
+  constructor(world: PipeHistory, member: PipeOwner) {
     this.#world = world;
     this.#member = member;
     this.readiness = new ProgramReadiness(this.#backlog, {
@@ -47,13 +63,17 @@ export class SimulatedPipe implements OutputProgress {
       onPhaseChange: (phase) => this.#isJoiner &&= phase !== "ready",
     });
     this.#logLimit = new LogLimit({
-      warn: (reason) => world.note(`warns: ${reason}`, member),
+      warn: (reason) => member.handleEvent({ type: "warning", reason }),
       failAndLeave: (reason) => this.#failAndLeave(reason),
     });
   }
 
   get unreadBytes(): number {
     return this.totalBytes - this.readBytes;
+  }
+
+  get isSlow(): boolean {
+    return this.#slowdownCount > 0 && this.failure === null;
   }
 
   /** When the member must next have a turn. */
@@ -76,27 +96,27 @@ export class SimulatedPipe implements OutputProgress {
     this.#unreadDeliveryCount++;
   }
 
-  handleEvent(event: NamedGroupEvent, group: Readonly<ProgramGroup>): void {
+  handleEvent(event: NamedGroupEvent, group: Readonly<PipedGroup>): void {
     this.#isJoiner ||= event.type === "outside";
     if (event.type === "view") this.#backpressure.enterView(group);
     this.readiness.handleEvent(event, group.view !== null);
   }
 
-  endTurn(group: ProgramGroup, now: Millis): void {
+  endTurn(group: PipedGroup, now: Millis): void {
     const { readiness } = this;
     this.#logLimit.check(group, readiness.phase, now);
     this.#read();
     this.#read(); // The first read may have caused a `ready` event.
     const failure = this.#backlog.update(now);
     if (failure !== null) this.#failAndLeave(failure);
-    const target = { group, act: (action: (group: ProgramGroup) => void) => action(group) };
+    const target = { group, act: (action: (group: PipedGroup) => void) => action(group) };
     this.#backpressure.update(target, readiness.phase, this.failure !== null);
     // A full log blocks the group regardless of the backlog.
     this.#record(group.isLogFull ? null : this.#backpressure.isBlockingGroup);
   }
 
   #read(): void {
-    const limit = this.#slowdownCount > 0 && this.failure === null ? this.#slowReadBytes : Infinity;
+    const limit = this.isSlow ? this.#slowReadBytes : Infinity;
     this.readBytes += Math.min(limit, this.unreadBytes);
     if (this.unreadBytes === 0) this.#unreadDeliveryCount = 0;
     this.readiness.update();

@@ -24,7 +24,11 @@ import {
   staticGroupList,
 } from "../protocol/discovery/group_list.ts";
 import { selectAwaited } from "../protocol/discovery/group_status.ts";
-import { LEAVE_POLL_INTERVAL_MS, LeaveDeadline } from "../protocol/discovery/leave_deadline.ts";
+import {
+  LEAVE_POLL_INTERVAL_MS,
+  LeaveDeadline,
+  type LeavingGroup,
+} from "../protocol/discovery/leave_deadline.ts";
 import { MemberRoutes } from "../protocol/discovery/member_routes.ts";
 import type { NamedGroup } from "../protocol/discovery/named_group.ts";
 import type {
@@ -268,16 +272,9 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const group = this.#group;
     if (this.#closePromise !== undefined || group === null) return;
     this.act(() => group.leave());
-    let isDrained = false;
     // The final messages may still be queued in the link emulator. If they weren't sent, the other
     // members would have to wait for a timeout.
-    const drained = this.#leaveCompletion.promise.then(() => this.#sender.drained()).then(() =>
-      isDrained = true
-    );
-    const deadline = new LeaveDeadline(performance.now());
-    while (!isDrained && !deadline.enforce(group, performance.now())) {
-      await waitAtMost(LEAVE_POLL_INTERVAL_MS, drained);
-    }
+    await awaitLeave(group, this.#leaveCompletion.promise.then(() => this.#sender.drained()));
   }
 
   /** Closes the member without a graceful leave. */
@@ -562,4 +559,14 @@ export function hashNames(names: readonly string[]): number {
 /** Returns a random ID from 1 to 2^32 - 1. */
 export function randomId(): number {
   return crypto.getRandomValues(new Uint32Array(1))[0]! || 1;
+}
+
+/** Waits for the completion of a leave, or abandons the group at its {@linkcode LeaveDeadline}. */
+export async function awaitLeave(group: LeavingGroup, completion: Promise<void>): Promise<void> {
+  let isComplete = false;
+  const completed = completion.then(() => isComplete = true);
+  const deadline = new LeaveDeadline(performance.now());
+  while (!isComplete && !deadline.enforce(group, performance.now())) {
+    await waitAtMost(LEAVE_POLL_INTERVAL_MS, completed);
+  }
 }

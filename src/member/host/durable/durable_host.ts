@@ -19,7 +19,7 @@ import {
   chooseListenAddress,
   type GroupSource,
 } from "../../../multicast/host/member_address.ts";
-import { hashNames, randomId } from "../../../multicast/host/named_group_host.ts";
+import { awaitLeave, hashNames, randomId } from "../../../multicast/host/named_group_host.ts";
 import { selectAwaited } from "../../../multicast/protocol/discovery/group_status.ts";
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member, View } from "../../../multicast/protocol/views/view.ts";
@@ -32,7 +32,6 @@ import type { TcpConnection } from "../../../net/tcp_connection.ts";
 import { shortReason } from "../../../net/tcp_errors.ts";
 import type { SocketOptions } from "../../../net/udp/udp_driver.ts";
 import { type AwaitedPeer, explainsSilence, UdpMonitor } from "../../../net/udp_monitor.ts";
-import { waitAtMost } from "../../../os/pause.ts";
 import { WakeUpTimer } from "../../../os/wake_up_timer.ts";
 import { DurableGroup } from "../../protocol/durable/durable_group.ts";
 import { MemberAddresses } from "../../protocol/durable/member_addresses.ts";
@@ -40,6 +39,7 @@ import { votersOf } from "../../protocol/durable/roster.ts";
 import type { DurableMessage, FetchReply, FetchRequest } from "../../protocol/durable/messages.ts";
 import type { DurableProgram } from "../../protocol/durable/program_feed.ts";
 import { type DurableStore, StorageError } from "../../protocol/durable/store.ts";
+import { finishDurableTurn, type TurnHost } from "../../protocol/durable/turn.ts";
 import {
   decodeDurableMessage,
   decodeFetchRequest,
@@ -51,14 +51,6 @@ import { handleAdminRequest } from "./admin_requests.ts";
 import { FetchClient, isFetchRequest, serveRequests } from "./fetch_connections.ts";
 
 export { MAX_ROSTER_SIZE } from "../../protocol/durable/roster.ts";
-
-const LEAVE_TIMEOUT_MS: Millis = 60_000;
-
-/**
- * On a fast network, a turn waits about this long for the acknowledgements that complete a commit.
- * Returning to the event loop for each would cost more CPU time than handling it.
- */
-const MAX_BLOCKING_MS: Millis = 2;
 
 /** The operator is warned once fetches have been failing for this long. */
 const FETCH_WARNING_MS: Millis = 1000;
@@ -178,10 +170,7 @@ export class DurableHost implements DatagramHandler {
   async leave(): Promise<void> {
     if (this.isClosed || this.#group === null) return;
     this.act((group) => group.leave());
-    await waitAtMost(
-      LEAVE_TIMEOUT_MS,
-      this.#leaveCompletion.promise.then(() => this.#sender.drained()),
-    );
+    await awaitLeave(this.#group, this.#leaveCompletion.promise.then(() => this.#sender.drained()));
   }
 
   close(): Promise<void> {
@@ -210,12 +199,8 @@ export class DurableHost implements DatagramHandler {
     const group = this.#group;
     if (group === null || this.isClosed) return;
     try {
-      const blockUntil = performance.now() + MAX_BLOCKING_MS;
-      do {
-        this.#step(group);
-      } while (
-        performance.now() + group.replyExpectedInMs < blockUntil && this.#socket.receiveReplies()
-      );
+      const turn = finishDurableTurn(group, this.#turnHost);
+      while (!turn.next().done); // A real sync blocks by itself.
     } catch (error) {
       this.#handleError(error);
     }
@@ -238,15 +223,12 @@ export class DurableHost implements DatagramHandler {
     },
   };
 
-  #step(group: DurableGroup): void {
-    group.tick(performance.now());
-    if (!group.needsCommit) return;
-    // The others, and the program, work while this member syncs.
-    this.#socket.flush();
-    this.#options.onTurn(group);
-    if (group.needsCommit) group.commit(performance.now());
-    this.#socket.flush();
-  }
+  readonly #turnHost: TurnHost = {
+    now: () => performance.now(),
+    flush: () => this.#socket.flush(),
+    serveProgram: () => this.#options.onTurn(this.#group!),
+    receiveReplies: () => this.#socket.receiveReplies(),
+  };
 
   async #start(): Promise<void> {
     const { name, store, program, failureTimeoutMs, logBytes, link } = this.#options;
@@ -384,7 +366,7 @@ export class DurableHost implements DatagramHandler {
    */
   #handleError(error: unknown): void {
     if (!(error instanceof StorageError)) throw error;
-    this.act((group) => group.fail(error.message, error.kind === "damaged"));
+    this.act((group) => group.fail(error.message, error.isPermanent));
   }
 
   async #close(): Promise<void> {

@@ -15,8 +15,8 @@
  * - time: `tick` does the work that is due, `commit` syncs it, and `deadline` says when to call them
  *   next.
  *
- * At the end of each turn the host calls `tick`, sends the output, and then calls `commit` if
- * `needsCommit`. Any of these methods may throw a `StorageError`, after which none may be called.
+ * The host ends each turn with `finishDurableTurn`. Any of these methods may throw a `StorageError`,
+ * after which none may be called.
  */
 
 import { assert } from "../../../base/assert.ts";
@@ -146,8 +146,9 @@ export class DurableGroup {
   hasLeft = false;
   /** While this is set, the program's messages stay in the queue. */
   isSendingPaused = false;
-  /** The data is on disk, so leaving never loses the only copy. */
+  /** The data is on disk, so leaving never loses the only copy, and waits for no joiner. */
   readonly hasOtherCopy = true;
+  readonly isHandingOverState = false;
 
   /** Counts the start in the store, and syncs it. */
   constructor(

@@ -90,6 +90,11 @@ export class StorageError extends Error {
     super(message, options);
     this.kind = kind;
   }
+
+  /** Whether a restart on the same directory would fail again. */
+  get isPermanent(): boolean {
+    return this.kind === "damaged";
+  }
 }
 
 /**

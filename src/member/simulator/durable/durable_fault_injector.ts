@@ -197,7 +197,7 @@ export class DurableFaultInjector {
     const durationMs = this.#random.between(0, this.#faults.pauseMaxMs);
     this.#world.counts.slowReads++;
     this.#world.note(`has a program that stalls for ${Math.round(durationMs)} ms`, process.number);
-    process.program.stall(durationMs);
+    process.program.pipe.slowDown(0, durationMs);
   }
 
   #crash(count: number): void {

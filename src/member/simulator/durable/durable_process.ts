@@ -1,13 +1,17 @@
 /**
  * Simulates one process of `mpcomm member --data`: the real protocol and codecs, with simulated
- * sockets, timers and disk. As in the real host, a turn handles all waiting input, sends its output,
- * and then blocks in a sync.
+ * sockets, timers and disk.
  */
 
 import type { Address } from "../../../base/address.ts";
 import { BumpAllocator } from "../../../base/bump_allocator.ts";
+import { DURABLE_ORDER } from "../../../base/order_traits.ts";
 import type { Millis } from "../../../base/process.ts";
 import { decodeValue, encodeValue } from "../../../codec/msgpack.ts";
+import {
+  LEAVE_POLL_INTERVAL_MS,
+  LeaveDeadline,
+} from "../../../multicast/protocol/discovery/leave_deadline.ts";
 import type {
   Contact,
   NamedGroupEvent,
@@ -29,6 +33,7 @@ import type {
 } from "../../protocol/durable/messages.ts";
 import { type DurableView, type Roster, votersOf } from "../../protocol/durable/roster.ts";
 import { type MemberState, StorageError, type Vote } from "../../protocol/durable/store.ts";
+import { finishDurableTurn, type TurnHost } from "../../protocol/durable/turn.ts";
 import {
   decodeDurableMessage,
   decodeFetchReply,
@@ -49,8 +54,8 @@ import { type ProgramHost, SimulatedDurableProgram } from "./simulated_durable_p
 /** The socket of a paused or syncing process holds this many datagrams. */
 const MAX_BUFFERED_DATAGRAMS = 100;
 
-/** More ticks than this in one turn indicate an endless loop. */
-const MAX_TICKS_PER_TURN = 1000;
+/** More turns than this without a wait indicate an endless loop. */
+const MAX_IMMEDIATE_TURNS = 1000;
 
 /**
  * Only one in `ENCODE_INTERVAL` heartbeats is encoded. The others bypass the codec, which would take
@@ -100,7 +105,8 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   #inbox: Action[] = [];
   /** Whether the process is in a turn or in a sync. */
   #isBusy = false;
-  #isCommitDue = false;
+  /** The rest of the turn that is blocked in a sync. */
+  #turn: Generator<void, void> | null = null;
   #failure: { readonly reason: string; readonly isPermanent: boolean } | null = null;
   #heartbeatCount = 0;
   #acknowledgedView = -1;
@@ -126,7 +132,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     this.#launch = launch;
     this.#addresses = new MemberAddresses(launch.contacts);
     this.#codec = new GroupNetwork({
-      order: "lamport",
+      order: DURABLE_ORDER,
       send: (to, bytes) => this.#transmit(to, "frame", this.#allocator.copy(bytes)),
     });
     this.number = processes.push(this) - 1;
@@ -189,8 +195,12 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   leave(): void {
     if (this.isLeaving) return;
     this.isLeaving = true;
-    this.#world.note("is asked to leave", this.number);
-    this.act((group) => group.leave());
+    this.#world.record({ event: "leaving", process: this.number });
+    this.act((group) => {
+      this.program.pipe.readiness.leave();
+      group.leave();
+      this.#pollLeave(new LeaveDeadline(this.now));
+    });
   }
 
   /** Makes the program send a message in the next turn. */
@@ -217,6 +227,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   /** Handles an event that the protocol reports to the program. */
   handleEvent(event: NamedGroupEvent): void {
     const world = this.#world;
+    if (this.#group !== null) this.program.pipe.handleEvent(event, this.#group);
     switch (event.type) {
       case "view":
         this.reportedView = event.number;
@@ -256,6 +267,13 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
 
   // --- Turns
 
+  readonly #turnHost: TurnHost = {
+    now: () => this.now,
+    flush: () => {}, // A simulated socket sends at once.
+    serveProgram: () => this.program.pipe.endTurn(this.#group!, this.now),
+    receiveReplies: () => this.#readInbox(this.#group!),
+  };
+
   protected override onTimer(): void {
     this.#runTurn();
   }
@@ -280,29 +298,32 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   }
 
   #work(group: DurableGroup): void {
-    const { now } = this;
-    if (this.#isCommitDue) group.commit(now);
-    this.#isCommitDue = false;
-    for (let ticks = 0; ticks < MAX_TICKS_PER_TURN; ticks++) {
-      const inbox = this.#inbox;
-      this.#inbox = [];
-      for (const action of inbox) if (!group.hasLeft) action(group);
-      group.tick(now);
+    for (let turns = 0; turns < MAX_IMMEDIATE_TURNS; turns++) {
+      if (this.#turn === null) this.#readInbox(group);
+      this.#turn ??= finishDurableTurn(group, this.#turnHost);
+      while (!this.#turn.next().done) if (this.store.hasUnsyncedChanges) return this.#blockInSync();
+      this.#turn = null;
       if (group.hasLeft) return this.#exitAfterLeaving(group);
-      if (group.needsCommit && this.store.hasUnsyncedChanges) return this.#blockInSync();
-      if (group.needsCommit) group.commit(now);
-      const { deadline } = group;
-      if (deadline <= now || this.#inbox.length > 0) continue;
+      this.#turnHost.serveProgram();
+      const deadline = Math.min(group.deadline, this.program.pipe.deadline);
+      if (deadline <= this.now || this.#inbox.length > 0) continue;
       this.#isBusy = false;
       return this.wakeBy(deadline);
     }
     throw new Error("its deadline never advances past the current time");
   }
 
+  /** Returns whether there was any input. */
+  #readInbox(group: DurableGroup): boolean {
+    const inbox = this.#inbox;
+    this.#inbox = [];
+    for (const action of inbox) if (!group.hasLeft) action(group);
+    return inbox.length > 0;
+  }
+
   /** The protocol's `commit` is called when the sync ends, so a crash before then finds it undone. */
   #blockInSync(): void {
     const world = this.#world;
-    this.#isCommitDue = true;
     world.time.after(world.drawDuration(world.options.faults.syncMaxMs), () => {
       this.#isBusy = false;
       this.#runTurn();
@@ -373,9 +394,14 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
 
   // --- Exits
 
-  #stopAfter({ kind, message: reason }: StorageError): void {
-    const isPermanent = kind === "damaged";
-    if (isPermanent) {
+  #pollLeave(deadline: LeaveDeadline): void {
+    this.after(LEAVE_POLL_INTERVAL_MS, (group) => {
+      if (!deadline.enforce(group, this.now)) this.#pollLeave(deadline);
+    });
+  }
+
+  #stopAfter({ kind, message: reason, isPermanent }: StorageError): void {
+    if (kind === "damaged") {
       const { hasRotted } = this.disk;
       this.#world.counts.damageFound++;
       this.#world.record({ event: "damage-found", process: this.number, reason, hasRotted });
@@ -385,7 +411,8 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   }
 
   #exitAfterLeaving({ leaveFailure }: DurableGroup): void {
-    if (this.#failure !== null) this.#exit("failed", this.#failure.reason);
+    const failure = this.#failure?.reason ?? this.program.pipe.failure;
+    if (failure !== null) this.#exit("failed", failure);
     else this.#exit(leaveFailure === null ? "left" : "leave-failed", leaveFailure);
   }
 

@@ -3,12 +3,13 @@
 import { fnv1a } from "../../../base/fnv.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { NamedGroupEvent } from "../../../multicast/protocol/discovery/named_group_events.ts";
-import type { MessageNumber, ProcessNumber } from "../../history/member_history.ts";
+import type { MessageNumber } from "../../history/member_history.ts";
 import type { CallListener } from "../../protocol/call_stamps.ts";
 import type { DurableGroup } from "../../protocol/durable/durable_group.ts";
 import type { DurableProgram } from "../../protocol/durable/program_feed.ts";
 import type { ReplicaDivergence } from "../../protocol/durable/replica_verdicts.ts";
 import type { SnapshotInfo } from "../../protocol/durable/store.ts";
+import { type PipeOwner, SimulatedPipe } from "../simulated_pipe.ts";
 import type { Moment } from "./durable_options.ts";
 import type { DurableWorld } from "./durable_world.ts";
 import { decodeMessage, decodeState, encodeMessage, encodeState } from "./program_state.ts";
@@ -24,14 +25,12 @@ const SNAPSHOT_RETRY_MS: Millis = 300;
 const MAX_QUEUED_MESSAGES = 20;
 
 /** What a program needs from its process. `DurableProcess` documents the members. */
-export interface ProgramHost {
-  readonly number: ProcessNumber;
+export interface ProgramHost extends PipeOwner {
   readonly store: SimulatedStore;
   readonly isLeaving: boolean;
   act(action: (group: DurableGroup) => void): void;
   after(delayMs: Millis, action: (group: DurableGroup) => void): void;
   reach(moment: Moment): void;
-  handleEvent(event: NamedGroupEvent): void;
   listUnsynced(index: number, message: MessageNumber): string[];
 }
 
@@ -40,10 +39,10 @@ export class SimulatedDurableProgram implements DurableProgram {
   readonly #host: ProgramHost;
   readonly #format: "bytes" | "file";
   #unreadCount = 0;
-  #stallCount = 0;
   /** The file of the latest restore, which the program may read until it next gives a snapshot. */
   #fileInUse: SnapshotInfo | null = null;
 
+  readonly pipe: SimulatedPipe;
   /** The program's state. */
   sequence: MessageNumber[] = [];
   /** The latest message that the program has sent; 0 if there is none. */
@@ -55,11 +54,12 @@ export class SimulatedDurableProgram implements DurableProgram {
   constructor(world: DurableWorld, host: ProgramHost) {
     this.#world = world;
     this.#host = host;
+    this.pipe = new SimulatedPipe(world, host);
     this.#format = world.processRandom.chance(0.5) ? "bytes" : "file";
   }
 
   get hasRoom(): boolean {
-    return this.#stallCount === 0 && this.#unreadCount < this.#world.options.replayWindow;
+    return !this.pipe.isSlow && this.#unreadCount < this.#world.options.replayWindow;
   }
 
   /** Sends bursts of messages until the fault period ends. */
@@ -79,16 +79,6 @@ export class SimulatedDurableProgram implements DurableProgram {
 
   send(onSent?: (message: MessageNumber) => void): void {
     this.#host.act((group) => this.#submit(group, onSent));
-  }
-
-  /** Stops reading for a while. */
-  stall(durationMs: Millis): void {
-    this.#stallCount++;
-    // The host reports a lagging program only once it has caught up with the group.
-    this.#host.act((group) => group.setLagging(!group.isReplaying));
-    this.#host.after(durationMs, (group) => {
-      if (--this.#stallCount === 0) group.setLagging(false);
-    });
   }
 
   deliver(
@@ -114,6 +104,7 @@ export class SimulatedDurableProgram implements DurableProgram {
       isSelf,
       unsyncedAt: isFirst ? host.listUnsynced(index, message) : [],
     });
+    this.pipe.writeDelivery();
     if (++this.#unreadCount === world.options.replayWindow) {
       host.after(READ_MS, () => this.#unreadCount = 0);
     }

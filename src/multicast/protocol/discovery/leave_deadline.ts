@@ -12,6 +12,8 @@ const LEAVE_TIMEOUT_MS: Millis = 60_000;
 /** How often a leaving member calls {@linkcode LeaveDeadline.enforce}. */
 export const LEAVE_POLL_INTERVAL_MS: Millis = 1000;
 
+export type LeavingGroup = Pick<NamedGroup, "isHandingOverState" | "hasLeft" | "abandon">;
+
 export class LeaveDeadline {
   #expiresAt: Millis;
 
@@ -21,10 +23,7 @@ export class LeaveDeadline {
   }
 
   /** Abandons the group if the deadline has passed, and returns whether it has. */
-  enforce(
-    group: Pick<NamedGroup, "isHandingOverState" | "hasLeft" | "abandon">,
-    now: Millis,
-  ): boolean {
+  enforce(group: LeavingGroup, now: Millis): boolean {
     if (group.isHandingOverState) this.#expiresAt = now + LEAVE_TIMEOUT_MS;
     if (now < this.#expiresAt) return false;
     if (!group.hasLeft) group.abandon();

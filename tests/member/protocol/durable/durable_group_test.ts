@@ -347,6 +347,22 @@ Deno.test("a member that leaves without a majority says what may be lost", () =>
   assert.match(exit.reason!, /1 message of the program may be lost/);
 });
 
+Deno.test("a leave that a slow program blocks gives up after a minute", () => {
+  const scene = new Scene();
+  scene.start("abc");
+  scene.process("b").program.pipe.slowDown(1, 100_000);
+  scene.send("a", 2);
+  const leaver = scene.process("a");
+  assert.deepEqual(leaver.group!.laggingNames, ["b"]);
+  scene.send("a");
+  leaver.leave();
+  scene.run(59_000);
+  assert.ok(leaver.isRunning);
+  scene.run(2500);
+  const exit = scene.history.findLast((event) => event.event === "ended")!;
+  assert.match(exit.reason!, /1 message of the program may be lost/);
+});
+
 Deno.test("a member that is the first to end a view doesn't report that it was excluded", () => {
   const scene = new Scene();
   scene.start("abc");
