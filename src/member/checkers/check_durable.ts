@@ -207,6 +207,16 @@ class DurableChecker {
     }
     // The view of a bootstrap or a recovery has no members, and nothing is delivered in it.
     if (members.length === 0) return;
+    // Whoever has committed the message ignores this view, so no delivery need ever show the loss.
+    const lost = first === view ? this.#slots[view.baseIndex]?.delivery : null;
+    if (lost) {
+      const place = `where ${this.#labels[lost.process]} had delivered m${lost.message}`;
+      this.#report(
+        "durability",
+        view,
+        `${what}, which cuts off position ${lost.position}, ${place}`,
+      );
+    }
     const names = members.map((process) => this.#programs[process]!.name);
     if (2 * voters.filter((name) => names.includes(name)).length <= voters.length) {
       this.#report("quorum", view, `${what}, which is no majority`);

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../../src/base/random.ts";
 import { judgeClaim } from "../../../../src/member/protocol/durable/admission.ts";
+import { checkDurable } from "../../../../src/member/checkers/check_durable.ts";
 import { CatchUp } from "../../../../src/member/protocol/durable/catch_up.ts";
 import { DurableLog } from "../../../../src/member/protocol/durable/durable_log.ts";
 import {
@@ -192,6 +193,16 @@ Deno.test("a voter neither accepts nor installs a view that cuts off committed e
     scene.run();
     assert.equal(scene.viewAt("b"), "abc");
   }
+});
+
+Deno.test("a view that cuts off a delivered message is a violation, even if it never runs", () => {
+  const { scene: { history }, view } = runningVoter();
+  const stored = history.findLast((event) => event.event === "view-stored")!;
+  const check = (baseIndex: number) =>
+    checkDurable([...history, { ...stored, number: view + 1, baseIndex }])
+      .map(({ property }) => property);
+  assert.deepEqual(check(1), []);
+  assert.deepEqual(check(0), ["durability"]);
 });
 
 Deno.test("a voter with entries of a later view neither promises nor installs a decision", () => {
