@@ -219,5 +219,5 @@ function recordIfRestored(log: SqliteMessageLog, now: Millis): Loss | null {
   recordRestore(log, crypto.randomUUID(), loss, Math.max(now, log.lastAt));
   log.markAsBackup(false);
   log.commit();
-  return loss;
+  return { after: loss.after, upTo: loss.upTo };
 }

@@ -7,6 +7,7 @@ import {
   compareLogWithStore,
   type Epoch,
   type Loss,
+  type Restore,
   type StoreHistory,
   withEpoch,
 } from "./store_history.ts";
@@ -49,9 +50,13 @@ export function lossAtStart(
   progress: StoreProgress,
   marker: ProgressMarker | null,
   isBackup: boolean,
-): Loss | null {
-  const backupLoss = isBackup ? { after: progress.lastSeq, upTo: progress.lastSeq } : null;
-  return (marker && lossSince(marker, progress)) ?? backupLoss;
+): Loss & Pick<Restore, "membersAfter"> | null {
+  const { lastSeq } = progress;
+  const loss = marker && lossSince(marker, progress);
+  if (loss === null) return isBackup ? { after: lastSeq, upTo: lastSeq } : null;
+  // The copy may bring back messages that an earlier restore lost. They weren't sent to the members
+  // that the copy lacks.
+  return loss.after < lastSeq ? { ...loss, membersAfter: lastSeq } : loss;
 }
 
 /**

@@ -4,6 +4,7 @@
  */
 
 import assert from "node:assert/strict";
+import { lossAtStart, markerOf } from "../../../src/persistent/protocol/progress_marker.ts";
 import {
   compareLogWithStore,
   MAX_EPOCHS,
@@ -116,6 +117,32 @@ for (const [how, upTo] of [["recorded", 0], ["unnoticed", undefined]] as const) 
     assert.deepEqual(cleo.lines.filter((line) => !line.startsWith("(")), ["lost", "new"]);
   });
 }
+
+Deno.test("a later backup that the marker reveals: a newer member gets nothing old", () => {
+  const group = new Group();
+  const progressOf = ({ store, history, lastSeq }: typeof group.log) => ({
+    store,
+    history,
+    lastSeq,
+    changedAt: 0,
+  });
+  group.member("ben").join().leave(); // The store keeps all messages for him.
+  const ada = group.member("ada").join().send("a");
+  const earlier = group.backup();
+  group.restart();
+  ada.send("before", "cleo").leave();
+  const later = group.backup();
+  group.restore(earlier);
+  const cleo = group.member("cleo").join().send("lost").leave();
+
+  const loss = lossAtStart(progressOf(later), markerOf(progressOf(group.log)), false)!;
+  recordRestore(later, "second", loss, later.lastAt);
+  later.commit();
+  group.restore(later);
+  cleo.join();
+  ada.join().send("new");
+  assert.deepEqual(cleo.lines.filter((line) => !line.startsWith("(")), ["lost", "new"]);
+});
 
 Deno.test("a log that has forgotten the epochs of an unnoticed second restore misses nothing", () => {
   const group = new Group();
