@@ -69,6 +69,8 @@ export const ORDER_TRAITS: Readonly<Record<Order, OrderTraits>> = {
   },
 };
 
+export const TOTAL_ORDERS: readonly Order[] = ORDERS.filter((order) => ORDER_TRAITS[order].isTotal);
+
 /** The order of durable groups, whose log relies on all members having each delivered message. */
 export const DURABLE_ORDER: Order = "lamport";
 

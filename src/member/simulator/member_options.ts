@@ -1,5 +1,6 @@
 /** The options of a simulated member group: its deployment, its load and its faults. */
 
+import { TOTAL_ORDERS } from "../../base/order_traits.ts";
 import { SEQUENCER_KNOB } from "../../multicast/simulator/sequencer_knob.ts";
 import {
   DELIVERY_KNOBS,
@@ -85,9 +86,9 @@ export const MEMBER_LOAD_KNOBS = {
   ),
   order: setting(
     "--order",
-    oneOf({ metavar: "ORDER", noun: "total order", keywords: ["lamport", "sequencer"] }),
+    oneOf({ metavar: "ORDER", noun: "total order", keywords: TOTAL_ORDERS }),
     "lamport",
-    "The order of messages: lamport or sequencer",
+    `The order of messages: ${TOTAL_ORDERS.join(" or ")}`,
   ),
   sequencer: SEQUENCER_KNOB,
   failureTimeoutMs: setting(
