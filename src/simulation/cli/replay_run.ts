@@ -178,6 +178,6 @@ async function reportDivergence<Run extends FinishedRun>(
     isSame
       ? `This is exactly the run that was saved by mpcomm ${version}.`
       : `After ${sameSeconds} s, this is no longer the run that was saved by mpcomm ${version}, ` +
-        `which ${savedOutcome}: the protocol has changed since then.`,
+        `which ${savedOutcome}: the protocol or its simulator has changed since then.`,
   );
 }
