@@ -42,7 +42,7 @@ type OptionalKeys<S extends Checks> = {
 /** The object that passes these checks. A field is optional if its check may return undefined. */
 export type Infer<S extends Checks> =
   & { readonly [K in keyof Omit<S, OptionalKeys<S>>]: ReturnType<S[K]> }
-  & { readonly [K in keyof Pick<S, OptionalKeys<S>>]?: Exclude<ReturnType<S[K]>, undefined> };
+  & { readonly [K in keyof Pick<S, OptionalKeys<S>>]?: ReturnType<S[K]> };
 
 /** The messages of a table of shapes: all of them, or those with the given `Type`. */
 export type MessageOf<

@@ -35,9 +35,6 @@ export const MAX_MEMBERS = 1000;
  */
 export const MAX_GROUP_LIST_LENGTH = 700;
 
-/** Lets a sender set an optional field to undefined, which the checks treat as a missing field. */
-type Outgoing<T> = { [K in keyof T]: undefined extends T[K] ? T[K] | undefined : T[K] };
-
 export const processName: Check<string> = text(1, 64);
 export const regionName: Check<string | null> = nullable(text(1, 64));
 /** A one-line error description. */
@@ -62,7 +59,7 @@ const detailFields = {
  * The fields that program group members add to their registration. Older releases omit them. The
  * manager returns them only in the list of the member's group.
  */
-export type ProcessDetails = Outgoing<Infer<typeof detailFields>>;
+export type ProcessDetails = Infer<typeof detailFields>;
 
 const registrantFields = {
   /** Unique in the group. */
@@ -85,7 +82,7 @@ const registrantFields = {
  * A process that registers. If a host is unspecified (`0.0.0.0`, `::`), the manager substitutes the
  * address that the request came from.
  */
-export type Registrant = Outgoing<Infer<typeof registrantFields>>;
+export type Registrant = Infer<typeof registrantFields>;
 
 const memberFields = {
   ...registrantFields,
@@ -96,7 +93,7 @@ const memberFields = {
 };
 
 /** A registered process as others see it. */
-export type Member = Outgoing<Infer<typeof memberFields>>;
+export type Member = Infer<typeof memberFields>;
 
 const lostMemberFields = {
   name: processName,
@@ -112,7 +109,7 @@ const lostMemberFields = {
  * A process that holds no lease, but may be alive. Fields other than `name` and `udp` are set only
  * in the list of one group.
  */
-export type LostMember = Outgoing<Infer<typeof lostMemberFields>>;
+export type LostMember = Infer<typeof lostMemberFields>;
 
 export const lostMember: Check<LostMember> = record<LostMember>(lostMemberFields);
 
@@ -136,7 +133,7 @@ const viewReportFields = {
  * The fields that a program group member adds to its requests. The manager records them even if the
  * lease is invalid.
  */
-export type ViewReport = Outgoing<Infer<typeof viewReportFields>>;
+export type ViewReport = Infer<typeof viewReportFields>;
 
 const REQUESTS = {
   /**
@@ -163,7 +160,7 @@ const REQUESTS = {
   },
 };
 
-export type ManagerRequest = Outgoing<MessageOf<typeof REQUESTS>>;
+export type ManagerRequest = MessageOf<typeof REQUESTS>;
 
 /**
  * Validates a decoded request.
@@ -234,7 +231,7 @@ const REPLIES = {
   error: { reason },
 };
 
-export type ManagerReply = Outgoing<MessageOf<typeof REPLIES>>;
+export type ManagerReply = MessageOf<typeof REPLIES>;
 
 /**
  * Validates a decoded reply.

@@ -18,11 +18,11 @@ export interface PathMeasurements {
   /**
    * The paths to the other processes. This field and the following ones are undefined if unknown.
    */
-  readonly paths?: readonly Omit<RunPath, "from">[];
+  readonly paths?: readonly Omit<RunPath, "from">[] | undefined;
   /** The number of datagrams dropped because the process was too busy to read them. */
-  readonly dropped?: number;
+  readonly dropped?: number | undefined;
   /** The fraction of the time in which the process was busy. */
-  readonly busyRate?: number;
+  readonly busyRate?: number | undefined;
 }
 
 /** How well a process kept up with incoming traffic. */

@@ -250,7 +250,7 @@ class RemoteLock implements LockHandle {
     this.#send({
       type: "lock",
       ...requestTarget(address),
-      ...(startQuorum && { startQuorum }),
+      startQuorum,
       takesWarnings: true,
       sentAt: performance.now(),
     });

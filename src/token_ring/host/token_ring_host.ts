@@ -349,7 +349,6 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   get status(): RingNodeStatus {
     const { isStarted, epoch, sequence, view, hasQuorum } = this.#ring.status;
     const waitsFor = this.#diagnosis.obstacle;
-    const refused = this.#options.authenticator?.refusalCounts;
     const reachable = this.#diagnosis.reachableNodes;
     const members = view.members.filter(({ node }) => reachable.includes(node));
     return {
@@ -369,7 +368,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       leaseMs: this.#options.leaseMs,
       startQuorum: this.#startQuorum,
       ...(waitsFor && { waitsFor }),
-      ...(refused && { refused }),
+      refused: this.#options.authenticator?.refusalCounts,
       udp: this.#socket.status,
     };
   }
