@@ -154,12 +154,17 @@ ioTest("a node that is leaving can be asked until its address is free", async ()
   first.start();
   await together.promise;
   await second.close();
+  // The node gives up its address only once it has been asked, however slow this machine is.
+  const asked = Promise.withResolvers<void>();
+  const close = first.close.bind(first);
+  first.close = () => asked.promise.then(close);
   const leaving = first.leave(); // No node acknowledges the departure.
   const client = await RingClient.connect(
     await localNodeAddress({ machines, self: 0, leaseMs: 1000 }),
   );
   assert.equal(await client.tryStatus(), null);
   client.close();
+  asked.resolve();
   await leaving;
 });
 
