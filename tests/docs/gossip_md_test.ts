@@ -3,13 +3,12 @@ import page from "../../docs/gossip.md" with { type: "text" };
 import protocol from "../../docs/PROTOCOL.md" with { type: "text" };
 import { GOSSIP_COMMANDS } from "../../src/gossip/cli/gossip_session.ts";
 import { summarize } from "../../src/gossip/cli/gossip_summary.ts";
+import { MAX_MEMBERS, MAX_RUMOR_BYTES } from "../../src/gossip/host/gossip_host.ts";
+import { DEFAULT_MEMBERSHIP } from "../../src/gossip/protocol/gossip_options.ts";
 import {
   DEFAULT_KEEP_BYTES,
   DEFAULT_KEEP_RUMORS,
-  MAX_MEMBERS,
-  MAX_RUMOR_BYTES,
-} from "../../src/gossip/host/gossip_host.ts";
-import { DEFAULT_MEMBERSHIP } from "../../src/gossip/protocol/gossip_options.ts";
+} from "../../src/gossip/protocol/gossip_options.ts";
 import { ReceiptTracker } from "../../src/gossip/protocol/receipts.ts";
 import { RumorPacker } from "../../src/gossip/protocol/rumor_packer.ts";
 import { MAX_RUNS } from "../../src/gossip/protocol/seen_rumors.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import page from "../../docs/PROTOCOL.md" with { type: "text" };
-import { MAX_UDP_BYTES } from "../../src/gossip/host/gossip_transport.ts";
+import { MAX_UDP_BYTES } from "../../src/gossip/wire/gossip_messages.ts";
 import { MAX_MEMBERS, MAX_RUMOR_BYTES } from "../../src/gossip/protocol/messages.ts";
 import {
   decodeGossip,
