@@ -91,7 +91,7 @@ export const blocks = [
   paragraph(
     "During --fault-period, faults are injected and safety must hold: messages may be late, but " +
       "never incorrect. Then the faults stop, and all pending work must finish within --liveness, " +
-      "and within the bound that follows from that run's delays, losses and faults.",
+      "and within the bound that the run's faults imply.",
   ),
   items(
     [
