@@ -83,6 +83,8 @@ class DurableChecker {
         return this.#checkRunningView(event);
       case "voted":
         return this.#checkVote(event);
+      case "cut-refused":
+        return this.#report("quorum", event, "was offered a view that cuts off committed entries");
       case "ended":
         this.#programs[event.process]!.mayLoseMessages = event.how !== "left";
         return;
@@ -207,7 +209,7 @@ class DurableChecker {
     }
     // The view of a bootstrap or a recovery has no members, and nothing is delivered in it.
     if (members.length === 0) return;
-    // Whoever has committed the message ignores this view, so no delivery need ever show the loss.
+    // A member that has committed the message ignores this view, which can hide the loss.
     const lost = first === view ? this.#slots[view.baseIndex]?.delivery : null;
     if (lost) {
       const place = `where ${this.#labels[lost.process]} had delivered m${lost.message}`;

@@ -37,6 +37,8 @@ function describeEvent(event: DurableEvent, labels: readonly string[]): string {
     }
     case "voted":
       return `sends ${event.type} with ballot ${event.ballot} to end view ${event.view}`;
+    case "cut-refused":
+      return "refuses a view that cuts off committed entries";
     case "view":
       return `tells its program of view ${event.number}`;
     case "ready":

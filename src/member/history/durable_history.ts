@@ -82,6 +82,8 @@ export type UntimedDurableEvent =
   | ProcessExited
   | PipeEvent
   | { readonly event: "leaving"; readonly process: ProcessNumber }
+  /** The process has refused a proposal or a decision that cuts off committed entries. */
+  | { readonly event: "cut-refused"; readonly process: ProcessNumber }
   /** The program has been told of a view. */
   | { readonly event: "view"; readonly process: ProcessNumber; readonly number: number }
   /** The process has found damage. `hasRotted`: whether a fault of its disk explains that. */

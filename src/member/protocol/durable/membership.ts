@@ -47,7 +47,7 @@ import {
   type RosterChange,
   votersOf,
 } from "./roster.ts";
-import { RosterViewChange } from "./roster_view_change.ts";
+import { LACKS_COMMITS, RosterViewChange } from "./roster_view_change.ts";
 import { NO_VOTE } from "./store.ts";
 import { type Candidate, isInStep, planMembers, planView, type ViewPlan } from "./view_plan.ts";
 
@@ -571,9 +571,7 @@ export class Membership {
     }
     if (view.baseIndex < log.finalIndex) {
       this.#decision = null;
-      return this.#context.warn(
-        `view ${view.number} is ignored: it lacks committed messages, as after a disk was rolled back`,
-      );
+      return this.#context.warn(`view ${view.number} is ignored: ${LACKS_COMMITS}`);
     }
     log.truncate(view.baseIndex);
     this.#installView(view, now);
@@ -614,6 +612,7 @@ export class Membership {
       processId: this.#self.id,
       freeze: () => this.#context.stopView(),
       send: (to, body) => this.#sendPaxos(to, view!.number, body),
+      warn: (reason) => this.#context.warn(reason),
     });
   }
 

@@ -34,12 +34,16 @@ import {
 import type { Vote } from "./store.ts";
 import { type Candidate, isInStep, type ViewPlan } from "./view_plan.ts";
 
+/** Ends the warning about a proposal or a decision that no quorum of intact disks can produce. */
+export const LACKS_COMMITS = "it lacks committed messages, as after a disk was rolled back";
+
 export interface RosterViewChangeContext {
   readonly log: DurableLog;
   readonly processId: number;
   /** Stops ordering and acknowledging in the view, for good. */
   freeze(): void;
   send(to: Member, body: PaxosBody): void;
+  warn(reason: string): void;
 }
 
 /** What this process currently knows about the group. */
@@ -118,8 +122,7 @@ export class RosterViewChange {
       },
       sendViewMessage: (to, body) => this.#send(to, body as PaxosBody),
       planProposal: (promises) => this.#planProposal(promises),
-      // A process outside a running view always copies from the most advanced one.
-      fetchUpToCut: ({ cut }) => log.finalIndex <= cut[0]! && cut[0]! <= log.lastIndex,
+      fetchUpToCut: ({ cut }) => this.#mayAccept(cut[0]!),
       mayContinue: () => false,
     }, detector);
     this.#paxos.restoreVote(log.state.vote);
@@ -198,6 +201,14 @@ export class RosterViewChange {
   #startBallot(): void {
     const { log, processId } = this.#context;
     this.#paxos.start(log.state.isUnconfirmedCopy ? 1 + processId % MAX_SKIPPED_ROUNDS : 1);
+  }
+
+  #mayAccept(cut: number): boolean {
+    const { log, warn } = this.#context;
+    // A process outside a running view always copies from the most advanced one.
+    if (cut >= log.finalIndex) return cut <= log.lastIndex;
+    warn(`a proposal for view ${this.#view.number + 1} is refused: ${LACKS_COMMITS}`);
+    return false;
   }
 
   #planProposal(promises: ReadonlyMap<ProcessId, FrozenPromise>): DurableSuccessor | null {

@@ -32,6 +32,7 @@ import type {
   PaxosMessage,
 } from "../../protocol/durable/messages.ts";
 import { type DurableView, type Roster, votersOf } from "../../protocol/durable/roster.ts";
+import { LACKS_COMMITS } from "../../protocol/durable/roster_view_change.ts";
 import { type MemberState, StorageError, type Vote } from "../../protocol/durable/store.ts";
 import { finishDurableTurn, type TurnHost } from "../../protocol/durable/turn.ts";
 import {
@@ -238,6 +239,9 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
         this.#failure = { reason: event.reason, isPermanent: event.isPermanent === true };
         return;
       case "warning":
+        if (event.reason.endsWith(LACKS_COMMITS)) {
+          world.record({ event: "cut-refused", process: this.number });
+        }
         return world.note(`warns: ${event.reason}`, this.number);
       case "waiting":
       case "blocked":

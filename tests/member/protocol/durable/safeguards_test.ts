@@ -190,7 +190,9 @@ Deno.test("a voter neither accepts nor installs a view that cuts off committed e
     const { scene, log, view, receive, successorAt } = runningVoter();
     receive({ type, ballot: BALLOT, successor: successorAt(0) } as PaxosBody);
     assert.deepEqual([log.viewNumber, log.lastIndex, log.state.vote.accepted], [view, 1, null]);
+    scene.isChecked = false;
     scene.run();
+    assert.deepEqual(checkDurable(scene.history).map(({ property }) => property), ["quorum"]);
     assert.equal(scene.viewAt("b"), "abc");
   }
 });
