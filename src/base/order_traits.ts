@@ -2,7 +2,7 @@
  * What the rest of the stack must know about each delivery order. Code asks for a trait, and never
  * compares an order with a name.
  *
- * The checkers have their own table of what each order promises, so that one mistake can't change
+ * The checkers have their own table of what each order promises, so that one bug can't change
  * both a protocol and its check.
  */
 

@@ -124,7 +124,7 @@ interface Promises {
   readonly isUniform: boolean;
 }
 
-/** This doesn't follow from the protocols' traits, so that one mistake can't change both. */
+/** This doesn't follow from the protocols' traits, so that one bug can't change both. */
 const PROMISES: Readonly<Record<Order, Promises>> = {
   // Best effort, but duplicates are dropped and a process delivers its own messages.
   none: { properties: ["integrity", "validity"], isUniform: true },
