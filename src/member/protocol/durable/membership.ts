@@ -570,8 +570,11 @@ export class Membership {
       return DURABLE_COVERAGE_POINTS.behindDecision.hit();
     }
     if (view.baseIndex < log.finalIndex) {
-      this.#decision = null;
-      return this.#context.warn(`view ${view.number} is ignored: ${LACKS_COMMITS}`);
+      // If this member kept running, the others' next snapshot would replace those messages.
+      return this.#context.refuse(
+        `this member stops to keep its data, because the group has decided view ${view.number}: ` +
+          LACKS_COMMITS,
+      );
     }
     log.truncate(view.baseIndex);
     this.#installView(view, now);

@@ -34,7 +34,7 @@ import {
 import type { Vote } from "./store.ts";
 import { type Candidate, isInStep, type ViewPlan } from "./view_plan.ts";
 
-/** Ends the warning about a proposal or a decision that no quorum of intact disks can produce. */
+/** Ends the message about a proposal or a decision that no quorum of intact disks can produce. */
 export const LACKS_COMMITS = "it lacks committed messages, as after a disk was rolled back";
 
 export interface RosterViewChangeContext {

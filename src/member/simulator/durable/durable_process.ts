@@ -237,11 +237,9 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
         return this.#launch.onView(this.store.state!);
       case "failed":
         this.#failure = { reason: event.reason, isPermanent: event.isPermanent === true };
-        return;
+        return this.#recordRefusedCut(event.reason);
       case "warning":
-        if (event.reason.endsWith(LACKS_COMMITS)) {
-          world.record({ event: "cut-refused", process: this.number });
-        }
+        this.#recordRefusedCut(event.reason);
         return world.note(`warns: ${event.reason}`, this.number);
       case "waiting":
       case "blocked":
@@ -412,6 +410,11 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     }
     this.#failure = { reason, isPermanent };
     this.#exit("failed", reason);
+  }
+
+  #recordRefusedCut(reason: string): void {
+    if (!reason.endsWith(LACKS_COMMITS)) return;
+    this.#world.record({ event: "cut-refused", process: this.number });
   }
 
   #exitAfterLeaving({ leaveFailure }: DurableGroup): void {
