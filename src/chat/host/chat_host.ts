@@ -3,10 +3,10 @@
 import type { Address } from "../../base/address.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
 import {
-  hashNames,
   NamedGroupHost,
   type NamedGroupHostOptions,
 } from "../../multicast/host/named_group_host.ts";
+import { hashNames } from "../../multicast/protocol/discovery/list_hash.ts";
 import type {
   Contact,
   MemberStatus,

@@ -6,7 +6,6 @@
 import { type Address, formatAddress } from "../../base/address.ts";
 import { AddressCache } from "../../base/address_cache.ts";
 import { BumpAllocator } from "../../base/bump_allocator.ts";
-import { fnv1a } from "../../base/fnv.ts";
 import type { Millis } from "../../base/process.ts";
 import { GroupExistence } from "../../multicast/protocol/discovery/group_existence.ts";
 import {
@@ -18,6 +17,7 @@ import {
   LEAVE_POLL_INTERVAL_MS,
   LeaveDeadline,
 } from "../../multicast/protocol/discovery/leave_deadline.ts";
+import { hashMemberList } from "../../multicast/protocol/discovery/list_hash.ts";
 import { MemberRoutes } from "../../multicast/protocol/discovery/member_routes.ts";
 import type {
   Contact,
@@ -146,7 +146,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
     this.#bootstrapGuard = this.#makeBootstrapGuard();
     this.#existence = new GroupExistence({
       selfId: this.id,
-      listId: hashNames(file ?? []),
+      listId: hashMemberList(file?.map(({ name }) => name) ?? []),
       settingsHash: SETTINGS_HASH,
       onPeerBootstrap: (hasExisted) => this.#bootstrapGuard.handlePeerBootstrap(hasExisted),
     });
@@ -417,7 +417,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
       {
         self: { ...this.contact, id: this.id, incarnation: 0 },
         kind: this.file === null ? "open" : "static",
-        listId: hashNames(this.file ?? []),
+        listId: hashMemberList(this.file?.map(({ name }) => name) ?? []),
         settingsHash: SETTINGS_HASH,
         isAddressForwarded: options.addressing === "forwarded",
         order: options.order,
@@ -502,11 +502,4 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
     if (group.leaveFailure !== null) return this.exit("leave-failed", group.leaveFailure);
     this.exit(pipe.failure === null ? "left" : "failed", pipe.failure);
   }
-}
-
-/** Hashes the names to a number from 1 to 2^24 - 1, as `NamedGroupHost` does. */
-export function hashNames(file: readonly Contact[]): number {
-  const names = file.map(({ name }) => name).toSorted().join();
-  const hash = fnv1a(Array.from(names, (character) => character.charCodeAt(0)));
-  return (hash >>> 8) || 1;
 }

@@ -1,7 +1,6 @@
 /** Runs a member of a named group on a real socket and a real clock. */
 
 import { type Address, unmapHost } from "../../base/address.ts";
-import { fnv1a } from "../../base/fnv.ts";
 import type { Millis, Order } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
@@ -29,6 +28,7 @@ import {
   LeaveDeadline,
   type LeavingGroup,
 } from "../protocol/discovery/leave_deadline.ts";
+import { hashMemberList, hashNames } from "../protocol/discovery/list_hash.ts";
 import { MemberRoutes } from "../protocol/discovery/member_routes.ts";
 import type { NamedGroup } from "../protocol/discovery/named_group.ts";
 import type {
@@ -541,19 +541,6 @@ function prefixedSettings(
   >,
 ): string[] {
   return [title ?? [], ...sharedSettings].flat().map((setting) => `/${setting}`);
-}
-
-/**
- * Hashes a member list to 24 bits, regardless of order. Addresses are excluded, because each
- * member's file may list different addresses for the same members.
- */
-function hashMemberList(names: readonly string[]): number {
-  return (hashNames(names) >>> 8) || 1;
-}
-
-/** Returns a nonzero FNV-1a hash of the sorted names. */
-export function hashNames(names: readonly string[]): number {
-  return fnv1a(new TextEncoder().encode(names.toSorted().join("\0"))) || 1;
 }
 
 /** Returns a random ID from 1 to 2^32 - 1. */

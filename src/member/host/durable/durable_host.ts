@@ -11,6 +11,7 @@ import { DURABLE_ORDER } from "../../../base/order_traits.ts";
 import type { Millis } from "../../../base/process.ts";
 import { choosePathHints, replyToProbe } from "../../../multicast/host/datagram_paths.ts";
 import type { GroupStats, GroupTraffic } from "../../../multicast/host/group_traffic.ts";
+import { hashNames } from "../../../multicast/protocol/discovery/list_hash.ts";
 import { GroupNetwork, type GroupReceiver } from "../../../multicast/wire/group_network.ts";
 import { LivenessMonitor } from "../../../multicast/host/liveness.ts";
 import {
@@ -19,7 +20,7 @@ import {
   chooseListenAddress,
   type GroupSource,
 } from "../../../multicast/host/member_address.ts";
-import { awaitLeave, hashNames, randomId } from "../../../multicast/host/named_group_host.ts";
+import { awaitLeave, randomId } from "../../../multicast/host/named_group_host.ts";
 import { selectAwaited } from "../../../multicast/protocol/discovery/group_status.ts";
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member, View } from "../../../multicast/protocol/views/view.ts";

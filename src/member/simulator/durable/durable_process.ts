@@ -12,6 +12,7 @@ import {
   LEAVE_POLL_INTERVAL_MS,
   LeaveDeadline,
 } from "../../../multicast/protocol/discovery/leave_deadline.ts";
+import { hashNames } from "../../../multicast/protocol/discovery/list_hash.ts";
 import type {
   Contact,
   NamedGroupEvent,
@@ -44,7 +45,6 @@ import {
 } from "../../wire/durable_messages.ts";
 import type { Datagram, Machine } from "../machine_network.ts";
 import { GroupNetwork } from "../../../multicast/wire/group_network.ts";
-import { hashNames } from "../simulated_member.ts";
 import type { Moment } from "./durable_options.ts";
 import type { DurableWorld } from "./durable_world.ts";
 import type { MessageType } from "./message_scheduler.ts";
@@ -351,7 +351,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       store: this.store,
       contacts,
       settingsHash: SETTINGS_HASH,
-      listHash: hashNames(contacts),
+      listHash: hashNames(contacts.map(({ name }) => name)),
       failureTimeoutMs,
       fragmentBytes: codec.fragmentBytes,
       randomId: () => world.drawId(),
