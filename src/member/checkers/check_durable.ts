@@ -209,7 +209,7 @@ class DurableChecker {
     }
     // The view of a bootstrap or a recovery has no members, and nothing is delivered in it.
     if (members.length === 0) return;
-    // A member that has committed the message ignores this view, which can hide the loss.
+    // A member that has committed the message refuses this view, which can hide the loss.
     const lost = first === view ? this.#slots[view.baseIndex]?.delivery : null;
     if (lost) {
       const place = `where ${this.#labels[lost.process]} had delivered m${lost.message}`;
