@@ -181,6 +181,9 @@ class Killer {
     replica.signal("both", "SIGKILL");
     const { stderr } = await replica.end();
     this.alarms.push(...stderr.match(/^(mpcomm: |.*diverged).*/gm) ?? []);
+    // The member isn't this process's child, so only its lock shows that it has exited.
+    using directory = await Deno.open(`${this.#folder}/${replica.name}`);
+    await inTime(directory.lock(true), () => `exit of the member ${replica.name}`);
   }
 
   /** Kills the replicas at the same moment, and starts them again in any order. */

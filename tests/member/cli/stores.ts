@@ -26,7 +26,8 @@ export class Replica implements AsyncDisposable {
   readonly name: string;
   readonly port = freePort();
   readonly #start: () => Deno.ChildProcess;
-  readonly #memberFile: string;
+  readonly #folder: string;
+  #memberFile!: string;
   #child!: Deno.ChildProcess;
   #program!: Program;
 
@@ -37,7 +38,7 @@ export class Replica implements AsyncDisposable {
     [command, ...args] = PYTHON_STORE,
   ) {
     this.name = name;
-    this.#memberFile = `${folder}/${name}`;
+    this.#folder = folder;
     this.#start = () =>
       new Deno.Command(command!, {
         args: [...args, `127.0.0.1:${this.port}`, "--name", name, ...words],
@@ -51,7 +52,7 @@ export class Replica implements AsyncDisposable {
 
   /** Starts it, or starts it again. */
   start(): void {
-    Deno.writeTextFileSync(this.#memberFile, "");
+    this.#memberFile = Deno.makeTempFileSync({ dir: this.#folder });
     this.#child = this.#start();
     const input = new WritableStream<Uint8Array>();
     const { stdout, stderr, status } = this.#child;
@@ -78,6 +79,10 @@ export class Replica implements AsyncDisposable {
   /** Sends a signal to a part of it. */
   signal(part: Part, signal: Deno.Signal): void {
     if (part !== "member") this.#send(this.#child.pid, signal);
+    // A member that hasn't written its process ID yet finds this file, and exits.
+    if (part === "both" && signal === "SIGKILL") {
+      Deno.writeTextFileSync(`${this.#memberFile}.killed`, "");
+    }
     const member = Number(Deno.readTextFileSync(this.#memberFile));
     if (part !== "store" && member > 0) this.#send(member, signal); // It may not have started yet.
   }
@@ -161,7 +166,10 @@ export class Stores implements AsyncDisposable {
     command = PYTHON_STORE,
   ): Promise<Stores> {
     const words = mpcommWords().map(quoteForShell).join(" ");
-    folder.add("mpcomm", `echo $$ >"$MEMBER_FILE"\nexec ${words} "$@"`);
+    folder.add(
+      "mpcomm",
+      `echo $$ >"$MEMBER_FILE"\n[ -e "$MEMBER_FILE.killed" ] || exec ${words} "$@"`,
+    );
     const replicas = Array.from(
       { length: count },
       (_, i) =>
