@@ -137,11 +137,15 @@ function inventDatagram(view: View, random: Random): Uint8Array {
 /** Changes some of a datagram's fields. Returns null if that makes a membership message malformed. */
 function mutateDatagram(bytes: Uint8Array, random: Random): Uint8Array | null {
   const mutated = encodeValue(mutate(decodeValue(bytes), random)).slice();
+  return isMalformedMessage(mutated) ? null : mutated;
+}
+
+function isMalformedMessage(bytes: Uint8Array): boolean {
   try {
-    if (isViewDatagram(mutated)) decodeViewMessage(mutated);
-    return mutated;
+    if (isViewDatagram(bytes)) decodeViewMessage(bytes);
+    return false;
   } catch {
-    return null;
+    return true;
   }
 }
 
@@ -157,6 +161,8 @@ function injectWrongDatagrams(peer: Peer, random: Random): void {
     if (budget-- > 0) receive(mutateDatagram(bytes, random) ?? bytes);
   };
   peer.receive = (bytes) => {
+    // A misled peer's view number may overflow. `GroupNetwork` drops such messages too.
+    if (isMalformedMessage(bytes)) return;
     const { view } = peer.group;
     if (view !== null && random.chance(inventionRate)) receiveMutated(inventDatagram(view, random));
     if (random.chance(isViewDatagram(bytes) ? messageRate : frameRate)) receiveMutated(bytes);
