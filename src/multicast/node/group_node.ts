@@ -142,8 +142,9 @@ export class GroupNode {
     this.#run(() => this.#group.leave());
   }
 
-  /** Handles a datagram. A malformed one is dropped. */
+  /** Handles a datagram. A malformed one is dropped, and so are all before `create` or `join`. */
   receive(bytes: Uint8Array, now: Millis): void {
+    if (!this.#hasStarted) return;
     this.#run(() => this.#network.receive(new Uint8Array(bytes), this.#group, now));
   }
 

@@ -3,6 +3,7 @@ import { ORDER_TRAITS } from "../../../src/base/order_traits.ts";
 import { ORDERS } from "../../../src/base/process.ts";
 import { Random } from "../../../src/base/random.ts";
 import { type Datagram, GroupNode } from "../../../src/multicast/node/group_node.ts";
+import { encodeViewMessage } from "../../../src/multicast/wire/view_messages.ts";
 import { ioTest } from "../../permissions.ts";
 
 const member = (id) => ({ id, incarnation: 0, name: `p${id}`, host: "localhost", port: 7000 + id });
@@ -128,6 +129,16 @@ Deno.test("a node that has left can't start", () => {
   node.leave();
   assert.throws(() => node.create(1, [member(0)], 0), /has left/);
   assert.throws(() => node.join([member(1)]), /has left/);
+});
+
+Deno.test("a node that hasn't started ignores its admission to a group", () => {
+  const { node } = new Replica(1);
+  const successor = { members: [0, 1].map(member), joiners: [1], left: [], cut: [0], time: 0 };
+  const body = { type: "decided", successor } as const;
+  node.receive(encodeViewMessage({ group: 1, view: 1, from: member(0), body }), 0);
+  assert.deepEqual(node.poll(0), []);
+  node.join([member(0)]);
+  assert.equal(node.poll(0).length, 1);
 });
 
 Deno.test("an application can't call its node from a callback", () => {

@@ -185,7 +185,10 @@ for (const order of ORDERS) {
         peer.intervalMs = 40;
         injectWrongDatagrams(peer, random);
       }
-      world.schedule(random.between(0, 300), () => joiner.group.join([first.self]));
+      world.schedule(random.between(0, 300), () => {
+        // A wrong message may have admitted it already. Discovery makes the same check.
+        if (joiner.group.isNonMember) joiner.group.join([first.self]);
+      });
       world.schedule(random.between(0, 300), () => leaver.group.leave());
       world.schedule(random.between(0, 300), () => {
         world.kill(crasher.id);
