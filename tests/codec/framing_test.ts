@@ -9,6 +9,7 @@ import {
 } from "../../src/codec/framing.ts";
 import { decodeValue } from "../../src/codec/msgpack.ts";
 import { hex, joined } from "./hex.ts";
+import { retainedBufferBytes } from "../retained_memory.ts";
 
 const MESSAGES: readonly unknown[] = [
   null,
@@ -230,10 +231,10 @@ Deno.test("random bytes never make the reader hang or hold more than it was give
 function heldAfterPromises(makeReader: () => { push(bytes: Uint8Array): void }): number {
   const promise = new Uint8Array(4);
   new DataView(promise.buffer).setUint32(0, MAX_FRAME_BYTES);
-  const before = Deno.memoryUsage().external;
+  const before = retainedBufferBytes();
   const readers = Array.from({ length: 100 }, makeReader);
   for (const reader of readers) reader.push(promise);
-  const held = Deno.memoryUsage().external - before;
+  const held = retainedBufferBytes() - before;
   for (const reader of readers) reader.push(promise.subarray(0, 0)); // They are all still needed.
   return held;
 }
@@ -250,7 +251,6 @@ Deno.test("announcing a long message allocates no memory before it arrives", () 
     }
   }
   assert.ok(heldAfterPromises(() => new FrameReader()) < MAX_FRAME_BYTES);
-  // Garbage from earlier tests may be collected meanwhile.
   assert.ok(heldAfterPromises(() => new TrustingReader()) >= 50 * MAX_FRAME_BYTES);
 });
 

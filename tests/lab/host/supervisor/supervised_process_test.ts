@@ -5,9 +5,11 @@ import {
 } from "../../../../src/lab/host/supervisor/supervised_process.ts";
 import { EXIT_PREFIX } from "../../../../src/lab/host/supervisor/supervisor.ts";
 import { RELAY_MARKER } from "../../../../src/net/relay_frames.ts";
+import { retainedBufferBytes } from "../../../retained_memory.ts";
 
 const PART_BYTES = 2 ** 20;
 const PARTS = 200;
+const MEASURED_BYTES = 150 * PART_BYTES;
 
 /** A connection over which a process sends many large parts, and ends. */
 function connection(): SupervisedConnection {
@@ -30,11 +32,15 @@ Deno.test("output that was read doesn't stay in memory", async () => {
     { getConnection: () => Promise.resolve(connection()) },
     () => "",
   );
-  const before = Deno.memoryUsage().external;
+  const before = retainedBufferBytes();
   let received = 0;
-  for await (const { length } of child.stdout) received += length;
+  let kept = Infinity;
+  for await (const { length } of child.stdout) {
+    received += length;
+    // Measure while the process runs: its exit releases whatever a pending promise holds.
+    if (received === MEASURED_BYTES) kept = retainedBufferBytes() - before;
+  }
   assert.equal(received, PARTS * PART_BYTES);
   assert.equal((await child.status).code, 0);
-  const kept = Deno.memoryUsage().external - before;
-  assert.ok(kept < received * 0.75, `${kept} of ${received} bytes`);
+  assert.ok(kept < MEASURED_BYTES / 10, `${kept} of ${MEASURED_BYTES} bytes`);
 });
