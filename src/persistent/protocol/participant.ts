@@ -133,7 +133,7 @@ export class Participant {
   /** Counts the state changes that can make a `status` reply stale. */
   #stateVersion = 0;
   #link: number | null = null;
-  /** Whether the coordinator's latest `open` was for a different session. */
+  /** Whether the coordinator's latest `open` during this session was for a different one. */
   #hasSessionMismatch = false;
   /** Whether another process has taken over, and this process hasn't been online since. */
   #isReplaced = false;
@@ -231,6 +231,7 @@ export class Participant {
     this.#session = request;
     const { type, address, takeOver, inDoubt } = command;
     this.#addresses = [address];
+    this.#hasSessionMismatch = false;
     this.#sessionStart = null;
     const position = logEndPosition(this.#logState);
     const fields = {

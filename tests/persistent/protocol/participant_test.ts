@@ -399,3 +399,12 @@ Deno.test("after a move, the coordinator may have either address, but no third o
     .map((address) => participant.statusFrom({ state: "online", address }));
   assert.deepEqual(standings, ["online", "online", "replaced"]);
 });
+
+Deno.test("a stale connection attempt doesn't end the next session, whose port is blocked", () => {
+  const { participant } = online();
+  open(participant, "earlier", 0);
+  ok(participant, give(participant, "disconnect"));
+  ok(participant, give(participant, "join"));
+  participant.applyStatus("online", participant.stateVersion);
+  assert.equal(participant.state, "online");
+});
