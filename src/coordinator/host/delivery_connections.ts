@@ -16,6 +16,7 @@ import {
   type Message,
 } from "../../persistent/protocol/messages.ts";
 import { isOutbound } from "../../persistent/protocol/outbound_address.ts";
+import { cancelsAttempt } from "../../persistent/protocol/outbound_delivery.ts";
 import type { LogPosition } from "../../persistent/protocol/store_history.ts";
 import { DeliverEncoder } from "../../persistent/wire/deliver_frames.ts";
 import {
@@ -121,7 +122,7 @@ export class DeliveryConnections {
   connect(address: Address, open: OpenParams): void {
     const attempt = { open, isOutbound: isOutbound(address), canceller: new AbortController() };
     const previous = this.#attempts.get(open.id);
-    if (previous?.isOutbound || attempt.isOutbound) previous?.canceller.abort();
+    if (previous !== undefined && cancelsAttempt(previous, attempt)) previous.canceller.abort();
     this.#attempts.set(open.id, attempt);
     const task: Promise<void> = this.#runConnection(address, attempt).finally(() =>
       this.#connectionTasks.delete(task)

@@ -6,15 +6,16 @@
 import { addAbortListener } from "node:events";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { waitAtMost } from "../../os/pause.ts";
-import type { ReceiveMessage } from "../../persistent/wire/persistent_messages.ts";
+import {
+  type MemberSession,
+  OutboundMatcher,
+} from "../../persistent/protocol/outbound_delivery.ts";
 
 /**
  * How long a connection waits to be claimed. A claim normally arrives within one turn, unless the
  * store is slow.
  */
 const CLAIM_TIMEOUT_MS = 5000;
-
-type Session = Pick<ReceiveMessage, "id" | "session">;
 
 /** A connection that a participant has opened. */
 class Offer {
@@ -34,37 +35,34 @@ class Offer {
 }
 
 export class IncomingConnections {
-  /** The latest connection of each session. */
-  readonly #offers = new Map<string, Offer>();
-  /** The connection attempts that are still waiting for a connection. */
-  readonly #pendingClaims = new Map<string, (connection: TcpConnection) => void>();
+  readonly #matcher = new OutboundMatcher<Offer>((offer) => offer.withdraw());
   readonly #claimedOffers = new Map<TcpConnection, Offer>();
 
   /**
    * Offers a connection to the session's connection attempt. The connection replaces the session's
    * previous one, which may be half-open. Resolves when the connection is no longer needed.
    */
-  async offer(session: Session, connection: TcpConnection): Promise<void> {
-    const key = sessionKey(session);
+  async offer(session: MemberSession, connection: TcpConnection): Promise<void> {
     const offer = new Offer(connection);
-    this.#offers.get(key)?.withdraw();
-    this.#offers.set(key, offer);
-    this.#match(key);
+    this.#matcher.offer(session, offer);
     await waitAtMost(CLAIM_TIMEOUT_MS, offer.claimed.promise);
     if (offer.isClaimed) await offer.released.promise;
-    if (this.#offers.get(key) === offer) this.#offers.delete(key);
+    this.#matcher.remove(session, offer);
   }
 
   /** Waits for a session's next connection, which the caller must release. Rejects on abort. */
-  async claim(session: Session, signal: AbortSignal): Promise<TcpConnection> {
-    const key = sessionKey(session);
+  async claim(session: MemberSession, signal: AbortSignal): Promise<TcpConnection> {
     const { promise, resolve, reject } = Promise.withResolvers<TcpConnection>();
+    const cancel = this.#matcher.claim(session, (offer) => {
+      this.#claimedOffers.set(offer.connection, offer);
+      offer.isClaimed = true;
+      offer.claimed.resolve();
+      resolve(offer.connection);
+    });
     using _abort = addAbortListener(signal, () => {
-      if (this.#pendingClaims.get(key) === resolve) this.#pendingClaims.delete(key);
+      cancel();
       reject(signal.reason);
     });
-    this.#pendingClaims.set(key, resolve);
-    this.#match(key);
     return await promise;
   }
 
@@ -75,22 +73,6 @@ export class IncomingConnections {
   }
 
   close(): void {
-    for (const offer of this.#offers.values()) offer.withdraw();
+    this.#matcher.closeAll();
   }
-
-  #match(key: string): void {
-    const offer = this.#offers.get(key);
-    const resolveClaim = this.#pendingClaims.get(key);
-    if (offer === undefined || offer.isClaimed || resolveClaim === undefined) return;
-    this.#pendingClaims.delete(key);
-    this.#claimedOffers.set(offer.connection, offer);
-    offer.isClaimed = true;
-    offer.claimed.resolve();
-    resolveClaim(offer.connection);
-  }
-}
-
-/** The key is unambiguous because member IDs contain no white space. */
-function sessionKey({ id, session }: Session): string {
-  return `${id} ${session}`;
 }

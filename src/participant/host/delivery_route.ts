@@ -339,10 +339,10 @@ export class DeliveryRoute {
     outage.recordStatusReply(registeredAddress);
     const hasNewPort = status.acceptsMove === true && await this.#rebind(status, isWaiting);
     if (!isWaiting()) return;
-    const shouldFallBack = !hasNewPort && outage.shouldFallBack &&
-      !this.isOutbound && status.acceptsReceive === true;
-    if (shouldFallBack) this.#fallBack(registeredAddress);
-    if (hasNewPort || shouldFallBack) outage.clearSuspicion();
+    const { acceptsReceive = false } = status;
+    if (outage.decideFallback({ isOutbound: this.isOutbound, hasNewPort, acceptsReceive })) {
+      this.#fallBack(registeredAddress);
+    }
     if (status.acceptsMove) await this.#announceAddress(outage, registeredAddress);
     this.update();
     if (isWaiting() && outage.shouldWarn) {

@@ -12,7 +12,8 @@ import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { pause } from "../../os/pause.ts";
 import { NoReplyError, ProtocolMismatchError } from "../../persistent/host/coordinator_errors.ts";
 import type { CoordinatorSelector } from "../../persistent/protocol/failover.ts";
-import { ReconnectBackoff } from "../../persistent/protocol/reconnect_backoff.ts";
+import type { LinkCloseReason } from "../../persistent/protocol/messages.ts";
+import { OutboundSchedule } from "../../persistent/protocol/outbound_delivery.ts";
 import {
   decodeCoordinatorReply,
   decodeDeliveryMessage,
@@ -28,8 +29,11 @@ import type { DeliveryReceiver } from "./delivery_receiver.ts";
  */
 const CONNECT_TIMEOUT_MS: Millis = 5000;
 
-/** A connection that has lasted this long resets the backoff. */
-const STABLE_CONNECTION_MS: Millis = 1000;
+/** How a connection ended that had been open. */
+interface ClosedConnection {
+  readonly reason: LinkCloseReason | null;
+  readonly durationMs: Millis;
+}
 
 /** Keeps a delivery connection open for one session. */
 export class OutboundConnection {
@@ -68,32 +72,22 @@ export class OutboundConnection {
 
   async #run(): Promise<void> {
     const { signal } = this.#stopController;
-    const backoff = new ReconnectBackoff();
+    const schedule = new OutboundSchedule(this.#selector, Math.random);
     while (!signal.aborted) {
-      if (await this.#connectToAny() >= STABLE_CONNECTION_MS) backoff.reset();
-      // The jitter spreads out the members that lost their coordinator at the same time.
-      await pause(backoff.nextAttemptAt(0) * (1 + Math.random()) / 2, signal);
+      const address = schedule.startAttempt();
+      const closed = await this.#receiveFrom(address).catch((error: Error) => {
+        this.#failure = error.message;
+        return null;
+      });
+      if (signal.aborted) return;
+      const delayMs = closed === null
+        ? schedule.failed(address)
+        : schedule.closed(address, closed.reason, closed.durationMs);
+      if (delayMs > 0) await pause(delayMs, signal);
     }
   }
 
-  /**
-   * Tries each coordinator until one opens a delivery connection. Returns how long that connection
-   * lasted.
-   */
-  async #connectToAny(): Promise<Millis> {
-    for (const address of this.#selector.candidates) {
-      try {
-        return await this.#receiveFrom(address);
-      } catch (error) {
-        if (this.#stopController.signal.aborted) break;
-        this.#failure = (error as Error).message;
-        this.#selector.markFailed(address);
-      }
-    }
-    return 0;
-  }
-
-  async #receiveFrom(address: Address): Promise<Millis> {
+  async #receiveFrom(address: Address): Promise<ClosedConnection> {
     const { signal } = this.#stopController;
     const timeoutMs = Math.min(CONNECT_TIMEOUT_MS, this.#selector.attemptTimeoutMs(Infinity));
     using connection = await connectTcp("coordinator", address, {
@@ -108,11 +102,9 @@ export class OutboundConnection {
     const openMessage = await awaitOpen(connection, address);
     this.#failure = null;
     const openedAt = performance.now();
-    const closeReason = await this.#receiver.serve(connection, openMessage);
+    const reason = await this.#receiver.serve(connection, openMessage);
     await connection.finish();
-    // Try another coordinator next, because a suspended coordinator still accepts connections.
-    if (closeReason === null && !signal.aborted) this.#selector.markFailed(address);
-    return performance.now() - openedAt;
+    return { reason, durationMs: performance.now() - openedAt };
   }
 }
 

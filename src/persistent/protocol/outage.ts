@@ -32,6 +32,15 @@ export interface OutageOptions {
   readonly mayFallBack: boolean;
 }
 
+/** The route after a poll's status reply. */
+export interface PolledRoute {
+  readonly isOutbound: boolean;
+  /** Whether this poll has opened a port, which the coordinator doesn't know yet. */
+  readonly hasNewPort: boolean;
+  /** Whether the coordinator accepts outbound connections. */
+  readonly acceptsReceive: boolean;
+}
+
 export class Outage {
   readonly #options: OutageOptions;
   #pollCount = 0;
@@ -60,11 +69,6 @@ export class Outage {
     return isPortSuspected ? COORDINATOR_RETRY_MS : POLL_INTERVAL_MS;
   }
 
-  /** Whether to replace the port with an outbound connection. */
-  get shouldFallBack(): boolean {
-    return this.#options.mayFallBack && (this.#blockedMs ?? 0) > 0;
-  }
-
   /** Whether to warn the user that no messages arrive although the coordinator replies. */
   get shouldWarn(): boolean {
     return (this.#blockedMs ?? 0) >= POLL_INTERVAL_MS;
@@ -82,6 +86,14 @@ export class Outage {
       this.#blockedMs = 0;
     }
     this.#registeredAddress = address;
+  }
+
+  /** Returns whether the host must now replace the port with an outbound connection. */
+  decideFallback({ isOutbound, hasNewPort, acceptsReceive }: PolledRoute): boolean {
+    const shouldFallBack = this.#options.mayFallBack && (this.#blockedMs ?? 0) > 0 &&
+      !hasNewPort && !isOutbound && acceptsReceive;
+    if (hasNewPort || shouldFallBack) this.clearSuspicion();
+    return shouldFallBack;
   }
 
   /** Stops blaming the route, because the poll had no reply or the route has been replaced. */

@@ -7,7 +7,7 @@ import type { Millis } from "../../base/process.ts";
 import type { TermRecord } from "../history/persistent_history.ts";
 import type { MemberSummary } from "../protocol/coordinator.ts";
 import type { Request } from "../protocol/messages.ts";
-import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
+import type { ConnectionEnd, OutboundOffer, RequestConnection } from "./simulated_connection.ts";
 
 /** The coordinators and their store. */
 export interface CoordinatorGroup {
@@ -24,6 +24,8 @@ export interface CoordinatorGroup {
   start(): void;
   /** Accepts a participant's connection. Returns null if that coordinator isn't running. */
   accept(coordinator: number, connection: RequestConnection): ConnectionEnd<Request> | null;
+  /** Accepts or closes a delivery connection that a participant has opened. */
+  acceptOutbound(coordinator: number, offer: OutboundOffer): void;
   /** Asks a coordinator for the status. There may be no reply. */
   status(coordinator: number, onReply: (members: readonly MemberSummary[]) => void): void;
 

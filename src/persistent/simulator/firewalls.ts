@@ -18,6 +18,8 @@ export interface Endpoints {
 /** The endpoints of a connection, and which of them opened it. */
 export interface Route extends Endpoints {
   readonly isFromCoordinator: boolean;
+  /** Whether the side that opened it acts as the callee, as on an outbound delivery connection. */
+  readonly isReversed?: boolean;
   /** Called when the connection breaks. `isSilent` is true if neither side is notified. */
   readonly onBreak?: (isSilent: boolean) => void;
   /** Called when a firewall rejects the connection. */

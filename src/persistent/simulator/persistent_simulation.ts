@@ -44,6 +44,9 @@ const PARTICIPANT_CRASH_STEPS = 6;
 /** The share of firewalls and address changes that hit a coordinator. */
 const COORDINATOR_FAULT_SHARE = 0.3;
 
+/** The share of a participant's new addresses that are behind NAT. */
+const NAT_SHARE = 0.5;
+
 /** The longest time until a coordinator's DNS name resolves to its new address. */
 const MAX_DNS_UPDATE_MS: Millis = 2000;
 
@@ -271,6 +274,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const random = randomStream(this.options, STREAM.workload, machineNumber);
     const user = new SimulatedUser(this, random, participant);
     participant.onForcedOffline = () => user.onForcedOffline();
+    participant.onPortBlocked = () => user.onPortBlocked();
     participant.onPlannedCrash = () => this.#crashAndRestart(machineNumber);
     this.#participantsByHost.set(participant.hostName, participant);
     this.#participants.push(participant);
@@ -381,7 +385,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     this.net.firewalls.changeAddress(site);
     if ("machine" in site) {
       const participant = this.#participants[site.machine]!;
-      participant.changeAddress(blockMode);
+      participant.changeAddress(blockMode, this.random.chance(NAT_SHARE));
       this.#participantsByHost.set(participant.hostName, participant);
       return;
     }

@@ -223,7 +223,8 @@ export const PERSISTENT_FAULT_KNOBS = {
     "--address-changes",
     FAULT_COUNT,
     0,
-    "How often the machine of a running participant or coordinator gets a new address",
+    "How often the machine of a running participant or coordinator gets a new address; half of " +
+      "the participants' new addresses are behind NAT",
   ),
   rejectRate: fault(
     "--rejects",

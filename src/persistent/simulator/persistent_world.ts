@@ -26,10 +26,11 @@ import type { WaitTracker } from "./wait_tracker.ts";
 export interface ParticipantMachine {
   readonly machineNumber: MemberNumber;
   readonly id: MemberId;
+  readonly hostName: string;
   /** The coordinator that the participant sends its requests to. */
   readonly coordinator: number;
   /**
-   * Returns how a connection to `host` is blocked; null if `host` is the machine's current address.
+   * Returns how a connection to `host` is blocked; null if it reaches the machine.
    */
   blockModeForHost(host: string): BlockMode | null;
   /** Accepts a delivery connection. Returns null if no process listens at `address`. */

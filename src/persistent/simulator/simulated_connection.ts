@@ -14,6 +14,7 @@ import { regionLinks } from "../../simulation/simulator/regions.ts";
 import type { SimulatedLinks } from "../../simulation/simulator/simulated_network.ts";
 import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { LinkCloseReason, Message, Reply, Request } from "../protocol/messages.ts";
+import type { MemberSession } from "../protocol/outbound_delivery.ts";
 import type { OpenParams } from "../protocol/participant.ts";
 import type { LogPosition } from "../protocol/store_history.ts";
 import { type Endpoints, Firewalls, type MachineNumber, type Route } from "./firewalls.ts";
@@ -60,6 +61,13 @@ export type SimulatedDeliveryReply =
 /** A connection from the coordinator to a participant. */
 export type DeliveryConnection = SimulatedConnection<SimulatedDeliveryReply, Delivery>;
 
+/** A delivery connection that a participant has opened. */
+export interface OutboundOffer extends MemberSession {
+  readonly connection: DeliveryConnection;
+  /** Null until one of the coordinator's connection attempts has claimed the connection. */
+  callerEnd: ConnectionEnd<SimulatedDeliveryReply> | null;
+}
+
 /** A connection from a participant to the coordinator. */
 export type RequestConnection = SimulatedConnection<Reply, Request>;
 
@@ -75,7 +83,7 @@ export type Content =
   | Reply
   | Delivery
   | SimulatedDeliveryReply
-  | { readonly type: "close" | "status" | "status-reply" };
+  | { readonly type: "open" | "close" | "status" | "status-reply" };
 
 /** One attempt to transmit. Machines are numbered as in a plan. */
 export interface TcpTransmission {
@@ -280,14 +288,19 @@ export class SimulatedConnection<ToCaller extends Content, ToCallee extends Cont
     this.#net = net;
     this.#route = route;
     this.#firewallEpoch = net.firewalls.epoch;
-    const { isFromCoordinator } = route;
-    this.#caller = createSide(caller, createFlow(route, isFromCoordinator));
-    this.#callee = createSide(callee, createFlow(route, !isFromCoordinator));
+    const isCoordinatorCaller = route.isFromCoordinator !== (route.isReversed ?? false);
+    this.#caller = createSide(caller, createFlow(route, isCoordinatorCaller));
+    this.#callee = createSide(callee, createFlow(route, !isCoordinatorCaller));
   }
 
   /** Whether the connection is broken, even if neither side has noticed. */
   get isBroken(): boolean {
     return this.#caller.flow.isBroken;
+  }
+
+  /** Opens a reversed connection. `onArrival` runs on the caller's machine. */
+  openFromCallee(onArrival: () => void): void {
+    this.#transmit(this.#caller, { type: "open" }, onArrival);
   }
 
   /** Sends a message from the caller. */

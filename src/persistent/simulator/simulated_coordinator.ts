@@ -19,6 +19,7 @@ import { overriddenLimits, type PersistentFactories } from "./persistent_simulat
 import type { PersistentWorld } from "./persistent_world.ts";
 import type {
   ConnectionEnd,
+  OutboundOffer,
   RequestConnection,
   SimulatedDeliveryReply,
 } from "./simulated_connection.ts";
@@ -394,6 +395,12 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     };
   }
 
+  acceptOutbound(offer: OutboundOffer): void {
+    const incarnation = this.#process;
+    if (incarnation === null) offer.connection.closeCaller();
+    else this.#gate.run(() => incarnation.links.accept(offer));
+  }
+
   #handleRequest(core: Coordinator, connection: number, request: Request, now: Millis): void {
     const { store } = this;
     const { lastSeq } = store;
@@ -442,6 +449,8 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     return new SimulatedLinks(this.#world, {
       coordinator: 0,
       whenRunning: (action) => this.#gate.run(action),
+      expectsConnection: (id, session) =>
+        this.#process === getIncarnation() && this.#process.core.expectsConnection(id, session),
       onReply: (linkInfo, reply) =>
         this.#handleInput(getIncarnation(), (core, now) => {
           if (reply.type === "opened") return this.#onOpened(linkInfo, reply, now);

@@ -2,6 +2,8 @@
 
 import type { Address } from "../../base/address.ts";
 import type { LinkCloseReason, MemberId, Message } from "../protocol/messages.ts";
+import { isOutbound } from "../protocol/outbound_address.ts";
+import { cancelsAttempt, OutboundMatcher } from "../protocol/outbound_delivery.ts";
 import type { OpenParams } from "../protocol/participant.ts";
 import type { ConnectionRefusal } from "./firewalls.ts";
 import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
@@ -10,12 +12,13 @@ import {
   type ConnectionEnd,
   type Delivery,
   type DeliveryConnection,
+  type OutboundOffer,
   SimulatedConnection,
   type SimulatedDeliveryReply,
 } from "./simulated_connection.ts";
 
 /** The connect timeout, in heartbeat intervals. */
-const CONNECT_TIMEOUT_HEARTBEATS = 5;
+export const CONNECT_TIMEOUT_HEARTBEATS = 5;
 
 /** A delivery connection, with its member and session. */
 export interface LinkInfo {
@@ -30,6 +33,8 @@ export interface LinksHost {
   readonly coordinator: number;
   /** Runs `action` as soon as the process isn't paused. */
   whenRunning(action: () => void): void;
+  /** Whether the process is still serving, and waits for this session's outbound connection. */
+  expectsConnection(id: MemberId, session: string): boolean;
   /** Called when the participant accepts the connection or sends an acknowledgement. */
   onReply(linkInfo: LinkInfo, reply: Exclude<SimulatedDeliveryReply, { type: "refused" }>): void;
   /**
@@ -42,7 +47,12 @@ export interface LinksHost {
 }
 
 interface LinkState extends LinkInfo {
-  readonly connection: DeliveryConnection;
+  readonly isOutbound: boolean;
+  /** Null while an outbound attempt waits for the participant. */
+  connection: DeliveryConnection | null;
+  cancelClaim?: () => void;
+  /** Whether the attempt has shown that the participant has exited. */
+  hasExited: boolean;
   /** Whether the participant has replied. */
   isOpened: boolean;
 }
@@ -51,6 +61,11 @@ export class SimulatedLinks {
   readonly #world: PersistentWorld;
   readonly #host: LinksHost;
   readonly #links = new Map<number, LinkState>();
+  readonly #latestAttempts = new Map<MemberId, LinkState>();
+  readonly #matcher = new OutboundMatcher<OutboundOffer>(({ connection, callerEnd }) => {
+    connection.closeCaller();
+    callerEnd?.closed();
+  });
 
   constructor(world: PersistentWorld, host: LinksHost) {
     this.#world = world;
@@ -67,62 +82,102 @@ export class SimulatedLinks {
     return this.#links.has(link);
   }
 
-  /** Connects to a participant. */
+  /** Connects to a participant, or waits for it to connect. */
   connect(link: number, address: Address, openParams: OpenParams): void {
-    const host = this.#host;
-    let isAttemptOver = false;
-    let hasExited = false;
-    const fail = () => {
-      isAttemptOver = true;
-      host.onFailed(linkInfo, hasExited);
+    const { id, session } = openParams;
+    const state: LinkState = {
+      link,
+      id,
+      session,
+      isOutbound: isOutbound(address),
+      connection: null,
+      hasExited: false,
+      isOpened: false,
     };
-    const callerEnd: ConnectionEnd<SimulatedDeliveryReply> = {
-      receive: (reply) =>
-        host.whenRunning(() => {
-          if (!this.#links.has(link)) return; // Timed out or closed.
-          if (reply.type === "refused") return void (hasExited = true);
-          linkInfo.isOpened = isAttemptOver = true;
-          host.onReply(linkInfo, reply);
-        }),
-      closed: () =>
-        host.whenRunning(() => {
-          if (!this.#links.delete(link)) return; // Timed out or closed.
-          if (isAttemptOver) host.onClosed(linkInfo);
-          else fail();
-        }),
-    };
+    const previous = this.#latestAttempts.get(id);
+    if (previous?.isOpened === false && cancelsAttempt(previous, state)) this.#cancel(previous);
+    this.#latestAttempts.set(id, state);
+    this.#links.set(link, state);
+    if (!state.isOutbound) return this.#sendOpen(state, this.#dial(state, address), openParams);
+    state.cancelClaim = this.#matcher.claim(state, (offer) => {
+      offer.callerEnd = this.#makeCallerEnd(state);
+      this.#sendOpen(state, offer.connection, openParams);
+    });
+    this.#failWhenStale(state);
+  }
+
+  /** Handles a connection that a participant has opened. */
+  accept(offer: OutboundOffer): void {
+    if (this.#host.expectsConnection(offer.id, offer.session)) this.#matcher.offer(offer, offer);
+    else offer.connection.closeCaller();
+  }
+
+  #dial(state: LinkState, address: Address): DeliveryConnection {
     // To find out whether the participant has exited, a real host queries the kernel, which is
     // reliable.
     const { isProofOfExit = (refusal) => refusal === "absent" } = this.#world.options.makers!;
-    const onRefused = (refusal: ConnectionRefusal) => hasExited = isProofOfExit(refusal);
-    const connection = connectToParticipant(
+    return connectToParticipant(
       this.#world,
-      host.coordinator,
+      this.#host.coordinator,
       address,
-      callerEnd,
-      onRefused,
+      this.#makeCallerEnd(state),
+      (refusal) => state.hasExited = isProofOfExit(refusal),
     );
-    const linkInfo = {
-      link,
-      id: openParams.id,
-      session: openParams.session,
-      connection,
-      isOpened: false,
+  }
+
+  #makeCallerEnd(state: LinkState): ConnectionEnd<SimulatedDeliveryReply> {
+    const host = this.#host;
+    return {
+      receive: (reply) =>
+        host.whenRunning(() => {
+          if (!this.#links.has(state.link)) return; // Timed out or closed.
+          if (reply.type === "refused") return void (state.hasExited = true);
+          state.isOpened = true;
+          host.onReply(state, reply);
+        }),
+      closed: () =>
+        host.whenRunning(() => {
+          if (!this.#links.delete(state.link)) return; // Timed out or closed.
+          if (state.isOpened) host.onClosed(state);
+          else host.onFailed(state, state.hasExited);
+        }),
     };
-    this.#links.set(link, linkInfo);
+  }
+
+  #sendOpen(state: LinkState, connection: DeliveryConnection, openParams: OpenParams): void {
+    state.connection = connection;
     connection.sendToCallee({ type: "open", ...openParams });
-    const { heartbeatMs = DEFAULT_HEARTBEAT_MS } = this.#world.options;
-    this.#world.time.after(CONNECT_TIMEOUT_HEARTBEATS * heartbeatMs, () =>
-      host.whenRunning(() => {
-        if (isAttemptOver) return;
-        connection.closeCaller();
-        this.#links.delete(link);
-        fail();
+    this.#ifPendingAfter(CONNECT_TIMEOUT_HEARTBEATS, state, () => this.#fail(state));
+  }
+
+  #failWhenStale(state: LinkState): void {
+    this.#ifPendingAfter(1, state, () => {
+      if (this.#host.expectsConnection(state.id, state.session)) this.#failWhenStale(state);
+      else this.#fail(state);
+    });
+  }
+
+  #ifPendingAfter(heartbeats: number, state: LinkState, action: () => void): void {
+    const { time, options: { heartbeatMs = DEFAULT_HEARTBEAT_MS } } = this.#world;
+    time.after(heartbeats * heartbeatMs, () =>
+      this.#host.whenRunning(() => {
+        if (!state.isOpened && this.#links.has(state.link)) action();
       }));
   }
 
+  #fail(state: LinkState): void {
+    this.#cancel(state);
+    this.#host.onFailed(state, state.hasExited);
+  }
+
+  #cancel({ link, connection, cancelClaim }: LinkState): void {
+    cancelClaim?.();
+    connection?.closeCaller();
+    this.#links.delete(link);
+  }
+
   deliver(link: number, messages: readonly Message[]): void {
-    this.#links.get(link)?.connection.sendToCallee({ type: "deliver", messages });
+    this.#links.get(link)?.connection?.sendToCallee({ type: "deliver", messages });
   }
 
   /**
@@ -132,8 +187,8 @@ export class SimulatedLinks {
   close(link: number, reason: LinkCloseReason): LinkInfo | undefined {
     const linkInfo = this.#links.get(link);
     this.#links.delete(link);
-    linkInfo?.connection.sendToCallee({ type: "end", why: reason });
-    linkInfo?.connection.closeCaller();
+    linkInfo?.connection?.sendToCallee({ type: "end", why: reason });
+    linkInfo?.connection?.closeCaller();
     return linkInfo;
   }
 
@@ -143,8 +198,8 @@ export class SimulatedLinks {
    */
   end(isClean: boolean): void {
     for (const { connection } of this.#links.values()) {
-      if (isClean) connection.closeCaller();
-      else connection.break();
+      if (isClean) connection?.closeCaller();
+      else connection?.break();
     }
   }
 }

@@ -10,7 +10,7 @@ import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
 import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
 import type { LinkCloseReason, MemberId } from "../protocol/messages.ts";
-import { Outage } from "../protocol/outage.ts";
+import { isOutbound } from "../protocol/outbound_address.ts";
 import type { Participant, ParticipantCommand } from "../protocol/participant.ts";
 import { requestInDoubt } from "../protocol/participant_queue.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
@@ -21,6 +21,7 @@ import type { PersistentWorld } from "./persistent_world.ts";
 import { type OutcomeKind, SimulatedCommands } from "./simulated_commands.ts";
 import type { ConnectionEnd, Delivery, DeliveryConnection } from "./simulated_connection.ts";
 import { type RequestSource, SimulatedRequests } from "./simulated_requests.ts";
+import { type OnLinkClosed, type RouteProcess, SimulatedRoute } from "./simulated_route.ts";
 
 const PORTS_PER_MACHINE = 5;
 
@@ -33,12 +34,12 @@ const IDLE_CHECK_HEARTBEATS = 5;
 /** A process from its start to its crash. */
 interface Incarnation {
   readonly core: Participant;
-  /** The address at which the process listens, if it is listening. */
-  address: Address;
+  readonly source: RequestSource;
+  /** The route of the latest session, granted or not. */
+  route: SimulatedRoute | null;
   readonly links: Map<number, DeliveryConnection>;
-  /** Whether the latest session has had a delivery connection. */
-  hasConnected: boolean;
-  outage: Outage | null;
+  /** The callbacks of the links that are outbound connections. */
+  readonly closeHandlers: Map<number, OnLinkClosed>;
   readonly requests: SimulatedRequests;
   readonly commands: SimulatedCommands;
   readonly timer: DeadlineTimer;
@@ -69,10 +70,15 @@ export class SimulatedParticipant implements MachineIdentity {
   readonly #heartbeatMs: Millis;
   /** How connections to each of the machine's earlier addresses are blocked. */
   readonly #blockModeByOldHost = new Map<string, BlockMode>();
+  /** How connections to the current address are blocked, if the machine is behind NAT. */
+  #natBlockMode: BlockMode | null = null;
   /**
-   * Whether the machine's address has changed, and no coordinator has reached the machine since.
+   * Whether the machine's address has changed or its process has closed the port to fall back, and
+   * no coordinator has reached a port since. The latency bounds assume that one can.
    */
   #isUnreachable = false;
+  /** Whether the machine has had no delivery connection since its address changed. */
+  #hasMoved = false;
   /** Whether requests always ask to take over from another process. */
   #alwaysTakesOver = false;
   /** The next fault to inject during a disk failure. */
@@ -85,6 +91,8 @@ export class SimulatedParticipant implements MachineIdentity {
    * Called when the participant discovers that it is offline although it didn't ask to disconnect.
    */
   onForcedOffline: () => void = () => {};
+  /** Called when the participant warns that the coordinator can't reach its port. */
+  onPortBlocked: () => void = () => {};
 
   constructor(
     world: PersistentWorld,
@@ -119,18 +127,35 @@ export class SimulatedParticipant implements MachineIdentity {
 
   /**
    * Gives the machine a new address. `blockMode` says how connections to the old address are
-   * blocked.
+   * blocked, and behind NAT also those to the new one. NAT doesn't heal.
    */
-  changeAddress(blockMode: BlockMode): void {
+  changeAddress(blockMode: BlockMode, isBehindNat: boolean): void {
     this.#blockModeByOldHost.set(this.hostName, blockMode);
-    if (this.#isUnreachable) return;
+    this.#natBlockMode = isBehindNat ? blockMode : null;
+    this.#markUnreachable();
+    if (!this.#hasMoved) this.#world.spans.start("clog", this.machineNumber);
+    this.#hasMoved = true;
+  }
+
+  #markUnreachable(): void {
+    if (!this.#isUnreachable) this.#world.waitTracker.faultStarted(this.machineNumber);
     this.#isUnreachable = true;
-    this.#world.waitTracker.faultStarted(this.machineNumber);
-    this.#world.spans.start("clog", this.machineNumber);
   }
 
   blockModeForHost(host: string): BlockMode | null {
-    return this.#blockModeByOldHost.get(host) ?? null;
+    const address = this.#listeningAddress;
+    // A process that has fallen back has closed its port, but hasn't exited.
+    const hasFallenBack = address !== undefined && isOutbound(address);
+    return this.#blockModeByOldHost.get(host) ?? this.#natBlockMode ??
+      (hasFallenBack ? "reject" : null);
+  }
+
+  get isBehindNat(): boolean {
+    return this.#natBlockMode !== null;
+  }
+
+  get #listeningAddress(): Address | undefined {
+    return this.#process?.core.isListening ? this.#process.route?.address : undefined;
   }
 
   get isPaused(): boolean {
@@ -198,10 +223,10 @@ export class SimulatedParticipant implements MachineIdentity {
     const requests = new SimulatedRequests(source);
     const incarnation: Incarnation = {
       core,
-      address: { host: this.hostName, port: 0 },
+      source,
+      route: null,
       links: new Map(),
-      hasConnected: false,
-      outage: null,
+      closeHandlers: new Map(),
       requests,
       commands: new SimulatedCommands({
         ...source,
@@ -269,7 +294,7 @@ export class SimulatedParticipant implements MachineIdentity {
     incarnation.gate.run(() => {
       if (incarnation.core.refusalReason(name) !== null) return onOutcome("refused");
       incarnation.commands.run(this.#makeCommand(incarnation, name, payload), (outcome) => {
-        this.#updateOutage(incarnation);
+        incarnation.route?.update();
         onOutcome(outcome);
       });
     });
@@ -300,11 +325,11 @@ export class SimulatedParticipant implements MachineIdentity {
   ): ParticipantCommand {
     if (name === "msend") return { type: name, payload };
     if (name === "disconnect" || name === "deregister") return { type: name };
-    incarnation.hasConnected = false;
     // Often reuse the same port.
     const port = this.machineNumber * PORTS_PER_MACHINE + 1 +
       this.#random.below(this.#random.chance(0.5) ? 1 : PORTS_PER_MACHINE);
-    const address = incarnation.address = { host: this.hostName, port };
+    incarnation.route?.close();
+    const { address } = incarnation.route = this.#makeRoute(incarnation, port, name === "join");
     const takeOver = this.#alwaysTakesOver || this.#random.chance(0.5);
     return { type: name, address, takeOver, inDoubt: requestInDoubt(this.#disk.queue) };
   }
@@ -329,72 +354,43 @@ export class SimulatedParticipant implements MachineIdentity {
     );
   }
 
-  /** Reacts to a change of the participant's state or connection. */
-  #updateOutage(incarnation: Incarnation): void {
-    const { core, links, hasConnected } = incarnation;
-    if (core.state !== "online" || links.size > 0) incarnation.outage = null;
-    else if (incarnation.outage === null) {
-      // Outbound connections aren't simulated.
-      incarnation.outage = new Outage({ hasConnected, mayFallBack: false });
-      this.#schedulePoll(incarnation, incarnation.outage);
-    }
-  }
-
-  #schedulePoll(incarnation: Incarnation, outage: Outage): void {
-    const delayMs = outage.pollDelayMs * this.#heartbeatMs / DEFAULT_HEARTBEAT_MS;
-    this.#world.time.after(delayMs, () =>
-      incarnation.gate.run(() => {
-        this.#updateOutage(incarnation);
-        if (incarnation.outage !== outage) return;
-        outage.startPoll();
-        this.#checkStatus(incarnation);
-        this.#schedulePoll(incarnation, outage);
-      }));
-  }
-
-  #checkStatus(incarnation: Incarnation): void {
-    const { core } = incarnation;
-    const { stateVersion } = core;
-    this.#world.queryStatus(this, (member) =>
-      incarnation.gate.run(() => {
-        core.applyStatus(core.statusFrom(member), stateVersion);
-        if (core.state !== "online") this.onForcedOffline();
-        else if (core.stateVersion === stateVersion) {
-          this.#reportAddress(incarnation, member!.address);
-        }
-      }));
-  }
-
-  /**
-   * Listens at the machine's current address, and notifies the coordinator if the coordinator has a
-   * different address on record. If that fails, the next status check retries.
-   */
-  #reportAddress(incarnation: Incarnation, recordedAddress: Address): void {
-    const { core } = incarnation;
-    const { stateVersion } = core;
-    incarnation.address = { host: this.hostName, port: incarnation.address.port };
-    const request = core.move(incarnation.address, recordedAddress, this.#newRequestId());
-    if (request === null) return;
-    incarnation.requests.sendOnce(request, (reply) => {
-      if (reply?.type !== "error" || reply.standing === undefined) return;
-      core.applyStatus(reply.standing, stateVersion);
-      if (core.state !== "online") this.onForcedOffline();
-    });
+  #makeRoute(incarnation: Incarnation, port: number, mayFallBack: boolean): SimulatedRoute {
+    const { source, core, requests, links } = incarnation;
+    const process: RouteProcess = {
+      ...source,
+      machine: this,
+      core,
+      requests,
+      newRequestId: () => this.#newRequestId(),
+      isConnected: () => links.size > 0,
+      serve: (connection, onClosed) => this.#serve(incarnation, connection, onClosed),
+      onFallback: () => this.#markUnreachable(),
+      onPortBlocked: () => this.onPortBlocked(),
+      onForcedOffline: () => this.onForcedOffline(),
+    };
+    return new SimulatedRoute(process, port, mayFallBack);
   }
 
   // --- deliveries
 
   accept({ host, port }: Address, connection: DeliveryConnection): ConnectionEnd<Delivery> | null {
-    const incarnation = this.#process;
-    if (!incarnation?.core.isListening) return null;
-    if (incarnation.address.host !== host || incarnation.address.port !== port) return null;
-    if (this.#isUnreachable) {
-      this.#isUnreachable = false;
-      this.#world.waitTracker.faultEnded(this.machineNumber);
-      this.#world.spans.end("clog", this.machineNumber);
-    }
+    const address = this.#listeningAddress;
+    if (address?.host !== host || address.port !== port) return null;
+    if (this.#isUnreachable) this.#world.waitTracker.faultEnded(this.machineNumber);
+    this.#isUnreachable = false;
+    return this.#serve(this.#process!, connection);
+  }
+
+  #serve(
+    incarnation: Incarnation,
+    connection: DeliveryConnection,
+    onClosed?: OnLinkClosed,
+  ): ConnectionEnd<Delivery> {
+    if (this.#hasMoved) this.#world.spans.end("clog", this.machineNumber);
+    this.#hasMoved = false;
     const link = ++this.#linkCount;
     incarnation.links.set(link, connection);
+    if (onClosed !== undefined) incarnation.closeHandlers.set(link, onClosed);
     return {
       receive: (message) => incarnation.gate.run(() => this.#receive(incarnation, link, message)),
       closed: () => incarnation.gate.run(() => this.#onLinkClosed(incarnation, link, null)),
@@ -415,8 +411,8 @@ export class SimulatedParticipant implements MachineIdentity {
           return this.#closeLink(incarnation, link);
         }
         if (openResult.replaces !== null) this.#closeLink(incarnation, openResult.replaces);
-        incarnation.hasConnected = true;
-        this.#updateOutage(incarnation);
+        incarnation.route!.hasConnected = true;
+        incarnation.route?.update();
         this.#disk.write(openResult.update.markers);
         const { logged, at } = openResult;
         links.get(link)?.sendToCaller({ type: "opened", logged, at });
@@ -451,7 +447,9 @@ export class SimulatedParticipant implements MachineIdentity {
   #onLinkClosed(incarnation: Incarnation, link: number, reason: LinkCloseReason | null): void {
     incarnation.links.delete(link);
     incarnation.core.linkClosed(link, reason);
-    this.#updateOutage(incarnation);
+    incarnation.closeHandlers.get(link)?.(reason);
+    incarnation.closeHandlers.delete(link);
+    incarnation.route?.update();
   }
 
   #injectFollowUpReset(incarnation: Incarnation, link: number): void {

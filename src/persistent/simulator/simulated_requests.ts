@@ -72,6 +72,10 @@ export class SimulatedRequests {
     })));
   }
 
+  get selector(): CoordinatorSelector {
+    return this.#selector;
+  }
+
   /** The coordinator that the process tries first. */
   get coordinator(): number {
     return this.#selector.current.port;

@@ -6,7 +6,7 @@ import type { MemberSummary } from "../protocol/coordinator.ts";
 import type { Request } from "../protocol/messages.ts";
 import type { CoordinatorGroup } from "./coordinator_group.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
-import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
+import type { ConnectionEnd, OutboundOffer, RequestConnection } from "./simulated_connection.ts";
 import {
   COORDINATOR_STEPS,
   type CoordinatorState,
@@ -52,6 +52,10 @@ export class SingleCoordinator implements CoordinatorGroup {
 
   accept(_: number, connection: RequestConnection): ConnectionEnd<Request> | null {
     return this.#coordinator.accept(connection);
+  }
+
+  acceptOutbound(_: number, offer: OutboundOffer): void {
+    this.#coordinator.acceptOutbound(offer);
   }
 
   status(_: number, onReply: (members: readonly MemberSummary[]) => void): void {

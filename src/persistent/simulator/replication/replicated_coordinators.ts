@@ -8,7 +8,7 @@ import type { MemberSummary } from "../../protocol/coordinator.ts";
 import type { Reply, Request } from "../../protocol/messages.ts";
 import type { CoordinatorGroup } from "../coordinator_group.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
-import type { ConnectionEnd, RequestConnection } from "../simulated_connection.ts";
+import type { ConnectionEnd, OutboundOffer, RequestConnection } from "../simulated_connection.ts";
 import { MAX_STEPS_BEFORE_CRASH } from "../single_coordinator.ts";
 import type { Cluster } from "./server_connection.ts";
 import { SimulatedReplica } from "./simulated_replica.ts";
@@ -145,6 +145,13 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
         }),
       closed: () => {}, // The request is executed regardless.
     };
+  }
+
+  acceptOutbound(coordinator: number, offer: OutboundOffer): void {
+    const process = this.#processes[coordinator];
+    const close = () => offer.connection.break();
+    if (process === undefined) close();
+    else process.whenRunning(() => process.handleRequest({ request: null, offer, reply: close }));
   }
 
   status(coordinator: number, onReply: (members: readonly MemberSummary[]) => void): void {

@@ -8,6 +8,7 @@ import type { MemberSummary } from "../../protocol/coordinator.ts";
 import type { CoordinatorOutbox } from "../../protocol/message_log.ts";
 import type { Reply, Request } from "../../protocol/messages.ts";
 import type { Term } from "../../protocol/replication/term.ts";
+import type { OutboundOffer } from "../simulated_connection.ts";
 import { type LinksHost, SimulatedLinks } from "../simulated_links.ts";
 import type { Cluster } from "./server_connection.ts";
 import type { TrackedTerm } from "./term_tracker.ts";
@@ -20,8 +21,10 @@ const TURN_MAX_MS: Millis = 1;
  * a request.
  */
 export interface Requester {
-  /** Null for a status request. */
+  /** Null for a status request or an offer. */
   readonly request: Request | null;
+  /** It is routed like a request, but its data then bypasses the relay. */
+  readonly offer?: OutboundOffer;
   /**
    * Sends the reply and closes the connection. If the reply is null, only closes the connection.
    */
@@ -105,6 +108,7 @@ export class SimulatedTerm {
   }
 
   handleRequest(requester: Requester): void {
+    if (requester.offer !== undefined) return this.#links.accept(requester.offer);
     const { confirmLeadership = (term, onConfirmed) => term.confirmLeadership(onConfirmed) } = this
       .#cluster.world
       .options.makers!;
@@ -168,6 +172,8 @@ export class SimulatedTerm {
     return {
       coordinator: this.#process.coordinator,
       whenRunning: (action) => this.#process.whenRunning(action),
+      expectsConnection: (id, session) =>
+        this.record.isActingLeader && this.#term!.expectsConnection(id, session),
       onReply: ({ link, id, session }, reply) =>
         this.#handleInput((term, now) => {
           if (reply.type === "logged") return term.acknowledged(link, reply.seq);
