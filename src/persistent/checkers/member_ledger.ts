@@ -98,8 +98,8 @@ export class MemberLedger {
   }
 
   /** Records that the process with this log has sent a request. */
-  recordRequest(log: MemberNumber): void {
-    this.#claimsAtRequest.set(log, this.#claims.get(log));
+  recordRequest(log: MemberNumber, unsyncedClaim: boolean | undefined): void {
+    this.#claimsAtRequest.set(log, unsyncedClaim ?? this.#claims.get(log));
   }
 
   /** Records a granted membership change. */

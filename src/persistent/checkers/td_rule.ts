@@ -95,7 +95,10 @@ class TdChecker {
           this.#deletedMessages,
         );
       case "requested":
-        return this.#ledgers[this.#ownerOfLog(event.member)]!.recordRequest(event.member);
+        return this.#ledgers[this.#ownerOfLog(event.member)]!.recordRequest(
+          event.member,
+          event.unsyncedClaim,
+        );
       case "dequeued":
       case "refused":
       case "acknowledged":

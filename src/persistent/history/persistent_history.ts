@@ -117,6 +117,8 @@ export type PersistentEvent =
     readonly member: MemberNumber;
     readonly request: string;
     readonly isPipelined?: boolean;
+    /** Whether the log says that it is a member's, if markers that aren't durable yet change that. */
+    readonly unsyncedClaim?: boolean | undefined;
   }
   /** The process removed a message from its offline queue, without reporting an unknown outcome. */
   | { readonly event: "dequeued"; readonly member: MemberNumber; readonly request: string }

@@ -56,6 +56,12 @@ export class ParticipantDisk {
     return this.#unsyncedLines.length > 0;
   }
 
+  /** The log's `isMember`, if the lines that aren't durable yet change it. */
+  get unsyncedClaim(): boolean | undefined {
+    const { isMember } = stateAfter(this.durableState, this.#unsyncedLines);
+    return isMember === this.durableState.isMember ? undefined : isMember;
+  }
+
   /** Delays all syncs until `until`. */
   fail(until: Millis): void {
     this.#failsUntil = Math.max(this.#failsUntil, until);

@@ -104,10 +104,17 @@ export class SimulatedCommands {
   }
 
   #execute(command: ParticipantCommand, onOutcome: OnOutcome): void {
-    const { core, requests, world, machineNumber: member, newRequestId } = this.#process;
+    const { core, disk, requests, world, machineNumber: member, newRequestId } = this.#process;
     const request = core.startCommand(command, newRequestId());
     const isPipelined = this.#pendingCount++ > 0;
-    world.recordEvent({ event: "requested", member, request: request.request, isPipelined });
+    const unsyncedClaim = "address" in request ? disk.unsyncedClaim : undefined;
+    world.recordEvent({
+      event: "requested",
+      member,
+      request: request.request,
+      isPipelined,
+      unsyncedClaim,
+    });
     requests.send(request, (reply) => {
       this.#pendingCount--;
       if (reply !== null) return this.#onReply(request, reply, onOutcome);

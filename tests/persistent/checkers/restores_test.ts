@@ -251,3 +251,18 @@ Deno.test("only a queued message may be stored again, and only after a session w
   assert.equal(isStoredTwice(true, B, [4]), true, "the reply hasn't expired");
   assert.equal(isStoredTwice(true, B, [20, 40]), true, "one session excuses only one copy");
 });
+
+Deno.test("a readmission needs a log that claims the membership, even if it isn't synced yet", () => {
+  const check = (unsyncedClaim?: boolean) => {
+    const run = new LossBuilder();
+    run.change("register", B, 0);
+    run.restore(null, true, 10);
+    run.events.push(
+      { event: "requested", member: B, request: "any", unsyncedClaim },
+      { event: "readmitted", member: B, log: B, lastSeq: 0, after: 0, since: 10 },
+    );
+    return run.check();
+  };
+  assert.deepEqual(check(true), []);
+  assert.deepEqual(check(), ["loss: B was readmitted without cause"]);
+});
