@@ -9,6 +9,10 @@ import type { Authenticator } from "../../net/authenticator.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { type ConnectionHandler, TcpServer } from "../../net/tcp_server.ts";
 import type { Reply, Request } from "../../persistent/protocol/messages.ts";
+import {
+  PendingRequests,
+  type RequestBudget,
+} from "../../persistent/protocol/request_backpressure.ts";
 import { noLeaderReply } from "../../persistent/wire/no_leader.ts";
 import {
   type CoordinatorReply,
@@ -24,10 +28,7 @@ import { MsendReader, ReplyFrames } from "../../persistent/wire/request_frames.t
  */
 const MAX_UNREAD_REPLIES = 2048;
 
-/**
- * Backpressure: when the pending requests of all clients exceed this many bytes, stop reading from
- * each client until all of that client's requests have received replies.
- */
+/** The budget for the pending requests of all clients. */
 const MAX_PENDING_BYTES = 4 * 1024 * 1024;
 
 /**
@@ -66,9 +67,7 @@ interface Client {
   readonly connection: TcpConnection;
   /** Pending requests other than `msend`, in order. */
   readonly membershipRequests: Request[];
-  /** The number of pending requests, and the bytes read since that number was last zero. */
-  pendingCount: number;
-  pendingBytes: number;
+  readonly pending: PendingRequests;
   /** Called when no requests are pending. */
   onAllReplied: (() => void) | null;
   /**
@@ -103,7 +102,7 @@ export class RequestConnections {
   #replyingTo: Client | null = null;
   /** The client whose requests were read last. */
   #lastReadClient: Client | null = null;
-  #pendingBytes = 0;
+  readonly #budget: RequestBudget = { maxBytes: MAX_PENDING_BYTES, usedBytes: 0 };
   #lastClientId = 0;
   #isClosed = false;
 
@@ -121,7 +120,7 @@ export class RequestConnections {
     if (client !== this.#replyingTo || this.#replies.isFull) this.flush();
     this.#replyingTo = client;
     this.#replies.add(reply);
-    client.pendingCount--;
+    client.pending.recordReply();
     client.unreadReplies++;
     if (client.membershipRequests[0]?.request !== reply.request) return;
     const request = client.membershipRequests.shift()!;
@@ -134,7 +133,7 @@ export class RequestConnections {
     if (client === null) return;
     this.#replyingTo = null;
     client.lastWrite = client.connection.sendFrame(this.#replies.take());
-    if (client.pendingCount === 0) this.#releaseBackpressure(client);
+    if (client.pending.isEmpty) this.#releaseBackpressure(client);
   }
 
   /** Closes all connections after their queued replies have been written. */
@@ -156,8 +155,7 @@ export class RequestConnections {
       connection,
       membershipRequests: [],
       onAllReplied: null,
-      pendingCount: 0,
-      pendingBytes: 0,
+      pending: new PendingRequests(this.#budget),
       unreadReplies: 0,
       lastWrite: Promise.resolve(true),
     };
@@ -181,14 +179,14 @@ export class RequestConnections {
           offset = end;
         }
         this.#finishRead(client, frames.length);
-        if (this.#pendingBytes > MAX_PENDING_BYTES) await this.#waitForReplies(client);
+        if (client.pending.mustPause) await this.#waitForReplies(client);
         if (client.unreadReplies < MAX_UNREAD_REPLIES) continue;
         client.unreadReplies = 0;
         await client.lastWrite;
       }
       await this.#waitForReplies(client);
     } finally {
-      this.#releaseBackpressure(client);
+      client.pending.release();
       this.#clients.delete(client.id);
     }
   }
@@ -214,7 +212,7 @@ export class RequestConnections {
    */
   #handleRequest(client: Client, request: CoordinatorRequest | CoordinatorReply): boolean {
     if (!("id" in request)) return false;
-    client.pendingCount++;
+    client.pending.recordRequest();
     if (request.type !== "msend") client.membershipRequests.push(request);
     this.#handler.request(client.id, request);
     return true;
@@ -247,9 +245,8 @@ export class RequestConnections {
   }
 
   #finishRead(client: Client, bytes: number): void {
-    if (client.pendingCount === 0) return;
-    client.pendingBytes += bytes;
-    this.#pendingBytes += bytes;
+    client.pending.recordRead(bytes);
+    if (client.pending.isEmpty) return;
     const isOnlyClient = client === this.#lastReadClient || this.#clients.size === 1;
     this.#lastReadClient = client;
     this.#handler.onEndOfRead(isOnlyClient);
@@ -260,13 +257,11 @@ export class RequestConnections {
    * closing.
    */
   #waitForReplies(client: Client): Promise<void> {
-    if (client.pendingCount === 0 || this.#isClosed) return Promise.resolve();
+    if (client.pending.isEmpty || this.#isClosed) return Promise.resolve();
     return new Promise((resolve) => client.onAllReplied = resolve);
   }
 
   #releaseBackpressure(client: Client): void {
-    this.#pendingBytes -= client.pendingBytes;
-    client.pendingBytes = 0;
     client.onAllReplied?.();
     client.onAllReplied = null;
   }

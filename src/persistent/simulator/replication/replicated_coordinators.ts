@@ -5,7 +5,7 @@ import type { Millis } from "../../../base/process.ts";
 import type { Random } from "../../../base/random.ts";
 import type { TermRecord } from "../../history/persistent_history.ts";
 import type { MemberSummary } from "../../protocol/coordinator.ts";
-import type { Reply, Request } from "../../protocol/messages.ts";
+import type { Request } from "../../protocol/messages.ts";
 import type { CoordinatorGroup } from "../coordinator_group.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
 import type { ConnectionEnd, OutboundOffer, RequestConnection } from "../simulated_connection.ts";
@@ -118,33 +118,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
   }
 
   accept(coordinator: number, connection: RequestConnection): ConnectionEnd<Request> | null {
-    const process = this.#processes[coordinator];
-    if (process === undefined) return null;
-    const unread: Request[] = [];
-    let pendingCount = 0;
-    let isClosed = false;
-    // A follower relays each request separately, so it takes one at a time to keep their order.
-    const read = () => {
-      while (!isClosed && unread.length > 0 && (pendingCount === 0 || process.term !== null)) {
-        pendingCount++;
-        process.handleRequest({ request: unread.shift()!, reply: sendReply });
-      }
-    };
-    const sendReply = (reply: unknown) => {
-      pendingCount--;
-      isClosed ||= reply === null;
-      if (isClosed) return connection.closeCallee();
-      connection.sendToCaller(reply as Reply);
-      read();
-    };
-    return {
-      receive: (request) =>
-        process.whenRunning(() => {
-          unread.push(request);
-          read();
-        }),
-      closed: () => {}, // The request is executed regardless.
-    };
+    return this.#processes[coordinator]?.accept(connection) ?? null;
   }
 
   acceptOutbound(coordinator: number, offer: OutboundOffer): void {

@@ -8,8 +8,10 @@
  */
 
 import type { Address } from "../../../base/address.ts";
+import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
 import { PauseGate } from "../../../simulation/simulator/pause_gate.ts";
+import type { Reply, Request } from "../../protocol/messages.ts";
 import { ClientRouting } from "../../protocol/replication/client_routing.ts";
 import type { Leader, Pong } from "../../protocol/replication/entries.ts";
 import { GroupClock } from "../../protocol/replication/group_clock.ts";
@@ -17,11 +19,13 @@ import { REPLICATION_LIMITS, type ReplicationLimits } from "../../protocol/repli
 import { Replica, REPLICA_PARTS, type ReplicaParts } from "../../protocol/replication/replica.ts";
 import type { RecoveryPlan } from "../../protocol/replication/store_reader.ts";
 import type { Call } from "../../protocol/replication/tasks.ts";
+import { PendingRequests, type RequestBudget } from "../../protocol/request_backpressure.ts";
 import { DEFAULT_HEARTBEAT_MS } from "../persistent_bounds.ts";
 import {
   overriddenLimits,
   type PersistentSimulationOptions,
 } from "../persistent_simulation_options.ts";
+import type { ConnectionEnd, RequestConnection } from "../simulated_connection.ts";
 import { ObservedCoordinator } from "./observed_coordinator.ts";
 import type { SendCall, SimulatedLimits } from "./replication_options.ts";
 import { type Cluster, ServerConnection } from "./server_connection.ts";
@@ -39,6 +43,9 @@ const LEADER_WAIT_HEARTBEATS = 2 / 3;
  * reserve and triggers compaction.
  */
 const RESERVE_BYTES = 8192;
+
+/** The budget for pending requests, each of which counts as one byte. A short burst exceeds it. */
+const REQUEST_BUDGET = 2;
 
 /** A planned crash happens after this time, even if the process has taken too few steps. */
 const CRASH_TIMEOUT_MS: Millis = 500;
@@ -85,6 +92,9 @@ export class SimulatedReplica implements TermProcess {
   /** The requests that were relayed to the leader, and those that are waiting for a leader. */
   readonly #relayedRequests = new Set<Requester>();
   readonly #waitingRequests = new Map<Requester, ClientRouting>();
+  readonly #budget: RequestBudget = { maxBytes: REQUEST_BUDGET, usedBytes: 0 };
+  /** Checks the backpressure: the number of pending requests beyond each connection's first. */
+  #readAheadCount = 0;
   readonly #gate = new PauseGate();
   /** The number of steps before a planned crash. */
   #stepsUntilCrash = Infinity;
@@ -255,6 +265,43 @@ export class SimulatedReplica implements TermProcess {
   }
 
   // --- requests
+
+  /** Accepts a participant's connection, and reads one request at a time from it. */
+  accept(connection: RequestConnection): ConnectionEnd<Request> {
+    const unread: Request[] = [];
+    const pending = new PendingRequests(this.#budget);
+    let unansweredCount = 0;
+    let isPaused = false;
+    let isClosed = false;
+    // A follower relays each request separately, so it waits for each reply to keep their order.
+    const mayRead = () => pending.isEmpty || (this.term !== null && !isPaused);
+    const read = () => {
+      while (!isClosed && unread.length > 0 && mayRead()) {
+        if (unansweredCount++ > 0) this.#readAheadCount++;
+        assert(this.#readAheadCount <= REQUEST_BUDGET, "backpressure bounds the pending requests");
+        pending.recordRequest();
+        pending.recordRead(1);
+        isPaused = pending.mustPause;
+        this.handleRequest({ request: unread.shift()!, reply: sendReply });
+      }
+    };
+    const sendReply = (reply: unknown) => {
+      if (--unansweredCount > 0) this.#readAheadCount--;
+      pending.recordReply();
+      isClosed ||= reply === null;
+      if (isClosed) return connection.closeCallee();
+      connection.sendToCaller(reply as Reply);
+      read();
+    };
+    return {
+      receive: (request) =>
+        this.whenRunning(() => {
+          unread.push(request);
+          read();
+        }),
+      closed: () => {}, // The request is executed regardless.
+    };
+  }
 
   /** Handles a participant's request. */
   handleRequest(requester: Requester): void {
