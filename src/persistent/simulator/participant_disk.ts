@@ -62,6 +62,13 @@ export class ParticipantDisk {
     return isMember === this.durableState.isMember ? undefined : isMember;
   }
 
+  /** Where the log continues after a restore whose markers aren't durable yet, if there is one. */
+  get unsyncedRestorePosition(): number | undefined {
+    const lines = this.#unsyncedLines;
+    if (!lines.some((line) => "type" in line && line.type === "restored")) return undefined;
+    return lines.findLast((line) => "store" in line)?.after;
+  }
+
   /** Delays all syncs until `until`. */
   fail(until: Millis): void {
     this.#failsUntil = Math.max(this.#failsUntil, until);

@@ -120,6 +120,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   readonly #undoneEvents = new Set<PersistentEvent>();
   readonly #memberNumbers = new Map<MemberId, number>();
   readonly #plan: PersistentPlan;
+  /** How many disk failures were scheduled around restores. */
+  #aimedDiskFailureCount = 0;
   #unsettledReason: string | null = null;
 
   constructor(options: PersistentSimulationOptions) {
@@ -297,7 +299,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     this.scheduleFaults(faults.participantCrashes, () => this.#crashParticipant());
     this.scheduleFaults(faults.pauses, () => this.#pauseParticipant());
     this.scheduleFaults(faults.cuts, () => this.#cutParticipantLink());
-    this.scheduleFaults(faults.diskFailures, () => this.#failDisk());
+    this.scheduleFaults(faults.diskFailures - this.#aimedDiskFailureCount, () => this.#failDisk());
     this.scheduleFaults(faults.duplicateIds, () => this.#startDuplicate());
     this.scheduleFaults(faults.storeFailures, () => this.coordinatorGroup.failStore());
     this.scheduleFaults(faults.firewalls, () => this.#addFirewall());
@@ -402,9 +404,23 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     this.coordinatorGroup.onAddressChanged?.(site.coordinator);
   }
 
-  #failDisk(): void {
+  scheduleDiskFailureAround(restoreAt: Millis): Millis | null {
+    const { faults: { diskFailures, diskFailureMaxMs, repeatCrashRate }, faultPeriodMs } =
+      this.options;
+    // The follow-up crash of a disk failure would discard the stalled sync.
+    if (repeatCrashRate > 0 || this.#aimedDiskFailureCount === diskFailures) return null;
+    this.#aimedDiskFailureCount++;
+    const start = Math.max(0, restoreAt - this.random.between(0, diskFailureMaxMs / 8));
+    this.time.at(
+      start,
+      () => this.#failDisk(Math.min(faultPeriodMs, this.time.nowMs + diskFailureMaxMs)),
+    );
+    return start;
+  }
+
+  #failDisk(until?: Millis): void {
     const participant = this.#pickParticipant();
-    const end = this.drawFaultEnd(this.options.faults.diskFailureMaxMs);
+    const end = until ?? this.drawFaultEnd(this.options.faults.diskFailureMaxMs);
     this.counts.diskFailures++;
     participant.failDisk(end, this.options.faults.repeatCrashRate > 0);
     this.#recordFault(participant.machineNumber, end, "store");

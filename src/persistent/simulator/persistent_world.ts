@@ -69,6 +69,11 @@ export interface PersistentWorld {
   readonly isCoordinatorPausedByPlan: boolean;
   /** Schedules `count` faults at random times in the fault period. */
   scheduleFaults(count: number, fault: () => void): void;
+  /**
+   * Schedules one of the run's disk failures to outlast a restore at `restoreAt`, if it has one to
+   * spare. Returns when the failure starts, or null.
+   */
+  scheduleDiskFailureAround(restoreAt: Millis): Millis | null;
   /** Draws the end of a fault that starts now: within `maxMs`, and within the fault period. */
   drawFaultEnd(maxMs: Millis): Millis;
   /**

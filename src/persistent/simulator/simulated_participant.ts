@@ -4,6 +4,7 @@
  */
 
 import type { Address } from "../../base/address.ts";
+import { assert } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
@@ -40,6 +41,8 @@ interface Incarnation {
   readonly links: Map<number, DeliveryConnection>;
   /** The callbacks of the links that are outbound connections. */
   readonly closeHandlers: Map<number, OnLinkClosed>;
+  /** The highest `after` of any `open`. Messages up to it may be acknowledged without a sync. */
+  skippedUpTo: number;
   readonly requests: SimulatedRequests;
   readonly commands: SimulatedCommands;
   readonly timer: DeadlineTimer;
@@ -227,6 +230,7 @@ export class SimulatedParticipant implements MachineIdentity {
       route: null,
       links: new Map(),
       closeHandlers: new Map(),
+      skippedUpTo: 0,
       requests,
       commands: new SimulatedCommands({
         ...source,
@@ -307,6 +311,11 @@ export class SimulatedParticipant implements MachineIdentity {
 
   get hasQueued(): boolean {
     return this.#disk.queue.messages.length > 0;
+  }
+
+  /** Whether the coordinator may have the first queued message. */
+  get hasQueuedInDoubt(): boolean {
+    return this.#disk.queue.messages[0]?.mayHaveBeenSent ?? false;
   }
 
   enqueue(payload: Uint8Array): void {
@@ -411,6 +420,7 @@ export class SimulatedParticipant implements MachineIdentity {
           return this.#closeLink(incarnation, link);
         }
         if (openResult.replaces !== null) this.#closeLink(incarnation, openResult.replaces);
+        incarnation.skippedUpTo = Math.max(incarnation.skippedUpTo, message.after);
         incarnation.route!.hasConnected = true;
         incarnation.route?.update();
         this.#disk.write(openResult.update.markers);
@@ -494,6 +504,11 @@ export class SimulatedParticipant implements MachineIdentity {
     const acknowledgement = incarnation.core.takeAcknowledgement(this.#world.time.nowMs);
     if (acknowledgement !== null) {
       const { link, seq } = acknowledgement;
+      const restoredAfter = this.#disk.unsyncedRestorePosition ?? Infinity;
+      assert(
+        seq <= Math.max(restoredAfter, incarnation.skippedUpTo),
+        "a sync from before a restore acknowledges no message after it",
+      );
       incarnation.links.get(link)?.sendToCaller({ type: "logged", seq });
       this.#step();
     }

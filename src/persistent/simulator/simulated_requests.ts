@@ -61,6 +61,8 @@ export class SimulatedRequests {
   readonly #router = new RequestRouter();
   readonly #singleRequestClients = new Set<SimulatedClient>();
   #stream: SimulatedClient | null = null;
+  /** The client of the latest request that had its own connection and got no reply. */
+  #abandonedClient: SimulatedClient | null = null;
 
   constructor(source: RequestSource) {
     const { coordinators = 1 } = source.world.options;
@@ -89,6 +91,7 @@ export class SimulatedRequests {
     this.#stream ??= new SimulatedClient(this.#source, this.#selector, false);
     this.#stream.send(request, (reply) => {
       if (reply === null) this.#stream = null;
+      else this.#abandonedClient?.onOvertaken();
       onReply(reply);
     });
   }
@@ -109,6 +112,7 @@ export class SimulatedRequests {
     client.send(request, (reply) => {
       this.#singleRequestClients.delete(client);
       client.disconnect();
+      if (reply === null) this.#abandonedClient = client;
       onReply(reply);
     });
   }
@@ -136,6 +140,8 @@ class SimulatedClient {
   readonly #timer: DeadlineTimer;
   #channel: Channel | null = null;
   #isBackingOff = false;
+  /** Delivers the latest delayed requests now, unless they have arrived. */
+  #endDelay: (() => void) | null = null;
 
   constructor(source: RequestSource, selector: CoordinatorSelector, isSingleRound: boolean) {
     const { time } = source.world;
@@ -263,6 +269,11 @@ class SimulatedClient {
 
   // --- faults
 
+  /** Called when a later request has been answered: the worst time for a late one to arrive. */
+  onOvertaken(): void {
+    if (this.#endDelay !== null && this.#source.random.chance(0.5)) this.#endDelay();
+  }
+
   /**
    * Whether the unanswered requests may arrive late. They then use another connection, so none of
    * them may have arrived yet: TCP wouldn't let the others overtake it.
@@ -277,11 +288,16 @@ class SimulatedClient {
     const { time, counts, options: { faults, faultPeriodMs } } = this.#world;
     channel.isDelayed = true;
     const maxDelayMs = Math.min(faults.lateMaxMs, faultPeriodMs - time.nowMs);
-    time.after(this.#source.random.between(0, maxDelayMs), () => {
+    let hasArrived = false;
+    const deliver = this.#endDelay = () => {
+      if (this.#endDelay === deliver) this.#endDelay = null;
+      if (hasArrived) return;
+      hasArrived = true;
       counts.lateRequests += channel.unanswered.length;
       const connection = this.#connect(channel.address, IGNORE_REPLY);
       for (const { request } of channel.unanswered) connection.sendToCallee(request);
-    });
+    };
+    time.after(this.#source.random.between(0, maxDelayMs), deliver);
   }
 
   /** Delivers a retry of a request, some time after it was granted. */

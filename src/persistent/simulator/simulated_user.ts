@@ -21,6 +21,9 @@ const PIPELINE_PROBABILITY = 0.15;
 /** The probability of queueing a message, and each further one, after a random disconnection. */
 const QUEUE_PROBABILITY = 0.4;
 
+/** The probability that a membership ends while a queued message is in doubt. */
+const REMOVAL_PROBABILITY = 0.8;
+
 /** Why a planned message isn't in the store, by the outcome of its command. */
 const UNSTORED_REASONS: Readonly<Record<OutcomeKind, string>> = {
   ok: "the message was acknowledged, but never stored",
@@ -226,6 +229,9 @@ export class SimulatedUser {
         this.#plannedCommands = this.#plannedCommands.filter((command) => command === "msend");
         if (this.#offlinePeriodCount > 0) return null;
         if (this.#isHealed || this.#hasPlannedWork) return this.#resumeCommand;
+        // This stands for `coordinator remove`: a host doesn't deregister with queued messages.
+        const mayBeRemoved = deregisterRate > 0 && this.#participant.hasQueuedInDoubt;
+        if (mayBeRemoved && this.#random.chance(REMOVAL_PROBABILITY)) return "deregister";
         if (this.#participant.hasQueued) return "join";
         // Tests that this request doesn't deregister the duplicate process.
         if (this.#hasDuplicate && this.#random.chance(0.2)) return "deregister";

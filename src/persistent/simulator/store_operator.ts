@@ -88,7 +88,12 @@ export class StoreOperator {
 
   #planBackup(before: Millis): Backup {
     const backup = { copy: new SimulatedStore(this.#store.store), lastChange: null };
-    this.#world.time.at(this.#random.between(0, before), () => this.#dueBackups.push(backup));
+    // A sync that stalls shortly after the backup completes when its numbers have been reused.
+    const stallAt = this.#world.scheduleDiskFailureAround(before);
+    const at = stallAt === null
+      ? this.#random.between(0, before)
+      : Math.max(0, stallAt - this.#world.options.intervalMaxMs);
+    this.#world.time.at(at, () => this.#dueBackups.push(backup));
     return backup;
   }
 
