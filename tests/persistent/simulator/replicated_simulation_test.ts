@@ -114,10 +114,7 @@ REPLICATED.testBugs(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ maker
     witness: /^the log of . records a restore, but there was none$/,
     from: 172,
   },
-  "trimmed-taken-for-failure": {
-    witness: /had healed: . has not acknowledged \d+ messages$/,
-    from: 34,
-  },
+  "trimmed-taken-for-failure": { witness: /had healed: no coordinator is the leader$/ },
   "snapshot-restore-unrecorded": {
     witness: /^the log of . doesn't record a restore that the store/,
     from: 161,
