@@ -13,6 +13,7 @@ import {
 import type { MessageNumber, ProcessNumber } from "../history/member_history.ts";
 import { BackpressureChecker } from "./backpressure.ts";
 import type { MemberViolation } from "./check_members.ts";
+import { LeaveTimeoutChecker } from "./leave_timeout.ts";
 
 /** A place in the group's one sequence of messages. */
 interface Slot {
@@ -23,6 +24,7 @@ interface Slot {
 
 interface ObservedProgram {
   readonly name: string;
+  readonly listed: readonly string[];
   readonly sent: MessageSent[];
   readonly storedViews: Map<number, ViewStored>;
   /** The number of messages in the program's state, and the position of the last. */
@@ -36,12 +38,14 @@ interface ObservedProgram {
 export function checkDurable(history: DurableHistory): MemberViolation[] {
   const labels = listDurableLabels(history);
   const checker = new DurableChecker(labels);
-  const backpressure = new BackpressureChecker();
+  const sharedCheckers = [new BackpressureChecker(), new LeaveTimeoutChecker()];
   const group = { processes: labels.map((label) => ({ label })) };
   for (const event of history) {
     checker.check(event);
-    const witness = backpressure.check(event, group);
-    if (witness !== null) checker.witnesses.getOrInsert(backpressure.property, witness);
+    for (const shared of sharedCheckers) {
+      const witness = shared.check(event, group);
+      if (witness !== null) checker.witnesses.getOrInsert(shared.property, witness);
+    }
   }
   return Array.from(checker.witnesses, ([property, witness]) => ({ property, witness }));
 }
@@ -68,7 +72,7 @@ class DurableChecker {
   check(event: DurableEvent): void {
     switch (event.event) {
       case "started":
-        return this.#addProgram(event.name);
+        return this.#addProgram(event.name, event.listed);
       case "sent":
         this.#sent.set(event.message, event);
         this.#programs[event.process]!.sent.push(event);
@@ -103,9 +107,10 @@ class DurableChecker {
     this.witnesses.set(property, `${this.#labels[process]} ${predicate}`);
   }
 
-  #addProgram(name: string): void {
+  #addProgram(name: string, listed: readonly string[]): void {
     this.#programs.push({
       name,
+      listed,
       sent: [],
       storedViews: new Map(),
       length: 0,
@@ -207,6 +212,7 @@ class DurableChecker {
     if (view.hasCutEntries) {
       this.#report("one-view", view, `${what}, and kept entries that it cuts off`);
     }
+    if (number === 0 && this.#recovery.firstProcess === 0) this.#checkFounders(view);
     // The view of a bootstrap or a recovery has no members, and nothing is delivered in it.
     if (members.length === 0) return;
     // A member that has committed the message refuses this view, which can hide the loss.
@@ -223,6 +229,19 @@ class DurableChecker {
     if (2 * voters.filter((name) => names.includes(name)).length <= voters.length) {
       this.#report("quorum", view, `${what}, which is no majority`);
     }
+  }
+
+  /** Members with different files could start two groups. */
+  #checkFounders(view: ViewStored): void {
+    const roster = view.voters.toSorted().join(", ");
+    const agreeing = this.#programs.filter(({ listed }) => listed.toSorted().join(", ") === roster);
+    const dissenter = view.voters.find((voter) => !agreeing.some(({ name }) => name === voter));
+    if (dissenter === undefined) return;
+    this.#report(
+      "quorum",
+      view,
+      `started a group of {${roster}}, although the members file of ${dissenter} lists other names`,
+    );
   }
 
   #checkRunningView(event: { process: ProcessNumber; number: number }): void {

@@ -10,7 +10,8 @@ import { describeExit, describePipeEvent, type TimelineEntry } from "./timeline.
 
 export function buildDurableTimeline(history: DurableHistory): TimelineEntry[] {
   const labels = listDurableLabels(history);
-  return history.map((event) => {
+  const shown = history.filter((event) => event.event !== "leave-polled" || event.hasTimedOut);
+  return shown.map((event) => {
     const subject = "process" in event && event.process !== null ? `${labels[event.process]} ` : "";
     return {
       at: event.at,
@@ -47,6 +48,8 @@ function describeEvent(event: DurableEvent, labels: readonly string[]): string {
       return describePipeEvent(event);
     case "leaving":
       return "is asked to leave";
+    case "leave-polled":
+      return "gives up its graceful leave";
     case "ended":
       return describeExit(event);
     case "damage-found":

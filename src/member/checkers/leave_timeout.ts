@@ -1,8 +1,9 @@
 /** Checks that a leave times out after a minute, and never during a state transfer. */
 
 import type { Millis } from "../../base/process.ts";
+import type { DurableEvent } from "../history/durable_history.ts";
 import { formatTime, type MemberEvent, type ProcessNumber } from "../history/member_history.ts";
-import type { Checker, ObservedGroup } from "./observed_group.ts";
+import type { Checker } from "./observed_group.ts";
 
 const PROMISED_TIMEOUT_MS: Millis = 60_000;
 
@@ -11,7 +12,10 @@ export class LeaveTimeoutChecker implements Checker {
   /** When each process started to leave or last transferred the state, on its own clock. */
   readonly #waitingSince = new Map<ProcessNumber, Millis>();
 
-  check(event: MemberEvent, group: ObservedGroup): string | null {
+  check(
+    event: MemberEvent | DurableEvent,
+    group: { readonly processes: readonly { readonly label: string }[] },
+  ): string | null {
     if (event.event !== "leave-polled") return null;
     const { process, clock, isHandingOverState, hasTimedOut, at } = event;
     if (isHandingOverState) this.#waitingSince.delete(process);

@@ -2,7 +2,13 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { BallotBody } from "../../multicast/history/ballot_log.ts";
-import type { MessageNumber, PipeEvent, ProcessExited, ProcessNumber } from "./member_history.ts";
+import type {
+  LeavePolled,
+  MessageNumber,
+  PipeEvent,
+  ProcessExited,
+  ProcessNumber,
+} from "./member_history.ts";
 
 export type { DurableSuccessor } from "../protocol/durable/roster.ts";
 
@@ -73,13 +79,20 @@ export interface DurableBallotEvent {
 }
 
 export type UntimedDurableEvent =
-  | { readonly event: "started"; readonly process: ProcessNumber; readonly name: string }
+  | {
+    readonly event: "started";
+    readonly process: ProcessNumber;
+    readonly name: string;
+    /** The names in the process's members file. */
+    readonly listed: readonly string[];
+  }
   | MessageSent
   | MessageDelivered
   | SnapshotRestored
   | ViewStored
   | VoteSent
   | ProcessExited
+  | LeavePolled
   | PipeEvent
   | { readonly event: "leaving"; readonly process: ProcessNumber }
   /** The process has refused a proposal or a decision that cuts off committed entries. */

@@ -202,7 +202,7 @@ export class Cluster implements PlannedMembers {
       contact: { ...contact, host: server.privateHost ?? contact.host },
       machine,
       disk,
-      contacts: server.contacts ?? this.servers.map((each) => each.contact),
+      contacts: server.contacts ?? this.#membersFileOf(server),
       processes: this.processes,
       sourceHostOf: (sender) => this.#movedIps.get(sender) ?? sender.ip,
       onMoment: (moment, process) => {
@@ -219,6 +219,12 @@ export class Cluster implements PlannedMembers {
       },
     });
     if (isReal) this.onStart(server.process);
+  }
+
+  /** An added member's file has the names in another order, which must not matter. */
+  #membersFileOf(server: Server): Contact[] {
+    const contacts = this.servers.map(({ contact }) => contact);
+    return this.#initialServers.includes(server) ? contacts : contacts.reverse();
   }
 
   #checkForDuplicates({ number, members }: DurableView): void {

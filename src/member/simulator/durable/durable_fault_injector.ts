@@ -194,10 +194,12 @@ export class DurableFaultInjector {
   #stallProgram(): void {
     const [process] = this.#shuffledProcesses();
     if (process === undefined) return;
-    const durationMs = this.#random.between(0, this.#faults.pauseMaxMs);
+    const remainingMs = this.#world.options.faultPeriodMs - this.#world.time.nowMs;
+    const durationMs = Math.min(this.#random.between(0, this.#faults.pauseMaxMs), remainingMs);
     this.#world.counts.slowReads++;
     this.#world.note(`has a program that stalls for ${Math.round(durationMs)} ms`, process.number);
-    process.program.pipe.slowDown(0, durationMs);
+    // A program that reads a byte per turn never fails, so it can block the group for minutes.
+    process.program.pipe.slowDown(this.#random.below(2), durationMs);
   }
 
   #crash(count: number): void {

@@ -92,10 +92,13 @@ export class DurableOperator {
       );
   }
 
-  /** Sets up a machine with the first free name, which may be that of a removed member. */
+  /**
+   * Sets up a machine with the first free name, which may be that of a removed member. Before the
+   * group has started, this leaves its founders with different members files.
+   */
   addMember(): void {
     const cluster = this.#cluster;
-    if (cluster.latest === null || cluster.servers.length >= MAX_MEMBERS) return;
+    if (cluster.servers.length >= MAX_MEMBERS) return;
     let index = 0;
     while (cluster.servers.some(({ contact }) => contact.name === memberName(index))) index++;
     this.#world.counts.additions++;
@@ -155,10 +158,11 @@ export class DurableOperator {
     const cluster = this.#cluster;
     if (time.nowMs < options.faultPeriodMs + UPDATE_FILES_AFTER_MS) return;
     for (const process of cluster.runningProcesses) {
+      const isFounder = cluster.latest === null && !process.store.state?.view;
       const needsUpdate = (server: Server) => {
         const listed = process.contacts.find(({ name }) => name === server.contact.name);
         if (listed?.host === server.contact.host) return false;
-        if (listed === undefined && !cluster.hasMoved(server)) return false;
+        if (listed === undefined && !cluster.hasMoved(server)) return isFounder;
         return !cluster.hasDirectAddress(server) || !process.group?.view;
       };
       if (!cluster.servers.some(needsUpdate)) continue;

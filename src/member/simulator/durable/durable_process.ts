@@ -145,7 +145,8 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       onSnapshotStep: () => this.reach("snapshot"),
     });
     this.program = new SimulatedDurableProgram(world, this);
-    world.record({ event: "started", process: this.number, name: contact.name });
+    const listed = launch.contacts.map(({ name }) => name);
+    world.record({ event: "started", process: this.number, name: contact.name, listed });
     machine.ports.set(contact.port, (datagram, from) => {
       this.#receive(datagram, { host: launch.sourceHostOf(from.machine), port: from.port });
     });
@@ -200,7 +201,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     this.act((group) => {
       this.program.pipe.readiness.leave();
       group.leave();
-      this.#pollLeave(new LeaveDeadline(this.now));
+      this.#pollLeave(group, new LeaveDeadline(this.now));
     });
   }
 
@@ -396,10 +397,16 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
 
   // --- Exits
 
-  #pollLeave(deadline: LeaveDeadline): void {
-    this.after(LEAVE_POLL_INTERVAL_MS, (group) => {
-      if (!deadline.enforce(group, this.now)) this.#pollLeave(deadline);
+  #pollLeave(group: DurableGroup, deadline: LeaveDeadline): void {
+    deadline.enforce(group, this.now);
+    this.#world.record({
+      event: "leave-polled",
+      process: this.number,
+      clock: this.now,
+      isHandingOverState: false, // The state is on disk, so no transfer may extend the leave.
+      hasTimedOut: group.hasLeft,
     });
+    this.after(LEAVE_POLL_INTERVAL_MS, () => this.#pollLeave(group, deadline));
   }
 
   #stopAfter({ kind, message: reason, isPermanent }: StorageError): void {

@@ -13,6 +13,11 @@ import {
 
 /** The ID of the PRNG stream for drawing options. It differs from the IDs that the run uses. */
 const OPTIONS_STREAM = 6;
+const LONG_RUN_STREAM = 16;
+
+/** A few runs last long enough to reach the timeouts of a minute. */
+const LONG_RUN_SHARE = 0.02;
+const LONG_FAULT_PERIOD_MS = 150_000;
 
 /**
  * The main kind of fault in a run. Each run focuses on one kind, because one kind of fault can mask
@@ -46,6 +51,7 @@ const PROFILES = [
 export function drawDurableRun(seed: number): DurableSimulationOptions {
   const random = new Random([seed, OPTIONS_STREAM]);
   if (isAsynchronousSeed(seed)) return drawAsynchronousRun(seed, random);
+  if (new Random([seed, LONG_RUN_STREAM]).chance(LONG_RUN_SHARE)) return longRun(seed);
   const chance = (probability = 0.5) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const upTo = (max: number) => 1 + random.below(max);
@@ -215,6 +221,17 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
       relocations: maybeUpTo(2, 0.3),
     };
   }
+}
+
+/** Returns a small group in which slow programs outlast a leave's timeout. */
+function longRun(seed: number): DurableSimulationOptions {
+  return {
+    ...defaultDurableRun(seed),
+    members: 2,
+    intervalMaxMs: 4000,
+    faults: { ...NO_DURABLE_FAULTS, slowReads: 4, pauseMaxMs: LONG_FAULT_PERIOD_MS, leaves: 3 },
+    faultPeriodMs: LONG_FAULT_PERIOD_MS,
+  };
 }
 
 /**
