@@ -111,7 +111,7 @@ export type UntimedEvent =
   | {
     readonly event: "earlier-run";
     readonly process: ProcessNumber;
-    readonly source: "run marker" | "manager";
+    readonly source: "run marker" | "manager" | "reply of a member";
   }
   /** The process was about to start the group with empty state, and applied `--bootstrap`. */
   | {

@@ -158,7 +158,8 @@ function drawShortRun(seed: number): MemberSimulationOptions {
           removals: maybeUpTo(2),
         };
       case "transfers":
-        return { transferFaults: upTo(3), resizes: maybeUpTo(1, 0.2) };
+        // A joiner on a new machine has no run marker, so only datagrams tell it of the group.
+        return { transferFaults: upTo(3), resizes: maybeUpTo(1, 0.2), moveRate: maybeRate() };
       case "resizes":
         return { resizes: upTo(3), crashes: maybeUpTo(2, 0.3), partitions: maybeUpTo(1, 0.3) };
       case "manager":

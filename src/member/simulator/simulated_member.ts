@@ -13,6 +13,7 @@ import {
   type GroupList,
   staticGroupList,
 } from "../../multicast/protocol/discovery/group_list.ts";
+import { GroupNumbers } from "../../multicast/protocol/discovery/group_numbers.ts";
 import {
   LEAVE_POLL_INTERVAL_MS,
   LeaveDeadline,
@@ -86,6 +87,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
   readonly #routes: MemberRoutes;
   readonly #codec: GroupNetwork;
   readonly #allocator = new BumpAllocator();
+  readonly #listId: number;
   readonly #existence: GroupExistence;
   readonly #bootstrapGuard: BootstrapGuard;
   /** Null until the first list of contacts has arrived. */
@@ -93,6 +95,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
   #listedAt: Millis;
   #failureReason: string | null = null;
   #hasUnrecordedView = false;
+  #hasHeardOfEarlierRun = false;
   #viewMessageCount = 0;
   /** When `#viewMessageCount` was last a multiple of `FLOOD_THRESHOLD_PER_SECOND`. */
   #floodWindowStart: Millis = 0;
@@ -144,9 +147,10 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
       listed: listedNames,
     });
     this.#bootstrapGuard = this.#makeBootstrapGuard();
+    this.#listId = hashMemberList(listedNames ?? []);
     this.#existence = new GroupExistence({
       selfId: this.id,
-      listId: hashMemberList(file?.map(({ name }) => name) ?? []),
+      listId: this.#listId,
       settingsHash: SETTINGS_HASH,
       onPeerBootstrap: (hasExisted) => this.#bootstrapGuard.handlePeerBootstrap(hasExisted),
     });
@@ -417,7 +421,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
       {
         self: { ...this.contact, id: this.id, incarnation: 0 },
         kind: this.file === null ? "open" : "static",
-        listId: hashMemberList(this.file?.map(({ name }) => name) ?? []),
+        listId: this.#listId,
         settingsHash: SETTINGS_HASH,
         isAddressForwarded: options.addressing === "forwarded",
         order: options.order,
@@ -469,12 +473,22 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
       const receive = (message: ViewMessage, now: Millis) => {
         this.#routes.recordSource(message, { host: from.machine.ip, port: from.port }, group.view);
         this.#existence.recordMessage(message);
+        this.#recordEvidence(message);
         return group.receive(message, now);
       };
       if (!(datagram instanceof Uint8Array)) return void receive(datagram as ViewMessage, this.now);
       const receiveFrame = group.receiveFrame.bind(group);
       this.#codec.receive(datagram, { receive, receiveFrame }, this.now);
     });
+  }
+
+  /** A first view may yet be refused, but a later one without this process shows an earlier run. */
+  #recordEvidence({ group, view, body }: ViewMessage): void {
+    if (this.#hasHeardOfEarlierRun || body.type !== "inside" || view <= 1) return;
+    if (body.members.some(({ id }) => id === this.id)) return;
+    if (!new GroupNumbers(this.#listId).includes(group)) return;
+    this.#hasHeardOfEarlierRun = true;
+    this.#world.record({ event: "earlier-run", process: this.number, source: "reply of a member" });
   }
 
   #runTimers(group: ProgramGroup): void {
