@@ -5,6 +5,7 @@ import { dirname, join, resolve } from "node:path";
 import type { Millis } from "../../../base/process.ts";
 import { syncFolderSync } from "../../../os/durable_file.ts";
 import type { FileLock } from "../../../os/file_lock.ts";
+import { CopyDetector } from "../../protocol/durable/copy_detector.ts";
 import type {
   DurableStore,
   MemberState,
@@ -12,7 +13,6 @@ import type {
   SnapshotInfo,
 } from "../../protocol/durable/store.ts";
 import { CommitMarker } from "./commit_marker.ts";
-import { CopyDetector } from "./copy_detector.ts";
 import {
   DATABASE_FILE,
   lockDirectory,
@@ -20,6 +20,7 @@ import {
   verifyDirectory,
 } from "./directory_contents.ts";
 import { LogDatabase } from "./log_database.ts";
+import { openSentinelFolder } from "./sentinel_files.ts";
 import { BadSnapshotError, SnapshotFiles } from "./snapshot_files.ts";
 import { Damage, toStorageError } from "./storage_errors.ts";
 
@@ -85,7 +86,11 @@ export class DataDirectory implements DurableStore {
       throw error;
     }
     const { stored, commitCount } = this.#database;
-    this.#copyDetector = new CopyDetector(path, stored?.fileIdentity ?? null, commitCount);
+    this.#copyDetector = new CopyDetector(
+      openSentinelFolder(path),
+      stored?.fileIdentity ?? null,
+      commitCount,
+    );
     this.isCopy = this.#copyDetector.isCopy;
     syncFolderSync(path);
     this.#fileIdentity = this.#identify(DATABASE_FILE);

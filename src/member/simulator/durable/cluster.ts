@@ -109,6 +109,7 @@ export class Cluster implements PlannedMembers {
     const contact = { ...original.contact, host: machine.ip };
     const contacts = this.servers.map((server) => server === original ? contact : server.contact);
     const disk = kind === "empty disk" ? this.newDisk() : original.disk.copy();
+    if (kind === "clone") disk.sentinels = original.disk.sentinels.clone();
     const { state } = disk.synced;
     disk.cached = disk.synced = {
       ...disk.synced,

@@ -340,6 +340,10 @@ export class DurableFaultInjector {
   #takeBackups(): void {
     const world = this.#world;
     const backups = new Map(this.#cluster.servers.map((server) => [server, server.disk.copy()]));
+    // Only a stopped member's backup is sure to be recognized after it has overwritten the original.
+    const stoppedDisks = this.#cluster.servers.filter(({ process }) => process === null).map((
+      { disk },
+    ) => disk);
     const { recoveries } = world.counts;
     world.note("all disks are backed up");
     const restore: DiskFault = (servers) => {
@@ -348,7 +352,9 @@ export class DurableFaultInjector {
         if (!backups.has(server) || !this.#operator.canSpare([server])) continue;
         world.counts.restores++;
         world.note(`the disk of ${server.contact.name} is restored from the backup`);
-        this.#cluster.replaceDisk(server, backups.get(server));
+        const backup = backups.get(server)!;
+        if (stoppedDisks.includes(server.disk)) backup.overwrite(server.disk);
+        this.#cluster.replaceDisk(server, backup);
       }
     };
     world.time.after(world.drawDuration(MAX_BACKUP_AGE_MS), () => {

@@ -147,6 +147,12 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     this.program = new SimulatedDurableProgram(world, this);
     const listed = launch.contacts.map(({ name }) => name);
     world.record({ event: "started", process: this.number, name: contact.name, listed });
+    if (this.store.isCopy !== disk.cached.isCopy) {
+      const verdict = this.store.isCopy
+        ? "its own directory for a copy"
+        : "a copy for the original";
+      world.reportDefect(`${this.name}#${this.number} took ${verdict}`);
+    }
     machine.ports.set(contact.port, (datagram, from) => {
       this.#receive(datagram, { host: launch.sourceHostOf(from.machine), port: from.port });
     });

@@ -7,6 +7,7 @@
 import { assert } from "../../../base/assert.ts";
 import { fnv1a } from "../../../base/fnv.ts";
 import type { Random } from "../../../base/random.ts";
+import { CopyDetector } from "../../protocol/durable/copy_detector.ts";
 import {
   type DurableStore,
   type MemberState,
@@ -14,6 +15,7 @@ import {
   StorageError,
 } from "../../protocol/durable/store.ts";
 import type { DurableCounts } from "./durable_options.ts";
+import { SimulatedSentinels } from "./simulated_sentinels.ts";
 
 /** One call of `prune` removes this many entries at most, so that it takes several. */
 const PRUNED_PER_CALL = 16;
@@ -26,10 +28,20 @@ export interface Database {
   readonly state: MemberState | null;
   readonly firstIndex: number;
   readonly entries: readonly Uint8Array[];
+  readonly commitCount: number;
+  readonly fileIdentity: string | null;
+  /** What `CopyDetector` has to find out. */
   readonly isCopy: boolean;
 }
 
-const EMPTY_DATABASE: Database = { state: null, firstIndex: 1, entries: [], isCopy: false };
+const EMPTY_DATABASE: Database = {
+  state: null,
+  firstIndex: 1,
+  entries: [],
+  commitCount: 0,
+  fileIdentity: null,
+  isCopy: false,
+};
 
 export class SimulatedDisk {
   readonly #random: Random;
@@ -45,6 +57,9 @@ export class SimulatedDisk {
   files = new Map<string, Uint8Array>();
   /** The unfinished download. It is never synced. */
   download: { readonly name: string; parts: Uint8Array[] } | null = null;
+  sentinels = new SimulatedSentinels();
+  /** The number of the last commit whose sync has returned. */
+  completedCommit = 0;
   isFull = false;
   /** Whether the disk is a restored backup, on which no process has been in a view yet. */
   isRestored = false;
@@ -82,6 +97,7 @@ export class SimulatedDisk {
     if (this.cached !== this.synced && random.chance(0.3)) this.synced = this.cached;
     if (this.cached !== this.synced) this.#counts.lostWrites++;
     this.cached = this.synced;
+    this.sentinels.losePower();
     for (const name of this.files.keys()) {
       if (this.#syncedFiles.has(name) || random.chance(0.3)) continue;
       this.files.delete(name);
@@ -113,10 +129,21 @@ export class SimulatedDisk {
     const copy = new SimulatedDisk(this.#random, this.#counts);
     copy.cached = copy.synced = { ...this.synced, isCopy: this.synced.state !== null };
     copy.files = new Map(this.files);
+    this.sentinels.copyTo(copy.sentinels);
     copy.syncFolder();
     for (const bytes of this.#damaged) copy.#damaged.add(bytes);
     copy.isRestored = true;
     return copy;
+  }
+
+  /**
+   * Makes this backup overwrite the files of its original, instead of filling a new directory. Does
+   * nothing unless the original has committed since, for there would be no rollback to detect.
+   */
+  overwrite({ completedCommit, sentinels }: SimulatedDisk): void {
+    if (completedCommit > this.synced.commitCount) {
+      this.sentinels = this.sentinels.copyTo(sentinels);
+    }
   }
 
   get #contents(): Uint8Array[] {
@@ -137,6 +164,7 @@ export interface StoreObserver {
 export class SimulatedStore implements DurableStore {
   readonly #disk: SimulatedDisk;
   readonly #observer: StoreObserver;
+  readonly #copyDetector: CopyDetector;
   #entries: Uint8Array[];
   /** The synced files that are waiting for their final name. */
   readonly #prepared = new Map<"download" | "program", Uint8Array>();
@@ -150,7 +178,10 @@ export class SimulatedStore implements DurableStore {
     this.#disk = disk;
     this.#observer = observer;
     this.#entries = [...disk.cached.entries];
-    this.isCopy = disk.cached.isCopy;
+    const { fileIdentity, commitCount } = disk.cached;
+    this.#copyDetector = new CopyDetector(disk.sentinels, fileIdentity, commitCount);
+    this.isCopy = this.#copyDetector.isCopy;
+    disk.sentinels.sync();
     this.state = disk.cached.state;
     this.firstIndex = disk.cached.firstIndex;
   }
@@ -218,6 +249,8 @@ export class SimulatedStore implements DurableStore {
     this.#observer.onSyncStart();
     const previous = disk.synced.state;
     disk.synced = disk.cached;
+    disk.completedCommit = disk.synced.commitCount;
+    if (this.state !== previous) this.#copyDetector.advance(disk.completedCommit);
     this.#observer.onSynced(previous, this.state!);
   }
 
@@ -225,7 +258,14 @@ export class SimulatedStore implements DurableStore {
   writeToCache(): void {
     if (!this.hasUnsyncedChanges || this.#disk.isFull) return;
     const { state, firstIndex } = this;
-    this.#disk.cached = { state, firstIndex, entries: [...this.#entries], isCopy: false };
+    this.#disk.cached = {
+      state,
+      firstIndex,
+      entries: [...this.#entries],
+      commitCount: this.#disk.cached.commitCount + 1,
+      fileIdentity: this.#copyDetector.identity,
+      isCopy: false,
+    };
     this.hasUnsyncedChanges = false;
   }
 

@@ -210,10 +210,12 @@ Deno.test("a disk that is rolled back below the file system is exposed, and gets
   scene.start("abc");
   const { disk } = scene.server("a");
   const { synced } = disk;
+  const sentinels = disk.sentinels.clone();
   scene.send("a");
   scene.switchOff("a");
   scene.run();
   disk.cached = disk.synced = synced;
+  disk.sentinels = sentinels;
   scene.start("a");
   assert.equal(scene.viewAt("a"), "abc");
   assert.notEqual(disk.synced.state!.diskId, synced.state!.diskId);

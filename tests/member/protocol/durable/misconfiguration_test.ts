@@ -115,10 +115,12 @@ Deno.test("histories that an unnoticed rollback has forked are never merged", ()
   scene.switchOff("abc");
   const { disk } = scene.server("b");
   const { synced } = disk;
+  const sentinels = disk.sentinels.clone();
   scene.start("ab");
   scene.send("a");
   scene.switchOff("ab");
   disk.cached = disk.synced = synced;
+  disk.sentinels = sentinels;
   scene.isChecked = false;
   scene.start("bc");
   scene.send("b");
