@@ -313,6 +313,7 @@ import "./member/protocol/join_floods_test.ts";
 import "./member/protocol/program_backlog_test.ts";
 import "./member/protocol/program_group_test.ts";
 import "./member/protocol/random_programs_test.ts";
+import "./member/protocol/refused_start_test.ts";
 import "./member/protocol/replica_log_test.ts";
 import "./member/protocol/rolling_restart_test.ts";
 import "./member/protocol/split_brain_test.ts";

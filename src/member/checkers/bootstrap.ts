@@ -20,8 +20,6 @@ export class BootstrapChecker implements Checker {
   readonly #evidenceAtStart = new Map<ProcessNumber, string | undefined>();
   /** When each group installed its first view, by group number. */
   readonly #createdAt = new Map<number, Millis>();
-  /** A joiner hears of a second start, but not that its creator has refused it. */
-  #wasSecondStartRefused = false;
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
     if (event.event === "earlier-run") this.#evidence.set(event.process, `the ${event.source}`);
@@ -44,7 +42,6 @@ export class BootstrapChecker implements Checker {
   ): string | null {
     const evidence = this.#evidence.get(process);
     this.#evidenceAtStart.set(process, evidence);
-    this.#wasSecondStartRefused ||= isRefused && this.#createdAt.size > 0;
     const mustRefuse = policy === "never" || policy === "first" && evidence !== undefined;
     const mayRefuse = mustRefuse || policy === "first" && this.#createdAt.size > 0;
     if (isRefused) return mayRefuse ? null : `refused a start that --bootstrap ${policy} allows`;
@@ -52,7 +49,7 @@ export class BootstrapChecker implements Checker {
   }
 
   #checkOrigin({ process, origin }: MemberEvent & { event: "ready" }): string | null {
-    if (origin === "after-loss" && this.#createdAt.size <= 1 && !this.#wasSecondStartRefused) {
+    if (origin === "after-loss" && this.#createdAt.size <= 1) {
       return "reported a lost state, although the group hadn't run before";
     }
     const evidence = this.#evidenceAtStart.get(process);

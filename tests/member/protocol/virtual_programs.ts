@@ -49,6 +49,7 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
   restored = 0;
   asked = 0;
   isLeaving = false;
+  refusesBootstrap = false;
 
   constructor(world: VirtualPrograms, self: Member, settings: ProgramSettings) {
     const program: Program = {
@@ -68,7 +69,10 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
         const content = encoder.encode(JSON.stringify(this.list));
         this.#snapshots.push({ isJson: true, content });
       },
-      onEvent: (event) => this.events.push(event),
+      onEvent: (event) => {
+        this.events.push(event);
+        if (event.type === "bootstrap" && this.refusesBootstrap) this.group.refuseBootstrap();
+      },
     };
     super(
       world,

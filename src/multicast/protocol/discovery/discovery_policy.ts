@@ -26,6 +26,8 @@ export interface DiscoveryContext extends MembershipContext {
   readonly notifier: EventNotifier;
   /** Whether the process wants to leave, and has nothing more to send. */
   isReadyToLeave(): boolean;
+  /** Whether the application has stopped the process, as it may in any callback. */
+  isAbandoned(): boolean;
   /** Whether the process has delivered messages that would be lost with its state. */
   hasHistory(): boolean;
   /** Called when the process has yielded to a second group that doesn't admit it. */

@@ -215,6 +215,9 @@ export class GroupDiscovery {
         initialMembers,
         now,
       );
+      // If its only member has refused to start it, the group never runs. Joiners that heard of it
+      // would report a lost state, even if they then find the old group.
+      if (initialMembers.length === 1 && this.#context.isAbandoned()) return;
       this.membership.sendMemberList(joiners);
       if (isFirstJoin) this.#reportUnresponsiveContacts([self, ...initialMembers, ...joiners]);
     } else if (this.policy.reportsWaiting) {

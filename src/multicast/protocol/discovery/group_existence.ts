@@ -80,6 +80,7 @@ export class GroupExistence {
       onPeerBootstrap?.(this.#hasExisted);
       this.#creatorId = from.id;
     }
+    // Earlier releases announce a group even if they refuse to start it.
     const mayStillRefuse = from.id === this.#creatorId && highestView <= 1;
     if (mayStillRefuse) this.#sighting = null;
     else if (body.members.every(({ id }) => id !== selfId)) {

@@ -89,6 +89,7 @@ export class NamedGroup {
       },
       onGroupDiscarded: () => this.#queue.rewind(),
       isReadyToLeave: () => this.#gracefulLeave.hasStarted && this.inFlightCount === 0,
+      isAbandoned: () => this.#isAbandoned,
       hasHistory: () => application.hasHistory,
       onMergeFailed: () => this.#leaveWithConflict(application.describeUnmerged()),
     }, now);
