@@ -316,6 +316,7 @@ import "./member/protocol/random_programs_test.ts";
 import "./member/protocol/refused_start_test.ts";
 import "./member/protocol/replica_log_test.ts";
 import "./member/protocol/rolling_restart_test.ts";
+import "./member/protocol/slow_transfer_test.ts";
 import "./member/protocol/split_brain_test.ts";
 import "./member/simulator/durable_simulation_test.ts";
 import "./member/simulator/member_simulation_test.ts";

@@ -32,7 +32,7 @@ import { ProgramQueue } from "./program_queue.ts";
 import { ReplicaLog, type ReplicaState, type Snapshot } from "./replica_log.ts";
 import { SnapshotRequests } from "./snapshot_requests.ts";
 
-/** A joiner that receives no part of the state for this long looks for another group. */
+/** A joiner that receives no segment of the state for this long looks for another group. */
 const STATE_TIMEOUT_MS: Millis = 60_000;
 
 /**

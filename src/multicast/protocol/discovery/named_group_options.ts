@@ -44,7 +44,7 @@ export interface NamedGroupOptions
    */
   readonly failureTimeoutMs?: Millis;
   readonly pathHints?: PathHints;
-  /** A joiner that receives no part of the state for this long looks for another group. */
+  /** A joiner that receives no segment of the state for this long looks for another group. */
   readonly stateTimeoutMs: Millis;
   /** The maximum number of messages that may wait to be multicast. */
   readonly maxQueuedMessages: number;

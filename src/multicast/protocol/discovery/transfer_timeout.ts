@@ -15,21 +15,21 @@ export class TransferTimeout {
    * When the state transfer last made progress. Updated on every tick while there is no transfer.
    */
   #lastProgressAt: Millis = -Infinity;
-  #statePartCount = 0;
+  #stateProgress = 0;
   /** Since when this process has waited for a state that no reachable member has. */
   #orphanedSince: Millis = Infinity;
 
-  /** @param stateTimeoutMs The longest wait for the next part of the state. */
+  /** @param stateTimeoutMs The longest wait for the next segment of the state. */
   constructor(stateTimeoutMs: Millis) {
     this.#stateTimeoutMs = stateTimeoutMs;
   }
 
   /** Records the progress of the group's transfer. Call this on every tick. */
   observe(group: ViewSyncGroup, now: Millis): void {
-    const { isNonMember, view, statePartCount, hasLostStateProviders } = group;
-    const isProgressing = isNonMember || view !== null || statePartCount !== this.#statePartCount;
+    const { isNonMember, view, stateProgress, hasLostStateProviders } = group;
+    const isProgressing = isNonMember || view !== null || stateProgress !== this.#stateProgress;
     if (isProgressing) this.#lastProgressAt = now;
-    this.#statePartCount = statePartCount;
+    this.#stateProgress = stateProgress;
     this.#orphanedSince = hasLostStateProviders ? Math.min(this.#orphanedSince, now) : Infinity;
   }
 

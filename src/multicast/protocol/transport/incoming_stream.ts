@@ -76,6 +76,8 @@ export class IncomingStream {
   #hasBacklog = false;
   /** The number of repeated requests since a new segment arrived. */
   #nackRetries = 0;
+  /** The number of distinct segments that have entered the reorder buffer. */
+  #earlyArrivalCount = 0;
 
   /**
    * @param duplicatesNacks Whether to send a gap's first request twice if `isWorthDuplicating` says
@@ -113,6 +115,11 @@ export class IncomingStream {
       this.#drainBuffer();
     }
     return true;
+  }
+
+  /** A counter that grows with each new segment, in order or not, but not with duplicates. */
+  get progress(): number {
+    return this.#lastInOrderSeq + this.#earlyArrivalCount;
   }
 
   /** Lists the segments that wait in the reorder buffer for an earlier one. */
@@ -259,7 +266,10 @@ export class IncomingStream {
       }
       return;
     }
-    if (!this.#reorderBuffer.has(seq)) this.#nackRetries = 0;
+    if (!this.#reorderBuffer.has(seq)) {
+      this.#nackRetries = 0;
+      this.#earlyArrivalCount++;
+    }
     this.#reorderBuffer.put(this.#lastInOrderSeq + 1, seq, time, kind, payload);
   }
 

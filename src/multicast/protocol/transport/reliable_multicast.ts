@@ -227,6 +227,11 @@ export class ReliableMulticast {
     return q === this.#self ? Infinity : this.#links[q]!.ackOwedSince;
   }
 
+  /** Returns a counter that grows with each new segment from q. */
+  progressFrom(q: ProcessId): number {
+    return this.#links[q]!.incoming.progress;
+  }
+
   /** Lists, for each sender, the segments that have arrived before an earlier one. */
   listEarlySeqs(): number[][] {
     return this.#links.map(({ incoming }) => incoming.listEarlySeqs());

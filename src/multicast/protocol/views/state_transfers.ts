@@ -50,8 +50,8 @@ export class StateTransfers {
     return parts === null ? null : decodeStateParts(parts);
   }
 
-  get receivedPartCount(): number {
-    return this.#transfers[0]?.receivedPartCount ?? 0;
+  get progress(): number {
+    return this.#transfers[0]?.progress ?? 0;
   }
 
   /** When to call `tick` next. */

@@ -65,8 +65,9 @@ export class Transfer {
     return this.#parts === null && this.#process.isFinished ? this.#receivedParts : null;
   }
 
-  get receivedPartCount(): number {
-    return this.#receivedParts.length;
+  /** Grows with each new segment. On a slow, lossy link, a whole part can take minutes. */
+  get progress(): number {
+    return this.#process.progressFrom(PROVIDER);
   }
 
   /** When to call `tick` next. */

@@ -243,9 +243,9 @@ export class ViewProcess implements GroupOutbox {
     return this.#deliveredBefore !== null;
   }
 
-  /** The number of parts of the state received so far, during a state transfer. */
-  get statePartCount(): number {
-    return this.#transfers.receivedPartCount;
+  /** A counter that grows while the state is arriving. */
+  get stateProgress(): number {
+    return this.#transfers.progress;
   }
 
   /** Whether no joiner is waiting for the state from this member. */

@@ -97,9 +97,9 @@ export class ViewSyncGroup {
     return this.#viewProcess?.hasState ? this.#viewProcess.view : null;
   }
 
-  /** The number of parts of the state received so far, during a state transfer. */
-  get statePartCount(): number {
-    return this.#viewProcess?.statePartCount ?? 0;
+  /** A counter that grows while the state is arriving. */
+  get stateProgress(): number {
+    return this.#viewProcess?.stateProgress ?? 0;
   }
 
   /** Whether this process is in no view, and is requesting to join. */
