@@ -105,6 +105,8 @@ export class EntryStream {
    */
   *append(entry: Entry, isRefusable = false): Task<boolean> {
     const startedAt = this.#context.now();
+    // If this append succeeds, a restore has undone any entries that were read from its index on.
+    while ((this.#positions.at(-1)?.index ?? 0) >= entry.index) this.#positions.pop();
     // A term's first entry is a snapshot, which doesn't depend on the previous entry.
     const needsPrevious = entry.leader === null && entry.index - 1 > this.#deletedUpTo;
     for (let isInDoubt = false;; isInDoubt = true) {
@@ -298,9 +300,9 @@ export class EntryStream {
       this.#positions = this.#positions.filter((_, i) => i % 2 === 0);
     }
     const insertAt = this.#countWhile(({ index }) => index < entry.index);
-    if (this.#positions[insertAt]?.index !== entry.index) {
-      this.#positions.splice(insertAt, 0, copyPosition(entry));
-    }
+    // After a restore, another entry may have the index of one that was read before.
+    const replacedCount = this.#positions[insertAt]?.index === entry.index ? 1 : 0;
+    this.#positions.splice(insertAt, replacedCount, copyPosition(entry));
     return entry;
   }
 
