@@ -702,6 +702,7 @@ import "./token_ring/protocol/ring_regions_test.ts";
 import "./token_ring/protocol/ring_regressions_test.ts";
 import "./token_ring/protocol/ring_start_test.ts";
 import "./token_ring/protocol/ring_view_test.ts";
+import "./token_ring/protocol/rival_rings_test.ts";
 import "./token_ring/protocol/start_quorum_test.ts";
 import "./token_ring/protocol/token_location_test.ts";
 import "./token_ring/report/ring_report_test.ts";

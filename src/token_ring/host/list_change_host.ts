@@ -49,11 +49,11 @@ export class ListChangeHost {
     this.#isNewList = false;
   }
 
-  /** Handles the list of another ring, and that ring's age if the sender included it. */
-  onOtherList(sender: RingMachine, list: readonly RingMachine[], ageMs?: Millis): void {
+  /** Handles the list of another ring. */
+  onOtherList(sender: RingMachine, list: readonly RingMachine[], hasQuorum: boolean): void {
     const { ring, translator, applyInput } = this.#node;
     const ids = translator.registerRemoteList(sender, list);
-    if (ids !== null) applyInput((now) => ring.onOtherList({ ...ids, ageMs }, now));
+    if (ids !== null) applyInput((now) => ring.onOtherList({ ...ids, hasQuorum }, now));
   }
 
   /**

@@ -235,15 +235,20 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       send: (bytes, { host: hostname, port }) => {
         if (!this.#isClosed) socket.send(bytes, { transport: "udp", hostname, port });
       },
+      sendToNode: (bytes, node) => {
+        if (this.#isClosed) return;
+        for (const destination of this.#destinations.resolve(node)) socket.send(bytes, destination);
+      },
       receive: (bytes, { host: hostname, port }) => {
         this.receive(bytes, { transport: "udp", hostname, port });
         if (this.needsTurn()) socket.scheduleTurn();
       },
       warn,
       ageMs: () => this.#ring.ageMs(performance.now()),
+      isYielding: () => this.#ring.isYielding,
       onOtherList: (sender, list, leaseMs, ageMs) => {
         this.#recordMismatch(sender, { machines: list, leaseMs }, ageMs !== undefined);
-        this.#listChanges.onOtherList(sender, list, ageMs);
+        this.#listChanges.onOtherList(sender, list, ageMs !== undefined);
       },
     });
     this.#tokenLink = new RingTokenLink(

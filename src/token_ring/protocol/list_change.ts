@@ -12,8 +12,11 @@
  *
  * A machine that is new to the ring has no stored state, so the new machines must not be a majority
  * of the list. If they are, they still wait once they learn of the change or of the previous list,
- * but only `start_quorum.ts` stops them if they learn of neither. If they later discover a ring
- * that uses the previous list and has had a quorum for longer, they stop granting the lock.
+ * but only `start_quorum.ts` stops them if they learn of neither.
+ *
+ * If two rings have formed, a node yields once a machine in its list has a quorum under the other
+ * list. The rings' ages don't matter: the other ring may list none of this ring's nodes, and then
+ * never hears of its quorum. If each ring lists a node of the other, both may stop.
  *
  * Joint consensus itself would keep the lock available, but nodes with the old file would have to
  * count votes from a list that they don't know. Half of the previous list isn't enough, since the
@@ -43,11 +46,8 @@ const QUERY_INTERVAL_MS: Millis = 250;
  */
 export const EPOCHS_SKIPPED_FOR_DEAD = 1000;
 
-/**
- * A node also yields to a ring that seems younger by less than this. Otherwise network delay could
- * make each ring consider itself the older one.
- */
-const AGE_TOLERANCE_MS: Millis = 250;
+/** Bounds the memory for lists that arrive from the network. */
+const MAX_RETIRED_LISTS = 256;
 
 /** The history of a node that has never had another list. */
 const NO_HISTORY: ListHistory = { ids: [], previous: [], floor: 0, isUsed: true, deadIds: [] };
@@ -81,13 +81,8 @@ export interface StoppedMachine extends Pick<ListReport, "ids" | "previous" | "f
 export interface OtherRing {
   readonly sender: MachineId;
   readonly list: MachineList;
-  /** How long ago the sender first had a quorum; undefined unless it is known to have one now. */
-  readonly ageMs: Millis | undefined;
-}
-
-/** Returns whether a node that first had a quorum `ownAgeMs` ago must yield to the other ring. */
-export function isOlderRing({ ageMs }: OtherRing, ownAgeMs: Millis): boolean {
-  return ageMs !== undefined && ageMs + AGE_TOLERANCE_MS > ownAgeMs;
+  /** Whether the sender is known to have a quorum, so that its ring may be granting the lock. */
+  readonly hasQuorum: boolean;
 }
 
 /** Returns the state to store when a node that had `oldList` is started with a new list. */
@@ -128,10 +123,13 @@ export class ListChange {
    */
   #stoppedInQuarantine: { readonly machine: StoppedMachine; readonly from: Millis }[] = [];
   readonly #stoppedMachines: StoppedMachine[] = [];
-  /** Whether this process has completed a change, so that no earlier list can grant the lock. */
-  #hasCompleted = false;
   /**
-   * Whether the node has suspended itself in favor of an older ring. Seeing a token of the node's
+   * The lists that this process has seen lose their majority. Their remaining nodes take a while to
+   * notice that they have no quorum.
+   */
+  #retiredLists: readonly MachineList[] = [];
+  /**
+   * Whether the node has suspended itself in favor of another ring. Seeing a token of the node's
    * current list doesn't end that wait.
    */
   #isYielding = false;
@@ -168,6 +166,10 @@ export class ListChange {
   /** Whether the ring is known to use the current list. */
   get isEstablished(): boolean {
     return this.#isEstablished;
+  }
+
+  get isYielding(): boolean {
+    return this.#isYielding;
   }
 
   /** All epochs of earlier lists are below this. */
@@ -266,7 +268,7 @@ export class ListChange {
     this.#reports.set(from, report);
     for (const id of report.ids) if (!this.#firstReportAt.has(id)) this.#firstReportAt.set(id, now);
     if (report.previous.length === 0) this.#changingNodes.delete(from);
-    // While yielding, keep the other list: the older ring may continue without the node that
+    // While yielding, keep the other list: its ring may continue without the node that
     // revealed it.
     if (!this.#isYielding) { for (const id of report.ids) this.#otherLists.delete(id); }
     this.#updateWait(now);
@@ -280,11 +282,16 @@ export class ListChange {
   }
 
   /**
-   * Suspends this node in favor of the older ring of `sender`, which uses another list and may be
+   * Suspends this node in favor of the ring of `sender`, which uses another list and may be
    * granting the lock.
    */
   yieldTo(sender: MachineId, list: MachineList, now: Millis): void {
-    if (this.#isEstablished && !this.#hasCompleted) {
+    const isRetired = this.#retiredLists.some((retired) =>
+      retired.length === list.length && retired.every((id) => list.includes(id))
+    );
+    if (this.#isEstablished && !isRetired) {
+      this.#otherLists.clear();
+      this.#changingNodes.clear();
       this.#reports.clear();
       this.#isYielding = true;
       this.#isEstablished = false;
@@ -373,7 +380,8 @@ export class ListChange {
     RING_COVERAGE_POINTS.changeCompleted.hit();
     const floors = this.#allReports.map(({ floor: epochFloor }) => epochFloor);
     const epochFloor = Math.min(MAX_EPOCH, Math.max(this.#state.floor, ...floors) + skippedEpochs);
-    this.#hasCompleted = this.#isYielding || this.#state.previous.length > 0;
+    const retired = this.#isYielding ? this.#otherLists.values() : this.#state.previous;
+    this.#retiredLists = [...this.#retiredLists, ...retired].slice(-MAX_RETIRED_LISTS);
     this.#state = { previous: [], floor: epochFloor, isUsed: true };
     this.#isEstablished = true;
     this.#isYielding = false;

@@ -8,7 +8,7 @@
  * `acceptor.ts` and `lease.ts`.
  *
  * - Getters: `deadline`, `status`, `details`, `isStarted`, `listWait`, `hasListMajority`,
- *   `startWait`, `ageMs`.
+ *   `isYielding`, `startWait`, `ageMs`.
  * - Network input: `receive`, `onOtherList`.
  * - Input from the disk: `addStoppedMachine`.
  * - User commands: `start`, `requireStartQuorum`, `lock`, `unlock`, `leave`.
@@ -25,13 +25,7 @@ import { Announcements } from "./announcements.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { Election } from "./election.ts";
 import { FirstTokenDelay } from "./first_token_delay.ts";
-import {
-  isOlderRing,
-  ListChange,
-  type ListWait,
-  type OtherRing,
-  type StoppedMachine,
-} from "./list_change.ts";
+import { ListChange, type ListWait, type OtherRing, type StoppedMachine } from "./list_change.ts";
 import { LockGrants } from "./lock_grants.ts";
 import { Membership, type NextHop } from "./membership.ts";
 import {
@@ -237,6 +231,11 @@ export class TokenRing {
     return this.#listChange.hasMajorityReported;
   }
 
+  /** Whether the node waits because another ring may be granting the lock. */
+  get isYielding(): boolean {
+    return this.#listChange.isYielding;
+  }
+
   /** The machines that the ring's first token still waits for, with the start quorum `all`. */
   get startWait(): readonly ProcessId[] {
     return this.#startQuorum.missing;
@@ -250,7 +249,10 @@ export class TokenRing {
       this.#location.latestVersion.epoch > 0;
   }
 
-  /** Returns the age to announce to other rings; null if this node can't grant the lock. */
+  /**
+   * Returns the age to announce to other rings; null if this node can't grant the lock. Only older
+   * releases compare ages.
+   */
   ageMs(now: Millis): Millis | null {
     return this.#quorum.hasQuorum && this.listWait === null ? this.#quorum.ageMs(now) : null;
   }
@@ -401,9 +403,8 @@ export class TokenRing {
 
   /** Handles the discovery of a ring whose list overlaps this node's list. */
   onOtherList(other: OtherRing, now: Millis): void {
-    const mustYield = isOlderRing(other, this.#quorum.ageMs(now));
-    if (this.#hasLeft || (mustYield && this.#isLeaving)) return;
-    if (mustYield) this.#listChange.yieldTo(other.sender, other.list, now);
+    if (this.#hasLeft || (other.hasQuorum && this.#isLeaving)) return;
+    if (other.hasQuorum) this.#listChange.yieldTo(other.sender, other.list, now);
     else this.#listChange.recordOtherList(other.sender, other.list, now);
     this.#advance(now);
   }

@@ -112,7 +112,7 @@ export class RingListChanges {
     const ring = new RivalRing(this.#world, oldNode, rivals);
     if (ring.endAt >= faultPeriodMs) return;
     this.#hasStartedRival = true;
-    ring.start(this.#findOrAddFile(ring.machines), this.#injector);
+    ring.start(this.#findOrAddFile(ring.machines), this.#injector, this.#random.chance(0.5));
   }
 
   /** Cuts the new machines off for a while, as firewalls do that haven't been opened for them. */

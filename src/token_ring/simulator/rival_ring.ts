@@ -1,6 +1,6 @@
 /**
  * Simulates a majority of new machines that are started while they can't reach the ring, and
- * checks that their ring stops once it meets the older one.
+ * checks that their ring stops once it meets the older one, whose node may have restarted.
  *
  * Until then, nothing is promised about the lock. So the rival ring serves no requests, and its
  * tokens aren't recorded. In the end, the operator stops its nodes and deletes their state files.
@@ -8,13 +8,15 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { FaultSpan } from "../../history/network_trace.ts";
-import { majoritySize } from "../protocol/ring_options.ts";
 import { longestRoundTripMs } from "./ring_bounds.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
 import type { RingWorld } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
-/** The time for one node to take the token over, fetch the other list and learn its ring's age. */
+/** How long the rings run without reaching each other. */
+const SEPARATION_LEASES = 2;
+
+/** The time for the rivals to fetch the other list, and to learn that it has a quorum. */
 const YIELD_LEASES = 3;
 
 /** The rival is checked only if a round trip takes less than this part of a lease. */
@@ -24,7 +26,6 @@ export class RivalRing {
   readonly #world: RingWorld;
   readonly #oldNode: SimulatedRingNode;
   readonly #rivals: readonly SimulatedRingNode[];
-  readonly #startAt: Millis;
   readonly #meetAt: Millis;
   /** When the rival ring must have stopped. */
   readonly endAt: Millis;
@@ -38,9 +39,8 @@ export class RivalRing {
     this.#world = world;
     this.#oldNode = oldNode;
     this.#rivals = rivals;
-    this.#startAt = time.nowMs;
-    this.#meetAt = time.nowMs + leaseMs;
-    this.endAt = this.#meetAt + this.#yieldsNeeded * YIELD_LEASES * leaseMs;
+    this.#meetAt = time.nowMs + SEPARATION_LEASES * leaseMs;
+    this.endAt = this.#meetAt + YIELD_LEASES * leaseMs;
   }
 
   /** The machines in the rivals' file. */
@@ -48,15 +48,11 @@ export class RivalRing {
     return [this.#oldNode, ...this.#rivals].map(({ self }) => self);
   }
 
-  /** How many rivals must yield to leave the others without a majority. */
-  get #yieldsNeeded(): number {
-    return this.#rivals.length - majoritySize(this.machines.length) + 1;
-  }
-
-  start(file: number, injector: RingFaultInjector): void {
+  start(file: number, injector: RingFaultInjector, restartsOldNode: boolean): void {
     const { time, options } = this.#world;
     const links = this.#rivals.map(({ self }) => ({ from: self, to: this.#oldNode.self }));
-    injector.cutFor(links, options.leaseMs);
+    injector.cutFor(links, SEPARATION_LEASES * options.leaseMs);
+    if (restartsOldNode) time.after(options.leaseMs, () => this.#oldNode.crash(0));
     for (const node of this.#rivals) {
       node.rivalFile = file;
       this.#world.start(node.self);
@@ -69,30 +65,26 @@ export class RivalRing {
   }
 
   #check(): void {
-    const stopped = this.#rivals.filter(({ takesPart }) => !takesPart);
-    if (stopped.length >= this.#yieldsNeeded || !this.#hasMetOlderRing()) return;
+    if (this.#rivals.every(({ takesPart }) => !takesPart) || !this.#hasMetOlderRing()) return;
     const rivals = this.#rivals.map(({ self }) => self).join(", ");
     this.#world.reportDefect(
       `the ring of nodes ${rivals} didn't yield to the older ring of node ${this.#oldNode.self}`,
     );
   }
 
-  /** Returns whether the old node is older on every clock, and no fault kept it from saying so. */
+  /** Returns whether the old node has had a quorum, and no fault kept it from saying so. */
   #hasMetOlderRing(): boolean {
     const { spans, options } = this.#world;
-    const { driftRate, lossRate, reorderRate } = options.faults;
-    const headStartMs = this.#startAt - this.#oldNode.hasQuorumSince;
-    const isOlder = headStartMs > 2 * driftRate * (this.endAt - this.#startAt);
+    const { lossRate, reorderRate } = options.faults;
+    const hasQuorum = this.#oldNode.hasQuorumSince <= this.#meetAt;
     const isNetworkReliable = lossRate + reorderRate + (options.dropPlan?.length ?? 0) === 0 &&
       longestRoundTripMs(options) < MAX_ROUND_TRIP_LEASES * options.leaseMs;
-    return isOlder && this.#oldNode.takesPart && isNetworkReliable &&
+    return hasQuorum && this.#oldNode.takesPart && isNetworkReliable &&
       !spans.all.some((span) => this.#isDisturbedBy(span));
   }
 
   #isDisturbedBy({ process, links, end }: FaultSpan): boolean {
     const { machines } = this;
-    // A sleep stops the old node's clock, and so makes it younger.
-    if (process === this.#oldNode.self) return (end ?? Infinity) > this.#oldNode.hasQuorumSince;
     if (end !== null && end <= this.#meetAt) return false;
     return process === null
       ? links.some(({ from, to }) => machines.includes(from) && machines.includes(to))

@@ -22,12 +22,13 @@ interface ExchangingProcess {
   readonly send: (bytes: Uint8Array, to: ProcessId) => void;
   readonly receive: (bytes: Uint8Array, from: ProcessId) => void;
   readonly ageMs: () => Millis | null;
+  readonly isYielding: () => boolean;
   readonly onOtherRing: (other: OtherRing) => void;
 }
 
 export function createListExchange(
   { files, options }: RingWorld,
-  { self, file, now, defer, send, receive, ageMs, onOtherRing }: ExchangingProcess,
+  { self, file, now, defer, send, receive, ageMs, isYielding, onOtherRing }: ExchangingProcess,
 ): ListExchange {
   const ownList = files[file]!;
   const hasHost = (host: string) => ownList.includes(Number(host));
@@ -46,11 +47,17 @@ export function createListExchange(
         ? null
         : "it lists other machines",
     send: (bytes, { host }) => send(bytes, Number(host)),
+    sendToNode: (bytes, node) => send(bytes, ownList[node]!),
     receive: (bytes, { host }) => receive(bytes, Number(host)),
     warn: () => {}, // Warnings affect nothing.
     ageMs,
+    isYielding,
     onOtherList: (sender, list, _leaseMs, ageMs) =>
-      onOtherRing({ sender: toNumber(sender), list: list.map(toNumber), ageMs }),
+      onOtherRing({
+        sender: toNumber(sender),
+        list: list.map(toNumber),
+        hasQuorum: ageMs !== undefined,
+      }),
   });
 }
 

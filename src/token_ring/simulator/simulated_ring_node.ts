@@ -254,6 +254,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         this.#performOutput(incarnation, () => world.transmit(self, to, bytes, null)),
       receive: (bytes, from) => this.#dispatch(ring, bytes, from),
       ageMs: () => ring.ageMs(clock.now),
+      isYielding: () => ring.isYielding,
       onOtherRing: (other) => ring.onOtherList(other, clock.now),
     });
   }

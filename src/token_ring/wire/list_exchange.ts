@@ -29,6 +29,9 @@ const REQUEST_INTERVAL_MS: Millis = 300;
  */
 const ANNOUNCE_INTERVAL_MS: Millis = 50;
 
+/** The minimum interval between two relays of another ring's list. */
+const RELAY_INTERVAL_MS: Millis = 200;
+
 /** The maximum number of senders remembered for each list. */
 const MAX_SENDERS = 128;
 
@@ -50,6 +53,7 @@ interface ForeignList {
   readonly machines: RingMachine[];
   requestedAt: Millis;
   requests: number;
+  relayedAt: Millis;
   /** Datagrams to decode once the list is known. */
   buffered: Uint8Array[];
   /**
@@ -84,11 +88,14 @@ export interface ListExchangeHost {
   /** Describes how a configuration differs from the node's; null if it is the same ring. */
   readonly describeDifferences: (config: RingConfig) => string | null;
   readonly send: (bytes: Uint8Array, to: Address) => void;
+  readonly sendToNode: (bytes: Uint8Array, node: ProcessId) => void;
   /** Handles a buffered datagram. */
   readonly receive: (bytes: Uint8Array, from: Address) => void;
   readonly warn: (reason: string) => void;
   /** Returns how long ago the node first had a quorum; null if it has no quorum now. */
   readonly ageMs: () => Millis | null;
+  /** Returns whether the node has stopped in favor of another ring. */
+  readonly isYielding: () => boolean;
   /**
    * Called when `sender` uses the list of another ring. `ageMs` is that ring's age, if the sender
    * included it.
@@ -196,6 +203,7 @@ export class ListExchange {
       machines: [],
       requestedAt: -Infinity,
       requests: 0,
+      relayedAt: -Infinity,
       buffered: [],
       senders: new Map(),
       isOtherRing: false,
@@ -222,10 +230,8 @@ export class ListExchange {
   }
 
   /** Stores a part. Returns whether the list is still incomplete. */
-  #storePart(
-    { group, from: senderIndex, leaseMs, size, firstIndex, machines, ageMs }: RingListPart,
-    from: Address,
-  ): boolean {
+  #storePart(part: RingListPart, from: Address): boolean {
+    const { group, from: senderIndex, leaseMs, size, firstIndex, machines, ageMs } = part;
     const foreignList = this.#getOrCreateForeignList(group);
     // A list that has been verified against its ID is never changed.
     if (!foreignList.isOtherRing) {
@@ -233,36 +239,57 @@ export class ListExchange {
     }
     const list = Array.from({ length: size }, (_, i) => foreignList.machines[i]);
     if (!list.every((machine) => machine !== undefined)) return true;
-    if (foreignList.isOtherRing) this.#host.onOtherList(list[senderIndex]!, list, leaseMs, ageMs);
-    else {
+    if (foreignList.isOtherRing) {
+      this.#host.onOtherList(list[senderIndex]!, list, leaseMs, ageMs);
+      this.#relayIfYielding(part, list, foreignList);
+    } else {
       // Verify the list, so that an ID denotes the same list on all nodes.
       this.#host.computeListId({ machines: list, leaseMs }, (listId) => {
-        if (listId === group) this.#addList(group, list, leaseMs, list[senderIndex]!, from);
+        if (listId === group) this.#addList(part, list, from);
         else this.#foreignLists.delete(group);
       });
     }
     return false;
   }
 
-  /** Handles a complete list that matches its ID. */
-  #addList(
-    listId: number,
+  /**
+   * Forwards another ring's announcement of its quorum to the other nodes, which may not reach that
+   * ring. They don't forward it again, so it stops spreading when that ring stops announcing it.
+   */
+  #relayIfYielding(
+    part: RingListPart,
     list: readonly RingMachine[],
-    leaseMs: Millis,
-    sender: RingMachine,
-    from: Address,
+    foreignList: ForeignList,
   ): void {
+    if (part.ageMs === undefined || isRelayed(part) || !this.#host.isYielding()) return;
+    const now = this.#host.now();
+    if (now < foreignList.relayedAt + RELAY_INTERVAL_MS) return;
+    foreignList.relayedAt = now;
+    for (const slice of splitList(list)) {
+      const bytes = encodeListPart({ ...part, ...slice, wantsReply: false });
+      for (const node of this.#host.machines.keys()) {
+        if (node !== this.#host.self) this.#host.sendToNode(bytes, node);
+      }
+    }
+  }
+
+  /** Handles a list that `part` has completed, and that matches its ID. */
+  #addList(part: RingListPart, list: readonly RingMachine[], from: Address): void {
+    const { group: listId, leaseMs, ageMs } = part;
+    const sender = list[part.from]!;
     const { name } = sender;
     const { machines } = this.#host;
     const differences = this.#host.describeDifferences({ machines: list, leaseMs });
     if (differences !== null) {
       const foreignList = this.#getOrCreateForeignList(listId);
-      if (foreignList.isOtherRing) return this.#host.onOtherList(sender, list, leaseMs);
+      this.#host.onOtherList(sender, list, leaseMs, ageMs);
+      this.#relayIfYielding(part, list, foreignList);
+      if (foreignList.isOtherRing) return;
       foreignList.isOtherRing = true;
       foreignList.buffered = [];
       for (const sender of foreignList.senders.values()) this.#announceToOtherRing(sender);
-      this.#host.onOtherList(sender, list, leaseMs);
-      return this.#warnOnce(`${name} (${formatAddress(from)}) is in another ring: ${differences}`);
+      const address = formatAddress(isRelayed(part) ? sender.address : from);
+      return this.#warnOnce(`${name} (${address}) is in another ring: ${differences}`);
     }
     if (this.isKnownList(listId)) return;
     const theirNodeNumbers = machines.map(({ name }) =>
@@ -296,4 +323,9 @@ export class ListExchange {
     this.#warnings.add(reason);
     this.#host.warn(reason);
   }
+}
+
+/** A node announces its own age in a part without machines. */
+function isRelayed({ ageMs, machines }: RingListPart): boolean {
+  return ageMs !== undefined && machines.length > 0;
 }

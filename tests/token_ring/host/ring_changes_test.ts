@@ -130,7 +130,7 @@ ioTest(
   },
 );
 
-ioTest("of two rings with machines in common, the younger one stops when they meet", async () => {
+ioTest("a ring stops when it meets one of its machines in another ring", async () => {
   await using machines = new Machines();
   await machines.run("a", "a");
   await machines.fence("a");

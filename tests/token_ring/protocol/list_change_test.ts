@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import {
   EPOCHS_SKIPPED_FOR_DEAD,
-  isOlderRing,
   ListChange,
 } from "../../../src/token_ring/protocol/list_change.ts";
 import type { ListReport, RingMessage } from "../../../src/token_ring/protocol/messages.ts";
@@ -123,12 +122,6 @@ Deno.test("a node of a running ring ignores other lists", () => {
   change.recordOtherList(8, [0, 8, 9], 0);
   change.receiveQuery(1, { type: "query", incarnation: 5, isChanging: true }, 0);
   assert.equal(change.waitReason, null);
-});
-
-Deno.test("a ring counts as older unless it has no quorum, or is younger by more than a delay", () => {
-  const isOlder = (ageMs) => isOlderRing({ sender: 1, list: THREE, ageMs }, 5000);
-  assert.deepEqual([9000, 5000, 4800].map(isOlder), [true, true, true]);
-  assert.deepEqual([4700, undefined].map(isOlder), [false, false]);
 });
 
 Deno.test("a ring stops for an older one, until a majority of that has joined it", () => {

@@ -90,7 +90,8 @@ Deno.test("random well-formed messages and state files break no invariant", () =
       () => ring.slept(pick(1, 1000), now),
       () => ring.requireStartQuorum(now),
       () => ring.addStoppedMachine(stopped, now),
-      () => ring.onOtherList({ sender: 1, list: [0, 1, 9], ageMs: pick(undefined, 0, now) }, now),
+      () =>
+        ring.onOtherList({ sender: 1, list: [0, 1, 9], hasQuorum: pick(false, true, true) }, now),
     ];
     for (let step = 0; step < 300; step++) {
       now += pick(0, 1, 30);

@@ -149,12 +149,13 @@ Deno.test("--grants ends with the fault period, even if a planted bug copies the
 });
 
 Deno.test("a ring of new machines that ignores an older ring is caught", () => {
-  class IgnoresAge extends TokenRing {
+  class IgnoresQuorum extends TokenRing {
     override onOtherList(other, now) {
-      super.onOtherList({ ...other, ageMs: undefined }, now);
+      super.onOtherList({ ...other, hasQuorum: false }, now);
     }
   }
-  const makeRing = (options, outbox, random, now) => new IgnoresAge(options, outbox, random, now);
+  const makeRing = (options, outbox, random, now) =>
+    new IgnoresQuorum(options, outbox, random, now);
   const faults = { ...NO_RING_FAULTS, listChanges: 8 };
   for (let seed = 1; seed <= 100; seed++) {
     const options = { ...defaultRingRun(seed), nodes: 5, faults, faultPeriodMs: 30_000 };

@@ -63,6 +63,8 @@ class Node {
       },
       receive: (bytes, from) => node.receive(bytes, from),
       ageMs: () => null,
+      isYielding: () => false,
+      sendToNode: () => assert.fail("only a node that yields relays a list"),
       onOtherList: (sender, list) => node.otherLists.push([sender.name, list.length]),
       warn: (reason) => {
         node.warnings.push(reason);

@@ -1,0 +1,170 @@
+/** Scenes in which two rings with machines in common have each created a token, and then meet. */
+
+import assert from "node:assert/strict";
+import { Random } from "../../../src/base/random.ts";
+import { TokenRing } from "../../../src/token_ring/protocol/token_ring.ts";
+import { ListExchange } from "../../../src/token_ring/wire/list_exchange.ts";
+import { VirtualProcess, VirtualWorld } from "../../base/virtual_world.ts";
+
+const LEASE_MS = 1000;
+const idOf = (name) => parseInt(name, 36);
+const namesOf = (machines) => machines.map(({ name }) => name).join("");
+const ignore = () => {};
+
+/** Nodes with one-letter names, whose users request the lock in a loop. */
+class Machines extends VirtualWorld {
+  readonly #nodes = new Map();
+  readonly #votes = new Map();
+  readonly #grantingLists = new Set();
+  #incarnation = 0;
+  /** Nodes with different lists reach each other only if one of them is named here. */
+  connected = "";
+
+  /** Starts or restarts each of `names` with a file that lists `list`, and lets them settle. */
+  boot(names, list, previous: string[] = []) {
+    for (const name of names) this.#boot(name, list, previous);
+    this.run(5 * LEASE_MS);
+  }
+
+  /** Lets the rings settle, and returns the lists that still grant the lock after that. */
+  granting() {
+    this.run(5 * LEASE_MS);
+    this.#grantingLists.clear();
+    this.run(5 * LEASE_MS);
+    return [...this.#grantingLists].sort();
+  }
+
+  #boot(name, list, previous) {
+    const self = list.indexOf(name);
+    const incarnation = ++this.#incarnation;
+    const send = (bytes, to) => {
+      const isLinked = this.#nodes.get(to)?.list === list ||
+        [name, to].some((end) => this.connected.includes(end));
+      if (isLinked) this.after(1, () => this.#nodes.get(to)?.receive(bytes, name));
+    };
+    const receive = (bytes, hostname) =>
+      process.do((ring, now) => {
+        const decoded = exchange.decode(bytes, { hostname, port: 1 });
+        assert.ok(decoded !== "malformed");
+        if (decoded !== null) ring.receive(decoded.from, decoded.message, now);
+      });
+    const exchange = new ListExchange({
+      self,
+      machines: [...list].map((name) => ({ name, address: { host: name, port: 1 } })),
+      leaseMs: LEASE_MS,
+      group: idOf(list),
+      isEncrypted: false,
+      destinations: { hasHost: (host) => list.includes(host), hasAddress: () => true },
+      now: () => this.now,
+      computeListId: ({ machines }, onId) =>
+        this.after(0, () => process.do(() => onId(idOf(namesOf(machines))))),
+      describeDifferences: () => "it lists other machines",
+      send: (bytes, { host }) => send(bytes, host),
+      sendToNode: (bytes, node) => send(bytes, list[node]),
+      receive: ignore,
+      warn: ignore,
+      ageMs: () => process.protocol.ageMs(this.now),
+      isYielding: () => process.protocol.isYielding,
+      onOtherList: (sender, machines, _leaseMs, ageMs) => {
+        const other = { sender: idOf(sender.name), list: [...namesOf(machines)].map(idOf) };
+        process.protocol.onOtherList({ ...other, hasQuorum: ageMs !== undefined }, this.now);
+      },
+    });
+    const outbox = {
+      send: (to, message) => send(exchange.codecFor(to).encode(message).slice(), list[to]),
+      storeVote: (vote) => this.#votes.set(name, vote),
+      granted: (request) => {
+        this.#grantingLists.add(list);
+        this.after(100, () => {
+          process.do((ring, now) => ring.unlock(request, now));
+          process.do((ring, now) => ring.lock(request + 1, now));
+        });
+      },
+      storeList: ignore,
+      tokenArrived: ignore,
+      viewChanged: ignore,
+      quorumChanged: ignore,
+      extended: ignore,
+      lost: ignore,
+      busy: ignore,
+      left: ignore,
+    };
+    const options = {
+      self,
+      size: list.length,
+      incarnation,
+      next: null,
+      leaseMs: LEASE_MS,
+      idleHoldMs: 100,
+      vote: this.#votes.get(name) ?? { epoch: 0, candidate: 0 },
+      isQuarantined: this.#nodes.has(name),
+      history: {
+        ids: [idOf(name)],
+        previous: previous.map((names) => [...names].map(idOf)),
+        floor: 0,
+        isUsed: false,
+        deadIds: [],
+      },
+    };
+    const random = new Random([incarnation]);
+    const process = new VirtualProcess(
+      this,
+      () => new TokenRing(options, outbox, random, this.now),
+    );
+    this.#nodes.get(name)?.process.end();
+    this.#nodes.set(name, { list, process, receive });
+    process.do((ring, now) => ring.start(now));
+    process.do((ring, now) => ring.lock(1, now));
+  }
+}
+
+Deno.test("a ring of new machines stops, even if the old nodes restarted before the rings met", () => {
+  const machines = new Machines();
+  machines.boot("abc", "abc");
+  machines.boot("defg", "abcdefg");
+  machines.boot("abc", "abc");
+  assert.deepEqual(machines.granting(), ["abc", "abcdefg"]);
+  machines.connected = "defg";
+  assert.deepEqual(machines.granting(), ["abc"]);
+  machines.boot("ab", "abcdefg", ["abc"]);
+  assert.deepEqual(machines.granting(), ["abcdefg"]);
+});
+
+Deno.test("the older ring stops if only it lists a node of the other ring", () => {
+  const machines = new Machines();
+  machines.boot("ab", "abc");
+  machines.boot("cde", "cde");
+  assert.deepEqual(machines.granting(), ["abc", "cde"]);
+  machines.connected = "cde";
+  assert.deepEqual(machines.granting(), ["cde"]);
+});
+
+Deno.test("a ring stops even if it has completed a change from a third list", () => {
+  const machines = new Machines();
+  machines.boot("abc", "abc");
+  machines.boot("de", "de");
+  machines.boot("de", "ade", ["de"]);
+  assert.deepEqual(machines.granting(), ["abc", "ade"]);
+  machines.connected = "de";
+  assert.deepEqual(machines.granting(), ["abc"]);
+});
+
+Deno.test("a whole ring stops when one of its nodes meets the other ring", () => {
+  const machines = new Machines();
+  machines.boot("abc", "abc");
+  machines.boot("defg", "adefg");
+  assert.deepEqual(machines.granting(), ["abc", "adefg"]);
+  machines.connected = "d";
+  assert.deepEqual(machines.granting(), ["abc"]);
+});
+
+Deno.test("rings that list each other's nodes don't both continue, and merge under one file", () => {
+  const machines = new Machines();
+  machines.boot("ab", "abc");
+  machines.boot("cde", "abcde");
+  assert.deepEqual(machines.granting(), ["abc", "abcde"]);
+  machines.connected = "cde";
+  assert.ok(machines.granting().length < 2);
+  machines.boot("ab", "abcde", ["abc"]);
+  assert.deepEqual(machines.granting(), ["abcde"]);
+});
