@@ -17,7 +17,7 @@ import { openPermanentNode } from "../host/permanent_node.ts";
 import { RingClient } from "../host/ring_client.ts";
 import { localNodeAddress, type RingMachine } from "../host/ring_machines.ts";
 import type { RingHostEvent, RingNode } from "../host/ring_node.ts";
-import { DEFAULT_LEASE_MS } from "../host/vote_file_format.ts";
+import { DEFAULT_LEASE_MS } from "../protocol/messages.ts";
 import {
   asUsageError,
   findNodeIndex,

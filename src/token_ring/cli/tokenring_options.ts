@@ -18,7 +18,7 @@ import { duration } from "../../cli/values/quantities.ts";
 import { anyText, valueParser } from "../../cli/values/value_parser.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { START_QUORUMS } from "../host/ring_lock.ts";
-import { DEFAULT_LEASE_MS, MAX_LEASE_MS, MIN_LEASE_MS } from "../host/vote_file_format.ts";
+import { DEFAULT_LEASE_MS, MAX_LEASE_MS, MIN_LEASE_MS } from "../protocol/messages.ts";
 import { ACTIONS, type RawArguments, type TokenringArguments } from "./tokenring_arguments.ts";
 
 /** A word that may be an action. `interpretArguments` decides what it is, and validates it. */

@@ -4,9 +4,9 @@
  */
 
 import type { Millis } from "../../base/process.ts";
+import type { MachineListTranslator } from "../protocol/machine_list_translator.ts";
 import type { TokenRing } from "../protocol/token_ring.ts";
-import type { MachineListTranslator } from "./machine_list_translator.ts";
-import type { RingMachine } from "./ring_machines.ts";
+import { type RingMachine, toMachineLines } from "./ring_machines.ts";
 import type { RingVoteFile } from "./ring_vote_file.ts";
 
 /**
@@ -52,18 +52,13 @@ export class ListChangeHost {
   /** Handles the list of another ring. */
   onOtherList(sender: RingMachine, list: readonly RingMachine[], hasQuorum: boolean): void {
     const { ring, translator, applyInput } = this.#node;
-    const ids = translator.registerRemoteList(sender, list);
+    const ids = translator.registerRemoteList(toMachineLines([sender])[0]!, toMachineLines(list));
     if (ids !== null) applyInput((now) => ring.onOtherList({ ...ids, hasQuorum }, now));
   }
 
-  /**
-   * Switches the state files of stopped machines to this node's list, if the node waits for them.
-   * They are only switched to a list that a majority is using, and so never to a list with a typo.
-   */
+  /** Switches the state files of stopped machines to this node's list, if it waits for them. */
   searchIfDue(now: Millis): void {
-    const { ring, voteFile } = this.#node;
-    if (now < this.#searchAt || ring.listWait === null) return;
-    if (voteFile.lists.previous.length > 0 && ring.hasListMajority) void this.#search();
+    if (now >= this.#searchAt && this.#node.ring.maySwitchStoppedMachines) void this.#search();
   }
 
   async #search(): Promise<void> {

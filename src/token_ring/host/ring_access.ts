@@ -8,13 +8,14 @@ import type { Millis } from "../../base/process.ts";
 import { RejectedError } from "../../net/authenticator.ts";
 import { identifyServer } from "../../net/identify_server.ts";
 import { pause } from "../../os/pause.ts";
+import { isValidLease, LeaseAdoption } from "../protocol/lease_adoption.ts";
+import { DEFAULT_LEASE_MS } from "../protocol/messages.ts";
 import { assertSupportsStartQuorum, NoReplyError, RingClient } from "./ring_client.ts";
 import type { LockHandle, LockProvider } from "./ring_lock.ts";
 import { identifyRing, localNodeAddress } from "./ring_machines.ts";
 import { isAddressInUse, RingNode } from "./ring_node.ts";
 import { readLastVoteFile } from "./ring_vote_file.ts";
 import type { TokenRingHostOptions } from "./token_ring_host.ts";
-import { DEFAULT_LEASE_MS, MAX_LEASE_MS, MIN_LEASE_MS } from "./vote_file_format.ts";
 
 /**
  * How many times to retry while the node's port is taken but nothing accepts a connection, as when
@@ -50,8 +51,7 @@ export class RingConnector {
   readonly #options: RingConnectorOptions;
   /** The settings learned from a running node, which take precedence over the state file. */
   #learnedSettings: NodeSettings | null = null;
-  /** Whether the lease was learned from a machine that had a quorum. */
-  #isLeaseConfirmed = false;
+  readonly #leaseAdoption = new LeaseAdoption();
 
   constructor(options: RingConnectorOptions) {
     this.#options = options;
@@ -139,9 +139,9 @@ export class RingConnector {
       ...settings,
       isTemporary: true,
       onOtherLease: (leaseMs, hasQuorum) => {
-        if (isRestarting || !this.#shouldAdopt(leaseMs, hasQuorum, settings.leaseMs)) return;
+        if (isRestarting || this.#options.leaseMs !== undefined) return;
+        if (!this.#leaseAdoption.tryAdopt(leaseMs, hasQuorum, settings.leaseMs)) return;
         this.#learnedSettings = { ...settings, leaseMs };
-        this.#isLeaseConfirmed = hasQuorum;
         isRestarting = true;
         restart.resolve();
       },
@@ -166,17 +166,6 @@ export class RingConnector {
       },
     };
   }
-
-  /**
-   * Returns whether to adopt another machine's lease. A lease with a quorum wins. The others are
-   * ranked, so that two temporary nodes don't swap theirs forever: the longest comes first, and the
-   * default, which may be a guess, last.
-   */
-  #shouldAdopt(leaseMs: Millis, hasQuorum: boolean, ownLeaseMs: Millis): boolean {
-    if (this.#options.leaseMs !== undefined || !isValidLease(leaseMs)) return false;
-    const rank = (ms: Millis) => ms === DEFAULT_LEASE_MS ? 0 : ms;
-    return hasQuorum || (!this.#isLeaseConfirmed && rank(leaseMs) > rank(ownLeaseMs));
-  }
 }
 
 /** Returns the settings of the node's last process, or null if they are unknown. */
@@ -189,10 +178,6 @@ async function readStoredSettings(
   // The client of a running node doesn't need the file, and a temporary node reports the error.
   const contents = await readLastVoteFile(owner, stateFile).catch(() => null);
   return contents !== null && isValidLease(contents.leaseMs) ? contents : null;
-}
-
-function isValidLease(leaseMs: Millis): boolean {
-  return leaseMs >= MIN_LEASE_MS && leaseMs <= MAX_LEASE_MS;
 }
 
 /**

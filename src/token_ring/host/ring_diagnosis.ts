@@ -5,11 +5,11 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { UdpMonitor } from "../../net/udp_monitor.ts";
+import { formatNames, type MachineListTranslator } from "../protocol/machine_list_translator.ts";
 import { majoritySize } from "../protocol/ring_options.ts";
 import type { TokenRing } from "../protocol/token_ring.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
 import { MAX_REASON_LENGTH } from "../wire/ring_control_messages.ts";
-import { formatNames, type MachineListTranslator } from "./machine_list_translator.ts";
 import { PeerActivity } from "./peer_activity.ts";
 import { nodeNames } from "./ring_machines.ts";
 import type { RingVoteFile } from "./ring_vote_file.ts";

@@ -4,16 +4,14 @@
  */
 
 import { type Address, formatAddress, unmapHost } from "../../base/address.ts";
-import { fnv1a } from "../../base/fnv.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { AddressBook } from "../../net/address_book.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { localAddressOf } from "../../net/bind.ts";
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import { isIP } from "../../net/resolve.ts";
-import { type MachineId, MAX_NODES } from "../protocol/messages.ts";
+import { DEFAULT_LEASE_MS, MAX_NODES } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/list_datagrams.ts";
-import { DEFAULT_LEASE_MS } from "./vote_file_format.ts";
 
 export type { RingMachine };
 
@@ -57,19 +55,11 @@ export function toMachineLines(machines: readonly RingMachine[]): string[] {
   return canonicalize(machines).map(({ name, address }) => `${name} ${formatAddress(address)}`);
 }
 
-/** Returns the name in a `NAME HOST:PORT` line. */
-export function lineName(line: string): string {
-  return line.slice(0, line.lastIndexOf(" "));
-}
-
-/** Returns the address in a `NAME HOST:PORT` line. */
-export function lineAddress(line: string): string {
-  return line.slice(line.lastIndexOf(" ") + 1);
-}
-
-/** Returns the ID of the machine in a line: the line's 32-bit FNV-1a hash. */
-export function computeMachineId(line: string): MachineId {
-  return fnv1a(new TextEncoder().encode(line));
+/** Adds the canonical lines of a node's machines, which is how the protocol knows them. */
+export function withLines<Node extends { readonly machines: readonly RingMachine[] }>(
+  node: Node,
+): Node & { readonly lines: readonly string[] } {
+  return { ...node, lines: toMachineLines(node.machines) };
 }
 
 function hashMachines(machines: readonly RingMachine[]): Promise<Uint8Array<ArrayBuffer>> {

@@ -7,30 +7,23 @@
  */
 
 import { basename, dirname, join } from "node:path";
-import type { Millis } from "../../base/process.ts";
 import { replaceDurably } from "../../os/durable_file.ts";
 import { describeFileError, readBoundedFile } from "../../os/files.ts";
 import { withNewFolder } from "../../os/new_paths.ts";
 import { pause } from "../../os/pause.ts";
 import { fallbackUnlessTransient } from "../../os/transient_error.ts";
-import { MAX_PREVIOUS_LISTS, type Vote } from "../protocol/messages.ts";
-import { remainingQuarantineMs, supportExpirySeconds } from "../protocol/quarantine.ts";
-import { lineName } from "./ring_machines.ts";
+import { DurableState, type StoppedMachineReport } from "../protocol/durable_state.ts";
+import { MAX_PREVIOUS_LISTS } from "../protocol/messages.ts";
+import type { VoteFileContents } from "../protocol/state_file.ts";
 import {
   type InheritedState,
-  isSameAddress,
   isSameRing,
-  listsAfterSwitch,
   mergeStateFiles,
-  recoverList,
-} from "./state_inheritance.ts";
-import {
-  checkVoteFileContents,
-  type StoredLists,
-  VOTE_FILE_FORMAT,
-  type VoteFileContents,
-  type VoteFileOwner,
-} from "./vote_file_format.ts";
+  mergeStateFolder,
+} from "../protocol/state_inheritance.ts";
+import { recoverList } from "./list_recovery.ts";
+import { withLines } from "./ring_machines.ts";
+import { checkVoteFileContents, type VoteFileOwner } from "./vote_file_format.ts";
 import { VoteFileLock } from "./vote_file_lock.ts";
 
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -40,28 +33,10 @@ export class VoteFileError extends Error {
   override name = "VoteFileError";
 }
 
-/** The report that a stopped machine would send if it were started with another node's list. */
-export interface StoppedMachineReport extends Pick<StoredLists, "own" | "previous" | "floor"> {
-  /** The longest time for which the machine's last promise not to vote may still hold. */
-  readonly quarantineMs: Millis;
-}
-
-/** The open state file of a running node. */
-export class RingVoteFile {
+/** The open state file of a running node. A failed write throws a `VoteFileError`. */
+export class RingVoteFile extends DurableState {
   readonly path: string;
-  readonly #lock: VoteFileLock | undefined;
   readonly #uptime: typeof Deno.osUptime;
-  readonly #switchedReportsByPath = new Map<string, StoppedMachineReport>();
-  #contents: VoteFileContents & { readonly lists: StoredLists };
-
-  /** How long the node must not vote, because an earlier process may have promised support. */
-  readonly quarantineMs: Millis;
-
-  /**
-   * New tokens should have a higher epoch than this. The value comes from the state files of other
-   * rings on this machine.
-   */
-  readonly otherRingsEpochFloor: number;
 
   /** A warning about the files that were found, if any. */
   readonly warning: string | null;
@@ -81,7 +56,7 @@ export class RingVoteFile {
   ): Promise<RingVoteFile> {
     const storedContents = await readOwnFile(path, owner);
     const ownFiles = storedContents === null ? [] : [await recoverList(storedContents, owner)];
-    return new RingVoteFile(path, owner, mergeStateFiles(owner, ownFiles, []), uptime);
+    return new RingVoteFile(path, owner, mergeStateFiles(withLines(owner), ownFiles, []), uptime);
   }
 
   /**
@@ -94,27 +69,22 @@ export class RingVoteFile {
   static async openDefault(owner: VoteFileOwner, path: string): Promise<RingVoteFile> {
     const storedContents = await readOwnFile(path, owner);
     const isFirstStart = storedContents === null;
-    const ownFiles = isFirstStart ? [] : [await recoverList(storedContents, owner)];
-    const unrelatedFiles: VoteFileContents[] = [];
-    const sameAddressFiles: VoteFileContents[] = [];
-    const replacedPaths: string[] = [];
-    using locks = new DisposableStack();
-    for (const [otherPath, sibling] of await readSiblingFiles(path)) {
-      if (sibling.node !== owner.node) {
-        if (isSameAddress(sibling, owner)) sameAddressFiles.push(sibling);
-        continue;
-      }
+    const ownFile = isFirstStart ? null : await recoverList(storedContents, owner);
+    const siblings = new Map(await readSiblingFiles(path));
+    for (const [otherPath, sibling] of siblings) {
+      if (sibling.node !== owner.node) continue;
       // Older releases leave one file per list. The newest file shows which list the node last had.
       const isNewer = isFirstStart ||
         (sibling.lists === undefined && modifiedAt(otherPath) > modifiedAt(path));
-      const siblingContents = isNewer ? await recoverList(sibling, owner) : sibling;
-      if (isSameRing(siblingContents, owner)) {
-        locks.use(new VoteFileLock(otherPath, owner.node));
-        ownFiles.push(siblingContents);
-        replacedPaths.push(otherPath);
-      } else unrelatedFiles.push(siblingContents);
+      if (isNewer) siblings.set(otherPath, await recoverList(sibling, owner));
     }
-    const inheritedState = mergeStateFiles(owner, ownFiles, unrelatedFiles, sameAddressFiles);
+    const { replacedPaths, ...inheritedState } = mergeStateFolder(
+      withLines(owner),
+      ownFile,
+      siblings,
+    );
+    using locks = new DisposableStack();
+    for (const replacedPath of replacedPaths) locks.use(new VoteFileLock(replacedPath, owner.node));
     const file = new RingVoteFile(path, owner, inheritedState, Deno.osUptime);
     for (const replacedPath of replacedPaths) removeQuietly(replacedPath);
     return file;
@@ -123,50 +93,23 @@ export class RingVoteFile {
   private constructor(
     path: string,
     owner: VoteFileOwner,
-    { vote, lists, otherRingsEpochFloor, filesWithPromises, warning }: InheritedState,
+    inheritedState: InheritedState,
     uptime: typeof Deno.osUptime,
   ) {
-    if (lists.previous.length > MAX_PREVIOUS_LISTS) {
+    super(owner, inheritedState, {
+      write: (contents) => writeVoteFile(path, contents, owner.lock),
+      uptimeSeconds: uptime,
+    });
+    if (this.lists.previous.length > MAX_PREVIOUS_LISTS) {
       throw new VoteFileError(
         `${path}: more than ${MAX_PREVIOUS_LISTS} changes of the machines are unfinished; start the node ` +
           "with its last machines file, and finish that change first",
       );
     }
     this.path = path;
-    this.warning = warning;
-    this.otherRingsEpochFloor = otherRingsEpochFloor;
-    this.#lock = owner.lock;
+    this.warning = inheritedState.warning;
     this.#uptime = uptime;
-    const { ring, list, node, leaseMs, startQuorum } = owner;
-    this.quarantineMs = Math.max(
-      0,
-      ...filesWithPromises.map((file) => remainingQuarantineMs(file, leaseMs, uptime())),
-    );
-    this.#contents = {
-      format: VOTE_FILE_FORMAT,
-      ring: list,
-      machines: ring,
-      node,
-      epoch: vote.epoch,
-      candidate: vote.candidate,
-      // If this process is killed during its quarantine, the next process has to wait as well.
-      leaseMs: Math.max(leaseMs, this.quarantineMs),
-      startQuorum,
-      supportsUntilSeconds: null,
-      lists,
-    };
-    writeCreatingFolder(path, () => this.#write());
-    this.#contents = { ...this.#contents, leaseMs };
-  }
-
-  /** The last vote; its epoch is 0 if the node has never voted. */
-  get vote(): Vote {
-    const { epoch, candidate } = this.#contents;
-    return { epoch, candidate };
-  }
-
-  get lists(): StoredLists {
-    return this.#contents.lists;
+    writeCreatingFolder(path, () => this.recordStart());
   }
 
   /**
@@ -175,13 +118,12 @@ export class RingVoteFile {
    * remainder.
    */
   async waitForLongerLease(warn: (reason: string) => void): Promise<void> {
-    const excessMs = this.quarantineMs - this.#contents.leaseMs;
-    if (excessMs <= 0) return;
+    if (this.startDelayMs === 0) return;
     warn(
       "this node was killed, and may have promised not to vote for the length of an earlier, " +
-        `longer lease: it will take part in ${Math.ceil(excessMs / 1000)} s`,
+        `longer lease: it will take part in ${Math.ceil(this.startDelayMs / 1000)} s`,
     );
-    await pause(excessMs);
+    await pause(this.startDelayMs);
   }
 
   /**
@@ -192,75 +134,18 @@ export class RingVoteFile {
    * @throws {VoteFileError} if a file can't be read or written.
    */
   async switchStoppedMachines(): Promise<StoppedMachineReport[]> {
-    const { lists: { current, previous }, leaseMs } = this.#contents;
-    const listedNames = current.map(lineName);
-    const previousLines = [
-      ...previous,
-      ...this.#switchedReportsByPath.values().flatMap((file) => file.previous),
-    ]
-      .flat();
-    // Skip files without lists. They are from older releases, which don't take the file lock and so
-    // may still be running.
-    const isRemoved = (
-      file: VoteFileContents | null,
-    ): file is VoteFileContents & { readonly lists: StoredLists } =>
-      file?.lists !== undefined && !listedNames.includes(file.node) &&
-      file.lists.own.some((line) => previousLines.includes(line));
     const reports: StoppedMachineReport[] = [];
     for (const [path, contentsBeforeLock] of await readSiblingFiles(this.path)) {
-      if (this.#switchedReportsByPath.has(path) || !isRemoved(contentsBeforeLock)) continue;
+      if (!this.maySwitch(path, contentsBeforeLock)) continue;
       using lock = VoteFileLock.tryAcquire(path);
       if (lock === null) continue;
-      const file = await readVoteFile(path);
-      if (!isRemoved(file)) continue;
-      const { reported, stored } = listsAfterSwitch(file, current);
-      if (stored.previous.length > MAX_PREVIOUS_LISTS) continue;
-      writeVoteFile(path, { ...file, lists: stored }, lock);
-      const quarantineMs = remainingQuarantineMs(file, leaseMs, this.#uptime());
-      const report = { ...reported, own: stored.own, quarantineMs };
-      this.#switchedReportsByPath.set(path, report);
-      reports.push(report);
+      const report = this.switchFile(path, await readVoteFile(path), {
+        write: (contents) => writeVoteFile(path, contents, lock),
+        uptimeSeconds: this.#uptime,
+      });
+      if (report !== null) reports.push(report);
     }
     return reports;
-  }
-
-  /**
-   * Stores a vote durably.
-   *
-   * @throws {VoteFileError} if the file can't be written.
-   */
-  store({ epoch, candidate }: Vote): void {
-    this.#contents = { ...this.#contents, epoch, candidate };
-    this.#write();
-  }
-
-  /**
-   * Records that the current list is in use. If `isComplete` (the list change has completed), also
-   * drops the previous lists.
-   *
-   * @throws {VoteFileError} if the file can't be written.
-   */
-  storeList(floor: number, isComplete: boolean): void {
-    const { lists } = this.#contents;
-    const previous = isComplete ? [] : lists.previous;
-    this.#contents = { ...this.#contents, lists: { ...lists, previous, floor, isUsed: true } };
-    this.#write();
-  }
-
-  /**
-   * Records a clean exit, after which the node's support lasts for another `supportMs`. A process
-   * started after that time needs no quarantine.
-   *
-   * @throws {VoteFileError} if the file can't be written.
-   */
-  recordExit(supportMs: Millis): void {
-    const supportsUntilSeconds = supportExpirySeconds(supportMs, this.#uptime());
-    this.#contents = { ...this.#contents, supportsUntilSeconds };
-    this.#write();
-  }
-
-  #write(): void {
-    writeVoteFile(this.path, this.#contents, this.#lock);
   }
 }
 
@@ -278,7 +163,8 @@ export async function readLastVoteFile(
   const contents = await readOwnFile(path, owner);
   if (contents !== null || stateFile !== undefined) return contents;
   const siblings = (await readSiblingFiles(path)).map(([, sibling]) => sibling);
-  return siblings.find((file) => file.node === owner.node && isSameRing(file, owner)) ?? null;
+  return siblings.find((file) => file.node === owner.node && isSameRing(file, withLines(owner))) ??
+    null;
 }
 
 function writeVoteFile(

@@ -177,9 +177,10 @@ export class ListChange {
     return this.#state.floor;
   }
 
-  /** Whether a majority of the current list has reported, this node included. */
-  get hasMajorityReported(): boolean {
-    return this.#reports.size + 1 >= majoritySize(this.#options.size);
+  /** Files are only switched to a list that a majority uses, and so never to a list with a typo. */
+  get maySwitchStoppedMachines(): boolean {
+    return this.#state.previous.length > 0 &&
+      this.#reports.size + 1 >= majoritySize(this.#options.size);
   }
 
   /** When `tick` must be called next, while the node waits. */

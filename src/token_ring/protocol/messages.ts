@@ -240,3 +240,7 @@ export function isPreVote({ epoch, lastToken }: Propose): boolean {
 export function fencingNumber({ epoch, grants }: Pick<Token, "epoch" | "grants">): number {
   return epoch * GRANTS_PER_EPOCH + grants;
 }
+
+export const MIN_LEASE_MS: Millis = 300;
+export const DEFAULT_LEASE_MS: Millis = 1500;
+export const MAX_LEASE_MS: Millis = 600_000;

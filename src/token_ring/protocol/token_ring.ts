@@ -7,7 +7,7 @@
  * and its owner uses the lock only while it also holds a lease from a majority. The rules are in
  * `acceptor.ts` and `lease.ts`.
  *
- * - Getters: `deadline`, `status`, `details`, `isStarted`, `listWait`, `hasListMajority`,
+ * - Getters: `deadline`, `status`, `details`, `isStarted`, `listWait`, `maySwitchStoppedMachines`,
  *   `isYielding`, `startWait`, `ageMs`.
  * - Network input: `receive`, `onOtherList`.
  * - Input from the disk: `addStoppedMachine`.
@@ -223,12 +223,9 @@ export class TokenRing {
     return this.#listChange.waitReason;
   }
 
-  /**
-   * Whether a majority of the machines in this node's list are known to use that list. Only
-   * meaningful while the node waits.
-   */
-  get hasListMajority(): boolean {
-    return this.#listChange.hasMajorityReported;
+  /** Whether the state files of stopped machines may be switched to this node's list. */
+  get maySwitchStoppedMachines(): boolean {
+    return this.#listChange.maySwitchStoppedMachines;
   }
 
   /** Whether the node waits because another ring may be granting the lock. */

@@ -3,18 +3,12 @@
  * what a node is waiting for after the file has changed.
  */
 
-import type { ListWait, StoppedMachine } from "../protocol/list_change.ts";
-import type { MachineId, MachineList } from "../protocol/messages.ts";
-import type { ListHistory } from "../protocol/ring_options.ts";
-import {
-  computeMachineId,
-  lineAddress,
-  lineName,
-  type RingMachine,
-  toMachineLines,
-} from "./ring_machines.ts";
-import type { StoppedMachineReport } from "./ring_vote_file.ts";
-import type { StoredLists } from "./vote_file_format.ts";
+import { fnv1a } from "../../base/fnv.ts";
+import type { StoppedMachineReport } from "./durable_state.ts";
+import type { ListWait, StoppedMachine } from "./list_change.ts";
+import type { MachineId, MachineList } from "./messages.ts";
+import type { ListHistory } from "./ring_options.ts";
+import { lineAddress, lineName, type StoredLists } from "./state_file.ts";
 
 const MAX_NAMES_IN_MESSAGE = 5;
 
@@ -22,11 +16,11 @@ const MAX_NAMES_IN_MESSAGE = 5;
 const MAX_KNOWN_MACHINES = 2048;
 
 export class MachineListTranslator {
-  readonly #machines: readonly RingMachine[];
+  readonly #machines: readonly { readonly name: string }[];
   readonly #lists: StoredLists;
   readonly #linesById = new Map<MachineId, string>();
 
-  constructor(machines: readonly RingMachine[], lists: StoredLists) {
+  constructor(machines: readonly { readonly name: string }[], lists: StoredLists) {
     this.#machines = machines;
     this.#lists = lists;
     for (const list of lists.previous) this.#register(list);
@@ -94,15 +88,14 @@ export class MachineListTranslator {
    * Returns null if the list has the same machines as ours, or has no machine in common with ours.
    */
   registerRemoteList(
-    sender: RingMachine,
-    machines: readonly RingMachine[],
+    senderLine: string,
+    lines: readonly string[],
   ): { readonly sender: MachineId; readonly list: MachineList } | null {
     const { current } = this.#lists;
-    const lines = toMachineLines(machines);
     const sharedCount = lines.filter((line) => current.includes(line)).length;
     const isSame = sharedCount === current.length && sharedCount === lines.length;
     if (sharedCount === 0 || isSame || this.#linesById.size > MAX_KNOWN_MACHINES) return null;
-    return { sender: computeMachineId(toMachineLines([sender])[0]!), list: this.#register(lines) };
+    return { sender: computeMachineId(senderLine), list: this.#register(lines) };
   }
 
   /** Describes the wait in one or two sentences, without a final full stop. */
@@ -144,6 +137,11 @@ export class MachineListTranslator {
   #formatIds(ids: readonly MachineId[]): string {
     return formatNames(ids.map((id) => lineName(this.#linesById.get(id)!)));
   }
+}
+
+/** Returns the ID of the machine in a line: the line's 32-bit FNV-1a hash. */
+function computeMachineId(line: string): MachineId {
+  return fnv1a(new TextEncoder().encode(line));
 }
 
 /** Lists the first few names, and counts the rest. */

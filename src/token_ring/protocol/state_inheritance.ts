@@ -6,24 +6,17 @@
  * running. The file then counts as its report, once the new list has been recorded in it.
  */
 
-import { renumberedVote } from "../protocol/acceptor.ts";
-import { computeStateAfterListChange } from "../protocol/list_change.ts";
-import { type ListState, MAX_EPOCH, MAX_PREVIOUS_LISTS, type Vote } from "../protocol/messages.ts";
-import type { RingMachine } from "../wire/list_datagrams.ts";
-import { computeRingId, lineAddress, lineName, toMachineLines } from "./ring_machines.ts";
+import { renumberedVote } from "./acceptor.ts";
+import { computeStateAfterListChange } from "./list_change.ts";
+import { type ListState, MAX_EPOCH, MAX_PREVIOUS_LISTS, type Vote } from "./messages.ts";
 import {
+  lineAddress,
+  lineName,
   MAX_EARLIER_RINGS,
+  type StateOwner,
   type StoredLists,
   type VoteFileContents,
-  type VoteFileOwner,
-} from "./vote_file_format.ts";
-
-/**
- * How many candidate lists are tried to recover the list of a file from an older release. This
- * covers all additions in rings of up to 11 machines, and additions of one or two machines in rings
- * of up to 45.
- */
-const MAX_LIST_GUESSES = 1024;
+} from "./state_file.ts";
 
 /** The initial state of a new process. */
 export interface InheritedState {
@@ -45,39 +38,47 @@ export interface InheritedState {
  */
 export function isSameRing(
   { machines, lists }: VoteFileContents,
-  owner: Pick<VoteFileOwner, "ring" | "machines" | "boundAddress">,
+  owner: Pick<StateOwner, "ring" | "lines" | "boundAddress">,
 ): boolean {
   if (machines === owner.ring) return true;
   if (lists === undefined) return false;
-  const addresses = new Set(toMachineLines(owner.machines).map(lineAddress));
+  const addresses = new Set(owner.lines.map(lineAddress));
   return lists.earlier.includes(owner.ring) || lists.bound === owner.boundAddress ||
     lists.current.some((line) => addresses.has(lineAddress(line)));
 }
 
 /** Returns whether the file is from a node, of any name, that had the owner's address. */
-export function isSameAddress({ lists }: VoteFileContents, owner: VoteFileOwner): boolean {
-  const address = lineAddress(toMachineLines([owner.machines[owner.self]!])[0]!);
+function isSameAddress({ lists }: VoteFileContents, owner: StateOwner): boolean {
+  const addresses = initialLists(owner).own.map(lineAddress);
   return lists?.bound === owner.boundAddress ||
-    (lists?.own.some((line) => lineAddress(line) === address) ?? false);
+    (lists?.own.some((line) => addresses.includes(lineAddress(line))) ?? false);
 }
 
 /**
- * Recovers the machine list of a file from an older release, which stored only the list's hash.
- * This succeeds if the owner's list is the same or has only gained machines.
+ * Merges the files in the default folder, where each machine list has its own path.
+ *
+ * @param ownFile The file at the path for the owner's list, if there is one.
+ * @param siblings The other files, by path.
+ * @returns The initial state, and the paths of the files to remove once that state is stored.
  */
-export async function recoverList(
-  contents: VoteFileContents,
-  owner: VoteFileOwner,
-): Promise<VoteFileContents> {
-  if (contents.lists !== undefined) return contents;
-  const ringId = contents.ring === owner.list ? owner.ring : contents.machines;
-  if (ringId === undefined) return contents;
-  for (const machines of sublists(owner.machines, owner.node).take(MAX_LIST_GUESSES)) {
-    if (await computeRingId(machines) !== ringId) continue;
-    const lists = { ...initialLists(owner), current: toMachineLines(machines), isUsed: true };
-    return { ...contents, machines: ringId, lists };
+export function mergeStateFolder(
+  owner: StateOwner,
+  ownFile: VoteFileContents | null,
+  siblings: Iterable<readonly [string, VoteFileContents]>,
+): InheritedState & { readonly replacedPaths: readonly string[] } {
+  const ownFiles = ownFile === null ? [] : [ownFile];
+  const unrelatedFiles: VoteFileContents[] = [];
+  const sameAddressFiles: VoteFileContents[] = [];
+  const replacedPaths: string[] = [];
+  for (const [path, file] of siblings) {
+    if (file.node !== owner.node) {
+      if (isSameAddress(file, owner)) sameAddressFiles.push(file);
+    } else if (isSameRing(file, owner)) {
+      ownFiles.push(file);
+      replacedPaths.push(path);
+    } else unrelatedFiles.push(file);
   }
-  return contents;
+  return { ...mergeStateFiles(owner, ownFiles, unrelatedFiles, sameAddressFiles), replacedPaths };
 }
 
 /**
@@ -89,7 +90,7 @@ export async function recoverList(
  * @param sameAddressFiles Files of nodes with other names that had this node's address.
  */
 export function mergeStateFiles(
-  owner: VoteFileOwner,
+  owner: StateOwner,
   ownFiles: readonly VoteFileContents[],
   unrelatedFiles: readonly VoteFileContents[],
   sameAddressFiles: readonly VoteFileContents[] = [],
@@ -160,7 +161,7 @@ function unknownListWarning(node: string): string {
     "that ring. If this ring replaces that one, make sure that none of its nodes is still running";
 }
 
-function hasUnknownList({ lists, machines }: VoteFileContents, { ring }: VoteFileOwner): boolean {
+function hasUnknownList({ lists, machines }: VoteFileContents, { ring }: StateOwner): boolean {
   return lists === undefined && machines !== undefined && machines !== ring;
 }
 
@@ -168,14 +169,14 @@ function epochFloorAfter({ epoch, lists }: VoteFileContents): number {
   return Math.min(MAX_EPOCH, Math.max(lists?.floor ?? 0, epoch === 0 ? 0 : epoch + 1));
 }
 
-function initialLists({ machines, node, boundAddress }: VoteFileOwner): StoredLists {
-  const current = toMachineLines(machines);
+/** Returns the lists of a node without a state file. */
+export function initialLists({ lines: current, node, boundAddress }: StateOwner): StoredLists {
   const own = current.filter((line) => lineName(line) === node);
   return { current, previous: [], floor: 0, isUsed: false, own, earlier: [], bound: boundAddress };
 }
 
 /** Returns a file's lists after a change to the owner's list. */
-function listsAfterChange(file: VoteFileContents, owner: VoteFileOwner): StoredLists {
+function listsAfterChange(file: VoteFileContents, owner: StateOwner): StoredLists {
   const initial = initialLists(owner);
   const { lists, machines } = file;
   if (lists === undefined) {
@@ -203,30 +204,4 @@ function mergeLists(base: StoredLists, addition: StoredLists): StoredLists {
     earlier: [...new Set([...base.earlier, ...addition.earlier])].slice(0, MAX_EARLIER_RINGS),
     bound: base.bound,
   };
-}
-
-/** Yields the subsets of `machines` that contain `node`, largest first. */
-function* sublists(machines: readonly RingMachine[], node: string): Generator<RingMachine[]> {
-  const ownEntries = machines.filter(({ name }) => name === node);
-  const otherMachines = machines.filter(({ name }) => name !== node);
-  for (let removedCount = 0; removedCount <= otherMachines.length; removedCount++) {
-    for (const rest of subsetsWithout(otherMachines, removedCount, otherMachines.length)) {
-      yield [...ownEntries, ...rest];
-    }
-  }
-}
-
-/**
- * Yields every way of removing `count` of the items before index `end`. Later items are removed
- * first, because machines are usually added at the end of the file.
- */
-function* subsetsWithout<T>(
-  items: readonly T[],
-  count: number,
-  end: number,
-): Generator<readonly T[]> {
-  if (count === 0) return yield items;
-  for (let i = end - 1; i >= count - 1; i--) {
-    yield* subsetsWithout(items.toSpliced(i, 1), count - 1, i);
-  }
 }
