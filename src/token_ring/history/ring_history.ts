@@ -68,7 +68,12 @@ export interface RingBounds {
    * Limits how often nodes may campaign for a new epoch: once per process, and once after each
    * backoff. Undefined if the limit is unknown.
    */
-  readonly campaigns?: { readonly processes: number; readonly backoffMs: Millis };
+  readonly campaigns?: {
+    readonly processes: number;
+    readonly backoffMs: Millis;
+    /** How many epochs may be skipped because of dead machines; 0 by default. */
+    readonly skippedEpochs?: number;
+  };
 }
 
 /** A crash of the node that had the token. */

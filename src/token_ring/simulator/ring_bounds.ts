@@ -45,11 +45,13 @@ const FAULT_FREE_LEASES = 2;
  *
  * @param maxDelayMs The longest delay of a datagram after healing.
  * @param processCount The number of processes that have run.
+ * @param skippedEpochs How many epochs may be skipped because of dead machines.
  */
 export function ringBounds(
   options: RingSimulationOptions,
   maxDelayMs: Millis,
   processCount: number,
+  skippedEpochs: number,
 ): RingBounds {
   const { leaseMs, faults: { timerDelayMaxMs } } = options;
   const { leaseRetryMs, wantFirstMs, wantMaxMs, rotationMs, campaignMinMs } = computeRingTiming(
@@ -64,7 +66,7 @@ export function ringBounds(
     // The first token request may arrive while the token is in flight, and be missed.
     wantDeliveryMs: SAFETY_FACTOR * (Math.max(wantFirstMs, wantMaxMs) + rotationMs + 2 * hopMs),
     recoveryMs: crashRecoveryMs(options),
-    campaigns: { processes: processCount, backoffMs: campaignMinMs / SAFETY_FACTOR },
+    campaigns: { processes: processCount, backoffMs: campaignMinMs / SAFETY_FACTOR, skippedEpochs },
   };
 }
 

@@ -87,7 +87,8 @@ export const RING_FAULT_KNOBS = {
     "--list-changes",
     count(0, 15),
     0,
-    "How often machines are added to the machines file or removed, by a rolling restart",
+    "How often machines are added to the machines file or removed, by a rolling restart " +
+      "that may also change the lease or declare machines dead",
   ),
   linkCuts: { ...MACHINE_KNOBS.linkCuts, kind: count(0, 50) },
   partitionMaxMs: PARTITION_KNOBS.partitionMaxMs,

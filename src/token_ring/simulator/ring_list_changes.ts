@@ -8,17 +8,38 @@
  * a run, a change that would break the rule starts a `RivalRing` instead.
  */
 
-import type { ProcessId } from "../../base/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
+import { EPOCHS_SKIPPED_FOR_DEAD } from "../protocol/list_change.ts";
 import { majoritySize } from "../protocol/ring_options.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
 import type { RingWorld } from "./ring_world.ts";
 import { RivalRing } from "./rival_ring.ts";
+import { RING_PORT, toRingMachine } from "./simulated_list_exchange.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /** The longest time from a change of the file to the restart of a node, in leases. */
 const MAX_ROLLOUT_LEASES = 6;
+
+/** The longest time for which survivors are cut off before the other machines die, in leases. */
+const MAX_ISOLATION_LEASES = 16;
+
+/** The operator switches between the run's lease and this multiple of it. */
+const LONG_LEASE_FACTOR = 2;
+
+/** How often nodes that share a folder look for the files of stopped machines. */
+const SEARCH_INTERVAL_MS: Millis = 500;
+
+/**
+ * What else happens in a run.
+ *
+ * - `leases`: changes also switch the lease.
+ * - `stale-files`: the state files of earlier lists can't be removed.
+ * - `shared-folder`: the nodes run on one computer, and find each other's state files.
+ * - `dead-machines`: the only change is that machines are lost for good.
+ */
+const VARIANTS = ["none", "leases", "stale-files", "shared-folder", "dead-machines"] as const;
 
 export class RingListChanges {
   readonly #world: RingWorld;
@@ -35,6 +56,9 @@ export class RingListChanges {
    */
   #stragglers: ReadonlySet<ProcessId> = new Set();
   #hasStartedRival = false;
+  #variant: typeof VARIANTS[number] = "none";
+  /** The most epochs that the survivors of dead machines may skip. */
+  skippedEpochs = 0;
 
   constructor(
     world: RingWorld,
@@ -53,14 +77,19 @@ export class RingListChanges {
    * whose users type `start`.
    */
   schedule(starters: ReadonlySet<ProcessId>): void {
-    const { listChanges } = this.#world.options.faults;
+    const { faults: { listChanges }, startQuorum } = this.#world.options;
     if (listChanges === 0) return;
-    const firstFileIndex = this.#useFile([...new Set([...starters, ...this.#drawMachines()])]);
+    // The start quorum only matters if a ring can more than double.
+    const others = startQuorum === "all" && this.#random.chance(0.7) ? [] : this.#drawMachines();
+    const firstFileIndex = this.#useFile([...new Set([...starters, ...others])]);
     for (const node of this.#nodes) node.nextFile = firstFileIndex;
     this.#unfinishedRate = this.#random.chance(0.4) ? 0.9 : 0.1;
     const machines = this.#world.files[firstFileIndex]!;
     this.#stragglers = new Set(machines.slice(0, majoritySize(machines.length)));
     this.#injector.scheduleRandomly(listChanges, () => this.#rollOutChange());
+    this.#variant = VARIANTS[this.#random.below(VARIANTS.length)]!;
+    for (const { folder } of this.#nodes) folder.failsToRemove = this.#variant === "stale-files";
+    if (this.#variant === "shared-folder") this.#searchSharedFolder();
   }
 
   /** Returns whether the user of a machine may type `start`. */
@@ -74,14 +103,78 @@ export class RingListChanges {
 
   /**
    * Gives a machine the file that lists all machines, and kills its process if the process uses
-   * another list.
+   * another list or lease.
    */
   switchToFullFile(node: SimulatedRingNode): void {
     node.nextFile = 0;
-    if (node.machines.length < this.#nodes.length) node.crash(0);
+    node.nextLeaseMs = this.#world.options.leaseMs;
+    if (node.machines.length < this.#nodes.length || node.leaseMs !== node.nextLeaseMs) {
+      node.crash(0);
+    }
+  }
+
+  /** Restarts a node without `--lease`, if the others keep a quorum from which it can learn it. */
+  startTemporaryNode(): void {
+    const isSettled = this.#nodes.every((node) =>
+      node.isUp && node.takesPart && node.hasQuorumSince < Infinity
+    );
+    if (this.#usedFileIndexes.length === 0 || this.#nodes.length < 3 || !isSettled) return;
+    this.#nodes[0]!.guessLease(LONG_LEASE_FACTOR * this.#world.options.leaseMs);
+  }
+
+  #searchSharedFolder(): void {
+    if (this.#world.isHealed) return;
+    for (const node of this.#nodes) node.switchStoppedMachines(this.#nodes);
+    this.#world.time.after(SEARCH_INTERVAL_MS, () => this.#searchSharedFolder());
+  }
+
+  /**
+   * Destroys all but one or two machines of the first file. Either the survivors continue alone
+   * with `--dead`, or they wait for the last file, in which new machines have the same addresses.
+   *
+   * The operator must finish such a change before the next one, but a run may heal at any time.
+   * That is only safe if the survivors have no majority without each of them.
+   */
+  #loseMachines(): void {
+    const { files, time, options: { leaseMs } } = this.#world;
+    const listed = files[this.#usedFileIndexes[0]!]!.map((machine) => this.#nodes[machine]!);
+    const survivors = listed.filter(({ isNew }) => !isNew).slice(0, 1 + this.#random.below(2));
+    const dead = listed.filter((node) => !survivors.includes(node));
+    if (this.skippedEpochs > 0 || survivors.length === 0 || dead.length === 0) return;
+    this.skippedEpochs = survivors.length * EPOCHS_SKIPPED_FOR_DEAD;
+    // First, the others have epochs and leases that the survivors know nothing of.
+    const isolationMs = this.#random.between(0, MAX_ISOLATION_LEASES * leaseMs);
+    this.#injector.cutFor(
+      survivors.flatMap(({ self }) => this.#injector.linksToAndFrom(self)),
+      isolationMs,
+    );
+    time.after(isolationMs, () => this.#replace(dead, survivors));
+  }
+
+  #replace(dead: readonly SimulatedRingNode[], survivors: readonly SimulatedRingNode[]): void {
+    const { isHealed, replacements, counts, options: { leaseMs } } = this.#world;
+    if (isHealed) return;
+    counts.listChanges++;
+    const fileIndex = this.#useFile(survivors.map(({ self }) => self));
+    const reusesAddresses = this.#random.chance(0.3);
+    for (const node of dead) {
+      node.nextFile = fileIndex;
+      node.erase();
+      const port = reusesAddresses ? RING_PORT : RING_PORT + 1;
+      replacements.set(node.self, toRingMachine(node.self, `new-${node.self}`, port));
+    }
+    if (reusesAddresses) return;
+    for (const node of survivors) {
+      node.deadNames = dead.map(({ self }) => toRingMachine(self).name);
+      this.#restart(node, fileIndex, leaseMs);
+    }
   }
 
   #rollOutChange(): void {
+    // The files that list all machines are reserved for the replacements.
+    if (this.#variant === "dead-machines" && this.#usedFileIndexes[0] !== 0) {
+      return this.#loseMachines();
+    }
     const { time, options: { leaseMs, startQuorum }, files, counts } = this.#world;
     const machines = this.#random.chance(0.3)
       ? files[this.#usedFileIndexes[this.#random.below(this.#usedFileIndexes.length)]!]!
@@ -93,11 +186,16 @@ export class RingListChanges {
     const fileIndex = this.#useFile(machines);
     const rolloutMs = this.#random.between(0, MAX_ROLLOUT_LEASES * leaseMs);
     const isUnfinished = this.#random.chance(this.#unfinishedRate);
+    const isLongLease = this.#variant === "leases" && this.#random.chance(0.5);
+    const nextLeaseMs = isLongLease ? LONG_LEASE_FACTOR * leaseMs : leaseMs;
     for (const node of this.#nodes) {
       // Operators often forget a removed machine, which then keeps running with its old file.
       if (!machines.includes(node.self) && this.#random.chance(0.7)) continue;
       if (isUnfinished && this.#stragglers.has(node.self)) continue;
-      time.after(this.#random.between(0, rolloutMs), () => this.#restart(node, fileIndex));
+      time.after(
+        this.#random.between(0, rolloutMs),
+        () => this.#restart(node, fileIndex, nextLeaseMs),
+      );
     }
   }
 
@@ -124,9 +222,13 @@ export class RingListChanges {
     if (links.length > 0) this.#injector.cutFor(links, this.#random.between(0, maxMs));
   }
 
-  #restart(node: SimulatedRingNode, fileIndex: number): void {
-    if (this.#world.isHealed || node.nextFile === fileIndex) return;
+  #restart(node: SimulatedRingNode, fileIndex: number, leaseMs: Millis): void {
+    if (this.#world.isHealed || (node.nextFile === fileIndex && node.nextLeaseMs === leaseMs)) {
+      return;
+    }
     node.nextFile = fileIndex;
+    node.nextLeaseMs = leaseMs;
+    if (!node.isRunning) node.crash(0); // A process may be waiting for a longer lease to expire.
     if (!node.isUp) this.#world.start(node.self);
     else if (this.#random.chance(0.5)) this.#injector.leave(node.self);
     else node.crash(0);

@@ -36,6 +36,7 @@ import type {
 } from "../history/ring_history.ts";
 import type { RingMessage } from "../protocol/messages.ts";
 import { SMALL_RING_SIZE } from "../protocol/ring_options.ts";
+import type { RingMachine } from "../wire/list_datagrams.ts";
 import { wasHolderHealthy } from "./holder_health.ts";
 import {
   checkableCrashes,
@@ -116,6 +117,8 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
    * order. Files from index `FULL_FILE_COUNT` on list only some machines.
    */
   readonly files: (readonly ProcessId[])[];
+  /** The new machines that take the places of dead ones in the files that list all machines. */
+  readonly replacements = new Map<ProcessId, RingMachine>();
   readonly #network: SimulatedNetwork;
   readonly #onSend: ((sent: SentRingMessage) => void) | undefined;
   /** The nodes that the plan has crashed. They stay down until it restarts them, or until healing. */
@@ -291,7 +294,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       wantDeliveryMs: this.#tokenRequestDeliveryMs,
       skipsIdleMembers: options.nodes > SMALL_RING_SIZE,
       killedJobs: this.#killedJobs,
-      bounds: ringBounds(options, this.#maxDelayMs, processCount),
+      bounds: ringBounds(options, this.#maxDelayMs, processCount, this.#listChanges.skippedEpochs),
       crashes: checkableCrashes(this.#tokenCrashes, this.spans.all, this.#losses, options),
       faultFreePeriods: faultFreePeriods(this.#faultsAndLossBursts, options),
       ...(this.#minorityOutcome !== null && { persistentFault: this.#minorityOutcome }),
@@ -419,7 +422,10 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       peer !== node && this.#nodes[peer]!.maySupport(holder)
     );
     const job = { node, startedAt, at, peers, listSize: holder.machines.length };
-    const wasHealthy = wasHolderHealthy(job, this.spans.all, this.options);
+    const wasHealthy = wasHolderHealthy(job, this.spans.all, {
+      ...this.options,
+      leaseMs: holder.leaseMs,
+    });
     this.#killedJobs.push({ node, at, wasHolderHealthy: wasHealthy });
   }
 
@@ -449,6 +455,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       this.#listChanges.switchToFullFile(node);
       this.start(node.self);
     }
+    this.#listChanges.startTemporaryNode();
     this.time.after(recoveryMs, () => {
       this.#settledAt = this.time.nowMs;
       this.#sentAtLoadStart = this.#reorderDetector.sentCount;

@@ -8,6 +8,7 @@ import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { Untimed } from "../../simulation/simulator/world_simulation.ts";
 import type { RingEvent } from "../history/ring_history.ts";
 import type { RingMessage } from "../protocol/messages.ts";
+import type { RingMachine } from "../wire/list_datagrams.ts";
 import type { RingDatagramCodec } from "../wire/ring_datagrams.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import type { RingFaultCounts } from "./ring_faults.ts";
@@ -32,6 +33,7 @@ export interface RingWorld {
   readonly options: RingSimulationOptions;
   readonly counts: RingFaultCounts;
   readonly files: (readonly ProcessId[])[];
+  readonly replacements: Map<ProcessId, RingMachine>;
   readonly isHealed: boolean;
   readonly isQuiet: boolean;
   onProcessStart(node: ProcessId): void;

@@ -55,12 +55,13 @@ export class RivalRing {
     if (restartsOldNode) time.after(options.leaseMs, () => this.#oldNode.crash(0));
     for (const node of this.#rivals) {
       node.rivalFile = file;
+      node.nextLeaseMs = options.leaseMs;
       this.#world.start(node.self);
       node.startRing();
     }
     time.at(this.endAt, () => {
       this.#check();
-      for (const node of this.#rivals) node.removeRival();
+      for (const node of this.#rivals) node.erase();
     });
   }
 

@@ -1,75 +1,75 @@
 /**
- * Connects the real `ListExchange` to a simulated machine. A machine's name and host are its number,
- * and a list's ID is the index of its file.
+ * Connects the real `ListExchange` to a simulated machine. A machine's host is its number,
+ * and a list's ID encodes the index of its file and the lease.
  */
 
-import type { Millis, ProcessId } from "../../base/process.ts";
-import type { OtherRing } from "../protocol/list_change.ts";
-import type { RingMachine } from "../wire/list_datagrams.ts";
-import { ListExchange } from "../wire/list_exchange.ts";
+import { formatAddress } from "../../base/address.ts";
+import type { ProcessId } from "../../base/process.ts";
+import type { RingConfig, RingMachine } from "../wire/list_datagrams.ts";
+import { ListExchange, type ListExchangeHost } from "../wire/list_exchange.ts";
 import type { RingWorld } from "./ring_world.ts";
 
-/** The port of every simulated node. */
+/** The simulated network ignores ports. They only tell the lines of machines files apart. */
 export const RING_PORT = 7001;
 
+/** More than any run has. */
+const MAX_FILES = 100;
+
 /** The process that exchanges its list. */
-interface ExchangingProcess {
+interface ExchangingProcess extends
+  Pick<
+    ListExchangeHost,
+    "machines" | "leaseMs" | "now" | "ageMs" | "isYielding" | "onOtherList"
+  > {
   readonly self: ProcessId;
-  readonly file: number;
-  readonly now: () => Millis;
   /** Runs `work` in a later turn, unless the process has exited. */
   readonly defer: (work: () => void) => void;
   readonly send: (bytes: Uint8Array, to: ProcessId) => void;
   readonly receive: (bytes: Uint8Array, from: ProcessId) => void;
-  readonly ageMs: () => Millis | null;
-  readonly isYielding: () => boolean;
-  readonly onOtherRing: (other: OtherRing) => void;
 }
 
 export function createListExchange(
   { files, options }: RingWorld,
-  { self, file, now, defer, send, receive, ageMs, isYielding, onOtherRing }: ExchangingProcess,
+  { self, defer, send, receive, ...process }: ExchangingProcess,
 ): ListExchange {
-  const ownList = files[file]!;
+  const ownList = process.machines.map(toNumber);
   const hasHost = (host: string) => ownList.includes(Number(host));
   return new ListExchange({
+    ...process,
     self: ownList.indexOf(self),
-    machines: ownList.map(toRingMachine),
-    leaseMs: options.leaseMs,
-    group: listIdOf(ownList, files),
+    group: listIdOf(process, files),
     isEncrypted: options.faults.attackerRate > 0,
     destinations: { hasHost, hasAddress: ({ host }) => hasHost(host) },
-    now,
-    computeListId: ({ machines }, onId) =>
-      defer(() => onId(listIdOf(machines.map(toNumber), files))),
-    describeDifferences: ({ machines }) =>
-      machines.length === ownList.length && machines.every(({ name }) => hasHost(name))
+    computeListId: (config, onId) => defer(() => onId(listIdOf(config, files))),
+    describeDifferences: ({ machines, leaseMs }) =>
+      leaseMs === process.leaseMs && toLines(machines).join() === toLines(process.machines).join()
         ? null
-        : "it lists other machines",
+        : "it has other machines, or another lease",
     send: (bytes, { host }) => send(bytes, Number(host)),
     sendToNode: (bytes, node) => send(bytes, ownList[node]!),
     receive: (bytes, { host }) => receive(bytes, Number(host)),
     warn: () => {}, // Warnings affect nothing.
-    ageMs,
-    isYielding,
-    onOtherList: (sender, list, _leaseMs, ageMs) =>
-      onOtherRing({
-        sender: toNumber(sender),
-        list: list.map(toNumber),
-        hasQuorum: ageMs !== undefined,
-      }),
   });
 }
 
 /** Equal files have the same ID, as they would with a hash. */
-function listIdOf(list: readonly ProcessId[], files: RingWorld["files"]): number {
-  return files.findIndex((file) => file.join() === list.join());
+export function listIdOf({ machines, leaseMs }: RingConfig, files: RingWorld["files"]): number {
+  const list = machines.map(toNumber).join();
+  return Math.round(leaseMs) * MAX_FILES + files.findIndex((file) => file.join() === list);
 }
 
-function toRingMachine(machine: ProcessId): RingMachine {
-  return { name: `${machine}`, address: { host: `${machine}`, port: RING_PORT } };
+export function toRingMachine(
+  machine: ProcessId,
+  name = `${machine}`,
+  port = RING_PORT,
+): RingMachine {
+  return { name, address: { host: `${machine}`, port } };
 }
 
-function toNumber({ name }: RingMachine): ProcessId {
-  return Number(name);
+export function toLines(machines: readonly RingMachine[]): string[] {
+  return machines.map(({ name, address }) => `${name} ${formatAddress(address)}`).sort();
+}
+
+function toNumber({ address }: RingMachine): ProcessId {
+  return Number(address.host);
 }

@@ -46,6 +46,7 @@ interface LockNode {
   readonly self: ProcessId;
   readonly clock: MachineClock;
   readonly isUp: boolean;
+  readonly leaseMs: Millis;
   connect(request: LockRequestId, user: RequestListener): SimulatedLockClient;
   lock(request: LockRequestId, isGuarded: boolean): void;
   unlock(request: LockRequestId): void;
@@ -246,7 +247,7 @@ export class SimulatedLockUser implements RequestListener {
   }
 
   #guardDeadline({ leaseUntil }: LockHold): GuardDeadline {
-    return computeGuardDeadline(leaseUntil, this.#world.options.leaseMs);
+    return computeGuardDeadline(leaseUntil, this.#node.leaseMs);
   }
 
   /** Stops the command when its lease expires, unless the lease is extended first. */

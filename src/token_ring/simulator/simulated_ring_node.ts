@@ -6,36 +6,36 @@
  * dropped, or performed when the process resumes.
  */
 
+import { formatAddress } from "../../base/address.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { SimulatedMachine } from "../../simulation/simulator/simulated_machine.ts";
 import type { RingNodeState } from "../history/ring_history.ts";
-import { renumberedVote } from "../protocol/acceptor.ts";
-import { computeStateAfterListChange } from "../protocol/list_change.ts";
-import {
-  GRANTS_PER_EPOCH,
-  type ListState,
-  type RingMessage,
-  type Vote,
-} from "../protocol/messages.ts";
+import type { DurableState } from "../protocol/durable_state.ts";
+import { LeaseAdoption } from "../protocol/lease_adoption.ts";
+import { MachineListTranslator } from "../protocol/machine_list_translator.ts";
+import { GRANTS_PER_EPOCH, type RingMessage } from "../protocol/messages.ts";
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
-import {
-  remainingQuarantineMs,
-  type StoredSupport,
-  supportExpirySeconds,
-} from "../protocol/quarantine.ts";
 import type { TokenRingDetails } from "../protocol/ring_options.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
+import type { RingConfig } from "../wire/list_datagrams.ts";
 import type { ListExchange } from "../wire/list_exchange.ts";
 import type { RingFactory, SimulatedRing } from "./ring_simulation_options.ts";
 import type { RingPacket, RingWorld } from "./ring_world.ts";
-import { createListExchange, RING_PORT } from "./simulated_list_exchange.ts";
+import {
+  createListExchange,
+  listIdOf,
+  RING_PORT,
+  toLines,
+  toRingMachine,
+} from "./simulated_list_exchange.ts";
 import {
   type ClientConnection,
   type RequestListener,
   SimulatedLockClient,
 } from "./simulated_lock_client.ts";
 import type { SimulatedLockUser } from "./simulated_lock_user.ts";
+import { SimulatedStateFolder } from "./simulated_state_folder.ts";
 
 /** The number of machines files that list all machines. */
 export const FULL_FILE_COUNT = 4;
@@ -49,30 +49,32 @@ const ENCODE_EVERY_NTH = 16;
 /** The delay from a lease request until the machine sleeps. It is shorter than any round trip. */
 const SLEEP_DELAY_MS: Millis = 0.01;
 
+/** Allows for rounding in sums of times. */
+const ROUNDING_MS: Millis = 1e-6;
+
 /** The assumed size of a datagram that isn't encoded. */
 const ASSUMED_DATAGRAM_BYTES = 60;
 
-/** The state that survives restarts. */
-interface Disk {
-  vote: Vote;
-  /** The index of the machines file whose node numbers the state uses. */
-  file: number;
-  lists: ListState;
-  supportsUntilSeconds: StoredSupport["supportsUntilSeconds"];
+/** What a process reads before it starts the protocol. */
+interface Setup extends RingConfig {
+  /** The index of the machines file. */
+  readonly file: number;
+  readonly listId: number;
+  readonly state: DurableState;
+  readonly translator: MachineListTranslator;
+  /** When the protocol may start, on the machine's clock. */
+  readonly startAt: Millis;
 }
-
-const EMPTY_DISK: Readonly<Disk> = {
-  vote: { epoch: 0, candidate: 0 },
-  file: 0,
-  lists: { previous: [], floor: 0, isUsed: false },
-  supportsUntilSeconds: 0,
-};
 
 export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld> {
   readonly #preferredSuccessor: ProcessId | null;
   /** The latest process's list exchange; null before the first process. */
   #listExchange: ListExchange | null = null;
-  #disk: Disk = { ...EMPTY_DISK };
+  readonly folder: SimulatedStateFolder = new SimulatedStateFolder(() => this.#uptimeSeconds);
+  /** The latest process's setup; null if the machine has no state. */
+  #setup: Setup | null = null;
+  /** Whether a process has opened the state, and waits for a longer lease to expire. */
+  #isStarting = false;
   /** The exact uptime at which the last process's support expires, to check the quarantine. */
   #supportsUntilMs: Millis = -Infinity;
   /**
@@ -80,6 +82,11 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
    * start-up.
    */
   nextFile = 0;
+  /** The `--lease` and `--dead` of the next process. */
+  nextLeaseMs: Millis;
+  deadNames: readonly string[] = [];
+  /** Null unless `nextLeaseMs` is only a guess, like that of a temporary node. */
+  #leaseAdoption: LeaseAdoption | null = null;
   /** The file that replaces `nextFile` while the machine is in a `RivalRing`; otherwise null. */
   rivalFile: number | null = null;
   /** Since when the process has reported a quorum, in virtual time; Infinity if it has none. */
@@ -119,6 +126,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     const drift = (hasMaxDrift ? Math.sign(random.float() - 0.5) : random.between(-1, 1)) / 2;
     super(world, random, self, 1 + drift * faults.driftRate);
     this.#preferredSuccessor = preferredSuccessor;
+    this.nextLeaseMs = world.options.leaseMs;
   }
 
   /** The process's view of the ring; null if no process is running. */
@@ -147,7 +155,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   /** Whether the machine has never taken part in the ring. */
   get isNew(): boolean {
-    const { isUsed, previous } = this.#disk.lists;
+    if (this.#setup === null) return true;
+    const { isUsed, previous } = this.#setup.state.lists;
     return this.isRival || (!isUsed && previous.length === 0);
   }
 
@@ -162,36 +171,48 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   /** The machines in this node's file. The process numbers them by their index in this list. */
   get machines(): readonly ProcessId[] {
-    return this.world.files[this.#disk.file]!;
+    return this.world.files[this.#setup?.file ?? 0]!;
+  }
+
+  /** The latest process's lease. */
+  get leaseMs(): Millis {
+    return this.#setup?.leaseMs ?? this.nextLeaseMs;
   }
 
   /** Returns whether this node takes part in the holder's ring, and hasn't left its epoch behind. */
   maySupport(holder: SimulatedRingNode): boolean {
-    const { file, vote, lists } = this.#disk;
-    return this.takesPart && haveSameMachines(file, holder.#disk.file) &&
+    if (!this.takesPart || holder.#setup === null) return false;
+    const { file, leaseMs, state: { vote, lists } } = this.#setup!;
+    return haveSameMachines(file, holder.#setup.file) && leaseMs === holder.leaseMs &&
       Math.max(vote.epoch, lists.floor) <= (holder.ringState?.epoch ?? 0);
   }
 
   /** Starts a process, unless one is running. */
   start(): void {
-    const { options, counts, files, spans } = this.world;
+    const { files, spans } = this.world;
     if (this.process !== null) return;
     const file = this.rivalFile ?? this.nextFile;
     if (!files[file]!.includes(this.self)) return spans.start("late", this.self);
-    const { leaseMs, idleHoldMs } = options;
+    const setup = this.#isStarting ? this.#setup! : this.#readSetup(file);
+    this.#setup = setup;
+    this.#isStarting = this.clock.now < setup.startAt;
+    if (!this.#isStarting) return this.#startProtocol(setup);
+    this.clock.at(setup.startAt, 0, () => {
+      if (this.#isStarting && this.#setup === setup) this.world.start(this.self);
+    });
+  }
+
+  #startProtocol(setup: Setup): void {
+    const { options, counts } = this.world;
+    const { leaseMs, state, translator } = setup;
     const makeRing: RingFactory = options.makeRing ?? ((...args) => new TokenRing(...args));
-    const isQuarantined =
-      remainingQuarantineMs({ ...this.#disk, leaseMs }, leaseMs, this.#uptimeSeconds) > 0;
+    const isQuarantined = state.quarantineMs > 0;
     if (isQuarantined) counts.quarantined++;
-    else if (this.#uptimeMs < this.#supportsUntilMs) {
-      this.world.reportDefect(
-        `node ${this.self} skipped its quarantine while it supported a token`,
-      );
+    if (this.#uptimeMs + (isQuarantined ? leaseMs : 0) + ROUNDING_MS < this.#supportsUntilMs) {
+      this.world.reportDefect(`node ${this.self} ends its quarantine while it supports a token`);
     }
-    this.#disk.supportsUntilSeconds = null;
     const incarnation = 1 + this.random.below(0xffff_fffe);
     this.#incarnation = incarnation;
-    this.#loadMachinesFile(file);
     const self = this.machines.indexOf(this.self);
     const successorIndex = this.#preferredSuccessor === null
       ? -1
@@ -203,48 +224,69 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         incarnation,
         next: successorIndex < 0 ? null : successorIndex,
         leaseMs,
-        idleHoldMs,
+        idleHoldMs: options.idleHoldMs,
         startQuorum: options.startQuorum,
-        vote: this.#disk.vote,
+        vote: state.vote,
+        otherRingsEpochFloor: state.otherRingsEpochFloor,
         isQuarantined,
-        history: { ...this.#disk.lists, ids: [this.self], deadIds: [] },
+        history: translator.initialHistory(this.deadNames),
         grantsPerEpoch: () => this.world.isHealed ? GRANTS_PER_EPOCH : options.grantsPerEpoch,
       },
       this.#createOutbox(incarnation),
       this.random.fork(incarnation),
       this.clock.now,
     );
-    this.#listExchange = this.#createListExchange(node, incarnation);
+    this.#listExchange = this.#createListExchange(node, incarnation, setup);
     this.registerProcess({ node, isLeaving: false });
     for (const user of this.users) user.start();
     this.setTimer();
   }
 
-  /**
-   * Loads the machines file. The user may have reordered its lines, or added or removed machines.
-   */
-  #loadMachinesFile(file: number): void {
-    const { options: { reorderedFileRate }, files } = this.world;
+  /** Reads the machines file, whose lines the user may have reordered, and opens the state. */
+  #readSetup(file: number): Setup {
+    const { options: { reorderedFileRate }, files, replacements } = this.world;
     const isReordered = file === 0 && reorderedFileRate > 0 &&
       this.random.chance(reorderedFileRate);
     const fileIndex = isReordered ? 1 + this.random.below(FULL_FILE_COUNT - 1) : file;
     const self = files[fileIndex]!.indexOf(this.self);
-    if (fileIndex !== this.#disk.file) this.#disk.vote = renumberedVote(this.#disk.vote, self);
-    if (!haveSameMachines(fileIndex, this.#disk.file)) {
-      const { lists, vote } = this.#disk;
-      const isNewList = (list: readonly ProcessId[]) =>
-        list.length === files[fileIndex]!.length &&
-        list.every((machine) => files[fileIndex]!.includes(machine));
-      this.#disk.lists = computeStateAfterListChange({ ...lists, vote }, this.machines, isNewList);
+    const machines = files[fileIndex]!.map((machine) =>
+      (file === 0 ? replacements.get(machine) : undefined) ?? toRingMachine(machine)
+    );
+    const lines = toLines(machines);
+    const leaseMs = this.nextLeaseMs;
+    const state = this.folder.open({
+      ring: lines.join(),
+      list: files[fileIndex]!.join(),
+      lines,
+      boundAddress: formatAddress(machines[self]!.address),
+      node: machines[self]!.name,
+      self,
+      leaseMs,
+    });
+    if (state.vote.epoch < (this.#setup?.state.vote.epoch ?? 0)) {
+      this.world.reportDefect(`node ${this.self} forgot its last vote in a restart`);
     }
-    this.#disk.file = fileIndex;
+    return {
+      file: fileIndex,
+      machines,
+      leaseMs,
+      listId: listIdOf({ machines, leaseMs }, files),
+      state,
+      translator: new MachineListTranslator(machines, state.lists),
+      startAt: this.clock.now + state.startDelayMs,
+    };
   }
 
-  #createListExchange(ring: SimulatedRing, incarnation: number): ListExchange {
+  #createListExchange(
+    ring: SimulatedRing,
+    incarnation: number,
+    { machines, leaseMs, translator }: Setup,
+  ): ListExchange {
     const { self, world, clock } = this;
     return createListExchange(world, {
       self,
-      file: this.#disk.file,
+      machines,
+      leaseMs,
       now: () => clock.now,
       defer: (work) =>
         world.time.after(0, () => {
@@ -255,22 +297,61 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       receive: (bytes, from) => this.#dispatch(ring, bytes, from),
       ageMs: () => ring.ageMs(clock.now),
       isYielding: () => ring.isYielding,
-      onOtherRing: (other) => ring.onOtherList(other, clock.now),
+      onOtherList: (sender, list, otherLeaseMs, ageMs) => {
+        const hasQuorum = ageMs !== undefined;
+        const ids = translator.registerRemoteList(toLines([sender])[0]!, toLines(list));
+        if (ids !== null) ring.onOtherList({ ...ids, hasQuorum }, clock.now);
+        else if (this.#leaseAdoption?.tryAdopt(otherLeaseMs, hasQuorum, leaseMs)) {
+          this.#leaseAdoption = null;
+          this.nextLeaseMs = otherLeaseMs;
+          world.time.after(0, () => this.#restart());
+        }
+      },
     });
+  }
+
+  /** Restarts the node with a wrong lease, until it adopts that of another machine. */
+  guessLease(leaseMs: Millis): void {
+    this.nextLeaseMs = leaseMs;
+    this.#leaseAdoption = new LeaseAdoption();
+    this.#restart();
+  }
+
+  #restart(): void {
+    this.crash(0);
+    this.world.start(this.self);
+  }
+
+  /** Looks for the files of stopped machines among `neighbors`, which share this node's folder. */
+  switchStoppedMachines(neighbors: readonly SimulatedRingNode[]): void {
+    if (this.isPaused || !this.process?.node.maySwitchStoppedMachines) return;
+    const { state, translator } = this.#setup!;
+    const reports = neighbors.filter((node) => !node.isRunning && !node.#isStarting)
+      .flatMap(({ folder }) => folder.switchTo(state));
+    for (const report of reports) {
+      this.handleInput((ring, now) =>
+        ring.addStoppedMachine(translator.toStoppedMachine(report), now)
+      );
+    }
   }
 
   /** Kills the process now, or after `afterSteps` more steps. */
   crash(afterSteps: number): void {
+    if (this.#isStarting) {
+      this.#isStarting = false;
+      return this.world.onExit(this.self);
+    }
     if (this.process === null || this.isAsleep) return;
     if (afterSteps > 0) this.#pendingFault = { steps: afterSteps, inject: () => this.#crashNow() };
     else this.#crashNow();
   }
 
-  /** Kills the process of a rival ring, and deletes its state file. */
-  removeRival(): void {
+  /** Kills the process, and deletes its state files. */
+  erase(): void {
     this.wake();
-    this.#crashNow();
-    this.#disk = { ...EMPTY_DISK };
+    this.crash(0);
+    this.folder.erase();
+    this.#setup = null;
     this.#supportsUntilMs = -Infinity;
     this.rivalFile = null;
   }
@@ -401,7 +482,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   #decode(packet: RingPacket, from: ProcessId): ReturnType<ListExchange["decode"]> {
     const isEncoded = packet instanceof Uint8Array;
-    if (!isEncoded && packet.codec.group === this.#disk.file) return packet;
+    if (!isEncoded && packet.codec.group === this.#setup!.listId) return packet;
     const bytes = isEncoded ? packet : packet.codec.encode(packet.message);
     return this.#listExchange!.decode(bytes, { hostname: `${from}`, port: RING_PORT });
   }
@@ -419,7 +500,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       send: (handle) => this.handleInput((_, now) => handle(now)),
       unlock: () => this.unlock(request),
     };
-    const client = new SimulatedLockClient(connection, user, this.world.options.leaseMs);
+    const client = new SimulatedLockClient(connection, user, this.leaseMs);
     this.#clients.set(request, client);
     return client;
   }
@@ -466,15 +547,11 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         }),
       storeVote: (vote) =>
         step(() => {
-          this.#disk.vote = vote;
+          this.#setup!.state.store(vote);
           const candidate = this.machines[vote.candidate]!;
           world.onTrigger(candidate === self ? "victory" : "vote", self, candidate);
         }),
-      storeList: (floor, isComplete) =>
-        step(() => {
-          const previous = isComplete ? [] : this.#disk.lists.previous;
-          this.#disk.lists = { previous, floor, isUsed: true };
-        }),
+      storeList: (floor, isComplete) => step(() => this.#setup!.state.storeList(floor, isComplete)),
       tokenArrived: ({ epoch, sequence }) =>
         step(() => {
           if (this.isRival) return;
@@ -556,7 +633,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
    */
   #onLeft(): void {
     const supportMs = this.process!.node.status.supportsUntil - this.clock.now;
-    this.#disk.supportsUntilSeconds = supportExpirySeconds(supportMs, this.#uptimeSeconds);
+    this.#setup!.state.recordExit(supportMs);
     this.removeProcess("leave");
     this.world.onExit(this.self);
   }
