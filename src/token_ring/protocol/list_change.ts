@@ -275,9 +275,12 @@ export class ListChange {
     this.#updateWait(now);
   }
 
-  /** Records that `sender` uses another list. */
+  /**
+   * Records that `sender` uses another list. A yielding node ignores this: a list without a quorum
+   * may be a typo, and must neither prolong the wait nor replace the list that caused it.
+   */
   recordOtherList(sender: MachineId, list: MachineList, now: Millis): void {
-    if (this.#isEstablished) return;
+    if (this.#isEstablished || this.#isYielding) return;
     this.#otherLists.set(sender, list);
     this.#updateWait(now);
   }
@@ -290,14 +293,16 @@ export class ListChange {
     const isRetired = this.#retiredLists.some((retired) =>
       retired.length === list.length && retired.every((id) => list.includes(id))
     );
-    if (this.#isEstablished && !isRetired) {
+    if (isRetired) return;
+    if (this.#isEstablished) {
       this.#otherLists.clear();
       this.#changingNodes.clear();
       this.#reports.clear();
       this.#isYielding = true;
       this.#isEstablished = false;
     }
-    this.recordOtherList(sender, list, now);
+    this.#otherLists.set(sender, list);
+    this.#updateWait(now);
   }
 
   /** Records a stopped machine of a previous list whose state file was switched to this list. */

@@ -168,3 +168,24 @@ Deno.test("rings that list each other's nodes don't both continue, and merge und
   machines.boot("ab", "abcde", ["abc"]);
   assert.deepEqual(machines.granting(), ["abcde"]);
 });
+
+Deno.test("a stopped ring doesn't continue because a node of the other ring has a mistyped file", () => {
+  const machines = new Machines();
+  machines.boot("ab", "abc");
+  machines.boot("cde", "cde");
+  machines.connected = "c";
+  assert.deepEqual(machines.granting(), ["cde"]);
+  machines.boot("c", "abcx", ["cde"]);
+  assert.deepEqual(machines.granting(), ["cde"]);
+});
+
+Deno.test("a stopped ring doesn't wait for the machines of a mistyped file", () => {
+  const machines = new Machines();
+  machines.connected = "c";
+  machines.boot("ab", "abc");
+  machines.boot("c", "c");
+  assert.deepEqual(machines.granting(), ["c"]);
+  machines.boot("c", "cxy", ["c"]);
+  machines.boot("c", "abc", ["c"]);
+  assert.deepEqual(machines.granting(), ["abc"]);
+});
