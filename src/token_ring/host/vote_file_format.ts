@@ -46,6 +46,7 @@ export const checkVoteFileContents: Check<VoteFileContents> = record<VoteFileCon
   lists: optional(record<StoredLists>({
     current: array(checkMachineLine, MAX_NODES),
     previous: array(array(checkMachineLine, MAX_NODES), MAX_PREVIOUS_LISTS),
+    previousLeaseMs: optional(number(0, MAX_LEASE_MS)),
     floor: integer(0, MAX_EPOCH),
     isUsed: boolean,
     own: array(checkMachineLine, MAX_PREVIOUS_LISTS),

@@ -111,6 +111,8 @@ export class ListChange {
    * When the promises of this node's previous process expire. The node doesn't report before then.
    */
   readonly #quarantineEndsAt: Millis;
+  /** The longest lease that a machine of a previous list may hold. */
+  readonly #previousLeaseMs: Millis;
   /** When any leases held by dead machines expire. */
   readonly #deadLeasesExpireAt: Millis;
   /** The latest report that this process has received from each node. */
@@ -152,7 +154,8 @@ export class ListChange {
     this.#history = history;
     this.#state = { previous, floor: epochFloor, isUsed };
     this.#quarantineEndsAt = isQuarantined ? now + leaseMs : now;
-    this.#deadLeasesExpireAt = now + leaseMs;
+    this.#previousLeaseMs = history.previousLeaseMs ?? leaseMs;
+    this.#deadLeasesExpireAt = now + this.#previousLeaseMs;
     this.#isEstablished = previous.length === 0 && vote.epoch > 0;
     this.#nextQueryAt = now;
     if (previous.length > 0) this.#waitReason = this.#computePreviousListWait(history.ids);
@@ -360,7 +363,7 @@ export class ListChange {
    */
   #findReplacedMachines(now: Millis): MachineId[] {
     const hasHeldForLease = (replacementId: MachineId) =>
-      now >= (this.#firstReportAt.get(replacementId) ?? Infinity) + this.#options.leaseMs;
+      now >= (this.#firstReportAt.get(replacementId) ?? Infinity) + this.#previousLeaseMs;
     return [...this.#history.replacements ?? []].filter(([, replacementId]) =>
       hasHeldForLease(replacementId)
     )

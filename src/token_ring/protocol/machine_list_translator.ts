@@ -50,6 +50,7 @@ export class MachineListTranslator {
       ids: ownLines.map(computeMachineId),
       deadIds: deadLines.map(computeMachineId),
       replacements: replacementIds,
+      previousLeaseMs: this.#lists.previousLeaseMs,
     };
   }
 

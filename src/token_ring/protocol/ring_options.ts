@@ -13,6 +13,8 @@ export interface ListHistory extends ListState {
   readonly ids: readonly MachineId[];
   /** Machines of previous lists that an operator has declared dead. */
   readonly deadIds: readonly MachineId[];
+  /** The longest lease of the previous lists, if it is longer than the node's own. */
+  readonly previousLeaseMs?: Millis | undefined;
   /**
    * Maps machines of previous lists to the machines of the current list that took over their
    * addresses.

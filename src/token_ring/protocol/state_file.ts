@@ -59,6 +59,8 @@ export interface StoredLists {
   readonly current: readonly string[];
   /** The lists that may still be able to grant the lock. See `ListState`. */
   readonly previous: readonly (readonly string[])[];
+  /** The longest lease of the previous lists, if it is longer than the node's own. */
+  readonly previousLeaseMs?: Millis | undefined;
   readonly floor: number;
   readonly isUsed: boolean;
   /** The node's own lines in the current list and in earlier lists, newest first. */

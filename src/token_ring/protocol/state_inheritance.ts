@@ -6,6 +6,7 @@
  * running. The file then counts as its report, once the new list has been recorded in it.
  */
 
+import type { Millis } from "../../base/process.ts";
 import { renumberedVote } from "./acceptor.ts";
 import { computeStateAfterListChange } from "./list_change.ts";
 import { type ListState, MAX_EPOCH, MAX_PREVIOUS_LISTS, type Vote } from "./messages.ts";
@@ -110,6 +111,10 @@ export function mergeStateFiles(
     : [];
   let lists = initialLists(owner);
   for (const file of ownFiles) lists = mergeLists(lists, listsAfterChange(file, owner));
+  const previousLeaseMs = Math.max(...ownFiles.map(longestLeaseMs));
+  if (lists.previous.length > 0 && previousLeaseMs > owner.leaseMs) {
+    lists = { ...lists, previousLeaseMs };
+  }
   const otherRingsEpochFloor = Math.max(
     0,
     ...[...unrelatedFiles, ...sameAddressFiles].map(epochFloorAfter),
@@ -163,6 +168,12 @@ function unknownListWarning(node: string): string {
 
 function hasUnknownList({ lists, machines }: VoteFileContents, { ring }: StateOwner): boolean {
   return lists === undefined && machines !== undefined && machines !== ring;
+}
+
+/** Returns the longest lease of a file's lists that may still be able to grant the lock. */
+function longestLeaseMs({ leaseMs, lists }: VoteFileContents): Millis {
+  const isChanging = lists !== undefined && lists.previous.length > 0;
+  return isChanging ? Math.max(leaseMs, lists.previousLeaseMs ?? 0) : leaseMs;
 }
 
 function epochFloorAfter({ epoch, lists }: VoteFileContents): number {

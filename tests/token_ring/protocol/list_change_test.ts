@@ -3,9 +3,11 @@ import {
   EPOCHS_SKIPPED_FOR_DEAD,
   ListChange,
 } from "../../../src/token_ring/protocol/list_change.ts";
+import { MachineListTranslator } from "../../../src/token_ring/protocol/machine_list_translator.ts";
 import type { ListReport, RingMessage } from "../../../src/token_ring/protocol/messages.ts";
 import type { TokenRingOutbox } from "../../../src/token_ring/protocol/outbox.ts";
 import type { ListHistory } from "../../../src/token_ring/protocol/ring_options.ts";
+import { SimulatedStateFolder } from "../../../src/token_ring/simulator/simulated_state_folder.ts";
 
 const LEASE_MS = 1000;
 const INCARNATION = 77;
@@ -158,4 +160,30 @@ Deno.test("a machine counts as dead a lease after another has reported from its 
   assert.notEqual(change.waitReason, null);
   change.tick(2 * LEASE_MS);
   assert.deepEqual([change.waitReason, change.epochFloor], [null, EPOCHS_SKIPPED_FOR_DEAD]);
+});
+
+Deno.test("dead and replaced machines count only after the previous list's longer lease", () => {
+  const folder = new SimulatedStateFolder(() => 0);
+  const open = (lines: string[], leaseMs: number) => {
+    const ids = { ring: lines.join(), list: lines.join() };
+    return folder.open({ ...ids, lines, boundAddress: "h:1", node: "a", self: 0, leaseMs });
+  };
+  const first = open(["a h:1", "b h:2", "c h:3"], 5 * LEASE_MS);
+  first.storeList(0, false);
+  first.recordExit(0);
+  // The operator tries the new file without `--dead` first.
+  open(["a h:1", "d h:2"], LEASE_MS).recordExit(0);
+  const state = open(["a h:1", "d h:2"], LEASE_MS);
+  const history = new MachineListTranslator([], state.lists).initialHistory(["c"]);
+  const dead = node(history);
+  const replaced = node({ ...history, deadIds: [] });
+  replaced.report(1, { ids: [...history.replacements!.values()] });
+  for (const { change } of [dead, replaced]) {
+    change.tick(5 * LEASE_MS - 1);
+    assert.notEqual(change.waitReason, null);
+    change.tick(6 * LEASE_MS);
+    assert.equal(change.waitReason, null);
+  }
+  state.storeList(0, true);
+  assert.equal(open(["a h:1"], LEASE_MS).lists.previousLeaseMs, undefined);
 });
