@@ -104,7 +104,7 @@ export async function killReplicated(
   }
   await load.finish();
   await group.caughtUp(...IDS);
-  judge(group, IDS, load.acknowledged);
+  await judge(group, IDS, load.acknowledged);
   const roles = coordinators.flatMap((coordinator) => coordinator.events("role"));
   const terms = roles.filter(({ role }) => role === "leader").length;
   return { ...result, terms, acknowledged: load.acknowledged.size };

@@ -5,6 +5,9 @@
  */
 
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { createReadStream } from "node:fs";
+import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import { Random } from "../../../src/base/random.ts";
 import { pause } from "../../../src/os/pause.ts";
@@ -27,6 +30,14 @@ const ACKNOWLEDGEMENTS_MAX = 1500;
 const STOP_MAX_MS = 300;
 const LONG_STOP_MS = 11_000;
 const LONG_STOPS = 0.02;
+
+/** A prefix that drops a participant's millions of `message` events, which would stay in memory. */
+const WITHOUT_MESSAGES = [
+  "bash",
+  "-c",
+  `exec "$@" > >(grep --line-buffered -avF '"event":"message"')`,
+  "bash",
+];
 
 /** The results of a campaign. */
 export interface CampaignResult {
@@ -51,8 +62,10 @@ export async function disturbUnderLoad(
 ): Promise<CampaignResult> {
   await using group = await PersistentGroup.startWithProcess();
   const random = new Random([seed]);
+  const join = (id: string) =>
+    group.runProcess(group.words(id, "--json", "--exec", "join"), { prefix: WITHOUT_MESSAGES });
   const participants = new Map<string, RunningProcess>();
-  for (const id of IDS) participants.set(id, group.startProcess(id, "--exec", "join"));
+  for (const id of IDS) participants.set(id, join(id));
   await Promise.all([...participants.values()].map((one) => one.event("connected")));
   await Promise.all([...participants.values()].map((one) => one.event("ok")));
   await using load = new Load(group, IDS, random);
@@ -80,16 +93,14 @@ export async function disturbUnderLoad(
       counts.participantKills++;
       participants.get(who)!.kill("SIGKILL");
       await participants.get(who)!.end();
-      participants.set(who, group.startProcess(who, "--exec", "join"));
+      participants.set(who, join(who));
       // The next one may be killed while this one catches up, and this one too.
       if (random.below(2) === 0) await participants.get(who)!.event("connected");
     }
   }
   await load.finish();
-  const last = load.last;
-  await Promise.all(IDS.map((id) => group.logged(id, participants.get(id)!, last)));
   await group.caughtUp(...IDS);
-  judge(group, IDS, load.acknowledged);
+  await judge(group, IDS, load.acknowledged);
   return { ...counts, acknowledged: load.acknowledged.size };
 }
 
@@ -115,11 +126,6 @@ export class Load implements AsyncDisposable {
     this.#random = new Random([random.below(1 << 30)]);
     this.#sending = Promise.all(Array.from({ length: WINDOW }, () => this.#send()));
     this.#sending.catch(() => {}); // The failure is reported to any caller that waits for more.
-  }
-
-  /** The highest number of a message that was acknowledged. */
-  get last(): number {
-    return this.acknowledged.values().reduce((last, seq) => Math.max(last, seq), 0);
   }
 
   /** The longest time between two acknowledgements since the last call. */
@@ -167,21 +173,30 @@ export class Load implements AsyncDisposable {
   }
 }
 
-/** Asserts that all logs are the same, and have every acknowledged message once. */
-export function judge(
+/**
+ * Asserts that all logs are the same, and have exactly the acknowledged messages. A campaign's log
+ * doesn't fit in a string, so it is read line by line.
+ */
+export async function judge(
   group: PersistentGroup,
   ids: readonly string[],
   acknowledged: ReadonlyMap<string, number>,
-): void {
-  const log = group.log(ids[0]!);
-  log.forEach(({ seq }, i) => assert.equal(seq, i + 1, "from the first on, without a gap"));
-  const linesOf = (id: string) => Deno.readTextFileSync(group.logPath(id)).replace(/^#.*\n/gm, "");
-  for (const id of ids) assert.ok(linesOf(id) === linesOf(ids[0]!), `the log of ${id} differs`);
-  const seqs = new Map(log.map(({ text, seq }) => [text, seq]));
-  assert.equal(seqs.size, log.length, "nothing was stored twice");
-  for (const [text, seq] of acknowledged) assert.equal(seqs.get(text), seq, text);
-  for (const { text, sender } of log) {
-    assert.equal(sender, ids[Number(text.split(" ")[0]) % ids.length]);
+): Promise<void> {
+  const digests = new Set<string>();
+  for (const id of ids) {
+    const hash = createHash("sha256");
+    let count = 0;
+    for await (const line of createInterface({ input: createReadStream(group.logPath(id)) })) {
+      if (line.startsWith("#")) continue;
+      const [seq, , sender, text = ""] = line.split("\t");
+      assert.equal(Number(seq), ++count, "from the first on, without a gap");
+      assert.equal(acknowledged.get(text), count, `acknowledged with another number: ${line}`);
+      assert.equal(sender, ids[parseInt(text) % ids.length]);
+      hash.update(`${line}\n`);
+    }
+    assert.equal(count, acknowledged.size, `the log of ${id} lacks acknowledged messages`);
+    digests.add(hash.digest("hex"));
+    assert.equal(digests.size, 1, `the log of ${id} differs`);
   }
 }
 
