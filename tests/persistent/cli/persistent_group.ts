@@ -144,14 +144,6 @@ export class PersistentGroup extends Programs {
     return this.log(id).map(({ text }) => text);
   }
 
-  /**
-   * Resolves when a participant has logged the message `seq`, in this or an earlier incarnation.
-   */
-  async logged(id: string, participant: Program, last: number): Promise<void> {
-    if (this.log(id).at(-1)?.seq === last) return;
-    await participant.event("message", ({ seq }) => seq === last);
-  }
-
   /** Returns the coordinator's status. */
   async status(): Promise<CoordinatorStatus> {
     return await new CoordinatorClient(this.addresses, this.#authenticator).status({
