@@ -2,7 +2,6 @@
 
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import type { Millis } from "../../../base/process.ts";
 import { syncFolderSync } from "../../../os/durable_file.ts";
 import type { FileLock } from "../../../os/file_lock.ts";
 import { CopyDetector } from "../../protocol/durable/copy_detector.ts";
@@ -24,9 +23,6 @@ import { openSentinelFolder } from "./sentinel_files.ts";
 import { BadSnapshotError, SnapshotFiles } from "./snapshot_files.ts";
 import { Damage, toStorageError } from "./storage_errors.ts";
 
-/** How often a running member checks that its files haven't been deleted or replaced. */
-export const FILE_CHECK_INTERVAL_MS: Millis = 100;
-
 export class DataDirectory implements DurableStore {
   /** As the user gave it, for messages. */
   readonly #name: string;
@@ -38,7 +34,7 @@ export class DataDirectory implements DurableStore {
   readonly #snapshots: SnapshotFiles;
   readonly #fileIdentity: string;
   readonly #walIdentity: string;
-  #checkedAt: Millis = -Infinity;
+  #hasCheckedFiles = false;
   #hasStateChanged = false;
   #hasFailed = false;
 
@@ -141,14 +137,14 @@ export class DataDirectory implements DurableStore {
   sync(): void {
     this.#attempt(() => {
       // The first commit opens the write-ahead log by its name.
-      if (this.#checkedAt === -Infinity) this.#checkFiles();
+      if (!this.#hasCheckedFiles) this.#checkFiles();
       if (!this.#database.commit()) return;
       this.#marker.write(this.#database.commitCount);
-      const isCheckDue = performance.now() - this.#checkedAt >= FILE_CHECK_INTERVAL_MS;
-      if (!isCheckDue && !this.#hasStateChanged) return;
+      const now = performance.now();
+      if (!this.#copyDetector.isAdvanceDue(this.#hasStateChanged, now)) return;
       this.#hasStateChanged = false;
       this.#checkFiles();
-      this.#copyDetector.advance(this.#database.commitCount);
+      this.#copyDetector.advance(this.#database.commitCount, now);
     });
   }
 
@@ -246,7 +242,7 @@ export class DataDirectory implements DurableStore {
 
   /** SQLite would keep committing to deleted files, which no later process can read. */
   #checkFiles(): void {
-    this.#checkedAt = performance.now();
+    this.#hasCheckedFiles = true;
     const isInPlace = this.#identify(DATABASE_FILE) === this.#fileIdentity &&
       this.#identify(`${DATABASE_FILE}-wal`) === this.#walIdentity;
     if (!isInPlace) throw new Damage("its files were deleted, moved or replaced while in use");

@@ -5,7 +5,15 @@
  * records the sentinel's inode. A restore either replaces that inode, or leaves the sentinel ahead of
  * the database, since the backup has no file of that name. A rename follows its commit, so a power
  * cut can only leave the sentinel behind, and never makes an intact directory look like a copy.
+ *
+ * A backup from after the last surviving rename passes for the original if it overwrites the files.
+ * Excluding that would take a rename and a second sync in every commit.
  */
+
+import type { Millis } from "../../../base/process.ts";
+
+/** Commits that only change the log rename the sentinel at most this often. */
+export const SENTINEL_INTERVAL_MS: Millis = 100;
 
 const SENTINEL_PATTERN = /^commit-(\d+)$/;
 
@@ -30,7 +38,7 @@ export interface SentinelFolder {
 export class CopyDetector {
   readonly #folder: SentinelFolder;
   #name: string;
-  #hasAdvanced = false;
+  #advancedAt: Millis = -Infinity;
 
   readonly isCopy: boolean;
   /** What the database must record, once the folder is synced. */
@@ -55,14 +63,19 @@ export class CopyDetector {
     this.identity = folder.identify(this.#name);
   }
 
+  /** Whether the commit that has just been synced must be followed by `advance`. */
+  isAdvanceDue(hasStateChanged: boolean, now: Millis): boolean {
+    return hasStateChanged || now - this.#advancedAt >= SENTINEL_INTERVAL_MS;
+  }
+
   /** Marks all backups from before this commit as outdated. */
-  advance(commitCount: number): void {
+  advance(commitCount: number, now: Millis): void {
     const name = this.#freeName(commitCount);
     this.#folder.rename(this.#name, name);
     this.#name = name;
     // One sync outdates every backup of the stopped member for good.
-    if (!this.#hasAdvanced) this.#folder.sync();
-    this.#hasAdvanced = true;
+    if (this.#advancedAt === -Infinity) this.#folder.sync();
+    this.#advancedAt = now;
   }
 
   /** Adds leading zeros to the count while another file has the name. */

@@ -8,6 +8,10 @@ import type { DurableOperator } from "./durable_operator.ts";
 import type { DurableFaults, Moment } from "./durable_options.ts";
 import type { DurableProcess } from "./durable_process.ts";
 import type { DurableWorld } from "./durable_world.ts";
+import type { SimulatedDisk } from "./simulated_disk.ts";
+
+/** How much a running member's backup may overwrite unnoticed: 100 ms, on a clock at half speed. */
+const MAX_UNNOTICED_ROLLBACK_MS: Millis = 200;
 
 /** The machines that return first after an aimed power cut do so within this time. */
 const QUICK_RETURN_MS: Millis = 30;
@@ -340,10 +344,16 @@ export class DurableFaultInjector {
   #takeBackups(): void {
     const world = this.#world;
     const backups = new Map(this.#cluster.servers.map((server) => [server, server.disk.copy()]));
-    // Only a stopped member's backup is sure to be recognized after it has overwritten the original.
     const stoppedDisks = this.#cluster.servers.filter(({ process }) => process === null).map((
       { disk },
     ) => disk);
+    const unnoticedCommits = new Map(this.#cluster.servers.map(({ disk }) => [disk, Infinity]));
+    world.time.after(MAX_UNNOTICED_ROLLBACK_MS, () => {
+      for (const disk of unnoticedCommits.keys()) unnoticedCommits.set(disk, disk.completedCommit);
+    });
+    const mustNoticeOverwrite = (disk: SimulatedDisk) =>
+      stoppedDisks.includes(disk) ||
+      !disk.hasLostPower && disk.completedCommit > (unnoticedCommits.get(disk) ?? Infinity);
     const { recoveries } = world.counts;
     world.note("all disks are backed up");
     const restore: DiskFault = (servers) => {
@@ -353,7 +363,7 @@ export class DurableFaultInjector {
         world.counts.restores++;
         world.note(`the disk of ${server.contact.name} is restored from the backup`);
         const backup = backups.get(server)!;
-        if (stoppedDisks.includes(server.disk)) backup.overwrite(server.disk);
+        if (mustNoticeOverwrite(server.disk)) backup.overwrite(server.disk);
         this.#cluster.replaceDisk(server, backup);
       }
     };

@@ -143,7 +143,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       onSyncStart: () => this.reach("sync"),
       onSynced: (previous, state) => this.#observeSync(previous, state),
       onSnapshotStep: () => this.reach("snapshot"),
-    });
+    }, () => this.now);
     this.program = new SimulatedDurableProgram(world, this);
     const listed = launch.contacts.map(({ name }) => name);
     world.record({ event: "started", process: this.number, name: contact.name, listed });

@@ -6,6 +6,7 @@
 
 import { assert } from "../../../base/assert.ts";
 import { fnv1a } from "../../../base/fnv.ts";
+import type { Millis } from "../../../base/process.ts";
 import type { Random } from "../../../base/random.ts";
 import { CopyDetector } from "../../protocol/durable/copy_detector.ts";
 import {
@@ -60,6 +61,8 @@ export class SimulatedDisk {
   sentinels = new SimulatedSentinels();
   /** The number of the last commit whose sync has returned. */
   completedCommit = 0;
+  /** Whether a power cut may have undone the renames that followed the last commits. */
+  hasLostPower = false;
   isFull = false;
   /** Whether the disk is a restored backup, on which no process has been in a view yet. */
   isRestored = false;
@@ -98,6 +101,7 @@ export class SimulatedDisk {
     if (this.cached !== this.synced) this.#counts.lostWrites++;
     this.cached = this.synced;
     this.sentinels.losePower();
+    this.hasLostPower = true;
     for (const name of this.files.keys()) {
       if (this.#syncedFiles.has(name) || random.chance(0.3)) continue;
       this.files.delete(name);
@@ -165,6 +169,7 @@ export class SimulatedStore implements DurableStore {
   readonly #disk: SimulatedDisk;
   readonly #observer: StoreObserver;
   readonly #copyDetector: CopyDetector;
+  readonly #now: () => Millis;
   #entries: Uint8Array[];
   /** The synced files that are waiting for their final name. */
   readonly #prepared = new Map<"download" | "program", Uint8Array>();
@@ -174,9 +179,10 @@ export class SimulatedStore implements DurableStore {
   firstIndex: number;
   hasUnsyncedChanges = false;
 
-  constructor(disk: SimulatedDisk, observer: StoreObserver) {
+  constructor(disk: SimulatedDisk, observer: StoreObserver, now: () => Millis = () => 0) {
     this.#disk = disk;
     this.#observer = observer;
+    this.#now = now;
     this.#entries = [...disk.cached.entries];
     const { fileIdentity, commitCount } = disk.cached;
     this.#copyDetector = new CopyDetector(disk.sentinels, fileIdentity, commitCount);
@@ -248,9 +254,13 @@ export class SimulatedStore implements DurableStore {
     this.writeToCache();
     this.#observer.onSyncStart();
     const previous = disk.synced.state;
+    const isCommit = disk.synced !== disk.cached;
     disk.synced = disk.cached;
     disk.completedCommit = disk.synced.commitCount;
-    if (this.state !== previous) this.#copyDetector.advance(disk.completedCommit);
+    disk.hasLostPower = false;
+    if (isCommit && this.#copyDetector.isAdvanceDue(this.state !== previous, this.#now())) {
+      this.#copyDetector.advance(disk.completedCommit, this.#now());
+    }
     this.#observer.onSynced(previous, this.state!);
   }
 

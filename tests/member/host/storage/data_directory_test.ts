@@ -7,11 +7,9 @@ import { DatabaseSync } from "node:sqlite";
 import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "../../../../src/base/random.ts";
 import { sumBy } from "../../../../src/base/sum.ts";
-import {
-  DataDirectory,
-  FILE_CHECK_INTERVAL_MS,
-} from "../../../../src/member/host/storage/data_directory.ts";
+import { DataDirectory } from "../../../../src/member/host/storage/data_directory.ts";
 import { inspectDirectory } from "../../../../src/member/host/storage/offline_directory.ts";
+import { SENTINEL_INTERVAL_MS } from "../../../../src/member/protocol/durable/copy_detector.ts";
 import type { MemberState } from "../../../../src/member/protocol/durable/store.ts";
 import { isTransient } from "../../../../src/os/transient_error.ts";
 import { effort } from "../../../effort.ts";
@@ -192,6 +190,21 @@ for (const moment of ["while the member ran", "between two runs"]) {
   );
 }
 
+ioTest("a backup is a copy if it overwrites a message that was stored 100 ms later", async () => {
+  using folder = new TemporaryFolder();
+  const path = String(folder);
+  const directory = createDirectory(path);
+  const backup = readFiles(path);
+  await delay(110);
+  directory.append(bytesOf(1, 10));
+  directory.sync();
+  await directory.close();
+  for (const [name, bytes] of backup) Deno.writeFileSync(`${path}/${name}`, bytes);
+  const restored = DataDirectory.open(path);
+  await restored.close();
+  assert.deepEqual([restored.lastIndex, restored.isCopy], [0, true]);
+});
+
 testWith("POSIX files")("a directory in use is refused until it is closed", async () => {
   using folder = new TemporaryFolder();
   const directory = createDirectory(`${folder}/a`);
@@ -255,7 +268,7 @@ testWith("POSIX files")("a member notices that its files are deleted or replaced
       directory.append(bytesOf(1, 10));
       if (!isFirstSync) directory.sync();
       accident(`${folder}/a`);
-      await delay(FILE_CHECK_INTERVAL_MS + 10);
+      await delay(SENTINEL_INTERVAL_MS + 10);
       directory.append(bytesOf(2, 10));
       assert.throws(() => directory.sync(), { kind: "damaged", message: /while in use/ });
       await directory.close();
