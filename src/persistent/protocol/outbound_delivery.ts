@@ -122,7 +122,8 @@ function sessionKey({ id, session }: MemberSession): string {
 
 /**
  * Whether a member's next connection attempt cancels its pending one. An outbound attempt has no
- * timeout, and the late failure of a dial would be taken for that of the outbound attempt.
+ * timeout, and the late failure of a dial would be taken for that of the outbound attempt. Any
+ * other dial runs to its end, so that a process that accepts it is told that it has been replaced.
  */
 export function cancelsAttempt(
   previous: { readonly isOutbound: boolean },

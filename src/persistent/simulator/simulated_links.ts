@@ -1,6 +1,10 @@
-/** The host side of a coordinator's delivery connections. */
+/**
+ * The host side of a coordinator's delivery connections. It checks the contract of
+ * `CoordinatorOutbox.connect`, because retries hide a breach from the members' logs.
+ */
 
 import type { Address } from "../../base/address.ts";
+import { assert } from "../../base/assert.ts";
 import type { LinkCloseReason, MemberId, Message } from "../protocol/messages.ts";
 import { isOutbound } from "../protocol/outbound_address.ts";
 import { cancelsAttempt, OutboundMatcher } from "../protocol/outbound_delivery.ts";
@@ -62,6 +66,8 @@ export class SimulatedLinks {
   readonly #host: LinksHost;
   readonly #links = new Map<number, LinkState>();
   readonly #latestAttempts = new Map<MemberId, LinkState>();
+  /** The dials whose outcome the coordinator is still owed. */
+  readonly #unreportedDials = new Set<LinkState>();
   readonly #matcher = new OutboundMatcher<OutboundOffer>(({ connection, callerEnd }) => {
     connection.closeCaller();
     callerEnd?.closed();
@@ -99,6 +105,7 @@ export class SimulatedLinks {
     this.#latestAttempts.set(id, state);
     this.#links.set(link, state);
     if (!state.isOutbound) return this.#sendOpen(state, this.#dial(state, address), openParams);
+    if (previous !== undefined) this.#unreportedDials.delete(previous);
     state.cancelClaim = this.#matcher.claim(state, (offer) => {
       offer.callerEnd = this.#makeCallerEnd(state);
       this.#sendOpen(state, offer.connection, openParams);
@@ -113,6 +120,7 @@ export class SimulatedLinks {
   }
 
   #dial(state: LinkState, address: Address): DeliveryConnection {
+    this.#unreportedDials.add(state);
     // To find out whether the participant has exited, a real host queries the kernel, which is
     // reliable.
     const { isProofOfExit = (refusal) => refusal === "absent" } = this.#world.options.makers!;
@@ -132,6 +140,7 @@ export class SimulatedLinks {
         host.whenRunning(() => {
           if (!this.#links.has(state.link)) return; // Timed out or closed.
           if (reply.type === "refused") return void (state.hasExited = true);
+          if (!state.isOpened) this.#checkOutcome(state);
           state.isOpened = true;
           host.onReply(state, reply);
         }),
@@ -139,7 +148,7 @@ export class SimulatedLinks {
         host.whenRunning(() => {
           if (!this.#links.delete(state.link)) return; // Timed out or closed.
           if (state.isOpened) host.onClosed(state);
-          else host.onFailed(state, state.hasExited);
+          else this.#reportFailure(state);
         }),
     };
   }
@@ -147,27 +156,49 @@ export class SimulatedLinks {
   #sendOpen(state: LinkState, connection: DeliveryConnection, openParams: OpenParams): void {
     state.connection = connection;
     connection.sendToCallee({ type: "open", ...openParams });
-    this.#ifPendingAfter(CONNECT_TIMEOUT_HEARTBEATS, state, () => this.#fail(state));
+    this.#after(CONNECT_TIMEOUT_HEARTBEATS, () => {
+      if (this.#isPending(state)) this.#fail(state);
+      assert(!this.#unreportedDials.has(state), "a dial's outcome is reported by its timeout");
+    });
   }
 
   #failWhenStale(state: LinkState): void {
-    this.#ifPendingAfter(1, state, () => {
+    this.#after(1, () => {
+      if (!this.#isPending(state)) return;
+      // A real host looks only at each member's latest attempt.
+      assert(this.#latestAttempts.get(state.id) === state, "no outbound attempt waits forever");
       if (this.#host.expectsConnection(state.id, state.session)) this.#failWhenStale(state);
       else this.#fail(state);
     });
   }
 
-  #ifPendingAfter(heartbeats: number, state: LinkState, action: () => void): void {
+  #isPending({ isOpened, link }: LinkState): boolean {
+    return !isOpened && this.#links.has(link);
+  }
+
+  #after(heartbeats: number, action: () => void): void {
     const { time, options: { heartbeatMs = DEFAULT_HEARTBEAT_MS } } = this.#world;
-    time.after(heartbeats * heartbeatMs, () =>
-      this.#host.whenRunning(() => {
-        if (!state.isOpened && this.#links.has(state.link)) action();
-      }));
+    time.after(heartbeats * heartbeatMs, () => this.#host.whenRunning(action));
   }
 
   #fail(state: LinkState): void {
     this.#cancel(state);
+    this.#reportFailure(state);
+  }
+
+  #reportFailure(state: LinkState): void {
+    this.#checkOutcome(state);
     this.#host.onFailed(state, state.hasExited);
+  }
+
+  /** The coordinator attributes an outcome to the latest attempt of its session. */
+  #checkOutcome(state: LinkState): void {
+    const latest = this.#latestAttempts.get(state.id)!;
+    assert(
+      latest === state || latest.session !== state.session,
+      "no attempt's outcome is taken for that of a later one",
+    );
+    this.#unreportedDials.delete(state);
   }
 
   #cancel({ link, connection, cancelClaim }: LinkState): void {

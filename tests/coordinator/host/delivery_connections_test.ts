@@ -121,3 +121,35 @@ ioTest(
     await Promise.all([connections.close(), server.close()]);
   },
 );
+
+/** Starts a second attempt while a participant holds the first `open`, and returns what it hears. */
+async function hearAfterSecondAttempt(isOutbound: boolean): Promise<unknown> {
+  const heard = Promise.withResolvers<unknown>();
+  const connections: DeliveryConnections = new DeliveryConnections({
+    expectsConnection: () => true,
+    linkOpened: (link) => connections.closeLink(link, "replaced"),
+    linkFailed() {},
+    acknowledged() {},
+    linkClosed() {},
+  });
+  const opening = { store: "store", id: "ann", session: "first", after: 0 };
+  const server = await TcpServer.listen({ host: "127.0.0.1", port: 0 }, async (connection) => {
+    if ((await connection.receive() as OpenMessage)?.session !== "first") return;
+    if (isOutbound) connections.connect(outboundAddress("ann"), opening);
+    else connections.connect(server.address, { ...opening, session: "second" });
+    void connection.send({ type: "opened", id: "ann", session: "first", logged: 0 });
+    heard.resolve(await connection.receive());
+  });
+  connections.connect(server.address, opening);
+  const message = await heard.promise;
+  await Promise.all([connections.close(), server.close()]);
+  return message;
+}
+
+ioTest("a process that is replaced while it answers a dial is told so", async () => {
+  assert.deepEqual(await hearAfterSecondAttempt(false), { type: "close", why: "replaced" });
+});
+
+ioTest("a fallback to an outbound connection cancels the pending dial", async () => {
+  assert.equal(await hearAfterSecondAttempt(true), undefined);
+});
