@@ -203,12 +203,22 @@ export class StoreReader {
     if (
       isCheckpointEntry ? entry.term !== checkpoint.term : entry && entry.time < checkpoint.time
     ) return;
+    if (entry?.term !== checkpoint.term && (yield* this.#isFromEarlierStream(checkpoint))) return;
     this.#ledger = new Ledger(checkpoint, limits, seed);
     if (this.#bounds.first <= checkpoint.index) this.#lastSeqAtOpen = checkpoint.lastSeq;
     if (!isCheckpointEntry || !entry.isSnapshot) return;
     // A snapshot may contain copies of stored replies.
     this.#ledger.apply(entry);
     onEntry?.(entry);
+  }
+
+  /** Whether the last remaining entry before a checkpoint's index was written after it. */
+  *#isFromEarlierStream({ index, time }: Checkpoint): Task<boolean> {
+    while (--index >= Math.max(1, this.#bounds.first)) {
+      const previous = yield* this.stream.get(index);
+      if (previous !== null) return previous.time > time;
+    }
+    return false;
   }
 
   /** Applies the next remaining entry, even if entries before it are missing. */

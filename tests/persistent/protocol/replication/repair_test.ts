@@ -322,6 +322,25 @@ Deno.test("the leader repairs a second deletion too, if a follower couldn't read
   }
 });
 
+Deno.test("an earlier stream's checkpoint is ignored even if a hole has its index", () => {
+  const [stage, one] = group();
+  stage.pass(400_000);
+  const { bucket } = stage.states.latest;
+  const stored = stage.perform({ type: "getCheckpoint", key: "checkpoint" }) as StoredCheckpoint;
+  const { index } = stored.checkpoint;
+  deleteStream(stage, stage.time.nowMs);
+  assert.equal(insist(stage, "d"), 4);
+  one.ask("register", "cy");
+  assert.ok(stage.states.latest.stream!.last < index);
+  while (stage.states.latest.stream!.last < index + 2) one.ask("msend", "ada");
+  stage.states.delete(index, stage.time.nowMs);
+  stage.states.change({ bucket }, stage.time.nowMs);
+  const next = restart(stage);
+  assert.deepEqual(next.term!.members(next.now).map(({ id }) => id), ["ada", "ben", "cy"]);
+  assert.equal(next.ask("msend", "ada", "d"), 4, "a repeated request is known");
+  assert.deepEqual(lossesOf(stage), []);
+});
+
 Deno.test("terms that keep ending are started with a backoff", () => {
   const [stage, one] = group();
   one.outcomeOf = (call) =>
