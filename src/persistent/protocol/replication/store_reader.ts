@@ -86,8 +86,8 @@ export interface TermStart {
 
 /**
  * Reads a replicated store. The generator methods are tasks. They throw a `StreamFailure` if the
- * servers don't reply, if the stream doesn't exist, or if a restore or migration into the stream is
- * unfinished. They never throw because of damage.
+ * servers don't reply, if the stream doesn't exist or is replaced while it is opened, or if a
+ * restore or migration into the stream is unfinished. They never throw because of damage.
  */
 export class StoreReader {
   readonly stream: EntryStream;
@@ -179,7 +179,13 @@ export class StoreReader {
     if (checkpoint !== undefined) yield* this.#startFromCheckpoint(checkpoint);
     for (let from = this.#ledger.position.index + 1; from <= last;) {
       const entries = yield* this.stream.readBatch(from, last);
-      for (const entry of entries) this.#applyEntry(entry);
+      for (const entry of entries) {
+        const lacksTermStart = entry.leader === null && entry.term !== this.#ledger.term;
+        if (lacksTermStart && (yield* this.#isLastEntryReplaced())) {
+          throw new StreamFailure("the stream was replaced while it was being read");
+        }
+        this.#applyEntry(entry);
+      }
       from = (entries.at(-1)?.index ?? last) + 1;
     }
     if (this.#bucketCheckpoints.size === 0 && last > 0) {
@@ -348,8 +354,14 @@ export class StoreReader {
     const isNewer = latest !== undefined &&
       (previousLatest === undefined || isLater(latest, previousLatest));
     if (isNewer && !this.#ledger.isComplete) return false;
+    return !(yield* this.#isLastEntryReplaced());
+  }
+
+  /** Whether another term's entry now has the index of the last one that was applied. */
+  *#isLastEntryReplaced(): Task<boolean> {
+    const { index } = this.#ledger.position;
     const entry = index === 0 ? null : yield* this.stream.get(index);
-    return entry === null || entry.term === this.#ledger.term;
+    return entry !== null && entry.term !== this.#ledger.term;
   }
 
   // --- recovery

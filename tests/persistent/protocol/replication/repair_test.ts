@@ -341,6 +341,24 @@ Deno.test("an earlier stream's checkpoint is ignored even if a hole has its inde
   assert.deepEqual(lossesOf(stage), []);
 });
 
+Deno.test("a coordinator starts over if the stream is replaced while it reads it", () => {
+  const [stage, one] = group();
+  while (stage.states.latest.stream!.last < 20) one.ask("msend", "ada");
+  const two = stage.add("two");
+  two.delayOf = (call) => call.type === "get" && call.index > 15 ? 10_000 : 1;
+  stage.pass(50);
+  two.delayOf = () => 1;
+  deleteStream(stage, stage.time.nowMs);
+  const seq = insist(stage, "d");
+  one.ask("register", "cy");
+  while (stage.states.latest.stream!.last < 20) one.ask("msend", "ada");
+  one.kill();
+  stage.pass(15_000);
+  assert.deepEqual(two.term!.members(two.now).map(({ id }) => id), ["ada", "ben", "cy"]);
+  assert.equal(two.ask("msend", "ada", "d"), seq, "a repeated request is known");
+  assert.deepEqual(lossesOf(stage), []);
+});
+
 Deno.test("terms that keep ending are started with a backoff", () => {
   const [stage, one] = group();
   one.outcomeOf = (call) =>
