@@ -200,6 +200,10 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     return this.#participantsByHost.get(host)!;
   }
 
+  addAddress({ hostName }: ParticipantMachine, { host }: Address): void {
+    this.#participantsByHost.set(host, this.#participantsByHost.get(hostName)!);
+  }
+
   queryStatus(
     { machineNumber, coordinator, id }: ParticipantMachine,
     onReply: (member: MemberSummary | undefined) => void,

@@ -56,6 +56,7 @@ export interface PersistentWorld {
 
   memberNumber(id: MemberId): MemberNumber;
   machineAt(address: Address): ParticipantMachine;
+  addAddress(machine: ParticipantMachine, address: Address): void;
   /**
    * Asks the machine's coordinator for the status of the member on that machine. There may be no
    * reply.

@@ -377,7 +377,9 @@ export class SimulatedParticipant implements MachineIdentity {
       onPortBlocked: () => this.onPortBlocked(),
       onForcedOffline: () => this.onForcedOffline(),
     };
-    return new SimulatedRoute(process, port, mayFallBack);
+    const route = new SimulatedRoute(process, port, mayFallBack);
+    if (this.isBehindNat && this.#random.chance(0.5)) route.switchToOutbound(); // --no-listen
+    return route;
   }
 
   // --- deliveries

@@ -70,6 +70,13 @@ export class SimulatedRoute {
     this.#schedulePoll(this.#outage);
   }
 
+  switchToOutbound(): void {
+    const { world, machine, newRequestId, onFallback } = this.#process;
+    this.address = outboundAddress(newRequestId().replace("/", "-"));
+    world.addAddress(machine, this.address);
+    onFallback();
+  }
+
   close(): void {
     this.#outage = this.#schedule = null;
   }
@@ -117,8 +124,7 @@ export class SimulatedRoute {
     const hasNewPort = !wasOutbound && this.address.host !== hostName;
     if (hasNewPort) this.address = { ...this.address, host: hostName };
     if (outage.decideFallback({ isOutbound: wasOutbound, hasNewPort, acceptsReceive: true })) {
-      this.address = outboundAddress(newRequestId().replace("/", "-"));
-      this.#process.onFallback();
+      this.switchToOutbound();
     }
     const request = core.move(this.address, registeredAddress, newRequestId());
     if (request === null) return this.#endPoll(outage);
@@ -133,7 +139,8 @@ export class SimulatedRoute {
     this.update();
     if (this.#outage !== outage) return;
     this.#schedulePoll(outage);
-    if (outage.shouldWarn && !this.#mayFallBack) this.#process.onPortBlocked();
+    const needsPort = !this.#mayFallBack && !isOutbound(this.address);
+    if (outage.shouldWarn && needsPort) this.#process.onPortBlocked();
   }
 
   #applyStatus(status: MemberStatus, stateVersion: number): void {
