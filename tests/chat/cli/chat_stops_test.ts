@@ -15,16 +15,23 @@ const ROUNDS = effort(1) > 1 ? 200 : 3;
 /** One stop in so many is long enough for the others to miss the member. */
 const LONG_EVERY = 20;
 
+/** How far a member may fall behind. One that rejoins gets only the last 1000 lines. */
+const MAX_BACKLOG_LINES = 900;
+
 ioTest(`${ROUNDS} pauses under load: all members have all lines in one order`, async () => {
   const names = ["alice", "bob", "carol"];
   await using chats = Chats.of(...names);
   const members = await chats.startProcesses();
   const random = new Random(crypto.getRandomValues(new Uint32Array(1))[0]!);
   let isOver = false;
+  let total = 0;
+  const backlog = () => total - Math.min(...members.map((one) => one.events("deliver").length));
   const talks = members.map(async (member) => {
     let said = 0;
     while (!isOver) {
-      const lines = Array.from({ length: 1 + random.below(10) }, () => `line ${++said}\n`);
+      const length = Math.min(1 + random.below(10), MAX_BACKLOG_LINES - backlog());
+      const lines = Array.from({ length }, () => `line ${++said}\n`);
+      total += length;
       await member.type(lines.join(""));
       await pause(random.below(100));
     }
