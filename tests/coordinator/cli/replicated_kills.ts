@@ -104,10 +104,10 @@ export async function killReplicated(
   }
   await load.finish();
   await group.caughtUp(...IDS);
-  await judge(group, IDS, load.acknowledged);
+  await judge(group, IDS, load);
   const roles = coordinators.flatMap((coordinator) => coordinator.events("role"));
   const terms = roles.filter(({ role }) => role === "leader").length;
-  return { ...result, terms, acknowledged: load.acknowledged.size };
+  return { ...result, terms, acknowledged: load.acknowledged };
 }
 
 if (import.meta.main) {

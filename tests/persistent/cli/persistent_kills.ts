@@ -76,7 +76,7 @@ export async function disturbUnderLoad(
     await pause(random.below(5));
     const who = ["coordinator", "coordinator", ...IDS][random.below(2 + IDS.length)]!;
     const isStop = random.below(3) === 0;
-    onRound(`${isStop ? "stop" : "kill"} ${who}`, load.acknowledged.size);
+    onRound(`${isStop ? "stop" : "kill"} ${who}`, load.acknowledged);
     if (isStop) {
       counts.stops++;
       const process = who === "coordinator"
@@ -100,8 +100,8 @@ export async function disturbUnderLoad(
   }
   await load.finish();
   await group.caughtUp(...IDS);
-  await judge(group, IDS, load.acknowledged);
-  return { ...counts, acknowledged: load.acknowledged.size };
+  await judge(group, IDS, load);
+  return { ...counts, acknowledged: load.acknowledged };
 }
 
 /** Sends continuously on behalf of all members. */
@@ -111,14 +111,16 @@ export class Load implements AsyncDisposable {
   readonly #random: Random;
   readonly #prefix = crypto.randomUUID();
   readonly #sending: Promise<unknown>;
-  #sent = 0;
   #isFinished = false;
   #enough = Infinity;
   #wake: () => void = () => {};
   #answeredAt = performance.now();
   #longestPauseMs = 0;
-  /** The acknowledged texts, and their numbers. */
-  readonly acknowledged = new Map<string, number>();
+  // By message number. A campaign can send more than the 2^24 entries that a Map holds.
+  readonly #paddings: number[] = [];
+  readonly #seqs: (number | null)[] = [];
+  /** The number of acknowledged messages. */
+  acknowledged = 0;
 
   constructor(group: PersistentGroup, ids: readonly string[], random: Random) {
     this.#ids = ids;
@@ -126,6 +128,12 @@ export class Load implements AsyncDisposable {
     this.#random = new Random([random.below(1 << 30)]);
     this.#sending = Promise.all(Array.from({ length: WINDOW }, () => this.#send()));
     this.#sending.catch(() => {}); // The failure is reported to any caller that waits for more.
+  }
+
+  /** The sequence number with which this text was acknowledged, if it was. */
+  seqOf(text: string): number | null {
+    const number = parseInt(text);
+    return number in this.#seqs && text === this.#textOf(number) ? this.#seqs[number]! : null;
   }
 
   /** The longest time between two acknowledgements since the last call. */
@@ -137,7 +145,7 @@ export class Load implements AsyncDisposable {
 
   /** Resolves after this many more acknowledgements. */
   async more(count: number): Promise<void> {
-    this.#enough = this.acknowledged.size + count;
+    this.#enough = this.acknowledged + count;
     await Promise.race([new Promise<void>((resolve) => this.#wake = resolve), this.#sending]);
   }
 
@@ -153,22 +161,28 @@ export class Load implements AsyncDisposable {
     await this.#stream.close();
   }
 
+  #textOf(number: number): string {
+    return `${number} ${"x".repeat(this.#paddings[number]!)}`;
+  }
+
   /** One message after the other. */
   async #send(): Promise<void> {
     while (!this.#isFinished) {
-      const number = ++this.#sent;
-      const text = `${number} ${"x".repeat(this.#random.below(200))}`;
+      const number = this.#seqs.length;
+      this.#seqs.push(null);
+      this.#paddings.push(this.#random.below(200));
       const reply = await this.#stream.send({
         type: "msend",
         request: `${this.#prefix}-${number}`,
         id: this.#ids[number % this.#ids.length]!,
-        payload: new TextEncoder().encode(text),
+        payload: new TextEncoder().encode(this.#textOf(number)),
       });
       assert.ok(reply.type === "ok", JSON.stringify(reply));
-      this.acknowledged.set(text, reply.seq);
+      this.#seqs[number] = reply.seq;
+      this.acknowledged++;
       this.#longestPauseMs = Math.max(this.#longestPauseMs, performance.now() - this.#answeredAt);
       this.#answeredAt = performance.now();
-      if (this.acknowledged.size >= this.#enough) this.#wake();
+      if (this.acknowledged >= this.#enough) this.#wake();
     }
   }
 }
@@ -180,7 +194,7 @@ export class Load implements AsyncDisposable {
 export async function judge(
   group: PersistentGroup,
   ids: readonly string[],
-  acknowledged: ReadonlyMap<string, number>,
+  load: Load,
 ): Promise<void> {
   const digests = new Set<string>();
   for (const id of ids) {
@@ -190,11 +204,11 @@ export async function judge(
       if (line.startsWith("#")) continue;
       const [seq, , sender, text = ""] = line.split("\t");
       assert.equal(Number(seq), ++count, "from the first on, without a gap");
-      assert.equal(acknowledged.get(text), count, `acknowledged with another number: ${line}`);
+      assert.equal(load.seqOf(text), count, `acknowledged with another number: ${line}`);
       assert.equal(sender, ids[parseInt(text) % ids.length]);
       hash.update(`${line}\n`);
     }
-    assert.equal(count, acknowledged.size, `the log of ${id} lacks acknowledged messages`);
+    assert.equal(count, load.acknowledged, `the log of ${id} lacks acknowledged messages`);
     digests.add(hash.digest("hex"));
     assert.equal(digests.size, 1, `the log of ${id} differs`);
   }
