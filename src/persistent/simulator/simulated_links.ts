@@ -1,6 +1,6 @@
 /**
  * The host side of a coordinator's delivery connections. It checks the contract of
- * `CoordinatorOutbox.connect`, because retries hide a breach from the members' logs.
+ * `CoordinatorOutbox.connect`, because retries hide a violation from the members' logs.
  */
 
 import type { Address } from "../../base/address.ts";
