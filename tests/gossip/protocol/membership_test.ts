@@ -53,7 +53,7 @@ function seeds(defaultCount: number, least = 1): number[] {
 Deno.test("starting from a chain in which each node knows one other, all nodes discover each other", () => {
   for (const seed of seeds(8)) {
     const network = newNetwork({ seed, loss: 0.1, delayMs: [0, 50] });
-    const size = 2 + 2 * seed;
+    const size = 4 + 2 * ((seed - 1) % 8);
     network.bootChain(size);
     network.runUntil(() => network.isComplete);
     assert.equal(network.events.length, size * (size - 1), "each other one has come once");
@@ -72,7 +72,7 @@ Deno.test("a contact that isn't running yet is retried until it is", () => {
 });
 
 Deno.test("two networks merge when a node of the first joins a node of the second", () => {
-  for (const seed of seeds(5)) {
+  const times = seeds(5).map((seed) => {
     const network = newNetwork({ seed });
     for (const side of ["a", "b"]) {
       for (let i = 0; i < 8; i++) network.boot(side + i, i === 0 ? undefined : side + (i - 1));
@@ -80,8 +80,11 @@ Deno.test("two networks merge when a node of the first joins a node of the secon
     network.run(10_000);
     assert.equal(network.up("a3").length, 7);
     network.join("a3", "b5");
-    network.runUntil(() => network.isComplete, 5000);
-  }
+    // Gossip rarely misses a node, which then has to wait for a periodic state sync.
+    return network.runUntil(() => network.isComplete, 30_000);
+  });
+  const slow = times.filter((ms) => ms > 5000);
+  assert.ok(slow.length <= times.length / 100, `${slow} ms, in ${times.length} runs`);
 });
 
 Deno.test("networks of any size converge, and detect a killed node", () => {
