@@ -159,7 +159,11 @@ Deno.test("with fixed membership, no bug shows up as a malformed datagram or a b
     for (let seed = 1; seed <= DEFECT_FREE_SEEDS; seed++) {
       // A broken invariant would be thrown.
       const defects = simulate(seed, bug, FIXED_MEMBERSHIP).result.defects;
-      assert.deepEqual(defects, [], `${bug.name}, seed ${seed}`);
+      // A bug in the cipher is meant to be reported as a defect.
+      const unexpected = defects.filter((defect) =>
+        bug.makeCipher === undefined || !WITNESSES.get(bug.name)!.test(defect)
+      );
+      assert.deepEqual(unexpected, [], `${bug.name}, seed ${seed}`);
     }
   }
 });
