@@ -15,6 +15,9 @@ export const OLD_SERVER = await findServer(["/usr/sbin/nats-server"])
 /** Whether the first one knows `sync_interval`. */
 export const CAN_SYNC = NATS_SERVER !== null && !/^2\.\d\./.test(NATS_SERVER.version);
 
+/** A restarted server that hasn't caught up after this long is stuck. */
+const CATCH_UP_TIMEOUT_MS = 120_000;
+
 /** How servers are set up. */
 export interface ClusterOptions {
   /**
@@ -128,6 +131,19 @@ export class NatsCluster implements AsyncDisposable {
     await Deno.writeTextFile(config, lines.join("\n"));
     this.servers[i] = new ServerProcess(config, command);
     await this.servers[i].complaint(/Server is ready/);
+  }
+
+  /** Resolves when every server has caught up with its streams. No event reports that. */
+  async caughtUp(): Promise<void> {
+    const deadline = performance.now() + CATCH_UP_TIMEOUT_MS;
+    for (const monitor of this.monitors) {
+      const url = `http://${formatAddress(monitor)}/healthz`;
+      for (;; await pause(100)) {
+        const { status, error } = await (await fetch(url)).json();
+        if (status === "ok") break;
+        if (performance.now() > deadline) throw new Error(`${url}: ${error}`);
+      }
+    }
   }
 
   /** The folder with what a server has stored. */

@@ -87,6 +87,8 @@ export async function killReplicated(
     await pause(random.below(5)); // Somewhere in a turn of the event loop, or between two.
     const { kind, name, process, restart } = victims[random.below(victims.length)]!;
     const isStop = withStops && random.below(3) === 0;
+    // NATS may elect no leader while one server is down and another is still catching up.
+    if (kind === "server") await cluster.caughtUp();
     load.takeLongestPause();
     process().kill(isStop ? "SIGSTOP" : "SIGKILL");
     if (isStop) {
