@@ -28,6 +28,9 @@ const REQUIREMENTS = {
   /** Four to seven at once. On Windows each takes two of Deno's threads, of which a core has four. */
   "threads for many processes": () => isPosix() || navigator.hardwareConcurrency >= 4,
   "Linux with ps": () => Deno.build.os === "linux" && canRun("ps", "--version"),
+  /** In which this user may mount, as `test sockets` does. */
+  "user namespaces": () =>
+    canRun("unshare", "--map-current-user", "--net", "--pid", "--fork", "--mount-proc", "true"),
   "root": () => Deno.uid() === 0,
 };
 
