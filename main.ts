@@ -3,6 +3,7 @@
 import type { CommandTable } from "./src/cli/command.ts";
 import { startUp } from "./src/app/cli/start_up.ts";
 import { isProbe, runProbeAndExit } from "./src/lab/host/check/probe_entry.ts";
+import { isSwitch, runSwitchAndExit } from "./src/tester/host/sockets/switch/switch_entry.ts";
 import { isGuardInvocation, runGuardAndExit } from "./src/token_ring/host/guard/guard_entry.ts";
 
 /** All commands. Each is loaded only when it is needed, which keeps the others fast. */
@@ -218,6 +219,7 @@ if (import.meta.main) {
   await startUp();
   if (isGuardInvocation(Deno.args)) await runGuardAndExit(Deno.args);
   if (isProbe(Deno.args)) await runProbeAndExit();
+  if (isSwitch(Deno.args)) await runSwitchAndExit();
   // Imported late, so that a guard process doesn't load it and SIGUSR1 is ignored early.
   const { runToExit } = await import("./src/app/cli/program.ts");
   await runToExit(COMMANDS, Deno.args);

@@ -9,6 +9,7 @@ import { DueQueue } from "../../base/due_queue.ts";
 import { blocks, type PlannedPartition } from "../../base/fault_plan.ts";
 import { truncate } from "../../base/json_text.ts";
 import type { Millis } from "../../base/process.ts";
+import { sum } from "../../base/sum.ts";
 import type { Message } from "./messages.ts";
 import type { FlightOutcome, Traffic } from "./run_record.ts";
 
@@ -24,20 +25,33 @@ export interface Link {
 }
 
 /** A copy of a message in flight. In `from` and `to`, nodes are numbered first, then services. */
-export interface Packet {
+export interface Packet<Content = Message> {
   readonly from: number;
   readonly to: number;
-  readonly message: Message;
+  readonly message: Content;
   readonly sentAt: Millis;
   readonly sentRank: number;
   readonly isDuplicate: boolean;
 }
 
 /** Receives packets when they arrive or are dropped. It may send other packets synchronously. */
-export type PacketSink = (packet: Packet, outcome: FlightOutcome, now: Millis) => void;
+export type PacketSink<Content> = (packet: Packet<Content>, outcome: FlightOutcome, now: Millis) => void;
 
-/** The limit on data in flight. Each message counts as its length plus `MESSAGE_OVERHEAD_CHARS`. */
-const MAX_IN_FLIGHT_CHARS = 2 ** 28;
+/** What the network needs to know about the messages that it carries. */
+export interface MessageTraits<Content> {
+  /** The limit on data in flight. Each message counts as its length plus `MESSAGE_OVERHEAD_CHARS`. */
+  readonly maxInFlightChars: number;
+  lengthOf(message: Content): number;
+  typeOf(message: Content): string;
+}
+
+export const JSON_MESSAGES: MessageTraits<Message> = {
+  maxInFlightChars: 2 ** 28,
+  lengthOf: ({ line }) => line.length,
+  typeOf: ({ body: { type } }) =>
+    typeof type === "string" ? truncate(type, MAX_TYPE_LENGTH) : "(no type)",
+};
+
 const MESSAGE_OVERHEAD_CHARS = 512;
 
 /** The maximum number of message types that are counted separately. */
@@ -50,7 +64,7 @@ const LATENESS_BUCKETS = 10_000;
 const NO_DELAY: readonly Millis[] = [0];
 
 /** Delays, drops and duplicates messages. */
-export class Network {
+export class Network<Content = Message> {
   readonly traffic: Traffic = {
     messages: 0,
     characters: 0,
@@ -65,8 +79,9 @@ export class Network {
   readonly #nodes: number;
   readonly #linkOf: (from: number, to: number) => Link;
   readonly #links = new Map<number, Link>();
-  readonly #sink: PacketSink;
-  readonly #queue = new DueQueue<Packet>();
+  readonly #sink: PacketSink<Content>;
+  readonly #traits: MessageTraits<Content>;
+  readonly #queue = new DueQueue<Packet<Content>>();
   /**
    * The end time of each partition. An entry is kept while a message sent before that time may
    * still be in flight.
@@ -76,10 +91,11 @@ export class Network {
   #inFlightChars = 0;
 
   /** @param linkOf Called once for each pair of sender and receiver that is used. */
-  constructor(nodes: number, linkOf: (from: number, to: number) => Link, sink: PacketSink) {
+  constructor(nodes: number, linkOf: (from: number, to: number) => Link, sink: PacketSink<Content>, traits: MessageTraits<Content>) {
     this.#nodes = nodes;
     this.#linkOf = linkOf;
     this.#sink = sink;
+    this.#traits = traits;
   }
 
   /** When the next message arrives. */
@@ -89,7 +105,12 @@ export class Network {
 
   /** Whether the data in flight exceeds the limit. */
   get isFlooded(): boolean {
-    return this.#inFlightChars > MAX_IN_FLIGHT_CHARS;
+    return this.#inFlightChars > this.#traits.maxInFlightChars;
+  }
+
+  /** Returns how many packets were handled at least this long after they were due. */
+  countLate(minLateMs: Millis): number {
+    return sum(this.traffic.lateness.subarray(10 * minLateMs));
   }
 
   startPartition(cut: PlannedPartition): void {
@@ -105,7 +126,7 @@ export class Network {
   }
 
   /** Sends a packet. A packet without delay arrives at the next `tick`. */
-  send(packet: Packet): void {
+  send(packet: Packet<Content>): void {
     const { from, to, message, sentAt: now } = packet;
     this.#countMessage(message);
     // Draw the delays first, so that a partition doesn't change the random draws for later
@@ -142,36 +163,36 @@ export class Network {
     return this.isFaulty && Math.max(from, to) < this.#nodes ? link.next() : [link.delayMs];
   }
 
-  #isBlockedByPartition({ from, to, sentAt }: Packet): boolean {
+  #isBlockedByPartition({ from, to, sentAt }: Packet<Content>): boolean {
     for (const [partition, endedAt] of this.#partitionEnds) {
       if (sentAt < endedAt && blocks(partition, from, to)) return true;
     }
     return false;
   }
 
-  #enqueue(packet: Packet, due: Millis): void {
-    this.#inFlightChars += packet.message.line.length + MESSAGE_OVERHEAD_CHARS;
+  #enqueue(packet: Packet<Content>, due: Millis): void {
+    this.#inFlightChars += this.#traits.lengthOf(packet.message) + MESSAGE_OVERHEAD_CHARS;
     this.#longestDelayMs = Math.max(this.#longestDelayMs, due - packet.sentAt);
     this.#queue.push(due, packet);
   }
 
-  #dequeue(): Packet {
+  #dequeue(): Packet<Content> {
     const packet = this.#queue.pop()!;
-    this.#inFlightChars -= packet.message.line.length + MESSAGE_OVERHEAD_CHARS;
+    this.#inFlightChars -= this.#traits.lengthOf(packet.message) + MESSAGE_OVERHEAD_CHARS;
     return packet;
   }
 
-  #drop(packet: Packet, outcome: "lost" | "cut", now: Millis): void {
+  #drop(packet: Packet<Content>, outcome: "lost" | "cut", now: Millis): void {
     // Count each message once, so that the dropped messages are a part of those that were sent.
     if (!packet.isDuplicate) this.traffic[outcome]++;
     this.#sink(packet, outcome, now);
   }
 
-  #countMessage({ line, body: { type } }: Message): void {
+  #countMessage(message: Content): void {
     const { traffic, traffic: { types } } = this;
     traffic.messages++;
-    traffic.characters += line.length;
-    const typeName = typeof type === "string" ? truncate(type, MAX_TYPE_LENGTH) : "(no type)";
+    traffic.characters += this.#traits.lengthOf(message);
+    const typeName = this.#traits.typeOf(message);
     const name = types.size < MAX_MESSAGE_TYPES || types.has(typeName) ? typeName : "(others)";
     types.set(name, (types.get(name) ?? 0) + 1);
   }

@@ -9,7 +9,7 @@ import { briefJson } from "../../base/json_text.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { APPLICATION_ADDRESS, type Body, type Message, nodeName, SERVICES } from "./messages.ts";
-import { type Link, Network, type Packet } from "./network.ts";
+import { JSON_MESSAGES, type Link, Network, type Packet } from "./network.ts";
 import type { Diagnostic } from "./replies.ts";
 import type { Flight, FlightOutcome } from "./run_record.ts";
 import { createServices, type Service } from "./services.ts";
@@ -55,7 +55,7 @@ export class Router {
   constructor(context: RouterContext) {
     const { nodes, linkOf, random } = context;
     const services = createServices(random);
-    this.network = new Network(nodes, linkOf, this.#handleArrival);
+    this.network = new Network(nodes, linkOf, this.#handleArrival, JSON_MESSAGES);
     this.#context = context;
     this.#names = [...Array.from({ length: nodes }, (_, node) => nodeName(node)), ...SERVICES];
     this.#addressesByName = new Map(this.#names.map((name, number) => [name, number]));

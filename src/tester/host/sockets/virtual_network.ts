@@ -1,25 +1,154 @@
-/** A private network of hosts, each with its own namespaces. */
+/**
+ * A private network of hosts, which needs no root. This is the tester's handle on it: the
+ * namespaces belong to a child process, the switch (`switch/switch_process.ts`).
+ */
 
+import { resolve } from "node:path";
 import type { PlannedPartition } from "../../../base/fault_plan.ts";
-import type { LinkSpec } from "../../../net/emulation/link_spec.ts";
-import type { VirtualHost } from "../../protocol/sockets/addresses.ts";
+import { signalGroup } from "../../../os/process_groups.ts";
+import { spawnSelf } from "../../../os/self_command.ts";
+import { describeInvalidHosts } from "../../protocol/sockets/addresses.ts";
 import type { NetworkRecord } from "../../protocol/sockets/network_record.ts";
+import { findNetworkTools, type NetworkTools, setUpError } from "./network_support.ts";
+import { ControlReader, encodeControl, type NetworkSettings, type Opened, type SwitchCommand, type SwitchReply } from "./switch/control_messages.ts";
+import { SWITCH_OPTION } from "./switch/switch_entry.ts";
 
-export interface NetworkSettings {
-  readonly hosts: readonly VirtualHost[];
-  /** Indexed by sender, then by receiver. */
-  readonly links: readonly (readonly LinkSpec[])[];
-  readonly seed: number;
-  /** Where to write a pcap file. */
-  readonly captureFile: string | null;
-  readonly keepsFlights: boolean;
-}
+export type { NetworkSettings };
 
-export declare class VirtualNetwork implements AsyncDisposable {
-  static open(settings: NetworkSettings): Promise<VirtualNetwork>;
+/** The switch keeps the user's id, and has all capabilities within its namespaces. */
+const UNSHARE_OPTIONS = ["--map-current-user", "--keep-caps", "--net", "--mount", "--pid", "--kill-child"];
+
+/**
+ * The kernel completes the switch's exit once all programs are reaped. In a container whose init
+ * process doesn't reap orphans, that may never happen.
+ */
+const EXIT_TIMEOUT_MS = 2000;
+
+export class VirtualNetwork implements AsyncDisposable {
+  /** Resolves if the switch fails. Its programs are killed, possibly before that. */
   readonly failed: Promise<Error>;
-  wrap(host: number, command: readonly string[], cwd: string): string[];
-  startClock(cuts: readonly PlannedPartition[]): Promise<void>;
-  close(): Promise<NetworkRecord>;
-  [Symbol.asyncDispose](): Promise<void>;
+  readonly #tools: NetworkTools;
+  readonly #child: Deno.ChildProcess;
+  readonly #input: WritableStreamDefaultWriter<Uint8Array>;
+  readonly #ready = Promise.withResolvers<void>();
+  /** Settles when the switch has exited. */
+  readonly #record: Promise<NetworkRecord>;
+  #opened: Opened | null = null;
+
+  /**
+   * @throws {RangeError} if the hosts are invalid.
+   * @throws {Error} with one line of advice, if this machine can't run a virtual network.
+   */
+  static async open(settings: NetworkSettings): Promise<VirtualNetwork> {
+    const problem = describeInvalidHosts(settings.hosts);
+    if (problem !== null) throw new RangeError(problem);
+    const network = new VirtualNetwork(await findNetworkTools());
+    await network.#send({ kind: "open", settings });
+    await Promise.race([network.#ready.promise, network.#record]);
+    return network;
+  }
+
+  private constructor(tools: NetworkTools) {
+    this.#tools = tools;
+    this.#child = spawnSelf([SWITCH_OPTION], {
+      wrapper: [tools.unshare, ...UNSHARE_OPTIONS, "--"],
+      // The advice depends on the text of errors.
+      env: { LC_ALL: "C" },
+      // The terminal's signals are for the tester, which then closes the network.
+      detached: true,
+      stdin: "piped",
+      stdout: "piped",
+      stderr: "piped",
+    });
+    this.#input = this.#child.stdin.getWriter();
+    this.#record = this.#supervise();
+    this.failed = new Promise((resolve) => this.#record.catch(resolve));
+  }
+
+  get switchPid(): number {
+    return this.#opened!.pid;
+  }
+
+  /**
+   * Returns a command line that runs `command` on a host. Start it in its own process group, and
+   * send signals to the group.
+   *
+   * Only a child can enter a PID namespace, so a parent stays outside and ends as the child does.
+   * That parent is `timeout`, without a limit. `nsenter` would stop itself when the child stops, and
+   * could miss the SIGCONT; some versions of `unshare` turn SIGKILL into exit code 1.
+   */
+  wrap(host: number, command: readonly string[], cwd: string): string[] {
+    const { nsenter, timeout, unshare } = this.#tools;
+    const { pid, namespaces } = this.#opened!;
+    const { net, uts } = namespaces[host]!;
+    const enter = [
+      nsenter,
+      `--target=${pid}`,
+      "--user",
+      "--preserve-credentials",
+      "--mount",
+      "--pid",
+      "--no-fork",
+      `--net=/proc/${pid}/fd/${net}`,
+      `--uts=/proc/${pid}/fd/${uts}`,
+    ];
+    const fork = [timeout, "--foreground", "0"];
+    // nsenter's own --wd opens the folder outside the mount namespace, which breaks getcwd(3).
+    const changeFolder = [unshare, `--wd=${resolve(cwd)}`, "--"];
+    return [...enter, ...fork, ...changeFolder, ...command];
+  }
+
+  /** Makes this moment the origin of the times of partitions and flights. Call it once. */
+  startClock(cuts: readonly PlannedPartition[]): Promise<void> {
+    return this.#send({ kind: "startClock", cuts });
+  }
+
+  /**
+   * Kills all programs that are left, and returns the record.
+   *
+   * @throws {Error} if the switch has failed. The run then says nothing about the programs.
+   */
+  async close(): Promise<NetworkRecord> {
+    await this.#endInput();
+    return await this.#record;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close().catch(() => {}); // Only a caller that needs the record needs the error.
+  }
+
+  async #send(command: SwitchCommand): Promise<void> {
+    await this.#input.write(encodeControl(command)).catch(() => {}); // `#record` has the cause.
+  }
+
+  async #endInput(): Promise<void> {
+    await this.#input.close().catch(() => {}); // It is already closed or broken.
+  }
+
+  async #supervise(): Promise<NetworkRecord> {
+    const stderr = this.#child.stderr.text();
+    const reply = await this.#readLastReply();
+    await this.#endInput();
+    const timer = setTimeout(() => signalGroup(this.#child.pid, "SIGKILL"), EXIT_TIMEOUT_MS);
+    const { signal, code } = await this.#child.status;
+    clearTimeout(timer);
+    const cause = (await stderr).trim().split("\n")[0] || (signal ?? `exit code ${code}`);
+    if (reply?.kind === "closed") return reply.record;
+    if (reply?.kind === "failed") throw new Error(reply.message);
+    if (this.#opened === null) throw setUpError(cause);
+    throw new Error(`mpcomm's switch was killed or crashed, so there is no verdict (${cause})`);
+  }
+
+  /** Returns null if the switch ends without a last reply. */
+  async #readLastReply(): Promise<SwitchReply | null> {
+    const reader = new ControlReader<SwitchReply>();
+    for await (const chunk of this.#child.stdout) {
+      for (const reply of reader.push(chunk)) {
+        if (reply.kind !== "opened") return reply;
+        this.#opened = reply;
+        this.#ready.resolve();
+      }
+    }
+    return null;
+  }
 }

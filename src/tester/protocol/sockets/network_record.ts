@@ -1,6 +1,7 @@
 /** What a virtual network records. Hosts are numbered by their position in its settings. */
 
 import type { Flight, Traffic } from "../run_record.ts";
+import type { IpProtocol } from "./ip_packet.ts";
 
 export interface NetworkRecord {
   /** A message is an IP packet on one link, and its characters are bytes. */
@@ -31,7 +32,7 @@ export interface HostTraffic {
 export interface FailedDestination {
   /** The sending host. */
   readonly from: number;
-  readonly protocol: "udp" | "tcp" | "icmp" | "ip";
+  readonly protocol: IpProtocol;
   readonly address: string;
   /** 0 if the protocol has no ports. */
   readonly port: number;

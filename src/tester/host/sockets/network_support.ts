@@ -1,0 +1,82 @@
+/** What a virtual network needs from the machine, and the advice if something is missing. */
+
+import { CommandError, findCommand } from "../../../os/find_command.ts";
+
+/** Paths of executables. A program's own PATH may not contain them. */
+export interface NetworkTools {
+  readonly unshare: string;
+  readonly nsenter: string;
+  readonly timeout: string;
+}
+
+/** Returns a file's trimmed text, or null if it can't be read. */
+type ReadSetting = (path: string) => string | null;
+
+/** The kernel settings that forbid user namespaces. */
+const RESTRICTIONS = [
+  { name: "user.max_user_namespaces", forbidding: "0", allowing: "10000" },
+  { name: "kernel.unprivileged_userns_clone", forbidding: "0", allowing: "1" },
+  // Ubuntu 24.04 allows the namespace, but denies the use of capabilities in it.
+  { name: "kernel.apparmor_restrict_unprivileged_userns", forbidding: "1", allowing: "0" },
+] as const;
+
+const CONTAINER_MARKERS = ["/.dockerenv", "/run/.containerenv"];
+
+/** @throws {Error} with one line of advice, on another system or if a tool is missing. */
+export async function findNetworkTools(os: string = Deno.build.os, searchPath?: string): Promise<NetworkTools> {
+  if (os === "windows") throw unsupported("it needs Linux", "run mpcomm in WSL 2 (wsl --install)");
+  if (os !== "linux") {
+    throw unsupported("it needs Linux", "use a virtual machine, or docker run --privileged");
+  }
+  return {
+    unshare: await findTool("unshare", "util-linux", searchPath),
+    nsenter: await findTool("nsenter", "util-linux", searchPath),
+    timeout: await findTool("timeout", "coreutils", searchPath),
+  };
+}
+
+/** Returns the error for a step of the set-up that failed, with one line of advice. */
+export function setUpError(cause: string, read: ReadSetting = readSetting): Error {
+  return unsupported(cause, adviseOn(cause, read));
+}
+
+function adviseOn(cause: string, read: ReadSetting): string {
+  // WSL 2 has "microsoft" in lower case.
+  if (read("/proc/sys/kernel/osrelease")?.endsWith("-Microsoft")) {
+    return "convert this WSL 1 distribution with wsl --set-version NAME 2";
+  }
+  if (/unrecognized option/.test(cause)) return "install util-linux 2.35 or later";
+  if (/veth.*not supported/.test(cause)) return "run sudo modprobe veth";
+  const remedies = RESTRICTIONS
+    .filter(({ name, forbidding }) => read(`/proc/sys/${name.replace(".", "/")}`) === forbidding)
+    .map(({ name, allowing }) => `run sudo sysctl -w ${name}=${allowing}`);
+  const isDenied = /not permitted|denied|read-only/i.test(cause);
+  if (isDenied && CONTAINER_MARKERS.some((path) => read(path) !== null)) {
+    const outside = remedies.map((remedy) => `${remedy} outside it`);
+    return ["start this container with --privileged", ...outside].join(", and ");
+  }
+  if (remedies.length > 0) return remedies.join(", and ");
+  if (/No space left/.test(cause)) return "raise the limits in /proc/sys/user/max_*_namespaces";
+  return "it needs a Linux that allows unprivileged user namespaces";
+}
+
+async function findTool(name: string, packageName: string, searchPath?: string): Promise<string> {
+  try {
+    return await findCommand(name, searchPath);
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    throw unsupported(`${name} isn't on the PATH`, `install ${packageName}`);
+  }
+}
+
+function unsupported(cause: string, advice: string): Error {
+  return new Error(`Cannot create a private network (${cause}): ${advice}`);
+}
+
+function readSetting(path: string): string | null {
+  try {
+    return Deno.readTextFileSync(path).trim();
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,57 @@
+/**
+ * The messages between the tester and its switch, on the switch's stdin and stdout. Both are the
+ * same executable, so the messages need no stable format or validation.
+ */
+
+import { deserialize, serialize } from "node:v8";
+import type { PlannedPartition } from "../../../../base/fault_plan.ts";
+import { frameBody, FrameReader } from "../../../../codec/framing.ts";
+import type { LinkSpec } from "../../../../net/emulation/link_spec.ts";
+import type { VirtualHost } from "../../../protocol/sockets/addresses.ts";
+import type { NetworkRecord } from "../../../protocol/sockets/network_record.ts";
+import type { HostNamespaces } from "./host_namespaces.ts";
+
+export interface NetworkSettings {
+  readonly hosts: readonly VirtualHost[];
+  /** Indexed by sender, then by receiver. */
+  readonly links: readonly (readonly LinkSpec[])[];
+  readonly seed: number;
+  /** Where to write a pcap file. */
+  readonly captureFile: string | null;
+  readonly keepsFlights: boolean;
+}
+
+/** "open" comes first. The end of the input closes the network. */
+export type SwitchCommand =
+  | { readonly kind: "open"; readonly settings: NetworkSettings }
+  | { readonly kind: "startClock"; readonly cuts: readonly PlannedPartition[] };
+
+export interface Opened {
+  readonly kind: "opened";
+  /** The switch's process id, as the tester's /proc shows it. */
+  readonly pid: number;
+  readonly namespaces: readonly HostNamespaces[];
+}
+
+export type SwitchReply =
+  | Opened
+  | { readonly kind: "closed"; readonly record: NetworkRecord }
+  | { readonly kind: "failed"; readonly message: string };
+
+export function encodeControl(message: SwitchCommand | SwitchReply): Uint8Array {
+  return frameBody(serialize(message));
+}
+
+export class ControlReader<Message extends SwitchCommand | SwitchReply> {
+  readonly #frames = new FrameReader(Infinity);
+
+  /** Returns the messages that this chunk of the stream completes. */
+  push(chunk: Uint8Array): Message[] {
+    this.#frames.push(chunk);
+    const messages: Message[] = [];
+    for (let body = this.#frames.read(); body !== undefined; body = this.#frames.read()) {
+      messages.push(deserialize(body));
+    }
+    return messages;
+  }
+}

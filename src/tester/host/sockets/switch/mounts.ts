@@ -1,0 +1,47 @@
+/** The mounts that the hosts share. They exist only in the switch's mount namespace. */
+
+import { existsSync } from "node:fs";
+import { cString, systemCall } from "../../../../os/system_call.ts";
+import type { VirtualHost } from "../../../protocol/sockets/addresses.ts";
+
+const MS = { NOSUID: 2n, NODEV: 4n, NOEXEC: 8n, BIND: 0x1000n } as const;
+
+/** Any folder would do: a tmpfs covers it for a moment, so that no file is ever left on a disk. */
+const SCRATCH_FOLDER = "/proc";
+
+/** Unix sockets in these folders would reach the machine's resolver from any network namespace. */
+const RESOLVER_FOLDERS = ["/var/run/nscd", "/run/systemd/resolve"];
+
+/** Makes /proc show the switch's PID namespace. */
+export function mountProc(): void {
+  mountFileSystem("proc", "/proc");
+}
+
+/** Makes the hosts' names resolve, and all other names fail at once. */
+export function mountResolverFiles(hosts: readonly VirtualHost[]): void {
+  const lines = hosts.map(({ name, address }) => `${address} ${name}\n`);
+  replaceFile("/etc/hosts", `127.0.0.1 localhost\n${lines.join("")}`);
+  if (existsSync("/etc/nsswitch.conf")) {
+    const others = Deno.readTextFileSync("/etc/nsswitch.conf").replace(/^\s*hosts\b.*/gm, "");
+    replaceFile("/etc/nsswitch.conf", `hosts: files\n${others}`);
+  }
+  for (const folder of RESOLVER_FOLDERS.filter(existsSync)) mountFileSystem("tmpfs", folder);
+  // For resolvers that ignore nsswitch.conf. Without the file, they ask this closed port too.
+  if (existsSync("/etc/resolv.conf")) replaceFile("/etc/resolv.conf", "nameserver 127.0.0.1\n");
+}
+
+function replaceFile(path: string, text: string): void {
+  const source = `${SCRATCH_FOLDER}/file`;
+  mountFileSystem("tmpfs", SCRATCH_FOLDER);
+  try {
+    Deno.writeTextFileSync(source, text);
+    systemCall("mount", cString(source), cString(Deno.realPathSync(path)), null, MS.BIND, null);
+  } finally {
+    systemCall("umount", cString(SCRATCH_FOLDER));
+  }
+}
+
+function mountFileSystem(type: string, folder: string): void {
+  const flags = MS.NOSUID | MS.NODEV | MS.NOEXEC;
+  systemCall("mount", cString(type), cString(folder), cString(type), flags, null);
+}

@@ -1,0 +1,91 @@
+/**
+ * The life of the switch process, which is PID 1 in new user, PID, mount and network namespaces.
+ *
+ * It exits when its stdin closes, even if that is because the tester was killed. However it ends,
+ * the kernel then kills all programs in its PID namespace, and frees the interfaces and mounts.
+ */
+
+import { randomInt } from "node:crypto";
+import { assert } from "../../../../base/assert.ts";
+import { libc, SIG_IGN } from "../../../../os/libc.ts";
+import { setUpError } from "../network_support.ts";
+import { CaptureFile } from "./capture_file.ts";
+import { ControlReader, encodeControl, type NetworkSettings, type Opened, type SwitchCommand, type SwitchReply } from "./control_messages.ts";
+import { createHosts, readReceiveBufferDrops } from "./host_namespaces.ts";
+import { mountProc, mountResolverFiles } from "./mounts.ts";
+import { SwitchHost } from "./switch_host.ts";
+
+const SIGCHLD = 17;
+const READ_BYTES = 65_536;
+
+/** Below the default of `kernel.pid_max`. */
+const MAX_FIRST_PID = 30_000;
+
+export function runSwitch(): void {
+  // The event loop never runs, so the kernel has to reap orphans.
+  libc("signal")(SIGCHLD, SIG_IGN);
+  try {
+    const commands = readCommands();
+    const first = commands.next().value;
+    if (first?.kind === "open") serve(first.settings, commands);
+  } catch (error) {
+    reply({ kind: "failed", message: (error as Error).message });
+  }
+}
+
+function serve(settings: NetworkSettings, commands: Iterable<SwitchCommand>): void {
+  const capture = settings.captureFile === null ? null : new CaptureFile(settings.captureFile);
+  const { opened, host } = setUp(settings, capture);
+  reply(opened);
+  host.runUntilInput();
+  for (const command of commands) {
+    assert(command.kind === "startClock", "a network is opened once");
+    host.startClock(command.cuts);
+    host.runUntilInput();
+  }
+  const record = {
+    ...host.close(),
+    hitCaptureLimit: capture?.hitLimit ?? false,
+    receiveBufferDrops: opened.namespaces.map(readReceiveBufferDrops),
+  };
+  reply({ kind: "closed", record });
+}
+
+function setUp(settings: NetworkSettings, capture: CaptureFile | null): { opened: Opened; host: SwitchHost } {
+  try {
+    const pid = Number(Deno.readLinkSync("/proc/self"));
+    mountResolverFiles(settings.hosts);
+    mountProc();
+    randomizePids();
+    return {
+      opened: { kind: "opened", pid, namespaces: createHosts(settings.hosts) },
+      host: new SwitchHost(settings, capture),
+    };
+  } catch (error) {
+    throw setUpError((error as Error).message);
+  }
+}
+
+/** Concurrent networks share /tmp, where programs such as Java name files after their PIDs. */
+function randomizePids(): void {
+  try {
+    Deno.writeTextFileSync("/proc/sys/kernel/ns_last_pid", String(randomInt(MAX_FIRST_PID)));
+  } catch {
+    // Not every kernel has this setting, and the network works without it.
+  }
+}
+
+function* readCommands(): Generator<SwitchCommand, undefined> {
+  const reader = new ControlReader<SwitchCommand>();
+  const buffer = new Uint8Array(READ_BYTES);
+  for (;;) {
+    const length = Deno.stdin.readSync(buffer);
+    if (length === null) return;
+    yield* reader.push(buffer.subarray(0, length));
+  }
+}
+
+function reply(message: SwitchReply): void {
+  let unwritten = encodeControl(message);
+  while (unwritten.length > 0) unwritten = unwritten.subarray(Deno.stdout.writeSync(unwritten));
+}

@@ -1,0 +1,205 @@
+/**
+ * The switch of a virtual network. It forwards IP packets by their destination address, over the
+ * tester's emulated links, and records what happens to them.
+ *
+ * A broadcast or multicast is copied to the link of each receiver, where it has its own fate.
+ */
+
+import { DueQueue } from "../../../base/due_queue.ts";
+import type { PlannedPartition } from "../../../base/fault_plan.ts";
+import { indicesWhere } from "../../../base/indices.ts";
+import type { Millis } from "../../../base/process.ts";
+import { type Link, type MessageTraits, Network, type Packet } from "../network.ts";
+import type { Flight, FlightOutcome } from "../run_record.ts";
+import { formatIpv4, type Ipv4, isMulticast, LIMITED_BROADCAST, parseIpv4, subnetBroadcast, type VirtualHost } from "./addresses.ts";
+import { carriesPayload, describePacket, type IpPacket } from "./ip_packet.ts";
+import { type FailedDestination, type HostTraffic, LATE_MS, type NetworkRecord } from "./network_record.ts";
+
+export interface SwitchSettings {
+  readonly hosts: readonly VirtualHost[];
+  readonly keepsFlights: boolean;
+  linkOf(from: number, to: number): Link;
+}
+
+export interface SwitchOutbox {
+  forward(host: number, packet: IpPacket): void;
+  /** Tells a packet's sender that the destination can't be reached. */
+  reject(host: number, packet: IpPacket): void;
+}
+
+export type SwitchRecord = Omit<NetworkRecord, "hitCaptureLimit" | "receiveBufferDrops">;
+
+export const MAX_FLIGHTS = 50_000;
+
+/** How many closed ports are listed, and how many unknown addresses. */
+export const MAX_FAILED_DESTINATIONS = 1000;
+
+const IP_PACKETS: MessageTraits<IpPacket> = {
+  maxInFlightChars: 64 * 2 ** 20,
+  lengthOf: ({ bytes }) => bytes.length,
+  typeOf: ({ protocol }) => protocol,
+};
+
+export class PacketSwitch {
+  readonly #settings: SwitchSettings;
+  readonly #outbox: SwitchOutbox;
+  readonly #network: Network<IpPacket>;
+  /** The hosts that each unicast or broadcast address stands for. */
+  readonly #routes: ReadonlyMap<Ipv4, readonly number[]>;
+  /** The starts and ends of partitions. */
+  readonly #schedule = new DueQueue<() => void>();
+  readonly #hostTraffic: readonly HostTraffic[];
+  readonly #closedPorts = new Map<string, FailedDestination>();
+  readonly #unknownAddresses = new Map<string, FailedDestination>();
+  readonly #flights: Flight[] = [];
+  #hitFlightLimit = false;
+  #queueDrops = 0;
+  #clockStartedAt: Millis = 0;
+  #nextRank = 0;
+
+  constructor(settings: SwitchSettings, outbox: SwitchOutbox) {
+    const { hosts, linkOf } = settings;
+    this.#settings = settings;
+    this.#outbox = outbox;
+    this.#network = new Network(hosts.length, linkOf, this.#handleOutcome, IP_PACKETS);
+    this.#network.isFaulty = true;
+    this.#routes = buildRoutes(hosts.map(({ address }) => parseIpv4(address)!));
+    this.#hostTraffic = hosts.map(() => ({ sent: 0, received: 0 }));
+  }
+
+  /** When `tick` must be called next. */
+  get deadline(): Millis {
+    return Math.min(this.#network.deadline, this.#schedule.nextDueAt);
+  }
+
+  /** Makes `now` the origin of the times of partitions and flights. */
+  startClock(cuts: readonly PlannedPartition[], now: Millis): void {
+    this.#clockStartedAt = now;
+    for (const cut of cuts) {
+      this.#schedule.push(now + cut.fromMs, () => this.#network.startPartition(cut));
+      this.#schedule.push(now + cut.untilMs, () => this.#network.heal(cut, now + cut.untilMs));
+    }
+  }
+
+  /** Handles a packet from a host. Its delay counts from `sentAt`, which may be in the past. */
+  receive(from: number, packet: IpPacket, sentAt: Millis): void {
+    // Multicasts go to all hosts, so membership reports would only use up random numbers.
+    if (packet.protocol === "igmp") return;
+    const { destination } = packet;
+    const receivers = this.#routes.get(isMulticast(destination) ? LIMITED_BROADCAST : destination);
+    if (receivers === undefined) return this.#reject(from, packet);
+    this.#runSchedule(sentAt);
+    for (const to of receivers) {
+      // The sender's kernel delivers its own copy.
+      if (to !== from) this.#send(from, to, packet, sentAt);
+    }
+  }
+
+  tick(now: Millis): void {
+    this.#runSchedule(now);
+    this.#network.tick(now);
+  }
+
+  /** Discards the packets in flight, and returns the record. */
+  close(kernelDrops: number, now: Millis): SwitchRecord {
+    this.#network.close(now);
+    return {
+      traffic: this.#network.traffic,
+      flights: this.#flights.map((flight) => ({
+        ...flight,
+        sentAt: flight.sentAt - this.#clockStartedAt,
+        endedAt: flight.endedAt - this.#clockStartedAt,
+      })),
+      hitFlightLimit: this.#hitFlightLimit,
+      hosts: this.#hostTraffic,
+      closedPorts: [...this.#closedPorts.values()],
+      unknownAddresses: [...this.#unknownAddresses.values()],
+      overload: {
+        kernelDrops,
+        queueDrops: this.#queueDrops,
+        latePackets: this.#network.countLate(LATE_MS),
+      },
+    };
+  }
+
+  #runSchedule(now: Millis): void {
+    while (this.#schedule.nextDueAt <= now) this.#schedule.pop()!();
+  }
+
+  #send(from: number, to: number, message: IpPacket, sentAt: Millis): void {
+    if (carriesPayload(message)) this.#hostTraffic[from]!.sent++;
+    this.#countRefusal(from, to, message);
+    if (this.#network.isFlooded) {
+      this.#queueDrops++;
+      return;
+    }
+    const sentRank = this.#nextRank++;
+    this.#network.send({ from, to, message, sentAt, sentRank, isDuplicate: false });
+  }
+
+  #countRefusal(server: number, client: number, { closedPort, source }: IpPacket): void {
+    if (closedPort === null) return;
+    countFailure(this.#closedPorts, { ...closedPort, from: client, address: formatIpv4(source) });
+    const traffic = this.#hostTraffic[server]!;
+    if (closedPort.protocol === "udp" && traffic.received > 0) traffic.received--;
+  }
+
+  #reject(from: number, packet: IpPacket): void {
+    // A datagram is rejected once, at its first fragment.
+    if (packet.fragmentOffset > 0) return;
+    countFailure(this.#unknownAddresses, {
+      from,
+      protocol: packet.protocol,
+      address: formatIpv4(packet.destination),
+      port: packet.destinationPort,
+    });
+    this.#outbox.reject(from, packet);
+  }
+
+  readonly #handleOutcome = (packet: Packet<IpPacket>, outcome: FlightOutcome, now: Millis): void => {
+    const { to, message } = packet;
+    if (outcome === "arrived") {
+      this.#outbox.forward(to, message);
+      if (carriesPayload(message)) this.#hostTraffic[to]!.received++;
+    }
+    if (this.#settings.keepsFlights) this.#keepFlight(packet, outcome, now);
+  };
+
+  #keepFlight(packet: Packet<IpPacket>, outcome: FlightOutcome, now: Millis): void {
+    this.#hitFlightLimit = this.#flights.length >= MAX_FLIGHTS;
+    if (this.#hitFlightLimit) return;
+    const { from, to, message, sentAt, sentRank, isDuplicate } = packet;
+    const { hosts } = this.#settings;
+    this.#flights.push({
+      from: hosts[from]!.name,
+      to: hosts[to]!.name,
+      body: describePacket(message),
+      length: message.bytes.length,
+      sentAt,
+      endedAt: now,
+      sentRank,
+      endedRank: this.#nextRank++,
+      outcome,
+      isDuplicate,
+    });
+  }
+}
+
+function buildRoutes(addresses: readonly Ipv4[]): Map<Ipv4, readonly number[]> {
+  const routes = new Map(addresses.map((address, host) => [address, [host]]));
+  const broadcasts = addresses.map((address) => subnetBroadcast(address, addresses));
+  for (const broadcast of broadcasts.filter((address) => address !== null)) {
+    routes.set(broadcast, indicesWhere(broadcasts, (other) => other === broadcast));
+  }
+  return routes.set(LIMITED_BROADCAST, [...addresses.keys()]);
+}
+
+function countFailure(
+  failures: Map<string, FailedDestination>,
+  failure: Omit<FailedDestination, "packets">,
+): void {
+  const key = `${failure.from} ${failure.protocol} ${failure.address} ${failure.port}`;
+  const known = failures.get(key);
+  if (known !== undefined) known.packets++;
+  else if (failures.size < MAX_FAILED_DESTINATIONS) failures.set(key, { ...failure, packets: 1 });
+}
