@@ -27,6 +27,8 @@ const SYMBOLS = {
   // Variadic. Linux passes such arguments like fixed ones, on arm64 too; macOS doesn't.
   open: { parameters: ["buffer", "i32"], result: "i32" },
   ioctl: { parameters: ["i32", "u64", "buffer"], result: "i32" },
+  // With the arguments of mount_setattr(2), which glibc lacks before 2.36.
+  syscall: { parameters: ["i64", "i64", "buffer", "u64", "buffer", "usize"], result: "i64" },
   // Only on macOS.
   sysctlbyname: { parameters: ["buffer", "buffer", "buffer", "pointer", "usize"], result: "i32" },
   // Only the addresses of these functions are needed, as signal handlers.

@@ -160,6 +160,33 @@ test("the sockets of the machine's resolvers are hidden", async () => {
   assert.equal(await outputOf(tester), "[] []");
 });
 
+test("only the hosts see the read-only root", async () => {
+  using folder = new TemporaryFolder();
+  const readOnlyRoot = Deno.makeTempDirSync();
+  Deno.writeTextFileSync(`${folder}/file`, "kept");
+  await using network = await openNetwork({}, { readOnlyRoot });
+  const output = await run(
+    network,
+    0,
+    `
+path = "${readOnlyRoot}${folder}/file"
+try: open(path, "w")
+except OSError as error: print(error.strerror, open(path).read())`,
+  );
+  assert.equal(output, "Read-only file system kept");
+  Deno.removeSync(readOnlyRoot); // This fails unless it is empty.
+});
+
+test("a network closes even if nobody reaps its programs", async () => {
+  await using network = await openNetwork();
+  const parent = await start(network, 0, DAEMON);
+  parent.kill("SIGSTOP");
+  await whenInState(parent.pid, "T");
+  await network.close();
+  parent.kill("SIGCONT");
+  assert.equal((await finish(parent)).signal, "SIGKILL");
+});
+
 const FAILING_CLIENT = `
 import errno
 for to in "b", "198.51.100.1":

@@ -19,6 +19,8 @@ export interface NetworkSettings {
   /** Where to write a pcap file. */
   readonly captureFile: string | null;
   readonly keepsFlights: boolean;
+  /** An empty folder in which the hosts see all of the machine's files, read-only. */
+  readonly readOnlyRoot?: string;
 }
 
 /** "open" comes first. The end of the input closes the network. */

@@ -1,10 +1,17 @@
 /** The mounts that the hosts share. They exist only in the switch's mount namespace. */
 
 import { existsSync } from "node:fs";
-import { cString, systemCall } from "../../../../os/system_call.ts";
+import { cString, systemCall, SystemCallError } from "../../../../os/system_call.ts";
 import type { VirtualHost } from "../../../protocol/sockets/addresses.ts";
 
-const MS = { NOSUID: 2n, NODEV: 4n, NOEXEC: 8n, BIND: 0x1000n } as const;
+const MS = { NOSUID: 2n, NODEV: 4n, NOEXEC: 8n, BIND: 0x1000n, REC: 0x4000n } as const;
+
+/** The same number on x86-64 and arm64. */
+const SYS_MOUNT_SETATTR = 442n;
+const AT_FDCWD = -100n;
+const AT_RECURSIVE = 0x8000n;
+const MOUNT_ATTR_RDONLY = 1n;
+const ENOSYS = 38;
 
 /** Any folder would do: a tmpfs covers it for a moment, so that no file is ever left on a disk. */
 const SCRATCH_FOLDER = "/proc";
@@ -28,6 +35,19 @@ export function mountResolverFiles(hosts: readonly VirtualHost[]): void {
   for (const folder of RESOLVER_FOLDERS.filter(existsSync)) mountFileSystem("tmpfs", folder);
   // For resolvers that ignore nsswitch.conf. Without the file, they ask this closed port too.
   if (existsSync("/etc/resolv.conf")) replaceFile("/etc/resolv.conf", "nameserver 127.0.0.1\n");
+}
+
+/** Shows the whole file tree in a folder. Before Linux 5.12, it stays writable there. */
+export function mountReadOnlyRoot(folder: string): void {
+  const path = cString(folder);
+  systemCall("mount", cString("/"), path, null, MS.BIND | MS.REC, null);
+  const attributes = BigUint64Array.of(MOUNT_ATTR_RDONLY, 0n, 0n, 0n);
+  const size = BigInt(attributes.byteLength);
+  try {
+    systemCall("syscall", SYS_MOUNT_SETATTR, AT_FDCWD, path, AT_RECURSIVE, attributes, size);
+  } catch (error) {
+    if (!(error instanceof SystemCallError && error.errno === ENOSYS)) throw error;
+  }
 }
 
 function replaceFile(path: string, text: string): void {

@@ -12,7 +12,7 @@ import { setUpError } from "../network_support.ts";
 import { CaptureFile } from "./capture_file.ts";
 import { ControlReader, encodeControl, type NetworkSettings, type Opened, type SwitchCommand, type SwitchReply } from "./control_messages.ts";
 import { createHosts, readReceiveBufferDrops } from "./host_namespaces.ts";
-import { mountProc, mountResolverFiles } from "./mounts.ts";
+import { mountProc, mountReadOnlyRoot, mountResolverFiles } from "./mounts.ts";
 import { SwitchHost } from "./switch_host.ts";
 
 const SIGCHLD = 17;
@@ -56,6 +56,7 @@ function setUp(settings: NetworkSettings, capture: CaptureFile | null): { opened
     const pid = Number(Deno.readLinkSync("/proc/self"));
     mountResolverFiles(settings.hosts);
     mountProc();
+    if (settings.readOnlyRoot !== undefined) mountReadOnlyRoot(settings.readOnlyRoot);
     randomizePids();
     return {
       opened: { kind: "opened", pid, namespaces: createHosts(settings.hosts) },
