@@ -33,6 +33,8 @@ export interface Run {
    * the `run.json` format.
    */
   readonly returns?: ReadonlyMap<ProcessId, ProcessId>;
+  /** Returns a message's text. Only present for opaque entries, whose IDs mean nothing to users. */
+  readonly textOf?: (sender: ProcessId, seq: number) => string;
 }
 
 /** Where delivery latency is measured: at the last process, or at the sender itself. */

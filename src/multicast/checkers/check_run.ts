@@ -30,7 +30,7 @@ import { checkAgreement } from "./agreement.ts";
 import { checkCausal } from "./causal.ts";
 import { checkClock } from "./clock.ts";
 import { checkFifo } from "./fifo.ts";
-import { checkIntegrity } from "./integrity.ts";
+import { checkIntegrity, checkNoDuplication } from "./integrity.ts";
 import { type DisorderMeasures, measureDisorder } from "./measures.ts";
 import { checkPrefix } from "./prefix.ts";
 import { checkTotal } from "./total.ts";
@@ -78,6 +78,8 @@ export interface CheckOptions {
    * stop.
    */
   unobservedReason?: string | null;
+  /** Whether the program logs only its deliveries. Integrity then covers only duplicates. */
+  hasOnlyDeliveries?: boolean;
 }
 
 const CHECKS: Readonly<Record<Property, (index: MessageIndex) => Verdict>> = {
@@ -99,6 +101,7 @@ export function checkRun(run: Run, options: CheckOptions = {}): CheckResult {
   const verdicts = Object.fromEntries(
     Object.entries(CHECKS).map(([property, check]) => [property, check(index)]),
   ) as Record<Property, Verdict>;
+  if (options.hasOnlyDeliveries) verdicts.integrity = checkNoDuplication(index);
   const { latencyOf = "last-delivery", unobservedReason = null, exited = new Set() } = options;
   const ownLatencies = measureLatencies(index, "own-delivery");
   const reportedLatencies = latencyOf === "own-delivery"

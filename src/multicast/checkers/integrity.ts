@@ -13,7 +13,7 @@
  */
 
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
-import { holdsOrInconclusive, inconclusive, type Verdict, violated } from "./verdict.ts";
+import { holds, holdsOrInconclusive, inconclusive, type Verdict, violated } from "./verdict.ts";
 
 /** Takes O(D) time for D deliveries. */
 export function checkIntegrity(index: MessageIndex): Verdict {
@@ -26,6 +26,15 @@ export function checkIntegrity(index: MessageIndex): Verdict {
     inconclusiveReason ??= findUnconfirmedMulticast(log, index);
   }
   return holdsOrInconclusive("integrity", inconclusiveReason);
+}
+
+/** Checks the part of integrity that deliveries alone can show. */
+export function checkNoDuplication(index: MessageIndex): Verdict {
+  for (const log of index.logs) {
+    const violation = findDuplicate(log, index);
+    if (violation !== null) return violation;
+  }
+  return holds("integrity");
 }
 
 function findDuplicate(log: DeliveryLog, index: MessageIndex): Verdict | null {

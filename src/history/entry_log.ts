@@ -1,0 +1,135 @@
+/**
+ * Reads any log as a sequence of opaque entries. If a file is one list, its entries are the
+ * elements. Otherwise they are the non-blank lines, without surrounding white space.
+ */
+
+import { formatInteger } from "../base/plural.ts";
+import type { EntryFields, EntryPattern } from "../base/entry_pattern.ts";
+import { MAX_LINE_LENGTH, MAX_PROBLEMS, type Problem } from "./json_lines.ts";
+import { parseTruncatedRecord } from "./line_fields.ts";
+import { scanList } from "./list_elements.ts";
+import { LosslessDecoder } from "./lossless_decoder.ts";
+
+/** The limit on the entries of a run, which are all kept in memory. */
+export const MAX_ENTRIES = 10_000_000;
+const TOO_MANY_ENTRIES = `The log has more than ${formatInteger(MAX_ENTRIES)} entries`;
+const ENTRY_TOO_LONG = `An entry has more than ${formatInteger(MAX_LINE_LENGTH)} characters`;
+
+export interface Entry extends EntryFields {
+  /** One-based. */
+  readonly line: number;
+}
+
+export interface EntryLog {
+  /** The name of the process that wrote the log. */
+  readonly name: string;
+  /** Whether the process may have been stopped before it had delivered everything. */
+  readonly isPrefix: boolean;
+  readonly entries: readonly Entry[];
+  /** The number of lines or elements that the pattern doesn't match. */
+  readonly unmatchedCount: number;
+  /** The first unreadable parts. A log that has any is damaged: entries may be missing anywhere. */
+  readonly problems: readonly Omit<Problem, "file">[];
+  readonly problemCount: number;
+}
+
+export interface EntryOptions {
+  /** In a program's `output`, each non-blank line is an entry, whatever it looks like. */
+  readonly source: "file" | "output";
+  readonly pattern?: EntryPattern | undefined;
+  /** Whether the process was killed or is still running. An unfinished last entry is dropped. */
+  readonly isPrefix?: boolean;
+}
+
+/** Reads a log from UTF-8 bytes, in linear time. */
+export function readEntryLog(name: string, bytes: Uint8Array, options: EntryOptions): EntryLog {
+  const text = new LosslessDecoder().decode(bytes).replace(/\r\n?/g, "\n");
+  const log = new EntryCollector(name, options);
+  if (options.source === "output") {
+    scanLines(text, log.isPrefix, (entry, line) => log.add(entry, line));
+  } else if (text.includes("\0")) log.report(0, "Not text: the file has NUL bytes");
+  else if (isParticipantLog(text)) readParticipantLog(text, log);
+  else if (scanList(text, () => {}) === "not-a-list") readLineFile(text, log);
+  else readList(text, log);
+  return log;
+}
+
+/** Returns whether a text starts like the log of `mpcomm participant`. */
+export function isParticipantLog(text: string): boolean {
+  return /^# store \S+ after \d+/.test(text);
+}
+
+/** Skips the remarks, which differ between participants. */
+function readParticipantLog(text: string, log: EntryCollector): void {
+  scanLines(text, true, (entry, line) => {
+    if (/^\d+\t/.test(entry)) log.add(entry, line);
+    else if (!entry.startsWith("#")) log.report(line, "Neither a message nor a remark");
+  });
+  if (!text.endsWith("\n") && !log.isPrefix) log.report(0, "The last line is truncated");
+}
+
+function readLineFile(text: string, log: EntryCollector): void {
+  scanLines(text, log.isPrefix, (entry, line) => {
+    if (log.pattern === undefined && isUnclosedObject(entry)) {
+      log.report(line, "A JSON object is truncated, or spans several lines");
+    } else log.add(entry, line);
+  });
+}
+
+function isUnclosedObject(line: string): boolean {
+  return line.startsWith("{") && !line.endsWith("}") && line.length <= MAX_LINE_LENGTH &&
+    parseTruncatedRecord(line) !== null;
+}
+
+function readList(text: string, log: EntryCollector): void {
+  const end = scanList(text, (element, line) => log.add(element, line));
+  if (end === "malformed") log.report(0, "The list has mismatched brackets or quotation marks");
+  if (end === "truncated" && !log.isPrefix) {
+    log.report(0, "The log ends before its closing bracket, so it is truncated");
+  }
+}
+
+function scanLines(
+  text: string,
+  needsLineBreak: boolean,
+  visit: (entry: string, line: number) => void,
+): void {
+  for (let start = 0, line = 1; start < text.length; line++) {
+    const lineBreak = text.indexOf("\n", start);
+    if (lineBreak < 0 && needsLineBreak) return;
+    const end = lineBreak < 0 ? text.length : lineBreak;
+    const entry = text.slice(start, end).trim();
+    if (entry !== "") visit(entry, line);
+    start = end + 1;
+  }
+}
+
+/** Applies the pattern and the limits to the entries of one log. */
+class EntryCollector implements EntryLog {
+  readonly name: string;
+  readonly isPrefix: boolean;
+  readonly pattern: EntryPattern | undefined;
+  readonly entries: Entry[] = [];
+  readonly problems: Omit<Problem, "file">[] = [];
+  unmatchedCount = 0;
+  problemCount = 0;
+
+  constructor(name: string, { pattern, isPrefix = false }: EntryOptions) {
+    this.name = name;
+    this.isPrefix = isPrefix;
+    this.pattern = pattern;
+  }
+
+  add(text: string, line: number): void {
+    if (text.length > MAX_LINE_LENGTH) return this.report(line, ENTRY_TOO_LONG);
+    const fields = this.pattern === undefined ? { text } : this.pattern.match(text);
+    if (fields === null) this.unmatchedCount++;
+    else if (typeof fields === "string") this.report(line, fields);
+    else if (this.entries.length === MAX_ENTRIES) this.report(line, TOO_MANY_ENTRIES);
+    else this.entries.push({ line, ...fields });
+  }
+
+  report(line: number, reason: string): void {
+    if (this.problemCount++ < MAX_PROBLEMS) this.problems.push({ line, reason });
+  }
+}
