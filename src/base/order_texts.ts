@@ -82,3 +82,6 @@ export const ORDER_TEXTS: Readonly<Record<Order, OrderTexts>> = {
 export function findOrderTexts(name: string): OrderTexts | undefined {
   return isOrder(name) ? ORDER_TEXTS[name] : undefined;
 }
+
+/** The order of logs that don't name the protocol that produced them. */
+export const UNKNOWN_ORDER = "unknown";

@@ -79,6 +79,12 @@ export class LineParser {
   #headerError: string | null = null;
   #isFirstLine = true;
 
+  /** How further lines are parsed; null before the first line. */
+  get format(): "table" | "json" | null {
+    if (this.#isFirstLine) return null;
+    return this.#table === null ? "json" : "table";
+  }
+
   /**
    * Returns a line's fields, or null for a header or an empty row.
    *

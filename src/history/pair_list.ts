@@ -12,12 +12,15 @@
  */
 
 import { MAX_LINE_LENGTH } from "./json_lines.ts";
+import { CLOSING_BRACKETS } from "./list_elements.ts";
 import { LosslessDecoder } from "./lossless_decoder.ts";
 
 /** One delivery. The values are unquoted, but not validated. */
 export interface Pair {
   readonly sender: string;
   readonly seq: string;
+  /** The further values of the tuple, as written. */
+  readonly rest: string;
   /** One-based. */
   readonly line: number;
 }
@@ -41,6 +44,8 @@ const TRUNCATED_START = /^\[\s*\(\s*\d*$/;
 const BARE_START = new RegExp(
   String.raw`^\(${FIRST_VALUE}|^\[${FIRST_VALUE}[^,\]]*\],?\s*[\r\n]\[`,
 );
+/** A first line in which text follows the tuple, as in `(3, 1) deposit 10`. */
+const SENTENCE_START = /^\([^()\r\n'"]*\)[ \t]*[^\s,([]/;
 /** A first line with a JSON event, whose brackets are therefore a logger's prefix. */
 const EVENT_LINE = /^.*\}[ \t,]*(?:[\r\n]|$)/;
 
@@ -57,7 +62,7 @@ export function detectPairLayout(head: string): PairLayout | null {
   if (ENCLOSED_START.test(text) || TRUNCATED_START.test(text)) return "enclosed";
   if (EVENT_LINE.test(text)) return null;
   if (parsePairText(firstString) !== null) return "enclosed";
-  return BARE_START.test(text) ? "bare" : null;
+  return BARE_START.test(text) && !SENTENCE_START.test(text) ? "bare" : null;
 }
 
 /** Parses a log from UTF-8 bytes, in linear time. */
@@ -76,21 +81,15 @@ export async function parsePairList(
     if (!(cause instanceof SyntaxError)) throw cause;
     error = { line: scanner.line, reason: cause.message };
   }
-  const { pairs, hasLongerTuples } = scanner;
-  if (!hasLongerTuples || areMessageNumbers(pairs)) return { pairs, error };
-  const reason = "The first two values of each tuple don't look like a sender and its message " +
-    "number: put those first";
-  return { pairs: [], error: { line: pairs[0]!.line, reason } };
+  return { pairs: scanner.pairs, error };
 }
 
-const CLOSING_BRACKETS = new Map([["(", ")"], ["[", "]"], ["{", "}"]]);
 const IS_CLOSING_BRACKET = new Set(CLOSING_BRACKETS.values());
 const WHITESPACE = /\s/;
 
 /** Splits text into the items of lists, and each item into its values. */
 class PairScanner {
   readonly pairs: Pair[] = [];
-  hasLongerTuples = false;
   line = 1;
   /** The number of brackets that enclose an item. */
   readonly #itemDepth: number;
@@ -183,17 +182,16 @@ class PairScanner {
     if (sender === undefined || seq === undefined) {
       throw new SyntaxError("Expected a sender and its message number, such as (0, 1)");
     }
-    const isLonger = this.#values.length > 2;
-    this.hasLongerTuples ||= isLonger && !isStopMessage(sender, seq);
     this.#endItem(sender, seq);
   }
 
   #endItem(sender: string, seq: string): void {
+    const rest = this.#values.slice(2).join();
     this.#values = [];
     this.#value = "";
     this.#itemLength = 0;
     if (isStopMessage(sender, seq)) return;
-    const pair = { sender, seq, line: this.line };
+    const pair = { sender, seq, rest, line: this.line };
     if (this.#earlierMessages.size > 0 && this.#earlierMessages.has(messageKey(pair))) {
       this.pairs.length = this.#listStart;
       throw new SyntaxError(
@@ -221,7 +219,7 @@ function isStopMessage(sender: string, seq: string): boolean {
   return sender === "-1" && seq === "-1";
 }
 
-function messageKey({ sender, seq }: Pair): string {
+export function messageKey({ sender, seq }: Pair): string {
   return `${sender} ${seq}`;
 }
 
@@ -238,23 +236,4 @@ function parsePairText(text: string): Pick<Pair, "sender" | "seq"> | null {
     if (sender !== undefined && seq !== undefined) return { sender, seq };
   }
   return null;
-}
-
-/**
- * Whether the pairs plausibly count each sender's messages. A longer tuple may instead start with a
- * label or a Lamport timestamp, and taking that for a sender or a number would give false verdicts.
- * Losses and duplicates are plausible as long as most messages appear exactly once.
- */
-function areMessageNumbers(pairs: readonly Pair[]): boolean {
-  const highestSeqs = new Map<string, number>();
-  let firstSeq = 1;
-  for (const { sender, seq } of pairs) {
-    highestSeqs.set(sender, Math.max(highestSeqs.get(sender) ?? 0, Number(seq)));
-    firstSeq = Math.min(firstSeq, Number(seq));
-  }
-  const expectedCount = highestSeqs.values().reduce((sum, seq) => sum + seq - firstSeq + 1, 0);
-  const distinctCount = new Set(pairs.map(messageKey)).size;
-  if (distinctCount === expectedCount && distinctCount === pairs.length) return true;
-  return 2 * distinctCount > Math.max(expectedCount, pairs.length) &&
-    2 * highestSeqs.size <= pairs.length + 1;
 }

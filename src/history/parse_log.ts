@@ -30,7 +30,7 @@ import {
 import { readView } from "./view_lines.ts";
 
 /** How much of a log is used to detect its format. */
-const HEAD_BYTES = 65_536;
+export const HEAD_BYTES = 65_536;
 /** The largest sequence number and size that a journal's columns can hold. */
 const MAX_SEQ = 2 ** 32 - 1;
 const MAX_SIZE_BYTES = 2 ** 31 - 1;
@@ -403,6 +403,16 @@ const DELIVERY_FIELDS = new Set([
 
 function isDelivery(fields: JsonObject): boolean {
   return "sender" in fields && Object.keys(fields).every((name) => DELIVERY_FIELDS.has(name));
+}
+
+/** Returns whether a record has the fields of an event or a start marker, valid or not. */
+export function isEvent(fields: JsonObject): boolean {
+  const { event } = fields;
+  if (event === "start") return "order" in fields && "peers" in fields;
+  if (!("seq" in fields)) return false;
+  if (event === undefined) return isDelivery(fields);
+  return event === "multicast" || "process" in fields ||
+    ("sender" in fields && KIND_CODES.has(event));
 }
 
 /** Explains why an event without a kind is rejected. */

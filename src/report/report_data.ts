@@ -183,6 +183,8 @@ export interface PackedMatrix {
   readonly count: number;
   /** The deliveries of each process in these rounds, packed and compressed. */
   readonly base64: string;
+  /** Only present for opaque entries. A delivery's `sender` is then an index into these texts. */
+  readonly texts?: readonly string[];
 }
 
 export interface LatencyReport {

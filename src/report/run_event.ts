@@ -3,6 +3,7 @@
  * names.
  */
 
+import { UNKNOWN_ORDER } from "../base/order_texts.ts";
 import type { RunPath } from "../base/path_state.ts";
 import type { LatencyEndpoint } from "../history/run.ts";
 import type { ViewChanges } from "../history/view_changes.ts";
@@ -137,6 +138,8 @@ export interface RunSummary {
   readonly deliveredPerSecond?: number | null;
   /** The membership changes; only present if there were any. */
   readonly views?: ViewChanges;
+  /** How another program's logs were read, and what they can't show; absent if nothing applies. */
+  readonly caveats?: readonly string[];
   readonly witness: ReportedWitness | null;
 }
 
@@ -164,5 +167,6 @@ export function isDisorderTolerated(run: RunSummary): boolean {
 
 /** Returns a run's order, with the run's number if the order has several runs. */
 export function formatRunTitle({ order, run }: Pick<RunSummary, "order" | "run">): string {
-  return run === undefined ? order : `${order} (${run})`;
+  const name = order === UNKNOWN_ORDER ? "these logs" : order;
+  return run === undefined ? name : `${name} (${run})`;
 }

@@ -89,20 +89,6 @@ Deno.test("what isn't a pair is reported with its line, and leaves a gap", async
   }
 });
 
-Deno.test("longer tuples that don't start with a sender and its number are refused", async () => {
-  for (
-    const text of [
-      "[(1, 0, 0), (3, 1, 0), (6, 0, 1), (8, 1, 1)]", // Timestamp, sender, number.
-      "[(0, 1, 'a'), (1, 3, 'b'), (0, 6, 'c'), (1, 8, 'd')]", // Sender, timestamp, text.
-      "[('DATA', 0, 0), ('DATA', 1, 0), ('DATA', 0, 1), ('DATA', 1, 1)]",
-    ]
-  ) {
-    const { deliveries, problems } = await read(text);
-    assert.deepEqual(deliveries, [], text);
-    assert.match(problems[0]!.reason, /put those first/);
-  }
-});
-
 Deno.test("a list whose text ends in a brace isn't taken for JSON", async () => {
   assert.deepEqual((await read("[(0, 0, {}), (1, 0, {}")).deliveries, ["0:0"]);
 });

@@ -9,6 +9,9 @@ import { UsageError } from "../../src/cli/exit_codes.ts";
 import { parseMembers } from "../../src/cli/members_file.ts";
 import { parseTopology } from "../../src/cli/topology_file.ts";
 import { LosslessDecoder } from "../../src/history/lossless_decoder.ts";
+import { EntryPattern } from "../../src/base/entry_pattern.ts";
+import { readEntryLog } from "../../src/history/entry_log.ts";
+import { detectLogFormat } from "../../src/history/log_format.ts";
 import { parseLog } from "../../src/history/parse_log.ts";
 import { ProcessNumbering } from "../../src/history/process_numbering.ts";
 import { checkLinearizability } from "../../src/judge/checkers/linearizability.ts";
@@ -20,6 +23,9 @@ import { OperationReader } from "../../src/judge/history/parse_operations.ts";
 import { parseInventory } from "../../src/lab/cli/inventory/inventory_file.ts";
 import { parseDeploymentState } from "../../src/lab/host/deploy/deployed_state.ts";
 import { parseStateFile } from "../../src/manager/host/manager_state_file.ts";
+import { checkEntries } from "../../src/multicast/checkers/check_entries.ts";
+import { areOpaque } from "../../src/multicast/history/entry_folder.ts";
+import { buildEntryRun } from "../../src/multicast/history/entry_run.ts";
 import { findRuns } from "../../src/multicast/history/find_runs.ts";
 import {
   formatNetworkTrace,
@@ -288,6 +294,24 @@ export const FILE_PARSERS: readonly Parser[] = [
       return findRuns({ directory: "logs", order: null, logs, processNumbering, runFile: null });
     },
     refusals: [Error],
+    isText: true,
+  },
+  {
+    what: "a log of opaque entries",
+    samples: [
+      "got 1 from a\ngot 2 from a\ngot 1 from a\n",
+      "[(1, 0, 'got 1 from a'), {'k': [b']']}]",
+      "# store 1 after 0 for a\n1\t2026-11-21\tb\thello\n",
+    ].map(bytesOf),
+    async read(input) {
+      areOpaque([{ name: "0", format: await detectLogFormat(piecesOf(input)) }]);
+      return [undefined, new EntryPattern("got (?<seq>.) from (?<sender>.)")].map((pattern) => {
+        const log = readEntryLog("0", input, { source: "file", pattern });
+        const reversed = { ...log, entries: log.entries.toReversed() };
+        return checkEntries(buildEntryRun([log, reversed], pattern));
+      });
+    },
+    refusals: [],
     isText: true,
   },
   {

@@ -7,6 +7,7 @@ import type { Command } from "../../cli/command.ts";
 import { maybe, outputOptions, renamed } from "../../cli/options.ts";
 import { order } from "../../cli/values/order.ts";
 import { directory, file } from "../../cli/values/path.ts";
+import { patternOption } from "../../multicast/cli/pattern_option.ts";
 import type { ReportOptions } from "./run_report.ts";
 
 const parser = merge(
@@ -27,8 +28,9 @@ const parser = merge(
       "--order",
       order(),
       "If there are several runs, show only the run with this order; if there is one, check it " +
-        "against this order's guarantees (default: the order in run.json, or else lamport)",
+        "against this order's guarantees (default: the order in run.json, if any)",
     ),
+    ...patternOption(),
   }),
   outputOptions,
 );
@@ -39,7 +41,7 @@ export const command: Command<ReportOptions> = {
     "Creates an HTML report with diagrams from the logs of runs: those kept by compare, lab or " +
     "simulate order, or by any other program. The report is a single file that opens in any " +
     "browser.",
-    "DIR contains the *.jsonl files of one run, or a subfolder for each run, named after its " +
+    "DIR contains the logs of one run, or a subfolder for each run, named after its " +
     "order.",
     "With --shiviz, it writes a file for ShiViz instead; add --out to get both. ShiViz is " +
     "slow with many events, so the file contains at most 5000: the beginning of each run.",

@@ -2,6 +2,7 @@
  * Runs `mpcomm report`: reads and checks the logs, then writes the HTML report and the ShiViz file.
  */
 
+import type { EntryPattern } from "../../base/entry_pattern.ts";
 import { formatInteger } from "../../base/plural.ts";
 import type { Order } from "../../base/process.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
@@ -30,6 +31,7 @@ export interface ReportOptions extends OutputOptions {
   readonly out: string | undefined;
   readonly shiviz: string | undefined;
   readonly order: Order | undefined;
+  readonly pattern: EntryPattern | undefined;
 }
 
 /** Writes the files and returns the exit code. */
@@ -54,6 +56,11 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
     throw new UsageError(`--shiviz: ${shiviz} is already the file for the page`);
   }
   const runs = selectRuns(filterKnownOrders(loggedRuns, dir, terminal), options);
+  if (shiviz !== undefined && runs.some(({ entryRun }) => entryRun !== undefined)) {
+    throw new UsageError(
+      "--shiviz: These logs are compared as text, so they have no events to draw",
+    );
+  }
   for (const run of runs) reportSkipped(run, terminal);
   // The ShiViz export may reject the logs, so run it before writing anything.
   const shivizExport = shiviz === undefined ? null : { file: shiviz, ...toShiviz(runs) };
@@ -61,7 +68,9 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
   if (htmlPath !== undefined) {
     const checkedLogs: CheckedLog[] = [];
     for (const [i, run] of runs.entries()) {
-      terminal.progress(`Checking ${run.order}: ${i + 1} of ${runs.length}`);
+      terminal.progress(
+        `Checking ${formatRunTitle({ order: run.order })}: ${i + 1} of ${runs.length}`,
+      );
       const log = checkLoggedRun(run);
       reportUncheckable(run, formatRunTitle(log.event), terminal);
       checkedLogs.push(log);
@@ -89,9 +98,9 @@ function isFullyRead(run: LoggedRun): boolean {
   return !isUnusable(run) && run.damaged.size === 0 && run.unobservedReason === null;
 }
 
-async function readLoggedRuns({ dir, order }: ReportOptions): Promise<LoggedRun[]> {
+async function readLoggedRuns({ dir, order, pattern }: ReportOptions): Promise<LoggedRun[]> {
   try {
-    return await readRuns(dir, order);
+    return await readRuns(dir, order, pattern);
   } catch (error) {
     throw inputError(error);
   }

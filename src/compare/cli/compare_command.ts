@@ -17,9 +17,10 @@ export const command: Command<CompareOptions> = {
     "to send, runs, and asks again; 0 stops the peers and exits. An answer may name the orders " +
     "for its round, as in '50 none,lamport'. Each round has its own logs and report: " +
     "DIR/round-2, report-2.html...",
-    "With --logs, it checks existing logs: a folder's *.jsonl files as one run, or each " +
+    "With --logs, it checks existing logs: a folder's files as one run, or each " +
     "subfolder as a separate run, whose order is the subfolder's name. The logs of a folder may " +
-    `mention up to ${MAX_LOGGED_PROCESSES} processes.`,
+    `mention up to ${MAX_LOGGED_PROCESSES} processes. Logs without events, such as *.log files ` +
+    "with sentences or Python lists, are compared as text, by line or list element.",
     "Exit code 3: a promised property was violated. Exit code 1: processes didn't finish, or the " +
     "logs aren't enough to check everything that was promised.",
   ],
@@ -32,6 +33,7 @@ export const command: Command<CompareOptions> = {
       "wait for six processes at another manager, and keep the logs",
     "compare --logs logs": "check them again",
     "compare --logs logs --check total,fifo": "logs that have only deliveries",
+    "compare --logs logs --pattern delivered": "compare only the lines with this word",
     "compare --messages 100 --seed 7 --json": "with a fixed seed, and JSON output",
     "compare --messages 500 --crash 2@3s": "kill a process during the run",
     "compare --messages 50 --live": "watch it happen, in a browser",

@@ -16,6 +16,7 @@ import { orderList } from "../../cli/values/order.ts";
 import { directory, file } from "../../cli/values/path.ts";
 import { LOCAL_MANAGER } from "../../manager/cli/local_manager.ts";
 import { faultOptions } from "../../multicast/cli/fault_options.ts";
+import { patternOption } from "../../multicast/cli/pattern_option.ts";
 import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
 import { experimentOptions, liveOptions, messageCount } from "./experiment_options.ts";
 
@@ -56,13 +57,15 @@ const logsOptions = object("Check logs", {
     "--order",
     orderList(),
     "The order whose promises to check, unless subfolder names specify it (default: the one that " +
-      "the logs name, or else lamport)",
+      "the logs name, or else whatever they can show)",
   ),
   check: maybe(
     "--check",
     keywordList({ metavar: "PROPERTY", noun: "property", keywords: PROMISED_PROPERTIES }),
-    "The properties to check, instead of those that the order promises",
+    "The properties to check, instead of those that the order promises. A duplicate " +
+      "delivery always fails",
   ),
+  ...patternOption(),
   report: maybe("--report", file(), "Write an HTML report with diagrams of the run"),
 });
 

@@ -1,5 +1,6 @@
 /** Builds a report from runs that were read from a folder. */
 
+import type { EntryPattern } from "../../base/entry_pattern.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { maxMulticastCount } from "../../multicast/checkers/measures.ts";
@@ -19,6 +20,7 @@ import type { RunSummary } from "../../report/run_event.ts";
 export interface LogSource {
   readonly dir: string;
   readonly order?: string | undefined;
+  readonly pattern?: EntryPattern | undefined;
   readonly out?: string | undefined;
 }
 
@@ -101,7 +103,7 @@ const REPORT_OPTION_PATTERN = / --report ([\w@%+=:,./-]+|('[^']*'|\\')+)/g;
  */
 function buildProvenance(
   runs: readonly CheckedLog[],
-  { dir, order, out }: LogSource,
+  { dir, order, pattern, out }: LogSource,
 ): Provenance {
   const allNotes = runs.map(({ logged }) => logged.notes);
   const findFirstNote = <Key extends keyof RunNotes>(key: Key) =>
@@ -118,7 +120,8 @@ function buildProvenance(
     .map((originalCommand) =>
       ["The logs were made by", originalCommand.replaceAll(REPORT_OPTION_PATTERN, "")] as const
     );
-  const args = ["mpcomm", "report", dir, ...optionArgs({ "--order": order, "--out": out })];
+  const options = optionArgs({ "--order": order, "--pattern": pattern?.source, "--out": out });
+  const args = ["mpcomm", "report", dir, ...options];
   return { version, command: commandLine(args), facts: [...facts, ...commandFacts] };
 }
 

@@ -3,6 +3,7 @@
 import { EXIT_FAILURE, EXIT_VIOLATED, inputError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { firstViolatedVerdict, promised } from "../../multicast/checkers/check_run.ts";
+import { hasOnlyDeliveries } from "../../multicast/checkers/foreign_logs.ts";
 import type { Property } from "../../multicast/checkers/verdict.ts";
 import { checkNotInputLog } from "../../multicast/cli/protect_logs.ts";
 import {
@@ -43,11 +44,17 @@ export async function runCompareLogs(
     const title = formatRunTitle(event);
     if (reportUncheckable(loggedRun, title, terminal)) exitCode = Math.max(exitCode, EXIT_FAILURE);
     else {
-      explainVerdicts(loggedRun.order, checkResult, terminal, { title, demanded: check });
-      exitCode = Math.max(exitCode, runExitCode(check ?? promised(loggedRun.order), checkResult));
+      const { demanded } = event;
+      explainVerdicts(loggedRun.order, checkResult, terminal, { title, demanded });
+      exitCode = Math.max(
+        exitCode,
+        runExitCode(demanded ?? promised(loggedRun.order), checkResult),
+      );
     }
   }
-  if (exitCode === EXIT_FAILURE && check === undefined && checkedLogs.some(hasOnlyDeliveries)) {
+  const promisesTooMuch = ({ logged, event }: CheckedLog): boolean =>
+    event.demanded === undefined && hasOnlyDeliveries(logged);
+  if (exitCode === EXIT_FAILURE && checkedLogs.some(promisesTooMuch)) {
     terminal.print(
       "These logs have only deliveries. Use --check agreement,fifo,total to check what they show.",
     );
@@ -55,18 +62,14 @@ export async function runCompareLogs(
   terminal.result(formatRuns(checkedLogs.map(({ event }) => event), terminal, terminal.tableWidth));
   if (report !== undefined) {
     const { buildReportFromLogs } = await import("./logged_report.ts");
-    const { logs, order } = options;
-    const source = { dir: logs, order: order?.[0], out: report };
+    const { logs, order, pattern } = options;
+    const source = { dir: logs, order: order?.[0], pattern, out: report };
     const reportData = await buildReportFromLogs(checkedLogs, terminal, source, () => {
       exitCode = Math.max(exitCode, EXIT_FAILURE);
     });
     await writeReport(report, reportData, terminal);
   }
   return exitCode;
-}
-
-function hasOnlyDeliveries({ logged: loggedRun, event }: CheckedLog): boolean {
-  return loggedRun.uncheckableReason === null && event.rounds > 0 && event.messagesPerPeer === 0;
 }
 
 function runExitCode(requiredProperties: readonly Property[], checkResult: RunResult): number {
@@ -77,9 +80,9 @@ function runExitCode(requiredProperties: readonly Property[], checkResult: RunRe
   return isInconclusive ? EXIT_FAILURE : 0;
 }
 
-async function readLoggedRuns({ logs, order }: CompareLogsOptions): Promise<LoggedRun[]> {
+async function readLoggedRuns({ logs, order, pattern }: CompareLogsOptions): Promise<LoggedRun[]> {
   try {
-    return await readRuns(logs, order?.[0]);
+    return await readRuns(logs, order?.[0], pattern);
   } catch (error) {
     throw inputError(error, "--logs");
   }

@@ -7,7 +7,12 @@ import { formatInteger, plural } from "../../base/plural.ts";
 import { sumBy } from "../../base/sum.ts";
 import type { EntryLog } from "../../history/entry_log.ts";
 import { quoteEntry } from "../../history/entry_text.ts";
-import type { EntryRun, EntryTally } from "../history/entry_run.ts";
+import {
+  type EntryRun,
+  type EntryTally,
+  findIncomparableReason,
+  MESSAGE_ADVICE,
+} from "../history/entry_run.ts";
 import { type CheckResult, checkRun } from "./check_run.ts";
 import {
   allInconclusive,
@@ -19,8 +24,6 @@ import {
 
 const NO_MULTICASTS = "no log records a multicast";
 const ID_ADVICE = "--pattern can name them with (?<sender>...) and (?<seq>...)";
-const MESSAGE_ADVICE = "if entries have a part that differs between processes, such as a time, " +
-  "select the message with --pattern '(?<message>...)'";
 
 /**
  * Returns the verdicts, whose sentences have the logs' names and the quoted entries. A witness's
@@ -46,24 +49,6 @@ export function checkEntries(
   }
   const reason = unobservedReason ?? findVacuousReason(entryRun);
   return { ...result, verdicts: downgradeIfUnobserved(verdicts, reason) };
-}
-
-/** Returns why no verdict on these logs would mean anything; null if they can be compared. */
-export function findIncomparableReason(entryRun: EntryRun): string | null {
-  const { logs, tallies, deliveries, names, pattern } = entryRun;
-  if (tallies.length === 0) {
-    if (entryRun.damaged.size > 0) return "no entry can be read";
-    const hasUnmatched = logs.some(({ unmatchedCount }) => unmatchedCount > 0);
-    return hasUnmatched ? "--pattern matches no entry" : "the logs are empty";
-  }
-  if (logs.length < 2) return "there is only one log";
-  if (pattern?.fields.size || deliveries.filter(({ length }) => length > 0).length < 2) return null;
-  const outlier = deliveries.findIndex((log) =>
-    log.length > 0 && log.every(({ logCount }) => logCount === 1)
-  );
-  if (outlier < 0) return null;
-  const example = quoteEntry(deliveries[outlier]![0]!.entry.text);
-  return `no entry of ${names[outlier]}, such as ${example}, is in another log: ${MESSAGE_ADVICE}`;
 }
 
 /** Returns why equal logs would prove nothing, or null. */

@@ -15,6 +15,7 @@
  * ```
  */
 
+import { UNKNOWN_ORDER } from "../../base/order_texts.ts";
 import { isOrder } from "../../base/order_traits.ts";
 import { type Order, ORDERS, type ProcessId } from "../../base/process.ts";
 import type { LatencyEndpoint, Run } from "../../history/run.ts";
@@ -119,7 +120,7 @@ export function checkRun(run: Run, options: CheckOptions = {}): CheckResult {
 }
 
 const FIFO_PROPERTIES = ["integrity", "validity", "agreement", "fifo"] as const;
-const TOTAL_ORDER_PROPERTIES = [...FIFO_PROPERTIES, "causal", "total", "views"] as const;
+export const TOTAL_ORDER_PROPERTIES = [...FIFO_PROPERTIES, "causal", "total", "views"] as const;
 
 interface Promises {
   readonly properties: readonly Property[];
@@ -143,6 +144,7 @@ const PROMISES: Readonly<Record<Order, Promises>> = {
  * @throws {RangeError} There is no such order.
  */
 export function promised(order: string): readonly Property[] {
+  if (order === UNKNOWN_ORDER) return [];
   if (isOrder(order)) return PROMISES[order].properties;
   throw new RangeError(
     `There is no order ${JSON.stringify(order)}; there are ${ORDERS.join(", ")}`,

@@ -4,6 +4,8 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 
 /** Matches a message ID: the sender's name in the logs, a colon, and a sequence number. */
 const MESSAGE_ID_PATTERN = /(?<!\S)([^\s:]+):(\d+)(?=[\s.,]|$)/;
+/** Matches a quoted log entry, in which 12:30 is no message ID. */
+const QUOTED_TEXT = /"(?:[^"\\]|\\.)*"/g;
 
 /** The terminals on which the notation has been explained. */
 const terminalsWithExplanation = new WeakSet<Terminal>();
@@ -14,7 +16,7 @@ const terminalsWithExplanation = new WeakSet<Terminal>();
  */
 export function explainMessageId(...texts: readonly string[]): string | null {
   for (const text of texts) {
-    const [messageId, sender, seq] = MESSAGE_ID_PATTERN.exec(text) ?? [];
+    const [messageId, sender, seq] = MESSAGE_ID_PATTERN.exec(text.replace(QUOTED_TEXT, "")) ?? [];
     if (messageId === undefined) continue;
     const senderLabel = /^\d+$/.test(sender!) ? `process ${sender}` : sender;
     return `${messageId} is message ${seq} of ${senderLabel}`;

@@ -103,7 +103,7 @@ function describeNotation(runReports: readonly MulticastRunReport[]): string[] {
 }
 
 function describeProblems({ summary, problems = [] }: MulticastRunReport): string[] {
-  return problems.slice(0, MAX_NAMED_PROCESSES).map((problem) =>
+  return [...problems.slice(0, MAX_NAMED_PROCESSES), ...summary.caveats ?? []].map((problem) =>
     `${formatRunTitle(summary)}: ${problem}.`
   );
 }
@@ -133,7 +133,7 @@ function describeClockErrors({ summary, latency }: MulticastRunReport): string[]
 
 /** Explains which runs have no diagrams, and why. */
 function describeMissingLogs(runReports: readonly MulticastRunReport[]): string[] {
-  const runsWithoutLogs = runReports.filter(({ log }) => log === null);
+  const runsWithoutLogs = runReports.filter(({ matrix }) => matrix === null);
   if (runsWithoutLogs.length === 0) return [];
   const names = runsWithoutLogs.length === runReports.length
     ? "these runs"

@@ -1,5 +1,6 @@
 /** Checks runs and formats the results. */
 
+import { UNKNOWN_ORDER } from "../../base/order_texts.ts";
 import { plural } from "../../base/plural.ts";
 import { ORDERS } from "../../base/process.ts";
 import { propertyTitle } from "../../base/property_title.ts";
@@ -11,7 +12,13 @@ import {
   REPORTED_PROPERTIES,
   type RunSummary,
 } from "../../report/run_event.ts";
-import { checkRun, promised } from "../checkers/check_run.ts";
+import { checkEntries } from "../checkers/check_entries.ts";
+import { type CheckResult, checkRun, promised } from "../checkers/check_run.ts";
+import {
+  chooseRequiredProperties,
+  describeCaveats,
+  hasOnlyDeliveries,
+} from "../checkers/foreign_logs.ts";
 import { verdictsWithLogNames, withLogNames } from "../checkers/log_names.ts";
 import { maxMulticastCount } from "../checkers/measures.ts";
 import { allInconclusive, type Property, type Verdict } from "../checkers/verdict.ts";
@@ -51,6 +58,8 @@ export function withCorruption(
  * Prints why each violated property fails, and why any promised property can't be checked.
  * Lamport's clock condition isn't normally reported, but is included because violating it is a bug.
  *
+ * Logs of an unknown order get every reason why a property can't be checked.
+ *
  * `demanded`, if given, replaces the properties that the order promises.
  */
 export function explainVerdicts(
@@ -69,6 +78,7 @@ export function explainVerdicts(
     const { outcome, witness, reason } = result.verdicts[property];
     if (property === "views" && result.views === null) continue;
     const isPromised = expectedProperties.includes(property);
+    const isExplained = isPromised || (order === UNKNOWN_ORDER && property !== "clock");
     if (outcome === "violated" && witness !== null) {
       const qualifier = !isPromised
         ? `not ${requirementLabel}`
@@ -78,7 +88,7 @@ export function explainVerdicts(
       const violation = `${propertyTitle(property)} was violated (${qualifier})`;
       terminal.print(`${title}: ${violation}: ${witness.sentence}.`);
       explainMessageIdOnce(witness.sentence, terminal);
-    } else if (outcome === "inconclusive" && isPromised && reason !== null) {
+    } else if (outcome === "inconclusive" && isExplained && reason !== null) {
       inconclusiveByReason.set(reason, [...inconclusiveByReason.get(reason) ?? [], property]);
     }
   }
@@ -106,27 +116,37 @@ export function checkLoggedRun(
   logged: LoggedRun,
   requiredProperties?: readonly PromisedProperty[],
 ): CheckedLog {
-  const { run, damaged, latencyOf, notes, unobservedReason, logNames } = logged;
-  const rawResult = withCorruption(
-    checkRun(run, {
-      order: logged.order,
-      latencyOf,
-      damaged,
-      unobservedReason,
-      exited: new Set(notes.ended),
-    }),
-    new Map(notes.corrupted),
-  );
+  const { run, entryRun, notes, unobservedReason, logNames } = logged;
+  const rawResult = entryRun === undefined
+    ? checkEvents(logged)
+    : checkEntries(entryRun, unobservedReason);
   const verdicts = isUnusable(logged)
     ? allInconclusive("nothing can be checked")
-    : verdictsWithLogNames(rawResult.verdicts, logNames);
+    : verdictsWithLogNames(
+      withCorruption(rawResult, new Map(notes.corrupted)).verdicts,
+      entryRun === undefined ? logNames : null,
+    );
   const result = { ...rawResult, verdicts };
+  const demanded = chooseRequiredProperties(logged, result, requiredProperties);
   const summary = buildLoggedRunSummary(logged, result, {
     messagesPerPeer: maxMulticastCount(run),
     measuresRate: false,
-    ...(requiredProperties === undefined ? {} : { demanded: requiredProperties }),
+    ...(demanded === undefined ? {} : { demanded }),
   });
   return { logged, checkResult: result, event: summary };
+}
+
+function checkEvents(logged: LoggedRun): CheckResult {
+  const { run, order, damaged, latencyOf, notes, unobservedReason } = logged;
+  const isAlone = run.processes === 1 && hasOnlyDeliveries(logged);
+  return checkRun(run, {
+    order,
+    latencyOf,
+    damaged,
+    unobservedReason: unobservedReason ?? (isAlone ? "there is only one log" : null),
+    exited: new Set(notes.ended),
+    hasOnlyDeliveries: hasOnlyDeliveries(logged),
+  });
 }
 
 /**
@@ -152,6 +172,7 @@ export function buildLoggedRunSummary(
     result,
   );
   const { witness } = summary;
+  const caveats = describeCaveats(logged);
   // If the logs number their processes, the JSON uses those numbers. Otherwise it uses indexes, and
   // includes the list of names.
   const isNumbered = logNames?.every((name) => /^\d+$/.test(name)) ?? true;
@@ -160,12 +181,15 @@ export function buildLoggedRunSummary(
     ...(isUnusable(logged) ? { roundsOutOfOrder: null, lost: null, duplicated: null } : {}),
     ...(number === null ? {} : { run: number }),
     ...(isNumbered ? {} : { names: logNames! }),
+    ...(caveats.length === 0 ? {} : { caveats }),
     witness: witness === null || logNames === null ? witness : {
       ...witness,
       processes: witness.processes.map((process) =>
         isNumbered ? Number(logNames[process]) : process
       ),
-      messages: witness.messages.map((message) => withLogNames(message, logNames)),
+      messages: logged.entryRun !== undefined
+        ? witness.messages
+        : witness.messages.map((message) => withLogNames(message, logNames)),
     },
   };
 }
@@ -182,7 +206,8 @@ export function filterKnownOrders(
   dir: string,
   terminal: Terminal,
 ): readonly LoggedRun[] {
-  const isKnown = ({ order }: LoggedRun) => (ORDERS as readonly string[]).includes(order);
+  const isKnown = ({ order }: LoggedRun) =>
+    order === UNKNOWN_ORDER || (ORDERS as readonly string[]).includes(order);
   const unknownRuns = runs.filter((run) => !isKnown(run));
   const knownRuns = runs.filter(isKnown);
   if (knownRuns.length === 0) {
@@ -228,9 +253,12 @@ export function reportUnreadable(
   }
 }
 
-/** Reports the unreadable lines and the ignored events of a run's folder. */
+/** Reports the unreadable lines, the caveats and the ignored events of a run's folder. */
 export function reportSkipped(logged: LoggedRun, terminal: Terminal): void {
   reportUnreadable(logged, terminal);
+  for (const caveat of describeCaveats(logged)) {
+    terminal.print(`${escapeControls(logged.directory)}: ${caveat}.`);
+  }
   const { ignoredKindCounts, uncheckableReason, directory } = logged;
   // If nothing can be checked, the reason already lists the ignored events.
   if (ignoredKindCounts.size === 0 || uncheckableReason !== null) return;

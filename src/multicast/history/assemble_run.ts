@@ -5,6 +5,7 @@
  * truncated, or has unreadable lines or unknown kinds of events.
  */
 
+import { UNKNOWN_ORDER } from "../../base/order_texts.ts";
 import { MAX_LOGGED_PROCESSES, ORDERS, type ProcessId } from "../../base/process.ts";
 import { DELIVER, Journal, MULTICAST } from "../../history/journal.ts";
 import type { Problem } from "../../history/json_lines.ts";
@@ -25,9 +26,6 @@ import {
 import type { LogFolder, LoggedRun, ProcessLog, RunLogs } from "./log_folder.ts";
 import { type GroupNumbering, numberProcesses } from "./process_numbers.ts";
 import { readRunNotes } from "./run_notes.ts";
-
-/** The order to check if neither the user nor the logs specify one. */
-const DEFAULT_ORDER = "lamport";
 
 /**
  * The maximum number of views in a run. It is limited because each joiner's state transfer is
@@ -77,7 +75,7 @@ export function assembleRun(
   // If nothing can be checked, the reason already names the skipped events.
   const skippedEventProblems = uncheckableReason === null ? contents.skippedEventProblems : [];
   return {
-    order: marker?.order ?? folder.order ?? recordedOrder(metadata) ?? DEFAULT_ORDER,
+    order: marker?.order ?? folder.order ?? recordedOrder(metadata) ?? UNKNOWN_ORDER,
     number: null,
     directory: folder.directory,
     run: {
@@ -213,7 +211,10 @@ function checkViewLimit(logs: readonly ProcessLog[], directory: string): void {
   );
 }
 
-function checkNoDuplicateLogs(logs: readonly ProcessLog[]): void {
+/** @throws {Error} if two logs belong to the same process. */
+export function checkNoDuplicateLogs(
+  logs: readonly { readonly log: { readonly file: string }; readonly owner: ProcessKey }[],
+): void {
   const filesByOwner = new Map<ProcessKey, string>();
   for (const { log: { file }, owner } of logs) {
     const otherFile = filesByOwner.get(owner);

@@ -12,7 +12,7 @@
 import type { ProcessId } from "../../base/process.ts";
 import { type Entry, type EntryLog, MAX_ENTRIES } from "../../history/entry_log.ts";
 import type { EntryPattern } from "../../base/entry_pattern.ts";
-import { displayEntry } from "../../history/entry_text.ts";
+import { displayEntry, quoteEntry } from "../../history/entry_text.ts";
 import { Journal } from "../../history/journal.ts";
 import type { Run } from "../../history/run.ts";
 
@@ -140,4 +140,26 @@ function toJournal(
     journal.deliver(tally.sender, tally.firstSeq + occurrence, NaN, NaN);
   }
   return journal;
+}
+
+export const MESSAGE_ADVICE =
+  "if entries have a part that differs between processes, such as a time, " +
+  "select the message with --pattern '(?<message>...)'";
+
+/** Returns why no verdict on these logs would mean anything; null if they can be compared. */
+export function findIncomparableReason(entryRun: EntryRun): string | null {
+  const { logs, tallies, deliveries, names, pattern } = entryRun;
+  if (tallies.length === 0) {
+    if (entryRun.damaged.size > 0) return "no entry can be read";
+    const hasUnmatched = logs.some(({ unmatchedCount }) => unmatchedCount > 0);
+    return hasUnmatched ? "--pattern matches no entry" : "the logs are empty";
+  }
+  if (logs.length < 2) return "there is only one log";
+  if (pattern?.fields.size || deliveries.filter(({ length }) => length > 0).length < 2) return null;
+  const outlier = deliveries.findIndex((log) =>
+    log.length > 0 && log.every(({ logCount }) => logCount === 1)
+  );
+  if (outlier < 0) return null;
+  const example = quoteEntry(deliveries[outlier]![0]!.entry.text);
+  return `no entry of ${names[outlier]}, such as ${example}, is in another log: ${MESSAGE_ADVICE}`;
 }

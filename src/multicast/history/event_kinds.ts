@@ -10,7 +10,7 @@ export const EXAMPLE_EVENT = '{"event":"deliver","process":1,"sender":0,"seq":1}
 /** Describes the expected format, for errors about logs without events. */
 export const EXPECTED_FORMAT_HINT =
   `each line has to be an event such as ${EXAMPLE_EVENT}, or a row of a table ` +
-  "that begins with process,sender,seq";
+  "that begins with process,sender,seq; other text needs a file for each process, or --pattern";
 
 /** Lists the supported kinds, for errors about logs with other kinds. */
 export const SUPPORTED_KINDS_HINT =

@@ -156,7 +156,8 @@ function findUnmarkedRuns({ logs, processNumbering }: LogFolder): RunLogs[] {
   const findOwner = createOwnerFinder(knownProcesses);
   const processLogs = parts.map((part): ProcessLog => {
     const { log, journal } = part;
-    const owner = log.isAnonymous ? findOwner(log) : processNumbering.keyOf(journal.process);
+    const owner = log.isAnonymous ? findOwner(log.name) : processNumbering.keyOf(journal.process);
+    if (owner === null) throw unknownOwnerError(log);
     return { ...part, owner, name: null };
   });
   const emptyLogs: ProcessLog[] = [];
@@ -246,26 +247,28 @@ function hasLocalDeliveryNumbers(journals: readonly Journal[]): boolean {
  * Returns a function that finds the process that a file is named after: `alice.jsonl`,
  * `log-alice.csv`, `2.jsonl` or `peer2.jsonl`. Some systems restrict the characters in file names,
  * so `10.0.0.1_5000.log` is the log of 10.0.0.1:5000. If the name identifies no process, the
- * function throws a one-line error that names the file.
+ * function returns null.
  *
  * @param knownProcesses The process names that occur in the logs.
  */
-function createOwnerFinder(knownProcesses: ReadonlySet<ProcessKey>): (log: LogFile) => ProcessKey {
+export function createOwnerFinder(
+  knownProcesses: ReadonlySet<ProcessKey>,
+): (fileName: string) => ProcessKey | null {
   const names = new Set([...knownProcesses].filter((key) => typeof key === "string"));
   const namesByNormalizedName = Map.groupBy(names, normalize);
   const nameLengths = new Set(names.values().map(({ length }) => length));
   const normalizedLengths = new Set(namesByNormalizedName.keys().map(({ length }) => length));
-  return (log) => {
-    const key = toKey(log.name);
+  return (fileName) => {
+    const key = toKey(fileName);
     if (typeof key === "number" || (key !== null && knownProcesses.has(key))) return key;
     const [matchedName, ...otherMatches] = new Set([
-      ...substrings(log.name, nameLengths).filter((part) => names.has(part)),
-      ...substrings(normalize(log.name), normalizedLengths).flatMap((part) =>
+      ...substrings(fileName, nameLengths).filter((part) => names.has(part)),
+      ...substrings(normalize(fileName), normalizedLengths).flatMap((part) =>
         namesByNormalizedName.get(part) ?? []
       ),
     ]);
     if (matchedName !== undefined && otherMatches.length === 0) return matchedName;
-    return names.size > 0 && key !== null ? key : numberInFileName(log);
+    return names.size > 0 && key !== null ? key : numberInFileName(fileName);
   };
 }
 
@@ -281,11 +284,13 @@ function* substrings(text: string, lengths: ReadonlySet<number>): Generator<stri
   }
 }
 
-function numberInFileName({ file, name }: LogFile): ProcessKey {
+function numberInFileName(name: string): ProcessKey | null {
   const numbers = name.match(/\d+/g) ?? [];
-  const number = numbers.length === 1 ? toKey(numbers[0]) : null;
-  if (number !== null) return number;
-  throw new Error(
+  return numbers.length === 1 ? toKey(numbers[0]) : null;
+}
+
+function unknownOwnerError({ file }: LogFile): Error {
+  return new Error(
     `Can't determine which process wrote ${file}: add "process" to its events, or name the file ` +
       "after the process",
   );

@@ -6,6 +6,7 @@ import type { Problem } from "../../history/json_lines.ts";
 import type { ParsedLog, RunStartMarker } from "../../history/parse_log.ts";
 import { type ProcessKey, type ProcessNumbering } from "../../history/process_numbering.ts";
 import type { LatencyEndpoint, Run } from "../../history/run.ts";
+import type { EntryRun } from "./entry_run.ts";
 import { type KindCounts } from "./event_kinds.ts";
 import type { RunNotes } from "./run_notes.ts";
 
@@ -22,6 +23,8 @@ export interface LoggedRun {
   readonly number: number | null;
   readonly directory: string;
   readonly run: Run;
+  /** Only present if the logs were read as opaque entries. */
+  readonly entryRun?: EntryRun;
   /**
    * The names that the logs use for the processes, indexed by process number; null if the logs use
    * the process numbers.

@@ -28,7 +28,7 @@ export interface KnownGroup {
 }
 
 /** Names with numbers in them sort naturally: p2 before p10. */
-const COLLATOR = new Intl.Collator("en", { numeric: true });
+export const COLLATOR = new Intl.Collator("en", { numeric: true });
 
 /**
  * If all numbers are below `MAX_INDEX_FACTOR * processCount + MAX_INDEX_SLACK`, they are treated as

@@ -71,7 +71,8 @@ function repeatsOwnMessage(journal: Journal): boolean {
 
 /**
  * Finds a journal that may hold several runs, in logs that have only deliveries. A duplicate at
- * only one process, or an immediate duplicate, is a fault rather than another run.
+ * only one process, of only some senders' messages, or right after the original, is a fault rather
+ * than another run.
  */
 function findRepeatedDeliveries(journals: readonly Journal[]): Journal | undefined {
   if (journals.some((journal) => journal.columns().kind.includes(MULTICAST))) return undefined;
@@ -89,9 +90,11 @@ function countRuns(journal: Journal): number {
   const deliveryCounts = new Map<number, number>();
   let delivered = new Set<number>();
   let runCount = 1;
+  const repeatedSenders = new Set<number>();
   for (let i = 0; i < kind.length; i++) {
     if (kind[i] !== DELIVER) continue;
     const message = sender[i]! * 2 ** 32 + seq[i]!;
+    if (deliveryCounts.has(message)) repeatedSenders.add(sender[i]!);
     deliveryCounts.set(message, (deliveryCounts.get(message) ?? 0) + 1);
     if (delivered.has(message)) {
       runCount++;
@@ -99,6 +102,7 @@ function countRuns(journal: Journal): number {
     }
     delivered.add(message);
   }
+  if (!sender.every((process) => repeatedSenders.has(process))) return 1;
   const maxDeliveryCount = deliveryCounts.values().reduce((a, b) => Math.max(a, b), 0);
   return runCount === maxDeliveryCount ? runCount : 1;
 }

@@ -11,6 +11,7 @@ const NON_LOG_PATTERN = /^\.|^readme\b|\.(md|rst|html?)$/i;
 /** Logs in a compression format that can't be read. */
 const COMPRESSED_LOG_PATTERN =
   /(^\d+|\.(jsonl?|ndjson|csv|tsv|log)(\.\d+)?)\.(zstd?|xz|bz2|lz4|br|zip|7z)$/i;
+const LOG_EXTENSION_PATTERN = /\.(jsonl|ndjson|csv|tsv|log)(\.|$)|\.txt\./i;
 
 /** Returns whether a regular file looks like a log, by its name or its first bytes. */
 export async function looksLikeLog(file: string, name: string): Promise<boolean> {
@@ -28,6 +29,21 @@ export async function looksLikeLog(file: string, name: string): Promise<boolean>
     log.parts.some(({ marker, journals }) =>
       marker !== null || journals.some(({ length, views }) => length + views.length > 0)
     );
+}
+
+/**
+ * Returns the names that suggest a missing part of the logs in `readNames`: a rotated or compressed
+ * log, or another process's log, such as `peer2.out` beside `peer1.log`.
+ */
+export function findSimilarNames(names: readonly string[], readNames: readonly string[]): string[] {
+  const stemOf = (name: string): string => name.replace(/(\.[a-z]+){1,2}$/i, "");
+  const shapeOf = (name: string): string => stemOf(name).replace(/\d+/g, "0");
+  const stems = new Set(readNames.map(stemOf));
+  const shapes = new Set(readNames.map(shapeOf));
+  return names.filter((name) =>
+    !NON_LOG_PATTERN.test(name) && !stems.has(stemOf(name)) &&
+    (shapes.has(shapeOf(name)) || LOG_EXTENSION_PATTERN.test(name))
+  );
 }
 
 async function readHead(file: string): Promise<Uint8Array<ArrayBuffer>[]> {

@@ -4,19 +4,29 @@
  * names, and no `run.json`.
  */
 
+import type { EntryPattern } from "../../base/entry_pattern.ts";
 import { ORDERS, type ProcessId } from "../../base/process.ts";
+import { displayEntry } from "../../history/entry_text.ts";
 import { MAX_PROCESSES, type Problem } from "../../history/json_lines.ts";
+import { detectLogFormat } from "../../history/log_format.ts";
 import type { NetworkTrace } from "../../history/network_trace.ts";
 import { type ParsedLog, parseLog } from "../../history/parse_log.ts";
 import { ProcessNumbering } from "../../history/process_numbering.ts";
 import { describeFileError } from "../../os/files.ts";
 import { asUtf8, decodeText } from "../../os/text_source.ts";
 import { fallbackUnlessTransient, isTransient } from "../../os/transient_error.ts";
+import {
+  areOpaque,
+  assembleEntryRun,
+  type DetectedLog,
+  type EntryFile,
+} from "../history/entry_folder.ts";
 import { findRuns } from "../history/find_runs.ts";
 import type { LogFile, LogFolder, LoggedRun } from "../history/log_folder.ts";
 import { readNetworkTrace } from "../history/network_trace_file.ts";
 import type { RunNotes } from "../history/run_notes.ts";
-import { looksLikeLog } from "./log_detection.ts";
+import { EntryFileReader } from "./entry_files.ts";
+import { findSimilarNames, looksLikeLog } from "./log_detection.ts";
 
 export { formatKindCounts } from "../history/event_kinds.ts";
 export type { LoggedRun, RunNotes };
@@ -62,28 +72,37 @@ export async function readTrace(
  * Runs are sorted by round, then with known orders first, and then by name.
  *
  * @param order The order to check against, for logs directly in the folder. Defaults to the order
- * that the logs specify, or else `lamport`.
+ * that the logs specify, if any.
+ * @param pattern Selects entries, and makes every log a log of entries.
  * @throws {Error} with a one-line message that names the path, if the folder is missing or
  * unreadable, has no logs, or has a log that can't be attributed to a process.
  */
-export async function readRuns(dir: string, order: string | null = null): Promise<LoggedRun[]> {
+export async function readRuns(
+  dir: string,
+  order: string | null = null,
+  pattern?: EntryPattern,
+): Promise<LoggedRun[]> {
   const files = await listFiles(dir);
   const logFiles = files.filter(isLogName);
   if (logFiles.length > 0) {
-    return withSkippedFolderProblems(dir, numberRuns(await readFolder(dir, order, logFiles)));
+    return withSkippedFolderProblems(
+      dir,
+      numberRuns(await readFolder(dir, order, logFiles, pattern)),
+    );
   }
-  const runs = await readOrderFolders(dir);
+  const runs = await readOrderFolders(dir, pattern);
   for (const { name, round } of await listRounds(dir)) {
     runs.push(
-      ...(await readOrderFolders(`${dir}/${name}`)).map((run) => ({ ...run, number: round })),
+      ...(await readOrderFolders(`${dir}/${name}`, pattern)).map((run) => ({
+        ...run,
+        number: round,
+      })),
     );
   }
   if (runs.length > 0) return numberRuns(runs);
-  const fallbackLogs = files.filter((name) =>
-    FALLBACK_LOG_PATTERN.test(name) && !COMPANION_FILE_PATTERN.test(name)
-  );
+  const fallbackLogs = files.filter(isFallbackLogName);
   if (fallbackLogs.length === 0) throw new Error(await describeMissingLogs(dir, files));
-  return numberRuns(await readFolder(dir, order, fallbackLogs));
+  return numberRuns(await readFolder(dir, order, fallbackLogs, pattern));
 }
 
 /** Matches the text files that an assignment's folder has beside its logs. */
@@ -122,12 +141,15 @@ async function describeMissingLogs(dir: string, files: readonly string[]): Promi
   }`;
 }
 
-async function readOrderFolders(dir: string): Promise<LoggedRun[]> {
+async function readOrderFolders(
+  dir: string,
+  pattern: EntryPattern | undefined,
+): Promise<LoggedRun[]> {
   const runs: LoggedRun[] = [];
   for (const name of await listOrderFolders(dir)) {
     const directory = `${dir}/${name}`;
     const files = await listFiles(directory);
-    const logs = files.filter(isLogName);
+    let logs = files.filter(isLogName);
     if (logs.length === 0 && ORDER_NAMES.includes(name)) {
       for (const file of files.filter((file) => FALLBACK_LOG_PATTERN.test(file))) {
         if (await isUnrecognizedLog(directory, file)) logs.push(file);
@@ -137,9 +159,12 @@ async function readOrderFolders(dir: string): Promise<LoggedRun[]> {
           throw new Error(`${directory}/${file}: ${SKIPPED_LOG_REASON}`);
         }
       }
+      const textLogs = files.filter(isFallbackLogName);
+      const mayBeOpaque = logs.length === 0 && textLogs.length > 1;
+      if (mayBeOpaque || pattern !== undefined) logs = textLogs;
     }
     if (logs.length === 0) continue;
-    for (const run of await readFolder(directory, name, logs)) runs.push(run);
+    for (const run of await readFolder(directory, name, logs, pattern)) runs.push(run);
   }
   return runs;
 }
@@ -159,26 +184,77 @@ async function readFolder(
   directory: string,
   order: string | null,
   names: readonly string[],
+  pattern: EntryPattern | undefined,
 ): Promise<LoggedRun[]> {
-  const processNumbering = new ProcessNumbering();
-  const logs: LogFile[] = [];
-  for (const fileName of names) {
-    const file = `${directory}/${fileName}`;
-    const name = fileStem(fileName);
-    logs.push({ file, name, ...await readLog(file, name, processNumbering) });
-  }
-  const runs = findRuns({
-    directory,
-    order,
-    logs,
-    processNumbering,
-    runFile: await readRunMetadata(directory),
-  });
-  const { problems, skipReason } = await findSkippedLogs(directory, new Set(names));
+  const paths = names.map((name) => ({ file: `${directory}/${name}`, name: fileStem(name) }));
+  const runFile = await readRunMetadata(directory);
+  const isOpaque = pattern !== undefined || (runFile === null && await detectOpaque(paths));
+  const runs = isOpaque
+    ? [assembleEntryRun({ directory, order }, await readEntryFiles(paths, pattern), pattern)]
+    : findRuns({ directory, order, runFile, ...await readEventFiles(paths) });
+  const { problems, skipReason } = isOpaque
+    ? await findSkippedEntryLogs(directory, names)
+    : await findSkippedLogs(directory, new Set(names));
   return withProblems(
     runs.map((run) => ({ ...run, unobservedReason: run.unobservedReason ?? skipReason })),
     problems,
   );
+}
+
+type LogPath = Pick<LogFile, "file" | "name">;
+
+async function detectOpaque(paths: readonly LogPath[]): Promise<boolean> {
+  const logs: DetectedLog[] = [];
+  for (const { file, name } of paths) {
+    const format = await readFile(file, detectLogFormat);
+    logs.push({ name, format });
+    if (format.kind === "events") break; // The other logs can't change the result.
+  }
+  return areOpaque(logs);
+}
+
+async function readEntryFiles(
+  paths: readonly LogPath[],
+  pattern: EntryPattern | undefined,
+): Promise<EntryFile[]> {
+  const reader = new EntryFileReader(pattern);
+  const logs: EntryFile[] = [];
+  for (const { file, name } of paths) {
+    logs.push(await readFile(file, (bytes) => reader.read(file, name, bytes)));
+  }
+  return logs;
+}
+
+async function readEventFiles(
+  paths: readonly LogPath[],
+): Promise<Pick<LogFolder, "logs" | "processNumbering">> {
+  const processNumbering = new ProcessNumbering();
+  const logs: LogFile[] = [];
+  for (const { file, name } of paths) {
+    logs.push({ file, name, ...await readLog(file, name, processNumbering) });
+  }
+  return { logs, processNumbering };
+}
+
+interface SkippedLogs {
+  readonly problems: readonly Problem[];
+  readonly skipReason: string | null;
+}
+
+/** Finds unread files that are named like the logs. Any content could be opaque entries. */
+async function findSkippedEntryLogs(
+  directory: string,
+  readNames: readonly string[],
+): Promise<SkippedLogs> {
+  const entries = await withFileContext(directory, () => Array.fromAsync(Deno.readDir(directory)));
+  const names = entries.filter(({ isDirectory }) => !isDirectory).map(({ name }) => name).sort();
+  const files = findSimilarNames(names, readNames).map((name) => `${directory}/${name}`);
+  const reason =
+    "Not checked, although it is named like the logs: move it away, or make it one of them";
+  return {
+    problems: files.map((file) => ({ file, line: 0, reason })),
+    skipReason: files.length === 0 ? null : `${displayEntry(files[0]!)} wasn't read`,
+  };
 }
 
 function fileStem(fileName: string): string {
@@ -197,7 +273,7 @@ const SKIPPED_LOG_REASON =
 async function findSkippedLogs(
   directory: string,
   readNames: ReadonlySet<string>,
-): Promise<{ readonly problems: readonly Problem[]; readonly skipReason: string | null }> {
+): Promise<SkippedLogs> {
   const problems: Problem[] = [];
   let skipReason: string | null = null;
   let readDigests: ReadonlySet<string> | undefined;
@@ -253,15 +329,20 @@ async function hashLogs(directory: string, names: Iterable<string>): Promise<Set
   return digests;
 }
 
-async function readLog(
+function readLog(
   file: string,
   name: string,
   processNumbering: ProcessNumbering,
 ): Promise<ParsedLog> {
-  return await withFileContext(file, async () => {
-    const { readable } = await Deno.open(file);
-    return await parseLog(asUtf8(readable), file, processNumbering, name);
-  });
+  return readFile(file, (bytes) => parseLog(bytes, file, processNumbering, name));
+}
+
+/** Passes a file's content to `read` as UTF-8. */
+function readFile<T>(
+  file: string,
+  read: (bytes: AsyncIterable<Uint8Array>) => Promise<T>,
+): Promise<T> {
+  return withFileContext(file, async () => await read(asUtf8((await Deno.open(file)).readable)));
 }
 
 /** Reads `run.json`, if it exists. */
@@ -295,6 +376,10 @@ const FALLBACK_LOG_PATTERN = /^[^.].*\.(log|txt)(\.gz)?$/i;
 
 function isLogName(name: string): boolean {
   return LOG_NAME_PATTERN.test(name) && !name.startsWith(".");
+}
+
+function isFallbackLogName(name: string): boolean {
+  return FALLBACK_LOG_PATTERN.test(name) && !COMPANION_FILE_PATTERN.test(name);
 }
 
 /** Returns the process number in a log's name: 3 for "3.jsonl". */

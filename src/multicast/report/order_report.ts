@@ -7,6 +7,7 @@
  */
 
 import type { Millis } from "../../base/process.ts";
+import { displayEntry } from "../../history/entry_text.ts";
 import type { NetworkTrace } from "../../history/network_trace.ts";
 import type { Run } from "../../history/run.ts";
 import {
@@ -64,7 +65,9 @@ export async function buildOrderReport(source: OrderSource): Promise<MulticastRu
     hasViewChanges ? verdicts.filter(isPropertyRequired) : verdicts,
   );
   const { latencyOf } = summary;
-  const excerpt = hasLogs ? await packLog(run, latencyOf === "last-delivery", violation) : null;
+  // Opaque entries have no multicasts to draw in a space-time diagram.
+  const hasDiagram = hasLogs && run.textOf === undefined;
+  const excerpt = hasDiagram ? await packLog(run, latencyOf === "last-delivery", violation) : null;
   return {
     summary,
     verdicts,
@@ -216,15 +219,28 @@ export async function packMatrix(
     : Math.max(0, violation.delivery.position);
   const first = chooseExcerptStart(focusIndex, total, maxRounds);
   const slice = (column: Uint32Array) => column.subarray(first, first + maxRounds);
-  return {
-    total,
-    first,
-    count: Math.min(maxRounds, total - first),
-    base64: await packRounds(deliveries.map(({ sender, seq }) => ({
-      sender: slice(sender),
-      seq: slice(seq),
-    }))),
+  const excerpt = deliveries.map(({ sender, seq }) => ({ sender: slice(sender), seq: slice(seq) }));
+  const extent = { total, first, count: Math.min(maxRounds, total - first) };
+  if (run.textOf === undefined) return { ...extent, base64: await packRounds(excerpt) };
+  const { rounds, texts } = indexTexts(excerpt, run.textOf);
+  return { ...extent, base64: await packRounds(rounds), texts };
+}
+
+/** Lists the distinct texts of opaque entries, and replaces each sender with its text's index. */
+function indexTexts(
+  excerpt: readonly DeliveredRounds[],
+  textOf: NonNullable<Run["textOf"]>,
+): { rounds: DeliveredRounds[]; texts: string[] } {
+  const indices = new Map<string, number>();
+  const indexOf = (text: string): number => {
+    if (!indices.has(text)) indices.set(text, indices.size);
+    return indices.get(text)!;
   };
+  const rounds = excerpt.map(({ sender, seq }) => ({
+    sender: sender.map((id, i) => indexOf(textOf(id, seq[i]!))),
+    seq: new Uint32Array(seq.length),
+  }));
+  return { rounds, texts: Array.from(indices.keys(), displayEntry) };
 }
 
 /** Returns a process's deliveries, in order. */

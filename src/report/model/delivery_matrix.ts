@@ -15,7 +15,7 @@ export interface MessageId {
 }
 
 /** The rounds that a matrix contains. */
-export interface MatrixExtent extends Pick<PackedMatrix, "first" | "total" | "count"> {
+export interface MatrixExtent extends Pick<PackedMatrix, "first" | "total" | "count" | "texts"> {
   readonly isGrowing?: boolean;
 }
 
@@ -37,10 +37,12 @@ export class DeliveryMatrix {
   readonly total: number;
   /** Whether the run is in progress, so that a missing delivery may still come. */
   readonly isGrowing: boolean;
+  /** See {@linkcode PackedMatrix.texts}. */
+  readonly texts: readonly string[] | undefined;
 
   constructor(
     rounds: readonly DeliveredRounds[],
-    { first, total, count, isGrowing = false }: MatrixExtent,
+    { first, total, count, texts, isGrowing = false }: MatrixExtent,
     processes: readonly Pick<ReportedProcess, "hasLog" | "logName">[],
     views: readonly ReportedView[] = [],
   ) {
@@ -58,6 +60,7 @@ export class DeliveryMatrix {
     this.#hasLeft = processes.map((_, process) => lastView?.members.includes(process) === false);
     this.processes = rounds.length;
     this.columns = count;
+    this.texts = texts;
     this.first = first;
     this.total = total;
     this.isGrowing = isGrowing;
@@ -97,17 +100,18 @@ export class DeliveryMatrix {
   /** Returns the name of the message in a cell, such as "2:17", or null. */
   nameAt(process: number, column: number): string | null {
     const message = this.at(process, column);
+    if (this.texts !== undefined) return message && this.texts[message.sender]!;
     return message && `${this.#senderNames[message.sender] ?? message.sender}:${message.seq}`;
   }
 
   /** Returns a name that is at least as long as any message name, for sizing cells. */
   longestName(): string {
+    if (this.texts !== undefined) return findLongest(this.texts);
     const maxSeq = this.#rounds.reduce(
       (max, { seq }) => seq.reduce((a, b) => Math.max(a, b), max),
       0,
     );
-    const longestSenderName = this.#senderNames.reduce((a, b) => b.length > a.length ? b : a, "");
-    return `${longestSenderName}:${maxSeq}`;
+    return `${findLongest(this.#senderNames)}:${maxSeq}`;
   }
 
   /** Returns the sender of the message in a cell, or -1. */
@@ -169,4 +173,8 @@ export class DeliveryMatrix {
     }
     return isOutOfOrder;
   }
+}
+
+function findLongest(texts: readonly string[]): string {
+  return texts.reduce((a, b) => b.length > a.length ? b : a, "");
 }

@@ -1,6 +1,7 @@
 /** The names, colours and line styles of runs, which are the same in all plots. */
 
 import type { MulticastRunReport } from "../report_data.ts";
+import { formatRunTitle } from "../run_event.ts";
 
 /** A run with its display name and style. */
 export interface StyledRun {
@@ -80,7 +81,7 @@ export function codePointCount(text: string): number {
   return [...text].length;
 }
 
-function shortenInMiddle(name: string, maxLength: number): string {
+export function shortenInMiddle(name: string, maxLength: number): string {
   const codePoints = [...name];
   if (codePoints.length <= maxLength) return name;
   const tailLength = Math.floor((maxLength - 1) / 2);
@@ -93,7 +94,7 @@ function shortenInMiddle(name: string, maxLength: number): string {
 
 /** Returns a name for each run: its order, numbered if several runs have the same order. */
 export function nameRuns(runs: readonly MulticastRunReport[]): string[] {
-  const names = runs.map(({ summary }) => summary.order);
+  const names = runs.map(({ summary }) => formatRunTitle({ order: summary.order }));
   return names.map((name, i) => {
     const sameOrderRuns = names.flatMap((otherName, j) => otherName === name ? [j] : []);
     return sameOrderRuns.length === 1 ? name : `${name} (${sameOrderRuns.indexOf(i) + 1})`;

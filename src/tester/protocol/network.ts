@@ -35,7 +35,11 @@ export interface Packet<Content = Message> {
 }
 
 /** Receives packets when they arrive or are dropped. It may send other packets synchronously. */
-export type PacketSink<Content> = (packet: Packet<Content>, outcome: FlightOutcome, now: Millis) => void;
+export type PacketSink<Content> = (
+  packet: Packet<Content>,
+  outcome: FlightOutcome,
+  now: Millis,
+) => void;
 
 /** What the network needs to know about the messages that it carries. */
 export interface MessageTraits<Content> {
@@ -91,7 +95,12 @@ export class Network<Content = Message> {
   #inFlightChars = 0;
 
   /** @param linkOf Called once for each pair of sender and receiver that is used. */
-  constructor(nodes: number, linkOf: (from: number, to: number) => Link, sink: PacketSink<Content>, traits: MessageTraits<Content>) {
+  constructor(
+    nodes: number,
+    linkOf: (from: number, to: number) => Link,
+    sink: PacketSink<Content>,
+    traits: MessageTraits<Content>,
+  ) {
     this.#nodes = nodes;
     this.#linkOf = linkOf;
     this.#sink = sink;

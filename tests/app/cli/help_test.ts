@@ -71,7 +71,8 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   "gossip": ["--listen HOST:PORT", "--neighbors", "--advertise HOST:PORT"],
   "lab": ["--check-hosts", "--wait DURATION", "--warm-up RUNS", "--sequencer NAME|auto", ...FAULTS],
   "manager": ["--advertise HOST:PORT", "--state FILE", "--fresh"],
-  "compare": ["--warm-up RUNS", "--sequencer NAME|auto", ...FAULTS],
+  "report": ["--pattern REGEX"],
+  "compare": ["--pattern REGEX", "--warm-up RUNS", "--sequencer NAME|auto", ...FAULTS],
   "member": [
     "--advertise HOST:PORT",
     "--bootstrap WHEN",

@@ -61,7 +61,7 @@ ioTest("deliveries alone are enough for the properties that --check names", asyn
   assert.equal(wrong.code, 3);
   assert.match(
     wrong.stderr,
-    /^lamport: total order was violated \(checked\): process P1 delivered P1:1 before P2:1, but process P2 /m,
+    /^these logs: total order was violated \(checked\): process P1 delivered P1:1 before P2:1, but process P2 /m,
   );
   const fifo = await judge({ "a.csv": DISAGREEING }, "--check", "fifo");
   assert.equal(fifo.code, 0);
@@ -73,7 +73,8 @@ ioTest("deliveries alone are enough for the properties that --check names", asyn
   assert.equal(views.code, 0);
   assert.equal(runsOf(views)[0]!.properties.views, "holds");
 
-  const all = await judge({ "a.csv": AGREEING });
+  assert.equal((await judge({ "a.csv": AGREEING })).code, 0);
+  const all = await judge({ "a.csv": AGREEING }, "--order", "lamport");
   assert.equal(all.code, 1, "lamport promises more than deliveries show");
   assert.match(
     all.stderr,
@@ -114,7 +115,7 @@ ioTest("the same problem in many lines and files is reported in a few lines", as
   assert.match(stderr, /warning: 110 more problems\n/);
   assert.match(
     stderr,
-    /^lamport: agreement and total order can't be checked: process 1's log is damaged/m,
+    /^these logs: integrity, agreement, FIFO order and total order can't be checked: process 1's log is damaged/m,
   );
   // Whatever the names of the files.
   for (const name of ["1.log", "peer.log"]) {
@@ -144,7 +145,7 @@ ioTest("a report on logs without events claims nothing", () =>
     const { summary, runs: [order] } = await readReport(`${dir}/report.html`);
     assert.match(
       summary[0]!,
-      /^lamport: nothing can be checked: the events are called "Deliver" \(2\)/,
+      /^these logs: nothing can be checked: the events are called "Deliver" \(2\)/,
     );
     assert.deepEqual(summary.slice(1), [
       "There are no events of these runs, so there are no diagrams.",

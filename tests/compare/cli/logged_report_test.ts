@@ -65,7 +65,7 @@ ioTest(
       const [{ summary: event, processes }] = runs as [typeof runs[0]];
       assert.deepEqual([event.lost, event.roundsOutOfOrder], [0, 0]);
       assert.deepEqual(summary, [
-        "lamport: what p1 did is only partly known: its log has lines that can't be read, and messages " +
+        "these logs: what p1 did is only partly known: its log has lines that can't be read, and messages " +
         "that may have been in them don't count as lost or out of order.",
       ]);
       assert.deepEqual(processes.map(({ isLogDamaged }) => isLogDamaged === true), [false, true]);

@@ -6,6 +6,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { Run } from "../../../src/history/run.ts";
+import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
+import { hasOnlyDeliveries } from "../../../src/multicast/checkers/foreign_logs.ts";
 import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
 import { REPORTED_PROPERTIES } from "../../../src/report/run_event.ts";
 import { effort } from "../../effort.ts";
@@ -76,6 +78,10 @@ async function assertSoundVerdicts(run: Run, texts: LogTexts, facts: string | nu
   for (const property of REPORTED_PROPERTIES) {
     const outcome = properties[property];
     if (outcome === "inconclusive" || (outcome === "violated" && !hasIntegrity)) continue;
+    if (property === "integrity" && hasOnlyDeliveries(read[0]!)) {
+      assert.equal(outcome === "holds", checkRun(run).measures.duplicated === 0);
+      continue;
+    }
     assert.equal(
       outcome,
       REFERENCE[property](truth),

@@ -110,7 +110,7 @@ ioTest("a folder's own logs are one run of the order given, whatever their names
   assert.equal(runs.length, 1);
   assert.equal(runs[0]!.order, "fifo");
   assert.deepEqual([...runs[0]!.run.journals.keys()].sort(), [0, 1]);
-  assert.equal((await readRuns(`${dir}`))[0]!.order, "lamport");
+  assert.equal((await readRuns(`${dir}`))[0]!.order, "unknown");
 });
 
 ioTest("without run.json the highest number seen is the last process", async () => {
@@ -217,7 +217,7 @@ ioTest("an uncheckable folder is reported in one line that names the cause", asy
     `${dir}`,
     `No log in ${dir}/none can be read: ${dir}/none/a.jsonl:1: Not JSON (each line has to be an ` +
       'event such as {"event":"deliver","process":1,"sender":0,"seq":1}, or a row of a table that ' +
-      "begins with process,sender,seq)",
+      "begins with process,sender,seq; other text needs a file for each process, or --pattern)",
   );
   await Deno.writeTextFile(`${dir}/none/a.jsonl`, LINE(1));
   await Deno.writeTextFile(`${dir}/none/b.jsonl`, LINE(1));

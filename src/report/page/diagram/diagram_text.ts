@@ -17,6 +17,7 @@ import {
 } from "../../model/event_text.ts";
 import { describeFault } from "../../model/fault_bands.ts";
 import type { Scene } from "../../model/scene.ts";
+import { formatRunTitle } from "../../run_event.ts";
 import { h } from "../elements.ts";
 import { KEY_HELP } from "./keyboard.ts";
 
@@ -50,7 +51,9 @@ export function formatDiagramLabel(
     formatInteger(sumBy(kind, (eventKind) => eventKind === wantedKind ? 1 : 0));
   const laneNames = shownProcesses.map((process) => names[process]).join(", ");
   const deliveriesText = `${countEvents(DELIVER)} deliveries${EXTENT_SUFFIX[extent]}`;
-  return `Space-time diagram of the run with ${report.summary.order}: ${shownProcesses.length} lanes (${laneNames}), ` +
+  return `Space-time diagram of the run with ${
+    formatRunTitle(report.summary)
+  }: ${shownProcesses.length} lanes (${laneNames}), ` +
     `${countEvents(MULTICAST)} multicasts, ${deliveriesText}. Time runs to the right. ${KEY_HELP}`;
 }
 

@@ -16,6 +16,8 @@ interface LegendOptions {
   readonly hasGaps: boolean;
   /** Whether any deliveries were received by state transfer. */
   readonly hasRestored: boolean;
+  /** Whether the cells show opaque entries, whose colours don't stand for senders. */
+  readonly hasTexts: boolean;
 }
 
 /** The legend of all matrices on the page. */
@@ -25,7 +27,7 @@ export class MatrixLegend {
   /** Lists the processes of the largest run. */
   show(
     runs: readonly (readonly ReportedProcess[])[],
-    { hasGaps, hasRestored }: LegendOptions,
+    { hasGaps, hasRestored, hasTexts }: LegendOptions,
   ): void {
     const processes = runs.reduce(
       (largest, run) => run.length > largest.length ? run : largest,
@@ -39,10 +41,15 @@ export class MatrixLegend {
       return h("li", {}, swatch, region === null ? label : `${label}, ${region}`);
     });
     const omittedCount = processes.length - processItems.length;
-    const items = [
+    const senderItems = [
       h("li", { class: "muted" }, "Sender:"),
       ...processItems,
       ...(omittedCount > 0 ? [h("li", {}, `and ${omittedCount} more, reusing the colours`)] : []),
+    ];
+    const items = [
+      ...(hasTexts
+        ? [h("li", { class: "muted" }, "Equal entries have the same colour")]
+        : senderItems),
       h("li", {}, h("span", { class: "alarm" }, "▼ "), "round out of order"),
       hasGaps ? h("li", {}, h("span", { class: "swatch hatched" }), "nothing delivered") : null,
       hasRestored

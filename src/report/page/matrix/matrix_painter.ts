@@ -1,6 +1,7 @@
 /** Paints the visible part of a matrix. */
 
 import type { DeliveryMatrix } from "../../model/delivery_matrix.ts";
+import { shortenInMiddle } from "../labels.ts";
 import { processCanvasColor, themeColor } from "../theme.ts";
 import {
   type Cell,
@@ -67,6 +68,7 @@ const NAME_GAP_PX = 4;
 /** The limits of a column's initial width, and the padding around a name at that width. */
 const MIN_READABLE_COLUMN_PX = 36;
 const MAX_READABLE_COLUMN_PX = 140;
+const MAX_TEXT_COLUMN_PX = 240;
 const READABLE_GAP_PX = 10;
 const TICK_DISTANCE_PX = 64;
 
@@ -111,7 +113,8 @@ export class MatrixPainter {
     context.font = FONT;
     this.#longestName ??= this.#matrix.longestName();
     const width = Math.ceil(context.measureText(this.#longestName).width) + READABLE_GAP_PX;
-    return Math.min(MAX_READABLE_COLUMN_PX, Math.max(MIN_READABLE_COLUMN_PX, width));
+    const maxWidth = this.#matrix.texts === undefined ? MAX_READABLE_COLUMN_PX : MAX_TEXT_COLUMN_PX;
+    return Math.min(maxWidth, Math.max(MIN_READABLE_COLUMN_PX, width));
   }
 
   paint(context: CanvasRenderingContext2D, geometry: MatrixGeometry, highlights: Highlights): void {
@@ -167,6 +170,10 @@ export class MatrixPainter {
     { rowHeight, columnWidth }: MatrixGeometry,
   ): ((messageName: string) => string) | null {
     if (rowHeight < TEXT_ROW_HEIGHT_PX) return null;
+    if (this.#matrix.texts !== undefined) {
+      if (columnWidth < MIN_READABLE_COLUMN_PX) return null;
+      return (text) => fitText(context, text, columnWidth - NAME_GAP_PX);
+    }
     const longestName = this.#longestName ??= this.#matrix.longestName();
     const candidates = [
       (name: string) => name,
@@ -326,6 +333,16 @@ function createHatchPattern(context: CanvasRenderingContext2D): CanvasPattern | 
   }
   tileContext.stroke();
   return context.createPattern(tile, "repeat") ?? themeColor("--line");
+}
+
+/** Shortens an entry's text in the middle until it fits. */
+function fitText(context: CanvasRenderingContext2D, text: string, maxWidth: number): string {
+  let length = Math.floor(text.length * maxWidth / context.measureText(text).width);
+  if (text === "" || length >= text.length) return text;
+  while (length > 1 && context.measureText(shortenInMiddle(text, length)).width > maxWidth) {
+    length--;
+  }
+  return shortenInMiddle(text, Math.max(1, length));
 }
 
 /** Truncates a label to fit, keeping any number at its end. */

@@ -3,6 +3,7 @@
 import { isPropertyRequired } from "../../checked_properties.ts";
 import { DeliveryMatrix } from "../../model/delivery_matrix.ts";
 import { type EventIndex, NONE } from "../../model/event_index.ts";
+import { findFailures } from "../../model/featured_runs.ts";
 import { processLabels } from "../../model/formats.ts";
 import {
   findInitialViolation,
@@ -72,18 +73,30 @@ export class MatrixPanel {
     return this.#matrix.hasGaps;
   }
 
+  get hasTexts(): boolean {
+    return this.#matrix.texts !== undefined;
+  }
+
   describeVisibleRounds(): string {
     return describeVisibleRounds(this.#matrix, this.view.geometry.visibleColumns);
   }
 
   /** Returns the cells of the first violation of a required property. */
   firstViolationCells(): Cell[] {
-    if (this.#eventIndex === null) return [];
+    if (this.#eventIndex === null) return this.#firstWitnessCells();
     const violation = findInitialViolation(
       this.#eventIndex,
       this.#verdicts.filter(isPropertyRequired),
     );
     return violation === null ? [] : this.violationCells(violation.event);
+  }
+
+  /** Locates the first violation by its positions in the logs, for a run without events. */
+  #firstWitnessCells(): Cell[] {
+    const [failure] = findFailures({ verdicts: this.#verdicts });
+    return (failure?.violatingDeliveries ?? [])
+      .map(({ process, position }) => ({ process, column: position - this.#matrix.first }))
+      .filter(({ column }) => column >= 0 && column < this.#matrix.columns);
   }
 
   /** Scrolls to the first violation, or else to the first round that is out of order. */

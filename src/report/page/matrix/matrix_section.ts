@@ -26,6 +26,10 @@ const HINT =
   "A round is a position in the delivery logs, and cell 2:5 means message 5 of process 2. " +
   "Click a cell, or use the arrow keys and Enter, to find it in the space-time diagram.";
 
+const TEXTS_HINT =
+  "A round is a position in the delivery logs. Point at a cell, or use the arrow keys, to read " +
+  "its entry.";
+
 const TOO_MANY_ROUNDS = "There are more rounds than pixels; widen the columns to see each one.";
 
 /** Creates the section; null if no run has logs. */
@@ -154,6 +158,7 @@ class MatrixSection {
       {
         hasGaps: this.#panels.some(({ hasGaps }) => hasGaps),
         hasRestored: installations.some(({ restored }) => restored > 0),
+        hasTexts: this.#hasTexts,
       },
     );
     this.#container.classList.toggle(
@@ -184,6 +189,7 @@ class MatrixSection {
   }
 
   #selectCellEvent(panel: MatrixPanel, cell: Cell): void {
+    if (panel.hasTexts) return; // There is no diagram to show the entry in.
     const event = panel.eventAt(cell);
     if (event === NONE) {
       this.#status.textContent = `${panel.describe(cell)}; the report doesn't contain this event`;
@@ -204,7 +210,7 @@ class MatrixSection {
 
   /** Outlines and describes the selected event. */
   #outlineSelection({ runIndex, event }: SelectionState): void {
-    this.#idleStatus = HINT;
+    this.#idleStatus = this.#hasTexts ? TEXTS_HINT : HINT;
     for (const panel of this.#panels) {
       const isInPanel = event !== null && panel.runIndex === runIndex;
       const cell = isInPanel ? panel.cellOf(event) : null;
@@ -215,6 +221,10 @@ class MatrixSection {
       if (cell !== null) this.#idleStatus = panel.describe(cell);
     }
     this.#status.textContent = this.#idleStatus;
+  }
+
+  get #hasTexts(): boolean {
+    return this.#panels.some(({ hasTexts }) => hasTexts);
   }
 
   get #readableWidth(): number {

@@ -23,7 +23,10 @@ const RESTRICTIONS = [
 const CONTAINER_MARKERS = ["/.dockerenv", "/run/.containerenv"];
 
 /** @throws {Error} with one line of advice, on another system or if a tool is missing. */
-export async function findNetworkTools(os: string = Deno.build.os, searchPath?: string): Promise<NetworkTools> {
+export async function findNetworkTools(
+  os: string = Deno.build.os,
+  searchPath?: string,
+): Promise<NetworkTools> {
   if (os === "windows") throw unsupported("it needs Linux", "run mpcomm in WSL 2 (wsl --install)");
   if (os !== "linux") {
     throw unsupported("it needs Linux", "use a virtual machine, or docker run --privileged");

@@ -10,13 +10,27 @@ import { spawnSelf } from "../../../os/self_command.ts";
 import { describeInvalidHosts } from "../../protocol/sockets/addresses.ts";
 import type { NetworkRecord } from "../../protocol/sockets/network_record.ts";
 import { findNetworkTools, type NetworkTools, setUpError } from "./network_support.ts";
-import { ControlReader, encodeControl, type NetworkSettings, type Opened, type SwitchCommand, type SwitchReply } from "./switch/control_messages.ts";
+import {
+  ControlReader,
+  encodeControl,
+  type NetworkSettings,
+  type Opened,
+  type SwitchCommand,
+  type SwitchReply,
+} from "./switch/control_messages.ts";
 import { SWITCH_OPTION } from "./switch/switch_entry.ts";
 
 export type { NetworkSettings };
 
 /** The switch keeps the user's id, and has all capabilities within its namespaces. */
-const UNSHARE_OPTIONS = ["--map-current-user", "--keep-caps", "--net", "--mount", "--pid", "--kill-child"];
+const UNSHARE_OPTIONS = [
+  "--map-current-user",
+  "--keep-caps",
+  "--net",
+  "--mount",
+  "--pid",
+  "--kill-child",
+];
 
 /**
  * The kernel completes the switch's exit once all programs are reaped. In a container whose init

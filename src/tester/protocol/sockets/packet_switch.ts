@@ -11,9 +11,22 @@ import { indicesWhere } from "../../../base/indices.ts";
 import type { Millis } from "../../../base/process.ts";
 import { type Link, type MessageTraits, Network, type Packet } from "../network.ts";
 import type { Flight, FlightOutcome } from "../run_record.ts";
-import { formatIpv4, type Ipv4, isMulticast, LIMITED_BROADCAST, parseIpv4, subnetBroadcast, type VirtualHost } from "./addresses.ts";
+import {
+  formatIpv4,
+  type Ipv4,
+  isMulticast,
+  LIMITED_BROADCAST,
+  parseIpv4,
+  subnetBroadcast,
+  type VirtualHost,
+} from "./addresses.ts";
 import { carriesPayload, describePacket, type IpPacket } from "./ip_packet.ts";
-import { type FailedDestination, type HostTraffic, LATE_MS, type NetworkRecord } from "./network_record.ts";
+import {
+  type FailedDestination,
+  type HostTraffic,
+  LATE_MS,
+  type NetworkRecord,
+} from "./network_record.ts";
 
 export interface SwitchSettings {
   readonly hosts: readonly VirtualHost[];
@@ -156,7 +169,11 @@ export class PacketSwitch {
     this.#outbox.reject(from, packet);
   }
 
-  readonly #handleOutcome = (packet: Packet<IpPacket>, outcome: FlightOutcome, now: Millis): void => {
+  readonly #handleOutcome = (
+    packet: Packet<IpPacket>,
+    outcome: FlightOutcome,
+    now: Millis,
+  ): void => {
     const { to, message } = packet;
     if (outcome === "arrived") {
       this.#outbox.forward(to, message);

@@ -8,7 +8,15 @@ const PROTOCOL_NAMES = new Map<number, IpProtocol>(
 );
 
 /** The offsets of header fields. */
-const Ip = { length: 2, fragment: 6, ttl: 8, protocol: 9, checksum: 10, source: 12, destination: 16 } as const;
+const Ip = {
+  length: 2,
+  fragment: 6,
+  ttl: 8,
+  protocol: 9,
+  checksum: 10,
+  source: 12,
+  destination: 16,
+} as const;
 const Port = { source: 0, destination: 2 } as const;
 const Tcp = { sequence: 4, acknowledgement: 8, dataOffset: 12, flags: 13, checksum: 16 } as const;
 const Icmp = { type: 0, code: 1, checksum: 2 } as const;
@@ -17,8 +25,11 @@ const Icmp = { type: 0, code: 1, checksum: 2 } as const;
 const HeaderBytes = { ip: 20, icmp: 8, udp: 8, tcp: 20 } as const;
 
 const TcpFlag = { FIN: 1, SYN: 2, RST: 4, PSH: 8, ACK: 16 } as const;
-const TCP_FLAG_TEXTS = Array.from({ length: 256 }, (_, flags) =>
-  Object.entries(TcpFlag).filter(([, bit]) => flags & bit).map(([name]) => name).join(" "));
+const TCP_FLAG_TEXTS = Array.from(
+  { length: 256 },
+  (_, flags) =>
+    Object.entries(TcpFlag).filter(([, bit]) => flags & bit).map(([name]) => name).join(" "),
+);
 
 const DESTINATION_UNREACHABLE = 3;
 const PORT_UNREACHABLE = 3;
@@ -27,7 +38,9 @@ const HOST_PROHIBITED = 10;
 /** An ICMP error quotes the packet's IP header, and this much of what follows. */
 const QUOTED_BYTES = 8;
 
-type TransportHeader = Pick<IpPacket, "sourcePort" | "destinationPort" | "tcpFlags" | "closedPort"> & { readonly headerBytes: number };
+type TransportHeader =
+  & Pick<IpPacket, "sourcePort" | "destinationPort" | "tcpFlags" | "closedPort">
+  & { readonly headerBytes: number };
 
 const NO_HEADER: TransportHeader = {
   sourcePort: 0,
@@ -86,7 +99,9 @@ function decodeTransport(protocol: IpProtocol, bytes: Uint8Array): TransportHead
 }
 
 function unreachablePort(icmp: Uint8Array): IpPacket["closedPort"] {
-  if (icmp[Icmp.type] !== DESTINATION_UNREACHABLE || icmp[Icmp.code] !== PORT_UNREACHABLE) return null;
+  if (icmp[Icmp.type] !== DESTINATION_UNREACHABLE || icmp[Icmp.code] !== PORT_UNREACHABLE) {
+    return null;
+  }
   const quote = icmp.subarray(HeaderBytes.icmp);
   const start = ipHeaderBytes(quote);
   if (start === null || quote.length < start + QUOTED_BYTES) return null;
@@ -127,7 +142,11 @@ function encodeUnreachable(packet: IpPacket): Uint8Array {
   return bytes;
 }
 
-function encodeReply(request: IpPacket, protocol: number, payload: Uint8Array): Uint8Array<ArrayBuffer> {
+function encodeReply(
+  request: IpPacket,
+  protocol: number,
+  payload: Uint8Array,
+): Uint8Array<ArrayBuffer> {
   const bytes = new Uint8Array(HeaderBytes.ip + payload.length);
   const view = new DataView(bytes.buffer);
   view.setUint8(0, 0x45); // Version 4, and a header of five words.

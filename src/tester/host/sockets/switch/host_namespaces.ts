@@ -7,8 +7,19 @@
 
 import { existsSync } from "node:fs";
 import { cString, systemCall } from "../../../../os/system_call.ts";
-import { type Ipv4, parseIpv4, subnetBroadcast, type VirtualHost } from "../../../protocol/sockets/addresses.ts";
-import { addAddress, addDefaultRoute, addVethPair, disableOffloads, setLinkUp } from "./interfaces.ts";
+import {
+  type Ipv4,
+  parseIpv4,
+  subnetBroadcast,
+  type VirtualHost,
+} from "../../../protocol/sockets/addresses.ts";
+import {
+  addAddress,
+  addDefaultRoute,
+  addVethPair,
+  disableOffloads,
+  setLinkUp,
+} from "./interfaces.ts";
 
 /** File descriptors in the switch. */
 export interface HostNamespaces {

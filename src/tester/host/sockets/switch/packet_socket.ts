@@ -25,7 +25,14 @@ const MAP_SHARED = 1;
 const CLOCK_REALTIME = 0;
 
 /** The offsets of the fields of `struct tpacket2_hdr`, and of the address that follows it. */
-const Slot = { length: 4, storedLength: 8, packetOffset: 14, seconds: 16, nanoseconds: 20, address: 32 } as const;
+const Slot = {
+  length: 4,
+  storedLength: 8,
+  packetOffset: 14,
+  seconds: 16,
+  nanoseconds: 20,
+  address: 32,
+} as const;
 
 /** The offsets of the fields of `struct sockaddr_ll`. */
 const LinkAddress = { family: 0, protocol: 2, index: 4, macLength: 11, mac: 12 } as const;

@@ -10,7 +10,14 @@ import { assert } from "../../../../base/assert.ts";
 import { libc, SIG_IGN } from "../../../../os/libc.ts";
 import { setUpError } from "../network_support.ts";
 import { CaptureFile } from "./capture_file.ts";
-import { ControlReader, encodeControl, type NetworkSettings, type Opened, type SwitchCommand, type SwitchReply } from "./control_messages.ts";
+import {
+  ControlReader,
+  encodeControl,
+  type NetworkSettings,
+  type Opened,
+  type SwitchCommand,
+  type SwitchReply,
+} from "./control_messages.ts";
 import { createHosts, readReceiveBufferDrops } from "./host_namespaces.ts";
 import { mountProc, mountReadOnlyRoot, mountResolverFiles } from "./mounts.ts";
 import { SwitchHost } from "./switch_host.ts";
@@ -51,7 +58,10 @@ function serve(settings: NetworkSettings, commands: Iterable<SwitchCommand>): vo
   reply({ kind: "closed", record });
 }
 
-function setUp(settings: NetworkSettings, capture: CaptureFile | null): { opened: Opened; host: SwitchHost } {
+function setUp(
+  settings: NetworkSettings,
+  capture: CaptureFile | null,
+): { opened: Opened; host: SwitchHost } {
   try {
     const pid = Number(Deno.readLinkSync("/proc/self"));
     mountResolverFiles(settings.hosts);
