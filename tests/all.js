@@ -227,6 +227,7 @@ import "./judge/checkers/conflict_test.ts";
 import "./judge/checkers/isolation/anomalies_test.ts";
 import "./judge/checkers/isolation/soundness_test.ts";
 import "./judge/checkers/linearizability_test.ts";
+import "./judge/checkers/short_forms_test.ts";
 import "./judge/checkers/timelines_test.ts";
 import "./judge/cli/judge_jepsen_test.ts";
 import "./judge/cli/judge_test.ts";

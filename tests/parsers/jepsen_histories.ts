@@ -31,4 +31,10 @@ export const JEPSEN_HISTORIES: readonly (readonly [Syntax, string])[] = [
 1\t:ok\t:read\t[1 3]
 `,
   ],
+  [
+    "lines",
+    `{:type :ok, :value [[:r :a] [:append [:b 1] 5]]}
+{:type :ok, :value [[:r [:b 1] [5]]]}
+`,
+  ],
 ];

@@ -38,7 +38,8 @@ export function formatTime(time: number): string {
 }
 
 /** Returns "from 12.01 to 12.012", or "from 12.01 on" for an operation without a response. */
-export function formatInterval({ start, end }: Operation): string {
+export function formatInterval({ op, start, end }: Operation): string {
+  if (op === "txn" && start === end) return `at ${formatTime(end)}`; // As without an invocation.
   const from = `from ${formatTime(start)}`;
   return end === Infinity ? `${from} on` : `${from} to ${formatTime(end)}`;
 }

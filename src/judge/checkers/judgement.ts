@@ -1,16 +1,16 @@
 /** Judges a history: chooses its model, runs that model's checker, and decides what is certain. */
 
 import { plural } from "../../base/plural.ts";
-import type { Outcome } from "../../multicast/checkers/verdict.ts";
 import type { History } from "../history/history.ts";
-import { HELD, isAnswered, keysOf, type Operation, stepsOf } from "../history/operation.ts";
+import { HELD, isAnswered, keysOf, type Operation, UNKNOWN_CLIENT } from "../history/operation.ts";
 import { isExact } from "../history/values.ts";
-import { checkIsolation } from "./isolation/isolation.ts";
 import type { IsolationLevel } from "./isolation/levels.ts";
-import { checkLinearizability, type Violation } from "./linearizability.ts";
+import { checkLinearizability } from "./linearizability.ts";
 import { findMisfit, inferModels, interpret } from "./model_fit.ts";
 import { getModel, type Model, type ModelName } from "./models.ts";
 import type { StoreOptions } from "./subhistory.ts";
+import { judgeTransactions } from "./transaction_verdict.ts";
+import { unjudged, type Verdict } from "./verdict.ts";
 
 export interface JudgeSettings {
   /** If undefined, the model is inferred. */
@@ -30,30 +30,9 @@ export interface Judgement extends Verdict {
   };
 }
 
-interface Verdict {
-  /** Null if no model fits the history. */
-  readonly model: Model | null;
-  /** The level that was checked, or null for linearizability. */
-  readonly isolation: IsolationLevel | null;
-  /** The operations as the model interprets them. */
-  readonly operations: readonly Operation[];
-  readonly outcome: Outcome;
-  /** Why the outcome is inconclusive; otherwise null. */
-  readonly reason: string | null;
-  /** The first few. An isolation anomaly has the key "", and its operations are T1, T2, and so on. */
-  readonly violations: readonly Violation[];
-  readonly violatedKeys: readonly string[];
-  readonly undecidedKeys: readonly string[];
-  /** What limits the verdict, as full sentences. */
-  readonly caveats: readonly string[];
-}
-
-/** Elle's default. */
-const DEFAULT_ISOLATION = "strict-serializable";
-
 export function judgeHistory(history: History, settings: JudgeSettings = {}): Judgement {
   const verdict = judgeByModels(history, settings);
-  const counts = countOperations(history.operations);
+  const counts = countOperations(history);
   const reason = findGap(history, verdict, settings);
   if (reason !== null) return { ...verdict, counts, outcome: "inconclusive", reason };
   const isVacuous = verdict.outcome === "holds" && !verdict.operations.some(isAnswered);
@@ -61,12 +40,14 @@ export function judgeHistory(history: History, settings: JudgeSettings = {}): Ju
   return { ...verdict, counts, caveats };
 }
 
-function countOperations(operations: readonly Operation[]): Judgement["counts"] {
+function countOperations({ operations, hasSessions }: History): Judgement["counts"] {
   const keys = new Set<string>();
   for (const operation of operations) for (const key of keysOf(operation)) keys.add(key);
+  const clients = new Set(operations.map(({ client }) => client));
+  if (!hasSessions) clients.delete(UNKNOWN_CLIENT);
   return {
     operations: operations.length,
-    clients: new Set(operations.map(({ client }) => client)).size,
+    clients: clients.size,
     keys: keys.size,
     unanswered: operations.filter(({ end, failed }) => end === Infinity && !failed).length,
     failed: operations.filter(({ failed }) => failed).length,
@@ -78,7 +59,9 @@ function judgeByModels(history: History, settings: JudgeSettings): Verdict {
   if (history.format !== "operations" && history.problemCount > 0) {
     return unjudged(history, "it can't be read");
   }
-  const models = settings.model === undefined ? inferModels(history) : [getModel(settings.model)];
+  const models = settings.model === undefined
+    ? inferModels(history, settings.initial !== undefined)
+    : [getModel(settings.model)];
   const [strictest, alternative] = models.map((model) => ({
     ...model,
     initial: settings.initial === undefined ? model.initial : settings.initial.value,
@@ -88,7 +71,14 @@ function judgeByModels(history: History, settings: JudgeSettings): Verdict {
     findUnusedSetting(strictest, settings);
   if (misfit !== null) return unjudged(history, misfit);
   if (strictest.isolationOf !== undefined) {
-    return judgeTransactions(history.operations, strictest, settings.isolation);
+    return judgeTransactions(history, strictest, settings.isolation);
+  }
+  if (!history.hasRealTime) {
+    return unjudged(
+      history,
+      "the history has no invocations to show real time, so linearizability can't be checked " +
+        "(--model rw-register checks isolation)",
+    );
   }
   if (alternative === undefined) return judgeLinearizability(history, strictest);
   const strict = judgeLinearizability(history, strictest, { explains: false });
@@ -99,21 +89,6 @@ function judgeByModels(history: History, settings: JudgeSettings): Verdict {
     `${alternative.name}, but ${strict.outcome === "violated" ? "not" : "maybe not"} with ` +
     `--model ${strictest.name}`;
   return { ...judgeLinearizability(history, strictest), outcome: "inconclusive", reason };
-}
-
-/** Returns the judgement of a history that wasn't checked. */
-function unjudged({ operations }: Pick<History, "operations">, reason: string): Verdict {
-  return {
-    model: null,
-    isolation: null,
-    operations,
-    outcome: "inconclusive",
-    reason,
-    violations: [],
-    violatedKeys: [],
-    undecidedKeys: [],
-    caveats: [],
-  };
 }
 
 /** Returns why a setting doesn't apply to a model, or null. */
@@ -155,40 +130,6 @@ function judgeLinearizability(history: History, model: Model, { explains = true 
     ? `the operations on ${keys} allow too many orders to try them all`
     : null;
   return { model, isolation: null, operations, ...verdict, reason, caveats: [] };
-}
-
-function judgeTransactions(
-  operations: readonly Operation[],
-  model: Model,
-  level: IsolationLevel = DEFAULT_ISOLATION,
-): Verdict {
-  const { anomalies, undecided, limits } = checkIsolation(
-    operations.map((operation) => {
-      const { client, start, end, failed = false } = operation;
-      return { client, steps: stepsOf(operation), start, end, failed, operation };
-    }),
-    { dataType: model.isolationOf!, initial: model.initial, levels: [level] },
-  );
-  const verdict = { ...unjudged({ operations }, ""), model, isolation: level, reason: null };
-  const anomaly = anomalies.get(level) ?? null;
-  if (anomaly !== null) {
-    const violation = {
-      key: "",
-      sentence: anomaly.name ? `${anomaly.name}: ${anomaly.sentence}` : anomaly.sentence,
-      operations: anomaly.transactions.map(({ operation }) => operation),
-      selfContained: true,
-    };
-    return { ...verdict, outcome: "violated", violations: [violation] };
-  }
-  if (undecided === null) {
-    return {
-      ...verdict,
-      outcome: "holds",
-      caveats: [...limits.values()].map((limit) => `No anomaly was found, but ${limit}.`),
-    };
-  }
-  const advice = model.isolationOf === "registers" ? ": --model multi-register allows that" : "";
-  return { ...verdict, reason: undecided + advice };
 }
 
 /** Returns what is missing from a history for its verdict to stand, or null. */

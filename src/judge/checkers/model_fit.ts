@@ -4,23 +4,28 @@ import { briefJson } from "../../base/json_text.ts";
 import type { History } from "../history/history.ts";
 import { getModel, type Model, type ModelName } from "./models.ts";
 import { HELD, type Operation, type OperationKind, stepsOf } from "../history/operation.ts";
+import type { MicroOp } from "../history/transaction.ts";
 
 /**
  * Returns the models that a history may have been recorded for, the strictest first. If there are
  * several, the history's verdict is certain only if they agree.
  */
-export function inferModels(history: History): Model[] {
-  return inferNames(history).map(getModel);
+export function inferModels(history: History, hasInitialValue: boolean): Model[] {
+  return inferNames(history, hasInitialValue).map(getModel);
 }
 
-function inferNames({ format, operations, hasKnossosSteps }: History): ModelName[] {
+function inferNames(
+  { format, operations, hasKnossosSteps }: History,
+  hasInitialValue: boolean,
+): ModelName[] {
   const kinds = new Set(operations.map(({ op }) => op));
   if (kinds.has("txn")) {
     const steps = operations.flatMap((operation) =>
       operation.op === "txn" ? stepsOf(operation) : []
     );
     if (steps.some(([kind]) => kind === "append")) return ["list-append"];
-    return hasKnossosSteps ? ["multi-register"] : ["rw-register"];
+    if (hasKnossosSteps) return ["multi-register"];
+    return !hasInitialValue && onlyReadsLists(steps) ? ["list-append"] : ["rw-register"];
   }
   if (format === "operations") return ["store"];
   if (kinds.size === 0) return [];
@@ -32,6 +37,11 @@ function inferNames({ format, operations, hasKnossosSteps }: History): ModelName
   const expectsEmpty = ({ op, old }: Operation) =>
     op === "delete" || (op === "cas" && old === null);
   return ["etcd", operations.some(expectsEmpty) ? "register" : "cas-register"];
+}
+
+function onlyReadsLists(steps: readonly MicroOp[]): boolean {
+  return steps.every(([kind, , value]) => kind === "r" && Array.isArray(value ?? [])) &&
+    steps.some(([, , value]) => value !== null);
 }
 
 /** Returns why a model can't judge these operations, or null if it can. */

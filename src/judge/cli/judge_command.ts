@@ -71,7 +71,9 @@ const parser = merge(
     })),
     isolation: optional(option("--isolation", isolationLevel, {
       description: [
-        text("The level for rw-register and list-append (default: strict-serializable)"),
+        text(
+          "The level for rw-register and list-append (default: strict-serializable, if checkable)",
+        ),
       ],
     })),
     each: option("--each", {

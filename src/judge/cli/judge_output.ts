@@ -65,10 +65,11 @@ function toLogRecord(
 
 /** Returns sentences about what was read, and how. */
 export function describeHistory(judged: JudgedHistory): string[] {
-  const { history: { format, nemesisEventCount, otherLineCount }, judgement } = judged;
-  const { counts, model } = judgement;
+  const { format, hasRealTime, hasSessions, nemesisEventCount, otherLineCount } = judged.history;
+  const { counts, model } = judged.judgement;
+  const clients = hasSessions ? plural(counts.clients, "client") : "unnamed clients";
   const sentences = [
-    `${plural(counts.operations, "operation")} by ${plural(counts.clients, "client")} on ` +
+    `${plural(counts.operations, "operation")} by ${clients} on ` +
     `${plural(counts.keys, "key")}: ${formatCount(counts.unanswered)} without an answer, ` +
     `${formatCount(counts.failed)} failed.`,
   ];
@@ -86,7 +87,10 @@ export function describeHistory(judged: JudgedHistory): string[] {
     ...otherLineCount > 0 ? [plural(otherLineCount, "other log line")] : [],
   ];
   const skipped = others.length === 0 ? "" : ` Not operations: ${others.join(", ")}.`;
-  return [...sentences, `Times are the positions of events, from 0.${skipped}`];
+  const times = hasRealTime
+    ? "Times are the positions of events, from 0."
+    : "There are only completions. Their positions, from 0, don't count as real time.";
+  return [...sentences, times + skipped];
 }
 
 function formatCount(count: number): string {

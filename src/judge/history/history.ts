@@ -22,6 +22,10 @@ export interface History {
   readonly hasKnossosSteps: boolean;
   /** Whether it ends with Maelstrom's final reads, so that it needn't be linearizable. */
   readonly hasFinalReads: boolean;
+  /** False if it has only completions. Times then show no more than each client's own order. */
+  readonly hasRealTime: boolean;
+  /** Whether each operation names its client. */
+  readonly hasSessions: boolean;
   /** What was read but isn't an operation: injected faults, and a log's other lines. */
   readonly nemesisEventCount: number;
   readonly otherLineCount: number;
@@ -40,6 +44,8 @@ export function fromOperationLogs(files: readonly string[], reader: OperationRea
     failedComparisons: new Set(),
     hasKnossosSteps: false,
     hasFinalReads: false,
+    hasRealTime: true,
+    hasSessions: true,
     nemesisEventCount: 0,
     otherLineCount: 0,
   };
@@ -53,16 +59,20 @@ export async function readJepsenHistory(
 ): Promise<History> {
   const reader = new JepsenReader(file);
   await reader.read(bytes, format);
-  const { calls, problems, truncatedLine: line, nemesisEventCount, otherLineCount } = reader;
+  const { problems, truncatedLine: line, nemesisEventCount, otherLineCount } = reader;
+  const { calls, hasInvocations } = reader.matcher;
+  const hasRealTime = hasInvocations || calls.length === 0;
   return {
     files: [file],
     format,
     ...toOperations(calls, file, problems),
     problems: problems.problems.toSorted((one, other) => one.line - other.line),
     problemCount: problems.problemCount,
-    // Events are in the order of time, so the missing ones can't explain an earlier violation.
-    truncatedLines: line === null ? [] : [{ file, line, mayExplainViolation: false }],
+    // A write is invoked before it is read, but its completion may be among the missing events.
+    truncatedLines: line === null ? [] : [{ file, line, mayExplainViolation: !hasRealTime }],
     hasFinalReads: reader.hasFinalReads,
+    hasRealTime,
+    hasSessions: calls.every(({ process }) => process !== null),
     nemesisEventCount,
     otherLineCount,
   };

@@ -18,27 +18,9 @@ import { isObject, type JsonObject, parseObject } from "../../history/json_value
 import { LosslessDecoder } from "../../history/lossless_decoder.ts";
 import { parseEdn } from "./edn.ts";
 import type { JepsenFormat } from "./history_format.ts";
+import { type Call, CallMatcher, isTransaction } from "./jepsen_calls.ts";
 import { ProblemList } from "./problem_list.ts";
 import { FormScanner, RecordSplitter } from "./record_splitter.ts";
-
-/** An invocation and its completion. */
-export interface Call {
-  readonly process: string;
-  /** The name of the function; Elle's examples omit it for transactions. */
-  readonly f: string | null;
-  /** The `:key` of Porcupine's key-value histories. */
-  readonly key: unknown;
-  readonly argument: unknown;
-  readonly start: number;
-  /** The line of the last event, for error messages. */
-  line: number;
-  /** `info` means that the outcome is unknown, also if there is no completion. */
-  outcome: "ok" | "fail" | "info";
-  /** Undefined if the completion has no `:value`. */
-  result: unknown;
-  error: unknown;
-  end: number;
-}
 
 const EVENT_TYPES: readonly unknown[] = ["invoke", "ok", "fail", "info"];
 
@@ -54,8 +36,7 @@ const MAX_CACHED_VALUES = 10_000;
 
 /** Reads one file. */
 export class JepsenReader {
-  /** In the order of their invocations. */
-  readonly calls: Call[] = [];
+  readonly matcher = new CallMatcher((line, reason) => this.#addProblem(line, reason));
   readonly problems = new ProblemList();
   eventCount = 0;
   /** The events of the nemesis, the process that injects faults. They aren't operations. */
@@ -67,7 +48,6 @@ export class JepsenReader {
   /** The line at which the file ends prematurely, or null. */
   truncatedLine: number | null = null;
   readonly #file: string;
-  readonly #openCalls = new Map<string, Call>();
   /** Whether the next line of a log can only be an event, as in a file without a logger's prefix. */
   #expectsEvent = false;
   readonly #cachedValues = new Map<string, unknown>();
@@ -151,7 +131,7 @@ export class JepsenReader {
   /** @throws {SyntaxError} if the event is invalid, or doesn't fit the events before it. */
   #addEvent(event: JsonObject, line: number): void {
     const position = this.eventCount++;
-    const process = toName(event.process, "process");
+    const process = toOptionalName(event.process, "process");
     if (process === "nemesis") {
       this.nemesisEventCount++;
       return;
@@ -160,41 +140,16 @@ export class JepsenReader {
     if (!EVENT_TYPES.includes(type)) {
       throw new SyntaxError(`The type ${briefJson(type)} isn't invoke, ok, fail or info`);
     }
-    const f = (event.f ?? null) === null ? null : toName(event.f, "f");
+    const f = toOptionalName(event.f, "f");
+    if (process === null && !isTransaction(f)) {
+      throw new SyntaxError("The event's process is missing");
+    }
     if (event["final?"] === true) this.hasFinalReads = true;
-    const open = this.#openCalls.get(process);
-    if (type === "invoke") {
-      const call: Call = {
-        process,
-        f,
-        key: event.key,
-        argument: event.value ?? null,
-        start: position,
-        line,
-        outcome: "info",
-        result: undefined,
-        error: undefined,
-        end: Infinity,
-      };
-      this.calls.push(call);
-      this.#openCalls.set(process, call);
-      if (open === undefined) return;
-      throw new SyntaxError(
-        `Process ${process} makes a call, but its call on line ${open.line} hasn't completed`,
-      );
-    }
-    if (open === undefined) {
-      throw new SyntaxError(`Process ${process} completes a call that it didn't invoke`);
-    }
-    this.#openCalls.delete(process);
-    if (f !== open.f || (event.key !== undefined && briefJson(event.key) !== briefJson(open.key))) {
-      throw new SyntaxError(`The completion doesn't match the invocation on line ${open.line}`);
-    }
-    open.line = line;
-    open.outcome = type as Call["outcome"];
-    open.result = event.value;
-    open.error = event.error ?? event.exception;
-    open.end = position;
+    const { key, value } = event;
+    const error = event.error ?? event.exception;
+    const callEvent = { process, f, key, value, error, position, line };
+    if (type === "invoke") this.matcher.invoke(callEvent);
+    else this.matcher.complete(callEvent, type as Call["outcome"]);
   }
 }
 
@@ -210,6 +165,10 @@ function parseJsonEvent(text: string): JsonObject {
   const key = findDuplicateKey(text, event);
   if (key !== null) throw new SyntaxError(`${briefJson(key)} occurs twice: write it once`);
   return event;
+}
+
+function toOptionalName(value: unknown, field: string): string | null {
+  return value === undefined || value === null ? null : toName(value, field);
 }
 
 /** Some converters to JSON keep the colon of a keyword. */

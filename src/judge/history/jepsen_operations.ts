@@ -1,11 +1,12 @@
 /** Converts the calls of a Jepsen history into operations. */
 
 import { briefJson, canonicalJson } from "../../base/json_text.ts";
-import { type Call, catchSyntaxError } from "./jepsen_events.ts";
-import type { Operation, OperationKind } from "./operation.ts";
+import type { Call } from "./jepsen_calls.ts";
+import { catchSyntaxError } from "./jepsen_events.ts";
+import { type Operation, type OperationKind, UNKNOWN_CLIENT } from "./operation.ts";
 import type { ProblemList } from "./problem_list.ts";
 import type { MicroOp } from "./transaction.ts";
-import { isAmount, isExact, MAX_AMOUNT, toMicroOps } from "./values.ts";
+import { isAmount, isExact, MAX_AMOUNT, toJepsenSteps, withoutResults } from "./values.ts";
 
 /** The names that Jepsen, Knossos and Porcupine have for each kind of operation. */
 const KINDS: ReadonlyMap<string | null, OperationKind> = new Map([
@@ -106,7 +107,7 @@ function toOperation(call: Call, defaultKey: string): Operation {
     throw new SyntaxError("A number is beyond 2^53: write it as a string");
   }
   return {
-    client: process,
+    client: process ?? UNKNOWN_CLIENT,
     op,
     key: op === "txn" ? "" : typeof key === "string" ? key : canonicalJson(key),
     value,
@@ -165,11 +166,9 @@ function writtenValue({ outcome, argument, result = null }: Call): unknown {
 /** Returns the steps of the completion, or those of the invocation without any results. */
 function transactionSteps({ f, outcome, argument, result }: Call): MicroOp[] {
   if (f === null && !Array.isArray(argument)) throw new SyntaxError("The event's f is missing");
-  const requested = toMicroOps(argument);
-  if (outcome !== "ok") {
-    return requested.map((step) => step[0] === "r" ? ["r", step[1], null] : step);
-  }
-  const completed = toMicroOps(result);
+  const requested = toJepsenSteps(argument);
+  if (outcome !== "ok") return withoutResults(requested);
+  const completed = toJepsenSteps(result);
   const isSameStep = ([kind, key, value]: MicroOp, i: number) =>
     kind === completed[i]![0] && key === completed[i]![1] &&
     (kind === "r" || canonicalJson(value) === canonicalJson(completed[i]![2]));

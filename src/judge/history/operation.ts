@@ -34,6 +34,9 @@ export const CONDITIONAL_KINDS: readonly OperationKind[] = ["cas", "acquire", "r
 /** The value of a lock that is held. A free lock has the value null. */
 export const HELD = "held";
 
+/** Stands for the client where a history doesn't name it. */
+export const UNKNOWN_CLIENT = "someone";
+
 /** One request on one key. A key that was never written has the value null. */
 export interface Operation {
   readonly client: string;

@@ -1,6 +1,6 @@
 /** Validates the values of operations, in any format of history. */
 
-import { briefJson } from "../../base/json_text.ts";
+import { briefJson, canonicalJson } from "../../base/json_text.ts";
 import { isIntegerIn } from "../../history/json_values.ts";
 import type { MicroOp } from "./transaction.ts";
 
@@ -36,10 +36,30 @@ export function toMicroOps(value: unknown): MicroOp[] {
   }
   return value.map((step: unknown): MicroOp => {
     const [name, key, stepValue] = Array.isArray(step) && step.length === 3 ? step : [];
-    const kind = STEP_KINDS.get(typeof name === "string" ? name.replace(/^:/, "") : name);
+    const kind = toStepKind(name);
     if (kind !== undefined && (typeof key === "string" || typeof key === "number")) {
       return [kind, key, stepValue];
     }
     throw new SyntaxError(`The step ${briefJson(step, 40)} isn't [r|w|append KEY VALUE]`);
   });
+}
+
+function toStepKind(name: unknown): MicroOp[0] | undefined {
+  return STEP_KINDS.get(typeof name === "string" ? name.replace(/^:/, "") : name);
+}
+
+/** Like `toMicroOps`, but as in Elle, a read may omit its nil, and a key may be a vector. */
+export function toJepsenSteps(value: unknown): MicroOp[] {
+  return toMicroOps(Array.isArray(value) ? value.map(normalizeStep) : value);
+}
+
+function normalizeStep(step: unknown): unknown {
+  if (!Array.isArray(step)) return step;
+  const [name, key] = step;
+  const full = step.length === 2 && toStepKind(name) === "r" ? [name, key, null] : step;
+  return Array.isArray(key) && isExact(key) ? full.with(1, canonicalJson(key)) : full;
+}
+
+export function withoutResults(steps: readonly MicroOp[]): MicroOp[] {
+  return steps.map((step) => step[0] === "r" ? ["r", step[1], null] : step);
 }

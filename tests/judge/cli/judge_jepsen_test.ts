@@ -242,3 +242,14 @@ ioTest("the JSON output has the caveats of a verdict", async () => {
   const { outcome, caveats } = await judge(edn(["write", "1", "1", ":info"]), "--model", "etcd");
   assert.deepEqual([outcome, caveats], ["holds", ["No operation has a result to check."]]);
 });
+
+ioTest(
+  "the output claims no times or clients that a history lacks, and names a stricter rule",
+  async () => {
+    const { code, stdout } = await runHere(["judge"], "{:type :ok :value [[:r :k 4]]}");
+    assert.equal(code, 3);
+    assert.match(stdout, /^1 operation by unnamed clients on 1 key/);
+    assert.match(stdout, /don't count as real time\.\nViolates serializable:$/m);
+    assert.match(stdout, /^T1: someone read k = 4 at 0\.\nStricter than Elle: .*--initial/m);
+  },
+);

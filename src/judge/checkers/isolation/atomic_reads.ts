@@ -55,6 +55,7 @@ export class AtomicReads {
             (name) =>
               `${name(reader)} ${describeRead(seen)} but ${describeRead(later)}, although ` +
               `${name(writer)} wrote both`,
+            ["atomic"],
           );
         }
       }

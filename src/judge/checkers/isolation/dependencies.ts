@@ -14,6 +14,7 @@ import {
   NOBODY,
   type Version,
 } from "./indexed_history.ts";
+import type { StricterRule } from "./stricter_rules.ts";
 
 /** What one level requires, and what may be inferred at it. */
 export interface Rules {
@@ -29,6 +30,8 @@ export interface Rules {
   readonly rwCycles: "none" | "nonadjacent" | "all";
   readonly respectsSessions: boolean;
   readonly respectsRealTime: boolean;
+  /** Whether the times of different clients can be compared. */
+  readonly hasRealTime: boolean;
 }
 
 /**
@@ -106,22 +109,17 @@ export class Dependencies {
     const { writer } = version;
     if (version === version.key.initial) return null;
     if (writer === NOBODY && rules.ignoresUnwrittenReads) return null;
-    if (writer === NOBODY || !rules.isElle && history.start(writer) > history.end(reader)) {
+    if (writer === NOBODY) {
       return history.createAnomaly(
         "A read of an unwritten value",
         (name) =>
           `${name(reader)} read ${briefJson(version.value)} from ${version.key}, which no ` +
           "transaction had written",
+        rules.dataType === "registers" ? ["unwritten-value"] : [],
       );
     }
-    const forbidsFutureReads = !rules.isElle ||
-      rules.dataType === "lists" && rules.forbidsDirtyReads;
-    if (writer === reader && version.step > step && forbidsFutureReads) {
-      return history.createAnomaly(
-        "A read from the future",
-        (name) => `${name(reader)} ${describeRead(version)} before writing that value itself`,
-      );
-    }
+    const futureRead = this.#checkWriteCameFirst(reader, step, version);
+    if (futureRead !== null) return futureRead;
     if (history.transactions[writer]!.failed) {
       if (!rules.forbidsDirtyReads) return null;
       return history.createAnomaly("An aborted read (G1a)", (name) => {
@@ -135,6 +133,28 @@ export class Dependencies {
     const provesCommit = rules.isElle ? rules.dataType === "lists" : rules.forbidsDirtyReads;
     if (provesCommit) this.#isCommitted[writer] = 1;
     return null;
+  }
+
+  #checkWriteCameFirst(reader: number, step: number, version: Version): Anomaly | null {
+    const { history, rules } = this;
+    const { writer } = version;
+    if (rules.hasRealTime && !rules.isElle && history.start(writer) > history.end(reader)) {
+      return history.createAnomaly(
+        "A read from the future",
+        (name) =>
+          `${name(reader)} ${describeRead(version)}, and had ended before ${name(writer)}, ` +
+          "which wrote it, began",
+        ["later-writer", ...this.stricterRulesOfRead(reader, version)],
+      );
+    }
+    const isLists = rules.dataType === "lists";
+    const forbidsFutureReads = !rules.isElle || isLists && rules.forbidsDirtyReads;
+    if (writer !== reader || version.step < step || !forbidsFutureReads) return null;
+    return history.createAnomaly(
+      "A read from the future",
+      (name) => `${name(reader)} ${describeRead(version)} before writing that value itself`,
+      [isLists ? "own-later-append" : "own-later-write"],
+    );
   }
 
   /** Checks the latest version that a read shows. */
@@ -166,7 +186,26 @@ export class Dependencies {
       "A lost update (P4)",
       (name) =>
         `${name(other)} and ${name(updater)} both ${describeRead(version)}, and both wrote it`,
+      [other, updater].every((reader) => this.#isFirstStep(reader, version)) ? [] : ["later-read"],
     );
+  }
+
+  /** Returns why Elle wouldn't make a reader depend on a version's writer. */
+  stricterRulesOfRead(reader: number, version: Version): StricterRule[] {
+    if (this.rules.dataType === "lists") return [];
+    if (!this.history.hasSucceeded(version.writer)) return ["unanswered-writer"];
+    return this.#isFirstStep(reader, version) ? [] : ["later-read"];
+  }
+
+  /** Whether a version's reader read it in its first step on the key. */
+  #isFirstStep(reader: number, version: Version): boolean {
+    const { history, rules } = this;
+    const { key } = version;
+    const [, , value] = history.transactions[reader]!.steps.find(([, name]) =>
+      history.key(name) === key
+    )!;
+    const values = rules.dataType === "lists" ? (value ?? []) as unknown[] : [value ?? null];
+    return version === (values.length === 0 ? key.initial : key.versionOf(values.at(-1)));
   }
 
   /** Adds the `ww` and `rw` edges that follow from version orders. Add all reads first. */

@@ -5,6 +5,7 @@ import { findCycle } from "./cycles.ts";
 import { type Dependencies, isInferred, type Rules, type VersionOrder } from "./dependencies.ts";
 import type { EdgeKind } from "./graph.ts";
 import { type Anomaly, describeRead, type NameOf, type Version } from "./indexed_history.ts";
+import type { StricterRule } from "./stricter_rules.ts";
 
 /** A dependency between two transactions of a cycle. */
 interface Step {
@@ -27,11 +28,23 @@ export function findForbiddenCycle(dependencies: Dependencies): Anomaly | null {
     ? findCycle(graph, allowsConsecutiveRw, "inferred") ?? anyCycle
     : anyCycle;
   const steps = toSteps(dependencies, cycle);
+  const stricterRules = steps.flatMap((step) => stricterRulesOf(step, dependencies));
   return history.createAnomaly(nameCycle(steps, rules), (name) => {
     for (const { from } of steps) name(from);
     const explanations = steps.map((step) => explainStep(step, rules, name));
     return `no order explains these transactions: ${explanations.join("; ")}`;
-  });
+  }, stricterRules);
+}
+
+function stricterRulesOf(
+  { to, kind, read, order }: Step,
+  dependencies: Dependencies,
+): StricterRule[] {
+  if (read !== null) return dependencies.stricterRulesOfRead(to, read);
+  if (order === null) return [];
+  const { reason } = order;
+  const rules: StricterRule[] = reason === "initial" || reason === "list" ? [] : [reason];
+  return kind === "inferred" && !isInferred(order) ? [...rules, "write-conflict"] : rules;
 }
 
 function toSteps({ graph, history, orders }: Dependencies, cycle: readonly number[]): Step[] {

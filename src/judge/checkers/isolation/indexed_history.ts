@@ -6,6 +6,7 @@
 import { briefJson, canonicalJson } from "../../../base/json_text.ts";
 import type { MicroOp, Transaction } from "../../history/transaction.ts";
 import { findFirstTrue } from "../binary_search.ts";
+import type { StricterRule } from "./stricter_rules.ts";
 
 /** Stands for a transaction where there is none. */
 export const NOBODY = -1;
@@ -35,6 +36,8 @@ export interface Anomaly<T extends Transaction = Transaction> {
   readonly sentence: string;
   /** T1 comes first. */
   readonly transactions: readonly T[];
+  /** The rules that it relies on, and that Elle may lack. */
+  readonly stricterRules: readonly StricterRule[];
 }
 
 /** Returns a transaction's name in a sentence, such as "T1". */
@@ -158,13 +161,17 @@ export class IndexedHistory {
   }
 
   /** Creates an anomaly. Its transactions are numbered in the order in which they are named. */
-  createAnomaly(name: string, describe: (nameOf: NameOf) => string): Anomaly {
+  createAnomaly(
+    name: string,
+    describe: (nameOf: NameOf) => string,
+    stricterRules: readonly StricterRule[] = [],
+  ): Anomaly {
     const numbers = new Map<number, number>();
     const sentence = describe((transaction) =>
       `T${numbers.getOrInsert(transaction, numbers.size + 1)}`
     );
     const transactions = Array.from(numbers.keys(), (index) => this.transactions[index]!);
-    return { name, sentence, transactions };
+    return { name, sentence, transactions, stricterRules };
   }
 }
 

@@ -18,7 +18,14 @@ import { Dependencies, type Rules } from "./dependencies.ts";
 import { findForbiddenCycle } from "./explain_cycle.ts";
 import { inferForcedOrders } from "./forced_orders.ts";
 import { type Anomaly, IndexedHistory } from "./indexed_history.ts";
-import { COMMON_LEVELS, implies, ISOLATION_LEVELS, type IsolationLevel } from "./levels.ts";
+import {
+  COMMON_LEVELS,
+  implies,
+  ISOLATION_LEVELS,
+  type IsolationLevel,
+  respectsRealTime,
+  respectsSessions,
+} from "./levels.ts";
 import { inferFromLists } from "./list_versions.ts";
 import { inferFromRegisters } from "./register_versions.ts";
 
@@ -34,6 +41,8 @@ export interface IsolationOptions {
   readonly rules?: "mpcomm" | "elle";
   /** Whether a register may return a value that nobody wrote. Elle's rules imply this. */
   readonly ignoresUnwrittenReads?: boolean;
+  /** If false, times show only each client's own order, and no level may respect real time. */
+  readonly hasRealTime?: boolean;
 }
 
 export interface IsolationResult<T extends Transaction = Transaction> {
@@ -85,7 +94,7 @@ export function checkIsolation<T extends Transaction>(
 }
 
 function rulesOf(level: IsolationLevel, options: IsolationOptions): Rules {
-  const { dataType, rules, ignoresUnwrittenReads = false } = options;
+  const { dataType, rules, ignoresUnwrittenReads = false, hasRealTime = true } = options;
   const isElle = rules === "elle";
   // Without predicates, repeatable read forbids the same cycles as serializability.
   const isRepeatable = implies(level, "repeatable-read");
@@ -97,8 +106,9 @@ function rulesOf(level: IsolationLevel, options: IsolationOptions): Rules {
     forbidsLostUpdates: implies(level, "cursor-stability"),
     isAtomic: implies(level, "read-atomic") || isRepeatable && !isElle,
     rwCycles: isRepeatable ? "all" : implies(level, "snapshot-isolation") ? "nonadjacent" : "none",
-    respectsSessions: implies(level, "strong-session-read-uncommitted"),
-    respectsRealTime: implies(level, "strong-read-uncommitted"),
+    respectsSessions: respectsSessions(level),
+    respectsRealTime: respectsRealTime(level),
+    hasRealTime,
   };
 }
 

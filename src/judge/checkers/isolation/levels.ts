@@ -79,6 +79,14 @@ export function implies(stronger: IsolationLevel, weaker: IsolationLevel): boole
   return stronger === weaker || NEXT_WEAKER_LEVELS[stronger].some((next) => implies(next, weaker));
 }
 
+export function respectsSessions(level: IsolationLevel): boolean {
+  return implies(level, "strong-session-read-uncommitted");
+}
+
+export function respectsRealTime(level: IsolationLevel): boolean {
+  return implies(level, "strong-read-uncommitted");
+}
+
 export interface ElleModel {
   readonly level: IsolationLevel;
   /** If false, the model is stronger than the level, but Elle checks no more than the level. */

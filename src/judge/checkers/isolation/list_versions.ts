@@ -126,6 +126,7 @@ class ListInference {
               briefJson(value)
             } doesn't follow ` +
             `the ${briefJson(previous.value)} that ${name(writer)} appended before it`,
+          ["append-order"],
         );
       }
     }
@@ -144,6 +145,7 @@ class ListInference {
       "An internal inconsistency",
       (name) =>
         `${name(read.reader)} ${describeList(read)}, which contradicts its own earlier steps`,
+      ["internal"],
     );
   }
 
@@ -173,6 +175,7 @@ class ListInference {
       (name) =>
         `${name(shorter.reader)} ${describeList(shorter)}, and ${name(longer.reader)} read ` +
         `${briefJson(longer.list)}: neither is a prefix of the other`,
+      ["one-list-order"],
     );
   }
 

@@ -115,7 +115,10 @@ function addSteps(
       if (isOrdered && (version.isFinal || !rules.isElle)) {
         orders.push({ earlier: version, later: write, reason: "read-write" });
       }
-      if (previous?.latestWrite) addReadAfterWrite(history, version, previous, ownWrites);
+      // Without real time, no writer is known to be concurrent.
+      if (previous?.latestWrite && rules.hasRealTime) {
+        addReadAfterWrite(history, version, previous, ownWrites);
+      }
     }
     accesses.set(key, {
       latest: version,
@@ -143,6 +146,7 @@ function checkRead(
     (name) =>
       `${name(reader)} read ${briefJson(version.value)} from ${version.key} after it had ` +
       `${previous.isLatestRead ? "read" : "written"} ${briefJson(previous.latest.value)} there`,
+    ["internal"],
   );
 }
 

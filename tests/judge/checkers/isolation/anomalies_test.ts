@@ -5,6 +5,7 @@ import {
   implies,
   ISOLATION_LEVELS,
 } from "../../../../src/judge/checkers/isolation/levels.ts";
+import { describeStricterRules } from "../../../../src/judge/checkers/isolation/stricter_rules.ts";
 import type { MicroOp, Transaction } from "../../../../src/judge/history/transaction.ts";
 
 /**
@@ -60,7 +61,7 @@ type Case = [history: string, levels: string, name: string, elleLevels?: string]
 
 const REGISTERS: Record<string, Case> = {
   "an unwritten value": ["r0=1", RU, "unwritten", NONE],
-  "a value from a later transaction": ["r0=1; then w0=1", RU, "unwritten", "strong-read-committed"],
+  "a value from a later transaction": ["r0=1; then w0=1", RU, "future", "strong-read-committed"],
   "an own write from the future": ["r0=1 w0=1", RU, "future", NONE],
   "updates in a cycle": ["w0=1 r1=1 w1=2; w1=1 r0=1 w0=2", RU, "(G0)"],
   "cyclic versions": ["r0=2 w0=1; r0=1 w0=2", RU, "(G0)"],
@@ -229,6 +230,41 @@ for (const [name, [history, level, times]] of Object.entries(TIMED_LISTS)) {
     assert.ok(anomaly!.name.includes(`(${name})`), anomaly!.name);
   });
 }
+
+function stricterRules(dataType, history: string, level): string {
+  const anomaly = checkIsolation(parse(dataType, history), { dataType }).anomalies.get(level);
+  return describeStricterRules(anomaly!.stricterRules, level).join(" ");
+}
+
+Deno.test("each anomaly that Elle's rules don't find names a stricter rule", () => {
+  for (const [dataType, cases] of [["registers", REGISTERS], ["lists", LISTS]] as const) {
+    for (const [title, [history]] of Object.entries(cases)) {
+      const check = (rules) =>
+        checkIsolation(parse(dataType, history), { dataType, rules }).anomalies;
+      const [ours, elles] = [check("mpcomm"), check("elle")];
+      for (const level of ISOLATION_LEVELS.filter((each) => ours.get(each) && !elles.get(each))) {
+        assert.match(stricterRules(dataType, history, level), /^Stricter/, `${title}, ${level}`);
+      }
+    }
+  }
+});
+
+Deno.test("a stricter rule is named only where the anomaly relies on it, and Elle lacks it", () => {
+  const cases = [
+    ["lists", "r0=1; then a0=1", SI, /writer must begin before its reader ends/],
+    ["lists", "r0=1; then a0=1", STRONG_SI, /^$/],
+    ["lists", "a0=1; r0=1 a0=2; r0=1 a0=3", CS, /^$/],
+    ["lists", "a0=1; r0= r0=1 a0=2; r0=1 a0=3", CS, /every read counts/],
+    ["registers", "w0=1 r1=1; w1=1 r0=1", RC, /^$/],
+    ["registers", "w0=1 r1= r1=1; w1=1 r0=1", RC, /every read counts/],
+    ["registers", "lost w0=1 w1=1; r0=1 r1=", SI, /without an answer has committed/],
+    ["registers", "r0= w0=1 w1=1; w0=2 r1=", SI, /no write may come between/],
+    ["registers", "w0=1; then w0=2; then r0=1", STRONG_SI, /without :linearizable-keys\?/],
+  ] as const;
+  for (const [dataType, history, level, rule] of cases) {
+    assert.match(stricterRules(dataType, history, level), rule, history);
+  }
+});
 
 const REGISTER = { dataType: "registers" } as const;
 
