@@ -26,12 +26,20 @@ export class NodeLogs implements Disposable {
   readonly #listener: NodeLogListener;
   readonly #maxBytes: number;
 
-  /** Creates the folder, and an empty log for each node. */
-  constructor(folder: string, nodes: number, listener: NodeLogListener, maxBytes = MAX_LOG_BYTES) {
+  /** Creates the folder, and an empty log for each node. `nodes` is a count, or names. */
+  constructor(
+    folder: string,
+    nodes: number | readonly string[],
+    listener: NodeLogListener,
+    maxBytes = MAX_LOG_BYTES,
+  ) {
     this.#listener = listener;
     this.#maxBytes = maxBytes;
-    for (let node = 0; node < nodes; node++) {
-      const log: Log = { path: join(folder, `${nodeName(node)}.log`), file: null, sizeBytes: 0 };
+    const names = typeof nodes === "number"
+      ? Array.from({ length: nodes }, (_, node) => nodeName(node))
+      : nodes;
+    for (const name of names) {
+      const log: Log = { path: join(folder, `${name}.log`), file: null, sizeBytes: 0 };
       this.#logs.push(log);
       try {
         Deno.mkdirSync(folder, { recursive: true });

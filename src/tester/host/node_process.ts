@@ -1,94 +1,13 @@
 /** One copy of the program under test: its process, its standard streams, and error detection. */
 
 import type { Buffer } from "node:buffer";
-import { spawn } from "node:child_process";
-import { EventEmitter } from "node:events";
-import { PassThrough, Readable, Writable } from "node:stream";
-import type { ReadableStream as NodeReadableStream } from "node:stream/web";
 import type { Millis } from "../../base/process.ts";
-import { binaryVariables, userEnvironment, type Variables } from "../../os/environment.ts";
-import { waitAtMost } from "../../os/pause.ts";
-import { signalGroup } from "../../os/process_groups.ts";
-import { startNodeChild, startProgram } from "../../os/subprocess.ts";
 import { DATA_VARIABLE, type Message, nodeName } from "../protocol/messages.ts";
 import type { Diagnostic } from "../protocol/replies.ts";
 import type { NodeError } from "../protocol/run_record.ts";
 import { LineSplitter, parseLine, truncateLine } from "../wire/node_lines.ts";
-import { type ProcessTree, type Reaper, TAG_VARIABLE } from "./reaper.ts";
-
-/** The subset of `ChildProcess` that a node needs. */
-interface NodeChild {
-  /** Undefined if spawning failed; an `error` event follows. */
-  readonly pid?: number | undefined;
-  readonly stdin: Writable;
-  readonly stdout: Readable;
-  readonly stderr: Readable;
-  on(event: "error", listener: (error: Error) => void): unknown;
-  on(event: "exit", listener: (code: number | null, signal: string | null) => void): unknown;
-  on(event: "close", listener: () => void): unknown;
-}
-
-let mustInheritEnvironment: boolean | undefined;
-
-/**
- * Spawns a program in a new session, with `extraEnv` added to the user's environment.
- *
- * This uses `node:child_process`, whose pipes have a round trip of 35 µs, compared with 60 µs for
- * `Deno.Command`. However, `node:child_process` passes environment variables only as text, and a
- * variable that isn't UTF-8 can only be inherited. If there is such a variable, `Deno.Command`
- * spawns the process instead.
- */
-function spawnNode(command: string, args: string[], extraEnv: Variables): NodeChild {
-  mustInheritEnvironment ??= binaryVariables().length > 0;
-  if (mustInheritEnvironment) return new DenoChildAdapter(command, args, extraEnv);
-  const env = { ...userEnvironment(), ...extraEnv };
-  return startNodeChild(() => spawn(command, args, { detached: true, env }));
-}
-
-/** Adapts a child of `Deno.Command` to the streams and events of `node:child_process`. */
-class DenoChildAdapter extends EventEmitter implements NodeChild {
-  readonly pid: number | undefined;
-  readonly stdin: Writable;
-  readonly stdout: Readable;
-  readonly stderr: Readable;
-
-  constructor(command: string, args: string[], env: Variables) {
-    super();
-    const pipes = { stdin: "piped", stdout: "piped", stderr: "piped" } as const;
-    let child: Deno.ChildProcess;
-    try {
-      child = startProgram(command, { args, env, detached: true, ...pipes });
-    } catch (error) {
-      this.stdin = this.stdout = this.stderr = new PassThrough();
-      queueMicrotask(() => this.emit("error", addErrorCode(error as Error)));
-      return;
-    }
-    this.pid = child.pid;
-    this.stdin = Writable.fromWeb(child.stdin);
-    this.stdout = Readable.fromWeb(child.stdout as NodeReadableStream);
-    this.stderr = Readable.fromWeb(child.stderr as NodeReadableStream);
-    void this.#reportExit(child);
-  }
-
-  async #reportExit(child: Deno.ChildProcess): Promise<void> {
-    const closed = [this.stdout, this.stderr].map((stream) =>
-      new Promise((resolve) => stream.once("close", resolve))
-    );
-    const { code, signal } = await child.status;
-    this.emit("exit", signal === null ? code : null, signal);
-    await Promise.all(closed);
-    this.emit("close");
-  }
-}
-
-/** Adds the `code` that `node:child_process` would give this spawn error. */
-function addErrorCode(error: Error): Error {
-  if (error instanceof Deno.errors.NotFound) return Object.assign(error, { code: "ENOENT" });
-  if (error instanceof Deno.errors.PermissionDenied) {
-    return Object.assign(error, { code: "EACCES" });
-  }
-  return error;
-}
+import type { Reaper } from "./reaper.ts";
+import { describeExit, EXIT_127_ADVICE, SupervisedProcess } from "./supervised_process.ts";
 
 /** The program under test. */
 export interface Program {
@@ -113,9 +32,6 @@ const MAX_UNREAD_BYTES = 64 * 2 ** 20;
 /** How long to wait for the newline after a complete message. */
 const NEWLINE_TIMEOUT_MS = 1000;
 
-/** How long to wait for a process's remaining output, whether already written or still buffered. */
-const DRAIN_TIMEOUT_MS = 2000;
-
 /** The spawn errors that are the program's own fault; see execve(2). */
 const PROGRAM_ERROR_CODES = ["ENOENT", "EACCES", "ENOEXEC"];
 
@@ -126,10 +42,7 @@ export class NodeProcess {
   readonly #node: number;
   readonly #program: Program;
   readonly #listener: NodeListener;
-  readonly #reaper: Reaper;
-  readonly #child: NodeChild;
-  readonly #tree: ProcessTree | null;
-  readonly #closed = Promise.withResolvers<void>();
+  readonly #process: SupervisedProcess;
   readonly #lines = new LineSplitter();
   #writeBuffer = "";
   /** Whether to ignore all further output and errors. */
@@ -146,25 +59,19 @@ export class NodeProcess {
     this.#node = node;
     this.#program = program;
     this.#listener = listener;
-    this.#reaper = reaper;
     const folder = `${reaper.folder}/${nodeName(node)}`;
     Deno.mkdirSync(folder, { recursive: true });
-    const tag = reaper.newTag();
-    const [command, ...args] = program.command;
-    const env = { [DATA_VARIABLE]: folder, [TAG_VARIABLE]: tag };
-    const child = this.#child = spawnNode(command, args, env);
-    this.#tree = child.pid === undefined ? null : reaper.adopt(child.pid, tag);
+    this.#process = new SupervisedProcess(program.command, { [DATA_VARIABLE]: folder }, reaper);
+    const { child } = this.#process;
     child.on("error", (error: Error & { readonly code?: string }) => {
       if (PROGRAM_ERROR_CODES.includes(error.code ?? "")) {
-        this.#fail("end", diagnoseSpawnError(command, error));
+        this.#fail("end", diagnoseSpawnError(program.command[0], error));
       } else {listener.onFailure(
           new Error(`Can't start ${nodeName(node)}: ${error.message}`, { cause: error }),
         );}
     });
     child.on("exit", (code, signal) => void this.#onExit(code, signal));
-    child.on("close", () => this.#closed.resolve());
-    if (this.#tree === null) return;
-    child.stdin.on("error", () => {}); // The process exited or closed its input, which is detected elsewhere.
+    if (!this.#process.isSpawned) return;
     child.stdout.setEncoding("utf8").on("data", (text: string) => this.#handleStdout(text));
     child.stderr.on("data", (bytes: Buffer) => listener.onStderr(node, bytes));
   }
@@ -179,9 +86,9 @@ export class NodeProcess {
   flush(): void {
     const text = this.#writeBuffer;
     this.#writeBuffer = "";
-    if (this.#isFinished || this.#tree === null) return;
-    this.#child.stdin.write(text);
-    if (this.#child.stdin.writableLength <= MAX_UNREAD_BYTES) return;
+    if (this.#isFinished || !this.#process.isSpawned) return;
+    this.#process.child.stdin.write(text);
+    if (this.#process.child.stdin.writableLength <= MAX_UNREAD_BYTES) return;
     this.#fail("excess", {
       sentence: `has ${MAX_UNREAD_BYTES / 2 ** 20} MiB of messages waiting that it hasn't read`,
       advice:
@@ -192,45 +99,30 @@ export class NodeProcess {
 
   setPaused(isPaused: boolean): void {
     this.#isPaused = isPaused;
-    this.#signal(isPaused ? "SIGSTOP" : "SIGCONT");
+    this.#process.signal(isPaused ? "SIGSTOP" : "SIGCONT");
   }
 
   /** Kills the process and its children. From then on, only its stderr is read. */
   kill(): void {
-    if (this.#tree?.groups.size === 0) return;
     this.#isFinished = true;
-    this.#signal("SIGKILL");
-    this.#tree?.groups.clear();
-    if (this.#child.pid !== undefined) this.#reaper.release(this.#child.pid);
+    this.#process.kill();
   }
 
   /** Kills the process as an injected fault, while the run continues. */
   crash(): void {
     this.kill();
-    if (this.#tree !== null) this.#reaper.sweep(this.#tree);
+    this.#process.killDaemons();
   }
 
   /** Resolves when a killed process has exited and all its output has been read. */
   async close(): Promise<void> {
-    if (this.#tree === null) return;
-    await waitAtMost(DRAIN_TIMEOUT_MS, this.#closed.promise);
-    const { stdin, stdout, stderr } = this.#child;
-    for (const stream of [stdin, stdout, stderr]) stream.destroy();
+    await this.#process.close();
   }
 
   /** Checks for errors that only appear over time: excessive memory use, and a missing newline. */
   inspect(now: Millis): void {
-    const { memoryBytes } = this.#program;
-    if ((this.#tree?.residentBytes ?? 0) > memoryBytes) {
-      const usedMiB = this.#tree!.residentBytes / 2 ** 20;
-      const limitMiB = memoryBytes / 2 ** 20;
-      return this.#fail("excess", {
-        sentence: `used ${Math.ceil(usedMiB)} MiB of memory, but the limit is ${
-          Math.floor(limitMiB)
-        }`,
-        advice: "Look for data that grows without bound, or raise the limit with --max-memory",
-      });
-    }
+    const excess = this.#process.checkMemory(this.#program.memoryBytes);
+    if (excess !== null) return this.#fail("excess", excess);
     const { lines, partialLine: { length } } = this.#lines;
     if (
       this.#isPaused || lines !== this.#unterminated.lines || length !== this.#unterminated.length
@@ -255,12 +147,12 @@ export class NodeProcess {
       return { sentence: `${nodeName(this.#node)} ${problem}`, advice };
     }
     let lateOutput = "";
-    this.#child.stdout.on(
+    this.#process.child.stdout.on(
       "data",
       (text: string) => lateOutput = (lateOutput + text).slice(0, 2 ** 16),
     );
-    this.#child.stdin.end();
-    await waitAtMost(DRAIN_TIMEOUT_MS, this.#closed.promise);
+    this.#process.child.stdin.end();
+    await this.#process.drain();
     const line = (this.#lines.partialLine + lateOutput).split("\n").find((outputLine) =>
       outputLine.includes("_ok")
     );
@@ -303,9 +195,9 @@ export class NodeProcess {
   async #onExit(code: number | null, signal: string | null): Promise<void> {
     if (this.#isFinished) return;
     // The children of the exited process may be holding its streams open.
-    this.#signal("SIGKILL");
-    await waitAtMost(DRAIN_TIMEOUT_MS, this.#closed.promise);
-    const exitText = signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
+    this.#process.signal("SIGKILL");
+    await this.#process.drain();
+    const exitText = describeExit(code, signal);
     const { lines } = this.#lines;
     this.#fail("end", {
       sentence: lines === 0
@@ -314,14 +206,9 @@ export class NodeProcess {
       advice: code === 0
         ? "A node reads stdin, line by line, and answers until it is killed"
         : code === 127
-        ? "A shell or env exits with that code when a program isn't installed, or when a " +
-          "script's first line has a Windows line ending"
+        ? EXIT_127_ADVICE
         : "Its stderr may explain why; --trace shows the messages that it received",
     });
-  }
-
-  #signal(signal: Deno.Signal): void {
-    for (const group of this.#tree?.groups ?? []) signalGroup(group, signal);
   }
 
   #fail(kind: NodeError["kind"], { sentence, advice }: Diagnostic): void {

@@ -46,7 +46,8 @@ while read -r order words; do
 done
 for group in $groups; do kill -s KILL -- "-$group"; done
 sweep "$2"
-rm -rf "$1"
+# A folder may be read-only, or a dying process may have added a file.
+rm -rf "$1" || { sleep 1; chmod -R u+rwX "$1"; rm -rf "$1"; }
 `;
 
 /** A node's process and all its descendants. */

@@ -8,6 +8,7 @@ import type { NodeError, RunRecord } from "../protocol/run_record.ts";
 import { type Phase, TestRun, type TestRunSettings } from "../protocol/test_run.ts";
 import { type NodeListener, NodeProcess, type Program } from "./node_process.ts";
 import { Reaper } from "./reaper.ts";
+import { INSPECTION_INTERVAL_MS, RunClock } from "./run_clock.ts";
 import { type StderrExcerpt, Transcript, type TranscriptListener } from "./transcript.ts";
 
 export type { Phase, Program, TestRunSettings, TranscriptListener };
@@ -42,9 +43,6 @@ export interface RunResult {
   readonly stderrExcerpt: StderrExcerpt | null;
 }
 
-/** How often processes are inspected and progress is reported. */
-const INSPECTION_INTERVAL_MS = 250;
-
 /** Executes a test run, and leaves no process behind. Returns null if it was stopped. */
 export async function executeRun(
   settings: TestRunSettings,
@@ -53,32 +51,6 @@ export async function executeRun(
 ): Promise<RunResult | null> {
   if (hooks.stop.aborted) return null;
   return await new TestRunHost(settings, program, hooks).run();
-}
-
-/**
- * Measures the time since the start of a run, excluding periods in which mpcomm itself is suspended
- * or running its checkers. No messages are forwarded in those periods, so that time must not count
- * against the program.
- */
-class RunClock {
-  #origin = performance.now();
-  #lastReading: Millis = 0;
-
-  /** Returns the current time. Must be called at least once per inspection. */
-  now(): Millis {
-    const gapMs = performance.now() - this.#origin - this.#lastReading;
-    const countedMs = Math.min(gapMs, 2 * INSPECTION_INTERVAL_MS);
-    this.#origin += gapMs - countedMs;
-    return this.#lastReading += countedMs;
-  }
-
-  /** Runs `work` with the clock paused. */
-  whilePaused<T>(work: () => T): T {
-    const start = performance.now();
-    const result = work();
-    this.#origin += performance.now() - start;
-    return result;
-  }
 }
 
 class TestRunHost {

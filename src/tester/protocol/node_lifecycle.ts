@@ -42,10 +42,30 @@ export interface SetUpTimeout {
  */
 const NODES_PER_TIMEOUT = 5;
 
+/** The number of active pauses of each node. */
+export class PauseCounts {
+  readonly #counts: number[] = [];
+
+  has(node: number): boolean {
+    return (this.#counts[node] ?? 0) > 0;
+  }
+
+  clear(node: number): void {
+    this.#counts[node] = 0;
+  }
+
+  /** Starts (1) or ends (-1) a pause. Returns what to do with the process, if anything. */
+  change(node: number, delta: 1 | -1): "stop" | "continue" | null {
+    const wasPaused = this.has(node);
+    this.#counts[node] = Math.max(0, (this.#counts[node] ?? 0) + delta);
+    if (this.has(node) === wasPaused) return null;
+    return wasPaused ? "continue" : "stop";
+  }
+}
+
 export class NodeLifecycle {
   readonly #context: NodeContext;
-  /** By node: the number of active pauses. */
-  readonly #pauseCounts: number[];
+  readonly #pauses = new PauseCounts();
   /** By node: the type of the request that the node must reply to before it is ready. */
   readonly #awaitedTypes = new Map<number, string>();
   /** Whether some nodes haven't replied to their first `init`. */
@@ -58,7 +78,6 @@ export class NodeLifecycle {
 
   constructor(context: NodeContext) {
     this.#context = context;
-    this.#pauseCounts = new Array(context.nodes).fill(0);
   }
 
   /** When a node that isn't ready times out. */
@@ -81,7 +100,7 @@ export class NodeLifecycle {
   }
 
   get allNodes(): number[] {
-    return [...this.#pauseCounts.keys()];
+    return Array.from({ length: this.#context.nodes }, (_, node) => node);
   }
 
   /** Whether a node is alive and set up. */
@@ -99,7 +118,7 @@ export class NodeLifecycle {
 
   crash(node: number): void {
     const { router, clients, control, hostNow } = this.#context;
-    this.#pauseCounts[node] = 0;
+    this.#pauses.clear(node);
     this.#awaitedTypes.delete(node);
     router.setAlive(node, false, hostNow());
     clients.abandon(node);
@@ -108,11 +127,10 @@ export class NodeLifecycle {
 
   /** Starts (1) or ends (-1) a pause. Pauses may overlap. */
   changePauseCount(node: number, delta: 1 | -1): void {
-    const wasPaused = this.#pauseCounts[node]! > 0;
-    const isPaused = (this.#pauseCounts[node] = Math.max(0, this.#pauseCounts[node]! + delta)) > 0;
-    if (wasPaused === isPaused) return;
+    const action = this.#pauses.change(node, delta);
+    if (action === null) return;
     this.#lastProgressAt = this.#context.now();
-    this.#context.control(node, isPaused ? "stop" : "continue");
+    this.#context.control(node, action);
   }
 
   /** Handles the reply to a request of this type. Only replies to set-up requests matter here. */
@@ -139,7 +157,7 @@ export class NodeLifecycle {
   #firstUnreadyNode(): number | undefined {
     return this.areReady
       ? undefined
-      : this.#awaitedTypes.keys().find((node) => this.#pauseCounts[node] === 0);
+      : this.#awaitedTypes.keys().find((node) => !this.#pauses.has(node));
   }
 
   #sendSetUp(node: number, request: RequestBody): void {
