@@ -1,5 +1,7 @@
 /** A scenario says which socket programs run on which hosts, and in which order they start. */
 
+import type { VirtualHost } from "./addresses.ts";
+
 /** Where a program records its deliveries. A path may have `*` in its last part. */
 export type LogSource =
   | { readonly kind: "stdout" | "stderr" }
@@ -30,10 +32,7 @@ export interface Role extends ProgramSpec {
   readonly hosts: readonly string[];
 }
 
-export interface Host {
-  readonly name: string;
-  /** An IPv4 address. */
-  readonly address: string;
+export interface Host extends VirtualHost {
   readonly hasLog: boolean;
 }
 
@@ -42,6 +41,8 @@ export interface Scenario {
   readonly roles: readonly Role[];
   /** Those with logs come first. Faults and links refer to a host by its position here. */
   readonly hosts: readonly Host[];
+  /** The absolute path of the scenario file's folder, if there is a file. */
+  readonly folder?: string;
 }
 
 /** One copy of a role, with its placeholders replaced. */
@@ -101,15 +102,26 @@ export function formatMachines({ hosts }: Scenario): string {
     .map(({ name, address }) => `${name} ${address}:${MACHINES_PORT}\n`).join("");
 }
 
+/** The temporary paths that placeholders stand for. */
+export interface RunPaths {
+  readonly machines: string;
+  /** A folder that all hosts may write to. */
+  readonly shared: string;
+}
+
 /** Returns the copies of all roles, in start order. */
-export function instantiate({ roles, hosts }: Scenario, machinesPath: string): Instance[] {
+export function instantiate(
+  { roles, hosts, folder }: Scenario,
+  { machines, shared }: RunPaths,
+): Instance[] {
+  const paths = folder === undefined ? { machines } : { machines, shared, scenario: folder };
   return roles.flatMap((role, roleIndex) =>
     role.hosts.map((name, index): Instance => {
       const host = hosts.findIndex((candidate) => candidate.name === name);
       const { address } = hosts[host]!;
       const isOwnHost = name === role.name || name === `${role.name}${index}`;
       return {
-        ...replacePlaceholders(role, { index: `${index}`, name, address, machines: machinesPath }),
+        ...replacePlaceholders(role, { index: `${index}`, name, address, ...paths }),
         label: isOwnHost ? name : `${role.name} on ${name}`,
         role: roleIndex,
         host,
@@ -118,11 +130,15 @@ export function instantiate({ roles, hosts }: Scenario, machinesPath: string): I
   );
 }
 
-type Placeholder = "index" | "name" | "address" | "machines";
-
-function replacePlaceholders(spec: ProgramSpec, values: Record<Placeholder, string>): ProgramSpec {
+function replacePlaceholders(
+  spec: ProgramSpec,
+  values: Readonly<Record<string, string | undefined>>,
+): ProgramSpec {
   const replace = (text: string): string =>
-    text.replace(/\{(index|name|address|machines)\}/g, (_, key: Placeholder) => values[key]);
+    text.replace(
+      /\{(\w+)\}/g,
+      (match, key: string) => Object.hasOwn(values, key) ? values[key]! : match,
+    );
   const { command: [program, ...args], environment, input, ready, log, endsRun } = spec;
   return {
     command: [replace(program), ...args.map(replace)],

@@ -1,0 +1,87 @@
+/** A Linux pseudo-terminal. Programs that buffer their output to a pipe flush each line to it. */
+
+import { Buffer } from "node:buffer";
+import { closeSync, constants, openSync, readSync } from "node:fs";
+import { ReadStream } from "node:tty";
+import { describeFileError } from "./files.ts";
+import { libc } from "./libc.ts";
+
+const OPEN_FLAGS = constants.O_RDWR | constants.O_NOCTTY | constants.O_NONBLOCK;
+
+/** The size of `struct termios` and the positions of its fields, in 32-bit words. */
+const TERMIOS_WORDS = 16;
+const C_IFLAG = 0;
+const C_OFLAG = 1;
+const C_LFLAG = 3;
+const ICANON = 2;
+const TCSANOW = 0;
+
+/** More than the kernel buffers. It limits `drain` if some process is still writing. */
+const MAX_PENDING_BYTES = 2 ** 20;
+
+export class PseudoTerminal {
+  /** The device that a program opens. */
+  readonly path: string;
+  readonly #master: number;
+  /** Held open, because after a hang-up the stream might end before it has read everything. */
+  readonly #slave: number;
+  readonly #stream: ReadStream;
+  readonly #onOutput: (bytes: Buffer) => void;
+
+  /** @throws {Error} if the system has no pseudo-terminal left. */
+  constructor(onOutput: (bytes: Buffer) => void, onError: (error: Error) => void) {
+    this.#onOutput = onOutput;
+    this.#master = openDevice("/dev/ptmx");
+    libc("unlockpt")(this.#master);
+    this.path = Deno.UnsafePointerView.getCString(libc("ptsname")(this.#master)!);
+    this.#slave = openDevice(this.path);
+    disableProcessing(this.#slave);
+    this.#stream = new ReadStream(this.#master).on("data", onOutput).on("error", onError);
+  }
+
+  /** Types a line. The kernel truncates it to 4,095 bytes. */
+  type(line: string): void {
+    this.#stream.write(`${line}\n`);
+  }
+
+  /** Passes on the output that has been written so far. */
+  drain(): void {
+    if (this.#stream.destroyed) return;
+    const buffer = Buffer.alloc(MAX_PENDING_BYTES);
+    let length = 0;
+    try {
+      for (let count = -1; count !== 0 && length < buffer.length; length += count) {
+        count = readSync(this.#master, buffer.subarray(length));
+      }
+    } catch {
+      // EAGAIN: nothing is left.
+    }
+    if (length > 0) this.#onOutput(buffer.subarray(0, length));
+  }
+
+  close(): void {
+    this.drain();
+    this.#stream.destroy();
+    closeSync(this.#slave);
+  }
+}
+
+function openDevice(path: string): number {
+  try {
+    return openSync(path, OPEN_FLAGS);
+  } catch (cause) {
+    throw new Error(`Cannot open a pseudo-terminal: ${describeFileError(cause)}`, { cause });
+  }
+}
+
+/** Turns off echo, signals and translation. A read still returns one line, as if it were typed. */
+function disableProcessing(fd: number): void {
+  const termios = new Uint32Array(TERMIOS_WORDS);
+  libc("tcgetattr")(fd, termios);
+  termios[C_IFLAG] = 0;
+  termios[C_OFLAG] = 0;
+  termios[C_LFLAG] = ICANON;
+  if (libc("tcsetattr")(fd, TCSANOW, termios) !== 0) {
+    throw new Error("Cannot configure a pseudo-terminal");
+  }
+}

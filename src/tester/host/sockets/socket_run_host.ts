@@ -1,0 +1,271 @@
+/** Executes a run of socket programs with real processes, on a virtual network. */
+
+import type { Buffer } from "node:buffer";
+import { resolve } from "node:path";
+import type { Millis } from "../../../base/process.ts";
+import { findCommand } from "../../../os/find_command.ts";
+import { WakeUpTimer } from "../../../os/wake_up_timer.ts";
+import type { RunRecord } from "../../protocol/run_record.ts";
+import type { NetworkRecord } from "../../protocol/sockets/network_record.ts";
+import { type Instance, instantiate, type Scenario } from "../../protocol/sockets/scenario.ts";
+import type { HostLog, HostRecord, SocketRunRecord } from "../../protocol/sockets/socket_record.ts";
+import { type RunRules, SocketRun } from "../../protocol/sockets/socket_run.ts";
+import { Reaper } from "../reaper.ts";
+import { INSPECTION_INTERVAL_MS, RunClock } from "../run_clock.ts";
+import type { RunHooks, RunResult } from "../test_run_host.ts";
+import { Transcript } from "../transcript.ts";
+import { type OutputStream, type ProcessListener, SocketProcess } from "./socket_process.ts";
+import { type NetworkSettings, VirtualNetwork } from "./virtual_network.ts";
+import { WorkingFolders } from "./working_folders.ts";
+
+export { describeInvalidHosts, MAX_HOSTS } from "../../protocol/sockets/addresses.ts";
+export { commandScenario, createScenario, numberedNames } from "../../protocol/sockets/scenario.ts";
+export type * from "../../protocol/sockets/scenario.ts";
+
+export interface SocketRunSettings extends RunRules {
+  readonly scenario: Scenario;
+  /** The programs' folder, of which each host gets a copy. */
+  readonly folder: string;
+  /** The memory limit of a program, including its children. */
+  readonly memoryBytes: number;
+  readonly network: Omit<NetworkSettings, "hosts">;
+  readonly countEntries: (log: Uint8Array) => number;
+}
+
+export interface SocketRunHooks extends Omit<RunHooks, "onStopped" | "onProgress"> {
+  readonly onStdout?: ((host: number, bytes: Uint8Array) => void) | undefined;
+  /** Called four times a second. Entries are counted only if a number of them is expected. */
+  readonly onProgress?: ((elapsedMs: Millis, entryCounts: readonly number[]) => void) | undefined;
+}
+
+/** The record's nodes are the hosts, and its plan has only the faults that began. */
+export interface SocketRunResult extends RunResult, SocketRunRecord {}
+
+/**
+ * Executes a run, and leaves no process or file behind. Returns null if it was stopped.
+ *
+ * @throws {Error} if a command is missing, or the folders or the network can't be set up.
+ */
+export async function executeSocketRun(
+  settings: SocketRunSettings,
+  hooks: SocketRunHooks,
+): Promise<SocketRunResult | null> {
+  const { scenario, folder } = settings;
+  let host: SocketRunHost | null = null;
+  await using reaper = new Reaper(() => host?.inspect());
+  const folders = new WorkingFolders(reaper.folder, folder, scenario);
+  const instances = instantiate(scenario, folders);
+  await checkCommands(instances, folder);
+  const notes = await folders.create(instances, hooks.stop);
+  if (hooks.stop.aborted) return null;
+  await using network = await VirtualNetwork.open({
+    ...settings.network,
+    hosts: scenario.hosts,
+    readOnlyRoot: folders.readOnlyRoot,
+  });
+  if (hooks.stop.aborted) return null;
+  host = new SocketRunHost(settings, hooks, { instances, reaper, folders, network });
+  const result = await host.run();
+  return result && { ...result, notes };
+}
+
+/** Checks that the commands exist, except for paths that a build step may create. */
+async function checkCommands(instances: readonly Instance[], folder: string): Promise<void> {
+  let followsBuildStep = false;
+  for (const { command: [program], environment, ready } of instances) {
+    if (!program.includes("/")) await findCommand(program, environment["PATH"]);
+    else if (!followsBuildStep) await findCommand(resolve(folder, program));
+    followsBuildStep ||= ready.kind === "exit";
+  }
+}
+
+interface RunResources {
+  readonly instances: readonly Instance[];
+  readonly reaper: Reaper;
+  readonly folders: WorkingFolders;
+  readonly network: VirtualNetwork;
+}
+
+class SocketRunHost {
+  readonly #settings: SocketRunSettings;
+  readonly #hooks: SocketRunHooks;
+  readonly #resources: RunResources;
+  readonly #run: SocketRun;
+  readonly #transcript: Transcript;
+  readonly #clock = new RunClock();
+  readonly #timer = new WakeUpTimer(() => this.#step());
+  /** The processes of the instances that have been spawned. */
+  readonly #processes: SocketProcess[] = [];
+  readonly #finished = Promise.withResolvers<void>();
+  #isClosing = false;
+
+  constructor(settings: SocketRunSettings, hooks: SocketRunHooks, resources: RunResources) {
+    const { instances, network } = resources;
+    this.#settings = settings;
+    this.#hooks = hooks;
+    this.#resources = resources;
+    this.#run = new SocketRun(instances, settings, {
+      spawn: (id) => this.#spawn(id),
+      control: (id, action) => this.#processes[id]!.control(action),
+      startClock: () => network.startClock(settings.plan.cuts).catch(this.#finished.reject),
+    });
+    const listener = hooks.createListener?.((at) =>
+      this.#run.clockStartedAt === null ? null : at - this.#origin
+    );
+    this.#transcript = new Transcript(hooks.isTranscribed, listener ?? null);
+  }
+
+  async run(): Promise<Omit<SocketRunResult, "notes"> | null> {
+    const { stop } = this.#hooks;
+    const { reaper, network } = this.#resources;
+    const onAbort = (): void => this.#finished.resolve();
+    const inspectionTimer = setInterval(() => {
+      this.#clock.now(); // Otherwise the clock would treat an idle run as a stall.
+      reaper.requestUpdate();
+    }, INSPECTION_INTERVAL_MS);
+    stop.addEventListener("abort", onAbort);
+    void network.failed.then(this.#finished.reject);
+    let networkRecord: NetworkRecord;
+    try {
+      this.#step();
+      await this.#finished.promise;
+    } finally {
+      stop.removeEventListener("abort", onAbort);
+      clearInterval(inspectionTimer);
+      networkRecord = await this.#close();
+    }
+    return this.#run.ending === null ? null : this.#result(networkRecord);
+  }
+
+  inspect(): void {
+    if (this.#isClosing) return;
+    this.#step(() => {
+      for (const process of this.#processes) process.inspect();
+    });
+    const entryCounts = this.#settings.deliveries === null ? [] : this.#run.entryCounts;
+    this.#hooks.onProgress?.(this.#run.elapsedMs, entryCounts);
+  }
+
+  /** The time from which the result's times count. */
+  get #origin(): Millis {
+    return this.#run.clockStartedAt ?? 0;
+  }
+
+  /** Handles an event, if there is one, and runs the work that is due. */
+  #step(handleEvent?: (now: Millis) => void): void {
+    try {
+      handleEvent?.(this.#clock.now());
+      if (this.#isClosing) return;
+      this.#run.tick(this.#clock.now());
+      if (this.#run.ending !== null) this.#finished.resolve();
+      else this.#timer.set(this.#run.deadline, this.#clock.now());
+    } catch (error) {
+      this.#finished.reject(error);
+    }
+  }
+
+  #spawn(id: number): void {
+    const { instances, reaper, folders, network } = this.#resources;
+    const { memoryBytes, deliveries, countEntries } = this.#settings;
+    const instance = instances[id]!;
+    this.#processes[id] = new SocketProcess(instance, {
+      network,
+      reaper,
+      folder: folders.paths[instance.host]!,
+      memoryBytes,
+      countEntries: deliveries === null ? null : countEntries,
+      now: () => this.#clock.now(),
+    }, this.#createListener(id, instance.host));
+  }
+
+  #createListener(id: number, host: number): ProcessListener {
+    const run = this.#run;
+    return {
+      onSpawned: () => this.#step(() => run.handleSpawned(id)),
+      onReady: () => this.#step(() => run.handleReady(id)),
+      onOutput: (stream, bytes) => this.#handleOutput(host, stream, bytes),
+      onLogGrowth: () => run.handleLogGrowth(id, this.#clock.now()),
+      onEntryCount: (entries) => run.handleEntryCount(id, entries),
+      onExit: () => this.#step((now) => run.handleExit(id, now)),
+      onError: (kind, diagnostic) =>
+        this.#step((now) => run.handleError(id, kind, diagnostic, now)),
+      onFailure: this.#finished.reject,
+    };
+  }
+
+  #handleOutput(host: number, stream: OutputStream, bytes: Buffer): void {
+    if (stream === "stdout") return this.#hooks.onStdout?.(host, bytes);
+    this.#hooks.onStderr?.(host, bytes);
+    this.#transcript.addStderr(host, bytes, this.#clock.now());
+  }
+
+  async #close(): Promise<NetworkRecord> {
+    this.#isClosing = true;
+    this.#timer.stop();
+    // Pause all programs first, so that none logs its reaction to the end of another.
+    for (const process of this.#processes) process.control("stop");
+    for (const process of this.#processes) process.kill();
+    try {
+      return await this.#resources.network.close();
+    } finally {
+      await Promise.all(this.#processes.map((process) => process.close()));
+      this.#transcript.close(this.#clock.now());
+    }
+  }
+
+  #result(network: NetworkRecord): Omit<SocketRunResult, "notes"> {
+    // Reading a log may reveal an error, so this comes first.
+    const hosts = this.#settings.scenario.hosts.map(({ name, address }, host): HostRecord => ({
+      name,
+      address,
+      log: this.#readLog(host),
+      end: this.#run.hostState(host),
+      stderrTail: this.#transcript.stderrExcerpt(host)?.lines ?? [],
+    }));
+    const origin = this.#origin;
+    for (const flight of network.flights) {
+      const { sentAt, endedAt } = flight;
+      this.#transcript.observe?.({ ...flight, sentAt: origin + sentAt, endedAt: origin + endedAt });
+    }
+    const transcript = this.#transcript.relativeTo(origin);
+    return {
+      record: this.#record(network),
+      transcript: { ...transcript, isComplete: transcript.isComplete && !network.hitFlightLimit },
+      stderrExcerpt: this.#transcript.stderrExcerpt(this.#run.nodeError?.node ?? null),
+      ending: this.#run.ending!,
+      missedFaults: this.#run.missedFaults,
+      hosts,
+      network,
+    };
+  }
+
+  #readLog(host: number): HostLog | null {
+    const { instances } = this.#resources;
+    const id = instances.findIndex((instance) => instance.host === host && instance.log !== null);
+    if (id < 0) return null;
+    const log = this.#processes[id]?.readLog();
+    const grewAt = this.#run.logGrewAt(id);
+    return {
+      bytes: log?.bytes ?? new Uint8Array(),
+      lineTimes: log?.lineTimes?.map((at) => at - this.#origin) ?? null,
+      grewAt: grewAt === null ? null : grewAt - this.#origin,
+      warning: log?.warning ? `${instances[id]!.label} ${log.warning}` : null,
+    };
+  }
+
+  #record({ traffic }: NetworkRecord): RunRecord {
+    return {
+      nodes: this.#settings.scenario.hosts.length,
+      requests: [],
+      deliveries: [],
+      traffic,
+      plan: this.#run.injectedFaults,
+      healedAt: this.#settings.timeMs,
+      endedAt: this.#run.elapsedMs,
+      skipped: 0,
+      hitReplyLimit: false,
+      isReadOnce: false,
+      nodeError: this.#run.nodeError,
+    };
+  }
+}

@@ -1,0 +1,104 @@
+/**
+ * The files of a socket run. For programs in `/home/ada/lab`, the temporary folder has:
+ *
+ * | path | content |
+ * |---|---|
+ * | `machines.txt`, `shared` | what the placeholders name |
+ * | `original` | the mount point at which hosts see the file system read-only |
+ * | `copy/home/ada/mpcomm-n0` | the working folder of host n0: a copy of `lab` |
+ * | `copy/home/ada/*` and above | links into `original`, so that `../x/peer.py` works |
+ */
+
+import { dirname, join } from "node:path";
+import { describeFileError } from "../../../os/files.ts";
+import { pause } from "../../../os/pause.ts";
+import {
+  formatMachines,
+  type Instance,
+  type RunPaths,
+  type Scenario,
+} from "../../protocol/sockets/scenario.ts";
+import { CopyPlan, type CopyStep } from "./copy_plan.ts";
+
+export class WorkingFolders implements RunPaths {
+  readonly machines: string;
+  readonly shared: string;
+  readonly readOnlyRoot: string;
+  /** The working folder of each host. */
+  readonly paths: readonly string[];
+  readonly #scenario: Scenario;
+  readonly #source: string;
+  readonly #copyRoot: string;
+
+  /** @param source The programs' folder. */
+  constructor(temporaryFolder: string, source: string, scenario: Scenario) {
+    const root = Deno.realPathSync(temporaryFolder);
+    this.#scenario = scenario;
+    this.#source = Deno.realPathSync(source);
+    this.#copyRoot = join(root, "copy");
+    this.machines = join(root, "machines.txt");
+    this.shared = join(root, "shared");
+    this.readOnlyRoot = join(root, "original");
+    this.paths = scenario.hosts.map(({ name }) =>
+      join(this.#copyRoot, dirname(this.#source), `mpcomm-${name}`)
+    );
+  }
+
+  /** Creates all files, and returns notes on what couldn't be copied. */
+  async create(instances: readonly Instance[], stop: AbortSignal): Promise<readonly string[]> {
+    const plan = new CopyPlan({
+      source: this.#source,
+      args: instances.flatMap(({ command }) => command),
+      logs: instances.flatMap(({ log }) => log?.kind === "file" ? [log.path] : []),
+    });
+    try {
+      Deno.writeTextFileSync(this.machines, formatMachines(this.#scenario));
+      Deno.mkdirSync(this.shared);
+      Deno.mkdirSync(this.readOnlyRoot);
+      for (const folder of this.paths) {
+        if (stop.aborted) return [];
+        for (const step of plan.steps) this.#apply(step, folder);
+        await pause(0); // Serve signals and concurrent runs.
+      }
+      for (const path of plan.neighbours) this.#link(path, join(this.#copyRoot, path));
+    } catch (cause) {
+      const reason = describeFileError(cause);
+      throw new Error(`Cannot make the hosts' working folders (TMPDIR): ${reason}`, { cause });
+    }
+    return plan.notes;
+  }
+
+  #apply(step: CopyStep, folder: string): void {
+    const path = join(folder, step.path);
+    switch (step.kind) {
+      case "folder":
+        return Deno.mkdirSync(path, { recursive: true });
+      case "file":
+        return this.#copy(join(this.#source, step.path), path, step.modifiedAt);
+      case "link":
+        return this.#link(join(this.#source, step.target), path);
+      case "alias":
+        return Deno.symlinkSync(join(folder, step.target), path);
+    }
+  }
+
+  #copy(original: string, path: string, modifiedAt: Date): void {
+    try {
+      Deno.copyFileSync(original, path);
+      Deno.utimeSync(path, modifiedAt, modifiedAt); // For make, and Python's bytecode cache.
+    } catch (error) {
+      const { NotFound, PermissionDenied } = Deno.errors;
+      if (!(error instanceof NotFound || error instanceof PermissionDenied)) throw error;
+      this.#link(original, path); // A program that needs the file gets the same error.
+    }
+  }
+
+  /** Links to an original, unless the path is taken. */
+  #link(original: string, path: string): void {
+    try {
+      Deno.symlinkSync(join(this.readOnlyRoot, original), path);
+    } catch (error) {
+      if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
+    }
+  }
+}

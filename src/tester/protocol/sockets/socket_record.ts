@@ -1,0 +1,47 @@
+/** What a run of socket programs records. Times count from when the last role was ready. */
+
+import type { FaultPlan } from "../../../base/fault_plan.ts";
+import type { Millis } from "../../../base/process.ts";
+import type { VirtualHost } from "./addresses.ts";
+import type { NetworkRecord } from "./network_record.ts";
+
+/**
+ * Why a run ended.
+ *
+ * - `exited`: no program with a log was left.
+ * - `role`: the role that ends the run had exited, and the logs had stopped growing.
+ * - `deliveries`: every running program's log had the expected number of entries.
+ * - `error`: a program failed, exceeded a limit, or never got ready.
+ * - `timeLimit`: none of these happened in time.
+ */
+export type Ending = "exited" | "role" | "deliveries" | "error" | "timeLimit";
+
+/** A program has `exited` with code 0, has `failed` by itself, or was `crashed` by a fault. */
+export type ProgramState = "unstarted" | "running" | "exited" | "failed" | "crashed";
+
+export interface HostLog {
+  readonly bytes: Uint8Array;
+  /** When each line was read; null for a file. */
+  readonly lineTimes: readonly Millis[] | null;
+  /** Null if nothing was ever written. */
+  readonly grewAt: Millis | null;
+  /** Why the log may lack something. The sentence names the program. */
+  readonly warning: string | null;
+}
+
+export interface HostRecord extends VirtualHost {
+  /** The state of the program that failed, or else of the one with the log, or else of the last. */
+  readonly end: ProgramState;
+  readonly stderrTail: readonly string[];
+  readonly log: HostLog | null;
+}
+
+export interface SocketRunRecord {
+  readonly ending: Ending;
+  /** The planned faults that never began, because the run or their programs had ended. */
+  readonly missedFaults: FaultPlan;
+  readonly hosts: readonly HostRecord[];
+  readonly network: NetworkRecord;
+  /** What the user should know about the working folders. */
+  readonly notes: readonly string[];
+}

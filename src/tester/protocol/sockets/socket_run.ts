@@ -1,0 +1,325 @@
+/**
+ * A run of socket programs: when they start, when faults hit them, and when the run ends.
+ *
+ * The caller reports events to the `handle` methods. It calls `tick` at the start, after each
+ * event, and at the `deadline`. Programs are identified by their position in the list of instances.
+ *
+ * Roles start one after the other. The clock of the faults and of the time limit starts when the
+ * last role is ready, so that a slow start doesn't use them up.
+ */
+
+import { assert } from "../../../base/assert.ts";
+import { DueQueue } from "../../../base/due_queue.ts";
+import type {
+  FaultPlan,
+  IntervalFault,
+  PlannedFault,
+  PointFault,
+} from "../../../base/fault_plan.ts";
+import { briefJson } from "../../../base/json_text.ts";
+import type { Millis } from "../../../base/process.ts";
+import { type NodeAction, PauseCounts } from "../node_lifecycle.ts";
+import type { Diagnostic } from "../replies.ts";
+import type { NodeError } from "../run_record.ts";
+import type { Instance, Readiness } from "./scenario.ts";
+import type { Ending, ProgramState } from "./socket_record.ts";
+
+export interface RunRules {
+  /** Without restarts: a log can't show what a restarted program should deliver. */
+  readonly plan: FaultPlan;
+  /** The time limit is the sum of these two. */
+  readonly timeMs: Millis;
+  readonly settleMs: Millis;
+  /** How long each role may take to get ready. */
+  readonly readyTimeoutMs: Millis;
+  /** The longest delay of a link. */
+  readonly delayMs: Millis;
+  /** The number of entries that completes a log, if it is known. */
+  readonly deliveries: number | null;
+}
+
+/** The effects of a run. They must not call back into it. */
+export interface SocketRunOutbox {
+  /** Spawns a process that waits for the action `start`, so that all copies start together. */
+  spawn(program: number): void;
+  control(program: number, action: NodeAction): void;
+  /** Starts the clock of the network's partitions. */
+  startClock(): void;
+}
+
+interface Program extends Instance {
+  readonly id: number;
+  state: ProgramState;
+  isSpawned: boolean;
+  isReady: boolean;
+  entries: number;
+  grewAt: Millis | null;
+}
+
+/** A TCP handshake, a request and its reply take this many link delays. */
+const EXCHANGE_DELAYS = 4;
+/** The next role starts after this time plus one exchange, so that registrations have arrived. */
+const ROLE_GAP_MS = 100;
+/** A complete run continues for this time plus one exchange, so that late entries are seen. */
+const LINGER_MS = 500;
+
+export class SocketRun {
+  readonly #rules: RunRules;
+  readonly #outbox: SocketRunOutbox;
+  readonly #programs: readonly Program[];
+  readonly #schedule = new DueQueue<() => void>();
+  readonly #pauses = new PauseCounts();
+  readonly #injectedFaults = new Set<PlannedFault>();
+  /** The copies of the role that is getting ready. */
+  #starting: readonly Program[] = [];
+  #now: Millis = 0;
+  #clockStartedAt: Millis | null = null;
+  /** Since when all logs have been complete; Infinity if they aren't. */
+  #completeSince: Millis = Infinity;
+  /** When a log last grew, a program exited, or a fault ended. */
+  #lastActivityAt: Millis = 0;
+  #activeCuts = 0;
+  #ending: Ending | null = null;
+  #nodeError: NodeError | null = null;
+
+  constructor(instances: readonly Instance[], rules: RunRules, outbox: SocketRunOutbox) {
+    assert(rules.plan.restarts.length === 0, "socket programs are never restarted");
+    this.#rules = rules;
+    this.#outbox = outbox;
+    this.#programs = instances.map((instance, id) => ({
+      ...instance,
+      id,
+      state: "unstarted",
+      isSpawned: false,
+      isReady: false,
+      entries: 0,
+      grewAt: null,
+    }));
+    this.#schedule.push(0, () => this.#spawnRole(0));
+  }
+
+  /** Null until the run is over. */
+  get ending(): Ending | null {
+    return this.#ending;
+  }
+
+  get nodeError(): NodeError | null {
+    return this.#nodeError;
+  }
+
+  get clockStartedAt(): Millis | null {
+    return this.#clockStartedAt;
+  }
+
+  /** The time on the faults' clock or, before that starts, since the start. It stops at the end. */
+  get elapsedMs(): Millis {
+    return this.#now - (this.#clockStartedAt ?? 0);
+  }
+
+  get deadline(): Millis {
+    return Math.min(this.#schedule.nextDueAt, this.#plannedEnd().at);
+  }
+
+  get injectedFaults(): FaultPlan {
+    return filterFaults(this.#rules.plan, (fault) => this.#injectedFaults.has(fault));
+  }
+
+  get missedFaults(): FaultPlan {
+    return filterFaults(this.#rules.plan, (fault) => !this.#injectedFaults.has(fault));
+  }
+
+  /** The number of entries in each log. */
+  get entryCounts(): number[] {
+    return this.#programs.filter(hasLog).map(({ entries }) => entries);
+  }
+
+  logGrewAt(id: number): Millis | null {
+    return this.#programs[id]!.grewAt;
+  }
+
+  hostState(host: number): ProgramState {
+    if (this.#nodeError?.node === host) return "failed";
+    const programs = this.#programs.filter((program) => program.host === host);
+    return (programs.find(hasLog) ?? programs.at(-1)!).state;
+  }
+
+  handleSpawned(id: number): void {
+    this.#programs[id]!.isSpawned = true;
+    if (this.#ending !== null || !this.#starting.every(({ isSpawned }) => isSpawned)) return;
+    for (const program of this.#starting) {
+      program.state = "running";
+      program.isReady = program.ready.kind === "start";
+      this.#outbox.control(program.id, "start");
+    }
+  }
+
+  /** Handles a program's ready text or port. */
+  handleReady(id: number): void {
+    this.#programs[id]!.isReady = true;
+  }
+
+  handleLogGrowth(id: number, now: Millis): void {
+    this.#lastActivityAt = this.#programs[id]!.grewAt = now;
+  }
+
+  handleEntryCount(id: number, entries: number): void {
+    this.#programs[id]!.entries = entries;
+  }
+
+  /** Handles an exit with code 0. */
+  handleExit(id: number, now: Millis): void {
+    const program = this.#programs[id]!;
+    if (this.#ending !== null || program.state !== "running") return;
+    program.state = "exited";
+    program.isReady ||= program.ready.kind === "exit";
+    this.#lastActivityAt = now;
+    if (program.isReady) return;
+    this.handleError(id, "end", {
+      sentence: `exited with code 0, but didn't ${describeReadiness(program.ready)}`,
+      advice: `Check the role's "ready" in the scenario`,
+    }, now);
+  }
+
+  /** The first error counts even after the end, when the rest of the logs is read. */
+  handleError(id: number, kind: NodeError["kind"], diagnostic: Diagnostic, now: Millis): void {
+    const { host, label } = this.#programs[id]!;
+    const { sentence, advice } = diagnostic;
+    if (this.#ending === null) this.#now = now;
+    this.#nodeError ??= { kind, node: host, sentence: `${label} ${sentence}`, advice };
+    this.#ending = "error";
+  }
+
+  /** Runs the work that is due. */
+  tick(now: Millis): void {
+    if (this.#ending !== null) return;
+    this.#now = now;
+    this.#advanceRoles();
+    while (this.#schedule.nextDueAt <= now) this.#schedule.pop()!();
+    const liveLogs = this.#programs.filter(hasLog)
+      .filter(({ state }) => state === "unstarted" || state === "running");
+    const isComplete = liveLogs.every(({ entries }) =>
+      entries >= (this.#rules.deliveries ?? Infinity)
+    );
+    this.#completeSince = isComplete ? Math.min(this.#completeSince, now) : Infinity;
+    const { ending, at } = this.#plannedEnd();
+    if (liveLogs.length === 0) this.#ending ??= "exited";
+    else if (at <= now) this.#ending ??= ending;
+  }
+
+  get #exchangeMs(): Millis {
+    return EXCHANGE_DELAYS * this.#rules.delayMs;
+  }
+
+  /** Returns how and when the run ends if nothing else happens. */
+  #plannedEnd(): { readonly ending: Ending; readonly at: Millis } {
+    if (this.#clockStartedAt === null) return { ending: "timeLimit", at: Infinity };
+    const lingerMs = LINGER_MS + this.#exchangeMs;
+    if (this.#completeSince < Infinity) {
+      return { ending: "deliveries", at: this.#completeSince + lingerMs };
+    }
+    const limitAt = this.#clockStartedAt + this.#rules.timeMs + this.#rules.settleMs;
+    const quietAt = this.#lastActivityAt + lingerMs;
+    return this.#hasFinalRoleExited() && !this.#isFaultActive() && quietAt <= limitAt
+      ? { ending: "role", at: quietAt }
+      : { ending: "timeLimit", at: limitAt };
+  }
+
+  #hasFinalRoleExited(): boolean {
+    const programs = this.#programs.filter(({ endsRun, state }) => endsRun && state !== "crashed");
+    return programs.length > 0 && programs.every(({ state }) => state === "exited");
+  }
+
+  /** Whether a fault may be the reason why a log isn't growing. */
+  #isFaultActive(): boolean {
+    return this.#activeCuts > 0 ||
+      this.#programs.some(({ host, state }) => state === "running" && this.#pauses.has(host));
+  }
+
+  #spawnRole(role: number): void {
+    const programs = this.#starting = this.#programs.filter((program) => program.role === role);
+    for (const { id } of programs) this.#outbox.spawn(id);
+    this.#schedule.push(this.#now + this.#rules.readyTimeoutMs, () => this.#checkReady(programs));
+  }
+
+  #checkReady(programs: readonly Program[]): void {
+    const program = programs.find(({ isReady }) => !isReady);
+    if (program === undefined) return;
+    const seconds = this.#rules.readyTimeoutMs / 1000;
+    this.handleError(program.id, "silence", {
+      sentence: `didn't ${describeReadiness(program.ready)} within ${seconds} s`,
+      advice: `Check the role's "ready" in the scenario. If the program is just slow, increase ` +
+        "--timeout",
+    }, this.#now);
+  }
+
+  #advanceRoles(): void {
+    const role = this.#starting[0]?.role;
+    if (role === undefined || !this.#starting.every(({ isReady }) => isReady)) return;
+    this.#starting = [];
+    if (role === this.#programs.at(-1)!.role) return this.#startClock();
+    const startsAt = this.#now + ROLE_GAP_MS + this.#exchangeMs;
+    this.#schedule.push(startsAt, () => this.#spawnRole(role + 1));
+  }
+
+  #startClock(): void {
+    const { crashes, stops, cuts } = this.#rules.plan;
+    const origin = this.#clockStartedAt = this.#now;
+    const schedule = this.#schedule;
+    this.#outbox.startClock();
+    for (const stop of stops) {
+      schedule.push(origin + stop.fromMs, () => this.#changePauseCount(stop, 1));
+      schedule.push(origin + stop.untilMs, () => this.#changePauseCount(stop, -1));
+    }
+    for (const crash of crashes) schedule.push(origin + crash.atMs, () => this.#crash(crash));
+    for (const cut of cuts) {
+      schedule.push(origin + cut.fromMs, () => this.#changeCutCount(cut, 1));
+      schedule.push(origin + cut.untilMs, () => this.#changeCutCount(cut, -1));
+    }
+  }
+
+  #crash(crash: PointFault): void {
+    for (const program of this.#runningOn(crash.process)) {
+      program.state = "crashed";
+      this.#injectedFaults.add(crash);
+      this.#outbox.control(program.id, "kill");
+    }
+  }
+
+  #changePauseCount(stop: IntervalFault, delta: 1 | -1): void {
+    const action = this.#pauses.change(stop.process, delta);
+    for (const { id } of this.#runningOn(stop.process)) {
+      this.#injectedFaults.add(stop);
+      this.#lastActivityAt = this.#now;
+      if (action !== null) this.#outbox.control(id, action);
+    }
+  }
+
+  /** Only keeps track: the network applies the partitions itself. */
+  #changeCutCount(cut: PlannedFault, delta: 1 | -1): void {
+    this.#injectedFaults.add(cut);
+    this.#lastActivityAt = this.#now;
+    this.#activeCuts += delta;
+  }
+
+  #runningOn(host: number): Program[] {
+    return this.#programs.filter((program) => program.host === host && program.state === "running");
+  }
+}
+
+function hasLog({ log }: Instance): boolean {
+  return log !== null;
+}
+
+function describeReadiness(ready: Readiness): string {
+  if (ready.kind === "text") return `print ${briefJson(ready.text)}`;
+  return ready.kind === "port" ? `listen on port ${ready.port}` : ready.kind;
+}
+
+function filterFaults(plan: FaultPlan, isKept: (fault: PlannedFault) => boolean): FaultPlan {
+  return {
+    crashes: plan.crashes.filter(isKept),
+    restarts: [],
+    stops: plan.stops.filter(isKept),
+    cuts: plan.cuts.filter(isKept),
+  };
+}
