@@ -39,6 +39,14 @@ export function shellSplit(line: string): string[] {
   return words;
 }
 
+/** @throws {SyntaxError} if an argument is an operator that only a shell understands. */
+export function rejectShellOperators(args: readonly string[]): void {
+  const operator = args.find((word) => /^(?:&&|\|\|?|;|2?>|<)$/.test(word));
+  if (operator !== undefined) {
+    throw new SyntaxError(`${operator} needs a shell: use sh -c 'COMMAND'`);
+  }
+}
+
 /** Converts options to arguments, omitting those whose value is undefined. */
 export function optionArgs(
   options: Readonly<Record<`--${string}`, string | number | undefined>>,

@@ -52,7 +52,7 @@ export function parseJsonEntry(text: string, fileName: string): RawEntry {
 }
 
 /** A parsed JSON document with its source, for error messages. */
-class JsonFile {
+export class JsonFile {
   readonly root: ValueNode;
   readonly #lines: readonly string[];
   readonly #fileName: string;

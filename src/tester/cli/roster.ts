@@ -23,7 +23,7 @@ import { parseOptions } from "../../cli/parse_options.ts";
 import { quote } from "../../cli/quote.ts";
 import { parseKeyword } from "../../cli/values/keywords.ts";
 import { readTextFile, withErrorLocation } from "../../os/files.ts";
-import { commandLine, shellSplit } from "../../os/shell_quote.ts";
+import { commandLine, rejectShellOperators, shellSplit } from "../../os/shell_quote.ts";
 import { type WorkloadName, WORKLOADS } from "../protocol/messages.ts";
 import {
   claimOptions,
@@ -186,10 +186,7 @@ function parseSubmissions(
   if (optionsEnd === -1 || !program && !isEmpty) {
     throw new SyntaxError("expected OPTIONS -- COMMAND, or a COMMAND");
   }
-  const operator = args.find((word) => /^(?:&&|\|\|?|;|2?>|<)$/.test(word));
-  if (operator !== undefined) {
-    throw new SyntaxError(`${operator} needs a shell: use sh -c 'COMMAND'`);
-  }
+  rejectShellOperators(args);
   if (fixedWorkload !== undefined && WORKLOADS.some((workload) => workload === program)) {
     throw new SyntaxError(
       "the file names the workloads, so omit the workload from the command line",
