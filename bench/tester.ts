@@ -9,21 +9,13 @@
 import { fileURLToPath } from "node:url";
 import { percentiles } from "../src/multicast/history/latencies.ts";
 import type { TestRunStats } from "../src/tester/report/run_summary.ts";
-import { median } from "./peers/measurement.ts";
-import { write } from "./peers/output.ts";
+import { note, writeFigures } from "./peers/tester/figures.ts";
 
 const pathOf = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
 const [runs = "3", executable = pathOf("../dist/mpcomm")] = Deno.args;
 
 const ECHO = pathOf("../examples/16_test/echo.py");
 const DELAY_MS = 100;
-
-/** What was measured, by description. */
-const results = new Map<string, number[]>();
-
-function note(what: string, value: number): void {
-  results.getOrInsertComputed(what, () => []).push(value);
-}
 
 async function timed(command: string, args: string[]): Promise<[stdout: string, ms: number]> {
   const start = performance.now();
@@ -81,10 +73,4 @@ await test("echo", ECHO); // The first start unpacks the executable.
 for (let run = 0; run < Number(runs); run++) {
   for (const measure of [firstVerdict, throughput, delays, linearizability]) await measure();
 }
-write("| what | median | lowest | highest |");
-write("| --- | --- | --- | --- |");
-for (const [what, values] of results) {
-  const cells = [median(values), Math.min(...values), Math.max(...values)]
-    .map((value) => value.toLocaleString("en-US", { maximumFractionDigits: value < 10 ? 1 : 0 }));
-  write(`| ${what} | ${cells.join(" | ")} |`);
-}
+writeFigures();

@@ -94,6 +94,8 @@ import {
   encodeMessages,
   encodeMetadata,
 } from "../../src/persistent/wire/stored_data.ts";
+import { describePacket } from "../../src/tester/protocol/sockets/ip_packet.ts";
+import { decodePacket, encodeRejection } from "../../src/tester/wire/sockets/ip_codec.ts";
 import { decodeListPart, encodeListPart } from "../../src/token_ring/wire/list_datagrams.ts";
 import {
   decodeRingReply,
@@ -545,4 +547,18 @@ export const WIRE_PARSERS: readonly Parser[] = [
   },
   messages("a request to a token ring's node", decodeRingRequest, RING_REQUESTS),
   messages("a token ring node's reply", decodeRingReply, RING_REPLIES),
+  {
+    what: "an IP packet",
+    // A datagram, a SYN, and "port unreachable".
+    samples: [
+      "4500001d0000400040110000c0000201c0000202000700090009000078",
+      "450000280000400040060000c0000201c00002020007000900000001000000005002ffff00000000",
+      "450000380000000040010000c0000202c00002010303000000000000" +
+      "4500001d0000400040110000c0000201c00002020007000900090000",
+    ].map((hex) => Uint8Array.fromHex(hex)),
+    read(input) {
+      const packet = decodePacket(input.slice());
+      return packet && [describePacket(packet), encodeRejection(packet)];
+    },
+  },
 ];

@@ -7,12 +7,14 @@ import { resolve } from "node:path";
 import type { PlannedPartition } from "../../../base/fault_plan.ts";
 import { signalGroup } from "../../../os/process_groups.ts";
 import { spawnSelf } from "../../../os/self_command.ts";
+import type { Flight } from "../../protocol/run_record.ts";
 import { describeInvalidHosts } from "../../protocol/sockets/addresses.ts";
 import type { NetworkRecord } from "../../protocol/sockets/network_record.ts";
 import { findNetworkTools, type NetworkTools, setUpError } from "./network_support.ts";
 import {
   ControlReader,
   encodeControl,
+  type FinalRecord,
   type NetworkSettings,
   type Opened,
   type SwitchCommand,
@@ -32,6 +34,13 @@ const UNSHARE_OPTIONS = [
   "--kill-child",
 ];
 
+const SWITCH_VARIABLES = {
+  // The advice depends on the text of errors.
+  LC_ALL: "C",
+  // A small young generation saves memory, and keeps the garbage collector's pauses short.
+  DENO_V8_FLAGS: "--max-semi-space-size=4",
+};
+
 /**
  * The kernel completes the switch's exit once all programs are reaped. In a container whose init
  * process doesn't reap orphans, that may never happen.
@@ -47,6 +56,7 @@ export class VirtualNetwork implements AsyncDisposable {
   readonly #ready = Promise.withResolvers<void>();
   /** Settles when the switch has exited. */
   readonly #record: Promise<NetworkRecord>;
+  readonly #flights: Flight[] = [];
   #opened: Opened | null = null;
 
   /**
@@ -66,8 +76,7 @@ export class VirtualNetwork implements AsyncDisposable {
     this.#tools = tools;
     this.#child = spawnSelf([SWITCH_OPTION], {
       wrapper: [tools.unshare, ...UNSHARE_OPTIONS, "--"],
-      // The advice depends on the text of errors.
-      env: { LC_ALL: "C" },
+      env: SWITCH_VARIABLES,
       // The terminal's signals are for the tester, which then closes the network.
       detached: true,
       stdin: "piped",
@@ -147,7 +156,7 @@ export class VirtualNetwork implements AsyncDisposable {
     const { signal, code } = await this.#child.status;
     clearTimeout(timer);
     const cause = (await stderr).trim().split("\n")[0] || (signal ?? `exit code ${code}`);
-    if (reply?.kind === "closed") return reply.record;
+    if (reply?.kind === "closed") return completeRecord(reply.record, this.#flights);
     if (reply?.kind === "failed") throw new Error(reply.message);
     if (this.#opened === null) throw setUpError(cause);
     throw new Error(`mpcomm's switch was killed or crashed, so there is no verdict (${cause})`);
@@ -158,11 +167,30 @@ export class VirtualNetwork implements AsyncDisposable {
     const reader = new ControlReader<SwitchReply>();
     for await (const chunk of this.#child.stdout) {
       for (const reply of reader.push(chunk)) {
-        if (reply.kind !== "opened") return reply;
-        this.#opened = reply;
-        this.#ready.resolve();
+        if (reply.kind === "opened") {
+          this.#opened = reply;
+          this.#ready.resolve();
+        } else if (reply.kind === "flights") {
+          this.#flights.push(...reply.flights);
+        } else {
+          return reply;
+        }
       }
     }
     return null;
   }
+}
+
+function completeRecord(
+  { clockStartedAt, ...record }: FinalRecord,
+  flights: readonly Flight[],
+): NetworkRecord {
+  return {
+    ...record,
+    flights: flights.map((flight) => ({
+      ...flight,
+      sentAt: flight.sentAt - clockStartedAt,
+      endedAt: flight.endedAt - clockStartedAt,
+    })),
+  };
 }

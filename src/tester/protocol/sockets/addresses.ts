@@ -23,7 +23,7 @@ export function parseIpv4(text: string): Ipv4 | null {
 }
 
 export function formatIpv4(address: Ipv4): string {
-  return [24, 16, 8, 0].map((shift) => address >>> shift & 0xff).join(".");
+  return `${address >>> 24}.${address >>> 16 & 0xff}.${address >>> 8 & 0xff}.${address & 0xff}`;
 }
 
 export function isMulticast(address: Ipv4): boolean {

@@ -27,6 +27,8 @@ export interface IpPacket {
 
 const PREVIEW_BYTES = 120;
 
+const decoder = new TextDecoder();
+
 /** Whether a packet starts a UDP datagram, or is a TCP segment with data. */
 export function carriesPayload(packet: IpPacket): boolean {
   const { protocol, fragmentOffset, payloadOffset, bytes } = packet;
@@ -53,7 +55,8 @@ export function describePacket(packet: IpPacket): Body {
 function preview(payload: Uint8Array): string {
   const printable = payload.subarray(0, PREVIEW_BYTES)
     .map((byte) => byte >= 0x20 && byte < 0x7f ? byte : 0x2e);
-  return String.fromCharCode(...printable) + (payload.length > PREVIEW_BYTES ? "…" : "");
+  const text = decoder.decode(printable);
+  return payload.length > PREVIEW_BYTES ? `${text}...` : text;
 }
 
 function formatEndpoint(address: Ipv4, port: number): string {

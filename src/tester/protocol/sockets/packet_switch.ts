@@ -38,11 +38,16 @@ export interface SwitchOutbox {
   forward(host: number, packet: IpPacket): void;
   /** Tells a packet's sender that the destination can't be reached. */
   reject(host: number, packet: IpPacket): void;
+  /** The flight's times are on the switch's own clock. */
+  keep(flight: Flight): void;
 }
 
-export type SwitchRecord = Omit<NetworkRecord, "hitCaptureLimit" | "receiveBufferDrops">;
+export interface SwitchRecord
+  extends Omit<NetworkRecord, "flights" | "hitCaptureLimit" | "receiveBufferDrops"> {
+  readonly clockStartedAt: Millis;
+}
 
-export const MAX_FLIGHTS = 50_000;
+export const MAX_FLIGHTS = 30_000;
 
 /** How many closed ports are listed, and how many unknown addresses. */
 export const MAX_FAILED_DESTINATIONS = 1000;
@@ -64,8 +69,7 @@ export class PacketSwitch {
   readonly #hostTraffic: readonly HostTraffic[];
   readonly #closedPorts = new Map<string, FailedDestination>();
   readonly #unknownAddresses = new Map<string, FailedDestination>();
-  readonly #flights: Flight[] = [];
-  #hitFlightLimit = false;
+  #flightCount = 0;
   #queueDrops = 0;
   #clockStartedAt: Millis = 0;
   #nextRank = 0;
@@ -85,7 +89,7 @@ export class PacketSwitch {
     return Math.min(this.#network.deadline, this.#schedule.nextDueAt);
   }
 
-  /** Makes `now` the origin of the times of partitions and flights. */
+  /** Makes `now` the origin of the times of partitions. */
   startClock(cuts: readonly PlannedPartition[], now: Millis): void {
     this.#clockStartedAt = now;
     for (const cut of cuts) {
@@ -118,12 +122,8 @@ export class PacketSwitch {
     this.#network.close(now);
     return {
       traffic: this.#network.traffic,
-      flights: this.#flights.map((flight) => ({
-        ...flight,
-        sentAt: flight.sentAt - this.#clockStartedAt,
-        endedAt: flight.endedAt - this.#clockStartedAt,
-      })),
-      hitFlightLimit: this.#hitFlightLimit,
+      clockStartedAt: this.#clockStartedAt,
+      hitFlightLimit: this.#flightCount > MAX_FLIGHTS,
       hosts: this.#hostTraffic,
       closedPorts: [...this.#closedPorts.values()],
       unknownAddresses: [...this.#unknownAddresses.values()],
@@ -183,11 +183,10 @@ export class PacketSwitch {
   };
 
   #keepFlight(packet: Packet<IpPacket>, outcome: FlightOutcome, now: Millis): void {
-    this.#hitFlightLimit = this.#flights.length >= MAX_FLIGHTS;
-    if (this.#hitFlightLimit) return;
+    if (++this.#flightCount > MAX_FLIGHTS) return;
     const { from, to, message, sentAt, sentRank, isDuplicate } = packet;
     const { hosts } = this.#settings;
-    this.#flights.push({
+    this.#outbox.keep({
       from: hosts[from]!.name,
       to: hosts[to]!.name,
       body: describePacket(message),

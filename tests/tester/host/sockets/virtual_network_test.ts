@@ -49,7 +49,9 @@ print(s.recvfrom(9)[1], time.monotonic() - began >= 0.04)`,
   );
   assert.equal(reply, "('203.0.113.255', 7) True");
   await outputOf(server);
+  await network.startClock([]);
   const { flights, hosts } = await network.close();
+  assert.ok(flights.every(({ sentAt, endedAt }) => sentAt < endedAt && endedAt < 0));
   assert.deepEqual(flights.map(({ from, to }) => [from, to]), [["a", "api.test"], [
     "api.test",
     "a",

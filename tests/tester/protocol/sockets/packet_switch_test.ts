@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { Flight } from "../../../../src/tester/protocol/run_record.ts";
 import {
   MAX_FAILED_DESTINATIONS,
   MAX_FLIGHTS,
@@ -14,29 +15,32 @@ const DATAGRAM = decodePacket(
 function createSwitch() {
   const hosts = [{ name: "a", address: "192.0.2.1" }, { name: "b", address: "192.0.2.2" }];
   const linkOf = () => ({ delayMs: 10, next: () => [10] });
-  return new PacketSwitch({ hosts, keepsFlights: true, linkOf }, { forward() {}, reject() {} });
+  const flights: Flight[] = [];
+  const outbox = { forward() {}, reject() {}, keep: (flight) => flights.push(flight) };
+  return { network: new PacketSwitch({ hosts, keepsFlights: true, linkOf }, outbox), flights };
 }
 
-Deno.test("the switch's partitions and flights count from the start of its clock", () => {
-  const network = createSwitch();
+Deno.test("the switch's partitions count from the start of its clock", () => {
+  const { network, flights } = createSwitch();
   network.startClock([{ parts: [[0], [1]], fromMs: 20, untilMs: 40 }], 1000);
   for (let now = 1000; now <= 1060; now++) {
     if ((now - 1000) % 15 === 0) network.receive(0, DATAGRAM, now);
     network.tick(now);
   }
+  const { clockStartedAt } = network.close(0, 1060);
   assert.deepEqual(
-    network.close(0, 1060).flights.map(({ sentAt, outcome }) => `${sentAt} ${outcome}`),
+    flights.map(({ sentAt, outcome }) => `${sentAt - clockStartedAt} ${outcome}`),
     ["0 arrived", "15 cut", "30 cut", "45 arrived", "60 underway"],
   );
 });
 
 Deno.test("a flooded switch counts its drops apart from losses, and recovers", () => {
-  const network = createSwitch();
+  const { network, flights } = createSwitch();
   for (let i = 0; i < 130_000; i++) network.receive(0, DATAGRAM, 0);
   network.tick(10);
   network.receive(0, DATAGRAM, 10);
   network.tick(100);
-  const { overload, hosts, traffic, flights, hitFlightLimit } = network.close(0, 100);
+  const { overload, hosts, traffic, hitFlightLimit } = network.close(0, 100);
   assert.ok(overload.queueDrops > 0);
   assert.equal(hosts[1].received + overload.queueDrops, 130_001);
   assert.deepEqual([traffic.lost, overload.latePackets], [0, 1]);
@@ -44,11 +48,11 @@ Deno.test("a flooded switch counts its drops apart from losses, and recovers", (
 });
 
 Deno.test("a TCP segment without data is shown, but isn't an exchange of payload", () => {
-  const network = createSwitch();
+  const { network, flights } = createSwitch();
   const syn = "450000280000400040060000c0000201c00002020007000900000001000000005002ffff00000000";
   network.receive(0, decodePacket(Uint8Array.fromHex(syn))!, 0);
   network.tick(10);
-  const { hosts, flights } = network.close(0, 10);
+  const { hosts } = network.close(0, 10);
   assert.deepEqual([hosts[0].sent, hosts[1].received], [0, 0]);
   assert.deepEqual(flights[0].body, {
     type: "tcp",
@@ -59,7 +63,7 @@ Deno.test("a TCP segment without data is shown, but isn't an exchange of payload
 });
 
 Deno.test("the list of unknown addresses is bounded", () => {
-  const network = createSwitch();
+  const { network } = createSwitch();
   for (let i = 0; i < 4000; i++) network.receive(0, { ...DATAGRAM, destination: i % 2000 }, 0);
   const counts = network.close(0, 0).unknownAddresses.map(({ packets }) => packets);
   assert.deepEqual(counts, Array(MAX_FAILED_DESTINATIONS).fill(2));

@@ -7,8 +7,10 @@ import { deserialize, serialize } from "node:v8";
 import type { PlannedPartition } from "../../../../base/fault_plan.ts";
 import { frameBody, FrameReader } from "../../../../codec/framing.ts";
 import type { LinkSpec } from "../../../../net/emulation/link_spec.ts";
+import type { Flight } from "../../../protocol/run_record.ts";
 import type { VirtualHost } from "../../../protocol/sockets/addresses.ts";
 import type { NetworkRecord } from "../../../protocol/sockets/network_record.ts";
+import type { SwitchRecord } from "../../../protocol/sockets/packet_switch.ts";
 import type { HostNamespaces } from "./host_namespaces.ts";
 
 export interface NetworkSettings {
@@ -35,13 +37,42 @@ export interface Opened {
   readonly namespaces: readonly HostNamespaces[];
 }
 
+export type FinalRecord = SwitchRecord & Omit<NetworkRecord, "flights">;
+
 export type SwitchReply =
   | Opened
-  | { readonly kind: "closed"; readonly record: NetworkRecord }
+  | { readonly kind: "flights"; readonly flights: readonly Flight[] }
+  | { readonly kind: "closed"; readonly record: FinalRecord }
   | { readonly kind: "failed"; readonly message: string };
 
 export function encodeControl(message: SwitchCommand | SwitchReply): Uint8Array {
   return frameBody(serialize(message));
+}
+
+const FLIGHTS_PER_MESSAGE = 100;
+
+/**
+ * Holds flights until the end of a run, because writing to a busy tester would block the switch.
+ * They are encoded at once: as objects, they would take several times the memory.
+ */
+export class FlightBuffer {
+  readonly #messages: Uint8Array[] = [];
+  #batch: Flight[] = [];
+
+  add(flight: Flight): void {
+    if (this.#batch.push(flight) === FLIGHTS_PER_MESSAGE) this.#encodeBatch();
+  }
+
+  /** Returns the encoded "flights" messages. */
+  finish(): readonly Uint8Array[] {
+    this.#encodeBatch();
+    return this.#messages;
+  }
+
+  #encodeBatch(): void {
+    this.#messages.push(encodeControl({ kind: "flights", flights: this.#batch }));
+    this.#batch = [];
+  }
 }
 
 export class ControlReader<Message extends SwitchCommand | SwitchReply> {

@@ -38,7 +38,7 @@ const Slot = {
 const LinkAddress = { family: 0, protocol: 2, index: 4, macLength: 11, mac: 12 } as const;
 const LINK_ADDRESS_BYTES = 20;
 
-export const RING_SLOTS = 16_384;
+export const RING_SLOTS = 12_288;
 /** Enough for the headers, and a packet of veth's MTU of 1,500 bytes. */
 const SLOT_BYTES = 2048;
 const RING_BYTES = RING_SLOTS * SLOT_BYTES;

@@ -13,7 +13,7 @@ import type { Link } from "../../../protocol/network.ts";
 import { PacketSwitch, type SwitchRecord } from "../../../protocol/sockets/packet_switch.ts";
 import { decodePacket, encodeRejection } from "../../../wire/sockets/ip_codec.ts";
 import type { CaptureFile } from "./capture_file.ts";
-import type { NetworkSettings } from "./control_messages.ts";
+import { FlightBuffer, type NetworkSettings } from "./control_messages.ts";
 import { PacketSocket, RING_SLOTS, unixTimeMs } from "./packet_socket.ts";
 
 const STDIN = 0;
@@ -26,6 +26,7 @@ const BATCH_PACKETS = 64;
 const MAX_WAIT_MS = 25;
 
 export class SwitchHost {
+  readonly flights: FlightBuffer = new FlightBuffer();
   readonly #socket: PacketSocket;
   readonly #capture: CaptureFile | null;
   readonly #switch: PacketSwitch;
@@ -43,6 +44,7 @@ export class SwitchHost {
     this.#pollRequests = Int32Array.of(STDIN, POLLIN, this.#socket.descriptor, POLLIN);
     this.#switch = new PacketSwitch({ hosts, keepsFlights, linkOf }, {
       forward: (host, { bytes }) => this.#socket.send(host, bytes),
+      keep: (flight) => this.flights.add(flight),
       reject: (host, packet) => {
         const reply = encodeRejection(packet);
         this.#capture?.add(reply, unixTimeMs());

@@ -55,6 +55,7 @@ function serve(settings: NetworkSettings, commands: Iterable<SwitchCommand>): vo
     hitCaptureLimit: capture?.hitLimit ?? false,
     receiveBufferDrops: opened.namespaces.map(readReceiveBufferDrops),
   };
+  for (const message of host.flights.finish()) write(message);
   reply({ kind: "closed", record });
 }
 
@@ -97,6 +98,10 @@ function* readCommands(): Generator<SwitchCommand, undefined> {
 }
 
 function reply(message: SwitchReply): void {
-  let unwritten = encodeControl(message);
+  write(encodeControl(message));
+}
+
+function write(bytes: Uint8Array): void {
+  let unwritten = bytes;
   while (unwritten.length > 0) unwritten = unwritten.subarray(Deno.stdout.writeSync(unwritten));
 }
