@@ -159,7 +159,9 @@ export class VirtualNetwork implements AsyncDisposable {
     if (reply?.kind === "closed") return completeRecord(reply.record, this.#flights);
     if (reply?.kind === "failed") throw new Error(reply.message);
     if (this.#opened === null) throw setUpError(cause);
-    throw new Error(`mpcomm's switch was killed or crashed, so there is no verdict (${cause})`);
+    // After a SIGKILL, some versions of unshare print an unrelated error.
+    const detail = cause.startsWith("unshare:") ? "" : ` (${cause})`;
+    throw new Error(`mpcomm's switch was killed or crashed, so there is no verdict${detail}`);
   }
 
   /** Returns null if the switch ends without a last reply. */

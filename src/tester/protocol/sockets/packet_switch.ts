@@ -96,6 +96,7 @@ export class PacketSwitch {
       this.#schedule.push(now + cut.fromMs, () => this.#network.startPartition(cut));
       this.#schedule.push(now + cut.untilMs, () => this.#network.heal(cut, now + cut.untilMs));
     }
+    this.#runSchedule(now);
   }
 
   /** Handles a packet from a host. Its delay counts from `sentAt`, which may be in the past. */

@@ -321,7 +321,7 @@ test("a killed switch is an error, and takes daemons with it", async () => {
   Deno.kill(network.switchPid, "SIGKILL");
   assert.equal((await finish(program)).signal, "SIGKILL");
   assert.match((await network.failed).message, /switch was killed/);
-  await assert.rejects(network.close(), /no verdict/);
+  await assert.rejects(network.close(), /no verdict( \(SIGKILL\))?$/);
 });
 
 test("a killed tester leaves no daemon", async () => {
