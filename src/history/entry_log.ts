@@ -11,7 +11,7 @@ import { scanList } from "./list_elements.ts";
 import { LosslessDecoder } from "./lossless_decoder.ts";
 
 /** The limit on the entries of a run, which are all kept in memory. */
-export const MAX_ENTRIES = 10_000_000;
+export const MAX_ENTRIES = 5_000_000;
 const TOO_MANY_ENTRIES = `The log has more than ${formatInteger(MAX_ENTRIES)} entries`;
 const ENTRY_TOO_LONG = `An entry has more than ${formatInteger(MAX_LINE_LENGTH)} characters`;
 

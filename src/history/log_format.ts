@@ -12,6 +12,8 @@ export type LogFormat =
   | { readonly kind: "events" | "text" }
   | { readonly kind: "tuples"; readonly pairs: readonly Pair[] };
 
+/** This many tuples of a log are enough to tell what their values mean. */
+const SAMPLE_PAIRS = 100_000;
 /** Every JSON event has one of these keys. Failing to parse all other lines would be slow. */
 const EVENT_KEY = /"(?:seq|peers)"\s*:/;
 
@@ -21,7 +23,7 @@ export async function detectLogFormat(bytes: AsyncIterable<Uint8Array>): Promise
   const headText = new TextDecoder().decode(head);
   const layout = detectPairLayout(headText);
   if (layout !== null) {
-    return { kind: "tuples", pairs: (await parsePairList(chunks, layout)).pairs };
+    return { kind: "tuples", pairs: (await parsePairList(chunks, layout, SAMPLE_PAIRS)).pairs };
   }
   // A participant's messages may quote events.
   return { kind: await hasEvent(chunks) && !isParticipantLog(headText) ? "events" : "text" };

@@ -65,16 +65,20 @@ export function detectPairLayout(head: string): PairLayout | null {
   return BARE_START.test(text) && !SENTENCE_START.test(text) ? "bare" : null;
 }
 
-/** Parses a log from UTF-8 bytes, in linear time. */
+/** Parses a log from UTF-8 bytes, in linear time. Stops early once it has `enoughPairs`. */
 export async function parsePairList(
   bytes: AsyncIterable<Uint8Array>,
   layout: PairLayout,
+  enoughPairs = Infinity,
 ): Promise<PairList> {
   const decoder = new LosslessDecoder();
   const scanner = new PairScanner(layout);
   let error: PairList["error"] = null;
   try {
-    for await (const chunk of bytes) scanner.push(decoder.decode(chunk, { stream: true }));
+    for await (const chunk of bytes) {
+      scanner.push(decoder.decode(chunk, { stream: true }));
+      if (scanner.pairs.length >= enoughPairs) return { pairs: scanner.pairs, error };
+    }
     scanner.push(decoder.decode());
     scanner.end();
   } catch (cause) {

@@ -49,14 +49,26 @@ function startsWithSender(logs: readonly TupleLog[], seqsBySender: SeqsBySender)
   const findOwner = createOwnerFinder(senders);
   const owners = new Set(logs.map(({ name }) => findOwner(name)));
   if (senders.isDisjointFrom(owners)) return false;
-  if (senders.isSubsetOf(owners)) return true;
-  // Either a sender's log is missing, or the sender comes second, after a timestamp.
+  const hasAllLogs = senders.isSubsetOf(owners);
+  if (hasAllLogs && (senders.size === owners.size || senders.size === 1)) return true;
   const secondValues = new Set(seqsBySender.values().flatMap((seqs) => seqs));
+  if (secondValues.size === logs.length && ascendsOnlyIfSwapped(logs)) return false;
+  if (hasAllLogs) return true;
+  // Either a sender's log is missing, or the sender comes second, after a timestamp.
   const startsWithTimestamp = senders.size > 2 * logs.length ||
     logs.some(({ pairs }) =>
       pairs.length > 1 && isSorted(pairs.map(({ sender }) => Number(sender)))
     );
   return !(startsWithTimestamp && secondValues.size > 1 && secondValues.size <= logs.length);
+}
+
+/** Returns whether the logs are in FIFO order as (number, sender), but not as (sender, number). */
+function ascendsOnlyIfSwapped(logs: readonly TupleLog[]): boolean {
+  const ascends = (pairs: readonly Pair[]): boolean =>
+    groupSeqs(pairs).values().every((seqs) => isSorted([...seqs]));
+  const swap = (pair: Pair): Pair => ({ ...pair, sender: pair.seq, seq: pair.sender });
+  return !logs.some(({ pairs }) => ascends(pairs)) &&
+    logs.some(({ pairs }) => ascends(pairs.map(swap)));
 }
 
 /** Counts the numbers that occur, and the lower ones that don't, from 0 or 1. */

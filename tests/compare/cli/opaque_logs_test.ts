@@ -100,6 +100,11 @@ ioTest("pairs show a missing log, and disorder that all processes share", async 
   assertEnding(await compare(Array(3).fill(list(PAIRS.toReversed()))), 3, /FIFO order was viol/);
 });
 
+ioTest("a sender in second place isn't taken for a number that is out of order", async () => {
+  const log = "[(0, 2), (0, 0), (1, 2), (0, 1), (1, 1), (1, 0)]";
+  assertEnding(await compare([log, log, log]), 0, /compared as text/);
+});
+
 ioTest("equal entries are duplicates only where one log has more of them", async () => {
   const log = "a\nb\na\n";
   assertEnding(await compare([log, log]), 0, /integrity can't be checked: "a" is repeated/);
