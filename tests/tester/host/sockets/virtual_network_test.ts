@@ -247,7 +247,7 @@ test("a disk that fills up under the capture fails the network", async () => {
 });
 
 test("a seed repeats a link's losses, and a partition drops everything", async () => {
-  async function outcomes(seed, cuts = []) {
+  async function outcomes(seed, ...cuts) {
     await using network = await openNetwork({ lossRate: 0.5 }, { seed });
     await network.startClock(cuts);
     await run(network, 0, `for _ in range(40): udp().sendto(b"x", ("b", 7))`);
@@ -258,7 +258,7 @@ test("a seed repeats a link's losses, and a partition drops everything", async (
   assert.deepEqual(await outcomes(1), first);
   assert.notDeepEqual(await outcomes(2), first);
   const cut = { parts: [[0], [1]], fromMs: 0, untilMs: Infinity };
-  assert.deepEqual(await outcomes(1, [cut]), Array(40).fill("cut"));
+  assert.deepEqual(await outcomes(1, cut), Array(40).fill("cut"));
 });
 
 test("a stalled switch counts what it lost and delayed", async () => {
