@@ -36,7 +36,7 @@ import { type DisorderMeasures, measureDisorder } from "./measures.ts";
 import { checkPrefix } from "./prefix.ts";
 import { checkTotal } from "./total.ts";
 import { checkValidity } from "./validity.ts";
-import { downgradeIfUnobserved, type Property, type Verdict } from "./verdict.ts";
+import { downgradeIfUnobserved, inconclusive, type Property, type Verdict } from "./verdict.ts";
 import { checkViews } from "./views.ts";
 
 export type { LatencyEndpoint, Percentiles };
@@ -103,6 +103,10 @@ export function checkRun(run: Run, options: CheckOptions = {}): CheckResult {
     Object.entries(CHECKS).map(([property, check]) => [property, check(index)]),
   ) as Record<Property, Verdict>;
   if (options.hasOnlyDeliveries) verdicts.integrity = checkNoDuplication(index);
+  if (options.hasOnlyDeliveries && run.processes === 1) {
+    verdicts.agreement = inconclusive("agreement", "there is only one log");
+    verdicts.total = inconclusive("total", "there is only one log");
+  }
   const { latencyOf = "last-delivery", unobservedReason = null, exited = new Set() } = options;
   const ownLatencies = measureLatencies(index, "own-delivery");
   const reportedLatencies = latencyOf === "own-delivery"

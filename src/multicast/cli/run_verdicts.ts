@@ -138,12 +138,11 @@ export function checkLoggedRun(
 
 function checkEvents(logged: LoggedRun): CheckResult {
   const { run, order, damaged, latencyOf, notes, unobservedReason } = logged;
-  const isAlone = run.processes === 1 && hasOnlyDeliveries(logged);
   return checkRun(run, {
     order,
     latencyOf,
     damaged,
-    unobservedReason: unobservedReason ?? (isAlone ? "there is only one log" : null),
+    unobservedReason,
     exited: new Set(notes.ended),
     hasOnlyDeliveries: hasOnlyDeliveries(logged),
   });

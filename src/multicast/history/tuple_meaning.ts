@@ -26,7 +26,9 @@ export function areMessageIds(logs: readonly TupleLog[]): boolean {
   const seqsBySender = groupSeqs(allPairs);
   if (!startsWithSender(logs, seqsBySender)) return false;
   const { usedCount, skippedCount } = countSeqs(seqsBySender);
-  if (skippedCount === 0 && !pairLists.every(repeatsPair)) return true;
+  const hasRepeats = pairLists.every(repeatsPair);
+  if (skippedCount === 0 && !hasRepeats) return true;
+  if (skippedCount > 0 && hasRepeats) return false;
   // All processes may lose or repeat a message, but then the values must still look like counters.
   return skippedCount < usedCount && !pairLists.every(reusesPair) &&
     findAscendingSenders(pairLists).size === seqsBySender.size;

@@ -71,7 +71,6 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   "gossip": ["--listen HOST:PORT", "--neighbors", "--advertise HOST:PORT"],
   "lab": ["--check-hosts", "--wait DURATION", "--warm-up RUNS", "--sequencer NAME|auto", ...FAULTS],
   "manager": ["--advertise HOST:PORT", "--state FILE", "--fresh"],
-  "report": ["--pattern REGEX"],
   "compare": ["--pattern REGEX", "--warm-up RUNS", "--sequencer NAME|auto", ...FAULTS],
   "member": [
     "--advertise HOST:PORT",
@@ -407,7 +406,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--log-net-send",
     "--log-net-recv",
   ],
-  "report": ["DIR"],
+  "report": ["DIR", "--pattern REGEX"],
   "judge": ["--model MODEL", "--initial VALUE", "--isolation LEVEL", "--each", "--report FILE"],
   "coordinator": ["CONFIG", "--acknowledge LEVEL", "--monitor HOST:PORT", "--advertise HOST:PORT"],
   "coordinator backup": ["--store STORE", "--coordinator HOST:PORT", "--fresh"],

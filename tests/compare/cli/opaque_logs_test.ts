@@ -105,6 +105,11 @@ ioTest("a sender in second place isn't taken for a number that is out of order",
   assertEnding(await compare([log, log, log]), 0, /compared as text/);
 });
 
+ioTest("a repeated amount isn't taken for a duplicate", async () => {
+  const log = "[(1, 2), (0, 2), (1, 4), (0, 4), (1, 5), (0, 2)]";
+  assertEnding(await compare([log, log]), 0, /compared as text/);
+});
+
 ioTest("equal entries are duplicates only where one log has more of them", async () => {
   const log = "a\nb\na\n";
   assertEnding(await compare([log, log]), 0, /integrity can't be checked: "a" is repeated/);

@@ -249,15 +249,15 @@ ioTest(
       );
       assert.equal(provenance.command, `mpcomm report ${shellQuote(folder)}`);
       assert.deepEqual(summary, [
-        "With lamport, a promised property was violated: total order.",
-        "lamport: what p1 did is only partly known: its log has lines that can't be read, and messages " +
+        "With these logs, a checked property was violated: total order.",
+        "these logs: what p1 did is only partly known: its log has lines that can't be read, and messages " +
         "that may have been in them don't count as lost or out of order.",
         "0:1 is message 1 of process 0.",
       ]);
       const { summary: event, verdicts, processes, latency } = runs[0]!;
-      assert.equal(event.order, "lamport");
+      assert.equal(event.order, "unknown");
       const total = verdicts.find(({ property }) => property === "total")!;
-      assert.deepEqual([total.outcome, total.isPromised], ["violated", true]);
+      assert.deepEqual([total.outcome, total.isRequired], ["violated", true]);
       assert.equal(total.violatingDeliveries.length, 4);
       assert.match(total.sentence!, /^process 0 delivered/);
       assert.deepEqual(processes.map(({ name, isComplete }) => [name, isComplete]), [

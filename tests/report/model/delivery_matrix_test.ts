@@ -85,3 +85,9 @@ Deno.test("a departed process has nothing to deliver, and a joiner has restored 
   assert.ok(!matrix.isRestored(0, 0));
   assert.deepEqual(outOfOrder(matrixOf("0:2")), [0], "what it did deliver counts");
 });
+
+Deno.test("opaque entries are named by their texts", () => {
+  const extent = { first: 0, total: 2, count: 2, texts: ["deposit 10", "b"] };
+  const matrix = new DeliveryMatrix([rounds("1:0 0:0")], extent, [{ hasLog: true }]);
+  assert.deepEqual([matrix.nameAt(0, 0), matrix.longestName()], ["b", "deposit 10"]);
+});
