@@ -104,6 +104,8 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
   "msgs-per-op": "message limit",
   "median-latency": "median latency limit",
   "max-latency": "maximum latency limit",
+  "termination": "termination",
+  "deliveries": "delivery count",
   "resumption": "committed offset safety",
   "read-uncommitted": "read uncommitted",
   "strong-session-read-uncommitted": "strong session read uncommitted",

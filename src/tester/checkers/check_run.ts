@@ -189,11 +189,11 @@ function collectWarnings(
 }
 
 /** Whether a finding keeps the program from passing. */
-function isUnmet({ isPromised, outcome }: Finding): boolean {
+export function isUnmet({ isPromised, outcome }: Finding): boolean {
   return isPromised && outcome !== "holds";
 }
 
-function isPermanentViolation({ isPromised, outcome, mayResolve }: Finding): boolean {
+export function isPermanentViolation({ isPromised, outcome, mayResolve }: Finding): boolean {
   return isPromised && outcome === "violated" && !mayResolve;
 }
 

@@ -42,8 +42,12 @@ export function createFinding(property: Property, violation: Violation | null): 
 }
 
 /** Creates an inconclusive finding with its reason. */
-export function inconclusiveFinding(property: Property, sentence: string): Finding {
-  return { ...createFinding(property, null), outcome: "inconclusive", sentence };
+export function inconclusiveFinding(
+  property: Property,
+  sentence: string,
+  advice: string | null = null,
+): Finding {
+  return { ...createFinding(property, null), outcome: "inconclusive", sentence, advice };
 }
 
 /** Returns the first violation, or null. */

@@ -35,7 +35,7 @@ export const CLAIMED_ORDERS = ["reliable", "fifo", "causal", "total"] as const;
 
 export type ClaimedOrder = (typeof CLAIMED_ORDERS)[number];
 
-const DESCRIPTIONS = {
+export const DESCRIPTIONS = {
   integrity: "A node delivers a message at most once, and only if it was multicast",
   validity: "A node delivers its own messages, and answers each multicast request",
   agreement: "If one node delivers a message, all nodes do",
@@ -47,7 +47,7 @@ const DESCRIPTIONS = {
 
 type Property = keyof typeof DESCRIPTIONS;
 
-const ADVICE: Readonly<Partial<Record<Property, string>>> = {
+export const ADVICE: Readonly<Partial<Record<Property, string>>> = {
   fifo:
     "Messages overtake each other: is each one held back until its sender's earlier ones have " +
     "arrived?",

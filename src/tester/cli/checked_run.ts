@@ -1,69 +1,69 @@
-/** Runs and checks a test, and runs many tests in parallel. */
+/**
+ * The interface between the command and the two kinds of programs that it tests: those that speak
+ * JSON (json_driver.ts), and those with their own sockets (sockets/socket_driver.ts).
+ */
 
-import type { Topology } from "../../net/emulation/topology.ts";
-import { type CheckResult, checkRun } from "../checkers/check_run.ts";
-import { checkLimits } from "../checkers/limits.ts";
-import {
-  executeRun,
-  type RunHooks,
-  type RunRecord,
-  type RunResult,
-} from "../host/test_run_host.ts";
-import { measureCosts, summarizeRun } from "./run_costs.ts";
-import { DEFAULTS } from "./test_options.ts";
-import { buildRunSettings, type SeededTest, testClaims } from "./test_settings.ts";
+import type { Millis } from "../../base/process.ts";
+import type { CheckResult } from "../checkers/check_run.ts";
+import type { CheckedDeliveries } from "../checkers/multicast.ts";
+import type { NodeLogs } from "../host/node_logs.ts";
+import type { RunResult, TranscriptListener } from "../host/test_run_host.ts";
+import type { TestRunStats } from "../report/run_summary.ts";
+import type { SeededTest } from "./test_settings.ts";
 
-/** A run with its verdict. */
-export interface CheckedRun extends RunResult, CheckResult {
+/** A valid test that is ready to run. */
+export interface Driver {
   readonly test: SeededTest;
+  /** How many seeds run in parallel. */
+  readonly jobs: number;
+  /** Whether a right run outweighs inconclusive ones. */
+  readonly toleratesInconclusiveRuns: boolean;
+  createRunner(observers: RunObservers): Runner;
 }
 
 /** Runs and checks a test. Returns null if `stop` is aborted. */
 export type Runner = (test: SeededTest, stop: AbortSignal) => Promise<CheckedRun | null>;
 
+export interface RunObservers {
+  /** Whether messages and stderr are kept for a report. */
+  readonly isTranscribed: boolean;
+  readonly createTracer?:
+    | ((names: readonly string[], toRunTime: (at: Millis) => Millis | null) => TranscriptListener)
+    | undefined;
+  readonly createWriter?: ((test: SeededTest) => RunWriter) | undefined;
+  readonly onProgress?: (text: string) => void;
+}
+
+/** A run with its verdict. */
+export interface CheckedRun extends RunResult, Omit<CheckResult, "warnings"> {
+  readonly test: SeededTest;
+  /** The nodes' names. */
+  readonly names: readonly string[];
+  readonly warnings: readonly RunWarning[];
+  /** Returns the sentences about the run's traffic and cost. */
+  describeStats(stats: TestRunStats): string[];
+  /** Returns what the delivery matrix shows; null if the run has none. */
+  checkDeliveries(): CheckedDeliveries | null;
+  /** The fields that only this workload's `trial` event has. */
+  readonly eventFields?: Readonly<Record<string, unknown>>;
+}
+
+export interface RunWarning {
+  /** What it is about. Over several runs, only the first warning about each is printed. */
+  readonly property: string;
+  readonly sentence: string;
+  /** The sentence as it is printed. */
+  readonly text: string;
+}
+
 /** Writes the files of one run. */
-export interface RunWriter extends Disposable {
-  addStderr(node: number, bytes: Uint8Array): void;
+export interface RunWriter {
+  readonly capturePath: string;
+  /** Creates a folder with a file for each node. */
+  openLogs(kind: "logs" | "stdout" | "stderr" | "deliveries", names: readonly string[]): NodeLogs;
+  saveHistory(chunks: Iterable<string>): Promise<void>;
   /** @param run Null if the run was stopped before its end. */
-  save(record: RunRecord, run: CheckedRun | null): Promise<void>;
-}
-
-/** Creates the runner for all runs of one test. */
-export function createRunner(
-  topology: Topology | null,
-  hooks: Omit<RunHooks, "stop">,
-  createWriter?: (test: SeededTest) => RunWriter,
-): Runner {
-  return async (test, stop) => {
-    if (stop.aborted) return null;
-    const { command, memoryBytes = DEFAULTS.memoryBytes } = test;
-    // Shrinking may have removed the topology.
-    const settings = buildRunSettings(test, test.topology === undefined ? null : topology);
-    using writer = createWriter?.(test);
-    let partialRecord: RunRecord | undefined;
-    const run = await executeRun(settings, { command, memoryBytes }, {
-      ...hooks,
-      stop,
-      onStderr: writer?.addStderr,
-      onStopped: (record) => partialRecord = record,
-    });
-    const checkedRun = run && { ...run, ...checkRunAndLimits(test, run.record), test };
-    await writer?.save(run?.record ?? partialRecord!, checkedRun);
-    return checkedRun;
-  };
-}
-
-function checkRunAndLimits(test: SeededTest, record: RunRecord): CheckResult {
-  const result = checkRun(record, testClaims(test));
-  const hasLimits =
-    (test.maxMsgsPerOp ?? test.maxMedianLatencyMs ?? test.maxLatencyMs) !== undefined;
-  if (!hasLimits || record.nodeError !== null) return result;
-  return checkLimits(
-    result,
-    record,
-    test,
-    measureCosts(test, record, summarizeRun({ test, record })),
-  );
+  saveVerdict(run: CheckedRun | null): Promise<void>;
 }
 
 /**

@@ -10,7 +10,7 @@ import type { Usage } from "@optique/core/usage";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { findRenamedOptions } from "../../cli/options.ts";
 import { formatPercentage } from "../../os/parse_quantity.ts";
-import { NEIGHBOURHOODS, WORKLOADS } from "../protocol/messages.ts";
+import { NEIGHBOURHOODS, TEST_WORKLOADS } from "../protocol/messages.ts";
 
 interface OptionSyntax {
   /** The name that all of the option's spellings share. */
@@ -44,7 +44,7 @@ export function normalizeMaelstromArgs(args: readonly string[], usage: Usage): r
   const keptOptions = options.filter((option) =>
     syntax.get(option.name)?.isRepeatable || lastOptions.get(nameOf(option)) === option
   );
-  const startsWithWorkload = WORKLOADS.some((workload) => workload === words[0]);
+  const startsWithWorkload = TEST_WORKLOADS.some((workload) => workload === words[0]);
   const workload = lastOptions.get("--workload")?.value ??
     (startsWithWorkload ? words.shift()! : DEFAULT_WORKLOAD);
   return [

@@ -11,20 +11,24 @@ import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeFileError, writeChunks } from "../../os/files.ts";
 import { makeOutputFolder } from "../../report/cli/write_report.ts";
-import { formatHistory } from "../host/jepsen_history.ts";
 import { MAX_LOG_BYTES, NodeLogs } from "../host/node_logs.ts";
-import type { RunRecord } from "../host/test_run_host.ts";
-import type { CheckedRun, RunWriter } from "./checked_run.ts";
+import type { RunWriter } from "./checked_run.ts";
 import { printWarning, testCommandLine, testRunEvent } from "./test_output.ts";
-import { resolveTestSize, type SeededTest } from "./test_settings.ts";
+import type { SeededTest } from "./test_settings.ts";
 
 const MARKER_FILE = ".mpcomm-test";
 const HISTORY_FILE = "history.edn";
 const VERDICT_FILE = "verdict.json";
-const LOG_FOLDER = "node-logs";
+const CAPTURE_FILE = "node-traffic.pcap";
 
-const RUN_FILES = [HISTORY_FILE, VERDICT_FILE];
-const LOG_FILE_PATTERN = /^n\d+\.log$/;
+const RUN_FILES = [HISTORY_FILE, VERDICT_FILE, CAPTURE_FILE];
+/** The folders with a file for each node, and those files' names. A scenario names its own hosts. */
+const LOG_FOLDERS: ReadonlyMap<string, RegExp> = new Map([
+  ["node-logs", /^n\d+\.log$/],
+  ["node-stdout", /\.log$/],
+  ["node-stderr", /\.log$/],
+  ["node-deliveries", /\.log$/],
+]);
 const SEED_FOLDER_PATTERN = /^seed-\d+$/;
 
 /**
@@ -51,7 +55,7 @@ function lockMarker(folder: string): Deno.FsFile {
 }
 
 function isRunFolder(name: string): boolean {
-  return name === LOG_FOLDER || SEED_FOLDER_PATTERN.test(name);
+  return LOG_FOLDERS.has(name) || SEED_FOLDER_PATTERN.test(name);
 }
 
 /** Calls `prepare`, and reports a file error as a problem with the option. */
@@ -65,13 +69,13 @@ function preparing<T>(folder: string, prepare: () => T): T {
 }
 
 /** Removes the files that a test writes, and the subfolders that this leaves empty. */
-function removeRunFiles(folder: string, isLogFolder = false): void {
+function removeRunFiles(folder: string, logPattern?: RegExp): void {
   for (const { name, isFile, isDirectory } of [...Deno.readDirSync(folder)]) {
     const path = join(folder, name);
-    if (isFile && (isLogFolder ? LOG_FILE_PATTERN.test(name) : RUN_FILES.includes(name))) {
+    if (isFile && (logPattern?.test(name) ?? RUN_FILES.includes(name))) {
       Deno.removeSync(path);
     } else if (isDirectory && isRunFolder(name)) {
-      removeRunFiles(path, name === LOG_FOLDER);
+      removeRunFiles(path, LOG_FOLDERS.get(name));
       if ([...Deno.readDirSync(path)].length === 0) Deno.removeSync(path);
     }
   }
@@ -135,7 +139,19 @@ export class OutFolder implements Disposable {
   createWriter(test: SeededTest, isOneOfSeveral: boolean): RunWriter {
     const folder = isOneOfSeveral ? join(this.#folder, `seed-${test.seed}`) : this.#folder;
     this.#hasRuns = true;
-    const logs = new NodeLogs(join(folder, LOG_FOLDER), resolveTestSize(test).nodes, {
+    return {
+      capturePath: join(folder, CAPTURE_FILE),
+      openLogs: (kind, names) => this.#openLogs(join(folder, `node-${kind}`), names),
+      saveHistory: (chunks) => this.#write(join(folder, HISTORY_FILE), chunks),
+      saveVerdict: (run) => {
+        const event = run === null ? stoppedRunEvent(test) : testRunEvent(run);
+        return this.#write(join(folder, VERDICT_FILE), [`${JSON.stringify(event)}\n`]);
+      },
+    };
+  }
+
+  #openLogs(folder: string, names: readonly string[]): NodeLogs {
+    return new NodeLogs(folder, names, {
       onTruncated: (path) =>
         printWarning(
           `--out: ${path} has only the first ${MAX_LOG_BYTES / 2 ** 20} MiB`,
@@ -143,22 +159,6 @@ export class OutFolder implements Disposable {
         ),
       onError: (error) => this.#fail(error.message),
     });
-    return {
-      addStderr: (node, bytes) => logs.append(node, bytes),
-      save: (record, run) => this.#save(folder, test, record, run),
-      [Symbol.dispose]: () => logs[Symbol.dispose](),
-    };
-  }
-
-  async #save(
-    folder: string,
-    test: SeededTest,
-    record: RunRecord,
-    run: CheckedRun | null,
-  ): Promise<void> {
-    const event = run === null ? stoppedRunEvent(test) : testRunEvent(run);
-    await this.#write(join(folder, HISTORY_FILE), formatHistory(record, test.workload));
-    await this.#write(join(folder, VERDICT_FILE), [`${JSON.stringify(event)}\n`]);
   }
 
   async #write(path: string, chunks: Iterable<string>): Promise<void> {

@@ -9,7 +9,8 @@
  * ```
  *
  * See cli/config_files/config_file.ts for the other accepted formats. With a header row, there may
- * also be columns for the options and for the command's working folder.
+ * also be columns for the options and for the command's working folder. If the command line has a
+ * `--scenario`, the last column is the folder.
  */
 
 import { dirname, resolve } from "node:path";
@@ -24,7 +25,7 @@ import { quote } from "../../cli/quote.ts";
 import { parseKeyword } from "../../cli/values/keywords.ts";
 import { readTextFile, withErrorLocation } from "../../os/files.ts";
 import { commandLine, rejectShellOperators, shellSplit } from "../../os/shell_quote.ts";
-import { type WorkloadName, WORKLOADS } from "../protocol/messages.ts";
+import { TEST_WORKLOADS, type TestWorkload, WORKLOADS } from "../protocol/messages.ts";
 import {
   claimOptions,
   faultOptions,
@@ -33,6 +34,7 @@ import {
   isGiven,
   loadOptions,
   runOptions,
+  socketOptions,
   type TestFlags,
   type TestSpec,
 } from "./test_options.ts";
@@ -52,6 +54,12 @@ export interface Submission {
 const MAX_FILE_BYTES = 2 ** 20;
 const MAX_SUBMISSIONS = 10_000;
 
+const LIMIT_FIELDS: readonly (keyof TestFlags)[] = [
+  "maxMsgsPerOp",
+  "maxMedianLatencyMs",
+  "maxLatencyMs",
+];
+
 type Field = "name" | "workload" | "options" | "folder" | "command" | "email";
 
 function rosterSchema(columns: readonly Field[]): FileSchema<Field> {
@@ -66,7 +74,7 @@ function rosterSchema(columns: readonly Field[]): FileSchema<Field> {
       command: ["program", "cmd", "run", "bin"],
     },
     columns,
-    isLastColumnVerbatim: true,
+    isLastColumnVerbatim: columns.includes("command"),
     freeTextFields: ["name", "folder", "email"],
     allowsLeadingHash: true,
     lists: ["class", "students", "programs", "tests", "submissions"],
@@ -80,7 +88,7 @@ const ROW_COMMAND = {
   description: [],
   examples: {},
   foreignOptions: FOREIGN_OPTIONS,
-  parser: merge(loadOptions, claimOptions, faultOptions, runOptions, outputOptions),
+  parser: merge(loadOptions, socketOptions, claimOptions, faultOptions, runOptions, outputOptions),
   run: () => Promise.resolve(0),
 };
 
@@ -93,7 +101,7 @@ const ROW_COMMAND = {
  */
 export async function loadRoster(
   path: string,
-  workload: WorkloadName | undefined,
+  workload: TestWorkload | undefined,
   commonFlags: TestFlags,
   warn: Warn,
 ): Promise<Submission[]> {
@@ -105,11 +113,12 @@ export async function loadRoster(
 export async function parseRoster(
   text: string,
   path: string,
-  workload: WorkloadName | undefined,
+  workload: TestWorkload | undefined,
   commonFlags: TestFlags,
   warn: Warn = () => {},
 ): Promise<Submission[]> {
-  const schema = rosterSchema(workload ? ["name", "command"] : ["name", "workload", "command"]);
+  const lastColumn = commonFlags.scenario === undefined ? "command" : "folder";
+  const schema = rosterSchema(workload ? ["name", lastColumn] : ["name", "workload", "command"]);
   const submissions = new Map<string, Submission>();
   const parseEntry = (entry: Entry<Field>) =>
     parseSubmissions(entry, dirname(path), workload, commonFlags);
@@ -166,7 +175,7 @@ function parseName(entry: Entry<Field>): string {
 function parseSubmissions(
   entry: Entry<Field>,
   baseFolder: string,
-  fixedWorkload: WorkloadName | undefined,
+  fixedWorkload: TestWorkload | undefined,
   commonFlags: TestFlags,
 ): Submission[] {
   const name = parseName(entry);
@@ -174,43 +183,40 @@ function parseSubmissions(
     ? entry.get("workload")
     : entry.find("workload") ?? fixedWorkload;
   const workloads = workloadList.toLowerCase().split(/[\s,;]+/).filter(Boolean)
-    .map((word) => parseKeyword(word, { noun: "workload", keywords: WORKLOADS }));
+    .map((word) => parseKeyword(word, { noun: "workload", keywords: TEST_WORKLOADS }));
   if (workloads.length === 0) {
     throw new SyntaxError(`expected a workload, found ${quote(workloadList)}`);
   }
-  // An empty spreadsheet cell means that the student has submitted nothing.
-  const isEmpty = entry.find("command") === undefined && /[;\t|]|,(?:,|$)/.test(entry.text);
-  const tokens = isEmpty ? [] : splitCommand(entry.get("command"));
-  const optionsEnd = tokens[0]?.startsWith("-") ? tokens.indexOf("--") : undefined;
-  const [program = "", ...args] = tokens.slice(optionsEnd === undefined ? 0 : optionsEnd + 1);
-  if (optionsEnd === -1 || !program && !isEmpty) {
-    throw new SyntaxError("expected OPTIONS -- COMMAND, or a COMMAND");
-  }
-  rejectShellOperators(args);
-  if (fixedWorkload !== undefined && WORKLOADS.some((workload) => workload === program)) {
+  const { command, lineOptions } = parseCommand(entry, commonFlags);
+  if (
+    fixedWorkload !== undefined &&
+    [...WORKLOADS, fixedWorkload].some((workload) => workload === command[0])
+  ) {
     throw new SyntaxError(
       "the file names the workloads, so omit the workload from the command line",
     );
   }
-  const lineOptions = asSyntaxError(() =>
-    parseOptions(ROW_COMMAND, [
-      ...splitCommand(entry.find("options") ?? ""),
-      ...tokens.slice(0, optionsEnd ?? 0),
-    ])
-  );
-  const folder = resolve(baseFolder, entry.find("folder") ?? ".");
+  // With a common scenario, only the folder tells the students' programs apart.
+  const folderName = commonFlags.scenario === undefined
+    ? entry.find("folder")
+    : entry.get("folder");
+  const folder = resolve(baseFolder, folderName ?? ".");
+  const scenario = lineOptions.scenario === undefined
+    ? commonFlags.scenario && resolve(commonFlags.scenario)
+    : resolve(folder, lineOptions.scenario);
   return workloads.filter((workload) => workload === (fixedWorkload ?? workload)).map(
     (workload) => {
       // A limit stays, and is rejected: a program must not pass a limit that wasn't measured.
       const clearedFlags = inapplicableFlags(commonFlags, workload)
-        .filter((field) => field !== "maxMedianLatencyMs" && field !== "maxLatencyMs")
+        .filter((field) => !LIMIT_FIELDS.includes(field))
         .map((field) => [field, undefined]);
       const test: TestSpec = {
         ...commonFlags,
         ...Object.fromEntries(clearedFlags),
         ...Object.fromEntries(Object.entries(lineOptions).filter(([, value]) => isGiven(value))),
         workload,
-        command: [program, ...args],
+        command,
+        scenario,
       };
       asSyntaxError(() => checkTest(test));
       const column = commandLine([workload, ...formatFlags(lineOptions)]);
@@ -227,6 +233,28 @@ function splitCommand(text: string): string[] {
   return shellSplit(
     text.replace(/[“”„]/g, '"').replace(/[‘’‚]/g, "'").replace(/(?<!\S)[–—]/g, "--"),
   );
+}
+
+/** Returns a line's options and its command, which is empty if there is a scenario or no program. */
+function parseCommand(
+  entry: Entry<Field>,
+  commonFlags: TestFlags,
+): { command: string[]; lineOptions: TestFlags } {
+  const optionCell = splitCommand(entry.find("options") ?? "");
+  const tokens = splitCommand(entry.find("command") ?? "");
+  const optionsEnd = tokens[0]?.startsWith("-") ? [...tokens, "--"].indexOf("--") : undefined;
+  const options = [...optionCell, ...tokens.slice(0, optionsEnd ?? 0)];
+  const command = tokens.slice(optionsEnd === undefined ? 0 : optionsEnd + 1);
+  const hasScenario = commonFlags.scenario !== undefined ||
+    options.some((word) => /^--scenario(?:=|$)/.test(word));
+  // An empty spreadsheet cell means that the student has submitted nothing.
+  const isEmpty = entry.find("command") === undefined && /[;\t|]|,(?:,|$)/.test(entry.text);
+  if (!command[0] && !isEmpty && !hasScenario) {
+    entry.get("command"); // Throws a better error if the column is missing.
+    throw new SyntaxError("expected OPTIONS -- COMMAND, or a COMMAND");
+  }
+  rejectShellOperators(command.slice(1));
+  return { command, lineOptions: asSyntaxError(() => parseOptions(ROW_COMMAND, options)) };
 }
 
 /** Calls `parse`, and rethrows a `UsageError` as a `SyntaxError` for the current roster line. */

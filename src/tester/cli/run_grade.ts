@@ -71,11 +71,7 @@ export async function runGrade(
   options: TestOptions,
   terminal: Terminal,
 ): Promise<number> {
-  const {
-    jobs = navigator.hardwareConcurrency,
-    seed = newSeed(),
-    maxTimeMs = DEFAULT_MAX_TIME_MS,
-  } = options;
+  const { seed = newSeed(), maxTimeMs = DEFAULT_MAX_TIME_MS } = options;
   const warn = (text: string) => terminal.warn(text);
   const commonFlags = { ...options, seed, maxTimeMs };
   const submissions = await loadRoster(file, options.workload, commonFlags, warn)
@@ -85,6 +81,7 @@ export async function runGrade(
     if (topology !== undefined) await checkTopologyRereadable(topology);
     await loadTestTopology({ topology }, warn);
   }
+  const jobs = await prepareMachine(submissions, options, terminal);
   // Every test needs a temporary folder. Without one, fail before the old results are removed.
   await Deno.remove(makeTemporaryFolder());
   if (options.report !== undefined) await makeOutputFolder(options.report, "--report", terminal);
@@ -148,6 +145,20 @@ export async function runGrade(
   const verdicts = new Set(grades.values().map(({ verdict }) => verdict));
   const worst = (["wrong", "inconclusive"] as const).find((verdict) => verdicts.has(verdict));
   return signals.exitCode(EXIT_CODES[worst ?? "right"]);
+}
+
+/** Checks that this machine can run the tests, and returns how many it runs in parallel. */
+async function prepareMachine(
+  submissions: readonly Submission[],
+  options: TestOptions,
+  terminal: Terminal,
+): Promise<number> {
+  const socketTests = submissions.map(({ test }) => test).filter(({ workload }) =>
+    workload === "sockets"
+  );
+  if (socketTests.length === 0) return options.jobs ?? navigator.hardwareConcurrency;
+  const { prepareGrading } = await import("./sockets/socket_driver.ts");
+  return await prepareGrading(socketTests, options, terminal);
 }
 
 /** Returns the writer of the index page and the CSV file, or null if they have no folder. */
@@ -259,7 +270,9 @@ async function gradeSubmission(
       warnings: [],
     }
   );
-  if (test.command[0] === "") return gradeWithoutRun("wrong", "there is no command");
+  if (test.command.length === 0 && test.scenario === undefined) {
+    return gradeWithoutRun("wrong", "there is no command");
+  }
   try {
     await Deno.stat(`${folder}/.`);
   } catch (error) {

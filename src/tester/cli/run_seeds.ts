@@ -3,27 +3,24 @@
 import { plural } from "../../base/plural.ts";
 import { propertyTitle } from "../../base/property_title.ts";
 import { sum } from "../../base/sum.ts";
-import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED, inputError } from "../../cli/exit_codes.ts";
+import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../cli/exit_codes.ts";
 import { escapeControls, nameList } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { findCommand } from "../../os/find_command.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { pause } from "../../os/pause.ts";
-import { commandLine } from "../../os/shell_quote.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import { capitalize } from "../../report/model/formats.ts";
 import type { Verdict } from "../checkers/check_run.ts";
 import { isLimit } from "../checkers/limits.ts";
-import type { Phase, RunRecord } from "../host/test_run_host.ts";
-import { type CheckedRun, createRunner, findInParallel, type Runner } from "./checked_run.ts";
+import { type CheckedRun, type Driver, findInParallel, type Runner } from "./checked_run.ts";
 import { shrink, type ShrinkResult } from "./shrink.ts";
-import type { TestOptions, TestSpec } from "./test_options.ts";
+import { DEFAULTS, type TestOptions, type TestSpec } from "./test_options.ts";
 import {
   createTracer,
+  describeProgram,
   describeSize,
-  describeWarnings,
   explainFailure,
   isTraced,
   printTables,
@@ -33,13 +30,7 @@ import {
   testCommandLine,
   testRunEvent,
 } from "./test_output.ts";
-import {
-  checkTest,
-  describeIneffectiveFlags,
-  loadTestTopology,
-  testClaims,
-  withSeed,
-} from "./test_settings.ts";
+import { checkTest, describeIneffectiveFlags, withSeed } from "./test_settings.ts";
 
 /** The exit code of each verdict. */
 export const EXIT_CODES: Readonly<Record<Verdict, number>> = {
@@ -53,7 +44,7 @@ interface Tally {
   readonly counts: Record<Verdict, number>;
   /**
    * The run to show: the first wrong run, or else the first right run, or else the first
-   * inconclusive run.
+   * inconclusive run. The last two swap places if the driver doesn't tolerate inconclusive runs.
    */
   representative: CheckedRun | null;
   /** The first warning about each property, from any run. */
@@ -67,14 +58,9 @@ export function newSeed(): number {
 
 /** Tests a program and returns the exit code. */
 export async function runTest(options: TestOptions, terminal: Terminal): Promise<number> {
-  const { runs = 1, jobs = navigator.hardwareConcurrency, seed = newSeed(), report, out } = options;
-  const [program, ...args] = options.command;
-  const command = [program!, ...args] as const;
-  const test = { ...options, workload: options.workload!, command, seed };
-  checkTest(test);
-  for (const text of describeIneffectiveFlags(test)) printWarning(text, terminal);
-  await checkCommandExists(test.command[0]);
-  const topology = await loadTestTopology(test, (text) => terminal.warn(text));
+  const { runs = 1, seed = newSeed(), report, out } = options;
+  const driver = await prepareTest(options, seed, terminal);
+  const { test, jobs } = driver;
   // The folder comes first, because the report may be inside it.
   using outFolder = out === undefined
     ? null
@@ -82,27 +68,28 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   if (report !== undefined) await checkOutputFile(report);
   outFolder?.clear();
   const isTranscribed = report !== undefined;
-  const runner = createRunner(topology, {
+  const runner = driver.createRunner({
     isTranscribed,
-    createListener: isTraced(options)
-      ? (timeOf) => createTracer(options, terminal, timeOf)
+    createTracer: isTraced(options)
+      ? (names, timeOf) => createTracer(options, terminal, names, timeOf)
       : undefined,
-    onProgress: (phase, record) => runs === 1 && terminal.progress(describePhase(phase, record)),
-  }, outFolder === null ? undefined : (run) => outFolder.createWriter(run, runs > 1));
+    createWriter: outFolder === null ? undefined : (run) => outFolder.createWriter(run, runs > 1),
+    onProgress: (text) => runs === 1 && terminal.progress(text),
+  });
   using signals = catchSignals({ terminal });
   void waitForEndOfLabInput().then(() => signals.interrupt()); // Only happens under --grade.
   using timeLimit = startTimeLimit(test.maxTimeMs);
   const stop = AbortSignal.any([signals.stop, timeLimit.signal]);
   const seedsText = runs === 1 ? `seed ${seed}` : `up to ${runs} seeds from ${seed} on`;
   terminal.print(
-    `Testing ${escapeControls(commandLine(test.command))} with ${describeClaim(test)}: ` +
+    `Testing ${escapeControls(describeProgram(test))} with ${describeClaim(test)}: ` +
       `${describeSize(test)}, ${seedsText}.`,
   );
 
   // The traces of parallel runs would be mixed up.
   const seedJobs = isTraced(options) ? 1 : jobs;
   const { counts, representative, warnings } = await trySeeds(
-    test,
+    driver,
     runner,
     seedJobs,
     stop,
@@ -127,7 +114,7 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
 
   let shrunk: ShrinkResult | null = null;
   if (verdict === "wrong" && options.runs !== undefined && !options.noShrink) {
-    const quietRunner = createRunner(topology, { isTranscribed });
+    const quietRunner = driver.createRunner({ isTranscribed });
     shrunk = await shrinkAndPrint(representative!, quietRunner, jobs, stop, terminal);
   }
   terminal.event({
@@ -159,19 +146,19 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   return signals.exitCode(outFolder?.hasFailed ? EXIT_FAILURE : EXIT_CODES[verdict]);
 }
 
-/** Throws a `UsageError` with advice if the program doesn't exist. */
-async function checkCommandExists(command: string): Promise<void> {
-  try {
-    await findCommand(command);
-  } catch (error) {
-    const isFile = await Deno.stat(command).then(({ isFile }) => isFile, () => false);
-    const advice = isFile
-      ? `: put its interpreter before it, such as python3, or make it executable and give its path`
-      : /\s/.test(command)
-      ? ": write the program and its arguments without quotes around them"
-      : "";
-    throw inputError(error, undefined, `${(error as Error).message}${advice}`);
-  }
+/** Validates a test, and returns the driver of its workload. */
+async function prepareTest(
+  options: TestOptions,
+  seed: number,
+  terminal: Terminal,
+): Promise<Driver> {
+  const test = { ...options, workload: options.workload!, seed };
+  checkTest(test);
+  for (const text of describeIneffectiveFlags(test)) printWarning(text, terminal);
+  const { openDriver } = test.workload === "sockets"
+    ? await import("./sockets/socket_driver.ts")
+    : await import("./json_driver.ts");
+  return await openDriver(test, options.jobs, terminal);
 }
 
 function startTimeLimit(ms: number | undefined): Disposable & { readonly signal: AbortSignal } {
@@ -181,7 +168,7 @@ function startTimeLimit(ms: number | undefined): Disposable & { readonly signal:
 }
 
 async function trySeeds(
-  test: TestSpec & { readonly seed: number },
+  { test, toleratesInconclusiveRuns }: Driver,
   runner: Runner,
   jobs: number,
   stop: AbortSignal,
@@ -193,12 +180,9 @@ async function trySeeds(
     representative: null,
     warnings: new Map(),
   };
-  const displayPriority: readonly (Verdict | undefined)[] = [
-    undefined,
-    "inconclusive",
-    "right",
-    "wrong",
-  ];
+  const displayPriority: readonly (Verdict | undefined)[] = toleratesInconclusiveRuns
+    ? [undefined, "inconclusive", "right", "wrong"]
+    : [undefined, "right", "inconclusive", "wrong"];
   const showProgress = () => {
     const { right, inconclusive } = tally.counts;
     if (runs > 1) terminal.progress(`${right + inconclusive} of ${runs} seeds, no failures so far`);
@@ -209,7 +193,7 @@ async function trySeeds(
     if (checkedRun === null) return null;
     if (terminal.json) terminal.event(testRunEvent(checkedRun));
     tally.counts[checkedRun.verdict]++;
-    for (const [property, text] of describeWarnings(checkedRun)) {
+    for (const { property, text } of checkedRun.warnings) {
       tally.warnings.getOrInsert(property, text);
     }
     if (
@@ -232,22 +216,12 @@ async function trySeeds(
 
 /** Formats the workload with its claims: "multicast (total)". */
 function describeClaim(test: TestSpec): string {
-  const { workload, order, isolation, uniform } = testClaims(test);
-  const claim = workload === "multicast"
+  const { workload, order = DEFAULTS.order, isolation = DEFAULTS.isolation, uniform } = test;
+  const claim = workload === "multicast" || workload === "sockets"
     ? order.join(", ")
     : workload.startsWith("txn") && isolation;
   const claims = [claim, uniform && "uniform"].filter(Boolean);
   return claims.length === 0 ? workload : `${workload} (${claims.join(", ")})`;
-}
-
-function describePhase(phase: Phase, { requests, endedAt, healedAt }: RunRecord): string {
-  const seconds = (ms: number) => `${Math.floor(ms / 1000)} s`;
-  if (phase === "load") return `${seconds(endedAt)}: ${plural(requests.length, "request")}`;
-  if (phase === "drain") return "Waiting for the last answers";
-  if (phase === "settle") return `Waiting for the nodes to agree: ${seconds(endedAt - healedAt)}`;
-  return endedAt < 2000
-    ? "Starting the nodes"
-    : `Waiting for init_ok or topology_ok for ${seconds(endedAt)}: does the program flush stdout?`;
 }
 
 function describeInterruption(
@@ -291,7 +265,8 @@ async function shrinkAndPrint(
   stop: AbortSignal,
   terminal: Terminal,
 ): Promise<ShrinkResult | null> {
-  // A failure before the first request can't be shrunk.
+  // A run without requests can't be shrunk: it failed at its start, or its programs choose their
+  // own load, and may have the size of their group built in.
   if (failedRun.record.requests.length === 0) return null;
   // A limit is meant for a run of the given size.
   if (isLimit(failedRun.reason!.property)) return null;

@@ -5,7 +5,7 @@ import { UsageError } from "../../cli/exit_codes.ts";
 import { quote } from "../../cli/quote.ts";
 import { checkEnvironmentIsInheritable, findStrayArgument } from "../../cli/user_command.ts";
 import { refuseOnWindows } from "../../cli/windows.ts";
-import { WORKLOADS } from "../protocol/messages.ts";
+import { TEST_WORKLOADS } from "../protocol/messages.ts";
 import { normalizeMaelstromArgs } from "./maelstrom_args.ts";
 import { FOREIGN_OPTIONS, type TestOptions, testParser } from "./test_options.ts";
 
@@ -15,6 +15,7 @@ export const command: Command<TestOptions> = {
   usage: [
     USAGE,
     "test -w WORKLOAD --bin FILE [OPTIONS] [ARG...]",
+    "test sockets --scenario FILE [OPTIONS]",
     "test [WORKLOAD] --grade FILE [OPTIONS]",
   ],
   description: [
@@ -32,6 +33,10 @@ export const command: Command<TestOptions> = {
     'multicast workload, a node receives {"type": "multicast", "message": M}, and each node ' +
     'reports each delivery to "dest": "app" as {"type": "deliver", "message": M}. ' +
     "docs/workloads.md describes all workloads.",
+    "The workload sockets runs unchanged UDP and TCP programs, each on its own host in a private " +
+    "network. It needs Linux, but no root. Each line on stdout is a delivery. In the arguments, " +
+    "{index}, {name}, {address} and {machines} (a file of NAME HOST:PORT lines) are replaced. " +
+    "See docs/sockets.md.",
     "Exit code 3: the program is wrong. Exit code 1: the result is inconclusive. With --json, " +
     "stdout has the events trial, verdict, grade, warning, message, stderr, out and report.",
   ],
@@ -46,6 +51,8 @@ export const command: Command<TestOptions> = {
       "does it catch up after a cut?",
     "test lin-kv --faults cut,stop,crash --time 30s --runs 50 -- ./raft":
       "look for a failing run, and shrink it",
+    "test sockets --peers 3 --topology aws-2020 -- python3 peer.py {index} {machines}":
+      "a program with its own sockets, across regions",
     "test --grade class.txt --runs 5 --report pages": "grade all the programs in a class",
     "test -w broadcast --bin ./node --node-count 5 --nemesis partition":
       "Maelstrom's command line, with its defaults and its verdict",
@@ -54,7 +61,7 @@ export const command: Command<TestOptions> = {
     description: [
       "Starts copies of a program in any language, acts as their network and their clients, and " +
       "checks their answers. Nodes read and print one JSON object per line. Maelstrom's " +
-      "programs and command lines run unchanged.",
+      "programs and command lines run unchanged, and so do UDP and TCP programs.",
       "Exit code 3: the program is wrong. Exit code 1: the result is inconclusive.",
     ],
     options: [
@@ -70,13 +77,16 @@ export const command: Command<TestOptions> = {
       ["--grade", "Test all programs listed in a file"],
     ],
   },
-  check({ workload, workloadOption, bin, command, grade, trace, runs = 1 }, args) {
+  check({ workload, workloadOption, bin, command, scenario, grade, trace, runs = 1 }, args) {
     const isMaelstromForm = bin !== undefined || workloadOption !== undefined;
     const strayArgument = isMaelstromForm ? undefined : findStrayArgument(command, args);
     if (strayArgument !== undefined) {
       throw new UsageError(
         `unexpected ${quote(strayArgument)} before --: put the whole command after --`,
       );
+    }
+    if (isMaelstromForm && workload === "sockets") {
+      throw new UsageError("--bin: can't be used with sockets: put the command after --");
     }
     if (trace && (grade !== undefined || runs > 1)) {
       throw new UsageError(`--trace: can't be used with ${grade ? "--grade" : "--runs"}`);
@@ -85,9 +95,14 @@ export const command: Command<TestOptions> = {
       if (command.length > 0 || bin !== undefined) {
         throw new UsageError("--grade: the commands come from the file");
       }
+      if (scenario !== undefined && workload !== "sockets") {
+        throw new UsageError(
+          "--scenario: applies only to sockets: write test sockets --grade FILE",
+        );
+      }
     } else if (workload === undefined) {
-      throw new UsageError(`WORKLOAD is missing: one of ${WORKLOADS.join(", ")}`);
-    } else if (bin === undefined && !command[0]) {
+      throw new UsageError(`WORKLOAD is missing: one of ${TEST_WORKLOADS.join(", ")}`);
+    } else if (bin === undefined && scenario === undefined && !command[0]) {
       throw new UsageError(isMaelstromForm ? "--bin is missing" : `COMMAND is missing: ${USAGE}`);
     }
   },

@@ -34,16 +34,19 @@ import {
 } from "../../cli/values/quantities.ts";
 import { topology } from "../../cli/values/topology.ts";
 import { anyText, valueParser } from "../../cli/values/value_parser.ts";
+import { entryPattern } from "../../multicast/cli/pattern_option.ts";
 import { formatLinkOverride } from "../../net/emulation/link_spec.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { COMMON_LEVELS, ISOLATION_LEVELS } from "../../judge/checkers/isolation/levels.ts";
 import { CLAIMED_ORDERS } from "../checkers/multicast.ts";
+import type { Host } from "../host/sockets/socket_run_host.ts";
 import {
   MAX_CLIENTS,
   MAX_NODES,
   MAX_RUNS,
   NEIGHBOURHOODS,
-  type WorkloadName,
+  TEST_WORKLOADS,
+  type TestWorkload,
   WORKLOADS,
 } from "../protocol/messages.ts";
 import { FAULT_KINDS } from "./draw_faults.ts";
@@ -52,6 +55,7 @@ import { maelstromOptions } from "./maelstrom_options.ts";
 const HOUR_MS = 3_600_000;
 const MAX_RATE = 100_000;
 const MAX_LATENCY_MS = 60_000;
+const MAX_DELIVERIES = 1_000_000;
 
 export const DEFAULTS = {
   nodes: 5,
@@ -71,6 +75,9 @@ export const DEFAULTS = {
 /** `echo` is a first smoke test, in which every request must be answered. */
 export const ECHO_DEFAULTS = { nodes: 1, timeMs: 300, availability: 1 } as const;
 
+/** Students' programs often sleep for 5 to 10 s before they send. */
+export const SOCKETS_DEFAULTS = { nodes: DEFAULTS.nodes, timeMs: 20_000 } as const;
+
 /** A number of clients: in total, or for each node. */
 export interface Concurrency {
   readonly count: number;
@@ -84,6 +91,9 @@ export type LatencyDistribution = (typeof LATENCY_DISTRIBUTIONS)[number];
 /** The name and the value parser of each option, by field. */
 const OPTION_PARSERS = {
   nodes: ["--peers", wholeNumber("N", { min: 1, max: MAX_NODES })],
+  scenario: ["--scenario", file()],
+  pattern: ["--pattern", entryPattern()],
+  deliveries: ["--deliveries", wholeNumber("N", { min: 1, max: MAX_DELIVERIES })],
   clients: ["--clients", wholeNumber("N", { min: 1, max: MAX_CLIENTS })],
   concurrency: ["--concurrency", concurrencyParser()],
   rate: ["--rate", requestRateParser()],
@@ -174,7 +184,7 @@ export const loadOptions = object("Requests", {
     renamed(OPTION_PARSERS.timeMs[0], "--time-limit"),
     OPTION_PARSERS.timeMs[1],
     "How long clients send requests; also --time-limit (default: 5s, or until the last planned " +
-      "fault; for echo, 300ms)",
+      "fault; for echo, 300ms). With sockets, the time limit is this (default: 20s) plus --settle",
   ),
   neighbours: declareOption(
     OPTION_PARSERS.neighbours,
@@ -195,10 +205,26 @@ export const loadOptions = object("Requests", {
   ),
 });
 
+export const socketOptions = object("Socket programs", {
+  scenario: declareOption(
+    OPTION_PARSERS.scenario,
+    "Run the roles in this file, such as a manager and its peers, instead of a COMMAND",
+  ),
+  pattern: declareOption(
+    OPTION_PARSERS.pattern,
+    "Only the log entries that match are deliveries. Groups such as (?<message>.*) name their " +
+      "fields: message, sender, seq",
+  ),
+  deliveries: declareOption(
+    OPTION_PARSERS.deliveries,
+    "How many entries each log must have. The run ends then, even if the programs never exit",
+  ),
+});
+
 export const claimOptions = object("What the program claims", {
   order: declareOption(
     OPTION_PARSERS.order,
-    "With multicast: reliable (no order), fifo, causal (includes fifo) or total, or several, such " +
+    "With multicast or sockets: reliable (no order), fifo, causal (includes fifo) or total, or several, such " +
       "as causal,total (default: total)",
   ),
   uniform: toggle(
@@ -216,7 +242,7 @@ export const claimOptions = object("What the program claims", {
   ),
   timeoutMs: declareOption(
     OPTION_PARSERS.timeoutMs,
-    "How long an answer may take; init gets at least twice as long (default: 5s)",
+    "How long an answer may take; init, or the start of a role, gets at least twice as long (default: 5s)",
   ),
   settleMs: declareOption(
     OPTION_PARSERS.settleMs,
@@ -303,14 +329,16 @@ export const runOptions = object("Runs", {
 export const testParser = merge(
   object("Arguments", {
     workload: maybeArgument(
-      word({ metavar: "WORKLOAD", noun: "workload", keywords: WORKLOADS }),
-      `The requests that clients send: ${WORKLOADS.join(", ")}`,
+      word({ metavar: "WORKLOAD", noun: "workload", keywords: TEST_WORKLOADS }),
+      `The requests that clients send: ${WORKLOADS.join(", ")}. Or sockets, for programs ` +
+        "that use UDP or TCP",
     ),
     command: multiple(
       argument(anyText("COMMAND"), { description: [text("The program and its arguments")] }),
     ),
   }),
   loadOptions,
+  socketOptions,
   claimOptions,
   faultOptions,
   runOptions,
@@ -319,7 +347,8 @@ export const testParser = merge(
     jobs: maybe(
       "--jobs",
       wholeNumber("N", { min: 1, max: 256 }),
-      "How many runs, or programs of a class, to test in parallel (default: one for each core)",
+      "How many runs, or programs of a class, to test in parallel (default: one for each core; " +
+        "with sockets, as many as leave a core for each host)",
     ),
     trace: toggle(["--trace"], "Print each message, and each line of the nodes' stderr"),
     report: maybe(
@@ -331,7 +360,8 @@ export const testParser = merge(
     out: maybe(
       "--out",
       directory(),
-      "Keep the history in Jepsen's format, each node's stderr and the verdict in this folder",
+      "Keep the history in Jepsen's format, each node's stderr and the verdict in this folder; " +
+        "with sockets, the logs and a packet capture",
     ),
     grade: maybe(
       "--grade",
@@ -361,14 +391,18 @@ export const FOREIGN_OPTIONS: Readonly<Record<string, string>> = {
 /** The options that define a test. */
 export type TestFlags =
   & InferValue<typeof loadOptions>
+  & InferValue<typeof socketOptions>
   & InferValue<typeof claimOptions>
   & InferValue<typeof faultOptions>
   & InferValue<typeof runOptions>;
 
 /** A program, and how to test it. */
 export interface TestSpec extends TestFlags {
-  readonly workload: WorkloadName;
-  readonly command: readonly [string, ...string[]];
+  readonly workload: TestWorkload;
+  /** Empty if there is a scenario. */
+  readonly command: readonly string[];
+  /** The scenario's hosts, once its file has been read. */
+  readonly hosts?: readonly Host[];
 }
 
 /** Whether an option was given. */
@@ -385,14 +419,17 @@ export function optionName(field: keyof TestFlags): string {
 export function formatFlags(flags: Partial<TestFlags>): string[] {
   const args = Object.entries(OPTION_PARSERS).flatMap(([field, [name, parser]]) => {
     const value = flags[field as keyof typeof OPTION_PARSERS];
-    return isGiven(value) ? [name, parser.format(value as never)] : [];
+    if (!isGiven(value)) return [];
+    const text = parser.format(value as never);
+    return text.startsWith("-") ? [`${name}=${text}`] : [name, text];
   });
   return flags.uniform ? [...args, "--uniform"] : args;
 }
 
 /** Returns the arguments after `mpcomm` that run a test, with extra options. */
 export function testArgs(test: TestSpec, ...extra: readonly string[]): string[] {
-  return ["test", test.workload, ...formatFlags(test), ...extra, "--", ...test.command];
+  const command = test.command.length === 0 ? [] : ["--", ...test.command];
+  return ["test", test.workload, ...formatFlags(test), ...extra, ...command];
 }
 
 /** Wraps a parser so that it also accepts n2 for 2. */

@@ -12,15 +12,13 @@ import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { commandLine } from "../../os/shell_quote.ts";
-import { capitalize } from "../../report/model/formats.ts";
 import type { Verdict } from "../checkers/check_run.ts";
-import { describeReading, readLimits } from "../checkers/limits.ts";
+import { readLimits } from "../checkers/limits.ts";
 import type { Finding, TranscriptListener } from "../host/test_run_host.ts";
-import { nodeName } from "../protocol/messages.ts";
-import { describeSummary, requestTable, type TestRunStats } from "../report/run_summary.ts";
+import { requestTable } from "../report/run_summary.ts";
 import type { CheckedRun } from "./checked_run.ts";
 import { measureCosts, summarizeRun } from "./run_costs.ts";
-import { testArgs, type TestOptions, type TestSpec } from "./test_options.ts";
+import { DEFAULTS, testArgs, type TestOptions, type TestSpec } from "./test_options.ts";
 import { resolveTestSize } from "./test_settings.ts";
 
 const MAX_TRACED_LENGTH = 400;
@@ -30,32 +28,21 @@ export function testCommandLine(test: TestSpec, ...extra: readonly string[]): st
   return commandLine(["mpcomm", ...testArgs(test, ...extra)]);
 }
 
+/** Returns the program's command line, or the path of the scenario. */
+export function describeProgram({ scenario, command }: TestSpec): string {
+  return scenario ?? commandLine(command);
+}
+
 /** Formats a size such as "5 nodes, 100 requests a second for 5s". */
 export function describeSize(test: TestSpec): string {
   const { nodes, rate, timeMs } = resolveTestSize(test);
+  if (test.workload === "sockets") {
+    const limit = formatDuration(timeMs + (test.settleMs ?? DEFAULTS.settleMs));
+    return `${plural(test.hosts?.length ?? nodes, "host")} for at most ${limit}`;
+  }
   return `${plural(nodes, "node")}, ${plural(rate, "request")} a second for ${
     formatDuration(timeMs)
   }`;
-}
-
-/** Returns the sentences that follow the table of requests. */
-export function describeStats(run: CheckedRun, stats: TestRunStats): string[] {
-  const readings = readLimits(run.test, measureCosts(run.test, run.record, stats));
-  return [
-    ...describeSummary(stats, run.record.hitReplyLimit),
-    ...readings.map((reading) => `${capitalize(describeReading(reading))}.`),
-  ];
-}
-
-/** Describes the faults that didn't fail a run under Maelstrom's rules, by property. */
-export function describeWarnings({ warnings }: CheckedRun): Map<string, string> {
-  return new Map(warnings.map((finding) => [
-    finding.property,
-    // Only about extra fields is Maelstrom the stricter one.
-    finding.property === "fields"
-      ? withFullStop(finding.sentence!)
-      : `this passes in Maelstrom, but not with --rules mpcomm: ${describeFinding(finding)}`,
-  ]));
 }
 
 /** Builds the `trial` JSON event for a run. */
@@ -77,6 +64,7 @@ export function testRunEvent(run: CheckedRun): Readonly<Record<string, unknown>>
     ...stats,
     msgsPerOp: costs.msgsPerOp,
     limits: readLimits(test, costs),
+    ...run.eventFields,
     command: testCommandLine(test),
   };
 }
@@ -92,13 +80,13 @@ export function reasonFields(run: CheckedRun | null) {
     sentence,
     advice,
     witness: witness && {
-      nodes: witness.nodes.map(nodeName),
+      nodes: witness.nodes.map((node) => run!.names[node]),
       atMs: Math.round(witness.at),
       requests: witness.requests.map((
         { client, node, body, answer, requestedAt, answeredAt },
       ) => ({
         client,
-        node: nodeName(node),
+        node: run!.names[node],
         body,
         answer,
         askedAtMs: requestedAt,
@@ -127,7 +115,7 @@ export function printTables(run: CheckedRun, terminal: Terminal): void {
   ]);
   const blocks = [
     rows.length > 0 && formatTable(header, rows, { ...style, alignRight: [1, 2, 3, 4, 5, 6, 7] }),
-    describeStats(run, summary).join("\n"),
+    run.describeStats(summary).join("\n"),
     formatTable(["property", "verdict"], verdicts, style),
   ];
   terminal.print(`\n${blocks.filter(Boolean).join("\n\n")}\n`);
@@ -145,7 +133,7 @@ export function styleVerdict(verdict: Verdict, terminal: Terminal, word: string 
 }
 
 /** Formats a finding as a full sentence: "FIFO order was violated: ...". */
-function describeFinding({ property, outcome, sentence }: Finding): string {
+export function describeFinding({ property, outcome, sentence }: Finding): string {
   const needsNoPrefix = outcome === "inconclusive" || property === "protocol";
   return withFullStop(
     needsNoPrefix ? sentence! : `${propertyTitle(property)} was violated: ${sentence}`,
@@ -164,9 +152,9 @@ export function explainFailure(run: CheckedRun): string[] {
 }
 
 /** Returns the stderr lines that may explain a failure, with a heading. */
-export function stderrLines({ stderrExcerpt, reason }: CheckedRun): string[] {
+export function stderrLines({ stderrExcerpt, reason, names }: CheckedRun): string[] {
   if (stderrExcerpt === null || reason === null) return [];
-  const name = nodeName(stderrExcerpt.node);
+  const name = names[stderrExcerpt.node];
   return [
     stderrExcerpt.isException
       ? `${name} also wrote an exception to stderr:`
@@ -175,7 +163,7 @@ export function stderrLines({ stderrExcerpt, reason }: CheckedRun): string[] {
   ];
 }
 
-function withFullStop(sentence: string): string {
+export function withFullStop(sentence: string): string {
   return sentence.endsWith("?") ? sentence : `${sentence}.`;
 }
 
@@ -190,6 +178,7 @@ export function isTraced({ trace, logStderr, logNetSend, logNetRecv }: TraceOpti
 export function createTracer(
   { trace, logStderr, logNetSend, logNetRecv }: TraceOptions,
   terminal: Terminal,
+  names: readonly string[],
   toRunTime: (at: number) => number | null,
 ): TranscriptListener {
   const print = (at: number, text: string, event: Readonly<Record<string, unknown>>) => {
@@ -207,7 +196,7 @@ export function createTracer(
     },
     onStderrLine({ node, at, text }) {
       if (!(trace || logStderr)) return;
-      const name = nodeName(node);
+      const name = names[node];
       print(at, `${name} stderr: ${text}`, { event: "stderr", node: name, text });
     },
   };

@@ -1,28 +1,20 @@
-/** Builds the report of a test run. For `multicast`, it includes the same diagrams as `compare`. */
+/** Builds the report of a test run. If it has deliveries, it includes the same diagrams as `compare`. */
 
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { buildRunReport } from "../../multicast/cli/multicast_report.ts";
 import { buildRunSummary } from "../../multicast/cli/summarize_run.ts";
 import { ownVariable } from "../../os/environment.ts";
-import { commandLine } from "../../os/shell_quote.ts";
 import {
   type MulticastRunReport,
   REPORT_FORMAT,
   type ReportData,
 } from "../../report/report_data.ts";
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
-import { checkDeliveries } from "../checkers/multicast.ts";
-import { nodeName } from "../protocol/messages.ts";
+import type { CheckedDeliveries } from "../checkers/multicast.ts";
 import { buildTestRunReport } from "../report/test_run_report.ts";
 import type { CheckedRun } from "./checked_run.ts";
 import { summarizeRun } from "./run_costs.ts";
-import {
-  describeSize,
-  describeStats,
-  describeWarnings,
-  stderrLines,
-  testCommandLine,
-} from "./test_output.ts";
+import { describeProgram, describeSize, stderrLines, testCommandLine } from "./test_output.ts";
 
 /** With `--grade`, tells the process of a test whose program it is testing. */
 export const STUDENT_VARIABLE = "MPCOMM_STUDENT";
@@ -33,11 +25,11 @@ export async function buildTestReport(
   verdictText: readonly string[],
   file: string,
 ): Promise<ReportData> {
-  const { test, record } = run;
+  const { test, warnings } = run;
   const summary = summarizeRun(run);
-  const hasDeliveries = record.nodeError === null && record.deliveries.length > 0;
+  const deliveries = run.checkDeliveries();
   const student = ownVariable(STUDENT_VARIABLE);
-  const title = `${test.workload}: ${commandLine(test.command)}`;
+  const title = `${test.workload}: ${describeProgram(test)}`;
   return {
     format: REPORT_FORMAT,
     title: student === undefined ? title : `${student}, ${title}`,
@@ -47,8 +39,8 @@ export async function buildTestReport(
       command: testCommandLine(test, ...student === undefined ? ["--report", file] : []),
       facts: [["Run", describeSize(test)], ["Seed", String(test.seed)]],
     },
-    summary: [...verdictText, ...describeWarnings(run).values()],
-    runs: hasDeliveries ? [await buildDeliveryReport(run)] : [],
+    summary: [...verdictText, ...warnings.map(({ text }) => text)],
+    runs: deliveries === null ? [] : [await buildDeliveryReport(run, deliveries)],
     ring: null,
     gossip: null,
     persistent: null,
@@ -56,23 +48,23 @@ export async function buildTestReport(
       ...run,
       stderrExcerpt: stderrLines(run),
       summary,
-      statsText: describeStats(run, summary),
+      statsText: run.describeStats(summary),
     }),
   };
 }
 
 async function buildDeliveryReport(
-  { test, record, findings }: CheckedRun,
+  { findings, names: allNames }: CheckedRun,
+  { run, checkResult }: CheckedDeliveries,
 ): Promise<MulticastRunReport> {
-  const { run, checkResult } = checkDeliveries(record, test.uniform);
-  const names = Array.from({ length: record.nodes }, (_, node) => nodeName(node));
+  const names = allNames.slice(0, run.processes);
   const requiredProperties = REPORTED_PROPERTIES.filter((name) =>
     findings.some(({ property, isPromised }) => property === name && isPromised)
   );
   const summary = buildRunSummary({
     order: "none",
     demanded: requiredProperties,
-    peers: record.nodes,
+    peers: run.processes,
     messagesPerPeer: 0,
     latencyOf: "last-delivery",
     measuresRate: false,

@@ -1,5 +1,6 @@
 /** Validates a test's options and converts them to the settings of its runs. */
 
+import { assert } from "../../base/assert.ts";
 import type { FaultPlan } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
@@ -9,8 +10,14 @@ import { loadTopology } from "../../cli/topology_file.ts";
 import { checkPlan } from "../../cli/values/fault_plan.ts";
 import { firstFaultOption, pickPlan } from "../../multicast/cli/fault_options.ts";
 import { LinkModel } from "../../net/emulation/link_model.ts";
-import { combineLinks, holdBackMs, PERFECT_LINK } from "../../net/emulation/link_spec.ts";
+import {
+  combineLinks,
+  holdBackMs,
+  type LinkSpec,
+  PERFECT_LINK,
+} from "../../net/emulation/link_spec.ts";
 import { regionOf, type Topology } from "../../net/emulation/topology.ts";
+import { findCommand } from "../../os/find_command.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { type Claims, interimVerdict } from "../checkers/check_run.ts";
 import type { TestRunSettings } from "../host/test_run_host.ts";
@@ -18,15 +25,19 @@ import {
   MAX_CLIENTS,
   MAX_REQUESTS,
   NEIGHBOURHOODS,
+  type TestWorkload,
   type WorkloadName,
+  WORKLOADS,
 } from "../protocol/messages.ts";
 import { generateFaults, generateNemesisFaults, minNodeCount } from "./draw_faults.ts";
+import { checkSocketOptions } from "./sockets/socket_options.ts";
 import {
   DEFAULTS,
   ECHO_DEFAULTS,
   isGiven,
   type LatencyDistribution,
   optionName,
+  SOCKETS_DEFAULTS,
   type TestFlags,
   type TestSpec,
 } from "./test_options.ts";
@@ -71,8 +82,8 @@ const EVENTUALLY_CONSISTENT: readonly WorkloadName[] = [
 ];
 
 /** The options that apply only to some workloads, with those workloads. */
-const APPLICABLE_WORKLOADS: Readonly<Partial<Record<keyof TestFlags, readonly WorkloadName[]>>> = {
-  order: ["multicast"],
+const APPLICABLE_WORKLOADS: Readonly<Partial<Record<keyof TestFlags, readonly TestWorkload[]>>> = {
+  order: ["multicast", "sockets"],
   neighbours: ["broadcast"],
   isolation: TRANSACTIONAL,
   keyCount: [...TRANSACTIONAL, "kafka"],
@@ -80,21 +91,37 @@ const APPLICABLE_WORKLOADS: Readonly<Partial<Record<keyof TestFlags, readonly Wo
   writesPerKey: [...TRANSACTIONAL, "kafka"],
   maxMedianLatencyMs: SPREADING_VALUES,
   maxLatencyMs: SPREADING_VALUES,
-  uniform: EVENTUALLY_CONSISTENT,
+  uniform: [...EVENTUALLY_CONSISTENT, "sockets"],
+  scenario: ["sockets"],
+  pattern: ["sockets"],
+  deliveries: ["sockets"],
+  clients: WORKLOADS,
+  concurrency: WORKLOADS,
+  rate: WORKLOADS,
+  availability: WORKLOADS,
+  rules: WORKLOADS,
+  maxMsgsPerOp: WORKLOADS,
+  latencyDistribution: WORKLOADS,
+};
+
+const DEFAULT_SIZES: Readonly<Partial<Record<TestWorkload, { nodes: number; timeMs: Millis }>>> = {
+  echo: ECHO_DEFAULTS,
+  sockets: SOCKETS_DEFAULTS,
 };
 
 /** Returns the given options that don't apply to a workload. */
-export function inapplicableFlags(flags: TestFlags, workload: WorkloadName): (keyof TestFlags)[] {
+export function inapplicableFlags(flags: TestFlags, workload: TestWorkload): (keyof TestFlags)[] {
   return (Object.keys(APPLICABLE_WORKLOADS) as (keyof TestFlags)[])
     .filter((field) => isGiven(flags[field]) && !APPLICABLE_WORKLOADS[field]!.includes(workload));
 }
 
-/** Returns the size of a test, with defaults filled in. */
+/** Returns the size of a test, with defaults filled in. A scenario's nodes are its hosts with logs. */
 export function resolveTestSize(
   test: TestSpec,
 ): { nodes: number; clients: number; rate: number; timeMs: Millis } {
-  const defaults = test.workload === "echo" ? ECHO_DEFAULTS : DEFAULTS;
-  const { nodes = defaults.nodes, concurrency } = test;
+  const defaults = DEFAULT_SIZES[test.workload] ?? DEFAULTS;
+  const logCount = test.hosts?.filter(({ hasLog }) => hasLog).length;
+  const { nodes = logCount ?? defaults.nodes, concurrency } = test;
   const { count = DEFAULTS.clientsPerNode, isPerNode = true } = concurrency ?? {};
   const { clients = isPerNode ? count * nodes : Math.max(count, nodes) } = test;
   const faultsEndMs = planEndMs(test);
@@ -113,15 +140,12 @@ function planEndMs({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
 export function checkTest(test: TestSpec): void {
   const { workload, faults } = test;
   const { nodes, clients, rate, timeMs } = resolveTestSize(test);
-  const reject = (message: string) => {
-    throw new UsageError(message);
-  };
   for (const field of inapplicableFlags(test, workload)) {
-    reject(
-      `${optionName(field)}: applies only to ${APPLICABLE_WORKLOADS[field]!.join(", ")}, not to ` +
-        `${workload}`,
-    );
+    const workloads = APPLICABLE_WORKLOADS[field]!;
+    const scope = workloads === WORKLOADS ? "JSON workloads" : workloads.join(", ");
+    reject(`${optionName(field)}: applies only to ${scope}, not to ${workload}`);
   }
+  if (workload === "sockets") checkSocketOptions(test);
   if (NEIGHBOURHOODS.some((shape) => shape === test.topology)) {
     reject(
       `--topology: expects regions; for the neighbours of nodes use --neighbours ${test.topology}`,
@@ -150,20 +174,31 @@ export function checkTest(test: TestSpec): void {
   if (faults !== undefined && firstFaultOption(test) !== null) {
     reject(`--faults: can't be used with ${firstFaultOption(test)}`);
   }
-  for (const kind of faults ?? []) {
+  const hasRestarts = test.restarts.length > 0 || faults?.includes("restart");
+  if (hasRestarts && (workload === "multicast" || workload === "sockets")) {
+    reject(`${faults ? "--faults" : "--restart"}: in ${workload}, a node that crashes stays dead`);
+  }
+  const areNodesKnown = test.scenario === undefined || test.hosts !== undefined;
+  if (areNodesKnown) checkFaultsFit(test, nodes);
+}
+
+function reject(message: string): never {
+  throw new UsageError(message);
+}
+
+function checkFaultsFit(test: TestSpec, nodes: number): void {
+  for (const kind of test.faults ?? []) {
     if (nodes >= minNodeCount(kind)) continue;
     reject(`--faults: ${kind} needs at least ${minNodeCount(kind)} nodes, got ${nodes}`);
   }
-  if (workload === "multicast" && (test.restarts.length > 0 || faults?.includes("restart"))) {
-    reject(`${faults ? "--faults" : "--restart"}: in multicast, a node that crashes stays dead`);
-  }
   try {
-    checkPlan(test, nodes);
+    checkPlan(test, test.hosts?.length ?? nodes);
   } catch (error) {
     // The hint after the semicolon is about the numbering of peers, which doesn't apply to nodes.
     reject((error as Error).message.split("; ")[0]!);
   }
-  if (test.crashes.length - test.restarts.length >= nodes) {
+  const nodeCrashes = test.crashes.filter(({ process }) => process < nodes);
+  if (nodeCrashes.length - test.restarts.length >= nodes) {
     reject("--crash: no node would be left");
   }
 }
@@ -208,6 +243,21 @@ export async function loadTestTopology(
   }
 }
 
+/** Throws a `UsageError` with advice if the program doesn't exist. */
+export async function checkCommandExists(command: string): Promise<void> {
+  try {
+    await findCommand(command);
+  } catch (error) {
+    const isFile = await Deno.stat(command).then(({ isFile }) => isFile, () => false);
+    const advice = isFile
+      ? `: put its interpreter before it, such as python3, or make it executable and give its path`
+      : /\s/.test(command)
+      ? ": write the program and its arguments without quotes around them"
+      : "";
+    throw inputError(error, undefined, `${(error as Error).message}${advice}`);
+  }
+}
+
 /** Returns the test for one seed, with its random faults generated. */
 export function withSeed(test: TestSpec, seed: number): SeededTest {
   const run = {
@@ -232,37 +282,49 @@ export function withSeed(test: TestSpec, seed: number): SeededTest {
 /** Returns the guarantees that the program is checked against. */
 export function testClaims(test: TestSpec): Claims {
   const { workload, uniform, order = DEFAULTS.order, isolation = DEFAULTS.isolation } = test;
+  assert(workload !== "sockets", "socket programs get no requests");
   const { availability = workload === "echo" ? ECHO_DEFAULTS.availability : 0 } = test;
   const { timeoutMs = DEFAULTS.timeoutMs, rules = "mpcomm" } = test;
   return { workload, order, uniform, isolation, availability, timeoutMs, rules };
 }
 
+/** Returns the link from one node to another. */
+export function linkBetween(
+  test: TestSpec,
+  topology: Topology | null,
+  from: number,
+  to: number,
+): LinkSpec {
+  const regionLink = topology?.link(regionOf(topology, from), regionOf(topology, to));
+  return combineLinks(regionLink ?? PERFECT_LINK, {
+    ...test.link,
+    ...test.latencyMs !== undefined && { delayMs: test.latencyMs },
+  });
+}
+
+/** Returns the longest usual delay of a link. */
+export function longestDelayMs(spec: LinkSpec, delayFactor = 1): Millis {
+  const heldMs = spec.reorderRate > 0 ? holdBackMs(spec) : 0;
+  return delayFactor * spec.delayMs + spec.jitterMs + heldMs;
+}
+
 /** Returns the settings of a run. Services are in the region of the first node. */
 export function buildRunSettings(test: SeededTest, topology: Topology | null): TestRunSettings {
-  const { workload, seed, neighbours = DEFAULTS.neighbours, settleMs = DEFAULTS.settleMs } = test;
+  const { seed, neighbours = DEFAULTS.neighbours, settleMs = DEFAULTS.settleMs } = test;
   const size = resolveTestSize(test);
   const claims = testClaims(test);
   const distribution = DELAY_DISTRIBUTIONS[test.latencyDistribution ?? "constant"];
-  const linkOverride = {
-    ...test.link,
-    ...test.latencyMs !== undefined && { delayMs: test.latencyMs },
-  };
-  const linkSpec = (from: number, to: number) => {
-    const [a, b] = [from, to].map((endpoint) =>
-      topology && regionOf(topology, endpoint < size.nodes ? endpoint : 0)
-    );
-    return combineLinks(topology?.link(a!, b!) ?? PERFECT_LINK, linkOverride);
-  };
+  const nodeOf = (endpoint: number) => endpoint < size.nodes ? endpoint : 0;
+  const linkSpec = (from: number, to: number) =>
+    linkBetween(test, topology, nodeOf(from), nodeOf(to));
   let delayMs = 0;
   for (let from = 0; from < size.nodes; from++) {
     for (let to = 0; to < size.nodes; to++) {
-      const spec = linkSpec(from, to);
-      const heldMs = spec.reorderRate > 0 ? holdBackMs(spec) : 0;
-      delayMs = Math.max(delayMs, distribution.maxFactor * spec.delayMs + spec.jitterMs + heldMs);
+      delayMs = Math.max(delayMs, longestDelayMs(linkSpec(from, to), distribution.maxFactor));
     }
   }
   return {
-    workload,
+    workload: claims.workload,
     seed,
     neighbours,
     settleMs,

@@ -17,6 +17,12 @@ export interface StderrLine {
   readonly text: string;
 }
 
+/** A delivery that a socket program printed. */
+export interface LogLine extends StderrLine {
+  /** Whether it is evidence for the violation. */
+  readonly isWitness: boolean;
+}
+
 /**
  * The messages and stderr lines that were kept for the report. Times have the same origin as in the
  * `RunRecord`.
@@ -25,6 +31,8 @@ export interface TranscriptData {
   /** In the order in which they arrived or were dropped. */
   readonly flights: readonly Flight[];
   readonly stderrLines: readonly StderrLine[];
+  /** Present if and only if the nodes are socket programs. */
+  readonly logLines?: readonly LogLine[];
   /** Whether all messages and stderr lines were kept, because no size limit was reached. */
   readonly isComplete: boolean;
 }
@@ -95,6 +103,6 @@ export function injectedFaults(record: RunRecord): FaultSpan[] {
     })),
   ];
   // A run that failed before its first request may never have injected its faults.
-  if (requests.length === 0 && record.nodeError !== null) return [];
+  if (requests.length === 0 && record.nodeError !== null && !record.isPlanInjected) return [];
   return faults.filter(({ at }) => at <= endedAt).sort((a, b) => a.at - b.at);
 }

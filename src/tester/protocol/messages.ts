@@ -38,6 +38,11 @@ export const WORKLOADS = [
 
 export type WorkloadName = (typeof WORKLOADS)[number];
 
+/** In `sockets`, programs use UDP and TCP instead of these messages, and get no requests. */
+export const TEST_WORKLOADS = [...WORKLOADS, "sockets"] as const;
+
+export type TestWorkload = (typeof TEST_WORKLOADS)[number];
+
 /** Whose rules a program is held to. Maelstrom's accept some programs that mpcomm's reject. */
 export type Rules = "mpcomm" | "maelstrom";
 

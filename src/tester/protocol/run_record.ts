@@ -113,6 +113,8 @@ export interface RunRecord {
   readonly traffic: Traffic;
   /** The planned faults. The run may have ended before some of them. */
   readonly plan: FaultPlan;
+  /** Whether every fault in `plan` is known to have begun. */
+  readonly isPlanInjected?: boolean;
   /** When the load phase and its faults ended, or were due to end. */
   readonly healedAt: Millis;
   readonly endedAt: Millis;

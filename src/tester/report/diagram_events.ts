@@ -1,6 +1,6 @@
 /** The events of a test run in one sequence, for its space-time diagram. */
 
-import { briefJson } from "../../base/json_text.ts";
+import { briefJson, truncate } from "../../base/json_text.ts";
 import { formatInteger } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
 import { propertyTitle } from "../../base/property_title.ts";
@@ -10,7 +10,6 @@ import { describeLinks } from "../../report/model/lanes/fault_bars.ts";
 import { buildFaultSteps } from "../../report/model/steps/fault_steps.ts";
 import { roundToMicros } from "../../report/simulated_run.ts";
 import {
-  allNodes,
   type Finding,
   type Flight,
   type FlightOutcome,
@@ -75,13 +74,13 @@ interface DraftEvent extends Omit<DiagramEvent, "pairedEvent"> {
  */
 export function buildDiagram(
   record: RunRecord,
-  { flights, stderrLines }: TranscriptData,
+  nodeNames: readonly string[],
+  { flights, stderrLines, logLines = [] }: TranscriptData,
   faults: readonly FaultSpan[],
   reason: Finding | null,
 ): RunDiagram {
-  const nodeNames = allNodes(record).map((node) => `n${node}`);
-  const services = new Set(flights.map(({ to }) => to).filter((name) => name.includes("-")));
-  const lanes = [...nodeNames, ...services];
+  const services = flights.map(({ to }) => to).filter((name) => name.includes("-"));
+  const lanes = [...new Set([...nodeNames, ...services])];
   const laneByName = new Map(lanes.map((name, lane) => [name, lane]));
   const isWitness = witnessPredicate(reason);
   const drafts: DraftEvent[] = [
@@ -92,6 +91,14 @@ export function buildDiagram(
       lane: node,
       text,
       rank: -1,
+    })),
+    ...logLines.map(({ node, at, text, isWitness }): DraftEvent => ({
+      at,
+      kind: "delivery",
+      lane: node,
+      text: truncate(text, MAX_TEXT_LENGTH),
+      rank: -1,
+      ...isWitness && { isWitness },
     })),
     ...faultDrafts(record, faults, nodeNames),
   ];

@@ -12,6 +12,13 @@ export const EVENT_GROUPS = {
   "stderr": ["stderr"],
 } as const satisfies Record<string, readonly EventKind[]>;
 
+/** The same, for socket programs. */
+export const PACKET_EVENT_GROUPS = {
+  "deliveries": ["delivery"],
+  "packets": ["send", "arrival"],
+  "stderr": ["stderr"],
+} as const satisfies Record<string, readonly EventKind[]>;
+
 /** Selects the rows to show. Faults and the violation are always shown. */
 export interface RowFilter {
   readonly hiddenKinds: ReadonlySet<EventKind>;

@@ -133,25 +133,37 @@ export const LATENESS_WARNING_MS = 20;
 
 /** Describes the statistics that aren't in the request table, as sentences. */
 export function describeSummary(summary: TestRunStats, hitReplyLimit: boolean): string[] {
-  const { requests, skipped, messages, lost, cut, duplicated, staleMs, deliveredMs, lateMs } =
-    summary;
+  const { requests, skipped, messages, staleMs, deliveredMs } = summary;
   const requestCount = sumBy(requests, ({ asked: requestCount }) => requestCount);
   const perRequest = requestCount === 0 || messages === 0
     ? ""
     : `, ${formatAverage(messages, requestCount)} per request`;
-  const faultCounts = Object.entries({ "lost": lost, "cut off": cut, "duplicated": duplicated })
-    .flatMap(([label, count]) => count === 0 ? [] : `${formatCount(count)} ${label}`);
-  const format = (stats: Percentiles) =>
-    `p50 ${formatMs(stats.p50)}, p99 ${formatMs(stats.p99)}, max ${formatMs(stats.max)}`;
   return [
-    `Messages between nodes: ${formatCount(messages)}${perRequest}${
-      faultCounts.length === 0 ? "" : `; ${faultCounts.join(", ")}`
-    }.`,
-    staleMs !== null && `Stable latency, until no read missed a value: ${format(staleMs)}.`,
-    deliveredMs !== null && `Time until all nodes had delivered: ${format(deliveredMs)}.`,
+    `Messages between nodes: ${formatCount(messages)}${perRequest}${describeFaultCounts(summary)}.`,
+    staleMs !== null &&
+    `Stable latency, until no read missed a value: ${formatPercentiles(staleMs)}.`,
+    deliveredMs !== null &&
+    `Time until all nodes had delivered: ${formatPercentiles(deliveredMs)}.`,
     skipped > 0 && `Requests skipped because clients were still waiting: ${formatCount(skipped)}.`,
     hitReplyLimit && "Clients stopped early: their answers had reached 256 MiB.",
-    lateMs !== null && lateMs.p99 >= LATENESS_WARNING_MS &&
-    `This machine was too busy to pass messages on in time; they were late by ${format(lateMs)}.`,
+    ...describeLateness(summary),
   ].filter((sentence) => sentence !== false);
+}
+
+/** Returns a suffix such as "; 3 lost, 1 duplicated", which is empty if there were no faults. */
+export function describeFaultCounts({ lost, cut, duplicated }: TestRunStats): string {
+  const counts = Object.entries({ "lost": lost, "cut off": cut, "duplicated": duplicated })
+    .flatMap(([label, count]) => count === 0 ? [] : `${formatCount(count)} ${label}`);
+  return counts.length === 0 ? "" : `; ${counts.join(", ")}`;
+}
+
+/** Returns a sentence if the machine was too busy, and otherwise none. */
+export function describeLateness({ lateMs }: TestRunStats): string[] {
+  if (lateMs === null || lateMs.p99 < LATENESS_WARNING_MS) return [];
+  const lateness = formatPercentiles(lateMs);
+  return [`This machine was too busy to pass messages on in time; they were late by ${lateness}.`];
+}
+
+function formatPercentiles({ p50, p99, max }: Percentiles): string {
+  return `p50 ${formatMs(p50)}, p99 ${formatMs(p99)}, max ${formatMs(max)}`;
 }

@@ -21,6 +21,8 @@ export type TimedRequest = readonly [
 ];
 
 export interface TestRunReport extends RunDiagram {
+  /** Whether the messages are the packets of socket programs, which have no clients. */
+  readonly hasPackets: boolean;
   readonly findings: readonly Omit<Finding, "witness">[];
   /** The property that decided the verdict; null if the program passed. */
   readonly reason: string | null;
@@ -39,6 +41,7 @@ export interface TestRunReport extends RunDiagram {
 export interface TestRunReportInput
   extends Pick<TestRunReport, "stderrExcerpt" | "summary" | "statsText"> {
   readonly record: RunRecord;
+  readonly names: readonly string[];
   readonly transcript: TranscriptData;
   readonly findings: readonly Finding[];
   readonly reason: Finding | null;
@@ -50,6 +53,7 @@ const MAX_CHARTED_REQUESTS = 4000;
 export function buildTestRunReport(input: TestRunReportInput): TestRunReport {
   const {
     record,
+    names,
     transcript,
     findings,
     reason,
@@ -61,11 +65,12 @@ export function buildTestRunReport(input: TestRunReportInput): TestRunReport {
   const loadRequests = record.requests.filter(({ isFinal }) => !isFinal);
   const stride = Math.ceil(loadRequests.length / MAX_CHARTED_REQUESTS);
   return {
-    ...buildDiagram(record, transcript, faults, reason),
+    ...buildDiagram(record, names, transcript, faults, reason),
     findings: findings.map((runFinding) =>
       runFinding.property === reason?.property ? reason : runFinding
     )
       .map(({ witness: _, ...finding }) => finding),
+    hasPackets: transcript.logLines !== undefined,
     reason: reason?.property ?? null,
     stderrExcerpt,
     summary,

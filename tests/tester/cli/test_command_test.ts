@@ -3,7 +3,7 @@ import ECHO from "../../../examples/16_test/echo.py" with { type: "text" };
 import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { shellSplit } from "../../../src/os/shell_quote.ts";
 import { HTML_PREFIX } from "../../../src/report/html_prefix.ts";
-import { createRunner } from "../../../src/tester/cli/checked_run.ts";
+import { createRunner } from "../../../src/tester/cli/json_driver.ts";
 import { command as testCommand } from "../../../src/tester/cli/test_command.ts";
 import type { TestSpec } from "../../../src/tester/cli/test_options.ts";
 import { withSeed } from "../../../src/tester/cli/test_settings.ts";
@@ -323,7 +323,7 @@ ioTest("while a node is silent, progress is reported and time advances", async (
   const stop = new AbortController();
   const run = createRunner(null, {
     isTranscribed: false,
-    onProgress: (phase, { endedAt }) => phase === "start" && endedAt > 400 && stop.abort(),
+    onProgress: (text) => text.startsWith("Waiting for init_ok") && stop.abort(),
   });
   assert.equal(await run(withSeed(options as unknown as TestSpec, 1), stop.signal), null);
 });
@@ -336,7 +336,7 @@ const WRONG_USAGE: Readonly<Record<string, RegExp>> = {
   "echo --neighbors line -- cat": /unknown option "--neighbors": write --neighbours/,
   "broadcast --topology tree4 -- cat": /use --neighbours tree4/,
   "broadcast --topology nowhere -- cat": /--topology: No topology "nowhere"/,
-  "echo --order fifo -- cat": /--order: applies only to multicast, not to echo/,
+  "echo --order fifo -- cat": /--order: applies only to multicast, sockets, not to echo/,
   "g-set --nodes 3 --crash n3@1s -- cat": /--crash: there is no process 3, only 0 to 2\n/,
   "g-set --nodes 1 --crash 0@1s -- cat": /--crash: no node would be left/,
   "g-set --time 1s --stop 0@1s-2s -- cat": /--time: the run ends after 1s, .* until 2s/,

@@ -34,6 +34,7 @@ export function forgetfulReport({ rate = 100, timeMs = 1000, cutAt = 500 } = {})
   const stderrLines = [{ node: 1, at: run.reason!.witness!.at, text: STDERR_LINE }];
   const summary = summarize(record);
   const parts = { summary, statsText: describeSummary(summary, false), stderrExcerpt: [] };
+  const names = ["n0", "n1", "n2"];
   const transcript = { flights, stderrLines, isComplete: true };
-  return { record, testRun: buildTestRunReport({ ...run, ...parts, transcript }) };
+  return { record, testRun: buildTestRunReport({ ...run, ...parts, names, transcript }) };
 }

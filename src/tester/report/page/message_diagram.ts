@@ -10,7 +10,13 @@ import { createFaultPatterns } from "../../../report/page/simulated/fault_patter
 import { ICONS, lineIcon } from "../../../report/page/simulated/icons.ts";
 import { createLegend } from "../../../report/page/simulated/legend.ts";
 import type { EventKind } from "../diagram_events.ts";
-import { EVENT_GROUPS, eventText, filterRows, formatEventHeading } from "../event_rows.ts";
+import {
+  EVENT_GROUPS,
+  eventText,
+  filterRows,
+  formatEventHeading,
+  PACKET_EVENT_GROUPS,
+} from "../event_rows.ts";
 import type { TestRunReport } from "../test_run_report.ts";
 import { LaneDrawing, ROW_PX } from "./lane_drawing.ts";
 
@@ -78,7 +84,7 @@ class MessageDiagram {
       this.#createControls(),
       this.#scrollBox,
       this.#detail,
-      createDiagramLegend(),
+      createDiagramLegend(report),
     );
     let isFirstLayout = true;
     new ResizeObserver(() => {
@@ -89,8 +95,9 @@ class MessageDiagram {
   }
 
   #createControls(): HTMLElement {
-    const { events } = this.#report;
-    const checkboxes = Object.entries(EVENT_GROUPS).map(([name, kinds]) => {
+    const { events, hasPackets } = this.#report;
+    const groups = hasPackets ? PACKET_EVENT_GROUPS : EVENT_GROUPS;
+    const checkboxes = Object.entries(groups).map(([name, kinds]) => {
       const onchange = ({ target }: Event) => {
         for (const kind of kinds) {
           this.#hiddenKinds[(target as HTMLInputElement).checked ? "delete" : "add"](kind);
@@ -238,13 +245,16 @@ class MessageDiagram {
   }
 }
 
-function createDiagramLegend(): HTMLElement {
+function createDiagramLegend({ hasPackets }: TestRunReport): HTMLElement {
+  const clientItems = [
+    { icon: ICONS.circle, text: "client request" },
+    { icon: ICONS.dot, text: "answer" },
+  ];
   return createLegend([
     { icon: lineIcon("var(--fg)", "none"), text: "message, in the colour of its sender" },
     { icon: lineIcon("var(--fg)", "5 3"), text: "duplicated by the network" },
     { icon: ICONS.violation, text: "lost, cut off, or sent to a dead node" },
-    { icon: ICONS.circle, text: "client request" },
-    { icon: ICONS.dot, text: "answer" },
+    ...hasPackets ? [] : clientItems,
     { icon: ICONS.newToken, text: "delivery" },
     { icon: ICONS.tick, text: "line of stderr" },
     {

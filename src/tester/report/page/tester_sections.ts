@@ -109,7 +109,7 @@ export const TESTER_SECTIONS: readonly Section[] = [
   });
 
 function verdictSection(testRun: TestRunReport, { report }: PageContext): HTMLElement {
-  const { findings, reason, stderrExcerpt } = testRun;
+  const { findings, reason, stderrExcerpt, hasPackets, statsText } = testRun;
   const finding = findings.find(({ property }) => property === reason);
   const advice = finding?.advice ?? null;
   const createSentence = (sentence: string, i: number) =>
@@ -126,6 +126,7 @@ function verdictSection(testRun: TestRunReport, { report }: PageContext): HTMLEl
     stderrExcerpt.length === 0
       ? null
       : h("pre", { class: "tester-text" }, stderrExcerpt.join("\n")),
+    hasPackets ? h("p", { class: "prose muted" }, statsText.join(" ")) : null,
   );
 }
 
@@ -169,10 +170,11 @@ function propertySection({ findings, reason }: TestRunReport): HTMLElement {
   );
 }
 
-function messageSection(testRun: TestRunReport): HTMLElement {
+function messageSection(testRun: TestRunReport): HTMLElement | null {
+  if (testRun.events.length === 0) return null;
   return sectionElement(
     "messages",
-    "Messages and stderr",
+    testRun.hasPackets ? "Packets and stderr" : "Messages and stderr",
     testRun.isComplete ? null : h(
       "p",
       { class: "legend muted" },

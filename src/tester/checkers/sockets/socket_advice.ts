@@ -1,0 +1,152 @@
+/** Suggests likely causes of a socket program's failure, from its packets and its logs. */
+
+import { plural } from "../../../base/plural.ts";
+import { sum } from "../../../base/sum.ts";
+import { quoteEntry } from "../../../history/entry_text.ts";
+import type { FailedDestination } from "../../history/sockets/socket_history.ts";
+import type { LoggedRun } from "./host_logs.ts";
+
+const MAX_LISTED_ADDRESSES = 6;
+
+const LOCALHOST_ADVICE = "Does the program send to localhost? Each host has its own: bind to " +
+  "0.0.0.0, and send to the addresses in the file {machines}";
+
+/** Suggests why hosts heard nothing from each other. */
+export function explainIsolation(run: LoggedRun): string {
+  return explainCauses(run) ?? LOCALHOST_ADVICE;
+}
+
+/** Suggests why logs lack entries. */
+export function explainMissingEntries(run: LoggedRun): string {
+  const hints = [explainSelection(run), explainCauses(run)];
+  return joinHints(hints) ?? explainEmptyLogs(run) ??
+    "No packet was lost: does a program also deliver its own messages, and the last ones, after " +
+      "which no more arrive? Does it flush its log?";
+}
+
+/** Suggests why the programs were still running at the time limit. */
+export function explainTimeLimit(run: LoggedRun): string {
+  const remedy = run.claims.deliveries === null
+    ? "If the programs never exit, say with --deliveries N how many entries complete a log. If " +
+      "they need longer, raise --time"
+    : "If the programs need longer, raise --time";
+  const isSilent = run.network.hosts.every(({ sent }) => sent === 0);
+  const cause = isSilent ? explainIsolation(run) : explainCauses(run) ?? explainEmptyLogs(run);
+  return joinHints([remedy, explainSelection(run), cause])!;
+}
+
+/** Suggests why a log has too many entries. */
+export function explainSurplus(run: LoggedRun): string {
+  return explainSelection(run) ??
+    "Is a message delivered twice, or does the log have other lines, which --pattern can leave " +
+      "out? --deliveries counts the messages of all senders together";
+}
+
+/** Suggests why the logs couldn't be compared; null if nothing points to a cause. */
+export function explainIncomparable(run: LoggedRun): string | null {
+  return joinHints([explainUnmatched(run) ?? explainEmptyLogs(run), explainCauses(run)]);
+}
+
+/** Names the packets that were sent to nobody; null if there were none. */
+export function explainMisdirected(run: LoggedRun): string | null {
+  return joinHints([explainUnknownAddresses(run), explainClosedPort(run)]);
+}
+
+/** Joins sentences, and leaves the last one without a full stop. Returns null if there are none. */
+export function joinHints(hints: readonly (string | null)[]): string | null {
+  const sentences = hints.filter((hint) => hint !== null);
+  if (sentences.length === 0) return null;
+  return sentences.reduce((text, next) => `${text}${text.endsWith("?") ? "" : "."} ${next}`);
+}
+
+/** Lists what is known to have gone wrong. */
+function explainCauses(run: LoggedRun): string | null {
+  return joinHints([
+    explainException(run),
+    explainCrash(run),
+    explainLoss(run),
+    explainMisdirected(run),
+    explainFullBuffers(run),
+  ]);
+}
+
+function explainException({ stderrExcerpt, hosts }: LoggedRun): string | null {
+  if (!stderrExcerpt?.isException) return null;
+  return `Did an exception end a thread of ${hosts[stderrExcerpt.node]!.name}, while the rest of ` +
+    "the program kept running?";
+}
+
+function explainLoss({ record: { traffic } }: LoggedRun): string | null {
+  const dropped = traffic.lost + traffic.cut;
+  if (dropped === 0) return null;
+  const hint = traffic.types.has("udp")
+    ? "is a datagram retransmitted until it is acknowledged?"
+    : "TCP retransmits them, but does the program wait long enough?";
+  return `The network dropped ${plural(dropped, "packet")}: ${hint}`;
+}
+
+function explainFullBuffers({ network }: LoggedRun): string | null {
+  const dropped = sum(network.receiveBufferDrops);
+  if (dropped === 0) return null;
+  return `Full receive buffers dropped ${plural(dropped, "datagram")}: does a program keep ` +
+    "receiving while it sends?";
+}
+
+function explainUnknownAddresses({ network }: LoggedRun): string | null {
+  const addresses = [...new Set(network.unknownAddresses.map(({ address }) => address))];
+  if (addresses.length === 0) return null;
+  const listed = addresses.slice(0, MAX_LISTED_ADDRESSES).join(", ");
+  const rest = addresses.length > MAX_LISTED_ADDRESSES ? " and others" : "";
+  return `Packets were sent to ${listed}${rest}, which no host has: use the addresses in the ` +
+    'file {machines}, or give the hosts these "addresses" in a --scenario';
+}
+
+function explainClosedPort({ network, hosts }: LoggedRun): string | null {
+  const receiverOf = ({ address }: FailedDestination) =>
+    hosts.find((host) => host.address === address);
+  const refusal = network.closedPorts.find((each) => receiverOf(each)?.end !== "crashed");
+  if (refusal === undefined) return null;
+  const { from, protocol, port, packets, address } = refusal;
+  const receiver = receiverOf(refusal)?.name ?? address;
+  return `${hosts[from]!.name} sent ${plural(packets, "packet")} to ${protocol.toUpperCase()} ` +
+    `port ${port} of ${receiver} while it was closed: does a program send before the others have ` +
+    "bound or after they have exited, or bind to localhost instead of 0.0.0.0?";
+}
+
+function explainCrash({ hosts }: LoggedRun): string | null {
+  const crashed = hosts.find(({ end }) => end === "crashed");
+  if (crashed === undefined) return null;
+  return `A fault crashed ${crashed.name}: do the others stop waiting for it, and forward what ` +
+    "they received from it?";
+}
+
+/** Suggests that the entries aren't the deliveries. */
+function explainSelection(run: LoggedRun): string | null {
+  return run.claims.pattern === undefined ? explainDebugOutput(run) : explainUnmatched(run);
+}
+
+/** Debug output usually differs between hosts, so look for an entry that only one log has. */
+function explainDebugOutput({ logs }: LoggedRun): string | null {
+  const owners = new Map<string, string | null>();
+  for (const { name, entries } of logs) {
+    for (const { text } of entries) {
+      if (owners.getOrInsert(text, name) !== name) owners.set(text, null);
+    }
+  }
+  const [text, name] = owners.entries().find(([, owner]) => owner !== null) ?? [];
+  if (text === undefined) return null;
+  return `Only ${name} logged ${quoteEntry(text)}: if that is debug output, print it to stderr, ` +
+    "or select the deliveries with --pattern";
+}
+
+function explainUnmatched({ logs }: LoggedRun): string | null {
+  const isUnmatched = logs.every(({ entries }) => entries.length === 0) &&
+    logs.some(({ unmatchedCount }) => unmatchedCount > 0);
+  return isUnmatched ? "Does --pattern fit what the programs log? --out keeps their logs" : null;
+}
+
+function explainEmptyLogs({ logs }: LoggedRun): string | null {
+  if (logs.some(({ entries, unmatchedCount }) => entries.length + unmatchedCount > 0)) return null;
+  return "Does the program write each delivery to its log, and flush it? The log is stdout, " +
+    "unless a --scenario names another";
+}

@@ -1,0 +1,217 @@
+/** Checks a run of socket programs, and prepares what the terminal and the report say about it. */
+
+import { formatInteger, plural } from "../../../base/plural.ts";
+import { sum } from "../../../base/sum.ts";
+import { escapeControls, nameList } from "../../../cli/quote.ts";
+import { quoteEntry } from "../../../history/entry_text.ts";
+import { describeSelection } from "../../../multicast/checkers/check_entries.ts";
+import type { Property, Witness } from "../../../multicast/checkers/verdict.ts";
+import { isUnmet } from "../../checkers/check_run.ts";
+import { formatSeconds } from "../../checkers/finding.ts";
+import { checkSocketRun } from "../../checkers/sockets/check_sockets.ts";
+import {
+  compareLogs,
+  entryTime,
+  type LoggedRun,
+  readLogs,
+  type SocketClaims,
+} from "../../checkers/sockets/host_logs.ts";
+import type { SocketRunResult, SocketRunSettings } from "../../host/sockets/socket_run_host.ts";
+import type { Finding } from "../../host/test_run_host.ts";
+import type { StderrExcerpt } from "../../host/transcript.ts";
+import {
+  describeFaultCounts,
+  describeLateness,
+  type TestRunStats,
+} from "../../report/run_summary.ts";
+import type { CheckedRun, RunWarning } from "../checked_run.ts";
+import { DEFAULTS, formatFlags } from "../test_options.ts";
+import { describeFinding, withFullStop } from "../test_output.ts";
+import type { SeededTest } from "../test_settings.ts";
+
+/** However short `--settle` is, a stall lasts at least this long, plus `STALL_DELAYS` link delays. */
+const MIN_STALL_MS = 1000;
+const STALL_DELAYS = 10;
+
+/** How many entries of each log are kept for the diagram, besides those of the violation. */
+const MAX_LOG_LINES = 50_000;
+
+const ENDINGS: Readonly<Record<LoggedRun["ending"], string>> = {
+  exited: "when the programs had exited",
+  role: "when the role that ends it had exited",
+  deliveries: "when the running programs' logs had enough entries",
+  error: "when a program failed",
+  timeLimit: "at its time limit",
+};
+
+/** Sentences by what they are about. Those that don't apply are false or undefined. */
+type Caveats = Readonly<Record<string, string | false | undefined>>;
+
+export function toCheckedRun(
+  test: SeededTest,
+  settings: SocketRunSettings,
+  result: SocketRunResult,
+): CheckedRun {
+  const run = readLogs(result, socketClaims(test, settings));
+  const comparison = compareLogs(run);
+  const { verdict, findings, reason } = checkSocketRun(run, comparison);
+  const witness = comparison.checkResult.verdicts[reason?.property as Property]?.witness ?? null;
+  return {
+    test,
+    verdict,
+    findings,
+    reason,
+    record: { ...result.record, isPlanInjected: true },
+    names: result.hosts.map(({ name }) => name),
+    transcript: settings.network.keepsFlights
+      ? withLogLines(result.transcript, run, witness)
+      : result.transcript,
+    stderrExcerpt: result.stderrExcerpt ?? findHangingStderr(run, reason),
+    warnings: toWarnings({
+      ...describeRunCaveats(run),
+      ...describeVerdictCaveats(result, findings),
+    }),
+    eventFields: eventFields(run),
+    describeStats: (stats) => describeStats(run, stats),
+    checkDeliveries: () => run.logs.some(({ entries }) => entries.length > 0) ? comparison : null,
+  };
+}
+
+function socketClaims(test: SeededTest, settings: SocketRunSettings): SocketClaims {
+  const { order = DEFAULTS.order, uniform, pattern } = test;
+  const { deliveries, settleMs, delayMs } = settings;
+  const stallMs = Math.max(settleMs, MIN_STALL_MS + STALL_DELAYS * delayMs);
+  return { order, uniform, pattern, deliveries, stallMs };
+}
+
+/** Adds the entries whose times are known to a transcript. */
+function withLogLines(
+  transcript: CheckedRun["transcript"],
+  run: LoggedRun,
+  witness: Witness | null,
+): CheckedRun["transcript"] {
+  const logLines = run.logs.flatMap(({ entries }, node) => {
+    const witnessPositions = new Set(
+      witness?.positions.filter((_, i) => witness.processes[i] === node),
+    );
+    return entries.flatMap(({ text }, position) => {
+      const at = entryTime(run, node, position);
+      const isWitness = witnessPositions.has(position);
+      return at !== null && (isWitness || position < MAX_LOG_LINES)
+        ? { node, at, text, isWitness }
+        : [];
+    });
+  });
+  const hasAllLines = run.logs.every(({ entries }) => entries.length <= MAX_LOG_LINES);
+  return { ...transcript, logLines, isComplete: transcript.isComplete && hasAllLines };
+}
+
+/** Returns the end of a hanging program's stderr, preferably of one that the verdict names. */
+function findHangingStderr(
+  { ending, hosts }: LoggedRun,
+  reason: Finding | null,
+): StderrExcerpt | null {
+  if (ending !== "timeLimit") return null;
+  const node = [...reason?.witness?.nodes.toReversed() ?? [], ...hosts.keys()]
+    .find((host) => hosts[host]!.end === "running" && hosts[host]!.stderrTail.length > 0);
+  return node === undefined ? null : { node, isException: false, lines: hosts[node]!.stderrTail };
+}
+
+function toWarnings(caveats: Caveats): RunWarning[] {
+  return Object.entries(caveats).flatMap(([property, sentence]) =>
+    sentence ? { property, sentence, text: escapeControls(withFullStop(sentence)) } : []
+  );
+}
+
+/** Says how the run differed from the one that was asked for. */
+function describeRunCaveats({ missedFaults, network, hosts, notes, ending }: LoggedRun): Caveats {
+  const { kernelDrops, queueDrops, latePackets } = network.overload;
+  const dropped = kernelDrops + queueDrops;
+  const bufferDrops = sum(network.receiveBufferDrops);
+  const missed = formatFlags(missedFaults).join(" ");
+  const logWarnings = hosts.flatMap(({ log }) => log?.warning ?? []);
+  const otherLogs = logWarnings.length > 1 ? ` (${logWarnings.length} logs have warnings)` : "";
+  const faultAdvice = ending === "error"
+    ? ""
+    : ". Plan them earlier, or with --faults, shorten --time";
+  return {
+    faults: missed !== "" &&
+      `these faults never began, because the programs had ended: ${missed}${faultAdvice}`,
+    overload: dropped + latePackets > 0 &&
+      `this machine couldn't keep up: it dropped ${plural(dropped, "packet")}, and forwarded ` +
+        `${formatInteger(latePackets)} much too late`,
+    buffers: bufferDrops > 0 &&
+      `the programs' full receive buffers dropped ${plural(bufferDrops, "datagram")}`,
+    capture: network.hitCaptureLimit && "--out: the capture reached its size limit, and ends early",
+    packets: network.hitFlightLimit &&
+      `only the first ${plural(network.flights.length, "packet")} are shown`,
+    logs: logWarnings.length > 0 && logWarnings[0] + otherLogs,
+    folder: notes.join(". "),
+  };
+}
+
+/** Says what the verdict's own sentence leaves out. */
+function describeVerdictCaveats(
+  { stderrExcerpt, hosts, ending }: SocketRunResult,
+  findings: readonly Finding[],
+): Caveats {
+  const integrity = findings.find(({ property }) => property === "integrity");
+  const [firstUnmet, secondUnmet] = findings.filter(isUnmet);
+  return {
+    integrity: integrity?.isPromised === false &&
+      `duplicates weren't ruled out: ${integrity.sentence}`,
+    violation: ending === "error" && secondUnmet &&
+      `before a program failed, ${describeFinding(secondUnmet).slice(0, -1)}`,
+    exception: firstUnmet === undefined && stderrExcerpt?.isException &&
+      `${hosts[stderrExcerpt.node]!.name} wrote an exception to stderr; --trace shows it`,
+  };
+}
+
+function describeStats(run: LoggedRun, stats: TestRunStats): string[] {
+  const { logs, record, ending, claims } = run;
+  const entryCounts = logs.map(({ name, entries }) =>
+    `${formatInteger(entries.length)} at ${name}`
+  );
+  const packetCounts = Object.entries(stats.messageTypes)
+    .map(([protocol, count]) => `${formatInteger(count)} ${protocol.toUpperCase()}`);
+  const firstEntry = logs.find(({ entries }) => entries.length > 0)?.entries[0];
+  const example = firstEntry === undefined ? "" : `; the first is ${quoteEntry(firstEntry.text)}`;
+  return [
+    `The run ended after ${formatSeconds(record.endedAt, 1)}, ${ENDINGS[ending]}.`,
+    `Packets between hosts: ${packetCounts.join(", ") || "none"}${describeFaultCounts(stats)}.`,
+    ...describeLateness(stats),
+    `Log entries: ${entryCounts.join(", ")}${example}.`,
+    ...claims.pattern === undefined ? [] : [`${describeSelection(logs)}.`],
+    `Not checked: ${listUnchecked(run).join("; ")}.`,
+  ];
+}
+
+function listUnchecked({ hosts, claims: { pattern, deliveries, uniform } }: LoggedRun): string[] {
+  const crashed = hosts.filter(({ end, log }) => end === "crashed" && log !== null).map((
+    { name },
+  ) => name);
+  return [
+    "validity and causal order (logs don't show multicasts)",
+    !pattern?.hasMessageIds && "FIFO order (needs sender and seq in --pattern)",
+    deliveries === null && "messages that all logs lack (needs --deliveries)",
+    !uniform && crashed.length > 0 &&
+    `whether the crashed ${nameList(crashed)} agreed with the others (needs --uniform)`,
+  ].filter((text) => text !== false);
+}
+
+function eventFields(run: LoggedRun): Readonly<Record<string, unknown>> {
+  const { ending, hosts, logs, network } = run;
+  return {
+    ending,
+    hosts: hosts.map(({ name, address, end }, host) => ({
+      name,
+      address,
+      state: end,
+      entries: logs[host]?.entries.length ?? null,
+      sent: network.hosts[host]!.sent,
+      received: network.hosts[host]!.received,
+    })),
+    overload: network.overload,
+    unchecked: listUnchecked(run),
+  };
+}
