@@ -1,12 +1,12 @@
 /** A Linux pseudo-terminal. Programs that buffer their output to a pipe flush each line to it. */
 
 import { Buffer } from "node:buffer";
-import { closeSync, constants, openSync, readSync } from "node:fs";
+import { constants } from "node:fs";
 import { ReadStream } from "node:tty";
-import { describeFileError } from "./files.ts";
 import { libc } from "./libc.ts";
 
-const OPEN_FLAGS = constants.O_RDWR | constants.O_NOCTTY | constants.O_NONBLOCK;
+const O_CLOEXEC = 0x80000;
+const OPEN_FLAGS = constants.O_RDWR | constants.O_NOCTTY | constants.O_NONBLOCK | O_CLOEXEC;
 
 /** The size of `struct termios` and the positions of its fields, in 32-bit words. */
 const TERMIOS_WORDS = 16;
@@ -49,12 +49,11 @@ export class PseudoTerminal {
     if (this.#stream.destroyed) return;
     const buffer = Buffer.alloc(MAX_PENDING_BYTES);
     let length = 0;
-    try {
-      for (let count = -1; count !== 0 && length < buffer.length; length += count) {
-        count = readSync(this.#master, buffer.subarray(length));
-      }
-    } catch {
-      // EAGAIN: nothing is left.
+    for (;;) {
+      const room = buffer.subarray(length);
+      const count = Number(libc("read")(this.#master, room, BigInt(room.length)));
+      if (count <= 0) break;
+      length += count;
     }
     if (length > 0) this.#onOutput(buffer.subarray(0, length));
   }
@@ -62,16 +61,15 @@ export class PseudoTerminal {
   close(): void {
     this.drain();
     this.#stream.destroy();
-    closeSync(this.#slave);
+    libc("close")(this.#slave);
   }
 }
 
+/** Not with `node:fs`, which would close the descriptor again after the stream has (Deno 2.9). */
 function openDevice(path: string): number {
-  try {
-    return openSync(path, OPEN_FLAGS);
-  } catch (cause) {
-    throw new Error(`Cannot open a pseudo-terminal: ${describeFileError(cause)}`, { cause });
-  }
+  const fd = libc("open")(Buffer.from(`${path}\0`), OPEN_FLAGS);
+  if (fd < 0) throw new Error(`Cannot open ${path}: too many terminals or files may be open`);
+  return fd;
 }
 
 /** Turns off echo, signals and translation. A read still returns one line, as if it were typed. */

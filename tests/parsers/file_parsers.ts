@@ -39,6 +39,7 @@ import {
 } from "../../src/persistent/cli/persistent_config.ts";
 import { parseCosts } from "../../src/simulation/cli/reference_costs.ts";
 import { formatSavedRun, parseSavedRun } from "../../src/simulation/host/saved_run_file.ts";
+import { parseScenario } from "../../src/tester/cli/sockets/scenario_file.ts";
 import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
 import { STATE_FORMAT_1 } from "../manager/host/manager_state_fixture.ts";
 import type { Parser } from "./parser.ts";
@@ -225,6 +226,11 @@ export const FILE_PARSERS: readonly Parser[] = [
     "office  home  delay=30ms,jitter=9ms\noffice office delay=1ms",
     "from,to,delay,loss\neu,eu,1ms,0%\neu,us,40ms,1%\nus,us,1ms,0%\n",
     '{"links": [{"from": "eu", "to": "eu", "delay": "1ms"}]}',
+  ]),
+  typedFile("a scenario", (text, name) => Promise.resolve(parseScenario(text, name)), [
+    '{roles: [{name: "p", copies: 2, command: "./p {index}", ready: "up", log: {file: "a*"}},\n' +
+    '{name: "m", command: ["m"], addresses: ["192.0.2.1"], ready: {port: 80}, log: "none"},\n' +
+    '{name: "s", hostsOf: "m", command: "s", input: ["1"], environment: {A: "b"}, endsRun: true}]}',
   ]),
   typedFile("an inventory", parseInventory, [
     "# HOST  REGION  ROLES\nubuntu@203.0.113.10  us-east-1  manager,compare,peer  # the first\n" +

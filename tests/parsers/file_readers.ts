@@ -40,6 +40,7 @@ import { STATE_FORMAT_1 } from "../manager/host/manager_state_fixture.ts";
 import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
 import { parseNodeNames } from "../../src/tester/cli/nodes_file.ts";
 import { parseRoster } from "../../src/tester/cli/roster.ts";
+import { parseScenario } from "../../src/tester/cli/sockets/scenario_file.ts";
 import { command as testCommand } from "../../src/tester/cli/test_command.ts";
 import { type Syntax, utf8 } from "./file_forms.ts";
 import { COSTS, fileOf, piecesOf, SAVED_RUN, TRACE, VOTE } from "./file_parsers.ts";
@@ -189,6 +190,12 @@ export const FILE_READERS: readonly FileReader[] = [
     // Joined names make another valid name.
     samples: [["lines", "n1\nn2\nlab-3\n", "no newlines"]],
     read: (bytes) => parseNodeNames(textOf(bytes), "/f", refuse),
+  },
+  {
+    what: "a scenario",
+    sources: ["tester/cli/sockets/scenario_file.ts"],
+    samples: [["json", '{"roles":[{"name":"peer","copies":2,"command":"./peer"}]}\n']],
+    read: (bytes) => parseScenario(textOf(bytes), "f"),
   },
   {
     what: "a coordinator's config",
