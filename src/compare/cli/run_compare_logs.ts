@@ -1,5 +1,6 @@
 /** Runs `mpcomm compare --logs`: checks existing logs. */
 
+import { UNKNOWN_ORDER } from "../../base/order_texts.ts";
 import { EXIT_FAILURE, EXIT_VIOLATED, inputError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { firstViolatedVerdict, promised } from "../../multicast/checkers/check_run.ts";
@@ -40,7 +41,9 @@ export async function runCompareLogs(
     const checkedLog = checkLoggedRun(loggedRun, check);
     checkedLogs.push(checkedLog);
     const { checkResult, event } = checkedLog;
-    terminal.event({ ...event });
+    // Scripts expect one of mpcomm's orders in the JSON.
+    const orderFields = event.order === UNKNOWN_ORDER ? { order: "none", orderUnknown: true } : {};
+    terminal.event({ ...event, ...orderFields });
     const title = formatRunTitle(event);
     if (reportUncheckable(loggedRun, title, terminal)) exitCode = Math.max(exitCode, EXIT_FAILURE);
     else {

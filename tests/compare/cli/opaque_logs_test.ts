@@ -78,6 +78,7 @@ for (const [form, [write, entry]] of Object.entries(FORMS)) {
       assert.deepEqual(namesWith("violated"), violated);
       assert.deepEqual(namesWith("inconclusive"), ["validity", "fifo", "causal"]);
       assert.doesNotMatch(ending.stdout + ending.stderr, /lamport/);
+      assert.match(ending.stdout, /"order":"none".*"orderUnknown":true/);
     }
   });
 }
