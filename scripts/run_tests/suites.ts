@@ -18,6 +18,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "*/cli/*namespaces_test.ts",
   "lab/**/{deploy,lab_inventory,ssh_host,ssh_args}_test.ts",
   "tester/host/sockets/socket_run_host_test.ts",
+  "tester/cli/sockets/sockets_command_test.ts",
   "tester/host/sockets/virtual_network_test.ts",
   // A browser.
   "playground/page/*_test.ts",

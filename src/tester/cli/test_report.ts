@@ -58,6 +58,7 @@ async function buildDeliveryReport(
   { run, checkResult }: CheckedDeliveries,
 ): Promise<MulticastRunReport> {
   const names = allNames.slice(0, run.processes);
+  const title = run.textOf === undefined ? "Multicasts and deliveries" : "Log entries";
   const requiredProperties = REPORTED_PROPERTIES.filter((name) =>
     findings.some(({ property, isPromised }) => property === name && isPromised)
   );
@@ -76,7 +77,7 @@ async function buildDeliveryReport(
     ...report,
     // The program doesn't use one of mpcomm's orders, so its claims are shown as the promised
     // properties.
-    summary: { ...summary, order: "Multicasts and deliveries", promised: requiredProperties },
+    summary: { ...summary, order: title, promised: requiredProperties },
     verdicts: report.verdicts.map(({ isRequired = false, ...verdict }) => (
       { ...verdict, isPromised: isRequired }
     )),

@@ -18,6 +18,25 @@ const report = {
 } as const;
 
 browserTest(
+  "the page of socket programs has packets, and nothing about requests",
+  async (browser) => {
+    const testRun = {
+      ...report.testRun,
+      hasPackets: true,
+      requests: [],
+      statsText: ["Not checked."],
+    };
+    const page = await browser.openReport({ ...report, testRun }, PROJECTOR);
+    assert.match(await page.locator("#verdict").innerText(), /Not checked/);
+    assert.match(await page.locator("#messages").innerText(), /Packets and stderr/);
+    assert.doesNotMatch(
+      await page.locator("body").innerText(),
+      /client request|requests and answers|Latency/,
+    );
+  },
+);
+
+browserTest(
   "a test run's page opens at the violation, with stderr beside it as text",
   async (browser) => {
     const page = await browser.openReport(report, PHONE);

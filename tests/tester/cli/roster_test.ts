@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { resolve } from "node:path";
 import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { parseRoster } from "../../../src/tester/cli/roster.ts";
 import { command } from "../../../src/tester/cli/test_command.ts";
@@ -74,6 +75,18 @@ Deno.test("errors in a class file name their line", async () => {
   for (const [text, message] of Object.entries(WRONG)) {
     await assert.rejects(read(text), { message });
   }
+});
+
+ioTest("a scenario replaces the command, and a line's own is relative to its folder", async () => {
+  const common = ["sockets", "--scenario", resolve("s.json")];
+  assert.deepEqual(await read("ada ada/src", ...common), [["ada", ...common]]);
+  await assert.rejects(read("name,folder\nada,", ...common), /:2: /);
+  await assert.rejects(read("ada python3 peer.py", ...common), /:1: /);
+  assert.deepEqual(await read("name,folder,command\nada,a,--scenario s.json", "sockets"), [
+    ["ada", "sockets", "--scenario", resolve("a/s.json")],
+  ]);
+  await assert.rejects(read("ada sockets ./a", "sockets"), /omit the workload/);
+  await assert.rejects(read("ada sockets ./a", "--max-msgs-per-op", "3"), /applies only to/);
 });
 
 /** The names and commands of a file, and the warnings. */

@@ -22,9 +22,6 @@ def send(peer):
 
 if "debug" in flaws:
     print(f"{name} is listening", flush=True)
-if "thread" in flaws:
-    threading.Thread(target=lambda: 1 / 0).start()
-    threading.Event().wait()
 others = [peer for peer in peers if peer != name]
 for peer in others:
     send("localhost" if "localhost" in flaws else peer)

@@ -1,0 +1,126 @@
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { shellSplit } from "../../../../src/os/shell_quote.ts";
+import { assertRefused, runToEnd } from "../../../cli/processes.ts";
+import { testWith } from "../../../requirements.ts";
+import { TemporaryFolder } from "../../../temporary_folder.ts";
+import { PYTHON } from "../python.ts";
+
+const PEER_FILE = fileURLToPath(new URL("peer.py", import.meta.url));
+const PEER = `${PYTHON.join(" ")} peer.py {name} {machines}`;
+const OPTIONS = "--link delay=5ms --time 60s";
+const SCENARIO = JSON.stringify({
+  roles: [
+    { name: "helper", command: "sleep 600", log: "none" },
+    { name: "peer", copies: 2, command: PEER },
+  ],
+});
+
+function socketTest(name, body) {
+  testWith("user namespaces")(name, async () => {
+    using folder = new TemporaryFolder();
+    Deno.copyFileSync(PEER_FILE, `${folder}/peer.py`);
+    Deno.writeTextFileSync(`${folder}/roles.json`, SCENARIO);
+    await body(`${folder}`);
+  });
+}
+
+async function test(cwd, args, env = {}) {
+  const ending = await runToEnd(["test", "sockets", "--json", ...shellSplit(args)], { cwd, env });
+  // deno-lint-ignore no-explicit-any
+  const all = (name): any[] => ending.events.filter(({ event }) => event === name);
+  return { ...ending, all, verdict: all("verdict")[0] };
+}
+
+socketTest("a right program passes, and --out keeps logs that compare accepts", async (cwd) => {
+  const { code, stderr, all } = await test(cwd, `${OPTIONS} --peers 3 --out out -- ${PEER}`);
+  assert.equal(code, 0, stderr);
+  const read = (path) => Deno.readTextFileSync(`${cwd}/out/${path}`);
+  const [trial] = all("trial");
+  assert.deepEqual(JSON.parse(read("verdict.json")), trial);
+  assert.deepEqual(trial.hosts.map(({ entries }) => entries), [6, 6, 6]);
+  assert.match(stderr, /Not checked: validity and causal order/);
+  assert.doesNotMatch(stderr, /request|no delay/);
+  assert.equal(read("node-stderr/n1.log"), "done\n");
+  assert.equal(read("node-stdout/n1.log"), read("node-deliveries/n1.log"));
+  assert.match(read("node-traffic.pcap"), /n2 says/);
+  assert.equal((await runToEnd(["compare", "--logs", "out/node-deliveries"], { cwd })).code, 0);
+
+  assert.equal((await test(cwd, `${OPTIONS} --scenario roles.json --out out`)).code, 0);
+  assert.ok(!existsSync(`${cwd}/out/node-deliveries/n1.log`));
+  assert.equal(read("node-stderr/peer1.log"), "done\n");
+});
+
+socketTest("disorder is wrong, isn't shrunk, and its command repeats it", async (cwd) => {
+  const args = `${OPTIONS} --peers 2 --runs 3 --pattern='-?says' --report r.html`;
+  const { code, verdict } = await test(cwd, `${args} -- ${PEER} unordered debug`);
+  assert.deepEqual([code, verdict.property, verdict.smallest], [3, "total", null]);
+  assert.match(verdict.sentence, /n0 delivered "n0 says <b>2<\/b>" before/);
+  assert.ok(existsSync(`${cwd}/r.html`));
+  const repeated = await runToEnd(shellSplit(verdict.command).slice(1), { cwd });
+  assert.ok(repeated.stdout.includes(verdict.sentence), repeated.stderr);
+});
+
+socketTest("--deliveries ends a run, and missing delay and faults are reported", async (cwd) => {
+  const { code, stderr } = await test(
+    cwd,
+    `--peers 2 --deliveries 4 --crash 1@90s -- ${PEER} endless`,
+  );
+  assert.equal(code, 0, stderr);
+  assert.match(stderr, /almost no delay/);
+  assert.match(stderr, /faults never began.*--crash 1@/);
+});
+
+socketTest("a program that sends to localhost is wrong", async (cwd) => {
+  const { code, verdict } = await test(cwd, `${OPTIONS} --peers 2 -- ${PEER} localhost`);
+  assert.equal(code, 3);
+  assert.match(verdict.advice, /send to localhost/);
+});
+
+socketTest("a program that fails or hangs has its stderr shown", async (cwd) => {
+  const failed = await test(cwd, "--peers 2 -- sh -c 'echo oops >&2; exit 7'");
+  assert.deepEqual([failed.code, failed.verdict.witness.stderr], [3, ["oops"]]);
+  const hung = await test(
+    cwd,
+    "--peers 2 --time 3s --settle 0s -- sh -c 'echo stuck >&2; sleep 600'",
+  );
+  assert.equal(hung.code, 1);
+  assert.match(hung.stderr, /The end of n0's stderr:\n {2}stuck/);
+});
+
+socketTest("one inconclusive run among right ones doesn't pass", async (cwd) => {
+  const script = `mkdir ${cwd}/ran-{name} && exec ${PEER}; ${PEER} > /dev/null`;
+  const { code, all } = await test(
+    cwd,
+    `${OPTIONS} --peers 2 --runs 2 --jobs 1 -- sh -c '${script}'`,
+  );
+  assert.deepEqual(all("trial").map(({ verdict }) => verdict), ["right", "inconclusive"]);
+  assert.equal(code, 1);
+});
+
+socketTest("a scenario's hosts keep their names, and a cut may outlast the run", async (cwd) => {
+  const { code, all, verdict } = await test(
+    cwd,
+    `${OPTIONS} --scenario roles.json --cut 0,1/2@0s-50s --trace`,
+  );
+  assert.equal(code, 0);
+  assert.ok(all("message").some(({ from, to }) => from === "peer0" && to === "peer1"));
+  assert.ok(all("stderr").some(({ node }) => node === "peer1"));
+  assert.match(verdict.command, /^mpcomm test sockets --scenario roles.json .* --seed \d+$/);
+});
+
+socketTest("one scenario grades many folders, but none without namespaces", async (cwd) => {
+  Deno.mkdirSync(`${cwd}/ada`);
+  Deno.mkdirSync(`${cwd}/ben`);
+  Deno.copyFileSync(PEER_FILE, `${cwd}/ada/peer.py`);
+  Deno.writeTextFileSync(`${cwd}/class.txt`, "ada ada\nben ben\n");
+  const args = `${OPTIONS} --grade class.txt --scenario roles.json --out out`;
+  const { code, all } = await test(cwd, args);
+  assert.equal(code, 3);
+  const grades = all("grade").map(({ name, verdict }) => `${name} ${verdict}`);
+  assert.deepEqual(grades.sort(), ["ada right", "ben wrong"]);
+  assertRefused(await test(cwd, args, { PATH: cwd }), 1, /Cannot create a private network/);
+  assertRefused(await test(cwd, `${args} --crash 3@1s`), 2, /--crash: there is no process 3/);
+  assert.ok(existsSync(`${cwd}/out/grades.csv`));
+});
