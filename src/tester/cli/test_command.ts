@@ -68,7 +68,7 @@ export const command: Command<TestOptions> = {
       "WORKLOAD",
       "--peers",
       ["--time", "How long clients send requests (default: 5s)"],
-      ["--order", "With multicast: reliable, fifo, causal or total (the default)"],
+      ["--order", "With multicast or sockets: reliable, fifo, causal or total (the default)"],
       ["--faults", "Random faults: cut, stop, crash, restart"],
       "--runs",
       "--trace",

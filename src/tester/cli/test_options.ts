@@ -384,6 +384,7 @@ export const FOREIGN_OPTIONS: Readonly<Record<string, string>> = {
   "--bin": "the program comes last, after --",
   "--consistency-models": "write --isolation",
   "--test-count": "write --runs",
+  "--loss": "write --link loss=1%",
   "--neighbors": "write --neighbours",
   "--shrink": "with --runs, the run that fails is shrunk by default",
 };

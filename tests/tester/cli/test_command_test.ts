@@ -346,6 +346,7 @@ const WRONG_USAGE: Readonly<Record<string, RegExp>> = {
   "sockets": /COMMAND is missing/,
   "sockets --bin cat": /--bin: can't be used with sockets/,
   "sockets -- no-such-program": /Command not found: no-such-program/,
+  "sockets --loss 1% -- cat": /write --link loss=1%/,
   "sockets --rate 5 -- cat": /--rate: applies only to JSON workloads/,
   "sockets --max-msgs-per-op 5 -- cat": /--max-msgs-per-op: applies only to/,
   "sockets --peers 1 -- cat": /--peers: sockets needs 2 to 64 hosts/,

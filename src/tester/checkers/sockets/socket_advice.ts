@@ -101,13 +101,23 @@ function explainUnknownAddresses({ network }: LoggedRun): string | null {
     'file {machines}, or give the hosts these "addresses" in a --scenario';
 }
 
-function explainClosedPort({ network, hosts }: LoggedRun): string | null {
-  const receiverOf = ({ address }: FailedDestination) =>
-    hosts.find((host) => host.address === address);
-  const refusal = network.closedPorts.find((each) => receiverOf(each)?.end !== "crashed");
+/** Ignores crashed hosts, and refused connections that were probably retried with success. */
+function isSuspiciousRefusal(
+  { network, hosts, ending }: LoggedRun,
+  refusal: FailedDestination,
+): boolean {
+  const receiver = hosts.findIndex(({ address }) => address === refusal.address);
+  if (receiver < 0 || hosts[receiver]!.end === "crashed") return false;
+  return refusal.protocol === "udp" || ending === "error" ||
+    network.hosts[receiver]!.received === 0 || network.hosts[refusal.from]!.sent === 0;
+}
+
+function explainClosedPort(run: LoggedRun): string | null {
+  const { network, hosts } = run;
+  const refusal = network.closedPorts.find((each) => isSuspiciousRefusal(run, each));
   if (refusal === undefined) return null;
   const { from, protocol, port, packets, address } = refusal;
-  const receiver = receiverOf(refusal)?.name ?? address;
+  const receiver = hosts.find((host) => host.address === address)!.name;
   return `${hosts[from]!.name} sent ${plural(packets, "packet")} to ${protocol.toUpperCase()} ` +
     `port ${port} of ${receiver} while it was closed: does a program send before the others have ` +
     "bound or after they have exited, or bind to localhost instead of 0.0.0.0?";

@@ -45,7 +45,7 @@ export class LaneDrawing {
     return h(
       "span",
       { class: "tester-names" },
-      ...this.#report.lanes.map((name) => h("b", {}, name)),
+      ...this.#report.lanes.map((name) => h("b", { title: name }, name)),
     );
   }
 

@@ -150,5 +150,7 @@ Deno.test("the usual mistakes get their advice", () => {
   expect(logs, { lost: 2 }, /dropped 2 packets: is a datagram retransmitted/);
   expect(logs, { network: { unknownAddresses: to("192.0.2.9") } }, /192.0.2.9, which no host has/);
   expect(logs, { network: { closedPorts: to("10.0.0.3") } }, /port 7 of n2.*before the others/);
+  const closedPorts = [{ ...to("10.0.0.3")[0], protocol: "tcp" }];
+  expect(logs, { network: { closedPorts } }, /No packet was lost/);
   expect("|", { ...STALLED, stderrExcerpt: { node: 1, isException: true } }, /a thread of n1/);
 });
