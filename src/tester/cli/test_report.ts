@@ -39,7 +39,7 @@ export async function buildTestReport(
       command: testCommandLine(test, ...student === undefined ? ["--report", file] : []),
       facts: [["Run", describeSize(test)], ["Seed", String(test.seed)]],
     },
-    summary: [...verdictText, ...warnings.map(({ text }) => text)],
+    summary: [...verdictText, ...warnings.map(({ text }) => `Warning: ${text}`)],
     runs: deliveries === null ? [] : [await buildDeliveryReport(run, deliveries)],
     ring: null,
     gossip: null,

@@ -69,7 +69,7 @@ export function toCheckedRun(
     stderrExcerpt: result.stderrExcerpt ?? findHangingStderr(run, reason),
     warnings: toWarnings({
       ...describeRunCaveats(run),
-      ...describeVerdictCaveats(result, findings),
+      ...describeVerdictCaveats(run, findings),
     }),
     eventFields: eventFields(run),
     describeStats: (stats) => describeStats(run, stats),
@@ -152,7 +152,7 @@ function describeRunCaveats({ missedFaults, network, hosts, notes, ending }: Log
 
 /** Says what the verdict's own sentence leaves out. */
 function describeVerdictCaveats(
-  { stderrExcerpt, hosts, ending }: SocketRunResult,
+  { stderrExcerpt, hosts, logs, ending }: LoggedRun,
   findings: readonly Finding[],
 ): Caveats {
   const integrity = findings.find(({ property }) => property === "integrity");
@@ -162,6 +162,8 @@ function describeVerdictCaveats(
       `duplicates weren't ruled out: ${integrity.sentence}`,
     violation: ending === "error" && secondUnmet &&
       `before a program failed, ${describeFinding(secondUnmet).slice(0, -1)}`,
+    lengths: ending === "error" && new Set(logs.map(({ entries }) => entries.length)).size > 1 &&
+      `when a program failed, the logs differed in length: ${formatEntryCounts(logs)}`,
     exception: firstUnmet === undefined && stderrExcerpt?.isException &&
       `${hosts[stderrExcerpt.node]!.name} wrote an exception to stderr; --trace shows it`,
   };
@@ -169,9 +171,6 @@ function describeVerdictCaveats(
 
 function describeStats(run: LoggedRun, stats: TestRunStats): string[] {
   const { logs, record, ending, claims } = run;
-  const entryCounts = logs.map(({ name, entries }) =>
-    `${formatInteger(entries.length)} at ${name}`
-  );
   const packetCounts = Object.entries(stats.messageTypes)
     .map(([protocol, count]) => `${formatInteger(count)} ${protocol.toUpperCase()}`);
   const firstEntry = logs.find(({ entries }) => entries.length > 0)?.entries[0];
@@ -180,10 +179,14 @@ function describeStats(run: LoggedRun, stats: TestRunStats): string[] {
     `The run ended after ${formatSeconds(record.endedAt, 1)}, ${ENDINGS[ending]}.`,
     `Packets between hosts: ${packetCounts.join(", ") || "none"}${describeFaultCounts(stats)}.`,
     ...describeLateness(stats),
-    `Log entries: ${entryCounts.join(", ")}${example}.`,
+    `Log entries: ${formatEntryCounts(logs)}${example}.`,
     ...claims.pattern === undefined ? [] : [`${describeSelection(logs)}.`],
     `Not checked: ${listUnchecked(run).join("; ")}.`,
   ];
+}
+
+function formatEntryCounts(logs: LoggedRun["logs"]): string {
+  return logs.map(({ name, entries }) => `${formatInteger(entries.length)} at ${name}`).join(", ");
 }
 
 function listUnchecked({ hosts, claims: { pattern, deliveries, uniform } }: LoggedRun): string[] {

@@ -79,8 +79,12 @@ socketTest("a program that sends to localhost is wrong", async (cwd) => {
 });
 
 socketTest("a program that fails or hangs has its stderr shown", async (cwd) => {
-  const failed = await test(cwd, "--peers 2 -- sh -c 'echo oops >&2; exit 7'");
+  const failed = await test(
+    cwd,
+    "--peers 2 -- sh -c 'seq {index}; [ {index} = 0 ] && exit; echo oops >&2; exit 7'",
+  );
   assert.deepEqual([failed.code, failed.verdict.witness.stderr], [3, ["oops"]]);
+  assert.match(failed.stderr, /differed in length: 0 at n0, 1 at n1/);
   const hung = await test(
     cwd,
     "--peers 2 --time 3s --settle 0s -- sh -c 'echo stuck >&2; sleep 600'",
