@@ -336,7 +336,7 @@ ioTest(
       await Deno.writeTextFile(`${dir}/a.jsonl`, multicast(0) + log(0, ["0:1", "1:1"]));
       await Deno.writeTextFile(`${dir}/b.jsonl`, multicast(1) + log(1, ["1:1", "0:1"]));
       const bad = await judgeLogs(dir);
-      assert.equal(runsOf(bad)[0]?.order, "lamport");
+      assert.equal(runsOf(bad)[0]?.order, "none");
       assert.equal(runsOf(bad)[0]?.properties.total, "violated");
       assert.equal(bad.code, 3);
       const none = await judgeLogs(dir, "--order", "none");
