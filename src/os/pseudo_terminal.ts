@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import { constants } from "node:fs";
 import { ReadStream } from "node:tty";
 import { libc } from "./libc.ts";
+import { cString, systemCall } from "./system_call.ts";
 
 const O_CLOEXEC = 0x80000;
 const OPEN_FLAGS = constants.O_RDWR | constants.O_NOCTTY | constants.O_NONBLOCK | O_CLOEXEC;
@@ -32,7 +33,7 @@ export class PseudoTerminal {
   constructor(onOutput: (bytes: Buffer) => void, onError: (error: Error) => void) {
     this.#onOutput = onOutput;
     this.#master = openDevice("/dev/ptmx");
-    libc("unlockpt")(this.#master);
+    systemCall("unlockpt", this.#master);
     this.path = Deno.UnsafePointerView.getCString(libc("ptsname")(this.#master)!);
     this.#slave = openDevice(this.path);
     disableProcessing(this.#slave);
@@ -67,19 +68,19 @@ export class PseudoTerminal {
 
 /** Not with `node:fs`, which would close the descriptor again after the stream has (Deno 2.9). */
 function openDevice(path: string): number {
-  const fd = libc("open")(Buffer.from(`${path}\0`), OPEN_FLAGS);
-  if (fd < 0) throw new Error(`Cannot open ${path}: too many terminals or files may be open`);
-  return fd;
+  try {
+    return systemCall("open", cString(path), OPEN_FLAGS);
+  } catch (cause) {
+    throw new Error(`Cannot open a pseudo-terminal: ${(cause as Error).message}`, { cause });
+  }
 }
 
 /** Turns off echo, signals and translation. A read still returns one line, as if it were typed. */
 function disableProcessing(fd: number): void {
   const termios = new Uint32Array(TERMIOS_WORDS);
-  libc("tcgetattr")(fd, termios);
+  systemCall("tcgetattr", fd, termios);
   termios[C_IFLAG] = 0;
   termios[C_OFLAG] = 0;
   termios[C_LFLAG] = ICANON;
-  if (libc("tcsetattr")(fd, TCSANOW, termios) !== 0) {
-    throw new Error("Cannot configure a pseudo-terminal");
-  }
+  systemCall("tcsetattr", fd, TCSANOW, termios);
 }

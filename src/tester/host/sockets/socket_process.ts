@@ -70,6 +70,7 @@ export class SocketProcess {
   #isReady = false;
   #outputBytes = 0;
   #logBytes = 0;
+  #countedBytes = 0;
   #nextCountAt: Millis = 0;
   #wasKilledWithOpenLog = false;
 
@@ -188,7 +189,12 @@ export class SocketProcess {
   #countEntries(): void {
     const { countEntries, now } = this.#context;
     if (this.#log === null || countEntries === null || now() < this.#nextCountAt) return;
-    this.#listener.onEntryCount(countEntries(this.#log.read(this.#log.isOpen()).bytes));
+    if (this.#countedBytes === this.#logBytes) return;
+    let { bytes } = this.#log.read(true);
+    // `isOpen` is slow, and only matters to an unterminated line.
+    if (bytes.length < this.#logBytes && !this.#log.isOpen()) bytes = this.#log.read(false).bytes;
+    this.#listener.onEntryCount(countEntries(bytes));
+    this.#countedBytes = bytes.length;
     this.#nextCountAt = now() + this.#logBytes / COUNTED_BYTES_PER_MS;
   }
 

@@ -1,12 +1,12 @@
 /**
- * The files of a socket run. For programs in `/home/ada/lab`, the temporary folder has:
+ * The files of a socket run. For programs in `/course/ada/lab`, the temporary folder has:
  *
  * | path | content |
  * |---|---|
  * | `machines.txt`, `shared` | what the placeholders name |
  * | `original` | the mount point at which hosts see the file system read-only |
- * | `copy/home/ada/mpcomm-n0` | the working folder of host n0: a copy of `lab` |
- * | `copy/home/ada/*` and above | links into `original`, so that `../x/peer.py` works |
+ * | `copy/course/ada/mpcomm-n0` | the working folder of host n0: a copy of `lab` |
+ * | `copy/course/ada/*` and above | links into `original`, so that `../x/peer.py` works |
  */
 
 import { dirname, join } from "node:path";

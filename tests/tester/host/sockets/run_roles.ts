@@ -27,8 +27,10 @@ export async function runRoles(folder, roles, settings = {}, hooks = {}) {
     network: { links, seed: 1, captureFile: null, keepsFlights: true },
     ...settings,
   }, { stop: new AbortController().signal, isTranscribed: true, ...hooks });
-  return result &&
-    { ...result, logs: result.hosts.flatMap(({ log }) => log ? [decoder.decode(log.bytes)] : []) };
+  if (result === null) throw new Error("The run was stopped");
+  return (
+    { ...result, logs: result.hosts.flatMap(({ log }) => log ? [decoder.decode(log.bytes)] : []) }
+  );
 }
 
 if (import.meta.main) {

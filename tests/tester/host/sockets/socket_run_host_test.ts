@@ -44,7 +44,7 @@ test("arguments arrive unchanged, and an exited program's last line counts", asy
     command: ["printf", "%s|", "$HOME; *", "", "{name}\n"],
   }]);
   assert.deepEqual(logs, ["$HOME; *||p\n|"]);
-  assert.deepEqual([ending, hosts[0].log.lineTimes.length], ["exited", 2]);
+  assert.deepEqual([ending, hosts[0].log!.lineTimes!.length], ["exited", 2]);
 });
 
 test("no output is lost when programs exit at once", async () => {
@@ -61,7 +61,7 @@ test("a killed program keeps the lines that it didn't flush, but not a partial o
     shell("printf '[a]' >log; cat", { name: "closed", log: { file: "log" } }),
   ], { deliveries: 1 });
   assert.deepEqual([ending, logs], ["deliveries", ["a\n", "a\n", "a\n", "[a]"]]);
-  assert.deepEqual(hosts.map(({ log }) => log.warning !== null), [false, true, true, false]);
+  assert.deepEqual(hosts.map(({ log }) => log!.warning !== null), [false, true, true, false]);
 });
 
 test("a silent manager, peers and a server on the manager's host run in order", async () => {
@@ -116,7 +116,7 @@ test("hosts write to their own copies, and a stale log is neither read nor chang
     shell("true", { name: "idle", log }),
   ]);
   assert.deepEqual([logs, notes], [["sp0\n", "sp1\n", ""], []]);
-  assert.match(hosts[2].log.warning, /^idle wrote no readable file/);
+  assert.match(hosts[2].log!.warning!, /^idle wrote no readable file/);
   assert.deepEqual(readdirSync(`${folder}/lab/logs`), ["old.txt"]);
   assert.equal(Deno.readTextFileSync(`${folder}/lab/a/state`), "s");
 });
@@ -144,7 +144,7 @@ test("a crash kills a program, and a pause delays one", async () => {
   };
   const { hosts, record } = await run([shell("sleep 1; echo a", { copies: 2 })], { plan });
   assert.deepEqual(hosts.map(({ end }) => end), ["crashed", "exited"]);
-  assert.ok(hosts[1].log.lineTimes[0] >= 1500);
+  assert.ok(hosts[1].log!.lineTimes![0] >= 1500);
   assert.deepEqual(record.plan, plan);
 });
 
@@ -165,16 +165,16 @@ test("a program that fails or exceeds a limit ends the run", async () => {
   for (const [role, message] of cases) {
     const { record, ending, hosts: [host] } = await run([role], { memoryBytes: 2 ** 26 });
     assert.deepEqual([ending, host.end], ["error", "failed"], message.source);
-    assert.match(`${record.nodeError.sentence}: ${host.stderrTail}`, message);
+    assert.match(`${record.nodeError!.sentence}: ${host.stderrTail}`, message);
   }
 });
 
 test("a missing command is no verdict, and neither is a stopped run", async () => {
   await assert.rejects(run([{ name: "p", command: "./missing" }]), /Command not found/);
   const stop = new AbortController();
-  assert.equal(
-    await run([shell("echo; cat")], {}, { stop: stop.signal, onStdout: () => stop.abort() }),
-    null,
+  await assert.rejects(
+    run([shell("echo; cat")], {}, { stop: stop.signal, onStdout: () => stop.abort() }),
+    /stopped/,
   );
 });
 

@@ -8,10 +8,10 @@ const PEERS = { name: "p", copies: 2, command: "p" };
 const SERVER = { name: "s", command: "s", log: "none" };
 
 /** A run in virtual time, in which spawning takes none. One exchange takes 100 ms. */
-function scene(roles, faults = {}, deliveries = null) {
+function scene(roles, faults = {}, deliveries: number | null = null) {
   const scenario = parseScenario(JSON.stringify({ roles }), "f");
-  const actions = [];
-  const spawning = [];
+  const actions: string[] = [];
+  const spawning: number[] = [];
   let now = 0;
   const run = new SocketRun(instantiate(scenario, { machines: "m", shared: "s" }), {
     plan: { ...EMPTY_FAULT_PLAN, ...faults },
@@ -29,7 +29,7 @@ function scene(roles, faults = {}, deliveries = null) {
   const until = (time = Infinity) => {
     for (;;) {
       run.tick(now);
-      if (spawning.length > 0) run.handleSpawned(spawning.shift());
+      if (spawning.length > 0) run.handleSpawned(spawning.shift()!);
       else if (run.ending !== null || now === time) return `${run.ending} ${now}`;
       else now = Math.min(run.deadline, time);
     }
@@ -59,7 +59,7 @@ Deno.test("a program that never gets ready is named", () => {
   const { run, until } = scene([{ ...PEERS, ready: { port: 7 } }, SERVER]);
   run.handleReady(0);
   assert.equal(until(), "error 2000");
-  assert.equal(run.nodeError.sentence, "p1 didn't listen on port 7 within 2 s");
+  assert.equal(run.nodeError!.sentence, "p1 didn't listen on port 7 within 2 s");
   assert.equal(run.hostState(2), "unstarted");
 });
 
