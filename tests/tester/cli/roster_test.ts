@@ -79,9 +79,9 @@ Deno.test("errors in a class file name their line", async () => {
 
 ioTest("a scenario replaces the command, and a line's own is relative to its folder", async () => {
   const common = ["sockets", "--scenario", resolve("s.json")];
-  assert.deepEqual(await read("ada ada/src", ...common), [["ada", ...common]]);
+  assert.deepEqual(await read("ada my work/src", ...common), [["ada", ...common]]);
   await assert.rejects(read("name,folder\nada,", ...common), /:2: /);
-  await assert.rejects(read("ada python3 peer.py", ...common), /:1: /);
+  await assert.rejects(read("name,folder,command\nada,a,./a", ...common), /:2: --scenario/);
   assert.deepEqual(await read("name,folder,command\nada,a,--scenario s.json", "sockets"), [
     ["ada", "sockets", "--scenario", resolve("a/s.json")],
   ]);

@@ -129,24 +129,19 @@ function checkLogProperties(
   { checkResult: { verdicts } }: CheckedDeliveries,
 ): Finding[] {
   const { order, pattern } = run.claims;
-  const check = (property: LogProperty, isPromised: boolean): Finding =>
-    toFinding(
-      run,
-      { property, description: LOG_DESCRIPTIONS[property], isPromised },
-      verdicts[property],
-    );
+  const promised = new Set<string>(["integrity", "agreement", ...order]);
+  const listed = new Set([...promised, "total"]);
+  if (pattern?.hasMessageIds) listed.add("fifo");
   // A text that all logs repeat equally often may be several messages.
-  const mayHaveEqualMessages = verdicts.integrity.outcome === "inconclusive" &&
-    verdicts.agreement.outcome === "holds";
-  return [
-    check("integrity", !mayHaveEqualMessages),
-    check("agreement", true),
-    ...pattern?.hasMessageIds || order.includes("fifo")
-      ? [check("fifo", order.includes("fifo"))]
-      : [],
-    ...order.includes("causal") ? [check("causal", true)] : [],
-    check("total", order.includes("total")),
-  ];
+  if (verdicts.integrity.outcome === "inconclusive" && verdicts.agreement.outcome === "holds") {
+    promised.delete("integrity");
+  }
+  const properties = Object.keys(LOG_DESCRIPTIONS) as LogProperty[];
+  return properties.filter((property) => listed.has(property)).map((property) => {
+    const description = LOG_DESCRIPTIONS[property];
+    const isPromised = promised.has(property);
+    return toFinding(run, { property, description, isPromised }, verdicts[property]);
+  });
 }
 
 function toFinding(run: LoggedRun, property: Property, { reason, witness }: LogVerdict): Finding {

@@ -1,8 +1,9 @@
 /** Reads the logs of socket programs, and compares them with the checkers of `mpcomm compare`. */
 
 import type { Millis } from "../../../base/process.ts";
-import { type EntryLog, readEntryLog } from "../../../history/entry_log.ts";
+import { type EntryLog, type EntryOptions, readEntryLog } from "../../../history/entry_log.ts";
 import type { EntryPattern } from "../../../base/entry_pattern.ts";
+import { quoteEntry } from "../../../history/entry_text.ts";
 import { checkEntries } from "../../../multicast/checkers/check_entries.ts";
 import { buildEntryRun } from "../../../multicast/history/entry_run.ts";
 import {
@@ -31,6 +32,10 @@ export interface LoggedRun extends SocketHistory {
   readonly claims: SocketClaims;
   /** By host. A log is a prefix if its program might have added to it. */
   readonly logs: readonly EntryLog[];
+}
+
+export function countEntries(log: Uint8Array, options: EntryOptions): number {
+  return readEntryLog("", log, options).entries.length;
 }
 
 export function readLogs(history: SocketHistory, claims: SocketClaims): LoggedRun {
@@ -75,6 +80,12 @@ export function compareLogs(loggedRun: LoggedRun): CheckedDeliveries {
     verdicts.agreement = agreement;
   }
   return { run: entryRun.run, checkResult: { ...checkResult, verdicts } };
+}
+
+/** Quotes an entry, so that users see what was compared; null if all logs are empty. */
+export function quoteFirstEntry({ logs }: LoggedRun): string | null {
+  const entry = logs.find(({ entries }) => entries.length > 0)?.entries[0];
+  return entry === undefined ? null : quoteEntry(entry.text);
 }
 
 /** Returns when an entry was printed; null if there is no such entry, or if the log is a file. */

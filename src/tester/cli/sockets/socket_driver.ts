@@ -5,10 +5,10 @@ import { plural } from "../../../base/plural.ts";
 import type { Millis } from "../../../base/process.ts";
 import { inputError, UsageError } from "../../../cli/exit_codes.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
-import { readEntryLog } from "../../../history/entry_log.ts";
 import { pickPlan } from "../../../multicast/cli/fault_options.ts";
 import { type LinkSpec, PERFECT_LINK } from "../../../net/emulation/link_spec.ts";
 import { CommandError } from "../../../os/find_command.ts";
+import { countEntries } from "../../checkers/sockets/host_logs.ts";
 import {
   commandScenario,
   executeSocketRun,
@@ -187,8 +187,7 @@ function buildSettings(
     readyTimeoutMs: 2 * (test.timeoutMs ?? DEFAULTS.timeoutMs),
     memoryBytes: test.memoryBytes ?? DEFAULTS.memoryBytes,
     deliveries: test.deliveries ?? null,
-    countEntries: (bytes) =>
-      readEntryLog("", bytes, { source, pattern: test.pattern }).entries.length,
+    countEntries: (bytes) => countEntries(bytes, { source, pattern: test.pattern }),
   };
 }
 

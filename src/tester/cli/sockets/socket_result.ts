@@ -3,7 +3,6 @@
 import { formatInteger, plural } from "../../../base/plural.ts";
 import { sum } from "../../../base/sum.ts";
 import { escapeControls, nameList } from "../../../cli/quote.ts";
-import { quoteEntry } from "../../../history/entry_text.ts";
 import { describeSelection } from "../../../multicast/checkers/check_entries.ts";
 import type { Property, Witness } from "../../../multicast/checkers/verdict.ts";
 import { isUnmet } from "../../checkers/check_run.ts";
@@ -13,6 +12,7 @@ import {
   compareLogs,
   entryTime,
   type LoggedRun,
+  quoteFirstEntry,
   readLogs,
   type SocketClaims,
 } from "../../checkers/sockets/host_logs.ts";
@@ -173,8 +173,8 @@ function describeStats(run: LoggedRun, stats: TestRunStats): string[] {
   const { logs, record, ending, claims } = run;
   const packetCounts = Object.entries(stats.messageTypes)
     .map(([protocol, count]) => `${formatInteger(count)} ${protocol.toUpperCase()}`);
-  const firstEntry = logs.find(({ entries }) => entries.length > 0)?.entries[0];
-  const example = firstEntry === undefined ? "" : `; the first is ${quoteEntry(firstEntry.text)}`;
+  const firstEntry = quoteFirstEntry(run);
+  const example = firstEntry === null ? "" : `; the first is ${firstEntry}`;
   return [
     `The run ended after ${formatSeconds(record.endedAt, 1)}, ${ENDINGS[ending]}.`,
     `Packets between hosts: ${packetCounts.join(", ") || "none"}${describeFaultCounts(stats)}.`,

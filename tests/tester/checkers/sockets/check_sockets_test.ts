@@ -143,7 +143,7 @@ Deno.test("drops through overload never make a program wrong", () => {
   expect("a b c | a b", { network }, /^wrong .*Full receive buffers/);
 });
 
-Deno.test("the usual mistakes get their advice", () => {
+Deno.test("the usual bugs get their advice", () => {
   const logs = "a b c | a b c | a b";
   const to = (address) => [{ from: 0, protocol: "udp", address, port: 7, packets: 2 }];
   expect("up0 a b | up1 a b", {}, /Only n0 logged "up0".*--pattern/);
