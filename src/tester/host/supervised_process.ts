@@ -40,6 +40,15 @@ export class SupervisedProcess {
     for (const group of this.#tree?.groups ?? []) signalGroup(group, signal);
   }
 
+  /** Resumes the process, but not its descendants. */
+  resumeLeader(): void {
+    try {
+      if (this.#tree?.groups.size) Deno.kill(this.child.pid!, "SIGCONT");
+    } catch {
+      // It has just exited.
+    }
+  }
+
   /** Kills the process and its children. */
   kill(): void {
     if (this.#tree === null || this.#tree.groups.size === 0) return;

@@ -31,7 +31,7 @@ const MAX_COPIED_BYTES = 32 * 2 ** 20;
 /** The limit on the entries of all copied subfolders. One may use half of what is left. */
 const MAX_NESTED_ENTRIES = 1000;
 /** Beyond this number, a folder's entries aren't even linked. */
-const MAX_FOLDER_ENTRIES = 10_000;
+const MAX_FOLDER_ENTRIES = 5000;
 
 /** Large folders that programs only read. */
 const LINKED_FOLDERS = /(?:^|\/)(?:\.git|\.?venv|node_modules)$/;

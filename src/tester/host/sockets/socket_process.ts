@@ -104,7 +104,8 @@ export class SocketProcess {
     if (this.#state === "ended") return;
     if (action === "start") return this.#start();
     if (action === "kill") {
-      this.kill();
+      this.freeze();
+      this.#process.kill();
       return this.#process.killDaemons();
     }
     this.#process.signal(action === "stop" ? "SIGSTOP" : "SIGCONT");
@@ -120,16 +121,21 @@ export class SocketProcess {
     this.#countEntries();
   }
 
-  kill(): void {
+  /**
+   * Stops the program for good. Its parent continues, in order to reap it when the network closes:
+   * an orphan would delay that until the machine's init process reaps it.
+   */
+  freeze(): void {
     if (this.#state === "ended") return;
     this.#state = "ended";
     this.#process.signal("SIGSTOP");
     this.#wasKilledWithOpenLog = this.#log?.isOpen() ?? false;
-    this.#process.kill();
+    this.#process.resumeLeader();
   }
 
-  /** Resolves when a killed process's output has been read. */
+  /** Kills a frozen process, and reads the rest of its output. */
   async close(): Promise<void> {
+    this.#process.kill();
     await this.#process.close();
     this.#terminal.close();
     this.#checkLogGrowth();

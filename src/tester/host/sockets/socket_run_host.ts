@@ -202,9 +202,9 @@ class SocketRunHost {
   async #close(): Promise<NetworkRecord> {
     this.#isClosing = true;
     this.#timer.stop();
-    // Pause all programs first, so that none logs its reaction to the end of another.
+    // Stop all programs first, so that none logs its reaction to the end of another.
     for (const process of this.#processes) process.control("stop");
-    for (const process of this.#processes) process.kill();
+    for (const process of this.#processes) process.freeze();
     try {
       return await this.#resources.network.close();
     } finally {

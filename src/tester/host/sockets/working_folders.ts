@@ -5,11 +5,12 @@
  * |---|---|
  * | `machines.txt`, `shared` | what the placeholders name |
  * | `original` | the mount point at which hosts see the file system read-only |
+ * | `0`, `1`, ... | links to folders in `original` |
  * | `copy/course/ada/mpcomm-n0` | the working folder of host n0: a copy of `lab` |
  * | `copy/course/ada/*` and above | links into `original`, so that `../x/peer.py` works |
  */
 
-import { dirname, join } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import { describeFileError } from "../../../os/files.ts";
 import { pause } from "../../../os/pause.ts";
 import {
@@ -29,6 +30,7 @@ export class WorkingFolders implements RunPaths {
   readonly #scenario: Scenario;
   readonly #source: string;
   readonly #copyRoot: string;
+  readonly #shortcuts = new Map<string, string>();
 
   /** @param source The programs' folder. */
   constructor(temporaryFolder: string, source: string, scenario: Scenario) {
@@ -93,10 +95,23 @@ export class WorkingFolders implements RunPaths {
     }
   }
 
+  /**
+   * Returns a short path to an original folder. On ext4, a link with a target of 60 bytes or more
+   * takes a disk block, and removing thousands of those takes seconds.
+   */
+  #shortcutTo(folder: string): string {
+    return this.#shortcuts.getOrInsertComputed(folder, () => {
+      const path = join(dirname(this.#copyRoot), `${this.#shortcuts.size}`);
+      Deno.symlinkSync(join(this.readOnlyRoot, folder), path);
+      return path;
+    });
+  }
+
   /** Links to an original, unless the path is taken. */
   #link(original: string, path: string): void {
+    const target = join(this.#shortcutTo(dirname(original)), basename(original));
     try {
-      Deno.symlinkSync(join(this.readOnlyRoot, original), path);
+      Deno.symlinkSync(relative(dirname(path), target), path);
     } catch (error) {
       if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
     }

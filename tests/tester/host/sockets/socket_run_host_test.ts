@@ -154,7 +154,7 @@ test("a program that fails or exceeds a limit ends the run", async () => {
     [shell("echo why >&2; exit 4"), /^p exited with code 4: why$/],
     [shell("kill -9 $$"), /killed by SIGKILL/],
     [shell("head -c 20000000 /dev/zero"), /more than 16 MiB/],
-    [shell("seq 1100000"), /more than 1,000,000 lines/],
+    [shell("seq 1100000 | cat"), /more than 1,000,000 lines/],
     [shell("head -c 300000000 /dev/zero >&2"), /printed more than 256 MiB/],
     [shell("truncate -s 1G log; cat", file), /more than 16 MiB/],
     [shell("mkfifo log; cat", file), /isn't a regular file/],
