@@ -61,7 +61,7 @@ Deno.test("by default, logs need total order, agreement and no duplicates", () =
 Deno.test("a text that all logs repeat is a duplicate only if it has a sender and a number", () => {
   const logs = "a:1 a:1 a:2 | a:1 a:1 a:2";
   assert.ok(
-    !expect(logs, {}, /^right/).find(({ property }) => property === "integrity").isPromised,
+    !expect(logs, {}, /^right/).find(({ property }) => property === "integrity")!.isPromised,
   );
   expect(logs, { pattern: IDS }, /^wrong integrity/);
 });
