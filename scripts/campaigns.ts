@@ -95,6 +95,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     args: [...TEST, "tests/tester/cli/right_programs_test.ts"],
     env: { MPCOMM_EFFORT: "50", MPCOMM_SEED: "random" },
   },
+  sockets: {
+    description: "each right and wrong program of examples/20_sockets, with 20 fresh seeds",
+    args: [...TEST, "tests/tester/cli/sockets/example_programs_test.ts"],
+    env: { MPCOMM_EFFORT: "20", MPCOMM_SEED: "random" },
+  },
 };
 
 /** Runs a campaign with further arguments, and returns its exit code. */

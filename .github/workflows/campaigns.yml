@@ -29,6 +29,7 @@ jobs:
           - store
           - durable
           - programs
+          - sockets
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     # ci.yml explains the container, and the owner of the checkout.

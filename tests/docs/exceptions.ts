@@ -31,6 +31,10 @@ export const NOT_RUN: readonly Exception[] = [
     reason: "it takes a running group: tests/member/cli/durable_backup_test.ts has one",
   },
   { start: "mpcomm member restore", reason: "the same" },
+  {
+    start: "mpcomm test sockets --peers 3 --link",
+    reason: "it needs a solution: tests/tester/cli/sockets/example_programs_test.ts runs it",
+  },
   { start: "npx -y deno@2.9.6 task playground", reason: "it opens a browser" },
   { start: "npx -y deno@2.9.6 task test", reason: "it runs this very test" },
   { start: "npx -y deno@2.9.6 task compile", reason: "it builds the executable under test" },

@@ -29,7 +29,7 @@ const SKIPPED = new Set([".git", "dist", "node_modules"]);
 export const SHARES: Readonly<Record<string, RegExp>> = {
   lesson: /^docs\/(?:lesson\/handout|teaching)\.md#(?!Option: )/,
   options: /^docs\/(?:lesson\/options\.md#|teaching\.md#Option: )/,
-  tester: /^docs\/(?:test|lesson\/exercise)\.md#/,
+  tester: /^docs\/(?:test|sockets|lesson\/exercise)\.md#/,
   multicast: /^(?:README|docs\/(?:assignments|chat|deployment|logs|orders|topologies))\.md#/,
   protocols:
     /^docs\/(?:backup|failures|gossip|judge|operation|persistent|playground|programs|simulate|tokenring)\.md#/,

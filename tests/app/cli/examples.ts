@@ -11,6 +11,7 @@ import { masked, MEASURED, type Varying } from "../../cli/masked_output.ts";
 import { mpcommWords } from "../../cli/mpcomm.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../../permissions.ts";
+import { has } from "../../requirements.ts";
 import { quoteForShell } from "./program_folder.ts";
 
 export const EXAMPLES = new URL("../../../examples/", import.meta.url);
@@ -25,7 +26,7 @@ export const SHARES = {
   cron: ["06_cron_lock"],
   ring: ["10_tokenring", "11_fenced_resource"],
   programs: ["14_store", "15_counter"],
-  tester: ["16_test"],
+  tester: ["16_test", "20_sockets"],
   replicated: ["17_replicated"],
   durable: ["18_durable_store", "19_election"],
 } as const;
@@ -41,10 +42,15 @@ const NEEDS: Readonly<Record<string, readonly string[]>> = {
   "17_replicated": ["/usr/sbin/nats-server"],
   "18_durable_store": ["python3", "curl", "pgrep"],
   "19_election": ["python3", "pgrep"],
+  "20_sockets": ["python3"],
 };
 
 /** The scripts' exit codes, where they aren't 0. */
-const EXIT_CODES: Readonly<Record<string, number>> = { "08_find_a_bug": 3, "16_test": 3 };
+const EXIT_CODES: Readonly<Record<string, number>> = {
+  "08_find_a_bug": 3,
+  "16_test": 3,
+  "20_sockets": 3,
+};
 
 /** What differs from run to run in the examples. */
 export const VARIES: Varying = [
@@ -65,7 +71,8 @@ export const VARIES: Varying = [
     /(?<=^ben, echo: echo correctness was violated: )n\d was asked to echo "Please echo [1-9]\d*", .*/,
     "...",
   ],
-  [/(?<=^Grading 6 tests, )\d+/, "#"],
+  [/(?<=^Grading \d tests, )\d+/, "#"],
+  [/(?<=^cem, sockets: total order was violated: ).*/, "..."],
   [/(?<=^ben, .* was violated: )n\d showed .*(?=, unless one is counted twice)/, "..."],
   // Requests to a replica that was killed, and to one that was cut off on a busy machine.
   [/\d+ without an answer, \d+ failed/, "some without an answer"],
@@ -78,6 +85,7 @@ const TOOLS = "/usr/bin:/bin";
 function hindrance(name: string): string | null {
   if (!HAS_PERMISSIONS) return NO_PERMISSIONS;
   if (Deno.build.os === "windows") return "there is no sh";
+  if (name === "20_sockets" && !has("user namespaces")) return "there are no user namespaces";
   const isThere = (command: string) =>
     new Deno.Command("sh", { args: ["-c", `command -v ${command}`], env: { PATH: TOOLS } })
       .outputSync().success;

@@ -1,0 +1,22 @@
+/** The documented scenarios whose programs aren't in this repository are valid. */
+
+import assert from "node:assert/strict";
+import { parseScenario } from "../../src/tester/cli/sockets/scenario_file.ts";
+import { ioTest } from "../permissions.ts";
+
+const ROOT = new URL("../../", import.meta.url);
+
+ioTest("the manual's scenario has six peers, and one host for the other roles", async () => {
+  const page = await Deno.readTextFile(new URL("docs/sockets.md", ROOT));
+  const [, text] = /^```json5\n(.*?)^```$/ms.exec(page)!;
+  assert.equal(parseScenario(text!, "sockets.md").hosts.length, 7);
+});
+
+ioTest(
+  "the original assignment's scenario starts each role after those that it calls",
+  async () => {
+    const text = await Deno.readTextFile(new URL("examples/20_sockets/assignment.json5", ROOT));
+    const { roles } = parseScenario(text, "assignment.json5");
+    assert.deepEqual(roles.map(({ name }) => name), ["api.ipify.org", "manager", "peer", "server"]);
+  },
+);
