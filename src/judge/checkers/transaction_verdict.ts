@@ -4,7 +4,7 @@
  */
 
 import type { History } from "../history/history.ts";
-import { type Operation, stepsOf } from "../history/operation.ts";
+import { type Operation, stepsOf, UNKNOWN_CLIENT } from "../history/operation.ts";
 import type { Transaction } from "../history/transaction.ts";
 import { type Anomaly, checkIsolation } from "./isolation/isolation.ts";
 import {
@@ -38,6 +38,10 @@ export function judgeTransactions(
   const verdict = judgeLevel(history, model, weaker);
   if (weaker === level) return verdict;
   if (verdict.outcome !== "holds") return { ...verdict, isolation: requested ?? weaker };
+  const sessionVerdict = judgeNamedSessions(history, model, level);
+  if (sessionVerdict?.outcome === "violated") {
+    return { ...sessionVerdict, isolation: requested ?? sessionVerdict.isolation };
+  }
   const gap = `${findMissingOrder(history, level)}, so ${level} can't be checked`;
   if (requested === undefined) {
     return { ...verdict, caveats: [`The history ${gap}.`, ...verdict.caveats] };
@@ -48,6 +52,16 @@ export function judgeTransactions(
   if (strongerVerdict?.outcome === "holds") return { ...strongerVerdict, isolation: level };
   const reason = `the history satisfies ${weaker}, but ${gap}`;
   return { ...verdict, isolation: level, outcome: "inconclusive", reason };
+}
+
+/** If only some transactions name their process, their sessions can still prove a violation. */
+function judgeNamedSessions(history: History, model: Model, level: IsolationLevel): Verdict | null {
+  const { hasSessions, operations } = history;
+  if (hasSessions || operations.every(({ client }) => client === UNKNOWN_CLIENT)) return null;
+  const sessionLevel = ISOLATION_LEVELS.findLast((each) =>
+    implies(level, each) && !respectsRealTime(each)
+  )!;
+  return judgeLevel(history, model, sessionLevel);
 }
 
 /** Returns what a history lacks for a level, as a predicate, or null. */
@@ -82,11 +96,12 @@ function judgeLevel(history: History, model: Model, level: IsolationLevel): Verd
   return { ...verdict, reason: `${undecided}: ${advice}` };
 }
 
-/** If the sessions are unknown, each transaction gets its own. */
+/** A transaction without a process gets a session of its own. */
 function toTransactions({ operations, hasSessions }: History): RecordedTransaction[] {
   return operations.map((operation, index) => {
     const { start, end, failed = false } = operation;
-    const client = hasSessions ? operation.client : String(index);
+    const isNamed = hasSessions || operation.client !== UNKNOWN_CLIENT;
+    const client = isNamed ? operation.client : `${UNKNOWN_CLIENT} ${index}`;
     return { client, steps: stepsOf(operation), start, end, failed, operation };
   });
 }

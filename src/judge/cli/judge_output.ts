@@ -67,7 +67,8 @@ function toLogRecord(
 export function describeHistory(judged: JudgedHistory): string[] {
   const { format, hasRealTime, hasSessions, nemesisEventCount, otherLineCount } = judged.history;
   const { counts, model } = judged.judgement;
-  const clients = hasSessions ? plural(counts.clients, "client") : "unnamed clients";
+  const unnamed = counts.clients === 0 ? "unnamed clients" : "named and unnamed clients";
+  const clients = hasSessions ? plural(counts.clients, "client") : unnamed;
   const sentences = [
     `${plural(counts.operations, "operation")} by ${clients} on ` +
     `${plural(counts.keys, "key")}: ${formatCount(counts.unanswered)} without an answer, ` +

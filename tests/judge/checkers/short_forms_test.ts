@@ -161,3 +161,13 @@ Deno.test("no short form contradicts the verdict of its full history", async () 
     }
   }
 });
+
+Deno.test("a transaction without a process doesn't hide another session's violation", async () => {
+  const stale = call(0, "[:w :a 5]") + call(0, "[:r :a nil]");
+  const text = stale + withoutProcesses(call(1, "[:r :a 5]"));
+  assert.equal((await judge(text, "strong-session-serializable")).outcome, "violated");
+  const { outcome, isolation } = await judge(onlyCompletions(text));
+  assert.deepEqual([outcome, isolation], ["violated", "strong-session-serializable"]);
+  const unnamedStale = withoutProcesses(stale) + call(1, "[:r :a 5]");
+  assert.equal((await judge(onlyCompletions(unnamedStale))).outcome, "holds");
+});
