@@ -25,7 +25,7 @@ export class EntryPattern {
   constructor(source: string) {
     const translated = source.replace(PYTHON_GROUP, (token) => token === "(?P<" ? "(?<" : token);
     this.source = source;
-    this.#expression = new RegExp(translated, "s");
+    this.#expression = new RegExp(translated, "gs");
     // The empty alternative always matches, and every match lists all groups.
     this.fields = new Set(Object.keys(new RegExp(`|${translated}`).exec("")!.groups ?? {}));
     checkFields(this.fields);
@@ -36,12 +36,18 @@ export class EntryPattern {
     return this.fields.has("sender") && this.fields.has("seq");
   }
 
-  /** Returns the fields of the first match, why they are invalid, or null if nothing matches. */
-  match(entry: string): EntryFields | string | null {
-    const match = this.#expression.exec(entry);
-    if (match === null) return null;
-    const { groups } = match;
-    if (groups === undefined) return { text: entry };
+  /**
+   * Returns the fields of each delivery in an entry, or why they are invalid. With named groups,
+   * every match is a delivery, because two threads may print on the same line.
+   */
+  match(entry: string): (EntryFields | string)[] {
+    if (this.fields.size === 0) return entry.search(this.#expression) < 0 ? [] : [{ text: entry }];
+    return [...entry.matchAll(this.#expression)]
+      .filter(([text], i) => i === 0 || text !== "") // `.*` also matches at the end.
+      .map(({ groups }) => this.#toFields(groups!));
+  }
+
+  #toFields(groups: Readonly<Record<string, string>>): EntryFields | string {
     for (const field of this.fields) {
       if (field !== "message" && !groups[field]) return `The group "${field}" matched nothing`;
     }

@@ -14,6 +14,8 @@ import { LosslessDecoder } from "./lossless_decoder.ts";
 export const MAX_ENTRIES = 5_000_000;
 const TOO_MANY_ENTRIES = `The log has more than ${formatInteger(MAX_ENTRIES)} entries`;
 const ENTRY_TOO_LONG = `An entry has more than ${formatInteger(MAX_LINE_LENGTH)} characters`;
+/** Starts a participant's log, and each gap in it. Has the number before the next message's. */
+const STORE_REMARK = /^# store \S+ after (\d+)/;
 
 export interface Entry extends EntryFields {
   /** One-based. */
@@ -25,6 +27,8 @@ export interface EntryLog {
   readonly name: string;
   /** Whether the process may have been stopped before it had delivered everything. */
   readonly isPrefix: boolean;
+  /** Whether it is a participant's log that skips numbers only where a remark says so. */
+  readonly explainsGaps: boolean;
   readonly entries: readonly Entry[];
   /** The number of lines or elements that the pattern doesn't match. */
   readonly unmatchedCount: number;
@@ -56,14 +60,19 @@ export function readEntryLog(name: string, bytes: Uint8Array, options: EntryOpti
 
 /** Returns whether a text starts like the log of `mpcomm participant`. */
 export function isParticipantLog(text: string): boolean {
-  return /^# store \S+ after \d+/.test(text);
+  return STORE_REMARK.test(text);
 }
 
 /** Skips the remarks, which differ between participants. */
 function readParticipantLog(text: string, log: EntryCollector): void {
+  let lastNumber = 0;
+  log.explainsGaps = true;
   scanLines(text, true, (entry, line) => {
-    if (/^\d+\t/.test(entry)) log.add(entry, line);
-    else if (!entry.startsWith("#")) log.report(line, "Neither a message nor a remark");
+    if (entry.startsWith("#")) lastNumber = Number(STORE_REMARK.exec(entry)?.[1] ?? lastNumber);
+    else if (/^\d+\t/.test(entry)) {
+      if (parseInt(entry) !== ++lastNumber) log.explainsGaps = false;
+      log.add(entry, line);
+    } else log.report(line, "Neither a message nor a remark");
   });
   if (!text.endsWith("\n") && !log.isPrefix) log.report(0, "The last line is truncated");
 }
@@ -111,6 +120,7 @@ class EntryCollector implements EntryLog {
   readonly pattern: EntryPattern | undefined;
   readonly entries: Entry[] = [];
   readonly problems: Omit<Problem, "file">[] = [];
+  explainsGaps = false;
   unmatchedCount = 0;
   problemCount = 0;
 
@@ -122,11 +132,13 @@ class EntryCollector implements EntryLog {
 
   add(text: string, line: number): void {
     if (text.length > MAX_LINE_LENGTH) return this.report(line, ENTRY_TOO_LONG);
-    const fields = this.pattern === undefined ? { text } : this.pattern.match(text);
-    if (fields === null) this.unmatchedCount++;
-    else if (typeof fields === "string") this.report(line, fields);
-    else if (this.entries.length === MAX_ENTRIES) this.report(line, TOO_MANY_ENTRIES);
-    else this.entries.push({ line, ...fields });
+    const matches = this.pattern?.match(text) ?? [{ text }];
+    if (matches.length === 0) this.unmatchedCount++;
+    for (const fields of matches) {
+      if (typeof fields === "string") this.report(line, fields);
+      else if (this.entries.length === MAX_ENTRIES) this.report(line, TOO_MANY_ENTRIES);
+      else this.entries.push({ line, ...fields });
+    }
   }
 
   report(line: number, reason: string): void {

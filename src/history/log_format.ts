@@ -13,7 +13,7 @@ export type LogFormat =
   | { readonly kind: "tuples"; readonly pairs: readonly Pair[] };
 
 /** This many tuples of a log are enough to tell what their values mean. */
-const SAMPLE_PAIRS = 100_000;
+const SAMPLE_PAIRS = 10_000;
 /** Every JSON event has one of these keys. Failing to parse all other lines would be slow. */
 const EVENT_KEY = /"(?:seq|peers)"\s*:/;
 

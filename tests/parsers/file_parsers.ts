@@ -24,7 +24,7 @@ import { parseInventory } from "../../src/lab/cli/inventory/inventory_file.ts";
 import { parseDeploymentState } from "../../src/lab/host/deploy/deployed_state.ts";
 import { parseStateFile } from "../../src/manager/host/manager_state_file.ts";
 import { checkEntries } from "../../src/multicast/checkers/check_entries.ts";
-import { areOpaque } from "../../src/multicast/history/entry_folder.ts";
+import { chooseFormat } from "../../src/multicast/history/entry_folder.ts";
 import { buildEntryRun } from "../../src/multicast/history/entry_run.ts";
 import { findRuns } from "../../src/multicast/history/find_runs.ts";
 import {
@@ -310,7 +310,7 @@ export const FILE_PARSERS: readonly Parser[] = [
       "# store 1 after 0 for a\n1\t2026-11-21\tb\thello\n",
     ].map(bytesOf),
     async read(input) {
-      areOpaque([{ name: "0", format: await detectLogFormat(piecesOf(input)) }]);
+      chooseFormat([{ name: "0", format: await detectLogFormat(piecesOf(input)) }]);
       return [undefined, new EntryPattern("got (?<seq>.) from (?<sender>.)")].map((pattern) => {
         const log = readEntryLog("0", input, { source: "file", pattern });
         const reversed = { ...log, entries: log.entries.toReversed() };

@@ -62,8 +62,8 @@ const logsOptions = object("Check logs", {
   check: maybe(
     "--check",
     keywordList({ metavar: "PROPERTY", noun: "property", keywords: PROMISED_PROPERTIES }),
-    "The properties to check, instead of those that the order promises. A duplicate " +
-      "delivery always fails",
+    "The properties to check, instead of those that the order promises. A proven " +
+      "duplicate always fails",
   ),
   ...patternOption(),
   report: maybe("--report", file(), "Write an HTML report with diagrams of the run"),

@@ -68,6 +68,7 @@ type FindDoubt = (verdict: Verdict, entryRun: EntryRun) => string | null;
 
 const DOUBTS: Readonly<Partial<Record<Property, FindDoubt>>> = {
   integrity: findIntegrityDoubt,
+  agreement: findAgreementDoubt,
   fifo: findFifoDoubt,
   total: findTotalOrderDoubt,
 };
@@ -75,10 +76,21 @@ const DOUBTS: Readonly<Partial<Record<Property, FindDoubt>>> = {
 function findIntegrityDoubt({ outcome }: Verdict, { tallies }: EntryRun): string | null {
   const repeated = tallies.find(({ maxCount }) => maxCount > 1);
   if (outcome !== "holds" || repeated === undefined) return null;
-  return `${
-    quoteEntry(repeated.entry.text)
-  } is repeated, and only a sender and a number can tell ` +
-    `a duplicate from an equal message; ${ID_ADVICE}`;
+  const text = quoteEntry(repeated.entry.text);
+  return `${text} is repeated, and only a sender and a number can tell a duplicate from an ` +
+    `equal message; ${ID_ADVICE}`;
+}
+
+function findAgreementDoubt({ outcome }: Verdict, entryRun: EntryRun): string | null {
+  if (outcome !== "violated" || !differOnlyByMembership(entryRun)) return null;
+  return "a participant lacks messages, but may have been unregistered or offline; " +
+    "--check total allows that";
+}
+
+/** Returns whether participants' logs explain their gaps, and have one message for each number. */
+function differOnlyByMembership({ logs, tallies }: EntryRun): boolean {
+  return logs.every(({ explainsGaps }) => explainsGaps) &&
+    new Set(tallies.map(({ entry }) => parseInt(entry.text))).size === tallies.length;
 }
 
 function findFifoDoubt({ outcome }: Verdict, entryRun: EntryRun): string | null {
@@ -110,7 +122,7 @@ function findTotalOrderDoubt({ outcome, witness }: Verdict, entryRun: EntryRun):
       "occurrences can't be matched";
   }
   // Swapped messages look like four different ones if each entry has a time or a position.
-  if (outcome !== "holds" || pattern?.fields.size) return null;
+  if (outcome !== "holds" || pattern?.fields.size || differOnlyByMembership(entryRun)) return null;
   const hasFullLog = deliveries.some((log) => new Set(log).size === tallies.length);
   return hasFullLog ? null : `each log lacks entries of another: ${MESSAGE_ADVICE}`;
 }

@@ -1,6 +1,7 @@
 /** Decides what to check in other programs' logs, and describes what those logs can't show. */
 
 import { UNKNOWN_ORDER } from "../../base/order_texts.ts";
+import { quoteEntry } from "../../history/entry_text.ts";
 import type { LoggedRun } from "../history/log_folder.ts";
 import { describeSelection } from "./check_entries.ts";
 import { type CheckResult, TOTAL_ORDER_PROPERTIES } from "./check_run.ts";
@@ -35,9 +36,12 @@ export function chooseRequiredProperties(
     property !== "views" || views !== null
   );
   if (!hasOnlyDeliveries(logged)) return properties;
+  const hasMessageIds = logged.entryRun === undefined || logged.entryRun.pattern?.hasMessageIds;
+  const checkable: readonly Property[] = hasMessageIds
+    ? ["integrity", "agreement", "fifo", "total"]
+    : ["agreement", "total"];
   return properties.filter((property) =>
-    property === "agreement" || property === "total" ||
-    verdicts[property].outcome !== "inconclusive"
+    checkable.includes(property) || verdicts[property].outcome !== "inconclusive"
   );
 }
 
@@ -45,9 +49,16 @@ export function chooseRequiredProperties(
 export function describeCaveats(logged: LoggedRun): string[] {
   const { entryRun } = logged;
   const caveats: string[] = [];
+  if (logged.hasTupleIds) {
+    caveats.push("tuples are read as (sender, number); if yours aren't, add --pattern '.*'");
+  }
   if (entryRun?.pattern !== undefined) caveats.push(describeSelection(entryRun.logs));
-  else if (entryRun !== undefined) {
-    caveats.push("each line or list element counts as a delivery, and is compared as text");
+  else if (entryRun !== undefined && logged.uncheckableReason === null) {
+    const example = quoteEntry(entryRun.tallies[0]!.entry.text);
+    caveats.push(
+      `${entryRun.logs.length} logs are compared as text, and each entry, such as ${example}, ` +
+        "counts as a delivery",
+    );
   }
   if (entryRun !== undefined && entryRun.messages.size > entryRun.logs.length) {
     caveats.push("there are more senders than logs, so a process's log may be missing");

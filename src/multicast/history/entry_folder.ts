@@ -26,15 +26,17 @@ export interface EntryFile extends EntryLog {
 }
 
 /**
- * Returns whether to compare the logs as opaque entries. If any log has an event, all are read as
+ * Returns how to read the logs; `text` means as entries. If any log has an event, all are read as
  * events, so that damage is reported as such. A single file can only be checked as events.
  */
-export function areOpaque(logs: readonly DetectedLog[]): boolean {
-  if (logs.some(({ format }) => format.kind === "events")) return false;
-  if (logs.every(({ format }) => format.kind === "text")) return logs.length > 1;
-  return !areMessageIds(
-    logs.map(({ name, format }) => ({ name, pairs: format.kind === "tuples" ? format.pairs : [] })),
-  );
+export function chooseFormat(logs: readonly DetectedLog[]): LogFormat["kind"] {
+  if (logs.some(({ format }) => format.kind === "events")) return "events";
+  if (logs.length === 1 && logs[0]!.format.kind === "text") return "events";
+  const tupleLogs = logs.map(({ name, format }) => ({
+    name,
+    pairs: format.kind === "tuples" ? format.pairs : [],
+  }));
+  return areMessageIds(tupleLogs) ? "tuples" : "text";
 }
 
 /** @throws {Error} if two logs belong to the same process, or there are too many processes. */

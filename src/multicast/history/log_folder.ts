@@ -25,6 +25,8 @@ export interface LoggedRun {
   readonly run: Run;
   /** Only present if the logs were read as opaque entries. */
   readonly entryRun?: EntryRun;
+  /** Whether the logs have tuples, which were taken to start with a sender and a number. */
+  readonly hasTupleIds?: boolean;
   /**
    * The names that the logs use for the processes, indexed by process number; null if the logs use
    * the process numbers.

@@ -25,13 +25,12 @@ export function areMessageIds(logs: readonly TupleLog[]): boolean {
   if (2 * allPairs.length <= sumBy(logs, ({ pairs }) => pairs.length)) return false;
   const seqsBySender = groupSeqs(allPairs);
   if (!startsWithSender(logs, seqsBySender)) return false;
-  const { usedCount, skippedCount } = countSeqs(seqsBySender);
-  const hasRepeats = pairLists.every(repeatsPair);
-  if (skippedCount === 0 && !hasRepeats) return true;
-  if (skippedCount > 0 && hasRepeats) return false;
-  // All processes may lose or repeat a message, but then the values must still look like counters.
-  return skippedCount < usedCount && !pairLists.every(reusesPair) &&
-    findAscendingSenders(pairLists).size === seqsBySender.size;
+  const density = measureDensity(seqsBySender);
+  const distinctShare = Math.max(...pairLists.map((pairs) => countDistinct(pairs) / pairs.length));
+  // All processes may lose some messages, or repeat some. Amounts have gaps and repetitions at once.
+  if (distinctShare === 1 && density > 0.5) return true;
+  if (pairLists.some(mostlyReusesPairs)) return false;
+  return (density === 1 && distinctShare > 0.5) || pairLists.some(mostlyCountsUp);
 }
 
 /** The distinct second values for each first value, in order of appearance. */
@@ -51,12 +50,9 @@ function startsWithSender(logs: readonly TupleLog[], seqsBySender: SeqsBySender)
   const findOwner = createOwnerFinder(senders);
   const owners = new Set(logs.map(({ name }) => findOwner(name)));
   if (senders.isDisjointFrom(owners)) return false;
-  const hasAllLogs = senders.isSubsetOf(owners);
-  if (hasAllLogs && (senders.size === owners.size || senders.size === 1)) return true;
-  const secondValues = new Set(seqsBySender.values().flatMap((seqs) => seqs));
-  if (secondValues.size === logs.length && ascendsOnlyIfSwapped(logs)) return false;
-  if (hasAllLogs) return true;
+  if (senders.isSubsetOf(owners)) return true;
   // Either a sender's log is missing, or the sender comes second, after a timestamp.
+  const secondValues = new Set(seqsBySender.values().flatMap((seqs) => seqs));
   const startsWithTimestamp = senders.size > 2 * logs.length ||
     logs.some(({ pairs }) =>
       pairs.length > 1 && isSorted(pairs.map(({ sender }) => Number(sender)))
@@ -64,38 +60,30 @@ function startsWithSender(logs: readonly TupleLog[], seqsBySender: SeqsBySender)
   return !(startsWithTimestamp && secondValues.size > 1 && secondValues.size <= logs.length);
 }
 
-/** Returns whether the logs are in FIFO order as (number, sender), but not as (sender, number). */
-function ascendsOnlyIfSwapped(logs: readonly TupleLog[]): boolean {
-  const ascends = (pairs: readonly Pair[]): boolean =>
-    groupSeqs(pairs).values().every((seqs) => isSorted([...seqs]));
-  const swap = (pair: Pair): Pair => ({ ...pair, sender: pair.seq, seq: pair.sender });
-  return !logs.some(({ pairs }) => ascends(pairs)) &&
-    logs.some(({ pairs }) => ascends(pairs.map(swap)));
-}
-
-/** Counts the numbers that occur, and the lower ones that don't, from 0 or 1. */
-function countSeqs(seqsBySender: SeqsBySender): { usedCount: number; skippedCount: number } {
+/** Returns the share of the numbers that occur, from 0 or 1 up to each sender's highest. */
+function measureDensity(seqsBySender: SeqsBySender): number {
   const groups = [...seqsBySender.values()];
   const firstSeq = groups.some((seqs) => seqs.has(0)) ? 0 : 1;
-  const usedCount = sumBy(groups, ({ size }) => size);
   const highestSeqs = groups.map((seqs) => seqs.values().reduce((a, b) => Math.max(a, b)));
-  return { usedCount, skippedCount: sumBy(highestSeqs, (seq) => seq - firstSeq + 1) - usedCount };
+  return sumBy(groups, ({ size }) => size) / sumBy(highestSeqs, (seq) => seq - firstSeq + 1);
 }
 
-function repeatsPair(pairs: readonly Pair[]): boolean {
-  return new Set(pairs.map(messageKey)).size < pairs.length;
+function countDistinct(pairs: readonly Pair[]): number {
+  return new Set(pairs.map(messageKey)).size;
 }
 
-/** Returns whether different tuples start with the same two values. */
-function reusesPair(pairs: readonly Pair[]): boolean {
+/** Returns whether most numbers are their sender's next one, apart from repetitions. */
+function mostlyCountsUp(pairs: readonly Pair[]): boolean {
+  const isNext = [...groupSeqs(pairs).values()].flatMap(([...seqs]) =>
+    seqs.map((seq, i) => i === 0 ? seq <= 1 : seq === seqs[i - 1]! + 1)
+  );
+  return 2 * isNext.filter(Boolean).length > isNext.length;
+}
+
+/** Returns whether a pair starts two or more different tuples, on average. */
+function mostlyReusesPairs(pairs: readonly Pair[]): boolean {
   const tuples = new Set(pairs.map((pair) => `${messageKey(pair)} ${pair.rest}`));
-  return new Set(pairs.map(messageKey)).size < tuples.size;
-}
-
-/** Returns the senders whose numbers ascend in at least one log, apart from repetitions. */
-function findAscendingSenders(pairLists: readonly (readonly Pair[])[]): Set<string> {
-  const groups = pairLists.flatMap((pairs) => [...groupSeqs(pairs)]);
-  return new Set(groups.filter(([, seqs]) => isSorted([...seqs])).map(([sender]) => sender));
+  return 2 * countDistinct(pairs) <= tuples.size;
 }
 
 function isSorted(numbers: readonly number[]): boolean {

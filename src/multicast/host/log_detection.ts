@@ -40,8 +40,11 @@ export function findSimilarNames(names: readonly string[], readNames: readonly s
   const shapeOf = (name: string): string => stemOf(name).replace(/\d+/g, "0");
   const stems = new Set(readNames.map(stemOf));
   const shapes = new Set(readNames.map(shapeOf));
-  return names.filter((name) =>
-    !NON_LOG_PATTERN.test(name) && !stems.has(stemOf(name)) &&
+  // A process may have other files, such as `peer1.err`, but `peer1.log` may be its real log.
+  const isCompanion = (name: string): boolean =>
+    stems.has(stemOf(name)) && !/\.(log|txt)(\.gz)?$/i.test(name);
+  return [...new Set(names).difference(new Set(readNames))].filter((name) =>
+    !NON_LOG_PATTERN.test(name) && !isCompanion(name) &&
     (shapes.has(shapeOf(name)) || LOG_EXTENSION_PATTERN.test(name))
   );
 }

@@ -8,7 +8,7 @@ import type { EntryPattern } from "../../base/entry_pattern.ts";
 import { ORDERS, type ProcessId } from "../../base/process.ts";
 import { displayEntry } from "../../history/entry_text.ts";
 import { MAX_PROCESSES, type Problem } from "../../history/json_lines.ts";
-import { detectLogFormat } from "../../history/log_format.ts";
+import { detectLogFormat, type LogFormat } from "../../history/log_format.ts";
 import type { NetworkTrace } from "../../history/network_trace.ts";
 import { type ParsedLog, parseLog } from "../../history/parse_log.ts";
 import { ProcessNumbering } from "../../history/process_numbering.ts";
@@ -16,8 +16,8 @@ import { describeFileError } from "../../os/files.ts";
 import { asUtf8, decodeText } from "../../os/text_source.ts";
 import { fallbackUnlessTransient, isTransient } from "../../os/transient_error.ts";
 import {
-  areOpaque,
   assembleEntryRun,
+  chooseFormat,
   type DetectedLog,
   type EntryFile,
 } from "../history/entry_folder.ts";
@@ -188,7 +188,8 @@ async function readFolder(
 ): Promise<LoggedRun[]> {
   const paths = names.map((name) => ({ file: `${directory}/${name}`, name: fileStem(name) }));
   const runFile = await readRunMetadata(directory);
-  const isOpaque = pattern !== undefined || (runFile === null && await detectOpaque(paths));
+  const format = pattern === undefined && runFile === null ? await detectFormat(paths) : null;
+  const isOpaque = pattern !== undefined || format === "text";
   const runs = isOpaque
     ? [assembleEntryRun({ directory, order }, await readEntryFiles(paths, pattern), pattern)]
     : findRuns({ directory, order, runFile, ...await readEventFiles(paths) });
@@ -196,21 +197,25 @@ async function readFolder(
     ? await findSkippedEntryLogs(directory, names)
     : await findSkippedLogs(directory, new Set(names));
   return withProblems(
-    runs.map((run) => ({ ...run, unobservedReason: run.unobservedReason ?? skipReason })),
+    runs.map((run) => ({
+      ...run,
+      hasTupleIds: format === "tuples",
+      unobservedReason: run.unobservedReason ?? skipReason,
+    })),
     problems,
   );
 }
 
 type LogPath = Pick<LogFile, "file" | "name">;
 
-async function detectOpaque(paths: readonly LogPath[]): Promise<boolean> {
+async function detectFormat(paths: readonly LogPath[]): Promise<LogFormat["kind"]> {
   const logs: DetectedLog[] = [];
   for (const { file, name } of paths) {
     const format = await readFile(file, detectLogFormat);
     logs.push({ name, format });
     if (format.kind === "events") break; // The other logs can't change the result.
   }
-  return areOpaque(logs);
+  return chooseFormat(logs);
 }
 
 async function readEntryFiles(

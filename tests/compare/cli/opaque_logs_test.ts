@@ -54,7 +54,7 @@ const FORMS: Record<string, [typeof participantLog, (t: number, s: number, n: nu
     "(number, sender, text)": [list, (_, s, n) => `(${n + 1}, ${s}, 'a')`],
     "(sender, timestamp, text)": [list, (t, s) => `(${s}, ${t}, 'a')`],
     "(sender, text)": [list, (t, s) => `(${s}, 'a${t}')`],
-    "(sender, amount)": [list, (_, s, n) => `(${s}, ${[2, 1, 5, 3][n]})`],
+    "(sender, amount)": [list, (_, s, n) => `(${s}, ${[20, 10, 50, 30][n]})`],
     "(sender, account, text)": [list, (t, s, n) => `(${s}, ${n % 2}, 'a${t}')`],
     "(label, sender, number)": [list, (_, s, n) => `('DATA', ${s}, ${n})`],
     "participants": [participantLog, (t, s) => `${t}\t2026-11-21\tb\t{"sender":${s},"seq":1}`],
@@ -101,9 +101,43 @@ ioTest("pairs show a missing log, and disorder that all processes share", async 
   assertEnding(await compare(Array(3).fill(list(PAIRS.toReversed()))), 3, /FIFO order was viol/);
 });
 
-ioTest("a sender in second place isn't taken for a number that is out of order", async () => {
-  const log = "[(0, 2), (0, 0), (1, 2), (0, 1), (1, 1), (1, 0)]";
-  assertEnding(await compare([log, log, log]), 0, /compared as text/);
+ioTest("faults that all processes share don't turn pairs into text", async () => {
+  const good = Array.from({ length: 18 }, (_, i) => `(${i % 3}, ${Math.floor(i / 3)})`);
+  const swapped = good.with(0, good[3]).with(3, good[0]);
+  const repeated = [...good, good[2]];
+  const cases: [log: string[], code: number, message: RegExp][] = [
+    [good.toSpliced(7, 1), 1, /FIFO order.* can't be checked/],
+    [swapped.toSpliced(7, 1), 3, /FIFO order was violated/],
+    [repeated.toSpliced(7, 1), 3, /2:0 twice/],
+    [repeated.toReversed(), 3, /2:0 twice/],
+    [[...swapped, good[2]], 3, /2:0 twice/],
+    [repeated.map((pair, i) => pair.replace(")", `, ${i})`)), 3, /2:0 twice/],
+  ];
+  for (const [log, code, message] of cases) {
+    assertEnding(await compare([log, log, log].map(list)), code, message);
+  }
+});
+
+ioTest("ambiguous tuples are read as pairs, and the output says how to change that", async () => {
+  const logs = Array(3).fill("[(0, 2), (0, 0), (1, 2), (0, 1), (1, 1), (1, 0)]");
+  assertEnding(await compare(logs), 3, /read as \(sender, number\).* --pattern '\.\*'/);
+  assertEnding(await compare(logs, "--pattern", ".*"), 0);
+});
+
+ioTest("a participant that came late or left early violates nothing", async () => {
+  const early = "# store s after 0 for a\n1\ta\n2\tb\n3\tc\n";
+  const late = "# store s after 1 for b\n2\tb\n3\tc\n4\td\n";
+  assertEnding(await compare([early, late]), 1, /unregistered or offline/);
+  assertEnding(await compare([early, late], "--check", "total"), 0);
+  assertEnding(await compare([early, early.replace("2\tb\n", "")]), 3);
+  assertEnding(await compare([early, early.replace("2\tb", "2\tx")]), 3);
+});
+
+ioTest("each match on a line is a delivery", async () => {
+  const options = ["--pattern", "got (?<message>\\d)"];
+  assertEnding(await compare(["got 1\ngot 2", "got 1got 2"], ...options), 0);
+  assertEnding(await compare(["got 1\ngot 2", "got 1got 1\ngot 2"], ...options), 3, /twice/);
+  assertEnding(await compare(["a\nb", "a\nb"], "--pattern", "(?<message>.*)"), 0, /4 entries/);
 });
 
 ioTest("a repeated amount isn't taken for a duplicate", async () => {
@@ -161,6 +195,7 @@ ioTest("total order doesn't hold for lack of anything to compare", async () => {
     [["p0: a\np0: b\n", "p1: b\np1: a\n"], /no entry of logfile0, such as "p0: a", .*--pattern/],
     [["1 a\n2 b\n3 c\n", "1 b\n2 a\n3 c\n"], /each log lacks entries of another/],
     [{ "p0.log": log, "p1.log": log, "p2.out": "b\na\n" }, /p2.out wasn't read/],
+    [{ "p0.csv": log, "p1.csv": log, "p0.log": log, "p1.log": "b\na\n" }, /p0.log wasn't read/],
     [{ "a.log": log, "b.log": log, "b.log.2026-11-21.000001": "c\n" }, /000001 wasn't read/],
   ];
   for (const [logs, reason] of cases) {
