@@ -18,6 +18,8 @@ export interface Driver {
   readonly jobs: number;
   /** Whether a right run outweighs inconclusive ones. */
   readonly toleratesInconclusiveRuns: boolean;
+  /** What the files of `--out` are called in the output. */
+  readonly outLabel: string;
   createRunner(observers: RunObservers): Runner;
 }
 

@@ -42,6 +42,7 @@ export async function openDriver(
     test,
     jobs: jobs ?? navigator.hardwareConcurrency,
     toleratesInconclusiveRuns: true,
+    outLabel: "History and logs",
     createRunner: (observers) => createRunner(topology, observers),
   };
 }

@@ -116,10 +116,10 @@ export class OutFolder implements Disposable {
   }
 
   /** Prints the folder's path, if it has all that it should. */
-  announce(): void {
+  announce(label: string): void {
     if (this.#hasFailed || !this.#hasRuns) return;
     this.#terminal.event({ event: "out", folder: this.#folder });
-    this.#terminal.print(`History and logs: ${this.#folder}`);
+    this.#terminal.print(`${label}: ${this.#folder}`);
   }
 
   /** Unlocks the folder. The marker stays only with the files that it vouches for. */

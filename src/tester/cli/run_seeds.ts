@@ -134,7 +134,7 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
       failures: shrunk.failures,
     },
   });
-  outFolder?.announce();
+  outFolder?.announce(driver.outLabel);
   const reportedRun = shrunk?.smallest ?? representative;
   if (report !== undefined && reportedRun !== null) {
     const { buildTestReport } = await import("./test_report.ts");

@@ -68,22 +68,21 @@ function collectFindings(run: LoggedRun, comparison: CheckedDeliveries): Finding
   if (nodeError !== null) {
     const advice = joinHints([nodeError.advice, explainMisdirected(run)]);
     const failure = violationAtEnd(run, nodeError.node, nodeError.sentence, advice);
-    // The logs may be why it failed, as when a comparison server finds one too short.
+    // The logs come first: they may be why it failed, as when a comparison server rejects them.
     return [
-      createFinding(PROTOCOL, failure),
       ...logFindings.filter(({ outcome }) => outcome === "violated"),
+      createFinding(PROTOCOL, failure),
     ];
   }
   return [
-    checkTermination(run),
+    ...run.ending === "timeLimit" ? [timeLimitFinding(run)] : [],
     checkProtocol(run),
     ...logFindings,
     ...deliveries === null ? [] : [checkDeliveryCount(run, deliveries)],
   ];
 }
 
-function checkTermination(run: LoggedRun): Finding {
-  if (run.ending !== "timeLimit") return createFinding(TERMINATION, null);
+function timeLimitFinding(run: LoggedRun): Finding {
   const { name } = run.hosts.find(({ end }) => end === "running")!;
   const progress = run.logs.every(({ entries }) => entries.length === 0)
     ? "no log had an entry"

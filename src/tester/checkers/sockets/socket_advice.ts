@@ -3,7 +3,10 @@
 import { plural } from "../../../base/plural.ts";
 import { sum } from "../../../base/sum.ts";
 import { quoteEntry } from "../../../history/entry_text.ts";
-import type { FailedDestination } from "../../history/sockets/socket_history.ts";
+import {
+  type FailedDestination,
+  mayLackDirectTraffic,
+} from "../../history/sockets/socket_history.ts";
 import type { LoggedRun } from "./host_logs.ts";
 
 const MAX_LISTED_ADDRESSES = 6;
@@ -18,7 +21,7 @@ export function explainIsolation(run: LoggedRun): string {
 
 /** Suggests why logs lack entries. */
 export function explainMissingEntries(run: LoggedRun): string {
-  const hints = [explainSelection(run), explainCauses(run)];
+  const hints = [explainCauses(run), explainSelection(run)];
   return joinHints(hints) ?? explainEmptyLogs(run) ??
     "No packet was lost: does a program also deliver its own messages, and the last ones, after " +
       "which no more arrive? Does it flush its log?";
@@ -32,7 +35,9 @@ export function explainTimeLimit(run: LoggedRun): string {
     : "If the programs need longer, raise --time";
   const isSilent = run.network.hosts.every(({ sent }) => sent === 0);
   const cause = isSilent ? explainIsolation(run) : explainCauses(run) ?? explainEmptyLogs(run);
-  return joinHints([remedy, explainSelection(run), cause])!;
+  return joinHints(
+    run.stderrExcerpt?.isException ? [cause, remedy] : [remedy, cause, explainSelection(run)],
+  )!;
 }
 
 /** Suggests why a log has too many entries. */
@@ -50,6 +55,13 @@ export function explainIncomparable(run: LoggedRun): string | null {
 /** Names the packets that were sent to nobody; null if there were none. */
 export function explainMisdirected(run: LoggedRun): string | null {
   return joinHints([explainUnknownAddresses(run), explainClosedPort(run)]);
+}
+
+/** Only warns, because a role without a log may be a sequencer that relays all messages. */
+export function warnOfIndirectTraffic(run: LoggedRun): string | null {
+  if (!mayLackDirectTraffic(run)) return null;
+  return "the hosts with logs may have received nothing from each other: unless another role " +
+    "relays their messages, do they send to localhost?";
 }
 
 /** Joins sentences, and leaves the last one without a full stop. Returns null if there are none. */
@@ -103,12 +115,12 @@ function explainUnknownAddresses({ network }: LoggedRun): string | null {
 
 /** Ignores crashed hosts, and refused connections that were probably retried with success. */
 function isSuspiciousRefusal(
-  { network, hosts, ending }: LoggedRun,
+  { network, hosts, record }: LoggedRun,
   refusal: FailedDestination,
 ): boolean {
   const receiver = hosts.findIndex(({ address }) => address === refusal.address);
   if (receiver < 0 || hosts[receiver]!.end === "crashed") return false;
-  return refusal.protocol === "udp" || ending === "error" ||
+  return refusal.protocol === "udp" || refusal.from === record.nodeError?.node ||
     network.hosts[receiver]!.received === 0 || network.hosts[refusal.from]!.sent === 0;
 }
 
@@ -143,8 +155,12 @@ function explainDebugOutput({ logs }: LoggedRun): string | null {
       if (owners.getOrInsert(text, name) !== name) owners.set(text, null);
     }
   }
-  const [text, name] = owners.entries().find(([, owner]) => owner !== null) ?? [];
+  // An entry beyond the end of another log may just not have been delivered there.
+  const commonLength = Math.min(...logs.map(({ entries }) => entries.length));
+  const text = logs.flatMap(({ entries }) => entries.slice(0, commonLength))
+    .find((entry) => owners.get(entry.text) !== null)?.text;
   if (text === undefined) return null;
+  const name = owners.get(text);
   return `Only ${name} logged ${quoteEntry(text)}: if that is debug output, print it to stderr, ` +
     "or select the deliveries with --pattern";
 }

@@ -72,6 +72,7 @@ export async function openDriver(
     jobs: (test.runs ?? 1) === 1 ? 1 : chooseJobs(jobs, hosts.length, terminal),
     // An inconclusive run may be a deadlock.
     toleratesInconclusiveRuns: false,
+    outLabel: "Capture and logs",
     createRunner: (observers) => createRunner({ scenario, links, delayMs }, observers),
   };
 }

@@ -5,7 +5,6 @@ import { sum } from "../../../base/sum.ts";
 import { escapeControls, nameList } from "../../../cli/quote.ts";
 import { describeSelection } from "../../../multicast/checkers/check_entries.ts";
 import type { Property, Witness } from "../../../multicast/checkers/verdict.ts";
-import { isUnmet } from "../../checkers/check_run.ts";
 import { formatSeconds } from "../../checkers/finding.ts";
 import { checkSocketRun } from "../../checkers/sockets/check_sockets.ts";
 import {
@@ -16,6 +15,7 @@ import {
   readLogs,
   type SocketClaims,
 } from "../../checkers/sockets/host_logs.ts";
+import { warnOfIndirectTraffic } from "../../checkers/sockets/socket_advice.ts";
 import type { SocketRunResult, SocketRunSettings } from "../../host/sockets/socket_run_host.ts";
 import type { Finding } from "../../host/test_run_host.ts";
 import type { StderrExcerpt } from "../../host/transcript.ts";
@@ -26,7 +26,7 @@ import {
 } from "../../report/run_summary.ts";
 import type { CheckedRun, RunWarning } from "../checked_run.ts";
 import { DEFAULTS, formatFlags } from "../test_options.ts";
-import { describeFinding, withFullStop } from "../test_output.ts";
+import { withFullStop } from "../test_output.ts";
 import type { SeededTest } from "../test_settings.ts";
 
 /** However short `--settle` is, a stall lasts at least this long, plus `STALL_DELAYS` link delays. */
@@ -44,8 +44,8 @@ const ENDINGS: Readonly<Record<LoggedRun["ending"], string>> = {
   timeLimit: "at its time limit",
 };
 
-/** Sentences by what they are about. Those that don't apply are false or undefined. */
-type Caveats = Readonly<Record<string, string | false | undefined>>;
+/** Sentences by what they are about. Those that don't apply are falsy. */
+type Caveats = Readonly<Record<string, string | false | null | undefined>>;
 
 export function toCheckedRun(
   test: SeededTest,
@@ -69,7 +69,7 @@ export function toCheckedRun(
     stderrExcerpt: result.stderrExcerpt ?? findHangingStderr(run, reason),
     warnings: toWarnings({
       ...describeRunCaveats(run),
-      ...describeVerdictCaveats(run, findings),
+      ...describeVerdictCaveats(run, findings, reason),
     }),
     eventFields: eventFields(run),
     describeStats: (stats) => describeStats(run, stats),
@@ -108,11 +108,11 @@ function withLogLines(
 
 /** Returns the end of a hanging program's stderr, preferably of one that the verdict names. */
 function findHangingStderr(
-  { ending, hosts }: LoggedRun,
+  { ending, hosts, logs }: LoggedRun,
   reason: Finding | null,
 ): StderrExcerpt | null {
   if (ending !== "timeLimit") return null;
-  const node = [...reason?.witness?.nodes.toReversed() ?? [], ...hosts.keys()]
+  const node = [...reason?.witness?.nodes.toReversed() ?? [], ...logs.keys()]
     .find((host) => hosts[host]!.end === "running" && hosts[host]!.stderrTail.length > 0);
   return node === undefined ? null : { node, isException: false, lines: hosts[node]!.stderrTail };
 }
@@ -152,19 +152,23 @@ function describeRunCaveats({ missedFaults, network, hosts, notes, ending }: Log
 
 /** Says what the verdict's own sentence leaves out. */
 function describeVerdictCaveats(
-  { stderrExcerpt, hosts, logs, ending }: LoggedRun,
+  run: LoggedRun,
   findings: readonly Finding[],
+  reason: Finding | null,
 ): Caveats {
+  const { stderrExcerpt, hosts, logs, ending } = run;
   const integrity = findings.find(({ property }) => property === "integrity");
-  const [firstUnmet, secondUnmet] = findings.filter(isUnmet);
+  const otherViolation = findings.find((finding) =>
+    finding !== reason && finding.isPromised && finding.outcome === "violated"
+  );
   return {
     integrity: integrity?.isPromised === false &&
       `duplicates weren't ruled out: ${integrity.sentence}`,
-    violation: ending === "error" && secondUnmet &&
-      `before a program failed, ${describeFinding(secondUnmet).slice(0, -1)}`,
-    lengths: ending === "error" && new Set(logs.map(({ entries }) => entries.length)).size > 1 &&
-      `when a program failed, the logs differed in length: ${formatEntryCounts(logs)}`,
-    exception: firstUnmet === undefined && stderrExcerpt?.isException &&
+    traffic: warnOfIndirectTraffic(run),
+    // After a program has failed, the tables that show these two aren't printed.
+    violation: ending === "error" && otherViolation && `in addition, ${otherViolation.sentence}`,
+    entries: ending === "error" && `log entries when a program failed: ${formatEntryCounts(logs)}`,
+    exception: reason === null && stderrExcerpt?.isException &&
       `${hosts[stderrExcerpt.node]!.name} wrote an exception to stderr; --trace shows it`,
   };
 }

@@ -1,6 +1,7 @@
 /** The history of a run of socket programs, and the queries that checkers and reports share. */
 
 import type { Millis } from "../../../base/process.ts";
+import { sumBy } from "../../../base/sum.ts";
 import type { RunRecord } from "../../protocol/run_record.ts";
 import type { HostLog, HostRecord, SocketRunRecord } from "../../protocol/sockets/socket_record.ts";
 
@@ -23,6 +24,15 @@ export function loggingHosts({ hosts }: SocketHistory): LoggingHost[] {
 /** Returns the numbers of the hosts that have logs, and that no fault has crashed. */
 export function survivors(history: SocketHistory): number[] {
   return loggingHosts(history).flatMap(({ end }, host) => end === "crashed" ? [] : host);
+}
+
+/** Whether the hosts without logs sent enough packets to account for all that the others received. */
+export function mayLackDirectTraffic(history: SocketHistory): boolean {
+  const { network, record } = history;
+  const logCount = loggingHosts(history).length;
+  const received = sumBy(network.hosts.slice(0, logCount), (host) => host.received);
+  const sent = sumBy(network.hosts.slice(logCount), (host) => host.sent);
+  return sent > 0 && received <= sent + record.traffic.duplicated;
 }
 
 /** Returns for how long, at the end, no log had grown and no fault had been injected. */

@@ -124,14 +124,12 @@ Deno.test("a crashed host's log may be a prefix, and binds the others only with 
   expect("a | a b", { crashed: 0 }, /^inconclusive/);
 });
 
-Deno.test("a program's failure is wrong, and the logs' violations are kept", () => {
+Deno.test("a program's failure is wrong, but disorder is the better reason", () => {
   const nodeError = { kind: "end", node: 0, sentence: "n0 exited", advice: "Look" };
-  const findings = expect(
-    "a b | b a",
-    { ending: "error", record: { nodeError } },
-    /^wrong protocol/,
-  );
-  assert.deepEqual(findings.map(({ property }) => property), ["protocol", "total"]);
+  const scene = { ending: "error", record: { nodeError } };
+  expect("a b | a", scene, /^wrong protocol/);
+  const findings = expect("a b | b a", scene, /^wrong total/);
+  assert.deepEqual(findings.map(({ property }) => property), ["total", "protocol"]);
 });
 
 Deno.test("drops through overload never make a program wrong", () => {
@@ -147,10 +145,15 @@ Deno.test("the usual bugs get their advice", () => {
   const logs = "a b c | a b c | a b";
   const to = (address) => [{ from: 0, protocol: "udp", address, port: 7, packets: 2 }];
   expect("up0 a b | up1 a b", {}, /Only n0 logged "up0".*--pattern/);
+  expect("a b c | a b", {}, /never did. No packet was lost/);
   expect(logs, { lost: 2 }, /dropped 2 packets: is a datagram retransmitted/);
   expect(logs, { network: { unknownAddresses: to("192.0.2.9") } }, /192.0.2.9, which no host has/);
   expect(logs, { network: { closedPorts: to("10.0.0.3") } }, /port 7 of n2.*before the others/);
   const closedPorts = [{ ...to("10.0.0.3")[0], protocol: "tcp" }];
   expect(logs, { network: { closedPorts } }, /No packet was lost/);
-  expect("|", { ...STALLED, stderrExcerpt: { node: 1, isException: true } }, /a thread of n1/);
+  expect(
+    "|",
+    { ...STALLED, stderrExcerpt: { node: 1, isException: true } },
+    /a thread of n1.*--time/,
+  );
 });

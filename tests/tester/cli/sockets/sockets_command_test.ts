@@ -41,7 +41,7 @@ socketTest("a right program passes, and --out keeps logs that compare accepts", 
   assert.deepEqual(JSON.parse(read("verdict.json")), trial);
   assert.deepEqual(trial.hosts.map(({ entries }) => entries), [6, 6, 6]);
   assert.match(stderr, /Not checked: validity and causal order/);
-  assert.doesNotMatch(stderr, /request|no delay/);
+  assert.doesNotMatch(stderr, /request|no delay|History|termination/);
   assert.equal(read("node-stderr/n1.log"), "done\n");
   assert.equal(read("node-stdout/n1.log"), read("node-deliveries/n1.log"));
   assert.match(read("node-traffic.pcap"), /n2 says/);
@@ -78,13 +78,28 @@ socketTest("a program that sends to localhost is wrong", async (cwd) => {
   assert.match(verdict.advice, /send to localhost/);
 });
 
+socketTest("peers that talk only to a role without a log get a warning", async (cwd) => {
+  const python = (
+    code,
+  ) => [...PYTHON, "-c", `from socket import *; s = socket(type=SOCK_DGRAM)\n${code}`];
+  const echo = python("s.bind(('', 7000))\nwhile True: s.sendto(*s.recvfrom(9))");
+  const peer = python("s.sendto(b'x', ('echo', 7000)); s.recv(9); print('a'); print('b')");
+  const roles = [
+    { name: "echo", command: echo, log: "none", ready: { port: 7000 } },
+    { name: "peer", command: peer, copies: 2 },
+  ];
+  Deno.writeTextFileSync(`${cwd}/roles.json`, JSON.stringify({ roles }));
+  const { stderr } = await test(cwd, `${OPTIONS} --timeout 60s --scenario roles.json`);
+  assert.match(stderr, /may have received nothing from each other/);
+});
+
 socketTest("a program that fails or hangs has its stderr shown", async (cwd) => {
   const failed = await test(
     cwd,
     "--peers 2 -- sh -c 'seq {index}; [ {index} = 0 ] && exit; echo oops >&2; exit 7'",
   );
   assert.deepEqual([failed.code, failed.verdict.witness.stderr], [3, ["oops"]]);
-  assert.match(failed.stderr, /differed in length: 0 at n0, 1 at n1/);
+  assert.match(failed.stderr, /when a program failed: 0 at n0, 1 at n1/);
   const hung = await test(
     cwd,
     "--peers 2 --time 3s --settle 0s -- sh -c 'echo stuck >&2; sleep 600'",
@@ -110,6 +125,7 @@ socketTest("a scenario's hosts keep their names, and a cut may outlast the run",
   );
   assert.equal(code, 0);
   assert.ok(all("message").some(({ from, to }) => from === "peer0" && to === "peer1"));
+  assert.ok(!all("warning").some(({ text }) => text.includes("relays")));
   assert.ok(all("stderr").some(({ node }) => node === "peer1"));
   assert.match(verdict.command, /^mpcomm test sockets --scenario roles.json .* --seed \d+$/);
 });
