@@ -78,6 +78,9 @@ export const VARIES: Varying = [
   [/\d+ without an answer, \d+ failed/, "some without an answer"],
 ];
 
+/** What `test sockets` warns about on a busy machine. */
+const LOAD_WARNINGS = /^.*: warning: .*(?:couldn't keep up|full receive buffers).*\n/gm;
+
 /** Where the scripts find their tools. */
 const TOOLS = "/usr/bin:/bin";
 
@@ -176,7 +179,7 @@ function testExample(name: string, isClosed: boolean): void {
     ignore: reason !== null,
     async fn() {
       const { code, stdout, stderr } = await runScript(name, isClosed);
-      assert.equal(stderr, "");
+      assert.equal(stderr.replace(LOAD_WARNINGS, ""), "");
       assert.equal(code, EXIT_CODES[name] ?? 0);
       assert.deepEqual(masked(stdout, VARIES), masked(outputOf(name), VARIES));
     },
