@@ -12,6 +12,8 @@ export interface NetworkRecord {
   readonly hitFlightLimit: boolean;
   readonly hitCaptureLimit: boolean;
   readonly hosts: readonly HostTraffic[];
+  /** The same counts, indexed by sender, then by receiver. */
+  readonly links: readonly (readonly HostTraffic[])[];
   /** Datagrams and connection attempts to ports on which nothing listened. */
   readonly closedPorts: readonly FailedDestination[];
   /** Packets to addresses that no host has. */
@@ -25,7 +27,7 @@ export interface NetworkRecord {
 export interface HostTraffic {
   /** Whether or not they arrived. */
   sent: number;
-  /** Without those that the host refused because their port was closed. */
+  /** Without those to a closed port, and without broadcasts to a host that read no datagram. */
   received: number;
 }
 

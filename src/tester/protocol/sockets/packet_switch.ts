@@ -20,13 +20,9 @@ import {
   subnetBroadcast,
   type VirtualHost,
 } from "./addresses.ts";
-import { carriesPayload, describePacket, type IpPacket } from "./ip_packet.ts";
-import {
-  type FailedDestination,
-  type HostTraffic,
-  LATE_MS,
-  type NetworkRecord,
-} from "./network_record.ts";
+import { describePacket, type IpPacket } from "./ip_packet.ts";
+import { type FailedDestination, LATE_MS, type NetworkRecord } from "./network_record.ts";
+import { PayloadCounts } from "./payload_counts.ts";
 
 export interface SwitchSettings {
   readonly hosts: readonly VirtualHost[];
@@ -45,6 +41,13 @@ export interface SwitchOutbox {
 export interface SwitchRecord
   extends Omit<NetworkRecord, "flights" | "hitCaptureLimit" | "receiveBufferDrops"> {
   readonly clockStartedAt: Millis;
+}
+
+export interface KernelCounters {
+  /** Packets lost on the way into the switch or out of it. */
+  readonly drops: number;
+  /** For each host, the UDP datagrams that its programs have read, from any sender. */
+  readonly datagramsRead: readonly number[];
 }
 
 export const MAX_FLIGHTS = 30_000;
@@ -66,7 +69,7 @@ export class PacketSwitch {
   readonly #routes: ReadonlyMap<Ipv4, readonly number[]>;
   /** The starts and ends of partitions. */
   readonly #schedule = new DueQueue<() => void>();
-  readonly #hostTraffic: readonly HostTraffic[];
+  readonly #payloads: PayloadCounts;
   readonly #closedPorts = new Map<string, FailedDestination>();
   readonly #unknownAddresses = new Map<string, FailedDestination>();
   #flightCount = 0;
@@ -80,8 +83,9 @@ export class PacketSwitch {
     this.#outbox = outbox;
     this.#network = new Network(hosts.length, linkOf, this.#handleOutcome, IP_PACKETS);
     this.#network.isFaulty = true;
-    this.#routes = buildRoutes(hosts.map(({ address }) => parseIpv4(address)!));
-    this.#hostTraffic = hosts.map(() => ({ sent: 0, received: 0 }));
+    const addresses = hosts.map(({ address }) => parseIpv4(address)!);
+    this.#routes = buildRoutes(addresses);
+    this.#payloads = new PayloadCounts(addresses);
   }
 
   /** When `tick` must be called next. */
@@ -119,17 +123,17 @@ export class PacketSwitch {
   }
 
   /** Discards the packets in flight, and returns the record. */
-  close(kernelDrops: number, now: Millis): SwitchRecord {
+  close({ drops, datagramsRead }: KernelCounters, now: Millis): SwitchRecord {
     this.#network.close(now);
     return {
       traffic: this.#network.traffic,
       clockStartedAt: this.#clockStartedAt,
       hitFlightLimit: this.#flightCount > MAX_FLIGHTS,
-      hosts: this.#hostTraffic,
+      ...this.#payloads.summarize(datagramsRead),
       closedPorts: [...this.#closedPorts.values()],
       unknownAddresses: [...this.#unknownAddresses.values()],
       overload: {
-        kernelDrops,
+        kernelDrops: drops,
         queueDrops: this.#queueDrops,
         latePackets: this.#network.countLate(LATE_MS),
       },
@@ -141,8 +145,8 @@ export class PacketSwitch {
   }
 
   #send(from: number, to: number, message: IpPacket, sentAt: Millis): void {
-    if (carriesPayload(message)) this.#hostTraffic[from]!.sent++;
-    this.#countRefusal(from, to, message);
+    this.#payloads.countSent(from, to, message);
+    this.#countRefusal(to, message);
     if (this.#network.isFlooded) {
       this.#queueDrops++;
       return;
@@ -151,11 +155,9 @@ export class PacketSwitch {
     this.#network.send({ from, to, message, sentAt, sentRank, isDuplicate: false });
   }
 
-  #countRefusal(server: number, client: number, { closedPort, source }: IpPacket): void {
+  #countRefusal(client: number, { closedPort, source }: IpPacket): void {
     if (closedPort === null) return;
     countFailure(this.#closedPorts, { ...closedPort, from: client, address: formatIpv4(source) });
-    const traffic = this.#hostTraffic[server]!;
-    if (closedPort.protocol === "udp" && traffic.received > 0) traffic.received--;
   }
 
   #reject(from: number, packet: IpPacket): void {
@@ -175,10 +177,10 @@ export class PacketSwitch {
     outcome: FlightOutcome,
     now: Millis,
   ): void => {
-    const { to, message } = packet;
+    const { from, to, message } = packet;
     if (outcome === "arrived") {
       this.#outbox.forward(to, message);
-      if (carriesPayload(message)) this.#hostTraffic[to]!.received++;
+      this.#payloads.countArrived(from, to, message);
     }
     if (this.#settings.keepsFlights) this.#keepFlight(packet, outcome, now);
   };

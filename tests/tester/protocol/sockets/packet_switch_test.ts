@@ -11,6 +11,8 @@ const DATAGRAM = decodePacket(
   Uint8Array.fromHex("4500001d0000400040110000c0000201c0000202000700090009000078"),
 )!;
 
+const IDLE_KERNEL = { drops: 0, datagramsRead: [0, 0] };
+
 /** Two hosts that are 10 ms apart. */
 function createSwitch() {
   const hosts = [{ name: "a", address: "192.0.2.1" }, { name: "b", address: "192.0.2.2" }];
@@ -27,7 +29,7 @@ Deno.test("the switch's partitions count from the start of its clock", () => {
     if ((now - 1000) % 15 === 0) network.receive(0, DATAGRAM, now);
     network.tick(now);
   }
-  const { clockStartedAt } = network.close(0, 1060);
+  const { clockStartedAt } = network.close(IDLE_KERNEL, 1060);
   assert.deepEqual(
     flights.map(({ sentAt, outcome }) => `${sentAt - clockStartedAt} ${outcome}`),
     ["0 arrived", "15 cut", "30 cut", "45 arrived", "60 underway"],
@@ -40,7 +42,7 @@ Deno.test("a flooded switch counts its drops apart from losses, and recovers", (
   network.tick(10);
   network.receive(0, DATAGRAM, 10);
   network.tick(100);
-  const { overload, hosts, traffic, hitFlightLimit } = network.close(0, 100);
+  const { overload, hosts, traffic, hitFlightLimit } = network.close(IDLE_KERNEL, 100);
   assert.ok(overload.queueDrops > 0);
   assert.equal(hosts[1].received + overload.queueDrops, 130_001);
   assert.deepEqual([traffic.lost, overload.latePackets], [0, 1]);
@@ -52,7 +54,7 @@ Deno.test("a TCP segment without data is shown, but isn't an exchange of payload
   const syn = "450000280000400040060000c0000201c00002020007000900000001000000005002ffff00000000";
   network.receive(0, decodePacket(Uint8Array.fromHex(syn))!, 0);
   network.tick(10);
-  const { hosts } = network.close(0, 10);
+  const { hosts } = network.close(IDLE_KERNEL, 10);
   assert.deepEqual([hosts[0].sent, hosts[1].received], [0, 0]);
   assert.deepEqual(flights[0].body, {
     type: "tcp",
@@ -65,6 +67,6 @@ Deno.test("a TCP segment without data is shown, but isn't an exchange of payload
 Deno.test("the list of unknown addresses is bounded", () => {
   const { network } = createSwitch();
   for (let i = 0; i < 4000; i++) network.receive(0, { ...DATAGRAM, destination: i % 2000 }, 0);
-  const counts = network.close(0, 0).unknownAddresses.map(({ packets }) => packets);
+  const counts = network.close(IDLE_KERNEL, 0).unknownAddresses.map(({ packets }) => packets);
   assert.deepEqual(counts, Array(MAX_FAILED_DESTINATIONS).fill(2));
 });

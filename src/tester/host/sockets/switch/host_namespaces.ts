@@ -67,14 +67,17 @@ export function macAddressOf(host: number): Uint8Array {
   return Uint8Array.of(2, 0, 0, 0, 0, host + 1);
 }
 
-/** Returns how many datagrams a host has dropped because their socket's buffer was full. */
-export function readReceiveBufferDrops({ net }: HostNamespaces): number {
+/** Returns how many datagrams a host's programs have read, or lost to a full receive buffer. */
+export function readUdpCounter(
+  { net }: HostNamespaces,
+  name: "InDatagrams" | "RcvbufErrors",
+): number {
   using _restore = saveNetworkNamespace();
   systemCall("setns", net, CLONE_NEWNET);
   const [names, values] = Deno.readTextFileSync("/proc/thread-self/net/snmp").split("\n")
     .filter((line) => line.startsWith("Udp:"))
     .map((line) => line.split(" "));
-  return Number(values![names!.indexOf("RcvbufErrors")]);
+  return Number(values![names!.indexOf(name)]);
 }
 
 function createNamespaces(hostName: string): HostNamespaces {

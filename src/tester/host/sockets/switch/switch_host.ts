@@ -65,11 +65,14 @@ export class SwitchHost {
     }
   }
 
-  close(): SwitchRecord {
+  close(datagramsRead: readonly number[]): SwitchRecord {
     this.#receive(RING_SLOTS);
     this.#switch.tick(performance.now());
     this.#capture?.flush();
-    return this.#switch.close(this.#socket.countDrops(), performance.now());
+    return this.#switch.close(
+      { drops: this.#socket.countDrops(), datagramsRead },
+      performance.now(),
+    );
   }
 
   /** Waits for a packet, the deadline or stdin. Returns whether stdin is ready. */

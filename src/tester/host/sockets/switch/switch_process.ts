@@ -18,7 +18,7 @@ import {
   type SwitchCommand,
   type SwitchReply,
 } from "./control_messages.ts";
-import { createHosts, readReceiveBufferDrops } from "./host_namespaces.ts";
+import { createHosts, readUdpCounter } from "./host_namespaces.ts";
 import { mountProc, mountReadOnlyRoot, mountResolverFiles } from "./mounts.ts";
 import { SwitchHost } from "./switch_host.ts";
 
@@ -51,9 +51,9 @@ function serve(settings: NetworkSettings, commands: Iterable<SwitchCommand>): vo
     host.runUntilInput();
   }
   const record = {
-    ...host.close(),
+    ...host.close(opened.namespaces.map((each) => readUdpCounter(each, "InDatagrams"))),
     hitCaptureLimit: capture?.hitLimit ?? false,
-    receiveBufferDrops: opened.namespaces.map(readReceiveBufferDrops),
+    receiveBufferDrops: opened.namespaces.map((each) => readUdpCounter(each, "RcvbufErrors")),
   };
   for (const message of host.flights.finish()) write(message);
   reply({ kind: "closed", record });
