@@ -71,7 +71,9 @@ function openDevice(path: string): number {
   try {
     return systemCall("open", cString(path), OPEN_FLAGS);
   } catch (cause) {
-    throw new Error(`Cannot open a pseudo-terminal: ${(cause as Error).message}`, { cause });
+    const { message } = cause as Error;
+    const advice = message.endsWith("Too many open files") ? " (raise ulimit -n)" : "";
+    throw new Error(`Cannot open a pseudo-terminal: ${message}${advice}`, { cause });
   }
 }
 

@@ -17,6 +17,7 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Readable, Writable } from "node:stream";
 import { makeTemporaryFolder } from "../../os/files.ts";
+import { DEFAULT_PATH } from "../../os/find_command.ts";
 import {
   LIST_PROCESSES_SCRIPT,
   parseProcesses,
@@ -29,6 +30,7 @@ export const TAG_VARIABLE = "MPCOMM_NODE";
 
 const SCRIPT = `
 trap '' HUP INT PIPE TERM USR1
+PATH=${DEFAULT_PATH}:$PATH
 page=$(getconf PAGESIZE) || page=4096
 sweep() {
   for _ in 1 2 3 4 5; do
@@ -46,8 +48,9 @@ while read -r order words; do
 done
 for group in $groups; do kill -s KILL -- "-$group"; done
 sweep "$2"
-# A folder may be read-only, or a dying process may have added a file.
-rm -rf "$1" || { sleep 1; chmod -R u+rwX "$1"; rm -rf "$1"; }
+# A folder may be read-only, or a dying process may have added a file. Files keep their modes,
+# because one may be a hard link to a file of the user's.
+rm -rf "$1" || { sleep 1; find "$1" -type d -exec chmod u+rwx {} ';'; rm -rf "$1"; }
 `;
 
 /** A node's process and all its descendants. */

@@ -30,11 +30,14 @@ const MAX_COPIED_FILES = 1000;
 const MAX_COPIED_BYTES = 32 * 2 ** 20;
 /** The limit on the entries of all copied subfolders. One may use half of what is left. */
 const MAX_NESTED_ENTRIES = 1000;
-/** Beyond this number, a folder's entries aren't even linked. */
+/** The limit on a folder that can't be linked as a whole, because each entry takes a link. */
 const MAX_FOLDER_ENTRIES = 5000;
 
 /** Large folders that programs only read. */
 const LINKED_FOLDERS = /(?:^|\/)(?:\.git|\.?venv|node_modules)$/;
+
+/** Their files have no true size, and reading one may block. */
+const KERNEL_FOLDERS = ["/dev", "/proc", "/sys"];
 
 export class CopyPlan {
   /** A folder precedes its entries. */
@@ -51,6 +54,7 @@ export class CopyPlan {
   #bytesLeft = MAX_COPIED_BYTES;
   #entriesLeft = MAX_NESTED_ENTRIES;
 
+  /** @throws {Error} if the source or a log's folder is unreadable, or has too many entries. */
   constructor(request: CopyRequest) {
     this.#request = request;
     this.#mentionedNames = new Set(
@@ -76,31 +80,39 @@ export class CopyPlan {
     return names?.sort().sort((a, b) => rank(a) - rank(b)) ?? null;
   }
 
-  /** Returns the entries of a folder that hosts see, with a note if some are left out. */
-  #limit(folder: string, names: readonly string[]): readonly string[] {
-    if (names.length <= MAX_FOLDER_ENTRIES) return names;
-    this.notes.push(
-      `The hosts see only ${formatInteger(MAX_FOLDER_ENTRIES)} of the ` +
-        `${formatInteger(names.length)} entries of ${
-          briefJson(resolve(this.#request.source, folder))
-        }`,
+  /** Lists a folder of which each host needs a copy. */
+  #listRequired(folder: string): string[] {
+    const names = this.#list(folder);
+    if (names !== null && names.length <= MAX_FOLDER_ENTRIES) return names;
+    const reason = names === null
+      ? "it isn't a readable folder"
+      : `it has more than ${formatInteger(MAX_FOLDER_ENTRIES)} entries`;
+    throw new Error(
+      `Cannot copy ${resolve(this.#request.source, folder)} for the hosts, because ${reason}: ` +
+        "run mpcomm in a folder with only the programs",
     );
-    return names.slice(0, MAX_FOLDER_ENTRIES);
   }
 
   #addNeighbours(path: string): void {
     const parent = dirname(path);
     if (parent === path) return;
-    const names = this.#limit(parent, this.#list(parent) ?? []);
-    this.neighbours.push(...names.map((name) => join(parent, name)));
+    const names = this.#list(parent) ?? [];
+    if (names.length > MAX_FOLDER_ENTRIES) {
+      this.notes.push(
+        `Paths with ".." reach only ${formatInteger(MAX_FOLDER_ENTRIES)} of the ` +
+          `${formatInteger(names.length)} entries of ${briefJson(parent)}`,
+      );
+    }
+    this.neighbours.push(...names.slice(0, MAX_FOLDER_ENTRIES).map((name) => join(parent, name)));
     this.#addNeighbours(parent);
   }
 
   #addFolder(path: string): void {
     if (path === "." || this.#holdsLog(path)) {
-      return this.#addEntries(path, this.#limit(path, this.#list(path) ?? []));
+      return this.#addEntries(path, this.#listRequired(path));
     }
     if (LINKED_FOLDERS.test(path)) return this.#link(path);
+    if (KERNEL_FOLDERS.includes(join(this.#request.source, path))) return this.#link(path);
     if (--this.#entriesLeft < 0) return this.#linkOverBudget(path);
     const names = this.#list(path);
     if (names === null) return this.#link(path);

@@ -1,12 +1,11 @@
 /** What a virtual network needs from the machine, and the advice if something is missing. */
 
-import { CommandError, findCommand } from "../../../os/find_command.ts";
+import { CommandError, DEFAULT_PATH, findCommand } from "../../../os/find_command.ts";
 
 /** Paths of executables. A program's own PATH may not contain them. */
 export interface NetworkTools {
   readonly unshare: string;
   readonly nsenter: string;
-  readonly timeout: string;
 }
 
 /** Returns a file's trimmed text, or null if it can't be read. */
@@ -20,21 +19,28 @@ const RESTRICTIONS = [
   { name: "kernel.apparmor_restrict_unprivileged_userns", forbidding: "1", allowing: "0" },
 ] as const;
 
+const KNOWN_CAUSES = [
+  { pattern: /unrecognized option/, advice: "install util-linux 2.35 or later" },
+  { pattern: /veth.*not supported/, advice: "run sudo modprobe veth" },
+  { pattern: /not implemented/, advice: "it needs Linux 5.12 or later (in WSL, run wsl --update)" },
+  { pattern: /Too many open files/, advice: "raise the limit with ulimit -n" },
+  { pattern: /No such file.*\/etc\/hosts/, advice: "run sudo touch /etc/hosts" },
+] as const;
+
 const CONTAINER_MARKERS = ["/.dockerenv", "/run/.containerenv"];
 
 /** @throws {Error} with one line of advice, on another system or if a tool is missing. */
 export async function findNetworkTools(
   os: string = Deno.build.os,
-  searchPath?: string,
+  searchPath = `${Deno.env.get("PATH") ?? DEFAULT_PATH}:${DEFAULT_PATH}`,
 ): Promise<NetworkTools> {
   if (os === "windows") throw unsupported("it needs Linux", "run mpcomm in WSL 2 (wsl --install)");
   if (os !== "linux") {
     throw unsupported("it needs Linux", "use a virtual machine, or docker run --privileged");
   }
   return {
-    unshare: await findTool("unshare", "util-linux", searchPath),
-    nsenter: await findTool("nsenter", "util-linux", searchPath),
-    timeout: await findTool("timeout", "coreutils", searchPath),
+    unshare: await findTool("unshare", searchPath),
+    nsenter: await findTool("nsenter", searchPath),
   };
 }
 
@@ -48,8 +54,8 @@ function adviseOn(cause: string, read: ReadSetting): string {
   if (read("/proc/sys/kernel/osrelease")?.endsWith("-Microsoft")) {
     return "convert this WSL 1 distribution with wsl --set-version NAME 2";
   }
-  if (/unrecognized option/.test(cause)) return "install util-linux 2.35 or later";
-  if (/veth.*not supported/.test(cause)) return "run sudo modprobe veth";
+  const known = KNOWN_CAUSES.find(({ pattern }) => pattern.test(cause));
+  if (known !== undefined) return known.advice;
   const remedies = RESTRICTIONS
     .filter(({ name, forbidding }) => read(`/proc/sys/${name.replace(".", "/")}`) === forbidding)
     .map(({ name, allowing }) => `run sudo sysctl -w ${name}=${allowing}`);
@@ -63,12 +69,12 @@ function adviseOn(cause: string, read: ReadSetting): string {
   return "it needs a Linux that allows unprivileged user namespaces";
 }
 
-async function findTool(name: string, packageName: string, searchPath?: string): Promise<string> {
+async function findTool(name: string, searchPath: string): Promise<string> {
   try {
     return await findCommand(name, searchPath);
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
-    throw unsupported(`${name} isn't on the PATH`, `install ${packageName}`);
+    throw unsupported(`${name} isn't on the PATH`, "install util-linux");
   }
 }
 

@@ -16,7 +16,7 @@ import {
   type ProgramLog,
   StreamLog,
 } from "./program_log.ts";
-import type { VirtualNetwork } from "./virtual_network.ts";
+import { signalOf, type VirtualNetwork } from "./virtual_network.ts";
 
 export type OutputStream = "stdout" | "stderr";
 
@@ -94,7 +94,9 @@ export class SocketProcess {
     );
     const { child } = this.#process;
     child.on("error", (error) => this.#failToLaunch(error.message));
-    child.on("exit", (code, signal) => this.#handleExit(code, signal).catch(listener.onFailure));
+    child.on("exit", (code, signal) => {
+      this.#handleExit(code, signal ?? signalOf(code)).catch(listener.onFailure);
+    });
     if (!this.#process.isSpawned) return;
     child.stdout.on("data", () => listener.onSpawned());
     child.stderr.on("data", (bytes: Buffer) => this.#handleOutput("stderr", bytes));

@@ -3,6 +3,7 @@
  * namespaces belong to a child process, the switch (`switch/switch_process.ts`).
  */
 
+import { constants } from "node:os";
 import { resolve } from "node:path";
 import type { PlannedPartition } from "../../../base/fault_plan.ts";
 import { signalGroup } from "../../../os/process_groups.ts";
@@ -46,6 +47,25 @@ const SWITCH_VARIABLES = {
  * process doesn't reap orphans, that may never happen.
  */
 const EXIT_TIMEOUT_MS = 2000;
+
+/**
+ * Runs a program in the folder `$1`. Only a child can enter a PID namespace, so this shell stays
+ * outside and waits. It survives a program's `kill 0`, and doesn't print "Killed" to its stderr.
+ *
+ * No other parent works in every version: `nsenter` stops itself when its child stops, `unshare`
+ * turns SIGKILL into exit code 1, and the child of GNU `timeout` exits if it can't see its parent.
+ */
+const PARENT_SCRIPT = `
+cd "$1" && shift || exit
+trap : HUP INT TERM
+exec 3>&2 2>/dev/null
+(exec "$@" 2>&3 3>&-)
+exit $?`;
+
+/** Returns the signal that a wrapped program's exit code stands for, as in a shell, or null. */
+export function signalOf(code: number | null): string | null {
+  return Object.entries(constants.signals).find(([, number]) => code === 128 + number)?.[0] ?? null;
+}
 
 export class VirtualNetwork implements AsyncDisposable {
   /** Resolves if the switch fails. Its programs are killed, possibly before that. */
@@ -94,18 +114,13 @@ export class VirtualNetwork implements AsyncDisposable {
 
   /**
    * Returns a command line that runs `command` on a host. Start it in its own process group, and
-   * send signals to the group.
-   *
-   * Only a child can enter a PID namespace, so a parent stays outside and ends as the child does.
-   * That parent is `timeout`, without a limit. `nsenter` would stop itself when the child stops, and
-   * could miss the SIGCONT; some versions of `unshare` turn SIGKILL into exit code 1.
+   * send signals to the group. If a signal kills the program, the exit code tells `signalOf` which.
    */
   wrap(host: number, command: readonly string[], cwd: string): string[] {
-    const { nsenter, timeout, unshare } = this.#tools;
     const { pid, namespaces } = this.#opened!;
     const { net, uts } = namespaces[host]!;
     const enter = [
-      nsenter,
+      this.#tools.nsenter,
       `--target=${pid}`,
       "--user",
       "--preserve-credentials",
@@ -115,10 +130,7 @@ export class VirtualNetwork implements AsyncDisposable {
       `--net=/proc/${pid}/fd/${net}`,
       `--uts=/proc/${pid}/fd/${uts}`,
     ];
-    const fork = [timeout, "--foreground", "0"];
-    // nsenter's own --wd opens the folder outside the mount namespace, which breaks getcwd(3).
-    const changeFolder = [unshare, `--wd=${resolve(cwd)}`, "--"];
-    return [...enter, ...fork, ...changeFolder, ...command];
+    return [...enter, "/bin/sh", "-c", PARENT_SCRIPT, "sh", resolve(cwd), ...command];
   }
 
   /** Makes this moment the origin of the times of partitions and flights. Call it once. */

@@ -12,6 +12,7 @@
 
 import { basename, dirname, join, relative } from "node:path";
 import { describeFileError } from "../../../os/files.ts";
+import { hasMountFlag } from "../../../os/mount_flags.ts";
 import { pause } from "../../../os/pause.ts";
 import {
   formatMachines,
@@ -35,6 +36,12 @@ export class WorkingFolders implements RunPaths {
   /** @param source The programs' folder. */
   constructor(temporaryFolder: string, source: string, scenario: Scenario) {
     const root = Deno.realPathSync(temporaryFolder);
+    if (hasMountFlag(root, "noexec")) {
+      throw new Error(
+        `Programs can't run in ${dirname(root)}, which is mounted noexec: ` +
+          "set TMPDIR to another folder",
+      );
+    }
     this.#scenario = scenario;
     this.#source = Deno.realPathSync(source);
     this.#copyRoot = join(root, "copy");

@@ -18,6 +18,9 @@ const SYSTEMS: [name: string, cause: string, files: object, advice: RegExp][] = 
   ["Docker", DENIED, DOCKER, /--privileged$/],
   ["Docker on Ubuntu", DENIED, { ...DOCKER, ...APPARMOR }, /--privileged, and .* outside it$/],
   ["a kernel without veth", "add a veth pair: Operation not supported", DOCKER, /modprobe veth$/],
+  ["Linux 5.10", "syscall: Function not implemented", {}, /Linux 5.12 or later/],
+  ["a low limit", "open: Too many open files", {}, /ulimit -n$/],
+  ["a bare /etc", "No such file or directory: realpath '/etc/hosts'", {}, /touch .etc.hosts$/],
   ["an old util-linux", "unshare: unrecognized option '--keep-caps'", {}, /2.35 or later$/],
 ];
 

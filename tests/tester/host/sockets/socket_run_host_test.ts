@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { dirname } from "node:path";
 import { EMPTY_FAULT_PLAN } from "../../../../src/base/fault_plan.ts";
+import { CopyPlan } from "../../../../src/tester/host/sockets/copy_plan.ts";
 import { canRun, has, testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { inTime } from "../../../waiter.ts";
@@ -29,6 +30,14 @@ function python(lines, fields = {}) {
 async function run(roles, settings = {}, hooks = {}) {
   using folder = new TemporaryFolder();
   return await runRoles(folder, roles, settings, hooks);
+}
+
+/** Runs roles in another process, which `wrapper` starts. */
+async function runWrapped([command, ...wrapper]: string[], folder, roles) {
+  const tester = [Deno.execPath(), "run", "-qA", `${import.meta.dirname}/run_roles.ts`];
+  const args = [...wrapper, ...tester, `${folder}`, JSON.stringify(roles)];
+  const { stdout, stderr } = await new Deno.Command(command, { args }).output();
+  return new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
 }
 
 function writeFiles(folder, files: Record<string, string>) {
@@ -134,6 +143,50 @@ test("what is too large to copy is shared read-only, with a note", async () => {
   assert.deepEqual(logs, ["7"]);
   assert.match(notes[0], /share 2 files or folders read-only/);
   assert.equal(Deno.statSync(`${folder}/large`).size, 2 ** 30);
+});
+
+test("a folder with too many entries is refused", async () => {
+  using folder = new TemporaryFolder();
+  for (let i = 0; i <= 5000; i++) Deno.writeTextFileSync(`${folder}/${i}`, "");
+  await assert.rejects(runRoles(folder, [shell("cat 999")]), /more than 5,000 entries/);
+});
+
+test("the kernel's folders are never copied", () => {
+  const { steps } = new CopyPlan({ source: "/", args: ["sys"], logs: [] });
+  assert.deepEqual(steps.filter(({ path }) => /^(dev|proc|sys)\//.test(path)), []);
+});
+
+test("a TMPDIR in which programs can't run is refused", async () => {
+  using folder = new TemporaryFolder();
+  const script = 'mount -t tmpfs -o noexec none "$0" && TMPDIR=$0 "$@"';
+  const wrapper = ["unshare", "--map-root-user", "--mount", "sh", "-c", script, `${folder}`];
+  assert.match(await runWrapped(wrapper, folder, [shell("true")]), /noexec: set TMPDIR/);
+});
+
+test("the clean-up needs no PATH, and changes nothing that a program has linked to", async () => {
+  using folder = new TemporaryFolder();
+  using temporary = new TemporaryFolder();
+  Deno.writeTextFileSync(`${folder}/kept`, "", { mode: 0o400 });
+  const script = "mkdir a && ln {scenario}/kept a && ln -s {scenario} a && chmod 0 a && echo done";
+  // Root could remove the folder without changing any mode.
+  const asUser = ["unshare", "--map-user=1", "--map-group=1"];
+  const wrapper = [...asUser, "env", "PATH=/nowhere", `TMPDIR=${temporary}`];
+  const role = shell(script, { environment: { PATH: "/usr/bin:/bin" } });
+  assert.equal(await runWrapped(wrapper, folder, [role]), "done\n");
+  assert.deepEqual(readdirSync(`${temporary}`), []);
+  assert.equal(Deno.statSync(`${folder}/kept`).mode! & 0o777, 0o400);
+});
+
+test("packets in flight at the end of a run find no closed port", async () => {
+  const udp = "s = socket.socket(type=socket.SOCK_DGRAM)";
+  const { network } = await run([
+    python([udp, "s.bind(('', 7))", "print(s.recv(1))", "input()"], { ready: { port: 7 } }),
+    python([udp, "while True: s.sendto(b'x', ('p', 7)); time.sleep(0.001)"], {
+      name: "q",
+      log: "none",
+    }),
+  ], { deliveries: 1 });
+  assert.deepEqual(network.closedPorts, []);
 });
 
 test("a crash kills a program, and a pause delays one", async () => {

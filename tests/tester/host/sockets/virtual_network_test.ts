@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { RING_SLOTS } from "../../../../src/tester/host/sockets/switch/packet_socket.ts";
+import { signalOf } from "../../../../src/tester/host/sockets/virtual_network.ts";
 import { MAX_HOSTS } from "../../../../src/tester/protocol/sockets/addresses.ts";
 import { canRun, has, testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
@@ -23,10 +24,10 @@ if os.fork() == 0: os.setsid(); print()
 time.sleep(600)`;
 
 /** Runs a tester in its own process, after a shell script in new user and mount namespaces. */
-function spawnTester(code, script = "") {
+function spawnTester(code, script = "", userOptions = ["--map-root-user"]) {
   const module = JSON.stringify(import.meta.resolve("./python_hosts.ts"));
   const tester = [Deno.execPath(), "eval", `import * as hosts from ${module}; ${code}`];
-  const args = ["--map-root-user", "--mount", "sh", "-ec", `${script}\nexec "$@"`, "sh", ...tester];
+  const args = [...userOptions, "--mount", "sh", "-ec", `${script}\nexec "$@"`, "sh", ...tester];
   return new Deno.Command("unshare", { args, detached: true, stdout: "piped" }).spawn();
 }
 
@@ -50,7 +51,7 @@ print(s.recvfrom(9)[1], time.monotonic() - began >= 0.04)`,
   assert.equal(reply, "('203.0.113.255', 7) True");
   await outputOf(server);
   await network.startClock([]);
-  const { flights, hosts } = await network.close();
+  const { flights, hosts, links } = await network.close();
   assert.ok(flights.every(({ sentAt, endedAt }) => sentAt < endedAt && endedAt < 0));
   assert.deepEqual(flights.map(({ from, to }) => [from, to]), [["a", "api.test"], [
     "api.test",
@@ -64,6 +65,7 @@ print(s.recvfrom(9)[1], time.monotonic() - began >= 0.04)`,
     dest: "203.0.113.255:7",
   });
   assert.deepEqual(hosts.map(({ received }) => received), [1, 0, 1]);
+  assert.deepEqual(links[0].map(({ received }) => received), [0, 0, 1]);
 });
 
 test("the largest datagram arrives in fragments, and counts once", async () => {
@@ -124,7 +126,20 @@ for to in "192.0.2.255", "239.1.2.3", "255.255.255.255": s.sendto(to[:3].encode(
     "192 239 255",
     "239 255",
   ]);
-  assert.equal((await network.close()).traffic.messages, 5);
+  const { traffic, hosts } = await network.close();
+  assert.deepEqual([traffic.messages, hosts.map(({ received }) => received)], [5, [0, 3, 2]]);
+});
+
+test("a broadcast or multicast that nobody listens to isn't received", async () => {
+  await using network = await openNetwork();
+  await run(
+    network,
+    0,
+    `
+s = udp(); s.setsockopt(SOL_SOCKET, SO_BROADCAST, 1)
+for to in "192.0.2.255", "239.1.2.3": s.sendto(b"x", (to, 7))`,
+  );
+  assert.deepEqual((await network.close()).hosts.map(({ received }) => received), [0, 0, 0]);
 });
 
 test("a program finds its own address, user and folder without any packet", async () => {
@@ -162,6 +177,18 @@ test("the sockets of the machine's resolvers are hidden", async () => {
   assert.equal(await outputOf(tester), "[] []");
 });
 
+const REMOUNT_PROC = "mount -o remount,bind,noatime /proc";
+
+testWith(
+  "user namespaces and root",
+  isSupported && canRun("unshare", "--mount", "sh", "-c", REMOUNT_PROC),
+)(
+  "a network opens where /proc is mounted noatime, as in WSL",
+  async () => {
+    await outputOf(spawnTester("await (await hosts.openNetwork()).close()", REMOUNT_PROC, []));
+  },
+);
+
 test("only the hosts see the read-only root", async () => {
   using folder = new TemporaryFolder();
   const readOnlyRoot = Deno.makeTempDirSync();
@@ -186,7 +213,7 @@ test("a network closes even if nobody reaps its programs", async () => {
   await whenInState(parent.pid, "T");
   await network.close();
   parent.kill("SIGCONT");
-  assert.equal((await finish(parent)).signal, "SIGKILL");
+  assert.equal(signalOf((await finish(parent)).code), "SIGKILL");
 });
 
 const FAILING_CLIENT = `
@@ -297,8 +324,17 @@ test("a wrapped program's exit code or signal is passed on", async () => {
   assert.equal((await finish(spawn(network, 0, "sys.exit(42)"))).code, 42);
   for (const signal of ["SIGKILL", "SIGTERM", "SIGSEGV"]) {
     const child = spawn(network, 0, `os.kill(os.getpid(), signal.${signal})`);
-    assert.equal((await finish(child)).signal, signal);
+    assert.equal(signalOf((await finish(child)).code), signal);
   }
+});
+
+test("a wrapped program may signal its own process group", async () => {
+  await using network = await openNetwork();
+  await run(
+    network,
+    0,
+    "signal.signal(signal.SIGTERM, signal.SIG_IGN); os.kill(0, signal.SIGTERM)",
+  );
 });
 
 test("a wrapped program can be stopped and resumed", async () => {
@@ -319,7 +355,7 @@ test("a killed switch is an error, and takes daemons with it", async () => {
   await using network = await openNetwork();
   const program = await start(network, 0, DAEMON);
   Deno.kill(network.switchPid, "SIGKILL");
-  assert.equal((await finish(program)).signal, "SIGKILL");
+  assert.equal(signalOf((await finish(program)).code), "SIGKILL");
   assert.match((await network.failed).message, /switch was killed/);
   await assert.rejects(network.close(), /no verdict( \(SIGKILL\))?$/);
 });

@@ -1,17 +1,26 @@
 /** The mounts that the hosts share. They exist only in the switch's mount namespace. */
 
 import { existsSync } from "node:fs";
-import { cString, systemCall, SystemCallError } from "../../../../os/system_call.ts";
+import { hasMountFlag } from "../../../../os/mount_flags.ts";
+import { cString, systemCall } from "../../../../os/system_call.ts";
 import type { VirtualHost } from "../../../protocol/sockets/addresses.ts";
 
-const MS = { NOSUID: 2n, NODEV: 4n, NOEXEC: 8n, BIND: 0x1000n, REC: 0x4000n } as const;
+const MS = {
+  NOSUID: 2n,
+  NODEV: 4n,
+  NOEXEC: 8n,
+  NOATIME: 0x400n,
+  NODIRATIME: 0x800n,
+  BIND: 0x1000n,
+  REC: 0x4000n,
+  STRICTATIME: 0x100_0000n,
+} as const;
 
 /** The same number on x86-64 and arm64. */
 const SYS_MOUNT_SETATTR = 442n;
 const AT_FDCWD = -100n;
 const AT_RECURSIVE = 0x8000n;
 const MOUNT_ATTR_RDONLY = 1n;
-const ENOSYS = 38;
 
 /** Any folder would do: a tmpfs covers it for a moment, so that no file is ever left on a disk. */
 const SCRATCH_FOLDER = "/proc";
@@ -21,7 +30,8 @@ const RESOLVER_FOLDERS = ["/var/run/nscd", "/run/systemd/resolve"];
 
 /** Makes /proc show the switch's PID namespace. */
 export function mountProc(): void {
-  mountFileSystem("proc", "/proc");
+  // A user namespace must repeat these flags of the existing /proc. WSL has noatime.
+  mountFileSystem("proc", "/proc", accessTimeFlags("/proc"));
 }
 
 /** Makes the hosts' names resolve, and all other names fail at once. */
@@ -37,17 +47,19 @@ export function mountResolverFiles(hosts: readonly VirtualHost[]): void {
   if (existsSync("/etc/resolv.conf")) replaceFile("/etc/resolv.conf", "nameserver 127.0.0.1\n");
 }
 
-/** Shows the whole file tree in a folder. Before Linux 5.12, it stays writable there. */
+/** Shows the whole file tree in a folder, read-only. This needs Linux 5.12. */
 export function mountReadOnlyRoot(folder: string): void {
   const path = cString(folder);
   systemCall("mount", cString("/"), path, null, MS.BIND | MS.REC, null);
   const attributes = BigUint64Array.of(MOUNT_ATTR_RDONLY, 0n, 0n, 0n);
   const size = BigInt(attributes.byteLength);
-  try {
-    systemCall("syscall", SYS_MOUNT_SETATTR, AT_FDCWD, path, AT_RECURSIVE, attributes, size);
-  } catch (error) {
-    if (!(error instanceof SystemCallError && error.errno === ENOSYS)) throw error;
-  }
+  systemCall("syscall", SYS_MOUNT_SETATTR, AT_FDCWD, path, AT_RECURSIVE, attributes, size);
+}
+
+function accessTimeFlags(path: string): bigint {
+  const forFolders = hasMountFlag(path, "nodiratime") ? MS.NODIRATIME : 0n;
+  if (hasMountFlag(path, "relatime")) return forFolders;
+  return forFolders | (hasMountFlag(path, "noatime") ? MS.NOATIME : MS.STRICTATIME);
 }
 
 function replaceFile(path: string, text: string): void {
@@ -61,7 +73,7 @@ function replaceFile(path: string, text: string): void {
   }
 }
 
-function mountFileSystem(type: string, folder: string): void {
-  const flags = MS.NOSUID | MS.NODEV | MS.NOEXEC;
+function mountFileSystem(type: string, folder: string, extraFlags = 0n): void {
+  const flags = MS.NOSUID | MS.NODEV | MS.NOEXEC | extraFlags;
   systemCall("mount", cString(type), cString(folder), cString(type), flags, null);
 }
