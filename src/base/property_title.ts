@@ -105,6 +105,7 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
   "median-latency": "median latency limit",
   "max-latency": "maximum latency limit",
   "termination": "termination",
+  "faults": "fault injection",
   "deliveries": "delivery count",
   "resumption": "committed offset safety",
   "read-uncommitted": "read uncommitted",

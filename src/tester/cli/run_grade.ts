@@ -48,6 +48,9 @@ const DEFAULT_MAX_TIME_MS = 600_000;
 /** A longer name is truncated in the title of a report. */
 const MAX_TITLE_NAME_LENGTH = 200;
 
+/** The properties that a program which fails or hangs doesn't meet. Its stderr may say why. */
+const STDERR_PROPERTIES: ReadonlySet<string | null> = new Set(["protocol", "termination", "deliveries"]);
+
 /** The result of a submission: the relevant fields of its `verdict` event. */
 interface Grade {
   readonly verdict: Verdict;
@@ -322,16 +325,14 @@ async function gradeSubmission(
       reason || `its test exited with code ${code}`,
     );
   }
-  const { verdict, property, sentence, advice, witness, runs, seed, command: repeatCommand } = JSON
-    .parse(
-      verdictLine,
-    );
+  const event = JSON.parse(verdictLine);
+  const { verdict, property, sentence, advice, witness, runs, seed, command: repeatCommand } = event;
   return {
     verdict,
     property,
     sentence,
     advice,
-    stderr: witness?.stderr ?? [],
+    stderr: event.stderr ?? witness?.stderr ?? [],
     runs,
     seed,
     command: repeatCommand,
@@ -368,7 +369,7 @@ function describeReason({ verdict, property, sentence, stderr }: Grade): string 
   const prefix = verdict === "wrong" && property && property !== "protocol"
     ? `${propertyTitle(property)} was violated: `
     : "";
-  const stderrNote = property === "protocol" && stderr.length > 0
+  const stderrNote = STDERR_PROPERTIES.has(property) && stderr.length > 0
     ? ` Last line of its stderr: ${stderr.at(-1)}`
     : "";
   return escapeControls(`${prefix}${sentence}.${stderrNote}`);

@@ -94,6 +94,8 @@ export function reasonFields(run: CheckedRun | null) {
       })),
       stderr: run!.stderrExcerpt?.lines ?? [],
     },
+    // A socket program that hangs is inconclusive, so it has no witness.
+    ...run?.test.workload === "sockets" && { stderr: run.stderrExcerpt?.lines ?? [] },
   };
 }
 
@@ -103,22 +105,35 @@ export function printTables(run: CheckedRun, terminal: Terminal): void {
   const summary = summarizeRun(run);
   const style = { styleHeader: terminal.bold, maxWidth: terminal.tableWidth };
   const [header, rows] = requestTable(summary);
-  const verdicts = run.findings.map(({ property, outcome, isPromised, sentence }) => [
-    propertyTitle(property),
-    !isPromised
-      ? terminal.dim(`${outcome} (not claimed)`)
-      : outcome === "inconclusive"
-      ? property === run.reason?.property
-        ? outcome
-        : escapeControls(`${outcome}: ${truncate(sentence!, 60)}`)
-      : terminal[outcome === "holds" ? "green" : "red"](outcome),
+  const verdicts = run.findings.map((finding) => [
+    propertyTitle(finding.property),
+    formatOutcome(finding, run, terminal),
   ]);
   const blocks = [
     rows.length > 0 && formatTable(header, rows, { ...style, alignRight: [1, 2, 3, 4, 5, 6, 7] }),
     run.describeStats(summary).join("\n"),
     formatTable(["property", "verdict"], verdicts, style),
+    run.test.workload === "sockets" && listOtherDoubts(run),
   ];
   terminal.print(`\n${blocks.filter(Boolean).join("\n\n")}\n`);
+}
+
+function formatOutcome(finding: Finding, { test, reason }: CheckedRun, terminal: Terminal): string {
+  const { property, outcome, isPromised, sentence } = finding;
+  if (!isPromised) return terminal.dim(`${outcome} (not claimed)`);
+  if (outcome !== "inconclusive") return terminal[outcome === "holds" ? "green" : "red"](outcome);
+  // The reasons of `sockets` are too long for a cell, and are printed below the table.
+  if (property === reason?.property || test.workload === "sockets") return outcome;
+  return escapeControls(`${outcome}: ${truncate(sentence!, 60)}`);
+}
+
+/** Lists each reason why a property is inconclusive once, except for the verdict's own. */
+function listOtherDoubts({ findings, reason }: CheckedRun): string {
+  const doubts = findings.filter(({ outcome, isPromised, sentence }) =>
+    isPromised && outcome === "inconclusive" && sentence !== reason?.sentence
+  );
+  const lines = doubts.map(({ sentence }) => escapeControls(`Note: ${sentence}.`));
+  return [...new Set(lines)].join("\n");
 }
 
 /** Prints a warning on stderr and, with `--json`, as an event. */

@@ -258,25 +258,33 @@ export async function checkCommandExists(command: string): Promise<void> {
   }
 }
 
-/** Returns the test for one seed, with its random faults generated. */
+/** Returns the test for one seed. Its random faults become explicit ones, except in `sockets`. */
 export function withSeed(test: TestSpec, seed: number): SeededTest {
-  const run = {
-    ...test,
-    seed,
-    runs: undefined,
-    maxTimeMs: undefined,
+  const run = { ...test, seed, runs: undefined, maxTimeMs: undefined };
+  // Socket programs may finish before some random faults, but not before an explicit one.
+  if (test.workload === "sockets" && hasRandomFaults(test)) return run;
+  return {
+    ...run,
+    ...hasRandomFaults(test) && { ...faultPlanOf(run), timeMs: resolveTestSize(test).timeMs },
     faults: undefined,
     nemesis: undefined,
     nemesisIntervalMs: undefined,
   };
-  if (test.faults === undefined && test.nemesis === undefined) return run;
+}
+
+export function hasRandomFaults({ faults, nemesis }: TestSpec): boolean {
+  return faults !== undefined || nemesis !== undefined;
+}
+
+/** Returns a run's explicit faults, or generates its random ones. */
+export function faultPlanOf(test: SeededTest): FaultPlan {
+  if (!hasRandomFaults(test)) return pickPlan(test);
   const { nodes, timeMs } = resolveTestSize(test);
   const { faults, nemesisIntervalMs = DEFAULTS.nemesisIntervalMs } = test;
-  const random = new Random([seed, Stream.faults]);
-  const plan = faults === undefined
-    ? generateNemesisFaults(nodes, timeMs, nemesisIntervalMs, random)
-    : generateFaults(faults, nodes, timeMs, random);
-  return { ...run, ...plan, timeMs };
+  const random = new Random([test.seed, Stream.faults]);
+  if (faults === undefined) return generateNemesisFaults(nodes, timeMs, nemesisIntervalMs, random);
+  // The default time of socket programs is only a limit: most finish much earlier.
+  return generateFaults(faults, nodes, test.timeMs ?? Math.min(timeMs, DEFAULTS.timeMs), random);
 }
 
 /** Returns the guarantees that the program is checked against. */

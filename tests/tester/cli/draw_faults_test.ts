@@ -7,7 +7,7 @@ import { generateNemesisFaults } from "../../../src/tester/cli/draw_faults.ts";
 import { generateSmallerTests } from "../../../src/tester/cli/smaller_tests.ts";
 import { command } from "../../../src/tester/cli/test_command.ts";
 import { formatFlags, type TestSpec } from "../../../src/tester/cli/test_options.ts";
-import { checkTest, withSeed } from "../../../src/tester/cli/test_settings.ts";
+import { checkTest, faultPlanOf, withSeed } from "../../../src/tester/cli/test_settings.ts";
 import { effort } from "../../effort.ts";
 
 function parse(options: string) {
@@ -137,4 +137,12 @@ Deno.test("--nemesis draws Maelstrom's partitions, and their options repeat the 
     () => checkTest(parse("--nemesis partition --nemesis-interval 1ms")),
     /needs at least 2ms/,
   );
+});
+
+Deno.test("socket programs get the same random faults as others, and repeat them by seed", () => {
+  for (const options of ["--faults cut,stop,crash", "--faults cut --time 30s"]) {
+    const test = withSeed({ ...parse(options), workload: "sockets" }, 7);
+    assert.deepEqual(faultPlanOf(test), faultPlanOf(draw(options, 7)));
+    assert.ok(formatFlags(test).includes("--faults"));
+  }
 });

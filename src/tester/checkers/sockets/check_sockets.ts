@@ -2,18 +2,22 @@
  * Decides the verdict on a run of socket programs.
  *
  * The tester doesn't know what the programs multicast, so equal logs aren't enough: a deadlock
- * leaves them too. The programs must also have communicated, and have finished.
+ * leaves them too. The programs must also have communicated, have met the requested faults, and
+ * have finished.
  */
 
+import { type FaultPlan, startMs } from "../../../base/fault_plan.ts";
 import { formatInteger, plural } from "../../../base/plural.ts";
 import { sum } from "../../../base/sum.ts";
 import type { Verdict as LogVerdict, Witness } from "../../../multicast/checkers/verdict.ts";
 import type { Finding } from "../../history/run_history.ts";
+import type { Isolation } from "../../history/sockets/isolation.ts";
 import { idleMs, survivors } from "../../history/sockets/socket_history.ts";
 import { explainDuplicate } from "../advice.ts";
 import { type CheckResult, isPermanentViolation, isUnmet } from "../check_run.ts";
 import {
   createFinding,
+  formatAt,
   formatSeconds,
   inconclusiveFinding,
   type Property,
@@ -23,8 +27,9 @@ import { ADVICE, type CheckedDeliveries, DESCRIPTIONS } from "../multicast.ts";
 import { entryTime, type LoggedRun } from "./host_logs.ts";
 import {
   explainIncomparable,
-  explainIsolation,
-  explainMisdirected,
+  explainCauses,
+  explainFailure,
+  explainShortfallAfterCrash,
   explainMissingEntries,
   explainSurplus,
   explainTimeLimit,
@@ -42,12 +47,20 @@ const TERMINATION: Property = {
   description: "The run ends before its time limit",
 };
 
+const FAULTS: Property = {
+  property: "faults",
+  description: "The requested faults begin before the programs have finished",
+};
+
 const LOG_DESCRIPTIONS = { ...DESCRIPTIONS, integrity: "A node delivers a message at most once" };
 
 type LogProperty = keyof typeof LOG_DESCRIPTIONS;
 
 const OVERLOAD_ADVICE =
   "Use fewer --jobs or a less busy machine, or let the programs send more slowly";
+
+const REPEAT_ADVICE = "Does every host deliver it twice? If messages may have the same text, say " +
+  "with --deliveries N how many entries complete a log";
 
 export function checkSocketRun(
   run: LoggedRun,
@@ -66,7 +79,7 @@ function collectFindings(run: LoggedRun, comparison: CheckedDeliveries): Finding
   const { record: { nodeError }, claims: { deliveries } } = run;
   const logFindings = checkLogProperties(run, comparison);
   if (nodeError !== null) {
-    const advice = joinHints([nodeError.advice, explainMisdirected(run)]);
+    const advice = joinHints([nodeError.advice, explainFailure(run)]);
     const failure = violationAtEnd(run, nodeError.node, nodeError.sentence, advice);
     // The logs come first: they may be why it failed, as when a comparison server rejects them.
     return [
@@ -79,7 +92,29 @@ function collectFindings(run: LoggedRun, comparison: CheckedDeliveries): Finding
     checkProtocol(run),
     ...logFindings,
     ...deliveries === null ? [] : [checkDeliveryCount(run, deliveries)],
+    ...checkFaults(run),
   ];
+}
+
+/** Returns a finding only if the run wasn't the requested test. */
+function checkFaults({ missedFaults, record, claims }: LoggedRun): Finding[] {
+  const [missed] = listFaults(missedFaults);
+  if (missed === undefined) return [];
+  if (claims.hasRandomFaults && listFaults(record.plan).length > 0) return [];
+  const fault = claims.hasRandomFaults ? "first random fault" : missed.option;
+  const sentence = `the ${fault} ${formatAt(missed.atMs)} never began, because the programs ` +
+    "concerned had finished";
+  const remedy = claims.hasRandomFaults
+    ? "Set --time to how long the programs run"
+    : "Plan it earlier";
+  return [inconclusiveFinding(FAULTS, sentence, `${remedy}, or let the programs send for longer`)];
+}
+
+/** Lists faults by their start. */
+function listFaults({ cuts, crashes, stops }: FaultPlan): { option: string; atMs: number }[] {
+  return Object.entries({ "--cut": cuts, "--crash": crashes, "--stop": stops })
+    .flatMap(([option, faults]) => faults.map((fault) => ({ option, atMs: startMs(fault) })))
+    .sort((a, b) => a.atMs - b.atMs);
 }
 
 function timeLimitFinding(run: LoggedRun): Finding {
@@ -99,15 +134,8 @@ function sinceLastGrowthMs({ hosts, record }: LoggedRun): number {
 }
 
 function checkProtocol(run: LoggedRun): Finding {
-  const host = findIsolatedHost(run);
-  if (host !== undefined) {
-    const { name, isPrefix } = run.logs[host]!;
-    const sentence = `${name} received no UDP or TCP data from another host`;
-    const advice = explainIsolation(run);
-    // The program may still have been asleep.
-    return isPrefix || run.ending === "timeLimit" && run.claims.deliveries === null
-      ? inconclusiveFinding(PROTOCOL, sentence, advice)
-      : createFinding(PROTOCOL, violationAtEnd(run, host, sentence, advice));
+  if (run.isolation !== null) {
+    return inconclusiveFinding(PROTOCOL, describeIsolation(run, run.isolation), explainCauses(run));
   }
   const damagedLog = run.logs.find(({ problemCount }) => problemCount > 0);
   if (damagedLog === undefined) return createFinding(PROTOCOL, null);
@@ -116,30 +144,30 @@ function checkProtocol(run: LoggedRun): Finding {
   return inconclusiveFinding(PROTOCOL, `${part}${damagedLog.name}'s log can't be read: ${reason}`);
 }
 
-/** Finds a host that received nothing. One host is excused, because it may be the only sender. */
-function findIsolatedHost(run: LoggedRun): number | undefined {
-  const traffic = run.network.hosts;
-  const hosts = survivors(run).filter((host) => traffic[host]!.received === 0);
-  return hosts.find((host) => traffic[host]!.sent === 0) ?? hosts[1];
+function describeIsolation({ hosts }: LoggedRun, { host, from, outsider }: Isolation): string {
+  const others = outsider === null ? "another host" : "another host with a log";
+  const source = from === null ? others : `${hosts[from]!.name}, directly or through ${others}`;
+  return `${hosts[host]!.name} received no UDP or TCP data from ${source}`;
 }
 
 function checkLogProperties(
   run: LoggedRun,
   { checkResult: { verdicts } }: CheckedDeliveries,
 ): Finding[] {
-  const { order, pattern } = run.claims;
+  const { order, pattern, deliveries } = run.claims;
   const promised = new Set<string>(["integrity", "agreement", ...order]);
   const listed = new Set([...promised, "total"]);
   if (pattern?.hasMessageIds) listed.add("fifo");
-  // A text that all logs repeat equally often may be several messages.
-  if (verdicts.integrity.outcome === "inconclusive" && verdicts.agreement.outcome === "holds") {
-    promised.delete("integrity");
-  }
+  // Only the count can show that a text which all logs repeat is several messages.
+  const hasEqualRepeats = verdicts.integrity.outcome === "inconclusive" &&
+    verdicts.agreement.outcome === "holds";
+  if (hasEqualRepeats && deliveries !== null) promised.delete("integrity");
   const properties = Object.keys(LOG_DESCRIPTIONS) as LogProperty[];
   return properties.filter((property) => listed.has(property)).map((property) => {
     const description = LOG_DESCRIPTIONS[property];
     const isPromised = promised.has(property);
-    return toFinding(run, { property, description, isPromised }, verdicts[property]);
+    const finding = toFinding(run, { property, description, isPromised }, verdicts[property]);
+    return property === "integrity" && hasEqualRepeats ? { ...finding, advice: REPEAT_ADVICE } : finding;
   });
 }
 
@@ -201,13 +229,21 @@ function checkDeliveryCount(run: LoggedRun, expected: number): Finding {
   }
   if (hosts.some(({ end }) => end === "crashed")) {
     const sentence = `${describe(behind)}, but a crashed host may not have sent all its messages`;
-    return inconclusiveFinding(property, sentence, advice);
+    const isExcused = ending === "exited" && hasSurvivorsShare(run, expected);
+    return inconclusiveFinding({ ...property, isPromised: !isExcused }, sentence, explainShortfallAfterCrash(run));
   }
   const stall = ending === "timeLimit"
     ? `, and no log grew in the last ${formatSeconds(idleMs(run), 1)}`
     : "";
   const violation = violationAtEnd(run, behind, describe(behind) + stall, advice);
   return createFinding(property, { ...violation, mayResolve: true });
+}
+
+/** Whether the survivors logged as many entries as they send, if all hosts send equally many. */
+function hasSurvivorsShare(run: LoggedRun, expected: number): boolean {
+  const liveLogs = survivors(run).map((host) => run.logs[host]!);
+  const share = expected * liveLogs.length / run.logs.length;
+  return liveLogs.every(({ entries }) => entries.length >= share);
 }
 
 /** A program may rely on links without loss, so any violation may be due to an unplanned drop. */

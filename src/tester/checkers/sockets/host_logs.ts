@@ -5,26 +5,33 @@ import { type EntryLog, type EntryOptions, readEntryLog } from "../../../history
 import type { EntryPattern } from "../../../base/entry_pattern.ts";
 import { quoteEntry } from "../../../history/entry_text.ts";
 import { checkEntries } from "../../../multicast/checkers/check_entries.ts";
+import { holds, type Property, type Verdict, type Witness } from "../../../multicast/checkers/verdict.ts";
 import { buildEntryRun } from "../../../multicast/history/entry_run.ts";
+import { findIsolation, type Isolation } from "../../history/sockets/isolation.ts";
 import {
   idleMs,
   type LoggingHost,
   loggingHosts,
   type SocketHistory,
   survivors,
+  tcpBackoffMs,
 } from "../../history/sockets/socket_history.ts";
 import type { CheckedDeliveries, ClaimedOrder } from "../multicast.ts";
 
 /** The guarantees that socket programs are checked against. */
 export interface SocketClaims {
   readonly order: readonly ClaimedOrder[];
-  /** Whether the other hosts must match the log of a host that a fault has crashed. */
+  /** Whether the other hosts must deliver all that a crashed host delivered. */
   readonly uniform: boolean;
   readonly pattern: EntryPattern | undefined;
   /** The number of entries that each log must have, if it is known. */
   readonly deliveries: number | null;
   /** At the time limit, logs that haven't grown for this long are taken to be final. */
   readonly stallMs: Millis;
+  /** The hosts that may relay messages, besides those with logs. */
+  readonly relays: readonly number[];
+  /** Of random faults, only one has to begin. */
+  readonly hasRandomFaults: boolean;
 }
 
 /** A run whose logs have been read. */
@@ -32,6 +39,7 @@ export interface LoggedRun extends SocketHistory {
   readonly claims: SocketClaims;
   /** By host. A log is a prefix if its program might have added to it. */
   readonly logs: readonly EntryLog[];
+  readonly isolation: Isolation | null;
 }
 
 export function countEntries(log: Uint8Array, options: EntryOptions): number {
@@ -46,7 +54,7 @@ export function readLogs(history: SocketHistory, claims: SocketClaims): LoggedRu
       isPrefix: !isFinal(host, history, claims),
     })
   );
-  return { ...history, claims, logs };
+  return { ...history, claims, logs, isolation: findIsolation(history, claims.relays) };
 }
 
 function isFinal({ end, log }: LoggingHost, history: SocketHistory, claims: SocketClaims): boolean {
@@ -55,31 +63,64 @@ function isFinal({ end, log }: LoggingHost, history: SocketHistory, claims: Sock
   if (ending === "deliveries") return true;
   // The program may have entries that it hasn't written yet.
   if (log.warning !== null) return false;
-  return ending === "role" || ending === "timeLimit" && idleMs(history) >= claims.stallMs;
+  const stallMs = Math.max(claims.stallMs, tcpBackoffMs(history));
+  return ending === "role" || ending === "timeLimit" && idleMs(history) >= stallMs;
 }
 
-/** Compares the logs. Crashed hosts are treated as in the `multicast` workload. */
-export function compareLogs(loggedRun: LoggedRun): CheckedDeliveries {
-  const { logs, hosts, claims: { pattern, uniform } } = loggedRun;
-  const entryRun = buildEntryRun(logs, pattern);
+export function compareLogs(run: LoggedRun): CheckedDeliveries {
+  const entryRun = buildEntryRun(run.logs, run.claims.pattern);
   const checkResult = checkEntries(entryRun);
-  const liveLogs = survivors(loggedRun).map((host) => logs[host]!);
-  if (liveLogs.length === logs.length) return { run: entryRun.run, checkResult };
-
-  const verdictsOn = (someLogs: readonly EntryLog[]) =>
-    checkEntries(buildEntryRun(someLogs, pattern)).verdicts;
-  // An exempt log is emptied, not removed, so that witnesses keep the hosts' numbers.
-  const bindingLogs = logs.map((log, host) =>
-    hosts[host]!.end === "crashed" && !uniform ? { ...log, entries: [] } : log
-  );
-  const verdicts = { ...verdictsOn(bindingLogs) };
+  if (survivors(run).length === run.logs.length) return { run: entryRun.run, checkResult };
+  const verdicts = checkAfterCrashes(run);
   const { integrity } = checkResult.verdicts;
   if (integrity.outcome === "violated") verdicts.integrity = integrity;
-  const { agreement } = verdictsOn(liveLogs);
-  if (verdicts.agreement.outcome === "inconclusive" && agreement.outcome === "holds") {
-    verdicts.agreement = agreement;
-  }
   return { run: entryRun.run, checkResult: { ...checkResult, verdicts } };
+}
+
+/**
+ * Checks logs of which some end in a crash. In total order, those must be prefixes of the survivors'.
+ * Entries that no survivor has count only if uniformity is claimed.
+ */
+function checkAfterCrashes(run: LoggedRun): Record<Property, Verdict> {
+  const { logs, claims: { pattern, uniform } } = run;
+  const liveLogs = survivors(run).map((host) => logs[host]!);
+  const bindingLogs = uniform ? logs : restrictTo(logs, liveLogs);
+  const verdicts = { ...checkEntries(buildEntryRun(bindingLogs, pattern)).verdicts };
+  const { agreement, total, prefix } = verdicts;
+  const doSurvivorsAgree = liveLogs.length === 1
+    ? !liveLogs[0]!.isPrefix && total.outcome !== "inconclusive"
+    : checkEntries(buildEntryRun(liveLogs, pattern)).verdicts.agreement.outcome === "holds";
+  if (doSurvivorsAgree && agreement.outcome !== "violated") {
+    verdicts.agreement = holds("agreement");
+    if (total.outcome === "holds" && prefix.witness !== null) {
+      const witness: Witness = { ...prefix.witness, property: "total" };
+      verdicts.total = { ...prefix, property: "total", witness };
+    }
+  }
+  for (const verdict of Object.values(verdicts)) {
+    const witness = verdict.witness && restorePositions(verdict.witness, bindingLogs, logs);
+    verdicts[verdict.property] = { ...verdict, witness };
+  }
+  return verdicts;
+}
+
+/** Removes the entries that none of `liveLogs` has. */
+function restrictTo(logs: readonly EntryLog[], liveLogs: readonly EntryLog[]): EntryLog[] {
+  const texts = new Set(liveLogs.flatMap(({ entries }) => entries.map(({ text }) => text)));
+  return logs.map((log) => ({ ...log, entries: log.entries.filter(({ text }) => texts.has(text)) }));
+}
+
+/** Converts positions in restricted logs to positions in the whole logs. */
+function restorePositions(
+  witness: Witness,
+  restrictedLogs: readonly EntryLog[],
+  logs: readonly EntryLog[],
+): Witness {
+  const positions = witness.processes.map((host, i) => {
+    const entry = restrictedLogs[host]!.entries[witness.positions[i]!];
+    return entry === undefined ? -1 : logs[host]!.entries.indexOf(entry);
+  });
+  return { ...witness, positions };
 }
 
 /** Quotes an entry, so that users see what was compared; null if all logs are empty. */

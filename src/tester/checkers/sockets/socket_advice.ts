@@ -3,21 +3,13 @@
 import { plural } from "../../../base/plural.ts";
 import { sum } from "../../../base/sum.ts";
 import { quoteEntry } from "../../../history/entry_text.ts";
-import {
-  type FailedDestination,
-  mayLackDirectTraffic,
-} from "../../history/sockets/socket_history.ts";
+import type { FailedDestination } from "../../history/sockets/socket_history.ts";
 import type { LoggedRun } from "./host_logs.ts";
 
 const MAX_LISTED_ADDRESSES = 6;
 
-const LOCALHOST_ADVICE = "Does the program send to localhost? Each host has its own: bind to " +
-  "0.0.0.0, and send to the addresses in the file {machines}";
-
-/** Suggests why hosts heard nothing from each other. */
-export function explainIsolation(run: LoggedRun): string {
-  return explainCauses(run) ?? LOCALHOST_ADVICE;
-}
+const LOCALHOST_ADVICE = "No host sent data to another. Does the program send to localhost? Each " +
+  "host has its own: bind to 0.0.0.0, and send to the addresses in the file {machines}";
 
 /** Suggests why logs lack entries. */
 export function explainMissingEntries(run: LoggedRun): string {
@@ -29,15 +21,27 @@ export function explainMissingEntries(run: LoggedRun): string {
 
 /** Suggests why the programs were still running at the time limit. */
 export function explainTimeLimit(run: LoggedRun): string {
-  const remedy = run.claims.deliveries === null
+  const { claims: { deliveries }, hosts } = run;
+  if (deliveries !== null && hosts.some(({ end }) => end === "crashed")) {
+    return explainShortfallAfterCrash(run);
+  }
+  const remedy = deliveries === null
     ? "If the programs never exit, say with --deliveries N how many entries complete a log. If " +
       "they need longer, raise --time"
     : "If the programs need longer, raise --time";
-  const isSilent = run.network.hosts.every(({ sent }) => sent === 0);
-  const cause = isSilent ? explainIsolation(run) : explainCauses(run) ?? explainEmptyLogs(run);
+  const cause = explainCauses(run) ?? explainEmptyLogs(run);
   return joinHints(
     run.stderrExcerpt?.isException ? [cause, remedy] : [remedy, cause, explainSelection(run)],
   )!;
+}
+
+/** After a crash, nobody knows how many messages were sent. */
+export function explainShortfallAfterCrash(run: LoggedRun): string {
+  return joinHints([
+    explainCauses(run),
+    "If only a crashed host's messages are missing, select the other senders' with --pattern, " +
+    "and give their number as --deliveries",
+  ])!;
 }
 
 /** Suggests why a log has too many entries. */
@@ -52,16 +56,10 @@ export function explainIncomparable(run: LoggedRun): string | null {
   return joinHints([explainUnmatched(run) ?? explainEmptyLogs(run), explainCauses(run)]);
 }
 
-/** Names the packets that were sent to nobody; null if there were none. */
-export function explainMisdirected(run: LoggedRun): string | null {
-  return joinHints([explainUnknownAddresses(run), explainClosedPort(run)]);
-}
-
-/** Only warns, because a role without a log may be a sequencer that relays all messages. */
-export function warnOfIndirectTraffic(run: LoggedRun): string | null {
-  if (!mayLackDirectTraffic(run)) return null;
-  return "the hosts with logs may have received nothing from each other: unless another role " +
-    "relays their messages, do they send to localhost?";
+/** Suggests why a program failed; null if nothing points to a cause. */
+export function explainFailure(run: LoggedRun): string | null {
+  if (run.record.nodeError?.kind === "excess") return null;
+  return joinHints([explainCrash(run), explainLoss(run), explainMisdirected(run)]);
 }
 
 /** Joins sentences, and leaves the last one without a full stop. Returns null if there are none. */
@@ -72,14 +70,34 @@ export function joinHints(hints: readonly (string | null)[]): string | null {
 }
 
 /** Lists what is known to have gone wrong. */
-function explainCauses(run: LoggedRun): string | null {
+export function explainCauses(run: LoggedRun): string | null {
   return joinHints([
     explainException(run),
+    explainIsolation(run),
     explainCrash(run),
     explainLoss(run),
     explainMisdirected(run),
     explainFullBuffers(run),
   ]);
+}
+
+/** Suggests why a host heard nothing from the others, unless the fate of their packets says why. */
+function explainIsolation({ isolation, hosts, network, record }: LoggedRun): string | null {
+  if (isolation === null) return null;
+  const { host, outsider } = isolation;
+  if (outsider !== null) {
+    return `${hosts[host]!.name} received data from ${hosts[outsider]!.name}, which has no log: if ` +
+      'a role passes the messages on, give it "relays: true" in the scenario. Otherwise, do the ' +
+      "programs send to localhost instead of each other?";
+  }
+  const { lost, cut } = record.traffic;
+  if (lost + cut + network.closedPorts.length + network.unknownAddresses.length > 0) return null;
+  if (network.hosts.every(({ sent }) => sent === 0)) return LOCALHOST_ADVICE;
+  return `Does every program send to ${hosts[host]!.name}, and does that one wait for the messages?`;
+}
+
+function explainMisdirected(run: LoggedRun): string | null {
+  return joinHints([explainUnknownAddresses(run), explainClosedPort(run)]);
 }
 
 function explainException({ stderrExcerpt, hosts }: LoggedRun): string | null {

@@ -43,6 +43,7 @@ const OPTIONAL_KEYS = [
   "ready",
   "log",
   "endsRun",
+  "relays",
 ] as const;
 
 type RoleFields =
@@ -64,7 +65,8 @@ export function parseScenario(text: string, fileName: string): Scenario {
   const hostNames = new Set<string>();
   for (const fields of allFields) {
     const hosts = parseHosts(fields, allFields);
-    const role: Role = { name: parseName(fields.name), hosts, ...parseProgram(fields) };
+    const relays = fields.relays?.boolean() ?? false;
+    const role: Role = { name: parseName(fields.name), hosts, relays, ...parseProgram(fields) };
     if (fields.hostsOf === undefined) addHostNames(fields.name, hosts, hostNames);
     if (fields.addresses !== undefined) addAddresses(fields.addresses, hosts, addresses);
     const problem = describeConflict(role, roles) ??

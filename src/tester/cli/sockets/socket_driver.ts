@@ -5,7 +5,6 @@ import { plural } from "../../../base/plural.ts";
 import type { Millis } from "../../../base/process.ts";
 import { inputError, UsageError } from "../../../cli/exit_codes.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
-import { pickPlan } from "../../../multicast/cli/fault_options.ts";
 import { type LinkSpec, PERFECT_LINK } from "../../../net/emulation/link_spec.ts";
 import { CommandError } from "../../../os/find_command.ts";
 import { countEntries } from "../../checkers/sockets/host_logs.ts";
@@ -23,6 +22,7 @@ import { printWarning } from "../test_output.ts";
 import {
   checkCommandExists,
   checkTest,
+  faultPlanOf,
   linkBetween,
   loadTestTopology,
   longestDelayMs,
@@ -182,7 +182,7 @@ function buildSettings(
     network,
     delayMs,
     folder: Deno.cwd(),
-    plan: pickPlan(test),
+    plan: faultPlanOf(test),
     timeMs: resolveTestSize(test).timeMs,
     settleMs: test.settleMs ?? DEFAULTS.settleMs,
     readyTimeoutMs: 2 * (test.timeoutMs ?? DEFAULTS.timeoutMs),

@@ -1,5 +1,6 @@
 /** Checks a run of socket programs, and prepares what the terminal and the report say about it. */
 
+import { indicesWhere } from "../../../base/indices.ts";
 import { formatInteger, plural } from "../../../base/plural.ts";
 import { sum } from "../../../base/sum.ts";
 import { escapeControls, nameList } from "../../../cli/quote.ts";
@@ -15,7 +16,6 @@ import {
   readLogs,
   type SocketClaims,
 } from "../../checkers/sockets/host_logs.ts";
-import { warnOfIndirectTraffic } from "../../checkers/sockets/socket_advice.ts";
 import type { SocketRunResult, SocketRunSettings } from "../../host/sockets/socket_run_host.ts";
 import type { Finding } from "../../host/test_run_host.ts";
 import type { StderrExcerpt } from "../../host/transcript.ts";
@@ -27,7 +27,7 @@ import {
 import type { CheckedRun, RunWarning } from "../checked_run.ts";
 import { DEFAULTS, formatFlags } from "../test_options.ts";
 import { withFullStop } from "../test_output.ts";
-import type { SeededTest } from "../test_settings.ts";
+import { hasRandomFaults, type SeededTest } from "../test_settings.ts";
 
 /** However short `--settle` is, a stall lasts at least this long, plus `STALL_DELAYS` link delays. */
 const MIN_STALL_MS = 1000;
@@ -81,7 +81,8 @@ function socketClaims(test: SeededTest, settings: SocketRunSettings): SocketClai
   const { order = DEFAULTS.order, uniform, pattern } = test;
   const { deliveries, settleMs, delayMs } = settings;
   const stallMs = Math.max(settleMs, MIN_STALL_MS + STALL_DELAYS * delayMs);
-  return { order, uniform, pattern, deliveries, stallMs };
+  const relays = indicesWhere(settings.scenario.hosts, ({ isRelay }) => isRelay);
+  return { order, uniform, pattern, deliveries, stallMs, relays, hasRandomFaults: hasRandomFaults(test) };
 }
 
 /** Adds the entries whose times are known to a transcript. */
@@ -124,19 +125,16 @@ function toWarnings(caveats: Caveats): RunWarning[] {
 }
 
 /** Says how the run differed from the one that was asked for. */
-function describeRunCaveats({ missedFaults, network, hosts, notes, ending }: LoggedRun): Caveats {
+function describeRunCaveats({ record, network, hosts, notes, ending }: LoggedRun): Caveats {
   const { kernelDrops, queueDrops, latePackets } = network.overload;
   const dropped = kernelDrops + queueDrops;
   const bufferDrops = sum(network.receiveBufferDrops);
-  const missed = formatFlags(missedFaults).join(" ");
   const logWarnings = hosts.flatMap(({ log }) => log?.warning ?? []);
   const otherLogs = logWarnings.length > 1 ? ` (${logWarnings.length} logs have warnings)` : "";
-  const faultAdvice = ending === "error"
-    ? ""
-    : ". Plan them earlier, or with --faults, shorten --time";
   return {
-    faults: missed !== "" &&
-      `these faults never began, because the programs had ended: ${missed}${faultAdvice}`,
+    faults: ending !== "error" && record.plan.cuts.length > 0 && record.traffic.cut === 0 &&
+      "no packet met a cut: if the programs send at other times, move --cut, or with --faults, " +
+      "set --time to how long they run",
     overload: dropped + latePackets > 0 &&
       `this machine couldn't keep up: it dropped ${plural(dropped, "packet")}, and forwarded ` +
         `${formatInteger(latePackets)} much too late`,
@@ -158,13 +156,14 @@ function describeVerdictCaveats(
 ): Caveats {
   const { stderrExcerpt, hosts, logs, ending } = run;
   const integrity = findings.find(({ property }) => property === "integrity");
+  const count = findings.find(({ property }) => property === "deliveries");
   const otherViolation = findings.find((finding) =>
     finding !== reason && finding.isPromised && finding.outcome === "violated"
   );
   return {
     integrity: integrity?.isPromised === false &&
       `duplicates weren't ruled out: ${integrity.sentence}`,
-    traffic: warnOfIndirectTraffic(run),
+    deliveries: count?.isPromised === false && count.sentence,
     // After a program has failed, the tables that show these two aren't printed.
     violation: ending === "error" && otherViolation && `in addition, ${otherViolation.sentence}`,
     entries: ending === "error" && `log entries when a program failed: ${formatEntryCounts(logs)}`,
@@ -183,9 +182,19 @@ function describeStats(run: LoggedRun, stats: TestRunStats): string[] {
     `The run ended after ${formatSeconds(record.endedAt, 1)}, ${ENDINGS[ending]}.`,
     `Packets between hosts: ${packetCounts.join(", ") || "none"}${describeFaultCounts(stats)}.`,
     ...describeLateness(stats),
+    ...describeFaults(run),
     `Log entries: ${formatEntryCounts(logs)}${example}.`,
     ...claims.pattern === undefined ? [] : [`${describeSelection(logs)}.`],
     `Not checked: ${listUnchecked(run).join("; ")}.`,
+  ];
+}
+
+function describeFaults({ record, missedFaults }: LoggedRun): string[] {
+  const injected = formatFlags(record.plan).join(" ");
+  const missed = formatFlags(missedFaults).join(" ");
+  return [
+    ...injected === "" ? [] : [`Faults: ${injected}.`],
+    ...missed === "" ? [] : [`Faults that came too late: ${missed}.`],
   ];
 }
 
@@ -202,7 +211,7 @@ function listUnchecked({ hosts, claims: { pattern, deliveries, uniform } }: Logg
     !pattern?.hasMessageIds && "FIFO order (needs sender and seq in --pattern)",
     deliveries === null && "messages that all logs lack (needs --deliveries)",
     !uniform && crashed.length > 0 &&
-    `whether the crashed ${nameList(crashed)} agreed with the others (needs --uniform)`,
+    `entries that only the crashed ${nameList(crashed)} logged (needs --uniform)`,
   ].filter((text) => text !== false);
 }
 
@@ -218,6 +227,7 @@ function eventFields(run: LoggedRun): Readonly<Record<string, unknown>> {
       sent: network.hosts[host]!.sent,
       received: network.hosts[host]!.received,
     })),
+    faults: { injected: formatFlags(run.record.plan), missed: formatFlags(run.missedFaults) },
     overload: network.overload,
     unchecked: listUnchecked(run),
   };

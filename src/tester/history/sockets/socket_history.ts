@@ -1,7 +1,6 @@
 /** The history of a run of socket programs, and the queries that checkers and reports share. */
 
 import type { Millis } from "../../../base/process.ts";
-import { sumBy } from "../../../base/sum.ts";
 import type { RunRecord } from "../../protocol/run_record.ts";
 import type { HostLog, HostRecord, SocketRunRecord } from "../../protocol/sockets/socket_record.ts";
 
@@ -26,15 +25,6 @@ export function survivors(history: SocketHistory): number[] {
   return loggingHosts(history).flatMap(({ end }, host) => end === "crashed" ? [] : host);
 }
 
-/** Whether the hosts without logs sent enough packets to account for all that the others received. */
-export function mayLackDirectTraffic(history: SocketHistory): boolean {
-  const { network, record } = history;
-  const logCount = loggingHosts(history).length;
-  const received = sumBy(network.hosts.slice(0, logCount), (host) => host.received);
-  const sent = sumBy(network.hosts.slice(logCount), (host) => host.sent);
-  return sent > 0 && received <= sent + record.traffic.duplicated;
-}
-
 /** Returns for how long, at the end, no log had grown and no fault had been injected. */
 export function idleMs(history: SocketHistory): Millis {
   const { endedAt, plan: { crashes, stops, cuts } } = history.record;
@@ -45,4 +35,14 @@ export function idleMs(history: SocketHistory): Millis {
     ...[...stops, ...cuts].map(({ untilMs }) => untilMs),
   );
   return Math.max(0, endedAt - lastActivityAt);
+}
+
+/**
+ * Returns for how long after the cuts TCP may still wait to retransmit. It doubles its timeout with
+ * each attempt (RFC 6298, section 5.5), so that is about as long as they lasted.
+ */
+export function tcpBackoffMs({ record: { traffic, plan: { cuts } } }: SocketHistory): Millis {
+  if (traffic.cut === 0 || cuts.length === 0 || !traffic.types.has("tcp")) return 0;
+  return Math.max(...cuts.map(({ untilMs }) => untilMs)) -
+    Math.min(...cuts.map(({ fromMs }) => fromMs));
 }

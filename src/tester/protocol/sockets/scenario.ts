@@ -30,10 +30,13 @@ export interface Role extends ProgramSpec {
   readonly name: string;
   /** The names of its hosts, which other roles may share. A host has at most one log. */
   readonly hosts: readonly string[];
+  /** Whether the hosts with logs may get their messages from this role, as from a sequencer. */
+  readonly relays: boolean;
 }
 
 export interface Host extends VirtualHost {
   readonly hasLog: boolean;
+  readonly isRelay: boolean;
 }
 
 export interface Scenario {
@@ -74,6 +77,7 @@ export function createScenario(
     name,
     address: fixedAddresses.get(name) ?? freeAddresses.shift()!,
     hasLog: index < loggingNames.length,
+    isRelay: roles.some((role) => role.relays && role.hosts.includes(name)),
   }));
   return { roles, hosts };
 }
@@ -89,6 +93,7 @@ export function commandScenario(command: ProgramSpec["command"], copies: number)
     ready: { kind: "start" },
     log: { kind: "stdout" },
     endsRun: false,
+    relays: false,
   }]);
 }
 

@@ -38,7 +38,7 @@ export interface HostRecord extends VirtualHost {
 
 export interface SocketRunRecord {
   readonly ending: Ending;
-  /** The planned faults that never began, because the run or their programs had ended. */
+  /** The planned faults that came too late: their programs had ended, or the logs were complete. */
   readonly missedFaults: FaultPlan;
   readonly hosts: readonly HostRecord[];
   readonly network: NetworkRecord;

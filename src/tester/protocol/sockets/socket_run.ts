@@ -277,10 +277,16 @@ export class SocketRun {
     }
   }
 
+  /** Once the logs are complete, a fault tests nothing, so it counts as missed. */
+  #markInjected(fault: PlannedFault): void {
+    if (this.#completeSince === Infinity) this.#injectedFaults.add(fault);
+  }
+
   #crash(crash: PointFault): void {
+    if (this.#completeSince < Infinity) return;
     for (const program of this.#runningOn(crash.process)) {
       program.state = "crashed";
-      this.#injectedFaults.add(crash);
+      this.#markInjected(crash);
       this.#outbox.control(program.id, "kill");
     }
   }
@@ -288,7 +294,7 @@ export class SocketRun {
   #changePauseCount(stop: IntervalFault, delta: 1 | -1): void {
     const action = this.#pauses.change(stop.process, delta);
     for (const { id } of this.#runningOn(stop.process)) {
-      this.#injectedFaults.add(stop);
+      this.#markInjected(stop);
       this.#lastActivityAt = this.#now;
       if (action !== null) this.#outbox.control(id, action);
     }
@@ -296,7 +302,7 @@ export class SocketRun {
 
   /** Only keeps track: the network applies the partitions itself. */
   #changeCutCount(cut: PlannedFault, delta: 1 | -1): void {
-    this.#injectedFaults.add(cut);
+    this.#markInjected(cut);
     this.#lastActivityAt = this.#now;
     this.#activeCuts += delta;
   }

@@ -16,8 +16,25 @@ function createHost(text, index, scene) {
     name: `n${index}`,
     address: `10.0.0.${index + 1}`,
     end: scene.crashed === index ? "crashed" : scene.ending ? "running" : "exited",
-    log: { bytes, lineTimes: [...entries.keys()], grewAt: 100, warning: null, ...scene.log },
+    log: text.trim() === "-"
+      ? null
+      : { bytes, lineTimes: [...entries.keys()], grewAt: 100, warning: null, ...scene.log },
   };
+}
+
+/** In `traffic`, "0>1" is a link on which data arrived, and "0!1" one on which it was dropped. */
+function createTraffic(hosts, traffic) {
+  const links = hosts.map((_, from) =>
+    hosts.map((_, to) => {
+      const received = Number(traffic?.includes(`${from}>${to}`) ?? from !== to);
+      return { sent: traffic?.includes(`${from}!${to}`) ? 1 : received, received };
+    })
+  );
+  const totals = hosts.map((_, host) => ({
+    sent: links[host].filter(({ sent }) => sent > 0).length,
+    received: links.filter((row) => row[host].received > 0).length,
+  }));
+  return { links, hosts: totals };
 }
 
 /** Asserts on "VERDICT PROPERTY: SENTENCE. ADVICE" for logs such as "a b | b a", after 30 s. */
@@ -27,7 +44,7 @@ function expect(logs, scene, expected) {
     hosts,
     ending: scene.ending ?? "exited",
     stderrExcerpt: scene.stderrExcerpt ?? null,
-    missedFaults: EMPTY_FAULT_PLAN,
+    missedFaults: { ...EMPTY_FAULT_PLAN, ...scene.missed },
     notes: [],
     record: {
       endedAt: 30_000,
@@ -37,14 +54,14 @@ function expect(logs, scene, expected) {
       ...scene.record,
     },
     network: {
-      hosts: hosts.map(() => ({ sent: 1, received: 1 })),
+      ...createTraffic(hosts, scene.traffic),
       closedPorts: [],
       unknownAddresses: [],
       receiveBufferDrops: [],
       overload: { ...NO_OVERLOAD, ...scene.overload },
       ...scene.network,
     },
-  }, { order: ["total"], uniform: false, deliveries: null, stallMs: 10_000, ...scene });
+  }, { order: ["total"], uniform: false, deliveries: null, stallMs: 10_000, relays: [], ...scene });
   const { verdict, reason, findings } = checkSocketRun(run, compareLogs(run));
   assert.match(`${verdict} ${reason?.property}: ${reason?.sentence}. ${reason?.advice}`, expected);
   return findings;
@@ -60,9 +77,8 @@ Deno.test("by default, logs need total order, agreement and no duplicates", () =
 
 Deno.test("a text that all logs repeat is a duplicate only if it has a sender and a number", () => {
   const logs = "a:1 a:1 a:2 | a:1 a:1 a:2";
-  assert.ok(
-    !expect(logs, {}, /^right/).find(({ property }) => property === "integrity")!.isPromised,
-  );
+  expect(logs, {}, /^inconclusive integrity.*--deliveries/);
+  expect(logs, { deliveries: 3 }, /^right/);
   expect(logs, { pattern: IDS }, /^wrong integrity/);
 });
 
@@ -84,13 +100,43 @@ Deno.test("empty, trivial and unreadable logs never pass", () => {
 });
 
 Deno.test("hosts must receive something, except for a sole sender", () => {
-  const traffic = (...counts) => ({
-    network: { hosts: counts.map(([sent, received]) => ({ sent, received })) },
+  expect("a b | a b", { traffic: "" }, /^inconclusive protocol: n0 received no.*localhost/);
+  expect("a b | a b", { traffic: "0!1 1!0" }, /^inconclusive protocol/);
+  expect("a b | a b", { traffic: "0>1 1!0" }, /^inconclusive protocol: n0/);
+  expect("a b | a b | a b", { traffic: "0>1 1>0 2!0" }, /^inconclusive protocol: n2/);
+  expect("a b | a b | a b", { traffic: "0>1 1>2" }, /^right/);
+});
+
+Deno.test("equal logs on both sides of a permanent partition don't pass", () => {
+  const traffic = "0>1 1>0 2>3 3>2";
+  expect("a b | a b | a b | a b", { traffic }, /^inconclusive protocol: n2 .* from n0/);
+});
+
+Deno.test("traffic through a host without a log counts only if that is a relay", () => {
+  const traffic = "0>2 2>0 1>2 2>1";
+  expect("a b | a b | -", { traffic }, /^inconclusive protocol.*relays: true/);
+  expect("a b | a b | -", { traffic, relays: [2] }, /^right/);
+  expect("a b | a b | -", { traffic: "0>2 1>2", relays: [2] }, /^inconclusive protocol/);
+});
+
+Deno.test("every explicit fault must begin, and one of the random ones", () => {
+  const missed = { crashes: [{ process: 0, atMs: 9000 }] };
+  const plan = { stops: [{ process: 0, fromMs: 0, untilMs: 10 }] };
+  expect("a b | a b", { missed, plan }, /^inconclusive faults: the --crash at 9.*earlier/);
+  expect("a b | a b", { missed, hasRandomFaults: true }, /^inconclusive faults.*--time/);
+  expect("a b | a b", { missed, plan, hasRandomFaults: true }, /^right/);
+  expect("a b | b a", { missed }, /^wrong total/);
+});
+
+Deno.test("TCP's backoff after a long cut isn't a stall", () => {
+  const record = { traffic: { lost: 0, cut: 9, types: new Map([["tcp", 9]]) } };
+  const cutFrom = (fromMs) => ({
+    ...STALLED,
+    record,
+    plan: { cuts: [{ fromMs, untilMs: 19_000 }] },
   });
-  expect("a b | a b", traffic([0, 0], [0, 0]), /^wrong protocol: n0 received no.*localhost/);
-  expect("a b | a b", traffic([2, 0], [2, 0]), /^wrong protocol/);
-  expect("a b | a b | a b", traffic([2, 2], [2, 2], [0, 0]), /^wrong protocol: n2/);
-  expect("a b | a b", traffic([2, 0], [0, 2]), /^right/);
+  expect("a b c | a b", cutFrom(5000), /^inconclusive/);
+  expect("a b c | a b", cutFrom(18_000), /^wrong/);
 });
 
 Deno.test("at the time limit nothing passes, and only disorder or a stall is wrong", () => {
@@ -108,10 +154,16 @@ Deno.test("--deliveries is an exact number", () => {
   expect("a b | a b", { ending: "deliveries", deliveries: 2 }, /^right/);
   expect("a b c | a b", { ending: "deliveries", deliveries: 2 }, /^wrong deliveries: n0 logged 3/);
   expect("a b | a b", { deliveries: 3 }, /^wrong deliveries/);
-  expect("a | a b | a b", { deliveries: 3, crashed: 0 }, /^inconclusive deliveries: n1/);
 });
 
-Deno.test("a crashed host's log may be a prefix, and binds the others only with --uniform", () => {
+Deno.test("survivors that exit may lack the crashed host's share of --deliveries", () => {
+  const logs = "a | a b | a b";
+  expect(logs, { deliveries: 3, crashed: 0 }, /^right/);
+  expect(logs, { deliveries: 6, crashed: 0 }, /^inconclusive deliveries: n1/);
+  expect(logs, { ...STALLED, deliveries: 3, crashed: 0 }, /^inconclusive.*--pattern/);
+});
+
+Deno.test("a crashed host's log must be a prefix, apart from entries that no survivor has", () => {
   for (const uniform of [false, true]) {
     const scene = { crashed: 0, uniform };
     expect("a | a b | a b", { ...scene, deliveries: 2 }, /^right/);
@@ -119,9 +171,15 @@ Deno.test("a crashed host's log may be a prefix, and binds the others only with 
     expect("a a | a b | a b", scene, /^wrong integrity/);
     expect("a | a b c | a b", scene, /^wrong agreement: .*n1.*n2 never.*crashed n0/);
     expect("a b c | a b | a b", scene, uniform ? /^wrong agreement/ : /^right/);
-    expect("b a | a b | a b", scene, uniform ? /^wrong total/ : /^right/);
+    expect("b a | a b | a b", scene, /^wrong total/);
+    expect("a c | a b c | a b c", scene, /^wrong total/);
+    expect("a c | a b c | a b c", { ...scene, order: ["reliable"] }, /^right/);
+    expect("x | a b | a b", scene, uniform ? /^(?!right)/ : /^right/);
   }
-  expect("a | a b", { crashed: 0 }, /^inconclusive/);
+  expect("a | a b", { crashed: 0 }, /^right/);
+  expect("| a b", { crashed: 0 }, /^inconclusive/);
+  const findings = expect("x y b a | a b | a b", { crashed: 0 }, /^wrong total/);
+  assert.equal(findings.find(({ property }) => property === "total")!.witness!.at, 3);
 });
 
 Deno.test("a program's failure is wrong, but disorder is the better reason", () => {

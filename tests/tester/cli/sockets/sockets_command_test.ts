@@ -67,30 +67,32 @@ socketTest("--deliveries ends a run, and missing delay and faults are reported",
     cwd,
     `--peers 2 --deliveries 4 --crash 1@90s -- ${PEER} endless`,
   );
-  assert.equal(code, 0, stderr);
+  assert.equal(code, 1, stderr);
   assert.match(stderr, /almost no delay/);
-  assert.match(stderr, /faults never began.*--crash 1@/);
+  assert.match(stderr, /came too late: --crash 1@/);
 });
 
-socketTest("a program that sends to localhost is wrong", async (cwd) => {
+socketTest("a program that sends to localhost doesn't pass", async (cwd) => {
   const { code, verdict } = await test(cwd, `${OPTIONS} --peers 2 -- ${PEER} localhost`);
-  assert.equal(code, 3);
+  assert.equal(code, 1);
   assert.match(verdict.advice, /send to localhost/);
 });
 
-socketTest("peers that talk only to a role without a log get a warning", async (cwd) => {
+socketTest("peers that talk only to a role without a log pass only if it relays", async (cwd) => {
   const python = (
     code,
   ) => [...PYTHON, "-c", `from socket import *; s = socket(type=SOCK_DGRAM)\n${code}`];
   const echo = python("s.bind(('', 7000))\nwhile True: s.sendto(*s.recvfrom(9))");
   const peer = python("s.sendto(b'x', ('echo', 7000)); s.recv(9); print('a'); print('b')");
-  const roles = [
-    { name: "echo", command: echo, log: "none", ready: { port: 7000 } },
-    { name: "peer", command: peer, copies: 2 },
-  ];
-  Deno.writeTextFileSync(`${cwd}/roles.json`, JSON.stringify({ roles }));
-  const { stderr } = await test(cwd, `${OPTIONS} --timeout 60s --scenario roles.json`);
-  assert.match(stderr, /may have received nothing from each other/);
+  for (const relays of [false, true]) {
+    const roles = [
+      { name: "echo", command: echo, log: "none", ready: { port: 7000 }, relays },
+      { name: "peer", command: peer, copies: 2 },
+    ];
+    Deno.writeTextFileSync(`${cwd}/roles.json`, JSON.stringify({ roles }));
+    const { code, stderr } = await test(cwd, `${OPTIONS} --timeout 60s --scenario roles.json`);
+    assert.equal(code, relays ? 0 : 1, stderr);
+  }
 });
 
 socketTest("a program that fails or hangs has its stderr shown", async (cwd) => {
@@ -104,7 +106,8 @@ socketTest("a program that fails or hangs has its stderr shown", async (cwd) => 
     cwd,
     "--peers 2 --time 3s --settle 0s -- sh -c 'echo stuck >&2; sleep 600'",
   );
-  assert.equal(hung.code, 1);
+  assert.deepEqual([hung.code, hung.verdict.stderr], [1, ["stuck"]]);
+  assert.match(hung.stderr, /^Note: n0 received no UDP or TCP data from another host\.$/m);
   assert.match(hung.stderr, /The end of n0's stderr:\n {2}stuck/);
 });
 
@@ -125,7 +128,7 @@ socketTest("a scenario's hosts keep their names, and a cut may outlast the run",
   );
   assert.equal(code, 0);
   assert.ok(all("message").some(({ from, to }) => from === "peer0" && to === "peer1"));
-  assert.ok(!all("warning").some(({ text }) => text.includes("relays")));
+  assert.ok(all("warning").some(({ text }) => text.includes("no packet met a cut")));
   assert.ok(all("stderr").some(({ node }) => node === "peer1"));
   assert.match(verdict.command, /^mpcomm test sockets --scenario roles.json .* --seed \d+$/);
 });

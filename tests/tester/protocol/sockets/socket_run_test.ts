@@ -118,3 +118,16 @@ Deno.test("overlapping pauses stop a socket program once", () => {
   assert.deepEqual(actions.slice(3), ["10 stop 1", "40 continue 1"]);
   assert.deepEqual(run.injectedFaults.stops, stops);
 });
+
+Deno.test("a fault counts as missed if the logs are already complete", () => {
+  const faults = {
+    crashes: [{ process: 0, atMs: 50 }],
+    cuts: [{ parts: [[0], [1]], fromMs: 60, untilMs: 70 }],
+  };
+  const { run, until } = scene([PEERS], faults, 3);
+  run.handleEntryCount(0, 3);
+  run.handleEntryCount(1, 3);
+  assert.equal(until(), "deliveries 600");
+  assert.deepEqual(run.missedFaults, { ...EMPTY_FAULT_PLAN, ...faults });
+  assert.equal(run.hostState(0), "running");
+});

@@ -1,0 +1,58 @@
+/**
+ * Finds hosts that can't have learned each other's messages, whatever their logs say.
+ *
+ * The *group* is the hosts with logs, and those that the scenario declares as relays. A message that
+ * all survivors delivered must have travelled within the group, from one host to all of them.
+ */
+
+import { loggingHosts, type SocketHistory, survivors } from "./socket_history.ts";
+
+export interface Isolation {
+  readonly host: number;
+  /** A host whose data had no path to it; null if it received nothing from the group at all. */
+  readonly from: number | null;
+  /** A host outside the group from which it did receive data. */
+  readonly outsider: number | null;
+}
+
+/** Returns null if the traffic can explain equal logs. */
+export function findIsolation(history: SocketHistory, relays: readonly number[]): Isolation | null {
+  const { links } = history.network;
+  const group = [...loggingHosts(history).keys(), ...relays];
+  const receivers = survivors(history);
+  const isolationOf = (host: number, from: number | null): Isolation => {
+    const outsider = links.keys()
+      .find((other) => !group.includes(other) && links[other]![host]!.received > 0);
+    return { host, from, outsider: outsider ?? null };
+  };
+
+  const unreached = receivers.filter((to) => group.every((from) => links[from]![to]!.received === 0));
+  const isOrigin = (host: number): boolean =>
+    reachableFrom(history, host, group).isSupersetOf(new Set(receivers));
+  // The only sender needn't receive anything, unless something was sent to it.
+  const isSoleSender = (host: number): boolean =>
+    group.some((to) => links[host]![to]!.received > 0) &&
+    group.every((from) => links[from]![host]!.sent === 0);
+  const isolated = unreached.find((host) => !isSoleSender(host));
+  if (isolated !== undefined) return isolationOf(isolated, null);
+  if (group.some(isOrigin)) return null;
+
+  const sender = receivers[0]!;
+  const reached = reachableFrom(history, sender, group);
+  return isolationOf(receivers.find((host) => !reached.has(host))!, sender);
+}
+
+/** Returns a host, and those to which its data may have travelled within the group. */
+function reachableFrom(
+  { network: { links } }: SocketHistory,
+  origin: number,
+  group: readonly number[],
+): Set<number> {
+  const reached = new Set([origin]);
+  for (const from of reached) {
+    for (const to of group) {
+      if (links[from]![to]!.received > 0) reached.add(to);
+    }
+  }
+  return reached;
+}
