@@ -23,6 +23,7 @@ const SYMBOLS = {
   setsockopt: { parameters: ["i32", "i32", "i32", "buffer", "u32"], result: "i32" },
   sendto: { parameters: ["i32", "buffer", "usize", "i32", "buffer", "u32"], result: "isize" },
   read: { parameters: ["i32", "buffer", "usize"], result: "isize" },
+  write: { parameters: ["i32", "buffer", "usize"], result: "isize" },
   ppoll: { parameters: ["buffer", "u64", "buffer", "pointer"], result: "i32" },
   close: { parameters: ["i32"], result: "i32" },
   // Variadic. Linux passes such arguments like fixed ones, on arm64 too; macOS doesn't.

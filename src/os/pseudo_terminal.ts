@@ -20,6 +20,8 @@ const TCSANOW = 0;
 /** More than the kernel buffers. It limits `drain` if some process is still writing. */
 const MAX_PENDING_BYTES = 2 ** 20;
 
+const WRITE_RETRY_MS = 20;
+
 export class PseudoTerminal {
   /** The device that a program opens. */
   readonly path: string;
@@ -28,6 +30,7 @@ export class PseudoTerminal {
   readonly #slave: number;
   readonly #stream: ReadStream;
   readonly #onOutput: (bytes: Buffer) => void;
+  #retryTimer: ReturnType<typeof setTimeout> | undefined;
 
   /** @throws {Error} if the system has no pseudo-terminal left. */
   constructor(onOutput: (bytes: Buffer) => void, onError: (error: Error) => void) {
@@ -40,9 +43,9 @@ export class PseudoTerminal {
     this.#stream = new ReadStream(this.#master).on("data", onOutput).on("error", onError);
   }
 
-  /** Types a line. The kernel truncates it to 4,095 bytes. */
-  type(line: string): void {
-    this.#stream.write(`${line}\n`);
+  /** Types lines, which the kernel truncates to 4,095 bytes each. Call it once. */
+  type(lines: readonly string[]): void {
+    this.#write(Buffer.from(lines.map((line) => `${line}\n`).join("")));
   }
 
   /** Passes on the output that has been written so far. */
@@ -60,9 +63,18 @@ export class PseudoTerminal {
   }
 
   close(): void {
+    clearTimeout(this.#retryTimer);
     this.drain();
     this.#stream.destroy();
     libc("close")(this.#slave);
+  }
+
+  /** Not with the stream, which stalls once the terminal's buffer has been full (Deno 2.9). */
+  #write(bytes: Buffer<ArrayBuffer>): void {
+    if (bytes.length === 0 || this.#stream.destroyed) return;
+    const count = Number(libc("write")(this.#master, bytes, BigInt(bytes.length)));
+    const rest = bytes.subarray(Math.max(0, count));
+    this.#retryTimer = setTimeout(() => this.#write(rest), WRITE_RETRY_MS);
   }
 }
 

@@ -49,7 +49,11 @@ const DEFAULT_MAX_TIME_MS = 600_000;
 const MAX_TITLE_NAME_LENGTH = 200;
 
 /** The properties that a program which fails or hangs doesn't meet. Its stderr may say why. */
-const STDERR_PROPERTIES: ReadonlySet<string | null> = new Set(["protocol", "termination", "deliveries"]);
+const STDERR_PROPERTIES: ReadonlySet<string | null> = new Set([
+  "protocol",
+  "termination",
+  "deliveries",
+]);
 
 /** The result of a submission: the relevant fields of its `verdict` event. */
 interface Grade {
@@ -326,7 +330,8 @@ async function gradeSubmission(
     );
   }
   const event = JSON.parse(verdictLine);
-  const { verdict, property, sentence, advice, witness, runs, seed, command: repeatCommand } = event;
+  const { verdict, property, sentence, advice, witness, runs, seed, command: repeatCommand } =
+    event;
   return {
     verdict,
     property,

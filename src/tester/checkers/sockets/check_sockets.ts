@@ -26,11 +26,11 @@ import {
 import { ADVICE, type CheckedDeliveries, DESCRIPTIONS } from "../multicast.ts";
 import { entryTime, type LoggedRun } from "./host_logs.ts";
 import {
-  explainIncomparable,
   explainCauses,
   explainFailure,
-  explainShortfallAfterCrash,
+  explainIncomparable,
   explainMissingEntries,
+  explainShortfallAfterCrash,
   explainSurplus,
   explainTimeLimit,
   joinHints,
@@ -167,7 +167,9 @@ function checkLogProperties(
     const description = LOG_DESCRIPTIONS[property];
     const isPromised = promised.has(property);
     const finding = toFinding(run, { property, description, isPromised }, verdicts[property]);
-    return property === "integrity" && hasEqualRepeats ? { ...finding, advice: REPEAT_ADVICE } : finding;
+    return property === "integrity" && hasEqualRepeats
+      ? { ...finding, advice: REPEAT_ADVICE }
+      : finding;
   });
 }
 
@@ -230,7 +232,11 @@ function checkDeliveryCount(run: LoggedRun, expected: number): Finding {
   if (hosts.some(({ end }) => end === "crashed")) {
     const sentence = `${describe(behind)}, but a crashed host may not have sent all its messages`;
     const isExcused = ending === "exited" && hasSurvivorsShare(run, expected);
-    return inconclusiveFinding({ ...property, isPromised: !isExcused }, sentence, explainShortfallAfterCrash(run));
+    return inconclusiveFinding(
+      { ...property, isPromised: !isExcused },
+      sentence,
+      explainShortfallAfterCrash(run),
+    );
   }
   const stall = ending === "timeLimit"
     ? `, and no log grew in the last ${formatSeconds(idleMs(run), 1)}`

@@ -5,7 +5,12 @@ import { type EntryLog, type EntryOptions, readEntryLog } from "../../../history
 import type { EntryPattern } from "../../../base/entry_pattern.ts";
 import { quoteEntry } from "../../../history/entry_text.ts";
 import { checkEntries } from "../../../multicast/checkers/check_entries.ts";
-import { holds, type Property, type Verdict, type Witness } from "../../../multicast/checkers/verdict.ts";
+import {
+  holds,
+  type Property,
+  type Verdict,
+  type Witness,
+} from "../../../multicast/checkers/verdict.ts";
 import { buildEntryRun } from "../../../multicast/history/entry_run.ts";
 import { findIsolation, type Isolation } from "../../history/sockets/isolation.ts";
 import {
@@ -107,7 +112,10 @@ function checkAfterCrashes(run: LoggedRun): Record<Property, Verdict> {
 /** Removes the entries that none of `liveLogs` has. */
 function restrictTo(logs: readonly EntryLog[], liveLogs: readonly EntryLog[]): EntryLog[] {
   const texts = new Set(liveLogs.flatMap(({ entries }) => entries.map(({ text }) => text)));
-  return logs.map((log) => ({ ...log, entries: log.entries.filter(({ text }) => texts.has(text)) }));
+  return logs.map((log) => ({
+    ...log,
+    entries: log.entries.filter(({ text }) => texts.has(text)),
+  }));
 }
 
 /** Converts positions in restricted logs to positions in the whole logs. */

@@ -86,14 +86,18 @@ function explainIsolation({ isolation, hosts, network, record }: LoggedRun): str
   if (isolation === null) return null;
   const { host, outsider } = isolation;
   if (outsider !== null) {
-    return `${hosts[host]!.name} received data from ${hosts[outsider]!.name}, which has no log: if ` +
+    return `${hosts[host]!.name} received data from ${
+      hosts[outsider]!.name
+    }, which has no log: if ` +
       'a role passes the messages on, give it "relays: true" in the scenario. Otherwise, do the ' +
       "programs send to localhost instead of each other?";
   }
   const { lost, cut } = record.traffic;
   if (lost + cut + network.closedPorts.length + network.unknownAddresses.length > 0) return null;
   if (network.hosts.every(({ sent }) => sent === 0)) return LOCALHOST_ADVICE;
-  return `Does every program send to ${hosts[host]!.name}, and does that one wait for the messages?`;
+  return `Does every program send to ${
+    hosts[host]!.name
+  }, and does that one wait for the messages?`;
 }
 
 function explainMisdirected(run: LoggedRun): string | null {

@@ -82,7 +82,15 @@ function socketClaims(test: SeededTest, settings: SocketRunSettings): SocketClai
   const { deliveries, settleMs, delayMs } = settings;
   const stallMs = Math.max(settleMs, MIN_STALL_MS + STALL_DELAYS * delayMs);
   const relays = indicesWhere(settings.scenario.hosts, ({ isRelay }) => isRelay);
-  return { order, uniform, pattern, deliveries, stallMs, relays, hasRandomFaults: hasRandomFaults(test) };
+  return {
+    order,
+    uniform,
+    pattern,
+    deliveries,
+    stallMs,
+    relays,
+    hasRandomFaults: hasRandomFaults(test),
+  };
 }
 
 /** Adds the entries whose times are known to a transcript. */
@@ -134,7 +142,7 @@ function describeRunCaveats({ record, network, hosts, notes, ending }: LoggedRun
   return {
     faults: ending !== "error" && record.plan.cuts.length > 0 && record.traffic.cut === 0 &&
       "no packet met a cut: if the programs send at other times, move --cut, or with --faults, " +
-      "set --time to how long they run",
+        "set --time to how long they run",
     overload: dropped + latePackets > 0 &&
       `this machine couldn't keep up: it dropped ${plural(dropped, "packet")}, and forwarded ` +
         `${formatInteger(latePackets)} much too late`,

@@ -26,7 +26,9 @@ export function findIsolation(history: SocketHistory, relays: readonly number[])
     return { host, from, outsider: outsider ?? null };
   };
 
-  const unreached = receivers.filter((to) => group.every((from) => links[from]![to]!.received === 0));
+  const unreached = receivers.filter((to) =>
+    group.every((from) => links[from]![to]!.received === 0)
+  );
   const isOrigin = (host: number): boolean =>
     reachableFrom(history, host, group).isSupersetOf(new Set(receivers));
   // The only sender needn't receive anything, unless something was sent to it.

@@ -50,6 +50,7 @@ export class CopyPlan {
   readonly #mentionedNames: ReadonlySet<string>;
   readonly #queue: string[] = ["."];
   readonly #overBudget: string[] = [];
+  readonly #unreadable: string[] = [];
   #filesLeft = MAX_COPIED_FILES;
   #bytesLeft = MAX_COPIED_BYTES;
   #entriesLeft = MAX_NESTED_ENTRIES;
@@ -62,6 +63,12 @@ export class CopyPlan {
     );
     for (const folder of this.#queue) this.#addFolder(folder);
     this.#addNeighbours(request.source);
+    if (this.#unreadable.length > 0) {
+      this.notes.push(
+        `The hosts lack ${plural(this.#unreadable.length, "file")} that can't be read or whose ` +
+          `name isn't UTF-8, such as ${briefJson(this.#unreadable[0])}`,
+      );
+    }
     if (this.#overBudget.length === 0) return;
     this.notes.push(
       `The current folder is too large to copy for each host, so they share ` +
@@ -130,6 +137,7 @@ export class CopyPlan {
       if (info?.isDirectory || this.#holdsLog(path)) this.#queue.push(path);
       else if (info?.isFile) this.#addFile(path, info);
       else if (info?.isSymlink) this.#addSymlink(path);
+      else if (info === null) this.#unreadable.push(path);
       else this.#link(path);
     }
   }

@@ -151,7 +151,7 @@ export class SocketProcess {
   #start(): void {
     this.#state = "running";
     this.#process.child.stdin.write("\n");
-    for (const line of this.#instance.input) this.#terminal.type(line);
+    this.#terminal.type(this.#instance.input);
   }
 
   #handleOutput(stream: OutputStream, bytes: Buffer): void {

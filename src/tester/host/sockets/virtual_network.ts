@@ -38,8 +38,9 @@ const UNSHARE_OPTIONS = [
 const SWITCH_VARIABLES = {
   // The advice depends on the text of errors.
   LC_ALL: "C",
-  // A small young generation saves memory, and keeps the garbage collector's pauses short.
-  DENO_V8_FLAGS: "--max-semi-space-size=4",
+  // A small young generation saves memory, and keeps the garbage collector's pauses short. Slow
+  // growth of the old one limits the garbage that a flood leaves.
+  DENO_V8_FLAGS: "--max-semi-space-size=4,--heap-growing-percent=30",
 };
 
 /**

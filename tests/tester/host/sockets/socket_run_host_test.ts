@@ -62,6 +62,15 @@ test("no output is lost when programs exit at once", async () => {
   assert.ok(logs.every((log) => log === expected));
 });
 
+test("more input than a terminal buffers arrives, or may stay unread", async () => {
+  const input = Array(200).fill("x".repeat(999));
+  const { logs } = await run([
+    shell("true", { name: "deaf", input }),
+    shell("sleep 0.2; head -200 | wc -c", { input }),
+  ]);
+  assert.deepEqual(logs, ["", "200000\n"]);
+});
+
 test("a killed program keeps the lines that it didn't flush, but not a partial one", async () => {
   const { logs, ending, hosts } = await run([
     python(["print('a')", "time.sleep(999)"]),
@@ -143,6 +152,24 @@ test("what is too large to copy is shared read-only, with a note", async () => {
   assert.deepEqual(logs, ["7"]);
   assert.match(notes[0], /share 2 files or folders read-only/);
   assert.equal(Deno.statSync(`${folder}/large`).size, 2 ** 30);
+});
+
+test("a file whose name isn't UTF-8 is left out, with a note", async () => {
+  using folder = new TemporaryFolder();
+  await runRoles(folder, [shell("touch {scenario}/$(printf 'caf\\351')")]);
+  const { notes } = await runRoles(folder, [shell("true")]);
+  assert.match(notes[0], /lack 1 file .* "caf/);
+});
+
+test("links from the programs' folder to other files are read-only", async () => {
+  using folder = new TemporaryFolder();
+  writeFiles(folder, { "lab/.git/kept": "a", "other/kept": "b" });
+  Deno.symlinkSync(`${folder}/other/kept`, `${folder}/lab/file`);
+  Deno.symlinkSync("../other", `${folder}/lab/folder`);
+  const { logs } = await runRoles(`${folder}/lab`, [
+    shell("echo >file; rm folder/kept .git/kept; cat .git/kept file"),
+  ]);
+  assert.deepEqual([logs, Deno.readTextFileSync(`${folder}/other/kept`)], [["ab"], "b"]);
 });
 
 test("a folder with too many entries is refused", async () => {
