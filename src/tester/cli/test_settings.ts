@@ -216,7 +216,8 @@ function checkNemesis(test: TestSpec, timeMs: Millis): void {
 /** Describes the options of a valid test that can't take effect as they were given. */
 export function describeIneffectiveFlags(test: TestSpec): string[] {
   const { concurrency, nemesis, latencyDistribution = "constant" } = test;
-  const { nodes } = resolveTestSize(test);
+  const { settleMs = DEFAULTS.settleMs, maxTimeMs = Infinity } = test;
+  const { nodes, timeMs } = resolveTestSize(test);
   const hasDelay = !!(test.latencyMs || test.link?.delayMs || test.topology);
   return [
     concurrency !== undefined && test.clients !== undefined &&
@@ -228,6 +229,8 @@ export function describeIneffectiveFlags(test: TestSpec): string[] {
     "--nemesis-interval has no effect without --nemesis",
     latencyDistribution !== "constant" && !hasDelay &&
     "--latency-dist has no effect without --latency",
+    test.workload === "sockets" && maxTimeMs <= timeMs + settleMs &&
+    "--max-time stops a program that hangs without checking it: shorten --time and --settle",
   ].filter((text) => text !== false);
 }
 
@@ -262,7 +265,7 @@ export async function checkCommandExists(command: string): Promise<void> {
 export function withSeed(test: TestSpec, seed: number): SeededTest {
   const run = { ...test, seed, runs: undefined, maxTimeMs: undefined };
   // Socket programs may finish before some random faults, but not before an explicit one.
-  if (test.workload === "sockets" && hasRandomFaults(test)) return run;
+  if (test.workload === "sockets") return run;
   return {
     ...run,
     ...hasRandomFaults(test) && { ...faultPlanOf(run), timeMs: resolveTestSize(test).timeMs },

@@ -9,6 +9,7 @@
 import { type FaultPlan, startMs } from "../../../base/fault_plan.ts";
 import { formatInteger, plural } from "../../../base/plural.ts";
 import { sum } from "../../../base/sum.ts";
+import { quoteEntry } from "../../../history/entry_text.ts";
 import type { Verdict as LogVerdict, Witness } from "../../../multicast/checkers/verdict.ts";
 import type { Finding } from "../../history/run_history.ts";
 import type { Isolation } from "../../history/sockets/isolation.ts";
@@ -27,9 +28,9 @@ import { ADVICE, type CheckedDeliveries, DESCRIPTIONS } from "../multicast.ts";
 import { entryTime, type LoggedRun } from "./host_logs.ts";
 import {
   explainCauses,
-  explainFailure,
   explainIncomparable,
   explainMissingEntries,
+  explainProgramError,
   explainShortfallAfterCrash,
   explainSurplus,
   explainTimeLimit,
@@ -79,7 +80,7 @@ function collectFindings(run: LoggedRun, comparison: CheckedDeliveries): Finding
   const { record: { nodeError }, claims: { deliveries } } = run;
   const logFindings = checkLogProperties(run, comparison);
   if (nodeError !== null) {
-    const advice = joinHints([nodeError.advice, explainFailure(run)]);
+    const advice = joinHints([nodeError.advice, explainProgramError(run)]);
     const failure = violationAtEnd(run, nodeError.node, nodeError.sentence, advice);
     // The logs come first: they may be why it failed, as when a comparison server rejects them.
     return [
@@ -144,8 +145,8 @@ function checkProtocol(run: LoggedRun): Finding {
   return inconclusiveFinding(PROTOCOL, `${part}${damagedLog.name}'s log can't be read: ${reason}`);
 }
 
-function describeIsolation({ hosts }: LoggedRun, { host, from, outsider }: Isolation): string {
-  const others = outsider === null ? "another host" : "another host with a log";
+function describeIsolation({ hosts, logs }: LoggedRun, { host, from }: Isolation): string {
+  const others = hosts.length === logs.length ? "another host" : "another host with a log";
   const source = from === null ? others : `${hosts[from]!.name}, directly or through ${others}`;
   return `${hosts[host]!.name} received no UDP or TCP data from ${source}`;
 }
@@ -174,8 +175,31 @@ function checkLogProperties(
 }
 
 function toFinding(run: LoggedRun, property: Property, { reason, witness }: LogVerdict): Finding {
-  if (reason !== null) return inconclusiveFinding(property, reason, explainIncomparable(run));
-  return createFinding(property, witness && toViolation(run, witness));
+  if (reason === null) return createFinding(property, witness && toViolation(run, witness));
+  const violation = property.property === "agreement" ? findIsolatedGap(run) : null;
+  return violation === null
+    ? inconclusiveFinding(property, reason, explainIncomparable(run))
+    : createFinding(property, violation);
+}
+
+/**
+ * Logs with nothing in common may just write the same messages differently, but not if a host has
+ * received nothing.
+ */
+function findIsolatedGap(run: LoggedRun): Violation | null {
+  const { isolation, logs, network } = run;
+  if (isolation === null || network.hosts[isolation.host]!.received > 0) return null;
+  const { name, entries, isPrefix, problemCount } = logs[isolation.host]!;
+  if (isPrefix || problemCount > 0) return null;
+  const texts = new Set(entries.map(({ text }) => text));
+  for (const other of survivors(run).map((host) => logs[host]!)) {
+    const entry = other.entries.find(({ text }) => !texts.has(text));
+    if (entry === undefined) continue;
+    const sentence = `${other.name} delivered ${quoteEntry(entry.text)}, but ${name}, which ` +
+      "received no packet with data, never did";
+    return violationAtEnd(run, isolation.host, sentence, explainCauses(run));
+  }
+  return null;
 }
 
 function toViolation(run: LoggedRun, witness: Witness): Violation {
@@ -200,49 +224,53 @@ function explainViolation(run: LoggedRun, { property, positions }: Witness): str
 }
 
 function checkDeliveryCount(run: LoggedRun, expected: number): Finding {
-  const { logs, hosts, ending } = run;
+  const { logs } = run;
   const property = {
     property: "deliveries",
     description: `Each log has ${plural(expected, "entry", "entries")}`,
   };
-  const countOf = (host: number): number => logs[host]!.entries.length;
-  const describe = (host: number): string =>
-    `${logs[host]!.name} logged ${plural(countOf(host), "entry", "entries")} instead of ${
-      formatInteger(expected)
-    }`;
-  const ahead = logs.findIndex((_, host) => countOf(host) > expected);
+  const ahead = logs.findIndex(({ entries }) => entries.length > expected);
   if (ahead >= 0) {
-    return createFinding(
-      property,
-      violationAtEnd(run, ahead, describe(ahead), explainSurplus(run)),
-    );
+    const sentence = describeCount(run, ahead, expected);
+    return createFinding(property, violationAtEnd(run, ahead, sentence, explainSurplus(run)));
   }
-
-  const hostsBehind = survivors(run).filter((host) => countOf(host) < expected);
+  const hostsBehind = survivors(run).filter((host) => logs[host]!.entries.length < expected);
   const behind = hostsBehind.find((host) => !logs[host]!.isPrefix) ?? hostsBehind[0];
   if (behind === undefined) return createFinding(property, null);
+  return shortfallFinding(run, property, behind, expected);
+}
+
+function shortfallFinding(
+  run: LoggedRun,
+  property: Property,
+  host: number,
+  expected: number,
+): Finding {
+  const { logs, hosts, ending } = run;
+  const count = describeCount(run, host, expected);
   const advice = explainMissingEntries(run);
-  if (logs[behind]!.isPrefix || logs[behind]!.problemCount > 0) {
-    return inconclusiveFinding(
-      property,
-      `${describe(behind)}, but its log may be incomplete`,
-      advice,
-    );
+  if (logs[host]!.isPrefix || logs[host]!.problemCount > 0) {
+    return inconclusiveFinding(property, `${count}, but its log may be incomplete`, advice);
   }
   if (hosts.some(({ end }) => end === "crashed")) {
-    const sentence = `${describe(behind)}, but a crashed host may not have sent all its messages`;
     const isExcused = ending === "exited" && hasSurvivorsShare(run, expected);
     return inconclusiveFinding(
       { ...property, isPromised: !isExcused },
-      sentence,
+      `${count}, but a crashed host may not have sent all its messages`,
       explainShortfallAfterCrash(run),
     );
   }
   const stall = ending === "timeLimit"
     ? `, and no log grew in the last ${formatSeconds(idleMs(run), 1)}`
     : "";
-  const violation = violationAtEnd(run, behind, describe(behind) + stall, advice);
+  const violation = violationAtEnd(run, host, count + stall, advice);
   return createFinding(property, { ...violation, mayResolve: true });
+}
+
+function describeCount({ logs }: LoggedRun, host: number, expected: number): string {
+  const { name, entries } = logs[host]!;
+  const count = plural(entries.length, "entry", "entries");
+  return `${name} logged ${count} instead of ${formatInteger(expected)}`;
 }
 
 /** Whether the survivors logged as many entries as they send, if all hosts send equally many. */

@@ -11,6 +11,10 @@ const MAX_LISTED_ADDRESSES = 6;
 const LOCALHOST_ADVICE = "No host sent data to another. Does the program send to localhost? Each " +
   "host has its own: bind to 0.0.0.0, and send to the addresses in the file {machines}";
 
+const RELAY_ADVICE =
+  "Do the programs send to each other, and not to localhost? If a role without " +
+  'a log passes their messages on, give it "relays: true" in the scenario';
+
 /** Suggests why logs lack entries. */
 export function explainMissingEntries(run: LoggedRun): string {
   const hints = [explainCauses(run), explainSelection(run)];
@@ -57,9 +61,9 @@ export function explainIncomparable(run: LoggedRun): string | null {
 }
 
 /** Suggests why a program failed; null if nothing points to a cause. */
-export function explainFailure(run: LoggedRun): string | null {
+export function explainProgramError(run: LoggedRun): string | null {
   if (run.record.nodeError?.kind === "excess") return null;
-  return joinHints([explainCrash(run), explainLoss(run), explainMisdirected(run)]);
+  return joinHints([explainCrash(run), explainMisdirected(run)]);
 }
 
 /** Joins sentences, and leaves the last one without a full stop. Returns null if there are none. */
@@ -82,16 +86,14 @@ export function explainCauses(run: LoggedRun): string | null {
 }
 
 /** Suggests why a host heard nothing from the others, unless the fate of their packets says why. */
-function explainIsolation({ isolation, hosts, network, record }: LoggedRun): string | null {
+function explainIsolation(run: LoggedRun): string | null {
+  const { isolation, hosts, network, record, claims } = run;
   if (isolation === null) return null;
-  const { host, outsider } = isolation;
-  if (outsider !== null) {
-    return `${hosts[host]!.name} received data from ${
-      hosts[outsider]!.name
-    }, which has no log: if ` +
-      'a role passes the messages on, give it "relays: true" in the scenario. Otherwise, do the ' +
-      "programs send to localhost instead of each other?";
-  }
+  const { host } = isolation;
+  const mayHaveUndeclaredRelay = hosts.some(({ log }, other) =>
+    log === null && !claims.relays.includes(other) && network.links[other]![host]!.received > 0
+  );
+  if (mayHaveUndeclaredRelay) return RELAY_ADVICE;
   const { lost, cut } = record.traffic;
   if (lost + cut + network.closedPorts.length + network.unknownAddresses.length > 0) return null;
   if (network.hosts.every(({ sent }) => sent === 0)) return LOCALHOST_ADVICE;
@@ -110,7 +112,10 @@ function explainException({ stderrExcerpt, hosts }: LoggedRun): string | null {
     "the program kept running?";
 }
 
-function explainLoss({ record: { traffic } }: LoggedRun): string | null {
+function explainLoss({ record: { traffic, plan, endedAt } }: LoggedRun): string | null {
+  if (traffic.cut > 0 && plan.cuts.some(({ untilMs }) => untilMs > endedAt)) {
+    return "The run ended during a cut: do the programs keep trying until it has healed?";
+  }
   const dropped = traffic.lost + traffic.cut;
   if (dropped === 0) return null;
   const hint = traffic.types.has("udp")

@@ -107,7 +107,7 @@ function withLogLines(
       const at = entryTime(run, node, position);
       const isWitness = witnessPositions.has(position);
       return at !== null && (isWitness || position < MAX_LOG_LINES)
-        ? { node, at, text, isWitness }
+        ? { node, at, text: escapeControls(text), isWitness }
         : [];
     });
   });
@@ -120,8 +120,8 @@ function findHangingStderr(
   { ending, hosts, logs }: LoggedRun,
   reason: Finding | null,
 ): StderrExcerpt | null {
-  if (ending !== "timeLimit") return null;
-  const node = [...reason?.witness?.nodes.toReversed() ?? [], ...logs.keys()]
+  if (reason === null || ending !== "timeLimit" && ending !== "role") return null;
+  const node = [...reason.witness?.nodes.toReversed() ?? [], ...logs.keys()]
     .find((host) => hosts[host]!.end === "running" && hosts[host]!.stderrTail.length > 0);
   return node === undefined ? null : { node, isException: false, lines: hosts[node]!.stderrTail };
 }

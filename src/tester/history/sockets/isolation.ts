@@ -11,8 +11,6 @@ export interface Isolation {
   readonly host: number;
   /** A host whose data had no path to it; null if it received nothing from the group at all. */
   readonly from: number | null;
-  /** A host outside the group from which it did receive data. */
-  readonly outsider: number | null;
 }
 
 /** Returns null if the traffic can explain equal logs. */
@@ -20,12 +18,6 @@ export function findIsolation(history: SocketHistory, relays: readonly number[])
   const { links } = history.network;
   const group = [...loggingHosts(history).keys(), ...relays];
   const receivers = survivors(history);
-  const isolationOf = (host: number, from: number | null): Isolation => {
-    const outsider = links.keys()
-      .find((other) => !group.includes(other) && links[other]![host]!.received > 0);
-    return { host, from, outsider: outsider ?? null };
-  };
-
   const unreached = receivers.filter((to) =>
     group.every((from) => links[from]![to]!.received === 0)
   );
@@ -36,12 +28,12 @@ export function findIsolation(history: SocketHistory, relays: readonly number[])
     group.some((to) => links[host]![to]!.received > 0) &&
     group.every((from) => links[from]![host]!.sent === 0);
   const isolated = unreached.find((host) => !isSoleSender(host));
-  if (isolated !== undefined) return isolationOf(isolated, null);
+  if (isolated !== undefined) return { host: isolated, from: null };
   if (group.some(isOrigin)) return null;
 
   const sender = receivers[0]!;
   const reached = reachableFrom(history, sender, group);
-  return isolationOf(receivers.find((host) => !reached.has(host))!, sender);
+  return { host: receivers.find((host) => !reached.has(host))!, from: sender };
 }
 
 /** Returns a host, and those to which its data may have travelled within the group. */

@@ -112,6 +112,14 @@ Deno.test("equal logs on both sides of a permanent partition don't pass", () => 
   expect("a b | a b | a b | a b", { traffic }, /^inconclusive protocol: n2 .* from n0/);
 });
 
+Deno.test("logs with nothing in common disagree if a host received nothing", () => {
+  const record = { traffic: { lost: 0, cut: 9, types: new Map() } };
+  const scene = { traffic: "0!1 1!0", record, plan: { cuts: [{ fromMs: 0, untilMs: 60_000 }] } };
+  expect("a b | c d", scene, /^wrong agreement: n1 delivered "c".*ended during a cut/);
+  expect("a b | c d", { ...scene, ...GROWING }, /^inconclusive/);
+  expect("a b | c d", {}, /^inconclusive.*--pattern/);
+});
+
 Deno.test("traffic through a host without a log counts only if that is a relay", () => {
   const traffic = "0>2 2>0 1>2 2>1";
   expect("a b | a b | -", { traffic }, /^inconclusive protocol.*relays: true/);

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { shellSplit } from "../../../../src/os/shell_quote.ts";
 import { assertRefused, runToEnd } from "../../../cli/processes.ts";
+import { readReport } from "../../../cli/reports.ts";
 import { testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { PYTHON } from "../python.ts";
@@ -65,16 +66,17 @@ socketTest("disorder is wrong, isn't shrunk, and its command repeats it", async 
 socketTest("--deliveries ends a run, and missing delay and faults are reported", async (cwd) => {
   const { code, stderr } = await test(
     cwd,
-    `--peers 2 --deliveries 4 --crash 1@90s -- ${PEER} endless`,
+    `--peers 2 --deliveries 4 --crash 1@90s --max-time 80s -- ${PEER} endless`,
   );
   assert.equal(code, 1, stderr);
   assert.match(stderr, /almost no delay/);
+  assert.match(stderr, /--max-time stops a program that hangs/);
   assert.match(stderr, /came too late: --crash 1@/);
 });
 
-socketTest("a program that sends to localhost doesn't pass", async (cwd) => {
+socketTest("a program that sends to localhost is wrong", async (cwd) => {
   const { code, verdict } = await test(cwd, `${OPTIONS} --peers 2 -- ${PEER} localhost`);
-  assert.equal(code, 1);
+  assert.equal(code, 3);
   assert.match(verdict.advice, /send to localhost/);
 });
 
@@ -143,7 +145,14 @@ socketTest("one scenario grades many folders, but none without namespaces", asyn
   assert.equal(code, 3);
   const grades = all("grade").map(({ name, verdict }) => `${name} ${verdict}`);
   assert.deepEqual(grades.sort(), ["ada right", "ben wrong"]);
+  Deno.writeTextFileSync(`${cwd}/unshare`, "#!/bin/sh\necho denied >&2; exit 1", { mode: 0o755 });
   assertRefused(await test(cwd, args, { PATH: cwd }), 1, /Cannot create a private network/);
   assertRefused(await test(cwd, `${args} --crash 3@1s`), 2, /--crash: there is no process 3/);
   assert.ok(existsSync(`${cwd}/out/grades.csv`));
+});
+
+socketTest("a log entry can't reverse its row in the report", async (cwd) => {
+  await test(cwd, String.raw`--peers 2 --report r.html -- printf 'a\342\200\256b\n'`);
+  const { testRun } = await readReport(`${cwd}/r.html`);
+  assert.ok(!JSON.stringify(testRun).includes("\u202e"));
 });
