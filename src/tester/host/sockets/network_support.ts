@@ -1,6 +1,6 @@
 /** What a virtual network needs from the machine, and the advice if something is missing. */
 
-import { CommandError, DEFAULT_PATH, findCommand } from "../../../os/find_command.ts";
+import { CommandError, findCommand } from "../../../os/find_command.ts";
 
 /** Paths of executables. A program's own PATH may not contain them. */
 export interface NetworkTools {
@@ -32,7 +32,7 @@ const CONTAINER_MARKERS = ["/.dockerenv", "/run/.containerenv"];
 /** @throws {Error} with one line of advice, on another system or if a tool is missing. */
 export async function findNetworkTools(
   os: string = Deno.build.os,
-  searchPath = `${Deno.env.get("PATH") ?? DEFAULT_PATH}:${DEFAULT_PATH}`,
+  searchPath?: string,
 ): Promise<NetworkTools> {
   if (os === "windows") throw unsupported("it needs Linux", "run mpcomm in WSL 2 (wsl --install)");
   if (os !== "linux") {
@@ -69,7 +69,7 @@ function adviseOn(cause: string, read: ReadSetting): string {
   return "it needs a Linux that allows unprivileged user namespaces";
 }
 
-async function findTool(name: string, searchPath: string): Promise<string> {
+async function findTool(name: string, searchPath?: string): Promise<string> {
   try {
     return await findCommand(name, searchPath);
   } catch (error) {

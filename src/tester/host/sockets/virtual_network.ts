@@ -171,10 +171,11 @@ export class VirtualNetwork implements AsyncDisposable {
     const cause = (await stderr).trim().split("\n")[0] || (signal ?? `exit code ${code}`);
     if (reply?.kind === "closed") return completeRecord(reply.record, this.#flights);
     if (reply?.kind === "failed") throw new Error(reply.message);
-    if (this.#opened === null) throw setUpError(cause);
     // After a SIGKILL, some versions of unshare print an unrelated error.
-    const detail = cause.startsWith("unshare:") ? "" : ` (${cause})`;
-    throw new Error(`mpcomm's switch was killed or crashed, so there is no verdict${detail}`);
+    const wasKilled = signal === "SIGKILL" || cause.includes("sigprocmask");
+    if (this.#opened === null && !wasKilled) throw setUpError(cause);
+    const detail = wasKilled ? "SIGKILL" : cause;
+    throw new Error(`mpcomm's switch was killed or crashed, so there is no verdict (${detail})`);
   }
 
   /** Returns null if the switch ends without a last reply. */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { dirname } from "node:path";
 import { EMPTY_FAULT_PLAN } from "../../../../src/base/fault_plan.ts";
+import { findCommand } from "../../../../src/os/find_command.ts";
 import { CopyPlan } from "../../../../src/tester/host/sockets/copy_plan.ts";
 import { canRun, has, testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
@@ -194,10 +195,13 @@ test("the clean-up needs no PATH, and changes nothing that a program has linked 
   using folder = new TemporaryFolder();
   using temporary = new TemporaryFolder();
   Deno.writeTextFileSync(`${folder}/kept`, "", { mode: 0o400 });
+  for (const tool of ["unshare", "nsenter"]) {
+    Deno.symlinkSync(await findCommand(tool), `${folder}/${tool}`);
+  }
   const script = "mkdir a && ln {scenario}/kept a && ln -s {scenario} a && chmod 0 a && echo done";
   // Root could remove the folder without changing any mode.
   const asUser = ["unshare", "--map-user=1", "--map-group=1"];
-  const wrapper = [...asUser, "env", "PATH=/nowhere", `TMPDIR=${temporary}`];
+  const wrapper = [...asUser, "env", `PATH=${folder}`, `TMPDIR=${temporary}`];
   const role = shell(script, { environment: { PATH: "/usr/bin:/bin" } });
   assert.equal(await runWrapped(wrapper, folder, [role]), "done\n");
   assert.deepEqual(readdirSync(`${temporary}`), []);

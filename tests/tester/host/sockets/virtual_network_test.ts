@@ -357,7 +357,7 @@ test("a killed switch is an error, and takes daemons with it", async () => {
   Deno.kill(network.switchPid, "SIGKILL");
   assert.equal(signalOf((await finish(program)).code), "SIGKILL");
   assert.match((await network.failed).message, /switch was killed/);
-  await assert.rejects(network.close(), /no verdict( \(SIGKILL\))?$/);
+  await assert.rejects(network.close(), /no verdict \(SIGKILL\)$/);
 });
 
 test("a killed tester leaves no daemon", async () => {
