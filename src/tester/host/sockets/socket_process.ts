@@ -217,7 +217,9 @@ export class SocketProcess {
     this.#state = "ended";
     this.#wasKilledWithOpenLog = signal !== null && this.#log instanceof StreamLog;
     if (code !== 0) {
-      const advice = code === 127 ? EXIT_127_ADVICE : "Its stderr may explain why";
+      const advice = code === 127
+        ? EXIT_127_ADVICE
+        : "A program must exit with code 0, or keep running";
       return this.#listener.onError("end", { sentence, advice });
     }
     this.#terminal.drain();
