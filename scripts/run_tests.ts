@@ -39,6 +39,8 @@ interface Result {
   readonly failed: number;
   readonly skipped: number;
   readonly output: string;
+  /** A crash leaves no output, so the signal is its only trace. */
+  readonly signal: Deno.Signal | null;
 }
 
 /** In runs this short, early optimization and parallel garbage collection only cost CPU time. */
@@ -75,7 +77,7 @@ const SUMMARY = /^(?:ok|FAILED) \| (\d+) passed[^|]*\| (\d+) failed[^|\n]*(?:\| 
 const SKIPPED = /^.* \.\.\. ignored .*\n/gm;
 
 async function runStep({ name, args, env }: Step): Promise<Result> {
-  const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+  const { success, signal, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: [...args],
     cwd: ROOT,
     env: { NO_COLOR: "1", ...env },
@@ -91,6 +93,7 @@ async function runStep({ name, args, env }: Step): Promise<Result> {
     failed: Math.max(Number(failed), success ? 0 : 1),
     skipped: Number(skipped),
     output,
+    signal,
   };
 }
 
@@ -165,8 +168,9 @@ async function main(args: readonly string[]): Promise<number> {
   const results = args.length === 1 && args[0] === "--check"
     ? await runSteps(STATIC_CHECKS)
     : await runTests(args);
-  for (const { name, failed, output } of results) {
-    if (failed > 0) process.stdout.write(`\nFAILED: ${name}\n${output}`);
+  for (const { name, failed, output, signal } of results) {
+    const cause = signal === null ? "" : ` (killed by ${signal})`;
+    if (failed > 0) process.stdout.write(`\nFAILED: ${name}${cause}\n${output}`);
   }
   const failed = total(results, "failed");
   const skipped = total(results, "skipped");

@@ -5,6 +5,7 @@ import { fileURLToPath } from "node:url";
 import { CAMPAIGNS } from "../../scripts/campaigns.ts";
 import { filesOfPaths, filesOfSuite } from "../../scripts/run_tests/suites.ts";
 import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
@@ -108,6 +109,13 @@ ioTest("a failure outside of any test fails the run", async () => {
     const { code, lastLine } = await runTests(root, "tests/a_test.ts");
     assert.deepEqual([code, lastLine], [1, "0 passed, 1 failed"], text);
   }
+});
+
+testWith("POSIX signals")("a step that is killed by a signal says so", async () => {
+  using root = project({ "tests/a_test.ts": 'Deno.kill(Deno.pid, "SIGKILL");' });
+  const { code, lastLine, text } = await runTests(root, "tests/a_test.ts");
+  assert.match(text, /^FAILED: tests\/a_test\.ts \(killed by SIGKILL\)$/m);
+  assert.deepEqual([code, lastLine], [1, "0 passed, 1 failed"]);
 });
 
 ioTest("the system suite runs its own files and the examples in comments", async () => {
