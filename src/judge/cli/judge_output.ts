@@ -2,6 +2,7 @@
 
 import { truncate } from "../../base/json_text.ts";
 import { plural } from "../../base/plural.ts";
+import { escapeControls } from "../../cli/quote.ts";
 import { formatTable } from "../../text/table.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeOperation, formatInterval, formatValue } from "../checkers/describe_operation.ts";
@@ -118,8 +119,9 @@ export function formatVerdict(judgement: Judgement, terminal: Terminal): string 
   }
   const heading = outcome === "violated"
     ? terminal.red(title)
-    : `${terminal.bold(title)}: ${reason}`;
-  const explanations = listExplanations(judgement);
+    : `${terminal.bold(title)}: ${escapeControls(reason!)}`;
+  const explanations = listExplanations(judgement).flatMap((text) => text.split("\n"))
+    .map(escapeControls);
   return explanations.length === 0 ? `${heading}.` : [`${heading}:`, ...explanations].join("\n");
 }
 

@@ -253,3 +253,9 @@ ioTest(
     assert.match(stdout, /^T1: someone read k = 4 at 0\.\nStricter than Elle: .*--initial/m);
   },
 );
+
+ioTest("a key's control characters don't reach the terminal", async () => {
+  const { stdout } = await runHere(["judge"], '{:type :ok :value [[:r "k\u009b2J\u202e" 4]]}');
+  assert.match(stdout, /from key "k\\u009b2J\\u202e"/);
+  assert.doesNotMatch(stdout, /[\u009b\u202e]/);
+});
