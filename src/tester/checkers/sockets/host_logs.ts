@@ -14,6 +14,7 @@ import {
 import { buildEntryRun } from "../../../multicast/history/entry_run.ts";
 import { findIsolation, type Isolation } from "../../history/sockets/isolation.ts";
 import {
+  type HostRecord,
   idleMs,
   type LoggingHost,
   loggingHosts,
@@ -51,7 +52,9 @@ export function countEntries(log: Uint8Array, options: EntryOptions): number {
   return readEntryLog("", log, options).entries.length;
 }
 
-export function readLogs(history: SocketHistory, claims: SocketClaims): LoggedRun {
+export function readLogs(recorded: SocketHistory, claims: SocketClaims): LoggedRun {
+  const hosts = recorded.hosts.map((host) => withSelectedGrowth(host, claims.pattern));
+  const history = { ...recorded, hosts };
   const logs = loggingHosts(history).map((host) =>
     readEntryLog(host.name, host.log.bytes, {
       source: host.log.lineTimes === null ? "file" : "output",
@@ -60,6 +63,15 @@ export function readLogs(history: SocketHistory, claims: SocketClaims): LoggedRu
     })
   );
   return { ...history, claims, logs, isolation: findIsolation(history, claims.relays) };
+}
+
+/** Dates a stream's growth by its last entry, because a deadlocked program may keep printing. */
+function withSelectedGrowth(host: HostRecord, pattern: EntryPattern | undefined): HostRecord {
+  const { name, log } = host;
+  if (pattern === undefined || !log?.lineTimes) return host;
+  const last = readEntryLog(name, log.bytes, { source: "output", pattern }).entries.at(-1);
+  const grewAt = last === undefined ? null : log.lineTimes[last.line - 1] ?? log.grewAt;
+  return { ...host, log: { ...log, grewAt } };
 }
 
 function isFinal({ end, log }: LoggingHost, history: SocketHistory, claims: SocketClaims): boolean {

@@ -131,13 +131,19 @@ function explainFullBuffers({ network }: LoggedRun): string | null {
     "receiving while it sends?";
 }
 
-function explainUnknownAddresses({ network }: LoggedRun): string | null {
+/** Lists the addresses that programs sent to, but that no host has; null if there are none. */
+export function listUnknownAddresses({ network }: LoggedRun): string | null {
   const addresses = [...new Set(network.unknownAddresses.map(({ address }) => address))];
   if (addresses.length === 0) return null;
   const listed = addresses.slice(0, MAX_LISTED_ADDRESSES).join(", ");
-  const rest = addresses.length > MAX_LISTED_ADDRESSES ? " and others" : "";
-  return `Packets were sent to ${listed}${rest}, which no host has: use the addresses in the ` +
-    'file {machines}, or give the hosts these "addresses" in a --scenario';
+  return addresses.length > MAX_LISTED_ADDRESSES ? `${listed} and others` : listed;
+}
+
+function explainUnknownAddresses(run: LoggedRun): string | null {
+  const addresses = listUnknownAddresses(run);
+  if (addresses === null) return null;
+  return `Packets were sent to ${addresses}, which no host has: use the addresses in the ` +
+    `file {machines}, or add these to a role's "addresses" in the --scenario file`;
 }
 
 /** Ignores crashed hosts, and refused connections that were probably retried with success. */

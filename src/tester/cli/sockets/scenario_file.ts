@@ -11,7 +11,8 @@
  * ```
  */
 
-import { dirname, normalize, resolve } from "node:path";
+import { existsSync } from "node:fs";
+import { dirname, join, normalize, resolve } from "node:path";
 import { plural } from "../../../base/plural.ts";
 import { JsonValue } from "../../../cli/config_files/json_value.ts";
 import { quote } from "../../../cli/quote.ts";
@@ -34,6 +35,9 @@ const MAX_PROGRAMS = 256;
 /** A terminal holds 4,095 bytes of a line, and a character takes up to three. */
 const MAX_INPUT_LENGTH = 1000;
 
+/** A path in the scenario's folder, without further placeholders. */
+const OWN_FILE = /^\{scenario\}\/([^{]+)$/;
+
 const OPTIONAL_KEYS = [
   "copies",
   "addresses",
@@ -53,7 +57,18 @@ type RoleFields =
 /** @throws {Error} if the file can't be read, or a `SyntaxError` with file and line. */
 export async function readScenario(path: string): Promise<Scenario> {
   const scenario = parseScenario(await readTextFile(path, MAX_FILE_BYTES), path);
-  return { ...scenario, folder: dirname(resolve(path)) };
+  const folder = dirname(resolve(path));
+  for (const role of scenario.roles) checkOwnFiles(role, folder, path);
+  return { ...scenario, folder };
+}
+
+/** A role that lacks one of the scenario's own files would fail, and the student would be blamed. */
+function checkOwnFiles({ name, command }: Role, folder: string, fileName: string): void {
+  for (const word of command) {
+    const file = OWN_FILE.exec(word)?.[1];
+    if (file === undefined || existsSync(join(folder, file))) continue;
+    throw new SyntaxError(`${fileName}: role ${name} needs ${quote(file)} beside this file`);
+  }
 }
 
 /** @throws {SyntaxError} with file and line. */

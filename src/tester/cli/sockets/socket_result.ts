@@ -7,6 +7,7 @@ import { escapeControls, nameList } from "../../../cli/quote.ts";
 import { describeSelection } from "../../../multicast/checkers/check_entries.ts";
 import type { Property, Witness } from "../../../multicast/checkers/verdict.ts";
 import { formatSeconds } from "../../checkers/finding.ts";
+import type { CheckedDeliveries } from "../../checkers/multicast.ts";
 import { checkSocketRun } from "../../checkers/sockets/check_sockets.ts";
 import {
   compareLogs,
@@ -16,6 +17,7 @@ import {
   readLogs,
   type SocketClaims,
 } from "../../checkers/sockets/host_logs.ts";
+import { listUnknownAddresses } from "../../checkers/sockets/socket_advice.ts";
 import type { SocketRunResult, SocketRunSettings } from "../../host/sockets/socket_run_host.ts";
 import type { Finding } from "../../host/test_run_host.ts";
 import type { StderrExcerpt } from "../../host/transcript.ts";
@@ -69,7 +71,7 @@ export function toCheckedRun(
     stderrExcerpt: result.stderrExcerpt ?? findHangingStderr(run, reason),
     warnings: toWarnings({
       ...describeRunCaveats(run),
-      ...describeVerdictCaveats(run, findings, reason),
+      ...describeVerdictCaveats(run, comparison, findings, reason),
     }),
     eventFields: eventFields(run),
     describeStats: (stats) => describeStats(run, stats),
@@ -133,7 +135,9 @@ function toWarnings(caveats: Caveats): RunWarning[] {
 }
 
 /** Says how the run differed from the one that was asked for. */
-function describeRunCaveats({ record, network, hosts, notes, ending }: LoggedRun): Caveats {
+function describeRunCaveats(run: LoggedRun): Caveats {
+  const { record, network, hosts, notes, ending } = run;
+  const unknownAddresses = listUnknownAddresses(run);
   const { kernelDrops, queueDrops, latePackets } = network.overload;
   const dropped = kernelDrops + queueDrops;
   const bufferDrops = sum(network.receiveBufferDrops);
@@ -143,6 +147,7 @@ function describeRunCaveats({ record, network, hosts, notes, ending }: LoggedRun
     faults: ending !== "error" && record.plan.cuts.length > 0 && record.traffic.cut === 0 &&
       "no packet met a cut: if the programs send at other times, move --cut, or with --faults, " +
         "set --time to how long they run",
+    addresses: unknownAddresses && `no host has the address ${unknownAddresses}`,
     overload: dropped + latePackets > 0 &&
       `this machine couldn't keep up: it dropped ${plural(dropped, "packet")}, and forwarded ` +
         `${formatInteger(latePackets)} much too late`,
@@ -159,6 +164,7 @@ function describeRunCaveats({ record, network, hosts, notes, ending }: LoggedRun
 /** Says what the verdict's own sentence leaves out. */
 function describeVerdictCaveats(
   run: LoggedRun,
+  { checkResult: { verdicts } }: CheckedDeliveries,
   findings: readonly Finding[],
   reason: Finding | null,
 ): Caveats {
@@ -168,13 +174,15 @@ function describeVerdictCaveats(
   const otherViolation = findings.find((finding) =>
     finding !== reason && finding.isPromised && finding.outcome === "violated"
   );
+  const order = verdicts.total.outcome === "holds" ? ", all in the same order" : "";
   return {
     integrity: integrity?.isPromised === false &&
       `duplicates weren't ruled out: ${integrity.sentence}`,
     deliveries: count?.isPromised === false && count.sentence,
     // After a program has failed, the tables that show these two aren't printed.
     violation: ending === "error" && otherViolation && `in addition, ${otherViolation.sentence}`,
-    entries: ending === "error" && `log entries when a program failed: ${formatEntryCounts(logs)}`,
+    entries: ending === "error" &&
+      `log entries when a program failed: ${formatEntryCounts(logs)}${order}`,
     exception: reason === null && stderrExcerpt?.isException &&
       `${hosts[stderrExcerpt.node]!.name} wrote an exception to stderr; --trace shows it`,
   };

@@ -5,6 +5,7 @@ import type { RunRecord } from "../../protocol/run_record.ts";
 import type { HostLog, HostRecord, SocketRunRecord } from "../../protocol/sockets/socket_record.ts";
 
 export type { FailedDestination } from "../../protocol/sockets/network_record.ts";
+export type { HostRecord };
 
 export interface SocketHistory extends SocketRunRecord {
   readonly record: RunRecord;

@@ -158,6 +158,20 @@ Deno.test("at the time limit nothing passes, and only disorder or a stall is wro
   expect("|", { ...STALLED, deliveries, log: { warning: "unflushed" } }, /^inconclusive/);
 });
 
+Deno.test("lines that --pattern leaves out don't hide a stall", () => {
+  const printedAt = (...lineTimes) => ({
+    ...GROWING,
+    log: { ...GROWING.log, lineTimes },
+    pattern: IDS,
+    deliveries: 3,
+  });
+  const logs = "a:0 b:0 waiting | a:0 b:0 waiting";
+  expect(logs, printedAt(100, 200, 29_000), /^wrong deliveries: .*in the last 29\.8 s/);
+  expect(logs, printedAt(100, 28_000, 29_000), /^inconclusive termination: .*2\.0 s earlier/);
+  // The lines of a file have no times.
+  expect(logs, { ...printedAt(), log: { ...GROWING.log, lineTimes: null } }, /^inconclusive/);
+});
+
 Deno.test("--deliveries is an exact number", () => {
   expect("a b | a b", { ending: "deliveries", deliveries: 2 }, /^right/);
   expect("a b c | a b", { ending: "deliveries", deliveries: 2 }, /^wrong deliveries: n0 logged 3/);

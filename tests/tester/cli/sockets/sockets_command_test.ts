@@ -151,6 +151,37 @@ socketTest("one scenario grades many folders, but none without namespaces", asyn
   assert.ok(existsSync(`${cwd}/out/grades.csv`));
 });
 
+socketTest("a file that is missing beside the scenario is no student's fault", async (cwd) => {
+  Deno.writeTextFileSync(`${cwd}/roles.json`, SCENARIO.replace("sleep 600", "sh {scenario}/h.sh"));
+  Deno.writeTextFileSync(`${cwd}/class.txt`, "ada .\n");
+  for (const grade of ["", "--grade class.txt"]) {
+    assertRefused(await test(cwd, `--scenario roles.json ${grade}`), 2, /role helper .*h\.sh/);
+  }
+});
+
+socketTest("each student may have a scenario, and grading names a missing address", async (cwd) => {
+  const program = "from socket import *; socket(type=SOCK_DGRAM).sendto(b'x', ('192.0.2.9', 7))";
+  const stray = { name: "peer", copies: 2, command: [...PYTHON, "-c", program] };
+  Deno.mkdirSync(`${cwd}/ben`);
+  Deno.writeTextFileSync(`${cwd}/ben/roles.json`, JSON.stringify({ roles: [stray] }));
+  Deno.writeTextFileSync(
+    `${cwd}/class.txt`,
+    "name,folder,options\nada,.,--scenario roles.json\nben,ben,--scenario roles.json\n",
+  );
+  const { all, stderr } = await test(cwd, `${OPTIONS} --grade class.txt`);
+  const grades = all("grade").map(({ name, verdict }) => `${name} ${verdict}`);
+  assert.deepEqual(grades.sort(), ["ada right", "ben inconclusive"]);
+  assert.match(stderr, /ben, .*no host has the address 192\.0\.2\.9/);
+});
+
+socketTest("a failure after the deliveries says that their order is right", async (cwd) => {
+  const script =
+    `${PEER} && touch ${cwd}/{name} && until [ -e ${cwd}/n0 -a -e ${cwd}/n1 ]; do sleep 0.1; done; exit 7`;
+  const { code, stderr } = await test(cwd, `${OPTIONS} --peers 2 -- sh -c '${script}'`);
+  assert.equal(code, 3);
+  assert.match(stderr, /4 at n0, 4 at n1, all in the same order/);
+});
+
 socketTest("a log entry can't reverse its row in the report", async (cwd) => {
   await test(cwd, String.raw`--peers 2 --report r.html -- printf 'a\342\200\256b\n'`);
   const { testRun } = await readReport(`${cwd}/r.html`);
