@@ -29,6 +29,8 @@ export interface EntryLog {
   readonly isPrefix: boolean;
   /** Whether it is a participant's log that skips numbers only where a remark says so. */
   readonly explainsGaps: boolean;
+  /** Whether each entry has its message's number, so that equal entries are one message. */
+  readonly identifiesMessages: boolean;
   readonly entries: readonly Entry[];
   /** The number of lines or elements that the pattern doesn't match. */
   readonly unmatchedCount: number;
@@ -67,6 +69,7 @@ export function isParticipantLog(text: string): boolean {
 function readParticipantLog(text: string, log: EntryCollector): void {
   let lastNumber = 0;
   log.explainsGaps = true;
+  log.identifiesMessages ||= !log.pattern?.fields.size;
   scanLines(text, true, (entry, line) => {
     if (entry.startsWith("#")) lastNumber = Number(STORE_REMARK.exec(entry)?.[1] ?? lastNumber);
     else if (/^\d+\t/.test(entry)) {
@@ -121,6 +124,7 @@ class EntryCollector implements EntryLog {
   readonly entries: Entry[] = [];
   readonly problems: Omit<Problem, "file">[] = [];
   explainsGaps = false;
+  identifiesMessages: boolean;
   unmatchedCount = 0;
   problemCount = 0;
 
@@ -128,6 +132,7 @@ class EntryCollector implements EntryLog {
     this.name = name;
     this.isPrefix = isPrefix;
     this.pattern = pattern;
+    this.identifiesMessages = pattern?.hasMessageIds ?? false;
   }
 
   add(text: string, line: number): void {

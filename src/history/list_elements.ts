@@ -9,6 +9,8 @@ const STRING_START = /(?<=[^\p{L}\p{N}]b?)['"]/uy;
 const PLAIN_STRING = /^(?:'[^']*'|"[^"]*")$/;
 /** Far beyond the nesting that Python can print. */
 const MAX_DEPTH = 65_536;
+/** Starts a terminal's color code, whose bracket is never closed. */
+const ESCAPE = "\x1b";
 
 /** How a text that starts with `[` ends. It isn't a list if text follows the closing bracket. */
 export type ListEnd = "closed" | "truncated" | "malformed" | "not-a-list";
@@ -31,6 +33,7 @@ export function scanList(text: string, visit: (element: string, line: number) =>
   };
   for (let i = 0; i < text.length; i++) {
     const character = text[i]!;
+    if (character === ESCAPE) return "not-a-list";
     if (character === "\n") line++;
     else if (character === "," && expectedBrackets.length === 1) endElement(i);
     else if (CLOSING_BRACKETS.has(character)) {

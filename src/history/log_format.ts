@@ -16,6 +16,8 @@ export type LogFormat =
 const SAMPLE_PAIRS = 10_000;
 /** Every JSON event has one of these keys. Failing to parse all other lines would be slow. */
 const EVENT_KEY = /"(?:seq|peers)"\s*:/;
+/** Likewise, every table's header has this column. */
+const SEQ_COLUMN = /(?:^|[,;\t])"?seq"?(?:[,;\t]|$)/i;
 
 /** Reads a log from UTF-8 bytes, up to its first event. */
 export async function detectLogFormat(bytes: AsyncIterable<Uint8Array>): Promise<LogFormat> {
@@ -33,11 +35,21 @@ async function hasEvent(bytes: AsyncIterable<Uint8Array>): Promise<boolean> {
   const parser = new LineParser();
   for await (const { lines } of readLines(bytes)) {
     for (const line of lines) {
-      if (line === null || (parser.format === "json" && !EVENT_KEY.test(line))) continue;
+      if (line === null) continue;
+      if (parser.format === "json" && !EVENT_KEY.test(line)) {
+        if (isTableHeader(line)) return true; // The table is damaged by the lines above it.
+        continue;
+      }
       if (isEventLine(line, parser)) return true;
     }
   }
   return false;
+}
+
+function isTableHeader(line: string): boolean {
+  if (!SEQ_COLUMN.test(line)) return false;
+  const parser = new LineParser();
+  return !isEventLine(line, parser) && parser.format === "table";
 }
 
 function isEventLine(line: string, parser: LineParser): boolean {

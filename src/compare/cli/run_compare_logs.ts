@@ -4,7 +4,7 @@ import { UNKNOWN_ORDER } from "../../base/order_texts.ts";
 import { EXIT_FAILURE, EXIT_VIOLATED, inputError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { firstViolatedVerdict, promised } from "../../multicast/checkers/check_run.ts";
-import { hasOnlyDeliveries } from "../../multicast/checkers/foreign_logs.ts";
+import { hasOnlyDeliveries, hasSendersAndNumbers } from "../../multicast/checkers/foreign_logs.ts";
 import type { Property } from "../../multicast/checkers/verdict.ts";
 import { checkNotInputLog } from "../../multicast/cli/protect_logs.ts";
 import {
@@ -41,8 +41,10 @@ export async function runCompareLogs(
     const checkedLog = checkLoggedRun(loggedRun, check);
     checkedLogs.push(checkedLog);
     const { checkResult, event } = checkedLog;
-    // Scripts expect one of mpcomm's orders in the JSON.
-    const orderFields = event.order === UNKNOWN_ORDER ? { order: "none", orderUnknown: true } : {};
+    // Scripts expect one of mpcomm's orders in the JSON, and check what it promises.
+    const orderFields = event.order === UNKNOWN_ORDER
+      ? { order: "none", orderUnknown: true, promised: event.demanded }
+      : {};
     terminal.event({ ...event, ...orderFields });
     const title = formatRunTitle(event);
     if (reportUncheckable(loggedRun, title, terminal)) exitCode = Math.max(exitCode, EXIT_FAILURE);
@@ -58,8 +60,11 @@ export async function runCompareLogs(
   const promisesTooMuch = ({ logged, event }: CheckedLog): boolean =>
     event.demanded === undefined && hasOnlyDeliveries(logged);
   if (exitCode === EXIT_FAILURE && checkedLogs.some(promisesTooMuch)) {
+    const properties = runs.every(hasSendersAndNumbers)
+      ? "agreement,fifo,total"
+      : "agreement,total";
     terminal.print(
-      "These logs have only deliveries. Use --check agreement,fifo,total to check what they show.",
+      `These logs have only deliveries. Use --check ${properties} to check what they show.`,
     );
   }
   terminal.result(formatRuns(checkedLogs.map(({ event }) => event), terminal, terminal.tableWidth));

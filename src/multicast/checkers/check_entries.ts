@@ -8,6 +8,7 @@ import { sumBy } from "../../base/sum.ts";
 import type { EntryLog } from "../../history/entry_log.ts";
 import { quoteEntry } from "../../history/entry_text.ts";
 import {
+  describeOutlier,
   type EntryRun,
   type EntryTally,
   findIncomparableReason,
@@ -52,14 +53,15 @@ export function checkEntries(
 }
 
 /** Returns why equal logs would prove nothing, or null. */
-function findVacuousReason({ logs, names, tallies }: EntryRun): string | null {
+function findVacuousReason(entryRun: EntryRun): string | null {
+  const { logs, names, tallies } = entryRun;
   const emptyLog = logs.findIndex(({ entries, isPrefix }) => entries.length === 0 && !isPrefix);
   if (emptyLog >= 0) return `the log of ${names[emptyLog]} has no entries`;
   if (logs.filter(({ entries }) => entries.length > 0).length < 2) {
     return "only one log has entries";
   }
   return tallies.length > 1
-    ? null
+    ? describeOutlier(entryRun)
     : `the logs have nothing but ${quoteEntry(tallies[0]!.entry.text)}`;
 }
 
@@ -122,7 +124,7 @@ function findTotalOrderDoubt({ outcome, witness }: Verdict, entryRun: EntryRun):
       "occurrences can't be matched";
   }
   // Swapped messages look like four different ones if each entry has a time or a position.
-  if (outcome !== "holds" || pattern?.fields.size || differOnlyByMembership(entryRun)) return null;
+  if (outcome !== "holds" || differOnlyByMembership(entryRun)) return null;
   const hasFullLog = deliveries.some((log) => new Set(log).size === tallies.length);
   return hasFullLog ? null : `each log lacks entries of another: ${MESSAGE_ADVICE}`;
 }
@@ -141,7 +143,7 @@ function withTexts(verdict: Verdict, entryRun: EntryRun): Verdict {
   const { property, witness, reason } = verdict;
   if (witness === null) return { ...verdict, reason: reason && replaceIds(reason, entryRun) };
   const tallies = witness.messages.map((id) => findMessage(id, entryRun).tally);
-  const sentence = property === "integrity" && !entryRun.pattern?.hasMessageIds
+  const sentence = property === "integrity" && !entryRun.hasIds
     ? describeSurplus(entryRun.names[witness.processes[0]!]!, tallies[0]!)
     : replaceIds(witness.sentence, entryRun);
   const messages = tallies.map(({ entry }) => entry.text);

@@ -16,6 +16,11 @@ export function hasOnlyDeliveries({ run, notes, uncheckableReason }: LoggedRun):
     run.journals.values().some(({ length }) => length > 0);
 }
 
+/** Returns whether the logs can show FIFO order. */
+export function hasSendersAndNumbers({ entryRun }: LoggedRun): boolean {
+  return entryRun === undefined || entryRun.pattern?.hasMessageIds === true;
+}
+
 /**
  * Returns the properties that the run must have; undefined for those that its order promises.
  *
@@ -36,8 +41,7 @@ export function chooseRequiredProperties(
     property !== "views" || views !== null
   );
   if (!hasOnlyDeliveries(logged)) return properties;
-  const hasMessageIds = logged.entryRun === undefined || logged.entryRun.pattern?.hasMessageIds;
-  const checkable: readonly Property[] = hasMessageIds
+  const checkable: readonly Property[] = hasSendersAndNumbers(logged)
     ? ["integrity", "agreement", "fifo", "total"]
     : ["agreement", "total"];
   return properties.filter((property) =>

@@ -3,7 +3,7 @@
  *
  * **Equal entries.** Two messages may have the same text, so the n-th occurrence of a text is the
  * same message in every log. An occurrence is a duplicate only if no other log has as many. If the
- * entries have a sender and a sequence number, every repetition is a duplicate.
+ * entries have their messages' numbers, every repetition is a duplicate.
  *
  * **IDs.** Senders are numbered after the processes, because a sender's name needn't be that of its
  * log. Entries without a sender share one. Users never see these IDs.
@@ -38,6 +38,8 @@ export interface EntryRun {
   readonly run: Run;
   readonly logs: readonly EntryLog[];
   readonly pattern: EntryPattern | undefined;
+  /** Whether equal entries are certainly one message. */
+  readonly hasIds: boolean;
   readonly damaged: ReadonlySet<ProcessId>;
   /** The printable names of the processes, followed by those of the senders. */
   readonly names: readonly string[];
@@ -51,7 +53,7 @@ export interface EntryRun {
 
 /** Builds the run of logs that were read with `pattern`, one log for each process. */
 export function buildEntryRun(logs: readonly EntryLog[], pattern?: EntryPattern): EntryRun {
-  const hasIds = pattern?.hasMessageIds ?? false;
+  const hasIds = logs.every(({ identifiesMessages }) => identifiesMessages);
   const talliesByText = new Map<string, EntryTally>();
   const deliveries = logs.map((log) => tallyLog(log, talliesByText));
   const tallies = [...talliesByText.values()];
@@ -59,6 +61,7 @@ export function buildEntryRun(logs: readonly EntryLog[], pattern?: EntryPattern)
   const messages = new Map<ProcessId, EntryTally[]>();
   for (const [name, senderTallies] of Map.groupBy(tallies, ({ entry }) => entry.sender ?? "")) {
     const sender = names.push(displayEntry(name)) - 1;
+    if (pattern?.hasMessageIds) senderTallies.sort((a, b) => a.entry.seq! - b.entry.seq!);
     messages.set(sender, assignIds(sender, senderTallies, hasIds));
   }
   const processesWhere = (matches: (log: EntryLog) => boolean): Set<ProcessId> =>
@@ -70,7 +73,7 @@ export function buildEntryRun(logs: readonly EntryLog[], pattern?: EntryPattern)
     textOf: (sender, seq) => messages.get(sender)![seq - 1]!.entry.text,
   };
   const damaged = processesWhere(({ problemCount }) => problemCount > 0);
-  return { run, logs, pattern, damaged, names, tallies, deliveries, messages };
+  return { run, logs, pattern, hasIds, damaged, names, tallies, deliveries, messages };
 }
 
 function isComplete({ isPrefix, problemCount }: EntryLog): boolean {
@@ -116,8 +119,11 @@ function countMessages(tally: EntryTally, hasIds: boolean): number {
 }
 
 /** Numbers one sender's messages from 1 without gaps, and returns them in that order. */
-function assignIds(sender: ProcessId, tallies: EntryTally[], hasIds: boolean): EntryTally[] {
-  if (hasIds) tallies.sort((a, b) => a.entry.seq! - b.entry.seq!);
+function assignIds(
+  sender: ProcessId,
+  tallies: readonly EntryTally[],
+  hasIds: boolean,
+): EntryTally[] {
   const messages: EntryTally[] = [];
   for (const tally of tallies) {
     tally.sender = sender;
@@ -148,18 +154,25 @@ export const MESSAGE_ADVICE =
 
 /** Returns why no verdict on these logs would mean anything; null if they can be compared. */
 export function findIncomparableReason(entryRun: EntryRun): string | null {
-  const { logs, tallies, deliveries, names, pattern } = entryRun;
+  const { logs, tallies, pattern } = entryRun;
   if (tallies.length === 0) {
     if (entryRun.damaged.size > 0) return "no entry can be read";
     const hasUnmatched = logs.some(({ unmatchedCount }) => unmatchedCount > 0);
     return hasUnmatched ? "--pattern matches no entry" : "the logs are empty";
   }
   if (logs.length < 2) return "there is only one log";
-  if (pattern?.fields.size || deliveries.filter(({ length }) => length > 0).length < 2) return null;
+  // If the user has said which part is the message, entries that differ violate agreement.
+  const outlier = pattern?.fields.size ? null : describeOutlier(entryRun);
+  return outlier && `${outlier}: ${MESSAGE_ADVICE}`;
+}
+
+/** Describes a log that shares no entry with the others; null if there is none. */
+export function describeOutlier({ deliveries, names }: EntryRun): string | null {
+  if (deliveries.filter(({ length }) => length > 0).length < 2) return null;
   const outlier = deliveries.findIndex((log) =>
     log.length > 0 && log.every(({ logCount }) => logCount === 1)
   );
   if (outlier < 0) return null;
   const example = quoteEntry(deliveries[outlier]![0]!.entry.text);
-  return `no entry of ${names[outlier]}, such as ${example}, is in another log: ${MESSAGE_ADVICE}`;
+  return `no entry of ${names[outlier]}, such as ${example}, is in another log`;
 }

@@ -4,6 +4,7 @@
  * names, and no `run.json`.
  */
 
+import { basename } from "node:path";
 import type { EntryPattern } from "../../base/entry_pattern.ts";
 import { ORDERS, type ProcessId } from "../../base/process.ts";
 import { displayEntry } from "../../history/entry_text.ts";
@@ -82,14 +83,18 @@ export async function readRuns(
   order: string | null = null,
   pattern?: EntryPattern,
 ): Promise<LoggedRun[]> {
+  const runs = numberRuns(await readDirectory(dir, order, pattern));
+  return withProblems(runs, await findSkippedFolders(dir, runs));
+}
+
+async function readDirectory(
+  dir: string,
+  order: string | null,
+  pattern: EntryPattern | undefined,
+): Promise<LoggedRun[]> {
   const files = await listFiles(dir);
   const logFiles = files.filter(isLogName);
-  if (logFiles.length > 0) {
-    return withSkippedFolderProblems(
-      dir,
-      numberRuns(await readFolder(dir, order, logFiles, pattern)),
-    );
-  }
+  if (logFiles.length > 0) return await readFolder(dir, order, logFiles, pattern);
   const runs = await readOrderFolders(dir, pattern);
   for (const { name, round } of await listRounds(dir)) {
     runs.push(
@@ -99,24 +104,60 @@ export async function readRuns(
       })),
     );
   }
-  if (runs.length > 0) return numberRuns(runs);
+  // Any text can be read as entries, so only events in subfolders outrank the folder's own text.
+  if (runs.some(({ entryRun }) => entryRun === undefined)) return runs;
   const fallbackLogs = files.filter(isFallbackLogName);
-  if (fallbackLogs.length === 0) throw new Error(await describeMissingLogs(dir, files));
-  return numberRuns(await readFolder(dir, order, fallbackLogs, pattern));
+  if (fallbackLogs.length === 0) {
+    if (runs.length === 0) throw new Error(await describeMissingLogs(dir, files));
+    return runs;
+  }
+  // If both have only text, either may be the deliveries.
+  const skipReason = runs[0] === undefined
+    ? null
+    : `${displayEntry(runs[0].directory)} wasn't read`;
+  return (await readFolder(dir, order, fallbackLogs, pattern)).map((run) => ({
+    ...run,
+    unobservedReason: run.unobservedReason ?? (run.entryRun === undefined ? null : skipReason),
+  }));
 }
 
 /** Matches the text files that an assignment's folder has beside its logs. */
 const COMPANION_FILE_PATTERN = /^(?:machines|peers|hosts|requirements|readme)\.txt$/i;
 
-/** Adds a problem for each subfolder that is skipped because the folder directly contains logs. */
-async function withSkippedFolderProblems(dir: string, runs: LoggedRun[]): Promise<LoggedRun[]> {
-  const folders = await listEntries(dir, ({ isDirectory }) => isDirectory);
-  const skippedFolders = folders.filter((name) =>
-    ROUND_FOLDER_PATTERN.test(name) || ORDER_NAMES.includes(name)
-  );
-  const reason = `Not checked, because ${dir} has logs of its own: give the path of those you want`;
-  const problems = skippedFolders.map((name) => ({ file: `${dir}/${name}`, line: 0, reason }));
-  return withProblems(runs, problems);
+/** Returns a problem for each folder that may have logs, but wasn't read. */
+async function findSkippedFolders(dir: string, runs: readonly LoggedRun[]): Promise<Problem[]> {
+  const readFolders = new Set(runs.map(({ directory }) => directory));
+  const hasOwnLogs = readFolders.has(dir);
+  const reason = hasOwnLogs
+    ? `Not checked, because ${dir} has logs of its own: give the path of those you want`
+    : "Not checked, although it may have logs: put each run in a folder of its own, and give its " +
+      "path";
+  // Beside its own runs, mpcomm keeps text files that aren't delivery logs.
+  const isOtherProgram = runs.every(({ notes }) => notes.version === null);
+  const rounds = hasOwnLogs ? [] : (await listRounds(dir)).map(({ name }) => `${dir}/${name}`);
+  const folders = [dir];
+  for (const parent of [dir, ...rounds]) {
+    const names = await listEntries(parent, ({ isDirectory }) => isDirectory);
+    for (const name of names) if (!name.startsWith(".")) folders.push(`${parent}/${name}`);
+  }
+  const problems: Problem[] = [];
+  for (const folder of folders.filter((folder) => !readFolders.has(folder))) {
+    // A single text file beside the runs' folders is a note, or an export of `report`.
+    const minLogCount = folder === dir ? 2 : 1;
+    const isSkipped = (hasOwnLogs && isRunFolderName(basename(folder))) ||
+      (isOtherProgram && await countLogNames(folder) >= minLogCount);
+    if (isSkipped) problems.push({ file: folder, line: 0, reason });
+  }
+  return problems;
+}
+
+function isRunFolderName(name: string): boolean {
+  return ROUND_FOLDER_PATTERN.test(name) || ORDER_NAMES.includes(name);
+}
+
+async function countLogNames(folder: string): Promise<number> {
+  const files = await listFiles(folder).catch(fallbackUnlessTransient([]));
+  return files.filter((name) => isLogName(name) || isFallbackLogName(name)).length;
 }
 
 /** Adds problems to the first run. */
@@ -253,7 +294,9 @@ async function findSkippedEntryLogs(
 ): Promise<SkippedLogs> {
   const entries = await withFileContext(directory, () => Array.fromAsync(Deno.readDir(directory)));
   const names = entries.filter(({ isDirectory }) => !isDirectory).map(({ name }) => name).sort();
-  const files = findSimilarNames(names, readNames).map((name) => `${directory}/${name}`);
+  const textNames = new Set(names.filter(isFallbackLogName)).difference(new Set(readNames));
+  const files = [...textNames.union(new Set(findSimilarNames(names, readNames)))].sort()
+    .map((name) => `${directory}/${name}`);
   const reason =
     "Not checked, although it is named like the logs: move it away, or make it one of them";
   return {

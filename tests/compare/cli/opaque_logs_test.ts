@@ -1,6 +1,7 @@
 /** `mpcomm compare --logs` and `mpcomm report` on logs without events. */
 
 import assert from "node:assert/strict";
+import { dirname } from "node:path";
 import { assertRefused, type Ending, runsOf } from "../../cli/processes.ts";
 import { inFolder, readReport } from "../../cli/reports.ts";
 import { runHere } from "../../cli/run_here.ts";
@@ -11,7 +12,9 @@ type Logs = readonly string[] | Readonly<Record<string, string>>;
 
 async function writeLogs(dir: string, logs: Logs): Promise<void> {
   for (const [key, text] of Object.entries(logs)) {
-    await Deno.writeTextFile(`${dir}/${Array.isArray(logs) ? `logfile${key}.log` : key}`, text);
+    const file = `${dir}/${Array.isArray(logs) ? `logfile${key}.log` : key}`;
+    await Deno.mkdir(dirname(file), { recursive: true });
+    await Deno.writeTextFile(file, text);
   }
 }
 
@@ -40,6 +43,7 @@ const FORMS: Record<string, [typeof participantLog, (t: number, s: number, n: nu
     "sentences": [lines, (_, s, n) => `got number ${n} of peer ${s}`],
     "numbers": [lines, (t) => `${t}`],
     "bracketed prefixes": [lines, (t) => `[it's ${t}] deposit`],
+    "colored prefixes": [lines, (t) => `[\x1b[32mINFO\x1b[0m] deposit ${t}`],
     "tuples before text": [lines, (_, s, n) => `(${s}, ${n}) deposit`],
     "rows": [lines, (t, s) => `${t},${s}`],
     "other JSON": [lines, (t) => `{"event":"deliver","msg":${t}}`],
@@ -133,6 +137,12 @@ ioTest("a participant that came late or left early violates nothing", async () =
   assertEnding(await compare([early, early.replace("2\tb", "2\tx")]), 3);
 });
 
+ioTest("a message that all participants logged twice is a duplicate", async () => {
+  const log = "# store s after 0 for a\n1\ta\n2\tb\n2\tb\n3\tc\n";
+  assertEnding(await compare([log, log]), 3, /"2\\tb" twice/);
+  assertEnding(await compare([log, log], "--pattern", "\\t(?<message>.)"), 0, /"b" is repeated/);
+});
+
 ioTest("each match on a line is a delivery", async () => {
   const options = ["--pattern", "got (?<message>\\d)"];
   assertEnding(await compare(["got 1\ngot 2", "got 1got 2"], ...options), 0);
@@ -176,6 +186,7 @@ ioTest("equal logs don't pass if they are empty or damaged", async () => {
       '{"sender":0,"seq":1,}\n{"sender":1,"seq":1,}\n',
       `${"noise\n".repeat(12_000)}{"sender":0,"seq":1}\n`,
       "sender,seq\n0\n1\n",
+      "Deliveries\nsender,seq\n",
       "# store 1 after 0 for a\n1\ta\n2\tb\n3\t",
       `a\nb\n${"c".repeat(70_000)}\n`,
     ]
@@ -197,11 +208,69 @@ ioTest("total order doesn't hold for lack of anything to compare", async () => {
     [{ "p0.log": log, "p1.log": log, "p2.out": "b\na\n" }, /p2.out wasn't read/],
     [{ "p0.csv": log, "p1.csv": log, "p0.log": log, "p1.log": "b\na\n" }, /p0.log wasn't read/],
     [{ "a.log": log, "b.log": log, "b.log.2026-11-21.000001": "c\n" }, /000001 wasn't read/],
+    [{ "r1.csv": log, "r2.csv": log, "ann.txt": log, "ben.txt": "b\na\n" }, /ann.txt wasn't read/],
   ];
   for (const [logs, reason] of cases) {
     assertEnding(await compare(logs, "--check", "total"), 1, reason);
   }
   assertEnding(await compare({ "p0.log": log, "p1.log": log, "p1.err": "x", "p.py": "x" }), 0);
+});
+
+ioTest("named groups don't make total order hold for lack of anything to compare", async () => {
+  const check = (pattern: string, ...logs: string[]) =>
+    compare(logs, "--check", "total", "--pattern", pattern);
+  const message = "(?<message>.*)";
+  assertEnding(await check(message, "a at 1\nb at 2", "b at 3\na at 4"), 1, /each log lacks/);
+  assertEnding(await check(message, "1 a\n2 b\n3 c", "1 b\n2 a\n3 c"), 1, /each log lacks/);
+  const ids = "(?<sender>.)(?<seq>.)";
+  assertEnding(await check(ids, "a0\na1", "b0\nb1"), 1, /no entry of logfile0, such as "a:0"/);
+  assertEnding(await check(ids, "a0\nb0\na1", "a0\nb0\nb1"), 0);
+  assertEnding(await compare(["a0\na1", "b0\nb1"], "--pattern", ids), 3, /agreement was violated/);
+});
+
+ioTest(
+  "a folder's own logs come before subfolders of text, and unread folders are named",
+  async () => {
+    const [log, swapped] = ["a\nb\n", "b\na\n"];
+    const unread = async (logs: Logs) => {
+      const { code, stderr } = await compare(logs, "--check", "total");
+      return [code, stderr.match(/\w+(?=: Not checked)/g)];
+    };
+    const lamport = { "lamport/p0.log": log, "lamport/p1.log": log };
+    assert.deepEqual(await unread({ ...lamport, "p0.log": log, "p1.log": swapped }), [3, [
+      "lamport",
+    ]]);
+    assert.deepEqual(
+      await unread({ ...lamport, "mine/p0.log": log, "fifo/p0.log": log, "src/p.py": "" }),
+      [0, ["fifo", "mine"]],
+    );
+    assert.deepEqual(await unread({ ...lamport, "p0.log": log, "p1.log": log }), [1, ["lamport"]]);
+    const events = { "fifo/all.csv": "process,sender,seq\n0,0,1\n1,0,1\n" };
+    assert.deepEqual(await unread({ ...events, "notes.txt": log }), [0, null]);
+    assertEnding(
+      await compare({ ...events, "p0.log": log, "p1.log": log }, "--check", "total"),
+      0,
+      /Not checked, although it may have logs/,
+    );
+    assert.deepEqual(
+      await unread({ ...lamport, "round-2/mine/p0.log": log }),
+      [0, ["mine"]],
+    );
+    assert.deepEqual(await unread({ "p0.log": log, "p1.log": log, "b/p2.log": log }), [0, ["b"]]);
+  },
+);
+
+ioTest("the advice for an order that promises too much can be followed", async () => {
+  for (const log of ["a\nb\n", list(PAIRS)]) {
+    const ending = await compare([log, log, log], "--order", "lamport");
+    const [, properties] = /Use --check (\S+)/.exec(ending.stderr)!;
+    assertEnding(await compare([log, log, log], "--order", "lamport", "--check", properties), 0);
+  }
+});
+
+ioTest("without an order, the JSON's promises are the required properties", async () => {
+  const [{ promised }] = runsOf(await compare(["a\nb\n", "b\na\n"]));
+  assert.deepEqual(promised, ["integrity", "agreement", "total"]);
 });
 
 ioTest("a pattern selects entries, and says how many it left out", async () => {
@@ -241,7 +310,6 @@ ioTest("processes may share a file", async () => {
 ioTest("witnesses and the matrix show the entries, escaped", () =>
   inFolder(async (dir) => {
     const entries = ["process 1 at 0:1 ", "</script>\x1b[2J\u202e"];
-    await Deno.mkdir(`${dir}/fifo`);
     await writeLogs(`${dir}/fifo`, [lines(entries), lines(entries.toReversed())]);
     assert.equal((await runHere(["report", dir, "--pattern", "."])).code, 0);
     const { runs: [run], summary, provenance } = await readReport(`${dir}/report.html`);
