@@ -126,7 +126,10 @@ function findTotalOrderDoubt({ outcome, witness }: Verdict, entryRun: EntryRun):
   // Swapped messages look like four different ones if each entry has a time or a position.
   if (outcome !== "holds" || differOnlyByMembership(entryRun)) return null;
   const hasFullLog = deliveries.some((log) => new Set(log).size === tallies.length);
-  return hasFullLog ? null : `each log lacks entries of another: ${MESSAGE_ADVICE}`;
+  if (hasFullLog) return null;
+  return pattern?.fields.size
+    ? `each log lacks entries of another, and the messages have no sender and number; ${ID_ADVICE}`
+    : `each log lacks entries of another: ${MESSAGE_ADVICE}`;
 }
 
 /** Returns the entry with an ID such as "3:17", and which occurrence of it that is, from 1. */

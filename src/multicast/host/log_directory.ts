@@ -104,13 +104,11 @@ async function readDirectory(
       })),
     );
   }
-  // Any text can be read as entries, so only events in subfolders outrank the folder's own text.
-  if (runs.some(({ entryRun }) => entryRun === undefined)) return runs;
+  // Any text can be read as entries, so only known formats outrank the folder's own text.
+  if (runs.some(({ isPlainText }) => !isPlainText)) return runs;
   const fallbackLogs = files.filter(isFallbackLogName);
-  if (fallbackLogs.length === 0) {
-    if (runs.length === 0) throw new Error(await describeMissingLogs(dir, files));
-    return runs;
-  }
+  if (runs.length > 0 && !await mayHoldRun(dir, fallbackLogs)) return runs;
+  if (fallbackLogs.length === 0) throw new Error(await describeMissingLogs(dir, files));
   // If both have only text, either may be the deliveries.
   const skipReason = runs[0] === undefined
     ? null
@@ -119,6 +117,12 @@ async function readDirectory(
     ...run,
     unobservedReason: run.unobservedReason ?? (run.entryRun === undefined ? null : skipReason),
   }));
+}
+
+/** A run needs a text file for each process, or one file with everybody's events. */
+async function mayHoldRun(dir: string, textFiles: readonly string[]): Promise<boolean> {
+  const [first, second] = textFiles;
+  return second !== undefined || (first !== undefined && await isUnrecognizedLog(dir, first));
 }
 
 /** Matches the text files that an assignment's folder has beside its logs. */
@@ -182,15 +186,21 @@ async function describeMissingLogs(dir: string, files: readonly string[]): Promi
   }`;
 }
 
+interface OrderFolderRun extends LoggedRun {
+  /** Whether neither the names nor the content of its files mark them as delivery logs. */
+  readonly isPlainText: boolean;
+}
+
 async function readOrderFolders(
   dir: string,
   pattern: EntryPattern | undefined,
-): Promise<LoggedRun[]> {
-  const runs: LoggedRun[] = [];
+): Promise<OrderFolderRun[]> {
+  const runs: OrderFolderRun[] = [];
   for (const name of await listOrderFolders(dir)) {
     const directory = `${dir}/${name}`;
     const files = await listFiles(directory);
     let logs = files.filter(isLogName);
+    let isPlainText = false;
     if (logs.length === 0 && ORDER_NAMES.includes(name)) {
       for (const file of files.filter((file) => FALLBACK_LOG_PATTERN.test(file))) {
         if (await isUnrecognizedLog(directory, file)) logs.push(file);
@@ -201,11 +211,13 @@ async function readOrderFolders(
         }
       }
       const textLogs = files.filter(isFallbackLogName);
-      const mayBeOpaque = logs.length === 0 && textLogs.length > 1;
-      if (mayBeOpaque || pattern !== undefined) logs = textLogs;
+      isPlainText = logs.length === 0;
+      if ((isPlainText && textLogs.length > 1) || pattern !== undefined) logs = textLogs;
     }
     if (logs.length === 0) continue;
-    for (const run of await readFolder(directory, name, logs, pattern)) runs.push(run);
+    for (const run of await readFolder(directory, name, logs, pattern)) {
+      runs.push({ ...run, isPlainText });
+    }
   }
   return runs;
 }

@@ -221,7 +221,7 @@ ioTest("named groups don't make total order hold for lack of anything to compare
     compare(logs, "--check", "total", "--pattern", pattern);
   const message = "(?<message>.*)";
   assertEnding(await check(message, "a at 1\nb at 2", "b at 3\na at 4"), 1, /each log lacks/);
-  assertEnding(await check(message, "1 a\n2 b\n3 c", "1 b\n2 a\n3 c"), 1, /each log lacks/);
+  assertEnding(await check(message, "1 a\n2 b\n3 c", "1 b\n2 a\n3 c"), 1, /each log lacks.*<seq>/);
   const ids = "(?<sender>.)(?<seq>.)";
   assertEnding(await check(ids, "a0\na1", "b0\nb1"), 1, /no entry of logfile0, such as "a:0"/);
   assertEnding(await check(ids, "a0\nb0\na1", "a0\nb0\nb1"), 0);
@@ -259,6 +259,15 @@ ioTest(
     assert.deepEqual(await unread({ "p0.log": log, "p1.log": log, "b/p2.log": log }), [0, ["b"]]);
   },
 );
+
+ioTest("other text files beside the orders' folders don't hide them", async () => {
+  const folder = (log: string) => ({ "lamport/logfile0.log": log, "lamport/logfile1.log": log });
+  const check = (logs: Logs, ...options: string[]) => compare(logs, "--check", "total", ...options);
+  assertEnding(await check({ ...folder("a\nb\n"), "notes.txt": "x" }), 0);
+  const notes = { "notes.txt": "x", "plan.txt": "y" };
+  assertEnding(await check({ ...folder("[(0, 5), (1, 7), (0, 6), (1, 8)]"), ...notes }), 0);
+  assertEnding(await check({ ...folder(list(PAIRS)), ...notes }, "--pattern", "."), 0);
+});
 
 ioTest("the advice for an order that promises too much can be followed", async () => {
   for (const log of ["a\nb\n", list(PAIRS)]) {

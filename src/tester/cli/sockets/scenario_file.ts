@@ -35,8 +35,8 @@ const MAX_PROGRAMS = 256;
 /** A terminal holds 4,095 bytes of a line, and a character takes up to three. */
 const MAX_INPUT_LENGTH = 1000;
 
-/** A path in the scenario's folder, without further placeholders. */
-const OWN_FILE = /^\{scenario\}\/([^{]+)$/;
+/** A plain path in the scenario's folder, unlike a shell's command line or a class path. */
+const OWN_FILE = /^\{scenario\}\/([\w./-]+)$/;
 
 const OPTIONAL_KEYS = [
   "copies",
@@ -58,7 +58,10 @@ type RoleFields =
 export async function readScenario(path: string): Promise<Scenario> {
   const scenario = parseScenario(await readTextFile(path, MAX_FILE_BYTES), path);
   const folder = dirname(resolve(path));
-  for (const role of scenario.roles) checkOwnFiles(role, folder, path);
+  for (const role of scenario.roles) {
+    if (role.ready.kind === "exit") break; // A build step may create files.
+    checkOwnFiles(role, folder, path);
+  }
   return { ...scenario, folder };
 }
 

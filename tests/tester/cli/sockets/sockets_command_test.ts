@@ -159,6 +159,18 @@ socketTest("a file that is missing beside the scenario is no student's fault", a
   }
 });
 
+socketTest("a shell's command line and a build's output aren't missing files", async (cwd) => {
+  const roles = [
+    { name: "helper", command: ["sh", "-c", "{scenario}/h.sh --quiet"], log: "none" },
+    { name: "build", command: "cp peer.py {scenario}/built.py", ready: { exit: 0 }, log: "none" },
+    { name: "peer", copies: 2, command: PEER.replace("peer.py", "{scenario}/built.py") },
+  ];
+  Deno.writeTextFileSync(`${cwd}/h.sh`, "#!/bin/sh\n", { mode: 0o755 });
+  Deno.writeTextFileSync(`${cwd}/roles.json`, JSON.stringify({ roles }));
+  const { code, stderr } = await test(cwd, `${OPTIONS} --timeout 60s --scenario roles.json`);
+  assert.equal(code, 0, stderr);
+});
+
 socketTest("each student may have a scenario, and grading names a missing address", async (cwd) => {
   const program = "from socket import *; socket(type=SOCK_DGRAM).sendto(b'x', ('192.0.2.9', 7))";
   const stray = { name: "peer", copies: 2, command: [...PYTHON, "-c", program] };
