@@ -694,6 +694,7 @@ import "./token_ring/host/guard/guard_process_test.ts";
 import "./token_ring/host/guard/guarded_command_test.ts";
 import "./token_ring/host/permanent_node_test.ts";
 import "./token_ring/host/ring_changes_test.ts";
+import "./token_ring/host/ring_control_test.ts";
 import "./token_ring/host/ring_token_link_test.ts";
 import "./token_ring/host/ring_vote_file_test.ts";
 import "./token_ring/host/sleep_detector_test.ts";

@@ -3,7 +3,10 @@
 import { clearImmediate, setImmediate } from "node:timers";
 import type { Millis } from "../base/process.ts";
 
-/** Resolves after `ms` milliseconds, or earlier if the signal is aborted. */
+/**
+ * Resolves after at least `ms` milliseconds, or earlier if the signal is aborted. A plain
+ * `setTimeout` drops the fraction of a millisecond, so it can't wait for a lease to expire.
+ */
 export async function pause(ms: Millis, signal?: AbortSignal): Promise<void> {
   if (signal?.aborted) return;
   const { promise, resolve } = Promise.withResolvers<void>();

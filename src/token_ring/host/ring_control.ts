@@ -8,6 +8,7 @@ import type { Authenticator } from "../../net/authenticator.ts";
 import { isIP } from "../../net/resolve.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
+import { waitAtMost } from "../../os/pause.ts";
 import { ClientLease } from "../protocol/client_lease.ts";
 import {
   decodeRingRequest,
@@ -247,7 +248,7 @@ export class RingControlSession implements LockListener {
   readonly #takesWarnings: boolean;
   /** Null once the request has ended. */
   #handle: LockHandle | null = null;
-  #releaseTimer: ReturnType<typeof setTimeout> | undefined;
+  #delayedRelease: Promise<void> | undefined;
   readonly #finished = Promise.withResolvers<void>();
 
   constructor(
@@ -311,13 +312,13 @@ export class RingControlSession implements LockListener {
   lost(reason: string): void {
     this.#send({ type: "lost", reason });
     this.#handle = null;
-    this.#finish();
+    this.#finished.resolve();
   }
 
   refused(reason: string): void {
     this.#send({ type: "error", reason });
     this.#handle = null;
-    this.#finish();
+    this.#finished.resolve();
   }
 
   warning(reason: string): void {
@@ -342,21 +343,21 @@ export class RingControlSession implements LockListener {
   }
 
   #releaseAtExpiry(): void {
-    if (this.#handle === null) return this.#finish();
+    if (this.#handle === null) return this.#finished.resolve();
     const remainingMs = this.#lease.end() - performance.now();
     if (remainingMs <= 0) void this.#release();
-    else this.#releaseTimer ??= setTimeout(() => void this.#release(), remainingMs);
+    else this.#delayedRelease ??= this.#releaseAfter(remainingMs);
+  }
+
+  async #releaseAfter(delayMs: Millis): Promise<void> {
+    await waitAtMost(delayMs, this.#finished.promise);
+    await this.#release();
   }
 
   async #release(): Promise<void> {
     const handle = this.#handle;
     this.#handle = null;
     await handle?.unlock();
-    this.#finish();
-  }
-
-  #finish(): void {
-    clearTimeout(this.#releaseTimer);
     this.#finished.resolve();
   }
 }
