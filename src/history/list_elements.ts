@@ -33,7 +33,7 @@ export function scanList(text: string, visit: (element: string, line: number) =>
   };
   for (let i = 0; i < text.length; i++) {
     const character = text[i]!;
-    if (character === ESCAPE) return "not-a-list";
+    if (text[i - 1] === ESCAPE && CLOSING_BRACKETS.has(character)) continue;
     if (character === "\n") line++;
     else if (character === "," && expectedBrackets.length === 1) endElement(i);
     else if (CLOSING_BRACKETS.has(character)) {

@@ -17,7 +17,7 @@ const SAMPLE_PAIRS = 10_000;
 /** Every JSON event has one of these keys. Failing to parse all other lines would be slow. */
 const EVENT_KEY = /"(?:seq|peers)"\s*:/;
 /** Likewise, every table's header has this column. */
-const SEQ_COLUMN = /(?:^|[,;\t])"?seq"?(?:[,;\t]|$)/i;
+const SEQ_COLUMN = /(?:^|[,;\t])[ "]*seq[ "]*(?:[,;\t]|$)/i;
 
 /** Reads a log from UTF-8 bytes, up to its first event. */
 export async function detectLogFormat(bytes: AsyncIterable<Uint8Array>): Promise<LogFormat> {

@@ -107,13 +107,21 @@ async function readDirectory(
   // Any text can be read as entries, so only known formats outrank the folder's own text.
   if (runs.some(({ isPlainText }) => !isPlainText)) return runs;
   const fallbackLogs = files.filter(isFallbackLogName);
-  if (runs.length > 0 && !await mayHoldRun(dir, fallbackLogs)) return runs;
-  if (fallbackLogs.length === 0) throw new Error(await describeMissingLogs(dir, files));
+  if (fallbackLogs.length === 0) {
+    if (runs.length > 0) return runs;
+    throw new Error(await describeMissingLogs(dir, files));
+  }
+  if (runs.length === 0) return await readFolder(dir, order, fallbackLogs, pattern);
   // If both have only text, either may be the deliveries.
-  const skipReason = runs[0] === undefined
-    ? null
-    : `${displayEntry(runs[0].directory)} wasn't read`;
-  return (await readFolder(dir, order, fallbackLogs, pattern)).map((run) => ({
+  return await mayHoldRun(dir, fallbackLogs)
+    ? withUnreadText(await readFolder(dir, order, fallbackLogs, pattern), runs[0]!.directory)
+    : withUnreadText(runs, `${dir}/${fallbackLogs[0]}`);
+}
+
+/** Keeps runs of text from passing, because `path` may have more of their deliveries. */
+function withUnreadText(runs: readonly LoggedRun[], path: string): LoggedRun[] {
+  const skipReason = `${displayEntry(path)} wasn't read`;
+  return runs.map((run) => ({
     ...run,
     unobservedReason: run.unobservedReason ?? (run.entryRun === undefined ? null : skipReason),
   }));
@@ -146,10 +154,8 @@ async function findSkippedFolders(dir: string, runs: readonly LoggedRun[]): Prom
   }
   const problems: Problem[] = [];
   for (const folder of folders.filter((folder) => !readFolders.has(folder))) {
-    // A single text file beside the runs' folders is a note, or an export of `report`.
-    const minLogCount = folder === dir ? 2 : 1;
     const isSkipped = (hasOwnLogs && isRunFolderName(basename(folder))) ||
-      (isOtherProgram && await countLogNames(folder) >= minLogCount);
+      (isOtherProgram && await hasLogNames(folder));
     if (isSkipped) problems.push({ file: folder, line: 0, reason });
   }
   return problems;
@@ -159,9 +165,9 @@ function isRunFolderName(name: string): boolean {
   return ROUND_FOLDER_PATTERN.test(name) || ORDER_NAMES.includes(name);
 }
 
-async function countLogNames(folder: string): Promise<number> {
+async function hasLogNames(folder: string): Promise<boolean> {
   const files = await listFiles(folder).catch(fallbackUnlessTransient([]));
-  return files.filter((name) => isLogName(name) || isFallbackLogName(name)).length;
+  return files.some((name) => isLogName(name) || isFallbackLogName(name));
 }
 
 /** Adds problems to the first run. */
@@ -309,8 +315,7 @@ async function findSkippedEntryLogs(
   const textNames = new Set(names.filter(isFallbackLogName)).difference(new Set(readNames));
   const files = [...textNames.union(new Set(findSimilarNames(names, readNames)))].sort()
     .map((name) => `${directory}/${name}`);
-  const reason =
-    "Not checked, although it is named like the logs: move it away, or make it one of them";
+  const reason = "Not checked, although it may be a log: move it away, or name it like the others";
   return {
     problems: files.map((file) => ({ file, line: 0, reason })),
     skipReason: files.length === 0 ? null : `${displayEntry(files[0]!)} wasn't read`,

@@ -44,6 +44,7 @@ const FORMS: Record<string, [typeof participantLog, (t: number, s: number, n: nu
     "numbers": [lines, (t) => `${t}`],
     "bracketed prefixes": [lines, (t) => `[it's ${t}] deposit`],
     "colored prefixes": [lines, (t) => `[\x1b[32mINFO\x1b[0m] deposit ${t}`],
+    "colored prefixes from tput": [lines, (t) => `[\x1b[32mINFO\x1b(B\x1b[m] deposit ${t}`],
     "tuples before text": [lines, (_, s, n) => `(${s}, ${n}) deposit`],
     "rows": [lines, (t, s) => `${t},${s}`],
     "other JSON": [lines, (t) => `{"event":"deliver","msg":${t}}`],
@@ -187,6 +188,9 @@ ioTest("equal logs don't pass if they are empty or damaged", async () => {
       `${"noise\n".repeat(12_000)}{"sender":0,"seq":1}\n`,
       "sender,seq\n0\n1\n",
       "Deliveries\nsender,seq\n",
+      "Deliveries\nprocess, sender, seq\n",
+      'Deliveries\nsender; "seq" \n0; 2\n0; 1\n',
+      "[\x1b[31ma\x1b[0m,\nb,\nc,\n",
       "# store 1 after 0 for a\n1\ta\n2\tb\n3\t",
       `a\nb\n${"c".repeat(70_000)}\n`,
     ]
@@ -246,12 +250,13 @@ ioTest(
     );
     assert.deepEqual(await unread({ ...lamport, "p0.log": log, "p1.log": log }), [1, ["lamport"]]);
     const events = { "fifo/all.csv": "process,sender,seq\n0,0,1\n1,0,1\n" };
-    assert.deepEqual(await unread({ ...events, "notes.txt": log }), [0, null]);
-    assertEnding(
-      await compare({ ...events, "p0.log": log, "p1.log": log }, "--check", "total"),
-      0,
-      /Not checked, although it may have logs/,
-    );
+    for (const own of [{ "p0.log": log }, { "p0.log": log, "p1.log": log }]) {
+      assertEnding(
+        await compare({ ...events, ...own }, "--check", "total"),
+        0,
+        /Not checked, although it may have logs/,
+      );
+    }
     assert.deepEqual(
       await unread({ ...lamport, "round-2/mine/p0.log": log }),
       [0, ["mine"]],
@@ -263,11 +268,25 @@ ioTest(
 ioTest("other text files beside the orders' folders don't hide them", async () => {
   const folder = (log: string) => ({ "lamport/logfile0.log": log, "lamport/logfile1.log": log });
   const check = (logs: Logs, ...options: string[]) => compare(logs, "--check", "total", ...options);
-  assertEnding(await check({ ...folder("a\nb\n"), "notes.txt": "x" }), 0);
+  assertEnding(await check({ ...folder("a\nb\n"), "readme.txt": "x" }), 0);
   const notes = { "notes.txt": "x", "plan.txt": "y" };
   assertEnding(await check({ ...folder("[(0, 5), (1, 7), (0, 6), (1, 8)]"), ...notes }), 0);
   assertEnding(await check({ ...folder(list(PAIRS)), ...notes }, "--pattern", "."), 0);
 });
+
+ioTest(
+  "text in the orders' folders doesn't pass while a text file beside them is unread",
+  async () => {
+    const check = (logs: Logs, ...options: string[]) =>
+      compare(logs, "--check", "total", ...options);
+    const logs = { "lamport/p0.log": "a\nb\n", "lamport/p1.log": "a\nb\n", "p2.log": "b\na\n" };
+    assertEnding(await check(logs), 1, /p2.log wasn't read/);
+    assertEnding(await check({ ...logs, "lamport/p1.log": "b\na\n" }), 3);
+    const shared = { "lamport/all.log": "0a\n0b\n1a\n1b\n", "all.log": "0a\n0b\n1b\n1a\n" };
+    const pattern = "(?<process>.)(?<message>.)";
+    assertEnding(await check(shared, "--pattern", pattern), 1, /all.log wasn't read/);
+  },
+);
 
 ioTest("the advice for an order that promises too much can be followed", async () => {
   for (const log of ["a\nb\n", list(PAIRS)]) {
