@@ -36,7 +36,7 @@ const MAX_PROGRAMS = 256;
 const MAX_INPUT_LENGTH = 1000;
 
 /** A plain path in the scenario's folder, unlike a shell's command line or a class path. */
-const OWN_FILE = /^\{scenario\}\/([\w./-]+)$/;
+const OWN_FILE = /^\{scenario\}\/([\p{L}\p{M}\p{N}_./-]+)$/u;
 
 const OPTIONAL_KEYS = [
   "copies",
@@ -58,20 +58,27 @@ type RoleFields =
 export async function readScenario(path: string): Promise<Scenario> {
   const scenario = parseScenario(await readTextFile(path, MAX_FILE_BYTES), path);
   const folder = dirname(resolve(path));
-  for (const role of scenario.roles) {
-    if (role.ready.kind === "exit") break; // A build step may create files.
-    checkOwnFiles(role, folder, path);
-  }
+  checkOwnFiles(scenario.roles, folder, path);
   return { ...scenario, folder };
 }
 
 /** A role that lacks one of the scenario's own files would fail, and the student would be blamed. */
-function checkOwnFiles({ name, command }: Role, folder: string, fileName: string): void {
-  for (const word of command) {
-    const file = OWN_FILE.exec(word)?.[1];
-    if (file === undefined || existsSync(join(folder, file))) continue;
-    throw new SyntaxError(`${fileName}: role ${name} needs ${quote(file)} beside this file`);
+function checkOwnFiles(roles: readonly Role[], folder: string, fileName: string): void {
+  for (const [index, role] of roles.entries()) {
+    const isBuildStep = role.ready.kind === "exit";
+    for (const word of role.command) {
+      const file = OWN_FILE.exec(word)?.[1];
+      if (file === undefined || existsSync(join(folder, file))) continue;
+      const isOutput = isBuildStep && roles.slice(index + 1).some((later) => mentions(later, word));
+      if (isOutput) continue;
+      throw new SyntaxError(`${fileName}: role ${role.name} needs ${quote(file)} beside this file`);
+    }
+    if (isBuildStep && mentions(role, "{scenario}")) return; // It may create any file there.
   }
+}
+
+function mentions({ command, environment, input }: Role, text: string): boolean {
+  return [...command, ...Object.values(environment), ...input].some((word) => word.includes(text));
 }
 
 /** @throws {SyntaxError} with file and line. */

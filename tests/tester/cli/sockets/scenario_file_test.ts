@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
-import { parseScenario } from "../../../../src/tester/cli/sockets/scenario_file.ts";
+import { parseScenario, readScenario } from "../../../../src/tester/cli/sockets/scenario_file.ts";
 import {
   commandScenario,
   formatMachines,
   instantiate,
 } from "../../../../src/tester/protocol/sockets/scenario.ts";
+import { inFolder } from "../../../cli/reports.ts";
+import { ioTest } from "../../../permissions.ts";
 
 const PATHS = { machines: "/{name}/m", shared: "/s" };
 
@@ -90,3 +92,25 @@ Deno.test("a wrong scenario is refused, with the line", () => {
   assert.throws(() => parseScenario("{roles: [],\nroles: []}", "f"), /f:2: "roles" is given twice/);
   assert.throws(() => parseScenario("", "f"), /f:1: invalid JSON/);
 });
+
+ioTest(
+  "a scenario's own file may be missing only if a build step can create it",
+  () =>
+    inFolder(async (dir) => {
+      const read = (buildCommand: string, peerCommand: string) => {
+        const roles = [
+          { name: "build", command: buildCommand, ready: { exit: 0 }, log: "none" },
+          { name: "peer", copies: 2, command: peerCommand },
+        ];
+        Deno.writeTextFileSync(`${dir}/roles.json`, JSON.stringify({ roles }));
+        return readScenario(`${dir}/roles.json`);
+      };
+      await assert.rejects(read("sh {scenario}/build.sh", "./p"), /role build needs "build.sh"/);
+      await assert.rejects(read("make", "python3 {scenario}/p.py"), /role peer needs "p.py"/);
+      await assert.rejects(read("make", "python3 {scenario}/gestão.py"), /needs "gestão.py"/);
+      await read("javac -d {scenario}/classes P.java", "java -cp {scenario}/classes:. P");
+      await read("make -C {scenario}", "{scenario}/p");
+      Deno.writeTextFileSync(`${dir}/build.sh`, "");
+      await read("sh {scenario}/build.sh", "{scenario}/p");
+    }),
+);
