@@ -12,6 +12,9 @@ export type LogFormat =
   | { readonly kind: "events" | "text" }
   | { readonly kind: "tuples"; readonly pairs: readonly Pair[] };
 
+/** The first line of every export for ShiViz: the regular expression of an event. */
+export const SHIVIZ_HEADER = String.raw`(?<host>\S*) (?<clock>{.*})\n(?<event>.*)`;
+
 /** This many tuples of a log are enough to tell what their values mean. */
 const SAMPLE_PAIRS = 10_000;
 /** Every JSON event has one of these keys. Failing to parse all other lines would be slow. */

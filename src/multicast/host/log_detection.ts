@@ -1,5 +1,6 @@
 /** Recognizes logs that have an unusual name or format, so that they aren't skipped silently. */
 
+import { SHIVIZ_HEADER } from "../../history/log_format.ts";
 import { parseLog } from "../../history/parse_log.ts";
 import { ProcessNumbering } from "../../history/process_numbering.ts";
 import { asUtf8 } from "../../os/text_source.ts";
@@ -29,6 +30,12 @@ export async function looksLikeLog(file: string, name: string): Promise<boolean>
     log.parts.some(({ marker, journals }) =>
       marker !== null || journals.some(({ length, views }) => length + views.length > 0)
     );
+}
+
+/** Returns whether `mpcomm report --shiviz` has written a regular file. */
+export async function isShivizExport(file: string): Promise<boolean> {
+  const chunks = await readHead(file).catch(fallbackUnlessTransient([]));
+  return (await new Blob(chunks).text()).startsWith(SHIVIZ_HEADER);
 }
 
 /**

@@ -27,7 +27,7 @@ import type { LogFile, LogFolder, LoggedRun } from "../history/log_folder.ts";
 import { readNetworkTrace } from "../history/network_trace_file.ts";
 import type { RunNotes } from "../history/run_notes.ts";
 import { EntryFileReader } from "./entry_files.ts";
-import { findSimilarNames, looksLikeLog } from "./log_detection.ts";
+import { findSimilarNames, isShivizExport, looksLikeLog } from "./log_detection.ts";
 
 export { formatKindCounts } from "../history/event_kinds.ts";
 export type { LoggedRun, RunNotes };
@@ -155,7 +155,7 @@ async function findSkippedFolders(dir: string, runs: readonly LoggedRun[]): Prom
   const problems: Problem[] = [];
   for (const folder of folders.filter((folder) => !readFolders.has(folder))) {
     const isSkipped = (hasOwnLogs && isRunFolderName(basename(folder))) ||
-      (isOtherProgram && await hasLogNames(folder));
+      (isOtherProgram && await mayHaveLogs(folder));
     if (isSkipped) problems.push({ file: folder, line: 0, reason });
   }
   return problems;
@@ -165,9 +165,14 @@ function isRunFolderName(name: string): boolean {
   return ROUND_FOLDER_PATTERN.test(name) || ORDER_NAMES.includes(name);
 }
 
-async function hasLogNames(folder: string): Promise<boolean> {
+async function mayHaveLogs(folder: string): Promise<boolean> {
   const files = await listFiles(folder).catch(fallbackUnlessTransient([]));
-  return files.some((name) => isLogName(name) || isFallbackLogName(name));
+  if (files.some(isLogName)) return true;
+  for (const name of files.filter(isFallbackLogName)) {
+    const file = `${folder}/${name}`;
+    if (!await withFileContext(file, () => isShivizExport(file))) return true;
+  }
+  return false;
 }
 
 /** Adds problems to the first run. */

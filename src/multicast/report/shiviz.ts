@@ -16,15 +16,16 @@
  */
 
 import { EVENT_KINDS } from "../../history/journal.ts";
+import { SHIVIZ_HEADER } from "../../history/log_format.ts";
 import type { Run } from "../../history/run.ts";
 import { type EventColumns, MULTICAST } from "../../report/event_columns.ts";
 import { LinearOrder } from "../../report/linear_order.ts";
 
+export { SHIVIZ_HEADER };
+
 /** The maximum number of events in a file. ShiViz takes time quadratic in the number of events. */
 export const MAX_SHIVIZ_EVENTS = 5000;
 
-/** The first line of every export: the regular expression of an event. */
-export const SHIVIZ_HEADER = String.raw`(?<host>\S*) (?<clock>{.*})\n(?<event>.*)`;
 const RUN_SEPARATOR_PATTERN = "^=== (?<trace>.*) ===$";
 
 export interface ShivizRun {
