@@ -250,7 +250,7 @@ ioTest(
     );
     assert.deepEqual(await unread({ ...lamport, "p0.log": log, "p1.log": log }), [1, ["lamport"]]);
     const events = { "fifo/all.csv": "process,sender,seq\n0,0,1\n1,0,1\n" };
-    for (const own of [{ "p0.log": log }, { "p0.log": log, "p1.log": log }]) {
+    for (const own of [{ "p0.log": log }, { "p0.log": log, "p1.log": log }] as Logs[]) {
       assertEnding(
         await compare({ ...events, ...own }, "--check", "total"),
         0,
