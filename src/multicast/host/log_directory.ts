@@ -104,18 +104,17 @@ async function readDirectory(
       })),
     );
   }
-  // Any text can be read as entries, so only known formats outrank the folder's own text.
-  if (runs.some(({ isPlainText }) => !isPlainText)) return runs;
   const fallbackLogs = files.filter(isFallbackLogName);
-  if (fallbackLogs.length === 0) {
-    if (runs.length > 0) return runs;
-    throw new Error(await describeMissingLogs(dir, files));
+  if (runs.length === 0) {
+    if (fallbackLogs.length === 0) throw new Error(await describeMissingLogs(dir, files));
+    return await readFolder(dir, order, fallbackLogs, pattern);
   }
-  if (runs.length === 0) return await readFolder(dir, order, fallbackLogs, pattern);
-  // If both have only text, either may be the deliveries.
-  return await mayHoldRun(dir, fallbackLogs)
-    ? withUnreadText(await readFolder(dir, order, fallbackLogs, pattern), runs[0]!.directory)
-    : withUnreadText(runs, `${dir}/${fallbackLogs[0]}`);
+  // Any text can be read as entries, so only known formats outrank the folder's own text.
+  if (runs.every(({ isPlainText }) => isPlainText) && await mayHoldRun(dir, fallbackLogs)) {
+    return withUnreadText(await readFolder(dir, order, fallbackLogs, pattern), runs[0]!.directory);
+  }
+  const unreadLog = await findTextLog(dir, files);
+  return unreadLog === null ? runs : withUnreadText(runs, unreadLog);
 }
 
 /** Keeps runs of text from passing, because `path` may have more of their deliveries. */
@@ -167,12 +166,16 @@ function isRunFolderName(name: string): boolean {
 
 async function mayHaveLogs(folder: string): Promise<boolean> {
   const files = await listFiles(folder).catch(fallbackUnlessTransient([]));
-  if (files.some(isLogName)) return true;
+  return files.some(isLogName) || await findTextLog(folder, files) !== null;
+}
+
+/** Returns the path of the first text file that may be a log. */
+async function findTextLog(folder: string, files: readonly string[]): Promise<string | null> {
   for (const name of files.filter(isFallbackLogName)) {
     const file = `${folder}/${name}`;
-    if (!await withFileContext(file, () => isShivizExport(file))) return true;
+    if (!await withFileContext(file, () => isShivizExport(file))) return file;
   }
-  return false;
+  return null;
 }
 
 /** Adds problems to the first run. */

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
+import { SHIVIZ_HEADER } from "../../../src/history/log_format.ts";
 import { assertRefused, type Ending, runsOf } from "../../cli/processes.ts";
 import { inFolder, readReport } from "../../cli/reports.ts";
 import { runHere } from "../../cli/run_here.ts";
@@ -270,8 +271,14 @@ ioTest("other text files beside the orders' folders don't hide them", async () =
   const check = (logs: Logs, ...options: string[]) => compare(logs, "--check", "total", ...options);
   assertEnding(await check({ ...folder("a\nb\n"), "readme.txt": "x" }), 0);
   const notes = { "notes.txt": "x", "plan.txt": "y" };
-  assertEnding(await check({ ...folder("[(0, 5), (1, 7), (0, 6), (1, 8)]"), ...notes }), 0);
-  assertEnding(await check({ ...folder(list(PAIRS)), ...notes }, "--pattern", "."), 0);
+  const unread = /notes.txt wasn't read/;
+  const tuples = folder("[(0, 5), (1, 7), (0, 6), (1, 8)]");
+  assertEnding(await check({ ...tuples, ...notes }), 1, unread);
+  const pairs = { ...folder(list(PAIRS)), "lamport/logfile2.log": list(PAIRS) };
+  assertEnding(await check({ ...pairs, ...notes }), 0);
+  assertEnding(await check({ ...folder(list(PAIRS)), ...notes }, "--pattern", "."), 1, unread);
+  const exported = { "shiviz.log": `${SHIVIZ_HEADER}\n` };
+  assertEnding(await check({ ...folder(list(PAIRS)), ...exported }, "--pattern", "."), 0);
 });
 
 ioTest(
@@ -282,6 +289,8 @@ ioTest(
     const logs = { "lamport/p0.log": "a\nb\n", "lamport/p1.log": "a\nb\n", "p2.log": "b\na\n" };
     assertEnding(await check(logs), 1, /p2.log wasn't read/);
     assertEnding(await check({ ...logs, "lamport/p1.log": "b\na\n" }), 3);
+    const tables = { "lamport/p0.csv": "a\nb\n", "lamport/p1.csv": "a\nb\n", "p2.log": "b\na\n" };
+    assertEnding(await check(tables), 1, /p2.log wasn't read/);
     const shared = { "lamport/all.log": "0a\n0b\n1a\n1b\n", "all.log": "0a\n0b\n1b\n1a\n" };
     const pattern = "(?<process>.)(?<message>.)";
     assertEnding(await check(shared, "--pattern", pattern), 1, /all.log wasn't read/);
