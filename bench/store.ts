@@ -1,105 +1,133 @@
 /**
- * The replicated store of `examples/14_store` beside etcd: the same requests over HTTP from the same
- * clients, to three replicas on one machine in one run. The systems take turns; medians, with ranges.
+ * The replicated store of `examples/14_store` beside etcd, each with three replicas on this machine.
+ * The systems take turns; medians, with ranges.
  *
  * `deno run -A bench/store.ts [--runs 3] [--seconds 5] [--only mpcomm,etcd] [--folder DIR] [--durable]`
  *
- * Each client has a persistent connection to one replica, and puts values of 10 bytes one at a
- * time; etcd is used through its HTTP gateway. Both systems first get a warm-up of puts that lasts
- * as long as a measurement. The store on mpcomm keeps everything in memory. etcd syncs its data in
- * `--folder`; with /dev/shm, it waits for no disk either.
+ * One load generator speaks each system's native protocol, HTTP/1.1 and gRPC, and the table has its
+ * own CPU time. Each client has one request outstanding, and values have 100 bytes. Many clients are
+ * measured both spread over the replicas and at one replica, and each system's better rate is
+ * compared. That one replica, which also serves the single client, is etcd's leader. Both systems
+ * first get a warm-up of puts that lasts as long as a measurement.
+ *
+ * The store on mpcomm keeps everything in memory. etcd syncs its data in `--folder`; with /dev/shm,
+ * it waits for no disk either.
  *
  * With `--durable`, the store runs with `--data` in that folder too. At the end of each run all
- * replicas get SIGKILL, and the time is taken from their start to the first answered read. A new read
- * goes to each replica every 20 ms, so that one which is stuck delays nothing.
+ * replicas get SIGKILL, and the time is taken from their start to the first answered read. New reads
+ * don't wait for earlier ones, so that one which is stuck delays nothing.
  */
 
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { pause } from "../src/os/pause.ts";
 import { Stores } from "../tests/member/cli/stores.ts";
-import { median, missing, runTool } from "./peers/measurement.ts";
-import { advantage, complain, medianAndRange, RATIO_LEGEND, table, write } from "./peers/output.ts";
-import { Cluster } from "./peers/tokenring/etcd.ts";
+import { Cluster, isEtcdInstalled } from "./peers/etcd/cluster.ts";
+import { LOCALHOST } from "./peers/host.ts";
+import { median } from "./peers/measurement.ts";
+import { parseOnly, parseRuns } from "./peers/options.ts";
+import {
+  advantage,
+  type Better,
+  complain,
+  medianAndRange,
+  RATIO_LEGEND,
+  table,
+  write,
+} from "./peers/output.ts";
+import {
+  Generator,
+  GRPC,
+  HTTP,
+  type Protocol,
+  type Request,
+  type Summary,
+  VALUE_BYTES,
+} from "./peers/store/load.ts";
 
 const REPLICAS = 3;
 const CLIENTS = 64;
-const POLL_INTERVAL_MS = 20;
-const RESTART_TIMEOUT_MS = 60_000;
-const RATE = "requests/s";
+const KEYS = 100;
+const RESTART_READS_PER_SECOND = 150;
+const RESTART_TIMEOUT_SECONDS = 60;
 
-/** What the load generator prints. */
-interface Load {
-  readonly perSecond: number;
-  readonly p50Ms: number;
-  readonly p99Ms: number;
-}
-
-/** Replicas that run. The requests have eight digits in place of ########. */
+/** Replicas that run. */
 interface Service extends AsyncDisposable {
-  readonly ports: readonly number[];
-  readonly put: string;
-  readonly get: string;
+  /** ADDRESS:PORT of each. */
+  readonly servers: readonly string[];
+  /** The server that answers fastest. */
+  best(): Promise<string>;
   /** Kills all replicas, and resolves when it has started them again. */
   restart(): Promise<void>;
 }
 
-const SYSTEMS: Readonly<Record<string, (folder: string) => Promise<Service>>> = {
-  async mpcomm(folder) {
-    const stores = options.durable
-      ? await Stores.startDurable(REPLICAS, folder)
-      : await Stores.start(REPLICAS);
-    return {
-      ports: stores.replicas.map(({ port }) => port),
-      put: requestOf("PUT /########", "0123456789"),
-      get: requestOf("GET /########", ""),
-      async restart() {
-        for (const replica of stores.replicas) replica.signal("both", "SIGKILL");
-        await Promise.all(stores.replicas.map((replica) => replica.end()));
-        for (const replica of stores.replicas) replica.start();
-      },
-      [Symbol.asyncDispose]: () => stores[Symbol.asyncDispose](),
-    };
+interface System {
+  readonly protocol: Protocol;
+  start(folder: string): Promise<Service>;
+}
+
+const SYSTEMS: Readonly<Record<string, System>> = {
+  mpcomm: {
+    protocol: HTTP,
+    async start(folder) {
+      const stores = options.durable
+        ? await Stores.startDurable(REPLICAS, folder)
+        : await Stores.start(REPLICAS);
+      const servers = stores.replicas.map(({ port }) => `${LOCALHOST.address}:${port}`);
+      return {
+        servers,
+        best: () => Promise.resolve(servers[0]!),
+        async restart() {
+          for (const replica of stores.replicas) replica.signal("both", "SIGKILL");
+          await Promise.all(stores.replicas.map((replica) => replica.end()));
+          for (const replica of stores.replicas) replica.start();
+        },
+        [Symbol.asyncDispose]: () => stores[Symbol.asyncDispose](),
+      };
+    },
   },
-  async etcd(folder) {
-    const cluster = await Cluster.start(folder, REPLICAS);
-    const key = '"key":"########"'; // In Base64, as the value.
-    return {
-      ports: Array.from({ length: REPLICAS }, (_, i) => Number(new URL(cluster.url(i)).port)),
-      put: requestOf("POST /v3/kv/put", `{${key},"value":"MDEyMzQ1Njc4OQ=="}`),
-      get: requestOf("POST /v3/kv/range", `{${key}}`),
-      async restart() {
-        await cluster.end();
-        cluster.spawn();
-      },
-      [Symbol.asyncDispose]: () => cluster.end(),
-    };
+  etcd: {
+    protocol: GRPC,
+    async start(folder) {
+      const cluster = await Cluster.start(folder, Array(REPLICAS).fill(LOCALHOST));
+      return {
+        servers: cluster.servers,
+        best: async () => cluster.servers[await cluster.leader()]!,
+        async restart() {
+          await cluster.end();
+          cluster.spawn();
+        },
+        [Symbol.asyncDispose]: () => cluster.end(),
+      };
+    },
   },
 };
 
-/** What is measured: of the clients, how many there are and what they ask for. */
-const ROWS: readonly {
-  readonly what: string;
-  readonly clients: number;
-  readonly of: "put" | "get";
-  readonly values: Readonly<Record<string, (load: Load) => number>>;
-}[] = [
-  {
-    what: `${CLIENTS} clients put`,
-    clients: CLIENTS,
-    of: "put",
-    values: { [RATE]: ({ perSecond }) => perSecond },
-  },
-  ...(["put", "get"] as const).map((of) => ({
-    what: `one client, ${of}`,
-    clients: 1,
-    of,
-    values: { "p50, ms": ({ p50Ms }: Load) => p50Ms, "p99, ms": ({ p99Ms }: Load) => p99Ms },
-  })),
-];
+/** One run of one system. */
+interface Result {
+  readonly spread: Summary;
+  readonly together: Summary;
+  readonly put: Summary;
+  readonly get: Summary;
+  /** NaN without `--durable`. */
+  readonly restartMs: number;
+}
 
-function requestOf(head: string, body: string): string {
-  return `${head} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+type Row = readonly [what: string, better: Better, valueOf: (result: Result) => number];
+
+const ROWS: readonly Row[] = [
+  [`${CLIENTS} clients at all replicas: puts/s`, "higher", (r) => r.spread.perSecond],
+  [`${CLIENTS} clients at one replica: puts/s`, "higher", (r) => r.together.perSecond],
+  [`${CLIENTS} clients, the better of these: puts/s`, "higher", (r) => faster(r).perSecond],
+  [`${CLIENTS} clients: generator's CPU time per put, µs`, "lower", (r) => faster(r).cpuUs],
+  ["one client, put: p50, ms", "lower", (r) => r.put.p50Ms],
+  ["one client, put: p99, ms", "lower", (r) => r.put.p99Ms],
+  ["one client, get: p50, ms", "lower", (r) => r.get.p50Ms],
+  ["one client, get: p99, ms", "lower", (r) => r.get.p99Ms],
+  ["one client: generator's CPU time per get, µs", "lower", (r) => r.get.cpuUs],
+];
+const RESTART_ROW: Row = ["restart of all, first answer: ms", "lower", (r) => r.restartMs];
+
+function faster({ spread, together }: Result): Summary {
+  return spread.perSecond > together.perSecond ? spread : together;
 }
 
 const { values: options } = parseArgs({
@@ -112,98 +140,64 @@ const { values: options } = parseArgs({
     durable: { type: "boolean", default: false },
   },
 });
+const runs = parseRuns(options.runs);
+const results = new Map<string, Result[]>();
+for (const name of parseOnly(options.only, Object.keys(SYSTEMS))) {
+  if (name !== "etcd" || await isEtcdInstalled()) results.set(name, []);
+}
 const parent = options.folder === undefined ? {} : { dir: options.folder };
 const folder = await Deno.makeTempDir({ prefix: "store_", ...parent });
 try {
-  const generator = `${folder}/http_load`;
-  const source = fileURLToPath(new URL("peers/store/http_load.c", import.meta.url));
-  await runTool("gcc", ["-O2", "-o", generator, source]);
-  const systems = await present(options.only.split(","));
-  const results = new Map(systems.map((system) => [system, ROWS.map((): Load[] => [])]));
-  const restarts = new Map(systems.map((system): [string, number[]] => [system, []]));
-  for (let run = 1; run <= Number(options.runs); run++) {
-    for (const [system, loads] of results) {
-      complain(`run ${run} of ${options.runs}: ${system}`);
-      await using service = await SYSTEMS[system]!(await Deno.makeTempDir({ dir: folder }));
-      await measure(generator, service, ROWS[0]!); // The warm-up.
-      for (const [i, row] of ROWS.entries()) loads[i]!.push(await measure(generator, service, row));
-      if (options.durable) restarts.get(system)!.push(await measureRestart(service));
+  for (let run = 1; run <= runs; run++) {
+    for (const [name, ofSystem] of results) {
+      complain(`run ${run} of ${runs}: ${name}`);
+      ofSystem.push(await measure(SYSTEMS[name]!, await Deno.makeTempDir({ dir: folder })));
     }
   }
-  print(results, restarts);
+  print(results);
 } finally {
   await Deno.remove(folder, { recursive: true });
 }
 
-/** Those of the systems that are there. */
-async function present(systems: readonly string[]): Promise<string[]> {
-  if (!systems.includes("etcd") || (await missing(["etcd"], [])).length === 0) return [...systems];
-  complain("Skipping etcd: apt-get install --no-install-recommends etcd-server");
-  return systems.filter((system) => system !== "etcd");
-}
-
-async function measure(
-  generator: string,
-  { ports, ...requests }: Service,
-  { clients, of }: (typeof ROWS)[number],
-): Promise<Load> {
-  const load = new Deno.Command(generator, {
-    args: [`${clients}`, options.seconds, ...ports.map(String)],
-    stdin: "piped",
-    stdout: "piped",
-    stderr: "inherit",
-  }).spawn();
-  const input = load.stdin.getWriter();
-  await input.write(new TextEncoder().encode(requests[of]));
-  await input.close();
-  const { success, stdout } = await load.output();
-  if (!success) throw new Error("the load generator failed");
-  return JSON.parse(new TextDecoder().decode(stdout));
+async function measure({ protocol, start }: System, folder: string): Promise<Result> {
+  const generator = await Generator.build(folder, protocol);
+  await using service = await start(folder);
+  const seconds = Number(options.seconds);
+  const run = (clients: number, request: Request, servers: readonly string[]) =>
+    generator.closedLoop(LOCALHOST, clients, { request, servers, keys: KEYS, seconds });
+  const put = protocol.put(VALUE_BYTES);
+  await run(CLIENTS, put, service.servers); // The warm-up.
+  return {
+    spread: await run(CLIENTS, put, service.servers),
+    together: await run(CLIENTS, put, [await service.best()]),
+    put: await run(1, put, [await service.best()]),
+    get: await run(1, protocol.get, [await service.best()]),
+    restartMs: options.durable ? await measureRestart(service, generator, protocol.get) : NaN,
+  };
 }
 
 /** Returns the milliseconds from a restart of all replicas to the first answer. */
-async function measureRestart({ ports, get, restart }: Service): Promise<number> {
+async function measureRestart(
+  { servers, restart }: Service,
+  generator: Generator,
+  request: Request,
+): Promise<number> {
   await restart();
-  const startedAt = performance.now();
-  const request = new TextEncoder().encode(get.replace("########", "00000000"));
-  let answeredAt = Infinity;
-  const read = async (port: number) => {
-    using connection = await Deno.connect({ hostname: "127.0.0.1", port });
-    await connection.write(request);
-    const answer = new Uint8Array(12);
-    await connection.read(answer);
-    const isAnswered = new TextDecoder().decode(answer) === "HTTP/1.1 200";
-    if (isAnswered) answeredAt = Math.min(answeredAt, performance.now());
-  };
-  while (answeredAt === Infinity) {
-    if (performance.now() - startedAt > RESTART_TIMEOUT_MS) throw new Error("no replica answers");
-    for (const port of ports) read(port).catch(() => {}); // It may not listen yet.
-    await pause(POLL_INTERVAL_MS);
+  const startedAtMs = Date.now();
+  const load = { request, servers, keys: KEYS, seconds: RESTART_TIMEOUT_SECONDS };
+  for await (const read of generator.openLoop(LOCALHOST, RESTART_READS_PER_SECOND, load)) {
+    if (read.latencyMs !== null) return read.sentAtMs + read.latencyMs - startedAtMs;
   }
-  return answeredAt - startedAt;
+  throw new Error("no replica answers");
 }
 
-function print(
-  results: ReadonlyMap<string, readonly (readonly Load[])[]>,
-  restarts: ReadonlyMap<string, readonly number[]>,
-): void {
-  const systems = [...results.keys()];
-  const rowOf = (what: string, unit: string, all: readonly (readonly number[])[]) => {
-    const [ours, theirs] = ["mpcomm", "etcd"].map((name) =>
-      median(all[systems.indexOf(name)] ?? [])
-    );
-    const ratio = advantage(ours!, theirs!, unit === RATE ? "higher" : "lower");
-    return [`${what}: ${unit}`, ...all.map(range), ratio];
-  };
-  const rows = ROWS.flatMap(({ what, values }, i) =>
-    Object.entries(values).map(([unit, valueOf]) =>
-      rowOf(what, unit, systems.map((system) => results.get(system)![i]!.map(valueOf)))
-    )
-  );
-  if (options.durable) {
-    rows.push(rowOf("restart of all, first answer", "ms", [...restarts.values()]));
-  }
-  table([`${REPLICAS} replicas`, ...systems, "ratio"], rows);
+function print(results: ReadonlyMap<string, readonly Result[]>): void {
+  const rows = (options.durable ? [...ROWS, RESTART_ROW] : ROWS).map(([what, better, valueOf]) => {
+    const valuesOf = (name: string) => results.get(name)?.map(valueOf) ?? [];
+    const ratio = advantage(median(valuesOf("mpcomm")), median(valuesOf("etcd")), better);
+    return [what, ...results.keys().map((name) => range(valuesOf(name))), ratio];
+  });
+  table([`${REPLICAS} replicas`, ...results.keys(), "ratio"], rows);
   write(`\n${RATIO_LEGEND}`);
 }
 

@@ -6,13 +6,14 @@
  *
  * One process drives all five clients, and checks that no two hold the lock at once and that
  * mpcomm's fencing numbers grow. It writes `lock` and `unlock` to the stdin of mpcomm's nodes, and
- * uses etcd's HTTP gateway over persistent connections. etcd's killed holder and its command are
+ * lines to processes in C that call etcd's leader over gRPC. etcd's killed holder and its command are
  * `etcdctl lock`. etcd keeps its data in `--folder`; with /dev/shm, it waits for no disk.
  */
 
 import { parseArgs } from "node:util";
+import { isEtcdInstalled } from "./peers/etcd/cluster.ts";
 import { launcherOf } from "./peers/launcher.ts";
-import { median, missing } from "./peers/measurement.ts";
+import { median } from "./peers/measurement.ts";
 import {
   advantage,
   type Better,
@@ -24,7 +25,7 @@ import {
 } from "./peers/output.ts";
 import { compile, EXECUTABLE } from "./peers/persistent/executable.ts";
 import { run } from "./peers/tokenring/course.ts";
-import { etcd, INSTALL as ETCD } from "./peers/tokenring/etcd.ts";
+import { etcd } from "./peers/tokenring/etcd.ts";
 import {
   CLIENTS,
   type Contender,
@@ -122,11 +123,7 @@ async function contenders(systems: readonly string[]): Promise<Contender[]> {
     await compile();
     found.push(mpcomm(launcherOf(EXECUTABLE)));
   }
-  if (systems.includes("etcd")) {
-    const [absent] = await missing(["etcd", "etcdctl"], []);
-    if (absent === undefined) found.push(etcd(1), etcd(3));
-    else complain(`Skipping etcd (no ${absent}): ${ETCD}`);
-  }
+  if (systems.includes("etcd") && await isEtcdInstalled()) found.push(etcd(3));
   if (systems.includes("plain")) found.push(plainRing());
   return found;
 }

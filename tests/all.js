@@ -50,6 +50,7 @@ import "./base/uniform_delivery_test.ts";
 import "./bench/against_test.ts";
 import "./bench/output_test.ts";
 import "./bench/scorecard_test.ts";
+import "./bench/sick_test.ts";
 import "./chat/cli/chat_input_test.ts";
 import "./chat/cli/chat_output_test.ts";
 import "./chat/cli/chat_session_test.ts";

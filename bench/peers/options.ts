@@ -8,12 +8,12 @@ export function parseRuns(text: string): number {
   return Number(text);
 }
 
-/** Parses the value of `--only`, a comma-separated list of some of `names`. */
-export function parseOnly(text: string, names: readonly string[]): string[] {
+/** Parses the value of `--only` or a similar option: a comma-separated list of some of `names`. */
+export function parseOnly(text: string, names: readonly string[], option = "--only"): string[] {
   const chosen = text.split(",");
   const unknown = chosen.find((name) => !names.includes(name));
   if (unknown !== undefined) {
-    throw new UsageError(`--only: "${unknown}" is not one of ${names.join(", ")}`);
+    throw new UsageError(`${option}: "${unknown}" is not one of ${names.join(", ")}`);
   }
   return chosen;
 }

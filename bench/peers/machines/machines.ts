@@ -7,6 +7,7 @@
 
 import { fileURLToPath } from "node:url";
 import type { LinkSpec } from "../../../src/net/emulation/link_spec.ts";
+import type { Host } from "../host.ts";
 import { missing, runTool } from "../measurement.ts";
 import { complain } from "../output.ts";
 import { linesOf } from "../persistent/lines.ts";
@@ -29,12 +30,17 @@ const INSIDE = "MPCOMM_BENCH_INSIDE";
 /** A folder in memory, which nobody outside sees, and which ends with the namespaces. */
 export const FOLDER = "/media";
 
+/** Whether this is the copy of the program that {@linkcode enterNamespaces} has started. */
+export function isInside(): boolean {
+  return Deno.env.get(INSIDE) !== undefined;
+}
+
 /**
  * Runs this program again in namespaces that end with it, and exits with its exit code. Returns
  * only in the copy that runs inside, which has to end with `Deno.exit`.
  */
 export async function enterNamespaces(): Promise<void> {
-  if (Deno.env.get(INSIDE) !== undefined) {
+  if (isInside()) {
     void endWithInput();
     await runTool("mount", ["-t", "tmpfs", "tmpfs", FOLDER]);
     await runTool("ip", ["link", "set", "lo", "up"]);
@@ -143,13 +149,14 @@ export class Machines implements AsyncDisposable {
     const sizes = [
       ...[count, bottlenecks.length, ...machines.map(({ pid }) => pid)],
       ...bottlenecks.flatMap((some) => [some.megabitsPerSecond * 1000, some.queueBytes]),
-      ...links.flatMap(({ delayMs = 0, jitterMs = 0, lossRate = 0, bottleneck }) => [
-        ...[delayMs * 1000, jitterMs * 1000, lossRate * 1e6],
-        bottleneck === undefined ? 0 : bottlenecks.indexOf(bottleneck) + 1,
+      ...links.flatMap((link) => [
+        ...numbersOf(link),
+        link.bottleneck === undefined ? 0 : bottlenecks.indexOf(link.bottleneck) + 1,
       ]),
     ];
     const network = new Deno.Command(wires, {
       args: sizes.map((size) => String(Math.round(size))),
+      stdin: "piped",
       stdout: "piped",
     }).spawn();
     await firstOutput(network);
@@ -229,6 +236,14 @@ export class Machines implements AsyncDisposable {
     return program;
   }
 
+  /** One machine, for code that also runs without namespaces. */
+  host(machine: number): Host {
+    return {
+      address: addressOf(machine),
+      spawn: (command, args) => this.spawn(machine, command, args),
+    };
+  }
+
   /** Runs a program on a machine to its end; returns whether it succeeded. */
   async run(machine: number, command: string, args: readonly string[]): Promise<boolean> {
     return (await this.#command(machine, command, args, "null").output()).success;
@@ -266,6 +281,17 @@ export class Machines implements AsyncDisposable {
     await configure(this.#wires, [`echo 'flush ruleset; ${rules}' | nft -f -`]);
   }
 
+  /**
+   * Changes the delay, jitter and loss of a wire of machines from {@linkcode Machines.start}. For
+   * loss of single packets, disable the offloads.
+   */
+  async rewire(from: number, to: number, wire: Omit<Wire, "bottleneck">): Promise<void> {
+    const input = this.#wires.stdin.getWriter();
+    await input.write(new TextEncoder().encode(`${from} ${to} ${numbersOf(wire).join(" ")}\n`));
+    input.releaseLock();
+    await this.#answers.next();
+  }
+
   /** From now on a machine hears nobody, and nobody hears it. */
   async unplug(machine: number): Promise<void> {
     await this.run(machine, "ip", ["link", "set", "eth0", "down"]);
@@ -288,6 +314,11 @@ export class Machines implements AsyncDisposable {
       stdout: "piped",
     });
   }
+}
+
+/** DELAY_US, JITTER_US and LOSS_PPM for `wires.c`. */
+function numbersOf({ delayMs = 0, jitterMs = 0, lossRate = 0 }: Wire): number[] {
+  return [delayMs * 1000, jitterMs * 1000, lossRate * 1e6].map(Math.round);
 }
 
 /** Starts processes that each hold namespaces of their own, but share the network of a `host`. */

@@ -10,7 +10,8 @@
  * that pass, LOSS_PPM in a million are lost. The others take DELAY_US microseconds, give or take up to
  * JITTER_US, with which they may overtake each other. (This is what `tc netem` does, which not every
  * kernel has.) At SIGUSR1 it prints for each bottleneck how many bytes of TCP have passed it, and how
- * many others.
+ * many others. A line "FROM TO DELAY_US JITTER_US LOSS_PPM" on its input changes a link; it answers
+ * "changed", and the next line must wait for that.
  *
  * The interfaces have the offloads of a network card, for TCP and UDP alike. A batch of packets that
  * the sender's card would segment (TSO, USO) and the receiver would coalesce (GRO) travels as one frame
@@ -84,7 +85,8 @@ struct place {
   struct frame *frame;
 };
 
-static struct pollfd ports[MAX_PORTS];
+/* The standard input follows the last port. */
+static struct pollfd ports[MAX_PORTS + 1];
 static uint8_t addresses[MAX_PORTS][ADDRESS_BYTES];
 static int port_count;
 static struct link links[MAX_PORTS][MAX_PORTS];
@@ -198,6 +200,25 @@ static void switch_frame(int from, const uint8_t *bytes, ssize_t length) {
   }
 }
 
+static void change_link(void) {
+  char line[128] = {0};
+  int from, to;
+  uint64_t delay_us, jitter_us, loss_ppm;
+  if (read(STDIN_FILENO, line, sizeof line - 1) <= 0) {
+    ports[port_count].fd = -1;
+    return;
+  }
+  int fields = sscanf(line, "%d %d %" SCNu64 " %" SCNu64 " %" SCNu64, &from, &to, &delay_us,
+                      &jitter_us, &loss_ppm);
+  if (fields != 5 || from < 1 || from > port_count || to < 1 || to > port_count) fail(line);
+  struct link *link = &links[from - 1][to - 1];
+  link->delay_ns = delay_us * 1000;
+  link->jitter_ns = jitter_us * 1000;
+  link->loss_ppm = loss_ppm;
+  printf("changed\n");
+  fflush(stdout);
+}
+
 static void on_question(int number) {
   (void)number;
   is_asked = 1;
@@ -215,6 +236,7 @@ int main(int argc, char **argv) {
   while (port_count < count) {
     ports[port_count++] = (struct pollfd){.fd = plug_in(*next++), .events = POLLIN};
   }
+  ports[port_count] = (struct pollfd){.fd = STDIN_FILENO, .events = POLLIN};
   struct bottleneck *bottlenecks = calloc((size_t)bottleneck_count + 1, sizeof *bottlenecks);
   for (int i = 0; i < bottleneck_count; i++) {
     bottlenecks[i].kbit_per_s = strtoull(*next++, NULL, 10);
@@ -248,7 +270,8 @@ int main(int argc, char **argv) {
     }
     uint64_t wait_ns = under_way == 0 ? 1000000000u : places[0].due_ns - now;
     struct timespec wait = {(time_t)(wait_ns / 1000000000u), (long)(wait_ns % 1000000000u)};
-    if (ppoll(ports, (nfds_t)port_count, &wait, NULL) <= 0) continue;
+    if (ppoll(ports, (nfds_t)port_count + 1, &wait, NULL) <= 0) continue;
+    if (ports[port_count].revents != 0) change_link();
     for (int i = 0; i < port_count; i++) {
       /* The machine is gone; a closed port is not looked at again. */
       if (ports[i].revents & POLLERR) ports[i].fd = -1;

@@ -1,26 +1,29 @@
 /**
- * etcd's locks: by its HTTP gateway on kept connections, with a lease that is kept alive; and
- * `etcdctl lock`, where a process is what is measured.
+ * etcd's locks: its lock service over gRPC, which saves the round trips of locking in the client;
+ * and `etcdctl lock`, where a process is what is measured.
  */
 
+import { fileURLToPath } from "node:url";
 import type { Millis } from "../../../src/base/process.ts";
+import { Cluster } from "../etcd/cluster.ts";
+import { bytesField, integerField } from "../etcd/protobuf.ts";
+import { LOCALHOST } from "../host.ts";
+import { end } from "../machines/machines.ts";
+import { runTool } from "../measurement.ts";
+import { linesOf } from "../persistent/lines.ts";
 import {
   type Client,
   CLIENTS,
   type Contender,
-  freePorts,
   type LeaseKind,
   pause,
   type Service,
 } from "./measurement.ts";
 
-/** How to get it. */
-export const INSTALL = "apt-get install etcd-server etcd-client";
-
 /** In seconds: what `etcdctl lock` takes by default, and the shortest that etcd grants. */
 const TTL_SECONDS: Readonly<Record<LeaseKind, number>> = { default: 10, equal: 2 };
 
-/** etcd of one member, or of several that agree on each write. */
+/** etcd of one member, or of several that agree on each write. All clients use the leader. */
 export function etcd(members: number): Contender {
   return {
     system: "etcd",
@@ -32,20 +35,24 @@ export function etcd(members: number): Contender {
 }
 
 async function startService(folder: string, members: number): Promise<Service> {
-  const cluster = await Cluster.start(folder, members);
-  const leases = await Promise.all(
-    Array.from({ length: CLIENTS }, (_, i) => Lease.grant(cluster.url(i), TTL_SECONDS.default)),
-  );
+  await using resources = new AsyncDisposableStack();
+  const relay = await buildRelay(folder);
+  const cluster = resources.use(await Cluster.start(folder, Array(members).fill(LOCALHOST)));
+  const leader = cluster.servers[await cluster.leader()]!;
+  const clients: Client[] = [];
+  for (let i = 0; i < CLIENTS; i++) {
+    clients.push(
+      resources.use(await GrpcClient.start(relay, leader, "bench", TTL_SECONDS.default)),
+    );
+  }
+  const running = resources.move();
   return {
-    clients: leases.map((lease) => new HttpClient(lease, "bench")),
+    clients,
     runCommand: async () => {
-      const { success } = await cluster.control(["lock", "command", "true"]).output();
+      const { success } = await control(leader, ["lock", "command", "true"]).output();
       if (!success) throw new Error("etcdctl failed");
     },
-    async [Symbol.asyncDispose]() {
-      for (const lease of leases) lease[Symbol.dispose]();
-      await cluster.end();
-    },
+    [Symbol.asyncDispose]: () => running.disposeAsync(),
   };
 }
 
@@ -55,151 +62,102 @@ async function killHolders(
   ttlSeconds: number,
   kills: number,
 ): Promise<Millis[]> {
-  const cluster = await Cluster.start(folder, members);
+  const relay = await buildRelay(folder);
+  await using cluster = await Cluster.start(folder, Array(members).fill(LOCALHOST));
+  const leader = cluster.servers[await cluster.leader()]!;
   const times: Millis[] = [];
-  try {
-    for (let i = 0; i < kills; i++) {
-      const name = `kill${i}`;
-      await using holder = await Holder.start(cluster, name, ttlSeconds);
-      using lease = await Lease.grant(cluster.url(i), ttlSeconds);
-      const next = new HttpClient(lease, name).lock();
-      // Heartbeats are periodic, so the process is killed at a random point of the period.
-      await pause(300 + Math.random() * 1000 * ttlSeconds / 3);
-      holder.kill();
-      const since = performance.now();
-      await next;
-      times.push(performance.now() - since);
-    }
-  } finally {
-    await cluster.end();
+  for (let i = 0; i < kills; i++) {
+    const name = `kill${i}`;
+    await using holder = await Holder.start(leader, name, ttlSeconds);
+    await using client = await GrpcClient.start(relay, leader, name, ttlSeconds);
+    const next = client.lock();
+    // Heartbeats are periodic, so the process is killed at a random point of the period.
+    await pause(300 + Math.random() * 1000 * ttlSeconds / 3);
+    holder.kill();
+    const since = performance.now();
+    await next;
+    times.push(performance.now() - since);
   }
   return times;
 }
 
-/** Processes of etcd. */
-export class Cluster {
-  readonly #urls: readonly string[];
-  readonly #commands: readonly Deno.Command[];
-  #processes: readonly Deno.ChildProcess[] = [];
-
-  static async start(folder: string, members: number): Promise<Cluster> {
-    const ports = freePorts(2 * members);
-    const urls = (offset: number) =>
-      Array.from({ length: members }, (_, i) => `http://127.0.0.1:${ports[2 * i + offset]}`);
-    const cluster = new Cluster(folder, urls(0), urls(1));
-    await cluster.#untilReady();
-    return cluster;
-  }
-
-  private constructor(folder: string, urls: readonly string[], peers: readonly string[]) {
-    this.#urls = urls;
-    const all = peers.map((url, i) => `m${i}=${url}`).join();
-    this.#commands = urls.map((url, i) =>
-      new Deno.Command("etcd", {
-        args: [
-          ...["--name", `m${i}`, "--data-dir", `${folder}/m${i}`, "--log-level", "error"],
-          ...["--listen-client-urls", url, "--advertise-client-urls", url],
-          ...["--listen-peer-urls", peers[i]!, "--initial-advertise-peer-urls", peers[i]!],
-          ...["--initial-cluster", all, "--initial-cluster-state", "new"],
-        ],
-        stdout: "null",
-        stderr: "null",
-      })
-    );
-    this.spawn();
-  }
-
-  /** Starts the processes, also again after `end`. */
-  spawn(): void {
-    this.#processes = this.#commands.map((command) => command.spawn());
-  }
-
-  /** Where the client of a number finds it: they are spread over the members. */
-  url(client: number): string {
-    return this.#urls[client % this.#urls.length]!;
-  }
-
-  /** A call of etcdctl. */
-  control(args: readonly string[], options: Deno.CommandOptions = {}): Deno.Command {
-    return new Deno.Command("etcdctl", {
-      ...options,
-      args: ["--endpoints", this.#urls.join(), ...args],
-      env: { ETCDCTL_API: "3" },
-    });
-  }
-
-  async end(): Promise<void> {
-    for (const process of this.#processes) process.kill("SIGKILL");
-    await Promise.all(this.#processes.map(({ status }) => status));
-  }
-
-  async #untilReady(): Promise<void> {
-    let hasEnded = false;
-    for (const { status } of this.#processes) void status.then(() => hasEnded = true);
-    for (const url of this.#urls) {
-      while (!await isHealthy(url)) {
-        if (hasEnded) throw new Error("etcd has ended at once");
-        await pause(50);
-      }
-    }
-  }
+/** Compiles `relay.c` into a folder, and returns its path. */
+async function buildRelay(folder: string): Promise<string> {
+  const sources = ["../etcd/relay.c", "../store/grpc.c"]
+    .map((file) => fileURLToPath(new URL(file, import.meta.url)));
+  await runTool("gcc", ["-O2", "-o", `${folder}/relay`, ...sources, "-lnghttp2"]);
+  return `${folder}/relay`;
 }
 
-async function isHealthy(url: string): Promise<boolean> {
-  try {
-    const answer = await fetch(`${url}/health`);
-    return (await answer.json()).health === "true";
-  } catch {
-    return false; // It doesn't listen yet.
-  }
+/** A call of etcdctl. */
+function control(
+  server: string,
+  args: readonly string[],
+  options: Deno.CommandOptions = {},
+): Deno.Command {
+  return new Deno.Command("etcdctl", { ...options, args: ["--endpoints", server, ...args] });
 }
 
-/** A lease that is kept alive, as often as etcd's own clients do it. */
-class Lease implements Disposable {
-  readonly url: string;
-  readonly id: string;
-  readonly #timer: ReturnType<typeof setInterval>;
+/**
+ * A client of the lock service. The driver writes a line to a process and reads one back, as it does
+ * with mpcomm's nodes. etcdctl keeps the lease alive.
+ */
+class GrpcClient implements Client, AsyncDisposable {
+  readonly #relay: Deno.ChildProcess;
+  readonly #keepAlive: Deno.ChildProcess;
+  readonly #input: WritableStreamDefaultWriter<Uint8Array>;
+  readonly #answers: AsyncGenerator<string>;
+  readonly #lockCall: Uint8Array;
+  readonly #unlockCall: Uint8Array;
+  readonly #keyHex: string;
 
-  static async grant(url: string, ttlSeconds: number): Promise<Lease> {
-    const { ID } = await ask(url, "lease/grant", { TTL: String(ttlSeconds) });
-    return new Lease(url, ID as string, ttlSeconds);
+  static async start(
+    relay: string,
+    server: string,
+    name: string,
+    ttlSeconds: number,
+  ): Promise<GrpcClient> {
+    const { stdout } = await control(server, ["lease", "grant", String(ttlSeconds)]).output();
+    const [, lease] = /^lease (\w+) granted/.exec(new TextDecoder().decode(stdout)) ?? [];
+    if (lease === undefined) throw new Error("etcd has granted no lease");
+    return new GrpcClient(relay, server, name, BigInt(`0x${lease}`));
   }
 
-  private constructor(url: string, id: string, ttlSeconds: number) {
-    this.url = url;
-    this.id = id;
-    this.#timer = setInterval(
-      () => void ask(url, "lease/keepalive", { ID: id }).catch(() => {/* The next one may do. */}),
-      1000 * ttlSeconds / 3,
-    );
-  }
-
-  /** Lets it run out. */
-  [Symbol.dispose](): void {
-    clearInterval(this.#timer);
-  }
-}
-
-/** A client of the HTTP gateway. */
-class HttpClient implements Client {
-  readonly #lease: Lease;
-  readonly #name: string;
-  #key = "";
-
-  constructor(lease: Lease, name: string) {
-    this.#lease = lease;
-    this.#name = btoa(name);
+  private constructor(relay: string, server: string, name: string, lease: bigint) {
+    const leaseHex = lease.toString(16);
+    const key = `${name}/${leaseHex}`;
+    const encoder = new TextEncoder();
+    const callOf = (method: string, message: number[]) =>
+      encoder.encode(`/v3lockpb.Lock/${method} ${Uint8Array.from(message).toHex()}\n`);
+    this.#lockCall = callOf("Lock", [...bytesField(1, name), ...integerField(2, lease)]);
+    this.#unlockCall = callOf("Unlock", bytesField(1, key));
+    this.#keyHex = encoder.encode(key).toHex();
+    this.#keepAlive = control(server, ["lease", "keep-alive", leaseHex], { stdout: "null" })
+      .spawn();
+    this.#relay = LOCALHOST.spawn(relay, [server]);
+    this.#input = this.#relay.stdin.getWriter();
+    this.#answers = linesOf(this.#relay.stdout);
   }
 
   async lock(): Promise<null> {
-    const { url, id } = this.#lease;
-    const { key } = await ask(url, "lock/lock", { name: this.#name, lease: id });
-    this.#key = key as string;
+    const answer = await this.#call(this.#lockCall);
+    if (!answer.endsWith(this.#keyHex)) throw new Error("etcd has locked with another key");
     return null; // The number is the revision that made the key; to ask for it costs a request more.
   }
 
   async unlock(): Promise<void> {
-    await ask(this.#lease.url, "lock/unlock", { key: this.#key });
+    await this.#call(this.#unlockCall);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([this.#relay, this.#keepAlive].map(end));
+  }
+
+  async #call(line: Uint8Array): Promise<string> {
+    await this.#input.write(line);
+    const { value, done } = await this.#answers.next();
+    if (done) throw new Error("a call to etcd failed");
+    return value;
   }
 }
 
@@ -209,9 +167,10 @@ class Holder implements AsyncDisposable {
   /** The number of its process. */
   #command = 0;
 
-  static async start(cluster: Cluster, name: string, ttlSeconds: number): Promise<Holder> {
+  static async start(server: string, name: string, ttlSeconds: number): Promise<Holder> {
     const holder = new Holder(
-      cluster.control(
+      control(
+        server,
         ["lock", "--ttl", String(ttlSeconds), "--", name, "sh", "-c", "echo $$; exec sleep 600"],
         { stdout: "piped", stderr: "null" },
       ).spawn(),
@@ -238,16 +197,4 @@ class Holder implements AsyncDisposable {
     await this.#child.stdout.cancel();
     await this.#child.status;
   }
-}
-
-/** Asks the gateway. */
-async function ask(
-  url: string,
-  what: string,
-  body: Readonly<Record<string, string>>,
-): Promise<Record<string, unknown>> {
-  const answer = await fetch(`${url}/v3/${what}`, { method: "POST", body: JSON.stringify(body) });
-  const text = await answer.text();
-  if (!answer.ok) throw new Error(`etcd: ${text}`);
-  return JSON.parse(text);
 }
