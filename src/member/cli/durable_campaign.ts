@@ -105,6 +105,7 @@ export function listDurableCountRows(counts: DurableCounts): [name: string, coun
     ["one-way faults and broken links", counts.oneWay],
     ["pauses", counts.paused],
     ["programs that fell behind", counts.slowReads],
+    ["sick members", counts.sickMembers],
     ["crashes", counts.crashed],
     ["suspicions from closed connections", counts.suspicions],
     ["members that left", counts.left],

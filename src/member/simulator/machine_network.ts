@@ -46,6 +46,10 @@ export class Machine {
   readonly runMarkers = new Set<string>();
   /** When the machine's link will have sent all queued bulk datagrams. */
   linkBusyUntil: Millis = 0;
+  /** What the machine's own link adds to each packet, in both directions. */
+  extraDelayMs: Millis = 0;
+  /** The rate of each fault that makes this link lose packets. */
+  readonly lossRates: number[] = [];
   /** The receiver at each bound port. */
   readonly ports = new Map<number, (datagram: Datagram, from: Socket) => void>();
 
@@ -130,7 +134,12 @@ export class MachineNetwork {
   roundTripBetween(a: Machine, b: Machine): Millis {
     const { now } = this.#time;
     return this.roundTripMs + this.#links.extraDelayMs(indexOf(a), indexOf(b), now) +
-      this.#links.extraDelayMs(indexOf(b), indexOf(a), now);
+      this.#links.extraDelayMs(indexOf(b), indexOf(a), now) + 2 * (a.extraDelayMs + b.extraDelayMs);
+  }
+
+  /** Returns the share of packets that the two machines' own links lose. */
+  lossRateBetween(a: Machine, b: Machine): number {
+    return Math.max(0, ...a.lossRates, ...b.lossRates);
   }
 
   /** Adds the first machine of a new site. */
@@ -199,11 +208,13 @@ export class MachineNetwork {
       to.ports.get(port)?.(datagram, source);
     };
     const { now } = this.#time;
+    const extraDelayMs = queuedMs + from.extraDelayMs + to.extraDelayMs;
     this.#links.transmit(
       indexOf(from),
       indexOf(to),
       now,
-      (at) => this.#time.after(queuedMs + (at - now) / 1000, arrive),
+      (at) => this.#time.after(extraDelayMs + (at - now) / 1000, arrive),
+      this.lossRateBetween(from, to),
     );
   }
 

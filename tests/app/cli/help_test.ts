@@ -263,6 +263,8 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--replay-window N",
     "--restores N",
     "--rots N",
+    "--sick-members N",
+    "--sick-with SICKNESS,...",
     "--single-cuts PERCENT",
     "--snapshot-max DURATION",
     "--stale-messages PERCENT",

@@ -26,11 +26,12 @@ export function startDrill(
   let supporters = cluster.runningProcesses.filter(({ group }) =>
     group?.view?.number === view!.number
   );
-  // A link that is clogged or slow can silence the original as a firewall does.
+  // A slow disk, or a link that is clogged, slow or lossy, can silence the original as a firewall does.
   const maxRoundTripMs = network.roundTripMs + world.options.failureTimeoutMs / 4;
   const isOriginalHeard = () => {
     supporters = supporters.filter((process) =>
       process.isRunning && !process.isLeaving && !process.isPaused &&
+      process.disk.extraSyncMs === 0 && process.machine.lossRates.length === 0 &&
       network.canConnect(process.machine, original.machine) &&
       network.roundTripBetween(process.machine, original.machine) < maxRoundTripMs
     );

@@ -8,6 +8,7 @@ import type { DurableOperator } from "./durable_operator.ts";
 import type { DurableFaults, Moment } from "./durable_options.ts";
 import type { DurableProcess } from "./durable_process.ts";
 import type { DurableWorld } from "./durable_world.ts";
+import { drawSickness, makeSick } from "./sickness.ts";
 import type { SimulatedDisk } from "./simulated_disk.ts";
 
 /** How much a running member's backup may overwrite unnoticed: 100 ms, on a clock at half speed. */
@@ -102,6 +103,7 @@ export class DurableFaultInjector {
       [faults.drills, () => this.#drill()],
       [faults.relocations, () => this.#relocate()],
       [faults.clogs, () => this.#clogLink()],
+      [faults.sickMembers, () => this.#makeSick()],
     ];
   }
 
@@ -204,6 +206,16 @@ export class DurableFaultInjector {
     this.#world.note(`has a program that stalls for ${Math.round(durationMs)} ms`, process.number);
     // A program that reads a byte per turn never fails, so it can block the group for minutes.
     process.program.pipe.slowDown(this.#random.below(2), durationMs);
+  }
+
+  /** Half of the sicknesses last until the faults end. */
+  #makeSick(): void {
+    const { options: { faultPeriodMs, failureTimeoutMs }, time } = this.#world;
+    const remainingMs = faultPeriodMs - time.nowMs;
+    const durationMs = Math.min(this.#random.between(0, 2 * remainingMs), remainingMs);
+    const kind = this.#pick(this.#faults.sicknesses);
+    const sickness = drawSickness(kind, failureTimeoutMs, this.#random);
+    makeSick(this.#world, this.#pick(this.#cluster.servers), sickness, durationMs);
   }
 
   #crash(count: number): void {

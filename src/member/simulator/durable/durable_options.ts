@@ -55,6 +55,18 @@ export const MOMENTS = [
 
 export type Moment = typeof MOMENTS[number];
 
+/** The ways in which a member can be sick; see `Sickness`. */
+export const SICKNESS_KINDS = [
+  "slow-disk",
+  "distant",
+  "lossy",
+  "pausing",
+  "flapping",
+  "hung",
+] as const;
+
+export type SicknessKind = typeof SICKNESS_KINDS[number];
+
 /** The knobs that only durable groups have. */
 export const DISK_KNOBS = {
   burstSize: setting("--burst", count(1, 1000), 1, "Most messages that a program sends at once"),
@@ -103,6 +115,18 @@ export const DISK_KNOBS = {
     FAULT_COUNT,
     0,
     "How often one member or all suspect a running one",
+  ),
+  sickMembers: fault(
+    "--sick-members",
+    FAULT_COUNT,
+    0,
+    "How often a member gets one of the sicknesses of --sick-with",
+  ),
+  sicknesses: fault(
+    "--sick-with",
+    someOf({ metavar: "SICKNESS", noun: "sickness", keywords: SICKNESS_KINDS }),
+    SICKNESS_KINDS,
+    `Sicknesses of members: ${SICKNESS_KINDS.join(", ")} (default: all)`,
   ),
   powerCuts: fault("--power-cuts", FAULT_COUNT, 0, "How often all machines lose power"),
   aimedCuts: fault(
@@ -249,6 +273,7 @@ export function zeroDurableCounts() {
     replayed: 0,
     oneWay: 0,
     slowReads: 0,
+    sickMembers: 0,
     suspicions: 0,
     left: 0,
     failedLeaves: 0,

@@ -64,6 +64,9 @@ const MAX_IMMEDIATE_TURNS = 1000;
  */
 const ENCODE_INTERVAL = 13;
 
+/** TCP sends a lost packet again after this long, which is Linux's minimum. */
+const TCP_RETRANSMIT_MS: Millis = 200;
+
 /** The hash of the group's settings, which is the same for all members. */
 const SETTINGS_HASH = 0x7e57;
 
@@ -108,6 +111,10 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   #isBusy = false;
   /** The rest of the turn that is blocked in a sync. */
   #turn: Generator<void, void> | null = null;
+  /** Whether the time of the next sync has already passed. */
+  #hasWaitedForSync = false;
+  /** The virtual time at which a slow disk finishes the syncs in the middle of this turn. */
+  #blockedUntil: Millis = 0;
   #failure: { readonly reason: string; readonly isPermanent: boolean } | null = null;
   #heartbeatCount = 0;
   #acknowledgedView = -1;
@@ -140,7 +147,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     // The high 16 bits of an ID are random, and the low 16 bits make it unique.
     this.id = world.processRandom.below(2 ** 16) * 2 ** 16 + this.number + 1;
     this.store = new SimulatedStore(disk, {
-      onSyncStart: () => this.reach("sync"),
+      onSyncStart: () => this.#startSync(),
       onSynced: (previous, state) => this.#observeSync(previous, state),
       onSnapshotStep: () => this.reach("snapshot"),
     }, () => this.now);
@@ -312,6 +319,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       this.#turn ??= finishDurableTurn(group, this.#turnHost);
       while (!this.#turn.next().done) if (this.store.hasUnsyncedChanges) return this.#blockInSync();
       this.#turn = null;
+      if (this.#blockedMs > 0) return this.#continueAfter(this.#blockedMs);
       if (group.hasLeft) return this.#exitAfterLeaving(group);
       this.#turnHost.serveProgram();
       const deadline = Math.min(group.deadline, this.program.pipe.deadline);
@@ -333,7 +341,29 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   /** The protocol's `commit` is called when the sync ends, so a crash before then finds it undone. */
   #blockInSync(): void {
     const world = this.#world;
-    world.time.after(world.drawDuration(world.options.faults.syncMaxMs), () => {
+    const syncMs = world.drawDuration(world.options.faults.syncMaxMs) + this.disk.extraSyncMs;
+    this.#hasWaitedForSync = true;
+    this.#continueAfter(this.#blockedMs + syncMs);
+  }
+
+  /**
+   * Virtual time can't pass during a sync that the protocol makes in the middle of a turn, as for a
+   * vote. So a slow disk delays what the process sends after it, and the next turn.
+   */
+  #startSync(): void {
+    if (!this.#hasWaitedForSync) {
+      this.#blockedUntil = this.#world.time.nowMs + this.#blockedMs + this.disk.extraSyncMs;
+    }
+    this.#hasWaitedForSync = false;
+    this.reach("sync");
+  }
+
+  get #blockedMs(): Millis {
+    return Math.max(0, Math.round(this.#blockedUntil - this.#world.time.nowMs));
+  }
+
+  #continueAfter(delayMs: Millis): void {
+    this.#world.time.after(delayMs, () => {
       this.#isBusy = false;
       this.#runTurn();
     });
@@ -507,12 +537,17 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
 
   #transmit(to: Member, type: MessageType, datagram: Datagram): void {
     const { host, port } = this.#addresses.addressOf(to);
-    const { network, scheduler } = this.#world;
+    const { network, scheduler, time } = this.#world;
     const source = { machine: this.machine, port: this.#launch.contact.port };
-    scheduler.sendDatagram(
-      { from: this.name, to: to.name, type },
-      () => network.transmit(source, network.lookUp(host)!, port, datagram),
-    );
+    const send = () =>
+      scheduler.sendDatagram(
+        { from: this.name, to: to.name, type },
+        () => network.transmit(source, network.lookUp(host)!, port, datagram),
+      );
+    if (this.#blockedMs === 0) return send();
+    time.after(this.#blockedMs, () => {
+      if (this.isRunning) send();
+    });
   }
 
   #receive(datagram: Datagram, source: Address): void {
@@ -538,6 +573,12 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     const isElsewhere = network.lookUp(this.#addresses.addressOf(to).host) !== provider.machine;
     const encodedRequest = encodeValue(request).slice();
     const roundTripMs = () => network.roundTripBetween(this.machine, provider.machine);
+    const drawOneWayMs = () => {
+      const lossRate = network.lossRateBetween(this.machine, provider.machine);
+      let delayMs = roundTripMs() / 2;
+      while (world.drawFault(lossRate)) delayMs += TCP_RETRANSMIT_MS;
+      return delayMs;
+    };
     const isBroken = () =>
       isElsewhere || !provider.isRunning || !network.canConnect(this.machine, provider.machine) ||
       world.drawFault(world.options.faults.fetchFailureRate / 2);
@@ -553,7 +594,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       if (isBroken()) return fail();
       const encodedReply = encodeValue(reply).slice();
       const holdMs = scheduler.drawHoldTime({ from: to.name, to: this.name, type: "fetch-reply" });
-      this.after(holdMs + roundTripMs() / 2, (own) => {
+      this.after(holdMs + drawOneWayMs(), (own) => {
         own.receiveFetchReply(requestId, decodeFetchReply(decodeValue(encodedReply)), this.now);
         this.reach("catch-up");
       });
@@ -561,7 +602,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     counts.fetches++;
     const holdMs = scheduler.drawHoldTime({ from: this.name, to: to.name, type: "fetch" });
     world.time.after(
-      holdMs + roundTripMs() / 2,
+      this.#blockedMs + holdMs + drawOneWayMs(),
       () => isBroken() ? fail() : provider.act(serve),
     );
   }

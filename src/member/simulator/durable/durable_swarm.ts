@@ -9,11 +9,19 @@ import {
   type DurableSimulationOptions,
   MOMENTS,
   NO_DURABLE_FAULTS,
+  SICKNESS_KINDS,
 } from "./durable_options.ts";
 
 /** The ID of the PRNG stream for drawing options. It differs from the IDs that the run uses. */
 const OPTIONS_STREAM = 6;
 const LONG_RUN_STREAM = 16;
+const SICKNESS_STREAM = 17;
+
+/** The share of the runs with a profile that have sick members as well. */
+const SICK_RUN_SHARE = 0.3;
+
+/** Their faults last this many times as long, so that a member can be demoted and return. */
+const SICK_PERIOD_FACTOR = 3;
 
 /** A few runs last long enough to reach the timeouts of a minute. */
 const LONG_RUN_SHARE = 0.02;
@@ -68,7 +76,7 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
   const hasLongDownloads = profile === "snapshots" && chance();
   const hasLongOutages = profile === "restarts" && chance(0.15);
   const endsInBootstrap = profile === "roster" && chance(0.15);
-  return {
+  return withSickMembers({
     ...defaultDurableRun(seed),
     members,
     failureTimeoutMs: chance(0.7) ? 500 : 1000,
@@ -85,7 +93,7 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
     },
     faultPeriodMs: endsInBootstrap ? 100 : hasLongOutages ? 10_000 : 1000 * (2 + random.below(3)),
     livenessMs: 20_000,
-  };
+  });
 
   function drawBaseFaults(): DurableFaults {
     const isLossy = chance(profile === "anything" || profile === "network" ? 0.5 : 0.15);
@@ -221,6 +229,19 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
       relocations: maybeUpTo(2, 0.3),
     };
   }
+}
+
+/** Adds sick members to some runs. */
+function withSickMembers(run: DurableSimulationOptions): DurableSimulationOptions {
+  const random = new Random([run.seed, SICKNESS_STREAM]);
+  if (!random.chance(SICK_RUN_SHARE)) return run;
+  const kind = SICKNESS_KINDS[random.below(SICKNESS_KINDS.length)]!;
+  const sicknesses = random.chance(0.5) ? SICKNESS_KINDS : [kind];
+  return {
+    ...run,
+    faults: { ...run.faults, sickMembers: 1 + random.below(5), sicknesses },
+    faultPeriodMs: SICK_PERIOD_FACTOR * run.faultPeriodMs,
+  };
 }
 
 /** Returns a small group in which slow programs outlast a leave's timeout. */

@@ -64,6 +64,8 @@ export class SimulatedDisk {
   /** Whether a power cut may have undone the renames that followed the last commits. */
   hasLostPower = false;
   isFull = false;
+  /** How much longer each sync takes, because the disk is sick. */
+  extraSyncMs: Millis = 0;
   /** Whether the disk is a restored backup, on which no process has been in a view yet. */
   isRestored = false;
 

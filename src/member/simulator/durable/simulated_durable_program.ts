@@ -39,6 +39,8 @@ export class SimulatedDurableProgram implements DurableProgram {
   readonly #host: ProgramHost;
   readonly #format: "bytes" | "file";
   #unreadCount = 0;
+  /** Until this virtual time, the program reads nothing and takes no snapshot. */
+  #hungUntil: Millis = 0;
   /** The file of the latest restore, which the program may read until it next gives a snapshot. */
   #fileInUse: SnapshotInfo | null = null;
 
@@ -79,6 +81,11 @@ export class SimulatedDurableProgram implements DurableProgram {
 
   send(onSent?: (message: MessageNumber) => void): void {
     this.#host.act((group) => this.#submit(group, onSent));
+  }
+
+  hang(durationMs: Millis): void {
+    this.#hungUntil = Math.max(this.#hungUntil, this.#world.time.nowMs + durationMs);
+    this.pipe.slowDown(0, durationMs);
   }
 
   deliver(
@@ -129,7 +136,8 @@ export class SimulatedDurableProgram implements DurableProgram {
     const fileInUse = this.#fileInUse;
     this.#fileInUse = null;
     // Most snapshots are quick, so that the others can get far ahead of a slow one.
-    this.#host.after(world.drawDuration(world.drawDuration(faults.snapshotMaxMs)), (group) => {
+    const durationMs = world.drawDuration(world.drawDuration(faults.snapshotMaxMs));
+    this.#host.after(Math.max(0, this.#hungUntil - world.time.nowMs) + durationMs, (group) => {
       // This fails if the member has deleted the file too early.
       if (fileInUse !== null) this.#host.store.readSnapshot(fileInUse, 0, 1);
       if (world.drawFault(faults.badSnapshotRate)) return this.#spoilSnapshot(group);
