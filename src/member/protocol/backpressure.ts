@@ -4,10 +4,14 @@ import type { ProgramBacklog } from "./program_backlog.ts";
 import type { ProgramGroup } from "./program_group.ts";
 import type { MemberPhase } from "./program_readiness.ts";
 
-type ThrottledGroup = Pick<
-  ProgramGroup,
-  "isSendingPaused" | "setLagging" | "isLogFull" | "logSizeBytes" | "maxLogBytes"
->;
+interface ThrottledGroup extends
+  Pick<
+    ProgramGroup,
+    "isSendingPaused" | "setLagging" | "isLogFull" | "logSizeBytes" | "maxLogBytes"
+  > {
+  /** See `DurableGroup`. */
+  readonly isFedFromDisk?: boolean;
+}
 
 /** A group, and the way to change it. */
 export interface BackpressureTarget {
@@ -41,6 +45,7 @@ export class Backpressure {
   /** @param hasProgramEnded Whether the program has had its last event, and so owes no snapshot. */
   update(target: BackpressureTarget, phase: MemberPhase, hasProgramEnded: boolean): void {
     const { isLagging, isCatchingUp } = this.#backlog;
+    this.#backlog.isFedFromDisk = target.group.isFedFromDisk ?? false;
     // The group doesn't wait for a joiner that is catching up. So a lagging joiner holds back the
     // messages that it sends, because delivering them would add to its backlog.
     const isHeld = isLagging && isCatchingUp && phase !== "leaving";

@@ -58,6 +58,11 @@ export class CallStamps {
     this.#listener = listener;
   }
 
+  /** How many messages a learner may be behind the member that multicasts its calls. */
+  get maxForwardLag(): number {
+    return Math.ceil(this.#listener.maxAge / 2);
+  }
+
   /** Whether what the group has at this time counts as older than this process. */
   isStarting(now: Millis): boolean {
     return now - this.#listener.startedAt < FIRST_CONTACT_MS;

@@ -23,17 +23,19 @@ const FULL_LOG_GRACE_MS = 3000;
 const SNAPSHOT_HINT = 'answer snapshot-wanted with {"snapshot":STATE}, or start all members with ' +
   "--from-now-on if they have no state";
 
-export type LimitedGroup = Pick<
-  ProgramGroup,
-  | "self"
-  | "queuedCount"
-  | "laggingNames"
-  | "hasOtherCopy"
-  | "isSnapshotOverdue"
-  | "isLogFull"
-  | "logSizeBytes"
-  | "maxLogBytes"
->;
+export type LimitedGroup =
+  & { readonly isLearner?: boolean }
+  & Pick<
+    ProgramGroup,
+    | "self"
+    | "queuedCount"
+    | "laggingNames"
+    | "hasOtherCopy"
+    | "isSnapshotOverdue"
+    | "isLogFull"
+    | "logSizeBytes"
+    | "maxLogBytes"
+  >;
 
 export interface LogLimitActions {
   warn(reason: string): void;
@@ -85,8 +87,8 @@ export class LogLimit {
 }
 
 /** Returns whether this member is the next to leave, and another member has the state. */
-function mayLeave({ hasOtherCopy, laggingNames, self }: LimitedGroup): boolean {
-  return hasOtherCopy && laggingNames.at(-1) === self.name;
+function mayLeave({ hasOtherCopy, isLearner, laggingNames, self }: LimitedGroup): boolean {
+  return hasOtherCopy && (isLearner || laggingNames.at(-1) === self.name);
 }
 
 function formatMib(bytes: number): string {

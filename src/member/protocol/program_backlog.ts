@@ -3,7 +3,8 @@
  *
  * A program with a large backlog applies backpressure: the whole group waits for it. The exception
  * is a joiner that is still reading its catch-up (the snapshot and the log). The group doesn't wait
- * for a joiner, which fails instead if its backlog exceeds a limit.
+ * for a joiner, which fails instead if its backlog exceeds a limit. A durable group doesn't wait for
+ * a minority of its programs either.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -41,6 +42,9 @@ export class ProgramBacklog {
   #deadline: Millis = Infinity;
   /** What the program had read when the deadline was set. */
   #earlierReadBytes = 0;
+
+  /** Whether the group goes on while this program lags, so that it has no deadline. */
+  isFedFromDisk = false;
 
   constructor(output: OutputProgress, slackBytes = CATCH_UP_SLACK_BYTES) {
     this.#output = output;
@@ -124,7 +128,7 @@ export class ProgramBacklog {
       );
     }
     const isDue = now >= this.#deadline;
-    if (!this.#isLagging) this.#deadline = Infinity;
+    if (!this.#isLagging || this.isFedFromDisk) this.#deadline = Infinity;
     else if (isDue && readBytes <= this.#earlierReadBytes) {
       const seconds = READ_TIMEOUT_MS / 1000;
       return this.#fail(

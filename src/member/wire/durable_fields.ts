@@ -7,6 +7,7 @@ import {
   invalidField,
   nullable,
   oneOf,
+  optional,
   record,
   requireUtf8,
   type Shape,
@@ -57,6 +58,7 @@ const roster = array(
 
 export const successor = record<DurableSuccessor>({
   members,
+  learners: optional(members),
   roster,
   cut: oneIndex,
   joiners: emptyList,
@@ -74,6 +76,7 @@ export const recoveries = array(
 export const durableView = record<DurableView>({
   number: uint32,
   members,
+  learners: optional(members),
   roster,
   baseIndex: count,
   lineage,

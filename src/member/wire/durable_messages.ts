@@ -1,8 +1,8 @@
 /**
  * Encodes and decodes the messages of a durable group. The format is in docs/PROTOCOL.md.
  *
- * A datagram is an array of the version, a code and the fields. Acknowledgements are frequent, so
- * their fields are positional. The other messages are rare, and are maps.
+ * A datagram is an array of the version, a code and the fields. The fields of acknowledgements,
+ * probes and reads are positional, since those are frequent. The other messages are maps.
  */
 
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
@@ -25,11 +25,17 @@ import type {
   DurableMessage,
   FetchReply,
   FetchRequest,
+  Forward,
   Heartbeat,
   KnownEntry,
+  PaceReport,
   PaxosBody,
   PaxosMessage,
+  Probe,
+  ProbeReply,
   ProcessStatus,
+  ReadIndexReply,
+  ReadIndexRequest,
   Refusal,
   ReplicaReport,
   StateDigest,
@@ -58,10 +64,20 @@ import {
 } from "./durable_fields.ts";
 
 /** The codes of the datagrams, distinct from those of other protocols. */
-export const DurableMessageCode = { stored: 112, membership: 113 } as const;
+export const DurableMessageCode = {
+  "stored": 112,
+  "membership": 113,
+  "probe": 114,
+  "probe-reply": 115,
+  "read-index": 116,
+  "read-index-reply": 117,
+} as const;
 
 /** The largest reply to a fetch: the requested size, one more entry, and their encoding. */
 export const MAX_FETCH_REPLY_BYTES = 8 * 2 ** 20;
+
+const processIds = array(uint32, MAX_PROCESSES);
+const entries = array(bytes(MAX_FETCH_REPLY_BYTES), MAX_LIST_LENGTH);
 
 const decodeMembershipMessage = messages<Heartbeat | PaxosMessage>({
   heartbeat: {
@@ -89,8 +105,17 @@ const decodeMembershipMessage = messages<Heartbeat | PaxosMessage>({
       isUnconfirmedCopy: boolean,
       isCaughtUp: boolean,
       isLagging: boolean,
-      hears: array(uint32, MAX_PROCESSES),
+      hears: processIds,
       change: nullable(messages<RosterChange>({ add: { name, host, port }, remove: { name } })),
+      pace: optional(record<PaceReport>({
+        slowIds: processIds,
+        probationIds: processIds,
+        learnerIds: processIds,
+        isLearning: boolean,
+        isFetchFailing: boolean,
+        isProgramBehind: boolean,
+        isLogFull: boolean,
+      })),
     }),
     addressee: nullable(
       record<KnownEntry>({ diskId: nullable(randomId), view: viewOrNone, index: count }),
@@ -134,22 +159,39 @@ const stored = new Tuple<Omit<Stored, "type">>({
   compareAt: (value, field) => count(value ?? 0, field),
 });
 
+type TupleType = Exclude<DurableMessage["type"], "heartbeat" | "paxos">;
+
+const probeFields = { fromId: uint32, round: count };
+const readFields = { fromId: uint32, view: uint32, count };
+
+const TUPLES: Readonly<Record<TupleType, Pick<Tuple<object>, "read" | "write">>> = {
+  "stored": stored,
+  "probe": new Tuple<Omit<Probe, "type">>(probeFields),
+  "probe-reply": new Tuple<Omit<ProbeReply, "type">>({ ...probeFields, syncMicros: count }),
+  "read-index": new Tuple<Omit<ReadIndexRequest, "type">>(readFields),
+  "read-index-reply": new Tuple<Omit<ReadIndexReply, "type">>({ ...readFields, index: count }),
+};
+
+const TUPLE_TYPES: ReadonlyMap<unknown, TupleType> = new Map(
+  (Object.keys(TUPLES) as TupleType[]).map((type) => [DurableMessageCode[type], type]),
+);
+
 /** The index of the first field, which follows the version and the code. */
 const FIELDS_OFFSET = 2;
 
 /** Returns the datagram, which is valid until the next call of `encodeValue`. */
 export function encodeDurableMessage(message: DurableMessage): Uint8Array {
   return encodeValue(
-    message.type === "stored"
-      ? stored.write(message, [DATAGRAM_VERSION, DurableMessageCode.stored])
-      : [DATAGRAM_VERSION, DurableMessageCode.membership, message],
+    message.type === "heartbeat" || message.type === "paxos"
+      ? [DATAGRAM_VERSION, DurableMessageCode.membership, message]
+      : TUPLES[message.type].write(message, [DATAGRAM_VERSION, DurableMessageCode[message.type]]),
   );
 }
 
 /** Whether a datagram claims to be one of these messages rather than a frame. */
 export function isDurableDatagram(datagram: Uint8Array): boolean {
   return datagram[1] === DATAGRAM_VERSION &&
-    (datagram[2] === DurableMessageCode.stored || datagram[2] === DurableMessageCode.membership);
+    (TUPLE_TYPES.has(datagram[2]) || datagram[2] === DurableMessageCode.membership);
 }
 
 /**
@@ -160,9 +202,9 @@ export function isDurableDatagram(datagram: Uint8Array): boolean {
 export function decodeDurableMessage(datagram: Uint8Array): DurableMessage {
   const value = decodeValue(datagram);
   if (!Array.isArray(value)) throw invalidField("message", "an array");
-  return value[1] === DurableMessageCode.stored
-    ? { type: "stored", ...stored.read(value, FIELDS_OFFSET) }
-    : decodeMembershipMessage(value[FIELDS_OFFSET]);
+  const type = TUPLE_TYPES.get(value[1]);
+  if (type === undefined) return decodeMembershipMessage(value[FIELDS_OFFSET]);
+  return { type, ...TUPLES[type].read(value, FIELDS_OFFSET) } as DurableMessage;
 }
 
 const maxBytes = integer(1, Number.MAX_SAFE_INTEGER);
@@ -173,7 +215,14 @@ const maxBytes = integer(1, Number.MAX_SAFE_INTEGER);
  * @throws {TypeError} naming the invalid field.
  */
 export const decodeFetchRequest: (value: unknown) => FetchRequest = messages<FetchRequest>({
-  "fetch-log": { groupId: randomId, name, after: count, afterView: uint32, maxBytes },
+  "fetch-log": {
+    groupId: randomId,
+    name,
+    after: count,
+    afterView: uint32,
+    maxBytes,
+    forward: optional(record<Forward>({ view: uint32, entries, maxIndex: optional(count) })),
+  },
   "fetch-snapshot": {
     groupId: randomId,
     name,
@@ -191,10 +240,12 @@ export const decodeFetchRequest: (value: unknown) => FetchRequest = messages<Fet
  */
 export const decodeFetchReply: (value: unknown) => FetchReply = messages<FetchReply>({
   log: {
-    entries: array(bytes(MAX_FETCH_REPLY_BYTES), MAX_LIST_LENGTH),
+    entries,
     viewStarts,
     view: durableView,
     lastIndex: count,
+    committedIndex: optional(count),
+    forwardedSeq: optional(count),
   },
   mismatch: { index: count },
   snapshot: { snapshot: snapshotInfo },

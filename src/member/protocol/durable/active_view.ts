@@ -18,6 +18,7 @@ import { Backoff } from "../../../base/backoff.ts";
 import { BumpAllocator } from "../../../base/bump_allocator.ts";
 import { DURABLE_ORDER } from "../../../base/order_traits.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
+import { sum } from "../../../base/sum.ts";
 import type { PathHints } from "../../../multicast/protocol/discovery/named_group_options.ts";
 import type { FrameOutbox } from "../../../multicast/protocol/frame.ts";
 import { GroupProcess } from "../../../multicast/protocol/group_process.ts";
@@ -33,6 +34,12 @@ const MAX_RETRY_MS: Millis = 250;
 
 /** Stands for the stored index of a member that hasn't acknowledged the view. */
 const NOT_INSTALLED = -1;
+
+/** A message that is ordered and acknowledged, but isn't a valid entry. */
+const MARKER = new Uint8Array(1);
+
+/** A member is busy if it has sent this much, and more than all others, between two probes. */
+const BUSY_BYTES = 32 * 1024;
 
 export interface ActiveViewContext {
   readonly self: Member;
@@ -52,6 +59,9 @@ export class ActiveView {
   readonly #storedIndices: number[];
   readonly #backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
   #retryAt: Millis = Infinity;
+  /** By position: the size of the entries that each member has sent since `takeBusyId`. */
+  readonly #sentBytes: number[];
+  #onMarkerOrdered: (() => void) | null = null;
 
   readonly view: DurableView;
   readonly process: GroupProcess;
@@ -68,6 +78,7 @@ export class ActiveView {
     this.#context = context;
     this.#self = view.members.findIndex(({ id }) => id === self.id);
     this.#storedIndices = view.members.map(() => NOT_INSTALLED);
+    this.#sentBytes = view.members.map(() => 0);
     const allocator = new BumpAllocator();
     const size = view.members.length;
     this.process = new GroupProcess(
@@ -78,8 +89,12 @@ export class ActiveView {
         maxUnfragmentedBytes: (to) => frames.maxUnfragmentedBytes?.(to) ?? Infinity,
         onMulticast: () => {},
         onReceive: () => {},
-        deliver: (_sender, _seq, _time, payload) => {
-          if (!isValidEntry(payload)) return; // All members ignore it.
+        deliver: (sender, _seq, _time, payload) => {
+          if (!isValidEntry(payload)) { // All members leave it out of the log.
+            if (sender === this.#self) this.#onMarkerOrdered?.();
+            return;
+          }
+          this.#sentBytes[sender]! += payload.length;
           const entry = allocator.copy(payload);
           log.append(entry, view.number);
           onAppend(entry);
@@ -91,6 +106,11 @@ export class ActiveView {
   /** Whether the log has entries that this member hasn't acknowledged. */
   get hasUnacknowledged(): boolean {
     return this.#storedIndices[this.#self]! < this.#context.log.lastIndex;
+  }
+
+  /** No entry after this one is committed, since this member hasn't acknowledged any. */
+  get storedIndex(): number {
+    return Math.max(this.#storedIndices[this.#self]!, this.view.baseIndex);
   }
 
   /** When to call `tick` next. */
@@ -106,6 +126,20 @@ export class ActiveView {
     if (index <= this.#storedIndices[from]!) return;
     this.#storedIndices[from] = index;
     this.#updateCommit(now);
+  }
+
+  /** Multicasts a marker, and calls back once all members have it. One may be in flight at a time. */
+  multicastMarker(onOrdered: () => void, now: Millis): void {
+    this.#onMarkerOrdered = onOrdered;
+    this.process.multicast(MARKER, now);
+  }
+
+  /** Returns the process that has done most of a heavy load's sending since the last call, or null. */
+  takeBusyId(): number | null {
+    const totalBytes = sum(this.#sentBytes);
+    const p = this.#sentBytes.findIndex((bytes) => bytes >= BUSY_BYTES && 2 * bytes > totalBytes);
+    this.#sentBytes.fill(0);
+    return this.view.members[p]?.id ?? null;
   }
 
   /** Acknowledges the whole log, which must be synced. */

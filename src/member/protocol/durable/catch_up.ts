@@ -1,6 +1,7 @@
 /**
  * Copies the log, and a snapshot if necessary, from the most advanced process in reach. A process
  * does so whenever it isn't a member of a running view, so no view waits for more than the tail.
+ * In a learner of a running view, `LearnerView` says when and whom to ask.
  *
  * Requests are pulled one at a time and stand alone, so a broken connection or a restart on either
  * side loses one request at most.
@@ -10,6 +11,7 @@ import type { Millis } from "../../../base/process.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import { type DurableLog, viewAt } from "./durable_log.ts";
+import type { LearnerView } from "./learner_view.ts";
 import type { FetchReply, FetchRequest, Heartbeat, LogReply } from "./messages.ts";
 import type { DurableView } from "./roster.ts";
 import type { SnapshotInfo } from "./store.ts";
@@ -30,6 +32,9 @@ const RETRY_MS: Millis = 250;
 /** After this many failures in a row, a download gives way to one from another provider. */
 const MAX_DOWNLOAD_FAILURES = 8;
 
+/** A process can't be a learner after this many requests in a row have failed. */
+const MAX_FAILURES = 4;
+
 /** A process counts as caught up for this long after it has reached the end of a provider's log. */
 const CAUGHT_UP_MS: Millis = 1000;
 
@@ -37,6 +42,8 @@ export interface CatchUpContext {
   readonly log: DurableLog;
   /** Sends a request, which replaces any earlier one. */
   fetch(to: Member, requestId: number, request: FetchRequest): void;
+  /** The view that this process follows as a learner, if any. */
+  learner(): LearnerView | null;
   /** Called with a later view, once the log has its history. */
   installView(view: DurableView, now: Millis): void;
   /** Overrides the size of replies, so that small simulated runs need several. */
@@ -67,7 +74,10 @@ export class CatchUp {
   #fetchBytes = MIN_FETCH_BYTES;
   #lastFailure: { readonly providerId: number; readonly at: Millis } | null = null;
   #reachedEndAt: Millis = -Infinity;
+  #failureCount = 0;
 
+  /** When a learner needs the next `tick`. */
+  deadline: Millis = Infinity;
   /** Whether the process lacks nothing, or only what has been written a moment ago. */
   isCaughtUp = false;
 
@@ -80,22 +90,42 @@ export class CatchUp {
     return this.#download !== null;
   }
 
+  get isFailing(): boolean {
+    return this.#failureCount >= MAX_FAILURES;
+  }
+
   /** Drops the request in flight, because the log has changed in another way. */
   cancel(): void {
+    this.deadline = Infinity;
     this.#pending = this.#download = this.#mismatch = null;
   }
 
-  /** Sends the next request, if any process is ahead of this one. */
-  tick(reachable: readonly Heartbeat[], now: Millis): void {
-    const providers = reachable.filter((peer) => this.#isAhead(peer));
-    this.isCaughtUp = providers.length === 0 || now - this.#reachedEndAt < CAUGHT_UP_MS;
+  /** Called when the process becomes a member, and so lacks nothing. */
+  finish(): void {
+    this.cancel();
+    this.#failureCount = 0;
+  }
+
+  /** Sends the next request, if any process is ahead of this one and the log `hasRoom`. */
+  tick(reachable: readonly Heartbeat[], hasRoom: boolean, now: Millis): void {
+    const ahead = reachable.filter((peer) => this.#isAhead(peer));
+    this.isCaughtUp = ahead.length === 0 || now - this.#reachedEndAt < CAUGHT_UP_MS;
+    this.deadline = Infinity;
     if (this.#pending !== null) {
       const { provider, sentAt } = this.#pending;
       const isReachable = reachable.some(({ from }) => from.id === provider.id);
       if (isReachable && now - sentAt < FETCH_TIMEOUT_MS) return;
       this.receive(this.#requestId, null, now);
     }
-    const provider = this.#chooseProvider(providers, now);
+    if (!hasRoom) return;
+    const learner = this.#context.learner();
+    const isFollowing = learner?.isRunning &&
+      ahead.every(({ status }) => status.view === learner.view.number);
+    if (isFollowing && !this.isDownloading && now < learner.fetchAt) {
+      this.deadline = learner.fetchAt;
+      return;
+    }
+    const provider = this.#chooseProvider(isFollowing ? learner.providers : ahead, now);
     if (provider === undefined) return;
     this.#pending = { provider, request: this.#nextRequest(provider), sentAt: now };
     this.#context.fetch(provider, ++this.#requestId, this.#pending.request);
@@ -109,7 +139,9 @@ export class CatchUp {
     this.#fetchBytes = now - sentAt < TARGET_REPLY_MS
       ? Math.min(2 * this.#fetchBytes, MAX_FETCH_BYTES)
       : Math.max(this.#fetchBytes / 2, MIN_FETCH_BYTES);
+    this.#failureCount = reply === null ? this.#failureCount + 1 : 0;
     if (reply !== null && this.#apply(provider, request, reply, now)) return;
+    this.#context.learner()?.handleFailure(provider);
     const mayResume = reply === null && this.#download !== null &&
       ++this.#download.failureCount < MAX_DOWNLOAD_FAILURES;
     if (!mayResume) this.cancel();
@@ -127,12 +159,16 @@ export class CatchUp {
 
   /**
    * Prefers the provider of an unfinished download, since another one has a different snapshot.
-   * Otherwise takes the most advanced one that hasn't just failed.
+   * Otherwise takes a learner's usual one, or else the most advanced one that hasn't just failed.
    */
   #chooseProvider(providers: readonly Heartbeat[], now: Millis): Member | undefined {
     const { providerId: failedId = 0, at: failedAt = -Infinity } = this.#lastFailure ?? {};
-    const scoreOf = ({ from }: Heartbeat) =>
-      from.name === this.#download?.providerName ? 1 : from.id === failedId ? -1 : 0;
+    const preferredId = this.#context.learner()?.preferredId;
+    const scoreOf = ({ from }: Heartbeat) => {
+      if (from.name === this.#download?.providerName) return 2;
+      if (from.id === preferredId) return 1;
+      return from.id === failedId ? -1 : 0;
+    };
     const [best] = providers.toSorted((a, b) =>
       scoreOf(b) - scoreOf(a) || b.status.view - a.status.view ||
       b.status.lastIndex - a.status.lastIndex
@@ -156,7 +192,9 @@ export class CatchUp {
     const after = this.#mismatch?.providerId === provider.id
       ? Math.max(this.#mismatch.index, log.finalIndex)
       : log.lastIndex;
-    return { type: "fetch-log", ...common, after, afterView: log.viewAt(after) };
+    const forward = this.#context.learner()?.takeForward(provider);
+    const afterView = log.viewAt(after);
+    return { type: "fetch-log", ...common, after, afterView, ...forward && { forward } };
   }
 
   /** Returns whether the reply was of use. */
@@ -200,6 +238,7 @@ export class CatchUp {
       if (log.viewAt(index + 1) < view.number) log.truncate(index);
       this.#context.installView(view, now);
     } else if (index < log.lastIndex) this.#mismatch = { providerId: provider.id, index };
+    this.#context.learner()?.receive(provider, reply, index, now);
     return true;
   }
 

@@ -17,7 +17,14 @@ export const DURABLE_COVERAGE_POINTS = {
   rollbackExposed: new CoveragePoint("a directory was exposed as outdated"),
   duplicateRefused: new CoveragePoint("a second process of a running voter was refused"),
   removalNoticed: new CoveragePoint("a member found out that its disk had lost its vote"),
+  // Slow members.
+  learnerViewStarted: new CoveragePoint("a slow process followed a view as a learner"),
+  forwarded: new CoveragePoint("a member accepted a learner's messages"),
+  forwardRepeated: new CoveragePoint("a learner repeated messages that had been accepted"),
+  forwardOutdated: new CoveragePoint("a learner was too far behind to forward its calls"),
   // The program.
+  readMarker: new CoveragePoint("a read multicast a marker, for lack of members that answer"),
+  programBehind: new CoveragePoint("a lagging program was fed from the disk"),
   logFull: new CoveragePoint("a full log paused the group"),
   replayStalled: new CoveragePoint("a view ran while a program was still replaying"),
   snapshotOvertaken: new CoveragePoint("a download overtook the program's snapshot"),

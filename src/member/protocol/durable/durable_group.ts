@@ -6,14 +6,16 @@
  * `ActiveView` orders and stores messages, `AckMonitor` watches its members, and `Membership`
  * replaces views. `ProgramSession` takes the program from one to the next, `ProgramFeed` delivers the
  * log, `LogProvider` serves it to others, and `ReplicaComparison` checks the programs' states.
+ * `PaceMonitor` finds slow members, which go on in a `LearnerView`. `ReadBarrier` serves reads.
  *
  * Methods by role:
  *
  * - input: `receive`, `receiveFrame` and `receiveFetchReply` for messages, `serve` for requests, and
  *   `suspect` for crashes;
- * - commands: `submit`, `acceptSnapshot`, `setLagging`, `requestChange`, `leave` and `abandon`;
- * - time: `tick` does the work that is due, `commit` syncs it, and `deadline` says when to call them
- *   next.
+ * - commands: `submit`, `requestRead`, `acceptSnapshot`, `setLagging`, `requestChange`, `leave` and
+ *   `abandon`;
+ * - time: `tick` does the work that is due, `sync` and `commit` store it, and `deadline` says when to
+ *   call them next.
  *
  * The host ends each turn with `finishDurableTurn`. Any of these methods may throw a `StorageError`,
  * after which none may be called.
@@ -40,10 +42,19 @@ import type { BackupCursor } from "./backup.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import { DurableLog } from "./durable_log.ts";
 import { EventReporter } from "./event_reporter.ts";
+import { ForwardedQueue } from "./forwarded_queue.ts";
 import { startingState } from "./identity.ts";
+import { LearnerView } from "./learner_view.ts";
 import { LogProvider } from "./log_provider.ts";
 import { type ChangeResult, Membership, type MembershipOptions } from "./membership.ts";
-import type { DurableMessage, FetchReply, FetchRequest, Heartbeat } from "./messages.ts";
+import type {
+  DurableMessage,
+  FetchReply,
+  FetchRequest,
+  Heartbeat,
+  ReadIndexRequest,
+} from "./messages.ts";
+import { PaceMonitor } from "./pace_monitor.ts";
 import {
   type DurableProgram,
   ProgramFeed,
@@ -51,12 +62,22 @@ import {
   type SnapshotPurpose,
 } from "./program_feed.ts";
 import { ProgramSession } from "./program_session.ts";
+import { ReadBarrier } from "./read_barrier.ts";
 import { ReplicaComparison } from "./replica_comparison.ts";
 import { type ReplicaVerdict, ReplicaVerdicts } from "./replica_verdicts.ts";
-import { type DurableView, positionAt, type Roster, type RosterChange } from "./roster.ts";
+import {
+  type DurableView,
+  isMajority,
+  learnersOf,
+  participantsOf,
+  positionAt,
+  type Roster,
+  type RosterChange,
+} from "./roster.ts";
 import { RosterViewChange } from "./roster_view_change.ts";
 import type { DurableStore, SnapshotFile } from "./store.ts";
-import { planView } from "./view_plan.ts";
+import { SyncSchedule } from "./sync_schedule.ts";
+import { includes, planView } from "./view_plan.ts";
 
 const DEFAULT_LOG_BYTES = 2 ** 20;
 
@@ -66,8 +87,11 @@ const POLL_INTERVAL_MS: Millis = 100;
 /** How long a leaving member with undelivered messages waits for a view. */
 const LEAVE_TIMEOUT_MS: Millis = 5000;
 
-/** How long a member with a full log may pause the group while its program reads nothing. */
+/** How long a member may pause the group while its program reads nothing. */
 const STALL_TIMEOUT_MS: Millis = 60_000;
+
+/** The operator is warned about a lagging program that reads nothing for this long. */
+const STALL_WARNING_MS: Millis = 2000;
 
 export interface DurableGroupOptions extends MembershipOptions {
   /** This process, with a new random ID. Its incarnation comes from the store. */
@@ -104,6 +128,9 @@ export interface DurableFactories {
   makeActiveView(...args: ConstructorParameters<typeof ActiveView>): ActiveView;
   makeViewChange(...args: ConstructorParameters<typeof RosterViewChange>): RosterViewChange;
   makeMembership(...args: ConstructorParameters<typeof Membership>): Membership;
+  makeLearnerView(...args: ConstructorParameters<typeof LearnerView>): LearnerView;
+  makeForwardedQueue(...args: ConstructorParameters<typeof ForwardedQueue>): ForwardedQueue;
+  makeReadBarrier(...args: ConstructorParameters<typeof ReadBarrier>): ReadBarrier;
   planView: typeof planView;
 }
 
@@ -112,6 +139,9 @@ export const DEFAULT_DURABLE_FACTORIES: DurableFactories = {
   makeActiveView: (...args) => new ActiveView(...args),
   makeViewChange: (...args) => new RosterViewChange(...args),
   makeMembership: (...args) => new Membership(...args),
+  makeLearnerView: (...args) => new LearnerView(...args),
+  makeForwardedQueue: (...args) => new ForwardedQueue(...args),
+  makeReadBarrier: (...args) => new ReadBarrier(...args),
   planView,
 };
 
@@ -129,11 +159,19 @@ export class DurableGroup {
   readonly #comparison: ReplicaComparison;
   readonly #verdicts: ReplicaVerdicts;
   readonly #ackMonitor: AckMonitor;
-  /** The view in which this process multicasts, and its channel; null between views. */
+  readonly #paceMonitor: PaceMonitor;
+  readonly #syncs: SyncSchedule;
+  readonly #reads: ReadBarrier;
+  /** The view in which this process is a member, and what it multicasts there for learners. */
   #active: ActiveView | null = null;
+  #forwarded: ForwardedQueue | null = null;
+  /** The view in which it is a learner. */
+  #learner: LearnerView | null = null;
   #view: View | null = null;
-  #isLagging = false;
+  /** The length of the log at the last poll. */
+  #polledIndex = 0;
   #laggingNames: readonly string[] = [];
+  #blockingSince: Millis = Infinity;
   #leaveStartedAt: Millis = Infinity;
   #pollAt: Millis = -Infinity;
   /** When this process was last in a running view, or else when it started. */
@@ -178,10 +216,19 @@ export class DurableGroup {
       log,
       activity: () => this.#active && (this.#active.isRunning ? "running" : "starting"),
       isLagging: () => this.#isBlockingGroup,
+      learner: () => this.#learner,
+      reportPace: () => ({
+        slowIds: this.#paceMonitor.slowIds,
+        probationIds: this.#paceMonitor.probationIds,
+        isProgramBehind: this.#session.isBehind,
+        isLogFull: this.needsSnapshot,
+      }),
+      // A program with entries to read can still give the snapshot that makes room.
+      hasLogRoom: () => !this.needsSnapshot || !this.#feed.isBehind,
       roundTripMs: () => this.#roundTripMs,
       send: (to, message) => outbox.send(to, this.#withReplicaReport(message)),
       fetch: (...request) => outbox.fetch(...request),
-      startView: (view) => this.#startView(view),
+      startView: (view, at) => this.#startView(view, at),
       stopView: () => this.#stopView(),
       mayBootstrap: () => {
         program.onEvent({ type: "bootstrap" }); // The host may call `refuseBootstrap`.
@@ -199,6 +246,23 @@ export class DurableGroup {
       failureTimeoutMs: options.failureTimeoutMs,
       warn: (reason) => this.#reporter.warn(reason),
     });
+    const { peers } = this.#membership;
+    this.#syncs = new SyncSchedule(log);
+    this.#paceMonitor = new PaceMonitor({
+      selfId: self.id,
+      log,
+      peers,
+      syncMs: () => this.#syncs.syncMs,
+      takeBusyId: () => this.#active?.takeBusyId() ?? null,
+      send: (to, message) => outbox.send(to, message),
+      onChange: () => this.#membership.wake(),
+    });
+    this.#reads = factories.makeReadBarrier({
+      selfId: self.id,
+      isAnswering: (id) => peers.find(id)?.status.pace !== undefined,
+      send: (to, message) => outbox.send(to, message),
+      onReadable: (count) => program.onReadable?.(count),
+    });
     this.#verdicts = new ReplicaVerdicts({
       positionAt: (index) => positionAt(index, log.state.view!.recoveries),
       onDivergence: (divergence) => program.onDivergence?.(divergence),
@@ -207,14 +271,28 @@ export class DurableGroup {
       selfId: self.id,
       log,
       feed: this.#feed,
-      peers: this.#membership.peers,
+      peers,
       verdicts: this.#verdicts,
     });
   }
 
-  /** The view in which this process is a member; null between views. */
+  /** The view in which this process takes part, with its learners as members; null between views. */
   get view(): View | null {
     return this.#view;
+  }
+
+  get isLearner(): boolean {
+    return this.#learner !== null;
+  }
+
+  /** The names of the learners in `view`. */
+  get learnerNames(): string[] {
+    return learnersOf(this.#current?.view ?? {}).map(({ name }) => name);
+  }
+
+  /** Whether the group goes on while this member's program lags. */
+  get isFedFromDisk(): boolean {
+    return !this.#laggingNames.includes(this.self.name);
   }
 
   get roster(): Roster {
@@ -302,16 +380,19 @@ export class DurableGroup {
       memberCount: this.#view?.members.length ?? 0,
       hasNoQuorum: this.#reporter.isCutOff || !this.#reporter.hasReportedView,
       undeliveredCount: (process?.undeliveredCount ?? 0) + this.queuedCount +
-        (this.#active?.isRunning ? this.#log.lastIndex - this.#log.committedIndex : 0),
-      paths: process ? memberPaths(this.#view!, process.paths) : [],
+        (this.#current?.isRunning ? this.#log.lastIndex - this.#log.committedIndex : 0),
+      paths: process
+        ? memberPaths({ ...this.#view!, members: this.#active!.view.members }, process.paths)
+        : [],
     };
   }
 
   get status(): GroupStatus {
     const { names, reason } = this.#membership.wait;
-    const isWaiting = !this.#active?.isRunning && names.length > 0;
+    const isWaiting = !this.#current?.isRunning && names.length > 0;
     return {
       state: this.#state,
+      // A backup takes a majority that reports one view for proof that they have all commits.
       view: this.#active?.isRunning ? this.#view : null,
       waitingFor: isWaiting ? names : [],
       reason: isWaiting ? reason : null,
@@ -321,17 +402,19 @@ export class DurableGroup {
     };
   }
 
-  /** The round trip to the farthest member while messages await their commit; otherwise Infinity. */
+  /** The round trip to the farthest member while a commit or a read awaits it; otherwise Infinity. */
   get replyExpectedInMs(): Millis {
     if (this.hasLeft || !this.#active?.isRunning) return Infinity;
     const { undeliveredCount, roundTripMs } = this.#active.process;
     const { committedIndex, lastIndex } = this.#log;
-    return undeliveredCount > 0 || committedIndex < lastIndex ? roundTripMs : Infinity;
+    const isAwaiting = undeliveredCount > 0 || committedIndex < lastIndex ||
+      this.#reads.isAwaitingAnswers;
+    return isAwaiting ? roundTripMs : Infinity;
   }
 
   /** Whether there is something to sync or to acknowledge. */
   get needsCommit(): boolean {
-    return !this.hasLeft && (this.#log.needsSync || this.#active?.hasUnacknowledged === true);
+    return !this.hasLeft && (this.#syncs.isDue || this.#active?.hasUnacknowledged === true);
   }
 
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
@@ -341,22 +424,42 @@ export class DurableGroup {
     if (this.#canMulticast || mayLeave || (this.isReplaying && this.#program.hasRoom)) {
       return -Infinity;
     }
-    return Math.min(this.#membership.deadline, this.#active?.deadline ?? Infinity, this.#pollAt);
+    return Math.min(
+      this.#membership.deadline,
+      this.#active?.deadline ?? Infinity,
+      this.#paceMonitor.deadline,
+      this.#reads.deadline,
+      this.#pollAt,
+    );
   }
 
   // --- Input
 
   receive(message: DurableMessage, now: Millis): void {
     if (this.hasLeft) return;
-    if (message.type === "heartbeat") this.#receiveHeartbeat(message, now);
-    else if (message.type === "paxos") this.#membership.receivePaxos(message, now);
-    else if (message.view === this.#active?.view.number) this.#active.receive(message, now);
+    switch (message.type) {
+      case "stored":
+        if (message.view === this.#active?.view.number) this.#active.receive(message, now);
+        return;
+      case "heartbeat":
+        return this.#receiveHeartbeat(message, now);
+      case "paxos":
+        return this.#membership.receivePaxos(message, now);
+      case "probe":
+      case "probe-reply":
+        return this.#paceMonitor.receive(message, now);
+      case "read-index":
+        return this.#answerReadIndex(message);
+      case "read-index-reply":
+        this.#reads.receive(message);
+        return this.#wakeLearner();
+    }
   }
 
   /** Handles a frame that arrived on the given channel. Returns false if the frame is invalid. */
   receiveFrame(channelId: number, frame: Frame, now: Millis): boolean {
-    if (this.hasLeft || this.#view === null || channelId !== viewRunNumber(this.#view)) return true;
-    return this.#active!.process.receive(frame, now);
+    if (this.hasLeft || this.#active === null) return true;
+    return channelId !== viewRunNumber(this.#view!) || this.#active.process.receive(frame, now);
   }
 
   /** Handles the outcome of `DurableOutbox.fetch`; null if the request has failed. */
@@ -366,7 +469,11 @@ export class DurableGroup {
 
   /** Answers another process's `fetch`. */
   serve(request: FetchRequest, now: Millis): FetchReply {
-    return this.hasLeft ? { type: "unavailable" } : this.#provider.serve(request, now);
+    if (this.hasLeft) return { type: "unavailable" };
+    const reply = this.#provider.serve(request, now);
+    if (reply.type !== "log" || request.type !== "fetch-log" || !request.forward) return reply;
+    const forwardedSeq = this.#forwarded?.accept(request.name, request.forward, reply.lastIndex);
+    return { ...reply, forwardedSeq };
   }
 
   /** Starts a backup of what this member knows to be final. Returns null outside a view. */
@@ -389,6 +496,12 @@ export class DurableGroup {
    */
   submit(isText: boolean, content: Uint8Array): void {
     this.#session.queue.submit(isText, content);
+    this.#wakeLearner();
+  }
+
+  /** Asks for a call of `onReadable` once the program has all that any program has been given. */
+  requestRead(): void {
+    this.#reads.request();
   }
 
   /** Skips the sequence number of a rejected message. */
@@ -425,9 +538,9 @@ export class DurableGroup {
   /** The log's limit holds for the whole group, so a program's exit doesn't lift it. */
   expectNoSnapshot(): void {}
 
-  /** Notifies the other members that this program is lagging, or has caught up. */
+  /** Records that this program is lagging, or has read its backlog. */
   setLagging(isLagging: boolean): void {
-    this.#isLagging = isLagging;
+    this.#session.setLagging(isLagging);
     this.#membership.wake();
   }
 
@@ -465,26 +578,43 @@ export class DurableGroup {
 
   tick(now: Millis): void {
     if (this.hasLeft) return;
-    this.#session.deliver(this.#active);
+    this.#deliver();
+    this.#paceMonitor.tick(now);
     if (now >= this.#membership.deadline) {
       this.#membership.tick(now);
       this.#updateLaggingNames();
     }
     if (this.hasLeft) return;
-    while (this.#canMulticast) {
-      const entry = this.#session.takeEntry();
+    this.#reads.tick(now);
+    for (let isOwnTurn = true; this.#canMulticast; isOwnTurn = !isOwnTurn) {
+      const isOwn = this.#hasOwnMessage && (isOwnTurn || this.#forwarded!.isEmpty);
+      const entry = isOwn ? this.#session.takeEntry() : this.#forwarded!.take();
       if (entry !== null) this.#active!.process.multicast(entry, now);
     }
     this.#active?.tick(now);
+    this.#reads.release(this.#feed.deliveredIndex);
     if (now >= this.#pollAt) this.#poll(now);
     if (this.#isLeaving && !this.hasLeft) this.#continueLeave(now);
+    this.#syncs.update(this.#learner?.isRunning ?? false, now);
   }
 
-  /** Syncs the turn's changes, acknowledges them, and delivers what that has committed. */
-  commit(now: Millis): void {
+  /** Syncs the turn's changes. Returns whether there were any. */
+  sync(): boolean {
+    const { needsSync } = this.#log;
     this.#log.sync();
+    return needsSync;
+  }
+
+  /** Records how long a sync has taken. */
+  recordSync(startedAt: Millis, now: Millis): void {
+    this.#syncs.record(startedAt, now);
+  }
+
+  /** Acknowledges what `sync` has stored, and delivers what that has committed. */
+  commit(now: Millis): void {
+    assert(!this.#log.needsSync, "only synced entries are acknowledged");
     if (this.#active?.hasUnacknowledged) this.#active.acknowledge(now);
-    this.#session.deliver(this.#active);
+    this.#deliver();
   }
 
   // --- Private
@@ -493,19 +623,34 @@ export class DurableGroup {
     return this.#session.queue.isClosed;
   }
 
+  get #current(): ActiveView | LearnerView | null {
+    return this.#active ?? this.#learner;
+  }
+
+  /** The group runs at the pace of a majority of its programs. */
   get #isBlockingGroup(): boolean {
-    return this.#isLagging || this.needsSnapshot;
+    if (this.needsSnapshot) return true;
+    if (!this.#session.isBehind) return false;
+    const keepingUp = (this.#view?.members ?? []).filter(({ id }) =>
+      id !== this.self.id && !this.#membership.peers.find(id)?.status.pace?.isProgramBehind
+    );
+    return !isMajority(keepingUp.length, this.roster);
+  }
+
+  get #hasOwnMessage(): boolean {
+    return this.#session.canMulticast && !this.isSendingPaused;
   }
 
   get #canMulticast(): boolean {
-    return this.#session.canMulticast && !this.isSendingPaused &&
-      this.#laggingNames.length === 0 && this.#active!.process.isWritable;
+    if (this.#active === null || (!this.#hasOwnMessage && this.#forwarded!.isEmpty)) return false;
+    return this.#active.isRunning && this.#laggingNames.length === 0 &&
+      this.#active.process.isWritable;
   }
 
   get #state(): GroupStatus["state"] {
     if (this.hasLeft) return "left";
     if (this.#isLeaving) return "leaving";
-    if (this.#active?.isRunning) return "member";
+    if (this.#current?.isRunning) return "member";
     if (this.#membership.isDownloading) return "receiving-state";
     return this.#reporter.isCutOff ? "cut-off" : "joining";
   }
@@ -516,48 +661,104 @@ export class DurableGroup {
     if (groupId === this.#log.state.groupId) this.#feed.observeLog(lastIndex, now);
   }
 
+  #answerReadIndex({ fromId, view, count }: ReadIndexRequest): void {
+    if (view !== this.#active?.view.number) return;
+    const reader = this.#view!.members.find(({ id }) => id === fromId);
+    if (reader === undefined) return;
+    const index = this.#active.storedIndex;
+    this.#outbox.send(reader, {
+      type: "read-index-reply",
+      fromId: this.self.id,
+      view,
+      count,
+      index,
+    });
+  }
+
+  /** A learner may now have a reason to fetch. */
+  #wakeLearner(): void {
+    if (this.#learner !== null) this.#membership.wake();
+  }
+
+  #deliver(): void {
+    const wasBehind = this.#session.isBehind;
+    this.#session.deliver(this.#current);
+    if (wasBehind && !this.#session.isBehind) this.#membership.wake();
+    this.#reads.release(this.#feed.deliveredIndex);
+  }
+
   #withReplicaReport(message: DurableMessage): DurableMessage {
     if (message.type !== "heartbeat") return message;
     return { ...message, replica: this.#comparison.report(this.#active) };
   }
 
-  #startView(view: DurableView): void {
-    assert(this.#active === null, "a view ends before the next one starts");
-    const { number, members } = view;
-    const { fragmentBytes, pathHints = {} } = this.#options;
+  #startView(view: DurableView, now: Millis): void {
+    assert(this.#current === null, "a view ends before the next one starts");
     // The first 48 bits of the group's ID keep its frames apart from those of other groups.
     const group = Number.parseInt(this.#log.state.groupId!.slice(0, 12), 16) || 1;
-    this.#view = { group, number, members, joiners: [] };
+    this.#view = { group, number: view.number, members: participantsOf(view), joiners: [] };
+    if (includes(view.members, this.self)) this.#startAsMember(view, now);
+    else this.#startAsLearner(view);
+    this.#reads.startView(view, this.#active);
+    this.#paceMonitor.keepProbing(now);
+  }
+
+  #startAsLearner(view: DurableView): void {
+    DURABLE_COVERAGE_POINTS.learnerViewStarted.hit();
+    this.#learner = this.#factories.makeLearnerView(view, {
+      log: this.#log,
+      peers: this.#membership.peers,
+      session: this.#session,
+      maySend: () => !this.isSendingPaused,
+      awaitedIndex: () => this.#reads.awaitedIndex,
+    });
+  }
+
+  #startAsMember(view: DurableView, now: Millis): void {
+    const { members } = view;
+    const { fragmentBytes, pathHints = {} } = this.#options;
     const position = members.findIndex(({ id }) => id === this.self.id);
     this.#active = this.#factories.makeActiveView(view, {
       self: this.self,
       log: this.#log,
       fragmentBytes: fragmentBytes(members.length),
       pathHints,
-      frames: this.#outbox.open(viewRunNumber(this.#view), members, position),
+      frames: this.#outbox.open(viewRunNumber(this.#view!), members, position),
       send: (to, message) => this.#outbox.send(to, message),
       onAppend: (entry) => this.#session.onAppend(entry),
     });
+    this.#forwarded = this.#factories.makeForwardedQueue(view);
     this.#provider.release(members.map(({ name }) => name));
+    this.#provider.hold(this.learnerNames, this.#log.committedIndex, now);
   }
 
   #stopView(): void {
-    const active = this.#active;
-    if (active === null) return;
-    this.#session.deliver(this.#active);
+    if (this.#current === null) return;
+    this.#deliver();
+    if (this.#active !== null) this.#stopAsMember(this.#active);
+    this.#active =
+      this.#forwarded =
+      this.#learner =
+      this.#view =
+        null;
+    this.#reads.endView();
+    this.#session.endView();
+  }
+
+  #stopAsMember(active: ActiveView): void {
     this.#ackMonitor.endView(active);
     this.#outbox.close(viewRunNumber(this.#view!));
     this.#roundTripMs = Math.min(active.process.roundTripMs, this.#options.failureTimeoutMs);
     this.#retransmittedCount += active.process.retransmittedCount;
-    this.#active = this.#view = null;
-    this.#session.endView();
   }
 
   #updateLaggingNames(): void {
-    const isLagging = ({ id }: Member) =>
-      id === this.self.id
+    const learners = learnersOf(this.#current?.view ?? {});
+    const isLagging = (member: Member) =>
+      !includes(learners, member) &&
+      (member.id === this.self.id
         ? this.#isBlockingGroup
-        : this.#membership.peers.find(id)?.status.isLagging;
+        : this.#membership.peers.find(member.id)?.status.isLagging);
     this.#laggingNames = (this.#view?.members ?? []).filter(isLagging).map(({ name }) => name);
   }
 
@@ -568,18 +769,43 @@ export class DurableGroup {
       now,
     );
     this.#pollAt = hasMoreGarbage ? now + 1 : now + POLL_INTERVAL_MS;
-    const active = this.#active;
-    if (!active?.isRunning) {
-      this.#membership.warnIfIgnored(now - this.#ranAt);
-      return this.#reporter.reportWait(this.#membership.wait, now);
-    }
-    this.#ackMonitor.poll(active, this.#ranAt, now);
+    const current = this.#current;
+    if (!current?.isRunning) return this.#reportWait(now);
+    const { lastIndex } = this.#log;
+    const isBusy = lastIndex !== this.#polledIndex || this.stats.undeliveredCount > 0;
+    if (isBusy || current.view.learners !== undefined) this.#paceMonitor.keepProbing(now);
+    this.#polledIndex = lastIndex;
+    this.#reporter.reportLearners(current.view, now);
+    this.#checkProgram(now);
+    if (this.#active !== null) this.#pollAsMember(this.#active, now);
+    else this.#feed.deferSaving(this.#syncs.isDiskSlow);
     this.#ranAt = now;
+  }
+
+  #reportWait(now: Millis): void {
+    const wasCutOff = this.#reporter.isCutOff;
+    this.#membership.warnIfIgnored(now - this.#ranAt);
+    this.#reporter.reportWait(this.#membership.wait, now);
+    if (this.#learner === null || wasCutOff || !this.#reporter.isCutOff) return;
+    this.#stopView(); // Only a new view ends the program's wait.
+    this.#membership.wake();
+  }
+
+  #pollAsMember(active: ActiveView, now: Millis): void {
+    this.#ackMonitor.poll(active, this.#ranAt, now);
     this.#comparison.poll(active, now);
     if (this.needsSnapshot) DURABLE_COVERAGE_POINTS.logFull.hit();
     // A new view starts the segments' sequence numbers again, long before they run out.
     if (active.process.heldSeqs.some((seq) => seq > MAX_SEQ / 2)) this.#stopView();
-    if (this.#session.measureStall(this.needsSnapshot, now) >= STALL_TIMEOUT_MS) {
+  }
+
+  #checkProgram(now: Millis): void {
+    const stalledMs = this.#session.measureStall(now);
+    if (stalledMs >= STALL_WARNING_MS && this.#session.isBehind && this.isFedFromDisk) {
+      this.warn("the program isn't reading its input; the group goes on, and its messages wait");
+    }
+    this.#blockingSince = this.isFedFromDisk ? Infinity : Math.min(this.#blockingSince, now);
+    if (Math.min(stalledMs, now - this.#blockingSince) >= STALL_TIMEOUT_MS) {
       this.fail(
         `the program hasn't read its input for ${
           STALL_TIMEOUT_MS / 1000

@@ -29,6 +29,7 @@ export class DurableLog {
   #needsSync = false;
   #bytesSinceSnapshot: number;
   #committedIndex = 0;
+  #unsyncedBytes = 0;
 
   readonly store: DurableStore;
 
@@ -66,7 +67,7 @@ export class DurableLog {
     return this.#state.snapshot?.index ?? 0;
   }
 
-  /** The last index that this process has seen on the disks of all members of a view. */
+  /** The last index that this process knows to be on the disks of all members of a view. */
   get committedIndex(): number {
     return this.#committedIndex;
   }
@@ -89,6 +90,11 @@ export class DurableLog {
     return this.#needsSync;
   }
 
+  /** The size of the entries that were appended since the last sync. */
+  get unsyncedBytes(): number {
+    return this.#unsyncedBytes;
+  }
+
   viewAt(index: number): number {
     return viewAt(this.#state.viewStarts, index);
   }
@@ -108,6 +114,7 @@ export class DurableLog {
     }
     this.store.append(entry);
     this.#bytesSinceSnapshot += entry.length;
+    this.#unsyncedBytes += entry.length;
     this.#needsSync = true;
   }
 
@@ -130,6 +137,7 @@ export class DurableLog {
     if (!this.#needsSync) return;
     this.store.sync();
     this.#needsSync = false;
+    this.#unsyncedBytes = 0;
   }
 
   /** Stores a view in one transaction with its history, which must be in the log. */

@@ -7,10 +7,13 @@ import type {
 } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import type { Membership, Wait } from "./membership.ts";
-import type { DurableView } from "./roster.ts";
+import { type DurableView, learnersOf, participantsOf } from "./roster.ts";
 
 /** A member reports that it is cut off only after it has had no view for this long. */
 const CUT_OFF_AFTER_MS: Millis = 1000;
+
+/** The operator is warned about a voter that has been a learner for this long. */
+const LEARNER_WARNING_MS: Millis = 15_000;
 
 /** The number of distinct warnings that are remembered, so that each is given once. */
 const MAX_WARNINGS = 100;
@@ -22,6 +25,7 @@ export class EventReporter {
   #members: readonly Member[] = [];
   #stoppedAt: Millis = Infinity;
   #reportedWait = "";
+  #learnerSince = new Map<string, Millis>();
 
   /** Whether the program has been told that it is cut off, and has got no view since. */
   isCutOff = false;
@@ -40,7 +44,9 @@ export class EventReporter {
     this.#emit({ type: "warning", reason });
   }
 
-  reportView({ number, members }: DurableView, { peers }: Membership): void {
+  reportView(view: DurableView, { peers }: Membership): void {
+    const { number } = view;
+    const members = participantsOf(view);
     const previous = this.#members;
     const joined = this.hasReportedView ? subtract(members, previous).map(({ name }) => name) : [];
     const departed = subtract(previous, members).map(({ id, name }): FormerMember => {
@@ -58,6 +64,22 @@ export class EventReporter {
       joined,
       departed,
     });
+  }
+
+  /** Must be called regularly in a running view. */
+  reportLearners(view: DurableView, now: Millis): void {
+    this.#stoppedAt = Infinity;
+    const since = this.#learnerSince;
+    this.#learnerSince = new Map(
+      learnersOf(view).map(({ name }) => [name, since.get(name) ?? now]),
+    );
+    for (const [name, startedAt] of this.#learnerSince) {
+      if (now - startedAt < LEARNER_WARNING_MS) continue;
+      this.warn(
+        `${name} is slower than the majority, and follows the group as a learner until it keeps ` +
+          "up: check its disk, its network and its program",
+      );
+    }
   }
 
   /** Must be called regularly while the process isn't in a running view. */

@@ -96,10 +96,17 @@ export class LogProvider {
     for (const name of names) this.#holds.delete(name);
   }
 
+  /** Keeps the entries after `index` for learners, which may be stalled before their first request. */
+  hold(names: readonly string[], index: number, now: Millis): void {
+    for (const name of names) {
+      this.#holds.getOrInsert(name, { index, snapshot: null, until: now + HOLD_MS });
+    }
+  }
+
   #serveLog(request: FetchRequest & { type: "fetch-log" }, now: Millis): FetchReply {
     const { name, after, afterView, maxBytes } = request;
     const log = this.#log;
-    const { store, lastIndex, state: { view, viewStarts, snapshot } } = log;
+    const { store, lastIndex, committedIndex, state: { view, viewStarts, snapshot } } = log;
     // The logs can't agree beyond this log's last entry from `afterView` or before.
     const nextStart = viewStarts.find((start) => start.view > afterView);
     const agreedIndex = Math.min(after, (nextStart?.index ?? lastIndex + 1) - 1);
@@ -109,7 +116,7 @@ export class LogProvider {
     }
     this.#holds.set(name, { index: after, snapshot: null, until: now + HOLD_MS });
     const entries = after < lastIndex ? store.read(after + 1, maxBytes) : [];
-    return { type: "log", entries, viewStarts, view: view!, lastIndex };
+    return { type: "log", entries, viewStarts, view: view!, lastIndex, committedIndex };
   }
 
   /** Offers the snapshot that the process had started to download, or else the latest one. */

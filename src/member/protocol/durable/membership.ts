@@ -31,6 +31,7 @@ import {
   type FetchReply,
   type Heartbeat,
   NO_VIEW,
+  type PaceReport,
   type PaxosBody,
   type PaxosMessage,
   type Phase,
@@ -42,14 +43,24 @@ import {
   type DurableSuccessor,
   type DurableView,
   isApplied,
+  learnersOf,
   MAX_ROSTER_SIZE,
   nextView,
+  participantsOf,
   type RosterChange,
   votersOf,
 } from "./roster.ts";
 import { LACKS_COMMITS, RosterViewChange } from "./roster_view_change.ts";
 import { NO_VOTE } from "./store.ts";
-import { type Candidate, isInStep, planMembers, planView, type ViewPlan } from "./view_plan.ts";
+import {
+  type Candidate,
+  includes,
+  isInStep,
+  planMembers,
+  planView,
+  selectElectors,
+  type ViewPlan,
+} from "./view_plan.ts";
 
 const HEARTBEATS_PER_TIMEOUT = 10;
 
@@ -76,12 +87,15 @@ export interface MembershipOptions {
 
 /** What the membership needs from the rest of its member. */
 export interface MembershipContext
-  extends BootstrapContext, PeersContext, Pick<CatchUpContext, "fetch"> {
+  extends BootstrapContext, PeersContext, Pick<CatchUpContext, "fetch" | "learner"> {
   isLagging(): boolean;
+  reportPace(): Omit<PaceReport, "learnerIds" | "isLearning" | "isFetchFailing">;
+  /** Whether the log may grow, although the others go on without it. */
+  hasLogRoom(): boolean;
   roundTripMs(): Millis;
   /** `to.id` is 0 if no process of that name is known. */
   send(to: Member, message: DurableMessage): void;
-  /** Starts multicasting in a stored view. */
+  /** Starts multicasting in a stored view, as a member or a learner. */
   startView(view: DurableView, now: Millis): void;
   /** Stops multicasting and acknowledging, until the next `startView`. */
   stopView(): void;
@@ -147,6 +161,7 @@ export class Membership {
     this.#catchUp = new CatchUp({
       log: context.log,
       fetch: context.fetch,
+      learner: context.learner,
       installView: (view, at) => this.#installView(view, at),
       fetchBytes: options.fetchBytes,
     });
@@ -176,7 +191,8 @@ export class Membership {
   /** When to call `tick` next. */
   get deadline(): Millis {
     if (this.#isWoken) return -Infinity;
-    return Math.min(this.#heartbeatAt, this.#mayVote ? this.#viewChange!.deadline : Infinity);
+    const voteAt = this.#mayVote ? this.#viewChange!.deadline : Infinity;
+    return Math.min(this.#heartbeatAt, voteAt, this.#catchUp.deadline);
   }
 
   get isDownloading(): boolean {
@@ -188,9 +204,10 @@ export class Membership {
     if (this.#context.activity() !== null) return [];
     const { viewNumber, state: { view } } = this.#log;
     // The other members of a view that this process has just ended haven't gone on without it.
-    const isMember = view?.members.some(({ id }) => id === this.#self.id) ?? false;
+    const isMember = view !== null && includes(participantsOf(view), this.#self);
     return this.peers.reachable.filter(({ status }) =>
-      status.phase === "running" && status.view >= viewNumber + (isMember ? 1 : 0)
+      status.phase === "running" && status.view >= viewNumber + (isMember ? 1 : 0) &&
+      !status.pace?.learnerIds.includes(this.#self.id)
     );
   }
 
@@ -290,7 +307,8 @@ export class Membership {
   /** Handles an operator's request, which the operator repeats while the result is `pending`. */
   requestChange(change: RosterChange, now: Millis): ChangeResult {
     const { view } = this.#log.state;
-    if (view === null || this.#context.activity() !== "running") {
+    const isRunning = this.#context.activity() === "running" || this.#context.learner()?.isRunning;
+    if (view === null || !isRunning) {
       const { missingNames } = this;
       if (missingNames.length === 0 || this.runningPeers.length > 0) return "pending";
       return { refusal: `the group has no majority: it waits for ${missingNames.join(", ")}` };
@@ -321,9 +339,10 @@ export class Membership {
     if (log.state.groupId === null && this.#hasListened) this.#tryBootstrap(now);
     if (this.#change !== null && now >= this.#change.until) this.#change = null;
     if (this.#context.activity() !== null && this.#hasViewEnded(now)) this.#context.stopView();
+    if (this.#context.learner()?.isStuck) this.#context.stopView();
     if (this.#mayVote) this.#tickViewChange(now);
     if (this.#decision !== null) this.#installDecision(this.#decision, now);
-    if (this.#context.activity() === null) this.#catchUp.tick(this.peers.reachable, now);
+    if (this.#context.activity() === null) this.#tickCatchUp(now);
     this.#announce(now);
   }
 
@@ -379,6 +398,12 @@ export class Membership {
       isLagging: this.#context.isLagging(),
       hears: this.peers.heardIds,
       change: this.#change?.change ?? null,
+      pace: {
+        ...this.#context.reportPace(),
+        learnerIds: learnersOf(state.view ?? {}).map(({ id }) => id),
+        isLearning: this.#context.learner() !== null,
+        isFetchFailing: this.#catchUp.isFailing,
+      },
     };
   }
 
@@ -391,12 +416,25 @@ export class Membership {
     return this.#context.planView(this.#log.state.view!, this.#processes());
   }
 
+  /** The others in reach, without the slow ones that the next view can be decided without. */
+  #electors(plan: ViewPlan | null): readonly Heartbeat[] {
+    if (plan?.learners === undefined) return this.peers.reachable;
+    const electors = selectElectors(this.#log.state.view!, plan, this.#processes());
+    return this.peers.reachable.filter((peer) => electors.includes(peer));
+  }
+
+  #tickCatchUp(now: Millis): void {
+    const isGroupRunning = this.peers.reachable.some(({ status }) => status.phase === "running");
+    const hasRoom = !isGroupRunning || this.#context.hasLogRoom();
+    this.#catchUp.tick(this.#electors(this.#mayVote ? this.#plan() : null), hasRoom, now);
+  }
+
   // --- Heartbeats
 
   #announce(now: Millis): void {
     const status = this.#status();
     // In a running view the log grows all the time, and nobody needs each new length.
-    const isActive = this.#context.activity() !== null;
+    const isActive = this.#context.activity() !== null || this.#context.learner()?.isRunning;
     const summary = JSON.stringify([
       isActive ? { ...status, lastIndex: 0 } : status,
       this.peers.recipients.length,
@@ -522,37 +560,48 @@ export class Membership {
       return id === this.#self.id ||
         (status !== undefined && (status.view < view.number || isInView(status)));
     };
-    if (!view.members.every(isActive)) return true;
+    const isLearning = ({ id }: Member) => {
+      const status = reachable.find(({ from }) => from.id === id)?.status;
+      return status?.pace?.isFetchFailing === false &&
+        (status.view < view.number || status.pace.isLearning);
+    };
+    if (!view.members.every(isActive) || !learnersOf(view).every(isLearning)) return true;
     if (reachable.some(({ status }) => status.view > view.number)) return true;
+    const plan = this.#plan();
+    const learners = learnersOf(plan ?? {});
+    if (learners.some((learner) => includes(view.members, learner))) return true;
     if (this.#context.activity() === "starting") {
       return now - this.#installedAt > INSTALL_TIMEOUT_MS + this.#options.failureTimeoutMs;
     }
-    const plan = this.#plan();
     if (plan === null) return false; // Some members' heartbeats are from before this view.
-    const staying = view.members.filter(({ id }) => plan.members.some((other) => other.id === id));
-    return plan.roster !== view.roster ||
-      (staying.length === view.members.length && plan.members.length > staying.length);
+    if (plan.roster !== view.roster) return true;
+    const hasNewcomer = plan.members.length > view.members.length ||
+      learners.some((learner) => !includes(learnersOf(view), learner));
+    return hasNewcomer && view.members.every((member) => includes(plan.members, member));
   }
 
   #observe(plan: ViewPlan | null): void {
     const roundTripMs = this.#context.roundTripMs();
-    this.#viewChange!.observe({ reachable: this.peers.reachable, plan, roundTripMs });
+    this.#viewChange!.observe({ reachable: this.#electors(plan), plan, roundTripMs });
   }
 
   #tickViewChange(now: Millis): void {
     const viewChange = this.#viewChange!;
     const view = this.#log.state.view!;
     const { reachable } = this.peers;
+    const plan = this.#context.activity() === null ? this.#plan() : null;
     // Only its members end a view, so a voter that can reach just some of them disturbs nobody.
     const isOver = this.#context.activity() === null &&
-      !reachable.some(({ status }) =>
+      !this.#electors(plan).some(({ status }) =>
         status.view > view.number || (status.view === view.number && isInView(status))
       );
     // A new group's first view waits a moment for all who have agreed to start it.
     const awaitsFounders = view.number === 0 && now - this.#installedAt < INSTALL_TIMEOUT_MS &&
       reachable.some((peer) => peer.status.view < 0 && peer.status.phase !== "empty");
-    this.#observe(this.#context.activity() === null ? this.#plan() : null);
-    viewChange.tick(isOver && !awaitsFounders, now);
+    // A slow coordinator would keep the others waiting.
+    const isSlow = includes(learnersOf(plan ?? {}), this.#self);
+    this.#observe(plan);
+    viewChange.tick(isOver && !awaitsFounders && !isSlow, now);
     if (viewChange.decision === null || this.#decision !== null) return;
     this.#decision = viewChange.decision;
     // Store the view first: this voter's acceptance counts towards the decision.
@@ -581,24 +630,26 @@ export class Membership {
   }
 
   #installView(view: DurableView, now: Millis): void {
-    const isMember = view.members.some(({ id }) => id === this.#self.id);
+    const isMember = includes(participantsOf(view), this.#self);
     if (isMember && this.#log.state.isUnconfirmedCopy) {
       // The view is younger than this process, so the disk can't have forgotten anything about it.
       DURABLE_COVERAGE_POINTS.copyConfirmed.hit();
       this.#log.update({ isUnconfirmedCopy: false });
     }
     const changes = describeVoterChanges(this.#log.state.view ?? view, view);
+    if (this.#context.learner() !== null) this.#context.stopView(); // It may have copied this view.
     this.#log.installView(view);
     for (const change of changes) this.#context.reportChange(change);
     this.#installedAt = now;
     this.#decision = null;
     this.#resetViewChange();
     if (this.#change !== null && isApplied(this.#change.change, view.roster)) this.#change = null;
+    if (includes(view.members, this.#self)) this.#catchUp.finish();
     // A download goes on while the group changes its view; only its index matters.
-    if (isMember || !this.#catchUp.isDownloading) this.#catchUp.cancel();
+    else if (!this.#catchUp.isDownloading) this.#catchUp.cancel();
     if (!isMember) return;
     this.#hasBeenMember = true;
-    for (const { name } of view.members) {
+    for (const { name } of participantsOf(view)) {
       if (this.#options.contacts.some((contact) => contact.name === name)) continue;
       this.#context.warn(
         `make sure that the members file lists ${name} before this member restarts`,
@@ -639,7 +690,7 @@ export class Membership {
     const candidates = this.#processes().filter((process) => isInStep(process, view));
     // Just after a view change, the members' heartbeats may be from before it.
     const isSettled = view.members.every(({ id }) => candidates.some(({ from }) => from.id === id));
-    if (!isSettled || planMembers(view, roster, candidates) !== null) return null;
+    if (!isSettled || planMembers(view, roster, this.#processes()) !== null) return null;
     return `without ${change.name}, the running members wouldn't be a majority`;
   }
 }

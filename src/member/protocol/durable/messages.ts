@@ -44,6 +44,25 @@ export interface ProcessStatus {
   readonly hears: readonly number[];
   /** The change that an operator has asked this process for. */
   readonly change: RosterChange | null;
+  /** Omitted by older members, which have no learners, and answer no probe or read. */
+  readonly pace?: PaceReport | undefined;
+}
+
+/** What a process knows about who keeps up. Processes are given by their IDs. */
+export interface PaceReport {
+  /** The processes that keep this one's majority waiting; see `PaceMonitor`. */
+  readonly slowIds: readonly number[];
+  /** The same, and those that haven't kept up for long enough since. */
+  readonly probationIds: readonly number[];
+  /** The learners of this process's view. */
+  readonly learnerIds: readonly number[];
+  /** Whether it is a learner of its view, and that view hasn't ended for it. */
+  readonly isLearning: boolean;
+  /** Whether its requests for the log keep failing, so that it can't be a learner. */
+  readonly isFetchFailing: boolean;
+  /** Whether its program has read too little, and is fed from the disk. */
+  readonly isProgramBehind: boolean;
+  readonly isLogFull: boolean;
 }
 
 /** The addressee's entry in the sender's roster, and what that disk is known to have stored. */
@@ -111,6 +130,33 @@ export interface Stored {
   readonly compareAt: number;
 }
 
+/** Asks for a reply at once, to measure the round trip. */
+export interface Probe {
+  readonly type: "probe";
+  readonly fromId: number;
+  readonly round: number;
+}
+
+export interface ProbeReply extends Omit<Probe, "type"> {
+  readonly type: "probe-reply";
+  /** The time that the sender takes to sync. */
+  readonly syncMicros: number;
+}
+
+/** Asks a member whether it is still in the view, on behalf of the sender's first `count` reads. */
+export interface ReadIndexRequest {
+  readonly type: "read-index";
+  readonly fromId: number;
+  readonly view: number;
+  readonly count: number;
+}
+
+export interface ReadIndexReply extends Omit<ReadIndexRequest, "type"> {
+  readonly type: "read-index-reply";
+  /** Nothing after this entry had been committed. */
+  readonly index: number;
+}
+
 export type PaxosBody = Extract<
   ViewMessageBody,
   { readonly type: "freeze" | "frozen" | "propose" | "accept" | "outbid" | "decided" }
@@ -127,7 +173,22 @@ export interface PaxosMessage {
 }
 
 /** A datagram, which may be lost, duplicated and reordered. */
-export type DurableMessage = Heartbeat | Stored | PaxosMessage;
+export type DurableMessage =
+  | Heartbeat
+  | Stored
+  | PaxosMessage
+  | Probe
+  | ProbeReply
+  | ReadIndexRequest
+  | ReadIndexReply;
+
+/** A learner's messages, for the provider to multicast in this view. */
+export interface Forward {
+  readonly view: number;
+  readonly entries: readonly Uint8Array[];
+  /** They are refused if the provider's log is longer than this, since calls may have expired. */
+  readonly maxIndex?: number | undefined;
+}
 
 /** A request of a process that is catching up. `name` is that process's name. */
 export type FetchRequest =
@@ -139,6 +200,7 @@ export type FetchRequest =
     readonly after: number;
     readonly afterView: number;
     readonly maxBytes: number;
+    readonly forward?: Forward | undefined;
   }
   | {
     readonly type: "fetch-snapshot";
@@ -158,6 +220,10 @@ export interface LogReply {
   /** The provider's view, and the end of its log. */
   readonly view: DurableView;
   readonly lastIndex: number;
+  /** Omitted by older members. */
+  readonly committedIndex?: number | undefined;
+  /** The answer to a `Forward`; see `ForwardedQueue.accept`. */
+  readonly forwardedSeq?: number | undefined;
 }
 
 export type FetchReply =

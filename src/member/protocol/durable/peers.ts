@@ -46,6 +46,8 @@ interface Peer {
   receivedAt: Millis;
   crashedAt: Millis;
   excludedUntil: Millis;
+  /** How long its syncs may silence it. */
+  blockingMs: Millis;
   /** How long its heartbeats have kept arriving since the latest process with its name appeared. */
   heardMs: Millis;
   /** The same, since it became an eligible claimant; null while it isn't one. */
@@ -134,6 +136,12 @@ export class Peers {
     if (peer !== undefined) peer.excludedUntil = until;
   }
 
+  /** Extends a process's timeout while no commit waits for it. */
+  allowSilence(id: number, durationMs: Millis): void {
+    const peer = this.#peers.get(id);
+    if (peer !== undefined) peer.blockingMs = durationMs;
+  }
+
   forget(id: number): void {
     this.#peers.delete(id);
   }
@@ -173,6 +181,7 @@ export class Peers {
       receivedAt: now,
       crashedAt: Infinity,
       excludedUntil: -Infinity,
+      blockingMs: 0,
       heardMs: 0,
       eligibleMs: null,
     });
@@ -294,9 +303,11 @@ export class Peers {
     return [...this.#peers.values()].filter(({ heartbeat }) => heartbeat.from.name === name);
   }
 
-  #isHeard({ heartbeat, receivedAt, crashedAt }: Peer, now: Millis): boolean {
+  #isHeard({ heartbeat, receivedAt, crashedAt, blockingMs }: Peer, now: Millis): boolean {
+    const { view } = this.#context.log.state;
+    const isLearner = view?.learners?.some(({ id }) => id === heartbeat.from.id) ?? false;
     return crashedAt === Infinity && heartbeat.status.phase !== "leaving" &&
-      now - receivedAt < this.#failureTimeoutMs;
+      now - receivedAt < this.#failureTimeoutMs + (isLearner ? blockingMs : 0);
   }
 
   #forgetSilent(now: Millis): void {

@@ -2,8 +2,8 @@
  * Delivers the committed part of the log to the program, and asks it for snapshots.
  *
  * A program that is up to date gets each entry from memory as soon as it is committed. One that is
- * replaying, after a restart or a join, gets entries from the disk as fast as it reads them, so its
- * backlog takes no memory and the group doesn't wait for it.
+ * replaying, after a restart or a join or because it lags, gets entries from the disk as fast as it
+ * reads them, so its backlog takes no memory and the group doesn't wait for it.
  */
 
 import { assert } from "../../../base/assert.ts";
@@ -63,6 +63,8 @@ export interface DurableProgram {
   restoreStored(snapshot: SnapshotInfo, ownCount: number, position: number): void;
   /** Requests a snapshot of the program's state, which is that at `position`. */
   requestSnapshot(position: number): void;
+  /** Called once the program's state is current enough for its first `count` reads. */
+  onReadable?(count: number): void;
   onEvent(event: NamedGroupEvent): void;
   onDivergence?(divergence: ReplicaDivergence): void;
 }

@@ -2,6 +2,8 @@
  * Takes a program from view to view: it replays the earlier views, is told of the new one, and then
  * multicasts in it. Only after the replay is it known which of the program's messages the earlier
  * views have delivered, so that the others can be multicast again.
+ *
+ * A program that lags is fed from the disk, as in a replay, and its own messages wait meanwhile.
  */
 
 import { assert } from "../../../base/assert.ts";
@@ -9,12 +11,19 @@ import { BumpAllocator } from "../../../base/bump_allocator.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import { ProgramQueue } from "../program_queue.ts";
-import type { ActiveView } from "./active_view.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import type { DurableLog } from "./durable_log.ts";
 import { encodeHeader, writeEntry } from "./log_entry.ts";
 import type { ProgramFeed } from "./program_feed.ts";
 import type { DurableView } from "./roster.ts";
+
+/** A view at one of its members or learners. */
+export interface SessionView {
+  readonly view: DurableView;
+  readonly isRunning: boolean;
+  /** See `ActiveView`. Learners take no part in comparisons. */
+  readonly compareAt?: number;
+}
 
 export class ProgramSession {
   readonly #header: Uint8Array;
@@ -28,9 +37,12 @@ export class ProgramSession {
   /** Whether the program has had no room at some point of its replay in this view. */
   #hasReplayStalled = false;
   #stall = { index: 0, since: Infinity };
+  #isLagging = false;
 
   /** A message is settled when it is delivered. */
   readonly queue: ProgramQueue;
+  /** Whether the program has lagged, and hasn't caught up with the log since. */
+  isBehind = false;
 
   constructor(
     self: Member,
@@ -51,11 +63,29 @@ export class ProgramSession {
   }
 
   get isReplaying(): boolean {
-    return !this.#isViewReported && this.#feed.isBehind;
+    return this.#isPaced && this.#feed.isBehind;
   }
 
   get canMulticast(): boolean {
-    return this.#isViewReported && this.queue.waitingCount > 0;
+    return !this.#isPaced && this.queue.waitingCount > 0;
+  }
+
+  /** The `seq` of the program's latest message that has been delivered. */
+  get settledSeq(): number {
+    return this.#feed.lastOwnSeq;
+  }
+
+  /** See `Forward`. Calls expire by what has been delivered here, and the group may be far ahead. */
+  get maxForwardIndex(): number | undefined {
+    const { callStamps, deliveredIndex } = this.#feed;
+    return callStamps && deliveredIndex + callStamps.maxForwardLag;
+  }
+
+  /** Records whether the program's backlog is too large. */
+  setLagging(isLagging: boolean): void {
+    if (isLagging && !this.isBehind) DURABLE_COVERAGE_POINTS.programBehind.hit();
+    this.#isLagging = isLagging;
+    this.isBehind ||= isLagging;
   }
 
   /** Returns the next entry to multicast; null if that is a call that has expired. */
@@ -78,11 +108,11 @@ export class ProgramSession {
    * Delivers the committed entries. The view is reported at its boundary or, to a program that has
    * much to replay, once it has caught up.
    */
-  deliver(active: ActiveView | null): void {
+  deliver(active: SessionView | null): void {
     const feed = this.#feed;
     const { committedIndex } = this.#log;
-    if (active !== null && !this.queue.isClosed) feed.compareAt(active.compareAt);
-    if (active?.isRunning && !this.#isViewReported) {
+    if (active !== null && !this.queue.isClosed) feed.compareAt(active.compareAt ?? 0);
+    if (!this.#isViewReported && active?.isRunning && committedIndex >= active.view.baseIndex) {
       const index = this.#hasReplayStalled ? committedIndex : active.view.baseIndex;
       if (feed.deliverUpTo(index, true)) this.#enterView(active.view);
       else {
@@ -90,7 +120,8 @@ export class ProgramSession {
         this.#hasReplayStalled = true;
       }
     }
-    if (feed.isBehind) feed.deliverUpTo(committedIndex, !this.#isViewReported);
+    if (feed.isBehind) feed.deliverUpTo(committedIndex, this.#isPaced);
+    this.isBehind &&= this.#isLagging || feed.isBehind;
     this.#settle();
   }
 
@@ -99,13 +130,18 @@ export class ProgramSession {
     this.#feed.dropBuffer();
   }
 
-  /** Returns how long the group has waited for a stalled replay. Must be called regularly. */
-  measureStall(isGroupWaiting: boolean, now: Millis): Millis {
+  /** Returns how long a replay has been stalled. Must be called regularly. */
+  measureStall(now: Millis): Millis {
     const index = this.#feed.deliveredIndex;
-    if (!isGroupWaiting || !this.isReplaying || index !== this.#stall.index) {
+    if (!this.isReplaying || index !== this.#stall.index) {
       this.#stall = { index, since: now };
     }
     return now - this.#stall.since;
+  }
+
+  /** Whether the program gets entries only as fast as it reads them. */
+  get #isPaced(): boolean {
+    return !this.#isViewReported || this.isBehind;
   }
 
   #enterView(view: DurableView): void {

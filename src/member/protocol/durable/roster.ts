@@ -2,8 +2,10 @@
  * The roster of a durable group, and its views.
  *
  * The roster lists everybody who belongs to the group, running or not. A **voter** is a name with
- * the disk that stores its votes and its log. A **learner** has no disk yet: it copies the log, and
- * becomes a voter once it has caught up. Quorums count voters only.
+ * the disk that stores its votes and its log. Quorums count voters only.
+ *
+ * A **learner** copies the log, and no commit waits for it. A name without a disk is one until it has
+ * caught up and becomes a voter. A voter is one in the views for which it is too slow.
  */
 
 import type { Address } from "../../../base/address.ts";
@@ -40,6 +42,8 @@ export interface DurableView {
    * bootstrap or a recovery creates, which only fixes the roster.
    */
   readonly members: readonly Member[];
+  /** The voters that follow this view; see `LearnerView`. Omitted if there are none. */
+  readonly learners?: readonly Member[] | undefined;
   readonly roster: Roster;
   /** The index of the last log entry of the earlier views. The log up to here is final. */
   readonly baseIndex: number;
@@ -50,13 +54,13 @@ export interface DurableView {
 }
 
 /** The decision of a view change. `cut` has one element: the next view's `baseIndex`. */
-export interface DurableSuccessor extends Successor {
+export interface DurableSuccessor extends Successor, Pick<DurableView, "learners"> {
   readonly roster: Roster;
 }
 
 export function nextView(
   view: DurableView,
-  { members, roster, cut }: DurableSuccessor,
+  { members, learners = [], roster, cut }: DurableSuccessor,
 ): DurableView {
   const baseIndex = cut[0]!;
   const summary = [view.lineage[0], baseIndex, ...members.map(({ id }) => id)].join();
@@ -65,11 +69,24 @@ export function nextView(
     LINEAGE_LENGTH,
   );
   const entries = roster.map((entry) => {
-    const { host, port } = members.find(({ name }) => name === entry.name) ??
+    const { host, port } = [...members, ...learners].find(({ name }) => name === entry.name) ??
       addressIn(view, entry);
     return { ...entry, host, port };
   });
-  return { ...view, number: view.number + 1, members, roster: entries, baseIndex, lineage };
+  const { number, recoveries } = view;
+  const next = { number: number + 1, members, roster: entries, baseIndex, recoveries, lineage };
+  return learners.length > 0 ? { ...next, learners } : next;
+}
+
+export function learnersOf({ learners = [] }: Pick<DurableView, "learners">): readonly Member[] {
+  return learners;
+}
+
+/** Returns the members and the learners, in the roster's order. Programs see them all as members. */
+export function participantsOf({ members, learners, roster }: DurableView): readonly Member[] {
+  if (learners === undefined) return members;
+  const participants = [...members, ...learners];
+  return roster.flatMap((entry) => participants.find(({ name }) => name === entry.name) ?? []);
 }
 
 /** Returns where a member last ran. Earlier releases record a move only in a view's members. */
@@ -94,9 +111,14 @@ export function votersOf(roster: Roster): RosterEntry[] {
   return roster.filter(({ diskId }) => diskId !== null);
 }
 
+/** Returns the size of the smallest majority. */
+export function majorityOf(roster: Roster): number {
+  return Math.floor(votersOf(roster).length / 2) + 1;
+}
+
 /** Whether `count` voters are a majority of the roster. */
 export function isMajority(count: number, roster: Roster): boolean {
-  return 2 * count > votersOf(roster).length;
+  return count >= majorityOf(roster);
 }
 
 /**

@@ -28,8 +28,12 @@ export function* finishDurableTurn(group: DurableGroup, host: TurnHost): Generat
     // The others, and the program, work while this member syncs.
     host.flush();
     host.serveProgram();
+    const syncStartedAt = host.now();
     yield;
-    if (group.needsCommit) group.commit(host.now());
+    if (group.needsCommit) {
+      if (group.sync()) group.recordSync(syncStartedAt, host.now());
+      group.commit(host.now());
+    }
     host.flush();
   } while (host.now() + group.replyExpectedInMs < blockUntil && host.receiveReplies());
 }

@@ -8,6 +8,7 @@ import {
   isApplied,
   isMajority,
   isRosterQuorum,
+  learnersOf,
   type Roster,
 } from "./roster.ts";
 
@@ -19,8 +20,13 @@ export interface Candidate {
 
 export interface ViewPlan {
   readonly members: readonly Member[];
+  /** See `DurableView`. */
+  readonly learners?: readonly Member[];
   readonly roster: Roster;
 }
+
+/** The order in which voters become members. From `probation` on, only to complete a majority. */
+const Rank = { member: 0, caughtUp: 1, probation: 2, slowMember: 3, slow: 4, behind: 5 } as const;
 
 /** Whether the process has this view and a log that goes with it, so that it may vote in it. */
 export function isInStep({ status }: Candidate, view: DurableView): boolean {
@@ -38,38 +44,94 @@ export function planView(view: DurableView, processes: readonly Candidate[]): Vi
   if (!canDecide(candidates, view.roster)) return null;
   for (const { status: { change } } of candidates) {
     if (change === null || isApplied(change, view.roster)) continue;
-    const plan = planMembers(view, applyChange(change, view.roster), candidates);
+    const plan = planMembers(view, applyChange(change, view.roster), processes);
     if (plan !== null) return plan;
   }
   for (const learner of candidates) {
     if (!mayPromote(learner, view.roster, processes)) continue;
-    const plan = planMembers(view, promote(learner, view.roster), candidates);
+    const plan = planMembers(view, promote(learner, view.roster), processes);
     if (plan?.members.includes(learner.from)) return plan;
   }
-  return planMembers(view, view.roster, candidates);
+  return planMembers(view, view.roster, processes);
 }
 
 /**
  * Selects voters that can all reach each other, since a view with a broken link can't make progress.
- * Current members come first. A voter that is far behind is taken only to complete a majority,
- * because the view has to wait for it.
+ * Current members come first. A voter that is slow or far behind is taken only to complete a
+ * majority, because the view has to wait for it. A slow one is otherwise a learner.
  */
 export function planMembers(
   view: DurableView,
   roster: Roster,
-  candidates: readonly Candidate[],
+  processes: readonly Candidate[],
 ): ViewPlan | null {
-  const rankOf = ({ from, status }: Candidate) =>
-    view.members.some(({ name }) => name === from.name) ? 0 : status.isCaughtUp ? 1 : 2;
-  const voters = votersAmong(candidates, roster);
+  const voters = votersAmong(processes.filter((process) => isInStep(process, view)), roster);
+  // Older members would wait for a learner's return, and can't serve one.
+  const mayHaveLearners = voters.every(({ status }) => status.pace !== undefined);
+  const witnesses = mayHaveLearners ? votersAmong(processes, view.roster) : [];
+  const rankOf = (voter: Candidate) => rankVoter(voter, view, witnesses);
   const selected: Candidate[] = [];
   for (const voter of voters.toSorted((a, b) => rankOf(a) - rankOf(b))) {
-    if (rankOf(voter) === 2 && isMajority(selected.length, roster)) break;
+    if (rankOf(voter) >= Rank.probation && isMajority(selected.length, roster)) break;
     if (selected.every((other) => areConnected(voter, other))) selected.push(voter);
   }
   if (!isMajority(selected.length, roster)) return null;
   const members = voters.filter((voter) => selected.includes(voter)).map(({ from }) => from);
-  return { members, roster };
+  const learners = votersAmong(witnesses, roster).filter((voter) =>
+    !selected.includes(voter) && mayLearn(voter, rankOf(voter), view) &&
+    selected.every((member) => areConnected(voter, member))
+  ).map(({ from }) => from);
+  return learners.length > 0 ? { members, learners, roster } : { members, roster };
+}
+
+/**
+ * Returns the processes that a view change waits for: not the plan's learners, unless it needs their
+ * votes.
+ */
+export function selectElectors<Process extends Candidate>(
+  view: DurableView,
+  plan: ViewPlan | null,
+  processes: readonly Process[],
+): readonly Process[] {
+  if (plan?.learners === undefined) return processes;
+  const others = processes.filter(({ from, status }) =>
+    !includes(plan.learners!, from) || status.view > view.number
+  );
+  const candidates = others.filter((process) => isInStep(process, view));
+  return canDecide(candidates, view.roster) ? others : processes;
+}
+
+/** A member is slow if a majority says so. It returns once no member has it on probation. */
+function rankVoter(
+  { from, status }: Candidate,
+  view: DurableView,
+  witnesses: readonly Candidate[],
+): number {
+  const accusers = witnesses.filter((other) => other.status.pace?.slowIds.includes(from.id));
+  const isSlow = isMajority(accusers.length, view.roster) ||
+    (witnesses.length > 0 && status.pace?.isLogFull === true);
+  if (view.members.some(({ name }) => name === from.name)) {
+    return isSlow ? Rank.slowMember : Rank.member;
+  }
+  if (!status.isCaughtUp) return Rank.behind;
+  if (isSlow) return Rank.slow;
+  const isOnProbation = witnesses.some((other) =>
+    includes(view.members, other.from) && other.status.pace?.probationIds.includes(from.id)
+  );
+  return isOnProbation ? Rank.probation : Rank.caughtUp;
+}
+
+/** A process that takes part in the view stays, however late it installs views. */
+function mayLearn(voter: Candidate, rank: number, view: DurableView): boolean {
+  const { from, status: { pace } } = voter;
+  if (pace === undefined || pace.isFetchFailing) return false;
+  if (includes(learnersOf(view), from)) return true;
+  const isSlow = rank >= Rank.probation && rank < Rank.behind;
+  return isSlow && (isInStep(voter, view) || includes(view.members, from));
+}
+
+export function includes(members: readonly Member[], { id }: Pick<Member, "id">): boolean {
+  return members.some((member) => member.id === id);
 }
 
 function canDecide(candidates: readonly Candidate[], roster: Roster): boolean {

@@ -248,7 +248,7 @@ Deno.test("a member that is cut off doesn't take a clone with a later view for a
   const scene = production();
   for (const name of "ab") cut(scene, scene.server("c"), scene.server(name), 5000);
   scene.run();
-  start(scene, duplicate(scene, "a", "clone"));
+  start(scene, duplicate(scene, "a", "clone"), 6000);
   assert.equal(scene.viewAt("c"), "abc");
 });
 

@@ -349,13 +349,13 @@ Deno.test("a member that leaves without a majority says what may be lost", () =>
   assert.match(exit.reason!, /1 message of the program may be lost/);
 });
 
-Deno.test("a leave that a slow program blocks gives up after a minute", () => {
+Deno.test("a leave that slow programs block gives up after a minute", () => {
   const scene = new Scene();
   scene.start("abc");
-  scene.process("b").program.pipe.slowDown(1, 100_000);
+  for (const name of "bc") scene.process(name).program.pipe.slowDown(1, 100_000);
   scene.send("a", 2);
   const leaver = scene.process("a");
-  assert.deepEqual(leaver.group!.laggingNames, ["b"]);
+  assert.deepEqual(leaver.group!.laggingNames, ["b", "c"]);
   scene.send("a");
   leaver.leave();
   scene.run(59_000);

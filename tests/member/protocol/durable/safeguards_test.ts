@@ -49,6 +49,7 @@ function connect(log: DurableLog, source: DurableLog) {
     log,
     fetch: (_, id, request) => requests.push([id, request]),
     installView: (view) => log.installView(view),
+    learner: () => null,
     fetchBytes: 1,
   });
   const { viewNumber: view, lastIndex } = source;
@@ -61,7 +62,7 @@ function connect(log: DurableLog, source: DurableLog) {
   };
   /** Serves the next request, and returns the function that delivers its reply. */
   function request(changes = {}) {
-    catchUp.tick([{ ...HEARTBEAT, status }], 0);
+    catchUp.tick([{ ...HEARTBEAT, status }], true, 0);
     const [id, sent] = requests.pop()!;
     const reply = { ...provider.serve(sent, 0), ...changes };
     return () => catchUp.receive(id, reply, 0);

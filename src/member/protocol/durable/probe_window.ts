@@ -1,0 +1,92 @@
+/**
+ * The latest rounds of probes, and what they say about who keeps a majority waiting.
+ *
+ * A reply's cost is its round trip plus its sender's sync time, which is what a commit pays for that
+ * sender. Costs count only against the fastest majority's, so a group whose members are all distant,
+ * or all busy, has no slow member.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+
+const WINDOW_ROUNDS = 32;
+
+/** A process is slow if this many of its replies cost over `factor` times the majority's, plus slack. */
+interface Limit {
+  readonly factor: number;
+  readonly slackMs: Millis;
+  readonly roundCount: number;
+}
+
+const LIMITS: readonly Limit[] = [
+  // A stall, loss, or a long distance.
+  { factor: 2, slackMs: 20, roundCount: 5 },
+  // A small but steady delay.
+  { factor: 1.5, slackMs: 2, roundCount: 24 },
+];
+
+interface Round {
+  readonly number: number;
+  readonly sentAt: Millis;
+  readonly ownSyncMs: Millis;
+  /** By the IDs of the probed processes; null until the reply. */
+  readonly costs: Map<number, Millis | null>;
+  /** A process that may reply late, because it does most of the group's sending. */
+  readonly busyId: number | null;
+}
+
+export class ProbeWindow {
+  readonly #rounds: Round[] = [];
+  #roundCount = 0;
+
+  /** Starts a round, and returns its number. */
+  start(ids: readonly number[], ownSyncMs: Millis, busyId: number | null, now: Millis): number {
+    const number = ++this.#roundCount;
+    const costs = new Map(ids.map((id) => [id, null]));
+    this.#rounds.push({ number, sentAt: now, ownSyncMs, costs, busyId });
+    if (this.#rounds.length > WINDOW_ROUNDS) this.#rounds.shift();
+    return number;
+  }
+
+  recordReply(roundNumber: number, id: number, syncMs: Millis, now: Millis): void {
+    const round = this.#rounds.find(({ number }) => number === roundNumber);
+    if (round?.costs.get(id) === null) round.costs.set(id, now - round.sentAt + syncMs);
+  }
+
+  clear(): void {
+    this.#rounds.length = 0;
+  }
+
+  /**
+   * Returns those of the processes that are slow.
+   *
+   * @param neededCount How many of them make a majority with this process.
+   */
+  findSlow(ids: readonly number[], neededCount: number, now: Millis): number[] {
+    if (ids.length <= neededCount) return [];
+    const majorityCosts = this.#rounds.map(({ costs, ownSyncMs }) =>
+      Math.max(ownSyncMs, nthLowest([...costs.values()].map((ms) => ms ?? Infinity), neededCount))
+    );
+    const slowIds = LIMITS.flatMap(({ factor, slackMs, roundCount }) => {
+      const lateCounts = ids.map((id) =>
+        this.#rounds.filter((round, r) =>
+          costOf(id, round, now) > factor * majorityCosts[r]! + slackMs
+        ).length
+      );
+      // Where all links lose or jitter, everybody is late at times.
+      const allowedCount = roundCount + 2 * nthLowest(lateCounts, neededCount);
+      return ids.filter((_, p) => lateCounts[p]! >= allowedCount);
+    });
+    return ids.filter((id) => slowIds.includes(id));
+  }
+}
+
+/** A missing reply has cost the time until now. */
+function costOf(id: number, { costs, sentAt, busyId }: Round, now: Millis): Millis {
+  const costMs = costs.get(id);
+  if (costMs === null) return now - sentAt;
+  return costMs === undefined || id === busyId ? 0 : costMs;
+}
+
+function nthLowest(values: readonly number[], n: number): number {
+  return values.toSorted((a, b) => a - b)[n - 1] ?? Infinity;
+}

@@ -1,0 +1,168 @@
+/**
+ * Tells a program when it may answer a read from its own state. This is Raft's read index (Ongaro
+ * 2014, section 6.4), without a leader, a clock or a disk.
+ *
+ * ```text
+ * for a read:                ask the view's members for the index that they have stored
+ * once a majority answers:   index := the lowest answer
+ * after delivering index:    the read may be answered
+ * ```
+ *
+ * A member answers only until it promises, so no later view had been decided when the read began.
+ * And each member has stored all that this view and the earlier ones had committed by then.
+ */
+
+import { Backoff } from "../../../base/backoff.ts";
+import type { Millis } from "../../../base/process.ts";
+import type { Member } from "../../../multicast/protocol/views/view.ts";
+import type { ActiveView } from "./active_view.ts";
+import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
+import type { ReadIndexReply, ReadIndexRequest } from "./messages.ts";
+import { type DurableView, isMajority, majorityOf } from "./roster.ts";
+
+/** The backoff for asking again, after two round trips. */
+const FIRST_RETRY_MS: Millis = 10;
+const MAX_RETRY_MS: Millis = 250;
+
+export interface ReadBarrierContext {
+  readonly selfId: number;
+  /** Whether a process answers requests. Older members don't. */
+  isAnswering(id: number): boolean;
+  send(to: Member, message: ReadIndexRequest): void;
+  /** Called once the first `count` reads may be answered. */
+  onReadable(count: number): void;
+}
+
+/** The first `count` reads may be answered once the entry at `index` is delivered. */
+interface ReadIndex {
+  readonly count: number;
+  readonly index: number;
+}
+
+export class ReadBarrier {
+  readonly #context: ReadBarrierContext;
+  readonly #backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
+  #view: DurableView | null = null;
+  /** Null in a learner. */
+  #active: ActiveView | null = null;
+  /** Each member's latest answer in this view, by process ID. */
+  readonly #answers = new Map<number, ReadIndex>();
+  /** Oldest first. */
+  #awaitingDelivery: ReadIndex[] = [];
+  /** Reads are requested, asked about, confirmed by a majority, and then readable. */
+  #requestedCount = 0;
+  #askedCount = 0;
+  #confirmedCount = 0;
+  #readableCount = 0;
+  #retryAt: Millis = Infinity;
+  #hasMarkerInFlight = false;
+
+  constructor(context: ReadBarrierContext) {
+    this.#context = context;
+  }
+
+  /** When to call `tick` next. */
+  get deadline(): Millis {
+    if (this.#view === null || this.#hasMarkerInFlight) return Infinity;
+    return this.#askedCount < this.#requestedCount ? -Infinity : this.#retryAt;
+  }
+
+  get isAwaitingAnswers(): boolean {
+    return this.#confirmedCount < this.#askedCount;
+  }
+
+  /** The last entry that a confirmed read waits for; 0 if none waits. */
+  get awaitedIndex(): number {
+    return this.#awaitingDelivery.at(-1)?.index ?? 0;
+  }
+
+  request(): void {
+    this.#requestedCount++;
+  }
+
+  startView(view: DurableView, active: ActiveView | null): void {
+    this.#view = view;
+    this.#active = active;
+  }
+
+  /** The pending reads start again in the next view, which may lack the entries that they await. */
+  endView(): void {
+    this.#view = this.#active = null;
+    this.#answers.clear();
+    this.#awaitingDelivery = [];
+    this.#askedCount = this.#confirmedCount = this.#readableCount;
+    this.#retryAt = Infinity;
+    this.#hasMarkerInFlight = false;
+  }
+
+  receive({ fromId, view, count, index }: ReadIndexReply): void {
+    const isMember = view === this.#view?.number &&
+      this.#view.members.some(({ id }) => id === fromId);
+    if (!isMember || count > this.#askedCount) return;
+    if (count <= (this.#answers.get(fromId)?.count ?? 0)) return;
+    this.#answers.set(fromId, { count, index });
+    this.#confirmIfAnswered(this.#view!);
+  }
+
+  tick(now: Millis): void {
+    if (now < this.deadline) return;
+    const { selfId, isAnswering, send } = this.#context;
+    const view = this.#view!;
+    const active = this.#active;
+    const count = this.#askedCount = this.#requestedCount;
+    this.#retryAt = now + 2 * (active?.process.roundTripMs ?? 0) + this.#backoff.next();
+    const members = view.members.filter(({ id }) => id === selfId || isAnswering(id));
+    if (active !== null && !isMajority(members.length, view.roster)) {
+      return this.#multicastMarker(active, count, now);
+    }
+    for (const member of members) {
+      if (member.id === selfId) this.#answers.set(selfId, { count, index: active!.storedIndex });
+      else send(member, { type: "read-index", fromId: selfId, view: view.number, count });
+    }
+    this.#confirmIfAnswered(view);
+  }
+
+  /** Must be called after delivering. */
+  release(deliveredIndex: number): void {
+    const before = this.#readableCount;
+    while ((this.#awaitingDelivery[0]?.index ?? Infinity) <= deliveredIndex) {
+      this.#readableCount = this.#awaitingDelivery.shift()!.count;
+    }
+    if (this.#readableCount > before) this.#context.onReadable(this.#readableCount);
+  }
+
+  /** Returns how many answers rule out a later view. */
+  protected quorumSize({ roster }: DurableView): number {
+    return majorityOf(roster);
+  }
+
+  #confirmIfAnswered(view: DurableView): void {
+    const answers = [...this.#answers.values()].sort((a, b) => b.count - a.count);
+    const count = answers[this.quorumSize(view) - 1]?.count ?? 0;
+    if (count <= this.#confirmedCount) return;
+    const indices = answers.filter((answer) => answer.count >= count).map(({ index }) => index);
+    this.#confirm({ count, index: Math.min(...indices) });
+  }
+
+  /** Older members acknowledge a marker, which proves as much as an answer. */
+  #multicastMarker(active: ActiveView, count: number, now: Millis): void {
+    if (!active.process.isWritable) return;
+    DURABLE_COVERAGE_POINTS.readMarker.hit();
+    this.#hasMarkerInFlight = true;
+    active.multicastMarker(() => {
+      this.#hasMarkerInFlight = false;
+      if (count > this.#confirmedCount) this.#confirm({ count, index: active.storedIndex });
+    }, now);
+  }
+
+  #confirm({ count, index }: ReadIndex): void {
+    this.#confirmedCount = count;
+    // A later read's index is valid for the earlier reads too.
+    while (this.#awaitingDelivery.length > 0 && this.awaitedIndex >= index) {
+      this.#awaitingDelivery.pop();
+    }
+    this.#awaitingDelivery.push({ count, index });
+    this.#backoff.reset();
+    if (!this.isAwaitingAnswers) this.#retryAt = Infinity;
+  }
+}

@@ -1,0 +1,54 @@
+/**
+ * Measures a process's syncs, and spaces out those of a learner. No commit waits for a learner's
+ * disk, whereas each sync blocks the learner and its program's calls.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import type { DurableLog } from "./durable_log.ts";
+
+/** A learner syncs after this many times the duration of a sync, within these limits. */
+const DEFERRAL_FACTOR = 50;
+const MAX_DEFERRAL_MS: Millis = 60_000;
+const MAX_UNSYNCED_BYTES = 16 * 2 ** 20;
+
+/** An idle learner syncs at most this often, only to see whether its disk has recovered. */
+const TRIAL_INTERVAL_MS: Millis = 2000;
+
+/** A learner whose syncs take this long also saves fewer snapshots, since each needs several. */
+const SLOW_SYNC_MS: Millis = 10;
+
+export class SyncSchedule {
+  readonly #log: DurableLog;
+  #lastMs: Millis = 0;
+  #syncedAt: Millis = -Infinity;
+  #isDeferred = false;
+
+  /** The shorter of the last two syncs, since every disk has a slow one at times. */
+  syncMs: Millis = 0;
+
+  constructor(log: DurableLog) {
+    this.#log = log;
+  }
+
+  get isDue(): boolean {
+    return this.#log.needsSync && !this.#isDeferred;
+  }
+
+  get isDiskSlow(): boolean {
+    return this.syncMs >= SLOW_SYNC_MS;
+  }
+
+  record(startedAt: Millis, now: Millis): void {
+    this.syncMs = Math.min(this.#lastMs, now - startedAt);
+    this.#lastMs = now - startedAt;
+    this.#syncedAt = now;
+  }
+
+  /** Must be called in each turn, before `isDue` is read. */
+  update(isLearner: boolean, now: Millis): void {
+    const elapsedMs = now - this.#syncedAt;
+    this.#isDeferred = isLearner && this.#log.unsyncedBytes < MAX_UNSYNCED_BYTES &&
+      elapsedMs < Math.min(DEFERRAL_FACTOR * this.syncMs, MAX_DEFERRAL_MS);
+    if (isLearner && !this.#isDeferred && elapsedMs >= TRIAL_INTERVAL_MS) this.#log.update({});
+  }
+}
