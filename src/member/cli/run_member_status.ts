@@ -41,6 +41,7 @@ export async function runMemberStatus(
   const client = await GroupAdminClient.open(options, terminal);
   const survey = await client.survey();
   const replicas = mergeReplicas(survey);
+  const slow = listSlowVoters(survey);
   terminal.event({
     event: "status",
     health: survey.health,
@@ -52,7 +53,7 @@ export async function runMemberStatus(
     waitingFor: survey.missingNames,
     joiners: survey.joiners,
     members: survey.probeResults.map(probeResultToJson),
-    ...(survey.isDurable ? { roster: survey.roster.map(rosterEntryToJson), replicas } : {}),
+    ...(survey.isDurable ? { roster: survey.roster.map(rosterEntryToJson), slow, replicas } : {}),
   });
   if (survey.probeResults.length > 0) {
     terminal.result(formatTable(
@@ -63,6 +64,9 @@ export async function runMemberStatus(
   }
   terminal.result(describeHealth(survey));
   for (const line of describeRoster(survey)) terminal.result(line);
+  if (slow.length > 0) {
+    terminal.result(`Slower than the majority, and so following as learners: ${nameList(slow)}`);
+  }
   for (const line of describeReplicas(replicas)) terminal.result(line);
   const sequencers = listSequencers(survey);
   if (sequencers.length > 0) terminal.result(`Sequencer: ${nameList(sequencers)}`);
@@ -112,6 +116,12 @@ function describeDurableWait({ missingNames, roster, responders }: GroupSurvey):
     }. ` +
       "After a move, update every members file, and restart the members";
   }
+  const hasData = (name: string) =>
+    responders.some((other) => other.name === name && other.status.roster?.length !== 0);
+  if (missingNames.every(hasData)) {
+    return `The group is waiting for ${nameList(missingNames)}, which the others don't hear in ` +
+      "time. Check the members' disks, and that UDP passes between them";
+  }
   const advice = `${wait} or, if half of the disks or more are lost, see mpcomm member recover`;
   const emptyNames = responders.filter(({ status }) => status.roster?.length === 0).map((
     { name },
@@ -130,6 +140,14 @@ function describeRoster({ roster }: GroupSurvey): string[] {
   if (voters.length > 0) lines.push(`Voters: ${nameList(voters, Infinity)}`);
   if (learners.length > 0) lines.push(`Learners: ${nameList(learners, Infinity)}`);
   return lines;
+}
+
+/** Returns the learners of the latest view. */
+function listSlowVoters({ responders, views }: GroupSurvey): readonly string[] {
+  const member = responders.find(({ status }) =>
+    status.view !== null && status.view.number === views[0]!.number
+  );
+  return member?.status.learners ?? [];
 }
 
 function rosterEntryToJson(
@@ -196,8 +214,12 @@ function probeResultToRow(result: ProbeResult): string[] {
     ...nameAndAddress,
     state,
     ...viewAndPosition,
-    describeWait(result.status) || describeBacklog(result.status),
+    describeWait(result.status) || describeLearner(result.status) || describeBacklog(result.status),
   ];
+}
+
+function describeLearner({ name, learners }: StatusReply): string {
+  return learners?.includes(name) ? "follows as a learner" : "";
 }
 
 function describeBacklog({ applied, position }: StatusReply): string {

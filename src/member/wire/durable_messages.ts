@@ -246,6 +246,7 @@ export const decodeFetchReply: (value: unknown) => FetchReply = messages<FetchRe
     lastIndex: count,
     committedIndex: optional(count),
     forwardedSeq: optional(count),
+    compareAt: optional(count),
   },
   mismatch: { index: count },
   snapshot: { snapshot: snapshotInfo },

@@ -112,6 +112,8 @@ const REPLIES = {
     udp: udpStatus,
     /** Only a member with `--data` reports a roster. It is empty until the member has joined. */
     roster: optional(array(record<ReportedRosterEntry>(ROSTER_ENTRY), MAX_LIST_LENGTH)),
+    /** The voters that follow its view as learners. A learner itself reports no `view`. */
+    learners: optional(array(name, MAX_LIST_LENGTH)),
     /** Only with `--data`, and omitted by older members. */
     replicas: optional(array(record<ReportedReplica>(REPLICA), MAX_LIST_LENGTH)),
     /** The position that the program has applied, if it reports that. */

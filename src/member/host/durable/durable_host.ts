@@ -2,8 +2,8 @@
  * Runs a member of a durable group on a real socket, clock and disk.
  *
  * The sync blocks the event loop. That is the shortest path to the disk, and whatever arrives
- * meanwhile forms the next batch. A member whose disk takes longer than the failure timeout falls
- * silent, and the others continue without it.
+ * meanwhile forms the next batch. A member whose disk is slow becomes a learner, and the others
+ * continue without waiting for it.
  */
 
 import { type Address, formatAddress } from "../../../base/address.ts";
@@ -288,9 +288,9 @@ export class DurableHost implements DatagramHandler {
   }
 
   #listAwaited(): AwaitedPeer[] {
-    const { roster, status, self } = this.group;
+    const { roster, status, self, isLearner, view } = this.group;
     const others = this.#addresses.listContacts(roster).filter(({ name }) => name !== self.name);
-    return selectAwaited(status, others);
+    return selectAwaited(isLearner ? { ...status, view } : status, others);
   }
 
   #decode(bytes: Uint8Array): DurableMessage | null {
@@ -311,8 +311,8 @@ export class DurableHost implements DatagramHandler {
       this.#fetchingSince = null;
     } catch (error) {
       if (
-        performance.now() - fetchingSince >= FETCH_WARNING_MS && this.#group!.view === null &&
-        !this.isClosed
+        performance.now() - fetchingSince >= FETCH_WARNING_MS && !this.isClosed &&
+        (this.#group!.view === null || this.#group!.isLearner)
       ) {
         const reason = shortReason((error as Error).cause ?? error);
         this.#group!.warn(
@@ -349,7 +349,7 @@ export class DurableHost implements DatagramHandler {
   }
 
   /** Opens liveness connections to the members of a new view. */
-  #watchMembers({ view, self }: DurableGroup): void {
+  #watchMembers({ view, self, isLearner }: DurableGroup): void {
     if (view === null || view === this.#watchedView) return;
     this.#watchedView = view;
     this.#fetchingSince = null;
@@ -358,7 +358,7 @@ export class DurableHost implements DatagramHandler {
       return { ...member, host, port };
     });
     this.#liveness.watch(view.group, self, members);
-    this.#fetchClient.close();
+    if (!isLearner) this.#fetchClient.close();
   }
 
   /**

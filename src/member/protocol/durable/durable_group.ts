@@ -3,7 +3,7 @@
  * every member of a view, and every view is a majority of the roster. So any majority resumes by
  * itself, with everything that any program has read.
  *
- * `ActiveView` orders and stores messages, `AckMonitor` watches its members, and `Membership`
+ * `Participation` runs a view. `ActiveView` orders and stores messages, `AckMonitor` watches its members, and `Membership`
  * replaces views. `ProgramSession` takes the program from one to the next, `ProgramFeed` delivers the
  * log, `LogProvider` serves it to others, and `ReplicaComparison` checks the programs' states.
  * `PaceMonitor` finds slow members, which go on in a `LearnerView`. `ReadBarrier` serves reads.
@@ -30,12 +30,7 @@ import type {
 } from "../../../multicast/protocol/discovery/named_group_options.ts";
 import { type Frame, MAX_SEQ } from "../../../multicast/protocol/frame.ts";
 import type { GroupStats } from "../../../multicast/protocol/views/group_stats.ts";
-import {
-  type Member,
-  memberPaths,
-  type View,
-  viewRunNumber,
-} from "../../../multicast/protocol/views/view.ts";
+import { type Member, memberPaths, type View } from "../../../multicast/protocol/views/view.ts";
 import { AckMonitor } from "./ack_monitor.ts";
 import { ActiveView } from "./active_view.ts";
 import type { BackupCursor } from "./backup.ts";
@@ -44,17 +39,13 @@ import { DurableLog } from "./durable_log.ts";
 import { EventReporter } from "./event_reporter.ts";
 import { ForwardedQueue } from "./forwarded_queue.ts";
 import { startingState } from "./identity.ts";
+import { LagMonitor } from "./lag_monitor.ts";
 import { LearnerView } from "./learner_view.ts";
 import { LogProvider } from "./log_provider.ts";
 import { type ChangeResult, Membership, type MembershipOptions } from "./membership.ts";
-import type {
-  DurableMessage,
-  FetchReply,
-  FetchRequest,
-  Heartbeat,
-  ReadIndexRequest,
-} from "./messages.ts";
+import type { DurableMessage, FetchReply, FetchRequest, Heartbeat } from "./messages.ts";
 import { PaceMonitor } from "./pace_monitor.ts";
+import { Participation, type ParticipationFactories } from "./participation.ts";
 import {
   type DurableProgram,
   ProgramFeed,
@@ -67,9 +58,7 @@ import { ReplicaComparison } from "./replica_comparison.ts";
 import { type ReplicaVerdict, ReplicaVerdicts } from "./replica_verdicts.ts";
 import {
   type DurableView,
-  isMajority,
   learnersOf,
-  participantsOf,
   positionAt,
   type Roster,
   type RosterChange,
@@ -77,7 +66,7 @@ import {
 import { RosterViewChange } from "./roster_view_change.ts";
 import type { DurableStore, SnapshotFile } from "./store.ts";
 import { SyncSchedule } from "./sync_schedule.ts";
-import { includes, planView } from "./view_plan.ts";
+import { planView } from "./view_plan.ts";
 
 const DEFAULT_LOG_BYTES = 2 ** 20;
 
@@ -86,12 +75,6 @@ const POLL_INTERVAL_MS: Millis = 100;
 
 /** How long a leaving member with undelivered messages waits for a view. */
 const LEAVE_TIMEOUT_MS: Millis = 5000;
-
-/** How long a member may pause the group while its program reads nothing. */
-const STALL_TIMEOUT_MS: Millis = 60_000;
-
-/** The operator is warned about a lagging program that reads nothing for this long. */
-const STALL_WARNING_MS: Millis = 2000;
 
 export interface DurableGroupOptions extends MembershipOptions {
   /** This process, with a new random ID. Its incarnation comes from the store. */
@@ -123,13 +106,10 @@ export interface DurableOutbox extends Pick<NamedGroupOutbox, "open" | "close"> 
 }
 
 /** Factories for the components of a member. The simulator replaces them to plant bugs. */
-export interface DurableFactories {
+export interface DurableFactories extends ParticipationFactories {
   makeLog(...args: ConstructorParameters<typeof DurableLog>): DurableLog;
-  makeActiveView(...args: ConstructorParameters<typeof ActiveView>): ActiveView;
   makeViewChange(...args: ConstructorParameters<typeof RosterViewChange>): RosterViewChange;
   makeMembership(...args: ConstructorParameters<typeof Membership>): Membership;
-  makeLearnerView(...args: ConstructorParameters<typeof LearnerView>): LearnerView;
-  makeForwardedQueue(...args: ConstructorParameters<typeof ForwardedQueue>): ForwardedQueue;
   makeReadBarrier(...args: ConstructorParameters<typeof ReadBarrier>): ReadBarrier;
   planView: typeof planView;
 }
@@ -148,8 +128,6 @@ export const DEFAULT_DURABLE_FACTORIES: DurableFactories = {
 export class DurableGroup {
   readonly #options: DurableGroupOptions;
   readonly #program: DurableProgram;
-  readonly #outbox: DurableOutbox;
-  readonly #factories: DurableFactories;
   readonly #log: DurableLog;
   readonly #membership: Membership;
   readonly #provider: LogProvider;
@@ -162,16 +140,10 @@ export class DurableGroup {
   readonly #paceMonitor: PaceMonitor;
   readonly #syncs: SyncSchedule;
   readonly #reads: ReadBarrier;
-  /** The view in which this process is a member, and what it multicasts there for learners. */
-  #active: ActiveView | null = null;
-  #forwarded: ForwardedQueue | null = null;
-  /** The view in which it is a learner. */
-  #learner: LearnerView | null = null;
-  #view: View | null = null;
+  readonly #part: Participation;
+  readonly #lag: LagMonitor;
   /** The length of the log at the last poll. */
   #polledIndex = 0;
-  #laggingNames: readonly string[] = [];
-  #blockingSince: Millis = Infinity;
   #leaveStartedAt: Millis = Infinity;
   #pollAt: Millis = -Infinity;
   /** When this process was last in a running view, or else when it started. */
@@ -199,8 +171,6 @@ export class DurableGroup {
     const { self, store, randomId, logBytes = DEFAULT_LOG_BYTES } = options;
     this.#options = options;
     this.#program = program;
-    this.#outbox = outbox;
-    this.#factories = factories;
     this.#ranAt = now;
     const log = this.#log = factories.makeLog(store, startingState(store, self.name, randomId()));
     this.self = { ...self, incarnation: log.state.startCount };
@@ -214,9 +184,9 @@ export class DurableGroup {
     this.#membership = factories.makeMembership(options, {
       self: this.self,
       log,
-      activity: () => this.#active && (this.#active.isRunning ? "running" : "starting"),
-      isLagging: () => this.#isBlockingGroup,
-      learner: () => this.#learner,
+      activity: () => this.#part.active && (this.#part.active.isRunning ? "running" : "starting"),
+      isLagging: () => this.#lag.needsPause,
+      learner: () => this.#part.learner,
       reportPace: () => ({
         slowIds: this.#paceMonitor.slowIds,
         probationIds: this.#paceMonitor.probationIds,
@@ -247,13 +217,36 @@ export class DurableGroup {
       warn: (reason) => this.#reporter.warn(reason),
     });
     const { peers } = this.#membership;
+    this.#part = new Participation({
+      self: this.self,
+      log,
+      peers,
+      session: this.#session,
+      factories,
+      pathHints: options.pathHints ?? {},
+      fragmentBytes: options.fragmentBytes,
+      openChannel: (...channel) => outbox.open(...channel),
+      closeChannel: (channelId) => outbox.close(channelId),
+      send: (to, message) => outbox.send(to, message),
+      maySend: () => !this.isSendingPaused,
+      awaitedIndex: () => this.#reads.awaitedIndex,
+    });
+    this.#lag = new LagMonitor({
+      self: this.self,
+      peers,
+      session: this.#session,
+      view: () => this.#part.current?.view ?? null,
+      isLogFull: () => this.needsSnapshot,
+      warn: (reason) => this.warn(reason),
+      fail: (reason) => this.fail(reason, false),
+    });
     this.#syncs = new SyncSchedule(log);
     this.#paceMonitor = new PaceMonitor({
       selfId: self.id,
       log,
       peers,
       syncMs: () => this.#syncs.syncMs,
-      takeBusyId: () => this.#active?.takeBusyId() ?? null,
+      takeBusyId: () => this.#part.active?.takeBusyId() ?? null,
       send: (to, message) => outbox.send(to, message),
       onChange: () => this.#membership.wake(),
     });
@@ -273,26 +266,27 @@ export class DurableGroup {
       feed: this.#feed,
       peers,
       verdicts: this.#verdicts,
+      isSavingCostly: () => this.isLearner && this.#syncs.isDiskSlow,
     });
   }
 
   /** The view in which this process takes part, with its learners as members; null between views. */
   get view(): View | null {
-    return this.#view;
+    return this.#part.view;
   }
 
   get isLearner(): boolean {
-    return this.#learner !== null;
+    return this.#part.learner !== null;
   }
 
   /** The names of the learners in `view`. */
   get learnerNames(): string[] {
-    return learnersOf(this.#current?.view ?? {}).map(({ name }) => name);
+    return learnersOf(this.#part.current?.view ?? {}).map(({ name }) => name);
   }
 
   /** Whether the group goes on while this member's program lags. */
   get isFedFromDisk(): boolean {
-    return !this.#laggingNames.includes(this.self.name);
+    return !this.#lag.isBlockingGroup;
   }
 
   get roster(): Roster {
@@ -358,7 +352,7 @@ export class DurableGroup {
 
   /** The names of the members that have paused the group, in view order. */
   get laggingNames(): readonly string[] {
-    return this.#laggingNames;
+    return this.#lag.laggingNames;
   }
 
   /** Describes what may have been lost by leaving; null if nothing, or if the process is here. */
@@ -371,41 +365,44 @@ export class DurableGroup {
   }
 
   get stats(): GroupStats {
-    const process = this.#active?.process;
+    const process = this.#part.active?.process;
     return {
       multicastCount: this.#session.queue.takenCount,
       deliveredCount: this.#feed.deliveredCount,
       retransmittedCount: this.#retransmittedCount + (process?.retransmittedCount ?? 0),
-      viewNumber: this.#view?.number ?? 0,
-      memberCount: this.#view?.members.length ?? 0,
+      viewNumber: this.#part.view?.number ?? 0,
+      memberCount: this.#part.view?.members.length ?? 0,
       hasNoQuorum: this.#reporter.isCutOff || !this.#reporter.hasReportedView,
       undeliveredCount: (process?.undeliveredCount ?? 0) + this.queuedCount +
-        (this.#current?.isRunning ? this.#log.lastIndex - this.#log.committedIndex : 0),
+        (this.#part.isRunning ? this.#log.lastIndex - this.#log.committedIndex : 0),
       paths: process
-        ? memberPaths({ ...this.#view!, members: this.#active!.view.members }, process.paths)
+        ? memberPaths(
+          { ...this.#part.view!, members: this.#part.active!.view.members },
+          process.paths,
+        )
         : [],
     };
   }
 
   get status(): GroupStatus {
     const { names, reason } = this.#membership.wait;
-    const isWaiting = !this.#current?.isRunning && names.length > 0;
+    const isWaiting = !this.#part.isRunning && names.length > 0;
     return {
       state: this.#state,
       // A backup takes a majority that reports one view for proof that they have all commits.
-      view: this.#active?.isRunning ? this.#view : null,
+      view: this.#part.active?.isRunning ? this.#part.view : null,
       waitingFor: isWaiting ? names : [],
       reason: isWaiting ? reason : null,
       joiners: this.#membership.peers.reachable.map(({ from }) => from)
-        .filter(({ id }) => this.#view?.members.every((member) => member.id !== id))
+        .filter(({ id }) => this.#part.view?.members.every((member) => member.id !== id))
         .map(({ name }) => name),
     };
   }
 
   /** The round trip to the farthest member while a commit or a read awaits it; otherwise Infinity. */
   get replyExpectedInMs(): Millis {
-    if (this.hasLeft || !this.#active?.isRunning) return Infinity;
-    const { undeliveredCount, roundTripMs } = this.#active.process;
+    if (this.hasLeft || !this.#part.active?.isRunning) return Infinity;
+    const { undeliveredCount, roundTripMs } = this.#part.active.process;
     const { committedIndex, lastIndex } = this.#log;
     const isAwaiting = undeliveredCount > 0 || committedIndex < lastIndex ||
       this.#reads.isAwaitingAnswers;
@@ -414,7 +411,7 @@ export class DurableGroup {
 
   /** Whether there is something to sync or to acknowledge. */
   get needsCommit(): boolean {
-    return !this.hasLeft && (this.#syncs.isDue || this.#active?.hasUnacknowledged === true);
+    return !this.hasLeft && (this.#syncs.isDue || this.#part.active?.hasUnacknowledged === true);
   }
 
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
@@ -426,7 +423,7 @@ export class DurableGroup {
     }
     return Math.min(
       this.#membership.deadline,
-      this.#active?.deadline ?? Infinity,
+      this.#part.active?.deadline ?? Infinity,
       this.#paceMonitor.deadline,
       this.#reads.deadline,
       this.#pollAt,
@@ -439,8 +436,8 @@ export class DurableGroup {
     if (this.hasLeft) return;
     switch (message.type) {
       case "stored":
-        if (message.view === this.#active?.view.number) this.#active.receive(message, now);
-        return;
+      case "read-index":
+        return this.#part.receive(message, now);
       case "heartbeat":
         return this.#receiveHeartbeat(message, now);
       case "paxos":
@@ -448,8 +445,6 @@ export class DurableGroup {
       case "probe":
       case "probe-reply":
         return this.#paceMonitor.receive(message, now);
-      case "read-index":
-        return this.#answerReadIndex(message);
       case "read-index-reply":
         this.#reads.receive(message);
         return this.#wakeLearner();
@@ -458,8 +453,7 @@ export class DurableGroup {
 
   /** Handles a frame that arrived on the given channel. Returns false if the frame is invalid. */
   receiveFrame(channelId: number, frame: Frame, now: Millis): boolean {
-    if (this.hasLeft || this.#active === null) return true;
-    return channelId !== viewRunNumber(this.#view!) || this.#active.process.receive(frame, now);
+    return this.hasLeft || this.#part.receiveFrame(channelId, frame, now);
   }
 
   /** Handles the outcome of `DurableOutbox.fetch`; null if the request has failed. */
@@ -471,14 +465,13 @@ export class DurableGroup {
   serve(request: FetchRequest, now: Millis): FetchReply {
     if (this.hasLeft) return { type: "unavailable" };
     const reply = this.#provider.serve(request, now);
-    if (reply.type !== "log" || request.type !== "fetch-log" || !request.forward) return reply;
-    const forwardedSeq = this.#forwarded?.accept(request.name, request.forward, reply.lastIndex);
-    return { ...reply, forwardedSeq };
+    const isLog = request.type === "fetch-log" && reply.type === "log";
+    return isLog ? this.#part.serveLearner(request, reply) : reply;
   }
 
   /** Starts a backup of what this member knows to be final. Returns null outside a view. */
   openBackup(): BackupCursor | null {
-    return this.hasLeft || this.#view === null ? null : this.#provider.openBackup();
+    return this.hasLeft || this.#part.view === null ? null : this.#provider.openBackup();
   }
 
   /** Reports that a process seems to have crashed, so that no timeout is needed. */
@@ -582,20 +575,16 @@ export class DurableGroup {
     this.#paceMonitor.tick(now);
     if (now >= this.#membership.deadline) {
       this.#membership.tick(now);
-      this.#updateLaggingNames();
+      this.#lag.update();
     }
     if (this.hasLeft) return;
     this.#reads.tick(now);
-    for (let isOwnTurn = true; this.#canMulticast; isOwnTurn = !isOwnTurn) {
-      const isOwn = this.#hasOwnMessage && (isOwnTurn || this.#forwarded!.isEmpty);
-      const entry = isOwn ? this.#session.takeEntry() : this.#forwarded!.take();
-      if (entry !== null) this.#active!.process.multicast(entry, now);
-    }
-    this.#active?.tick(now);
+    if (this.#canMulticast) this.#part.multicast(now);
+    this.#part.active?.tick(now);
     this.#reads.release(this.#feed.deliveredIndex);
     if (now >= this.#pollAt) this.#poll(now);
     if (this.#isLeaving && !this.hasLeft) this.#continueLeave(now);
-    this.#syncs.update(this.#learner?.isRunning ?? false, now);
+    this.#syncs.update(this.#part.learner?.isRunning ?? false, now);
   }
 
   /** Syncs the turn's changes. Returns whether there were any. */
@@ -613,7 +602,7 @@ export class DurableGroup {
   /** Acknowledges what `sync` has stored, and delivers what that has committed. */
   commit(now: Millis): void {
     assert(!this.#log.needsSync, "only synced entries are acknowledged");
-    if (this.#active?.hasUnacknowledged) this.#active.acknowledge(now);
+    if (this.#part.active?.hasUnacknowledged) this.#part.active.acknowledge(now);
     this.#deliver();
   }
 
@@ -623,34 +612,14 @@ export class DurableGroup {
     return this.#session.queue.isClosed;
   }
 
-  get #current(): ActiveView | LearnerView | null {
-    return this.#active ?? this.#learner;
-  }
-
-  /** The group runs at the pace of a majority of its programs. */
-  get #isBlockingGroup(): boolean {
-    if (this.needsSnapshot) return true;
-    if (!this.#session.isBehind) return false;
-    const keepingUp = (this.#view?.members ?? []).filter(({ id }) =>
-      id !== this.self.id && !this.#membership.peers.find(id)?.status.pace?.isProgramBehind
-    );
-    return !isMajority(keepingUp.length, this.roster);
-  }
-
-  get #hasOwnMessage(): boolean {
-    return this.#session.canMulticast && !this.isSendingPaused;
-  }
-
   get #canMulticast(): boolean {
-    if (this.#active === null || (!this.#hasOwnMessage && this.#forwarded!.isEmpty)) return false;
-    return this.#active.isRunning && this.#laggingNames.length === 0 &&
-      this.#active.process.isWritable;
+    return this.#part.canMulticast && this.laggingNames.length === 0;
   }
 
   get #state(): GroupStatus["state"] {
     if (this.hasLeft) return "left";
     if (this.#isLeaving) return "leaving";
-    if (this.#current?.isRunning) return "member";
+    if (this.#part.isRunning) return "member";
     if (this.#membership.isDownloading) return "receiving-state";
     return this.#reporter.isCutOff ? "cut-off" : "joining";
   }
@@ -661,105 +630,44 @@ export class DurableGroup {
     if (groupId === this.#log.state.groupId) this.#feed.observeLog(lastIndex, now);
   }
 
-  #answerReadIndex({ fromId, view, count }: ReadIndexRequest): void {
-    if (view !== this.#active?.view.number) return;
-    const reader = this.#view!.members.find(({ id }) => id === fromId);
-    if (reader === undefined) return;
-    const index = this.#active.storedIndex;
-    this.#outbox.send(reader, {
-      type: "read-index-reply",
-      fromId: this.self.id,
-      view,
-      count,
-      index,
-    });
-  }
-
   /** A learner may now have a reason to fetch. */
   #wakeLearner(): void {
-    if (this.#learner !== null) this.#membership.wake();
+    if (this.#part.learner !== null) this.#membership.wake();
   }
 
   #deliver(): void {
     const wasBehind = this.#session.isBehind;
-    this.#session.deliver(this.#current);
+    this.#session.deliver(this.#part.current);
     if (wasBehind && !this.#session.isBehind) this.#membership.wake();
     this.#reads.release(this.#feed.deliveredIndex);
   }
 
   #withReplicaReport(message: DurableMessage): DurableMessage {
     if (message.type !== "heartbeat") return message;
-    return { ...message, replica: this.#comparison.report(this.#active) };
+    return { ...message, replica: this.#comparison.report(this.#part.current) };
   }
 
   #startView(view: DurableView, now: Millis): void {
-    assert(this.#current === null, "a view ends before the next one starts");
-    // The first 48 bits of the group's ID keep its frames apart from those of other groups.
-    const group = Number.parseInt(this.#log.state.groupId!.slice(0, 12), 16) || 1;
-    this.#view = { group, number: view.number, members: participantsOf(view), joiners: [] };
-    if (includes(view.members, this.self)) this.#startAsMember(view, now);
-    else this.#startAsLearner(view);
-    this.#reads.startView(view, this.#active);
+    this.#part.start(view);
+    this.#reads.startView(view, this.#part.active);
     this.#paceMonitor.keepProbing(now);
-  }
-
-  #startAsLearner(view: DurableView): void {
-    DURABLE_COVERAGE_POINTS.learnerViewStarted.hit();
-    this.#learner = this.#factories.makeLearnerView(view, {
-      log: this.#log,
-      peers: this.#membership.peers,
-      session: this.#session,
-      maySend: () => !this.isSendingPaused,
-      awaitedIndex: () => this.#reads.awaitedIndex,
-    });
-  }
-
-  #startAsMember(view: DurableView, now: Millis): void {
-    const { members } = view;
-    const { fragmentBytes, pathHints = {} } = this.#options;
-    const position = members.findIndex(({ id }) => id === this.self.id);
-    this.#active = this.#factories.makeActiveView(view, {
-      self: this.self,
-      log: this.#log,
-      fragmentBytes: fragmentBytes(members.length),
-      pathHints,
-      frames: this.#outbox.open(viewRunNumber(this.#view!), members, position),
-      send: (to, message) => this.#outbox.send(to, message),
-      onAppend: (entry) => this.#session.onAppend(entry),
-    });
-    this.#forwarded = this.#factories.makeForwardedQueue(view);
-    this.#provider.release(members.map(({ name }) => name));
+    if (this.#part.active === null) return;
+    this.#provider.release(view.members.map(({ name }) => name));
     this.#provider.hold(this.learnerNames, this.#log.committedIndex, now);
   }
 
   #stopView(): void {
-    if (this.#current === null) return;
+    const { active, current } = this.#part;
+    if (current === null) return;
     this.#deliver();
-    if (this.#active !== null) this.#stopAsMember(this.#active);
-    this.#active =
-      this.#forwarded =
-      this.#learner =
-      this.#view =
-        null;
+    if (active !== null) {
+      this.#ackMonitor.endView(active);
+      this.#roundTripMs = Math.min(active.process.roundTripMs, this.#options.failureTimeoutMs);
+      this.#retransmittedCount += active.process.retransmittedCount;
+    }
+    this.#part.stop();
     this.#reads.endView();
     this.#session.endView();
-  }
-
-  #stopAsMember(active: ActiveView): void {
-    this.#ackMonitor.endView(active);
-    this.#outbox.close(viewRunNumber(this.#view!));
-    this.#roundTripMs = Math.min(active.process.roundTripMs, this.#options.failureTimeoutMs);
-    this.#retransmittedCount += active.process.retransmittedCount;
-  }
-
-  #updateLaggingNames(): void {
-    const learners = learnersOf(this.#current?.view ?? {});
-    const isLagging = (member: Member) =>
-      !includes(learners, member) &&
-      (member.id === this.self.id
-        ? this.#isBlockingGroup
-        : this.#membership.peers.find(member.id)?.status.isLagging);
-    this.#laggingNames = (this.#view?.members ?? []).filter(isLagging).map(({ name }) => name);
   }
 
   #poll(now: Millis): void {
@@ -769,16 +677,16 @@ export class DurableGroup {
       now,
     );
     this.#pollAt = hasMoreGarbage ? now + 1 : now + POLL_INTERVAL_MS;
-    const current = this.#current;
+    const current = this.#part.current;
     if (!current?.isRunning) return this.#reportWait(now);
     const { lastIndex } = this.#log;
     const isBusy = lastIndex !== this.#polledIndex || this.stats.undeliveredCount > 0;
     if (isBusy || current.view.learners !== undefined) this.#paceMonitor.keepProbing(now);
     this.#polledIndex = lastIndex;
     this.#reporter.reportLearners(current.view, now);
-    this.#checkProgram(now);
-    if (this.#active !== null) this.#pollAsMember(this.#active, now);
-    else this.#feed.deferSaving(this.#syncs.isDiskSlow);
+    this.#comparison.poll(current, now);
+    this.#lag.poll(now);
+    if (this.#part.active !== null) this.#pollAsMember(this.#part.active, now);
     this.#ranAt = now;
   }
 
@@ -786,33 +694,16 @@ export class DurableGroup {
     const wasCutOff = this.#reporter.isCutOff;
     this.#membership.warnIfIgnored(now - this.#ranAt);
     this.#reporter.reportWait(this.#membership.wait, now);
-    if (this.#learner === null || wasCutOff || !this.#reporter.isCutOff) return;
+    if (this.#part.learner === null || wasCutOff || !this.#reporter.isCutOff) return;
     this.#stopView(); // Only a new view ends the program's wait.
     this.#membership.wake();
   }
 
   #pollAsMember(active: ActiveView, now: Millis): void {
     this.#ackMonitor.poll(active, this.#ranAt, now);
-    this.#comparison.poll(active, now);
     if (this.needsSnapshot) DURABLE_COVERAGE_POINTS.logFull.hit();
     // A new view starts the segments' sequence numbers again, long before they run out.
     if (active.process.heldSeqs.some((seq) => seq > MAX_SEQ / 2)) this.#stopView();
-  }
-
-  #checkProgram(now: Millis): void {
-    const stalledMs = this.#session.measureStall(now);
-    if (stalledMs >= STALL_WARNING_MS && this.#session.isBehind && this.isFedFromDisk) {
-      this.warn("the program isn't reading its input; the group goes on, and its messages wait");
-    }
-    this.#blockingSince = this.isFedFromDisk ? Infinity : Math.min(this.#blockingSince, now);
-    if (Math.min(stalledMs, now - this.#blockingSince) >= STALL_TIMEOUT_MS) {
-      this.fail(
-        `the program hasn't read its input for ${
-          STALL_TIMEOUT_MS / 1000
-        } s and is blocking the group`,
-        false,
-      );
-    }
   }
 
   #continueLeave(now: Millis): void {

@@ -17,8 +17,11 @@ import type { DurableView } from "./roster.ts";
 /** A learner whose program awaits nothing fetches at most this often, which costs the members little. */
 const FETCH_INTERVAL_MS: Millis = 50;
 
-/** Otherwise it starts with this pause, which doubles while the replies bring nothing. */
+/** One whose program waits starts with this pause, which doubles while the replies bring nothing. */
 const FIRST_POLL_MS: Millis = 1;
+
+/** An idle learner fetches this often, so that the provider keeps its connection and its log. */
+const KEEPALIVE_MS: Millis = 10_000;
 
 /** After this many failures in a row, only a new view frees the messages that went to a member. */
 const MAX_TARGET_FAILURES = 3;
@@ -44,6 +47,8 @@ export class LearnerView {
   #targetFailureCount = 0;
 
   readonly view: DurableView;
+  /** As in `ActiveView`. */
+  compareAt = 0;
 
   /** The view must be on disk. */
   constructor(view: DurableView, context: LearnerViewContext) {
@@ -73,7 +78,7 @@ export class LearnerView {
     return this.#forwarder.targetId ?? this.#providerId;
   }
 
-  /** When to send the next request; Infinity if there is nothing to ask for. */
+  /** When to send the next request. */
   get fetchAt(): Millis {
     const { log, session, maySend, awaitedIndex } = this.#context;
     if (this.#providerId === null) return -Infinity;
@@ -82,7 +87,7 @@ export class LearnerView {
     if (isAwaited && !session.isBehind) return this.#repliedAt + this.#pollMs;
     const isBehind = log.committedIndex < log.lastIndex ||
       this.providers.some(({ status }) => status.lastIndex > log.lastIndex);
-    return isBehind ? this.#repliedAt + FETCH_INTERVAL_MS : Infinity;
+    return this.#repliedAt + (isBehind ? FETCH_INTERVAL_MS : KEEPALIVE_MS);
   }
 
   /** Returns the messages for a request to this member. One that hasn't answered yet gets no new ones. */
@@ -97,6 +102,7 @@ export class LearnerView {
   receive({ id }: Member, reply: LogReply, index: number, now: Millis): void {
     const { log } = this.#context;
     if (reply.view.number !== this.view.number) return;
+    this.compareAt = Math.max(this.compareAt, reply.compareAt ?? 0);
     const committedIndex = this.findCommitted(reply, index);
     if (committedIndex > log.committedIndex) this.#backoff.reset();
     log.commit(committedIndex);

@@ -16,6 +16,9 @@ import type { SnapshotInfo } from "./store.ts";
 /** What a process has asked for is kept for this long, so that it can resume after a break. */
 const HOLD_MS: Millis = 60_000;
 
+/** The same for a learner that hasn't asked for anything yet. */
+const FIRST_HOLD_MS: Millis = 10_000;
+
 /** The entries after `index`, and possibly a snapshot, that a process still needs. */
 interface Hold {
   readonly index: number;
@@ -99,7 +102,7 @@ export class LogProvider {
   /** Keeps the entries after `index` for learners, which may be stalled before their first request. */
   hold(names: readonly string[], index: number, now: Millis): void {
     for (const name of names) {
-      this.#holds.getOrInsert(name, { index, snapshot: null, until: now + HOLD_MS });
+      this.#holds.getOrInsert(name, { index, snapshot: null, until: now + FIRST_HOLD_MS });
     }
   }
 

@@ -224,6 +224,8 @@ export interface LogReply {
   readonly committedIndex?: number | undefined;
   /** The answer to a `Forward`; see `ForwardedQueue.accept`. */
   readonly forwardedSeq?: number | undefined;
+  /** As in `ReplicaReport`, from a member of `view`. */
+  readonly compareAt?: number | undefined;
 }
 
 export type FetchReply =

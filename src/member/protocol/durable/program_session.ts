@@ -21,8 +21,8 @@ import type { DurableView } from "./roster.ts";
 export interface SessionView {
   readonly view: DurableView;
   readonly isRunning: boolean;
-  /** See `ActiveView`. Learners take no part in comparisons. */
-  readonly compareAt?: number;
+  /** See `ActiveView`. */
+  compareAt: number;
 }
 
 export class ProgramSession {
@@ -111,7 +111,7 @@ export class ProgramSession {
   deliver(active: SessionView | null): void {
     const feed = this.#feed;
     const { committedIndex } = this.#log;
-    if (active !== null && !this.queue.isClosed) feed.compareAt(active.compareAt ?? 0);
+    if (active !== null && !this.queue.isClosed) feed.compareAt(active.compareAt);
     if (!this.#isViewReported && active?.isRunning && committedIndex >= active.view.baseIndex) {
       const index = this.#hasReplayStalled ? committedIndex : active.view.baseIndex;
       if (feed.deliverUpTo(index, true)) this.#enterView(active.view);

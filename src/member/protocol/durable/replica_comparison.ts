@@ -9,16 +9,18 @@
  * ```
  *
  * No entry is delivered without the first member's acknowledgement, so everybody learns the index
- * before passing it. A marker in the log would do the same, but older members couldn't read it.
+ * before passing it; a learner does from the replies that commit its entries. A marker in the log would do the same, but older members couldn't read it.
  */
 
 import type { Millis } from "../../../base/process.ts";
-import type { ActiveView } from "./active_view.ts";
 import type { DurableLog } from "./durable_log.ts";
 import type { ReplicaReport } from "./messages.ts";
 import type { Peers } from "./peers.ts";
 import type { ProgramFeed } from "./program_feed.ts";
+import type { SessionView } from "./program_session.ts";
 import type { ReplicaVerdicts } from "./replica_verdicts.ts";
+import { participantsOf } from "./roster.ts";
+import { includes } from "./view_plan.ts";
 
 /**
  * The time between comparisons is the larger of these two. All programs pause together for one, so
@@ -36,6 +38,8 @@ export interface ComparisonContext {
   readonly feed: ProgramFeed;
   readonly peers: Peers;
   readonly verdicts: ReplicaVerdicts;
+  /** Whether this process had better save few snapshots. */
+  isSavingCostly(): boolean;
 }
 
 export class ReplicaComparison {
@@ -47,22 +51,26 @@ export class ReplicaComparison {
     this.#context = context;
   }
 
-  report(active: ActiveView | null): ReplicaReport {
+  report(active: SessionView | null): ReplicaReport {
     const { digest, wasBusy } = this.#context.feed;
     return { compareAt: active?.compareAt ?? 0, digest, wasBusy };
   }
 
   /** Must be called regularly in a running view. */
-  poll(active: ActiveView, now: Millis): void {
-    const { selfId, log, feed, verdicts } = this.#context;
+  poll(active: SessionView, now: Millis): void {
+    const { selfId, log, feed, peers, verdicts, isSavingCostly } = this.#context;
     const reports = this.#collectReports(active);
     const participants = reports.filter(({ digest }) => digest?.value !== null);
     verdicts.update(reports, now);
     active.compareAt = Math.max(...reports.map(({ compareAt }) => compareAt));
-    const wasAnyBusy = participants.some(({ wasBusy }) => wasBusy);
-    feed.deferSaving(wasAnyBusy && participants.length > 1);
+    // Nobody makes way for a program that may hang.
+    const wasAnyBusy = participants.some(({ id, wasBusy }) =>
+      wasBusy && !peers.find(id)?.status.pace?.isProgramBehind
+    );
+    feed.deferSaving((wasAnyBusy && participants.length > 1) || isSavingCostly());
     if (log.lastIndex > 0) this.#startedAt = Math.min(this.#startedAt, now);
-    if (participants.length < 2 || participants[0]!.id !== selfId) return;
+    const first = participants.find((participant) => includes(active.view.members, participant));
+    if (participants.length < 2 || first?.id !== selfId) return;
     const intervalMs = Math.max(MIN_INTERVAL_MS, feed.stateBytes / STATE_BYTES_PER_MS);
     const isEarly = active.compareAt === 0 || wasAnyBusy;
     const isDue = now - this.#startedAt >= (isEarly ? intervalMs / EARLY_FACTOR : intervalMs);
@@ -71,10 +79,10 @@ export class ReplicaComparison {
     this.#startedAt = now;
   }
 
-  /** Returns the reports of the view's members, in its order. Older members have none. */
-  #collectReports(active: ActiveView): (ReplicaReport & { id: number; name: string })[] {
+  /** Returns the reports of the view's members and learners, in its order. Older members have none. */
+  #collectReports(active: SessionView): (ReplicaReport & { id: number; name: string })[] {
     const { selfId, peers } = this.#context;
-    return active.view.members.flatMap(({ id, name }) => {
+    return participantsOf(active.view).flatMap(({ id, name }) => {
       if (id === selfId) return { id, name, ...this.report(active) };
       const heartbeat = peers.find(id);
       if (heartbeat?.replica === undefined) return [];
