@@ -15,6 +15,8 @@ export interface RequestHandler {
   snapshot(snapshot: Snapshot | null, digest?: unknown): void;
   /** Handles the program's reply to `applied-wanted`. */
   applied(position: unknown): void;
+  /** Requests a linearizable read, which a `readable` event answers. */
+  read(): void;
   leave(): void;
   /**
    * Handles an invalid request.
@@ -29,6 +31,7 @@ export interface RequestHandler {
 export interface ChannelEvent {
   readonly event: string;
   readonly position?: number;
+  readonly count?: number;
   readonly from?: unknown;
   readonly to?: unknown;
 }
@@ -60,4 +63,5 @@ export interface Channel {
 }
 
 /** The valid requests, for error messages. */
-export const VALID_REQUESTS = '{"multicast":"TEXT"}, {"snapshot":STATE} or {"leave":true}';
+export const VALID_REQUESTS =
+  '{"multicast":"TEXT"}, {"read":true}, {"snapshot":STATE} or {"leave":true}';

@@ -23,6 +23,9 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 const MULTICAST_PREFIXES = ['{"multicast":"', '{"multicast": "'].map((text) => Buffer.from(text));
 const MULTICAST_SUFFIX = Buffer.from('"}');
 
+/** A read as the clients write it, for the fast path. */
+const READ_REQUEST = Buffer.from('{"read":true}');
+
 /** Patterns for the start of a snapshot request and of a multicast request. */
 const SNAPSHOT_PATTERN = /^\{\s*"snapshot"\s*:/;
 const MULTICAST_PATTERN = /^\{\s*"multicast"\s*:/;
@@ -141,6 +144,9 @@ export class JsonChannel implements Channel {
   }
 
   #handleLine(line: Uint8Array): void {
+    if (line.length === READ_REQUEST.length && startsWith(line, READ_REQUEST)) {
+      return this.#handler.read();
+    }
     if (!isUtf8(line)) {
       return this.#reject(
         'this isn\'t UTF-8; send bytes as {"multicast":{"base64":TEXT}}',
@@ -162,9 +168,9 @@ export class JsonChannel implements Channel {
         intent,
       );
     }
-    const { multicast, snapshot, "snapshot-written": isWritten, digest, applied, leave } = Object(
-      value,
-    );
+    const { multicast, read, snapshot, "snapshot-written": isWritten, digest, applied, leave } =
+      Object(value);
+    // `read` isn't listed, since released members ignore that field beside another request.
     const requests = [multicast, snapshot, isWritten, applied, leave];
     if (requests.filter((field) => field !== undefined).length > 1) {
       const intent = multicast === undefined ? "snapshot" : "message";
@@ -187,6 +193,8 @@ export class JsonChannel implements Channel {
       this.#handler.applied(applied);
     } else if (leave === true) {
       this.#handler.leave();
+    } else if (read === true) {
+      this.#handler.read();
     } else this.#reject(`one of these is expected: ${VALID_REQUESTS}`);
   }
 }

@@ -16,6 +16,7 @@ export interface MemberGroup extends
     | "refuseBootstrap"
     | "submit"
     | "skipSeq"
+    | "requestRead"
     | "discardQueue"
     | "submittedCount"
     | "queuedCount"

@@ -82,10 +82,11 @@ export class MsgpackChannel implements Channel {
   }
 
   writeEvent(event: ChannelEvent): void {
-    const { from, to, position } = event;
+    const { from, to, position, count } = event;
     if (typeof from === "number" && typeof to === "number") {
       this.#write({ ...event, from: toInteger(from), to: toInteger(to) });
-    } else this.#write(withPosition(event, position));
+    } else if (count !== undefined) this.#write({ ...event, count: toInteger(count) });
+    else this.#write(withPosition(event, position));
   }
 
   #write(value: object): void {
@@ -124,9 +125,8 @@ export class MsgpackChannel implements Channel {
     } catch (error) {
       return this.#handler.rejectRequest((error as Error).message);
     }
-    const { multicast, snapshot, "snapshot-written": isWritten, digest, applied, leave } = Object(
-      value,
-    );
+    const { multicast, read, snapshot, "snapshot-written": isWritten, digest, applied, leave } =
+      Object(value);
     if (typeof multicast === "string") this.#multicastText(multicast, frame);
     else if (multicast instanceof Uint8Array) this.#handler.multicast(false, multicast);
     else if (snapshot instanceof Uint8Array) {
@@ -135,6 +135,7 @@ export class MsgpackChannel implements Channel {
     else if (isWritten === true) this.#handler.snapshot(null, digest);
     else if (applied !== undefined) this.#handler.applied(applied);
     else if (leave === true) this.#handler.leave();
+    else if (read === true && multicast === undefined) this.#handler.read();
     else {
       const intent = multicast === undefined ? undefined : "message";
       this.#handler.rejectRequest(

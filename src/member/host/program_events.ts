@@ -17,7 +17,14 @@ const WAITING_EVENT_DELAY_MS = 1000;
 
 /** The events that a program receives, other than deliveries and restores. */
 export type ProgramEvent =
-  | { readonly event: "listening"; readonly name: string; readonly address: string }
+  | {
+    readonly event: "listening";
+    readonly name: string;
+    readonly address: string;
+    /** Whether the member takes `read`. Older members don't have this field. */
+    readonly reads: boolean;
+  }
+  | { readonly event: "readable"; readonly count: number }
   | {
     readonly event: "waiting";
     readonly for: readonly string[];
@@ -92,9 +99,13 @@ export class ProgramEvents {
     this.#output.flush();
   }
 
-  reportListening(address: Address): void {
-    const { name } = this.#options;
-    this.#withheldEvents?.unshift({ event: "listening", name, address: formatAddress(address) });
+  reportListening(address: Address, canRead: boolean): void {
+    this.#withheldEvents?.unshift({
+      event: "listening",
+      name: this.#options.name,
+      address: formatAddress(address),
+      reads: canRead,
+    });
     this.releaseWithheld();
   }
 

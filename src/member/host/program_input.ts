@@ -20,7 +20,13 @@ const MAX_QUEUED_BYTES = 2 ** 30;
 
 type MessageQueue = Pick<
   MemberGroup,
-  "submit" | "skipSeq" | "expectNoSnapshot" | "submittedCount" | "queuedCount" | "queuedBytes"
+  | "submit"
+  | "skipSeq"
+  | "requestRead"
+  | "expectNoSnapshot"
+  | "submittedCount"
+  | "queuedCount"
+  | "queuedBytes"
 >;
 
 export class ProgramInput {
@@ -71,6 +77,7 @@ export class ProgramInput {
 /** Buffers the program's messages until the manager has replied and the group exists. */
 class EarlyMessageQueue implements MessageQueue {
   #calls: ((group: MessageQueue) => void)[] = [];
+  #readCount = 0;
   submittedCount = 0;
   queuedCount = 0;
   queuedBytes = 0;
@@ -87,6 +94,10 @@ class EarlyMessageQueue implements MessageQueue {
     this.#calls.push((group) => group.skipSeq());
   }
 
+  requestRead(): void {
+    this.#readCount++;
+  }
+
   expectNoSnapshot(): void {
     this.#calls.push((group) => group.expectNoSnapshot());
   }
@@ -95,5 +106,6 @@ class EarlyMessageQueue implements MessageQueue {
   replayOn(group: MessageQueue): void {
     for (const call of this.#calls) call(group);
     this.#calls = [];
+    for (; this.#readCount > 0; this.#readCount--) group.requestRead();
   }
 }

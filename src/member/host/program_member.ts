@@ -5,6 +5,7 @@
 import type { Readable, Writable } from "node:stream";
 import type { Address } from "../../base/address.ts";
 import { assert } from "../../base/assert.ts";
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { Order } from "../../base/process.ts";
 import {
   NamedGroupHost,
@@ -45,6 +46,9 @@ const REPLAY_BACKLOG_BYTES = 2 ** 19;
 
 /** How long a leaving member with unsent messages waits for its manager. */
 const MANAGER_TIMEOUT_MS = 5000;
+
+/** How long a member waits for its program's pending reads before it starts to leave. */
+const LAST_READS_TIMEOUT_MS = 2000;
 
 export type ChannelFormat = "json" | "msgpack";
 
@@ -134,6 +138,10 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
   }, () => this.#host?.act(() => {}));
   readonly #applied: AppliedPosition | undefined;
   #deliveredPosition = 0;
+  #readCount = 0;
+  #readableCount = 0;
+  /** Resolves when a leaving member has no more reads to answer. */
+  readonly #lastReadsDone = Promise.withResolvers<void>();
   readonly #stopRequested = Promise.withResolvers<void>();
   /** Both are null until the manager has replied. */
   #host: MemberHost | null = null;
@@ -244,6 +252,18 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
     );
   }
 
+  read(): void {
+    if (!this.#canRead) {
+      const { order } = this.#options;
+      return this.rejectRequest(`read needs a total order, and this group has --order ${order}`);
+    }
+    if (this.#readiness.phase === "leaving") {
+      return this.rejectRequest("a member that is leaving can't read");
+    }
+    this.#readCount++;
+    this.#input.queue.requestRead();
+  }
+
   snapshot(snapshot: Snapshot | null, digest?: unknown): void {
     if (this.#snapshots === null) this.rejectRequest("no snapshot was wanted");
     else this.#snapshots.accept(snapshot, digest, this);
@@ -309,6 +329,14 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
     this.#events.emit({ event: "snapshot-wanted", file: this.#snapshotFiles.newPath(), position });
   }
 
+  onReadable(count: number): void {
+    this.#readableCount = count;
+    this.#events.emit({ event: "readable", count });
+    if (count === this.#readCount && this.#readiness.phase === "leaving") {
+      this.#lastReadsDone.resolve();
+    }
+  }
+
   onDivergence(divergence: ReplicaDivergence): void {
     this.#events.emit({ event: "diverged", ...divergence });
   }
@@ -339,6 +367,10 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
   }
 
   // --- Private
+
+  get #canRead(): boolean {
+    return ORDER_TRAITS[this.#options.order].isTotal;
+  }
 
   get #snapshotFiles(): FileSnapshots["files"] {
     assert(this.#snapshots instanceof FileSnapshots, "only a durable group has snapshot files");
@@ -413,7 +445,7 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
   }
 
   #handleListening(address: Address): void {
-    this.#events.reportListening(address);
+    this.#events.reportListening(address, this.#canRead);
     this.#options.onListening?.(address);
   }
 
@@ -449,6 +481,9 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
 
   async #close(): Promise<void> {
     this.#readiness.leave(); // The group may still request a snapshot.
+    if (this.#readableCount < this.#readCount) {
+      await waitAtMost(LAST_READS_TIMEOUT_MS, this.#lastReadsDone.promise);
+    }
     if (this.#host === null && this.#input.queue.queuedCount > 0) {
       await waitAtMost(MANAGER_TIMEOUT_MS, this.#openPromise);
     }
@@ -538,6 +573,7 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
     if (this.#events.hasEnded) return this.#options.onEvent?.(event);
     this.failure = error;
     this.#events.emitLast(event);
+    this.#lastReadsDone.resolve();
     this.#options.input.resume(); // A program that is blocked in a write couldn't read the error.
     this.leave();
   }

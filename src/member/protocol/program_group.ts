@@ -19,10 +19,12 @@ import type { GroupStats } from "../../multicast/protocol/views/group_stats.ts";
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
 import { type CallListener, CallStamps } from "./call_stamps.ts";
 import { describeDivergence, describeFailedMerge } from "./divergence.ts";
+import { OrderedReads } from "./ordered_reads.ts";
 import {
   encodeProgramMessage,
   MESSAGE_HEADER_BYTES,
   MessageKind,
+  readBarrierCount,
   readKind,
   readProgramSeq,
   readSeq,
@@ -84,6 +86,8 @@ export interface Program {
   restore(snapshot: Snapshot | null, ownCount: number): void;
   /** Requests a snapshot of the program's current state. */
   requestSnapshot(): void;
+  /** Reports that the first `count` reads may be answered, after the deliveries so far. */
+  onReadable?(count: number): void;
   onEvent(event: NamedGroupEvent): void;
 }
 
@@ -235,7 +239,8 @@ export class ProgramGroup extends NamedGroup {
   }
 
   override get deadline(): Millis {
-    return this.#canMulticastNext && this.unsentBytes === 0 ? -Infinity : super.deadline;
+    const canSend = (this.#canMulticastNext && this.unsentBytes === 0) || this.#canMulticastBarrier;
+    return canSend ? -Infinity : super.deadline;
   }
 
   /**
@@ -253,6 +258,14 @@ export class ProgramGroup extends NamedGroup {
    */
   skipSeq(): void {
     this.#queue.skip();
+  }
+
+  /**
+   * Requests a linearizable read, which `onReadable` answers. It needs a total order. Backpressure
+   * doesn't delay it, since it adds nothing to the other programs' backlogs.
+   */
+  requestRead(): void {
+    this.#replica.reads.request();
   }
 
   /** Drops the queued messages, and returns how many there were. */
@@ -312,6 +325,7 @@ export class ProgramGroup extends NamedGroup {
     if (replica.isStarting && this.status(now).state !== "receiving-state") {
       replica.isStarting = replica.callStamps?.isStarting(now) ?? false;
     }
+    if (this.#canMulticastBarrier) this.multicastUnnumbered(replica.reads.take(), now);
     while (this.#canMulticastNext && this.unsentBytes < MAX_UNSENT_BYTES) {
       const { programSeq, isText, content } = this.#queue.take();
       this.#lastMulticastProgramSeq = programSeq;
@@ -328,6 +342,10 @@ export class ProgramGroup extends NamedGroup {
     return this.queuedCount > 0 && !needsSnapshot && !hasConflict &&
       !this.isSendingPaused &&
       (laggingIds.size === 0 || this.laggingNames.length === 0);
+  }
+
+  get #canMulticastBarrier(): boolean {
+    return this.#replica.reads.isDue && !this.#replica.hasConflict && this.isWritable;
   }
 
   /**
@@ -379,6 +397,7 @@ class Replica implements Application {
   /** A request's log position is null if a state has been restored since. */
   readonly requests: SnapshotRequests<{ mark: ReturnType<ReplicaLog["mark"]> | null }>;
   readonly callStamps: CallStamps | undefined;
+  readonly reads = new OrderedReads();
   /** Whether the next state is the process's first, and counts as older than its calls. */
   isStarting = true;
   isLagging = false;
@@ -444,7 +463,10 @@ class Replica implements Application {
   }
 
   deliver(sender: Member, message: Uint8Array): number {
-    if (readKind(message) === -1) return 0;
+    if (readKind(message) === -1) {
+      if (sender.id === this.#selfId) this.#deliverBarrier(readBarrierCount(message));
+      return 0;
+    }
     this.sendersInView.add(sender.id);
     if (this.#log.add(sender, message)) this.#apply(sender, message);
     this.#requestSnapshotIfDue();
@@ -515,8 +537,13 @@ class Replica implements Application {
       this.isStarting = false;
       this.hasUnhandledView = true;
       this.sendersInView.clear();
+      this.reads.rewind();
     }
     this.#program.onEvent(event);
+  }
+
+  #deliverBarrier(readCount: number): void {
+    if (!this.hasConflict && this.reads.deliver(readCount)) this.#program.onReadable?.(readCount);
   }
 
   #requestSnapshotIfDue(): void {

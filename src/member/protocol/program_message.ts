@@ -14,6 +14,12 @@ export const MessageKind = {
   ready: 3,
 } as const;
 
+/**
+ * The kind of a read's barrier. It isn't part of the group's sequence, so `readKind` rejects it, as
+ * members of every release do.
+ */
+const BARRIER_KIND = 4;
+
 /** The offset of the content. */
 export const MESSAGE_HEADER_BYTES = 13;
 
@@ -39,6 +45,17 @@ export function encodeProgramMessage(
   writeUint48(message, PROGRAM_SEQ_OFFSET, programSeq);
   message.set(content, MESSAGE_HEADER_BYTES);
   return message;
+}
+
+/** Encodes a barrier for the sender's first `readCount` reads. */
+export function encodeBarrier(readCount: number): Uint8Array {
+  return encodeProgramMessage(BARRIER_KIND, 0, readCount, new Uint8Array(0));
+}
+
+/** Returns the number of reads that a barrier covers, or 0 for any other message. */
+export function readBarrierCount(message: Uint8Array): number {
+  const isBarrier = message.length === MESSAGE_HEADER_BYTES && message[0] === BARRIER_KIND;
+  return isBarrier ? readUint48(message, PROGRAM_SEQ_OFFSET) : 0;
 }
 
 /** Returns the kind of a message, or -1 if it is malformed. */

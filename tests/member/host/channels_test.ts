@@ -16,6 +16,7 @@ class TestRequests implements RequestHandler {
   /** What that was meant to be. */
   readonly meant: (string | undefined)[] = [];
   multicast(): void {}
+  read(): void {}
   leave(): void {}
   applied(): void {}
   snapshot(snapshot: Snapshot): void {

@@ -1,7 +1,7 @@
 /**
  * Replicated programs whose members are killed, paused, slowed down, cut off and restarted at
  * random. The clients' results must hold: no operation that took effect is lost, and none takes
- * effect before an operation that had ended when it started.
+ * effect before an operation that had ended when it started. No read is stale.
  */
 
 import assert from "node:assert/strict";
@@ -19,6 +19,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
   const where = `seed ${seed}, ${kind}`;
   const random = new Random([seed, 3]);
   const network = new Random([seed, 5]);
+  const readers = new Random([seed, 7]);
   const names = ["a", "b", "c", "d", "e"].slice(0, 2 + random.below(4));
   const loss = random.chance(0.5) ? 0 : random.between(0, 0.2);
   const slowest = random.between(1, 100);
@@ -41,12 +42,16 @@ function runRandom(kind: "static" | "open", seed: number): void {
   const latest = new Map(names.map((name) => [name, world.start(name)]));
   const slow = new Set<VirtualProgram>();
   const promptness = random.chance(0.5) ? 1 : random.between(0.02, 0.3);
+  let isReading = true;
   const pass = (ms: number) => {
     const end = world.now + ms;
     while (world.now < end) {
       world.run(Math.min(end - world.now, random.between(1, 50)));
       for (const program of world.processes) {
         if (program.isActive && random.chance(promptness)) program.answer();
+        if (isReading && !program.isLeaving && !isGone(program) && readers.chance(0.05)) {
+          program.read();
+        }
       }
     }
   };
@@ -84,6 +89,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
     }
     pass(random.chance(0.1) ? random.between(0, 5000) : random.between(0, 200));
   }
+  isReading = false;
   cuts.clear();
   for (const program of latest.values()) program.isStopped = false;
   for (const program of slow) if (program.isActive) program.group.setLagging(false);
@@ -105,7 +111,8 @@ function runRandom(kind: "static" | "open", seed: number): void {
   startAgain();
   const here = [...latest.values()];
   const haveAll = () =>
-    areTogether(here, names) && here.every(({ operations }) => operations.every(hasEnded));
+    areTogether(here, names) && here.every(({ operations }) => operations.every(hasEnded)) &&
+    here.every(({ reads }) => reads.every(({ seen }) => seen !== null));
   for (let i = 0; i < 900 && !haveAll(); i++) {
     pass(100);
     if (i % 100 === 99) removeDead();
@@ -142,6 +149,12 @@ function check(programs: readonly VirtualProgram[], list: readonly string[], whe
   const places = new Map(list.map((text, place) => [text, place]));
   for (const { name, list: own } of programs) {
     assert.deepEqual(own, list.slice(0, own.length), `${where}: ${name} was right until its end`);
+  }
+  for (const { needed, seen } of programs.flatMap(({ reads }) => reads)) {
+    assert.ok(
+      seen === null || seen >= needed,
+      `${where}: a read saw ${seen} of ${needed} messages`,
+    );
   }
   const operations = programs.flatMap((program) => program.operations).filter(hasEnded);
   for (const { text } of operations) assert.ok(places.has(text), `${where}: ${text} isn't lost`);

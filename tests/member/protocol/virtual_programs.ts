@@ -26,6 +26,14 @@ export interface Operation {
   end: Millis;
 }
 
+/** A program's read, in lengths of lists. */
+export interface Read {
+  /** The longest list of any program when the read was requested. */
+  readonly needed: number;
+  /** The reader's list when the read was answered. */
+  seen: number | null;
+}
+
 /** The programs' options. */
 export interface ProgramSettings {
   logBytes?: number;
@@ -43,6 +51,7 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
   /** Its state. */
   list: string[] = [];
   readonly operations: Operation[] = [];
+  readonly reads: Read[] = [];
   readonly expired: number[] = [];
   readonly events: NamedGroupEvent[] = [];
   /** How often it received a state, and how often it was asked for a snapshot. */
@@ -68,6 +77,9 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
         this.asked++;
         const content = encoder.encode(JSON.stringify(this.list));
         this.#snapshots.push({ isJson: true, content });
+      },
+      onReadable: (count) => {
+        for (const read of this.reads.slice(0, count)) read.seen ??= this.list.length;
       },
       onEvent: (event) => {
         this.events.push(event);
@@ -98,6 +110,13 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
     if (this.isLeaving) return;
     this.operations.push({ text, start: this.#world.now, end: Infinity });
     this.group.submit(true, encoder.encode(text));
+  }
+
+  read(): Read {
+    const needed = Math.max(...this.#world.processes.map(({ list }) => list.length));
+    this.reads.push({ needed, seen: null });
+    this.group.requestRead();
+    return this.reads.at(-1)!;
   }
 
   leave(): void {

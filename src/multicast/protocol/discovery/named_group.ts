@@ -338,6 +338,19 @@ export class NamedGroup {
     if (now >= this.#pollAt) this.#pollAt = now + POLL_INTERVAL_MS;
   }
 
+  /** Whether this process is in a view that takes a message now. */
+  protected get isWritable(): boolean {
+    return !this.hasLeft && this.view !== null && this.#group.isWritable;
+  }
+
+  /**
+   * Multicasts a message ahead of the queued ones; `isWritable` must be true. The message gets no
+   * number, and may be lost if this process has to rejoin.
+   */
+  protected multicastUnnumbered(payload: Uint8Array, now: Millis): void {
+    this.#group.multicast(payload, now);
+  }
+
   get #group(): ViewSyncGroup {
     return this.#membership.group;
   }
