@@ -16,7 +16,16 @@ export const PYTHON_FILE = new URL("examples/14_store/mpcomm.py", ROOT);
 export const GO_FILE = new URL("examples/15_counter/mpcomm.go", ROOT);
 
 /** Each comes after those that it imports. */
-const PYTHON_MODULES = ["_errors", "_wire", "_state", "_compare", "_checker", "_calls", "_group"];
+const PYTHON_MODULES = [
+  "_errors",
+  "_wire",
+  "_state",
+  "_compare",
+  "_checker",
+  "_calls",
+  "_reads",
+  "_group",
+];
 const PYTHON_IMPORT = /^(?:import \w+|from [\w.]+ import (?:\([^)]*\)|.*))\n/gm;
 const PYTHON_DOCSTRING = /^"""([^]*?)\n?"""\n/;
 

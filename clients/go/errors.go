@@ -22,7 +22,7 @@ var ErrResultUnknown = errors.New("applied, with an unknown result")
 // applied, but a retry at another member may have been.
 var ErrOutcomeUnknown = errors.New("the call waited too long: only a retry may have been applied")
 
-// ErrLeft is what Do, Wait and WaitReady return after this member has left in good order.
+// ErrLeft is what Do, Read, Wait and WaitReady return after this member has left in good order.
 var ErrLeft = errors.New("this member has left the group")
 
 func warnf(format string, args ...any) {

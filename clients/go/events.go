@@ -16,6 +16,7 @@ type event struct {
 	Snapshot json.RawMessage
 	File     string
 	Own      int
+	Count    int
 	Start    string
 	Reason   string
 	Fatal    bool
@@ -48,6 +49,8 @@ func (group *Group) read(lines *json.Decoder) (failure string, stateErr error) {
 			}
 		case "pause", "resume":
 			group.calls.setPaused(line.Event == "pause")
+		case "readable":
+			group.reads.answer(line.Count)
 		case "expired":
 			group.calls.expire(line.Seq)
 		case "applied-wanted":

@@ -17,6 +17,8 @@ type Group struct {
 	state   State
 	checker *snapshotChecker
 	calls   *outbox
+	reads   *pendingReads
+	canRead *bool  // An older member doesn't say.
 	data    string // the value of --data
 	over    chan struct{}
 	err     error // why it is over
@@ -60,9 +62,12 @@ func Join(state State, options ...string) (*Group, error) {
 		return nil, err
 	}
 	group.calls = newOutbox(input)
+	group.reads = &pendingReads{box: group.calls, waiting: map[*pendingRead]struct{}{}}
 	go group.calls.writeBatches()
 	lines := json.NewDecoder(output)
-	hasBegun := lines.Decode(&struct{}{}) == nil // The first line says so.
+	var listening struct{ Reads *bool }
+	hasBegun := lines.Decode(&listening) == nil // The first line says so.
+	group.canRead = listening.Reads
 	go func() {
 		failure, stateErr := group.read(lines)
 		group.isReady.Store(false)
@@ -121,6 +126,41 @@ func (group *Group) Call(ctx context.Context, id, request string, result any) er
 		return fmt.Errorf("%w: %v", ErrResultUnknown, err)
 	}
 	return json.Unmarshal(encoded, result)
+}
+
+// Read is a linearizable read: it calls inspect once the state has every message that any member had
+// delivered before this call. It writes nothing to the log or the disk.
+//
+// Like the methods of the State, inspect runs alone, so it needs no lock, and must not call Do, Call or
+// Read. It has finished when Read returns nil, and never runs otherwise. It may be nil.
+//
+// Like a call, a read keeps waiting while the member is cut off, and fails if the context is done or the
+// member ends. It also fails if the order isn't total, or the executable is too old.
+func (group *Group) Read(ctx context.Context, inspect func()) error {
+	if group.canRead == nil {
+		return errors.New("read needs a newer version of the mpcomm executable")
+	}
+	if !*group.canRead {
+		return errors.New("read needs a total order: --order lamport or sequencer")
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	read := group.reads.add(inspect)
+	var err error
+	select {
+	case <-read.done:
+		return nil
+	case <-ctx.Done():
+		err = ctx.Err()
+	case <-group.over:
+		err = group.err
+	}
+	if group.reads.withdraw(read) {
+		return err
+	}
+	<-read.done
+	return nil
 }
 
 // Position returns the position of the latest message or snapshot. It is 0 without --data.
@@ -182,6 +222,7 @@ func (group *Group) IsReady() bool {
 // undelivered, or if the only copy of the state is lost.
 func (group *Group) Leave() error {
 	group.isReady.Store(false)
+	group.reads.flush()
 	group.calls.close()
 	if err := group.Wait(); err != ErrLeft {
 		return err

@@ -27,7 +27,7 @@ type outbox struct {
 	changed sync.Cond
 	// Only the goroutine that reads events changes requests, so it may read them without the mutex.
 	requests   *requestTable
-	replies    []byte         // answers to events, which overtake calls
+	replies    []byte         // answers to events and requests for reads, which overtake calls
 	unsent     []*pendingCall // oldest first
 	unsentByID map[string][]*pendingCall
 	sent       map[int]*pendingCall // by seq

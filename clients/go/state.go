@@ -10,7 +10,7 @@ import (
 )
 
 // State is what the programs have in common. Its methods are called one at a time. Nothing else may change
-// it, and they must not call Do or Call.
+// it, and they must not call Do, Call or Read.
 //
 // The client restores some snapshots as a trial, into a copy of the state where possible, and ends the member
 // if they lose something. Tag a field `json:"-"` if it isn't part of the replicated state.

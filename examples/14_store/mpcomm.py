@@ -30,6 +30,8 @@ A program that passes its state to `join` needs no loop, and can use `call`:
     group = await mpcomm.join(*options, state=Counter())
     total = await group.call("5", id="order-17")
 
+After `await group.read()`, its state has every call that had been answered at any member.
+
 It needs Python 3.9 or newer, and mpcomm, whose docs/PROTOCOL.md has all events.
 """
 
@@ -48,6 +50,7 @@ from typing import Any, BinaryIO
 from typing import Any, BinaryIO, NamedTuple
 from typing import Any, BinaryIO, Protocol
 from typing import Any, NamedTuple
+from typing import Callable
 import asyncio
 import binascii
 import copy
@@ -939,6 +942,49 @@ def encode_outcome(outcome: dict[str, Any]) -> str:
         return ""
 
 
+# The reads that wait for the member's `readable` event.
+
+
+class PendingReads:
+    """One request is at the member at a time. The reads that are made meanwhile share the next one, since
+    the answer to an earlier request may miss a write that they must see."""
+
+    def __init__(self, send_request: Callable[[], None]) -> None:
+        self._send_request = send_request
+        self._unsent: dict[asyncio.Future[None], None] = {}  # oldest first
+        self._sent: deque[list[asyncio.Future[None]]] = deque()  # by request
+        self._answered_count = 0
+
+    def add(self, read: asyncio.Future[None]) -> None:
+        self._unsent[read] = None
+        if self._sent:  # Reads that time out must not pile up while the member is cut off.
+            read.add_done_callback(lambda _: self._unsent.pop(read, None))
+        else:
+            self.flush()
+
+    def flush(self) -> None:
+        """Sends a request for the reads that have none."""
+        if self._unsent:
+            self._send_request()
+            self._sent.append(list(self._unsent))
+            self._unsent.clear()
+
+    def answer(self, count: int) -> None:
+        """Resolves the reads of the first `count` requests."""
+        while self._sent and self._answered_count < count:
+            self._answered_count += 1
+            for read in self._sent.popleft():
+                if not read.done():
+                    read.set_result(None)
+        self.flush()
+
+    def take_all(self) -> list[asyncio.Future[None]]:
+        reads = [read for batch in (*self._sent, self._unsent) for read in batch]
+        self._sent.clear()
+        self._unsent.clear()
+        return reads
+
+
 # The member process and its events.
 
 
@@ -991,6 +1037,20 @@ def _data_directory(options: tuple[str, ...]) -> str | None:
     return None
 
 
+class _OutputProtocol(asyncio.Protocol):
+    """Passes the member's output straight to the group, which saves a turn of the event loop."""
+
+    def __init__(self, group: Group, original: asyncio.Protocol) -> None:
+        self._group = group
+        self._original = original
+
+    def data_received(self, data: bytes) -> None:
+        self._group.pipe_data_received(1, data)
+
+    def connection_lost(self, error: Exception | None) -> None:
+        self._original.connection_lost(error)
+
+
 class Group(asyncio.SubprocessProtocol):
     """A member of a group, and its events. They end when it has left, or with a ConnectionError.
 
@@ -1026,6 +1086,8 @@ class Group(asyncio.SubprocessProtocol):
         self._sent_calls: dict[int, Call] = {}  # by `seq`
         self._finished_seq = 0  # the messages up to here are delivered, or dealt with after their expiry
         self._expired_seqs: set[int] = set()  # the later calls that the member will never deliver
+        self._reads = PendingReads(lambda: self._write_line('{"read":true}'))
+        self._can_read: bool | None = None  # An older member doesn't say.
         self._snapshot_file: str | None = None  # offered by an unanswered `snapshot-wanted`
         self._has_begun = False
         self._is_aborted = False
@@ -1076,6 +1138,28 @@ class Group(asyncio.SubprocessProtocol):
             self._sent_calls[self._send(call.message)] = call
         return call.future
 
+    def read(self) -> asyncio.Future[None]:
+        """A linearizable read: the future is done once the state has every message that any member had
+        delivered before this call. It writes nothing to the log or the disk.
+
+        Like a call, it keeps waiting while the member is cut off, can be cancelled, and fails with a
+        ConnectionError if the member ends. Raises a RuntimeError if the member can't read.
+
+        Without a `state`, it waits for the program's loop to handle those messages, so await it in another
+        task."""
+        read: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        if self._end is not None:
+            read.set_exception(self._error())
+        elif self._is_leaving:
+            read.set_exception(ConnectionError("this member is leaving the group"))
+        elif self._can_read:
+            self._reads.add(read)
+        elif self._can_read is None:
+            raise RuntimeError("read needs a newer version of the mpcomm executable")
+        else:
+            raise RuntimeError("read needs a total order: --order lamport or sequencer")
+        return read
+
     def snapshot(self, state: Any, digest: str | None = None) -> None:
         """Answers `snapshot-wanted`, before the next event is read. The state is anything that JSON has,
         or this raises a TypeError or a ValueError. If JSON is sure to lose some of it, the member ends.
@@ -1094,6 +1178,7 @@ class Group(asyncio.SubprocessProtocol):
         """Leaves the group once all is delivered. Read on until then, or await the result: both raise a
         ConnectionError if a message stays undelivered, or the only copy of the state is lost."""
         self._send_calls(is_forced=True)
+        self._reads.flush()
         self._write({"leave": True})
         self._is_leaving, self.is_ready = True, False
         self._read_on()
@@ -1124,6 +1209,9 @@ class Group(asyncio.SubprocessProtocol):
         try:
             if kind == "deliver":
                 return self._deliver(event)
+            if kind == "readable":
+                self._reads.answer(event["count"])
+                return False
             if kind == "restore":
                 self._restore(event)
                 return self._state is None
@@ -1368,6 +1456,7 @@ class Group(asyncio.SubprocessProtocol):
     def connection_made(self, transport: Any) -> None:
         self._transport = transport
         self._input, self._output = map(transport.get_pipe_transport, (0, 1))
+        self._output.set_protocol(_OutputProtocol(self, self._output.get_protocol()))
 
     def pipe_data_received(self, fd: int, data: bytes) -> None:
         self._piece.append(data)
@@ -1387,6 +1476,8 @@ class Group(asyncio.SubprocessProtocol):
                 self._events.append(event)
                 self._queued_changes += event["event"] in _CHANGES
                 self._has_left = event["event"] == "left"
+                if event["event"] == "listening":
+                    self._can_read = event.get("reads")
                 if event.get("fatal"):
                     self._failure = event["reason"]
             if self._expired_seqs:
@@ -1422,9 +1513,9 @@ class Group(asyncio.SubprocessProtocol):
         calls = list(self._sent_calls.values())
         while self._unsent_calls:
             calls.append(self._unsent_calls.pop())
-        for call in calls:
-            if not call.future.done():
-                call.future.set_exception(self._error())
+        for future in [call.future for call in calls] + self._reads.take_all():
+            if not future.done():
+                future.set_exception(self._error())
         for left in self._leaves:
             if left.cancelled():
                 continue

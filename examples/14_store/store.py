@@ -18,8 +18,8 @@ different request gets 422.
 
 With `--data`, the values survive when all replicas stop. If the member fails, the store exits with its code.
 
-All requests are multicast, reads too, and answered when they are delivered. So all replicas do the same
-in the same order, and a read sees every write before it. What comes at the same time travels together.
+Writes are multicast, and answered when they are delivered, so all replicas do the same in the same order.
+What comes at the same time travels together. A GET waits for `read`, and so sees every write before it.
 """
 
 from __future__ import annotations
@@ -90,18 +90,21 @@ class Store:
 
     def __init__(self) -> None:
         self.loop = asyncio.get_running_loop()
+        self.values = Values()
         self.is_open = self.is_leaving = False
         self.batch: list[tuple[Client, Request]] = []
         self.batch_bytes = 0
         self.waiting: dict[asyncio.Future[Any], list[tuple[Client, Request]]] = {}  # by their call
+        self.reading: dict[asyncio.Future[None], tuple[Client, Request]] = {}  # by their read
 
     def ask(self, client: Client, id: str | None, request: Request) -> None:
-        size = encoded_size(request)
         if self.is_leaving:
             client.answer(503, "This replica is stopping\n")
         elif not self.is_open:
             client.answer(503, "This replica is cut off from the others\n")
-        elif size > LONGEST:
+        elif request[0] == "GET":
+            self.read(client, request)
+        elif (size := encoded_size(request)) > LONGEST:
             client.answer(413, "This is too long\n")
         elif id is not None:
             try:
@@ -115,6 +118,21 @@ class Store:
                 self.loop.call_soon(self.send_batch)
             self.batch.append((client, request))
             self.batch_bytes += size + 1
+
+    def read(self, client: Client, request: Request) -> None:
+        try:
+            read = self.group.read()
+        except RuntimeError as error:
+            return client.answer(501, f"{error}\n")
+        self.reading[read] = client, request
+        read.add_done_callback(self.answer_read)
+
+    def answer_read(self, read: asyncio.Future[None]) -> None:
+        client, request = self.reading.pop(read)
+        if read.cancelled() or read.exception():
+            client.answer(503, "This replica is cut off from the others\n")
+        else:
+            client.answer(*self.values.execute(*request))
 
     def send_batch(self) -> None:
         if self.batch:
@@ -150,8 +168,8 @@ class Store:
                 print("Replicas:", *sorted(event["members"]), flush=True)
             elif event["event"] == "cut-off":
                 self.is_open = False
-                for call in self.waiting:
-                    call.cancel()
+                for future in (*self.waiting, *self.reading):
+                    future.cancel()
 
 
 class Client(asyncio.Protocol):
@@ -190,7 +208,7 @@ class Client(asyncio.Protocol):
         self.is_waiting = True
         self.is_last = version == "HTTP/1.0" or headers.get(b"connection", "").lower() == "close"
         match = "0" if b"if-none-match" in headers else headers.get(b"if-match", "").strip('"') or None
-        id = None if method == "GET" else headers.get(b"idempotency-key")
+        id = headers.get(b"idempotency-key")
         self.store.ask(self, id, (method, key, body[:length].decode("latin-1"), match))
 
     def refuse(self, status: int) -> None:
@@ -211,7 +229,7 @@ class Client(asyncio.Protocol):
 async def main(address: str, *options: str) -> int:
     store, (host, port) = Store(), address.rsplit(":", 1)
     await store.loop.create_server(lambda: Client(store), host, int(port))
-    store.group = await mpcomm.join(*options, state=Values())
+    store.group = await mpcomm.join(*options, state=store.values)
     store.loop.add_signal_handler(signal.SIGTERM, store.leave)
     await store.follow()
     if not store.is_leaving:

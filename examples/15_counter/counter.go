@@ -10,6 +10,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"log"
@@ -41,15 +42,24 @@ func main() {
 	if len(os.Args) < 2 {
 		log.Fatal("usage: counter HOST:PORT OPTIONS, those of mpcomm member")
 	}
-	group, err := Join(&counter{}, os.Args[2:]...)
+	state := &counter{}
+	group, err := Join(state, os.Args[2:]...)
 	if err != nil {
 		log.Fatal(err)
 	}
-	// Who only reads adds 0: the answer is then as new as if there were one counter.
+	// Adding 0 is a read: its answer is as new as if there were one counter.
+	add := func(ctx context.Context, by int) (total int, err error) {
+		if by == 0 {
+			err = group.Read(ctx, func() { total = state.total })
+		} else {
+			err = group.Call(ctx, "", strconv.Itoa(by), &total)
+		}
+		return total, err
+	}
 	answer := func(w http.ResponseWriter, r *http.Request, by int) {
 		start := time.Now().UnixMicro()
 		asked := fmt.Sprintf(`{"client":%q,"op":"add","key":"total","value":%d,"start":%d`, r.RemoteAddr, by, start)
-		if total, err := group.Do(strconv.Itoa(by)); err != nil {
+		if total, err := add(r.Context(), by); err != nil {
 			fmt.Println(asked + "}") // It may have been added, or not.
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		} else {

@@ -827,7 +827,7 @@ var ErrResultUnknown = errors.New("applied, with an unknown result")
 // applied, but a retry at another member may have been.
 var ErrOutcomeUnknown = errors.New("the call waited too long: only a retry may have been applied")
 
-// ErrLeft is what Do, Wait and WaitReady return after this member has left in good order.
+// ErrLeft is what Do, Read, Wait and WaitReady return after this member has left in good order.
 var ErrLeft = errors.New("this member has left the group")
 
 func mpcommWarnf(format string, args ...any) {
@@ -843,6 +843,7 @@ type mpcommEvent struct {
 	Snapshot json.RawMessage
 	File     string
 	Own      int
+	Count    int
 	Start    string
 	Reason   string
 	Fatal    bool
@@ -875,6 +876,8 @@ func (group *Group) read(lines *json.Decoder) (failure string, stateErr error) {
 			}
 		case "pause", "resume":
 			group.calls.setPaused(line.Event == "pause")
+		case "readable":
+			group.reads.answer(line.Count)
 		case "expired":
 			group.calls.expire(line.Seq)
 		case "applied-wanted":
@@ -966,6 +969,8 @@ type Group struct {
 	state   State
 	checker *mpcommSnapshotChecker
 	calls   *mpcommOutbox
+	reads   *mpcommPendingReads
+	canRead *bool  // An older member doesn't say.
 	data    string // the value of --data
 	over    chan struct{}
 	err     error // why it is over
@@ -1009,9 +1014,12 @@ func Join(state State, options ...string) (*Group, error) {
 		return nil, err
 	}
 	group.calls = mpcommNewOutbox(input)
+	group.reads = &mpcommPendingReads{box: group.calls, waiting: map[*mpcommPendingRead]struct{}{}}
 	go group.calls.writeBatches()
 	lines := json.NewDecoder(output)
-	hasBegun := lines.Decode(&struct{}{}) == nil // The first line says so.
+	var listening struct{ Reads *bool }
+	hasBegun := lines.Decode(&listening) == nil // The first line says so.
+	group.canRead = listening.Reads
 	go func() {
 		failure, stateErr := group.read(lines)
 		group.isReady.Store(false)
@@ -1070,6 +1078,41 @@ func (group *Group) Call(ctx context.Context, id, request string, result any) er
 		return fmt.Errorf("%w: %v", ErrResultUnknown, err)
 	}
 	return json.Unmarshal(encoded, result)
+}
+
+// Read is a linearizable read: it calls inspect once the state has every message that any member had
+// delivered before this call. It writes nothing to the log or the disk.
+//
+// Like the methods of the State, inspect runs alone, so it needs no lock, and must not call Do, Call or
+// Read. It has finished when Read returns nil, and never runs otherwise. It may be nil.
+//
+// Like a call, a read keeps waiting while the member is cut off, and fails if the context is done or the
+// member ends. It also fails if the order isn't total, or the executable is too old.
+func (group *Group) Read(ctx context.Context, inspect func()) error {
+	if group.canRead == nil {
+		return errors.New("read needs a newer version of the mpcomm executable")
+	}
+	if !*group.canRead {
+		return errors.New("read needs a total order: --order lamport or sequencer")
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	read := group.reads.add(inspect)
+	var err error
+	select {
+	case <-read.done:
+		return nil
+	case <-ctx.Done():
+		err = ctx.Err()
+	case <-group.over:
+		err = group.err
+	}
+	if group.reads.withdraw(read) {
+		return err
+	}
+	<-read.done
+	return nil
 }
 
 // Position returns the position of the latest message or snapshot. It is 0 without --data.
@@ -1131,6 +1174,7 @@ func (group *Group) IsReady() bool {
 // undelivered, or if the only copy of the state is lost.
 func (group *Group) Leave() error {
 	group.isReady.Store(false)
+	group.reads.flush()
 	group.calls.close()
 	if err := group.Wait(); err != ErrLeft {
 		return err
@@ -1342,7 +1386,7 @@ type mpcommOutbox struct {
 	changed sync.Cond
 	// Only the goroutine that reads events changes requests, so it may read them without the mutex.
 	requests   *mpcommRequestTable
-	replies    []byte               // answers to events, which overtake calls
+	replies    []byte               // answers to events and requests for reads, which overtake calls
 	unsent     []*mpcommPendingCall // oldest first
 	unsentByID map[string][]*mpcommPendingCall
 	sent       map[int]*mpcommPendingCall // by seq
@@ -1563,6 +1607,83 @@ func (box *mpcommOutbox) settle(call *mpcommPendingCall, otherwise error) {
 	}
 }
 
+// pendingRead is a read whose caller waits.
+type mpcommPendingRead struct {
+	request int // the number of the request that answers it
+	inspect func()
+	done    chan struct{}
+}
+
+// pendingReads has the reads that wait for the event "readable". One request is at the member at a time. The
+// reads that are made meanwhile share the next one, since the answer to an earlier request may miss a write
+// that they must see.
+type mpcommPendingReads struct {
+	box           *mpcommOutbox
+	mutex         sync.Mutex
+	waiting       map[*mpcommPendingRead]struct{}
+	sentCount     int
+	answeredCount int
+	hasUnsent     bool
+}
+
+func (reads *mpcommPendingReads) add(inspect func()) *mpcommPendingRead {
+	reads.mutex.Lock()
+	defer reads.mutex.Unlock()
+	read := &mpcommPendingRead{request: reads.sentCount + 1, inspect: inspect, done: make(chan struct{})}
+	reads.waiting[read] = struct{}{}
+	reads.hasUnsent = true
+	if reads.sentCount == reads.answeredCount {
+		reads.send()
+	}
+	return read
+}
+
+// withdraw returns false if it is too late: the read has been answered, or is being answered.
+func (reads *mpcommPendingReads) withdraw(read *mpcommPendingRead) bool {
+	reads.mutex.Lock()
+	defer reads.mutex.Unlock()
+	_, isWaiting := reads.waiting[read]
+	delete(reads.waiting, read)
+	return isWaiting
+}
+
+// flush sends a request for the reads that have none.
+func (reads *mpcommPendingReads) flush() {
+	reads.mutex.Lock()
+	defer reads.mutex.Unlock()
+	reads.send()
+}
+
+// send needs the mutex.
+func (reads *mpcommPendingReads) send() {
+	if reads.hasUnsent {
+		reads.hasUnsent = false
+		reads.sentCount++
+		reads.box.reply(mpcommEncodeLine("read", true))
+	}
+}
+
+// answer runs the reads of the first `count` requests.
+func (reads *mpcommPendingReads) answer(count int) {
+	var answered []*mpcommPendingRead
+	reads.mutex.Lock()
+	reads.answeredCount = count
+	for read := range reads.waiting {
+		if read.request <= count {
+			delete(reads.waiting, read)
+			answered = append(answered, read)
+		}
+	}
+	reads.send()
+	reads.mutex.Unlock()
+	for _, read := range answered {
+		if read.inspect != nil {
+			read.inspect()
+		}
+		close(read.done)
+	}
+}
+
 // requestTable has the latest request IDs. It is part of the replicated state.
 type mpcommRequestTable struct {
 	ids          []string // oldest first
@@ -1775,7 +1896,7 @@ func (group *Group) takeSnapshot(path string) (answer []byte, err error) {
 }
 
 // State is what the programs have in common. Its methods are called one at a time. Nothing else may change
-// it, and they must not call Do or Call.
+// it, and they must not call Do, Call or Read.
 //
 // The client restores some snapshots as a trial, into a copy of the state where possible, and ends the member
 // if they lose something. Tag a field `json:"-"` if it isn't part of the replicated state.

@@ -38,7 +38,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "clients/*_test.ts",
   "docs/programs_md_test.ts",
   "member/cli/{leaving,store}_test.ts",
-  "member/client/{calls,durable_calls,restores,snapshots}_test.ts",
+  "member/client/{calls,durable_calls,reads,restores,snapshots}_test.ts",
   "persistent/cli/persistent_python_test.ts",
   "tester/cli/sockets/example_programs_test.ts",
   "tester/cli/{right_programs,test_command,wrong_programs}_test.ts",

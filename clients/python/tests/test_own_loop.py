@@ -50,6 +50,23 @@ class OwnLoopTest(unittest.IsolatedAsyncioTestCase):
         self.send(READY, APPLIED_WANTED)
         self.assertEqual(self.written(), [{"applied": 0}])
 
+    async def test_a_read_waits_until_the_loop_has_handled_the_messages_before_it(self):
+        self.send({"event": "listening", "reads": True})
+        await self.next_event()
+        read = self.group.read()
+        self.send(DELIVER, {"event": "readable", "count": 1}, READY)
+        await self.next_event()
+        self.assertFalse(read.done())
+        self.assertEqual(await self.next_event(), READY)
+        self.assertTrue(read.done())
+
+    async def test_the_reads_that_wait_for_a_request_get_one_before_the_leave(self):
+        self.send({"event": "listening", "reads": True})
+        for _ in range(3):
+            self.group.read()
+        self.group.leave()
+        self.assertEqual(self.written(), [{"read": True}, {"read": True}, {"leave": True}])
+
     async def test_a_snapshot_may_have_a_digest(self):
         with tempfile.TemporaryDirectory() as folder:
             self.send({"event": "snapshot-wanted", "file": f"{folder}/snapshot"})

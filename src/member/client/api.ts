@@ -43,6 +43,12 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
+/** The options of {@linkcode Group.read}. */
+export interface ReadOptions {
+  /** Stops waiting. */
+  readonly signal?: AbortSignal;
+}
+
 /**
  * Why a call has no result.
  *
@@ -130,6 +136,16 @@ export interface Group<Result = unknown> extends AsyncIterable<GroupEvent>, Asyn
    * the same `id`.
    */
   call(request: string | Uint8Array, options?: CallOptions): Promise<Result>;
+  /**
+   * A linearizable read: resolves once this program has applied every message that any member had
+   * delivered before this call. It writes nothing to the log or the disk. Look at the state before
+   * you await anything else, since a trial restore may follow.
+   *
+   * Like a call, it keeps waiting while the member is cut off, and rejects if the member ends. It
+   * also rejects if the order isn't total, or the executable is too old. It waits for `apply`, or
+   * for the loop of a program without one, so don't await it there.
+   */
+  read(options?: ReadOptions): Promise<void>;
   /**
    * Sends a message of up to 1,000,000 bytes to all members, and returns its `seq`. The message
    * takes effect only when it is delivered. Waits while the send queue is full.

@@ -61,6 +61,7 @@ export type {
   GroupEvent,
   GroupStart,
   Message,
+  ReadOptions,
   WaitReason,
 } from "./api.ts";
 export type { GroupOptions } from "./options.ts";

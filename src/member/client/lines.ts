@@ -30,7 +30,8 @@ interface SnapshotWantedLine {
 }
 
 type OtherLine =
-  | { readonly event: "listening"; readonly name: string }
+  | { readonly event: "listening"; readonly name: string; readonly reads?: boolean }
+  | { readonly event: "readable"; readonly count: number }
   | { readonly event: "pause" | "resume" | "ready" | "cut-off" | "left" | "applied-wanted" }
   | { readonly event: "expired"; readonly seq: number }
   | { readonly event: "warning" | "error"; readonly reason: string };

@@ -2,7 +2,14 @@
 
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import process from "node:process";
-import { CallError, type CallOptions, type Group, type GroupEvent, type Message } from "./api.ts";
+import {
+  CallError,
+  type CallOptions,
+  type Group,
+  type GroupEvent,
+  type Message,
+  type ReadOptions,
+} from "./api.ts";
 import {
   digestOf,
   encodeMulticast,
@@ -13,6 +20,7 @@ import {
 import { type Line, type RestoreLine, toEvent, toMessage } from "./lines.ts";
 import { MemberProcess } from "./member_process.ts";
 import { Outbox } from "./outbox.ts";
+import { PendingReads } from "./pending_reads.ts";
 import { encodeOutcome, type Outcome, RequestTable, resultOf } from "./request_table.ts";
 import { SnapshotRefusal } from "./restore_checker.ts";
 import type { Snapshots } from "./snapshots.ts";
@@ -46,6 +54,9 @@ export class Replica<Result> implements Group<Result> {
   position: number | undefined = undefined;
   readonly #member: MemberProcess;
   readonly #outbox: Outbox;
+  readonly #reads: PendingReads;
+  /** An older member doesn't say. */
+  #canRead: boolean | undefined;
   readonly #program: Program<Result>;
   /**
    * The batch of lines that the program is reading; `#nextIndex` is the next unread one. Newer
@@ -91,6 +102,7 @@ export class Replica<Result> implements Group<Result> {
       onExit: (reason) => this.#handleExit(reason),
     });
     this.#outbox = new Outbox(this.#member);
+    this.#reads = new PendingReads(this.#member);
     this.#reportWarnings();
   }
 
@@ -133,6 +145,16 @@ export class Replica<Result> implements Group<Result> {
     return resultOf(outcome) as Result;
   }
 
+  async read({ signal }: ReadOptions = {}): Promise<void> {
+    if (this.#isLeaving) throw this.#failure ?? new Error(LEFT_GROUP_MESSAGE);
+    if (this.#canRead === undefined) {
+      throw new Error("read needs a newer version of the mpcomm executable");
+    }
+    if (!this.#canRead) throw new TypeError("read needs a total order: lamport or sequencer");
+    signal?.throwIfAborted();
+    await this.#reads.add(signal);
+  }
+
   async leave(): Promise<void> {
     const wasReported = this.#isFailureReported;
     this.#isLeaving = true;
@@ -142,6 +164,7 @@ export class Replica<Result> implements Group<Result> {
       await Promise.race([applied, this.#applying]);
     }
     this.#outbox.flush();
+    this.#reads.flush();
     this.#member.closeInput();
     if (!this.#hasExited) await this.#member.waitForExit();
     await this.#applying;
@@ -167,6 +190,7 @@ export class Replica<Result> implements Group<Result> {
       this.#abort(error);
     }
     this.#outbox.rejectSent(this.#failure ?? new Error(LEFT_GROUP_MESSAGE));
+    this.#reads.rejectAll(this.#failure ?? new Error(LEFT_GROUP_MESSAGE));
     this.#hasAppliedAll = true;
     this.#wakeEventReader();
   }
@@ -189,6 +213,7 @@ export class Replica<Result> implements Group<Result> {
     this.#failure = new Error(`The replica has failed: ${context}${reason}`, { cause });
     this.#isLeaving = this.#isAborted = true;
     this.#outbox.rejectUnsent(this.#failure);
+    this.#reads.rejectAll(this.#failure);
     this.#member.kill();
   }
 
@@ -224,6 +249,8 @@ export class Replica<Result> implements Group<Result> {
         }
       } else if (line.event === "expired") {
         this.#outbox.expire(line.seq);
+      } else if (line.event === "readable") {
+        this.#reads.answer(line.count);
       } else {
         if (line.event === "ready") this.#isReady = this.#hasBeenReady = true;
         else if (line.event === "cut-off") this.#isReady = false;
@@ -361,8 +388,10 @@ export class Replica<Result> implements Group<Result> {
   }
 
   #handleLine(line: Line): void {
-    if (line.event === "listening") this.name = line.name;
-    else if (line.event === "left") this.#isLeaving = this.#hasLeft = true;
+    if (line.event === "listening") {
+      this.name = line.name;
+      this.#canRead = line.reads;
+    } else if (line.event === "left") this.#isLeaving = this.#hasLeft = true;
     else if (line.event === "pause") this.#outbox.pause();
     else if (line.event === "resume") this.#whenApplied(this.#outbox.resume());
     else if (line.event === "applied-wanted") {
@@ -376,7 +405,10 @@ export class Replica<Result> implements Group<Result> {
 
   #handleExit(reason: string): void {
     if (!this.#hasLeft) this.#failure ??= new Error(reason);
-    this.#outbox.rejectUnsent(this.#failure ?? new Error(LEFT_GROUP_MESSAGE));
+    const error = this.#failure ?? new Error(LEFT_GROUP_MESSAGE);
+    this.#outbox.rejectUnsent(error);
+    // Without `apply`, the program's loop may never reach the remaining answers.
+    if (this.#program.apply === null) this.#reads.rejectAll(error);
     this.#hasExited = true;
     this.#isLeaving = true;
     this.#wakeIterator();

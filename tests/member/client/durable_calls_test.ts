@@ -103,6 +103,18 @@ for (const variant of ["count", "count-file"] as const) {
   );
 }
 
+ioTest("a read at any replica sees the latest call, and uses no position", NEEDS_ALL, async () => {
+  await using folder = await createFolder();
+  await using running = new AsyncDisposableStack();
+  const replicas = await startAll(running, folder, await prepareAll(folder), "count");
+  for (let count = 1; count <= 9; count++) {
+    assert.deepEqual(await replicas[count % 3].call("add"), { result: [count, "add", count] });
+    for (const outcome of await Promise.all(replicas.map((replica) => replica.read()))) {
+      assert.deepEqual(outcome, { result: count });
+    }
+  }
+});
+
 ioTest(
   "replicas are equal whatever their order of keys, until apply isn't deterministic",
   NEEDS_ALL,

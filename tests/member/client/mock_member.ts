@@ -20,7 +20,8 @@ import {
 /** Connects its input and output to the test. */
 const RELAY = `
 const connection = await Deno.connect({ hostname: "127.0.0.1", port: Number(Deno.args[0]) });
-Deno.stdin.readable.pipeTo(connection.writable).catch(() => {});
+Deno.stdin.readable.pipeTo(connection.writable, { preventClose: true })
+  .then(() => connection.closeWrite()).catch(() => {});
 await connection.readable.pipeTo(Deno.stdout.writable).catch(() => {});
 Deno.exit(1);`;
 
@@ -38,14 +39,17 @@ export class MockMember implements AsyncDisposable {
     command: readonly string[],
     folder: ProgramFolder,
     variant: Variant,
+    listening: object,
   ): Promise<MockMember> {
-    const server = createServer().listen(0, "127.0.0.1");
+    const server = createServer({ allowHalfOpen: true }).listen(0, "127.0.0.1");
     await once(server, "listening");
     folder.add("mpcomm", `exec deno eval '${RELAY}' ${(server.address() as AddressInfo).port}`);
     const replica = new Replica(command, folder, { name: "a", isDurable: true, variant });
     const [socket] = await once(server, "connection");
     server.close();
-    return new MockMember(replica, socket, `${folder.path}/snapshot`);
+    const member = new MockMember(replica, socket, `${folder.path}/snapshot`);
+    member.send({ event: "listening", name: "a", ...listening });
+    return member;
   }
 
   private constructor(replica: Replica, socket: Socket, file: string) {
@@ -53,11 +57,17 @@ export class MockMember implements AsyncDisposable {
     this.file = file;
     this.#socket = socket.on("error", () => {}); // Some tests make the client kill its member.
     this.#lines = createInterface(socket)[Symbol.asyncIterator]();
-    this.send({ event: "listening", name: "a" });
   }
 
   send(event: object): void {
     this.#socket.write(`${JSON.stringify(event)}\n`);
+  }
+
+  /** Makes the events of `sendAll` arrive in one piece. */
+  sendTogether(sendAll: () => void): void {
+    this.#socket.cork();
+    sendAll();
+    this.#socket.uncork();
   }
 
   /** Delivers messages of another member. */
@@ -78,6 +88,13 @@ export class MockMember implements AsyncDisposable {
   ): Promise<{ readonly text: unknown; readonly outcome: Promise<Outcome> }> {
     const outcome = this.replica.call(request, id);
     return { text: await this.readMulticast(), outcome };
+  }
+
+  /** Lets the replica read, and takes its request without answering it. */
+  async beginRead(timeoutMs?: number): Promise<{ readonly outcome: Promise<Outcome> }> {
+    const outcome = this.replica.read(timeoutMs);
+    assert.deepEqual(await this.read(), { read: true });
+    return { outcome };
   }
 
   async readMulticast(): Promise<unknown> {
@@ -104,6 +121,12 @@ export class MockMember implements AsyncDisposable {
   /** Resolves when the replica has processed all events. */
   async settle(): Promise<void> {
     assert.notEqual(await this.snapshot(), undefined, "the replica has sent something else");
+  }
+
+  /** Resolves when the replica has asked to leave, or has closed its output. */
+  async untilLeaving(): Promise<void> {
+    const { value = '{"leave":true}' } = await this.#lines.next();
+    assert.deepEqual(JSON.parse(value), { leave: true });
   }
 
   /** Asserts that the replica ends its member instead of giving a snapshot, and says why. */
@@ -155,7 +178,13 @@ export function record(calls: readonly string[][], state?: unknown): object {
   return { "mpcomm-snapshot": 1, calls, state };
 }
 
-type Start = (variant?: Variant, options?: { readonly isReady: boolean }) => Promise<MockMember>;
+interface StartOptions {
+  readonly isReady?: boolean;
+  /** The optional fields of the first event. */
+  readonly listening?: object;
+}
+
+type Start = (variant?: Variant, options?: StartOptions) => Promise<MockMember>;
 
 export type Scenes = Readonly<Record<string, (start: Start, language: Language) => Promise<void>>>;
 
@@ -165,8 +194,9 @@ export function testEachClient(topic: string, scenes: Scenes): void {
     ioTest(`${topic} in ${language}`, { ignore: !isInstalled(language) }, async (t) => {
       await using folder = await ProgramFolder.create();
       const command = await prepare(language, folder);
-      const start: Start = async (variant = "count", { isReady } = { isReady: true }) => {
-        const member = await MockMember.start(command, folder, variant);
+      const start: Start = async (variant = "count", options = {}) => {
+        const { isReady = true, listening = { reads: true } } = options;
+        const member = await MockMember.start(command, folder, variant, listening);
         if (isReady) member.send({ event: "ready", start: "first" });
         return member;
       };

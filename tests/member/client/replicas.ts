@@ -4,7 +4,8 @@
  * In the variants `count` and `count-file`, its state is a count.
  * Its `apply` refuses `refuse`, fails on `crash`, returns N characters for
  * `big N`, and replaces the state for `set JSON`. Any other text increments the count, and returns
- * `[count, text, position]`. It makes a call for each line of its input, and prints the outcome.
+ * `[count, text, position]`. For each line of its input, it calls, reads its snapshot or leaves, and
+ * prints the outcome.
  *
  * In the others, its state is `{ items, changes }`. It applies `put KEY`, `delete KEY`, `local KEY`,
  * which stores its process ID, and `lossy`, which sets a field `balances` that JSON doesn't preserve.
@@ -82,7 +83,9 @@ export async function prepareReleased(
   Deno.writeFileSync(`${path}/${name}`, gunzipSync(packed));
   if (language === "Python") return pythonCommand(pathOf("replicas/replica.py"), path);
   const source = Deno.readTextFileSync(pathOf("replicas/replica.go")).replace(/^\t\. ".*"$/m, "");
-  Deno.writeTextFileSync(`${path}/replica.go`, `${source}var ErrOutcomeUnknown error\n`);
+  const newerNames = `var ErrOutcomeUnknown error
+    func (*Group) Read(context.Context, func()) error { panic("not in this release") }`;
+  Deno.writeTextFileSync(`${path}/replica.go`, `${source}${newerNames}\n`);
   return await buildGo(folder, `${path}/replica.go`, `${path}/${name}`);
 }
 
@@ -130,9 +133,22 @@ export class Replica extends Program {
     super(name, child, "SIGKILL");
   }
 
-  async call(request: string, id?: string, timeoutMs?: number): Promise<Outcome> {
+  call(request: string, id?: string, timeoutMs?: number): Promise<Outcome> {
+    return this.#ask({ request, id, timeoutMs });
+  }
+
+  /** The result is the snapshot. A failure's reason is printed on stderr. */
+  read(timeoutMs?: number): Promise<Outcome> {
+    return this.#ask({ action: "read", timeoutMs });
+  }
+
+  leave(): Promise<Outcome> {
+    return this.#ask({ action: "leave" });
+  }
+
+  async #ask(command: object): Promise<Outcome> {
     const tag = ++this.#callCount;
-    await this.type(`${JSON.stringify({ tag, request, id, timeoutMs })}\n`);
+    await this.type(`${JSON.stringify({ tag, ...command })}\n`);
     const findAnswer = () => this.events("answer").find((answer) => answer.tag === tag);
     await this.prints(() => findAnswer() !== undefined);
     return findAnswer()!.outcome as Outcome;

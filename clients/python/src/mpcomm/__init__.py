@@ -29,6 +29,8 @@ A program that passes its state to `join` needs no loop, and can use `call`:
     group = await mpcomm.join(*options, state=Counter())
     total = await group.call("5", id="order-17")
 
+After `await group.read()`, its state has every call that had been answered at any member.
+
 It needs Python 3.9 or newer, and mpcomm, whose docs/PROTOCOL.md has all events.
 """
 

@@ -15,6 +15,7 @@ from typing import Any
 from ._calls import Call, CallQueue, RequestTable, encode_outcome
 from ._checker import SnapshotChecker
 from ._errors import CallError, MemberError, SnapshotError
+from ._reads import PendingReads
 from ._state import FileState, State, check_digest, check_methods
 from ._wire import check_record, encode_record, is_record, read_record_line, to_json, unwrap, wrap
 
@@ -67,6 +68,20 @@ def _data_directory(options: tuple[str, ...]) -> str | None:
     return None
 
 
+class _OutputProtocol(asyncio.Protocol):
+    """Passes the member's output straight to the group, which saves a turn of the event loop."""
+
+    def __init__(self, group: Group, original: asyncio.Protocol) -> None:
+        self._group = group
+        self._original = original
+
+    def data_received(self, data: bytes) -> None:
+        self._group.pipe_data_received(1, data)
+
+    def connection_lost(self, error: Exception | None) -> None:
+        self._original.connection_lost(error)
+
+
 class Group(asyncio.SubprocessProtocol):
     """A member of a group, and its events. They end when it has left, or with a ConnectionError.
 
@@ -102,6 +117,8 @@ class Group(asyncio.SubprocessProtocol):
         self._sent_calls: dict[int, Call] = {}  # by `seq`
         self._finished_seq = 0  # the messages up to here are delivered, or dealt with after their expiry
         self._expired_seqs: set[int] = set()  # the later calls that the member will never deliver
+        self._reads = PendingReads(lambda: self._write_line('{"read":true}'))
+        self._can_read: bool | None = None  # An older member doesn't say.
         self._snapshot_file: str | None = None  # offered by an unanswered `snapshot-wanted`
         self._has_begun = False
         self._is_aborted = False
@@ -152,6 +169,28 @@ class Group(asyncio.SubprocessProtocol):
             self._sent_calls[self._send(call.message)] = call
         return call.future
 
+    def read(self) -> asyncio.Future[None]:
+        """A linearizable read: the future is done once the state has every message that any member had
+        delivered before this call. It writes nothing to the log or the disk.
+
+        Like a call, it keeps waiting while the member is cut off, can be cancelled, and fails with a
+        ConnectionError if the member ends. Raises a RuntimeError if the member can't read.
+
+        Without a `state`, it waits for the program's loop to handle those messages, so await it in another
+        task."""
+        read: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        if self._end is not None:
+            read.set_exception(self._error())
+        elif self._is_leaving:
+            read.set_exception(ConnectionError("this member is leaving the group"))
+        elif self._can_read:
+            self._reads.add(read)
+        elif self._can_read is None:
+            raise RuntimeError("read needs a newer version of the mpcomm executable")
+        else:
+            raise RuntimeError("read needs a total order: --order lamport or sequencer")
+        return read
+
     def snapshot(self, state: Any, digest: str | None = None) -> None:
         """Answers `snapshot-wanted`, before the next event is read. The state is anything that JSON has,
         or this raises a TypeError or a ValueError. If JSON is sure to lose some of it, the member ends.
@@ -170,6 +209,7 @@ class Group(asyncio.SubprocessProtocol):
         """Leaves the group once all is delivered. Read on until then, or await the result: both raise a
         ConnectionError if a message stays undelivered, or the only copy of the state is lost."""
         self._send_calls(is_forced=True)
+        self._reads.flush()
         self._write({"leave": True})
         self._is_leaving, self.is_ready = True, False
         self._read_on()
@@ -200,6 +240,9 @@ class Group(asyncio.SubprocessProtocol):
         try:
             if kind == "deliver":
                 return self._deliver(event)
+            if kind == "readable":
+                self._reads.answer(event["count"])
+                return False
             if kind == "restore":
                 self._restore(event)
                 return self._state is None
@@ -444,6 +487,7 @@ class Group(asyncio.SubprocessProtocol):
     def connection_made(self, transport: Any) -> None:
         self._transport = transport
         self._input, self._output = map(transport.get_pipe_transport, (0, 1))
+        self._output.set_protocol(_OutputProtocol(self, self._output.get_protocol()))
 
     def pipe_data_received(self, fd: int, data: bytes) -> None:
         self._piece.append(data)
@@ -463,6 +507,8 @@ class Group(asyncio.SubprocessProtocol):
                 self._events.append(event)
                 self._queued_changes += event["event"] in _CHANGES
                 self._has_left = event["event"] == "left"
+                if event["event"] == "listening":
+                    self._can_read = event.get("reads")
                 if event.get("fatal"):
                     self._failure = event["reason"]
             if self._expired_seqs:
@@ -498,9 +544,9 @@ class Group(asyncio.SubprocessProtocol):
         calls = list(self._sent_calls.values())
         while self._unsent_calls:
             calls.append(self._unsent_calls.pop())
-        for call in calls:
-            if not call.future.done():
-                call.future.set_exception(self._error())
+        for future in [call.future for call in calls] + self._reads.take_all():
+            if not future.done():
+                future.set_exception(self._error())
         for left in self._leaves:
             if left.cancelled():
                 continue

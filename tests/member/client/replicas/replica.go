@@ -159,14 +159,14 @@ func newState() State {
 type object = map[string]any
 
 type command struct {
-	Tag         int
-	Request, ID string
-	TimeoutMs   time.Duration
+	Tag                 int
+	Action, Request, ID string
+	TimeoutMs           time.Duration
 }
 
 func report(event object) { json.NewEncoder(os.Stdout).Encode(event) }
 
-func call(group *Group, command command) {
+func call(group *Group, state State, command command) {
 	ctx := context.Background()
 	if command.TimeoutMs > 0 {
 		var cancel context.CancelFunc
@@ -174,7 +174,21 @@ func call(group *Group, command command) {
 		defer cancel()
 	}
 	var result any
-	err := group.Call(ctx, command.ID, command.Request, &result)
+	var err error
+	switch command.Action {
+	case "read":
+		err = group.Read(ctx, func() {
+			encoded, _ := json.Marshal(state.Snapshot())
+			result = json.RawMessage(encoded)
+		})
+		if err != nil {
+			log.Print(err)
+		}
+	case "leave":
+		err = group.Leave()
+	default:
+		err = group.Call(ctx, command.ID, command.Request, &result)
+	}
 	outcome := object{"code": "other"}
 	switch {
 	case err == nil:
@@ -192,7 +206,8 @@ func call(group *Group, command command) {
 }
 
 func main() {
-	group, err := Join(newState(), os.Args[1:]...)
+	state := newState()
+	group, err := Join(state, os.Args[1:]...)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -207,6 +222,6 @@ func main() {
 		if lines.Decode(&next) != nil {
 			return
 		}
-		go call(group, next)
+		go call(group, state, next)
 	}
 }

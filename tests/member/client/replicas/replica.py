@@ -94,10 +94,19 @@ def report(**event):
     print(json.dumps(event), flush=True)
 
 
-async def call(group, tag, request, id=None, timeoutMs=None):
+async def call(group, state, tag, action="call", request=None, id=None, timeoutMs=None):
+    timeout = timeoutMs and timeoutMs / 1000
     try:
-        outcome = {"result": await asyncio.wait_for(group.call(request, id), timeoutMs and timeoutMs / 1000)}
+        if action == "read":
+            await asyncio.wait_for(group.read(), timeout)
+            outcome = {"result": state.snapshot()}
+        elif action == "leave":
+            outcome = {"result": await group.leave()}
+        else:
+            outcome = {"result": await asyncio.wait_for(group.call(request, id), timeout)}
     except Exception as error:
+        if action == "read":
+            print(error, file=sys.stderr, flush=True)
         outcome = {"code": getattr(error, "code", "other")}
     report(event="answer", tag=tag, outcome=outcome, position=group.position or 0)
 
@@ -112,12 +121,13 @@ async def follow(group):
 
 async def main():
     options = {"trial_restores": False} if "untried" in TRAITS else {}
-    group = await mpcomm.join(*sys.argv[1:], state=State(), **options)
+    state = State()
+    group = await mpcomm.join(*sys.argv[1:], state=state, **options)
     tasks = [asyncio.create_task(follow(group))]
     lines = asyncio.StreamReader(limit=2**24)
     await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(lines), sys.stdin)
     async for line in lines:
-        tasks.append(asyncio.create_task(call(group, **json.loads(line))))
+        tasks.append(asyncio.create_task(call(group, state, **json.loads(line))))
 
 
 asyncio.run(main())

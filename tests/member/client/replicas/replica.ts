@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import process from "node:process";
 import { createInterface } from "node:readline";
-import { CallError, joinGroup, type Message } from "mpcomm";
+import { CallError, joinGroup, type Message, type ReadOptions } from "mpcomm";
 
 const is = (trait: string) => Deno.env.get("VARIANT")!.split("-").includes(trait);
 
@@ -82,13 +82,34 @@ function print(event: object): void {
   process.stdout.write(`${JSON.stringify(event)}\n`);
 }
 
+async function read(options: ReadOptions): Promise<unknown> {
+  try {
+    await group.read(options);
+  } catch (error) {
+    process.stderr.write(`${error}\n`);
+    throw error;
+  }
+  const snapshot = structuredClone(program.snapshot());
+  // A program's own layers of asynchronous functions may delay its look by some microtasks.
+  for (let i = 0, seenChanges = changes; i < 100; i++) {
+    await null;
+    if (changes < seenChanges) return structuredClone(program.snapshot());
+  }
+  return snapshot;
+}
+
 createInterface(process.stdin).on("line", async (line) => {
-  const { tag, request, id, timeoutMs } = JSON.parse(line);
+  const { tag, action, request, id, timeoutMs } = JSON.parse(line);
   const options = {
     ...(id ? { id } : {}),
     ...(timeoutMs ? { signal: AbortSignal.timeout(timeoutMs) } : {}),
   };
-  const outcome = await group.call(request, options).then(
+  const result = action === "read"
+    ? read(options)
+    : action === "leave"
+    ? group.leave().then(() => null)
+    : group.call(request, options);
+  const outcome = await result.then(
     (result) => ({ result }),
     (error) => ({ code: error instanceof CallError ? error.code : "other" }),
   );

@@ -37,13 +37,7 @@ func (s *store) Apply(message mpcomm.Message) any {
 	if err := json.Unmarshal([]byte(message.Text), &asked); err != nil {
 		return err
 	}
-	present, exists := s.Entries[asked.Key]
-	switch {
-	case asked.Method == "GET" && exists:
-		return answer{http.StatusOK, present}
-	case asked.Method == "GET":
-		return answer{Status: http.StatusNotFound}
-	case asked.Match != "" && asked.Match != strconv.Itoa(present.Version):
+	if asked.Match != "" && asked.Match != strconv.Itoa(s.Entries[asked.Key].Version) {
 		return answer{Status: http.StatusPreconditionFailed}
 	}
 	s.Changes++
@@ -55,6 +49,13 @@ func (s *store) Apply(message mpcomm.Message) any {
 	return answer{http.StatusNoContent, entry{Version: s.Changes}}
 }
 
+func (s *store) get(key string) answer {
+	if present, exists := s.Entries[key]; exists {
+		return answer{http.StatusOK, present}
+	}
+	return answer{Status: http.StatusNotFound}
+}
+
 func (s *store) Snapshot() any { return s }
 
 func (s *store) Restore(saved json.RawMessage) {
@@ -64,7 +65,10 @@ func (s *store) Restore(saved json.RawMessage) {
 	}
 }
 
-type server struct{ group *mpcomm.Group }
+type server struct {
+	group *mpcomm.Group
+	state *store
+}
 
 func (s server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
@@ -72,16 +76,19 @@ func (s server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		return
 	}
-	match, id := r.Header.Get("If-Match"), ""
+	match := r.Header.Get("If-Match")
 	if r.Header.Get("If-None-Match") != "" {
 		match = "0"
 	}
-	if r.Method != "GET" {
-		id = fmt.Sprint(r.RemoteAddr, " ", time.Now().UnixNano())
-	}
-	text, _ := json.Marshal(request{r.Method, r.URL.Path, string(body), match}) // Strings always encode.
 	var result answer
-	if s.group.Call(r.Context(), id, string(text), &result) != nil {
+	if r.Method == "GET" {
+		err = s.group.Read(r.Context(), func() { result = s.state.get(r.URL.Path) })
+	} else {
+		id := fmt.Sprint(r.RemoteAddr, " ", time.Now().UnixNano())
+		text, _ := json.Marshal(request{r.Method, r.URL.Path, string(body), match}) // Strings always encode.
+		err = s.group.Call(r.Context(), id, string(text), &result)
+	}
+	if err != nil {
 		result = answer{Status: http.StatusGatewayTimeout}
 	}
 	w.Header().Set("ETag", strconv.Itoa(result.Entry.Version))
@@ -90,11 +97,12 @@ func (s server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func main() {
-	group, err := mpcomm.Join(&store{Entries: map[string]entry{}}, os.Args[2:]...)
+	state := &store{Entries: map[string]entry{}}
+	group, err := mpcomm.Join(state, os.Args[2:]...)
 	if err != nil {
 		log.Fatal(err)
 	}
-	go func() { log.Fatal(http.ListenAndServe(os.Args[1], server{group})) }()
+	go func() { log.Fatal(http.ListenAndServe(os.Args[1], server{group, state})) }()
 	if _, err := group.WaitReady(); err == nil {
 		fmt.Println("Ready")
 	}

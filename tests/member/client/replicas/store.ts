@@ -17,10 +17,9 @@ const group = await joinGroup({
   executable: "mpcomm",
   snapshot: () => state,
   restore: (saved) => state = saved,
-  apply({ text }): { status: number; version?: number; value?: string } {
+  apply({ text }): { status: number; version?: number } {
     const { method, key, value, match } = JSON.parse(text);
     const entry = state.entries[key];
-    if (method === "GET") return { status: entry ? 200 : 404, ...entry };
     if (match !== null && match !== `${entry?.version ?? 0}`) return { status: 412 };
     const version = ++state.changes;
     if (method === "PUT") state.entries[key] = { version, value };
@@ -35,10 +34,15 @@ Deno.serve({ hostname, port: Number(port), onListen() {} }, async (request) => {
   const { method, url, headers } = request;
   const match = headers.has("if-none-match") ? "0" : headers.get("if-match");
   try {
-    const call = { method, key: new URL(url).pathname, value: await request.text(), match };
-    const id = method === "GET" ? undefined : crypto.randomUUID();
-    const { status, version, value } = await group.call(JSON.stringify(call), { id });
-    return new Response(value, { status, headers: { etag: `${version}` } });
+    const key = new URL(url).pathname;
+    if (method === "GET") {
+      await group.read();
+      const { version, value } = state.entries[key] ?? {};
+      return new Response(value, { status: version ? 200 : 404, headers: { etag: `${version}` } });
+    }
+    const call = JSON.stringify({ method, key, value: await request.text(), match });
+    const { status, version } = await group.call(call, { id: crypto.randomUUID() });
+    return new Response(null, { status, headers: { etag: `${version}` } });
   } catch {
     return new Response("", { status: 504 });
   }
