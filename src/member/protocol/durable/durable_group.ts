@@ -584,7 +584,8 @@ export class DurableGroup {
     this.#reads.release(this.#feed.deliveredIndex);
     if (now >= this.#pollAt) this.#poll(now);
     if (this.#isLeaving && !this.hasLeft) this.#continueLeave(now);
-    this.#syncs.update(this.#part.learner?.isRunning ?? false, now);
+    const hasLearners = this.#part.current?.view.learners !== undefined && this.#part.isRunning;
+    this.#syncs.update(hasLearners, hasLearners && this.isLearner, now);
   }
 
   /** Syncs the turn's changes. Returns whether there were any. */

@@ -11,7 +11,7 @@ const DEFERRAL_FACTOR = 50;
 const MAX_DEFERRAL_MS: Millis = 60_000;
 const MAX_UNSYNCED_BYTES = 16 * 2 ** 20;
 
-/** An idle learner syncs at most this often, only to see whether its disk has recovered. */
+/** An idle view with learners syncs this often, only to keep the times comparable and current. */
 const TRIAL_INTERVAL_MS: Millis = 2000;
 
 /** A learner whose syncs take this long also saves fewer snapshots, since each needs several. */
@@ -44,11 +44,11 @@ export class SyncSchedule {
     this.#syncedAt = now;
   }
 
-  /** Must be called in each turn, before `isDue` is read. */
-  update(isLearner: boolean, now: Millis): void {
+  /** Must be called in each turn, before `isDue` is read. Both flags refer to a running view. */
+  update(hasLearners: boolean, isLearner: boolean, now: Millis): void {
     const elapsedMs = now - this.#syncedAt;
     this.#isDeferred = isLearner && this.#log.unsyncedBytes < MAX_UNSYNCED_BYTES &&
       elapsedMs < Math.min(DEFERRAL_FACTOR * this.syncMs, MAX_DEFERRAL_MS);
-    if (isLearner && !this.#isDeferred && elapsedMs >= TRIAL_INTERVAL_MS) this.#log.update({});
+    if (hasLearners && !this.#isDeferred && elapsedMs >= TRIAL_INTERVAL_MS) this.#log.update({});
   }
 }
