@@ -19,7 +19,7 @@ import { bind } from "./bind.ts";
 import { unfragmentedDatagramBytes } from "./datagram_sizes.ts";
 import { checkPort } from "./port_check.ts";
 import { openDriver } from "./udp/open_driver.ts";
-import type { SocketOptions, UdpDriver } from "./udp/udp_driver.ts";
+import type { SocketOptions, UdpDriver, WaitMode } from "./udp/udp_driver.ts";
 
 /**
  * While datagrams keep arriving, a receive loop lets timers and other input run at this interval.
@@ -63,7 +63,7 @@ export interface DatagramHandler {
   /**
    * Whether this socket is the thread's only urgent input, so that timers may be a few milliseconds
    * late while datagrams keep arriving, and other input some tens. That shortens the time to each
-   * reply, and allows receive offload.
+   * reply.
    */
   readonly isExclusive?: boolean;
 }
@@ -359,11 +359,11 @@ export class DatagramSocket {
   async #runReceiveLoop(driver: UdpDriver): Promise<void> {
     let yieldAt: Millis = 0;
     while (!this.#isClosed) {
-      const mayBlock = this.#mayBlock;
+      const wait = this.#waitMode;
       let count: number;
       try {
         // While datagrams are waiting, this loop stays in the same turn of the event loop.
-        count = await driver.receive(mayBlock);
+        count = await driver.receive(wait);
       } catch (error) {
         if (this.#isClosed) return;
         throw error;
@@ -375,13 +375,13 @@ export class DatagramSocket {
       if (count > 0 && performance.now() < yieldAt) continue;
       await nextTurn();
       yieldAt = performance.now() +
-        (mayBlock ? EXCLUSIVE_YIELD_INTERVAL_MS : YIELD_INTERVAL_MS);
+        (wait === "blocking" ? EXCLUSIVE_YIELD_INTERVAL_MS : YIELD_INTERVAL_MS);
     }
   }
 
-  get #mayBlock(): boolean {
-    return this.#handler.isExclusive === true && !this.#isTurnScheduled &&
-      this.#sideSockets.length === 0;
+  get #waitMode(): WaitMode {
+    if (this.#handler.isExclusive !== true || this.#sideSockets.length > 0) return "async";
+    return this.#isTurnScheduled ? "none" : "blocking";
   }
 }
 

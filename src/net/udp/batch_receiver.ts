@@ -36,6 +36,8 @@ export class BatchReceiver {
 
   /** Whether the latest `read` may have left datagrams waiting. */
   hasMore = false;
+  /** The total size of the datagrams that have been read. */
+  receivedBytes = 0;
 
   constructor(socket: Pick<LinuxSocket, "receiveMessages">, onDatagram: DatagramCallback) {
     this.#socket = socket;
@@ -69,6 +71,7 @@ export class BatchReceiver {
     const length = Math.min(vector.receivedBytes(message), MESSAGE_BYTES);
     const segmentBytes = vector.receivedSegmentBytes(message) || length;
     const from = this.#findSender(message);
+    this.receivedBytes += length;
     const start = message * MESSAGE_BYTES;
     const bytes = this.#allocator.copy(vector.data.subarray(start, start + length));
     if (segmentBytes >= length) {

@@ -2,13 +2,14 @@
  * Sends and receives datagrams in batches, with Linux's system calls and offloads. The socket is
  * still Deno's, and the portable driver takes over whatever fails here.
  *
- * Deno can't wait for a socket without reading from it. So the driver waits in one of two ways:
+ * Deno can't wait for a socket without reading from it. So the driver waits in one of three ways:
  *
  * - Normally the portable driver waits for the first datagram, and the rest are read in batches.
  *   GRO must be off then, because Deno would take a coalesced message for one datagram.
  * - Under load, if the caller allows it, the thread blocks briefly in `poll`, and GRO is on. This
- *   also saves a trip through the event loop for each datagram. Waiting on another thread would cost
- *   more than GRO saves.
+ *   also saves a trip through the event loop for each datagram.
+ * - If the thread must not block, another thread waits in `poll`, and GRO is on. That pays off only
+ *   for bursts of full datagrams.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -23,7 +24,7 @@ import {
   UDP_GRO,
 } from "./linux_socket.ts";
 import { PortableDriver } from "./portable_driver.ts";
-import type { DatagramCallback, UdpDriver, UdpMode } from "./udp_driver.ts";
+import type { DatagramCallback, UdpDriver, UdpMode, WaitMode } from "./udp_driver.ts";
 
 /**
  * The size to request for each of the kernel's buffers, which take memory only while they are
@@ -37,6 +38,14 @@ const MAX_DATAGRAMS_PER_RECEIVE = 256;
 /** Traffic counts as bulk for `BULK_TIMEOUT_MS` after this many datagrams were waiting at once. */
 const BULK_DATAGRAMS = 16;
 const BULK_TIMEOUT_MS: Millis = 20;
+
+/**
+ * For `BULK_TIMEOUT_MS` after this many datagrams and bytes were waiting at once, GRO saves more than
+ * another thread's `poll` costs. Small datagrams, as from the many members of a large group, are
+ * rarely coalesced.
+ */
+const BURST_DATAGRAMS = 8;
+const BURST_BYTES = 16_000;
 
 /** The socket counts as busy while the pauses between datagrams are shorter than this. */
 const BUSY_PAUSE_MS: Millis = 2;
@@ -67,6 +76,8 @@ export class BatchedDriver implements UdpDriver {
   #groPeriodEndsAt: Millis = -Infinity;
   /** When the socket no longer counts as loaded, unless further datagrams arrive. */
   #loadEndsAt: Millis = -Infinity;
+  /** The same, for the load that justifies an asynchronous `poll`. */
+  #burstsEndAt: Millis = -Infinity;
 
   readonly receiveBufferBytes: number | null;
 
@@ -110,19 +121,25 @@ export class BatchedDriver implements UdpDriver {
     if (!this.#isClosed && !this.#sender.isEmpty) this.#sender.flush();
   };
 
-  async receive(mayBlock: boolean): Promise<number> {
+  async receive(wait: WaitMode): Promise<number> {
     if (!this.#canBatch) {
       if (this.#isGroOn && !this.#isClosed) this.#socket.setOption(UDP_GRO, 0);
       this.#isGroOn = false;
       return await this.#portable.receive();
     }
-    if (this.#isGroOn && performance.now() >= this.#groEndsAt && this.#tryTurnGroOff()) return 0;
+    if (this.#isGroOn && performance.now() >= this.#groEndsAt(wait) && this.#tryTurnGroOff()) {
+      return 0;
+    }
     let count = 0;
     if (!this.#isGroOn) count = await this.#portable.receive() + this.#read();
-    else if (!mayBlock || this.#mayBeReadableWithin(POLL_TIMEOUT_MS)) {
+    else if (wait !== "blocking" || this.#mayBeReadableWithin(POLL_TIMEOUT_MS)) {
       count = this.#read();
     }
-    if (mayBlock && this.#canBatch) this.#adaptToLoad(count);
+    if (count === 0 && wait === "async" && this.#isGroOn && this.#canBatch) {
+      await this.#socket.pollAsync(BULK_TIMEOUT_MS);
+      count = this.#read();
+    }
+    if (wait !== "none" && this.#canBatch) this.#adaptToLoad(count, wait);
     return count;
   }
 
@@ -145,8 +162,13 @@ export class BatchedDriver implements UdpDriver {
     return !this.#isClosed && this.fallbackReason === null;
   }
 
-  get #groEndsAt(): Millis {
-    return Math.min(this.#loadEndsAt, this.#groPeriodEndsAt);
+  /** When the load becomes too low for GRO with this way of waiting. */
+  #groPaysOffUntil(wait: WaitMode): Millis {
+    return wait === "async" ? this.#burstsEndAt : this.#loadEndsAt;
+  }
+
+  #groEndsAt(wait: WaitMode): Millis {
+    return Math.min(this.#groPaysOffUntil(wait), this.#groPeriodEndsAt);
   }
 
   /** Reads the waiting datagrams, and returns their number. */
@@ -154,6 +176,7 @@ export class BatchedDriver implements UdpDriver {
     // A call from the callback would overwrite the rest of the batch.
     if (this.#isReading) return 0;
     this.#isReading = true;
+    const bytesBefore = this.#receiver.receivedBytes;
     let count = 0;
     try {
       while (!this.#isClosed) {
@@ -164,6 +187,9 @@ export class BatchedDriver implements UdpDriver {
       }
     } finally {
       this.#isReading = false;
+    }
+    if (count >= BURST_DATAGRAMS && this.#receiver.receivedBytes - bytesBefore >= BURST_BYTES) {
+      this.#burstsEndAt = performance.now() + BULK_TIMEOUT_MS;
     }
     return count;
   }
@@ -190,10 +216,10 @@ export class BatchedDriver implements UdpDriver {
     else if (isBusy) this.#loadEndsAt = Math.max(this.#loadEndsAt, now + BUSY_PAUSE_MS);
   }
 
-  #adaptToLoad(datagramCount: number): void {
+  #adaptToLoad(datagramCount: number, wait: WaitMode): void {
     const now = performance.now();
     this.#recordLoad(datagramCount, now);
-    if (this.#isGroOn || now >= this.#loadEndsAt) return;
+    if (this.#isGroOn || now >= this.#groPaysOffUntil(wait)) return;
     this.#isGroOn = this.#socket.setOption(UDP_GRO, 1);
     this.#groPeriodEndsAt = now + GRO_PERIOD_MS;
   }

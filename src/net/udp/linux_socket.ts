@@ -19,6 +19,12 @@ const SYMBOLS = {
   sendmmsg: { parameters: ["i32", "buffer", "u32", "i32"], result: "i32" },
   recvmmsg: { parameters: ["i32", "buffer", "u32", "i32", "pointer"], result: "i32" },
   poll: { parameters: ["buffer", "u64", "i32"], result: "i32" },
+  pollAsync: {
+    name: "poll",
+    parameters: ["buffer", "u64", "i32"],
+    result: "i32",
+    nonblocking: true,
+  },
   __errno_location: { parameters: [], result: "pointer" },
 } as const;
 
@@ -56,8 +62,9 @@ export class LinuxSocket {
   readonly #libc: Libc;
   readonly #descriptor: number;
   readonly #errno: Deno.UnsafePointerView;
-  /** A `struct pollfd`. */
+  /** A `struct pollfd` for each thread. */
   readonly #pollRequest: Int32Array<ArrayBuffer>;
+  readonly #asyncPollRequest: Int32Array<ArrayBuffer>;
 
   /**
    * Finds the descriptor of an open socket. The result must not be used once that socket is closed.
@@ -102,6 +109,7 @@ export class LinuxSocket {
     this.#descriptor = descriptor;
     this.#errno = new Deno.UnsafePointerView(libc.__errno_location()!);
     this.#pollRequest = Int32Array.of(descriptor, POLLIN);
+    this.#asyncPollRequest = Int32Array.of(descriptor, POLLIN);
   }
 
   /** Returns an integer option, or null if the kernel doesn't know it. */
@@ -156,6 +164,14 @@ export class LinuxSocket {
   poll(timeoutMs: number): number {
     const result = this.#libc.poll(this.#pollRequest, 1n, timeoutMs);
     return result >= 0 ? result : -this.#errno.getInt32();
+  }
+
+  /**
+   * Waits on another thread until a datagram is waiting, the time is up, or the call fails. The socket
+   * may be closed meanwhile, but keeps its port until then.
+   */
+  async pollAsync(timeoutMs: number): Promise<void> {
+    await this.#libc.pollAsync(this.#asyncPollRequest, 1n, timeoutMs);
   }
 
   /** Makes each call in a form that has no effect, and so fails only if the call is unavailable. */

@@ -14,6 +14,15 @@ export type UdpMode = "batched" | "portable";
 /** `auto` selects the batched mode wherever it works. */
 export type UdpPreference = "auto" | "portable";
 
+/**
+ * How a driver waits for datagrams under load:
+ *
+ * - `async` leaves the event loop running;
+ * - `blocking` may block the thread for a millisecond, which is faster, but delays all other input;
+ * - `none` may return without waiting, for a caller that has other work first.
+ */
+export type WaitMode = "async" | "blocking" | "none";
+
 /** How to set up a UDP socket. Hosts pass this value on without looking into it. */
 export interface SocketOptions {
   /** @default {"auto"} */
@@ -44,11 +53,9 @@ export interface UdpDriver {
    * Waits for datagrams, passes a bounded number of them to the callback, and returns that number.
    * After a result of 0, the caller must let the event loop run.
    *
-   * @param mayBlock Whether the driver may block the thread for a millisecond under load. That is
-   * faster than waiting in the event loop, but delays all other input.
    * @throws {Error} if the socket is closed meanwhile.
    */
-  receive(mayBlock: boolean): Promise<number>;
+  receive(wait: WaitMode): Promise<number>;
   /** Passes on the datagrams that a pending `receive` would be late for. Never waits. */
   receiveWaiting(): void;
   /**

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { BatchedDriver } from "../../../src/net/udp/batched_driver.ts";
 import { LinuxSocket, SO_RCVBUF, UDP_GRO } from "../../../src/net/udp/linux_socket.ts";
+import type { WaitMode } from "../../../src/net/udp/udp_driver.ts";
 import { inTime } from "../../waiter.ts";
 import { datagramsOfSizes, linuxTest, repeat, udp } from "./datagrams.ts";
 
@@ -18,7 +19,7 @@ class Loop implements Disposable {
   });
   received: Uint8Array[] = [];
   onDatagram = () => {};
-  mayBlock = true;
+  wait: WaitMode = "blocking";
   #isClosed = false;
 
   get isGroOn(): boolean {
@@ -31,7 +32,7 @@ class Loop implements Disposable {
   }
 
   async receive(): Promise<void> {
-    await inTime(this.driver.receive(this.mayBlock), () => "datagram");
+    await inTime(this.driver.receive(this.wait), () => "datagram");
   }
 
   /** Sends datagrams, and asserts that exactly these arrive. */
@@ -53,21 +54,68 @@ class Loop implements Disposable {
   }
 }
 
-linuxTest("GRO turns on under load and off when idle, and nothing is merged or lost", async () => {
+for (const wait of ["blocking", "async"] as const) {
+  linuxTest(
+    `${wait}: GRO turns on under load and off when idle, and nothing is merged or lost`,
+    async () => {
+      using loop = new Loop();
+      loop.wait = wait;
+      for (let round = 0; round < 3; round++) {
+        await loop.turnGroOn();
+        await loop.exchange(BURST);
+        while (loop.isGroOn) await loop.receive();
+        await loop.exchange(BURST.slice(0, 3));
+      }
+    },
+  );
+}
+
+linuxTest("small datagrams, or a few large ones, don't start an asynchronous poll", async () => {
   using loop = new Loop();
-  for (let round = 0; round < 3; round++) {
-    await loop.turnGroOn();
-    await loop.exchange(BURST);
-    while (loop.isGroOn) await loop.receive();
-    await loop.exchange(BURST.slice(0, 3));
+  loop.wait = "async";
+  for (const sizes of [repeat(100, 60), repeat(9000, 4)]) {
+    await loop.exchange(datagramsOfSizes(sizes));
+    assert.ok(!loop.isGroOn);
   }
 });
 
-linuxTest("GRO stays off if the thread must not block", async () => {
+linuxTest("datagrams that arrive during an asynchronous poll are passed on", async () => {
   using loop = new Loop();
-  loop.mayBlock = false;
-  await loop.exchange(BURST);
-  assert.ok(!loop.isGroOn);
+  loop.wait = "async";
+  const pollAsync = loop.calls.pollAsync.bind(loop.calls);
+  loop.calls.pollAsync = async () => {
+    loop.received = [];
+    const polled = pollAsync(60_000);
+    setTimeout(() => loop.send(BURST)); // The event loop keeps running.
+    await polled;
+  };
+  do {
+    await loop.turnGroOn();
+    loop.received = [];
+    await loop.receive();
+  } while (loop.received.length === 0); // After a pause, GRO turns off instead.
+  assert.deepEqual(loop.received, BURST);
+});
+
+linuxTest("the descriptor isn't used after a close during an asynchronous poll", async () => {
+  using loop = new Loop();
+  loop.wait = "async";
+  let isClosed = false;
+  const pollAsync = loop.calls.pollAsync.bind(loop.calls);
+  loop.calls.pollAsync = (timeoutMs) => {
+    const polled = pollAsync(timeoutMs);
+    loop[Symbol.dispose]();
+    isClosed = true;
+    for (const call of ["poll", "receiveMessages", "setOption"] as const) {
+      loop.calls[call] = () => assert.fail(`${call} was called`);
+    }
+    return polled;
+  };
+  while (!isClosed) {
+    await loop.turnGroOn();
+    await loop.receive();
+  }
+  await assert.rejects(loop.receive(), Deno.errors.BadResource);
 });
 
 linuxTest("under sustained load, the driver regularly waits in the event loop", async () => {
