@@ -145,7 +145,7 @@ export class LineBuffer {
   take(): Uint8Array<ArrayBuffer> {
     const contents = this.#bytes.slice(0, this.#length);
     this.#length = 0;
-    if (this.#bytes.length > 16 * INITIAL_CAPACITY_BYTES) {
+    if (this.#bytes.length > MAX_SPARE_BYTES) {
       this.#setBuffer(new Uint8Array(INITIAL_CAPACITY_BYTES));
     }
     return contents;

@@ -3,6 +3,8 @@
  * content.
  */
 
+import { BumpAllocator } from "../../base/bump_allocator.ts";
+
 export const MessageKind = {
   /** Text in UTF-8. */
   text: 0,
@@ -27,6 +29,8 @@ const SEQ_OFFSET = 1;
 const PROGRAM_SEQ_OFFSET = 7;
 const UINT32_RANGE = 2 ** 32;
 
+const allocator = new BumpAllocator();
+
 /**
  * Encodes a message.
  *
@@ -39,7 +43,7 @@ export function encodeProgramMessage(
   programSeq: number,
   content: Uint8Array,
 ): Uint8Array {
-  const message = new Uint8Array(MESSAGE_HEADER_BYTES + content.length);
+  const message = allocator.allocate(MESSAGE_HEADER_BYTES + content.length);
   message[0] = kind;
   writeUint48(message, SEQ_OFFSET, seq);
   writeUint48(message, PROGRAM_SEQ_OFFSET, programSeq);
