@@ -1,8 +1,10 @@
 /**
  * Measures how long the survivors of a crash go without a delivery, with mpcomm, corosync and
- * JGroups, all with their default timeouts. Needs root.
+ * JGroups. mpcomm excludes a member after a second of silence. The others run with timeouts that
+ * match that, and with their defaults. Needs root.
  *
- * `deno run -A bench/crash.ts [--runs 3] [--only corosync,jgroups,mpcomm] [--interval 2]`
+ * `deno run -A bench/crash.ts [--runs 3] [--only corosync,jgroups,mpcomm] [--interval 2]
+ * [--timeouts matched,default] [--faults kill-third,kill-first,link-down]`
  *
  * Five members on separate emulated machines each multicast every 2 ms (`--interval 0`: as fast as
  * flow control allows) for eight seconds, and one fails after three. The first member is the
@@ -18,10 +20,11 @@
 import { parseArgs } from "node:util";
 import type { Contender, Course, Outcome } from "./peers/crash/measurement.ts";
 import { mpcomm } from "./peers/crash/mpcomm.ts";
-import { corosync, jgroups } from "./peers/crash/others.ts";
+import { corosync, jgroups, TIMEOUTS, type Timeouts } from "./peers/crash/others.ts";
 import { play } from "./peers/crash/play.ts";
 import { installed } from "./peers/installed.ts";
 import { enterNamespaces, FOLDER } from "./peers/machines/machines.ts";
+import { parseOnly } from "./peers/options.ts";
 import { complain, medianAndRange, write } from "./peers/output.ts";
 
 /** The members, each on a machine of its own. */
@@ -31,20 +34,25 @@ const GROUP = { members: 5, payloadBytes: 1000 };
 const SECONDS = 8;
 
 const CRASHES = [
-  { name: "kill -9 of the third of five", fault: "kill", victim: 3, delayMs: 0 },
-  { name: "kill -9 of the first of five", fault: "kill", victim: 1, delayMs: 0 },
-  { name: "link down, 1 ms apart", fault: "unplug", victim: 3, delayMs: 1 },
+  { id: "kill-third", name: "kill -9 of the third of five", fault: "kill", victim: 3, delayMs: 0 },
+  { id: "kill-first", name: "kill -9 of the first of five", fault: "kill", victim: 1, delayMs: 0 },
+  { id: "link-down", name: "link down, 1 ms apart", fault: "unplug", victim: 3, delayMs: 1 },
 ] as const;
 
 const SYSTEMS = ["corosync", "jgroups", "mpcomm"];
+const FAULTS = CRASHES.map(({ id }) => id);
 
 const USAGE = `usage: crash.ts [--runs N] [--only corosync,jgroups,mpcomm] [--interval MS]
-       crash.ts --busy [--seconds 600] [--only corosync,jgroups,mpcomm] [--interval MS]`;
+         [--timeouts ${TIMEOUTS}] [--faults ${FAULTS}]
+       crash.ts --busy [--seconds 600] [--only corosync,jgroups,mpcomm] [--interval MS]
+         [--timeouts ${TIMEOUTS}]`;
 
 const { values } = parseArgs({
   options: {
     runs: { type: "string" },
     only: { type: "string", default: SYSTEMS.join() },
+    timeouts: { type: "string", default: TIMEOUTS.join() },
+    faults: { type: "string", default: FAULTS.join() },
     interval: { type: "string" },
     busy: { type: "boolean", default: false },
     seconds: { type: "string", default: "600" },
@@ -58,9 +66,10 @@ else {
   const name = `all processors busy for ${seconds} s`;
   const calm = { ...GROUP, seconds, intervalMs: Number(interval ?? 10) };
   const short = { ...GROUP, seconds: SECONDS, intervalMs: Number(interval ?? 2) };
+  const faults = parseOnly(values.faults, FAULTS, "--faults");
   const courses: readonly Course[] = busy
     ? [{ ...calm, name, fault: "busy", delayMs: 0 }]
-    : CRASHES.map((crash) => ({ ...short, ...crash }));
+    : CRASHES.filter(({ id }) => faults.includes(id)).map((crash) => ({ ...short, ...crash }));
   await main(courses, Number(values.runs ?? (busy ? 1 : 3)), values.only.split(","));
 }
 
@@ -75,8 +84,9 @@ async function main(
     complain(USAGE);
     Deno.exit(2);
   }
+  const timeouts = parseOnly(values.timeouts, TIMEOUTS, "--timeouts");
   await enterNamespaces();
-  const contenders = await contendersOf(systems);
+  const contenders = await contendersOf(systems, timeouts);
   const cells = new Map<Contender, Map<Course, (Outcome | undefined)[]>>(
     contenders.map((contender) => [contender, new Map()]),
   );
@@ -99,11 +109,14 @@ async function main(
   Deno.exit(0);
 }
 
-async function contendersOf(systems: readonly string[]): Promise<Contender[]> {
+async function contendersOf(
+  systems: readonly string[],
+  timeouts: readonly Timeouts[],
+): Promise<Contender[]> {
   const there = await installed(systems);
   return [
-    ...(there.includes("corosync") ? corosync() : []),
-    ...(there.includes("jgroups") ? jgroups() : []),
+    ...(there.includes("corosync") ? timeouts.flatMap(corosync) : []),
+    ...(there.includes("jgroups") ? timeouts.flatMap(jgroups) : []),
     ...(there.includes("mpcomm") ? mpcomm() : []),
   ];
 }

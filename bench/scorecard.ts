@@ -1,11 +1,12 @@
 /**
- * Prints mpcomm's speed beside that of plain TCP, corosync, JGroups and earlier releases, and says
+ * Prints mpcomm's speed beside that of plain TCP, corosync and JGroups, and says
  * which targets it meets. Needs root.
  *
  * `deno run -A bench/scorecard.ts [--runs N] [--only ROW,...]`
  *
  * It compiles the working tree, so mpcomm starts as it does for users. Each run of each system gets
- * fresh processes and no warm-up run, and the systems take turns. `scorecard/rows.ts` has the targets,
+ * fresh processes and a stock kernel's limit for socket buffers, and the systems take turns.
+ * `scorecard/rows.ts` has the targets,
  * and `scorecard/experiments.ts` the loads and configurations.
  */
 
@@ -14,43 +15,36 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { readOptions, runScript } from "../scripts/command_line.ts";
 import { loadSystemSodium } from "../src/codec/encryption/aead_implementations.ts";
-import {
-  type Build,
-  buildCommit,
-  buildWorkingTree,
-  LAST_RELEASE,
-  resolveCommit,
-  unpack,
-} from "./against/build.ts";
+import { type Build, buildWorkingTree, unpack } from "./against/build.ts";
 import { Workspace } from "./against/workspace.ts";
 import { installed } from "./peers/installed.ts";
-import { whyNoMachines } from "./peers/machines/machines.ts";
+import { STOCK_BUFFER_BYTES, whyNoMachines } from "./peers/machines/machines.ts";
 import { parseOnly, parseRuns } from "./peers/options.ts";
 import { complain, table, write } from "./peers/output.ts";
-import { EXPERIMENTS } from "./scorecard/experiments.ts";
-import { allRows, type Row, type Trial } from "./scorecard/rows.ts";
-import { COLUMNS, nameOf, type Outcome, runTrials, scoreOf, trialsOf } from "./scorecard/scores.ts";
+import { type Experiment, type ExperimentName, EXPERIMENTS } from "./scorecard/experiments.ts";
+import { type Row, ROWS } from "./scorecard/rows.ts";
+import { COLUMNS, experimentsOf, type Outcome, runInTurns, scoreOf } from "./scorecard/scores.ts";
 
-/** A run takes less than half a minute; after this long, it hangs. */
-const RUN_TIMEOUT_MS = 90_000;
+/** A run takes less than a minute; after this long, it hangs. */
+const RUN_TIMEOUT_MS = 120_000;
 
 /** In the first line of /proc/stat; see proc_stat(5). */
 const STEAL_FIELD = 8;
 const TICKS_PER_SECOND = 100;
 
 const EXPERIMENT_PROGRAM = fileURLToPath(new URL("scorecard/experiments.ts", import.meta.url));
-const NAMES = [...new Set(allRows([LAST_RELEASE]).map(({ name }) => name))];
+const NAMES = [...new Set(ROWS.map(({ name }) => name))];
 
 const HELP = `Usage: scorecard.ts [OPTIONS]
 
-Compares mpcomm with plain TCP, corosync, JGroups and earlier releases, from a cold start, and says
-which targets it meets. Needs root. The figures of each run go to stderr.
+Compares mpcomm with plain TCP, corosync and JGroups, and says which targets it meets. Only the rows
+named warm follow warm-up runs. Needs root. The figures of each run go to stderr.
 
-  --runs N                       runs of each system (default: 5)
-  --only ROW,...                 measure only these rows
-  --executable FILE              measure this mpcomm (default: compile the working tree)
-  --memory-against REVISION,...  compare peak memory with these git revisions (default: ${LAST_RELEASE})
-  --no-offloads                  emulate networks without TSO, USO and GRO, for all systems
+  --runs N            runs of each system (default: 5)
+  --slow-runs N       runs of JGroups, and of corosync in the regions (default: as --runs)
+  --only ROW,...      measure only these rows
+  --executable FILE   measure this mpcomm (default: compile the working tree)
+  --no-offloads       emulate networks without TSO, USO and GRO, for all systems
 
 Rows: ${NAMES.slice(0, 5).join(", ")},
 ${NAMES.slice(5).join(", ")}
@@ -60,28 +54,27 @@ Exit code 1 if a run failed or a system isn't installed. A missed target doesn't
 interface Options {
   readonly rows: readonly Row[];
   readonly runs: number;
+  readonly slowRuns: number;
   readonly executable: string | undefined;
   readonly hasOffloads: boolean;
 }
-
-/** The builds by git revision; that of the working tree has none. */
-type Builds = ReadonlyMap<string | undefined, Build>;
 
 /** Returns null if the command line asks for help. */
 function parseOptions(args: readonly string[]): Options | null {
   const values = readOptions(args, {
     "runs": { type: "string", default: "5" },
+    "slow-runs": { type: "string" },
     "only": { type: "string", default: NAMES.join() },
     "executable": { type: "string" },
-    "memory-against": { type: "string", default: LAST_RELEASE },
     "no-offloads": { type: "boolean", default: false },
     "help": { type: "boolean", short: "h" },
   });
   if (values.help) return null;
   const only = parseOnly(values.only, NAMES);
   return {
-    rows: allRows(values["memory-against"].split(",")).filter(({ name }) => only.includes(name)),
+    rows: ROWS.filter(({ name }) => only.includes(name)),
     runs: parseRuns(values.runs),
+    slowRuns: parseRuns(values["slow-runs"] ?? values.runs, "--slow-runs"),
     executable: values.executable,
     hasOffloads: !values["no-offloads"],
   };
@@ -97,19 +90,26 @@ async function main(args: readonly string[]): Promise<number> {
   if (obstacle !== null) throw new Error(obstacle);
   const since = performance.now();
   using workspace = new Workspace();
-  const trials = trialsOf(options.rows);
-  const systemOf = ({ experiment }: Trial) => EXPERIMENTS[experiment].system;
-  const systems = await installed([...new Set(trials.map(systemOf))]);
-  const builds = await buildAll(workspace, trials, options);
-  const outcomes = await runTrials(trials, options.runs, async (trial, run) => {
-    if (!systems.includes(systemOf(trial))) return "not installed";
-    const title = `run ${run} of ${options.runs}: ${nameOf(trial)}`;
-    return await runTrial(workspace, title, trial, builds.get(trial.revision)!, options);
+  const experiments = experimentsOf(options.rows);
+  const systems = await installed([
+    ...new Set(experiments.map((name) => EXPERIMENTS[name].system)),
+  ]);
+  const build = options.executable === undefined
+    ? await buildWorkingTree(workspace)
+    : await unpack(workspace, "today", resolve(options.executable));
+  const runsOf = (name: ExperimentName) => {
+    const { isSlow }: Experiment = EXPERIMENTS[name];
+    return isSlow ? options.slowRuns : options.runs;
+  };
+  const outcomes = await runInTurns(experiments, runsOf, async (name, run) => {
+    if (!systems.includes(EXPERIMENTS[name].system)) return "not installed";
+    const title = `run ${run} of ${runsOf(name)}: ${name}`;
+    return await runExperiment(workspace, title, name, build, options);
   });
   const scores = options.rows.map((row) => scoreOf(row, outcomes));
   table(COLUMNS, scores.map(({ cells }) => cells));
   write(
-    `\nMedians and ranges; runs: ${options.runs}. A ratio is mpcomm's median divided by the reference's.`,
+    `\nMedians, with ranges if there were several runs. A ratio is mpcomm's median divided by the reference's.`,
   );
   write(describeConditions(options));
   complain(`took ${secondsSince(since)} s`);
@@ -118,37 +118,18 @@ async function main(args: readonly string[]): Promise<number> {
 
 /** The properties of this machine and its networks on which mpcomm's figures depend. */
 function describeConditions({ hasOffloads }: Options): string {
-  const maxBufferBytes = Deno.readTextFileSync("/proc/sys/net/core/rmem_max").trim();
   return [
     `The emulated networks have an MTU of 1500, ${hasOffloads ? "with" : "without"} offloads.`,
-    `net.core.rmem_max is ${maxBufferBytes}.`,
+    `Socket buffers are limited to ${STOCK_BUFFER_BYTES / 1024} KiB unless a row says otherwise.`,
     `The system's libsodium is ${loadSystemSodium() === null ? "missing" : "installed"}.`,
   ].join(" ");
 }
 
-async function buildAll(
-  workspace: Workspace,
-  trials: readonly Trial[],
-  { executable }: Options,
-): Promise<Builds> {
-  const builds = new Map<string | undefined, Build>();
-  for (const revision of new Set(trials.flatMap(({ revision }) => revision ?? []))) {
-    const commit = await resolveCommit(workspace, revision);
-    complain(`building ${commit}`);
-    builds.set(revision, await buildCommit(workspace, commit));
-  }
-  if (executable !== undefined) {
-    return builds.set(undefined, await unpack(workspace, "today", resolve(executable)));
-  }
-  complain("building the working tree");
-  return builds.set(undefined, await buildWorkingTree(workspace));
-}
-
-/** Runs a trial once, in a new process, and prints what became of it on stderr. */
-async function runTrial(
+/** Runs an experiment once, in a new process, and prints what became of it on stderr. */
+async function runExperiment(
   workspace: Workspace,
   title: string,
-  { experiment }: Trial,
+  experiment: ExperimentName,
   { executable }: Build,
   { hasOffloads }: Options,
 ): Promise<Outcome> {

@@ -123,7 +123,7 @@ async function contenders(systems: readonly string[]): Promise<Contender[]> {
     await compile();
     found.push(mpcomm(launcherOf(EXECUTABLE)));
   }
-  if (systems.includes("etcd") && await isEtcdInstalled()) found.push(etcd(3));
+  if (systems.includes("etcd") && await isEtcdInstalled()) found.push(etcd());
   if (systems.includes("plain")) found.push(plainRing());
   return found;
 }

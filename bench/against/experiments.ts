@@ -171,7 +171,7 @@ function runLab(executable: string, measurement: Measurement): Promise<Result> {
 }
 
 /** Times the whole command, because versions differ in what their own figures include. */
-export async function secondsToSimulate(
+async function secondsToSimulate(
   executable: string,
   options: readonly string[],
 ): Promise<number> {

@@ -1,6 +1,6 @@
 /**
  * What `scorecard.ts` measures. An experiment is one run of one system, in fresh processes and
- * without a warm-up run. It fails unless the order and completeness of the deliveries are verified.
+ * without a warm-up run; some then go on to measure the same processes warm. It fails unless the order and completeness of the deliveries are verified.
  *
  * As a program, it runs one experiment in namespaces of its own, and prints its figures as JSON:
  * `deno run -A bench/scorecard/experiments.ts NAME EXECUTABLE [--no-offloads]`
@@ -8,7 +8,6 @@
 
 import { newSecret } from "../../src/net/secret_file.ts";
 import type { RunSummary } from "../../src/report/run_event.ts";
-import { secondsToSimulate } from "../against/experiments.ts";
 import { MEMBERS } from "../peers/distance/lab.ts";
 import { runMpcomm, runTcp, slowest, startRegions } from "../peers/distance/systems.ts";
 import { launcherOf } from "../peers/launcher.ts";
@@ -23,16 +22,17 @@ import { enterNamespaces, FOLDER, Machines } from "../peers/machines/machines.ts
 import type { Measurement, Result } from "../peers/measurement.ts";
 import { MEASUREMENTS } from "../peers/measurements.ts";
 import { measureLab } from "../peers/mpcomm.ts";
-import { corosync, jgroups, mpcomm } from "../peers/ordered/contenders.ts";
-import { type Contender, runOnce } from "../peers/ordered/course.ts";
+import { corosync, jgroups, mpcomm, mpcommMembers } from "../peers/ordered/contenders.ts";
+import { type Contender, runOnce, WARM_UP_RUNS } from "../peers/ordered/course.ts";
 import { complain, write } from "../peers/output.ts";
-import { measureContention } from "../peers/tokenring/course.ts";
-import { mpcomm as ring } from "../peers/tokenring/mpcomm.ts";
 
-/** What came out of one run. Rates are per second, unless their names say otherwise. */
+/** What came out of one run. Rates are per second. */
 export interface Figures extends Partial<Result> {
   readonly p50Ms?: number;
-  readonly perMinute?: number;
+  /** Of a later run in the same processes. */
+  readonly warmPerSecond?: number;
+  readonly warmP50Us?: number;
+  readonly warmP99Us?: number;
   /** Of plain TCP: how many messages of 64 B the same bytes are. */
   readonly smallPerSecond?: number;
 }
@@ -50,13 +50,18 @@ export interface Experiment {
   readonly system: "mpcomm" | "tcp" | "corosync" | "jgroups";
   /** The system and its configuration, for the table. */
   readonly title: string;
+  /** Whether a run takes several times as long as mpcomm's. */
+  readonly isSlow?: boolean;
+  /** The limit for a socket's buffers, if it isn't a stock kernel's. */
+  readonly bufferBytes?: number;
   measure(setup: Setup): Promise<Figures>;
 }
 
+/** A warm run is the one after {@linkcode WARM_UP_RUNS} others, of which the first is cold. */
+type Runs = "cold" | "cold and warm";
+
 /** Long enough for slow start not to dominate, with round trips of up to 180 ms. */
 const REGIONS_SECONDS = 8;
-const LOCK_MS = 2000;
-const SWARM_RUNS = 300;
 
 /** The numbers of messages keep the fastest system busy for more than a second on two cores. */
 const BRIDGE_LARGE = { ...MEASUREMENTS.large, messages: 35_000 };
@@ -73,6 +78,11 @@ const LOOPBACK_MTU = "  knet_mtu: 65535";
  */
 export const EXPERIMENTS = {
   "regions-1000": mpcommOverRegions(1000),
+  "regions-1000-large-buffers": {
+    ...mpcommOverRegions(1000),
+    title: "mpcomm, buffers of 4 MiB",
+    bufferBytes: 4 * 2 ** 20,
+  },
   "regions-64": mpcommOverRegions(64),
   "regions-tcp": {
     system: "tcp",
@@ -87,6 +97,7 @@ export const EXPERIMENTS = {
   "regions-corosync": {
     system: "corosync",
     title: "corosync, largest windows",
+    isSlow: true,
     measure: (setup) =>
       overRegions(setup, 1000, async (machines, load) => {
         const group = await startCorosync(machines, FOLDER, load, { totem: LARGEST_WINDOWS });
@@ -96,17 +107,27 @@ export const EXPERIMENTS = {
   "regions-jgroups": {
     system: "jgroups",
     title: "JGroups, bundles of 64 kB",
+    isSlow: true,
     measure: (setup) =>
       overRegions(setup, 1000, async (machines, load) => {
-        const group = await startJgroups(machines, FOLDER, load, DEFAULT_BUNDLE_BYTES);
+        const group = await startJgroups(machines, FOLDER, load, {
+          bundleBytes: DEFAULT_BUNDLE_BYTES,
+        });
         return { perSecond: await slowest(group) };
       }),
   },
-  "bridge-1000": mpcommOnBridge(BRIDGE_LARGE, "open"),
+  "bridge-1000": mpcommOnBridge(BRIDGE_LARGE, "open", "cold and warm"),
+  "bridge-1000-member": {
+    system: "mpcomm",
+    title: "mpcomm member",
+    measure: (setup) => onBridge(setup, mpcommMembers(launcherOf(setup.executable)), BRIDGE_LARGE),
+  },
   "bridge-1000-jgroups": {
     system: "jgroups",
     title: "JGroups, bundles of 64 kB",
-    measure: (setup) => onBridge(setup, jgroups(DEFAULT_BUNDLE_BYTES), BRIDGE_LARGE),
+    isSlow: true,
+    measure: (setup) =>
+      onBridge(setup, jgroups(DEFAULT_BUNDLE_BYTES), BRIDGE_LARGE, "cold and warm"),
   },
   "bridge-64": mpcommOnBridge(BRIDGE_SMALL, "open"),
   "bridge-64-closed": mpcommOnBridge(BRIDGE_SMALL, "closed"),
@@ -116,35 +137,20 @@ export const EXPERIMENTS = {
   "loopback-64": mpcommOnLoopback(LOOPBACK_SIX),
   "loopback-64-corosync": corosyncOnLoopback(LOOPBACK_SIX, "default"),
   "loopback-64-corosync-windows": corosyncOnLoopback(LOOPBACK_SIX, "largest"),
-  "latency": mpcommOnBridge(MEASUREMENTS.one, "open"),
+  "latency": mpcommOnBridge(MEASUREMENTS.one, "open", "cold and warm"),
   "latency-closed": mpcommOnBridge(MEASUREMENTS.one, "closed"),
   "latency-corosync": corosyncOnBridge(MEASUREMENTS.one),
   "latency-jgroups": {
     system: "jgroups",
     title: "JGroups, no bundling",
-    measure: (setup) => onBridge(setup, jgroups(PACKET_BUNDLE_BYTES), MEASUREMENTS.one),
+    isSlow: true,
+    measure: (setup) =>
+      onBridge(setup, jgroups(PACKET_BUNDLE_BYTES), MEASUREMENTS.one, "cold and warm"),
   },
   "loss": mpcommOnBridge(MEASUREMENTS.lossy, "open"),
   "loss-corosync": corosyncOnBridge(MEASUREMENTS.lossy),
-  "lock": {
-    system: "mpcomm",
-    title: "mpcomm",
-    async measure({ executable }) {
-      const service = await ring(launcherOf(executable)).start!(
-        await Deno.makeTempDir({ dir: FOLDER }),
-      );
-      return { perSecond: await measureContention(service, LOCK_MS) };
-    },
-  },
-  "swarm": {
-    system: "mpcomm",
-    title: "mpcomm",
-    async measure({ executable }) {
-      const seconds = await secondsToSimulate(executable, ["--swarm", "--runs", `${SWARM_RUNS}`]);
-      return { perMinute: 60 * SWARM_RUNS / seconds };
-    },
-  },
-  "last-delivery": { system: "mpcomm", title: "mpcomm", measure: lastDelivery },
+  "last-delivery": lastDelivery("--order", "lamport"),
+  "last-delivery-sequencer": lastDelivery("--order", "sequencer", "--sequencer", "auto"),
 } as const satisfies Readonly<Record<string, Experiment>>;
 
 /** The name of an experiment. */
@@ -162,16 +168,20 @@ function mpcommOverRegions(payloadBytes: number): Experiment {
   };
 }
 
-function mpcommOnBridge(measurement: Measurement, group: "open" | "closed"): Experiment {
+function mpcommOnBridge(
+  measurement: Measurement,
+  group: "open" | "closed",
+  runs: Runs = "cold",
+): Experiment {
   return {
     system: "mpcomm",
-    title: `mpcomm, ${group}`,
+    title: `mpcomm peer, ${group}`,
     async measure(setup) {
       const launch = launcherOf(setup.executable);
       const secretFile = `${FOLDER}/group.key`;
       await Deno.writeTextFile(secretFile, newSecret(null), { mode: 0o600 });
       const contender = mpcomm("lamport", group === "closed" ? { launch, secretFile } : { launch });
-      return await onBridge(setup, contender, measurement);
+      return await onBridge(setup, contender, measurement, runs);
     },
   };
 }
@@ -220,27 +230,35 @@ async function onBridge(
   { hasOffloads }: Setup,
   contender: Contender,
   measurement: Measurement,
+  runs: Runs = "cold",
 ): Promise<Figures> {
   // The extra machine is for systems that need a process to start the run.
   await using machines = await Machines.startOnBridge(measurement.members + 1);
   if (!hasOffloads) await machines.disableOffloads();
   const run = await contender.start(machines, FOLDER, measurement.members);
-  return await runOnce(machines, run, measurement);
+  const cold = await runOnce(machines, run, measurement);
+  if (runs === "cold") return cold;
+  for (let i = 1; i < WARM_UP_RUNS; i++) await runOnce(machines, run, measurement);
+  const { perSecond, p50Us, p99Us } = await runOnce(machines, run, measurement);
+  return { ...cold, warmPerSecond: perSecond, warmP50Us: p50Us, warmP99Us: p99Us };
 }
 
-/** The default lab, which has six processes in six regions, with the best place for the sequencer. */
-async function lastDelivery({ executable }: Setup): Promise<Figures> {
-  const { code, stdout } = await new Deno.Command(executable, {
-    args: [
-      ...["lab", "--json", "--quiet", "--topology", "aws-2020", "--seed", "1"],
-      ...["--order", "sequencer", "--sequencer", "auto"],
-    ],
-    stderr: "inherit",
-  }).output();
-  // The exit code is 0 only if all promised properties hold.
-  if (code !== 0) throw new Error(`lab exited with code ${code}`);
-  const summary: RunSummary = JSON.parse(new TextDecoder().decode(stdout));
-  return { p50Ms: summary.latencyMs?.p50 ?? NaN };
+/** The default lab, which has six processes in six regions, with these options. */
+function lastDelivery(...options: string[]): Experiment {
+  return {
+    system: "mpcomm",
+    title: "mpcomm",
+    async measure({ executable }) {
+      const { code, stdout } = await new Deno.Command(executable, {
+        args: ["lab", "--json", "--quiet", "--topology", "aws-2020", "--seed", "1", ...options],
+        stderr: "inherit",
+      }).output();
+      // The exit code is 0 only if all promised properties hold.
+      if (code !== 0) throw new Error(`lab exited with code ${code}`);
+      const summary: RunSummary = JSON.parse(new TextDecoder().decode(stdout));
+      return { p50Ms: summary.latencyMs?.p50 ?? NaN };
+    },
+  };
 }
 
 if (import.meta.main) {
@@ -251,9 +269,9 @@ if (import.meta.main) {
     complain("usage: experiments.ts NAME EXECUTABLE [--no-offloads]");
     Deno.exit(2);
   }
-  await enterNamespaces();
+  const experiment: Experiment = EXPERIMENTS[name as ExperimentName];
+  await enterNamespaces(experiment.bufferBytes);
   try {
-    const experiment: Experiment = EXPERIMENTS[name as ExperimentName];
     write(JSON.stringify(await experiment.measure({ executable: executable!, hasOffloads })));
     Deno.exit(0);
   } catch (error) {

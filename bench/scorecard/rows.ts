@@ -3,27 +3,15 @@
 import type { Better } from "../peers/output.ts";
 import type { ExperimentName, Figures } from "./experiments.ts";
 
-/** The commit whose lock is the reference. */
-const FIRST_RELEASE = "b6ae84b";
-
-/** The commit that the targets for throughput and for the simulator refer to. */
-const SECOND_RELEASE = "9f4620cf";
-
-/** An experiment with one build. Rows that name the same trial share its runs. */
-export interface Trial {
+/** An experiment that mpcomm is compared with. Rows that name the same one share its runs. */
+export interface Reference {
   readonly experiment: ExperimentName;
-  /** A git revision; by default, the working tree. */
-  readonly revision?: string;
-}
-
-/** A trial that mpcomm is compared with. */
-export interface Reference extends Trial {
   /** By default, the row's figure. */
   readonly figure?: keyof Figures;
 }
 
 /** A bound for the ratio or, in a row without a reference, for the figure itself. */
-export type Target = readonly [relation: "over" | "under" | "at most", bound: number];
+export type Target = readonly [relation: "over" | "under", bound: number];
 
 /** A line of the table. Its ratio is mpcomm's median divided by the reference's. */
 export interface Row {
@@ -32,7 +20,7 @@ export interface Row {
   readonly what: string;
   readonly figure: keyof Figures;
   readonly better: Better;
-  readonly ours: Trial;
+  readonly ours: ExperimentName;
   /** The one with the best median counts. */
   readonly references: readonly Reference[];
   /** Null if the row is only for information. */
@@ -43,7 +31,7 @@ export interface Row {
 type Subject = Pick<Row, "name" | "what" | "figure" | "better" | "ours">;
 
 function rate(name: string, what: string, experiment: ExperimentName): Subject {
-  return { name, what, figure: "perSecond", better: "higher", ours: { experiment } };
+  return { name, what, figure: "perSecond", better: "higher", ours: experiment };
 }
 
 function latency(
@@ -57,8 +45,22 @@ function latency(
     what: `${what}: ${percentile}, µs`,
     figure: `${percentile}Us`,
     better: "lower",
-    ours: { experiment },
+    ours: experiment,
   };
+}
+
+function lastDelivery(order: string, experiment: ExperimentName): Subject {
+  return {
+    name: "last-delivery",
+    what: `last delivery over \`aws-2020\`, six regions, ${order}: p50, ms`,
+    figure: "p50Ms",
+    better: "lower",
+    ours: experiment,
+  };
+}
+
+function warm(subject: Subject, figure: keyof Figures): Subject {
+  return { ...subject, what: `warm, ${subject.what}`, figure };
 }
 
 function row(subject: Subject, target: Target | null, ...references: Reference[]): Row {
@@ -84,59 +86,49 @@ const CLOSED_P50 = latency(
   "p50",
 );
 const CLOSED_RATE = rate("closed", "closed group, 64 B: messages/s", "bridge-64-closed");
-const LOCK = rate("lock", "lock: sections/s", "lock");
-const SWARM: Subject = {
-  ...rate("swarm", "`simulate order --swarm`: runs/min", "swarm"),
-  figure: "perMinute",
-};
-const LAST_DELIVERY: Subject = {
-  name: "last-delivery",
-  what: "last delivery over `aws-2020`, six regions, `--sequencer auto`: p50, ms",
-  figure: "p50Ms",
-  better: "lower",
-  ours: { experiment: "last-delivery" },
-};
+const MEMBER = rate("member", "`member` on a bridge, 1000 B: messages/s", "bridge-1000-member");
+const LAST_LAMPORT = lastDelivery("`lamport`", "last-delivery");
+const LAST_SEQUENCER = lastDelivery("`--sequencer auto`", "last-delivery-sequencer");
 const MEMORY: Subject = {
   name: "memory",
   what: "peak memory of a peer on the bridge, 1000 B: MiB",
   figure: "peakMiB",
   better: "lower",
-  ours: { experiment: "bridge-1000" },
+  ours: "bridge-1000",
 };
 
-/** All rows, with one for the peak memory against each of these git revisions. */
-export function allRows(memoryRevisions: readonly string[]): Row[] {
-  return [
-    row(REGIONS_LARGE, ["over", 0.8], { experiment: "regions-tcp" }),
-    row(REGIONS_LARGE, ["over", 2], { experiment: "regions-corosync" }),
-    row(REGIONS_LARGE, null, { experiment: "regions-jgroups" }),
-    row(REGIONS_SMALL, ["over", 0.5], { experiment: "regions-tcp", figure: "smallPerSecond" }),
-    row(BRIDGE, ["over", 3], { experiment: "bridge-1000", revision: SECOND_RELEASE }),
-    row(BRIDGE, null, { experiment: "bridge-1000-jgroups" }),
-    row(
-      LOOPBACK_LARGE,
-      ["over", 2],
-      { experiment: "loopback-1000-corosync" },
-      { experiment: "loopback-1000-corosync-windows" },
-    ),
-    row(
-      LOOPBACK_SMALL,
-      ["over", 2.5],
-      { experiment: "loopback-64-corosync" },
-      { experiment: "loopback-64-corosync-windows" },
-    ),
-    row(P50, ["under", 0.8], { experiment: "latency-corosync" }),
-    row(P99, ["under", 1.5], { experiment: "latency-corosync" }),
-    row(P50, null, { experiment: "latency-jgroups" }),
-    row(P99, null, { experiment: "latency-jgroups" }),
-    row(LOSS, ["under", 1.2], { experiment: "loss-corosync" }),
-    row(CLOSED_P50, ["under", 1.2], { experiment: "latency" }),
-    row(CLOSED_RATE, ["over", 0.92], { experiment: "bridge-64" }),
-    row(LOCK, ["over", 1.2], { experiment: "lock", revision: FIRST_RELEASE }),
-    row(SWARM, ["over", 4], { experiment: "swarm", revision: SECOND_RELEASE }),
-    row(LAST_DELIVERY, ["under", 145]),
-    ...memoryRevisions.map((revision) =>
-      row(MEMORY, ["at most", 1], { experiment: "bridge-1000", revision })
-    ),
-  ];
-}
+/** All rows. */
+export const ROWS: readonly Row[] = [
+  row(REGIONS_LARGE, ["over", 0.8], { experiment: "regions-tcp" }),
+  row(REGIONS_LARGE, ["over", 2], { experiment: "regions-corosync" }),
+  row(REGIONS_LARGE, null, { experiment: "regions-jgroups" }),
+  row(REGIONS_LARGE, ["over", 0.85], { experiment: "regions-1000-large-buffers" }),
+  row(REGIONS_SMALL, ["over", 0.5], { experiment: "regions-tcp", figure: "smallPerSecond" }),
+  row(BRIDGE, null, { experiment: "bridge-1000-jgroups" }),
+  row(warm(BRIDGE, "warmPerSecond"), null, { experiment: "bridge-1000-jgroups" }),
+  row(MEMBER, ["over", 0.7], { experiment: "bridge-1000" }),
+  row(
+    LOOPBACK_LARGE,
+    ["over", 2],
+    { experiment: "loopback-1000-corosync" },
+    { experiment: "loopback-1000-corosync-windows" },
+  ),
+  row(
+    LOOPBACK_SMALL,
+    ["over", 2.5],
+    { experiment: "loopback-64-corosync" },
+    { experiment: "loopback-64-corosync-windows" },
+  ),
+  row(P50, ["under", 0.8], { experiment: "latency-corosync" }),
+  row(P99, ["under", 1.2], { experiment: "latency-corosync" }),
+  row(P50, null, { experiment: "latency-jgroups" }),
+  row(P99, null, { experiment: "latency-jgroups" }),
+  row(warm(P50, "warmP50Us"), null, { experiment: "latency-jgroups" }),
+  row(warm(P99, "warmP99Us"), null, { experiment: "latency-jgroups" }),
+  row(LOSS, ["under", 1.2], { experiment: "loss-corosync" }),
+  row(CLOSED_P50, ["under", 1.2], { experiment: "latency" }),
+  row(CLOSED_RATE, ["over", 0.92], { experiment: "bridge-64" }),
+  row(LAST_LAMPORT, ["under", 290]),
+  row(LAST_SEQUENCER, ["under", 145]),
+  row(MEMORY, null),
+];

@@ -1,28 +1,28 @@
-/** Runs the trials of some rows in turns, and turns their runs into the cells of the table. */
+/** Runs the experiments of some rows in turns, and turns their runs into the cells of the table. */
 
 import { median } from "../peers/measurement.ts";
 import { medianAndRange } from "../peers/output.ts";
-import { EXPERIMENTS, type Figures } from "./experiments.ts";
-import type { Reference, Row, Target, Trial } from "./rows.ts";
+import { type ExperimentName, EXPERIMENTS, type Figures } from "./experiments.ts";
+import type { Reference, Row, Target } from "./rows.ts";
 
-/** What became of one run of a trial. */
+/** What became of one run of an experiment. */
 export type Outcome = Figures | "failed" | "not installed";
 
-/** The outcomes of all runs, by {@linkcode nameOf} the trial. */
-export type Outcomes = ReadonlyMap<string, readonly Outcome[]>;
+/** The outcomes of all runs, by experiment. */
+export type Outcomes = ReadonlyMap<ExperimentName, readonly Outcome[]>;
 
 /** A row of the table, with its results. */
 export interface Score {
   /** One for each of {@linkcode COLUMNS}. */
   readonly cells: readonly string[];
-  /** Whether every run of each of its trials gave a figure. */
+  /** Whether every run of each of its experiments gave a figure. */
   readonly isComplete: boolean;
 }
 
 /** The header of the table. */
 export const COLUMNS = ["figure", "mpcomm", "against", "reference", "ratio", "target", "met"];
 
-/** One figure of a trial, in all of its runs. */
+/** One figure of an experiment, in all of its runs. */
 interface Sample {
   readonly title: string;
   readonly values: readonly number[];
@@ -32,27 +32,22 @@ interface Sample {
   readonly problem: string | null;
 }
 
-/** Identifies a trial. */
-export function nameOf({ experiment, revision }: Trial): string {
-  return revision === undefined ? experiment : `${experiment} of ${revision}`;
+/** The experiments that some rows need, each of them once. */
+export function experimentsOf(rows: readonly Row[]): ExperimentName[] {
+  const names = rows.flatMap((row) => [row.ours, ...row.references.map((r) => r.experiment)]);
+  return [...new Set(names)];
 }
 
-/** The trials that some rows need, each of them once. */
-export function trialsOf(rows: readonly Row[]): Trial[] {
-  const trials = rows.flatMap(({ ours, references }) => [ours, ...references]);
-  return [...new Map(trials.map((trial) => [nameOf(trial), trial])).values()];
-}
-
-/** Runs each trial once per run. Every other run goes backwards, so that drift affects all alike. */
-export async function runTrials(
-  trials: readonly Trial[],
-  runs: number,
-  measure: (trial: Trial, run: number) => Promise<Outcome>,
+/** Runs the experiments in turns. Every other run goes backwards, so that drift affects all alike. */
+export async function runInTurns(
+  experiments: readonly ExperimentName[],
+  runsOf: (experiment: ExperimentName) => number,
+  measure: (experiment: ExperimentName, run: number) => Promise<Outcome>,
 ): Promise<Outcomes> {
-  const outcomes = new Map<string, Outcome[]>();
-  for (let run = 1; run <= runs; run++) {
-    for (const trial of run % 2 === 1 ? trials : trials.toReversed()) {
-      outcomes.getOrInsert(nameOf(trial), []).push(await measure(trial, run));
+  const outcomes = new Map<ExperimentName, Outcome[]>();
+  for (let run = 1; run <= Math.max(...experiments.map(runsOf)); run++) {
+    for (const name of run % 2 === 1 ? experiments : experiments.toReversed()) {
+      if (run <= runsOf(name)) outcomes.getOrInsert(name, []).push(await measure(name, run));
     }
   }
   return outcomes;
@@ -60,7 +55,7 @@ export async function runTrials(
 
 /** Scores a row. With a run missing it gets no verdict, since the median might hide a failure. */
 export function scoreOf(row: Row, outcomes: Outcomes): Score {
-  const ours = sampleOf(row.ours, row, outcomes);
+  const ours = sampleOf({ experiment: row.ours }, row, outcomes);
   const references = row.references.map((reference) => sampleOf(reference, row, outcomes));
   const best = bestOf(references, row);
   const ratio = ours.median / (best?.median ?? NaN);
@@ -81,17 +76,15 @@ export function scoreOf(row: Row, outcomes: Outcomes): Score {
   return { cells, isComplete };
 }
 
-function sampleOf(trial: Reference, row: Row, outcomes: Outcomes): Sample {
-  const runs = outcomes.get(nameOf(trial))!;
+function sampleOf({ experiment, figure }: Reference, row: Row, outcomes: Outcomes): Sample {
+  const runs = outcomes.get(experiment)!;
   const values = runs
-    .map((outcome) => typeof outcome === "object" ? outcome[trial.figure ?? row.figure] : undefined)
+    .map((outcome) => typeof outcome === "object" ? outcome[figure ?? row.figure] : undefined)
     .filter((value): value is number => typeof value === "number" && value > 0);
   const failures = runs.length - values.length;
   let problem = failures === 0 ? null : `failed runs: ${failures}`;
   if (runs.includes("not installed")) problem = "not installed";
-  const { experiment, revision } = trial;
-  const title = revision === undefined ? EXPERIMENTS[experiment].title : `\`${revision}\``;
-  return { title, values, median: median(values), problem };
+  return { title: EXPERIMENTS[experiment].title, values, median: median(values), problem };
 }
 
 function bestOf(samples: readonly Sample[], { better }: Row): Sample | undefined {
@@ -104,8 +97,8 @@ function bestOf(samples: readonly Sample[], { better }: Row): Sample | undefined
 function verdictOf(value: number, target: Target | null): string {
   if (target === null) return "-";
   const [relation, bound] = target;
-  const isMet = { "over": value > bound, "under": value < bound, "at most": value <= bound };
-  return isMet[relation] ? "yes" : "**no**";
+  const isMet = relation === "over" ? value > bound : value < bound;
+  return isMet ? "yes" : "**no**";
 }
 
 function format({ values, problem }: Sample): string {

@@ -1,22 +1,17 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { EXPERIMENTS } from "../../bench/scorecard/experiments.ts";
-import { allRows } from "../../bench/scorecard/rows.ts";
-import {
-  nameOf,
-  type Outcome,
-  runTrials,
-  scoreOf,
-  trialsOf,
-} from "../../bench/scorecard/scores.ts";
+import { type ExperimentName, EXPERIMENTS } from "../../bench/scorecard/experiments.ts";
+import { ROWS } from "../../bench/scorecard/rows.ts";
+import { experimentsOf, type Outcome, runInTurns, scoreOf } from "../../bench/scorecard/scores.ts";
 import { ioTest } from "../permissions.ts";
-
-const ROWS = allRows(["9f4620cf"]);
 
 /** Scores the first row with this name. The cells leave out the row's description. */
 function score(name: string, outcomes: Record<string, Outcome[]>) {
   const row = ROWS.find((each) => each.name === name)!;
-  const { cells, isComplete } = scoreOf(row, new Map(Object.entries(outcomes)));
+  const { cells, isComplete } = scoreOf(
+    row,
+    new Map(Object.entries(outcomes) as [ExperimentName, Outcome[]][]),
+  );
   return { line: cells.slice(1).join(" | "), isComplete };
 }
 
@@ -45,24 +40,16 @@ Deno.test("a ratio of times is below 1 if mpcomm is faster", () => {
 
 Deno.test("without a reference, the target is for the figure itself", () => {
   const line = (p50Ms: number) => score("last-delivery", { "last-delivery": [{ p50Ms }] }).line;
-  assert.equal(line(140), "140 | - | - | - | under 145 | yes");
-  assert.equal(line(170), "170 | - | - | - | under 145 | **no**");
-});
-
-Deno.test("peak memory may stay the same, but not grow", () => {
-  const line = (peakMiB: number) =>
-    score("memory", { "bridge-1000": [{ peakMiB }], "bridge-1000 of 9f4620cf": [{ peakMiB: 100 }] })
-      .line;
-  assert.equal(line(100), "100 | `9f4620cf` | 100 | 1.00 | at most 1 | yes");
-  assert.equal(line(101), "101 | `9f4620cf` | 100 | 1.01 | at most 1 | **no**");
+  assert.equal(line(140), "140 | - | - | - | under 290 | yes");
+  assert.equal(line(300), "300 | - | - | - | under 290 | **no**");
 });
 
 Deno.test("a run that fails or lacks its figure is shown, and leaves the row without a verdict", () => {
   for (const bad of ["failed", {}, { perSecond: NaN }, { perSecond: 0 }] as const) {
     assert.deepEqual(
-      score("lock", { "lock": [...rates(9), bad], "lock of b6ae84b": rates(3, 3) }),
+      score("member", { "bridge-1000-member": [...rates(9), bad], "bridge-1000": rates(3, 3) }),
       {
-        line: "9, failed runs: 1 | `b6ae84b` | 3 (3-3) | 3.00 | over 1.2 | **incomplete**",
+        line: "9, failed runs: 1 | mpcomm peer, open | 3 (3-3) | 3.00 | over 0.7 | **incomplete**",
         isComplete: false,
       },
     );
@@ -85,26 +72,27 @@ Deno.test("a system that isn't installed is shown", () => {
   });
 });
 
-Deno.test("rows share their trials, which take turns in alternating directions", async () => {
-  const trials = trialsOf(ROWS.filter(({ name }) => name === "latency"));
+Deno.test("rows share their experiments, which take turns in alternating directions", async () => {
+  const experiments = experimentsOf(ROWS.filter(({ name }) => name === "latency"));
   const turns: string[] = [];
-  const outcomes = await runTrials(trials, 2, (trial, run) => {
-    turns.push(nameOf(trial));
+  const runsOf = (name: string) => name === "latency-jgroups" ? 1 : 2;
+  const outcomes = await runInTurns(experiments, runsOf, (name, run) => {
+    turns.push(name);
     return Promise.resolve({ p50Us: run });
   });
-  const names = ["latency", "latency-corosync", "latency-jgroups"];
-  assert.deepEqual(turns, [...names, ...names.toReversed()]);
+  const fast = ["latency", "latency-corosync"];
+  assert.deepEqual(turns, [...fast, "latency-jgroups", ...fast.toReversed()]);
   assert.deepEqual(outcomes.get("latency"), [{ p50Us: 1 }, { p50Us: 2 }]);
 });
 
 Deno.test("every experiment belongs to a row", () => {
-  const used = new Set(trialsOf(ROWS).map(({ experiment }) => experiment));
+  const used = new Set(experimentsOf(ROWS));
   assert.deepEqual(used, new Set(Object.keys(EXPERIMENTS)));
 });
 
 ioTest("an unknown row or a bad number of runs is wrong usage", async () => {
   const program = fileURLToPath(new URL("../../bench/scorecard.ts", import.meta.url));
-  for (const args of [["--only", "lock,other"], ["--runs", "0"]]) {
+  for (const args of [["--only", "loss,other"], ["--runs", "0"]]) {
     const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
       args: ["run", "--quiet", "-A", program, ...args],
     }).output();

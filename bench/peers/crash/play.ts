@@ -8,7 +8,7 @@ import { combine, type Contender, type Course, type Outcome } from "./measuremen
 /** All members are in full flow by then. */
 const BEFORE_FAULT_MS = 3000;
 /** Nobody takes longer to start, or to come to an end after the last multicast. */
-const FAILURE_TIMEOUT_MS = 120_000;
+const FAILURE_TIMEOUT_MS = 60_000;
 
 /**
  * Plays a course with a system.

@@ -70,7 +70,7 @@ export const CONTENDERS: readonly Contender[] = [
   ...[PACKET_BUNDLE_BYTES, DEFAULT_BUNDLE_BYTES].map((bundleBytes): Contender => ({
     system: "jgroups",
     title: `JGroups, bundles of ${bundleBytes} B`,
-    rate: async (...group) => slowest(await startJgroups(...group, bundleBytes)),
+    rate: async (...group) => slowest(await startJgroups(...group, { bundleBytes })),
   })),
 ];
 

@@ -19,6 +19,7 @@ import org.jgroups.JChannel;
 import org.jgroups.Message;
 import org.jgroups.ReceiverAdapter;
 import org.jgroups.View;
+import org.jgroups.protocols.FD_ALL;
 
 /**
  * One member of a JGroups cluster: multicasts, checks the order, says how fast it was.
@@ -39,6 +40,7 @@ import org.jgroups.View;
  * warmed-up virtual machine. It answers "ready", and starts at the next line.
  *
  * <p>With SECONDS, members may crash: the run and the line are those of cpg_bench with SECONDS.
+ * -DfailureTimeoutMs=N replaces the timeouts of CONFIG after which a silent member is excluded.
  */
 public final class SequencerBench extends ReceiverAdapter {
   /** Longer than any repair that is worth waiting for. */
@@ -109,11 +111,15 @@ public final class SequencerBench extends ReceiverAdapter {
     SequencerBench bench = new SequencerBench(args);
     JChannel channel = new JChannel(args[0]);
     channel.getProtocolStack().getTransport().setMaxBundleSize(Integer.getInteger("bundleBytes"));
+    Integer failureTimeoutMs = Integer.getInteger("failureTimeoutMs");
+    if (failureTimeoutMs != null) detectorOf(channel).setInterval(failureTimeoutMs / 10);
     channel.setReceiver(bench);
     channel.connect("bench");
     out.println("connected");
     bench.await(bench.whole, "the others did not join");
     bench.announce(channel);
+    // Only now, because virtual machines that start together can be silent for longer.
+    if (failureTimeoutMs != null) setFailureTimeout(channel, failureTimeoutMs);
     for (;;) {
       bench.run(channel);
       out.println(bench.report());
@@ -123,6 +129,16 @@ public final class SequencerBench extends ReceiverAdapter {
       out.println("ready");
       INPUT.take();
     }
+  }
+
+  /** A silent member is suspected after nine tenths of the time, and has the rest to answer. */
+  private static void setFailureTimeout(JChannel channel, long ms) {
+    detectorOf(channel).setTimeout(ms - ms / 10);
+    channel.getProtocolStack().findProtocol("VERIFY_SUSPECT").setValue("timeout", ms / 10);
+  }
+
+  private static FD_ALL detectorOf(JChannel channel) {
+    return (FD_ALL) channel.getProtocolStack().findProtocol(FD_ALL.class);
   }
 
   /** Exits at the end of the input, because leaving the cluster properly takes seconds. */

@@ -16,15 +16,22 @@ export const PACKET_BUNDLE_BYTES = 1420;
 /** The bundle size of `sequencer.xml`. IP splits such a datagram into packets. */
 export const DEFAULT_BUNDLE_BYTES = 64_000;
 
+/** Departures from `sequencer.xml`. */
+export interface Stack {
+  readonly bundleBytes: number;
+  /** How long a silent member stays in the group. */
+  readonly failureTimeoutMs?: number;
+}
+
 /** Starts a group; resolves when all members have connected. */
 export async function startJgroups(
   machines: Machines,
   folder: string,
   { members: count, payloadBytes, seconds, intervalMs }: Load,
-  bundleBytes = PACKET_BUNDLE_BYTES,
+  stack: Stack,
 ): Promise<Group> {
   const load = [count, 0, payloadBytes, 0, seconds, intervalMs];
-  const members = await startMembers(machines, folder, count, load, bundleBytes);
+  const members = await startMembers(machines, folder, count, load, stack);
   return {
     kill: (member) => members[member - 1]!.process.kill("SIGKILL"),
     reports: (victim) =>
@@ -45,7 +52,7 @@ export async function startMembers(
   folder: string,
   count: number,
   load: readonly number[],
-  bundleBytes: number,
+  { bundleBytes, failureTimeoutMs }: Stack,
 ): Promise<Member[]> {
   const source = fileURLToPath(new URL("../jgroups/SequencerBench.java", import.meta.url));
   await runTool("javac", ["-nowarn", "-cp", JAR, "-d", folder, source]);
@@ -57,6 +64,7 @@ export async function startMembers(
     const member = new Member(machines.spawn(node, "java", [
       ...["-Xms256m", "-Xmx512m", "-Djava.net.preferIPv4Stack=true"],
       `-DbundleBytes=${bundleBytes}`,
+      ...(failureTimeoutMs === undefined ? [] : [`-DfailureTimeoutMs=${failureTimeoutMs}`]),
       `-Djgroups.bind_addr=${addressOf(node)}`,
       `-Djava.util.logging.config.file=${folder}/logging.properties`,
       ...["-cp", `${folder}:${JAR}`, "SequencerBench", "sequencer.xml"],

@@ -30,6 +30,9 @@ const INSIDE = "MPCOMM_BENCH_INSIDE";
 /** A folder in memory, which nobody outside sees, and which ends with the namespaces. */
 export const FOLDER = "/media";
 
+/** The common default of `net.core.rmem_max` and `wmem_max`, which limit a socket's buffers. */
+export const STOCK_BUFFER_BYTES = 208 * 1024;
+
 /** Whether this is the copy of the program that {@linkcode enterNamespaces} has started. */
 export function isInside(): boolean {
   return Deno.env.get(INSIDE) !== undefined;
@@ -37,9 +40,10 @@ export function isInside(): boolean {
 
 /**
  * Runs this program again in namespaces that end with it, and exits with its exit code. Returns
- * only in the copy that runs inside, which has to end with `Deno.exit`.
+ * only in the copy that runs inside, which has to end with `Deno.exit`. All programs inside get
+ * this limit for their sockets' buffers, whatever the machine's own is.
  */
-export async function enterNamespaces(): Promise<void> {
+export async function enterNamespaces(bufferBytes = STOCK_BUFFER_BYTES): Promise<void> {
   if (isInside()) {
     void endWithInput();
     await runTool("mount", ["-t", "tmpfs", "tmpfs", FOLDER]);
@@ -55,11 +59,17 @@ export async function enterNamespaces(): Promise<void> {
   const mpcomm = fileURLToPath(new URL("../../../main.ts", import.meta.url));
   await runTool(Deno.execPath(), ["cache", "--quiet", mpcomm]);
   const unshare = ["--mount", "--net", "--ipc", "--pid", "--fork", "--kill-child", "--mount-proc"];
-  const { code } = await new Deno.Command("unshare", {
-    args: [...unshare, Deno.execPath(), "run", "-A", fileURLToPath(Deno.mainModule), ...Deno.args],
+  const program = [Deno.execPath(), "run", "-A", fileURLToPath(Deno.mainModule), ...Deno.args];
+  const limiter = await Deno.makeTempFile({ prefix: "buffer_limit_" });
+  const source = fileURLToPath(new URL("buffer_limit.c", import.meta.url));
+  await runTool("gcc", ["-O2", "-o", limiter, source]);
+  const child = new Deno.Command(limiter, {
+    args: [String(bufferBytes), "unshare", ...unshare, ...program],
     env: { [INSIDE]: "1" },
     stdin: "piped",
-  }).spawn().status;
+  }).spawn();
+  await Deno.remove(limiter);
+  const { code } = await child.status;
   Deno.exit(code);
 }
 

@@ -1,10 +1,12 @@
 /** The systems whose ordered multicast is compared. */
 
+import { fileURLToPath } from "node:url";
 import { selfCommand } from "../../../src/os/self_command.ts";
 import type { RunSummary } from "../../../src/report/run_event.ts";
 import type { Launcher } from "../launcher.ts";
 import { type Cluster, reportOf, startDaemons } from "../machines/corosync.ts";
 import { PACKET_BUNDLE_BYTES, startMembers } from "../machines/jgroups.ts";
+import { addressOf } from "../machines/machines.ts";
 import { startPeers } from "../machines/mpcomm.ts";
 import { combine, type MemberResult, peakKiB } from "../measurement.ts";
 import { loadOptions, resultOf } from "../mpcomm.ts";
@@ -45,7 +47,7 @@ export function jgroups(bundleBytes: number): Contender {
     skips: ({ of }) => of === "latency" && bundleBytes !== PACKET_BUNDLE_BYTES,
     async start(machines, folder, members) {
       const oneMessageEach = [members, 1, 64, 0];
-      const group = await startMembers(machines, folder, members, oneMessageEach, bundleBytes);
+      const group = await startMembers(machines, folder, members, oneMessageEach, { bundleBytes });
       const readAll = () => Promise.all(group.map((member) => member.line()));
       const tellAll = (line: string) => Promise.all(group.map((member) => member.tell(line)));
       await readAll();
@@ -87,6 +89,39 @@ export function mpcomm(
         const peaks = await Promise.all(peers.map(({ process }) => peakKiB(process.pid)));
         const peakMiB = Math.max(...peaks.map((kib) => kib ?? NaN)) / 1024;
         return { ...resultOf(summary, measurement), peakMiB };
+      };
+    },
+  };
+}
+
+/**
+ * `mpcomm member` on each machine, each with a Python program that multicasts as fast as it can. It
+ * measures only the rate, and every run starts new processes.
+ */
+export function mpcommMembers(launch: Launcher): Contender {
+  const program = fileURLToPath(new URL("../programs/flood.py", import.meta.url));
+  return {
+    system: "mpcomm",
+    setup: "member",
+    async start(machines, folder, members) {
+      const nodes = Array.from({ length: members }, (_, i) => i + 1);
+      const file = `${folder}/machines.txt`;
+      await Deno.writeTextFile(file, nodes.map((n) => `m${n} ${addressOf(n)}:7000\n`).join(""));
+      return async (measurement) => {
+        const { messages, payloadBytes } = measurement;
+        const programs = nodes.map((node) => {
+          const { command, args } = launch([
+            "member",
+            "--machines",
+            file,
+            "--name",
+            `m${node}`,
+            "--from-now-on",
+          ]);
+          const sizes = [node, members, messages, payloadBytes].map(String);
+          return machines.spawn(node, "python3", [program, ...sizes, command, ...args]);
+        });
+        return combine(await Promise.all(programs.map(reportOf<MemberResult>)), measurement);
       };
     },
   };

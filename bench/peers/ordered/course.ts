@@ -24,7 +24,7 @@ export interface Contender {
 /** Runs a measurement once in a group that has started. */
 export type Run = (measurement: Measurement) => Promise<Result>;
 
-const WARM_UP_RUNS = 2;
+export const WARM_UP_RUNS = 2;
 
 /** A start or a run that takes longer than this hangs. */
 const TIMEOUT_MS = 60_000;

@@ -55,12 +55,6 @@ export async function measure(service: Service, sizes: Sizes): Promise<Measured>
   };
 }
 
-/** The grants a second under contention, without a warm-up. Stops the service. */
-export async function measureContention(service: Service, ms: Millis): Promise<number> {
-  await using running = service;
-  return await contend(running.clients, new Watch(), ms);
-}
-
 /** Locks against the ring's direction, which is the token's longest way. Stops the service. */
 async function slowestGrantMs(service: Service, cycles: number): Promise<Millis> {
   await using running = service;

@@ -23,21 +23,23 @@ import {
 /** In seconds: what `etcdctl lock` takes by default, and the shortest that etcd grants. */
 const TTL_SECONDS: Readonly<Record<LeaseKind, number>> = { default: 10, equal: 2 };
 
-/** etcd of one member, or of several that agree on each write. All clients use the leader. */
-export function etcd(members: number): Contender {
+const HOSTS = [LOCALHOST, LOCALHOST, LOCALHOST];
+
+/** Three members, the fewest that survive a crash. All clients use the leader. */
+export function etcd(): Contender {
   return {
     system: "etcd",
-    setup: members === 1 ? "1 member" : `${members} members`,
-    start: (folder) => startService(folder, members),
-    kill: (folder, lease, kills) => killHolders(folder, members, TTL_SECONDS[lease], kills),
+    setup: `${HOSTS.length} members`,
+    start: startService,
+    kill: (folder, lease, kills) => killHolders(folder, TTL_SECONDS[lease], kills),
     countHops: null,
   };
 }
 
-async function startService(folder: string, members: number): Promise<Service> {
+async function startService(folder: string): Promise<Service> {
   await using resources = new AsyncDisposableStack();
   const relay = await buildRelay(folder);
-  const cluster = resources.use(await Cluster.start(folder, Array(members).fill(LOCALHOST)));
+  const cluster = resources.use(await Cluster.start(folder, HOSTS));
   const leader = cluster.servers[await cluster.leader()]!;
   const clients: Client[] = [];
   for (let i = 0; i < CLIENTS; i++) {
@@ -58,12 +60,11 @@ async function startService(folder: string, members: number): Promise<Service> {
 
 async function killHolders(
   folder: string,
-  members: number,
   ttlSeconds: number,
   kills: number,
 ): Promise<Millis[]> {
   const relay = await buildRelay(folder);
-  await using cluster = await Cluster.start(folder, Array(members).fill(LOCALHOST));
+  await using cluster = await Cluster.start(folder, HOSTS);
   const leader = cluster.servers[await cluster.leader()]!;
   const times: Millis[] = [];
   for (let i = 0; i < kills; i++) {
