@@ -273,6 +273,7 @@ import "./member/cli/durable_backup_test.ts";
 import "./member/cli/durable_duplicates_test.ts";
 import "./member/cli/durable_faults_test.ts";
 import "./member/cli/durable_kills_test.ts";
+import "./member/cli/durable_learners_test.ts";
 import "./member/cli/durable_recovery_test.ts";
 import "./member/cli/durable_replicas_test.ts";
 import "./member/cli/durable_roster_test.ts";

@@ -135,7 +135,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: d }
             exp_annotations:
-              summary: The program of d doesn't read, and its group waits for it
+              summary: The program of d doesn't read its input
       - eval_time: 30m
         alertname: MpcommStoreFails
         exp_alerts:

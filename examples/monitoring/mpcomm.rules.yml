@@ -73,7 +73,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "The program of {{ $labels.instance }} doesn't read, and its group waits for it"
+          summary: "The program of {{ $labels.instance }} doesn't read its input"
 
       # Every member of the group reports it. See "Comparing replicas" in docs/durable.md.
       - alert: MpcommReplicaDiverged

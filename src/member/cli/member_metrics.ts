@@ -7,12 +7,16 @@ import { type ProgramStats } from "../host/program_member.ts";
 export const MEMBER_METRICS: Metrics<ProgramStats> = {
   ...GROUP_METRICS,
   mpcomm_member_unread_bytes: gauge(
-    "Bytes that the program hasn't read yet; above 16 MiB, the group waits for it",
+    "Bytes that the program hasn't read yet; above 16 MiB, it gets no more messages",
     ({ unreadBytes }) => unreadBytes,
   ),
   mpcomm_member_log_bytes: gauge(
     "Messages kept for joiners since the latest snapshot, in bytes",
     ({ logBytes }) => logBytes,
+  ),
+  mpcomm_member_learner: gauge(
+    "With --data: 1 while this member is too slow to be waited for, and follows as a learner",
+    ({ isLearner }) => isLearner === undefined ? null : Number(isLearner),
   ),
   mpcomm_member_applied_position: gauge(
     "With --data: the position that the program has applied, if it reports that",

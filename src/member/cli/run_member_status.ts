@@ -116,11 +116,11 @@ function describeDurableWait({ missingNames, roster, responders }: GroupSurvey):
     }. ` +
       "After a move, update every members file, and restart the members";
   }
-  const hasData = (name: string) =>
-    responders.some((other) => other.name === name && other.status.roster?.length !== 0);
-  if (missingNames.every(hasData)) {
-    return `The group is waiting for ${nameList(missingNames)}, which the others don't hear in ` +
-      "time. Check the members' disks, and that UDP passes between them";
+  const isRunning = (name: string) =>
+    responders.some((other) => other.name === name && other.status.hasVote === true);
+  if (missingNames.every(isRunning)) {
+    return "The group's members run, but don't hear each other in time. Check their disks, and " +
+      "that UDP passes between them";
   }
   const advice = `${wait} or, if half of the disks or more are lost, see mpcomm member recover`;
   const emptyNames = responders.filter(({ status }) => status.roster?.length === 0).map((

@@ -36,6 +36,7 @@ export interface MemberGroup extends
   > {
   /** Whether stored messages are waiting for the program to read on. */
   readonly isReplaying?: boolean;
+  readonly isLearner?: boolean;
   readonly replicas?: readonly ReplicaVerdict[];
 }
 

@@ -120,6 +120,7 @@ export type ProgramStats = MemberHost["stats"] & {
   readonly logBytes: number;
   /** Only a durable group has these. */
   readonly appliedPosition: number | undefined;
+  readonly isLearner: boolean | undefined;
   readonly replicas: readonly ReplicaVerdict[];
 };
 
@@ -218,6 +219,7 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
       unreadBytes: this.#output.unreadBytes,
       logBytes: group.logSizeBytes,
       appliedPosition: this.appliedPosition,
+      isLearner: group.isLearner,
       replicas: group.replicas ?? [],
     };
   }

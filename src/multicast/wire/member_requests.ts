@@ -112,6 +112,8 @@ const REPLIES = {
     udp: udpStatus,
     /** Only a member with `--data` reports a roster. It is empty until the member has joined. */
     roster: optional(array(record<ReportedRosterEntry>(ROSTER_ENTRY), MAX_LIST_LENGTH)),
+    /** Whether its disk is the one that votes for its name. Omitted by older members. */
+    hasVote: optional(boolean),
     /** The voters that follow its view as learners. A learner itself reports no `view`. */
     learners: optional(array(name, MAX_LIST_LENGTH)),
     /** Only with `--data`, and omitted by older members. */

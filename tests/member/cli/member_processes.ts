@@ -26,6 +26,7 @@ export interface Status {
   readonly health: string;
   readonly waitingFor: readonly string[];
   readonly members: readonly StatusRow[];
+  readonly slow?: readonly string[];
   readonly replicas?: readonly { readonly state: string }[];
   readonly roster?: readonly { readonly name: string; readonly voter: boolean }[];
 }

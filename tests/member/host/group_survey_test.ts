@@ -161,6 +161,25 @@ Deno.test("a group that waits for a moved voter isn't advised to recover", async
   assert.match(describeHealth(found), /another address for a,.* update every members file/);
 });
 
+Deno.test("a group isn't advised to recover while the awaited voters answer", async () => {
+  const roster = ["a1", "b2", "c3"].map((process) => ({ ...target(process), isVoter: true }));
+  const describe = async (hasVote: boolean) =>
+    describeHealth(
+      await survey("a1 b2 c3", {
+        1: status("a1", { state: "joining", roster, hasVote }),
+        2: status("b2", { state: "joining", roster, hasVote }),
+        3: status("c3", {
+          state: "cut-off",
+          reason: "unreachable",
+          roster,
+          waitingFor: ["a", "b"],
+        }),
+      }, true),
+    );
+  assert.match(await describe(true), /^The group's members run, but don't hear each other in time/);
+  assert.match(await describe(false), /waiting for a and b.* member recover/);
+});
+
 Deno.test("a lost process can be removed while its successor waits at the same address", async () => {
   const waiting = { waitingFor: ["b"], reason: "unreachable" } as const;
   const answers = {

@@ -60,6 +60,7 @@ const PAXOS_BODIES: readonly PaxosBody[] = [
   { type: "accept", ballot: 257 },
   { type: "outbid", ballot: 512 },
   { type: "decided", successor: SUCCESSOR },
+  { type: "decided", successor: { ...SUCCESSOR, learners: [MEMBER] } },
 ];
 
 export const DATAGRAMS: readonly DurableMessage[] = [
@@ -69,6 +70,25 @@ export const DATAGRAMS: readonly DurableMessage[] = [
     ...HEARTBEAT,
     replica: { compareAt: 7, digest: { index: 5, value: "json:0a" }, wasBusy: false },
   },
+  {
+    ...HEARTBEAT,
+    status: {
+      ...HEARTBEAT.status,
+      pace: {
+        slowIds: [4],
+        probationIds: [4, 5],
+        learnerIds: [5],
+        isLearning: true,
+        isFetchFailing: false,
+        isProgramBehind: true,
+        isLogFull: false,
+      },
+    },
+  },
+  { type: "probe", fromId: 1, round: 2 ** 40 },
+  { type: "probe-reply", fromId: 1, round: 2, syncMicros: 700_000 },
+  { type: "read-index", fromId: 1, view: 2, count: 3 },
+  { type: "read-index-reply", fromId: 1, view: 2, count: 3, index: 2 ** 40 },
   ...PAXOS_BODIES.map((body) => ({
     type: "paxos" as const,
     fromId: 1,
@@ -81,6 +101,15 @@ export const DATAGRAMS: readonly DurableMessage[] = [
 export const REQUESTS: readonly FetchRequest[] = [
   { type: "fetch-log", groupId: ID, name: "a", after: 1, afterView: 2, maxBytes: 3 },
   { type: "fetch-snapshot", groupId: ID, name: "a", index: 1, checksum: 2, offset: 3, maxBytes: 4 },
+  {
+    type: "fetch-log",
+    groupId: ID,
+    name: "a",
+    after: 1,
+    afterView: 2,
+    maxBytes: 3,
+    forward: { view: 2, entries: [Uint8Array.of(1, 2)], maxIndex: 25_001 },
+  },
 ];
 
 const VIEW = {
@@ -116,6 +145,16 @@ export const REPLIES: readonly FetchReply[] = [
   },
   { type: "snapshot-part", bytes: Uint8Array.of(7) },
   { type: "unavailable" },
+  {
+    type: "log",
+    entries: [],
+    viewStarts: [{ view: 1, index: 1 }],
+    view: { ...VIEW, learners: [MEMBER] },
+    lastIndex: 3,
+    committedIndex: 2,
+    forwardedSeq: 4,
+    compareAt: 1,
+  },
 ];
 
 export const STORED_STATE = {

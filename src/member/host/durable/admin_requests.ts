@@ -25,6 +25,7 @@ export function handleAdminRequest(
       ...status,
       view: view && toReportedView(view),
       roster,
+      hasVote: group.hasVote,
       learners: group.learnerNames,
       replicas: group.replicas,
       applied: group.appliedPosition ?? null,

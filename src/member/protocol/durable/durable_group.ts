@@ -293,6 +293,10 @@ export class DurableGroup {
     return this.#log.state.view?.roster ?? [];
   }
 
+  get hasVote(): boolean {
+    return this.roster.some(({ diskId }) => diskId === this.#log.state.diskId);
+  }
+
   /** The position of the last entry in this member's log. */
   get position(): number {
     return positionAt(this.#log.lastIndex, this.#log.state.view?.recoveries ?? []);
