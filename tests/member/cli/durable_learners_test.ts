@@ -36,7 +36,7 @@ testWith("POSIX signals")(
       assert.deepEqual(members, ["a", "b", "c"]);
     }
     assert.deepEqual(c.events("cut-off"), []);
-    await operator.untilStatus(({ health, slow }) => health === "running" && slow.length === 0);
+    await operator.untilStatus(({ health, slow }) => health === "running" && slow?.length === 0);
   },
 );
 

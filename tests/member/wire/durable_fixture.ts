@@ -21,6 +21,8 @@ export const SUCCESSOR = {
   time: 0,
 };
 
+const WITH_LEARNER = { ...SUCCESSOR, learners: [MEMBER] };
+
 export const HEARTBEAT: Heartbeat = {
   type: "heartbeat",
   from: MEMBER,
@@ -60,7 +62,7 @@ const PAXOS_BODIES: readonly PaxosBody[] = [
   { type: "accept", ballot: 257 },
   { type: "outbid", ballot: 512 },
   { type: "decided", successor: SUCCESSOR },
-  { type: "decided", successor: { ...SUCCESSOR, learners: [MEMBER] } },
+  { type: "decided", successor: WITH_LEARNER },
 ];
 
 export const DATAGRAMS: readonly DurableMessage[] = [
