@@ -335,6 +335,7 @@ import "./multicast/checkers/bounded_latency_test.ts";
 import "./multicast/checkers/check_digests_test.ts";
 import "./multicast/checkers/check_entries_test.ts";
 import "./multicast/checkers/measures_test.ts";
+import "./multicast/checkers/overload_test.ts";
 import "./multicast/checkers/paxos_test.ts";
 import "./multicast/checkers/planted_fault_test.ts";
 import "./multicast/checkers/property_test.ts";

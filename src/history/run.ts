@@ -7,7 +7,7 @@
  * ```
  */
 
-import type { ProcessId } from "../base/process.ts";
+import type { Millis, ProcessId } from "../base/process.ts";
 import type { Journal } from "./journal.ts";
 import { MAX_PROCESSES } from "./json_lines.ts";
 import { isIntegerIn, parseObject } from "./json_values.ts";
@@ -39,6 +39,16 @@ export interface Run {
 
 /** Where delivery latency is measured: at the last process, or at the sender itself. */
 export type LatencyEndpoint = "last-delivery" | "own-delivery";
+
+/** The evidence that a machine was overloaded. The field names are part of the JSON output. */
+export interface Overload {
+  /** The mean share of the run in which a process was running or waiting for a processor. */
+  readonly busyRate: number;
+  /** The median time from a multicast to a receipt, minus the minimum delay of that link. */
+  readonly latenessMs: Millis;
+  /** The mean of those links' minimum delays; 0 without emulation. */
+  readonly delayMs: Millis;
+}
 
 /** The properties of a run that its journals don't record. */
 export interface RunInfo {

@@ -2,10 +2,10 @@
  * Measures whether this process keeps up with incoming traffic: how many datagrams overflowed its
  * receive buffers, and how much of the time it was busy.
  *
- * Only Linux provides this data. The kernel counts each socket's dropped datagrams (the last column
+ * Linux counts each socket's dropped datagrams (the last column
  * of `/proc/net/udp`), and each thread's time spent running and waiting for a CPU
  * (`/proc/PID/schedstat`, in nanoseconds). The event loop runs on the main thread, whose thread ID
- * equals the PID.
+ * equals the PID. Without those counters, a timer's lateness shows how long the event loop was busy.
  */
 
 import type { Millis } from "../base/process.ts";
@@ -65,27 +65,67 @@ export function loadBetween(
   const countDropped = ({ dropped }: LoadCounts): number =>
     sumBy(ports, (port) => dropped.get(port) ?? 0);
   const dropped = countDropped(after) - countDropped(before);
-  const percent = Math.round(100 * (after.busyMs - before.busyMs) / Math.max(1, elapsedMs));
-  return { dropped: Math.max(0, dropped), busyRate: Math.min(100, Math.max(0, percent)) / 100 };
+  const busyRate = toBusyRate(after.busyMs - before.busyMs, elapsedMs);
+  return { dropped: Math.max(0, dropped), busyRate };
 }
 
+function toBusyRate(busyMs: Millis, elapsedMs: Millis): number {
+  const percent = Math.round(100 * busyMs / Math.max(1, elapsedMs));
+  return Math.min(100, Math.max(0, percent)) / 100;
+}
+
+const LAG_INTERVAL_MS: Millis = 10;
+
+/** A timer may be this late in an idle process: on Windows, timers tick every 15.6 ms. */
+const MAX_IDLE_LAG_MS: Millis = 10;
+
+/** Adds up the event loop's lag, which is a lower bound on the time for which it was busy. */
+class LagMeter {
+  readonly #timer = setInterval(() => this.#sample(), LAG_INTERVAL_MS);
+  #sampledAt: Millis = performance.now();
+  #totalMs: Millis = 0;
+
+  /** Stops the meter, and returns the total. */
+  stop(): Millis {
+    clearInterval(this.#timer);
+    this.#sample();
+    return this.#totalMs;
+  }
+
+  #sample(): void {
+    const now = performance.now();
+    const lagMs = now - this.#sampledAt - LAG_INTERVAL_MS;
+    if (lagMs > MAX_IDLE_LAG_MS) this.#totalMs += lagMs;
+    this.#sampledAt = now;
+  }
+}
+
+/** Measures one interval, which `read` or `stop` ends. */
 export class LoadMeter {
   readonly #initialCounts: LoadCounts | null;
   readonly #startedAt: Millis = performance.now();
+  /** Null if the kernel counts the busy time. */
+  readonly #lagMeter: LagMeter | null;
 
-  private constructor(initialCounts: LoadCounts | null) {
+  /** @param initialCounts The result of {@linkcode readLoadCounts}. */
+  constructor(initialCounts: LoadCounts | null) {
     this.#initialCounts = initialCounts;
+    this.#lagMeter = initialCounts?.busyMs ? null : new LagMeter();
   }
 
-  static async start(): Promise<LoadMeter> {
-    return new LoadMeter(await readLoadCounts());
-  }
-
-  /** Returns the load on `ports` since the start, or null if the system doesn't provide it. */
-  async read(ports: readonly number[]): Promise<ProcessLoad | null> {
+  /** Returns the load on `ports` since the start, as far as the system provides it. */
+  async read(ports: readonly number[]): Promise<Partial<ProcessLoad>> {
     const elapsedMs = performance.now() - this.#startedAt;
-    const after = await readLoadCounts();
-    if (this.#initialCounts === null || after === null) return null;
-    return loadBetween(this.#initialCounts, after, ports, elapsedMs);
+    const lagMs = this.#lagMeter?.stop();
+    const before = this.#initialCounts;
+    const after = before && await readLoadCounts();
+    return {
+      ...(before && after && loadBetween(before, after, ports, elapsedMs)),
+      ...(lagMs !== undefined && { busyRate: toBusyRate(lagMs, elapsedMs) }),
+    };
+  }
+
+  stop(): void {
+    this.#lagMeter?.stop();
   }
 }

@@ -5,7 +5,7 @@
 
 import { UNKNOWN_ORDER } from "../base/order_texts.ts";
 import type { RunPath } from "../base/path_state.ts";
-import type { LatencyEndpoint } from "../history/run.ts";
+import type { LatencyEndpoint, Overload } from "../history/run.ts";
 import type { ViewChanges } from "../history/view_changes.ts";
 
 /** The properties in every report, in this order. */
@@ -126,6 +126,8 @@ export interface RunSummary {
    * present if at least one fraction is known.
    */
   readonly busyRates?: readonly (number | null)[];
+  /** Only present if the latencies measure the machine rather than the protocol. */
+  readonly overload?: Overload;
   /**
    * The latency from multicast to the sender's own delivery, with microsecond precision; null in
    * the same cases as `latencyMs`.

@@ -4,6 +4,7 @@ import { findOrderTraits } from "../base/order_traits.ts";
 import { formatInteger } from "../base/plural.ts";
 import { propertyTitle } from "../base/property_title.ts";
 import { formatTable } from "../text/table.ts";
+import { describeOverload } from "./overload_text.ts";
 import { describeBottleneck, formatPathCells, PATH_COLUMNS } from "./path_text.ts";
 import {
   formatRunTitle,
@@ -107,7 +108,13 @@ export function formatRuns(
     describeClockJump,
   ]
     .flatMap((describe) => runs.flatMap(describe));
-  return [table, styles.dim(legend), ...formatPaths(runs, styles, maxWidth), ...notes].join("\n");
+  return [
+    table,
+    styles.dim(legend),
+    ...describeOverload(runs).map((text) => styles.bold(text)),
+    ...formatPaths(runs, styles, maxWidth),
+    ...notes,
+  ].join("\n");
 }
 
 /** The maximum number of paths in the table, which is enough for four processes. */

@@ -34,9 +34,12 @@ export const MEASURED: Varying = [
  */
 const PRICE = /^That is the price of order: |^For \w+, this counts only /;
 
+/** This is printed only on a busy machine. The report's tests check it too. */
+const OVERLOAD = / measure the machine rather than the protocol/;
+
 /** Returns the lines of an output with everything variable masked. The rest must match exactly. */
 export function masked(output: string, varying: Varying): string[] {
-  return output.split("\n").filter((line) => !PRICE.test(line)).map((line) =>
-    [...varying, ...WIDTHS].reduce((text, [what, mark]) => text.replace(what, mark), line)
-  );
+  return output.split("\n").filter((line) => !PRICE.test(line) && !OVERLOAD.test(line)).map((
+    line,
+  ) => [...varying, ...WIDTHS].reduce((text, [what, mark]) => text.replace(what, mark), line));
 }

@@ -1,5 +1,11 @@
 import assert from "node:assert/strict";
-import { loadBetween, parseLoadCounts, readLoadCounts } from "../../src/os/process_load.ts";
+import { blockThread } from "../../src/os/pause.ts";
+import {
+  loadBetween,
+  LoadMeter,
+  parseLoadCounts,
+  readLoadCounts,
+} from "../../src/os/process_load.ts";
 import { testWith } from "../requirements.ts";
 
 const FILES =
@@ -21,6 +27,14 @@ Deno.test("a process is busy while it runs, and while it waits for a processor",
   assert.equal(loadBetween(before, after, [0x93, 0xa29e], 4000).dropped, 4915);
   assert.deepEqual(loadBetween(before, after, [0x94], 2000), { dropped: 0, busyRate: 1 });
   assert.deepEqual(loadBetween(after, before, [0x93], 2000), { dropped: 0, busyRate: 0 });
+});
+
+Deno.test("without the kernel's counters, a blocked event loop counts as busy", async () => {
+  const meter = new LoadMeter(null);
+  blockThread(100);
+  const { busyRate, dropped } = await meter.read([]);
+  assert.ok(busyRate !== undefined && busyRate >= 0.8, `${busyRate}`);
+  assert.equal(dropped, undefined);
 });
 
 testWith("Linux")("overflowed datagrams and busy time are counted", async () => {

@@ -30,6 +30,7 @@ import { prepareLogFolder } from "../../multicast/cli/protect_logs.ts";
 import { explainVerdicts, withCorruption } from "../../multicast/cli/run_verdicts.ts";
 import { buildRunSummary, type RunResult } from "../../multicast/cli/summarize_run.ts";
 import { resolveSequencer } from "../../multicast/cli/sequencer_option.ts";
+import { findOverload } from "../../multicast/checkers/overload.ts";
 import { summarizeRuns } from "../../multicast/report/run_summary.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
@@ -477,7 +478,8 @@ class ComparisonServer {
     messages: number,
   ): { judgement: RunResult; event: RunSummary } {
     const { run, digests, latencyOf, traffic, malformed, corrupted, problems } = comparedRun;
-    const { clockJumpMs, overflowDrops, paths, busyRates } = comparedRun;
+    const { clockJumpMs, overflowDrops, paths, busyRates, delays: delaysMs } = comparedRun;
+    const isUnpaced = this.#options.interval.maxMs === 0;
     const senders = this.#countSenders(run.processes);
     const sendersField = senders === run.processes ? {} : { senders };
     const checkResult = withCorruption(checkComparedRun(order, comparedRun), corrupted);
@@ -493,8 +495,9 @@ class ComparisonServer {
       overflowed: overflowDrops,
       paths,
       busyRates,
+      overload: findOverload(run, latencyOf, { busyRates, delaysMs, isUnpaced }),
       sequencer: describeSequencer(comparedRun),
-      measuresRate: this.#options.interval.maxMs === 0,
+      measuresRate: isUnpaced,
     }, checkResult);
     this.#terminal.event({ ...summary });
     for (const problem of problems) {

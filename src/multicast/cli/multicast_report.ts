@@ -5,6 +5,7 @@ import { nameList } from "../../cli/quote.ts";
 import { formatMillis } from "../../report/model/event_text.ts";
 import { capitalize, describeRunSize } from "../../report/model/formats.ts";
 import { describeViewChangeCosts } from "../../report/model/view_change_text.ts";
+import { describeOverload } from "../../report/overload_text.ts";
 import { describeBottleneck } from "../../report/path_text.ts";
 import {
   type MulticastRunReport,
@@ -73,6 +74,7 @@ export function buildMulticastReport(
     title: commonTitle(runReports, isPlanned),
     provenance: { ...provenance, facts: [...provenance.facts, ...facts] },
     summary: [
+      ...describeOverload(summaries),
       ...summarizeRuns(summaries, new Set(interruptedRuns.map(({ summary }) => summary))),
       ...runReports.flatMap((runReport) => [
         ...describeProblems(runReport),

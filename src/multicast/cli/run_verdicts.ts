@@ -22,6 +22,7 @@ import {
 import { verdictsWithLogNames, withLogNames } from "../checkers/log_names.ts";
 import { maxMulticastCount } from "../checkers/measures.ts";
 import { allInconclusive, type Property, type Verdict } from "../checkers/verdict.ts";
+import { findOverload } from "../checkers/overload.ts";
 import { formatKindCounts, type LoggedRun } from "../host/log_directory.ts";
 import { explainMessageIdOnce } from "./message_notation.ts";
 import { buildRunSummary, type RunDescription, type RunResult } from "./summarize_run.ts";
@@ -164,7 +165,8 @@ export function buildLoggedRunSummary(
 ): RunSummary {
   const { order, number, run, latencyOf, uncheckableReason, logNames, notes } = logged;
   const { clockJumpMs, overflowed, paths, busyRates } = notes;
-  const facts = { clockJumpMs, overflowed, paths, busyRates };
+  const overload = findOverload(run, latencyOf, notes);
+  const facts = { clockJumpMs, overflowed, paths, busyRates, overload };
   const description = { order, peers: run.processes, latencyOf, ...facts, ...extraFields };
   const summary = buildRunSummary(
     { ...description, isUnknown: uncheckableReason !== null },

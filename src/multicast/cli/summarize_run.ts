@@ -54,6 +54,8 @@ export interface RunDescription {
    * absent if unknown.
    */
   readonly busyRates?: readonly (number | null)[];
+  /** The evidence that the machine was overloaded; null or absent if it wasn't, or if unknown. */
+  readonly overload?: RunSummary["overload"] | null;
   /** Whether the logs contain nothing that can be checked. */
   readonly isUnknown?: boolean;
 }
@@ -110,6 +112,7 @@ export function buildRunSummary(description: RunDescription, result: RunResult):
     ...(details.paths?.length ? { paths: details.paths } : {}),
     ...(bottleneck === null ? {} : { slowest: bottleneck }),
     ...(details.busyRates?.some((rate) => rate !== null) ? { busyRates: details.busyRates } : {}),
+    ...(details.overload ? { overload: details.overload } : {}),
     ownLatencyMs: roundPercentiles(ownLatencyMs, 1000),
     datagrams: traffic?.datagrams ?? null,
     bytes: traffic?.bytes ?? null,

@@ -2,7 +2,7 @@
 
 import { findOrderTexts } from "../../base/order_texts.ts";
 import { findOrderTraits } from "../../base/order_traits.ts";
-import { formatInteger } from "../../base/plural.ts";
+import { formatInteger, formatList } from "../../base/plural.ts";
 import { propertyTitle } from "../../base/property_title.ts";
 import {
   formatRunTitle,
@@ -30,7 +30,7 @@ export function summarizeRuns(
     ...Map.groupBy(comparableRuns.filter(isOrdered), describeAllProcesses).values().flatMap(
       describeOrder,
     ),
-    ...describeOrderingCost(comparableRuns),
+    ...describeOrderingCost(comparableRuns.filter(({ overload }) => overload === undefined)),
   ];
 }
 
@@ -183,12 +183,6 @@ function describeAllProcesses({ peers, views }: RunSummary): string {
 
 /** If the membership changed, only these processes can be compared. */
 const IN_GROUP_AT_END = "who were in the group at the end";
-
-/** Formats a list as `a`, `a and b`, or `a, b and c`. */
-function formatList(items: readonly string[]): string {
-  if (items.length < 2) return items.join("");
-  return `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
-}
 
 /** Formats a duration, with one decimal place below 10 ms. */
 function formatMs(ms: number): string {

@@ -31,7 +31,7 @@ import { TcpServer } from "../../net/tcp_server.ts";
 import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { explainsSilence } from "../../net/udp_monitor.ts";
 import { blockThread } from "../../os/pause.ts";
-import { LoadMeter } from "../../os/process_load.ts";
+import { type LoadCounts, LoadMeter, readLoadCounts } from "../../os/process_load.ts";
 import { startProgram } from "../../os/subprocess.ts";
 import { GroupHost } from "./group_host.ts";
 import { JournalTransfer } from "./journal_transfer.ts";
@@ -333,11 +333,11 @@ export class PeerHost implements DatagramHandler {
     if (this.#run?.owner.connection === connection) this.#releaseRun();
     let host: GroupHost;
     let links: ReturnType<typeof buildLinks>;
-    let loadMeter: LoadMeter;
+    let loadCounts: LoadCounts | null;
     try {
       const loopbackBytes = await loopbackDatagramBytes();
       const members = await this.#resolveMembers(start);
-      loadMeter = await LoadMeter.start();
+      loadCounts = await readLoadCounts();
       // Another comparison server may start a run during any of these awaits.
       while (this.#run !== null) await this.#releaseAbandonedRun(this.#run);
       const regions = start.members.map(({ region }) => region);
@@ -374,7 +374,7 @@ export class PeerHost implements DatagramHandler {
       transfer: host.journal === null ? null : new JournalTransfer(host.journal, connection),
       order,
       owner: new RunOwner(connection, start.silenceMs),
-      loadMeter,
+      loadMeter: new LoadMeter(loadCounts),
       aborted: Promise.withResolvers(),
       released: Promise.withResolvers(),
     };
@@ -497,6 +497,7 @@ export class PeerHost implements DatagramHandler {
     this.#malformedCount = malformed;
     this.#run?.owner.release();
     this.#run?.host.close();
+    this.#run?.loadMeter.stop();
     this.#run?.aborted.resolve();
     this.#run?.released.resolve();
     this.#run = null;

@@ -159,7 +159,7 @@ export const RUN_KEYS = [
 ];
 
 /** What depends on the machine, or on what happened. */
-const UNUSUAL = ["overflowed", "paths", "slowest", "busyRates"];
+const UNUSUAL = ["overflowed", "paths", "slowest", "busyRates", "overload"];
 
 /** The keys of a run that each one has. */
 export function standardKeys(run: RunSummary): string[] {

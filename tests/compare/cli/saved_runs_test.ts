@@ -87,7 +87,7 @@ async function keepAndRead(experiment: Experiment, compared: ComparedRun) {
       unobservedReason: null,
       uncheckableReason: null,
       ignoredKindCounts: new Map(),
-      notes: { corrupted: [], ended: [] } as never,
+      notes: { corrupted: [], ended: [], busyRates: [] } as never,
     });
     await saved.add({ order: "fifo", compared, checkResult, event });
     read.push(...await readRuns(out));

@@ -363,3 +363,22 @@ Deno.test("if the membership changed, the longest stall is shown", () => {
   const table = formatRuns([run("lamport", { views, properties })], PLAIN);
   assert.match(table, /^virtual synchrony +\* holds$/m, "and they are promised");
 });
+
+Deno.test("overloaded runs get one warning, and their latency isn't called the price of order", () => {
+  const overload = { busyRate: 0.98, latenessMs: 310.2, delayMs: 81.5 };
+  const milder = { ...overload, latenessMs: 40 };
+  const runs = [DISORDER, run("lamport", { overload }), run("sequencer", { overload: milder })];
+  assert.deepEqual(formatRuns(runs, PLAIN).split("\n").filter((line) => /machine/.test(line)), [
+    "The latencies of lamport and sequencer measure the machine rather than the protocol. With " +
+    "lamport, the processes were running or waiting for a processor for 98 % of the time, and a " +
+    "typical message arrived 310 ms late over emulated links of 81.5 ms. Use fewer processes or " +
+    "a longer --interval, or measure in virtual time with 'mpcomm simulate order --peers 3 " +
+    "--report run.html' and the same order and network.",
+  ]);
+  assert.doesNotMatch(summarizeRuns(runs).join(" "), /price/);
+  assert.match(
+    formatRuns([run("fifo", { overload: { ...overload, delayMs: 0 } })], PLAIN),
+    /of fifo measure .* protocol\. The processes .* message took 310 ms to arrive\./,
+  );
+  assert.doesNotMatch(formatRuns([DISORDER, run("lamport")], PLAIN), /machine/);
+});
