@@ -72,7 +72,8 @@ export async function bundleModules(entry: string, target: string, main: string)
   const modules = new Map<string, string>();
   for await (const { name } of Deno.readDir(target)) {
     const path = join(target, name);
-    modules.set(name, withLazyRequire(withoutCachePath(await Deno.readTextFile(path), cache)));
+    const text = withoutCachePath(await Deno.readTextFile(path), cache);
+    modules.set(name, withLazySegmenter(withLazyRequire(text)));
     await Deno.remove(path);
   }
   const renamed = withStableNames(modules, `${parse(entry).name}.js`, main);
@@ -153,6 +154,17 @@ const REQUIRE =
  */
 function withLazyRequire(text: string): string {
   return text.replace(REQUIRE, "var __require = (name) => process.getBuiltinModule(name);");
+}
+
+/** Optique creates this when it is loaded, and only ever calls its method `segment`. */
+const SEGMENTER = /^var (segmenter\d*) = (new Intl\.Segmenter\([^()]*\));$/m;
+
+/**
+ * Creates that at its first use. The first `Intl` object of a process loads the list of locales, which
+ * would take about 15 ms of every command's start.
+ */
+function withLazySegmenter(text: string): string {
+  return text.replace(SEGMENTER, "var $1 = { segment: (text) => ($1 = $2).segment(text) };");
 }
 
 /** The part of `deno info --json` used here. */

@@ -169,11 +169,12 @@ ioTest("only the system and --kind decide the kind, and Windows gets an .exe", (
   assert.throws(() => plan("windows", "--kind", "self-extracting"), /needs a POSIX shell/);
 });
 
-ioTest("a start of mpcomm doesn't load what only packages in CommonJS need", async () => {
+ioTest("a start of mpcomm loads neither what only CommonJS needs, nor a segmenter", async () => {
   using folder = new TemporaryFolder();
   await bundleProgram(join(String(folder), "program"));
   for await (const path of filesBelow(pathToFileURL(`${folder}/`))) {
-    assert.doesNotMatch(await Deno.readTextFile(join(String(folder), path)), /"node:module"/, path);
+    const text = await Deno.readTextFile(join(String(folder), path));
+    assert.doesNotMatch(text, /"node:module"|^var \w+ = new Intl\.Segmenter/m, path);
   }
 });
 
