@@ -686,6 +686,7 @@ import "./text/display_width_test.ts";
 import "./text/table_test.ts";
 import "./token_ring/checkers/check_ring_test.ts";
 import "./token_ring/cli/fenced_resource_test.ts";
+import "./token_ring/cli/lock_modules_test.ts";
 import "./token_ring/cli/simulate_tokenring_test.ts";
 import "./token_ring/cli/tokenring_action_test.ts";
 import "./token_ring/cli/tokenring_faults_test.ts";

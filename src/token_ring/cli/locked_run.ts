@@ -77,6 +77,9 @@ export class LockedRun {
 
   async run(): Promise<LockedRunResult> {
     const { signals, timeoutMs, terminal, isTry } = this.#options;
+    void signals.untilStopped().then(() => this.#interruption.resolve({ type: "stopped" }));
+    let connecting = this.#connect();
+    await this.#waitForGuard(connecting);
     const timers = [
       new AwakeTimer(timeoutMs, () => {
         this.#interruption.resolve({ type: "timeout", reason: this.#waitReason });
@@ -86,19 +89,35 @@ export class LockedRun {
         () => this.#interruption.resolve(NO_REPLY_RESULT),
       ),
     ];
-    void signals.untilStopped().then(() => this.#interruption.resolve({ type: "stopped" }));
     try {
       for (;;) {
-        const accessOrResult = await this.#connect();
+        const accessOrResult = await connecting;
         const result = "type" in accessOrResult
           ? accessOrResult
           : await this.#attempt(accessOrResult);
         if (result.type !== "retry") return result;
         await pause(RETRY_DELAY_MS * (1 + Math.random()));
+        connecting = this.#connect();
       }
     } finally {
       for (const timer of timers) timer.stop();
       terminal.progress("");
+    }
+  }
+
+  /**
+   * Waits for the command's guard, whose start must count against neither the timeout nor a lease.
+   * If the guard fails, undoes the connection that was made meanwhile.
+   */
+  async #waitForGuard(connecting: Promise<RingAccess | AttemptResult>): Promise<void> {
+    const connected = connecting.catch(() => null); // `run` awaits the error.
+    try {
+      await this.#options.command.ready;
+    } catch (error) {
+      this.#interruption.resolve({ type: "stopped" });
+      const accessOrResult = await connected;
+      if (accessOrResult !== null && !("type" in accessOrResult)) await accessOrResult.leave(null);
+      throw error;
     }
   }
 
@@ -107,7 +126,7 @@ export class LockedRun {
     const connecting = this.#options.connector.connect((reason) => {
       this.#waitReason = reason;
       this.#options.warn(reason);
-    });
+    }, this.#options.command.ready);
     const accessOrResult = await Promise.race([connecting, this.#interruption.promise]);
     if (accessOrResult === null) return { type: "retry" };
     if ("type" in accessOrResult) {

@@ -8,7 +8,7 @@ import { DEFAULT_MAX_MEMBERS, loadMembers } from "../../cli/members_file.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { isIP, resolveAll } from "../../net/resolve.ts";
 import { MAX_RING_NODES, type RingMachine, toMachineLines } from "../host/ring_machines.ts";
-import { VoteFileError } from "../host/ring_node.ts";
+import { VoteFileError } from "../host/ring_vote_file.ts";
 
 /**
  * Reads the machines file.

@@ -1,24 +1,12 @@
 /** Runs `mpcomm tokenring ... lock -- COMMAND`. */
 
-import { isUnspecified } from "../../base/address.ts";
 import { escapeControls } from "../../cli/quote.ts";
-import { createAuthenticator } from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { resolveSocketOptions } from "../../cli/udp_option.ts";
 import { checkEnvironmentIsInheritable } from "../../cli/user_command.ts";
-import { explainBinding, warnIfExposed } from "../../cli/warnings.ts";
 import { CommandError } from "../../os/find_command.ts";
 import { GuardedCommand } from "../host/guard/guarded_command.ts";
-import { RingConnector, type RingConnectorOptions } from "../host/ring_access.ts";
 import { LockedRun, type LockedRunResult } from "./locked_run.ts";
-import {
-  asUsageError,
-  findNodeIndex,
-  loadMachines,
-  resolveListenAddress,
-  resolveNext,
-} from "./machines_file.ts";
 import type { TokenringOptions } from "./tokenring_options.ts";
 
 /** Exit code: the lock is taken, and `--try` doesn't wait (EX_TEMPFAIL of sysexits.h). */
@@ -38,10 +26,14 @@ export async function runTokenringLock(
 ): Promise<number> {
   checkEnvironmentIsInheritable();
   const warn = withoutRepeats(terminal);
-  const connector = new RingConnector(await loadNodeOptions(options, terminal, warn));
-  const command = await prepareCommand(options, terminal);
-  if (typeof command === "number") return command;
+  // The guard is a second process, and starts up while this one loads everything else.
+  const [name, ...args] = options.command;
+  const preparing = GuardedCommand.prepare({ command: name!, args });
+  const preparedCommand = await preparing.catch(() => null); // Usage errors are reported first.
   try {
+    const { asUsageError, createConnector } = await import("./lock_connector.ts");
+    const connector = await createConnector(options, terminal, warn);
+    const command = await preparing;
     using signals = catchSignals();
     const run = new LockedRun({
       command,
@@ -52,12 +44,14 @@ export async function runTokenringLock(
       connector,
       warn,
     });
-    const result = await run.run();
+    const result = await run.run().catch((error) => {
+      throw asUsageError(error);
+    });
     return result.type === "stopped" ? signals.exitCode(1) : reportResult(result, terminal);
   } catch (error) {
     return reportFailure(error, terminal);
   } finally {
-    await command.close();
+    await preparedCommand?.close();
   }
 }
 
@@ -73,53 +67,8 @@ function withoutRepeats(terminal: Terminal): (reason: string) => void {
   };
 }
 
-async function loadNodeOptions(
-  options: TokenringOptions,
-  terminal: Terminal,
-  warn: (reason: string) => void,
-): Promise<RingConnectorOptions> {
-  const { machines: path, name, next, lease, pace, state } = options;
-  const machines = await loadMachines(path, (text) => terminal.warn(text));
-  const self = findNodeIndex(name, machines);
-  const authenticator = await createAuthenticator(options, terminal);
-  return {
-    machines,
-    self,
-    next: resolveNext({ next, self }, machines),
-    leaseMs: lease,
-    startQuorum: options.startQuorum,
-    idleHoldMs: pace,
-    stateFile: state,
-    listen: await resolveListenAddress(options, machines[self]!, terminal),
-    deadNames: options.dead,
-    socketOptions: resolveSocketOptions(options),
-    authenticator,
-    onListening: (bound) => {
-      const settings = { listen: options.listen, listed: machines[self]!.address };
-      explainBinding(settings, bound, terminal);
-      const { host } = settings.listen ?? settings.listed;
-      const isWidened = isUnspecified(bound.host) && !isUnspecified(host);
-      if (isWidened) warnIfExposed(bound.host, authenticator, terminal);
-    },
-    onEvent: (event) => {
-      if (event.type === "warning") warn(event.reason);
-    },
-  };
-}
-
-async function prepareCommand(
-  { command: [command, ...args] }: TokenringOptions,
-  terminal: Terminal,
-): Promise<GuardedCommand | number> {
-  try {
-    return await GuardedCommand.prepare({ command: command!, args });
-  } catch (error) {
-    return reportFailure(error, terminal);
-  }
-}
-
 function reportFailure(error: unknown, terminal: Terminal): number {
-  if (!(error instanceof CommandError)) throw asUsageError(error);
+  if (!(error instanceof CommandError)) throw error;
   terminal.error(error.message);
   return error.exitCode;
 }

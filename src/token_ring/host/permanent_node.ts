@@ -8,8 +8,8 @@ import type { Millis } from "../../base/process.ts";
 import { identifyServer } from "../../net/identify_server.ts";
 import { pause } from "../../os/pause.ts";
 import { RingClient } from "./ring_client.ts";
-import { localNodeAddress, type RingNodeAddress } from "./ring_machines.ts";
-import { isAddressInUse, RingNode } from "./ring_node.ts";
+import { isAddressInUse, localNodeAddress, type RingNodeAddress } from "./ring_machines.ts";
+import { RingNode } from "./ring_node.ts";
 import type { TokenRingHostOptions } from "./token_ring_host.ts";
 
 /** How long to wait before warning the user. */

@@ -6,14 +6,14 @@
 import { formatAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { RejectedError } from "../../net/authenticator.ts";
+import { bind } from "../../net/bind.ts";
 import { identifyServer } from "../../net/identify_server.ts";
 import { pause } from "../../os/pause.ts";
 import { isValidLease, LeaseAdoption } from "../protocol/lease_adoption.ts";
 import { DEFAULT_LEASE_MS } from "../protocol/messages.ts";
 import { assertSupportsStartQuorum, NoReplyError, RingClient } from "./ring_client.ts";
 import type { LockHandle, LockProvider } from "./ring_lock.ts";
-import { identifyRing, localNodeAddress } from "./ring_machines.ts";
-import { isAddressInUse, RingNode } from "./ring_node.ts";
+import { identifyRing, isAddressInUse, localNodeAddress } from "./ring_machines.ts";
 import { readLastVoteFile } from "./ring_vote_file.ts";
 import type { TokenRingHostOptions } from "./token_ring_host.ts";
 
@@ -62,14 +62,19 @@ export class RingConnector {
    * which case the caller should retry.
    *
    * @param onOverdue Called if the node doesn't reply in time. The wait continues.
+   * @param canRequest Resolves when the caller can request the lock. A temporary node starts only
+   * then, because it may be told to leave at any time, and would never answer a later request.
    * @throws {Error} if neither is possible.
    */
-  async connect(onOverdue: (reason: string) => void): Promise<RingAccess | null> {
+  async connect(
+    onOverdue: (reason: string) => void,
+    canRequest: Promise<void>,
+  ): Promise<RingAccess | null> {
     const options = this.#options;
     for (let attempts = 1;; attempts++) {
       const settings = await this.#findSettings();
       try {
-        return await this.#startTemporaryNode(settings);
+        return await this.#startTemporaryNode(settings, canRequest);
       } catch (error) {
         if (!isAddressInUse(error)) throw error;
         const address = await localNodeAddress({ ...options, ...settings });
@@ -131,7 +136,14 @@ export class RingConnector {
    * Runs a node until it is no longer needed, a permanent node takes over, or its lease turns out to
    * be wrong. The node creates the token if none exists.
    */
-  async #startTemporaryNode(settings: NodeSettings): Promise<RingAccess> {
+  async #startTemporaryNode(
+    settings: NodeSettings,
+    canRequest: Promise<void>,
+  ): Promise<RingAccess> {
+    // Usually a node runs here already, and then the code of the protocol needn't be loaded.
+    await requireFreeAddress(this.#options);
+    const { RingNode } = await import("./ring_node.ts");
+    await canRequest;
     const restart = Promise.withResolvers<void>();
     let isRestarting = false;
     const node = await RingNode.open({
@@ -166,6 +178,16 @@ export class RingConnector {
       },
     };
   }
+}
+
+/** @throws {Error} as opening the node would, if its UDP address can't be bound. */
+async function requireFreeAddress({ machines, self, listen }: RingConnectorOptions): Promise<void> {
+  const address = listen ?? machines[self]!.address;
+  const { port } = address;
+  await bind(
+    address,
+    (hostname) => Deno.listenDatagram({ transport: "udp", hostname, port }).close(),
+  );
 }
 
 /** Returns the settings of the node's last process, or null if they are unknown. */

@@ -8,6 +8,7 @@ import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { clientHeartbeatIntervalMs } from "../protocol/client_lease.ts";
 import {
   decodeRingReply,
+  MAX_CONTROL_FRAME_BYTES,
   type RequestTarget,
   type RingCommand,
   type RingNodeStatus,
@@ -16,7 +17,6 @@ import {
   type StartQuorum,
 } from "../wire/ring_control_messages.ts";
 import { AwakeTimer } from "./awake_timer.ts";
-import { MAX_CONTROL_FRAME_BYTES } from "./ring_control.ts";
 import { parseOtherLease } from "./ring_differences.ts";
 import type { LockHandle, LockListener, LockProvider } from "./ring_lock.ts";
 import { identifyRing, type RingNodeAddress } from "./ring_machines.ts";

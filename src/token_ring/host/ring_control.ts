@@ -12,6 +12,7 @@ import { waitAtMost } from "../../os/pause.ts";
 import { ClientLease } from "../protocol/client_lease.ts";
 import {
   decodeRingRequest,
+  MAX_CONTROL_FRAME_BYTES,
   type RequestTarget,
   type RingCommandRequest,
   type RingLockRequest,
@@ -23,8 +24,6 @@ import {
 } from "../wire/ring_control_messages.ts";
 import type { CommandHandler, LockHandle, LockListener, LockProvider } from "./ring_lock.ts";
 import type { TokenRingHost } from "./token_ring_host.ts";
-
-export const MAX_CONTROL_FRAME_BYTES = 64 * 1024;
 
 /** A new connection is closed if no request arrives within this time. */
 const FIRST_REQUEST_TIMEOUT_MS: Millis = 10_000;

@@ -130,6 +130,11 @@ export async function localNodeAddress(
   return { node, address, group, machines, leaseMs, adoptsLease, authenticator };
 }
 
+/** Returns whether opening a node failed because another process is using its address. */
+export function isAddressInUse(error: unknown): boolean {
+  return error instanceof Error && error.cause instanceof Deno.errors.AddrInUse;
+}
+
 /** Returns a random incarnation number, never 0. */
 export function newIncarnation(): number {
   return crypto.getRandomValues(new Uint32Array(1))[0]! || 1;

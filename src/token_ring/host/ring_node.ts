@@ -8,7 +8,6 @@ import { RingControl } from "./ring_control.ts";
 import type { CommandHandler } from "./ring_lock.ts";
 import { TokenRingHost, type TokenRingHostOptions } from "./token_ring_host.ts";
 
-export { VoteFileError } from "./ring_vote_file.ts";
 export { BLOCK_REASONS } from "./ring_diagnosis.ts";
 export type { RingNodeStatus };
 export type { RingHostEvent, RingStats, TokenRingHostOptions } from "./token_ring_host.ts";
@@ -98,9 +97,4 @@ export class RingNode extends TokenRingHost {
       }, BIND_RETRY_MS);
     }
   }
-}
-
-/** Returns whether opening a node failed because another process is using its address. */
-export function isAddressInUse(error: unknown): boolean {
-  return error instanceof Error && error.cause instanceof Deno.errors.AddrInUse;
 }

@@ -36,6 +36,8 @@ import {
 import { MAX_EPOCH, MAX_NODES } from "../protocol/messages.ts";
 import type { RingConfig, RingMachine } from "./list_datagrams.ts";
 
+export const MAX_CONTROL_FRAME_BYTES = 64 * 1024;
+
 /** How many of the listed machines a ring's first token needs. */
 export const START_QUORUMS = ["majority", "all"] as const;
 

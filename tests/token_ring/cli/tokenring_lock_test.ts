@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { GuardConnection } from "../../../src/token_ring/host/guard/guard_connection.ts";
 import { ask } from "../../cli/nodes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
@@ -69,6 +70,21 @@ test("--try and --timeout fail with their own exit codes", async () => {
   await ask(a!, "unlock");
   assert.equal((await ring.runLockedHere("b", ["--try"], note(ring))).code, 0);
   assertNoted(ring, 1);
+});
+
+test("lock fails without taking the lock if its guard doesn't start", async () => {
+  await using ring = Ring.of("a");
+  const { open } = GuardConnection;
+  GuardConnection.open = () => Promise.reject(new Error("No guard"));
+  using restore = new DisposableStack();
+  restore.defer(() => GuardConnection.open = open);
+  const withoutNode = await ring.runLockedHere("a", [], note(ring));
+  const [a] = await ring.startAll();
+  const withNode = await ring.runLockedHere("a", [], note(ring));
+  for (const { code, stderr } of [withoutNode, withNode]) {
+    assert.deepEqual([code, stderr], [1, "mpcomm tokenring: No guard\n"]);
+  }
+  assert.deepEqual(a!.events("holder"), []);
 });
 
 test("a missing command is reported before waiting for the lock", async () => {

@@ -2,9 +2,8 @@ import assert from "node:assert/strict";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { openPermanentNode } from "../../../src/token_ring/host/permanent_node.ts";
 import { RingClient } from "../../../src/token_ring/host/ring_client.ts";
-import { localNodeAddress } from "../../../src/token_ring/host/ring_machines.ts";
+import { isAddressInUse, localNodeAddress } from "../../../src/token_ring/host/ring_machines.ts";
 import {
-  isAddressInUse,
   type RingHostEvent,
   RingNode,
   type TokenRingHostOptions,

@@ -6,6 +6,7 @@
  *
  * async function runFor(leaseMs: number): Promise<number> {
  *   const command = await GuardedCommand.prepare({ command: "make", args: ["deploy"] });
+ *   await command.ready;
  *   command.start({ fence: 7, leaseMs, remainingMs: leaseMs });
  *   return (await command.exited).code;
  * }
@@ -93,7 +94,7 @@ export class GuardedCommand {
   #launched = Promise.withResolvers<boolean>();
   /** Signals received before the command started. */
   #pendingSignals: Deno.Signal[] = [];
-  #guard: GuardConnection | null;
+  #guard: GuardConnection | null = null;
   /** The lease's expiry on this process's clock, and the lease's length. */
   #lease: { until: Millis; leaseMs: Millis } | null = null;
   #backupTimer: ReturnType<typeof setTimeout> | undefined;
@@ -104,25 +105,38 @@ export class GuardedCommand {
   #isLockLost = false;
 
   /**
-   * Finds the command and does all the slow work, so that the command can start as soon as the lock
-   * is granted. If the command will take over the terminal, its guard can't start before the grant,
-   * which delays the command by about 50 ms.
+   * Resolves when the slow work is done, so that the command can start as soon as the lock is
+   * granted. Rejects if the guard can't be started.
+   */
+  readonly ready: Promise<void>;
+
+  /**
+   * Finds the command and spawns its guard, which starts up while the caller does other work. If the
+   * command will take over the terminal, its guard can't start before the grant, which delays the
+   * command by about 50 ms.
    *
    * @throws {CommandError} if the command doesn't exist or can't be run.
-   * @throws {Error} if the guard can't be started.
    */
   static async prepare(commandLine: CommandLine): Promise<GuardedCommand> {
     const path = await findCommand(commandLine.command);
     const attachment = await chooseAttachment();
-    const guard = attachment.takesTerminal ? null : await GuardConnection.open(attachment);
-    return new GuardedCommand(commandLine, path, guard);
+    const opening = attachment.takesTerminal ? null : GuardConnection.open(attachment);
+    return new GuardedCommand(commandLine, path, opening);
   }
 
-  private constructor(commandLine: CommandLine, path: string, guard: GuardConnection | null) {
+  private constructor(
+    commandLine: CommandLine,
+    path: string,
+    opening: Promise<GuardConnection | null> | null,
+  ) {
     this.#commandLine = commandLine;
     this.#path = path;
-    this.#guard = guard;
-    this.exited.catch(() => {}); // Callers that await `exited` still get the error.
+    this.ready = Promise.resolve(opening).then((guard) => {
+      this.#guard = guard;
+    });
+    // Callers that await these still get the errors.
+    this.ready.catch(() => {});
+    this.exited.catch(() => {});
   }
 
   /**
@@ -192,6 +206,7 @@ export class GuardedCommand {
    * running.
    */
   async close(): Promise<void> {
+    await this.ready.catch(() => {}); // Then there is no guard to close.
     await this.#guard?.close();
   }
 
@@ -283,6 +298,7 @@ export class GuardedCommand {
 
   /** Returns the existing guard or starts a new one, on the terminal if that is still available. */
   async #openGuard(): Promise<GuardConnection> {
+    await this.ready;
     if (this.#guard !== null && !this.#guard.isDisconnected) return this.#guard;
     const attachment = await chooseAttachment();
     const guard = await GuardConnection.open(attachment) ??

@@ -1,0 +1,47 @@
+/** Turns the options of `lock -- COMMAND` into its access to the ring. */
+
+import { isUnspecified } from "../../base/address.ts";
+import { createAuthenticator } from "../../cli/secret_option.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { resolveSocketOptions } from "../../cli/udp_option.ts";
+import { explainBinding, warnIfExposed } from "../../cli/warnings.ts";
+import { RingConnector } from "../host/ring_access.ts";
+import { findNodeIndex, loadMachines, resolveListenAddress, resolveNext } from "./machines_file.ts";
+import type { TokenringOptions } from "./tokenring_options.ts";
+
+export { asUsageError } from "./machines_file.ts";
+
+/** @throws {UsageError} if the machines file, the secret or an option that refers to them is invalid. */
+export async function createConnector(
+  options: TokenringOptions,
+  terminal: Terminal,
+  warn: (reason: string) => void,
+): Promise<RingConnector> {
+  const { machines: path, name, next, lease, pace, state } = options;
+  const machines = await loadMachines(path, (text) => terminal.warn(text));
+  const self = findNodeIndex(name, machines);
+  const authenticator = await createAuthenticator(options, terminal);
+  return new RingConnector({
+    machines,
+    self,
+    next: resolveNext({ next, self }, machines),
+    leaseMs: lease,
+    startQuorum: options.startQuorum,
+    idleHoldMs: pace,
+    stateFile: state,
+    listen: await resolveListenAddress(options, machines[self]!, terminal),
+    deadNames: options.dead,
+    socketOptions: resolveSocketOptions(options),
+    authenticator,
+    onListening: (bound) => {
+      const settings = { listen: options.listen, listed: machines[self]!.address };
+      explainBinding(settings, bound, terminal);
+      const { host } = settings.listen ?? settings.listed;
+      const isWidened = isUnspecified(bound.host) && !isUnspecified(host);
+      if (isWidened) warnIfExposed(bound.host, authenticator, terminal);
+    },
+    onEvent: (event) => {
+      if (event.type === "warning") warn(event.reason);
+    },
+  });
+}
