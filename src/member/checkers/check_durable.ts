@@ -14,6 +14,7 @@ import type { MessageNumber, ProcessNumber } from "../history/member_history.ts"
 import { BackpressureChecker } from "./backpressure.ts";
 import type { MemberViolation } from "./check_members.ts";
 import { LeaveTimeoutChecker } from "./leave_timeout.ts";
+import { LinearizabilityChecker } from "./linearizability.ts";
 
 /** A place in the group's one sequence of messages. */
 interface Slot {
@@ -38,13 +39,17 @@ interface ObservedProgram {
 export function checkDurable(history: DurableHistory): MemberViolation[] {
   const labels = listDurableLabels(history);
   const checker = new DurableChecker(labels);
-  const sharedCheckers = [new BackpressureChecker(), new LeaveTimeoutChecker()];
+  const otherCheckers = [
+    new BackpressureChecker(),
+    new LeaveTimeoutChecker(),
+    new LinearizabilityChecker(),
+  ];
   const group = { processes: labels.map((label) => ({ label })) };
   for (const event of history) {
     checker.check(event);
-    for (const shared of sharedCheckers) {
-      const witness = shared.check(event, group);
-      if (witness !== null) checker.witnesses.getOrInsert(shared.property, witness);
+    for (const other of otherCheckers) {
+      const witness = other.check(event, group);
+      if (witness !== null) checker.witnesses.getOrInsert(other.property, witness);
     }
   }
   return Array.from(checker.witnesses, ([property, witness]) => ({ property, witness }));

@@ -29,6 +29,10 @@ function describeEvent(event: DurableEvent, labels: readonly string[]): string {
       return `sends m${event.message}`;
     case "delivered":
       return `delivers m${event.message} at position ${event.position}`;
+    case "read-requested":
+      return `requests read ${event.count}`;
+    case "readable":
+      return `answers the reads up to ${event.count}`;
     case "restored":
       return `restores the snapshot of position ${event.position}`;
     case "view-stored": {

@@ -34,10 +34,14 @@ type DurableRun = FinishedRun<DurableSimulationOptions, DurableSimulationResult>
 /** The counters of events that occur without faults. */
 const NON_FAULT_COUNTS: readonly string[] = [
   "delivered",
+  "reads",
   "views",
   "snapshots",
   "fetches",
 ] satisfies (keyof DurableCounts)[];
+
+/** The events that a report leaves out, because they would hide the others. */
+const LOAD_EVENTS: readonly string[] = ["sent", "delivered", "read-requested", "readable"];
 
 export function planDurableCampaign(options: SimulateMemberOptions): CampaignPlan<DurableRun> {
   const knobs = DURABLE_KNOB_SET;
@@ -87,6 +91,7 @@ serveRuns(planDurableCampaign);
 export function listDurableCountRows(counts: DurableCounts): [name: string, count: number][] {
   return [
     ["messages delivered", counts.delivered],
+    ["reads answered", counts.reads],
     ["views decided", counts.views],
     ["snapshots taken", counts.snapshots],
     ["snapshots rejected", counts.badSnapshots],
@@ -151,7 +156,7 @@ async function writeArtifacts(
     terminal.event({ event: "timeline", atMs: at, text });
     terminal.result(`${time.padStart(10)}  ${text}`);
   }
-  const nonMessageEvents = history.filter(({ event }) => event !== "sent" && event !== "delivered");
+  const nonMessageEvents = history.filter(({ event }) => !LOAD_EVENTS.includes(event));
   await reportCampaign(selected, {
     title: ({ options: { members, seed } }) =>
       `A durable group of ${plural(members, "member")}, seed ${seed}`,

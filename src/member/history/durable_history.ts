@@ -95,6 +95,10 @@ export type UntimedDurableEvent =
   | LeavePolled
   | PipeEvent
   | { readonly event: "leaving"; readonly process: ProcessNumber }
+  /** The program has asked for a read. A process numbers its reads from 1. */
+  | { readonly event: "read-requested"; readonly process: ProcessNumber; readonly count: number }
+  /** The program has answered its reads up to this one, from its current state. */
+  | { readonly event: "readable"; readonly process: ProcessNumber; readonly count: number }
   /** The process has refused a proposal or a decision that cuts off committed entries. */
   | { readonly event: "cut-refused"; readonly process: ProcessNumber }
   /** The program has been told of a view. */

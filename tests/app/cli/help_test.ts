@@ -258,6 +258,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--held-messages PERCENT",
     "--outage-damage PERCENT",
     "--power-cuts N",
+    "--reads PERCENT",
     "--relocations N",
     "--repeated-cuts PERCENT",
     "--replay-window N",

@@ -72,7 +72,6 @@ export class DurableFaultInjector {
     this.#operator = operator;
     this.#random = random;
     this.#faults = world.options.faults;
-    cluster.onMoment = (moment, process) => this.#strikeIfAimed(moment, process);
   }
 
   /** Each fault, with the number of times to inject it. */
@@ -276,7 +275,8 @@ export class DurableFaultInjector {
     this.#aims.push(moment);
   }
 
-  #strikeIfAimed(moment: Moment, process: DurableProcess): void {
+  /** Must be called at each moment that a process reaches. */
+  strikeIfAimed(moment: Moment, process: DurableProcess): void {
     const index = this.#aims.indexOf(moment);
     if (index === -1 || !this.#random.chance(STRIKE_PROBABILITIES[moment])) return;
     this.#aims.splice(index, 1);

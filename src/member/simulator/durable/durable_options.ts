@@ -70,6 +70,12 @@ export type SicknessKind = typeof SICKNESS_KINDS[number];
 /** The knobs that only durable groups have. */
 export const DISK_KNOBS = {
   burstSize: setting("--burst", count(1, 1000), 1, "Most messages that a program sends at once"),
+  readRate: setting(
+    "--reads",
+    SHARE,
+    0,
+    "Share of the messages whose sending, and whose first delivery, is followed by a read",
+  ),
   fetchBytes: setting(
     "--fetch-bytes",
     bytes(1, 2 * MIB_BYTES),
@@ -263,6 +269,7 @@ export function zeroDurableCounts() {
   return {
     ...zeroFaultCounts(),
     delivered: 0,
+    reads: 0,
     views: 0,
     snapshots: 0,
     badSnapshots: 0,

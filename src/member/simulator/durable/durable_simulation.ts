@@ -43,6 +43,10 @@ export class DurableSimulation extends DurableWorld {
     cluster.onStart = ({ program }) => program.startLoad();
     const operator = new DurableOperator(this, cluster);
     const injector = new DurableFaultInjector(this, cluster, operator, this.random);
+    cluster.onMoment = (moment, process) => {
+      if (moment === "delivery" && this.drawRead()) this.time.after(0, () => this.#read(cluster));
+      injector.strikeIfAimed(moment, process);
+    };
     this.#monitor = new ResumptionMonitor(this, cluster, operator, () => this.end());
     for (const [count, inject] of injector.plan()) this.scheduleFaults(count, inject);
     this.#plan = new MemberPlan(this, cluster);
@@ -76,5 +80,11 @@ export class DurableSimulation extends DurableWorld {
       costs: hasCosts ? costs : {},
       skipped: this.#plan.listSkipped((message) => this.deliveredMessages.has(message)),
     };
+  }
+
+  /** A read is most likely to miss a message right after another program has delivered it. */
+  #read({ runningProcesses }: Cluster): void {
+    if (runningProcesses.length === 0) return;
+    runningProcesses[this.processRandom.below(runningProcesses.length)]!.program.read();
   }
 }

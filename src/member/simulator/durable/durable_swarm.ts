@@ -16,6 +16,10 @@ import {
 const OPTIONS_STREAM = 6;
 const LONG_RUN_STREAM = 16;
 const SICKNESS_STREAM = 17;
+const READ_STREAM = 18;
+
+/** Some runs have no reads, whose datagrams could hide a lost wake-up. */
+const READ_RATES = [0, 0.2, 0.5, 1];
 
 /** The share of the runs with a profile that have sick members as well. */
 const SICK_RUN_SHARE = 0.3;
@@ -57,6 +61,11 @@ const PROFILES = [
  * so that a command line can express them exactly.
  */
 export function drawDurableRun(seed: number): DurableSimulationOptions {
+  const readRate = READ_RATES[new Random([seed, READ_STREAM]).below(READ_RATES.length)]!;
+  return { ...drawRunWithoutReads(seed), readRate };
+}
+
+function drawRunWithoutReads(seed: number): DurableSimulationOptions {
   const random = new Random([seed, OPTIONS_STREAM]);
   if (isAsynchronousSeed(seed)) return drawAsynchronousRun(seed, random);
   if (new Random([seed, LONG_RUN_STREAM]).chance(LONG_RUN_SHARE)) return longRun(seed);

@@ -68,6 +68,11 @@ export class DurableWorld extends WorldSimulation<DurableSimulationOptions> {
     return rate > 0 && !this.isHealed && this.processRandom.chance(rate);
   }
 
+  /** Draws whether a program reads now. Like its messages, its reads end with the fault period. */
+  drawRead(): boolean {
+    return this.drawFault(this.options.readRate);
+  }
+
   /** Draws the time that something takes: mostly a small part of `maxMs`. */
   drawDuration(maxMs: Millis): Millis {
     const share = this.processRandom.float();

@@ -1,8 +1,9 @@
 /**
  * Watches a durable group after its faults have ended, in three stages:
  *
- * 1. With `--absentees`, a random bare majority must deliver a new message, with no operator.
- * 2. All members must come together in one view, and deliver everything.
+ * 1. With `--absentees`, a random bare majority must deliver a new message and answer a read, with
+ *    no operator.
+ * 2. All members must come together in one view, deliver everything, and answer all reads.
  * 3. Each member must have deleted the log and the snapshots that it no longer needs.
  */
 
@@ -79,8 +80,9 @@ export class ResumptionMonitor {
     const { messageCount } = world;
     const findProblem = () => {
       this.#probe();
-      const hasDelivered = cluster.runningProcesses.some(({ program: { lastSent } }) =>
-        lastSent > messageCount && world.deliveredMessages.has(lastSent)
+      const hasDelivered = cluster.runningProcesses.some(({ program }) =>
+        program.lastSent > messageCount && world.deliveredMessages.has(program.lastSent) &&
+        program.answeredReadCount === program.requestedReadCount
       );
       // A removal that was under way may take effect, and stop a member of the majority.
       if (hasDelivered || !cluster.isMajority(majority)) return null;
@@ -129,7 +131,9 @@ export class ResumptionMonitor {
   /** A new message takes the place of any that was lost, which exposes the loss. */
   #probe(): void {
     for (const process of this.#cluster.runningProcesses) {
-      if (!this.#probed.has(process)) process.program.send();
+      if (this.#probed.has(process)) continue;
+      process.program.send();
+      process.program.read();
       this.#probed.add(process);
     }
   }
@@ -142,10 +146,10 @@ export class ResumptionMonitor {
       if (!group?.view || process!.isLeaving || process!.reportedView !== latest?.view.number) {
         return false;
       }
-      const { sequence, lastSent } = process!.program;
+      const { sequence, lastSent, requestedReadCount, answeredReadCount } = process!.program;
       return group.view.members.length === servers.length && sequence.includes(lastSent) &&
         sequence.length === servers[0]!.process?.program.sequence.length &&
-        group.stats.undeliveredCount === 0;
+        group.stats.undeliveredCount === 0 && answeredReadCount === requestedReadCount;
     };
     if (servers.every(isSettled) && this.#operator.pendingChange === null) return null;
     return this.#describeProcesses();
@@ -154,9 +158,10 @@ export class ResumptionMonitor {
   #describeProcesses(): string {
     return this.#cluster.servers.map(({ contact: { name }, process }) => {
       if (!process?.group) return `${name} is down`;
-      const { group, number, store } = process;
+      const { group, number, store, program } = process;
+      const readCount = program.requestedReadCount - program.answeredReadCount;
       return `${name}#${number} is ${group.status.state} in view ${store.state?.view?.number} ` +
-        `with ${store.lastIndex} entries`;
+        `with ${store.lastIndex} entries` + (readCount > 0 ? ` and ${readCount} open reads` : "");
     }).join(", ");
   }
 

@@ -1,4 +1,4 @@
-/** The program of a simulated durable member. It sends, reads at its own pace, and takes snapshots. */
+/** The program of a simulated durable member. It sends, reads, takes snapshots, and may lag. */
 
 import { fnv1a } from "../../../base/fnv.ts";
 import type { Millis } from "../../../base/process.ts";
@@ -49,6 +49,9 @@ export class SimulatedDurableProgram implements DurableProgram {
   sequence: MessageNumber[] = [];
   /** The latest message that the program has sent; 0 if there is none. */
   lastSent: MessageNumber = 0;
+  /** The numbers of reads that the program has requested, and has answered. */
+  requestedReadCount = 0;
+  answeredReadCount = 0;
   /** A scene may replace these before the process's first turn. */
   callListener: CallListener | undefined;
   digestOf = (file: Uint8Array): string | null => `fnv:${fnv1a(file)}`;
@@ -75,12 +78,23 @@ export class SimulatedDurableProgram implements DurableProgram {
         ? 1 + processRandom.below(burstSize)
         : 0;
       for (let i = 0; i < count; i++) this.#submit(group);
+      if (this.#world.drawRead()) this.#requestRead(group);
       this.startLoad();
     });
   }
 
   send(onSent?: (message: MessageNumber) => void): void {
     this.#host.act((group) => this.#submit(group, onSent));
+  }
+
+  read(): void {
+    this.#host.act((group) => this.#requestRead(group));
+  }
+
+  onReadable(count: number): void {
+    this.#world.counts.reads += count - this.answeredReadCount;
+    this.answeredReadCount = count;
+    this.#world.record({ event: "readable", process: this.#host.number, count });
   }
 
   hang(durationMs: Millis): void {
@@ -165,6 +179,13 @@ export class SimulatedDurableProgram implements DurableProgram {
     this.#world.counts.badSnapshots++;
     group.rejectSnapshot();
     this.#host.after(SNAPSHOT_RETRY_MS, () => group.requestSnapshot());
+  }
+
+  #requestRead(group: DurableGroup): void {
+    if (this.#host.isLeaving) return;
+    const count = ++this.requestedReadCount;
+    this.#world.record({ event: "read-requested", process: this.#host.number, count });
+    group.requestRead();
   }
 
   #submit(group: DurableGroup, onSent?: (message: MessageNumber) => void): void {
