@@ -305,9 +305,9 @@ export class Peers {
 
   #isHeard({ heartbeat, receivedAt, crashedAt, blockingMs }: Peer, now: Millis): boolean {
     const { view } = this.#context.log.state;
-    const isLearner = view?.learners?.some(({ id }) => id === heartbeat.from.id) ?? false;
+    const isMember = view?.members.some(({ id }) => id === heartbeat.from.id) ?? false;
     return crashedAt === Infinity && heartbeat.status.phase !== "leaving" &&
-      now - receivedAt < this.#failureTimeoutMs + (isLearner ? blockingMs : 0);
+      now - receivedAt < this.#failureTimeoutMs + (isMember ? 0 : blockingMs);
   }
 
   #forgetSilent(now: Millis): void {

@@ -69,7 +69,9 @@ export function planMembers(
   // Older members would wait for a learner's return, and can't serve one.
   const mayHaveLearners = voters.every(({ status }) => status.pace !== undefined);
   const witnesses = mayHaveLearners ? votersAmong(processes, view.roster) : [];
-  const rankOf = (voter: Candidate) => rankVoter(voter, view, witnesses);
+  // A disk gets its vote as a member, however slow it is.
+  const rankOf = (voter: Candidate) =>
+    rankVoter(voter, view, witnesses.includes(voter) ? witnesses : []);
   const selected: Candidate[] = [];
   for (const voter of voters.toSorted((a, b) => rankOf(a) - rankOf(b))) {
     if (rankOf(voter) >= Rank.probation && isMajority(selected.length, roster)) break;
@@ -78,7 +80,7 @@ export function planMembers(
   if (!isMajority(selected.length, roster)) return null;
   const members = voters.filter((voter) => selected.includes(voter)).map(({ from }) => from);
   const learners = votersAmong(witnesses, roster).filter((voter) =>
-    !selected.includes(voter) && mayLearn(voter, rankOf(voter), view) &&
+    !selected.includes(voter) && mayLearn(voter, view, witnesses) &&
     selected.every((member) => areConnected(voter, member))
   ).map(({ from }) => from);
   return learners.length > 0 ? { members, learners, roster } : { members, roster };
@@ -101,33 +103,48 @@ export function selectElectors<Process extends Candidate>(
   return canDecide(candidates, view.roster) ? others : processes;
 }
 
-/** A member is slow if a majority says so. It returns once no member has it on probation. */
-function rankVoter(
+function rankVoter(voter: Candidate, view: DurableView, witnesses: readonly Candidate[]): number {
+  if (view.members.some(({ name }) => name === voter.from.name)) {
+    return isSlow(voter, view, witnesses) ? Rank.slowMember : Rank.member;
+  }
+  if (!voter.status.isCaughtUp) return Rank.behind;
+  if (isSlow(voter, view, witnesses)) return Rank.slow;
+  return isOnProbation(voter, view, witnesses) ? Rank.probation : Rank.caughtUp;
+}
+
+/** A voter is slow if a majority says so, or if its log is full. */
+function isSlow(
   { from, status }: Candidate,
   view: DurableView,
   witnesses: readonly Candidate[],
-): number {
+): boolean {
   const accusers = witnesses.filter((other) => other.status.pace?.slowIds.includes(from.id));
-  const isSlow = isMajority(accusers.length, view.roster) ||
+  return isMajority(accusers.length, view.roster) ||
     (witnesses.length > 0 && status.pace?.isLogFull === true);
-  if (view.members.some(({ name }) => name === from.name)) {
-    return isSlow ? Rank.slowMember : Rank.member;
-  }
-  if (!status.isCaughtUp) return Rank.behind;
-  if (isSlow) return Rank.slow;
-  const isOnProbation = witnesses.some((other) =>
-    includes(view.members, other.from) && other.status.pace?.probationIds.includes(from.id)
-  );
-  return isOnProbation ? Rank.probation : Rank.caughtUp;
 }
 
-/** A process that takes part in the view stays, however late it installs views. */
-function mayLearn(voter: Candidate, rank: number, view: DurableView): boolean {
+/** A learner returns once no member has it on probation. */
+function isOnProbation(
+  { from }: Candidate,
+  view: DurableView,
+  witnesses: readonly Candidate[],
+): boolean {
+  return witnesses.some((other) =>
+    includes(view.members, other.from) && other.status.pace?.probationIds.includes(from.id)
+  );
+}
+
+/**
+ * A process that takes part in the view stays, however late it installs views. Another one needn't
+ * have caught up, which a slow disk never does for long.
+ */
+function mayLearn(voter: Candidate, view: DurableView, witnesses: readonly Candidate[]): boolean {
   const { from, status: { pace } } = voter;
   if (pace === undefined || pace.isFetchFailing) return false;
   if (includes(learnersOf(view), from)) return true;
-  const isSlow = rank >= Rank.probation && rank < Rank.behind;
-  return isSlow && (isInStep(voter, view) || includes(view.members, from));
+  if (includes(view.members, from)) return isSlow(voter, view, witnesses);
+  return isInStep(voter, view) &&
+    (isSlow(voter, view, witnesses) || isOnProbation(voter, view, witnesses));
 }
 
 export function includes(members: readonly Member[], { id }: Pick<Member, "id">): boolean {

@@ -262,6 +262,36 @@ Deno.test("a learner that has been removed isn't promoted", () => {
   assert.deepEqual(planView(view, [{ from, status }, learner])!.members, [from]);
 });
 
+Deno.test("a new disk gets its vote although catching up has filled its log", () => {
+  const scene = new Scene();
+  scene.start("abc");
+  const view = scene.process("a").store.state!.view!;
+  const processes = view.members.map((from, p) => {
+    const isNew = from.name === "c";
+    const status = {
+      ...HEARTBEAT.status,
+      diskId: isNew ? "new" : view.roster[p].diskId!,
+      view: view.number,
+      hasBeenVoter: !isNew,
+      isUnconfirmedCopy: false,
+      isCaughtUp: true,
+      hears: view.members.map(({ id }) => id),
+      change: null,
+      pace: {
+        slowIds: [],
+        probationIds: [],
+        learnerIds: [],
+        isLearning: false,
+        isFetchFailing: false,
+        isProgramBehind: false,
+        isLogFull: isNew,
+      },
+    };
+    return { from, status };
+  });
+  assert.equal(planView(view, processes)!.roster[2].diskId, "new");
+});
+
 Deno.test("discarded messages don't return in the next view", () => {
   const messages = new ProgramQueue(undefined);
   messages.submit(false, Uint8Array.of(1));
