@@ -316,6 +316,7 @@ import "./member/protocol/durable/misconfiguration_test.ts";
 import "./member/protocol/durable/nonsense_test.ts";
 import "./member/protocol/durable/replica_comparison_test.ts";
 import "./member/protocol/durable/safeguards_test.ts";
+import "./member/protocol/durable/sick_members_test.ts";
 import "./member/protocol/join_floods_test.ts";
 import "./member/protocol/ordered_reads_test.ts";
 import "./member/protocol/program_backlog_test.ts";

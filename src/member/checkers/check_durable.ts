@@ -1,6 +1,7 @@
 /** Checks the history of a durable group against the group's guarantees. */
 
 import {
+  describeStoredView,
   type DurableEvent,
   type DurableHistory,
   listDurableLabels,
@@ -262,9 +263,8 @@ class DurableChecker {
     );
   }
 
-  #describeView({ members, voters, baseIndex }: ViewStored): string {
-    const labels = members.map((process) => this.#labels[process]);
-    return `{${labels.join(", ")}} of {${voters.join(", ")}} after entry ${baseIndex}`;
+  #describeView(view: ViewStored): string {
+    return `${describeStoredView(view, this.#labels)} after entry ${view.baseIndex}`;
   }
 
   #checkVote(vote: VoteSent): void {

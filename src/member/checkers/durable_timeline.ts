@@ -1,6 +1,7 @@
 /** Formats the history of a durable group as a readable timeline. */
 
 import {
+  describeStoredView,
   type DurableEvent,
   type DurableHistory,
   listDurableLabels,
@@ -35,11 +36,9 @@ function describeEvent(event: DurableEvent, labels: readonly string[]): string {
       return `answers the reads up to ${event.count}`;
     case "restored":
       return `restores the snapshot of position ${event.position}`;
-    case "view-stored": {
-      const members = event.members.map((process) => labels[process]).join(", ");
-      return `stores view ${event.number} after entry ${event.baseIndex}: {${members}} of ` +
-        `{${event.voters.join(", ")}}`;
-    }
+    case "view-stored":
+      return `stores view ${event.number} after entry ${event.baseIndex}: ` +
+        describeStoredView(event, labels);
     case "voted":
       return `sends ${event.type} with ballot ${event.ballot} to end view ${event.view}`;
     case "cut-refused":

@@ -49,6 +49,7 @@ export interface ViewStored {
   readonly group: string;
   readonly number: number;
   readonly members: readonly ProcessNumber[];
+  readonly learners: readonly ProcessNumber[];
   readonly voters: readonly string[];
   readonly baseIndex: number;
   /** Whether the log goes on after `baseIndex` with an entry of an earlier view. */
@@ -131,4 +132,15 @@ export function listDurableLabels(history: DurableHistory): string[] {
   return history.flatMap((event) =>
     event.event === "started" ? [`${event.name}#${event.process}`] : []
   );
+}
+
+/** Returns, for example, `{a#0, b#1} with learners {c#2} of {a, b, c}`. */
+export function describeStoredView(
+  { members, learners, voters }: ViewStored,
+  labels: readonly string[],
+): string {
+  const list = (processes: readonly ProcessNumber[]) =>
+    `{${processes.map((process) => labels[process]).join(", ")}}`;
+  const learnerText = learners.length > 0 ? ` with learners ${list(learners)}` : "";
+  return `${list(members)}${learnerText} of {${voters.join(", ")}}`;
 }

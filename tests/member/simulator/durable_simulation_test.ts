@@ -51,6 +51,7 @@ Deno.test("the bugs and knobs of durable groups imply --durable, and the others 
 });
 
 const LOST = /where \w#\d+ had delivered|differs from the delivered/;
+const STALE_READ = /answered read \d+ from \d+ messages, but/;
 const TWO_VIEWS = /stored view \d+ as .* but/;
 
 DURABLE.testBugs(DURABLE_BUGS, { from: 1, runs: 2000 }, ({ parts }) => ({ parts }), {
@@ -71,4 +72,8 @@ DURABLE.testBugs(DURABLE_BUGS, { from: 1, runs: 2000 }, ({ parts }) => ({ parts 
   "backup-votes": { witness: TWO_VIEWS, from: 22 },
   "log-cut-at-damage": { witness: LOST, from: 95 },
   "unsynced-rename": { witness: /on a healthy disk: snapshot-\S+ is missing/ },
+  "read-without-quorum": { witness: STALE_READ },
+  "read-before-delivery": { witness: STALE_READ },
+  "forwarded-twice": { witness: /delivered m\d+ twice/ },
+  "uncommitted-learning": { witness: /before .* synced it/ },
 });

@@ -11,6 +11,8 @@ import {
   DurableGroup,
 } from "../../protocol/durable/durable_group.ts";
 import type { DurableLog } from "../../protocol/durable/durable_log.ts";
+import { ForwardedQueue } from "../../protocol/durable/forwarded_queue.ts";
+import { LearnerView } from "../../protocol/durable/learner_view.ts";
 import { readSenderId } from "../../protocol/durable/log_entry.ts";
 import {
   Membership,
@@ -20,10 +22,12 @@ import {
 import {
   type DurableMessage,
   type FetchReply,
+  type LogReply,
   NO_VIEW,
   type PaxosBody,
   type PaxosMessage,
 } from "../../protocol/durable/messages.ts";
+import { ReadBarrier } from "../../protocol/durable/read_barrier.ts";
 import { type DurableView, votersOf } from "../../protocol/durable/roster.ts";
 import {
   RosterViewChange,
@@ -279,6 +283,30 @@ class CutEntriesKept extends Membership {
   }
 }
 
+class ReadWithoutQuorum extends ReadBarrier {
+  protected override quorumSize(): number {
+    return 1;
+  }
+}
+
+class ReadBeforeDelivery extends ReadBarrier {
+  override release(): void {
+    super.release(Number.MAX_SAFE_INTEGER);
+  }
+}
+
+class RepeatedForwards extends ForwardedQueue {
+  protected override isNew(): boolean {
+    return true;
+  }
+}
+
+class UncommittedLearning extends LearnerView {
+  protected override findCommitted(_reply: LogReply, index: number): number {
+    return index;
+  }
+}
+
 const BUGS: readonly DurableBug[] = [
   {
     name: "ack-before-sync",
@@ -399,6 +427,34 @@ const BUGS: readonly DurableBug[] = [
       "neither",
     caughtBy: "durability",
     parts: withStore((store) => withOverrides(store, { syncFolder: () => {} })),
+  },
+  {
+    name: "read-without-quorum",
+    explanation: "a member answers a read without asking a majority, although the group may have " +
+      "gone on without it",
+    caughtBy: "linearizability",
+    parts: withFactories({ makeReadBarrier: (...args) => new ReadWithoutQuorum(...args) }),
+  },
+  {
+    name: "read-before-delivery",
+    explanation: "a read is answered once a majority has named its index, before the program has " +
+      "the entries up to there",
+    caughtBy: "linearizability",
+    parts: withFactories({ makeReadBarrier: (...args) => new ReadBeforeDelivery(...args) }),
+  },
+  {
+    name: "forwarded-twice",
+    explanation: "a member multicasts a learner's messages again when the learner repeats a " +
+      "request whose reply was lost",
+    caughtBy: "integrity",
+    parts: withFactories({ makeForwardedQueue: (...args) => new RepeatedForwards(...args) }),
+  },
+  {
+    name: "uncommitted-learning",
+    explanation: "a learner delivers all that it has copied, although other members may not have " +
+      "synced it",
+    caughtBy: "write-ahead",
+    parts: withFactories({ makeLearnerView: (...args) => new UncommittedLearning(...args) }),
   },
 ];
 

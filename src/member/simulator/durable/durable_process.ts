@@ -32,7 +32,12 @@ import type {
   PaxosBody,
   PaxosMessage,
 } from "../../protocol/durable/messages.ts";
-import { type DurableView, type Roster, votersOf } from "../../protocol/durable/roster.ts";
+import {
+  type DurableView,
+  learnersOf,
+  type Roster,
+  votersOf,
+} from "../../protocol/durable/roster.ts";
 import { LACKS_COMMITS } from "../../protocol/durable/roster_view_change.ts";
 import { type MemberState, StorageError, type Vote } from "../../protocol/durable/store.ts";
 import { finishDurableTurn, type TurnHost } from "../../protocol/durable/turn.ts";
@@ -103,7 +108,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   readonly #codec: GroupNetwork;
   readonly #addresses: MemberAddresses;
   readonly #allocator = new BumpAllocator();
-  /** The members of each view in which the process has multicast. */
+  /** The members of each view in which the process has multicast, or been a learner. */
   readonly #views: (readonly Member[])[] = [];
   #group: DurableGroup | null = null;
   #inbox: Action[] = [];
@@ -416,12 +421,14 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   }
 
   #recordView(group: string, view: DurableView): void {
+    if (learnersOf(view).some(({ id }) => id === this.id)) this.#views.push(view.members);
     this.#world.record({
       event: "view-stored",
       process: this.number,
       group,
       number: view.number,
       members: view.members.map(({ id }) => id % 2 ** 16 - 1),
+      learners: learnersOf(view).map(({ id }) => id % 2 ** 16 - 1),
       voters: votersOf(view.roster).map(({ name }) => name),
       baseIndex: view.baseIndex,
       hasCutEntries: this.store.lastIndex > view.baseIndex &&

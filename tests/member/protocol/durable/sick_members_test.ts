@@ -1,0 +1,83 @@
+/** A durable group keeps the pace of its majority, whichever member is sick. All times are virtual. */
+
+import assert from "node:assert/strict";
+import {
+  describeSickness,
+  makeSick,
+  type Sickness,
+} from "../../../../src/member/simulator/durable/sickness.ts";
+import { longTest } from "../../../effort.ts";
+import { LoadedScene, median } from "./loaded_scene.ts";
+
+const SICKNESSES: readonly Sickness[] = [
+  { kind: "slow-disk", syncMs: 30 },
+  { kind: "slow-disk", syncMs: 700 },
+  { kind: "slow-disk", syncMs: 1200 },
+  { kind: "distant", delayMs: 40 },
+  { kind: "lossy", lossRate: 0.2 },
+  { kind: "pausing", downMs: 400, upMs: 1000 },
+  { kind: "flapping", downMs: 400, upMs: 1000 },
+  { kind: "hung" },
+];
+
+const SICK_MS = 60_000;
+
+/** The longest probation, and the time to catch up. */
+const RETURN_MS = 65_000;
+
+function assertKeepsPace(size: number, name: string, sickness: Sickness): void {
+  const scene = new LoadedScene(size, name);
+  const healthyMs = median(scene.measureWrites(3000));
+  makeSick(scene, scene.server(name), sickness, SICK_MS);
+  const first = scene.measureWrites(3000);
+  const next = scene.measureWrites(3000);
+  const countsBefore = scene.completedAt(name);
+  const rest = scene.measureWrites(SICK_MS - 6000);
+  const countsAfter = scene.completedAt(name);
+  scene.runUntil(() => scene.isWhole, RETURN_MS);
+
+  for (const writes of [next, rest]) {
+    assert.ok(median(writes) < 1.5 * healthyMs, `p50: ${median(writes)} ms, from ${healthyMs} ms`);
+  }
+  const writes = [...first, ...next, ...rest];
+  const slowCount = writes.filter(({ latencyMs }) => latencyMs >= 250).length;
+  assert.ok(slowCount < 0.03 * writes.length, `${slowCount} of ${writes.length} writes are slow`);
+  if (sickness.kind === "hung") return;
+  assert.ok(countsAfter.writes - countsBefore.writes >= 45, "the sick member's writes complete");
+  assert.ok(countsAfter.reads - countsBefore.reads >= 45, "the sick member's reads complete");
+}
+
+for (const [s, sickness] of SICKNESSES.entries()) {
+  for (const names of ["abc", "abcde"]) {
+    for (const [position, name] of [...names].entries()) {
+      const isSample = names.length === 3 && position === s % 3;
+      (isSample ? Deno.test : longTest)(
+        `a group of ${names.length} keeps its pace while ${name} ${describeSickness(sickness)}`,
+        () => assertKeepsPace(names.length, name, sickness),
+      );
+    }
+  }
+}
+
+for (const sickness of SICKNESSES.filter(({ kind }) => kind !== "hung")) {
+  Deno.test(`a learner that ${describeSickness(sickness)} returns when it is needed`, () => {
+    const scene = new LoadedScene(3, "c");
+    makeSick(scene, scene.server("c"), sickness, SICK_MS);
+    scene.measureWrites(10_000);
+    assert.deepEqual(scene.process("a").group!.learnerNames, ["c"]);
+    scene.process("b").kill(false);
+    scene.send("a");
+    // A view change takes a few syncs in a row, but no probation.
+    const limitMs = 2000 + (sickness.kind === "slow-disk" ? 6 * sickness.syncMs : 0);
+    const { program } = scene.process("a");
+    scene.runUntil(() => program.sequence.includes(program.lastSent), limitMs);
+    assert.equal(scene.viewAt("a"), "ac");
+  });
+}
+
+Deno.test("a healthy group under load has no learner", () => {
+  const scene = new LoadedScene(5, "e");
+  const viewCount = scene.counts.views;
+  scene.measureWrites(10_000);
+  assert.equal(scene.counts.views, viewCount);
+});
