@@ -21,7 +21,7 @@ import {
 } from "./admission.ts";
 import type { DurableLog } from "./durable_log.ts";
 import type { Heartbeat, Refusal } from "./messages.ts";
-import type { DurableView } from "./roster.ts";
+import { type DurableView, isMajority } from "./roster.ts";
 
 /** Heartbeats also repair a lost announcement of a restart or a view, so they are never rarer than this. */
 export const MAX_HEARTBEAT_MS: Millis = 100;
@@ -136,7 +136,7 @@ export class Peers {
     if (peer !== undefined) peer.excludedUntil = until;
   }
 
-  /** Extends a process's timeout while no commit waits for it. */
+  /** Extends a process's timeout, unless it is a member that the view can do without. */
   allowSilence(id: number, durationMs: Millis): void {
     const peer = this.#peers.get(id);
     if (peer !== undefined) peer.blockingMs = durationMs;
@@ -304,10 +304,11 @@ export class Peers {
   }
 
   #isHeard({ heartbeat, receivedAt, crashedAt, blockingMs }: Peer, now: Millis): boolean {
-    const { view } = this.#context.log.state;
-    const isMember = view?.members.some(({ id }) => id === heartbeat.from.id) ?? false;
+    const { members = [], roster = [] } = this.#context.log.state.view ?? {};
+    const isSpareMember = isMajority(members.length - 1, roster) &&
+      members.some(({ id }) => id === heartbeat.from.id);
     return crashedAt === Infinity && heartbeat.status.phase !== "leaving" &&
-      now - receivedAt < this.#failureTimeoutMs + (isMember ? 0 : blockingMs);
+      now - receivedAt < this.#failureTimeoutMs + (isSpareMember ? 0 : blockingMs);
   }
 
   #forgetSilent(now: Millis): void {
