@@ -38,13 +38,6 @@ export const PEER_FLAGS: readonly string[] = [
   "--v8-flags=--invocation-count-for-turbofan=300000",
 ];
 
-/**
- * A further flag for the peers of a large lab. V8's Maglev compiles a function after a few hundred
- * calls, on another thread. Without a free core for that, it takes more CPU time from the peers than
- * the compiled code saves them in a short run.
- */
-export const CROWDED_PEER_FLAG = "--v8-flags=--invocation-count-for-maglev=5000";
-
 export interface SelfCommand {
   /** The path of the executable. */
   readonly command: string;
@@ -73,22 +66,13 @@ const SOURCE_PATH = "/src/os/self_command.ts";
  *
  * When running from the source tree, the command starts `main.ts` rather than the current main
  * module, which is a different file in a test. Tests may also override `runtime`.
- *
- * @param tuning Further flags for Deno. Only a bundle gets them, as it does a peer's flags.
  */
-export function selfCommand(
-  args: readonly string[],
-  runtime = currentRuntimeInfo(),
-  tuning: readonly string[] = [],
-): SelfCommand {
+export function selfCommand(args: readonly string[], runtime = currentRuntimeInfo()): SelfCommand {
   const { standalone, execPath, moduleUrl, mainUrl } = runtime;
   if (standalone) return { command: execPath, args: [...args] };
   if (!moduleUrl.endsWith(SOURCE_PATH)) {
     const flags = args[0] === "peer" ? [...BUNDLE_FLAGS, ...PEER_FLAGS] : BUNDLE_FLAGS;
-    return {
-      command: execPath,
-      args: ["run", ...flags, ...tuning, fileURLToPath(mainUrl), ...args],
-    };
+    return { command: execPath, args: ["run", ...flags, fileURLToPath(mainUrl), ...args] };
   }
   const config = fileURLToPath(new URL("../../deno.json", moduleUrl));
   const main = fileURLToPath(new URL("../../main.ts", moduleUrl));
@@ -105,8 +89,6 @@ export interface SpawnSelfOptions extends Omit<Deno.CommandOptions, "args"> {
   readonly ownEnv?: Variables;
   /** A command that launches the child. The child's command line is appended to it. */
   readonly wrapper?: readonly string[];
-  /** See {@linkcode selfCommand}. */
-  readonly tuning?: readonly string[];
 }
 
 /** Starts a child mpcomm process. */
@@ -114,8 +96,8 @@ export function spawnSelf(
   mpcommArgs: readonly string[],
   options: SpawnSelfOptions,
 ): Deno.ChildProcess {
-  const { ownEnv, wrapper = [], tuning, env, ...commandOptions } = options;
-  const self = selfCommand(mpcommArgs, currentRuntimeInfo(), tuning);
+  const { ownEnv, wrapper = [], env, ...commandOptions } = options;
+  const self = selfCommand(mpcommArgs);
   const [command, ...args] = [...wrapper, self.command, ...self.args];
   return startChild(command!, {
     ...commandOptions,

@@ -1,12 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import config from "../../deno.json" with { type: "json" };
-import {
-  BUNDLE_FLAGS,
-  CROWDED_PEER_FLAG,
-  PEER_FLAGS,
-  selfCommand,
-} from "../../src/os/self_command.ts";
+import { BUNDLE_FLAGS, PEER_FLAGS, selfCommand } from "../../src/os/self_command.ts";
 import { ioTest } from "../permissions.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 
@@ -43,10 +38,6 @@ Deno.test("the bundle is started as it is, also from a path with spaces", () => 
   assert.deepEqual(
     selfCommand(["peer"], form).args,
     ["run", ...BUNDLE_FLAGS, ...PEER_FLAGS, main, "peer"],
-  );
-  assert.deepEqual(
-    selfCommand(["peer"], form, [CROWDED_PEER_FLAG]).args,
-    ["run", ...BUNDLE_FLAGS, ...PEER_FLAGS, CROWDED_PEER_FLAG, main, "peer"],
   );
 });
 

@@ -15,7 +15,6 @@ import { START_PORT_VARIABLE, StartSignalListener } from "../../compare/cli/lab_
 import { resolveSequencer } from "../../multicast/cli/sequencer_option.ts";
 import { regionOf, type Topology } from "../../net/emulation/topology.ts";
 import { LabProcesses } from "../host/lab_processes.ts";
-import { localPeerLauncher } from "../host/launcher.ts";
 import {
   acceptsEnter,
   compareArgs,
@@ -114,7 +113,7 @@ async function startPeers(
     ];
     await processes.superviseServer(args, crashCount, (reason) => {
       terminal.error(`${name} can't be restarted: ${reason}`);
-    }, localPeerLauncher(options.peers));
+    });
     // With --live, the comparison server shows how many peers have registered.
     if (!options.live) {
       terminal.progress(`Starting processes: ${++startedCount} of ${options.peers}`);

@@ -1,7 +1,7 @@
 /** Launchers start a lab's processes, either on this machine or on a host over ssh. */
 
 import type { Millis } from "../../base/process.ts";
-import { CROWDED_PEER_FLAG, spawnSelf } from "../../os/self_command.ts";
+import { spawnSelf } from "../../os/self_command.ts";
 
 export type OutputMode = "piped" | "inherit";
 
@@ -14,8 +14,6 @@ export interface LabChild extends Pick<Deno.ChildProcess, "stdin" | "kill"> {
 
 /** Starts and stops mpcomm processes on one machine. */
 export interface Launcher {
-  /** Further flags for Deno; only on this machine. */
-  readonly tuning?: readonly string[];
   /** Starts mpcomm in such a way that only the lab handles Ctrl-C. */
   spawn(
     args: readonly string[],
@@ -38,7 +36,6 @@ export interface Launcher {
 export const LOCAL_LAUNCHER: Launcher = {
   spawn(args, environment, output) {
     return spawnSelf(args, {
-      tuning: this.tuning ?? [],
       env: environment,
       stdin: "piped",
       stdout: output,
@@ -52,15 +49,6 @@ export const LOCAL_LAUNCHER: Launcher = {
   interrupt: Deno.build.os === "windows" ? forwardInterrupt : terminate,
   explainTransportError: () => Promise.resolve(null),
 };
-
-/** With more peers than this for each core, their compiler threads find no free core. */
-const CROWDED_PEERS_PER_CORE = 4;
-
-/** Returns the launcher for each of `peerCount` peers on this machine. */
-export function localPeerLauncher(peerCount: number): Launcher {
-  const isCrowded = peerCount > CROWDED_PEERS_PER_CORE * navigator.hardwareConcurrency;
-  return isCrowded ? { ...LOCAL_LAUNCHER, tuning: [CROWDED_PEER_FLAG] } : LOCAL_LAUNCHER;
-}
 
 function terminate(child: LabChild): void {
   signalChild(child, "SIGTERM");
