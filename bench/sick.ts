@@ -6,10 +6,12 @@
  *
  * Each scene has a group of its own, on emulated machines that sync to one disk. After a warm-up, a
  * fourth machine sends puts to the two healthy members in an open loop, in the system's native
- * protocol. The fault begins ten seconds later. The systems take turns, but a system's scenes run
- * side by side: the load is light, and the scene `healthy` shows how much they disturb each other.
+ * protocol. The fault begins ten seconds later. The systems take turns, but several scenes of one
+ * system run side by side. That adds to all latencies, before the fault and after it. The scene
+ * `healthy` shows how much the others' faults disturb a scene, and `--at-once 1` runs each alone.
  */
 
+import { cpus } from "node:os";
 import { resolve } from "node:path";
 import { readOptions, runScript, UsageError } from "../scripts/command_line.ts";
 import { pause } from "../src/os/pause.ts";
@@ -17,7 +19,7 @@ import { isEtcdInstalled } from "./peers/etcd/cluster.ts";
 import type { Host } from "./peers/host.ts";
 import { enterNamespaces, FOLDER, isInside, Machines } from "./peers/machines/machines.ts";
 import { within } from "./peers/measurement.ts";
-import { parseOnly } from "./peers/options.ts";
+import { parseOnly, parseRuns } from "./peers/options.ts";
 import { complain, table, write } from "./peers/output.ts";
 import { compile, EXECUTABLE } from "./peers/persistent/executable.ts";
 import { type Fault, FAULTS, REPLICAS, type Target } from "./peers/sick/faults.ts";
@@ -28,7 +30,7 @@ import { Generator, type Load, VALUE_BYTES } from "./peers/store/load.ts";
 const SYSTEMS = ["mpcomm", "etcd-follower", "etcd-leader"];
 const SCENES = Object.keys(FAULTS);
 
-const WRITES_PER_SECOND = 20;
+const WRITES_PER_SECOND = 10;
 const KEYS = 10;
 const BEFORE_FAULT_SECONDS = 10;
 const WARM_UP_CLIENTS = REPLICAS;
@@ -38,11 +40,12 @@ const START_TIMEOUT_MS = 60_000;
 const HELP = `Usage: sick.ts [OPTIONS]
 
 Measures the writes at two healthy members while the third is sick. Needs root and strace.
-The p50 of each second goes to stderr.
+The p50 of each second, and how busy the machine was, go to stderr.
 
   --seconds N          how long a fault lasts (default: 60)
   --only SYSTEM,...    ${SYSTEMS.join(", ")}
   --scenes SCENE,...   ${SCENES.join(", ")}
+  --at-once N          scenes that run side by side (default: 4 of mpcomm, 7 of etcd)
   --member N           which of mpcomm's members is sick, from 1 to ${REPLICAS} (default: 1)
   --executable FILE    measure this mpcomm (default: compile the working tree)
   --folder DIR         where the replicas keep their data (default: a temporary folder)
@@ -53,6 +56,7 @@ interface Options {
   readonly seconds: number;
   readonly systems: readonly string[];
   readonly scenes: readonly string[];
+  readonly atOnce: number | undefined;
   readonly member: number;
   readonly executable: string | undefined;
   readonly folder: string | undefined;
@@ -71,6 +75,7 @@ function parseOptions(args: readonly string[]): Options | null {
     seconds: { type: "string", default: "60" },
     only: { type: "string", default: SYSTEMS.join() },
     scenes: { type: "string", default: SCENES.join() },
+    "at-once": { type: "string" },
     member: { type: "string", default: "1" },
     executable: { type: "string" },
     folder: { type: "string" },
@@ -85,10 +90,12 @@ function parseOptions(args: readonly string[]): Options | null {
   if (!Number.isInteger(member) || member < 1 || member > REPLICAS) {
     throw new UsageError(`--member must be between 1 and ${REPLICAS}`);
   }
+  const atOnce = values["at-once"];
   return {
     seconds,
     systems: parseOnly(values.only, SYSTEMS),
     scenes: parseOnly(values.scenes, SCENES, "--scenes"),
+    atOnce: atOnce === undefined ? undefined : parseRuns(atOnce, "--at-once"),
     member,
     executable: values.executable,
     folder: values.folder,
@@ -109,8 +116,14 @@ async function main(args: readonly string[]): Promise<number> {
   const rows: string[][] = [];
   let isComplete = !lacksEtcd;
   for (const name of options.systems.filter((name) => name === "mpcomm" || !lacksEtcd)) {
-    complain(`${name}: starting`);
-    const outcomes = await measure(systemOf(name, options), options);
+    const system = systemOf(name, options);
+    const atOnce = options.atOnce ?? system.groupsAtOnce;
+    const outcomes: PromiseSettledResult<Figures>[] = [];
+    for (let i = 0; i < options.scenes.length; i += atOnce) {
+      const scenes = options.scenes.slice(i, i + atOnce);
+      complain(`${name}: starting ${scenes.join(", ")}`);
+      outcomes.push(...await measure(system, { ...options, scenes }));
+    }
     for (const [i, outcome] of outcomes.entries()) {
       const scene = options.scenes[i]!;
       const isFailed = outcome.status === "rejected";
@@ -160,7 +173,17 @@ async function measure(system: System, options: Options): Promise<PromiseSettled
     };
     scenes.push({ fault, target: { machines, victim, folder }, load });
   }
-  return await Promise.allSettled(scenes.map((scene) => play(scene, generator, options.seconds)));
+  const [since, idleBeforeMs] = [performance.now(), idleMs()];
+  const playing = scenes.map((scene) => play(scene, generator, options.seconds));
+  const outcomes = await Promise.allSettled(playing);
+  const idleShare = (idleMs() - idleBeforeMs) / (performance.now() - since);
+  complain(`the cores were ${Math.round(100 * (1 - idleShare))} % busy`);
+  return outcomes;
+}
+
+/** How long the average core has been idle. */
+function idleMs(): number {
+  return cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
 }
 
 async function warmUp(

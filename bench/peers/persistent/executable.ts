@@ -1,19 +1,17 @@
 /** The executable that is measured: it starts the runtime with other flags than the source gets. */
 
 import { fileURLToPath } from "node:url";
+import { buildIfStale } from "../../../tests/cli/mpcomm.ts";
+import { runTool } from "../measurement.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
 
 /** Its path. */
 export const EXECUTABLE = fileURLToPath(new URL("dist/mpcomm", ROOT));
 
-/** Makes it from the source as it is now, and has it unpack itself. */
+/** Builds it if a source is newer, and has it unpack itself. */
 export async function compile(): Promise<void> {
-  const steps = [[Deno.execPath(), "task", "--quiet", "compile"], [EXECUTABLE, "--version"]];
-  for (const [command, ...args] of steps) {
-    const { success, stderr } = await new Deno.Command(command!, { args, cwd: ROOT }).output();
-    if (!success) throw new Error(new TextDecoder().decode(stderr));
-  }
+  await runTool(buildIfStale(fileURLToPath(ROOT)), ["--version"]);
 }
 
 /**

@@ -49,7 +49,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   "hung": {
     what: "has a hung program",
     // A hung program does no harm until its member has 16 MiB for it, which takes 17 s.
-    valueBytes: 50_000,
+    valueBytes: 100_000,
     async inject({ victim }, ms) {
       Deno.kill(victim.programPid, "SIGSTOP");
       await pause(ms);

@@ -33,6 +33,8 @@ export interface Replicas extends AsyncDisposable {
 /** A system, and which of its members is sick. */
 export interface System {
   readonly protocol: Protocol;
+  /** How many of its groups two cores can run under a light load, with time to spare. */
+  readonly groupsAtOnce: number;
   start(hosts: readonly Host[], folder: string): Promise<Replicas>;
 }
 
@@ -40,6 +42,7 @@ export interface System {
 export function mpcomm(executable: string, victimIndex: number): System {
   return {
     protocol: HTTP,
+    groupsAtOnce: 4,
     async start(hosts, folder) {
       const lines = hosts.map(({ address }, i) => `r${i} ${address}:${MEMBER_PORT}\n`);
       await Deno.writeTextFile(`${folder}/machines.txt`, lines.join(""));
@@ -98,6 +101,7 @@ async function untilView({ stdout }: Deno.ChildProcess, size: number): Promise<v
 export function etcd(role: "follower" | "leader"): System {
   return {
     protocol: GRPC,
+    groupsAtOnce: 7,
     async start(hosts, folder) {
       const cluster = await Cluster.start(folder, hosts);
       return {

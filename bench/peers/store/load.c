@@ -21,6 +21,8 @@
 #include <time.h>
 
 #define WARM_UP_S 0.5
+/* How much longer a closed loop waits if it has had no answer yet. */
+#define STALL_S 20.0
 /* How long an open loop waits for the last answers. */
 #define DRAIN_S 1.0
 /* In an open loop, a request fails if this many are outstanding. */
@@ -100,6 +102,7 @@ static void run_closed_loop(double seconds) {
   answers = 0;
   double begin_s = now(), cpu_before_s = seconds_of(CLOCK_PROCESS_CPUTIME_ID);
   poll_until(begin_s + seconds);
+  while (answers == 0 && now() < begin_s + seconds + STALL_S) poll_calls(100);
   double took_s = now() - begin_s, cpu_s = seconds_of(CLOCK_PROCESS_CPUTIME_ID) - cpu_before_s;
   if (answers == 0) fail("load: no answers");
   qsort(latencies, answers, sizeof *latencies, compare);
