@@ -312,6 +312,7 @@ import "./member/protocol/durable/backup_test.ts";
 import "./member/protocol/durable/disaster_recovery_test.ts";
 import "./member/protocol/durable/duplicates_test.ts";
 import "./member/protocol/durable/durable_group_test.ts";
+import "./member/protocol/durable/learner_limits_test.ts";
 import "./member/protocol/durable/misconfiguration_test.ts";
 import "./member/protocol/durable/nonsense_test.ts";
 import "./member/protocol/durable/replica_comparison_test.ts";

@@ -58,9 +58,9 @@ export class CallStamps {
     this.#listener = listener;
   }
 
-  /** How many messages a learner may be behind the member that multicasts its calls. */
-  get maxForwardLag(): number {
-    return Math.ceil(this.#listener.maxAge / 2);
+  /** How many messages the deliveries here may be behind the group, when a message is multicast. */
+  get maxLag(): number {
+    return this.#calls.size === 0 ? Infinity : Math.ceil(this.#listener.maxAge / 2);
   }
 
   /** Whether what the group has at this time counts as older than this process. */

@@ -7,6 +7,7 @@
  * side loses one request at most.
  */
 
+import { Backoff } from "../../../base/backoff.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
@@ -34,6 +35,10 @@ const MAX_DOWNLOAD_FAILURES = 8;
 
 /** A process can't be a learner after this many requests in a row have failed. */
 const MAX_FAILURES = 4;
+
+/** A process that lacks nothing makes a trial request this often, and with a backoff while they fail. */
+const TRIAL_INTERVAL_MS: Millis = 10_000;
+const MAX_TRIAL_RETRY_MS: Millis = 2000;
 
 /** A process counts as caught up for this long after it has reached the end of a provider's log. */
 const CAUGHT_UP_MS: Millis = 1000;
@@ -74,7 +79,12 @@ export class CatchUp {
   #fetchBytes = MIN_FETCH_BYTES;
   #lastFailure: { readonly providerId: number; readonly at: Millis } | null = null;
   #reachedEndAt: Millis = -Infinity;
+  /** The requests since the last reply. A trial counts from its start, since it may never end. */
   #failureCount = 0;
+  readonly #trialBackoff = new Backoff(RETRY_MS, MAX_TRIAL_RETRY_MS);
+  #trialAt: Millis = -Infinity;
+  #trialId = 0;
+  #trialTurn = 0;
 
   /** When a learner needs the next `tick`. */
   deadline: Millis = Infinity;
@@ -98,12 +108,6 @@ export class CatchUp {
   cancel(): void {
     this.deadline = Infinity;
     this.#pending = this.#download = this.#mismatch = null;
-  }
-
-  /** Called when the process becomes a member, and so lacks nothing. */
-  finish(): void {
-    this.cancel();
-    this.#failureCount = 0;
   }
 
   /** Sends the next request, if any process is ahead of this one and the log `hasRoom`. */
@@ -131,21 +135,46 @@ export class CatchUp {
     this.#context.fetch(provider, ++this.#requestId, this.#pending.request);
   }
 
+  /** Finds out whether a firewall passes TCP, by asking for a snapshot that nobody has. */
+  tryProviders(reachable: readonly Heartbeat[], now: Millis): void {
+    const { groupId, name } = this.#log.state;
+    if (now < this.#trialAt || this.#pending !== null || groupId === null) return;
+    const providers = reachable.filter(({ status }) => status.pace !== undefined);
+    if (providers.length === 0) return;
+    if (this.#failureCount++ > 0) this.#trialTurn++;
+    const { from } = providers[this.#trialTurn % providers.length]!;
+    this.#trialAt = now + TRIAL_INTERVAL_MS;
+    this.#trialId = ++this.#requestId;
+    const nothing = { index: 0, checksum: 0, offset: 0, maxBytes: 1 };
+    this.#context.fetch(from, this.#trialId, { type: "fetch-snapshot", groupId, name, ...nothing });
+  }
+
   /** Handles a reply; null if the request has failed. */
   receive(requestId: number, reply: FetchReply | null, now: Millis): void {
+    if (requestId === this.#trialId) {
+      if (reply !== null) this.#recordReply(now);
+      else this.#trialAt = now + this.#trialBackoff.next();
+    }
     if (this.#pending === null || requestId !== this.#requestId) return;
     const { provider, request, sentAt } = this.#pending;
     this.#pending = null;
     this.#fetchBytes = now - sentAt < TARGET_REPLY_MS
       ? Math.min(2 * this.#fetchBytes, MAX_FETCH_BYTES)
       : Math.max(this.#fetchBytes / 2, MIN_FETCH_BYTES);
-    this.#failureCount = reply === null ? this.#failureCount + 1 : 0;
+    if (reply !== null) this.#recordReply(now);
+    else if (++this.#failureCount === MAX_FAILURES) this.#trialAt = now + RETRY_MS;
     if (reply !== null && this.#apply(provider, request, reply, now)) return;
     this.#context.learner()?.handleFailure(provider);
     const mayResume = reply === null && this.#download !== null &&
       ++this.#download.failureCount < MAX_DOWNLOAD_FAILURES;
     if (!mayResume) this.cancel();
     this.#lastFailure = { providerId: provider.id, at: now };
+  }
+
+  #recordReply(now: Millis): void {
+    this.#failureCount = 0;
+    this.#trialBackoff.reset();
+    this.#trialAt = now + TRIAL_INTERVAL_MS;
   }
 
   #isAhead({ status, addressee }: Heartbeat): boolean {

@@ -72,7 +72,8 @@ export class Forwarder {
   }
 
   #takeFromQueue(): void {
-    this.#maxIndex = this.#session.maxForwardIndex;
+    const { maxSendIndex } = this.#session;
+    this.#maxIndex = maxSendIndex < Infinity ? maxSendIndex : undefined;
     for (let bytes = 0; bytes < MAX_BATCH_BYTES && this.#session.canMulticast;) {
       const entry = this.#session.takeEntry();
       if (entry === null) continue;

@@ -63,7 +63,7 @@ export class LagMonitor {
     const { session, isLogFull, warn, fail } = this.#context;
     const stalledMs = session.measureStall(now);
     if (stalledMs >= STALL_WARNING_MS && session.isBehind && !this.isBlockingGroup) {
-      warn("the program isn't reading fast enough: its messages wait, and the group goes on");
+      warn("the program isn't reading fast enough, and the group goes on without waiting for it");
     }
     const isBlocking = this.isBlockingGroup && isLogFull();
     this.#blockingSince = isBlocking ? Math.min(this.#blockingSince, now) : Infinity;

@@ -84,7 +84,7 @@ export class LearnerView {
     if (this.#providerId === null) return -Infinity;
     if (this.#forwarder.hasNewMessages && maySend()) return -Infinity;
     const isAwaited = session.queue.unsettledCount > 0 || awaitedIndex() > log.committedIndex;
-    if (isAwaited && !session.isBehind) return this.#repliedAt + this.#pollMs;
+    if (isAwaited && !session.isReplaying) return this.#repliedAt + this.#pollMs;
     const isBehind = log.committedIndex < log.lastIndex ||
       this.providers.some(({ status }) => status.lastIndex > log.lastIndex);
     return this.#repliedAt + (isBehind ? FETCH_INTERVAL_MS : KEEPALIVE_MS);

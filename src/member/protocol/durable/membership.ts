@@ -64,7 +64,7 @@ import {
 
 const HEARTBEATS_PER_TIMEOUT = 10;
 
-/** A view ends if a member hasn't installed it within this time, plus the failure timeout. */
+/** A view ends if a member hasn't installed it within this time, plus the failure timeout and its syncs. */
 const INSTALL_TIMEOUT_MS: Millis = 2000;
 
 /** An operator's request expires after this long, unless it is repeated. */
@@ -343,6 +343,7 @@ export class Membership {
     if (this.#mayVote) this.#tickViewChange(now);
     if (this.#decision !== null) this.#installDecision(this.#decision, now);
     if (this.#context.activity() === null) this.#tickCatchUp(now);
+    this.#catchUp.tryProviders(this.peers.reachable, now);
     this.#announce(now);
   }
 
@@ -571,7 +572,8 @@ export class Membership {
     const learners = learnersOf(plan ?? {});
     if (learners.some((learner) => includes(view.members, learner))) return true;
     if (this.#context.activity() === "starting") {
-      return now - this.#installedAt > INSTALL_TIMEOUT_MS + this.#options.failureTimeoutMs;
+      const timeoutMs = INSTALL_TIMEOUT_MS + this.#options.failureTimeoutMs;
+      return now - this.#installedAt > timeoutMs + this.peers.longestBlockingMs(view.members);
     }
     if (plan === null) return false; // Some members' heartbeats are from before this view.
     if (plan.roster !== view.roster) return true;
@@ -644,9 +646,8 @@ export class Membership {
     this.#decision = null;
     this.#resetViewChange();
     if (this.#change !== null && isApplied(this.#change.change, view.roster)) this.#change = null;
-    if (includes(view.members, this.#self)) this.#catchUp.finish();
     // A download goes on while the group changes its view; only its index matters.
-    else if (!this.#catchUp.isDownloading) this.#catchUp.cancel();
+    if (includes(view.members, this.#self) || !this.#catchUp.isDownloading) this.#catchUp.cancel();
     if (!isMember) return;
     this.#hasBeenMember = true;
     for (const { name } of participantsOf(view)) {
@@ -689,7 +690,9 @@ export class Membership {
     if (votersOf(roster).length === 0) return `${change.name} is the last member with the data`;
     const candidates = this.#processes().filter((process) => isInStep(process, view));
     // Just after a view change, the members' heartbeats may be from before it.
-    const isSettled = view.members.every(({ id }) => candidates.some(({ from }) => from.id === id));
+    const isSettled = participantsOf(view).every(({ id }) =>
+      candidates.some(({ from }) => from.id === id)
+    );
     if (!isSettled || planMembers(view, roster, this.#processes()) !== null) return null;
     return `without ${change.name}, the running members wouldn't be a majority`;
   }

@@ -58,7 +58,7 @@ export interface PaceReport {
   readonly learnerIds: readonly number[];
   /** Whether it is a learner of its view, and that view hasn't ended for it. */
   readonly isLearning: boolean;
-  /** Whether its requests for the log keep failing, so that it can't be a learner. */
+  /** Whether its requests over TCP keep failing, so that it can't be a learner. */
   readonly isFetchFailing: boolean;
   /** Whether its program has read too little, and is fed from the disk. */
   readonly isProgramBehind: boolean;

@@ -142,6 +142,11 @@ export class Peers {
     if (peer !== undefined) peer.blockingMs = durationMs;
   }
 
+  /** Returns how long the syncs of the slowest of these processes may silence it. */
+  longestBlockingMs(processes: readonly Member[]): Millis {
+    return Math.max(0, ...processes.map(({ id }) => this.#peers.get(id)?.blockingMs ?? 0));
+  }
+
   forget(id: number): void {
     this.#peers.delete(id);
   }

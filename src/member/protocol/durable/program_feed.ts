@@ -192,7 +192,7 @@ export class ProgramFeed {
     assert(index <= this.#log.committedIndex, "only committed entries are delivered");
     const { snapshot } = this.#log.state;
     if (snapshot !== null && this.deliveredIndex < snapshot.index) {
-      if (snapshot.index > index) return false;
+      if (snapshot.index > index || (isPaced && !this.#program.hasRoom)) return false;
       this.#restore(snapshot);
       this.#requestSnapshotIfDue();
     }

@@ -3,7 +3,7 @@
  * multicasts in it. Only after the replay is it known which of the program's messages the earlier
  * views have delivered, so that the others can be multicast again.
  *
- * A program that lags is fed from the disk, as in a replay, and its own messages wait meanwhile.
+ * A program that lags is fed from the disk, as in a replay, and sends only as fast as it reads.
  */
 
 import { assert } from "../../../base/assert.ts";
@@ -16,6 +16,9 @@ import type { DurableLog } from "./durable_log.ts";
 import { encodeHeader, writeEntry } from "./log_entry.ts";
 import type { ProgramFeed } from "./program_feed.ts";
 import type { DurableView } from "./roster.ts";
+
+/** A lagging program may send this much more before its messages in flight must be delivered. */
+const MAX_LAGGING_BYTES = 2 ** 20;
 
 /** A view at one of its members or learners. */
 export interface SessionView {
@@ -38,6 +41,8 @@ export class ProgramSession {
   #hasReplayStalled = false;
   #stall = { index: 0, since: Infinity };
   #isLagging = false;
+  /** What the program has sent while it lags, since it last had nothing in flight. */
+  #laggingBytes = 0;
 
   /** A message is settled when it is delivered. */
   readonly queue: ProgramQueue;
@@ -67,7 +72,9 @@ export class ProgramSession {
   }
 
   get canMulticast(): boolean {
-    return !this.#isPaced && this.queue.waitingCount > 0;
+    if (!this.#isViewReported || this.queue.waitingCount === 0) return false;
+    return !this.#isPaced ||
+      (this.#laggingBytes < MAX_LAGGING_BYTES && this.#log.lastIndex <= this.maxSendIndex);
   }
 
   /** The `seq` of the program's latest message that has been delivered. */
@@ -75,10 +82,10 @@ export class ProgramSession {
     return this.#feed.lastOwnSeq;
   }
 
-  /** See `Forward`. Calls expire by what has been delivered here, and the group may be far ahead. */
-  get maxForwardIndex(): number | undefined {
+  /** The longest log into which a message may be sent. Calls expire by what is delivered here. */
+  get maxSendIndex(): number {
     const { callStamps, deliveredIndex } = this.#feed;
-    return callStamps && deliveredIndex + callStamps.maxForwardLag;
+    return deliveredIndex + (callStamps?.maxLag ?? Infinity);
   }
 
   /** Records whether the program's backlog is too large. */
@@ -96,6 +103,7 @@ export class ProgramSession {
     if (message.hasExpired) return null;
     const entry = this.#allocator.allocate(this.#header.length + content.length);
     writeEntry(entry, this.#header, programSeq, isText, content);
+    if (this.isBehind) this.#laggingBytes += entry.length;
     return entry;
   }
 
@@ -139,9 +147,10 @@ export class ProgramSession {
     return now - this.#stall.since;
   }
 
-  /** Whether the program gets entries only as fast as it reads them. */
+  /** Whether the program gets entries only as fast as it reads them. A leave doesn't wait for that. */
   get #isPaced(): boolean {
-    return !this.#isViewReported || this.isBehind;
+    const isFlushing = this.queue.isClosed && this.queue.unsettledCount > 0;
+    return !this.#isViewReported || (this.isBehind && !isFlushing);
   }
 
   #enterView(view: DurableView): void {
@@ -161,5 +170,6 @@ export class ProgramSession {
     const { lastOwnSeq, callStamps } = this.#feed;
     this.queue.settle(lastOwnSeq);
     callStamps?.settle(lastOwnSeq);
+    if (this.queue.unsettledCount === this.queue.waitingCount) this.#laggingBytes = 0;
   }
 }

@@ -67,7 +67,9 @@ export function planMembers(
 ): ViewPlan | null {
   const voters = votersAmong(processes.filter((process) => isInStep(process, view)), roster);
   // Older members would wait for a learner's return, and can't serve one.
-  const mayHaveLearners = voters.every(({ status }) => status.pace !== undefined);
+  const mayHaveLearners = votersAmong(processes, roster).every(({ status }) =>
+    status.pace !== undefined
+  );
   const witnesses = mayHaveLearners ? votersAmong(processes, view.roster) : [];
   // A disk gets its vote as a member, however slow it is.
   const rankOf = (voter: Candidate) =>
