@@ -4,6 +4,7 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
+import { sum } from "../../../base/sum.ts";
 import type { DurableLog } from "./durable_log.ts";
 
 /** A learner syncs after this many times the duration of a sync, within these limits. */
@@ -17,13 +18,21 @@ const TRIAL_INTERVAL_MS: Millis = 2000;
 /** A learner whose syncs take this long also saves fewer snapshots, since each needs several. */
 const SLOW_SYNC_MS: Millis = 10;
 
+/** The estimate covers this many syncs, or as few as two if they take this long together. */
+const WINDOW_SYNCS = 16;
+const WINDOW_MS: Millis = 1000;
+
 export class SyncSchedule {
   readonly #log: DurableLog;
-  #lastMs: Millis = 0;
+  /** Oldest first. A disk counts as fast until its syncs fill the window. */
+  readonly #recentMs: Millis[] = [0];
   #syncedAt: Millis = -Infinity;
   #isDeferred = false;
 
-  /** The shorter of the last two syncs, since every disk has a slow one at times. */
+  /**
+   * The shortest of the recent syncs. Every disk has slow ones at times, and in an idle group one
+   * estimate decides many rounds of probes.
+   */
   syncMs: Millis = 0;
 
   constructor(log: DurableLog) {
@@ -39,8 +48,10 @@ export class SyncSchedule {
   }
 
   record(startedAt: Millis, now: Millis): void {
-    this.syncMs = Math.min(this.#lastMs, now - startedAt);
-    this.#lastMs = now - startedAt;
+    const recentMs = this.#recentMs;
+    if (recentMs.push(now - startedAt) > WINDOW_SYNCS) recentMs.shift();
+    while (recentMs.length > 2 && sum(recentMs) - recentMs[0]! >= WINDOW_MS) recentMs.shift();
+    this.syncMs = Math.min(...recentMs);
     this.#syncedAt = now;
   }
 
