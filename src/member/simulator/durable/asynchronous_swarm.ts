@@ -26,7 +26,8 @@ export function drawAsynchronousRun(seed: number, random: Random): DurableSimula
     failureTimeoutMs: 1000,
     intervalMaxMs: members * pick(200, 500),
     logBytes: pick(200, 2 ** 20),
-    fetchBytes: pick(1, 64 * 1024),
+    // One entry per reply. With fewer bytes, a snapshot could take longer than `livenessMs`.
+    fetchBytes: pick(8, 64 * 1024),
     faults: {
       ...NO_DURABLE_FAULTS,
       delayMinMs: 1,

@@ -23,6 +23,7 @@ import {
   SWITCH,
 } from "../../../simulation/simulator/knob.ts";
 import type { SeedOptions } from "../../../simulation/simulator/streams.ts";
+import { MAX_CALL_AGE } from "../../protocol/call_stamps.ts";
 import { MEMBER_FAULT_KNOBS, MEMBER_LOAD_KNOBS, MEMBER_PLAN_KNOBS } from "../member_options.ts";
 import type { DurableParts } from "./durable_parts.ts";
 
@@ -75,6 +76,18 @@ export const DISK_KNOBS = {
     SHARE,
     0,
     "Share of the messages whose sending, and whose first delivery, is followed by a read",
+  ),
+  maxCallAge: setting(
+    "--call-age",
+    count(1, MAX_CALL_AGE),
+    MAX_CALL_AGE,
+    "Age, in messages, at which calls expire; a learner may forward from half as far behind",
+  ),
+  oldMembers: setting(
+    "--old-members",
+    count(0, 100),
+    0,
+    "Number of members that act as a release without learners and reads",
   ),
   fetchBytes: setting(
     "--fetch-bytes",

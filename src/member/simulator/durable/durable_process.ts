@@ -90,6 +90,8 @@ export interface DurableLaunch {
   readonly contacts: readonly Contact[];
   /** All processes so far, indexed by number. The new process adds itself. */
   readonly processes: DurableProcess[];
+  /** Whether it acts as a release without learners and reads; see `asOldRelease`. */
+  readonly isOld: boolean;
   /** Returns the IP address from which a machine's datagrams arrive. */
   sourceHostOf(machine: Machine): string;
   /** May stop any process, including this one. */
@@ -182,6 +184,10 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   /** The members file as of the start. */
   get contacts(): readonly Contact[] {
     return this.#launch.contacts;
+  }
+
+  get isOld(): boolean {
+    return this.#launch.isOld;
   }
 
   get disk(): SimulatedDisk {
@@ -385,7 +391,10 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
         return codec.open(channelId, members, self);
       },
       close: (channelId) => codec.close(channelId),
-      send: (to, message) => this.#send(to, message),
+      send: (to, message) => {
+        const known = this.isOld ? asOldRelease(message) : message;
+        if (known !== null) this.#send(to, known);
+      },
       fetch: (to, requestId, request) => this.#fetch(to, requestId, request),
     };
     const options = {
@@ -568,7 +577,8 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       }
       const message = isEncoded ? decodeDurableMessage(datagram) : datagram as DurableMessage;
       this.#addresses.observe(message, source);
-      group.receive(message, now);
+      const known = this.isOld ? asOldRelease(message) : message;
+      if (known !== null) group.receive(known, now);
     });
   }
 
@@ -617,6 +627,14 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   #findProcess(id: number): DurableProcess | undefined {
     return this.#launch.processes.findLast((process) => process.id === id);
   }
+}
+
+/** Returns what a release without learners and reads knows of a message; null if nothing. */
+function asOldRelease(message: DurableMessage): DurableMessage | null {
+  if (message.type === "paxos" || message.type === "stored") return message;
+  if (message.type !== "heartbeat") return null;
+  const { pace: _, ...status } = message.status;
+  return { ...message, status };
 }
 
 function areRostersEqual(a: Roster, b: Roster): boolean {

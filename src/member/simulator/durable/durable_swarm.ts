@@ -22,9 +22,12 @@ const READ_STREAM = 18;
 const READ_RATES = [0, 0.2, 0.5, 1];
 
 /** The share of the runs with a profile that have sick members as well. */
-const SICK_RUN_SHARE = 0.3;
+const SICK_RUN_SHARE = 0.25;
 
-/** Their faults last this many times as long, so that a member can be demoted and return. */
+/** The share of them with members of an older release. */
+const MIXED_RUN_SHARE = 0.15;
+
+/** With sick members, faults last this many times as long, so that a learner can return. */
 const SICK_PERIOD_FACTOR = 3;
 
 /** A few runs last long enough to reach the timeouts of a minute. */
@@ -43,6 +46,7 @@ const LONG_FAULT_PERIOD_MS = 150_000;
  * - `backups`: disks are restored in power cuts during view changes, several at once.
  * - `snapshots`: large and slow snapshots, downloads that break, and programs that stall.
  * - `roster`: members are added, removed, moved and duplicated, and majorities are lost.
+ * - `learners`: sick members forward their messages over connections that break.
  */
 const PROFILES = [
   "anything",
@@ -54,6 +58,7 @@ const PROFILES = [
   "backups",
   "snapshots",
   "roster",
+  "learners",
 ] as const;
 
 /**
@@ -75,17 +80,19 @@ function drawRunWithoutReads(seed: number): DurableSimulationOptions {
   const maybeUpTo = (max: number, probability = 0.4) => chance(probability) ? upTo(max) : 0;
   const maybeRate = (probability = 0.4, max = 1) => chance(probability) ? between(0.1, max) : 0;
   const profile = drawProfile(random);
-  const needsThree = profile === "votes" || profile === "disks";
+  const needsThree = profile === "votes" || profile === "disks" || profile === "learners";
   const members = profile === "backups"
     ? 2 + upTo(3)
     : chance(needsThree ? 0.85 : 0.5)
     ? 3
+    : profile === "learners"
+    ? 5
     : upTo(chance(0.9) ? 5 : 7);
   const hasSnapshots = profile === "snapshots" || chance();
   const hasLongDownloads = profile === "snapshots" && chance();
   const hasLongOutages = profile === "restarts" && chance(0.15);
   const endsInBootstrap = profile === "roster" && chance(0.15);
-  return withSickMembers({
+  const run = {
     ...defaultDurableRun(seed),
     members,
     failureTimeoutMs: chance(0.7) ? 500 : 1000,
@@ -102,7 +109,8 @@ function drawRunWithoutReads(seed: number): DurableSimulationOptions {
     },
     faultPeriodMs: endsInBootstrap ? 100 : hasLongOutages ? 10_000 : 1000 * (2 + random.below(3)),
     livenessMs: 20_000,
-  });
+  };
+  return withSickMembers(run, profile === "learners");
 
   function drawBaseFaults(): DurableFaults {
     const isLossy = chance(profile === "anything" || profile === "network" ? 0.5 : 0.15);
@@ -207,6 +215,17 @@ function drawRunWithoutReads(seed: number): DurableSimulationOptions {
           drills: maybeUpTo(3),
           relocations: maybeUpTo(3),
         };
+      case "learners":
+        return {
+          fetchFailureRate: maybeRate(0.8, 0.4),
+          linkCuts: maybeUpTo(4),
+          falseSuspicions: maybeUpTo(4),
+          crashes: maybeUpTo(3),
+          leaves: maybeUpTo(2),
+          aimedCuts: maybeUpTo(3),
+          singleCutRate: maybeRate(0.7),
+          resizes: maybeUpTo(2, 0.2),
+        };
     }
   }
 
@@ -240,14 +259,21 @@ function drawRunWithoutReads(seed: number): DurableSimulationOptions {
   }
 }
 
-/** Adds sick members to some runs. */
-function withSickMembers(run: DurableSimulationOptions): DurableSimulationOptions {
+/** Adds sick members to some runs, and members of an older release to a few. */
+function withSickMembers(
+  run: DurableSimulationOptions,
+  isRequired: boolean,
+): DurableSimulationOptions {
   const random = new Random([run.seed, SICKNESS_STREAM]);
-  if (!random.chance(SICK_RUN_SHARE)) return run;
+  const hasOldMembers = !isRequired && random.chance(MIXED_RUN_SHARE);
+  const oldMembers = hasOldMembers ? 1 + random.below(Math.max(1, run.members - 1)) : 0;
+  if (!isRequired && !random.chance(SICK_RUN_SHARE)) return { ...run, oldMembers };
   const kind = SICKNESS_KINDS[random.below(SICKNESS_KINDS.length)]!;
   const sicknesses = random.chance(0.5) ? SICKNESS_KINDS : [kind];
   return {
     ...run,
+    oldMembers,
+    maxCallAge: random.chance(0.3) ? 1 + random.below(8) : run.maxCallAge,
     faults: { ...run.faults, sickMembers: 1 + random.below(5), sicknesses },
     faultPeriodMs: SICK_PERIOD_FACTOR * run.faultPeriodMs,
   };

@@ -1,13 +1,15 @@
 /**
- * Watches a durable group after its faults have ended, in three stages:
+ * Watches a durable group after its faults have ended, in four stages:
  *
  * 1. With `--absentees`, a random bare majority must deliver a new message and answer a read, with
  *    no operator.
  * 2. All members must come together in one view, deliver everything, and answer all reads.
- * 3. Each member must have deleted the log and the snapshots that it no longer needs.
+ * 3. Each learner must become a member again, unless regions keep it distant.
+ * 4. Each member must have deleted the log and the snapshots that it no longer needs.
  */
 
 import type { Millis } from "../../../base/process.ts";
+import { learnersOf } from "../../protocol/durable/roster.ts";
 import type { Cluster, Server } from "./cluster.ts";
 import { shuffled } from "./durable_fault_injector.ts";
 import type { DurableOperator } from "./durable_operator.ts";
@@ -18,6 +20,9 @@ const POLL_INTERVAL_MS: Millis = 25;
 
 /** A member keeps what another has asked for for a minute; see `LogProvider`. */
 const CLEANUP_TIMEOUT_MS: Millis = 70_000;
+
+/** A learner may defer its next sync for a minute, and then be on probation for another. */
+const RETURN_TIMEOUT_MS: Millis = 150_000;
 
 /** A snapshot is due at this multiple of its threshold at the latest; see `ProgramFeed`. */
 const MAX_STAGGER_FACTOR = 1.5;
@@ -104,6 +109,14 @@ export class ResumptionMonitor {
       this.result = { ...this.result, unsettled, settleMs };
       if (unsettled !== null) return this.#onEnd();
       world.record({ event: "settled" });
+      this.#awaitLearners();
+    });
+  }
+
+  #awaitLearners(): void {
+    this.#await(() => this.#findLearners(), RETURN_TIMEOUT_MS, (unsettled) => {
+      this.result = { ...this.result, unsettled };
+      if (unsettled !== null) return this.#onEnd();
       this.#await(() => this.#findGarbage(), CLEANUP_TIMEOUT_MS, (garbage) => {
         this.result = { ...this.result, garbage };
         this.#onEnd();
@@ -163,6 +176,12 @@ export class ResumptionMonitor {
       return `${name}#${number} is ${group.status.state} in view ${store.state?.view?.number} ` +
         `with ${store.lastIndex} entries` + (readCount > 0 ? ` and ${readCount} open reads` : "");
     }).join(", ");
+  }
+
+  #findLearners(): string | null {
+    if (this.#world.options.regions !== undefined) return null;
+    const names = learnersOf(this.#cluster.latest!.view).map(({ name }) => name);
+    return names.length === 0 ? null : `the view still has the learners ${names.join(", ")}`;
   }
 
   #findGarbage(): string | null {

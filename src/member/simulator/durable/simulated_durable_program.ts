@@ -28,6 +28,7 @@ const MAX_QUEUED_MESSAGES = 20;
 export interface ProgramHost extends PipeOwner {
   readonly store: SimulatedStore;
   readonly isLeaving: boolean;
+  readonly isOld: boolean;
   act(action: (group: DurableGroup) => void): void;
   after(delayMs: Millis, action: (group: DurableGroup) => void): void;
   reach(moment: Moment): void;
@@ -53,7 +54,7 @@ export class SimulatedDurableProgram implements DurableProgram {
   requestedReadCount = 0;
   answeredReadCount = 0;
   /** A scene may replace these before the process's first turn. */
-  callListener: CallListener | undefined;
+  callListener: CallListener;
   digestOf = (file: Uint8Array): string | null => `fnv:${fnv1a(file)}`;
 
   constructor(world: DurableWorld, host: ProgramHost) {
@@ -61,6 +62,12 @@ export class SimulatedDurableProgram implements DurableProgram {
     this.#host = host;
     this.pipe = new SimulatedPipe(world, host);
     this.#format = world.processRandom.chance(0.5) ? "bytes" : "file";
+    // The messages aren't calls, but the age limit also holds back a learner that is far behind.
+    this.callListener = {
+      startedAt: 0,
+      maxAge: world.options.maxCallAge,
+      onExpired: (seq) => world.reportDefect(`message ${seq} expired, although it isn't a call`),
+    };
   }
 
   get hasRoom(): boolean {
@@ -182,7 +189,7 @@ export class SimulatedDurableProgram implements DurableProgram {
   }
 
   #requestRead(group: DurableGroup): void {
-    if (this.#host.isLeaving) return;
+    if (this.#host.isLeaving || this.#host.isOld) return;
     const count = ++this.requestedReadCount;
     this.#world.record({ event: "read-requested", process: this.#host.number, count });
     group.requestRead();

@@ -1,12 +1,15 @@
 /** A running durable group on a local network, whose programs write at a steady rate. */
 
 import assert from "node:assert/strict";
-import { NO_DURABLE_FAULTS } from "../../../../src/member/simulator/durable/durable_options.ts";
+import {
+  type DurableSimulationOptions,
+  NO_DURABLE_FAULTS,
+} from "../../../../src/member/simulator/durable/durable_options.ts";
 import { Scene } from "./scene.ts";
 
 const WRITE_INTERVAL_MS = 50;
 
-/** The observed member writes and reads this often. */
+/** Each observed member writes and reads this often. */
 const CALL_INTERVAL_MS = 1000;
 
 export interface Write {
@@ -24,13 +27,13 @@ export class LoadedScene extends Scene {
   /** By message: completes a measured write. */
   readonly #completions = new Map<number, () => void>();
 
-  /** @param observed The member whose writes aren't measured. */
-  constructor(size: number, observed: string) {
+  /** @param observed The members whose writes aren't measured. */
+  constructor(size: number, observed: string, options: Partial<DurableSimulationOptions> = {}) {
     const faults = { ...NO_DURABLE_FAULTS, delayMinMs: 0.2, delayMeanMs: 0.3, syncMaxMs: 4 };
-    super({ members: size, faults, faultPeriodMs: Infinity });
+    super({ members: size, faults, faultPeriodMs: Infinity, ...options });
     const names = this.cluster.servers.map(({ contact }) => contact.name);
     this.#observed = observed;
-    this.#writers = names.filter((name) => name !== observed);
+    this.#writers = names.filter((name) => !observed.includes(name));
     this.start(names.join(""));
   }
 
@@ -53,9 +56,10 @@ export class LoadedScene extends Scene {
   measureWrites(durationMs: number): Write[] {
     for (let atMs = 0; atMs < durationMs; atMs += CALL_INTERVAL_MS) {
       this.time.after(atMs + this.random.between(0, CALL_INTERVAL_MS), () => {
-        const { program } = this.process(this.#observed);
-        program.send();
-        program.read();
+        for (const name of this.#observed) {
+          this.process(name).program.send();
+          this.process(name).program.read();
+        }
       });
     }
     const writes = Array.from({ length: durationMs / WRITE_INTERVAL_MS }, (_, i) => {

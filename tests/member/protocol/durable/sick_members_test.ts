@@ -1,6 +1,7 @@
 /** A durable group keeps the pace of its majority, whichever member is sick. All times are virtual. */
 
 import assert from "node:assert/strict";
+import { NO_DURABLE_FAULTS } from "../../../../src/member/simulator/durable/durable_options.ts";
 import {
   describeSickness,
   makeSick,
@@ -14,7 +15,7 @@ const SICKNESSES: readonly Sickness[] = [
   { kind: "slow-disk", syncMs: 700 },
   { kind: "slow-disk", syncMs: 1200 },
   { kind: "distant", delayMs: 40 },
-  { kind: "lossy", lossRate: 0.2 },
+  { kind: "lossy", lossRate: 0.3 },
   { kind: "pausing", downMs: 400, upMs: 1000 },
   { kind: "flapping", downMs: 400, upMs: 1000 },
   { kind: "hung" },
@@ -74,6 +75,43 @@ for (const sickness of SICKNESSES.filter(({ kind }) => kind !== "hung")) {
     assert.equal(scene.viewAt("a"), "ac");
   });
 }
+
+Deno.test("a group of 5 keeps its pace with two sick members", () => {
+  const scene = new LoadedScene(5, "ab");
+  const healthyMs = median(scene.measureWrites(3000));
+  makeSick(scene, scene.server("a"), { kind: "slow-disk", syncMs: 700 }, 20_000);
+  makeSick(scene, scene.server("b"), { kind: "distant", delayMs: 40 }, 20_000);
+  scene.measureWrites(3000);
+  assert.ok(median(scene.measureWrites(3000)) < 1.5 * healthyMs);
+  scene.runUntil(() => scene.isWhole, RETURN_MS);
+});
+
+Deno.test("the group waits while a majority of its programs hang", () => {
+  const scene = new LoadedScene(3, "bc");
+  for (const name of "bc") makeSick(scene, scene.server(name), { kind: "hung" }, 5000);
+  scene.measureWrites(1000);
+  assert.equal(median(scene.measureWrites(3000)), Infinity);
+  scene.runUntil(() => scene.isWhole, 3000);
+});
+
+Deno.test("a member whose hung program has filled its log becomes a learner, and returns", () => {
+  const scene = new LoadedScene(3, "c", { logBytes: 10 });
+  makeSick(scene, scene.server("c"), { kind: "hung" }, 30_000);
+  const writes = scene.measureWrites(20_000);
+  assert.deepEqual(scene.process("a").group!.learnerNames, ["c"]);
+  assert.ok(writes.slice(0, -1).every(({ latencyMs }) => latencyMs < 250));
+  scene.runUntil(() => scene.isWhole, 15_000);
+});
+
+Deno.test("an idle group takes none of its equally erratic disks for a slow one", () => {
+  const scene = new LoadedScene(5, "a", { faults: { ...NO_DURABLE_FAULTS, syncMaxMs: 30 } });
+  makeSick(scene, scene.server("a"), { kind: "distant", delayMs: 200 }, 3000);
+  scene.measureWrites(3000);
+  const viewCount = scene.counts.views;
+  scene.run(30_000);
+  assert.ok(scene.isWhole);
+  assert.equal(scene.counts.views, viewCount + 1);
+});
 
 Deno.test("a healthy group under load has no learner", () => {
   const scene = new LoadedScene(5, "e");
