@@ -48,7 +48,8 @@ function describeEvent(event: DurableEvent, labels: readonly string[]): string {
     case "ready":
       return "is ready";
     case "reading":
-      return describePipeEvent(event);
+      // A durable group goes on while a minority of its programs lag.
+      return event.backlog === "member" ? "falls behind with its input" : describePipeEvent(event);
     case "leaving":
       return "is asked to leave";
     case "leave-polled":
