@@ -24,6 +24,9 @@ import { type DurableView, isMajority, majorityOf } from "./roster.ts";
 const FIRST_RETRY_MS: Millis = 10;
 const MAX_RETRY_MS: Millis = 250;
 
+/** Between two requests to all members, this many go only to the majority that answered first. */
+const QUORUM_ROUNDS = 31;
+
 export interface ReadBarrierContext {
   readonly selfId: number;
   /** Whether a process answers requests. Older members don't. */
@@ -56,6 +59,9 @@ export class ReadBarrier {
   #readableCount = 0;
   #retryAt: Millis = Infinity;
   #hasMarkerInFlight = false;
+  /** The members whose answers confirmed the latest read. */
+  #quorumIds: readonly number[] = [];
+  #quorumRoundsLeft = 0;
 
   constructor(context: ReadBarrierContext) {
     this.#context = context;
@@ -89,6 +95,7 @@ export class ReadBarrier {
   endView(): void {
     this.#view = this.#active = null;
     this.#answers.clear();
+    this.#quorumRoundsLeft = 0;
     this.#awaitingDelivery = [];
     this.#askedCount = this.#confirmedCount = this.#readableCount;
     this.#retryAt = Infinity;
@@ -109,6 +116,9 @@ export class ReadBarrier {
     const { selfId, isAnswering, send } = this.#context;
     const view = this.#view!;
     const active = this.#active;
+    // An earlier round may be unanswered because a member of that majority has stalled.
+    const asksAll = this.isAwaitingAnswers || this.#quorumRoundsLeft === 0;
+    this.#quorumRoundsLeft = asksAll ? QUORUM_ROUNDS : this.#quorumRoundsLeft - 1;
     const count = this.#askedCount = this.#requestedCount;
     this.#retryAt = now + 2 * (active?.process.roundTripMs ?? 0) + this.#backoff.next();
     const members = view.members.filter(({ id }) => id === selfId || isAnswering(id));
@@ -117,7 +127,9 @@ export class ReadBarrier {
     }
     for (const member of members) {
       if (member.id === selfId) this.#answers.set(selfId, { count, index: active!.storedIndex });
-      else send(member, { type: "read-index", fromId: selfId, view: view.number, count });
+      else if (asksAll || this.#quorumIds.includes(member.id)) {
+        send(member, { type: "read-index", fromId: selfId, view: view.number, count });
+      }
     }
     this.#confirmIfAnswered(view);
   }
@@ -140,8 +152,9 @@ export class ReadBarrier {
     const answers = [...this.#answers.values()].sort((a, b) => b.count - a.count);
     const count = answers[this.quorumSize(view) - 1]?.count ?? 0;
     if (count <= this.#confirmedCount) return;
-    const indices = answers.filter((answer) => answer.count >= count).map(({ index }) => index);
-    this.#confirm({ count, index: Math.min(...indices) });
+    const quorum = [...this.#answers].filter(([, answer]) => answer.count >= count);
+    this.#quorumIds = quorum.map(([id]) => id);
+    this.#confirm({ count, index: Math.min(...quorum.map(([, { index }]) => index)) });
   }
 
   /** Older members acknowledge a marker, which proves as much as an answer. */
