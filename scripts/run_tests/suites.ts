@@ -81,7 +81,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "compare/cli/{compare_prompt,live,log_none}_test.ts",
   "coordinator/cli/watch_status_test.ts",
   "lab/cli/lab_{sequencer,signals}_test.ts",
-  "member/cli/{durable,durable_replicas,durable_roster,sequencer}_test.ts",
+  "member/cli/{durable,durable_learners,durable_replicas,durable_roster,sequencer}_test.ts",
   "participant/cli/{log,participant_queue}_test.ts",
   "peer/host/attackers_test.ts",
   "playground/cli/playground_command_test.ts",
