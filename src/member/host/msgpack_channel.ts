@@ -3,9 +3,10 @@
  * which JSON is too expensive.
  */
 
-import { Buffer } from "node:buffer";
-import { frameBody, FrameReader } from "../../codec/framing.ts";
+import { Buffer, isUtf8 } from "node:buffer";
+import { FrameReader, HEADER_BYTES, splitFrames, writeFrameLength } from "../../codec/framing.ts";
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
+import { MsgpackWriter } from "../../codec/msgpack_writer.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
 import {
   type Channel,
@@ -20,7 +21,19 @@ import {
  */
 const MAX_DEPTH = 1000;
 
+const INITIAL_OUTPUT_BYTES = 4096;
+/** An output buffer above this size is released once it is empty. */
+const MAX_IDLE_OUTPUT_BYTES = 2 ** 20;
+
+/** Room for all of a `deliver` frame but its sender and its content. */
+const DELIVER_OVERHEAD_BYTES = 128;
+
+/** `MsgpackWriter` writes no longer strings. */
+const MAX_DIRECT_TEXT_BYTES = 0xffff;
+
 const REPLACEMENT_CHARACTER = "\ufffd";
+
+const ENCODED_TRUE = Uint8Array.of(0xc3);
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -29,28 +42,30 @@ export class MsgpackChannel implements Channel {
   readonly #handler: RequestHandler;
   /** Null after a framing error, because the start of the next request is then unknown. */
   #reader: FrameReader | null = new FrameReader(MAX_REQUEST_BYTES);
-  #frames: Uint8Array[] = [];
-  #bufferedBytes = 0;
+  #output = new MsgpackWriter(INITIAL_OUTPUT_BYTES);
 
   constructor(handler: RequestHandler) {
     this.#handler = handler;
   }
 
   get bufferedBytes(): number {
-    return this.#bufferedBytes;
+    return this.#output.length;
   }
 
   takeOutput(): Uint8Array {
-    const bytes = Buffer.concat(this.#frames);
-    this.#frames = [];
-    this.#bufferedBytes = 0;
+    const { buffer, length } = this.#output;
+    const bytes = buffer.slice(0, length);
+    this.#output.length = 0;
+    if (buffer.length > MAX_IDLE_OUTPUT_BYTES) {
+      this.#output = new MsgpackWriter(INITIAL_OUTPUT_BYTES);
+    }
     return bytes;
   }
 
   receive(bytes: Uint8Array): void {
     this.#reader?.push(bytes);
-    for (let frame = this.#readFrame(); frame !== undefined; frame = this.#readFrame()) {
-      this.#handleFrame(frame);
+    for (let frames = this.#readFrames(); frames !== undefined; frames = this.#readFrames()) {
+      for (const frame of splitFrames(frames)) this.#handleFrame(frame);
     }
   }
 
@@ -66,9 +81,32 @@ export class MsgpackChannel implements Channel {
     isSelf: boolean,
     position?: number,
   ): void {
-    const body = isText ? { text: decoder.decode(content) } : { bytes: content };
-    const event = { event: "deliver", sender, seq, ...(isSelf ? { self: true } : {}), ...body };
-    this.#write(withPosition(event, position));
+    // The library would need an object and a buffer for each delivery, which is much slower.
+    const isVerbatim = !isText || (content.length <= MAX_DIRECT_TEXT_BYTES && isUtf8(content));
+    const body = isVerbatim ? content : encodeValue(decoder.decode(content));
+    const output = this.#reserve(DELIVER_OVERHEAD_BYTES + 3 * sender.length + body.length);
+    const start = output.length;
+    output.length += HEADER_BYTES;
+    output.map(4 + Number(isSelf) + Number(position !== undefined));
+    output.text("event");
+    output.text("deliver");
+    output.text("sender");
+    output.text(sender);
+    output.text("seq");
+    output.number(seq);
+    if (isSelf) {
+      output.text("self");
+      output.raw(ENCODED_TRUE);
+    }
+    output.text(isText ? "text" : "bytes");
+    if (!isVerbatim) output.raw(body);
+    else if (isText) output.string(body);
+    else output.binary(body);
+    if (position !== undefined) {
+      output.text("position");
+      output.uint(position);
+    }
+    writeFrameLength(output.buffer, output.length - start - HEADER_BYTES, start);
   }
 
   restore(snapshot: Snapshot | null, ownCount: number, position?: number): void {
@@ -90,14 +128,26 @@ export class MsgpackChannel implements Channel {
   }
 
   #write(value: object): void {
-    const frame = frameBody(encodeValue(value, MAX_DEPTH));
-    this.#frames.push(frame);
-    this.#bufferedBytes += frame.length;
+    const body = encodeValue(value, MAX_DEPTH);
+    const output = this.#reserve(HEADER_BYTES + body.length);
+    writeFrameLength(output.buffer, body.length, output.length);
+    output.length += HEADER_BYTES;
+    output.raw(body);
   }
 
-  #readFrame(): Uint8Array | undefined {
+  /** Returns the output buffer, with room for this many further bytes. */
+  #reserve(bytes: number): MsgpackWriter {
+    const { buffer, length } = this.#output;
+    if (length + bytes > buffer.length) {
+      this.#output = new MsgpackWriter(Math.max(length + bytes, 2 * buffer.length));
+      this.#output.raw(buffer.subarray(0, length));
+    }
+    return this.#output;
+  }
+
+  #readFrames(): Uint8Array | undefined {
     try {
-      return this.#reader?.read();
+      return this.#reader?.readAll();
     } catch (error) {
       this.#reader = null;
       this.#handler.rejectRequest(

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { encodeFrame, frameBody } from "../../../src/codec/framing.ts";
+import { encodeFrame, frameBody, splitFrames } from "../../../src/codec/framing.ts";
 import { decodeValue, encodeValue } from "../../../src/codec/msgpack.ts";
 import type { RequestHandler } from "../../../src/member/host/channel.ts";
 import { JsonChannel } from "../../../src/member/host/json_channel.ts";
@@ -143,4 +143,25 @@ Deno.test("a position after a recovery is an exact integer in both formats", () 
   assert.equal(new TextDecoder().decode(json).match(/"position":1800000000000001\b/g)!.length, 3);
   const integer = new RegExp(`(cf|d3)${position.toString(16).padStart(16, "0")}`, "g");
   assert.equal(msgpack.toHex().match(integer)!.length, 3);
+});
+
+Deno.test("deliveries in msgpack are intact at each limit of a size field", () => {
+  const channel = new MsgpackChannel(new TestRequests());
+  for (const sizeBytes of [0, 31, 32, 255, 256, 65_535, 65_536, 1_000_000, 1]) {
+    const text = "x".repeat(sizeBytes);
+    const bytes = encoder.encode(text);
+    channel.deliver("é", 2 ** 32, true, bytes, true, 70_000);
+    channel.writeEvent({ event: "pause" });
+    channel.deliver("b", 200, false, bytes, false);
+    channel.deliver("c", 1, true, Uint8Array.of(0x61, 0xe9), false);
+    const expected = [
+      { event: "deliver", sender: "é", seq: 2 ** 32, self: true, text, position: 70_000 },
+      { event: "pause" },
+      { event: "deliver", sender: "b", seq: 200, bytes },
+      { event: "deliver", sender: "c", seq: 1, text: "a\ufffd" },
+    ];
+    const frames = splitFrames(channel.takeOutput());
+    assert.deepEqual(frames.map((frame) => decodeValue(frame)), expected);
+    assert.equal(channel.bufferedBytes, 0);
+  }
 });
