@@ -85,6 +85,8 @@ class DurableChecker {
         return;
       case "delivered":
         return this.#checkDelivery(event);
+      case "expired":
+        return this.#checkExpiry(event);
       case "restored":
         return this.#checkRestore(event);
       case "view-stored":
@@ -185,6 +187,14 @@ class DurableChecker {
     const count = this.#orderedCounts.get(sender) ?? 0;
     this.#orderedCounts.set(sender, count + 1);
     return count;
+  }
+
+  /** An expired call leaves its sender's messages, so that a later delivery is out of order. */
+  #checkExpiry(expiry: { process: ProcessNumber; seq: number }): void {
+    const { sent } = this.#programs[expiry.process]!;
+    const index = sent.findLastIndex(({ seq }) => seq === expiry.seq);
+    if (index >= (this.#orderedCounts.get(expiry.process) ?? 0)) sent.splice(index, 1);
+    else this.#report("integrity", expiry, `refused call ${expiry.seq}, which wasn't pending`);
   }
 
   #checkRestore(restore: SnapshotRestored): void {

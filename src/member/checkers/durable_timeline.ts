@@ -30,6 +30,8 @@ function describeEvent(event: DurableEvent, labels: readonly string[]): string {
       return `sends m${event.message}`;
     case "delivered":
       return `delivers m${event.message} at position ${event.position}`;
+    case "expired":
+      return `is told that its call ${event.seq} has expired`;
     case "read-requested":
       return `requests read ${event.count}`;
     case "readable":

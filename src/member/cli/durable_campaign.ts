@@ -92,6 +92,7 @@ export function listDurableCountRows(counts: DurableCounts): [name: string, coun
   return [
     ["messages delivered", counts.delivered],
     ["reads answered", counts.reads],
+    ["calls that expired", counts.expiredCalls],
     ["views decided", counts.views],
     ["snapshots taken", counts.snapshots],
     ["snapshots rejected", counts.badSnapshots],

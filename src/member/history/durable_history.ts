@@ -96,6 +96,8 @@ export type UntimedDurableEvent =
   | LeavePolled
   | PipeEvent
   | { readonly event: "leaving"; readonly process: ProcessNumber }
+  /** The program has been told that its call with this `seq` will never take effect. */
+  | { readonly event: "expired"; readonly process: ProcessNumber; readonly seq: number }
   /** The program has asked for a read. A process numbers its reads from 1. */
   | { readonly event: "read-requested"; readonly process: ProcessNumber; readonly count: number }
   /** The program has answered its reads up to this one, from its current state. */

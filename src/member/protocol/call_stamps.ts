@@ -12,7 +12,7 @@ import { fnv1a } from "../../base/fnv.ts";
 import type { Millis } from "../../base/process.ts";
 
 /** See "Calls of the clients" in docs/PROTOCOL.md. */
-const CALL_PREFIX = new TextEncoder().encode("\0mpcomm-call:");
+export const CALL_PREFIX = new TextEncoder().encode("\0mpcomm-call:");
 
 /** Half of the table. The other half is for the calls in flight, which may be ordered first. */
 export const MAX_CALL_AGE = 50_000;

@@ -79,9 +79,9 @@ export const DISK_KNOBS = {
   ),
   maxCallAge: setting(
     "--call-age",
-    count(1, MAX_CALL_AGE),
-    MAX_CALL_AGE,
-    "Age, in messages, at which calls expire; a learner may forward from half as far behind",
+    count(0, MAX_CALL_AGE),
+    0,
+    "Make the messages calls that may expire after this many later ones (0: plain messages)",
   ),
   oldMembers: setting(
     "--old-members",
@@ -283,6 +283,7 @@ export function zeroDurableCounts() {
     ...zeroFaultCounts(),
     delivered: 0,
     reads: 0,
+    expiredCalls: 0,
     views: 0,
     snapshots: 0,
     badSnapshots: 0,

@@ -1,6 +1,7 @@
 /** The messages and the snapshots of a simulated program, whose state is the list of its messages. */
 
 import type { MessageNumber } from "../../history/member_history.ts";
+import { CALL_PREFIX } from "../../protocol/call_stamps.ts";
 
 const NUMBER_BYTES = 4;
 
@@ -14,8 +15,17 @@ export function encodeMessage(message: MessageNumber): Uint8Array {
   return content;
 }
 
-/** Returns 0 unless the content is exactly that of a message. */
+/** Encodes a message as a call of the clients, with its number as the request ID. */
+export function encodeCall(message: MessageNumber): Uint8Array {
+  const requestId = new TextEncoder().encode(`${message}\0`);
+  return Uint8Array.of(...CALL_PREFIX, ...requestId, ...encodeMessage(message));
+}
+
+/** Returns 0 unless the content, after the header of a call, is exactly that of a message. */
 export function decodeMessage(content: Uint8Array): MessageNumber {
+  if (CALL_PREFIX.every((byte, i) => content[i] === byte)) {
+    return decodeMessage(content.subarray(content.indexOf(0, CALL_PREFIX.length) + 1));
+  }
   if (content.length < NUMBER_BYTES) return 0;
   const message = new DataView(content.buffer, content.byteOffset).getUint32(0);
   const isIntact = content.length === sizeOf(message) &&

@@ -12,7 +12,13 @@ import type { SnapshotInfo } from "../../protocol/durable/store.ts";
 import { type PipeOwner, SimulatedPipe } from "../simulated_pipe.ts";
 import type { Moment } from "./durable_options.ts";
 import type { DurableWorld } from "./durable_world.ts";
-import { decodeMessage, decodeState, encodeMessage, encodeState } from "./program_state.ts";
+import {
+  decodeMessage,
+  decodeState,
+  encodeCall,
+  encodeMessage,
+  encodeState,
+} from "./program_state.ts";
 import type { SimulatedStore } from "./simulated_disk.ts";
 
 /** How long a program takes to read a full input. */
@@ -54,7 +60,7 @@ export class SimulatedDurableProgram implements DurableProgram {
   requestedReadCount = 0;
   answeredReadCount = 0;
   /** A scene may replace these before the process's first turn. */
-  callListener: CallListener;
+  callListener: CallListener | undefined;
   digestOf = (file: Uint8Array): string | null => `fnv:${fnv1a(file)}`;
 
   constructor(world: DurableWorld, host: ProgramHost) {
@@ -62,12 +68,9 @@ export class SimulatedDurableProgram implements DurableProgram {
     this.#host = host;
     this.pipe = new SimulatedPipe(world, host);
     this.#format = world.processRandom.chance(0.5) ? "bytes" : "file";
-    // The messages aren't calls, but the age limit also holds back a learner that is far behind.
-    this.callListener = {
-      startedAt: 0,
-      maxAge: world.options.maxCallAge,
-      onExpired: (seq) => world.reportDefect(`message ${seq} expired, although it isn't a call`),
-    };
+    const maxAge = world.options.maxCallAge;
+    if (maxAge === 0) return;
+    this.callListener = { startedAt: 0, maxAge, onExpired: (seq) => this.#handleExpiry(seq) };
   }
 
   get hasRoom(): boolean {
@@ -182,6 +185,13 @@ export class SimulatedDurableProgram implements DurableProgram {
     this.#host.handleEvent(event);
   }
 
+  /** Like a client, the program makes a new call instead. */
+  #handleExpiry(seq: number): void {
+    this.#world.counts.expiredCalls++;
+    this.#world.record({ event: "expired", process: this.#host.number, seq });
+    this.#host.after(0, (group) => this.#submit(group));
+  }
+
   #spoilSnapshot(group: DurableGroup): void {
     this.#world.counts.badSnapshots++;
     group.rejectSnapshot();
@@ -201,7 +211,8 @@ export class SimulatedDurableProgram implements DurableProgram {
     if (world.drawFault(world.options.faults.badMessageRate)) return group.skipSeq();
     const message = this.lastSent = ++world.messageCount;
     onSent?.(message);
-    group.submit(false, encodeMessage(message));
+    const encode = world.options.maxCallAge > 0 ? encodeCall : encodeMessage;
+    group.submit(false, encode(message));
     world.record({ event: "sent", process: this.#host.number, message, seq: group.submittedCount });
   }
 }
