@@ -46,6 +46,7 @@ function channel(
         multicast: (...message) => asked.push(message),
         snapshot: (snapshot) => asked.push(snapshot),
         leave: () => asked.push("leave"),
+        read: () => asked.push("read"),
         applied: (position) => asked.push({ applied: position }),
         rejectRequest: (reason) => asked.push(reason),
       });
