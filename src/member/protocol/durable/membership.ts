@@ -218,6 +218,8 @@ export class Membership {
     if (view === null || mayHaveOutdatedRoster(this.#log.state, reachable)) {
       return this.#unreachableNames;
     }
+    // A starting view has a majority, although a slow disk may not have stored it yet.
+    if (this.#context.activity() === "starting") return [];
     if (this.#mayVote && this.#plan() !== null) return [];
     return votersOf(view.roster)
       .filter((voter) => voter.name !== this.#self.name)

@@ -72,10 +72,15 @@ Deno.test("a member that can't use TCP doesn't become a learner", () => {
 Deno.test("a view waits for a needed learner whose syncs take longer than its timeout", () => {
   const scene = withLearner({ kind: "slow-disk", syncMs: 3200 });
   scene.run(30_000);
+  const killedAt = scene.time.nowMs;
   scene.process("b").kill(false);
   scene.send("a");
   const { program } = scene.process("a");
   scene.runUntil(() => program.sequence.includes(program.lastSent), 30_000);
+  const waits = scene.history.filter((event) =>
+    event.event === "note" && event.text === "waits for b (unreachable)" && event.at > killedAt
+  );
+  assert.deepEqual(waits, [], "a majority is never reported as cut off");
 });
 
 Deno.test("a removal isn't refused because a learner is still installing the view", () => {
