@@ -658,7 +658,7 @@ export class DurableGroup {
     this.#paceMonitor.keepProbing(now);
     if (this.#part.active === null) return;
     this.#provider.release(view.members.map(({ name }) => name));
-    this.#provider.hold(this.learnerNames, this.#log.committedIndex, now);
+    this.#provider.holdForLearners(this.learnerNames, this.#log.committedIndex, now);
   }
 
   #stopView(): void {

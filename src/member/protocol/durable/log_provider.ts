@@ -31,6 +31,7 @@ export class LogProvider {
   /** By the name of the process. */
   readonly #holds = new Map<string, Hold>();
   readonly #backups = new Set<BackupCursor>();
+  #learnerNames: readonly string[] = [];
   #snapshotIndex: number;
   #previousSnapshotIndex = 0;
   #prunedIndex = 0;
@@ -99,8 +100,13 @@ export class LogProvider {
     for (const name of names) this.#holds.delete(name);
   }
 
-  /** Keeps the entries after `index` for learners, which may be stalled before their first request. */
-  hold(names: readonly string[], index: number, now: Millis): void {
+  /**
+   * Keeps the entries after `index` for a view's learners, which may be stalled before their first
+   * request. A learner that has left the view holds nothing, like a member that has.
+   */
+  holdForLearners(names: readonly string[], index: number, now: Millis): void {
+    this.release(this.#learnerNames.filter((name) => !names.includes(name)));
+    this.#learnerNames = names;
     for (const name of names) {
       this.#holds.getOrInsert(name, { index, snapshot: null, until: now + FIRST_HOLD_MS });
     }

@@ -92,6 +92,20 @@ Deno.test("a removal isn't refused because a learner is still installing the vie
   );
 });
 
+Deno.test("the members keep no log for a learner that has crashed", () => {
+  const scene = new Scene({ logBytes: 100 });
+  scene.start("abc");
+  makeSick(scene, scene.server("c"), { kind: "distant", delayMs: 200 }, FOR_GOOD_MS);
+  scene.send("a");
+  scene.run();
+  assert.ok(scene.process("c").group!.isLearner);
+  scene.process("c").kill(false);
+  scene.run(2000);
+  for (let i = 0; i < 20; i++) scene.send("a", 5);
+  scene.run(1000);
+  for (const name of "ab") assert.ok(scene.process(name).store.firstIndex > 2, name);
+});
+
 function withHungProgram() {
   const scene = new Scene();
   scene.start("abc");
