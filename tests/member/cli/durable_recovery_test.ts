@@ -33,6 +33,7 @@ ioTest("a group that has lost half of its disks goes on from the most advanced o
   const old = await group.startView("abcd");
   await put(old[1], "one");
   await crash(old[1]);
+  await untilView(old[0], "acd");
   await put(old[0], "two");
   await Promise.all(old.map(crash));
   for (const name of "cd") Deno.removeSync(group.directory(name), { recursive: true });
@@ -40,7 +41,9 @@ ioTest("a group that has lost half of its disks goes on from the most advanced o
   const ofA = await inspect(group.directory("a"));
   const ofB = await inspect(group.directory("b"));
   assert.deepEqual([ofA.code, ofA.condition, ofA.name, ofA.group], [0, "intact", "a", ofB.group]);
-  assert.deepEqual([ofA.position, ofB.position], [2, 1]);
+  assert.equal(ofA.position, 2);
+  // On a busy machine b may have been a learner, which delivers before it syncs.
+  assert.ok([0, 1].includes(ofB.position as number));
   assert.ok((ofA.view as number) > (ofB.view as number));
   assert.deepEqual((ofA.members as string[]).toSorted(), ["a", "c", "d"]);
   assert.equal(
