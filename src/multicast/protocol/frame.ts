@@ -119,6 +119,18 @@ export const PROCESS_PHASES = ["handshake", "running", "waiting", "finished"] as
  */
 export type ProcessPhase = (typeof PROCESS_PHASES)[number];
 
+/**
+ * What a delivery needs from another process: that its `clock` passes the head's timestamp, its
+ * `ack`nowledgement, a `message` that comes first, or a `position` in the sequencer's order.
+ */
+export type WaitReason = "clock" | "ack" | "message" | "position";
+
+/** A process that blocks the next delivery. */
+export interface Blocker {
+  readonly process: ProcessId;
+  readonly reason: WaitReason;
+}
+
 /** The maximum number of fragments per best-effort message. */
 export const MAX_FRAGMENTS = 16_384;
 

@@ -2,10 +2,13 @@
 
 import type { ProcessId } from "../../../base/process.ts";
 import type { AckMatrix } from "../ack_matrix.ts";
+import type { WaitReason } from "../frame.ts";
 import type { SegmentHandler } from "../transport/incoming_stream.ts";
 import type { ReliableMulticast } from "../transport/reliable_multicast.ts";
 import type { HeldSegment } from "./holdback_queue.ts";
 import type { SequencerPlacement } from "./sequencer_placement.ts";
+
+export type { WaitReason };
 
 /** Receives segments in delivery order. */
 export interface SegmentSink {
@@ -39,12 +42,6 @@ export interface OrderingContext {
   /** Decides which process is the sequencer; null in the other orders. */
   readonly placement: SequencerPlacement | null;
 }
-
-/**
- * What a delivery needs from another process: that its `clock` passes the head's timestamp, its
- * `ack`nowledgement, a `message` that comes first, or a `position` in the sequencer's order.
- */
-export type WaitReason = "clock" | "ack" | "message" | "position";
 
 /** One process's part of a delivery order, one of {@linkcode ORDERS}. */
 export interface Ordering extends SegmentHandler {
