@@ -83,7 +83,16 @@ export function commandLines(sections: readonly Section[]): CommandLine[] {
 const SHELLS = new Set(["sh", "console"]);
 
 /** What blocks are called that hold nothing to be typed. */
-const OTHERS = new Set(["json", "json5", "mermaid", "terraform", "ts", "go", "python"]);
+const OTHERS = new Set([
+  "json",
+  "json5",
+  "mermaid",
+  "terraform",
+  "ts",
+  "go",
+  "python",
+  "pseudocode",
+]);
 
 /** What stands above the bytes of an example. */
 const EXAMPLE = /^<!-- example: [^>]+ -->$/;
