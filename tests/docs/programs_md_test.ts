@@ -1,4 +1,4 @@
-/** The programs in docs/programs.md do what it says, as real processes. */
+/** The programs in docs/programs.md and in the clients' READMEs work together, as real processes. */
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
@@ -37,9 +37,14 @@ class Desk implements AsyncDisposable {
     this.#manager = manager;
   }
 
-  /** Writes the page's program in a language into a file, and returns its path. */
-  async write(language: string): Promise<string> {
-    const page = await Deno.readTextFile(new URL("docs/programs.md", ROOT));
+  /** The options with which a program joins the group of docs/programs.md. */
+  get groupOptions(): string[] {
+    return ["--manager", this.#manager, "--group", "counter"];
+  }
+
+  /** Writes a page's program in a language into a file, and returns its path. */
+  async write(pagePath: string, language: string): Promise<string> {
+    const page = await Deno.readTextFile(new URL(pagePath, ROOT));
     const [, text] = new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, "ms").exec(page)!;
     const path = `${this.#folder.path}/counter.${language}`;
     await Deno.writeTextFile(path, text!.replace("127.0.0.1:5678", this.#manager));
@@ -66,7 +71,7 @@ class Desk implements AsyncDisposable {
 
 async function startOnDeno(desk: Desk): Promise<Program> {
   const flags = ["--quiet", "--no-prompt", "--config", CONFIG, "--allow-run", "--allow-env"];
-  return desk.start(Deno.execPath(), "run", ...flags, await desk.write("ts"));
+  return desk.start(Deno.execPath(), "run", ...flags, await desk.write("docs/programs.md", "ts"));
 }
 
 /** Waits until a program has counted up to `last`, one by one. */
@@ -74,6 +79,15 @@ async function countsTo(last: number, program: Program): Promise<void> {
   const all = Array.from({ length: last }, (_, i) => `${i + 1}\n`).join("");
   await program.prints((output) => output.length >= all.length);
   assert.equal(program.stdout, all);
+}
+
+/** Runs a README's program twice. In between, only the program on Deno keeps the group alive. */
+async function assertCountsVisits(onDeno: Program, visit: () => Program): Promise<void> {
+  assert.equal((await visit().end()).stdout, "1\n");
+  assert.equal((await visit().end()).stdout, "2\n");
+  const startAndVisits = "1\n1\n2\n";
+  await onDeno.prints((output) => output.length >= startAndVisits.length);
+  assert.equal(onDeno.stdout, startAndVisits);
 }
 
 ioTest(
@@ -100,9 +114,11 @@ ioTest({
     await using desk = await Desk.create();
     const onDeno = await startOnDeno(desk);
     await countsTo(1, onDeno);
-    const source = await desk.write("python");
-    const inPython = desk.start("python3", "-B", source);
-    await Promise.all([onDeno, inPython].map((program) => countsTo(2, program)));
+    const source = await desk.write("clients/python/README.md", "python");
+    await assertCountsVisits(
+      onDeno,
+      () => desk.start("python3", "-B", source, ...desk.groupOptions),
+    );
   },
 });
 
@@ -115,7 +131,7 @@ ioTest({
     await using desk = await Desk.create();
     const onDeno = await startOnDeno(desk);
     await countsTo(1, onDeno);
-    const source = await desk.write("go");
+    const source = await desk.write("clients/go/README.md", "go");
     const executable = source.replace(/\.go$/, "");
     await desk.start("go", "mod", "init", "counter").end();
     await desk.start(
@@ -129,7 +145,6 @@ ioTest({
     ).end();
     const built = await desk.start("go", "build", "-o", executable, source).end();
     assert.equal(built.stderr, "");
-    const inGo = desk.start(executable);
-    await Promise.all([onDeno, inGo].map((program) => countsTo(2, program)));
+    await assertCountsVisits(onDeno, () => desk.start(executable, ...desk.groupOptions));
   },
 });
