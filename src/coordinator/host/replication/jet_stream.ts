@@ -1,6 +1,6 @@
 /**
  * A replicated store on NATS JetStream: a stream for the entries, a key-value bucket for the
- * checkpoints, and core NATS requests between coordinators. docs/replicated.md lists the JetStream
+ * checkpoints, and core NATS requests between coordinators. docs/PROTOCOL.md lists the JetStream
  * guarantees that the store relies on.
  */
 
