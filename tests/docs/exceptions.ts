@@ -23,8 +23,12 @@ export const PAGES_NOT_RUN: Readonly<Record<string, string>> = {
 /** Command lines that can't be run as they stand. */
 export const NOT_RUN: readonly Exception[] = [
   {
-    start: "mpcomm chat --manager 127.0.0.1:5678 --name witness --witness",
-    reason: "its section begins without a manager: tests/chat/cli/chat_test.ts has a witness",
+    start: "mpcomm test multicast --link loss=5% --faults cut -- ./node",
+    reason: "it needs a student's program: the exercise types such lines with its skeleton",
+  },
+  {
+    start: "mpcomm test sockets --topology aws-2020 --deliveries 100 --grade",
+    reason: "it needs a class: examples/20_sockets grades one",
   },
   {
     start: "mpcomm member backup",

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import page from "../../docs/gossip.md" with { type: "text" };
+import operatorsPage from "../../docs/networks.md" with { type: "text" };
 import protocol from "../../docs/PROTOCOL.md" with { type: "text" };
 import { GOSSIP_COMMANDS } from "../../src/gossip/cli/gossip_session.ts";
 import { summarize } from "../../src/gossip/cli/gossip_summary.ts";
@@ -12,6 +13,8 @@ import {
 import { ReceiptTracker } from "../../src/gossip/protocol/receipts.ts";
 import { RumorPacker } from "../../src/gossip/protocol/rumor_packer.ts";
 import { MAX_RUNS } from "../../src/gossip/protocol/seen_rumors.ts";
+
+const PROSE = (page + operatorsPage).replaceAll(/\s+/g, " ");
 
 /** What stands first in the rows of a section's tables. */
 function rowsOf(markdown: string, section: string): string[] {
@@ -53,7 +56,7 @@ Deno.test("docs/PROTOCOL.md: the measures of gossip are those of the program", (
   assert.deepEqual(fields.sort(), Object.keys(summarize(nothing)).sort());
 });
 
-Deno.test("docs/gossip.md: the limits are those of the program", () => {
+Deno.test("gossip's pages: the limits are those of the program", () => {
   assert.equal(DEFAULT_KEEP_BYTES, 64 * 2 ** 20);
   assert.equal(MAX_RUMOR_BYTES, 2 ** 20);
   assert.equal(DEFAULT_MEMBERSHIP.suspicionMs, 5000);
@@ -62,7 +65,7 @@ Deno.test("docs/gossip.md: the limits are those of the program", () => {
     `${MAX_MEMBERS} machines at most`,
     `for ${MAX_RUNS.toLocaleString("en-US")} processes`,
   ];
-  for (const text of said) assert.ok(page.replaceAll(/\s+/g, " ").includes(text), text);
+  for (const text of said) assert.ok(PROSE.includes(text), text);
 
   const tracker = new ReceiptTracker();
   for (let seq = 1; seq <= 200; seq++) tracker.track(seq, [], 0);
@@ -75,5 +78,5 @@ Deno.test("docs/gossip.md: the limits are those of the program", () => {
 });
 
 function numberIn(pattern: RegExp): number {
-  return Number(pattern.exec(page.replaceAll(/\s+/g, " "))?.[1]?.replaceAll(",", ""));
+  return Number(pattern.exec(PROSE)?.[1]?.replaceAll(",", ""));
 }

@@ -11,7 +11,7 @@ import type { Place } from "./session.ts";
 /** The sections that a new user reads, in order: the page, and the heading. */
 export const NEWCOMERS_SECTIONS: ReadonlyMap<string, string> = new Map([
   ["docs/install.md", "The single file"],
-  ["README.md", "First steps"],
+  ["README.md", "Learn"],
 ]);
 
 const HOME = "newcomer";

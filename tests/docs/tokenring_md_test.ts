@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import lockPage from "../../docs/lock.md" with { type: "text" };
 import page from "../../docs/tokenring.md" with { type: "text" };
 import { readRingDiagram, ringDiagram } from "../../scripts/ring_diagram.ts";
 import { EXIT_BUSY, EXIT_LOST, EXIT_TIMEOUT } from "../../src/token_ring/cli/run_tokenring_lock.ts";
@@ -18,12 +19,12 @@ Deno.test("docs/tokenring.md: every state can be reached and left", () => {
   }
 });
 
-Deno.test("docs/tokenring.md: commands, exit codes and limits are those of the program", () => {
+Deno.test("the ring's pages: commands, exit codes and limits are those of the program", () => {
   const written = [...page.matchAll(/^\| `(\w+)` +\| [a-z]/gm)].map(([, word]) => word);
   assert.deepEqual(written, TOKENRING_COMMANDS.usages);
   const codes = [[EXIT_BUSY, "--try"], [EXIT_TIMEOUT, "--timeout"], [EXIT_LOST, "lost"]] as const;
   for (const [code, word] of codes) {
-    assert.match(page, new RegExp(`^\\| ${code} +\\| .*${word}`, "m"));
+    assert.match(lockPage, new RegExp(`\\b${code}\\s+if\\s[^,]*${word}`));
   }
   assert.ok(page.includes(`${MAX_RING_NODES} machines at most`));
 });

@@ -14,7 +14,7 @@ import { makeDesk } from "./desk.ts";
 import { NOT_RUN, PAGES_NOT_RUN } from "./exceptions.ts";
 import { NEWCOMERS_SECTIONS } from "./newcomer.ts";
 import { commandLines, readPage, type Section } from "./page.ts";
-import { readAssignmentTable } from "./readme_table.ts";
+import { readReadme } from "./readme.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
@@ -30,7 +30,8 @@ export const SHARES: Readonly<Record<string, RegExp>> = {
   lesson: /^docs\/(?:lesson\/handout|teaching)\.md#(?!Option: )/,
   options: /^docs\/(?:lesson\/options\.md#|teaching\.md#Option: )/,
   tester: /^docs\/(?:test|sockets|lesson\/exercise)\.md#/,
-  multicast: /^(?:README|docs\/(?:assignments|chat|deployment|logs|orders|topologies))\.md#/,
+  multicast:
+    /^(?:README|docs\/(?:assignments|chat|deployment|logs|measuring|orders|topologies))\.md#/,
   protocols:
     /^docs\/(?:backup|failures|gossip|judge|operation|persistent|playground|programs|simulate|tokenring)\.md#/,
 };
@@ -41,7 +42,7 @@ export async function readPages(): Promise<ReadonlyMap<string, readonly Section[
   for await (const path of filesBelow(ROOT, SKIPPED)) {
     if (!PAGES.test(path)) continue;
     const text = await Deno.readTextFile(new URL(path, ROOT));
-    pages.set(path, [...readPage(text), ...path === "README.md" ? readAssignmentTable(text) : []]);
+    pages.set(path, path === "README.md" ? readReadme(text) : readPage(text));
   }
   return pages;
 }
