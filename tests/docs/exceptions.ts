@@ -65,4 +65,5 @@ export const ILLUSTRATIONS: readonly Exception[] = [
   { start: "coordinator      ", reason: "docs/PROTOCOL.md: the same of a delivery" },
   { start: "hash = chain = SHA-256", reason: "docs/PROTOCOL.md: how a sealed connection begins" },
   { start: "# store 66d8c408", reason: "docs/PROTOCOL.md: what a log looks like" },
+  { start: "ben multicast ben:1", reason: "docs/trace.md: traced_process_test.ts has this scene" },
 ];

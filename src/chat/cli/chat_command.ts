@@ -12,6 +12,7 @@ import { connectAddress, listenAddress } from "../../cli/values/address.ts";
 import { generateRate } from "../../cli/values/generate_rate.ts";
 import { linkOption } from "../../cli/values/link.ts";
 import { wholeNumber } from "../../cli/values/numbers.ts";
+import { traceOption } from "../../multicast/cli/trace_option.ts";
 import type { ChatOptions } from "./run_chat.ts";
 
 const parser = merge(
@@ -56,6 +57,7 @@ const parser = merge(
         "member, a chat of two people continues when one of them is unreachable",
     ),
     link: linkOption("Emulate a bad network for outgoing datagrams"),
+    trace: traceOption,
   }),
   udpOptions,
   secretOptions,
@@ -86,7 +88,7 @@ export const command: Command<ChatOptions> = {
     "can also end with /quit; if it has sent anything, /quit waits for the chat to start.",
     "Without a terminal, stdout has lines of NAME: TEXT, with control characters escaped, and " +
     "stderr has the notices. With --json, stdout has the events listening, waiting, unanswered, " +
-    "view, deliver, earlier, silent, heard, blocked, outside, who, generating, warning and " +
+    "view, deliver, earlier, silent, heard, blocked, outside, who, generating, trace, warning and " +
     "undelivered. 'undelivered' means that no other member has seen your final lines; the exit " +
     "code is then 1.",
   ],
@@ -95,6 +97,7 @@ export const command: Command<ChatOptions> = {
     "chat ada": "as ada, with the members in machines.txt or peers.json",
     "chat ben --generate 2/s": "also send two random lines per second",
     "chat cem --manager 127.0.0.1:5678": "without a file: members meet at a manager",
+    "chat ada --trace --link delay=200ms": "see why each line waits, and when it is delivered",
     "chat cem --machines team.txt --generate 30s --link delay=40ms,loss=5% --json":
       "with another file, on a bad network",
   },
@@ -106,7 +109,7 @@ export const command: Command<ChatOptions> = {
       "Each line that you type is sent to everyone, except for the commands /start and /stop " +
       "(generating lines), /who, /help and /quit.",
     ],
-    options: ["NAME", "--machines", "--manager", "--generate", "--link"],
+    options: ["NAME", "--machines", "--manager", "--generate", "--link", "--trace"],
   },
   check(options) {
     const name = givenName(options);

@@ -20,7 +20,8 @@ import {
   loadGroupMembers,
   warnAboutAddress,
 } from "../../multicast/cli/group_source.ts";
-import type { GroupSource } from "../../multicast/host/named_group_host.ts";
+import { createTracePrinter } from "../../multicast/cli/trace_option.ts";
+import type { GroupSource, TraceListener } from "../../multicast/host/named_group_host.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { type ChatEvent, ChatHost } from "../host/chat_host.ts";
@@ -36,6 +37,7 @@ export interface ChatOptions
   readonly generate: number | undefined;
   readonly seed: number | undefined;
   readonly witness: boolean;
+  readonly trace: boolean;
   readonly link: Partial<LinkSpec> | undefined;
 }
 
@@ -65,7 +67,8 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
     generatePerSecond: witness ? 0 : options.generate ?? 0,
     createGenerator: (sendLine) => new ChatGenerator(random, sendLine),
   });
-  const host = await openHost(options, membership, authenticator, (event) => {
+  const onTrace = options.trace ? createTracePrinter(terminal) : undefined;
+  const host = await openHost(options, membership, authenticator, onTrace, (event) => {
     session.handleEvent(event);
     if (event.type !== "listening") return;
     warnAboutAddress(
@@ -135,11 +138,12 @@ async function openHost(
   options: ChatOptions,
   { name, group }: Membership,
   authenticator: Authenticator,
+  onTrace: TraceListener | undefined,
   onEvent: (event: ChatEvent) => void,
 ): Promise<ChatHost> {
   const { listen, link } = options;
-  const bufferedEvents: ChatEvent[] = [];
-  let emit: (event: ChatEvent) => void = (event) => bufferedEvents.push(event);
+  const bufferedReports: (() => void)[] = [];
+  let emit: (report: () => void) => void = (report) => bufferedReports.push(report);
   const host = await ChatHost.open({
     name,
     group,
@@ -147,10 +151,11 @@ async function openHost(
     socketOptions: resolveSocketOptions(options),
     ...(listen === undefined ? {} : { listen }),
     ...(link === undefined ? {} : { link }),
-    onEvent: (event) => emit(event),
+    onEvent: (event) => emit(() => onEvent(event)),
+    onTrace: onTrace && ((event) => emit(() => onTrace(event))),
   });
-  emit = onEvent;
-  for (const event of bufferedEvents) onEvent(event);
+  emit = (report) => report();
+  for (const report of bufferedReports) report();
   return host;
 }
 

@@ -11,6 +11,7 @@ import type {
   Contact,
   MemberStatus,
 } from "../../multicast/protocol/discovery/named_group_events.ts";
+import type { TraceListener } from "../../multicast/protocol/trace/trace_event.ts";
 import { ChatGroup } from "../protocol/chat_group.ts";
 import type { ChatGroupEvent } from "../protocol/chat_messages.ts";
 import { chatCodec } from "../wire/chat_messages.ts";
@@ -34,6 +35,8 @@ export interface ChatHostOptions extends
   > {
   /** Called with each event, `listening` first. */
   readonly onEvent: (event: ChatEvent) => void;
+  /** Called with each step of the multicast protocol. */
+  readonly onTrace?: TraceListener | undefined;
 }
 
 const MAX_LEGACY_PEERS = 1000;
@@ -54,12 +57,12 @@ export class ChatHost {
    */
   static async open(options: ChatHostOptions): Promise<ChatHost> {
     const chat = new ChatHost(options);
-    const { onEvent, ...hostOptions } = options;
+    const { onEvent, onTrace, ...hostOptions } = options;
     await NamedGroupHost.open({
       ...hostOptions,
       order: "lamport",
       makeGroup: (context, network, now) =>
-        new ChatGroup({ ...context, codec: chatCodec }, { ...network, onEvent }, now),
+        new ChatGroup({ ...context, codec: chatCodec, onTrace }, { ...network, onEvent }, now),
       onListening: (address, udp) => onEvent({ type: "listening", address, udp }),
       onWarning: (reason) => onEvent({ type: "warning", reason }),
       onStart: (contacts, host) => chat.#start(contacts, host),

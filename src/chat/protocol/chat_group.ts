@@ -29,7 +29,8 @@ const MAX_EARLIER_LINES = 30;
 const MAX_QUEUED_LINES = 1000;
 
 export interface ChatGroupOptions
-  extends Pick<NamedGroupOptions, "self" | "listId" | "kind" | "fragmentBytes" | "random"> {
+  extends
+    Pick<NamedGroupOptions, "self" | "listId" | "kind" | "fragmentBytes" | "random" | "onTrace"> {
   readonly codec: ChatCodec;
 }
 

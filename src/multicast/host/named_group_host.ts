@@ -62,6 +62,12 @@ import {
 } from "./member_address.ts";
 import { handleMemberRequest } from "./member_server.ts";
 
+export type {
+  TracedSegment,
+  TracedView,
+  TraceEvent,
+  TraceListener,
+} from "../protocol/trace/trace_event.ts";
 export type { FormerMember, GroupSource, ListedMember, MemberStatus };
 
 /**

@@ -12,6 +12,7 @@ import { linkOption } from "../../cli/values/link.ts";
 import { wholeNumber } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
 import { region, topology } from "../../cli/values/topology.ts";
+import { traceOption } from "../../multicast/cli/trace_option.ts";
 import type { PeerOptions } from "./run_peer.ts";
 
 const parser = merge(
@@ -46,6 +47,7 @@ const parser = merge(
       file(),
       "Append this process's log to a file during the run, with one JSON object per line",
     ),
+    trace: traceOption,
   }),
   object("Emulated network", {
     link: linkOption("What the link does to datagrams"),
@@ -82,6 +84,7 @@ export const command: Command<PeerOptions> = {
     "peer": "with this machine's manager; run one per terminal",
     "peer --manager 10.0.0.5:5678": "with a manager on another machine",
     "peer --name ada --link delay=40ms,jitter=5ms,loss=1%": "with a name, on a bad network",
+    "peer --name ada --trace": "see each step; then run 'mpcomm compare --messages 2'",
     "peer --manager 10.0.0.5:5678 --advertise 203.0.113.7:7001":
       "a VM behind NAT: open UDP and TCP port 7001",
   },
@@ -91,7 +94,7 @@ export const command: Command<PeerOptions> = {
       "A peer registers with the manager and waits for 'mpcomm compare' to start a run. Then it " +
       "multicasts its messages over UDP, sends its log to compare, and waits for the next run.",
     ],
-    options: ["--manager", "--name", "--listen", "--link", "--log"],
+    options: ["--manager", "--name", "--listen", "--link", "--log", "--trace"],
   },
   async run(options, terminal) {
     return await (await import("./run_peer.ts")).runPeer(options, terminal);

@@ -26,6 +26,7 @@ import {
   type RegistrationState,
   retryWhileUnavailable,
 } from "../../manager/host/manager_client.ts";
+import { createTracePrinter } from "../../multicast/cli/trace_option.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { advertisedAddress, chooseListenAddress } from "../../net/bind.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
@@ -42,6 +43,7 @@ export interface PeerOptions extends SecretOptions, UdpOptions, ServiceOptions, 
   readonly advertise: Address | undefined;
   readonly name: string | undefined;
   readonly log: string | undefined;
+  readonly trace: boolean;
   readonly link: Partial<LinkSpec> | undefined;
   readonly topology: string | undefined;
   readonly region: string | undefined;
@@ -78,6 +80,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
     link: options.link ?? null,
     socketOptions,
     authenticator,
+    onTrace: options.trace ? createTracePrinter(terminal) : undefined,
     onEvent: (event) => {
       warmUpController.abort();
       if (log !== null) logRunEvent(event, log, terminal);

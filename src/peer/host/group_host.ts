@@ -10,6 +10,7 @@ import { finishTurn, MAX_MULTICASTS_PER_TURN } from "../../multicast/protocol/tu
 import { GroupNetwork } from "../../multicast/wire/group_network.ts";
 import type { LivenessMonitor } from "../../multicast/host/liveness.ts";
 import { LOCAL_LIMITS } from "../../multicast/protocol/limits.ts";
+import type { TraceListener } from "../../multicast/protocol/trace/trace_event.ts";
 import {
   collectGroupStats,
   type GroupCounts,
@@ -85,6 +86,8 @@ export interface GroupHostOptions extends RunWorkload {
   /** Called on view changes and on loss of quorum. */
   readonly onEvent?: (event: ViewSyncEvent) => void;
   readonly onWarning?: (reason: string) => void;
+  /** Called with each step of the multicast protocol. */
+  readonly onTrace?: TraceListener | undefined;
   /** Detects the exit of other members. */
   readonly liveness?: Pick<LivenessMonitor, "watch" | "unwatch">;
   /**
@@ -206,6 +209,7 @@ export class GroupHost {
         order,
         sequencer: options.sequencer,
         awaitsSequencer: true,
+        onTrace: options.onTrace,
         fragmentBytes,
         failureTimeoutMs,
         datagramBytes: maxDatagramBytes,

@@ -12,6 +12,7 @@ import type { Journal } from "../../history/journal.ts";
 import { replyToAnyProbe } from "../../multicast/host/datagram_paths.ts";
 import type { GroupTraffic } from "../../multicast/host/group_traffic.ts";
 import { LivenessMonitor } from "../../multicast/host/liveness.ts";
+import type { TraceEvent, TraceListener } from "../../multicast/protocol/trace/trace_event.ts";
 import { EMPTY_GROUP_STATS, type GroupStats } from "../../multicast/protocol/views/group_stats.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { ViewSyncEvent } from "../../multicast/protocol/views/view_sync_group.ts";
@@ -132,6 +133,8 @@ export interface PeerHostOptions extends LinkSettings {
    */
   readonly ownsThread?: boolean;
   readonly onEvent?: (event: PeerEvent) => void;
+  /** Called with each step of the multicast protocol. */
+  readonly onTrace?: TraceListener | undefined;
 }
 
 /** The run in progress. */
@@ -334,6 +337,10 @@ export class PeerHost implements DatagramHandler {
     let host: GroupHost;
     let links: ReturnType<typeof buildLinks>;
     let loadCounts: LoadCounts | null;
+    const { onTrace } = this.#options;
+    // The host installs its first view at once, but the trace must follow the `started` event.
+    const initialTrace: TraceEvent[] = [];
+    let trace: TraceListener = (event) => initialTrace.push(event);
     try {
       const loopbackBytes = await loopbackDatagramBytes();
       const members = await this.#resolveMembers(start);
@@ -358,6 +365,7 @@ export class PeerHost implements DatagramHandler {
           loopbackBytes,
           liveness,
           onEvent: onGroupEvent,
+          onTrace: onTrace && ((event) => trace(event)),
           onWarning: (reason) => this.#options.onEvent?.({ type: "warning", reason }),
         },
         this.#socket,
@@ -389,6 +397,8 @@ export class PeerHost implements DatagramHandler {
       joins: start.joins === true,
       journal: host.journal,
     });
+    if (onTrace !== undefined) trace = onTrace;
+    for (const event of initialTrace) trace(event);
     await connection.send(
       {
         type: "accepted",

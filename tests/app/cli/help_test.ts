@@ -66,6 +66,8 @@ const SERVICES = new Set([
 
 /** What the help of a command lists beside the options on record. */
 const BESIDE: Readonly<Record<string, readonly string[]>> = {
+  peer: ["--trace"],
+  chat: ["--trace"],
   "coordinator remove": ["--coordinator HOST:PORT"],
   "coordinator status": ["--watch", "--interval DURATION"],
   "gossip": ["--listen HOST:PORT", "--neighbors", "--advertise HOST:PORT"],

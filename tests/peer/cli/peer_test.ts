@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { ORDERS } from "../../../src/base/process.ts";
 import { ON_TERMINAL } from "../../cli/on_terminal.ts";
 import { assertRefused, type Ending, RunningProcess } from "../../cli/processes.ts";
 import { inFolder, readReport } from "../../cli/reports.ts";
@@ -177,3 +178,21 @@ ioTest("a peer without a manager reports an error", async () => {
 async function peer(manager: string, ...args: string[]): Promise<Ending> {
   return await runHere(["peer", "--manager", manager, ...args]);
 }
+
+ioTest("peer --trace follows each run from its start, in every order", async () => {
+  await using group = await Group.start(...plain(1));
+  const words = ["peer", "--manager", group.address, "--name", "ada", "--trace"];
+  await using peer = RunningProcess.start(words);
+  await peer.output(/waits for a comparison server/);
+  const { code } = await group.compare("--order", ORDERS.join(), "--messages", "2", ...FAST);
+  assert.equal(code, 0);
+  await peer.prints((output) => output.match(/delivered p0:stop/g)?.length === ORDERS.length);
+  peer.kill("SIGKILL");
+  const [, ...runs] = (await peer.end()).stdout.split(/^Running order .*\n/m);
+  assert.equal(runs.length, ORDERS.length);
+  for (const run of runs) {
+    assert.match(run, /^\d\d:\d\d:\d\d\.\d{3} {2}ada installed view 1: /);
+    assert.match(run, /handshake done.*ada multicast ada:2.*ada delivered ada:2/s);
+    assert.match(run, /ada received p0:2.*ada delivered p0:2/s);
+  }
+});

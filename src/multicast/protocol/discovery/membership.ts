@@ -273,6 +273,7 @@ export class Membership {
       failureTimeoutMs = FAILURE_TIMEOUT_MS,
       pathHints,
       isAddressForwarded,
+      onTrace,
     } = this.#options;
     return new ViewSyncGroup(self, {
       order,
@@ -280,6 +281,7 @@ export class Membership {
       fragmentBytes,
       failureTimeoutMs,
       isAddressForwarded,
+      onTrace,
       mayContinue: (minority) => this.#rules.mayContinue(minority),
       ...pathHints,
     }, this.#groupOutbox);

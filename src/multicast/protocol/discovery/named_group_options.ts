@@ -13,7 +13,8 @@ export type PathHints = Pick<
 >;
 
 export interface NamedGroupOptions
-  extends Pick<ViewOptions, "order" | "sequencer" | "fragmentBytes" | "isAddressForwarded"> {
+  extends
+    Pick<ViewOptions, "order" | "sequencer" | "fragmentBytes" | "isAddressForwarded" | "onTrace"> {
   readonly self: Member;
   /** The word for the group in messages to the user. */
   readonly noun: "chat" | "group";

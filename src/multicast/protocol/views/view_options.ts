@@ -5,6 +5,7 @@ import type { GroupOutbox } from "../frame.ts";
 import { type GroupOptions, GroupProcess } from "../group_process.ts";
 import type { GroupLimits } from "../limits.ts";
 import type { NetworkPathOptions } from "../limits.ts";
+import type { TraceListener } from "../trace/trace_event.ts";
 import type { Member } from "./view.ts";
 import { ViewChange } from "./view_change.ts";
 import { planSuccessor } from "./view_proposal.ts";
@@ -38,6 +39,8 @@ export interface ViewOptions extends Omit<NetworkPathOptions, "fragmentBytes"> {
   readonly mayContinue?: (minority: Minority) => boolean;
   /** Whether this process is reached through a forwarded address, as with NAT or a proxy. */
   readonly isAddressForwarded?: boolean | undefined;
+  /** Called with each step of the multicast protocol. */
+  readonly onTrace?: TraceListener | undefined;
 }
 
 /** The surviving and the dead members of a view, used to decide whether a minority may continue. */

@@ -22,6 +22,7 @@ import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Frame, ProcessPhase as Phase } from "../frame.ts";
 import type { HoldbackState } from "../group_process.ts";
+import { TracedProcess } from "../trace/traced_process.ts";
 import { CrossViewMessages } from "./cross_view_messages.ts";
 import { EndedViews } from "./ended_views.ts";
 import { JoinClient } from "./join_client.ts";
@@ -84,7 +85,11 @@ export class ViewSyncGroup {
     this.#outbox = outbox;
     this.#joinClient = new JoinClient(self, options.isAddressForwarded ?? false);
     this.#messages = new CrossViewMessages(outbox);
-    this.#factories = factories;
+    const { onTrace } = options;
+    this.#factories = onTrace === undefined ? factories : {
+      ...factories,
+      makeProcess: (...args) => new TracedProcess(...args, onTrace),
+    };
   }
 
   /** This process, in its current incarnation. */
@@ -461,6 +466,7 @@ export class ViewSyncGroup {
       now,
     );
     this.#joinRequests.onViewInstalled(this.#viewProcess);
+    if (state === null) this.#options.onTrace?.({ type: "admitted", clock: NaN });
   }
 
   /** Ends the current view, and installs the next one if this process is a member of it. */
@@ -533,7 +539,19 @@ export class ViewSyncGroup {
       !previousMembers.some((other) => isSameMember(other, member))
     );
     this.#reportedMembers = members;
+    this.#startTrace(this.#viewProcess!);
     this.#outbox.onEvent({ type: "view", number, members, joined, departures, blockedSince });
+  }
+
+  #startTrace({ process, view, self }: ViewProcess): void {
+    if (!(process instanceof TracedProcess)) return;
+    const { deliveredCounts, aheadCounts } = this.#messages.counts;
+    const members = view.members.map(({ id, name }) => ({
+      name,
+      deliveredBefore: deliveredCounts.get(id) ?? 0,
+      skippedUpTo: aheadCounts.get(id) ?? 0,
+    }));
+    process.startTrace({ number: view.number, self, members });
   }
 
   /** Reports the loss or the return of the quorum. Returns true while there is no quorum. */
