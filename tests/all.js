@@ -118,6 +118,7 @@ import "./compare/cli/compare_logs_test.ts";
 import "./compare/cli/compare_prompt_test.ts";
 import "./compare/cli/compare_test.ts";
 import "./compare/cli/compare_violation_test.ts";
+import "./compare/cli/delay_hint_test.ts";
 import "./compare/cli/live_page_test.ts";
 import "./compare/cli/live_test.ts";
 import "./compare/cli/log_none_test.ts";

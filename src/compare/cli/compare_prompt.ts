@@ -16,7 +16,7 @@ export const QUESTION = "Messages per peer (0 to quit):";
  * each other. At the default interval that happens about once in 30 messages.
  */
 const MESSAGES_FOR_DISORDER = 300;
-const MAX_INTERVAL_FOR_DISORDER_MS = 20;
+export const MAX_INTERVAL_FOR_DISORDER_MS = 20;
 
 /** What to run: each of the orders, with this many messages per process. */
 export interface ExperimentRequest {

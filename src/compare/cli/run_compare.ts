@@ -48,7 +48,8 @@ import {
   parseAnswer,
   QUESTION,
 } from "./compare_prompt.ts";
-import { sendStartSignal } from "./lab_messages.ts";
+import { delayHint } from "./delay_hint.ts";
+import { readLabProvenance, sendStartSignal } from "./lab_messages.ts";
 import type { LivePage } from "./live_page.ts";
 import { PeerWaiter } from "./peer_waiter.ts";
 import { ProgressLine } from "./progress_line.ts";
@@ -256,6 +257,7 @@ class ComparisonServer {
     const summaries: RunSummary[] = [];
     let exitCode = 0;
     let interruptionNotice: string | null = null;
+    let delays: ComparedRun["delays"] = null;
     try {
       for (const order of orders) {
         await this.#warmUp(comparison, order, messages, seed);
@@ -281,6 +283,7 @@ class ComparisonServer {
           exitCode = EXIT_FAILURE;
         }
         summaries.push(event);
+        delays = comparedRun.delays;
         this.#groupSize = comparison.size;
         this.#hasAllowedDisorder ||= comparison.size > 1 && !ORDER_TRAITS[order].isTotal;
         const problems = comparedRun.problems.map(describeProblem);
@@ -300,7 +303,17 @@ class ComparisonServer {
     }
     await this.#printResults(summaries, savedRuns, isLast, interruptionNotice);
     if (paths.out !== this.#options.out) this.#terminal.print(`Logs: ${paths.out}`);
+    if (exitCode === EXIT_SUCCESS && !this.#stop.aborted) this.#printDelayHint(summaries, delays);
     return exitCode;
+  }
+
+  #printDelayHint(summaries: readonly RunSummary[], delays: ComparedRun["delays"]): void {
+    const hint = delayHint(summaries, {
+      delays,
+      intervalMaxMs: this.#options.interval.maxMs,
+      isLab: readLabProvenance() !== null,
+    });
+    if (hint !== null) this.#terminal.print(hint);
   }
 
   /** Prints the results of all orders, and writes the report. */
