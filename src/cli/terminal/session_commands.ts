@@ -13,6 +13,8 @@ export interface SessionCommand<Session> {
   readonly argumentSyntax?: string;
   /** The description in the help. */
   readonly description?: string;
+  /** Words that users may try instead. They get a suggestion, and don't run the command. */
+  readonly synonyms?: readonly string[];
   /**
    * Runs the command. `rest` is everything after the command's name, including spaces. Throws a
    * UsageError to reject the command.
@@ -20,17 +22,28 @@ export interface SessionCommand<Session> {
   readonly run: (session: Session, rest: string) => void | Promise<void>;
 }
 
+interface SessionCommandsOptions {
+  readonly ignoresCase?: boolean;
+  /** The command that sends text, which is suggested for a line that isn't a command. */
+  readonly textCommand?: string;
+}
+
+/** From this length on, a word that is two edits away from a command counts as a typo. */
+const LONG_WORD_LENGTH = 6;
+
 export class SessionCommands<Session extends { readonly output: SessionOutput }> {
   readonly #commands: ReadonlyMap<string, SessionCommand<Session>>;
   readonly #ignoresCase: boolean;
+  readonly #textCommand: string | undefined;
 
   /** The help lists the commands in the order of `commands`. */
   constructor(
     commands: Readonly<Record<string, SessionCommand<Session>>>,
-    { ignoresCase = false } = {},
+    { ignoresCase = false, textCommand }: SessionCommandsOptions = {},
   ) {
     this.#commands = new Map(Object.entries(commands));
     this.#ignoresCase = ignoresCase;
+    this.#textCommand = textCommand;
   }
 
   /** The syntax of each command, such as `add NAME`. */
@@ -67,7 +80,9 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
     if (word === undefined) return;
     const name = this.#ignoresCase ? word.toLowerCase() : word;
     const command = this.find(name);
-    if (command === undefined) return session.output.reject(word, this.describeUnknown(word));
+    if (command === undefined) {
+      return session.output.reject(word, `no command ${quote(word)}: ${this.#hint(word, rest)}`);
+    }
     try {
       if (command.argumentSyntax === undefined && rest.trim() !== "") {
         throw new UsageError(`${name} takes no arguments`);
@@ -79,12 +94,34 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
     }
   }
 
-  /** Returns the error message for an unknown command. */
-  describeUnknown(word: string): string {
-    const suggestion = this.findSimilarName(word);
-    const hint = suggestion === undefined || suggestion === word
-      ? `use ${this.usages.join(", ")}`
-      : `did you mean ${suggestion}?`;
-    return `no command ${quote(word)}: ${hint}`;
+  /** Says what to type instead of a line whose first word isn't a command. */
+  #hint(word: string, rest: string): string {
+    if (word === "mpcomm") return "run that in another terminal";
+    const name = this.#findIntendedName(word);
+    const textCommand = this.#textCommand;
+    if (textCommand === undefined || name === textCommand) {
+      return name === undefined ? `use ${this.usages.join(", ")}` : `did you mean ${name}?`;
+    }
+    const line = `${textCommand} ${word}${rest.trimEnd()}`;
+    // A line that `quote` shortens or escapes can't be typed as shown.
+    const example = quote(line) === `"${line}"` ? line : `${textCommand} TEXT`;
+    return name === undefined
+      ? `to send it as text, type "${example}"; help lists the commands`
+      : `did you mean ${name}? To send it as text, type "${example}"`;
   }
+
+  /** Like {@linkcode findSimilarName}, for a word that may just as well be ordinary text. */
+  #findIntendedName(word: string): string | undefined {
+    const names = [...this.#commands.keys()];
+    const typed = word.toLowerCase();
+    // Two edits turn many short words into commands, such as "hello" into "help".
+    const maxDistance = typed.length < LONG_WORD_LENGTH ? 1 : 2;
+    return names.find((name) => this.find(name)!.synonyms?.includes(typed)) ??
+      findSimilar(typed, names, { maxDistance })[0] ??
+      names.find((name) => isAnagram(name, typed) || (typed.length > 2 && name.startsWith(typed)));
+  }
+}
+
+function isAnagram(a: string, b: string): boolean {
+  return a.length === b.length && [...a].sort().join("") === [...b].sort().join("");
 }

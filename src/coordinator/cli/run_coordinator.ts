@@ -57,6 +57,8 @@ export interface CoordinatorOptions
 
 const COMMAND_HELP = "Commands: status, remove ID (a member that won't come back), help, quit";
 
+const PARTICIPANT_COMMAND = /^(?:register|deregister|disconnect|reconnect|msend|join)\b/;
+
 /** Runs the coordinator until it is stopped, and returns the exit code. */
 export async function runCoordinator(
   options: CoordinatorOptions,
@@ -224,6 +226,8 @@ async function runCommands(
         else if (command === "help") terminal.notice(COMMAND_HELP);
         else if (id !== undefined) {
           await removeMember(localAddress(host.address), id, authenticator, terminal);
+        } else if (PARTICIPANT_COMMAND.test(command)) {
+          terminal.error(`unknown command ${quote(command)}: type it in a participant's terminal`);
         } else if (command !== "") {
           terminal.error(`unknown command ${quote(command)}: status, remove ID or quit`);
         }

@@ -18,11 +18,13 @@ export const GOSSIP_COMMANDS: SessionCommands<GossipSession> = new SessionComman
   add: {
     argumentSyntax: "NAME",
     description: "connect to a node from the machines file",
+    synonyms: ["connect", "join"],
     run: (session, rest) => session.add(rest),
   },
   say: {
     argumentSyntax: "TEXT",
     description: "spread a rumor to all nodes",
+    synonyms: ["send", "msend", "spread", "gossip", "rumor"],
     run: (session, rest) => session.say(rest.slice(1)),
   },
   list: {
@@ -34,8 +36,12 @@ export const GOSSIP_COMMANDS: SessionCommands<GossipSession> = new SessionComman
     run: (session) => session.status(),
   },
   help: { description: "show the commands", run: ({ output }) => output.help(GOSSIP_COMMANDS) },
-  quit: { description: "notify the other nodes and exit", run: (session) => session.requestQuit() },
-}, { ignoresCase: true });
+  quit: {
+    description: "notify the other nodes and exit",
+    synonyms: ["exit"],
+    run: (session) => session.requestQuit(),
+  },
+}, { ignoresCase: true, textCommand: "say" });
 
 export class GossipSession {
   readonly output: GossipOutput;

@@ -45,7 +45,11 @@ export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new Ses
     description: "join the group, and receive messages on this port",
     run: (session, argumentText) => session.goOnline("register", argumentText),
   },
-  deregister: { description: "leave the group for good", run: (session) => session.deregister() },
+  deregister: {
+    description: "leave the group for good",
+    synonyms: ["unregister", "leave"],
+    run: (session) => session.deregister(),
+  },
   disconnect: {
     description: "go offline; the coordinator keeps your messages for td seconds",
     run: (session) => session.disconnect(),
@@ -58,11 +62,13 @@ export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new Ses
   msend: {
     argumentSyntax: "[MESSAGE]",
     description: "multicast a message; while offline, queue it",
+    synonyms: ["say", "multicast", "broadcast"],
     run: (session, argumentText) => session.msend(argumentText),
   },
   join: {
     argumentSyntax: "[PORT]",
     description: "register the first time, and reconnect after that",
+    synonyms: ["connect"],
     run: (session, argumentText) => session.goOnline("join", argumentText),
   },
   status: {
@@ -75,9 +81,10 @@ export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new Ses
   },
   quit: {
     description: "disconnect if online, and exit",
+    synonyms: ["exit"],
     run: (session) => session.sendQueueAndQuit(),
   },
-});
+}, { textCommand: "msend" });
 
 export class ParticipantSession {
   readonly output: ParticipantOutput;
@@ -191,7 +198,7 @@ export class ParticipantSession {
   async msend(argumentText: string): Promise<void> {
     // After a tab, it would be ambiguous whether the tab is part of the message.
     if (!/^( |$)/.test(argumentText)) {
-      throw new UsageError(PARTICIPANT_COMMANDS.describeUnknown("msend"));
+      throw new UsageError("expected a space before the message");
     }
     const payload = this.#encoder.encode(argumentText.slice(1));
     if (payload.length > MAX_PAYLOAD_BYTES) {

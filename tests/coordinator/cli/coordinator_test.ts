@@ -73,6 +73,8 @@ ioTest(
       assert.ok(Number(offlineMs) >= 0);
       await coordinator.type("dance\n");
       await coordinator.complaint(/unknown command "dance": status, remove ID or quit/);
+      await coordinator.type("register 6001\n");
+      await coordinator.complaint(/"register 6001": type it in a participant's terminal/);
       await coordinator.type("quit\n");
       assert.equal((await coordinator.end()).code, 0);
     }),

@@ -187,12 +187,13 @@ Deno.test("an invalid command is refused with a reason", () => {
     ["add", "add", /^the node's name is missing: add NAME$/],
     ["add a b", "add", /^expected only one name$/],
     ["quit now", "quit", /^quit takes no arguments$/],
-    ["lst", "lst", /^no command "lst": did you mean list\?$/],
-    [
-      "morning all",
-      "morning",
-      /^no command "morning": use add NAME, say TEXT, list, status, help, qui/,
-    ],
+    ["lst", "lst", /^no command "lst": did you mean list\? To send it as text, type "say lst"$/],
+    ["hello", "hello", /^no command "hello": to send it as text, type "say hello"; help lists/],
+    ["morning all", "morning", /type "say morning all"/],
+    ["red \x1b[31m", "red", /type "say TEXT"/],
+    ["sya hi", "sya", /did you mean say\?$/],
+    ["send hi", "send", /did you mean say\?$/],
+    ["mpcomm gossip ben", "mpcomm", /run that in another terminal$/],
   ];
   for (const [line, word, reason] of cases) {
     const { session, did, streams } = sessionOf();

@@ -217,7 +217,7 @@ ioTest("in text output a rumor is one line, with its origin and hops", async () 
   await a.output(/^say TEXT {2}spread a rumor to all nodes\n/m);
   for (
     const complaint of [
-      /^mpcomm gossip: ad: no command "ad": did you mean add\?$/m,
+      /^mpcomm gossip: ad: no command "ad": did you mean add\?/m,
       /^mpcomm gossip: list: list takes no arguments$/m,
       /^mpcomm gossip: say: the rumor's text is missing: say TEXT$/m,
       /^mpcomm gossip: add: the node's name is missing: add NAME$/m,

@@ -91,14 +91,10 @@ Deno.test("everything after msend and one space is the message", async () => {
 });
 
 Deno.test("an unknown command gets a suggestion", async () => {
-  assert.equal(
-    await refusalOf("recconect 5"),
-    'recconect: no command "recconect": did you mean reconnect?',
-  );
-  assert.match(
-    await refusalOf("morning"),
-    /^morning: no command "morning": use register \[PORT\], .*, quit$/,
-  );
+  assert.match(await refusalOf("recconect 5"), /no command "recconect": did you mean reconnect\?/);
+  assert.match(await refusalOf("hello all"), /"hello": to send it as text, type "msend hello all"/);
+  assert.match(await refusalOf("say hello"), /did you mean msend\?$/);
+  assert.equal(await refusalOf("msend\thello"), "msend: expected a space before the message");
   assert.equal(await refusalOf("quit now"), "quit: quit takes no arguments");
 });
 
