@@ -30,6 +30,8 @@ import type { TokenringOptions } from "./tokenring_options.ts";
 import { describeStatus, TokenringOutput } from "./tokenring_output.ts";
 import { TokenringSession } from "./tokenring_session.ts";
 
+const REACHABILITY_SAMPLE_INTERVAL_MS = 500;
+
 /** The indices, in the machines file, of a node and of its preferred successor. */
 interface RingPosition {
   readonly self: number;
@@ -66,6 +68,10 @@ export async function runTokenring(
     return hasQuorum === null ? null : !hasQuorum && reached <= 1;
   };
   using _hint = hintIfAlone(machines, isAlone, terminal);
+  const sampleTimer = setInterval(
+    () => output.sampleReachability(node.status),
+    REACHABILITY_SAMPLE_INTERVAL_MS,
+  );
   try {
     explainBinding({ listen, listed }, node.address, terminal);
     warnIfExposed(node.address.host, authenticator, terminal);
@@ -81,6 +87,7 @@ export async function runTokenring(
     await prompt.open({ output, feed: (line) => session.feed(line) });
     await Promise.race([signals.untilStopped(), session.quit, node.failed]);
   } finally {
+    clearInterval(sampleTimer);
     prompt.close();
     node.commandHandler = null;
     session.releaseLock();

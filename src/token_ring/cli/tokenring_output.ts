@@ -23,6 +23,9 @@ export class TokenringOutput extends SessionOutput implements Disposable {
   #flushedAt = -Infinity;
   #flushTimer: ReturnType<typeof setTimeout> | undefined;
   #tokenPrintedAt = -Infinity;
+  /** The reachable machines as last printed since the quorum changed, and as last sampled. */
+  #printedCount: number | null = null;
+  #sampledCount: number | null = null;
 
   /** Prints the node's address, and how to start the ring. */
   printListening(address: Address, machineCount: number, isStarted: boolean): void {
@@ -38,7 +41,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
       : `one of ${machineCount} machines`;
     const hint = isStarted
       ? "the ring has already been started"
-      : "type 'start' at any node to create the token";
+      : "type 'start' at any node to create the token, if there is none";
     this.notice(`${this.self} at ${formattedAddress}, ${ringDescription}: ${hint}`);
   }
 
@@ -61,6 +64,19 @@ export class TokenringOutput extends SessionOutput implements Disposable {
         this.event({ event: "warning", reason: event.reason });
         return this.terminal.warn(event.reason);
     }
+  }
+
+  /**
+   * Prints the number of reachable machines once two samples in a row show a new one. Quorum events
+   * can't keep it up to date: they occur only when it crosses the majority.
+   */
+  sampleReachability({ hasQuorum, reached, machines }: RingNodeStatus): void {
+    const isSettled = reached === this.#sampledCount;
+    this.#sampledCount = reached;
+    if (hasQuorum === null || !isSettled || reached === this.#printedCount) return;
+    this.#printedCount = reached;
+    const prefix = hasQuorum ? "Quorum" : "Still no quorum";
+    this.notice(`${prefix}: ${reached} of ${machines} machines reachable`);
   }
 
   /** Reports a command from another terminal. */
@@ -136,7 +152,10 @@ export class TokenringOutput extends SessionOutput implements Disposable {
       needed,
       machines: machineCount,
     });
-    if (hasQuorum) this.notice(`Quorum: ${reachableCount} of ${machineCount} machines reachable`);
+    this.#sampledCount = null;
+    this.#printedCount = hasQuorum ? null : reachableCount;
+    // A quorum check ends as soon as a majority has replied, so its count may be too low.
+    if (hasQuorum) this.notice("Quorum: a majority of the machines is reachable");
     // If the node is waiting for a list change or the start quorum, a separate warning reports
     // that.
     else if (waitReason === undefined) {

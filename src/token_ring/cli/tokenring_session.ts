@@ -18,6 +18,7 @@ import {
   type RingCommandRow,
   type RingState,
   stateAfterEvent,
+  TOKEN_EXISTS,
 } from "./tokenring_states.ts";
 
 /** The part of a node that a session uses. */
@@ -29,26 +30,31 @@ export type SessionNode = Pick<
 export const TOKENRING_COMMANDS: SessionCommands<TokenringSession> = new SessionCommands({
   start: {
     description: "create the token if it doesn't exist yet",
+    synonyms: ["token", "create"],
     run: (session) => session.runCommand("start"),
   },
   lock: {
     description: "keep the token when it arrives",
+    synonyms: ["acquire", "request"],
     run: (session) => session.runCommand("lock"),
   },
   unlock: {
     description: "release the token, or stop waiting for it",
+    synonyms: ["release", "pass"],
     run: (session) => session.runCommand("unlock"),
   },
   status: { description: "show this node's status", run: (session) => session.status() },
   help: { description: "show the commands", run: ({ output }) => output.help(TOKENRING_COMMANDS) },
   quit: {
     description: "pass the token on and leave the ring",
+    synonyms: ["exit", "leave"],
     run: (session) => session.requestQuit(),
   },
 }, { ignoresCase: true });
 
 const SUCCESS_MESSAGES: Readonly<Record<RingCommand, string>> = {
-  start: "the token will be created as soon as enough machines agree",
+  // A node that has just come up can't know whether the others already have a token.
+  start: "looking for the token; if there is none, the ring creates it once enough machines agree",
   lock: "waiting for the token",
   unlock: "the lock is released",
 };
@@ -99,7 +105,7 @@ export class TokenringSession implements LockListener, CommandHandler {
       return this.output.reject(command, this.#explainRefusal(command, outcome.refused));
     }
     this.#state = outcome.leadsTo;
-    const summary = successMessage(command, previousState);
+    const summary = this.#describeSuccess(command, previousState);
     // Reply first, because the command may take effect immediately.
     this.output.ok(command, summary);
     if (command === "start") this.#node.start();
@@ -120,8 +126,9 @@ export class TokenringSession implements LockListener, CommandHandler {
     }
     this.output.printRemoteCommand(command);
     if (command === "lock") this.#requester = requester;
+    const summary = this.#describeSuccess(command, previousState);
     this.runCommand(command);
-    if (command !== "lock") requester.done(successMessage(command, previousState), null);
+    if (command !== "lock") requester.done(summary, null);
     return () => {
       if (this.#requester === requester) this.runCommand("unlock");
     };
@@ -200,12 +207,30 @@ export class TokenringSession implements LockListener, CommandHandler {
     this.#refuseRequester(reason);
   }
 
+  #describeSuccess(command: RingCommand, previousState: RingState): string {
+    if (command === "start" && previousState !== "unstarted") return this.#describeStartedRing();
+    return command === "unlock" && previousState === "waiting"
+      ? "you are no longer waiting for it"
+      : SUCCESS_MESSAGES[command];
+  }
+
+  /** Answers a `start` that has nothing to do, with what this node knows about the token. */
+  #describeStartedRing(): string {
+    const { epoch, hasQuorum } = this.#node.status;
+    if (hasQuorum === false) {
+      return "the ring has already been started, but this node has no quorum";
+    }
+    if (epoch === 0) return "the ring has already been started; waiting for the token";
+    return TOKEN_EXISTS;
+  }
+
   /**
    * Returns the reason for a refusal, adding a note if another client of this node holds the lock.
    */
   #explainRefusal(command: RingCommand, reason: string): string {
+    if (command === "start") return this.#describeStartedRing();
     const { holder, node } = this.#node.status;
-    const isHeldByOtherClient = command !== "start" && holder === node && this.#state !== "holding";
+    const isHeldByOtherClient = holder === node && this.#state !== "holding";
     return isHeldByOtherClient
       ? `${reason}: a 'lock -- COMMAND' holds it until the command exits`
       : reason;
@@ -215,10 +240,4 @@ export class TokenringSession implements LockListener, CommandHandler {
     this.#requester?.refused(reason);
     this.#requester = null;
   }
-}
-
-function successMessage(command: RingCommand, previousState: RingState): string {
-  return command === "unlock" && previousState === "waiting"
-    ? "you are no longer waiting for it"
-    : SUCCESS_MESSAGES[command];
 }

@@ -20,9 +20,9 @@ export type RingCommandRow = Readonly<
 const refused = (reason: string) => ({ refused: reason });
 const leadsTo = (state: RingState) => ({ leadsTo: state });
 
-const ALREADY_STARTED = refused(
-  "there is already a token, or will be as soon as enough machines answer",
-);
+export const TOKEN_EXISTS = "there is already a token";
+
+const ALREADY_STARTED = refused(TOKEN_EXISTS);
 const NOT_HELD = refused("you don't have the lock");
 
 export const RING_COMMAND_TABLE: Readonly<Record<RingState, RingCommandRow>> = {

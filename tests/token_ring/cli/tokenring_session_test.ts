@@ -30,7 +30,7 @@ class FakeNode {
   isStarted = false;
   expectsStart = false;
   readonly did: string[] = [];
-  readonly status = STATUS;
+  status = STATUS;
   listener: LockListener | null = null;
 
   start(): void {
@@ -160,4 +160,45 @@ Deno.test("a missing quorum is described in a sentence", () => {
     describeNoQuorum(2, 5),
     "no quorum: only 2 of 5 machines answer; 3 are needed, so this node can't get the lock",
   );
+});
+
+Deno.test("text gets the list of commands, and another word for a command gets its name", () => {
+  const { session, streams } = makeSession();
+  for (const line of ["hello", "release"]) session.feed(line);
+  assert.match(streams.err, /"hello": use start, lock, .*\n.*"release": did you mean unlock\?/);
+});
+
+Deno.test("start in a started ring says what the node knows, and promises no new token", () => {
+  const answers = [
+    [{}, "there is already a token"],
+    [{ epoch: 0 }, "the ring has already been started; waiting for the token"],
+    [{ hasQuorum: false }, "the ring has already been started, but this node has no quorum"],
+  ] as const;
+  for (const [changes, answer] of answers) {
+    const { session, node, streams } = makeSession();
+    node.isStarted = true;
+    node.expectsStart = true;
+    node.status = { ...STATUS, ...changes };
+    for (const line of ["start", "start"]) session.feed(line);
+    assert.equal(streams.err, `ok: ${answer}\nmpcomm tokenring: start: ${answer}\n`);
+  }
+});
+
+Deno.test("start at a node that has just come up allows for a token elsewhere", () => {
+  const { session, streams } = makeSession();
+  session.feed("start");
+  assert.match(streams.err, /^ok: looking for the token; if there is none, /);
+});
+
+Deno.test("each settled change of the reachable machines is printed once, and isn't an event", () => {
+  const { session, output, streams } = makeSession();
+  const changeQuorum = (hasQuorum: boolean, counts: number[]) => {
+    const status = { ...STATUS, hasQuorum, machines: 4 };
+    session.handleEvent({ type: "quorum", hasQuorum, reached: counts[0], machines: 4 });
+    for (const reached of counts) output.sampleReachability({ ...status, reached });
+  };
+  changeQuorum(false, [1, 1, 2, 2]);
+  changeQuorum(true, [3, 4, 4, 3, 4, 4, 3, 3, 4, 4]);
+  assert.deepEqual(streams.err.match(/\d(?= of 4)/g), ["1", "2", "4", "3", "4"]);
+  assert.equal(streams.events.length, 2);
 });

@@ -280,3 +280,11 @@ ioTest("a node reports that its port is taken", async () => {
   taken.close();
   assertRefused(ending, 1, line);
 });
+
+ioTest("when the last machine arrives, every node says that all are reachable", async () => {
+  await using ring = Ring.of("a", "b", "c", "d");
+  const nodes = [ring.start("a", "--start"), ring.start("b"), ring.start("c")];
+  await Promise.all(nodes.map((node) => node.complaint(/3 of 4 machines reachable/)));
+  nodes.push(ring.start("d"));
+  await Promise.all(nodes.map((node) => node.complaint(/4 of 4 machines reachable/)));
+});
