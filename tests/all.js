@@ -6,6 +6,7 @@ import "./app/cli/advertise_test.ts";
 import "./app/cli/alerts_test.ts";
 import "./app/cli/campaigns_test.ts";
 import "./app/cli/cloud_namespaces_test.ts";
+import "./app/cli/command_hints_test.ts";
 import "./app/cli/completion_test.ts";
 import "./app/cli/examples_cron_test.ts";
 import "./app/cli/examples_durable_test.ts";

@@ -43,6 +43,8 @@ export interface Command<Options extends OutputOptions = OutputOptions> {
    * name.
    */
   readonly foreignOptions?: Readonly<Record<string, string>>;
+  /** Returns the suffix of the error message for an unexpected argument. */
+  readonly argumentHint?: ((word: string) => string) | undefined;
   /** Rewrites arguments in another program's syntax before they are parsed. */
   normalize?(args: readonly string[]): readonly string[];
   readonly parser: Parser<"sync", Options, unknown>;

@@ -23,7 +23,7 @@ export function parseOptions<Options extends OutputOptions>(
   const result = parse(command.parser, command.normalize?.(args) ?? args);
   if (!result.success) {
     const knownNames = [...documentedNames(command), ...subcommands];
-    const message = formatParseError(result.error, knownNames, command.foreignOptions ?? {});
+    const message = formatParseError(result.error, knownNames, command);
     throw new UsageError(useTypedNames(message, command, args));
   }
   command.check?.(result.value, args);
@@ -47,7 +47,7 @@ export function useTypedNames(
 }
 
 /** Returns a hint such as ` (did you mean "lab"?)` if `word` resembles a known one, or else "". */
-export function didYouMean(word: string, knownNames: Iterable<string>): string {
+function didYouMean(word: string, knownNames: Iterable<string>): string {
   const [suggestion] = findSimilar(word, knownNames, { maxDistance: 2 });
   return suggestion === undefined ? "" : ` (did you mean ${quote(suggestion)}?)`;
 }
@@ -58,20 +58,20 @@ function documentedNames({ parser }: Pick<Command, "parser">): string[] {
   return [...parser.leadingNames].filter((name) => !name.startsWith("-") || options.has(name));
 }
 
-type ForeignOptions = NonNullable<Command["foreignOptions"]>;
+type CommandHints = Pick<Command, "foreignOptions" | "argumentHint">;
 
 /** Formats Optique's message in this program's style: on one line, without a full stop. */
 function formatParseError(
   message: Message,
   knownNames: readonly string[],
-  foreignOptions: ForeignOptions,
+  hints: CommandHints,
 ): string {
   const [first, second] = message;
   if (
     first?.type === "text" && first.text.startsWith("Unexpected option or argument") &&
     second?.type === "value"
   ) {
-    return describeUnexpected(second.value, knownNames, foreignOptions);
+    return describeUnexpected(second.value, knownNames, hints);
   }
   return oneLine(message.map(describeTerm).join("")).replace(/\.$/, "");
 }
@@ -79,7 +79,7 @@ function formatParseError(
 function describeUnexpected(
   word: string,
   knownNames: readonly string[],
-  foreignOptions: ForeignOptions,
+  { foreignOptions = {}, argumentHint }: CommandHints,
 ): string {
   const name = optionName(word);
   if (Object.hasOwn(foreignOptions, name)) {
@@ -90,7 +90,8 @@ function describeUnexpected(
       return `unexpected argument ${quote(word)}: it must come before the options`;
     }
     const commands = knownNames.filter((candidate) => !candidate.startsWith("-"));
-    return `unexpected argument ${quote(word)}${didYouMean(word, commands)}`;
+    const hint = argumentHint?.(word) ?? didYouMean(word, commands);
+    return `unexpected argument ${quote(word)}${hint}`;
   }
   const options = knownNames.filter((candidate) => candidate.startsWith("--"));
   return `unknown option ${quote(name)}${didYouMean(name, options)}`;

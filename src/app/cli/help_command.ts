@@ -6,9 +6,9 @@ import type { Command, CommandTable } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { type HelpLayout, printHelp } from "../../cli/help_page.ts";
 import { maybeArgument, outputOptions } from "../../cli/options.ts";
-import { didYouMean } from "../../cli/parse_options.ts";
 import { quote } from "../../cli/quote.ts";
 import { anyText } from "../../cli/values/value_parser.ts";
+import { commandHint } from "./command_hints.ts";
 import { findTopic, TOPICS } from "./topics.ts";
 
 const parser = merge(
@@ -56,6 +56,6 @@ async function loadPageFormatter(
     const topicContent = await entry.load();
     return (layout) => formatTopicHelp(topicContent, entry.commands, layout);
   }
-  const hint = didYouMean(topic, [...Object.keys(TOPICS), ...Object.keys(table)]);
-  throw new UsageError(`unknown command or topic ${quote(topic)}${hint || " (see 'mpcomm help')"}`);
+  const hint = commandHint(topic, table, "help") ?? " (see 'mpcomm help')";
+  throw new UsageError(`unknown command or topic ${quote(topic)}${hint}`);
 }

@@ -144,24 +144,34 @@ function reportError(error: unknown, terminalOptions: TerminalOptions): number {
   return error instanceof UsageError ? EXIT_USAGE : EXIT_FAILURE;
 }
 
-/** Rewrites `help COMMAND` to `COMMAND --help`, and returns other arguments unchanged. */
+/** Rewrites `help COMMAND` to `COMMAND --help`, and returns other commands unchanged. */
 async function rewriteHelpCommand(
   table: CommandTable,
   argv: readonly string[],
 ): Promise<readonly string[]> {
   const [first, ...laterArgs] = argv;
   const helpEntry = Object.hasOwn(table, "help") && first === "help" ? table["help"] : undefined;
-  const foundCommand = helpEntry && findCommand(table, laterArgs);
-  if (helpEntry === undefined || foundCommand === undefined) return argv;
+  if (helpEntry === undefined) return argv;
+  const foundCommand = findCommand(table, laterArgs);
+  if (foundCommand === undefined) return ["help", ...await joinUnknownTopic(laterArgs)];
   // Reject anything but output options after `help COMMAND`.
   const { parseOptions } = await import("../../cli/parse_options.ts");
   const { command } = await helpEntry.load();
+  const { argumentHint } = (await foundCommand.entry.load()).command;
   parseOptions(
-    command,
+    { ...command, argumentHint },
     [foundCommand.name, ...foundCommand.args],
     subcommandNames(table, foundCommand.name),
   );
   return [...laterArgs, "--help"];
+}
+
+/** Joins words such as `token ring`, so that they are reported as one unknown topic. */
+async function joinUnknownTopic(args: readonly string[]): Promise<readonly string[]> {
+  const { findTopic } = await import("./topics.ts");
+  const words = leadingWords(args);
+  if (words.length < 2 || findTopic(words[0]!) !== undefined) return args;
+  return [words.join(" "), ...args.slice(words.length)];
 }
 
 interface FoundCommand {
@@ -256,11 +266,11 @@ async function runWithoutCommand(
       `${quote(arg)} is a command of Maelstrom only; ${MAELSTROM_COMMANDS[arg]}`,
     );
   }
-  const { didYouMean } = await import("../../cli/parse_options.ts");
+  const { commandHint } = await import("./command_hints.ts");
   const { findTopic } = await import("./topics.ts");
   const hint = findTopic(arg) !== undefined
     ? `: it is a help topic, see 'mpcomm help ${arg}'`
-    : didYouMean(arg, Object.keys(table)) || " (see 'mpcomm --help')";
+    : commandHint(leadingWords(args).join(" "), table, "mpcomm") ?? " (see 'mpcomm --help')";
   throw new UsageError(`unknown command ${quote(arg)}${hint}`);
 }
 
@@ -296,6 +306,12 @@ function findLogFormat(args: readonly string[]): LogFormat {
     arg === "--log-format=json" || arg === "--log-format" && allArgs[i + 1] === "json"
   );
   return isJson ? "json" : "text";
+}
+
+/** Returns the arguments before the first option. */
+function leadingWords(args: readonly string[]): readonly string[] {
+  const end = args.findIndex((arg) => arg.startsWith("-"));
+  return end < 0 ? args : args.slice(0, end);
 }
 
 /** Returns the arguments before `--`. The arguments after it are for a child process. */

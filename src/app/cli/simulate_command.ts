@@ -3,6 +3,7 @@
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { type OutputOptions, outputOptions } from "../../cli/options.ts";
+import { simulationHint } from "./command_hints.ts";
 
 const parser = outputOptions;
 
@@ -15,6 +16,7 @@ export const command: Command<OutputOptions> = {
     "--report.",
   ],
   parser,
+  argumentHint: simulationHint,
   examples: {
     "simulate order --runs 100": "a hundred groups, each with its own load and faults",
     "simulate tokenring --bug list": "the bugs that can be planted",
