@@ -20,6 +20,7 @@ import "./app/cli/examples_test.ts";
 import "./app/cli/examples_tester_test.ts";
 import "./app/cli/executable_test.ts";
 import "./app/cli/failed_starts_test.ts";
+import "./app/cli/file_hints_test.ts";
 import "./app/cli/full_disk_test.ts";
 import "./app/cli/help_test.ts";
 import "./app/cli/host_names_namespaces_test.ts";

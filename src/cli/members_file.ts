@@ -13,9 +13,10 @@
  */
 
 import { type Address, formatAddress, isUnspecified } from "../base/address.ts";
-import { readTextFile, withErrorLocation } from "../os/files.ts";
+import { withErrorLocation } from "../os/files.ts";
 import { readEntries, type Warn } from "./config_files/config_file.ts";
 import { type Entry, FileSchema } from "./config_files/file_schema.ts";
+import { loadConfig } from "./config_files/load_config.ts";
 import { quote } from "./quote.ts";
 import { parseLenientAddress } from "./values/address.ts";
 import { parseName } from "./values/keywords.ts";
@@ -74,7 +75,8 @@ export async function loadMembers(
   maxMembers = DEFAULT_MAX_MEMBERS,
   warn?: Warn,
 ): Promise<readonly GroupMember[]> {
-  return await parseMembers(await readTextFile(path, MAX_FILE_BYTES), path, maxMembers, warn);
+  const parse = (text: string) => parseMembers(text, path, maxMembers, warn);
+  return await loadConfig("machines", path, MAX_FILE_BYTES, parse);
 }
 
 /**

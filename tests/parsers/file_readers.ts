@@ -199,7 +199,11 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "a coordinator's config",
-    sources: ["persistent/cli/persistent_config.ts"],
+    sources: [
+      "persistent/cli/persistent_config.ts",
+      "cli/config_files/load_config.ts",
+      "app/cli/file_hints.ts",
+    ],
     samples: [
       ["lines", "5000\n30\n"],
       ["lines", "[coordinator]\nlisten: 127.0.0.1:5000\ntd = 30\n"],

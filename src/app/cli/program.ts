@@ -212,6 +212,9 @@ async function runCommand(
   } catch (error) {
     if (error instanceof UsageError) {
       error.message = useTypedNames(error.message, command, argsBeforeSeparator(args));
+      const { fileHint } = await import("./file_hints.ts");
+      const hint = await fileHint(error, name, leadingWords(args));
+      if (hint !== undefined) error.message += `; ${hint}`;
     }
     throw error;
   }

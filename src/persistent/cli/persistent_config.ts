@@ -22,6 +22,7 @@ import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { readSettings, type Warn } from "../../cli/config_files/config_file.ts";
 import { type Entry, FileSchema, withPrefixes } from "../../cli/config_files/file_schema.ts";
+import { loadConfig } from "../../cli/config_files/load_config.ts";
 import { checkValidUtf8, quote } from "../../cli/quote.ts";
 import {
   parseAddress,
@@ -31,7 +32,7 @@ import {
 import { parseSeconds } from "../../cli/values/numbers.ts";
 import { parsePath } from "../../cli/values/path.ts";
 import { valueParser } from "../../cli/values/value_parser.ts";
-import { readTextFile, withErrorLocation } from "../../os/files.ts";
+import { withErrorLocation } from "../../os/files.ts";
 import { isMemberId, MAX_ID_LENGTH } from "../protocol/messages.ts";
 
 const MAX_FILE_BYTES = 64 * 1024;
@@ -157,7 +158,8 @@ export interface ParticipantConfig {
  * @throws {Error} with a one-line message that names the file and line.
  */
 export async function loadCoordinatorConfig(path: string): Promise<CoordinatorConfig> {
-  return await parseCoordinatorConfig(await readTextFile(path, MAX_FILE_BYTES), path);
+  const parse = (text: string) => parseCoordinatorConfig(text, path);
+  return await loadConfig("coordinator", path, MAX_FILE_BYTES, parse);
 }
 
 /**
@@ -190,7 +192,8 @@ export async function parseCoordinatorConfig(
  * @throws {Error} with a one-line message that names the file and line.
  */
 export async function loadParticipantConfig(path: string, warn?: Warn): Promise<ParticipantConfig> {
-  return await parseParticipantConfig(await readTextFile(path, MAX_FILE_BYTES), path, warn);
+  const parse = (text: string) => parseParticipantConfig(text, path, warn);
+  return await loadConfig("participant", path, MAX_FILE_BYTES, parse);
 }
 
 /**
@@ -215,6 +218,16 @@ export async function parseParticipantConfig(
       (text) => parseLenientAddresses(withPort(text, config.find("port"))),
     ),
   };
+}
+
+/** Returns whether a file has settings for both programs, even if their values are invalid. */
+export async function isSharedConfig(text: string, path: string): Promise<boolean> {
+  const coordinator = await readSettings(text, path, COORDINATOR_SCHEMA).catch(() => null);
+  const participant = await readSettings(text, path, PARTICIPANT_SCHEMA).catch(() => null);
+  const participantValue = participant?.find("id") ?? participant?.find("log");
+  if (coordinator?.find("td") === undefined || participantValue === undefined) return false;
+  // Bare values fit both schemas too, but the first one is then both the port and the ID.
+  return participantValue !== coordinator.find("port");
 }
 
 /** @throws {SyntaxError} if the host already has another port. */

@@ -1,0 +1,88 @@
+/**
+ * Hints for a file that was given to the wrong command, or in the wrong place. A file is recognized
+ * by the parser that accepts it, and only after the command has failed.
+ */
+
+import { ConfigError, type ConfigKind } from "../../cli/config_files/load_config.ts";
+import { parseMembers } from "../../cli/members_file.ts";
+import { readTextFile } from "../../os/files.ts";
+import { commandLine } from "../../os/shell_quote.ts";
+import {
+  isSharedConfig,
+  parseCoordinatorConfig,
+  parseParticipantConfig,
+} from "../../persistent/cli/persistent_config.ts";
+
+const MAX_FILE_BYTES = 64 * 1024;
+
+const MACHINES_COMMANDS = ["chat", "tokenring", "gossip"];
+const COMMANDS_WITHOUT_FILE_ARGUMENT = [...MACHINES_COMMANDS, "manager", "peer", "compare"];
+
+const EXPECTED_CONTENTS: Readonly<Record<ConfigKind, string>> = {
+  coordinator: "A coordinator's file has two lines: the port, and td in seconds",
+  participant: "A participant's file has three lines: its ID, its log file, and the " +
+    "coordinator's HOST PORT",
+  machines: 'A machines file has lines such as "ada 127.0.0.1:7001"',
+};
+
+const NUMBER_OR_ADDRESS = /^(?:[\d.]+|localhost|.*:\d+)$/;
+
+/**
+ * Returns a hint if a misplaced file explains a command's usage error.
+ *
+ * @param words The command's arguments before the first option.
+ */
+export async function fileHint(
+  error: Error,
+  command: string,
+  words: readonly string[],
+): Promise<string | undefined> {
+  if (error.cause instanceof ConfigError) return await describeWrongKind(error.cause, command);
+  if (!COMMANDS_WITHOUT_FILE_ARGUMENT.includes(command)) return undefined;
+  for (const path of words) {
+    const kind = await identifyFile(path);
+    if (kind !== null) return describeUse(kind, path, command);
+  }
+  return undefined;
+}
+
+async function describeWrongKind(
+  { expectedKind, path, text }: ConfigError,
+  command: string,
+): Promise<string | undefined> {
+  // An error in one program's settings doesn't make a shared file the other program's.
+  if (expectedKind !== "machines" && await isSharedConfig(text, path)) return undefined;
+  const kind = await identifyText(text, path);
+  if (kind === null || kind === expectedKind) return undefined;
+  return `${describeUse(kind, path, command)}. ${EXPECTED_CONTENTS[expectedKind]}`;
+}
+
+/** Says what a file is, and which command takes it. */
+function describeUse(kind: ConfigKind, path: string, command: string): string {
+  const file = commandLine([path]);
+  if (kind !== "machines") {
+    return `${file} looks like a ${kind}'s config file, for 'mpcomm ${kind} ${file}'`;
+  }
+  const use = MACHINES_COMMANDS.includes(command)
+    ? `'mpcomm ${command} NAME --machines ${file}'`
+    : `'mpcomm chat NAME --machines ${file}', tokenring or gossip`;
+  return `${file} looks like a machines file, for ${use}`;
+}
+
+async function identifyFile(path: string): Promise<ConfigKind | null> {
+  // Reading a pipe or a terminal could block.
+  const info = await Deno.stat(path).catch(() => null);
+  const text = info?.isFile ? await readTextFile(path, MAX_FILE_BYTES).catch(() => null) : null;
+  return text === null ? null : await identifyText(text, path);
+}
+
+async function identifyText(text: string, path: string): Promise<ConfigKind | null> {
+  // One name with an address may be an incomplete config file: `coordinator 127.0.0.1:5000`.
+  const machines = await parseMembers(text, path).catch(() => []);
+  if (machines.length > 1) return "machines";
+  // Any three addresses pass for an ID, a log file and a coordinator.
+  const participant = await parseParticipantConfig(text, path).catch(() => null);
+  if (participant !== null && !NUMBER_OR_ADDRESS.test(participant.log)) return "participant";
+  const coordinator = await parseCoordinatorConfig(text, path).catch(() => null);
+  return coordinator === null ? null : "coordinator";
+}
