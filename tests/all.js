@@ -189,6 +189,7 @@ import "./docs/typed_options_test.ts";
 import "./docs/typed_protocols_test.ts";
 import "./docs/typed_tester_test.ts";
 import "./docs/untyped_test.ts";
+import "./docs/word_limit_test.ts";
 import "./gossip/checkers/check_gossip_test.ts";
 import "./gossip/cli/gossip_changes_namespaces_test.ts";
 import "./gossip/cli/gossip_namespaces_test.ts";
