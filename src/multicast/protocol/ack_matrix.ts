@@ -136,6 +136,11 @@ export class AckMatrix {
     return this.#rows[q]![p]!;
   }
 
+  /** Lists each member's time up to which all of its multicasts have been received. */
+  listCompleteTimes(): number[] {
+    return Array.from(this.#completeTimes);
+  }
+
   /** Whether all of q's multicasts with a timestamp up to `time` have been received. */
   isCompleteUpTo(q: ProcessId, time: number): boolean {
     return this.#completeTimes[q]! >= time;
