@@ -20,6 +20,12 @@ const REPORT_STYLES: readonly string[] = [
   "judge/report/page/history.css",
 ];
 
+const PLAYGROUND_STYLES = [
+  "playground/page/playground.css",
+  "playground/page/live_diagram.css",
+  "playground/page/lesson.css",
+];
+
 /** The functions that build the pages, by name. */
 export const PAGES: ReadonlyMap<string, () => Promise<PageAssets>> = new Map([
   ["report", buildReport],
@@ -39,7 +45,7 @@ async function buildPlayground(): Promise<PlaygroundAssets> {
   return {
     script: await browserScript(join(SOURCE, "playground/page/main.ts")),
     worker: await browserScript(join(SOURCE, "playground/worker/main.ts"), replacements),
-    style: readStyles([...REPORT_STYLES, "playground/page/playground.css"]),
+    style: readStyles([...REPORT_STYLES, ...PLAYGROUND_STYLES]),
   };
 }
 

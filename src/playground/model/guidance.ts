@@ -15,11 +15,43 @@ export interface Exercise {
   readonly speed?: number;
 }
 
+/** The panels that a lesson may talk about, besides the space-time diagram. */
+export type Panel = "map" | "logs" | "inside" | "code" | "cost";
+
+/** What one text talks about. A small screen shows nothing else, and has room for two panels. */
+export interface Focus {
+  readonly panels: readonly Panel[];
+  /** The machine whose card matters in the panel `inside`. */
+  readonly card?: number;
+}
+
+export interface TimeRange {
+  readonly fromMs: Millis;
+  readonly untilMs: Millis;
+}
+
+/** What the page shows during a lesson. */
+export interface Layout {
+  /** The panels that any of the lesson's texts talks about. */
+  readonly panels: readonly Panel[];
+  readonly focus: Focus;
+  /** The part of the run that the lesson covers, up to its next stop. */
+  readonly range: TimeRange;
+}
+
 /** What to tell the visitor at one moment. */
 export interface Guidance {
   readonly text: string;
   /** What to do next. */
   readonly prompt?: string;
+  /** The machine that the prompt asks to click. */
+  readonly machine?: number;
+  /** The possible answers, if the prompt asks for a prediction. */
+  readonly choices?: readonly { readonly label: string; choose(): void }[];
+  /** How the previous task's prediction has turned out. */
+  readonly feedback?: { readonly isRight: boolean; readonly text: string };
+  /** Without one, the page shows everything. */
+  readonly layout?: Layout;
   readonly hint?: string;
   readonly button?: { readonly label: string; readonly change: Partial<Scenario> };
   /** Which task this is, such as `2/4`. */

@@ -3,22 +3,12 @@
  * scenario and the time alone, so its text is true of the screen, also after an undo or a reload.
  */
 
-import type { Millis, Order } from "../../base/process.ts";
+import { startMs } from "../../base/fault_plan.ts";
+import type { Millis } from "../../base/process.ts";
 import { listMachineActions } from "./actions.ts";
-import { type Exercise, exerciseScenario, type Guidance, type Tutor } from "./guidance.ts";
+import { exerciseScenario, type Guidance, type Layout, type Tutor } from "./guidance.ts";
+import type { Lesson, Move, Prediction, Task } from "./lessons/lesson.ts";
 import { formatScenario, type Scenario, SCENES } from "./scenario.ts";
-
-/** Another order or a bug starts the run again, so that the visitor can watch the difference. */
-export type Move =
-  | { readonly machine: number; readonly action: string }
-  | { readonly playUntilMs: Millis }
-  | { readonly order: Order }
-  | { readonly bug: string; readonly label: string };
-
-export interface Lesson extends Exercise {
-  readonly tasks: readonly { readonly text: string; readonly moves: readonly Move[] }[];
-  readonly conclusion: string;
-}
 
 interface State {
   readonly scenario: Scenario;
@@ -28,6 +18,10 @@ interface State {
 /** The state before a move, or after the last one. */
 interface Checkpoint extends State {
   readonly guidance: Guidance;
+  /** The prediction to make before the move. */
+  readonly asks: Prediction | undefined;
+  /** The prediction whose outcome the text explains. */
+  readonly explains: Prediction | undefined;
 }
 
 const PLAY_PROMPT = "Press Play.";
@@ -38,6 +32,7 @@ export class LessonTutor implements Tutor {
   /** The latest checkpoint that the visitor was at. */
   #current: Checkpoint;
   #previousScenarioText = "";
+  readonly #guesses = new Map<Prediction, string>();
 
   constructor(lesson: Lesson) {
     const checkpoints = listCheckpoints(lesson);
@@ -55,11 +50,33 @@ export class LessonTutor implements Tutor {
     const first = checkpoints[0]!;
     if (isNewScenario) {
       this.#current = first;
-      return { ...first.guidance, pauseAtMs: first.timeMs };
+      return { ...this.#guideAt(first), pauseAtMs: first.timeMs };
     }
     this.#current = checkpoints.findLast((checkpoint) => checkpoint.timeMs <= timeMs) ?? first;
-    const { guidance } = this.#current;
-    return timeMs < first.timeMs ? { ...guidance, prompt: PLAY_PROMPT } : guidance;
+    if (timeMs >= first.timeMs) return this.#guideAt(this.#current);
+    return { ...first.guidance, prompt: PLAY_PROMPT, limitMs: first.timeMs };
+  }
+
+  #guideAt({ guidance, timeMs, asks, explains }: Checkpoint): Guidance {
+    const feedback = explains && this.#assess(explains);
+    const explained = feedback === undefined ? guidance : { ...guidance, feedback };
+    if (asks === undefined || this.#guesses.has(asks)) return explained;
+    const choices = asks.choices.map((label) => ({
+      label,
+      choose: () => this.#guesses.set(asks, label),
+    }));
+    return { ...explained, prompt: asks.question, choices, limitMs: timeMs };
+  }
+
+  /** There is no guess if a link has led into the middle of the lesson. */
+  #assess(prediction: Prediction): Guidance["feedback"] {
+    const guess = this.#guesses.get(prediction);
+    if (guess === undefined) return undefined;
+    const isRight = guess === prediction.answer;
+    return {
+      isRight,
+      text: isRight ? "As you predicted." : `The answer is "${prediction.answer}".`,
+    };
   }
 
   #guideOffScript(): Guidance {
@@ -73,33 +90,71 @@ export class LessonTutor implements Tutor {
 }
 
 function listCheckpoints(lesson: Lesson): Checkpoint[] {
+  const { tasks, conclusion } = lesson;
+  const scenario = exerciseScenario(lesson);
   const checkpoints: Checkpoint[] = [];
-  let state: State = { scenario: exerciseScenario(lesson), timeMs: SCENES.order.startMs };
-  for (const [i, { text, moves }] of lesson.tasks.entries()) {
-    const position = `${i + 1}/${lesson.tasks.length}`;
+  let state: State = { scenario, timeMs: SCENES[scenario.scene].startMs };
+  for (const [i, task] of tasks.entries()) {
+    const { text, prediction, moves } = task;
+    const position = `${i + 1}/${tasks.length}`;
+    const layout = layOut(lesson, scenario, i);
     for (const move of moves) {
       const limitMs = "playUntilMs" in move ? move.playUntilMs : state.timeMs;
-      checkpoints.push({ ...state, guidance: { text, position, limitMs, ...askFor(move) } });
+      checkpoints.push({
+        ...state,
+        guidance: { text, position, layout, limitMs, ...askFor(move) },
+        asks: move === moves[0] ? prediction : undefined,
+        explains: tasks[i - 1]?.prediction,
+      });
       state = applyMove(state, move);
     }
   }
-  return [...checkpoints, { ...state, guidance: { text: lesson.conclusion, isFinished: true } }];
+  const layout = layOut(lesson, scenario, tasks.length);
+  checkpoints.push({
+    ...state,
+    guidance: { text: conclusion.text, layout, isFinished: true },
+    asks: undefined,
+    explains: tasks.at(-1)?.prediction,
+  });
+  return checkpoints;
 }
 
-function askFor(move: Move): Pick<Guidance, "prompt" | "button"> {
+/** @param index Of a task, or the number of tasks for the conclusion. */
+function layOut(lesson: Lesson, { scene, sendPlan }: Scenario, index: number): Layout {
+  const { tasks, conclusion } = lesson;
+  const explanations = [...tasks, conclusion];
+  const stopsSoFar = listStops(tasks.slice(0, index + 1));
+  const [nextStop = 0] = listStops(tasks.slice(index));
+  return {
+    panels: [...new Set(explanations.flatMap(({ panels }) => panels))],
+    focus: explanations[index]!,
+    range: {
+      fromMs: Math.min(SCENES[scene].startMs, ...sendPlan.map(startMs)),
+      untilMs: Math.max(nextStop, ...stopsSoFar),
+    },
+  };
+}
+
+function listStops(tasks: readonly Task[]): Millis[] {
+  return tasks.flatMap(({ moves }) => moves).flatMap((move) =>
+    "playUntilMs" in move ? move.playUntilMs : []
+  );
+}
+
+function askFor(move: Move): Pick<Guidance, "prompt" | "button" | "machine"> {
   if ("playUntilMs" in move) return { prompt: PLAY_PROMPT };
-  if ("order" in move) return { prompt: `Click "${move.order}" above the map.` };
-  if ("bug" in move) {
-    return {
-      prompt: `Click "${move.label}".`,
-      button: { label: move.label, change: { bug: move.bug } },
-    };
-  }
-  return { prompt: `Click p${move.machine}, and choose "${move.action}".` };
+  if ("order" in move) return askToClick(`Switch to ${move.order}`, { order: move.order });
+  if ("bug" in move) return askToClick(move.label, { bug: move.bug });
+  const { machine, action } = move;
+  return { prompt: `Click p${machine}, and choose "${action}".`, machine };
+}
+
+function askToClick(label: string, change: Partial<Scenario>): Pick<Guidance, "prompt" | "button"> {
+  return { prompt: `Click "${label}".`, button: { label, change } };
 }
 
 function applyMove({ scenario, timeMs }: State, move: Move): State {
-  const { startMs } = SCENES.order;
+  const { startMs } = SCENES[scenario.scene];
   if ("playUntilMs" in move) return { scenario, timeMs: move.playUntilMs };
   if ("order" in move) return { scenario: { ...scenario, order: move.order }, timeMs: startMs };
   if ("bug" in move) return { scenario: { ...scenario, bug: move.bug }, timeMs: startMs };

@@ -6,7 +6,6 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import type { Step } from "../../report/model/steps/step.ts";
 import type { ReportData } from "../../report/report_data.ts";
 
 /** A message or a log entry, shown as a small label. */
@@ -70,12 +69,75 @@ export interface Verdict {
   readonly witness: string | null;
 }
 
+/** An edge of a rumor's infection tree. */
+export interface Infection {
+  readonly from: number;
+  readonly to: number;
+  /** Whether the rumor came by anti-entropy, instead of a push. */
+  readonly isRepair: boolean;
+}
+
 /** A run at one instant. */
 export interface Snapshot {
   /** By machine. */
   readonly processes: readonly ProcessState[];
   readonly verdicts: readonly Verdict[];
   readonly measures: readonly (readonly [name: string, value: string])[];
+  /** In gossip: how the latest rumor has spread. */
+  readonly infections?: readonly Infection[];
+}
+
+/** The rules of the algorithms, which link a step to its lines of pseudocode. */
+export type Rule =
+  // Ordered multicast.
+  | "multicast"
+  | "receive"
+  | "overtake"
+  | "send-ack"
+  | "receive-ack"
+  | "assign"
+  | "receive-order"
+  | "deliver"
+  // The token ring.
+  | "request"
+  | "receive-token"
+  | "grant"
+  | "release"
+  | "pass-token"
+  | "propose"
+  | "vote"
+  | "create-token"
+  // Gossip.
+  | "learn"
+  | "push"
+  | "reply-known"
+  | "receive-known"
+  | "repair"
+  // Persistent multicast, besides "multicast" and "deliver".
+  | "store"
+  | "disconnect"
+  | "reconnect";
+
+/** An event's symbol and label in the space-time diagram. */
+export interface Mark extends Chip {
+  /** The application's `input` or `output`, or a `detail` that is shown if there is room. */
+  readonly kind: "input" | "output" | "detail";
+}
+
+/** An event that the visitor can step to. */
+export interface RunStep {
+  readonly at: Millis;
+  /** One sentence without a full stop. */
+  readonly text: string;
+}
+
+/** A step in which a process applies a rule of the algorithm, unlike a fault or a view change. */
+export interface RuleStep extends RunStep {
+  readonly machine: number;
+  readonly rule: Rule;
+  readonly mark?: Mark;
+  /** If the process gets a token in this step: until when it has it. */
+  readonly holdsUntilMs?: Millis;
 }
 
 /** A run from start to end. */
@@ -83,10 +145,18 @@ export interface Timeline {
   /** When the last step is over. The simulation may run longer, to check liveness. */
   readonly durationMs: Millis;
   /** In time order. */
-  readonly steps: readonly Step[];
+  readonly steps: readonly (RunStep | RuleStep)[];
+  /** In sending order, without routine traffic. */
+  readonly transmissions: readonly Transmission[];
   /** The command line that simulates the same run. */
   readonly command: string;
   readonly traceHash: string;
+}
+
+/** Returns the steps that happened together, most recently before a time. */
+export function listLatestSteps({ steps }: Timeline, timeMs: Millis): Timeline["steps"] {
+  const latestAt = steps.findLast(({ at }) => at <= timeMs)?.at;
+  return steps.filter(({ at }) => at === latestAt);
 }
 
 /** The input of the report's diagrams. */

@@ -2,10 +2,16 @@
 
 import { h } from "../../report/page/elements.ts";
 import { CHALLENGES, ChallengeTutor } from "../model/challenges.ts";
-import { type Exercise, exerciseScenario, type Guidance, type Tutor } from "../model/guidance.ts";
+import {
+  type Exercise,
+  exerciseScenario,
+  type Guidance,
+  type Layout,
+  type Tutor,
+} from "../model/guidance.ts";
 import { LessonTutor } from "../model/lesson_tutor.ts";
 import { LESSONS } from "../model/lessons.ts";
-import { type Scenario, SCENES } from "../model/scenario.ts";
+import { formatScenario, type Scenario, SCENES } from "../model/scenario.ts";
 import type { Frame, Player } from "./player.ts";
 import { button, replaceControls } from "./widgets.ts";
 
@@ -29,9 +35,10 @@ export const COURSE: readonly CourseEntry[] = [
 export class Guide {
   readonly element: HTMLElement;
   readonly #player: Player;
-  readonly #text = h("p", { "aria-live": "polite" });
+  readonly #text = h("p", { "aria-live": "polite", tabindex: -1 });
   readonly #controls = h("div", { class: "row" });
   #attempt: { readonly exercise: CourseEntry; readonly tutor: Tutor } | null = null;
+  #guidance: Guidance | null = null;
   /** Identifies the guidance on the screen. */
   #shownKey = "";
 
@@ -41,20 +48,37 @@ export class Guide {
     player.onFrame((frame) => this.#update(frame));
   }
 
+  /** Null if the page shows everything. Listeners that are added after the guide's see it updated. */
+  get layout(): Layout | null {
+    return this.#guidance?.layout ?? null;
+  }
+
+  get isAskingForPrediction(): boolean {
+    return this.#guidance?.choices !== undefined;
+  }
+
+  /** The machine that the visitor should click. */
+  get promptedMachine(): number | null {
+    return this.isAskingForPrediction ? null : this.#guidance?.machine ?? null;
+  }
+
   start({ scene }: Scenario, exercise: CourseEntry | null): void {
     this.#attempt = exercise && { exercise, tutor: exercise.createTutor() };
+    this.#guidance = null;
     this.#shownKey = "";
     this.element.classList.toggle("lesson", exercise !== null);
     if (exercise !== null) return;
     this.#text.textContent = SCENES[scene].introduction;
-    const link = h("a", { href: `#${COURSE[0]!.id}` }, "Start the lessons");
-    replaceControls(this.#controls, scene === "order" ? link : null);
+    const { id } = LESSONS.find((lesson) => exerciseScenario(lesson).scene === scene)!;
+    const label = scene === "order" ? "Start the lessons" : "Start its lesson";
+    replaceControls(this.#controls, h("a", { href: `#${id}` }, label));
   }
 
   #update({ scenario, timeMs, snapshots }: Frame): void {
     if (this.#attempt === null) return;
     const { exercise, tutor } = this.#attempt;
     const guidance = tutor.guide(scenario, timeMs, snapshots[0]!);
+    this.#guidance = guidance;
     const { text, prompt, limitMs, pauseAtMs } = guidance;
     this.#player.limit = limitMs === undefined
       ? null
@@ -66,7 +90,17 @@ export class Guide {
   }
 
   #render(exercise: CourseEntry, guidance: Guidance): void {
-    const { text, prompt, hint, button: offer, position, isFinished } = guidance;
+    const {
+      text,
+      prompt,
+      hint,
+      choices = [],
+      feedback,
+      layout,
+      button: offer,
+      position,
+      isFinished,
+    } = guidance;
     const progress = isFinished ? " ✓" : position === undefined ? "" : ` (${position})`;
     const advice = h("b", { class: "prompt" }, prompt ?? null);
     const next = COURSE[COURSE.indexOf(exercise) + 1];
@@ -75,9 +109,29 @@ export class Guide {
       { class: "primary", href: `#${next?.id ?? "order"}` },
       next === undefined ? "Play freely" : "Next",
     );
-    this.#text.replaceChildren(h("strong", {}, exercise.title + progress), `${text} `, advice);
+    const scenario = formatScenario({ ...this.#player.scenario, lesson: null });
+    const exploreLink = h(
+      "a",
+      { href: `#${scenario}`, title: "This run, with all panels" },
+      "Explore",
+    );
+    this.#text.replaceChildren(
+      h("strong", {}, exercise.title + progress),
+      feedback === undefined
+        ? ""
+        : h("b", { class: feedback.isRight ? "right" : "wrong" }, `${feedback.text} `),
+      `${text} `,
+      advice,
+    );
     replaceControls(
       this.#controls,
+      ...choices.map(({ label, choose }) =>
+        h("button", {
+          type: "button",
+          class: "choice",
+          onclick: () => this.#predict(choose),
+        }, label)
+      ),
       hint === undefined ? null : button("Hint", () => advice.textContent = `Hint: ${hint}`),
       offer === undefined ? null : h("button", {
         type: "button",
@@ -85,8 +139,16 @@ export class Guide {
         onclick: () => this.#player.change(offer.change),
       }, offer.label),
       isFinished ? nextLink : null,
+      isFinished && layout !== undefined ? exploreLink : null,
       button("Start over", () => this.#startOver(exercise)),
     );
+  }
+
+  #predict(choose: () => void): void {
+    choose();
+    // The focus must not move to "Start over", which a second Enter would press.
+    this.#text.focus({ preventScroll: true });
+    this.#player.refresh();
   }
 
   #startOver(exercise: CourseEntry): void {

@@ -6,7 +6,8 @@ import type { Millis } from "../../base/process.ts";
 import { h } from "../../report/page/elements.ts";
 import { pageRoot } from "../../report/page/page_data.ts";
 import { createThemeButton } from "../../report/page/theme.ts";
-import { exerciseScenario } from "../model/guidance.ts";
+import { CHALLENGES } from "../model/challenges.ts";
+import { exerciseScenario, type Panel } from "../model/guidance.ts";
 import {
   formatScenario,
   openingScenario,
@@ -16,19 +17,27 @@ import {
   SCENE_NAMES,
   SCENES,
 } from "../model/scenario.ts";
+import { codePanel } from "./code_panel.ts";
 import { DiagramPanel } from "./diagram_panel.ts";
 import { COURSE, type CourseEntry, Guide } from "./guide.ts";
+import { LiveDiagram } from "./live_diagram.ts";
 import { NetworkMap } from "./network_map.ts";
-import { Player } from "./player.ts";
+import { type Frame, Player } from "./player.ts";
 import { comparisonSwitch, orderSwitch, settingsPanel, shapeSwitch } from "./settings.ts";
 import { sharePanel } from "./share_panel.ts";
-import { logsPanel, processesPanel, verdictsPanel } from "./state_panels.ts";
+import { costPanel, logsPanel, processesPanel, verdictsPanel } from "./state_panels.ts";
 import { timeControls } from "./time_controls.ts";
 import { dropdown, onScenario, replaceControls } from "./widgets.ts";
 
-const MAP_HINT = "Click a process or a link to act on it, or a message to drop it. Dots are " +
-  "heartbeats and other routine traffic. Near the end of the run, the network heals. " +
-  "Keys: k plays and pauses; comma and full stop step.";
+const MAP_HINT = "Click a process or a link to act on it, or a message to drop it. Grey " +
+  "arrows are heartbeats and other routine traffic. Near the end of the run, the network " +
+  "heals. Keys: k plays and pauses; comma and full stop step.";
+
+/** Outside lessons, the cost is part of the checkers' table. */
+const DEFAULT_PANELS: readonly Panel[] = ["map", "logs", "code", "inside"];
+
+/** The pseudocode doesn't have the bug, and would push the checkers off the screen. */
+const CHALLENGE_PANELS: readonly Panel[] = ["map", "logs", "inside"];
 
 /** The worker's script is in the document, so that the page is one file. */
 function startWorker(): Worker {
@@ -59,6 +68,26 @@ onScenario(player, ({ scenario }) => {
 player.onBusyChange = (isBusy) => main.ariaBusy = String(isBusy);
 
 const guide = new Guide(player);
+
+const panels: Readonly<Record<Panel, HTMLElement>> = {
+  map: new NetworkMap(player, guide).element,
+  logs: logsPanel(player),
+  inside: processesPanel(player, guide),
+  code: codePanel(player),
+  cost: costPanel(player, guide),
+};
+
+/** Chooses the panels. `lesson.css` arranges them. */
+function applyLayout({ scenario }: Frame): void {
+  const { layout } = guide;
+  const isChallenge = CHALLENGES.some(({ id }) => id === scenario.lesson);
+  const shownPanels = layout?.panels ?? (isChallenge ? CHALLENGE_PANELS : DEFAULT_PANELS);
+  document.body.classList.toggle("in-lesson", layout !== null);
+  for (const [name, element] of Object.entries(panels) as [Panel, HTMLElement][]) {
+    element.toggleAttribute("hidden", !shownPanels.includes(name));
+    element.classList.toggle("unfocused", layout?.focus.panels.includes(name) === false);
+  }
+}
 
 /** Reads a scenario, or the name of a lesson. */
 function readHash(): { scenario: Scenario; lesson: CourseEntry | null } {
@@ -121,22 +150,25 @@ main.append(
   guide.element,
   h(
     "div",
-    { class: "columns" },
+    { class: "columns stage" },
     h(
       "div",
       {},
       orderSwitch(player),
       shapeSwitch(player),
-      new NetworkMap(player).element,
-      timeControls(player),
+      panels.map,
+      new LiveDiagram(player, guide).element,
+      timeControls(player, guide),
       h("p", { class: "legend muted map-hint" }, MAP_HINT),
     ),
     h(
       "div",
       {},
       comparisonSwitch(player),
-      logsPanel(player),
-      processesPanel(player),
+      panels.logs,
+      panels.code,
+      panels.inside,
+      panels.cost,
       verdictsPanel(player),
     ),
   ),
@@ -148,5 +180,6 @@ pageRoot().append(
   notice,
   main,
 );
+player.onFrame(applyLayout);
 addEventListener("hashchange", loadFromUrl);
 loadFromUrl();

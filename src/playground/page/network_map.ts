@@ -2,6 +2,7 @@
 
 import { areAdjacent } from "../../base/graph_shape.ts";
 import { h, svgElement } from "../../report/page/elements.ts";
+import { computeBalance } from "../model/account.ts";
 import {
   type Action,
   affectsLink,
@@ -12,16 +13,16 @@ import {
   listLinks,
   listMachineActions,
 } from "../model/actions.ts";
-import type { Transmission } from "../model/run_state.ts";
-import { countMachines, regionOf, type Scenario, SCENES } from "../model/scenario.ts";
+import type { Box, Size } from "../model/label_placement.ts";
+import { hasAccount } from "../model/lessons.ts";
+import type { Infection, Transmission } from "../model/run_state.ts";
+import { countMachines, regionOf, type Scenario } from "../model/scenario.ts";
 import { ActionMenu } from "./action_menu.ts";
+import { FlightLayer } from "./flight_layer.ts";
+import type { Guide } from "./guide.ts";
+import { moveTo, placeMachines, pointOnLink } from "./map_geometry.ts";
 import type { Frame, Player } from "./player.ts";
-import { chipElement, colorStyle, setText, syncChildren } from "./widgets.ts";
-
-interface Point {
-  readonly x: number;
-  readonly y: number;
-}
+import { arrowPath, colorStyle, setText, syncChildren } from "./widgets.ts";
 
 interface LinkElements {
   readonly link: Link;
@@ -29,29 +30,34 @@ interface LinkElements {
   readonly label: SVGElement;
 }
 
-/** The room that a machine needs around its centre. */
-const MARGIN_REM: Point = { x: 3.7, y: 2.4 };
-/** The two directions of a link are this far from its line. */
-const LANE_OFFSET_PX = 12;
-/** Messages start and end at the edge of a machine. */
-const MACHINE_RADIUS_PX = 48;
 /** With more links, only those with a fault have a label. */
 const MAX_LABELLED_LINKS = 8;
+
+const TREE_ARROWHEAD_PX = 11;
 
 export class NetworkMap {
   readonly element: HTMLElement;
   readonly #player: Player;
+  readonly #guide: Guide;
   readonly #menu: ActionMenu;
   readonly #machineLayer = h("div");
   readonly #linkLayer = svgElement("svg", { role: "group", "aria-label": "Links" });
-  /** Keyboards and screen readers reach the messages through the menus of the links. */
-  readonly #flightLayer = h("div", { class: "flights", "aria-hidden": "true" });
-  readonly #flights = new Map<number, HTMLElement>();
+  readonly #treeLayer = svgElement("svg", {
+    class: "tree",
+    role: "group",
+    "aria-label": "Infection tree",
+  });
+  readonly #flightLayer = new FlightLayer((element, flight) => this.#offerDrop(element, flight));
+  /** Watches the map, and the machines, whose size changes with their badges. */
+  readonly #resizeObserver = new ResizeObserver(() => this.#layOut());
   #links: readonly LinkElements[] = [];
-  #positions: readonly Point[] = [];
+  #size: Size = { width: 0, height: 0 };
+  /** Empty until the machines have been measured, and while the map is hidden. */
+  #machines: readonly Box[] = [];
   #frame: Frame | null = null;
 
-  constructor(player: Player) {
+  constructor(player: Player, guide: Guide) {
+    this.#guide = guide;
     this.#player = player;
     this.#menu = new ActionMenu(player);
     this.element = h(
@@ -59,7 +65,8 @@ export class NetworkMap {
       { class: "map" },
       this.#machineLayer,
       this.#linkLayer,
-      this.#flightLayer,
+      this.#treeLayer,
+      this.#flightLayer.element,
       this.#menu.element,
     );
     player.onFrame((frame) => {
@@ -69,14 +76,9 @@ export class NetworkMap {
       if (previous?.scene !== scene || previous.peers !== peers || previous.shape !== shape) {
         this.#build(frame.scenario);
       }
-      if (previous !== frame.scenario) this.#removeFlights(this.#flights.keys());
+      if (previous !== frame.scenario) this.#flightLayer.clear();
       this.#draw(frame);
     });
-    new ResizeObserver(() => {
-      if (this.#frame === null) return;
-      this.#layOut(this.#frame.scenario);
-      this.#draw(this.#frame);
-    }).observe(this.element);
   }
 
   #build(scenario: Scenario): void {
@@ -90,7 +92,9 @@ export class NetworkMap {
     this.#machineLayer.replaceChildren(...machines);
     this.#links = listLinks(scenario).map((link) => this.#createLink(link));
     this.#linkLayer.replaceChildren(...this.#links.map(({ group }) => group));
-    this.#layOut(scenario);
+    this.#machines = [];
+    this.#resizeObserver.disconnect();
+    for (const element of [this.element, ...machines]) this.#resizeObserver.observe(element);
   }
 
   #createLink(link: Link): LinkElements {
@@ -110,40 +114,60 @@ export class NetworkMap {
     return { link, group, label };
   }
 
-  #layOut(scenario: Scenario): void {
-    this.#positions = placeMachines(scenario, this.element.clientWidth, this.element.clientHeight);
-    for (const [machine, position] of this.#positions.entries()) {
-      moveTo(this.#machineLayer.children[machine] as HTMLElement, position);
-    }
+  #layOut(): void {
+    const frame = this.#frame!;
+    const { clientWidth: width, clientHeight: height } = this.element;
+    const elements = [...this.#machineLayer.children] as HTMLElement[];
+    // A message's direction is set when it is first drawn.
+    if (width !== this.#size.width || height !== this.#size.height) this.#flightLayer.clear();
+    this.#size = { width, height };
+    this.#machines = [];
+    if (width === 0) return;
+    this.#machines = placeMachines(frame.scenario, this.#size).map((position, machine) => {
+      const { offsetWidth, offsetHeight } = elements[machine]!;
+      return { ...position, width: offsetWidth, height: offsetHeight };
+    });
+    for (const [machine, box] of this.#machines.entries()) moveTo(elements[machine]!, box);
+    this.#layOutLinks(frame.scenario);
+    this.#drawTraffic(frame);
+  }
+
+  #layOutLinks(scenario: Scenario): void {
     for (const { link: [a, b], group, label } of this.#links) {
-      const from = this.#positions[a]!;
-      const to = this.#positions[b]!;
+      const from = this.#machines[a]!;
+      const to = this.#machines[b]!;
       for (const path of group.querySelectorAll("path")) {
         path.setAttribute("d", `M${from.x} ${from.y}L${to.x} ${to.y}`);
       }
       // The links between opposite machines all cross at their middle.
       const isDiameter = scenario.shape === null && scenario.peers > 2 && b < scenario.peers &&
         2 * (b - a) === scenario.peers;
-      const { x, y } = pointOnLink(from, to, isDiameter ? 0.25 : 0.5, 0);
+      const { x, y } = pointOnLink(from, to, isDiameter ? 0.25 : 0.5);
       label.setAttribute("transform", `translate(${x} ${y})`);
     }
   }
 
   #draw(frame: Frame): void {
     const { scenario, snapshots } = frame;
-    for (const [machine, { name, process, status, badge }] of snapshots[0]!.processes.entries()) {
-      const face = { name, process, status, badge, region: regionOf(scenario, machine) };
-      syncChildren(this.#machineLayer.children[machine]!, [face], () =>
+    for (const [machine, state] of snapshots[0]!.processes.entries()) {
+      const { name, process, status, badge, log } = state;
+      const balance = hasAccount(scenario) ? String(computeBalance(log)) : null;
+      const face = { name, process, status, badge, balance, region: regionOf(scenario, machine) };
+      const element = this.#machineLayer.children[machine]!;
+      element.classList.toggle("prompted", machine === this.#guide.promptedMachine);
+      syncChildren(element, [face], () =>
         h(
           "span",
           { class: status, style: colorStyle(process) },
           h("strong", {}, name),
-          h("small", {}, face.region),
+          balance === null
+            ? h("small", { class: "region" }, face.region)
+            : h("span", { class: "account" }, balance),
           h("em", {}, status === "running" ? badge : status),
         ));
     }
     for (const elements of this.#links) this.#drawLink(elements, frame);
-    this.#drawFlights(frame);
+    this.#drawTraffic(frame);
   }
 
   #drawLink({ link, group, label }: LinkElements, { scenario, timeMs }: Frame): void {
@@ -161,38 +185,31 @@ export class NetworkMap {
     setText(label, isCut || isSlow || hasFewLinks ? state : "");
   }
 
-  #drawFlights({ flights }: Frame): void {
-    const landedIds = new Set(this.#flights.keys());
-    for (const flight of flights) {
-      const { id, from, to, progress } = flight;
-      landedIds.delete(id);
-      const element = this.#flights.getOrInsertComputed(id, () => this.#addFlight(flight));
-      moveTo(
-        element,
-        pointOnLink(this.#positions[from]!, this.#positions[to]!, progress, LANE_OFFSET_PX),
-      );
-    }
-    this.#removeFlights(landedIds);
+  #drawTraffic({ flights, snapshots, isPlaying }: Frame): void {
+    if (this.#machines.length === 0) return;
+    this.#flightLayer.draw(flights, this.#machines, this.#size, !isPlaying);
+    const edges = (snapshots[0]!.infections ?? []).map((edge) => this.#describeEdge(edge));
+    syncChildren(this.#treeLayer, edges, (attributes) => svgElement("path", attributes));
   }
 
-  #removeFlights(ids: Iterable<number>): void {
-    for (const id of ids) {
-      this.#flights.get(id)!.remove();
-      this.#flights.delete(id);
-    }
+  /** Returns the attributes of an arrow in the infection tree. */
+  #describeEdge({ from, to, isRepair }: Infection): Record<string, string> {
+    const pointAt = (progress: number) =>
+      pointOnLink(this.#machines[from]!, this.#machines[to]!, progress);
+    return {
+      d: arrowPath(pointAt(0), pointAt(1), TREE_ARROWHEAD_PX),
+      class: isRepair ? "repair" : "push",
+      role: "img",
+      "aria-label": `${this.#nameOf(from)} infected ${this.#nameOf(to)}`,
+    };
   }
 
-  #addFlight(transmission: Transmission): HTMLElement {
-    const { chip, arrivesAtMs } = transmission;
-    const element = chip === null ? h("span", { class: "dot" }) : chipElement(chip);
-    element.classList.toggle("lost", arrivesAtMs === null);
-    element.classList.toggle("control", chip?.process === null);
+  #offerDrop(element: HTMLElement, transmission: Transmission): void {
     element.title = `Drop the ${transmission.description} to ${this.#nameOf(transmission.to)}`;
     element.addEventListener("pointerdown", () => this.#holdWhilePressed());
     element.addEventListener("click", () => {
       for (const action of this.#listDrops(transmission)) this.#player.perform(action);
     });
-    return this.#flightLayer.appendChild(element);
   }
 
   /** Stops the time, or a moving message would be gone before the click is complete. */
@@ -239,57 +256,4 @@ export class NetworkMap {
   #nameLink([a, b]: Link): string {
     return `Link between ${this.#nameOf(a)} and ${this.#nameOf(b)}`;
   }
-}
-
-/** Places the peers clockwise on a polygon, around any coordinator or hub, or else as a tree. */
-function arrangeMachines({ scene, peers, shape }: Scenario): Point[] {
-  const centre = { x: 0, y: 0 };
-  if (SCENES[scene].hasCoordinator) return [...polygon(peers), centre];
-  if (shape === "star" && peers > 3) return [centre, ...polygon(peers - 1)];
-  return shape === "tree" ? binaryTree(peers) : polygon(peers);
-}
-
-function polygon(size: number): Point[] {
-  const firstAngle = size % 4 === 0 ? -Math.PI / size : size === 2 ? -Math.PI / 4 : 0;
-  return Array.from({ length: size }, (_, i) => {
-    const angle = firstAngle + 2 * Math.PI * i / size;
-    return { x: Math.sin(angle), y: -Math.cos(angle) };
-  });
-}
-
-function binaryTree(size: number): Point[] {
-  return Array.from({ length: size }, (_, i) => {
-    const depth = 31 - Math.clz32(i + 1);
-    const indexInLevel = i + 1 - 2 ** depth;
-    return { x: (indexInLevel + 0.5) / 2 ** depth, y: depth };
-  });
-}
-
-/** Scales the arrangement so that it fills the map. */
-function placeMachines(scenario: Scenario, width: number, height: number): Point[] {
-  const points = arrangeMachines(scenario);
-  const remPx = parseFloat(getComputedStyle(document.documentElement).fontSize);
-  const scale = (point: Point, axis: keyof Point, size: number) => {
-    const values = points.map((each) => each[axis]);
-    const share = (point[axis] - Math.min(...values)) / (Math.max(...values) - Math.min(...values));
-    const marginPx = MARGIN_REM[axis] * remPx;
-    return marginPx + share * (size - 2 * marginPx);
-  };
-  return points.map((point) => ({ x: scale(point, "x", width), y: scale(point, "y", height) }));
-}
-
-/** Returns a point between the edges of two machines, `offsetPx` to the right of their link. */
-function pointOnLink(from: Point, to: Point, progress: number, offsetPx: number): Point {
-  const length = Math.hypot(to.x - from.x, to.y - from.y) || 1;
-  const direction = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };
-  const inset = Math.min(MACHINE_RADIUS_PX, length / 4);
-  const distance = inset + progress * (length - 2 * inset);
-  return {
-    x: from.x + distance * direction.x - offsetPx * direction.y,
-    y: from.y + distance * direction.y + offsetPx * direction.x,
-  };
-}
-
-function moveTo(element: HTMLElement, { x, y }: Point): void {
-  element.style.transform = `translate(${x}px, ${y}px) translate(-50%, -50%)`;
 }

@@ -163,6 +163,12 @@ export class Player {
     this.#request();
   }
 
+  /** Shows the same moment again, after a change outside the scenario. */
+  refresh(): void {
+    this.#notify("");
+    this.#request();
+  }
+
   /** Sets whether frames include the diagram's data, which takes longer to build than the rest. */
   setNeedsDiagram(needsDiagram: boolean): void {
     this.#needsDiagram = needsDiagram;

@@ -4,8 +4,11 @@ import { propertyTitle } from "../../base/property_title.ts";
 import { capitalize } from "../../report/model/formats.ts";
 import { h, sectionElement } from "../../report/page/elements.ts";
 import { createOutcomeMark } from "../../report/page/verdict/outcome_mark.ts";
+import { computeBalance } from "../model/account.ts";
+import { findMessageTexts, hasAccount } from "../model/lessons.ts";
 import type { ProcessState, Snapshot, Verdict } from "../model/run_state.ts";
 import { type Scenario, SCENES } from "../model/scenario.ts";
+import type { Guide } from "./guide.ts";
 import type { Player } from "./player.ts";
 import { chipElement, colorStyle, setText, syncChildren } from "./widgets.ts";
 
@@ -30,8 +33,12 @@ export function logsPanel(player: Player): HTMLElement {
   const section = sectionElement("logs", "", tables, legend);
   player.onFrame(({ scenario, snapshots }) => {
     const { logTitle, logLegend } = SCENES[scenario.scene];
-    setText(section.firstElementChild!, logTitle);
-    setText(legend, logLegend);
+    const hasTexts = Object.keys(findMessageTexts(scenario)).length > 0;
+    const hasBalances = hasAccount(scenario);
+    setText(section.firstElementChild!, hasBalances ? `${logTitle} and balances` : logTitle);
+    // The legend explains the messages' IDs.
+    setText(legend, hasTexts ? "" : logLegend);
+    section.classList.toggle("texts", hasTexts);
     const captions = snapshots.length > 1 ? nameRuns(scenario) : [null];
     syncChildren(tables, captions, (caption) =>
       h(
@@ -46,7 +53,9 @@ export function logsPanel(player: Player): HTMLElement {
         }),
       ));
     for (const [i, { processes }] of snapshots.entries()) {
-      updateLogs(tables.children[i]!.lastElementChild!, processes);
+      const table = tables.children[i]!.lastElementChild!;
+      updateLogs(table, processes);
+      updateBalances(table, hasBalances ? processes : []);
     }
   });
   return section;
@@ -54,29 +63,64 @@ export function logsPanel(player: Player): HTMLElement {
 
 /** Updates the logs, and scrolls to their end whenever the longest one has changed its length. */
 function updateLogs(table: Element, processes: readonly ProcessState[]): void {
-  const listLogs = () => [...table.children].map((row) => row.lastElementChild!);
+  const listLogs = () => [...table.children].map((row) => row.children[1]!);
   const countRounds = () => Math.max(...listLogs().map((log) => log.childElementCount));
   const previousRounds = countRounds();
   syncChildren(
     table,
     processes.map(({ name }) => name),
-    (name) => h("div", {}, h("strong", {}, name), h("div", { class: "log" })),
+    (name) =>
+      h("div", {}, h("strong", {}, name), h("div", { class: "log" }), h("b", { class: "balance" })),
   );
   for (const [i, log] of listLogs().entries()) syncChildren(log, processes[i]!.log, chipElement);
   if (countRounds() !== previousRounds) table.scrollLeft = table.scrollWidth;
 }
 
-export function processesPanel(player: Player): HTMLElement {
+/** A balance is flagged if another process has got a different one from the same messages. */
+function updateBalances(table: Element, processes: readonly ProcessState[]): void {
+  const accounts = processes.map(({ log }) => ({
+    balance: computeBalance(log),
+    messages: log.map(({ text }) => text).sort().join(),
+  }));
+  for (const [i, { lastElementChild: cell }] of [...table.children].entries()) {
+    const own = accounts[i];
+    const differs = accounts.some(({ messages, balance }) =>
+      messages === own?.messages && balance !== own.balance
+    );
+    setText(cell!, String(own?.balance ?? ""));
+    cell!.classList.toggle("wrong", differs);
+  }
+}
+
+/** The measures without the verdicts, for a lesson. */
+export function costPanel(player: Player, guide: Guide): HTMLElement {
+  const values = h("div", { class: "values" });
+  player.onFrame(({ snapshots }) => {
+    syncChildren(values, guide.layout === null ? [] : snapshots[0]!.measures, renderValue);
+  });
+  return sectionElement("cost", "Cost, without heartbeats", values);
+}
+
+function renderValue([name, value]: readonly [string, string]): HTMLElement {
+  return h("span", {}, `${name}: `, h("b", {}, value));
+}
+
+export function processesPanel(player: Player, guide: Guide): HTMLElement {
   const cards = h("div", { class: "cards" });
   player.onFrame(({ scenario, snapshots }) => {
     const { queueTitle } = SCENES[scenario.scene];
     const items = snapshots[0]!.processes.map(({ log: _, countdown, ...state }) => ({
       ...state,
       queueTitle,
+      // The note would give the answer away.
+      note: guide.isAskingForPrediction ? null : state.note,
       countdown: countdown &&
         { ...countdown, leftMs: countdown.leftMs - countdown.leftMs % COUNTDOWN_STEP_MS },
     }));
     syncChildren(cards, items, renderCard);
+    for (const [machine, card] of [...cards.children].entries()) {
+      card.classList.toggle("unfocused", machine !== (guide.layout?.focus.card ?? machine));
+    }
   });
   return sectionElement("inside", "Inside each process", cards);
 }
@@ -93,7 +137,7 @@ function renderCard(
       "div",
       { class: "values" },
       h("h3", {}, status === "running" ? name : `${name} (${status})`),
-      ...facts.map(([name, value]) => h("span", {}, `${name}: `, h("b", {}, value))),
+      ...facts.map(renderValue),
     ),
     h(
       "p",

@@ -1,7 +1,8 @@
 /** Play, pause, step and scrub, and a line that says what has just happened. */
 
 import { h } from "../../report/page/elements.ts";
-import type { Timeline } from "../model/run_state.ts";
+import { listLatestSteps, type Timeline } from "../model/run_state.ts";
+import type { Guide } from "./guide.ts";
 import type { Player } from "./player.ts";
 import { button, dropdown, formatSeconds, setText } from "./widgets.ts";
 
@@ -10,7 +11,7 @@ const SPEEDS = [0.25, 0.5, 1, 2, 4, 10];
 /** How far an arrow key moves the slider. */
 const SLIDER_KEY_STEPS_MS: Readonly<Record<string, number>> = { ArrowLeft: -20, ArrowRight: 20 };
 
-export function timeControls(player: Player): HTMLElement {
+export function timeControls(player: Player, guide: Guide): HTMLElement {
   const togglePlay = () => player.isPlaying ? player.pause() : player.play();
   const playButton = h("button", { type: "button", class: "primary play", onclick: togglePlay });
   const undoButton = button("Undo", () => player.undo());
@@ -36,7 +37,11 @@ export function timeControls(player: Player): HTMLElement {
     const time = formatSeconds(Math.min(timeMs, timeline.durationMs));
     setText(clock, time);
     slider.disabled = false;
-    slider.max = String(timeline.durationMs);
+    const range = guide.layout?.range;
+    slider.min = String(Math.floor(Math.min(range?.fromMs ?? 0, timeMs)));
+    slider.max = String(
+      range !== undefined && timeMs <= range.untilMs ? range.untilMs : timeline.durationMs,
+    );
     slider.value = String(Math.min(player.timeMs, timeline.durationMs));
     slider.ariaValueText = time;
     // A screen reader couldn't keep up with playback.
@@ -80,11 +85,11 @@ function createSlider(player: Player): HTMLInputElement {
   return slider;
 }
 
-function narrate({ steps }: Timeline, timeMs: number): string {
+function narrate(timeline: Timeline, timeMs: number): string {
   if (timeMs === Infinity) return "The run is over.";
-  const latestAt = steps.findLast(({ at }) => at <= timeMs)?.at;
-  const texts = steps.filter(({ at }) => at === latestAt).map(({ text }) => text);
-  if (latestAt === steps.at(-1)?.at) texts.push("nothing more happens unless you act");
+  const steps = listLatestSteps(timeline, timeMs);
+  const texts = steps.map(({ text }) => text);
+  if (steps.at(-1) === timeline.steps.at(-1)) texts.push("nothing more happens unless you act");
   return texts.join("; ");
 }
 

@@ -3,6 +3,7 @@
 import type { Millis } from "../../base/process.ts";
 import { processColor } from "../../report/model/formats.ts";
 import { h } from "../../report/page/elements.ts";
+import type { Point } from "../model/label_placement.ts";
 import type { Chip } from "../model/run_state.ts";
 import type { Frame, Player } from "./player.ts";
 
@@ -36,6 +37,19 @@ export function chipElement({ text, process, isFlagged = false }: Chip): HTMLEle
     { class: isFlagged ? "chip flagged" : "chip", style: colorStyle(process) },
     text,
   );
+}
+
+/** The angle between an arrow and each side of its head, in radians. */
+const ARROWHEAD_ANGLE = 0.35;
+
+/** Returns the SVG path of an arrow, whose head is to be filled. */
+export function arrowPath(start: Point, tip: Point, headPx = 7): string {
+  const direction = Math.atan2(tip.y - start.y, tip.x - start.x);
+  const sidePx = Math.min(headPx, Math.hypot(tip.x - start.x, tip.y - start.y));
+  const corners = [direction - ARROWHEAD_ANGLE, direction + ARROWHEAD_ANGLE].map((angle) =>
+    `L${tip.x - sidePx * Math.cos(angle)} ${tip.y - sidePx * Math.sin(angle)}`
+  );
+  return `M${start.x} ${start.y}L${tip.x} ${tip.y}m0 0${corners.join("")}z`;
 }
 
 export function formatSeconds(ms: Millis): string {

@@ -21,22 +21,27 @@ import { swarmSteps } from "../../gossip/report/model/swarm_steps.ts";
 import { GOSSIP_BUGS } from "../../gossip/simulator/gossip_bugs.ts";
 import { GossipSimulation } from "../../gossip/simulator/gossip_simulation.ts";
 import {
-  nodeName,
+  parseNodeId,
   type SimulatedGossipNode,
   toHistoryRumor,
 } from "../../gossip/simulator/simulated_gossip_node.ts";
-import type { Step } from "../../report/model/steps/step.ts";
 import { findSimulatorViolations } from "../../simulation/cli/finished_run.ts";
 import type {
   Chip,
   DiagramData,
   ProcessState,
+  RuleStep,
+  RunStep,
   Snapshot,
-  Transmission,
   Verdict,
 } from "../model/run_state.ts";
 import { type Scenario, SCENES } from "../model/scenario.ts";
+import { listArrivalSteps, listSendSteps, type RuleTransmission } from "./control_steps.ts";
+import { InfectionTracker } from "./gossip_infections.ts";
+import { listProcessNames, processName, renameNodes } from "./process_names.ts";
 import { commonKnobValues, type SceneRun, singleRunCampaign, toVerdicts } from "./scene_run.ts";
+
+type Label = Pick<RuleTransmission, "description" | "chip" | "sendRule" | "receiveRule">;
 
 const SETTINGS = {
   // Nodes find each other soon, at the start and after a partition.
@@ -91,7 +96,9 @@ export class GossipRun implements SceneRun {
   readonly simulation: GossipSimulation;
   readonly args: readonly string[];
   readonly bugExplanation: string | null;
-  readonly transmissions: Transmission[] = [];
+  readonly transmissions: RuleTransmission[] = [];
+  readonly #scenario: Scenario;
+  readonly #infections = new InfectionTracker();
 
   constructor(scenario: Scenario) {
     const { seed, peers, shape, hasWorkload } = scenario;
@@ -103,11 +110,21 @@ export class GossipRun implements SceneRun {
       "--say-mean": hasWorkload ? peers * RUMOR_INTERVAL_MS : null,
       "--fault-period": SCENES.gossip.faultPeriodMs,
     };
+    this.#scenario = scenario;
     this.simulation = new GossipSimulation(
       configureGossipRun(defaultGossipRun(seed), knobValues, bug),
       ({ from, to, message, sentAtMs, arrivesAtMs }) => {
-        const { description, chip } = this.#labelMessage(message);
-        this.transmissions.push({ from, to, sentAtMs, arrivesAtMs, description, chip });
+        this.transmissions.push({
+          from,
+          to,
+          sentAtMs,
+          arrivesAtMs,
+          ...this.#labelMessage(message),
+        });
+        if (arrivesAtMs === null) return;
+        for (const rumor of listRumors(message)) {
+          this.#infections.addCopy(rumor, { from, to, arrivesAtMs });
+        }
       },
     );
     this.args = ["--plain", ...GOSSIP_KNOBS.toArgs(knobValues)];
@@ -124,6 +141,9 @@ export class GossipRun implements SceneRun {
     const upCount = nodes.filter(({ isUp }) => isUp).length;
     return {
       processes,
+      infections: latestRumor === null
+        ? []
+        : this.#infections.buildTree(latestRumor, history.events),
       verdicts: this.#listVerdicts(history, isOver),
       measures: [
         [
@@ -136,11 +156,39 @@ export class GossipRun implements SceneRun {
     };
   }
 
-  listSteps(): Step[] {
-    const steps = swarmSteps(this.#buildReport(), null);
+  listSteps(): RunStep[] {
+    const deliverySteps = this.simulation.history().events
+      .filter((event) => event.event === "heard")
+      .map((delivery) => this.#toStep(delivery));
+    const otherSteps = swarmSteps({ ...this.#buildReport(), rumors: [] }, null);
     // The simulator waits for minutes before it reports a liveness violation. Skip that wait.
-    const lastAt = steps.findLast(({ kind }) => kind !== "violation")!.at;
-    return steps.map((step) => step.at > lastAt ? { ...step, at: lastAt } : step);
+    const lastAt = Math.max(
+      otherSteps.findLast(({ kind }) => kind !== "violation")!.at,
+      deliverySteps.at(-1)?.at ?? 0,
+    );
+    const transmissions = this.transmissions.filter(({ sentAtMs }) => sentAtMs <= lastAt);
+    return [
+      ...listArrivalSteps(transmissions, this.#scenario),
+      ...deliverySteps,
+      ...listSendSteps(transmissions),
+      ...otherSteps.map(({ at, text }) => ({ at: Math.min(at, lastAt), text })),
+    ];
+  }
+
+  #toStep({ at, node, rumor, by }: RumorDelivered): RuleStep {
+    const chip = this.#toChip(rumor);
+    const actions = {
+      self: `started rumor ${chip.text}`,
+      rumor: `learned ${chip.text} from a push`,
+      supply: `learned ${chip.text} by anti-entropy`,
+    };
+    return {
+      at,
+      machine: node,
+      rule: by === "supply" ? "repair" : "learn",
+      text: `${processName(node)} ${actions[by]}`,
+      mark: { ...chip, kind: by === "self" ? "input" : "output" },
+    };
   }
 
   buildDiagram(): DiagramData {
@@ -150,9 +198,19 @@ export class GossipRun implements SceneRun {
   #buildReport(): GossipSwarmReport {
     const { options } = this.simulation;
     const result = this.simulation.result();
-    const verdict = checkGossipRun(options, result);
+    const { violations, optionalViolations = [] } = checkGossipRun(options, result);
+    const verdict = {
+      violations: renameNodes(violations),
+      optionalViolations: renameNodes(optionalViolations),
+    };
     const campaign = singleRunCampaign(options.seed, verdict.violations);
-    return buildGossipRunReport({ options, result, verdict }, campaign);
+    const report = buildGossipRunReport({ options, result, verdict }, campaign);
+    return {
+      ...report,
+      nodes: listProcessNames(report.nodes.length),
+      // A simulated rumor's text is only the simulator's name for its origin.
+      rumors: report.rumors.map((rumor) => ({ ...rumor, text: "" })),
+    };
   }
 
   #listVerdicts(history: GossipHistory, isOver: boolean): Verdict[] {
@@ -163,7 +221,7 @@ export class GossipRun implements SceneRun {
         ...checkGossip({ ...history, settledAt: Infinity }),
         ...findSimulatorViolations(this.simulation),
       ];
-    return toVerdicts(SHOWN_PROPERTIES, violations, isOver);
+    return toVerdicts(SHOWN_PROPERTIES, renameNodes(violations), isOver);
   }
 
   #describeNode(
@@ -173,7 +231,7 @@ export class GossipRun implements SceneRun {
     nowMs: Millis,
   ): ProcessState {
     const { self, protocol, run, isPaused } = node;
-    const identity = { name: nodeName(self), process: self };
+    const identity = { name: processName(self), process: self };
     if (protocol === null) return { ...identity, ...CRASHED_STATE };
     const latestCopy = node.storedRumors.find(({ run, seq }) =>
       run === latestRumor?.run && seq === latestRumor.seq
@@ -218,13 +276,18 @@ export class GossipRun implements SceneRun {
     }));
   }
 
-  #labelMessage(message: GossipMessage | null): Pick<Transmission, "description" | "chip"> {
+  #labelMessage(message: GossipMessage | null): Label {
     if (message === null) return { description: "connection attempt", chip: null };
     const name = MESSAGE_NAMES[message.type] ?? message.type;
     if (message.type === "feedback" && message.known.length > 0) {
-      return { description: name, chip: { text: "known", process: null } };
+      return {
+        description: 'reply "known"',
+        chip: { text: "known", process: null },
+        sendRule: "reply-known",
+        receiveRule: "receive-known",
+      };
     }
-    const rumors = "rumors" in message ? message.rumors.map(toHistoryRumor) : [];
+    const rumors = listRumors(message);
     if (rumors.length === 0) return { description: name, chip: null };
     const mark = message.type === "supply" ? ANTI_ENTROPY_MARK : "";
     const more = rumors.length > 1 ? ` +${rumors.length - 1}` : "";
@@ -232,6 +295,7 @@ export class GossipRun implements SceneRun {
     return {
       description: `${name} with ${this.#toChip(rumor, more).text}`,
       chip: this.#toChip(rumor, mark + more),
+      sendRule: message.type === "supply" ? "repair" : "push",
     };
   }
 
@@ -243,12 +307,18 @@ export class GossipRun implements SceneRun {
   }
 }
 
+function listRumors(message: GossipMessage | null): HistoryRumorId[] {
+  return message !== null && "rumors" in message ? message.rumors.map(toHistoryRumor) : [];
+}
+
 /** Returns null if the node has joined, and considers all members alive. */
 function describeMembership(members: readonly MemberRecord[]): string | null {
   if (members.length === 1) return "knows no other node yet";
   const listNames = (wantedState: MemberState) =>
     LIST_FORMAT.format(
-      members.filter(({ state }) => state === wantedState).map(({ name }) => name).sort(),
+      members.filter(({ state }) => state === wantedState).map(({ name }) =>
+        processName(parseNodeId(name))
+      ).sort(),
     );
   const suspects = listNames("suspect");
   const dead = listNames("dead");

@@ -1,7 +1,6 @@
 /** The scene of ordered multicast. */
 
 import type { Millis } from "../../base/process.ts";
-import { EVENT_KINDS, type Journal } from "../../history/journal.ts";
 import { type CheckResult, checkRun, promised } from "../../multicast/checkers/check_run.ts";
 import { checkSimulation } from "../../multicast/cli/check_simulation.ts";
 import { buildRunReport } from "../../multicast/cli/multicast_report.ts";
@@ -21,12 +20,15 @@ import type {
 } from "../../multicast/simulator/order_simulation_options.ts";
 import { describeLinks } from "../../report/model/lanes/fault_bars.ts";
 import { buildFaultSteps } from "../../report/model/steps/fault_steps.ts";
-import type { Step } from "../../report/model/steps/step.ts";
 import { findSimulatorViolations } from "../../simulation/cli/finished_run.ts";
-import type { DiagramData, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
+import { findMessageTexts } from "../model/lessons.ts";
+import type { DiagramData, RunStep, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
 import { regionOf, type Scenario, SCENES } from "../model/scenario.ts";
+import { listArrivalSteps, listSendSteps } from "./control_steps.ts";
 import { describeProcesses } from "./order_processes.ts";
-import { TransmissionRecorder } from "./order_transmissions.ts";
+import { listMessageSteps, listOvertakingSteps, listViewSteps } from "./order_steps.ts";
+import { type MessageNamer, TransmissionRecorder } from "./order_transmissions.ts";
+import { processName, renameProcesses } from "./process_names.ts";
 import { commonKnobValues, type SceneRun } from "./scene_run.ts";
 
 /** The workload of the whole group. Its messages overlap often, yet stay few enough to follow. */
@@ -39,8 +41,6 @@ const SHOWN_PROPERTIES: readonly string[] = ["agreement", "fifo", "causal", "tot
 /** A message that is missing now may still be delivered, so these are decided at the end. */
 const EVENTUAL_PROPERTIES: readonly string[] = ["validity", "agreement"];
 
-const EVENT_VERBS = { multicast: "multicast", receive: "received", deliver: "delivered" };
-
 export class OrderRun implements SceneRun {
   readonly simulation: OrderSimulation;
   readonly args: readonly string[];
@@ -48,6 +48,7 @@ export class OrderRun implements SceneRun {
   readonly #scenario: Scenario;
   readonly #options: OrderSimulationOptions;
   readonly #recorder: TransmissionRecorder;
+  readonly #nameMessage: MessageNamer;
   #lastCheck: { readonly key: string; readonly result: CheckResult } | null = null;
 
   constructor(scenario: Scenario) {
@@ -62,7 +63,13 @@ export class OrderRun implements SceneRun {
     const configuredRun = configureOrderRun(defaultOrderRun(seed, order), knobValues, bug);
     this.#scenario = scenario;
     this.#options = withDerivedDefaults(configuredRun, knobValues);
-    this.#recorder = new TransmissionRecorder(this.#options, (p) => this.simulation.nodes[p]!.slot);
+    const texts = findMessageTexts(scenario);
+    this.#nameMessage = (sender, seq) => texts[`${sender}:${seq}`] ?? `${sender}:${seq}`;
+    this.#recorder = new TransmissionRecorder(
+      this.#options,
+      (p) => this.simulation.nodes[p]!.slot,
+      this.#nameMessage,
+    );
     this.simulation = new OrderSimulation(this.#options, this.#recorder);
     this.args = ["--order", order, ...ORDER_KNOBS.toArgs(knobValues)];
     this.bugExplanation = bug?.explanation ?? null;
@@ -77,13 +84,16 @@ export class OrderRun implements SceneRun {
     const result = this.simulation.result();
     const checkResult = this.#check(result);
     const { latencyMs } = checkResult;
+    const { decoder, datagramCounts } = this.#recorder;
+    const context = { order, decoder, nameMessage: this.#nameMessage };
     return {
-      processes: describeProcesses(this.simulation.nodes, order, this.#recorder.decoder, nowMs),
+      processes: describeProcesses(this.simulation.nodes, context, nowMs),
       verdicts: this.#listVerdicts(result, checkResult, isOver),
       measures: [
         ["median latency", latencyMs === null ? "–" : `${Math.round(latencyMs.p50)} ms`],
         ["messages multicast", String(checkResult.measures.messages)],
-        ["datagrams sent", String(result.datagrams)],
+        ["copies sent", String(datagramCounts.message)],
+        ["acks and ordering", String(datagramCounts.ordering)],
       ],
     };
   }
@@ -128,24 +138,45 @@ export class OrderRun implements SceneRun {
     for (const { property, witness } of violations) {
       verdicts.set(property, { property, isPromised: true, outcome: "violated", witness });
     }
-    return [...verdicts.values()].filter(({ property, outcome }) =>
-      SHOWN_PROPERTIES.includes(property) || outcome === "violated"
-    );
+    return [...verdicts.values()]
+      .filter(({ property, outcome }) =>
+        SHOWN_PROPERTIES.includes(property) || outcome === "violated"
+      )
+      .map(({ witness, ...verdict }) => ({
+        ...verdict,
+        witness: witness && renameProcesses(witness, "process"),
+      }));
   }
 
-  listSteps(): Step[] {
-    const journalSteps = this.simulation.nodes.flatMap(({ process: { journal } }) => [
-      ...listMessageSteps(journal),
-      ...listViewSteps(journal),
+  listSteps(): RunStep[] {
+    const { nodes } = this.simulation;
+    const { transmissions } = this.#recorder;
+    const journalSteps = nodes.flatMap((node) => [
+      ...listOvertakingSteps(node, this.#nameMessage, this.#recorder),
+      ...listMessageSteps(node, this.#nameMessage),
+      ...listViewSteps(node.process.journal),
     ]);
-    // Later acknowledgements belong to the stop markers, which end the run.
-    const ackSteps = this.#recorder.ackSteps.filter(({ at }) => at < SCENES.order.faultPeriodMs);
-    const names = this.simulation.nodes.map(({ number }) => `p${number}`);
+    const nameOf = (machine: number, atMs: Millis) => this.#nameProcessOn(machine, atMs);
+    const names = nodes.map(({ number }) => processName(number));
     const { started, ended } = buildFaultSteps(
       this.#recorder.faults,
       ({ process, links }) => process === null ? describeLinks(links, names) : names[process]!,
     );
-    return [...ended, ...ackSteps, ...journalSteps, ...started];
+    return [
+      ...ended,
+      ...listArrivalSteps(transmissions, this.#scenario, nameOf),
+      ...journalSteps,
+      ...listSendSteps(transmissions, nameOf),
+      ...started,
+    ];
+  }
+
+  /** Each restart puts a process with a new number on the machine. */
+  #nameProcessOn(machine: number, nowMs: Millis): string {
+    const restarts = this.#scenario.restartPlan
+      .filter(({ process, atMs }) => process === machine && atMs <= nowMs);
+    const nodes = this.simulation.nodes.filter(({ slot }) => slot === machine);
+    return processName((nodes[restarts.length] ?? nodes.at(-1)!).number);
   }
 
   async buildDiagram(): Promise<DiagramData> {
@@ -171,26 +202,4 @@ export class OrderRun implements SceneRun {
     });
     return { runs: [report] };
   }
-}
-
-function listMessageSteps(journal: Journal): Step[] {
-  const { process } = journal;
-  const { kind, sender, seq, at } = journal.columns();
-  const steps = Array.from(kind, (code, i): Step => ({
-    at: at[i]!,
-    processes: [process],
-    kind: "normal",
-    text: `p${process} ${EVENT_VERBS[EVENT_KINDS[code]!]} ${sender[i]}:${seq[i]}`,
-  }));
-  // Deliveries from a state transfer have no time.
-  return steps.filter(({ at }) => !Number.isNaN(at));
-}
-
-function listViewSteps({ process, views }: Journal): Step[] {
-  return views.filter(({ number }) => number > 1).map(({ at, number, members }) => ({
-    at,
-    processes: [process],
-    kind: "normal",
-    text: `p${process} installed view ${number}: ${members.map((p) => `p${p}`).join(", ")}`,
-  }));
 }

@@ -7,6 +7,7 @@ import type { Message } from "../../persistent/protocol/messages.ts";
 import type { PersistentSimulation } from "../../persistent/simulator/persistent_simulation.ts";
 import type { CoordinatorState } from "../../persistent/simulator/simulated_coordinator.ts";
 import type { Chip, ProcessState } from "../model/run_state.ts";
+import { processName } from "./process_names.ts";
 
 const BEFORE_REGISTRATION: Chip = { text: "–", process: null };
 
@@ -36,7 +37,11 @@ export function messageChip(
   simulation: PersistentSimulation,
   { seq, sender }: Pick<Message, "seq" | "sender">,
 ): Chip {
-  return { text: `#${seq} ${sender}`, process: simulation.memberNumber(sender) };
+  return toChip({ seq, sender: simulation.memberNumber(sender) });
+}
+
+function toChip({ seq, sender }: { seq: number; sender: number }): Chip {
+  return { text: `#${seq} ${processName(sender)}`, process: sender };
 }
 
 function describeParticipant(
@@ -62,7 +67,7 @@ function describeParticipant(
   if (unsentCount > 0) facts.push(["waiting to send", String(unsentCount)]);
   const activeStatus = state === "offline" ? "offline" : "running";
   return {
-    name: id,
+    name: processName(process),
     process,
     status: state === null ? "crashed" : isPaused ? "paused" : activeStatus,
     badge: isLate ? "past td" : null,
@@ -105,8 +110,6 @@ function listKept(
 function listLogs(simulation: PersistentSimulation, { events, members }: PersistentHistory) {
   const stored: Chip[] = [];
   const logs = members.map(() => ({ chips: [] as Chip[], lastSeq: 0, registeredAfter: 0 }));
-  const toChip = ({ seq, sender }: { seq: number; sender: number }) =>
-    messageChip(simulation, { seq, sender: members[sender]! });
   const skipUpTo = (member: number, seq: number) => {
     for (const log = logs[member]!; log.lastSeq < seq; log.lastSeq++) {
       const missed = { text: `#${log.lastSeq + 1}`, process: null, isFlagged: true };

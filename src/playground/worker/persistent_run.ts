@@ -16,10 +16,12 @@ import {
   type PersistentSimulationResult,
 } from "../../persistent/simulator/persistent_simulation.ts";
 import type { TcpTransmission } from "../../persistent/simulator/simulated_connection.ts";
-import type { Step } from "../../report/model/steps/step.ts";
-import type { DiagramData, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
+import type { DiagramData, RunStep, Snapshot, Verdict } from "../model/run_state.ts";
 import { type Scenario, SCENES } from "../model/scenario.ts";
+import { listSendSteps, type RuleTransmission } from "./control_steps.ts";
 import { describeProcesses, messageChip } from "./persistent_processes.ts";
+import { toPersistentStep } from "./persistent_steps.ts";
+import { listProcessNames, processName } from "./process_names.ts";
 import { commonKnobValues, type SceneRun, singleRunCampaign, toVerdicts } from "./scene_run.ts";
 
 const TD_MS: Millis = 1000;
@@ -50,7 +52,7 @@ export class PersistentRun implements SceneRun {
   readonly simulation: PersistentSimulation;
   readonly args: readonly string[];
   readonly bugExplanation: string | null;
-  readonly transmissions: Transmission[] = [];
+  readonly transmissions: RuleTransmission[] = [];
 
   constructor(scenario: Scenario) {
     const { seed, hasWorkload, offlinePlan } = scenario;
@@ -75,7 +77,7 @@ export class PersistentRun implements SceneRun {
   }
 
   snapshot(nowMs: Millis, isOver: boolean): Snapshot {
-    const result = this.simulation.result();
+    const result = this.#result();
     return {
       processes: describeProcesses(this.simulation, result.history, nowMs),
       verdicts: listVerdicts(result, isOver),
@@ -86,32 +88,46 @@ export class PersistentRun implements SceneRun {
     };
   }
 
-  listSteps(): Step[] {
-    // The report has the coordinator in its first lane, and the map has it last.
-    const machineOf = (lane: number) =>
-      lane === 0 ? this.simulation.options.participants : lane - 1;
-    return persistentSteps(this.#buildReport(), null)
-      .filter(({ kind }) => kind === "normal" || kind === "fault")
-      .map((step) => ({ ...step, processes: step.processes.map(machineOf) }));
+  listSteps(): RunStep[] {
+    const { history: { events }, eventTimes } = this.#result();
+    const coordinator = this.simulation.options.participants;
+    const nameOf = (machine: number) =>
+      machine === coordinator ? "the coordinator" : processName(machine);
+    return [
+      ...persistentSteps(this.#buildReport(), null).filter(({ kind }) => kind === "fault"),
+      ...events.flatMap((event, i) => toPersistentStep(event, eventTimes[i]!, coordinator) ?? []),
+      ...listSendSteps(this.transmissions, nameOf),
+    ];
   }
 
   buildDiagram(): DiagramData {
     return { persistent: this.#buildReport() };
   }
 
+  /** The checkers and the report take the members' names from the history. */
+  #result(): PersistentSimulationResult {
+    const result = this.simulation.result();
+    const members = listProcessNames(result.history.members.length);
+    return { ...result, history: { ...result.history, members } };
+  }
+
   #buildReport(): PersistentReport {
     const { options } = this.simulation;
-    const result = this.simulation.result();
+    const result = this.#result();
     const violations = findPersistentViolations(result);
-    return buildPersistentReport(
+    const report = buildPersistentReport(
       options,
       result,
       violations,
       singleRunCampaign(options.seed, violations),
     );
+    // A simulated message's text is only the simulator's name for its sender.
+    return { ...report, messages: report.messages.map((message) => ({ ...message, text: "" })) };
   }
 
-  #label({ from, content }: TcpTransmission): Pick<Transmission, "description" | "chip"> {
+  #label(
+    { from, content }: TcpTransmission,
+  ): Pick<RuleTransmission, "description" | "chip" | "sendRule"> {
     switch (content.type) {
       case "register":
       case "deregister":
@@ -121,6 +137,7 @@ export class PersistentRun implements SceneRun {
         return {
           description: `${content.type} request`,
           chip: { text: content.type, process: from },
+          sendRule: content.type === "msend" ? "multicast" : undefined,
         };
       case "ok":
         return { description: "reply", chip: { text: "ok", process: null } };

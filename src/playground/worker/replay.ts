@@ -4,7 +4,6 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import { sortByTime } from "../../report/model/steps/step.ts";
 import { linkDelayMs } from "../model/actions.ts";
 import type { DiagramData, Flight, Snapshot, Timeline } from "../model/run_state.ts";
 import { type Scenario, SCENES } from "../model/scenario.ts";
@@ -65,7 +64,7 @@ export class Replay {
   timeline(): Timeline {
     const { scene, seed, bug } = this.#scenario;
     const run = this.#finish();
-    const steps = sortByTime(run.listSteps());
+    const steps = run.listSteps().sort((a, b) => a.at - b.at);
     const durationMs = Math.floor(Math.max(SCENES[scene].faultPeriodMs, steps.at(-1)?.at ?? 0)) +
       TAIL_MS;
     // No value needs quoting: each is a known name, or has been formatted from numbers.
@@ -73,6 +72,9 @@ export class Replay {
     return {
       durationMs,
       steps,
+      transmissions: run.transmissions.filter(({ chip, sentAtMs }) =>
+        chip !== null && sentAtMs < durationMs
+      ),
       command: `mpcomm simulate ${scene} ${args.join(" ")}`,
       traceHash: run.simulation.traceHash,
     };

@@ -6,8 +6,15 @@ import { safeLeaseMs, type TokenRingDetails } from "../../token_ring/protocol/ri
 import type { LockRequestRecord } from "../../token_ring/report/ring_report.ts";
 import type { SimulatedRingNode } from "../../token_ring/simulator/simulated_ring_node.ts";
 import type { ProcessState } from "../model/run_state.ts";
+import { processName } from "./process_names.ts";
 
 type Activity = Pick<ProcessState, "badge" | "countdown" | "note">;
+
+interface RequestSummary extends Pick<ProcessState, "queue"> {
+  readonly grants: readonly LockRequestRecord[];
+  /** The fencing number of the grant that is in use, if any. */
+  readonly fence: number | null;
+}
 
 /** @param allRequests The requests so far, at all nodes. */
 export function describeNode(
@@ -17,30 +24,76 @@ export function describeNode(
   nowMs: Millis,
 ): ProcessState {
   const { self, details, isPaused } = node;
-  const requests = allRequests.filter((request) => request.node === self);
-  const grants = requests.filter(({ grantedAt }) => grantedAt !== null);
-  const waiting = requests.filter(({ grantedAt, endedAt }) =>
-    grantedAt === null && endedAt === null
-  );
-  const fence = grants.findLast(({ endedAt }) => endedAt === null)?.fence ?? null;
+  const { grants, queue, fence } = summarizeRequests(self, allRequests);
   return {
-    name: `node ${self}`,
+    name: processName(self),
     process: self,
     status: details === null ? "crashed" : isPaused ? "paused" : "running",
     facts: details === null ? [] : [
       ["epoch", details.epoch === 0 ? "–" : String(details.epoch)],
-      ["ring", details.view.members.map((member) => member.node).join(" ") || "–"],
+      ["ring", details.view.members.map(({ node }) => processName(node)).join(" ") || "–"],
       ["fencing number", fence === null ? "–" : abbreviateFence(fence)],
     ],
     ...(fence === null
       ? describeNonHolder(node, leaseMs, nowMs)
       : describeHolder(node, leaseMs, nowMs)),
-    queue: waiting.map(() => ({ text: "request", process: self })),
+    queue,
     log: grants.map(({ fence, isViolation }) => ({
       text: abbreviateFence(fence!),
       process: self,
       isFlagged: isViolation,
     })),
+  };
+}
+
+/** Describes a node of a ring without faults, where epochs and leases needn't be mentioned. */
+export function describeTextbookNode(
+  { self, details }: SimulatedRingNode,
+  allRequests: readonly LockRequestRecord[],
+): ProcessState {
+  const { grants, queue, fence } = summarizeRequests(self, allRequests);
+  return {
+    name: processName(self),
+    process: self,
+    status: "running",
+    facts: [],
+    countdown: null,
+    ...describeTextbookActivity(fence !== null, details?.hasToken ?? false, queue.length > 0),
+    queue,
+    log: grants.map(({ fence, isViolation }) => ({
+      text: `#${fence! % GRANTS_PER_EPOCH}`,
+      process: self,
+      isFlagged: isViolation,
+    })),
+  };
+}
+
+function describeTextbookActivity(
+  hasLock: boolean,
+  hasToken: boolean,
+  isWaiting: boolean,
+): Pick<Activity, "badge" | "note"> {
+  if (hasLock) return { badge: "lock", note: "using the lock, and keeping the token" };
+  if (!hasToken) return { badge: null, note: isWaiting ? "waiting for the token" : null };
+  return {
+    badge: "token",
+    note: isWaiting ? "about to use the lock" : "about to pass the token on",
+  };
+}
+
+function summarizeRequests(
+  self: number,
+  allRequests: readonly LockRequestRecord[],
+): RequestSummary {
+  const requests = allRequests.filter(({ node }) => node === self);
+  const grants = requests.filter(({ grantedAt }) => grantedAt !== null);
+  const waiting = requests.filter(({ grantedAt, endedAt }) =>
+    grantedAt === null && endedAt === null
+  );
+  return {
+    grants,
+    queue: waiting.map(() => ({ text: "request", process: self })),
+    fence: grants.findLast(({ endedAt }) => endedAt === null)?.fence ?? null,
   };
 }
 
@@ -97,7 +150,7 @@ function describeWait(details: TokenRingDetails, isPromising: boolean): string |
   if (hasToken) {
     return waiting > 0 ? "waiting for a lease from a majority" : "about to pass the token on";
   }
-  if (handoverTo !== null) return `waiting for node ${handoverTo} to acknowledge the token`;
+  if (handoverTo !== null) return `waiting for ${processName(handoverTo)} to acknowledge the token`;
   if (isCandidate) return "waiting for a majority's votes to create a new token";
   if (!isMember) return "outside the ring, and asking to join";
   if (waiting > 0) return "waiting for the token";

@@ -1,11 +1,10 @@
 /** The interface between a simulator and the playground. */
 
-import type { Step } from "../../report/model/steps/step.ts";
 import type { FoundViolation, SimulatedRunInput } from "../../report/simulated_run.ts";
 import type { OptionValues } from "../../simulation/cli/knobs.ts";
 import { PLAN_KNOBS, type PlannedEvents } from "../../simulation/simulator/planned_events.ts";
 import type { Simulation } from "../../simulation/simulator/simulation.ts";
-import type { DiagramData, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
+import type { DiagramData, RunStep, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
 import type { Scenario } from "../model/scenario.ts";
 
 /** A scenario's simulation, which the caller advances. No method here affects the run. */
@@ -14,7 +13,7 @@ export interface SceneRun {
   /** The options of `mpcomm simulate SCENE` that give this run, apart from the seed and the bug. */
   readonly args: readonly string[];
   readonly bugExplanation: string | null;
-  /** All transmissions so far. */
+  /** The transmissions so far that the page shows. */
   readonly transmissions: readonly Transmission[];
   /**
    * Reads the processes' state, and checks the history so far.
@@ -23,8 +22,8 @@ export interface SceneRun {
    * @param isOver Whether the run is over, so that the verdicts are those of the command line.
    */
   snapshot(nowMs: number, isOver: boolean): Snapshot;
-  /** Lists the events worth stepping to, in any order. The run must be over. */
-  listSteps(): Step[];
+  /** Lists the events worth stepping to, with causes first if times are equal. The run must be over. */
+  listSteps(): RunStep[];
   /** The run must be over. */
   buildDiagram(): DiagramData | Promise<DiagramData>;
 }

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { CHALLENGES } from "../../../src/playground/model/challenges.ts";
 import { LESSONS } from "../../../src/playground/model/lessons.ts";
-import { browserTest } from "../../report/page/browser.ts";
+import { assertOnFirstScreen, browserTest } from "../../report/page/browser.ts";
 import { simulateCommand } from "../command_line.ts";
-import { Visitor } from "./visitor.ts";
+import { SMALL_PHONE, Visitor } from "./visitor.ts";
 
 type Move = (visitor: Visitor) => Promise<unknown>;
 
@@ -26,54 +26,139 @@ const stepUntil = (machine: number, pattern: RegExp): Move => async (visitor) =>
   }
 };
 
+const seesTexts = (selector: string, ...texts: string[]): Move => async ({ page }) =>
+  assert.deepEqual(await page.locator(selector).allTextContents(), texts);
+const seesBalances = (...balances: number[]) => seesTexts(".balance", ...balances.map(String));
+const seesIn = (selector: string, pattern: RegExp): Move => async (visitor) =>
+  assert.match(await visitor.text(selector), pattern);
+const seesLine = (pattern: RegExp) => seesIn("#code [aria-current]", pattern);
+const seesNoLease: Move = async (visitor) =>
+  assert.doesNotMatch(await visitor.text("main"), /\blease|epoch|promise|fencing/);
+const seesTree = (kind: string, edges: string): Move => async ({ page }) => {
+  const paths = await page.locator(`.tree .${kind}`).all();
+  const labels = await Promise.all(paths.map((path) => path.getAttribute("aria-label")));
+  assert.equal(labels.join(" ").replaceAll(" infected ", ">"), edges);
+};
+
+const IN_ORDER = "deposit 100 add 10 %";
+const SWAPPED = "add 10 % deposit 100";
+
 /** What each task's text claims, and then what the conclusion does. */
 const CLAIMS: Record<string, Move[][]> = {
-  disorder: [[], [], [seesLogs("0:1 2:1", "0:1 2:1", "2:1 0:1")]],
+  disorder: [
+    [seesBalances(1000, 1000, 1000)],
+    [seesInFlight("deposit 100"), seesInFlight("add 10 %"), seesTexts(".balance.wrong")],
+    [seesLogs(IN_ORDER, IN_ORDER, SWAPPED), seesTexts(".balance.wrong", "1210", "1210", "1200")],
+    [seesEverywhere("")],
+    [seesBalances(1210, 1210, 1210), seesIn("#cost", /copies sent: 4\s+acks and ordering: 8/)],
+  ],
   fifo: [
-    [seesLogs("0:1", "", "")],
-    [seesLogs("0:1 0:2", "0:2 0:1", "0:1 0:2")],
+    [seesLogs("deposit 100", "", "")],
+    [seesBalances(1210, 1200, 1210)],
     [],
-    [sees(1, /0:2\s+waiting for an earlier message of p0/)],
-    [seesEverywhere("0:1 0:2")],
+    [sees(1, /add 10 %\s+waiting for an earlier message of p0/), seesLine(/hold it\s+p1/)],
+    [seesEverywhere(IN_ORDER)],
   ],
   causal: [
     [],
-    [seesLogs("0:1", "0:1", "")],
-    [seesLogs("0:1 1:1", "0:1 1:1", "1:1 0:1")],
+    [seesLogs("question", "question", "")],
+    [seesLogs("question answer", "question answer", "answer question")],
     [],
-    [sees(2, /1:1\s+waiting for 0:1, which must come first/)],
-    [seesEverywhere("0:1 1:1")],
+    [sees(1, /1 1 0/), sees(2, /0 0 0.*answer\s+waiting for question, which must come first/s)],
+    [seesEverywhere("question answer")],
   ],
-  timestamps: [[], [sees(0, /clock: 1\b.*0:1 t=1/s)], [
-    sees(1, /clock: 2\b/),
-    seesInFlight("ack t=2"),
-  ], [seesEverywhere("0:1 1:1")]],
-  ties: [[], [sees(1, /1:1 t=1/), sees(2, /2:1 t=1/)], [seesEverywhere("1:1 2:1")]],
+  timestamps: [
+    [],
+    [sees(0, /clock: 1\b.*question t=1/s), seesLine(/^to multicast m.*p0$/s)],
+    [sees(1, /clock: 2\b/), seesInFlight("ack t=2"), seesLine(/send \(ack.*p1$/s)],
+    [sees(1, /heard: p0=1 p2=0.*question t=1\s+answer t=3/s)],
+    [seesEverywhere("question answer")],
+  ],
+  ties: [
+    [],
+    [sees(1, /deposit 100 t=1/), sees(2, /add 10 % t=1/)],
+    [seesEverywhere(IN_ORDER), seesIn("#cost", /latency: 2\d\d ms/)],
+  ],
   waiting: [
     [],
-    [sees(2, /queue:\s+2:1 t=1\s+waiting for p0 to pass time 1$/), seesInFlight("0:1 t=1")],
-    [sees(2, /queue:\s+2:1 t=1\s+waiting for an ack from p0$/), seesLogs("", "", "0:1")],
-    [seesEverywhere("0:1 2:1")],
-    [seesLogs("0:1", "", "2:1"), seesInFlight("0:1 t=1")],
-    [seesLogs("0:1 2:1", "0:1 2:1", "2:1 0:1")],
+    [sees(2, /queue:\s+add 10 % t=1\s*$/), seesLine(/^on \(ack.*p2$/s), seesInFlight("again")],
+    [sees(2, /waiting for p0 to pass time 1$/), seesInFlight("deposit 100 t=1")],
+    [sees(2, /clock: 1\s+heard: p0=0 p1=3/), seesEverywhere("")],
+    [sees(2, /p0=1 p1=3.*waiting for an ack from p0$/s), seesLogs("", "", "deposit 100")],
+    [seesEverywhere(IN_ORDER)],
+    [seesLogs("deposit 100", "", "add 10 %"), seesIn("#code p", /departs from the code/)],
+    [seesBalances(1210, 1210, 1200)],
   ],
   crash: [
     [],
-    [sees(0, /waiting for p2 to pass time 1$/)],
-    [sees(0, /view 2: p0 p1\n.*empty\s*$/s), seesLogs("0:1", "0:1", "")],
-    [sees(2, /^p3.*empty\s*$/s), seesEverywhere("0:1")],
+    [sees(0, /heard: p1=2 p2=0/), seesEverywhere("")],
+    [sees(0, /view 2: p0 p1\n.*empty\s*$/s), seesBalances(1100, 1100, 1000)],
+    [sees(2, /^p3.*empty\s*$/s), seesBalances(1100, 1100, 1100)],
   ],
-  partition: [[], [sees(2, /can't reach a majority/), seesLogs("0:1", "0:1", "")], [
-    seesEverywhere("0:1 2:1"),
-  ]],
+  partition: [
+    [],
+    [],
+    [sees(2, /can't reach a majority/), seesBalances(1100, 1100, 1000)],
+    [seesEverywhere(IN_ORDER)],
+  ],
+  sequencer: [
+    [seesIn(".machine", /sequencer/)],
+    [sees(1, /deposit 100/), sees(2, /add 10 %/)],
+    [sees(2, /waiting for deposit 100/), seesLine(/^on \(order.*p2$/s)],
+    [seesEverywhere(IN_ORDER), seesIn("#cost", /latency: 1\d\d ms/)],
+  ],
+  ring: [
+    [seesTexts(".flights > *", "token"), seesNoLease],
+    [seesTexts(".machine em", "token", "", ""), seesNoLease],
+    [seesTexts(".machine em", "", "", "lock"), seesNoLease],
+    [seesIn("#code h2", /with leases/)],
+    [sees(0, /promise: 0\.\d+ s/), sees(2, /still using the lock/)],
+    [sees(0, /epoch: 2.*using the lock/s), seesLogs("2…01", "", "1…01")],
+  ],
+  rumor: [
+    [seesTree("push", "")],
+    [seesTree("push", "p0>p2 p2>p4 p4>p3 p3>p1")],
+    [seesTree("repair", "")],
+    [seesTree("push", "p0>p2 p2>p4 p4>p3 p3>p1"), seesTree("repair", "p1>p5 p0>p6")],
+  ],
+  td: [
+    [sees(2, /td: 1000 ms/)],
+    [seesLogs("#1 p0", "", "#1 p0")],
+    [seesEverywhere("#1 p0")],
+    [sees(1, /td: 0\.00 s/)],
+    [
+      seesLogs("#1 p0 #2 p0 #3 p0", "#1 p0 #2 #3 p0", "#1 p0 #2 p0 #3 p0"),
+      seesTexts(".flagged", "#2"),
+    ],
+  ],
 };
 
+const PANEL_SELECTORS = {
+  map: ".map",
+  logs: "#logs",
+  inside: "#inside",
+  code: "#code",
+  cost: "#cost",
+  checkers: "#checkers",
+  settings: "#settings",
+};
+
+/** Asserts that exactly these panels are shown, on one screen with the diagram and the controls. */
+async function assertShowsOnly(visitor: Visitor, panels: readonly string[]) {
+  const { page } = visitor;
+  for (const [panel, selector] of Object.entries(PANEL_SELECTORS)) {
+    assert.equal(await page.locator(selector).isVisible(), panels.includes(panel), panel);
+  }
+  await assertOnFirstScreen(page, page.locator(".stage"), page.locator("#space-time"));
+  await visitor.assertLabelsAreClear();
+}
+
 /** Does what the page asks for. */
-async function followPrompt(visitor: Visitor) {
+async function followPrompt(visitor: Visitor, play = () => visitor.play()) {
   const prompt = await visitor.text(".prompt");
   const name = /"(.+)"/.exec(prompt)?.[1];
   const machine = /^Click p(\d)/.exec(prompt)?.[1];
-  if (name === undefined) await visitor.play();
+  if (name === undefined) await play();
   else if (machine === undefined) await visitor.press(name);
   else await visitor.act(Number(machine), name);
 }
@@ -101,21 +186,45 @@ const SOLUTIONS: Record<string, Move[]> = {
   ],
 };
 
-for (const [index, { id, title, tasks }] of LESSONS.entries()) {
+for (const [index, { id, title, tasks, conclusion }] of LESSONS.entries()) {
   browserTest(`the lesson "${title}" shows what it says`, async (browser) => {
     const visitor = await Visitor.open(browser, id);
     await visitor.choose("Speed", "10");
-    for (const [i, { text, moves }] of tasks.entries()) {
+    const panels = [...tasks, conclusion].flatMap(({ panels }) => panels);
+    for (const [i, { text, prediction, moves }] of tasks.entries()) {
       assert.ok((await visitor.text(".guide p")).includes(text), text);
       for (const claim of CLAIMS[id][i]) await claim(visitor);
+      await assertShowsOnly(visitor, panels);
+      if (prediction) await visitor.press(prediction.answer);
       for (const _ of moves) await followPrompt(visitor);
+      await seesTexts(".guide .right", ...prediction ? ["As you predicted. "] : [])(visitor);
     }
+    await assertShowsOnly(visitor, panels);
     for (const claim of CLAIMS[id][tasks.length]) await claim(visitor);
     assert.equal(await visitor.text(".guide strong"), `Lesson ${index + 1}: ${title} ✓`);
     await visitor.page.getByRole("link", { name: "Next" }).click();
     await visitor.page.locator(".guide", { hasText: (LESSONS[index + 1] ?? CHALLENGES[0]).title })
       .waitFor();
   });
+
+  browserTest(
+    `the lesson "${title}" fits a phone, and corrects wrong predictions`,
+    async (browser) => {
+      const visitor = await Visitor.open(browser, id, SMALL_PHONE);
+      for (const { panels, prediction, moves } of tasks) {
+        await assertShowsOnly(visitor, panels);
+        if (prediction) {
+          await visitor.press(prediction.choices.find((each) => each !== prediction.answer)!);
+        }
+        for (const _ of moves) await followPrompt(visitor, () => visitor.seek("end"));
+        if (prediction) {
+          assert.ok((await visitor.text(".guide .wrong")).includes(prediction.answer));
+        }
+      }
+      await assertShowsOnly(visitor, conclusion.panels);
+      assert.match(await visitor.text(".guide strong"), /✓/);
+    },
+  );
 }
 
 for (const { id, title } of CHALLENGES) {
@@ -171,14 +280,31 @@ browserTest(
     await visitor.press("Back to the lesson");
     assert.equal(await visitor.text(".clock"), "0.600 s");
     await followPrompt(visitor);
-    await visitor.seek(5000);
+    await visitor.seek("end");
     assert.equal(await position(), "2/4");
     await followPrompt(visitor);
     await visitor.press("Undo");
     assert.equal(await position(), "1/4");
-    await visitor.press("fifo");
+    await visitor.seek("end");
+    await visitor.press("Switch to fifo");
     await visitor.page.reload();
     await visitor.settle();
     assert.equal(await position(), "3/4");
+    await visitor.press("Play");
+    assert.match(await visitor.text(".notice"), /waits for you. Will p1 deliver/);
   },
 );
+
+browserTest("a finished lesson's run can be explored with all panels", async (browser) => {
+  const visitor = await Visitor.open(
+    browser,
+    "order?lesson=ties&order=lamport&workload=off&send=2@600ms,1@600ms",
+  );
+  const traceHash = await visitor.text("#trace-hash");
+  await visitor.press("deposit 100");
+  await visitor.seek("end");
+  await visitor.page.getByRole("link", { name: "Explore" }).click();
+  await visitor.page.locator("#checkers").waitFor();
+  await visitor.settle();
+  assert.equal(await visitor.text("#trace-hash"), traceHash);
+});

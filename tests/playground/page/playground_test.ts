@@ -5,9 +5,16 @@ import {
   SCENE_NAMES,
   SCENES,
 } from "../../../src/playground/model/scenario.ts";
-import { assertOnFirstScreen, browserTest, PHONE, PROJECTOR } from "../../report/page/browser.ts";
+import {
+  assertOnFirstScreen,
+  browserTest,
+  hasPainted,
+  PHONE,
+  PROJECTOR,
+} from "../../report/page/browser.ts";
 import { simulateCommand } from "../command_line.ts";
-import { Visitor } from "./visitor.ts";
+import { EXERCISE_NAMES, LESSON_LINKS, OTHER_LINKS } from "./released_links.ts";
+import { SMALL_PHONE, Visitor } from "./visitor.ts";
 
 browserTest("it opens running, and one click makes the same messages agree", async (browser) => {
   const visitor = await Visitor.open(browser, "", { reducedMotion: "no-preference" });
@@ -79,6 +86,7 @@ for (const scene of SCENE_NAMES) {
 
       await page.getByText("Diagram of the whole run").click();
       await page.locator(".whole-run .steps").waitFor();
+      assert.doesNotMatch(await visitor.text("main"), /\b(?:node \d|n\d|[B-E])\b/);
       await visitor.press("Undo");
       assert.equal(await visitor.text("#trace-hash"), hashes.at(-2));
       const recipient = await Visitor.open(
@@ -91,7 +99,7 @@ for (const scene of SCENE_NAMES) {
   );
 
   browserTest(
-    `${title}: the map, the controls and a log are on the first screen`,
+    `${title}: the map, the diagram, the controls and a log are on the first screen`,
     async (browser) => {
       for (const screen of [PROJECTOR, { width: 1024, height: 768 }, PHONE]) {
         const { page } = await Visitor.open(browser, opening, { ...screen, theme: "dark" });
@@ -99,6 +107,7 @@ for (const scene of SCENE_NAMES) {
         await assertOnFirstScreen(
           page,
           ...machines,
+          page.locator("#space-time"),
           page.locator(".play"),
           page.locator(".log-table"),
         );
@@ -145,10 +154,11 @@ browserTest("two orders are compared, with verdicts that follow the time", async
     "✓ holds so far",
   ]);
   assert.deepEqual(await visitor.row("messages multicast"), ["2", "2"]);
-  for (const measure of ["median latency", "datagrams sent"]) {
-    const [none, lamport] = (await visitor.row(measure)).map(parseFloat);
-    assert.ok(0 < none && none < lamport, measure);
-  }
+  const [none, lamport] = (await visitor.row("median latency")).map(parseFloat);
+  assert.ok(0 < none && none < lamport);
+  await visitor.seek("end");
+  assert.deepEqual(await visitor.row("copies sent"), ["4", "4"]);
+  assert.deepEqual(await visitor.row("acks and ordering"), ["0", "8"]);
 });
 
 browserTest("selecting an event in the diagram shows its moment", async (browser) => {
@@ -228,3 +238,67 @@ browserTest("the map of gossip shows the links of the chosen shape", async (brow
     );
   }
 });
+
+browserTest(
+  "the space-time diagram shows the run up to the present, and no further",
+  async (browser) => {
+    const visitor = await Visitor.open(browser, "order?workload=off&send=0@1s");
+    const { page } = visitor;
+    const countAt = async (timeMs: number) => {
+      await visitor.seek(timeMs);
+      return Promise.all(
+        [".arrow", ".output"].map((kind) => page.locator(`#space-time ${kind}`).count()),
+      );
+    };
+    assert.deepEqual(await countAt(1100), [2, 3]);
+    assert.deepEqual(await countAt(990), [0, 0]);
+    assert.deepEqual(await countAt(1060), [2, 2]);
+    const arrow = (await page.locator("#space-time .arrow").last().boundingBox())!;
+    const now = (await page.locator("#space-time .now").boundingBox())!;
+    assert.ok(Math.abs(arrow.x + arrow.width - now.x) < 6, "the copy for p2 is still in flight");
+  },
+);
+
+browserTest("a paused message points to its receiver", async (browser) => {
+  const { page } = await Visitor.open(browser, "order?workload=off&send=1,2@1s");
+  await hasPainted(page);
+  const directionOf = async (title: string) => {
+    const style = `getComputedStyle(document.querySelector('[title$="${title}"]'), "::after")`;
+    return Math.abs(Math.round(parseFloat(await page.evaluate(`${style}.rotate`))));
+  };
+  assert.equal(await directionOf("2:1 to p1"), 0);
+  assert.equal(await directionOf("1:1 to p2"), 180);
+});
+
+browserTest("no machine covers a message's label, on a crowded map either", async (browser) => {
+  for (const screen of [PROJECTOR, SMALL_PHONE]) {
+    for (const scenario of ["order?order=lamport", "order?order=sequencer&peers=8"]) {
+      const visitor = await Visitor.open(browser, scenario, screen);
+      for (let timeMs = 900; timeMs < 1100; timeMs += 25) {
+        await visitor.seek(timeMs);
+        await visitor.assertLabelsAreClear();
+      }
+      assert.ok(await visitor.page.locator(".flights .chip:not(.unlabelled)").count() > 0);
+    }
+  }
+});
+
+browserTest(
+  "links from the released page open, and those of a lesson continue it",
+  async (browser) => {
+    for (const link of [...EXERCISE_NAMES, ...LESSON_LINKS, ...OTHER_LINKS]) {
+      const visitor = await Visitor.open(browser, link);
+      assert.equal(await visitor.text(".notice"), "", link);
+      const address = new URL(visitor.page.url()).hash.slice(1);
+      if (EXERCISE_NAMES.includes(link)) assert.ok(address.includes(`?lesson=${link}&`), link);
+      else assert.equal(address, link);
+      if (LESSON_LINKS.includes(link)) {
+        assert.match(
+          await visitor.text(".guide strong"),
+          /\(\d\/\d\)/,
+          link,
+        );
+      }
+    }
+  },
+);

@@ -1,8 +1,17 @@
 /** Uses the playground as a visitor does: through its buttons, by their names. */
 
+import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { renderPlaygroundHtml } from "../../../src/playground/cli/playground_html.ts";
-import { type PageOptions, PROJECTOR, type TestBrowser } from "../../report/page/browser.ts";
+import {
+  hasPainted,
+  type PageOptions,
+  PROJECTOR,
+  type TestBrowser,
+} from "../../report/page/browser.ts";
+
+/** What a phone's browser leaves for the page. */
+export const SMALL_PHONE = { width: 390, height: 664 };
 
 export class Visitor {
   constructor(readonly page: Page) {}
@@ -70,6 +79,21 @@ export class Visitor {
   async logs() {
     const logs = await this.page.locator(".log").allInnerTexts();
     return logs.map((log) => log.replaceAll("\n", " "));
+  }
+
+  /** Asserts that no message's label lies on a machine, or on another label. */
+  async assertLabelsAreClear() {
+    await hasPainted(this.page);
+    const collisions = await this.page.evaluate(`{
+      const labels = [...document.querySelectorAll(".flights .chip:not(.unlabelled)")];
+      const obstacles = [...labels, ...document.querySelectorAll(".machine")];
+      labels.flatMap((label) => obstacles.filter((obstacle) => {
+        const [a, b] = [label, obstacle].map((element) => element.getBoundingClientRect());
+        return label !== obstacle && Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 &&
+          Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 1;
+      }).map((obstacle) => label.textContent + " on " + obstacle.textContent));
+    }`);
+    assert.deepEqual(collisions, []);
   }
 
   /** The cells of a row of the checkers' table. */

@@ -40,10 +40,10 @@ Deno.test("the opening rumor takes four hops, and anti-entropy repairs the nodes
 Deno.test("a crashed node is suspected, and declared dead when the countdown ends", () => {
   const replay = play("crash=2@2s");
   const { note, countdown } = replay.snapshot(4000).processes[0];
-  assert.equal(note, "suspects n2, and is waiting for a refutation");
+  assert.equal(note, "suspects p2, and is waiting for a refutation");
   const expiresAtMs = 4000 + countdown!.leftMs;
   assert.equal(replay.snapshot(expiresAtMs - 1).processes[0].note, note);
-  assert.equal(replay.snapshot(expiresAtMs + 1).processes[0].note, "has declared n2 dead");
+  assert.equal(replay.snapshot(expiresAtMs + 1).processes[0].note, "has declared p2 dead");
 });
 
 Deno.test("a restarted node recovers its rumors by anti-entropy, and its new ones have new names", () => {
@@ -80,5 +80,20 @@ Deno.test("a rumor's hops are the distances in the chosen shape", () => {
     const replay = play(`peers=5&regions=us-east-1&neighbors=${shape}&send=0@2s`);
     const { processes } = replay.snapshot(4000);
     assert.equal(processes.map(({ facts }) => facts.at(-1)![1]).join(""), expected, shape);
+  }
+});
+
+Deno.test("in the infection tree, each node is one hop further than its parent", () => {
+  for (const faults of ["", "loss=30%25", "stop=3@1.9s-3s", "crash=3@1.9s&restart=3@3s"]) {
+    for (let seed = 1; seed <= 5; seed++) {
+      const { processes, infections } = play(`peers=6&seed=${seed}&send=0@2s&${faults}`).snapshot(
+        Infinity,
+      );
+      const hops = processes.map(({ facts }) => Number(facts.at(-1)![1]));
+      assert.equal(infections!.length, 5);
+      for (const { from, to } of infections!) {
+        assert.equal(hops[to], hops[from] + 1, `${faults}, seed ${seed}`);
+      }
+    }
   }
 });

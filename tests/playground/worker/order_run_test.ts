@@ -119,3 +119,12 @@ Deno.test("a retransmission is labelled as one", () => {
   );
   assert.deepEqual(labels.slice(0, 2), ["0:1 t=1", "0:1 again"]);
 });
+
+Deno.test("a crashed process takes no steps, and its successor's steps have the new name", () => {
+  const { steps } = replay("order=lamport&send=0@1s,0@5s&crash=2@1.01s&restart=2@3s").timeline();
+  const texts = steps.filter((step) => "machine" in step && step.machine === 2).map(({ text }) =>
+    text
+  );
+  assert.ok(texts.some((text) => text.startsWith("p3 sent ack")));
+  assert.deepEqual(texts.filter((text) => text.includes("p2")), []);
+});

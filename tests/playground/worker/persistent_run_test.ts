@@ -14,12 +14,12 @@ function play(settings: string): Replay {
 const texts = (chips: readonly Chip[]) => chips.map(({ text }) => text);
 const flagged = (chips: readonly Chip[]) => texts(chips.filter(({ isFlagged }) => isFlagged));
 
-Deno.test("in the opening, B returns within td and gets everything, and C returns too late", () => {
+Deno.test("in the opening, p1 returns within td and gets everything, and p2 returns too late", () => {
   const replay = new Replay(openingScenario("persistent"), PersistentRun);
   const early = replay.snapshot(1990).processes[1];
   assert.equal(early.status, "offline");
   assert.ok(early.countdown!.leftMs > 0);
-  assert.deepEqual(texts(early.queue), ["#2 C", "#3 A"]);
+  assert.deepEqual(texts(early.queue), ["#2 p2", "#3 p0"]);
   const late = replay.snapshot(4300).processes[2];
   assert.deepEqual([late.badge, late.countdown!.leftMs], ["past td", 0]);
   const [, b, c, coordinator] = replay.snapshot(Infinity).processes;
@@ -32,7 +32,7 @@ Deno.test("td doesn't apply to a member behind a cut, but does to one that crash
   const { countdown, note } = cut.snapshot(6000).processes[1];
   assert.equal(countdown, null);
   assert.match(note!, /keeps its session/);
-  assert.deepEqual(texts(cut.snapshot(Infinity).processes[1].log), ["#1 A"]);
+  assert.deepEqual(texts(cut.snapshot(Infinity).processes[1].log), ["#1 p0"]);
   const crash = play("crash=1@1s&restart=1@7s&send=0@2s");
   assert.equal(crash.snapshot(6000).processes[1].badge, "past td");
   assert.deepEqual(flagged(crash.snapshot(Infinity).processes[1].log), ["#1"]);
@@ -42,7 +42,7 @@ Deno.test("the store keeps a member's messages while the coordinator is down", (
   const [, b, , coordinator] =
     play("offline=1@1s-3s&send=0@1.3s&crash=3@1.5s").snapshot(2000).processes;
   assert.equal(coordinator.status, "crashed");
-  assert.deepEqual(texts(b.queue), ["#1 A"]);
+  assert.deepEqual(texts(b.queue), ["#1 p0"]);
 });
 
 Deno.test("looking at a paused coordinator doesn't hide the pause from it", () => {

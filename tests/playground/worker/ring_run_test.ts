@@ -19,13 +19,30 @@ function listViolated(actions: string, timeMs: number): string[] {
 }
 
 Deno.test("an idle token travels as one chip, although it is retransmitted", () => {
-  const replay = play("");
+  const replay = play("stop=2@1ms-2ms");
   const transmissions = listFlights(replay);
   const hops = transmissions.filter(({ chip }) => chip?.text === "token e1");
   assert.ok(hops.length > 30);
   assert.ok(transmissions.some(({ description }) => description === "retransmitted token"));
   for (const [i, hop] of hops.slice(1).entries()) assert.equal(hop.from, hops[i]!.to);
   assert.deepEqual(replay.snapshot(Infinity).processes.flatMap(({ log }) => log), []);
+});
+
+Deno.test("only the token is shown until the first fault, and leases after it", () => {
+  const replay = play("send=0@1s&crash=2@3s");
+  const { before, after } = Object.groupBy(
+    listFlights(replay),
+    ({ sentAtMs }) => sentAtMs < 3000 ? "before" : "after",
+  );
+  assert.deepEqual(new Set(before!.map(({ chip }) => chip?.text)), new Set(["token"]));
+  assert.ok(after!.some(({ chip }) => chip?.text === "lease?"));
+  const countdownAt = (timeMs: number) => replay.snapshot(timeMs).processes[0].countdown?.name;
+  assert.deepEqual([2999, 3000].map(countdownAt), [undefined, "lease"]);
+});
+
+Deno.test("a checker's witness names the nodes as the map does", () => {
+  const [{ witness }] = play(`${PAUSED_HOLDER}&bug=no-lease`).snapshot(6000).verdicts;
+  assert.match(witness!, /^p1 got the lock .* while p0 used it/);
 });
 
 Deno.test("a paused holder's lease runs out, and the next grant has a higher epoch", () => {

@@ -9,6 +9,7 @@ import {
   listLinks,
   listMachineActions,
 } from "../../../src/playground/model/actions.ts";
+import { choosePseudocode } from "../../../src/playground/model/pseudocode.ts";
 import {
   countMachines,
   formatScenario,
@@ -110,6 +111,13 @@ export function testSceneContract(name: string, opening: Scenario, Run: SceneRun
       forwards.toReversed(),
     );
     assert.equal(Object.keys(structuredClone(await replay.diagram())).length, 1);
+  });
+
+  Deno.test(`${name}: each line of the pseudocode is the current one at some step`, () => {
+    const scenario = { ...opening, lossRate: 0.1 };
+    const { steps } = new Replay(scenario, Run).timeline();
+    const rules = new Set(steps.flatMap((step) => "rule" in step ? step.rule : []));
+    assert.deepEqual(choosePseudocode(scenario, 0).lines.filter(([rule]) => !rules.has(rule)), []);
   });
 
   ioTest(`${name}: the command line gives the same trace hash`, async () => {

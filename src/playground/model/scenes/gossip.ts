@@ -4,14 +4,15 @@ import type { Scene } from "./scene.ts";
 
 export const GOSSIP_SCENE: Scene = {
   title: "Gossip",
-  introduction: "Each node pushes a new rumor to random nodes or its neighbors, until they " +
-    "know it. Anti-entropy then repairs the nodes that it missed. Start a rumor, or crash a " +
-    "node and watch the others suspect it.",
+  introduction: "Nodes push a new rumor to a few others, and anti-entropy (dashed) reaches the " +
+    "rest. The arrows are its infection tree. Start a rumor, or crash a node.",
   sendLabel: "Start a rumor",
   queueTitle: "Hot rumors",
   logTitle: "Known rumors",
-  logLegend: "0:3 is the third rumor of n0, and 0.1:3 is the third after its first restart. " +
+  logLegend: "0:3 is the third rumor of p0, and 0.1:3 is the third after its first restart. " +
     "* marks a rumor that came by anti-entropy, and ✗ a duplicate.",
+  diagramLegend: "● new rumor  ■ infection",
+  diagramPxPerMs: 0.4,
   hasCoordinator: false,
   faultPeriodMs: 14_000,
   startMs: 1950,

@@ -11,8 +11,10 @@ export const PERSISTENT_SCENE: Scene = {
   sendLabel: "Multicast",
   queueTitle: "Kept in the store",
   logTitle: "Message logs",
-  logLegend: "#5 A is message 5, sent by A. ✗ marks a message that the member missed or logged " +
+  logLegend: "#5 p0 is message 5, sent by p0. ✗ marks a message that the member missed or logged " +
     "twice, and – one from before it registered.",
+  diagramLegend: "● stored  ■ logged",
+  diagramPxPerMs: 0.25,
   hasCoordinator: true,
   faultPeriodMs: 12_000,
   startMs: 1200,

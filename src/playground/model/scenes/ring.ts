@@ -4,15 +4,15 @@ import type { Scene } from "./scene.ts";
 
 export const RING_SCENE: Scene = {
   title: "Token ring",
-  introduction:
-    "A node may use the lock only while it has the token and a lease from a majority. " +
-    "Request the lock, then pause the holder or cut its links. Its lease expires before the " +
-    "others create a new token.",
+  introduction: "One token goes round, and only its holder may use the lock. Crash or pause the " +
+    "holder to see the leases that make it safe to replace the token.",
   sendLabel: "Request the lock",
   queueTitle: "Waiting requests",
   logTitle: "Grants of the lock",
-  logLegend: "2…03 is the fencing number 2,000,000,003: the third grant of epoch 2. ✗ marks a " +
-    "grant while the lock was in use, or a number that didn't increase.",
+  logLegend: "#3 is the third grant. After a fault, it is shown by its fencing number: 2…03 is " +
+    "2,000,000,003, of epoch 2. ✗ marks a grant while the lock was in use, or out of order.",
+  diagramLegend: "━ token  ■ lock",
+  diagramPxPerMs: 0.2,
   hasCoordinator: false,
   faultPeriodMs: 18_000,
   startMs: 500,

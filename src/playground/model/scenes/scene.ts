@@ -12,6 +12,10 @@ export interface Scene {
   readonly logTitle: string;
   /** Explains the notation of the logs. */
   readonly logLegend: string;
+  /** Explains the symbols of the space-time diagram: ● is an input, and ■ an output. */
+  readonly diagramLegend: string;
+  /** The scale of that diagram outside lessons. */
+  readonly diagramPxPerMs: number;
   /** Whether one more machine, the last, runs a coordinator to which all links lead. */
   readonly hasCoordinator: boolean;
   /** The visitor can act until this time. Then the network heals. */

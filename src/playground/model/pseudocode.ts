@@ -1,0 +1,147 @@
+/** The algorithms as textbooks give them, and where mpcomm's protocols differ. */
+
+import type { Millis, Order } from "../../base/process.ts";
+import { hasHadFault } from "./faults.ts";
+import type { Rule } from "./run_state.ts";
+import type { Scenario } from "./scenario.ts";
+
+/** A line is current when a process has just applied its rule. It must fit a phone's width. */
+export type CodeLine = readonly [rule: Rule, text: string];
+
+export interface Pseudocode {
+  readonly title: string;
+  readonly lines: readonly CodeLine[];
+  /** What a visitor may see in the run, but not in a textbook. */
+  readonly difference: string | null;
+}
+
+const ORDER_CODE: Readonly<Record<Order, Pseudocode>> = {
+  none: {
+    title: "No order",
+    lines: [
+      ["multicast", "to multicast m: send m to all; deliver m"],
+      ["receive", "on m: deliver m"],
+    ],
+    difference: null,
+  },
+  fifo: {
+    title: "FIFO order",
+    lines: [
+      ["multicast", "to multicast m: n += 1; send (m, n) to all"],
+      ["overtake", "on (m, n) from q, if n > next[q]: hold it"],
+      ["deliver", "when (m, n) from q has n = next[q]:"],
+      ["deliver", "  deliver m; next[q] += 1"],
+    ],
+    difference: "A receiver also reports a gap, so the sender sends the missing message again.",
+  },
+  causal: {
+    title: "Causal order",
+    lines: [
+      ["multicast", "to multicast m:"],
+      ["multicast", "  V[self] += 1; send (m, V) to all"],
+      ["receive", "on (m, W) from q: hold it"],
+      ["deliver", "when W[q] = V[q] + 1, and W ≤ V elsewhere:"],
+      ["deliver", "  deliver m; V[q] += 1"],
+    ],
+    difference: "A message carries only the entries of the vector clock V that have changed.",
+  },
+  lamport: {
+    title: "Lamport's total order",
+    lines: [
+      ["multicast", "to multicast m: clock += 1"],
+      ["multicast", "  send (m, clock) to all; queue m"],
+      ["receive", "on (m, t) from q: queue m by (t, q)"],
+      ["receive", "  heard[q] = t; clock = max(clock, t) + 1"],
+      ["send-ack", "  send (ack, clock) to all"],
+      ["receive-ack", "on (ack, t) from q: heard[q] = t"],
+      ["deliver", "deliver the head (m, t) when every other q"],
+      ["deliver", "  has heard[q] ≥ t, and has sent or acked m"],
+    ],
+    difference: "An ack doesn't advance any clock, although every message does in textbooks: " +
+      "only multicasts need ordering. One ack may cover several messages, or ride on one.",
+  },
+  sequencer: {
+    title: "Total order by a sequencer",
+    lines: [
+      ["multicast", "to multicast m: send m to all; hold m"],
+      ["receive", "on m: hold m"],
+      ["assign", "  the sequencer: n += 1"],
+      ["assign", "    send (order, m, n) to all"],
+      ["receive-order", "on (order, m, n): position[m] = n"],
+      ["deliver", "when a held m has position[m] = next:"],
+      ["deliver", "  deliver m; next += 1"],
+    ],
+    difference: "A position must survive a crash, so even the sequencer waits for an ack " +
+      "before it delivers. Its own messages need no order message.",
+  },
+};
+
+const RING_CODE: Pseudocode = {
+  title: "Token ring",
+  lines: [
+    ["request", "to lock: wait for the token"],
+    ["receive-token", "on the token:"],
+    ["grant", "  if a request waits: use the lock"],
+    ["release", "    until it is released"],
+    ["pass-token", "  send the token to the next node"],
+  ],
+  difference: "The token rests at each node unless a request waits. Fault handling delays each " +
+    "grant a little, and is shown from the first fault on.",
+};
+
+const RING_CODE_WITH_LEASES: Pseudocode = {
+  title: "Token ring with leases",
+  lines: [
+    ["request", "to lock: wait for the token"],
+    ["receive-token", "on the token:"],
+    ["grant", "  if a request waits: lease the lock"],
+    ["release", "    until release, or the lease expires"],
+    ["pass-token", "  send the token to the next node"],
+    ["propose", "if the token is overdue: ask for votes"],
+    ["vote", "  vote only once your promise has expired"],
+    ["create-token", "on a majority of votes: create a token"],
+  ],
+  difference: "A lease is a majority's promise not to vote for a while. The textbook ring has " +
+    "none, and stops if its token is lost.",
+};
+
+const GOSSIP_CODE: Pseudocode = {
+  title: "Gossip",
+  lines: [
+    ["learn", "on a new rumor: keep it; it is hot"],
+    ["push", "while it is hot: push it to a partner"],
+    ["reply-known", 'on a rumor that isn\'t new: reply "known"'],
+    ["receive-known", 'on the k-th "known": it is no longer hot'],
+    ["repair", "now and then, with a partner:"],
+    ["repair", "  compare rumors; copy the missing ones"],
+  ],
+  difference: "A node pushes a new rumor at once, without waiting for a round. Here k is 1, " +
+    "or 2 among neighbors.",
+};
+
+const PERSISTENT_CODE: Pseudocode = {
+  title: "Persistent multicast",
+  lines: [
+    ["multicast", "to multicast m: send m to the coordinator"],
+    ["store", "on m: store it; send it to online members"],
+    ["disconnect", "on disconnect: the member is offline"],
+    ["reconnect", "on reconnect: send the messages it missed"],
+    ["reconnect", "  that are at most td old"],
+    ["deliver", "on m, at a member: append it to the log"],
+  ],
+  difference: "Some requests travel twice: the first attempt fetches a fencing token, so that " +
+    "a delayed request can't take effect later.",
+};
+
+export function choosePseudocode(scenario: Scenario, timeMs: Millis): Pseudocode {
+  switch (scenario.scene) {
+    case "order":
+      return ORDER_CODE[scenario.order];
+    case "tokenring":
+      return hasHadFault(scenario, timeMs) ? RING_CODE_WITH_LEASES : RING_CODE;
+    case "gossip":
+      return GOSSIP_CODE;
+    case "persistent":
+      return PERSISTENT_CODE;
+  }
+}

@@ -1,0 +1,43 @@
+/** The algorithm's pseudocode. The lines that have just run are marked with who ran them. */
+
+import { h, sectionElement } from "../../report/page/elements.ts";
+import { choosePseudocode } from "../model/pseudocode.ts";
+import { listLatestSteps, type Rule } from "../model/run_state.ts";
+import type { Frame, Player } from "./player.ts";
+import { setText, syncChildren } from "./widgets.ts";
+
+export function codePanel(player: Player): HTMLElement {
+  const list = h("ol");
+  const remark = h("p", { class: "legend muted" });
+  const section = sectionElement("code", "", list, remark);
+  player.onFrame((frame) => {
+    const { scenario, timeMs, bugExplanation } = frame;
+    const { title, lines, difference } = choosePseudocode(scenario, timeMs);
+    const actors = findActors(frame);
+    setText(section.firstElementChild!, `Algorithm: ${title}`);
+    setText(
+      remark,
+      bugExplanation === null
+        ? difference ?? ""
+        : `This run departs from the code: ${bugExplanation}.`,
+    );
+    syncChildren(
+      list,
+      lines.map(([rule, text]) => ({ text, names: [...actors.get(rule) ?? []].join(" ") })),
+      ({ text, names }) =>
+        h("li", { "aria-current": names !== "" && "step" }, h("code", {}, text), h("b", {}, names)),
+    );
+  });
+  return section;
+}
+
+/** Names the processes that have applied each rule in the latest steps. */
+function findActors({ timeline, timeMs, isOver, snapshots }: Frame): Map<Rule, Set<string>> {
+  const actors = new Map<Rule, Set<string>>();
+  if (timeline === null || isOver) return actors;
+  for (const step of listLatestSteps(timeline, timeMs)) {
+    if (!("rule" in step)) continue;
+    actors.getOrInsert(step.rule, new Set()).add(snapshots[0]!.processes[step.machine]!.name);
+  }
+  return actors;
+}

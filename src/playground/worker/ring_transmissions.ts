@@ -1,0 +1,86 @@
+/** Labels the messages of a token ring. Until the first fault, only the token is shown. */
+
+import type { Millis } from "../../base/process.ts";
+import { isPreVote, type RingMessage, type Token } from "../../token_ring/protocol/messages.ts";
+import type { SentRingMessage } from "../../token_ring/simulator/ring_simulation.ts";
+import { hasHadFault } from "../model/faults.ts";
+import type { Scenario } from "../model/scenario.ts";
+import type { RuleTransmission } from "./control_steps.ts";
+
+type Label = Pick<RuleTransmission, "description" | "chip" | "sendRule">;
+
+/** A lease is renewed so often that labelling every renewal would hide everything else. */
+const LEASE_LABEL_INTERVAL_MS: Millis = 500;
+
+const MESSAGE_DESCRIPTIONS: Readonly<Record<RingMessage["type"], string>> = {
+  token: "retransmitted token",
+  ack: "acknowledgement of the token",
+  hello: "join request",
+  want: "token request",
+  leave: "leave message",
+  renew: "heartbeat",
+  support: "reply to a heartbeat",
+  propose: "probe or pre-vote request",
+  promise: "vote",
+  refuse: "reply to a probe, or refusal",
+  query: "machine list query",
+  report: "machine list report",
+};
+
+export class RingTransmissions {
+  readonly shown: RuleTransmission[] = [];
+  readonly #scenario: Scenario;
+  /** The tokens of which one copy arrives. Further copies would look like further tokens. */
+  readonly #arrivingTokens = new Set<Token>();
+  /** When a lease message was last labelled, by link. */
+  readonly #leaseLabelTimes = new Map<string, Millis>();
+
+  constructor(scenario: Scenario) {
+    this.#scenario = scenario;
+  }
+
+  get hopCount(): number {
+    return this.#arrivingTokens.size;
+  }
+
+  record(sent: SentRingMessage): void {
+    const { from, to, message, sentAtMs, arrivesAtMs } = sent;
+    const label = this.#label(sent);
+    if (label !== null) this.shown.push({ from, to, sentAtMs, arrivesAtMs, ...label });
+    if (message.type === "token" && arrivesAtMs !== null) this.#arrivingTokens.add(message.token);
+  }
+
+  /** Only the token has a colour, so that it stands out. */
+  #label(sent: SentRingMessage): Label | null {
+    const { from, message, sentAtMs } = sent;
+    const showsFaultHandling = hasHadFault(this.#scenario, sentAtMs);
+    if (message.type === "token" && !this.#arrivingTokens.has(message.token)) {
+      const text = showsFaultHandling ? `token e${message.token.epoch}` : "token";
+      return { description: "token", chip: { text, process: from }, sendRule: "pass-token" };
+    }
+    if (!showsFaultHandling) return null;
+    if (message.type === "renew" && message.isLease) {
+      return this.#labelLease(sent, "lease request", "lease?");
+    }
+    if (message.type === "support" && message.isLease) {
+      return this.#labelLease(sent, "promise", "promise");
+    }
+    if (message.type === "propose" && !isPreVote(message)) {
+      return { ...neutralLabel("vote request", "vote?"), sendRule: "propose" };
+    }
+    if (message.type === "promise") return { ...neutralLabel("vote", "vote"), sendRule: "vote" };
+    return { description: MESSAGE_DESCRIPTIONS[message.type], chip: null };
+  }
+
+  #labelLease({ from, to, sentAtMs }: SentRingMessage, description: string, text: string): Label {
+    const link = `${from} ${to}`;
+    const labelledAtMs = this.#leaseLabelTimes.get(link) ?? -Infinity;
+    if (sentAtMs - labelledAtMs < LEASE_LABEL_INTERVAL_MS) return { description, chip: null };
+    this.#leaseLabelTimes.set(link, sentAtMs);
+    return neutralLabel(description, text);
+  }
+}
+
+function neutralLabel(description: string, text: string): Label {
+  return { description, chip: { text, process: null } };
+}
