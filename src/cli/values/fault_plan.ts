@@ -3,8 +3,6 @@
  * kind. For `test`, a partition may have a shape: `one-way:0/1,2@2s-8s` or `ring:0,1,2,3,4@2s-8s`.
  */
 
-import { map, multiple } from "@optique/core/modifiers";
-import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
 import {
   type FaultPlan,
@@ -19,7 +17,6 @@ import {
 } from "../../base/fault_plan.ts";
 import type { ProcessId } from "../../base/process.ts";
 import { formatDuration, parseDuration, parseDurationRange } from "../../os/parse_quantity.ts";
-import { valueOption } from "../options.ts";
 import { quote } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
 
@@ -42,19 +39,6 @@ export const PLAN_OPTIONS = {
   stops: "--stop",
   cuts: "--cut",
 } as const satisfies Record<keyof FaultPlan, string>;
-
-/** A repeatable option whose lists of faults are merged and sorted by time. */
-export function faultListOption<T extends PlannedFault | PlannedDrop>(
-  name: OptionName,
-  value: ValueParser<"sync", readonly T[]>,
-  description: string,
-) {
-  const singleOption = valueOption(name, value, description);
-  return map(
-    multiple(singleOption),
-    (lists): readonly T[] => lists.flat().sort((a, b) => startMs(a) - startMs(b)),
-  );
-}
 
 /** A value parser for faults at a point in time: `2@3s`, or `2,3@3s,4@5s`. */
 export function pointFaults(): ValueParser<"sync", readonly PointFault[]> {

@@ -5,10 +5,10 @@ import type { FaultPlan } from "../../base/fault_plan.ts";
 import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { Millis, Order } from "../../base/process.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { faultListOption } from "../../cli/fault_list_option.ts";
 import { defaulted, renamed } from "../../cli/options.ts";
 import {
   checkPlan,
-  faultListOption,
   intervalFaults,
   PLAN_OPTIONS,
   plannedPartitions,

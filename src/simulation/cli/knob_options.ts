@@ -2,8 +2,8 @@
 
 import { map } from "@optique/core/modifiers";
 import type { PlannedFault } from "../../base/fault_plan.ts";
+import { faultListOption } from "../../cli/fault_list_option.ts";
 import { maybe, renamed } from "../../cli/options.ts";
-import { faultListOption } from "../../cli/values/fault_plan.ts";
 import type { Knob, KnobTable, ValueOf } from "../simulator/knob.ts";
 import { createParser } from "./knobs.ts";
 

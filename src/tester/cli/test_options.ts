@@ -12,14 +12,10 @@ import type { InferValue } from "@optique/core/parser";
 import { argument } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
+import { faultListOption } from "../../cli/fault_list_option.ts";
 import { maybe, maybeArgument, outputOptions, renamed, toggle } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
-import {
-  faultListOption,
-  intervalFaults,
-  pointFaults,
-  shapedPartitions,
-} from "../../cli/values/fault_plan.ts";
+import { intervalFaults, pointFaults, shapedPartitions } from "../../cli/values/fault_plan.ts";
 import { keywordList, word } from "../../cli/values/keywords.ts";
 import { link, linkOption } from "../../cli/values/link.ts";
 import { parseSeconds, parseWholeNumber, wholeNumber } from "../../cli/values/numbers.ts";
