@@ -156,6 +156,11 @@ export function isViewDatagram(bytes: Uint8Array): boolean {
   return bytes[1] === DATAGRAM_VERSION && MESSAGE_CODES.has(bytes[2]);
 }
 
+/** Whether a membership message is of this type. Doesn't decode or validate the rest. */
+export function hasViewMessageType(bytes: Uint8Array, type: ViewMessageBody["type"]): boolean {
+  return bytes[2] === ViewMessageCode[type];
+}
+
 /**
  * Decodes a datagram for which {@linkcode isViewDatagram} is true.
  *

@@ -2,7 +2,7 @@
 
 import { h, sectionElement } from "../../report/page/elements.ts";
 import { choosePseudocode } from "../model/pseudocode.ts";
-import { listLatestSteps, type Rule } from "../model/run_state.ts";
+import { listLatestSteps, type Rule, type Timeline } from "../model/run_state.ts";
 import type { Frame, Player } from "./player.ts";
 import { setText, syncChildren } from "./widgets.ts";
 
@@ -10,10 +10,12 @@ export function codePanel(player: Player): HTMLElement {
   const list = h("ol");
   const remark = h("p", { class: "legend muted" });
   const section = sectionElement("code", "", list, remark);
+  let actors = new Map<Rule, Set<string>>();
   player.onFrame((frame) => {
     const { scenario, timeMs, bugExplanation } = frame;
     const { title, lines, difference } = choosePseudocode(scenario, timeMs);
-    const actors = findActors(frame);
+    // After an action, the highlight stays for the moment that the new timeline takes.
+    if (frame.timeline !== null) actors = findActors(frame, frame.timeline);
     setText(section.firstElementChild!, `Algorithm: ${title}`);
     setText(
       remark,
@@ -32,9 +34,12 @@ export function codePanel(player: Player): HTMLElement {
 }
 
 /** Names the processes that have applied each rule in the latest steps. */
-function findActors({ timeline, timeMs, isOver, snapshots }: Frame): Map<Rule, Set<string>> {
+function findActors(
+  { timeMs, isOver, snapshots }: Frame,
+  timeline: Timeline,
+): Map<Rule, Set<string>> {
   const actors = new Map<Rule, Set<string>>();
-  if (timeline === null || isOver) return actors;
+  if (isOver) return actors;
   for (const step of listLatestSteps(timeline, timeMs)) {
     if (!("rule" in step)) continue;
     actors.getOrInsert(step.rule, new Set()).add(snapshots[0]!.processes[step.machine]!.name);

@@ -1,16 +1,15 @@
 /** The messages in flight on the map. Each points to its receiver, and keeps clear of the machines. */
 
-import { h } from "../../report/page/elements.ts";
+import { h, svgElement } from "../../report/page/elements.ts";
 import { type Box, findFreePlace, type Size } from "../model/label_placement.ts";
 import type { Flight } from "../model/run_state.ts";
 import { moveTo, pointOnLink } from "./map_geometry.ts";
-import { chipElement } from "./widgets.ts";
+import { arrowheadPath, chipElement, directionOf } from "./widgets.ts";
 
 /** The two directions of a link are this far from its line. */
 const LANE_OFFSET_PX = 11;
 
-/** The size of a message without a label. */
-const ARROW_SIZE: Size = { width: 10, height: 10 };
+const ROUTINE_ARROWHEAD_PX = 9;
 
 interface DrawnFlight {
   readonly element: HTMLElement;
@@ -20,6 +19,8 @@ interface DrawnFlight {
 export class FlightLayer {
   /** Keyboards and screen readers reach the messages through the menus of the links. */
   readonly element = h("div", { class: "flights", "aria-hidden": "true" });
+  readonly #routinePath = svgElement("path", {});
+  readonly #lostRoutinePath = svgElement("path", { class: "lost" });
   readonly #onAdd: (element: HTMLElement, flight: Flight) => void;
   readonly #drawn = new Map<number, DrawnFlight>();
   /** Measuring forces a layout, so labels that differ only in their digits share one size. */
@@ -27,6 +28,9 @@ export class FlightLayer {
 
   constructor(onAdd: (element: HTMLElement, flight: Flight) => void) {
     this.#onAdd = onAdd;
+    const routine = svgElement("svg", { class: "routine" });
+    routine.append(this.#routinePath, this.#lostRoutinePath);
+    this.element.append(routine);
     // The font's size follows the window's.
     addEventListener("resize", () => this.#labelSizes.clear());
   }
@@ -37,10 +41,16 @@ export class FlightLayer {
 
   /** @param isPaused Labels then avoid each other too. In motion, that would make them jump. */
   draw(flights: readonly Flight[], machines: readonly Box[], area: Size, isPaused: boolean): void {
+    const { message = [], control = [], routine = [], lostRoutine = [] } = Object.groupBy(
+      flights,
+      classify,
+    );
+    drawArrowheads(this.#routinePath, routine, machines);
+    drawArrowheads(this.#lostRoutinePath, lostRoutine, machines);
     const landedIds = new Set(this.#drawn.keys());
     const obstacles = [...machines];
-    for (const flight of flights.toSorted((a, b) => Number(isControl(a)) - Number(isControl(b)))) {
-      const { id, progress, chip } = flight;
+    for (const flight of [...message, ...control]) {
+      const { id, progress } = flight;
       const from = machines[flight.from]!;
       const to = machines[flight.to]!;
       landedIds.delete(id);
@@ -49,7 +59,7 @@ export class FlightLayer {
         () => this.#add(flight, from, to),
       );
       const wanted = { ...size, ...pointOnLink(from, to, progress, LANE_OFFSET_PX, size) };
-      const place = chip === null ? null : findFreePlace(wanted, obstacles, area);
+      const place = findFreePlace(wanted, obstacles, area);
       element.classList.toggle("unlabelled", place === null);
       moveTo(element, place ?? wanted);
       if (place !== null && isPaused) obstacles.push(place);
@@ -58,15 +68,14 @@ export class FlightLayer {
   }
 
   #add(flight: Flight, from: Box, to: Box): DrawnFlight {
-    const { chip, arrivesAtMs } = flight;
-    const element = chip === null ? h("span", { class: "routine" }) : chipElement(chip);
-    element.classList.toggle("lost", arrivesAtMs === null);
-    element.classList.toggle("control", isControl(flight));
+    const chip = flight.chip!;
+    const element = chipElement(chip);
+    element.classList.toggle("lost", flight.arrivesAtMs === null);
+    element.classList.toggle("control", chip.process === null);
     element.classList.toggle("leftwards", to.x < from.x);
-    element.style.setProperty("--direction", `${Math.atan2(to.y - from.y, to.x - from.x)}rad`);
+    element.style.setProperty("--direction", `${directionOf(from, to)}rad`);
     this.#onAdd(element, flight);
     this.element.append(element);
-    if (chip === null) return { element, size: ARROW_SIZE };
     const size = this.#labelSizes.getOrInsertComputed(
       `${element.className} ${chip.text.replaceAll(/\d/g, "0")}`,
       () => ({ width: element.offsetWidth, height: element.offsetHeight }),
@@ -82,6 +91,23 @@ export class FlightLayer {
   }
 }
 
-function isControl({ chip }: Flight): boolean {
-  return chip?.process === null;
+function classify(
+  { chip, arrivesAtMs }: Flight,
+): "message" | "control" | "routine" | "lostRoutine" {
+  if (chip === null) return arrivesAtMs === null ? "lostRoutine" : "routine";
+  return chip.process === null ? "control" : "message";
+}
+
+function drawArrowheads(
+  path: SVGElement,
+  flights: readonly Flight[],
+  machines: readonly Box[],
+): void {
+  const arrowheads = flights.map((flight) => {
+    const from = machines[flight.from]!;
+    const to = machines[flight.to]!;
+    const tip = pointOnLink(from, to, flight.progress, LANE_OFFSET_PX);
+    return arrowheadPath(tip, directionOf(from, to), ROUTINE_ARROWHEAD_PX);
+  });
+  path.setAttribute("d", arrowheads.join(""));
 }

@@ -149,9 +149,10 @@ export class NetworkMap {
 
   #draw(frame: Frame): void {
     const { scenario, snapshots } = frame;
+    const showsBalances = hasAccount(scenario);
     for (const [machine, state] of snapshots[0]!.processes.entries()) {
       const { name, process, status, badge, log } = state;
-      const balance = hasAccount(scenario) ? String(computeBalance(log)) : null;
+      const balance = showsBalances ? String(computeBalance(log)) : null;
       const face = { name, process, status, badge, balance, region: regionOf(scenario, machine) };
       const element = this.#machineLayer.children[machine]!;
       element.classList.toggle("prompted", machine === this.#guide.promptedMachine);

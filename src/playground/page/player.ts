@@ -235,7 +235,10 @@ export class Player {
     this.#frame = frame;
     for (const listener of this.#listeners) listener(frame);
     if (this.#pendingStep !== null) this.step(this.#pendingStep);
-    this.#sync();
+    if (frame.timeline !== null) return this.#sync();
+    // Simulating the whole run would compete with painting this frame.
+    this.onBusyChange(true);
+    requestAnimationFrame(() => setTimeout(() => this.#sync()));
   }
 
   /** Stops at the last frame, from where the visitor can undo a change or go back in time. */

@@ -14,7 +14,7 @@ import {
   regionOf,
 } from "../model/scenario.ts";
 import type { Frame, Player } from "./player.ts";
-import { button, dropdown, onScenario, replaceControls } from "./widgets.ts";
+import { button, dropdown, onSettings, replaceControls } from "./widgets.ts";
 
 const LOSS_RATES = [0, 0.01, 0.05, 0.1, 0.2, 0.3, 0.5];
 
@@ -24,7 +24,7 @@ function toOptions(values: readonly (string | number)[]): [string, string][] {
 
 export function orderSwitch(player: Player): HTMLElement {
   const element = h("div", { class: "row orders", role: "group", "aria-label": "Order" });
-  onScenario(player, ({ scenario }) => {
+  onSettings(player, ({ scenario }) => {
     const buttons = ORDERS.map((order) =>
       h("button", {
         type: "button",
@@ -41,7 +41,7 @@ export function orderSwitch(player: Player): HTMLElement {
 
 export function shapeSwitch(player: Player): HTMLElement {
   const element = h("div", { class: "row orders", role: "group", "aria-label": "Neighbors" });
-  onScenario(player, ({ scenario }) => {
+  onSettings(player, ({ scenario }) => {
     const buttons = [null, ...GRAPH_SHAPES].map((shape) =>
       h("button", {
         type: "button",
@@ -57,7 +57,7 @@ export function shapeSwitch(player: Player): HTMLElement {
 
 export function comparisonSwitch(player: Player): HTMLElement {
   const element = h("div", { class: "row comparison" });
-  onScenario(player, ({ scenario }) => {
+  onSettings(player, ({ scenario }) => {
     element.hidden = scenario.scene !== "order";
     replaceControls(
       element,
@@ -74,7 +74,7 @@ export function comparisonSwitch(player: Player): HTMLElement {
 
 export function settingsPanel(player: Player): HTMLElement {
   const content = h("div");
-  onScenario(player, (frame) => {
+  onSettings(player, (frame) => {
     const { bugExplanation } = frame;
     replaceControls(
       content,

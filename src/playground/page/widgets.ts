@@ -5,6 +5,7 @@ import { processColor } from "../../report/model/formats.ts";
 import { h } from "../../report/page/elements.ts";
 import type { Point } from "../model/label_placement.ts";
 import type { Chip } from "../model/run_state.ts";
+import { EMPTY_PLAN, formatScenario } from "../model/scenario.ts";
 import type { Frame, Player } from "./player.ts";
 
 export function button(label: string, onclick: () => void): HTMLButtonElement {
@@ -42,14 +43,23 @@ export function chipElement({ text, process, isFlagged = false }: Chip): HTMLEle
 /** The angle between an arrow and each side of its head, in radians. */
 const ARROWHEAD_ANGLE = 0.35;
 
+/** In radians, clockwise from the right. */
+export function directionOf(from: Point, to: Point): number {
+  return Math.atan2(to.y - from.y, to.x - from.x);
+}
+
 /** Returns the SVG path of an arrow, whose head is to be filled. */
 export function arrowPath(start: Point, tip: Point, headPx = 7): string {
-  const direction = Math.atan2(tip.y - start.y, tip.x - start.x);
+  const direction = directionOf(start, tip);
   const sidePx = Math.min(headPx, Math.hypot(tip.x - start.x, tip.y - start.y));
-  const corners = [direction - ARROWHEAD_ANGLE, direction + ARROWHEAD_ANGLE].map((angle) =>
-    `L${tip.x - sidePx * Math.cos(angle)} ${tip.y - sidePx * Math.sin(angle)}`
-  );
-  return `M${start.x} ${start.y}L${tip.x} ${tip.y}m0 0${corners.join("")}z`;
+  return `M${start.x} ${start.y}L${tip.x} ${tip.y}${arrowheadPath(tip, direction, sidePx)}`;
+}
+
+export function arrowheadPath(tip: Point, direction: number, sidePx: number): string {
+  const cornerAt = (angle: number) =>
+    `${tip.x - sidePx * Math.cos(angle)} ${tip.y - sidePx * Math.sin(angle)}`;
+  const corners = [direction - ARROWHEAD_ANGLE, direction + ARROWHEAD_ANGLE].map(cornerAt);
+  return `M${tip.x} ${tip.y}L${corners.join(" ")}z`;
 }
 
 export function formatSeconds(ms: Millis): string {
@@ -60,6 +70,7 @@ export function setText(element: Element, text: string): void {
   if (element.textContent !== text) element.textContent = text;
 }
 
+const renderedLists = new WeakMap<Element, string>();
 const renderedItems = new WeakMap<Element, string>();
 
 /**
@@ -71,6 +82,9 @@ export function syncChildren<T>(
   items: readonly T[],
   render: (item: T) => Element,
 ): void {
+  const listKey = JSON.stringify(items);
+  if (renderedLists.get(container) === listKey) return;
+  renderedLists.set(container, listKey);
   const children = [...container.children];
   for (const [i, item] of items.entries()) {
     const key = JSON.stringify(item);
@@ -90,6 +104,19 @@ export function onScenario(player: Player, listener: (frame: Frame) => void): vo
   player.onFrame((frame) => {
     if (frame.scenario !== previous?.scenario) listener(frame);
     previous = frame;
+  });
+}
+
+/** Like `onScenario`, but ignores the visitor's actions unless they rename a process. */
+export function onSettings(player: Player, listener: (frame: Frame) => void): void {
+  let previous: { readonly settings: string; readonly scenario: string } | null = null;
+  onScenario(player, (frame) => {
+    const names = frame.snapshots[0]!.processes.map(({ name }) => name);
+    const settings = `${formatScenario({ ...frame.scenario, ...EMPTY_PLAN })} ${names}`;
+    const scenario = formatScenario(frame.scenario);
+    // An equal scenario means that a change was refused, and its control must be reset.
+    if (settings !== previous?.settings || scenario === previous.scenario) listener(frame);
+    previous = { settings, scenario };
   });
 }
 

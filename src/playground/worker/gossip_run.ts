@@ -25,6 +25,7 @@ import {
   type SimulatedGossipNode,
   toHistoryRumor,
 } from "../../gossip/simulator/simulated_gossip_node.ts";
+import { listNames } from "../../multicast/cli/order_sentences.ts";
 import { findSimulatorViolations } from "../../simulation/cli/finished_run.ts";
 import type {
   Chip,
@@ -89,8 +90,6 @@ const CRASHED_STATE = {
 } as const;
 
 const ANTI_ENTROPY_MARK = "*";
-
-const LIST_FORMAT = new Intl.ListFormat("en-GB");
 
 export class GossipRun implements SceneRun {
   readonly simulation: GossipSimulation;
@@ -314,14 +313,14 @@ function listRumors(message: GossipMessage | null): HistoryRumorId[] {
 /** Returns null if the node has joined, and considers all members alive. */
 function describeMembership(members: readonly MemberRecord[]): string | null {
   if (members.length === 1) return "knows no other node yet";
-  const listNames = (wantedState: MemberState) =>
-    LIST_FORMAT.format(
+  const listMembers = (wantedState: MemberState) =>
+    listNames(
       members.filter(({ state }) => state === wantedState).map(({ name }) =>
         processName(parseNodeId(name))
       ).sort(),
     );
-  const suspects = listNames("suspect");
-  const dead = listNames("dead");
+  const suspects = listMembers("suspect");
+  const dead = listMembers("dead");
   const phrases: string[] = [];
   if (suspects !== "") phrases.push(`suspects ${suspects}, and is waiting for a refutation`);
   if (dead !== "") phrases.push(`has declared ${dead} dead`);

@@ -13,7 +13,7 @@ import {
   toTracedFault,
 } from "../../multicast/simulator/network_recorder.ts";
 import type { OrderSimulationOptions } from "../../multicast/simulator/order_simulation_options.ts";
-import { decodeViewMessage, isViewDatagram } from "../../multicast/wire/view_messages.ts";
+import { hasViewMessageType, isViewDatagram } from "../../multicast/wire/view_messages.ts";
 import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
 import type { SentDatagram } from "../../simulation/simulator/simulated_network.ts";
 import { SCENES } from "../model/scenario.ts";
@@ -34,7 +34,7 @@ interface Label
 /** In a larger group, labelled acknowledgements would hide the messages. */
 const MAX_PROCESSES_WITH_ACK_LABELS = 4;
 
-const HEARTBEAT_TYPES: readonly string[] = ["alive", "ask", "missed"];
+const HEARTBEAT_TYPES = ["alive", "ask", "missed"] as const;
 
 const ORDER_LABEL: Label = {
   description: "ordering information",
@@ -120,7 +120,9 @@ export class TransmissionRecorder implements GroupObserver {
     const frame = this.decoder.peekFrame(from, bytes);
     if (frame === null) return unlabelled("state transfer", "background");
     if (frame.kind === FrameKind.parity) return unlabelled("parity datagram", "message");
-    const pieces = this.decoder.read(from, bytes);
+    // Most frames only acknowledge, and needn't be decoded a second time.
+    const isBareAck = frame.kind === FrameKind.data && frame.kinds.length === 0;
+    const pieces = isBareAck ? [] : this.decoder.read(from, bytes);
     if (pieces.length > 0) return this.#labelMessages(pieces, frame, now);
     if (frame.kind !== FrameKind.data) return unlabelled("probe", "background");
     // From then on, the processes exchange the stop markers that end the simulation.
@@ -153,8 +155,8 @@ export class TransmissionRecorder implements GroupObserver {
 }
 
 function labelViewMessage(bytes: Uint8Array): Label {
-  const { type } = decodeViewMessage(bytes).body;
-  return HEARTBEAT_TYPES.includes(type) ? unlabelled("heartbeat", "background") : VIEW_LABEL;
+  const isHeartbeat = HEARTBEAT_TYPES.some((type) => hasViewMessageType(bytes, type));
+  return isHeartbeat ? unlabelled("heartbeat", "background") : VIEW_LABEL;
 }
 
 function unlabelled(description: string, purpose: Purpose): Label {

@@ -108,7 +108,7 @@ const CLAIMS: Record<string, Move[][]> = {
     [seesEverywhere(IN_ORDER), seesIn("#cost", /latency: 1\d\d ms/)],
   ],
   ring: [
-    [seesTexts(".flights > *", "token"), seesNoLease],
+    [seesTexts(".flights .chip", "token"), seesNoLease],
     [seesTexts(".machine em", "token", "", ""), seesNoLease],
     [seesTexts(".machine em", "", "", "lock"), seesNoLease],
     [seesIn("#code h2", /with leases/)],

@@ -120,7 +120,7 @@ browserTest("a click drops a message, and a click on a link cuts it", async (bro
   const visitor = await Visitor.open(browser, "order?workload=off&send=0@1s,1@2s");
   await visitor.seek(1020);
   await visitor.page.getByTitle("Drop the message 0:1 to p1").click();
-  await visitor.page.locator(".flights .lost").waitFor();
+  await visitor.page.locator(".flights .chip.lost").waitFor();
   await visitor.page.getByText("122 ms").click();
   await visitor.press("Cut");
   await visitor.seek("end");
