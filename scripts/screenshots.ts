@@ -85,13 +85,14 @@ async function takePlayground(browser: Browser, file: string): Promise<void> {
     colorScheme: "light",
     reducedMotion: "reduce",
   });
-  await page.goto(`${pathToFileURL(file)}#order?order=lamport&compare=none`);
-  const slider = page.getByLabel("Time", { exact: true });
-  await slider.fill("900");
-  await slider.blur();
-  await page.getByText("0.900 s").waitFor();
-  await page.addStyleTag({ content: "#checkers { display: none }" });
-  const clip = { x: 26, y: 0, width: 1228, height: 556 };
+  await page.goto(`${pathToFileURL(file)}#waiting`);
+  await page.locator(".machine.prompted").click();
+  await page.getByRole("button", { name: "Multicast" }).click();
+  await page.getByText("Press Play.").waitFor();
+  await page.getByRole("button", { name: "Play" }).click();
+  await page.getByText("Can p2 deliver now?").waitFor();
+  await page.locator("main:not([aria-busy=true])").waitFor();
+  const clip = { x: 26, y: 0, width: 1228, height: 720 };
   await page.screenshot({ path: join(FOLDER, "playground.png"), clip });
   process.stdout.write("docs/images/playground.png\n");
   await page.close();
