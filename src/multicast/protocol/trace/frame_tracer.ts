@@ -48,8 +48,12 @@ export class FrameTracer {
   /** @param peer Null for a frame to all other members. */
   onSend(peer: ProcessId | null, frame: Frame): void {
     if (frame.kind === FrameKind.hello) return this.#reportHello("send-hello", peer!, frame);
-    if (frame.kind !== FrameKind.data || this.#streams.length === 1) return;
+    if (this.#streams.length === 1) return;
     const { from, firstSeq, kinds, gaps } = frame;
+    if (frame.kind === FrameKind.bestEffort && frame.fragmentIndex === frame.fragmentCount - 1) {
+      this.#emit({ type: "send", peer, segments: [bestEffortMessage(from, frame.bestEffortSeq)] });
+    }
+    if (frame.kind !== FrameKind.data) return;
     if (kinds.length > 0) {
       const segments = this.#streams[from]!.range(firstSeq, kinds.length);
       // New segments always go to all members.
@@ -138,6 +142,10 @@ export class FrameTracer {
   #timeOf({ clock }: Frame): number {
     return this.#hasClock ? clock : NaN;
   }
+}
+
+export function bestEffortMessage(sender: ProcessId, messageSeq: number): TracedSegment {
+  return { sender, kind: "message", messageSeq, fragmentIndex: 0, time: NaN };
 }
 
 function isEmpty({ kinds, gaps }: Frame): boolean {

@@ -11,15 +11,9 @@ import { DEFAULT_GROUP_FACTORIES, type GroupOptions, GroupProcess } from "../gro
 import { positionCount, processAt, seqAt } from "../positions.ts";
 import { ReliableMulticast } from "../transport/reliable_multicast.ts";
 import type { Segment } from "../transport/retained_segments.ts";
-import { FrameTracer } from "./frame_tracer.ts";
+import { bestEffortMessage, FrameTracer } from "./frame_tracer.ts";
 import { StreamHistory } from "./stream_history.ts";
-import type {
-  TracedSegment,
-  TracedView,
-  TraceEvent,
-  TraceListener,
-  TraceStep,
-} from "./trace_event.ts";
+import type { TracedView, TraceEvent, TraceListener, TraceStep } from "./trace_event.ts";
 
 /** A `queue` event lists at most this many segments. */
 const MAX_LISTED_SEGMENTS = 5;
@@ -234,8 +228,4 @@ export class TracedProcess extends GroupProcess {
     if (this.#bufferedEvents === null) this.#listener(event);
     else this.#bufferedEvents.push(event);
   }
-}
-
-function bestEffortMessage(sender: ProcessId, messageSeq: number): TracedSegment {
-  return { sender, kind: "message", messageSeq, fragmentIndex: 0, time: NaN };
 }

@@ -213,6 +213,19 @@ Deno.test("the trace shows a message waiting for the sequencer", () => {
   ]);
 });
 
+Deno.test("the trace shows one send for each best-effort message", () => {
+  const scene = new Scene("none", 2);
+  scene.multicast(ADA, [1, 250]);
+  assert.deepEqual(scene.read(ADA), [
+    "ada multicast ada:1",
+    "ada sent ada:1 to all",
+    "ada delivered ada:1",
+    "ada multicast ada:2",
+    "ada sent ada:2 to all",
+    "ada delivered ada:2",
+  ]);
+});
+
 Deno.test("the trace shows disorder and duplicates without an order", () => {
   const scene = new Scene("none", 2);
   scene.multicast(ADA, [1, 1]);
