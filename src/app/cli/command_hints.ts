@@ -81,6 +81,7 @@ const CONCEPTS: readonly Concept[] = [
     simulation: "tokenring",
   },
   { names: ["say"], advice: "run 'mpcomm gossip NAME', and type the command there" },
+  { names: ["trace"], advice: "use 'mpcomm peer --trace' or 'mpcomm chat NAME --trace'" },
   { names: ["version"], advice: "use 'mpcomm --version'" },
 ];
 

@@ -25,6 +25,7 @@ export const command: Command<CompareOptions> = {
     "logs aren't enough to check everything that was promised.",
   ],
   parser: compareOptions,
+  foreignOptions: { "--trace": "start the peers with 'mpcomm peer --trace'" },
   examples: {
     "compare": "with this machine's manager and peers; asks for the number of messages",
     "compare --messages 300 --order none,lamport --report report.html":

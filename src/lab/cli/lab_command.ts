@@ -20,6 +20,9 @@ export const command: Command<LabOptions> = {
     "Exit code 3: a promised property was violated.",
   ],
   parser: labOptions,
+  foreignOptions: {
+    "--trace": "run the lab's parts: 'mpcomm manager', 'mpcomm peer --trace' and 'mpcomm compare'",
+  },
   examples: {
     "lab": "compare unordered multicast with each order",
     "lab --order none,lamport --report report.html": "write an HTML report",

@@ -46,6 +46,12 @@ ioTest("a concept is refused with the commands that show it, also after help", a
   }
 });
 
+ioTest("a request for a trace is pointed to the commands that have one", async () => {
+  for (const line of ["trace", "help trace", "compare --trace", "lab --trace"]) {
+    await refuses(line.split(" "), /'mpcomm peer --trace'/);
+  }
+});
+
 Deno.test("an unrelated word gets no hint", () => {
   for (const word of ["banana", "nonsense", "manhattan", "x", "", "constructor"]) {
     assert.equal(commandHint(word, COMMANDS, "mpcomm"), undefined, word);
