@@ -13,7 +13,6 @@ import {
   type PlannedPartition,
   type PointFault,
   processesOf,
-  startMs,
 } from "../../base/fault_plan.ts";
 import type { ProcessId } from "../../base/process.ts";
 import { formatDuration, parseDuration, parseDurationRange } from "../../os/parse_quantity.ts";

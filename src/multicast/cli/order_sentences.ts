@@ -70,9 +70,9 @@ export function describeGap(sender: string): string {
 }
 
 /**
- * "waiting for p1 to pass time 3, and for an ack from p2"; null if nothing blocks the delivery.
+ * "waiting for p1 to reach time 3, and for an ack from p2"; null if nothing blocks the delivery.
  *
- * @param headTime The timestamp at the head of the hold-back queue.
+ * @param headTime The timestamp at the head of the hold-back queue; NaN without a clock.
  */
 export function describeBlockers(
   blockers: readonly Blocker[],
@@ -95,9 +95,12 @@ function describeAwaited(
   const processes = listNames(positions.map((p) => names.process(p)));
   switch (reason) {
     case "clock":
-      return `${processes} to pass time ${headTime}`;
+      return `${processes} to reach time ${headTime}`;
     case "ack":
-      return `an ack from ${processes}`;
+      // Lamport's order needs every member's ack, and a sequencer only some.
+      return Number.isNaN(headTime)
+        ? `enough acks from among ${processes}`
+        : `an ack from ${processes}`;
     case "position":
       return `the sequencer ${processes} to assign a position`;
     case "message":

@@ -139,7 +139,7 @@ export class TraceFormatter {
   }
 
   #describeQueue({ segments, count, blockers }: EventOf<"queue">): string {
-    const labels = withRemainder(segments.map((segment) => this.#labelWithTime(segment)), count);
+    const labels = withOmittedCount(segments.map((segment) => this.#labelWithTime(segment)), count);
     const queue = `queue [${labels.join(", ")}]`;
     const wait = describeBlockers(blockers, segments[0]?.time ?? NaN, {
       process: (p) => this.#name(p),
@@ -157,12 +157,12 @@ export class TraceFormatter {
     const sentence = describeMessageEvent(this.#self, "deliver", label);
     if (isFlush) return `${sentence}: the survivors end the view with it`;
     if (Number.isNaN(segment.time)) return sentence;
-    return `${sentence}: all have it, and have passed time ${segment.time}`;
+    return `${sentence}: all have it, and have reached time ${segment.time}`;
   }
 
   #list(segments: readonly TracedSegment[]): string {
     const labels = segments.slice(0, MAX_NAMED_SEGMENTS).map((segment) => this.#label(segment));
-    return listNames(withRemainder(labels, segments.length));
+    return listNames(withOmittedCount(labels, segments.length));
   }
 
   #labelWithTime(segment: TracedSegment): string {
@@ -228,7 +228,7 @@ function countSegments({ count }: { readonly count: number }): string {
   return count === 1 ? "a segment" : `${count} segments`;
 }
 
-function withRemainder(labels: readonly string[], totalCount: number): readonly string[] {
+function withOmittedCount(labels: readonly string[], totalCount: number): readonly string[] {
   return totalCount > labels.length ? [...labels, `${totalCount - labels.length} more`] : labels;
 }
 

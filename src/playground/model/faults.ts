@@ -1,16 +1,12 @@
 /** What a scenario's plan says about its faults. */
 
-import { type IntervalFault, startMs } from "../../base/fault_plan.ts";
+import { startMs } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
-import type { ProcessState } from "./run_state.ts";
+import type { Outage } from "./run_state.ts";
 import { type Scenario, SCENES } from "./scenario.ts";
 
-export interface Outage extends IntervalFault {
-  readonly status: Exclude<ProcessState["status"], "running">;
-}
-
 /**
- * Returns whether there has been more trouble than a dropped message. Until then, a scene may hide
+ * Returns whether there has been a fault other than a dropped message. Until then, a scene may hide
  * its fault handling.
  */
 export function hasHadFault(scenario: Scenario, nowMs: Millis): boolean {
@@ -21,8 +17,9 @@ export function hasHadFault(scenario: Scenario, nowMs: Millis): boolean {
   );
 }
 
+/** Lists the pauses, and then the crashes. */
 export function listOutages(scenario: Scenario): Outage[] {
-  const { scene, crashPlan, restartPlan, pausePlan, offlinePlan } = scenario;
+  const { scene, crashPlan, restartPlan, pausePlan } = scenario;
   // The other simulators restart every crashed process when the network heals.
   const endMs = scene === "order" ? Infinity : SCENES[scene].faultPeriodMs;
   const crashes = crashPlan.map(({ process, atMs }): Outage => {
@@ -31,8 +28,20 @@ export function listOutages(scenario: Scenario): Outage[] {
     return { process, fromMs: atMs, untilMs, status: "crashed" };
   });
   return [
-    ...offlinePlan.map((fault): Outage => ({ ...fault, status: "offline" })),
     ...pausePlan.map((fault): Outage => ({ ...fault, status: "paused" })),
     ...crashes,
   ];
+}
+
+/** Returns when a machine handles an arrival: after any pause, or never (null) if it is down. */
+export function findHandlingMs(
+  outages: readonly Outage[],
+  machine: number,
+  arrivesAtMs: Millis,
+): Millis | null {
+  const outage = outages.findLast(({ process, fromMs, untilMs }) =>
+    process === machine && fromMs <= arrivesAtMs && arrivesAtMs < untilMs
+  );
+  if (outage === undefined) return arrivesAtMs;
+  return outage.status === "paused" ? findHandlingMs(outages, machine, outage.untilMs) : null;
 }

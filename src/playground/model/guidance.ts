@@ -48,8 +48,8 @@ export interface Guidance {
   readonly machine?: number;
   /** The possible answers, if the prompt asks for a prediction. */
   readonly choices?: readonly { readonly label: string; choose(): void }[];
-  /** How the previous task's prediction has turned out. */
-  readonly feedback?: { readonly isRight: boolean; readonly text: string };
+  /** Whether the visitor's prediction in the previous task was right, if there was one. */
+  readonly wasPredicted?: boolean;
   /** Without one, the page shows everything. */
   readonly layout?: Layout;
   readonly hint?: string;

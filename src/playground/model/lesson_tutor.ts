@@ -58,25 +58,16 @@ export class LessonTutor implements Tutor {
   }
 
   #guideAt({ guidance, timeMs, asks, explains }: Checkpoint): Guidance {
-    const feedback = explains && this.#assess(explains);
-    const explained = feedback === undefined ? guidance : { ...guidance, feedback };
+    // There is no guess if a link has led into the middle of the lesson.
+    const explained = explains !== undefined && this.#guesses.has(explains)
+      ? { ...guidance, wasPredicted: this.#guesses.get(explains) === explains.answer }
+      : guidance;
     if (asks === undefined || this.#guesses.has(asks)) return explained;
     const choices = asks.choices.map((label) => ({
       label,
       choose: () => this.#guesses.set(asks, label),
     }));
     return { ...explained, prompt: asks.question, choices, limitMs: timeMs };
-  }
-
-  /** There is no guess if a link has led into the middle of the lesson. */
-  #assess(prediction: Prediction): Guidance["feedback"] {
-    const guess = this.#guesses.get(prediction);
-    if (guess === undefined) return undefined;
-    const isRight = guess === prediction.answer;
-    return {
-      isRight,
-      text: isRight ? "As you predicted." : `The answer is "${prediction.answer}".`,
-    };
   }
 
   #guideOffScript(): Guidance {

@@ -19,7 +19,7 @@ const ORDER_CODE: Readonly<Record<Order, Pseudocode>> = {
   none: {
     title: "No order",
     lines: [
-      ["multicast", "to multicast m: send m to all; deliver m"],
+      ["multicast", "to multicast m: send to others; deliver m"],
       ["receive", "on m: deliver m"],
     ],
     difference: null,
@@ -37,8 +37,8 @@ const ORDER_CODE: Readonly<Record<Order, Pseudocode>> = {
   causal: {
     title: "Causal order",
     lines: [
-      ["multicast", "to multicast m:"],
-      ["multicast", "  V[self] += 1; send (m, V) to all"],
+      ["multicast", "to multicast m: V[self] += 1"],
+      ["multicast", "  send (m, V) to all others; deliver m"],
       ["receive", "on (m, W) from q: hold it"],
       ["deliver", "when W[q] = V[q] + 1, and W ≤ V elsewhere:"],
       ["deliver", "  deliver m; V[q] += 1"],
@@ -49,10 +49,10 @@ const ORDER_CODE: Readonly<Record<Order, Pseudocode>> = {
     title: "Lamport's total order",
     lines: [
       ["multicast", "to multicast m: clock += 1"],
-      ["multicast", "  send (m, clock) to all; queue m"],
+      ["multicast", "  send (m, clock) to all others; queue m"],
       ["receive", "on (m, t) from q: queue m by (t, q)"],
       ["receive", "  heard[q] = t; clock = max(clock, t) + 1"],
-      ["send-ack", "  send (ack, clock) to all"],
+      ["send-ack", "  send (ack, clock) to all others"],
       ["receive-ack", "on (ack, t) from q: heard[q] = t"],
       ["deliver", "deliver the head (m, t) when every other q"],
       ["deliver", "  has heard[q] ≥ t, and has sent or acked m"],
@@ -63,7 +63,7 @@ const ORDER_CODE: Readonly<Record<Order, Pseudocode>> = {
   sequencer: {
     title: "Total order by a sequencer",
     lines: [
-      ["multicast", "to multicast m: send m to all; hold m"],
+      ["multicast", "to multicast m: hold m; send it to others"],
       ["receive", "on m: hold m"],
       ["assign", "  the sequencer: n += 1"],
       ["assign", "    send (order, m, n) to all"],
@@ -71,8 +71,8 @@ const ORDER_CODE: Readonly<Record<Order, Pseudocode>> = {
       ["deliver", "when a held m has position[m] = next:"],
       ["deliver", "  deliver m; next += 1"],
     ],
-    difference: "A position must survive a crash, so even the sequencer waits for an ack " +
-      "before it delivers. Its own messages need no order message.",
+    difference: "A position must survive a crash, so even the sequencer waits for acks " +
+      "(not drawn) before it delivers. Its own messages need no order message.",
   },
 };
 
@@ -115,8 +115,8 @@ const GOSSIP_CODE: Pseudocode = {
     ["repair", "now and then, with a partner:"],
     ["repair", "  compare rumors; copy the missing ones"],
   ],
-  difference: "A node pushes a new rumor at once, without waiting for a round. Here k is 1, " +
-    "or 2 among neighbors.",
+  difference: "A node pushes a new rumor at once, without waiting for a round. Here k is 1 " +
+    "(2 if nodes have fixed neighbors). * marks a copy by anti-entropy.",
 };
 
 const PERSISTENT_CODE: Pseudocode = {
@@ -129,8 +129,8 @@ const PERSISTENT_CODE: Pseudocode = {
     ["reconnect", "  that are at most td old"],
     ["deliver", "on m, at a member: append it to the log"],
   ],
-  difference: "Some requests travel twice: the first attempt fetches a fencing token, so that " +
-    "a delayed request can't take effect later.",
+  difference: "Some requests travel twice, because the coordinator first makes sure that they " +
+    "aren't old, delayed ones.",
 };
 
 export function choosePseudocode(scenario: Scenario, timeMs: Millis): Pseudocode {

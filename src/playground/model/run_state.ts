@@ -5,6 +5,7 @@
  * A machine is a place on the map. Machines are numbered from 0, as in the run's plan.
  */
 
+import type { IntervalFault } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
 import type { ReportData } from "../../report/report_data.ts";
 
@@ -27,8 +28,10 @@ export interface Transmission {
   readonly arrivesAtMs: Millis | null;
   /** What it is, as in "Drop the heartbeat". */
   readonly description: string;
-  /** Null for routine traffic, which is drawn as a dot. */
+  /** Null for routine traffic, which is drawn as an arrowhead. */
   readonly chip: Chip | null;
+  /** A view change takes dozens of messages, so the space-time diagram shows only its result. */
+  readonly isViewChange?: boolean;
 }
 
 /** A transmission that is under way. */
@@ -98,6 +101,7 @@ export type Rule =
   | "assign"
   | "receive-order"
   | "deliver"
+  | "install-view"
   // The token ring.
   | "request"
   | "receive-token"
@@ -131,7 +135,7 @@ export interface RunStep {
   readonly text: string;
 }
 
-/** A step in which a process applies a rule of the algorithm, unlike a fault or a view change. */
+/** A step in which a process applies a rule of the algorithm, unlike a fault. */
 export interface RuleStep extends RunStep {
   readonly machine: number;
   readonly rule: Rule;
@@ -140,14 +144,19 @@ export interface RuleStep extends RunStep {
   readonly holdsUntilMs?: Millis;
 }
 
+export interface Outage extends IntervalFault {
+  readonly status: Exclude<ProcessState["status"], "running">;
+}
+
 /** A run from start to end. */
 export interface Timeline {
   /** When the last step is over. The simulation may run longer, to check liveness. */
   readonly durationMs: Millis;
   /** In time order. */
   readonly steps: readonly (RunStep | RuleStep)[];
-  /** In sending order, without routine traffic. */
+  /** In sending order, without routine traffic and view changes. */
   readonly transmissions: readonly Transmission[];
+  readonly outages: readonly Outage[];
   /** The command line that simulates the same run. */
   readonly command: string;
   readonly traceHash: string;

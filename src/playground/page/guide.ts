@@ -90,65 +90,51 @@ export class Guide {
   }
 
   #render(exercise: CourseEntry, guidance: Guidance): void {
-    const {
-      text,
-      prompt,
-      hint,
-      choices = [],
-      feedback,
-      layout,
-      button: offer,
-      position,
-      isFinished,
-    } = guidance;
+    const { text, prompt, hint, wasPredicted, position, isFinished } = guidance;
     const progress = isFinished ? " ✓" : position === undefined ? "" : ` (${position})`;
     const advice = h("b", { class: "prompt" }, prompt ?? null);
+    const startOver = button("Start over", () => this.#startOver(exercise));
+    this.#text.replaceChildren(
+      h("strong", {}, exercise.title + progress),
+      wasPredicted === undefined ? "" : renderFeedback(wasPredicted),
+      `${text} `,
+      advice,
+    );
+    replaceControls(
+      this.#controls,
+      hint === undefined ? null : button("Hint", () => advice.textContent = `Hint: ${hint}`),
+      ...this.#renderOffers(guidance),
+      ...isFinished ? this.#renderExits(exercise) : [],
+      startOver,
+    );
+    // A second Enter must not reset the lesson.
+    if (document.activeElement === startOver) this.#text.focus({ preventScroll: true });
+  }
+
+  #renderOffers({ choices = [], button: offer }: Guidance): HTMLElement[] {
+    if (offer !== undefined) {
+      const onclick = () => this.#player.change(offer.change);
+      return [h("button", { type: "button", class: "primary", onclick }, offer.label)];
+    }
+    return choices.map(({ label, choose }) => {
+      const onclick = () => {
+        choose();
+        this.#player.refresh();
+      };
+      return h("button", { type: "button", class: "choice", onclick }, label);
+    });
+  }
+
+  #renderExits(exercise: CourseEntry): HTMLElement[] {
     const next = COURSE[COURSE.indexOf(exercise) + 1];
     const nextLink = h(
       "a",
       { class: "primary", href: `#${next?.id ?? "order"}` },
       next === undefined ? "Play freely" : "Next",
     );
-    const scenario = formatScenario({ ...this.#player.scenario, lesson: null });
-    const exploreLink = h(
-      "a",
-      { href: `#${scenario}`, title: "This run, with all panels" },
-      "Explore",
-    );
-    this.#text.replaceChildren(
-      h("strong", {}, exercise.title + progress),
-      feedback === undefined
-        ? ""
-        : h("b", { class: feedback.isRight ? "right" : "wrong" }, `${feedback.text} `),
-      `${text} `,
-      advice,
-    );
-    replaceControls(
-      this.#controls,
-      ...choices.map(({ label, choose }) =>
-        h("button", {
-          type: "button",
-          class: "choice",
-          onclick: () => this.#predict(choose),
-        }, label)
-      ),
-      hint === undefined ? null : button("Hint", () => advice.textContent = `Hint: ${hint}`),
-      offer === undefined ? null : h("button", {
-        type: "button",
-        class: "primary",
-        onclick: () => this.#player.change(offer.change),
-      }, offer.label),
-      isFinished ? nextLink : null,
-      isFinished && layout !== undefined ? exploreLink : null,
-      button("Start over", () => this.#startOver(exercise)),
-    );
-  }
-
-  #predict(choose: () => void): void {
-    choose();
-    // The focus must not move to "Start over", which a second Enter would press.
-    this.#text.focus({ preventScroll: true });
-    this.#player.refresh();
+    if (this.layout === null) return [nextLink];
+    const href = `#${formatScenario({ ...this.#player.scenario, lesson: null })}`;
+    return [nextLink, h("a", { href, title: "This run, with all panels" }, "Explore")];
   }
 
   #startOver(exercise: CourseEntry): void {
@@ -156,4 +142,10 @@ export class Guide {
     this.#player.load(scenario, SCENES[scenario.scene].startMs);
     this.start(scenario, exercise);
   }
+}
+
+function renderFeedback(wasPredicted: boolean): HTMLElement {
+  return wasPredicted
+    ? h("b", { class: "right" }, "As you predicted. ")
+    : h("b", { class: "wrong" }, "Not as you predicted. ");
 }

@@ -4,7 +4,6 @@
  */
 
 import { h, sectionElement, svgElement } from "../../report/page/elements.ts";
-import { listOutages } from "../model/faults.ts";
 import type { TimeRange } from "../model/guidance.ts";
 import type { Size } from "../model/label_placement.ts";
 import type { Timeline } from "../model/run_state.ts";
@@ -25,11 +24,7 @@ import { arrowPath, colorStyle, setText, syncChildren } from "./widgets.ts";
 /** The room for the latest labels, beyond the present. */
 const RIGHT_MARGIN_PX = 72;
 
-const SYMBOL_PATHS = {
-  input: "m-4 0a4 4 0 1 0 8 0a4 4 0 1 0-8 0",
-  output: "m-3.5-3.5h7v7h-7z",
-  detail: "",
-};
+const MARK_RADIUS_PX = 4;
 
 const CROSS_PATH = "m-3-3l6 6m0-6l-6 6";
 
@@ -87,7 +82,10 @@ export class LiveDiagram {
   }
 
   #drawLanes({ scenario, snapshots }: Frame): void {
-    const names = snapshots[0]!.processes.map(({ name }) => name);
+    // A restarted process may have a new number, and shares its lane with the first one.
+    const names = snapshots[0]!.processes.map(({ name, process }, machine) =>
+      (process ?? machine) === machine ? name : `p${machine}/${name}`
+    );
     setText(this.#legend, `${SCENES[scenario.scene].diagramLegend}  time →`);
     syncChildren(this.#lanes, names, (name) => h("strong", {}, name));
     this.element.style.setProperty("--lanes", String(names.length));
@@ -116,7 +114,7 @@ export class LiveDiagram {
       previous.scale.laneHeightPx === scale.laneHeightPx;
     if (isCurrent) return previous;
     const shapes = [
-      ...outageShapes(scenario, scale),
+      ...outageShapes(timeline, scale),
       ...holdingShapes(timeline, scale),
       ...placeArrows(scenario, timeline, scale).map(arrowShape),
       ...placeMarks(scenario, timeline, scale).map(markShape),
@@ -176,7 +174,9 @@ function markShape({ x, y, kind, text, process, labelX }: PlacedMark): Shape {
     layer: "marks",
     create() {
       const group = svgElement("g", { class: `event ${kind}`, style: colorStyle(process) });
-      group.append(svgElement("path", { d: `M${x} ${y}${SYMBOL_PATHS[kind]}` }));
+      if (kind !== "detail") {
+        group.append(svgElement("circle", { cx: x, cy: y, r: MARK_RADIUS_PX }));
+      }
       if (labelX !== null) group.append(createLabel(text, labelX, y));
       return group;
     },
@@ -197,8 +197,8 @@ function holdingShapes({ steps }: Timeline, scale: Scale): Shape[] {
   });
 }
 
-function outageShapes(scenario: Scenario, scale: Scale): Shape[] {
-  return listOutages(scenario).map(({ process, fromMs, untilMs, status }) => {
+function outageShapes({ outages }: Timeline, scale: Scale): Shape[] {
+  return outages.map(({ process, fromMs, untilMs, status }) => {
     const fromX = fromMs * scale.pxPerMs;
     const y = laneY(process, scale);
     return {

@@ -4,7 +4,7 @@ import type { Box, Point, Size } from "../model/label_placement.ts";
 import { type Scenario, SCENES } from "../model/scenario.ts";
 
 /** The room that a machine needs around its centre. */
-const MARGIN_REM: Point = { x: 3.7, y: 2.2 };
+const MARGIN_REM: Point = { x: 3.7, y: 2.4 };
 
 /** However crowded a link is, a message moves along at least this share of it. */
 const MIN_TRAVEL_SHARE = 0.1;

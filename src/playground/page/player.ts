@@ -80,6 +80,10 @@ export class Player {
     return this.#undoStack.length > 0;
   }
 
+  get #isAtLimit(): boolean {
+    return this.limit !== null && this.#timeMs >= this.limit.timeMs;
+  }
+
   get #timeline(): Timeline | null {
     return this.#frame?.scenario === this.#scenario ? this.#frame.timeline : null;
   }
@@ -133,6 +137,8 @@ export class Player {
 
   /** Pauses at the next event, or at the previous one. */
   step(direction: 1 | -1): void {
+    this.#pendingStep = null;
+    if (direction === 1 && this.#isAtLimit) return this.#notify(this.limit!.reason);
     this.#pendingStep = this.#timeline === null ? direction : null;
     if (this.#timeline === null) return;
     const times = this.#timeline.steps.map(({ at }) => at);
@@ -146,9 +152,7 @@ export class Player {
 
   play(): void {
     if (this.#isPlaying) return;
-    if (this.limit !== null && this.#timeMs >= this.limit.timeMs) {
-      return this.#notify(this.limit.reason);
-    }
+    if (this.#isAtLimit) return this.#notify(this.limit!.reason);
     this.#pendingStep = null;
     if (this.#timeMs === Infinity) this.#timeMs = 0;
     this.#isPlaying = true;

@@ -2,7 +2,7 @@
 
 import type { Millis } from "../../base/process.ts";
 import { describeArrival, listNames } from "../../multicast/cli/order_sentences.ts";
-import { listOutages } from "../model/faults.ts";
+import { findHandlingMs, listOutages } from "../model/faults.ts";
 import type { Rule, RuleStep, Transmission } from "../model/run_state.ts";
 import type { Scenario } from "../model/scenario.ts";
 import { processName } from "./process_names.ts";
@@ -33,7 +33,6 @@ export function listSendSteps(
   });
 }
 
-/** A process that is crashed or paused applies no rule when something arrives. */
 export function listArrivalSteps(
   transmissions: readonly RuleTransmission[],
   scenario: Scenario,
@@ -41,12 +40,10 @@ export function listArrivalSteps(
 ): RuleStep[] {
   const outages = listOutages(scenario);
   return transmissions.flatMap((transmission): RuleStep[] => {
-    const { from, to, sentAtMs, arrivesAtMs: at, receiveRule } = transmission;
-    if (receiveRule === undefined || at === null) return [];
-    const isDown = outages.some(({ process, fromMs, untilMs }) =>
-      process === to && fromMs <= at && at < untilMs
-    );
-    if (isDown) return [];
+    const { from, to, sentAtMs, arrivesAtMs, receiveRule } = transmission;
+    if (receiveRule === undefined || arrivesAtMs === null) return [];
+    const at = findHandlingMs(outages, to, arrivesAtMs);
+    if (at === null) return [];
     return [{
       at,
       machine: to,

@@ -101,7 +101,7 @@ function describeDetails(
   }
   if (state.isFrozen) return { ...details, note: PROCESS_NOTES.frozen };
   if (held.length > 0) {
-    const note = describeBlockers(state.blockers, state.held[0]!.time, {
+    const note = describeBlockers(state.blockers, hasClock ? state.held[0]!.time : NaN, {
       process: (position) => processName(ids[position]!),
       nextMessage: (position) =>
         context.nameMessage(ids[position]!, deliveredCounts[position]! + 1),

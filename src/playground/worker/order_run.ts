@@ -21,6 +21,7 @@ import type {
 import { describeLinks } from "../../report/model/lanes/fault_bars.ts";
 import { buildFaultSteps } from "../../report/model/steps/fault_steps.ts";
 import { findSimulatorViolations } from "../../simulation/cli/finished_run.ts";
+import { listOutages } from "../model/faults.ts";
 import { findMessageTexts } from "../model/lessons.ts";
 import type { DiagramData, RunStep, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
 import { regionOf, type Scenario, SCENES } from "../model/scenario.ts";
@@ -152,9 +153,9 @@ export class OrderRun implements SceneRun {
     const { nodes } = this.simulation;
     const { transmissions } = this.#recorder;
     const journalSteps = nodes.flatMap((node) => [
-      ...listOvertakingSteps(node, this.#nameMessage, this.#recorder),
+      ...listOvertakingSteps(node, this.#nameMessage, this.#recorder, listOutages(this.#scenario)),
       ...listMessageSteps(node, this.#nameMessage),
-      ...listViewSteps(node.process.journal),
+      ...listViewSteps(node),
     ]);
     const nameOf = (machine: number, atMs: Millis) => this.#nameProcessOn(machine, atMs);
     const names = nodes.map(({ number }) => processName(number));

@@ -9,7 +9,8 @@ import {
   withTimestamp,
 } from "../../multicast/cli/order_sentences.ts";
 import type { SimulatedNode } from "../../multicast/simulator/simulated_node.ts";
-import type { RuleStep, RunStep } from "../model/run_state.ts";
+import { findHandlingMs } from "../model/faults.ts";
+import type { Outage, RuleStep } from "../model/run_state.ts";
 import type { MessageNamer, TransmissionRecorder } from "./order_transmissions.ts";
 import { processName } from "./process_names.ts";
 
@@ -36,7 +37,13 @@ export function listMessageSteps(
       };
     }
     if (rule === "deliver") {
-      return { ...step, mark: { kind: "output", text: message, process: sender } };
+      // A view change delivers what is left, without the order's own condition.
+      const isFlushed = journal.views.some((view) => view.at === at);
+      return {
+        ...step,
+        rule: isFlushed ? "install-view" : rule,
+        mark: { kind: "output", text: message, process: sender },
+      };
     }
     if (Number.isNaN(time)) return step;
     return { ...step, mark: { kind: "detail", text: `clock ${time}`, process: null } };
@@ -48,6 +55,7 @@ export function listOvertakingSteps(
   { number, slot: machine, process: { journal } }: SimulatedNode,
   nameMessage: MessageNamer,
   recorder: TransmissionRecorder,
+  outages: readonly Outage[],
 ): RuleStep[] {
   const steps: RuleStep[] = [];
   const latestArrivals = new Map<ProcessId, Millis>();
@@ -55,7 +63,8 @@ export function listOvertakingSteps(
     if (rule !== "receive") continue;
     const message = nameMessage(sender, seq);
     // A message that was rebuilt from parity, or forwarded in a view change, needn't have arrived.
-    const at = Math.min(receivedAt, recorder.firstArrivalMs(message, number));
+    const handledAt = findHandlingMs(outages, machine, recorder.firstArrivalMs(message, number));
+    const at = Math.min(receivedAt, handledAt ?? Infinity);
     if (at >= (latestArrivals.get(sender) ?? 0)) {
       latestArrivals.set(sender, at);
       continue;
@@ -72,9 +81,13 @@ export function listOvertakingSteps(
   return steps;
 }
 
-export function listViewSteps({ process, views }: Journal): RunStep[] {
+export function listViewSteps(node: SimulatedNode): RuleStep[] {
+  const { process, views } = node.process.journal;
   return views.filter(({ number }) => number > 1).map(({ at, number, members }) => ({
     at,
+    machine: node.slot,
+    rule: "install-view",
+    mark: { kind: "detail", text: `view ${number}`, process: null },
     text: describeInstalledView(processName(process), number, members.map(processName)),
   }));
 }

@@ -31,7 +31,7 @@ interface Label
   readonly messages?: readonly string[];
 }
 
-/** In a larger group, labelled acknowledgements would hide the messages. */
+/** In a larger group with a workload, labelled acknowledgements would hide the messages. */
 const MAX_PROCESSES_WITH_ACK_LABELS = 4;
 
 const HEARTBEAT_TYPES = ["alive", "ask", "missed"] as const;
@@ -67,14 +67,15 @@ export class TransmissionRecorder implements GroupObserver {
   #lastDatagram: { readonly bytes: Uint8Array; readonly label: Label } | null = null;
 
   constructor(
-    { order, processes }: OrderSimulationOptions,
+    { order, processes, messages }: OrderSimulationOptions,
     machineOf: (process: ProcessId) => number,
     nameMessage: MessageNamer,
   ) {
     this.#nameMessage = nameMessage;
     this.decoder = new PieceDecoder(order, processes);
     this.#order = order;
-    this.#labelsAcks = ORDER_TRAITS[order].hasClock && processes <= MAX_PROCESSES_WITH_ACK_LABELS;
+    this.#labelsAcks = ORDER_TRAITS[order].hasClock &&
+      (processes <= MAX_PROCESSES_WITH_ACK_LABELS || messages === 0);
     this.#machineOf = machineOf;
   }
 
@@ -106,6 +107,7 @@ export class TransmissionRecorder implements GroupObserver {
       arrivesAtMs: arrivesAt,
       description: label.description,
       chip: label.chip,
+      isViewChange: label === VIEW_LABEL,
       sendRule: label.sendRule,
       receiveRule: label.receiveRule,
     });

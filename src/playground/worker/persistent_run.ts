@@ -16,7 +16,7 @@ import {
   type PersistentSimulationResult,
 } from "../../persistent/simulator/persistent_simulation.ts";
 import type { TcpTransmission } from "../../persistent/simulator/simulated_connection.ts";
-import type { DiagramData, RunStep, Snapshot, Verdict } from "../model/run_state.ts";
+import type { DiagramData, Outage, RunStep, Snapshot, Verdict } from "../model/run_state.ts";
 import { type Scenario, SCENES } from "../model/scenario.ts";
 import { listSendSteps, type RuleTransmission } from "./control_steps.ts";
 import { describeProcesses, messageChip } from "./persistent_processes.ts";
@@ -98,6 +98,17 @@ export class PersistentRun implements SceneRun {
       ...events.flatMap((event, i) => toPersistentStep(event, eventTimes[i]!, coordinator) ?? []),
       ...listSendSteps(this.transmissions, nameOf),
     ];
+  }
+
+  listOfflinePeriods(): Outage[] {
+    return this.#buildReport().periods
+      .filter(({ state }) => state === "offline")
+      .map(({ member, from, to }) => ({
+        process: member,
+        fromMs: from,
+        untilMs: to,
+        status: "offline",
+      }));
   }
 
   buildDiagram(): DiagramData {

@@ -5,6 +5,7 @@
 
 import type { Millis } from "../../base/process.ts";
 import { linkDelayMs } from "../model/actions.ts";
+import { listOutages } from "../model/faults.ts";
 import type { DiagramData, Flight, Snapshot, Timeline } from "../model/run_state.ts";
 import { type Scenario, SCENES } from "../model/scenario.ts";
 import type { SceneRun } from "./scene_run.ts";
@@ -72,9 +73,10 @@ export class Replay {
     return {
       durationMs,
       steps,
-      transmissions: run.transmissions.filter(({ chip, sentAtMs }) =>
-        chip !== null && sentAtMs < durationMs
+      transmissions: run.transmissions.filter(({ chip, isViewChange, sentAtMs }) =>
+        chip !== null && !isViewChange && sentAtMs < durationMs
       ),
+      outages: [...run.listOfflinePeriods?.() ?? [], ...listOutages(this.#scenario)],
       command: `mpcomm simulate ${scene} ${args.join(" ")}`,
       traceHash: run.simulation.traceHash,
     };

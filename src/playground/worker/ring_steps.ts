@@ -51,6 +51,6 @@ export function listLockSteps(request: LockRequestRecord): RuleStep[] {
   add(requestedAt, "request", "requested", "request");
   add(grantedAt, "grant", "got", "lock");
   if (grantedAt === null) add(endedAt, "request", "stopped waiting for", "cancel");
-  else add(endedAt, "release", "stopped using", "release");
+  else add(endedAt, "release", "stopped using", "end");
   return steps;
 }

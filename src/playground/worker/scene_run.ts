@@ -4,7 +4,14 @@ import type { FoundViolation, SimulatedRunInput } from "../../report/simulated_r
 import type { OptionValues } from "../../simulation/cli/knobs.ts";
 import { PLAN_KNOBS, type PlannedEvents } from "../../simulation/simulator/planned_events.ts";
 import type { Simulation } from "../../simulation/simulator/simulation.ts";
-import type { DiagramData, RunStep, Snapshot, Transmission, Verdict } from "../model/run_state.ts";
+import type {
+  DiagramData,
+  Outage,
+  RunStep,
+  Snapshot,
+  Transmission,
+  Verdict,
+} from "../model/run_state.ts";
 import type { Scenario } from "../model/scenario.ts";
 
 /** A scenario's simulation, which the caller advances. No method here affects the run. */
@@ -24,6 +31,8 @@ export interface SceneRun {
   snapshot(nowMs: number, isOver: boolean): Snapshot;
   /** Lists the events worth stepping to, with causes first if times are equal. The run must be over. */
   listSteps(): RunStep[];
+  /** When members were offline, which the plan only asks for. The run must be over. */
+  listOfflinePeriods?(): Outage[];
   /** The run must be over. */
   buildDiagram(): DiagramData | Promise<DiagramData>;
 }

@@ -20,7 +20,7 @@ ioTest("chat --trace --json follows a line from its multicast to its delivery", 
     event: "trace",
     type: "queue",
     clock: 1,
-    text: "queue [alice:1 t=1]: waiting for bob to pass time 1",
+    text: "queue [alice:1 t=1]: waiting for bob to reach time 1",
     messages: [{ kind: "message", sender: "alice", seq: 1, time: 1 }],
     waitingFor: [{ name: "bob", reason: "clock" }],
   });

@@ -82,7 +82,7 @@ const CLAIMS: Record<string, Move[][]> = {
   waiting: [
     [],
     [sees(2, /queue:\s+add 10 % t=1\s*$/), seesLine(/^on \(ack.*p2$/s), seesInFlight("again")],
-    [sees(2, /waiting for p0 to pass time 1$/), seesInFlight("deposit 100 t=1")],
+    [sees(2, /waiting for p0 to reach time 1$/), seesInFlight("deposit 100 t=1")],
     [sees(2, /clock: 1\s+heard: p0=0 p1=3/), seesEverywhere("")],
     [sees(2, /p0=1 p1=3.*waiting for an ack from p0$/s), seesLogs("", "", "deposit 100")],
     [seesEverywhere(IN_ORDER)],
@@ -92,7 +92,11 @@ const CLAIMS: Record<string, Move[][]> = {
   crash: [
     [],
     [sees(0, /heard: p1=2 p2=0/), seesEverywhere("")],
-    [sees(0, /view 2: p0 p1\n.*empty\s*$/s), seesBalances(1100, 1100, 1000)],
+    [
+      sees(0, /view 2: p0 p1\n.*empty\s*$/s),
+      seesBalances(1100, 1100, 1000),
+      seesTexts("#code [aria-current]"),
+    ],
     [sees(2, /^p3.*empty\s*$/s), seesBalances(1100, 1100, 1100)],
   ],
   partition: [
@@ -218,7 +222,7 @@ for (const [index, { id, title, tasks, conclusion }] of LESSONS.entries()) {
         }
         for (const _ of moves) await followPrompt(visitor, () => visitor.seek("end"));
         if (prediction) {
-          assert.ok((await visitor.text(".guide .wrong")).includes(prediction.answer));
+          await seesTexts(".guide .wrong", "Not as you predicted. ")(visitor);
         }
       }
       await assertShowsOnly(visitor, conclusion.panels);
@@ -287,10 +291,12 @@ browserTest(
     assert.equal(await position(), "1/4");
     await visitor.seek("end");
     await visitor.press("Switch to fifo");
+    await visitor.page.keyboard.press("Enter");
+    await visitor.settle();
     await visitor.page.reload();
     await visitor.settle();
     assert.equal(await position(), "3/4");
-    await visitor.press("Play");
+    await visitor.press("Step ▸");
     assert.match(await visitor.text(".notice"), /waits for you. Will p1 deliver/);
   },
 );

@@ -26,8 +26,8 @@ function listWaits(settings: string, machine: number) {
 
 Deno.test("in Lamport's order, a process waits for each other's clock, and for its acknowledgement", () => {
   assert.deepEqual(listWaits("order=lamport&send=0@1s", 0), [
-    "0:1 t=1: waiting for p1 and p2 to pass time 1",
-    "0:1 t=1: waiting for p2 to pass time 1",
+    "0:1 t=1: waiting for p1 and p2 to reach time 1",
+    "0:1 t=1: waiting for p2 to reach time 1",
   ]);
   assert.ok(
     listWaits("order=lamport&send=0,2@1s", 0).includes(
@@ -127,4 +127,18 @@ Deno.test("a crashed process takes no steps, and its successor's steps have the 
   );
   assert.ok(texts.some((text) => text.startsWith("p3 sent ack")));
   assert.deepEqual(texts.filter((text) => text.includes("p2")), []);
+});
+
+Deno.test("a paused process takes its steps when it resumes", () => {
+  const { steps } = replay("order=lamport&peers=5&send=0@1s,0@1.01s&drop=0/1@1s&stop=1@1s-1.5s")
+    .timeline();
+  const ownSteps = steps.filter((step) => "machine" in step && step.machine === 1);
+  assert.equal(ownSteps[0].at, 1500);
+  assert.ok(ownSteps.some(({ at, text }) => at === 1500 && /^ack .* reached p1/.test(text)));
+});
+
+Deno.test("a sequencer doesn't claim to need every member's ack", () => {
+  assert.deepEqual(listWaits("order=sequencer&send=0@1s", 0), [
+    "0:1: waiting for enough acks from among p1 and p2",
+  ]);
 });

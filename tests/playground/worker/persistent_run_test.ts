@@ -75,3 +75,13 @@ for (const { name } of SCENES.persistent.bugs) {
     }
   });
 }
+
+Deno.test("a member is drawn as offline for as long as the coordinator counts it so", () => {
+  const { steps, outages } = play("offline=1@2s-5s").timeline();
+  const times = steps.filter(({ text }) => /^p1 (dis|re)connected/.test(text)).map(({ at }) =>
+    Math.round(at)
+  );
+  assert.deepEqual(outages.map(({ fromMs, untilMs }) => [fromMs, untilMs].map(Math.round)), [
+    times,
+  ]);
+});

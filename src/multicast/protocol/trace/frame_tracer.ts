@@ -1,6 +1,6 @@
 /**
  * Reports what a process's frames say. Every data frame repeats all acknowledgements, and hellos
- * also measure round trips, so only their news is reported.
+ * also measure round trips, so only what has changed is reported.
  */
 
 import { ORDER_TRAITS } from "../../../base/order_traits.ts";
@@ -60,10 +60,10 @@ export class FrameTracer {
       this.#emit({ type: peer === null ? "send" : "retransmit", peer, segments });
     }
     const links = peer === null ? this.#sent.toSpliced(from, 1) : [this.#sent[peer]!];
-    const news = this.#takeAckNews(frame, links);
+    const newAcks = this.#takeNewAcks(frame, links);
     const isReply = peer !== null && isEmpty(frame) && !isProbe(frame);
-    if (news !== null || isReply) {
-      this.#emit({ type: "send-ack", peer, segments: news ?? [], time: this.#timeOf(frame) });
+    if (newAcks !== null || isReply) {
+      this.#emit({ type: "send-ack", peer, segments: newAcks ?? [], time: this.#timeOf(frame) });
     }
     if (peer === null) return;
     if (gaps.length > 0) this.#emit({ type: "send-nack", peer, count: countMissing(gaps) });
@@ -88,7 +88,7 @@ export class FrameTracer {
   afterReceive(frame: Frame, previousSeq: number, progress: number): void {
     const { from: peer, clock, gaps } = frame;
     this.#reportUnaccepted(frame, previousSeq, progress);
-    const segments = this.#takeAckNews(frame, [this.#received[peer]!]);
+    const segments = this.#takeNewAcks(frame, [this.#received[peer]!]);
     if (segments !== null) {
       const isEarly = !this.#ackMatrix.isCompleteUpTo(peer, clock);
       this.#emit({ type: "receive-ack", peer, segments, time: this.#timeOf(frame), isEarly });
@@ -120,8 +120,8 @@ export class FrameTracer {
     this.#emit({ type, peer, isReady });
   }
 
-  /** Returns the newly acknowledged segments; null if neither they nor the clock are news. */
-  #takeAckNews(frame: Frame, links: readonly LinkReport[]): TracedSegment[] | null {
+  /** Returns the newly acknowledged segments; null if neither they nor the clock are new. */
+  #takeNewAcks(frame: Frame, links: readonly LinkReport[]): TracedSegment[] | null {
     const segments: TracedSegment[] = [];
     for (const [p, seq] of frame.acks.entries()) {
       const laggingLinks = links.filter(({ acks }) => seq > (acks[p] ?? 0));

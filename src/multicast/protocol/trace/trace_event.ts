@@ -68,7 +68,7 @@ export type TraceStep =
   | {
     readonly type: "send-ack";
     readonly peer: ProcessId | null;
-    /** The latest acknowledged segment of each sender, where that is news. */
+    /** The latest acknowledged segment of each sender, where that has changed. */
     readonly segments: readonly TracedSegment[];
     readonly time: number;
   }

@@ -19,10 +19,10 @@ export const GOSSIP_LESSON: Lesson = {
         "partner already knows.",
       panels: ["map"],
       prediction: yesOrNo("Must the pushes reach everybody?", "No"),
-      moves: [{ playUntilMs: 2600 }],
+      moves: [{ playUntilMs: 2520 }],
     },
     {
-      text: "Every further push went to a node that knows, so the rumor dies out without p5 and " +
+      text: "Every further push goes to a node that knows, so the rumor dies out without p5 and " +
         "p6. That is why nodes also compare their rumors now and then: anti-entropy.",
       panels: ["code"],
       moves: [{ playUntilMs: 2900 }],

@@ -78,7 +78,7 @@ export const ORDER_LESSONS: readonly Lesson[] = [
     ],
     conclusion: {
       text: "FIFO order delivers each sender's messages in the order in which they were sent. " +
-        "It promises nothing about different senders. The other orders all build on it.",
+        "It promises nothing about different senders. The next algorithms all build on it.",
       panels: ["logs", "code"],
     },
   },
@@ -116,7 +116,7 @@ export const ORDER_LESSONS: readonly Lesson[] = [
           "from p0, p1 and p2 in a vector clock, V.",
         panels: ["inside", "code"],
         card: 2,
-        moves: [{ playUntilMs: 780 }],
+        moves: [{ playUntilMs: 830 }],
       },
       {
         text: "The answer carries p1's vector clock, 1 1 0. p2 has 0 0 0, so it knows that it " +
@@ -207,7 +207,7 @@ export const ORDER_LESSONS: readonly Lesson[] = [
     conclusion: {
       text: "The deposit of p1 is first everywhere, because the lower process number breaks a " +
         "tie. Any rule would do if it gives the same result at every process. The order of " +
-        "arrival doesn't.",
+        "arrival doesn't. Note the latency, for lesson 9.",
       panels: ["logs", "cost"],
     },
   },
@@ -226,8 +226,8 @@ export const ORDER_LESSONS: readonly Lesson[] = [
         moves: [multicastAt(2), { playUntilMs: 880 }],
       },
       {
-        text: "p2's message is the head of its queue, and p1 has acknowledged it. (p0 lacks an " +
-          "ack, so it sends again.)",
+        text: "p2's message is the head of its queue, and p1 has acknowledged it. (p0 has begun " +
+          "to retransmit.)",
         panels: ["inside", "code"],
         card: 2,
         prediction: yesOrNo("Can p2 deliver now?", "No"),
@@ -247,7 +247,7 @@ export const ORDER_LESSONS: readonly Lesson[] = [
         panels: ["inside", "code"],
         card: 2,
         prediction: yesOrNo("Can p2 deliver it when it arrives?", "Yes"),
-        moves: [{ playUntilMs: 980 }],
+        moves: [{ playUntilMs: 970 }],
       },
       {
         text: "p2 has now heard time 1 or later from everyone. Nothing earlier can still come: " +
@@ -297,16 +297,17 @@ export const ORDER_LESSONS: readonly Lesson[] = [
         moves: [{ playUntilMs: 1300 }],
       },
       {
-        text: "It would wait forever. A failure detector reported p2, and the others agreed on a " +
-          "new list of members, a view. It doesn't include p2, so they could deliver.",
+        text: "That code would wait forever. But a failure detector noticed that p2 is gone, and " +
+          "the others agreed on a new list of members, a view. They delivered what both had, " +
+          "and count what they have heard from 0 again.",
         panels: ["map", "inside"],
         card: 0,
         moves: [{ machine: 2, action: "Restart" }, { playUntilMs: 2500 }],
       },
     ],
     conclusion: {
-      text: "The restarted process remembers nothing, so it joined under a new number. It got " +
-        "the account by a state transfer, and takes part from this view on.",
+      text: "The restarted process remembers nothing, so it joined under a new number. It got a " +
+        "copy of the account (a state transfer), and takes part from this view on.",
       panels: ["map", "logs"],
     },
   },
@@ -323,7 +324,8 @@ export const ORDER_LESSONS: readonly Lesson[] = [
         moves: [{ machine: 2, action: "Cut its links" }, multicastAt(0), multicastAt(2)],
       },
       {
-        text: "After a second without heartbeats, each side will suspect the other.",
+        text: "Processes send regular heartbeats. After a second without any, each side will " +
+          "suspect the other.",
         panels: ["map", "logs"],
         prediction: {
           question: "Who may continue?",

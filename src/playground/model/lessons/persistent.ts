@@ -51,8 +51,8 @@ export const PERSISTENT_LESSON: Lesson = {
     },
   ],
   conclusion: {
-    text: "td limits the age of each message, not the length of the absence. p1 got #3, and " +
-      "is told that #2 is gone.",
+    text: "After a longer absence, a member gets only the messages of the last td. p1 got #3, " +
+      "and is told that #2 is gone.",
     panels: ["logs", "code"],
   },
 };

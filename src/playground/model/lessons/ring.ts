@@ -48,8 +48,9 @@ export const RING_LESSON: Lesson = {
     },
   ],
   conclusion: {
-    text: "A majority voted for a new token, of epoch 2, and p0 has the lock. Its fencing " +
-      "number is higher than p2's, so the printer can refuse a late page.",
+    text: "A majority voted for a new token, of epoch 2, and p0 has the lock. Each grant has " +
+      "a fencing number, made of its epoch and a count. p0's is higher than p2's, so the " +
+      "printer can refuse a late page.",
     panels: ["map", "logs"],
   },
 };

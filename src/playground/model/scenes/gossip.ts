@@ -11,7 +11,7 @@ export const GOSSIP_SCENE: Scene = {
   logTitle: "Known rumors",
   logLegend: "0:3 is the third rumor of p0, and 0.1:3 is the third after its first restart. " +
     "* marks a rumor that came by anti-entropy, and ✗ a duplicate.",
-  diagramLegend: "● new rumor  ■ infection",
+  diagramLegend: "○ new rumor  ● infection",
   diagramPxPerMs: 0.4,
   hasCoordinator: false,
   faultPeriodMs: 14_000,

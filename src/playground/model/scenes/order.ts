@@ -11,7 +11,7 @@ export const ORDER_SCENE: Scene = {
   queueTitle: "Hold-back queue",
   logTitle: "Delivery logs",
   logLegend: "0:3 is the third message of p0. ✗ marks where the logs differ.",
-  diagramLegend: "● multicast  ■ delivery",
+  diagramLegend: "○ multicast  ● delivery",
   diagramPxPerMs: 1.4,
   hasCoordinator: false,
   faultPeriodMs: 8000,

@@ -13,7 +13,7 @@ export const PERSISTENT_SCENE: Scene = {
   logTitle: "Message logs",
   logLegend: "#5 p0 is message 5, sent by p0. ✗ marks a message that the member missed or logged " +
     "twice, and – one from before it registered.",
-  diagramLegend: "● stored  ■ logged",
+  diagramLegend: "○ stored  ● logged",
   diagramPxPerMs: 0.25,
   hasCoordinator: true,
   faultPeriodMs: 12_000,

@@ -11,7 +11,7 @@ export const RING_SCENE: Scene = {
   logTitle: "Grants of the lock",
   logLegend: "#3 is the third grant. After a fault, it is shown by its fencing number: 2…03 is " +
     "2,000,000,003, of epoch 2. ✗ marks a grant while the lock was in use, or out of order.",
-  diagramLegend: "━ token  ■ lock",
+  diagramLegend: "━ token  ● lock",
   diagramPxPerMs: 0.2,
   hasCoordinator: false,
   faultPeriodMs: 18_000,

@@ -12,7 +12,7 @@ export interface Scene {
   readonly logTitle: string;
   /** Explains the notation of the logs. */
   readonly logLegend: string;
-  /** Explains the symbols of the space-time diagram: ● is an input, and ■ an output. */
+  /** Explains the symbols of the space-time diagram: ○ is an input, and ● an output. */
   readonly diagramLegend: string;
   /** The scale of that diagram outside lessons. */
   readonly diagramPxPerMs: number;

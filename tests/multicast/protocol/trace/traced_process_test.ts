@@ -97,15 +97,15 @@ Deno.test("the trace shows both parts of Lamport's delivery condition", () => {
   assert.deepEqual(scene.read(BEN), [
     "ben multicast ben:1 t=1; clock 0 + 1 = 1",
     "ben sent ben:1 to all",
-    "queue [ben:1 t=1]: waiting for ada and cem to pass time 1",
+    "queue [ben:1 t=1]: waiting for ada and cem to reach time 1",
     "ben received ada:1 t=1; clock max(1, 1) + 1 = 2",
     "ben sent ack t=2 to all, for ada:1",
-    "queue [ada:1 t=1, ben:1 t=1]: waiting for cem to pass time 1",
+    "queue [ada:1 t=1, ben:1 t=1]: waiting for cem to reach time 1",
     "ack t=3 from cem reached ben, for ada:1 and ben:1",
-    "ben delivered ada:1 t=1: all have it, and have passed time 1",
+    "ben delivered ada:1 t=1: all have it, and have reached time 1",
     "queue [ben:1 t=1]: waiting for an ack from ada",
     "ack t=2 from ada reached ben, for ben:1",
-    "ben delivered ben:1 t=1: all have it, and have passed time 1",
+    "ben delivered ben:1 t=1: all have it, and have reached time 1",
     "queue []",
   ]);
 });
@@ -173,8 +173,8 @@ Deno.test("the trace stamps each fragment of a batch, and delivers whole message
     "ben received ada:1 (part 1) t=1; clock max(0, 1) + 1 = 2",
     "ben received ada:1 (last part) t=2; clock max(2, 2) + 1 = 3",
     "ben received ada:2 t=3; clock max(3, 3) + 1 = 4",
-    "ben delivered ada:1 t=2: all have it, and have passed time 2",
-    "ben delivered ada:2 t=3: all have it, and have passed time 3",
+    "ben delivered ada:1 t=2: all have it, and have reached time 2",
+    "ben delivered ada:2 t=3: all have it, and have reached time 3",
     "ben sent ack t=4 to all, for ada:2",
   ]);
 });
