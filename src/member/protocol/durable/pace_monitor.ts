@@ -11,10 +11,8 @@ import type { Member } from "../../../multicast/protocol/views/view.ts";
 import type { DurableLog } from "./durable_log.ts";
 import type { Probe, ProbeReply } from "./messages.ts";
 import type { Peers } from "./peers.ts";
-import { ProbeWindow } from "./probe_window.ts";
+import { PROBE_INTERVAL_MS, ProbeWindow } from "./probe_window.ts";
 import { majorityOf, votersOf } from "./roster.ts";
-
-const PROBE_INTERVAL_MS: Millis = 50;
 
 /** An idle group stops probing after this long. */
 const IDLE_AFTER_MS: Millis = 5000;
@@ -107,7 +105,9 @@ export class PaceMonitor {
     for (const id of slowIds) this.#extendProbation(id, now);
     for (const [id, probation] of this.#probations) {
       const isForgotten = this.#context.peers.find(id) === undefined;
-      if (isForgotten || now >= probation.until + MAX_PROBATION_MS) this.#probations.delete(id);
+      const isExpired = now >= probation.until + MAX_PROBATION_MS;
+      // A learner whose link turns lossy must return before it falls behind.
+      if (isForgotten || isExpired || this.#window.isLossy(id)) this.#probations.delete(id);
       // Only the time in which a process answers counts for it.
       else if (this.probationIds.includes(id) && !reachableIds.includes(id)) {
         probation.until = now + probation.durationMs;

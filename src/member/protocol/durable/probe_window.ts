@@ -4,11 +4,27 @@
  * A reply's cost is its round trip plus its sender's sync time, which is what a commit pays for that
  * sender. Costs count only against the fastest majority's, so a group whose members are all distant,
  * or all busy, has no slow member.
+ *
+ * Loss counts in a process's favor. A learner follows over TCP, which copes with loss worse than the
+ * group's own transport, so it would fall behind, and a crash would then stop the group for long.
  */
 
 import type { Millis } from "../../../base/process.ts";
 
+export const PROBE_INTERVAL_MS: Millis = 50;
+
+/** The number of rounds in which late replies count, and in which losses do. */
 const WINDOW_ROUNDS = 32;
+const LOSS_WINDOW_ROUNDS = 128;
+
+/** This many missing replies in a row are an outage. A shorter gap is one loss. */
+const OUTAGE_ROUNDS = 5;
+
+/** Each loss excuses this many late replies, so a link that loses 5 % or more is hardly ever slow. */
+const LATE_REPLIES_PER_LOSS = 8;
+
+/** A link with this many losses is certain to be lossy. */
+const LOSSY_COUNT = 8;
 
 /** A process is slow if this many of its replies cost over `factor` times the majority's, plus slack. */
 interface Limit {
@@ -43,17 +59,21 @@ export class ProbeWindow {
     const number = ++this.#roundCount;
     const costs = new Map(ids.map((id) => [id, null]));
     this.#rounds.push({ number, sentAt: now, ownSyncMs, costs, busyId });
-    if (this.#rounds.length > WINDOW_ROUNDS) this.#rounds.shift();
+    if (this.#rounds.length > LOSS_WINDOW_ROUNDS) this.#rounds.shift();
     return number;
   }
 
   recordReply(roundNumber: number, id: number, syncMs: Millis, now: Millis): void {
-    const round = this.#rounds.find(({ number }) => number === roundNumber);
+    const round = this.#rounds.findLast(({ number }) => number === roundNumber);
     if (round?.costs.get(id) === null) round.costs.set(id, now - round.sentAt + syncMs);
   }
 
   clear(): void {
     this.#rounds.length = 0;
+  }
+
+  isLossy(id: number): boolean {
+    return this.#countLosses(id) >= LOSSY_COUNT;
   }
 
   /**
@@ -63,21 +83,41 @@ export class ProbeWindow {
    */
   findSlow(ids: readonly number[], neededCount: number, now: Millis): number[] {
     if (ids.length <= neededCount) return [];
-    const majorityCosts = this.#rounds.map(({ costs, ownSyncMs }) =>
+    const rounds = this.#rounds.slice(-WINDOW_ROUNDS);
+    const majorityCosts = rounds.map(({ costs, ownSyncMs }) =>
       Math.max(ownSyncMs, nthLowest([...costs.values()].map((ms) => ms ?? Infinity), neededCount))
     );
     const slowIds = LIMITS.flatMap(({ factor, slackMs, roundCount }) => {
       const lateCounts = ids.map((id) =>
-        this.#rounds.filter((round, r) =>
-          costOf(id, round, now) > factor * majorityCosts[r]! + slackMs
-        ).length
+        rounds.filter((round, r) => costOf(id, round, now) > factor * majorityCosts[r]! + slackMs)
+          .length
       );
       // Where all links lose or jitter, everybody is late at times.
       const allowedCount = roundCount + 2 * nthLowest(lateCounts, neededCount);
-      return ids.filter((_, p) => lateCounts[p]! >= allowedCount);
+      return ids.filter((id, p) => {
+        const excessCount = lateCounts[p]! - allowedCount;
+        return excessCount >= 0 && excessCount >= LATE_REPLIES_PER_LOSS * this.#countLosses(id);
+      });
     });
     return ids.filter((id) => slowIds.includes(id));
   }
+
+  #countLosses(id: number): number {
+    const costs = this.#rounds.map((round) => round.costs.get(id)).filter((ms) => ms !== undefined);
+    return costs.filter((_, r) => isLossAfter(costs, r)).length;
+  }
+}
+
+/**
+ * Whether the link has lost the replies that follow this one. A stalled process loses probes too,
+ * once its socket is full, but it then answers the previous one late.
+ */
+function isLossAfter(costs: readonly (Millis | null)[], r: number): boolean {
+  const costMs = costs[r] ?? null;
+  if (costMs === null || costs[r + 1] !== null) return false;
+  const isGapShort = costs.slice(r + 1, r + 1 + OUTAGE_ROUNDS).some((ms) => ms !== null);
+  const recentCosts = costs.slice(Math.max(0, r - WINDOW_ROUNDS), r).filter((ms) => ms !== null);
+  return isGapShort && costMs < Math.min(...recentCosts) + PROBE_INTERVAL_MS;
 }
 
 /** A missing reply has cost the time until now. */

@@ -15,7 +15,6 @@ const SICKNESSES: readonly Sickness[] = [
   { kind: "slow-disk", syncMs: 700 },
   { kind: "slow-disk", syncMs: 1200 },
   { kind: "distant", delayMs: 40 },
-  { kind: "lossy", lossRate: 0.3 },
   { kind: "pausing", downMs: 400, upMs: 1000 },
   { kind: "flapping", downMs: 400, upMs: 1000 },
   { kind: "hung" },
