@@ -46,6 +46,13 @@ const SCHEMA = `
 const CHECKPOINT_PAGES = 1000;
 
 /**
+ * The group waits for a view change and the first write after it. So this many commits from a vote
+ * on make no checkpoint, unless the write-ahead log has grown to the second number of pages.
+ */
+const URGENT_COMMITS = 4;
+const MAX_WAL_PAGES = 8 * CHECKPOINT_PAGES;
+
+/**
  * Asking SQLite for the length of the write-ahead log would add a sixth to the CPU time of a small
  * commit. So it is asked once per this many bytes of entries, where each commit adds a page.
  */
@@ -107,6 +114,8 @@ export class LogDatabase {
   #openEntries: Uint8Array[] = [];
   #openBytes = 0;
   #bytesSinceWalCheck = 0;
+  /** The number of the last commit that counts as urgent. */
+  #urgentUntil = 0;
   #isInTransaction = false;
   #isStateDirty = false;
 
@@ -188,6 +197,9 @@ export class LogDatabase {
   saveState(stored: StoredState): void {
     this.stored = stored;
     this.#isStateDirty = true;
+    if (stored.state.vote.promisedBallot > 0) {
+      this.#urgentUntil = this.#head.commits + URGENT_COMMITS;
+    }
   }
 
   append(entry: Uint8Array): void {
@@ -296,7 +308,8 @@ export class LogDatabase {
     if (this.#bytesSinceWalCheck < WAL_CHECK_BYTES) return;
     this.#bytesSinceWalCheck = 0;
     const walPages = this.#statement(WAL_POSITION_QUERY).get()!.log as number;
-    if (walPages >= CHECKPOINT_PAGES) checkpoint(this.#database, "PASSIVE");
+    const maxPages = this.#head.commits <= this.#urgentUntil ? MAX_WAL_PAGES : CHECKPOINT_PAGES;
+    if (walPages >= maxPages) checkpoint(this.#database, "PASSIVE");
   }
 
   #hasSchema(): boolean {

@@ -24,13 +24,16 @@ export interface AckMonitorContext {
   readonly log: DurableLog;
   readonly membership: Membership;
   readonly failureTimeoutMs: Millis;
+  /** The time that this process takes to sync, if its disk is slow; otherwise 0. */
+  slowSyncMs(): Millis;
   warn(reason: string): void;
 }
 
 export class AckMonitor {
   readonly #context: AckMonitorContext;
   readonly #exclusionBackoff = new Backoff(FIRST_EXCLUSION_MS, MAX_EXCLUSION_MS);
-  #progressAt: Millis = -Infinity;
+  /** Null until a view runs. */
+  #progressAt: Millis | null = null;
   /** When this process last came out of a pause, during which no acknowledgement could reach it. */
   #resumedAt: Millis = -Infinity;
 
@@ -42,6 +45,8 @@ export class AckMonitor {
   poll(active: ActiveView, polledAt: Millis, now: Millis): void {
     if (now - polledAt > ACK_TIMEOUT_MS / 2) this.#resumedAt = now;
     this.#excludeUnresponsive(active, now);
+    // The view's first writes go first, rather than wait for a slow sync that has only the progress.
+    this.#progressAt ??= now + this.#context.slowSyncMs();
     if (now < this.#progressAt) return;
     this.#progressAt = now + PROGRESS_INTERVAL_MS;
     this.#recordProgress(active.view);
@@ -49,7 +54,7 @@ export class AckMonitor {
 
   endView({ view, isRunning }: ActiveView): void {
     if (isRunning) this.#recordProgress(view);
-    this.#progressAt = -Infinity;
+    this.#progressAt = null;
   }
 
   /** Heartbeats are small, so they may pass a link that drops the messages. */

@@ -66,7 +66,7 @@ import {
 import { RosterViewChange } from "./roster_view_change.ts";
 import type { DurableStore, SnapshotFile } from "./store.ts";
 import { SyncSchedule } from "./sync_schedule.ts";
-import { planView } from "./view_plan.ts";
+import { includes, planView } from "./view_plan.ts";
 
 const DEFAULT_LOG_BYTES = 2 ** 20;
 
@@ -214,6 +214,7 @@ export class DurableGroup {
       log,
       membership: this.#membership,
       failureTimeoutMs: options.failureTimeoutMs,
+      slowSyncMs: () => this.#syncs.isDiskSlow ? this.#syncs.syncMs : 0,
       warn: (reason) => this.#reporter.warn(reason),
     });
     const { peers } = this.#membership;
@@ -589,7 +590,7 @@ export class DurableGroup {
     if (now >= this.#pollAt) this.#poll(now);
     if (this.#isLeaving && !this.hasLeft) this.#continueLeave(now);
     const hasLearners = this.#part.current?.view.learners !== undefined && this.#part.isRunning;
-    this.#syncs.update(hasLearners, hasLearners && this.isLearner, now);
+    this.#syncs.update(hasLearners, this.#isStoredAsLearner, now);
   }
 
   /** Syncs the turn's changes. Returns whether there were any. */
@@ -615,6 +616,11 @@ export class DurableGroup {
 
   get #isLeaving(): boolean {
     return this.#session.queue.isClosed;
+  }
+
+  /** Unlike `isLearner`, this holds until the next view, so that a view change waits for few syncs. */
+  get #isStoredAsLearner(): boolean {
+    return includes(learnersOf(this.#log.state.view ?? {}), this.self);
   }
 
   get #canMulticast(): boolean {

@@ -12,7 +12,10 @@
 import { assert } from "../../../base/assert.ts";
 import { indicesWhere } from "../../../base/indices.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
-import { CoordinatorTimer } from "../../../multicast/protocol/views/coordinator_timer.ts";
+import {
+  CoordinatorTimer,
+  TAKEOVER_TIMEOUT_MS,
+} from "../../../multicast/protocol/views/coordinator_timer.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import {
   coordinatorOf,
@@ -99,6 +102,7 @@ export class RosterViewChange {
   #peers: readonly (Candidate | undefined)[] = [];
   #plan: ViewPlan | null = null;
   #roundTripMs: Millis = 0;
+  #sentPromise: PaxosBody & { readonly type: "frozen" } | null = null;
 
   constructor(view: DurableView, context: RosterViewChangeContext) {
     const { log } = context;
@@ -107,14 +111,22 @@ export class RosterViewChange {
     this.#self = this.#voters.findIndex(({ diskId }) => diskId === log.state.diskId);
     this.#context = context;
     const isUnreachable = (p: ProcessId) => p !== this.#self && this.#peers[p] === undefined;
+    // A voter that the view has left out may be slow. Each ballot costs it a sync, so it goes last.
+    const isMember = ({ name }: RosterEntry) => view.members.some((each) => each.name === name);
+    const isLeftOut = (p: ProcessId) => this.#voters.some(isMember) && !isMember(this.#voters[p]!);
     const detector = {
       isUnreachable,
       hasCrashed: isUnreachable,
       isDead: () => false,
-      isSuspected: (p: ProcessId) => (this.#peers[p]?.status.lastIndex ?? -1) < log.lastIndex,
+      isSuspected: (p: ProcessId) =>
+        isLeftOut(p) || (this.#peers[p]?.status.lastIndex ?? -1) < log.lastIndex,
       heartbeatMs: 0,
     };
-    this.#coordinatorTimer = new CoordinatorTimer(this.#self, detector);
+    this.#coordinatorTimer = new CoordinatorTimer(
+      this.#self,
+      detector,
+      isLeftOut(this.#self) ? TAKEOVER_TIMEOUT_MS : 0,
+    );
     this.#paxos = new RosterPaxos(view.roster, this.#self, {
       freeze: () => {
         context.freeze();
@@ -220,7 +232,13 @@ export class RosterViewChange {
   #send(to: ProcessId, body: PaxosBody): void {
     const peer = this.#peers[to];
     if (peer === undefined) return; // The request is repeated once both can reach each other.
+    // A promise is repeated as it was. One with the entries fetched since would cost another sync.
+    const sent = this.#sentPromise;
+    const isRepeated = body.type === "frozen" && body.ballot === sent?.ballot &&
+      body.accepted?.ballot === sent.accepted?.ballot;
+    if (isRepeated) return this.#context.send(peer.from, sent);
     this.storeVote(this.#paxos.vote as Vote);
+    if (body.type === "frozen") this.#sentPromise = body;
     this.#context.send(peer.from, body);
   }
 }

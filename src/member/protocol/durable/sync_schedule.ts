@@ -55,7 +55,7 @@ export class SyncSchedule {
     this.#syncedAt = now;
   }
 
-  /** Must be called in each turn, before `isDue` is read. Both flags refer to a running view. */
+  /** Must be called in each turn, before `isDue` is read. `hasLearners` refers to a running view. */
   update(hasLearners: boolean, isLearner: boolean, now: Millis): void {
     const elapsedMs = now - this.#syncedAt;
     this.#isDeferred = isLearner && this.#log.unsyncedBytes < MAX_UNSYNCED_BYTES &&

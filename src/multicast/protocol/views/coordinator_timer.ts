@@ -11,13 +11,14 @@ import type { FailureDetector } from "./failure_detector.ts";
 const STAGGER_MS: Millis = 50;
 
 /** If a coordinator is silent for this long, plus a few round trips, another member takes over. */
-const TAKEOVER_TIMEOUT_MS: Millis = 600;
+export const TAKEOVER_TIMEOUT_MS: Millis = 600;
 
 type Detector = Pick<FailureDetector, "hasCrashed" | "isSuspected" | "isUnreachable">;
 
 export class CoordinatorTimer {
   readonly #self: ProcessId;
   readonly #detector: Detector;
+  readonly #extraDelayMs: Millis;
   /** The coordinator that this member defers to; -1 if there is none. */
   #coordinator: ProcessId = -1;
   #lastAttemptAt: Millis = -Infinity;
@@ -28,8 +29,10 @@ export class CoordinatorTimer {
    */
   startAt: Millis = Infinity;
 
-  constructor(self: ProcessId, detector: Detector) {
+  /** @param extraDelayMs How much longer this member waits, because others had better coordinate. */
+  constructor(self: ProcessId, detector: Detector, extraDelayMs: Millis = 0) {
     this.#self = self;
+    this.#extraDelayMs = extraDelayMs;
     this.#detector = detector;
   }
 
@@ -70,6 +73,6 @@ export class CoordinatorTimer {
   #staggerMs(roundTripMs: Millis): Millis {
     let precedingCount = 0;
     for (let p = 0; p < this.#self; p++) if (!this.#detector.isSuspected(p)) precedingCount++;
-    return precedingCount * (STAGGER_MS + roundTripMs);
+    return this.#extraDelayMs + precedingCount * (STAGGER_MS + roundTripMs);
   }
 }

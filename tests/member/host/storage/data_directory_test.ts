@@ -275,3 +275,23 @@ testWith("POSIX files")("a member notices that its files are deleted or replaced
     }
   }
 });
+
+ioTest("no checkpoint delays a view change, or the first write after it", async () => {
+  using folder = new TemporaryFolder();
+  const directory = createDirectory(`${folder}`);
+  const isCheckpointed = () => Deno.statSync(`${folder}/member.db`).size > 2 ** 22;
+  for (let i = 0; i < 6; i++) directory.append(bytesOf(i, 2 ** 20));
+  // The promise, the acceptance, the view, and the write.
+  for (const promisedBallot of [256, 256, 0, 0]) {
+    directory.saveState({ ...STATE, vote: { promisedBallot, accepted: null } });
+    directory.append(bytesOf(0, 2 ** 17));
+    directory.sync();
+    assert.ok(!isCheckpointed());
+  }
+  for (let i = 0; i < 2; i++) {
+    directory.append(bytesOf(0, 2 ** 17));
+    directory.sync();
+  }
+  assert.ok(isCheckpointed());
+  await directory.close();
+});
