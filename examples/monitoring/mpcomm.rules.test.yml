@@ -111,6 +111,10 @@ tests:
         values: 0x25 1x5 0
       - series: mpcomm_member_unread_bytes{instance="d"}
         values: 0x24 20000000x6 0
+      - series: mpcomm_member_lag_seconds{instance="c"}
+        values: 0x24 30x6 0
+      - series: mpcomm_member_lag_seconds{instance="d"}
+        values: 0.1x32
     alert_rule_test:
       - eval_time: 20m
         alertname: MpcommBacklogGrows
@@ -137,6 +141,11 @@ tests:
             exp_annotations:
               summary: The program of d doesn't read its input
       - eval_time: 30m
+        alertname: MpcommMemberBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: c }
+            exp_annotations: { summary: c is 30s behind its durable group }
+      - eval_time: 30m
         alertname: MpcommStoreFails
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
@@ -144,6 +153,7 @@ tests:
       - { eval_time: 32m, alertname: MpcommBacklogGrows, exp_alerts: [] }
       - { eval_time: 32m, alertname: MpcommDeliveryWaits, exp_alerts: [] }
       - { eval_time: 32m, alertname: MpcommProgramStuck, exp_alerts: [] }
+      - { eval_time: 32m, alertname: MpcommMemberBehind, exp_alerts: [] }
       - { eval_time: 32m, alertname: MpcommStoreFails, exp_alerts: [] }
 
   - name: a replica diverges, and is replaced

@@ -75,6 +75,14 @@ groups:
         annotations:
           summary: "The program of {{ $labels.instance }} doesn't read its input"
 
+      # If another member fails now, writes wait until this one has caught up.
+      - alert: MpcommMemberBehind
+        expr: mpcomm_member_lag_seconds > 3
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is {{ $value | humanizeDuration }} behind its durable group"
+
       # Every member of the group reports it. See "Comparing replicas" in docs/durable.md.
       - alert: MpcommReplicaDiverged
         expr: mpcomm_member_diverged == 1

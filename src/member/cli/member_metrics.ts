@@ -18,6 +18,10 @@ export const MEMBER_METRICS: Metrics<ProgramStats> = {
     "With --data: 1 while this member is too slow to be waited for, and follows as a learner",
     ({ isLearner }) => isLearner === undefined ? null : Number(isLearner),
   ),
+  mpcomm_member_lag_seconds: gauge(
+    "With --data: the age of the oldest message that this member has yet to copy from the others",
+    ({ lagMs }) => lagMs === undefined ? null : Math.round(lagMs) / 1000,
+  ),
   mpcomm_member_applied_position: gauge(
     "With --data: the position that the program has applied, if it reports that",
     ({ appliedPosition }) => appliedPosition ?? null,
@@ -55,7 +59,7 @@ function replicaGauge(
 /** Separate from the other metrics, because readiness is known before the member has a group. */
 export const READINESS_METRICS: Metrics<boolean> = {
   mpcomm_member_ready: gauge(
-    "1 while the member is in the group and its program has caught up",
+    "1 while the member is in the group, and it and its program have caught up",
     (isReady) => Number(isReady),
   ),
 };

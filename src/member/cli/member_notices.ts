@@ -17,6 +17,8 @@ const STATUS_BY_PHASE: Readonly<Record<MemberPhase, string>> = {
   "leaving": "Leaving the group",
 };
 
+const FAR_BEHIND_STATUS = "Far behind the group, and catching up";
+
 const STATUS_HINT = "see mpcomm member status";
 
 /** Where a group keeps its state. */
@@ -29,6 +31,7 @@ export class MemberNotices {
   readonly #terminal: Terminal;
   #phase: MemberPhase = "joining";
   #isBlocked = false;
+  #isFarBehind = false;
 
   constructor(selfName: string, stateKind: StateKind, terminal: Terminal) {
     this.#selfName = selfName;
@@ -37,14 +40,24 @@ export class MemberNotices {
   }
 
   get isReady(): boolean {
-    return this.#phase === "ready";
+    return this.#phase === "ready" && !this.#isFarBehind;
   }
 
   /** Sets the member's phase; `leaving` is final. */
   setPhase(phase: MemberPhase, status = STATUS_BY_PHASE[phase]): void {
     if (this.#phase === "leaving") return;
     this.#phase = phase;
-    reportReadiness(this.#terminal, { isReady: this.isReady, status });
+    reportReadiness(this.#terminal, {
+      isReady: this.isReady,
+      status: phase === "ready" && this.#isFarBehind ? FAR_BEHIND_STATUS : status,
+    });
+  }
+
+  /** A learner that is far behind stays in the group, but a call at it would wait for long. */
+  setFarBehind(isFarBehind: boolean): void {
+    if (isFarBehind === this.#isFarBehind) return;
+    this.#isFarBehind = isFarBehind;
+    if (this.#phase === "ready") this.setPhase("ready");
   }
 
   /**

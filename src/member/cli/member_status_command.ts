@@ -20,10 +20,11 @@ export const command: Command<MemberStatusOptions> = {
     "Asks every process of a group for its state, its view, its position in the sequence of " +
     "messages, and the members that it is waiting for. It connects to each member's port " +
     "over TCP. With --json, it prints a single 'status' event.",
-    "For a group that runs with --data, it also shows the roster: the voters, and the learners " +
-    "that have yet to catch up.",
+    "For a group that runs with --data, it also shows the roster: the voters, and the non-voters " +
+    "that have yet to catch up. It names the learners, which are voters that are too slow to be " +
+    "waited for, and says how far they are behind.",
     "The exit code is 0 if the group is running, 1 if it is blocked or no member responds, and 3 " +
-    "if two groups of this name are running.",
+    "if two groups of this name are running or replicas have diverged.",
   ],
   parser,
   examples: {

@@ -122,6 +122,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     },
     onBootstrap: (start) => notices.reportBootstrap(start),
     onPhase: (phase) => notices.setPhase(phase),
+    onLag: (isFarBehind) => notices.setFarBehind(isFarBehind),
   });
   await Promise.race([member.stopRequested, signals.untilStopped()]);
   notices.setPhase("leaving");

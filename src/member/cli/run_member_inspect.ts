@@ -125,7 +125,7 @@ function describeMember(member: StoredMember): [label: string, value: string][] 
   const roster = member.roster.map((entry, i): [string, string] => [
     i === 0 ? "roster" : "",
     `${entry.name} at ${formatAddress(entry)}, ` +
-    (entry.diskId === null ? "learner" : `voter with disk ${entry.diskId}`),
+    (entry.diskId === null ? "non-voter" : `voter with disk ${entry.diskId}`),
   ]);
   return [
     ["name", member.name],

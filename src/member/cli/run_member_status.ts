@@ -132,13 +132,15 @@ function describeDurableWait({ missingNames, roster, responders }: GroupSurvey):
   }`;
 }
 
-/** Returns a line for the voters and one for the learners, if there are any. */
+/** Returns a line for the voters and one for the non-voters, if there are any. */
 function describeRoster({ roster }: GroupSurvey): string[] {
   const voters = roster.filter(({ isVoter }) => isVoter).map(({ name }) => name);
-  const learners = roster.filter(({ isVoter }) => !isVoter).map(({ name }) => name);
+  const nonVoters = roster.filter(({ isVoter }) => !isVoter).map(({ name }) => name);
   const lines: string[] = [];
   if (voters.length > 0) lines.push(`Voters: ${nameList(voters, Infinity)}`);
-  if (learners.length > 0) lines.push(`Learners: ${nameList(learners, Infinity)}`);
+  if (nonVoters.length > 0) {
+    lines.push(`Non-voters, until they have caught up: ${nameList(nonVoters, Infinity)}`);
+  }
   return lines;
 }
 
@@ -194,6 +196,7 @@ function probeResultToJson(result: ProbeResult): Record<string, unknown> {
     view: status?.view?.number ?? null,
     position: status?.position ?? null,
     ...(typeof status?.applied === "number" ? { applied: status.applied } : {}),
+    ...(status?.lagMs === undefined ? {} : { lagMs: status.lagMs }),
     ...(status?.sequencer === undefined ? {} : { sequencer: status.sequencer }),
     ...(status?.udp === undefined ? {} : { udp: status.udp }),
     waitingFor: status?.waitingFor ?? [],
@@ -210,12 +213,14 @@ function probeResultToRow(result: ProbeResult): string[] {
   }
   const { state, view, position } = result.status;
   const viewAndPosition = [`${view?.number ?? "-"}`, `${position ?? "-"}`];
-  return [
-    ...nameAndAddress,
-    state,
-    ...viewAndPosition,
-    describeWait(result.status) || describeLearner(result.status) || describeBacklog(result.status),
-  ];
+  const detail = describeWait(result.status) || describeLearner(result.status) ||
+    describeBacklog(result.status);
+  const details = [detail, describeLag(result.status)].filter((text) => text !== "");
+  return [...nameAndAddress, state, ...viewAndPosition, details.join(", ")];
+}
+
+function describeLag({ lagMs = 0 }: StatusReply): string {
+  return lagMs === 0 ? "" : `${(lagMs / 1000).toFixed(1)} s behind`;
 }
 
 function describeLearner({ name, learners }: StatusReply): string {

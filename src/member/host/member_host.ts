@@ -37,6 +37,8 @@ export interface MemberGroup extends
   /** Whether stored messages are waiting for the program to read on. */
   readonly isReplaying?: boolean;
   readonly isLearner?: boolean;
+  readonly lagMs?: number;
+  readonly isFarBehind?: boolean;
   readonly replicas?: readonly ReplicaVerdict[];
 }
 

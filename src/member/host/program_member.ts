@@ -111,6 +111,8 @@ export interface ProgramMemberOptions extends
   readonly onBootstrap?: (start: StateOrigin) => void;
   /** Called whenever the member enters a new phase, except for the initial phase `joining`. */
   readonly onPhase?: (phase: MemberPhase) => void;
+  /** Called after each turn, with whether the member lacks too much of a durable log to be ready. */
+  readonly onLag?: (isFarBehind: boolean) => void;
 }
 
 export type ProgramStats = MemberHost["stats"] & {
@@ -121,6 +123,7 @@ export type ProgramStats = MemberHost["stats"] & {
   /** Only a durable group has these. */
   readonly appliedPosition: number | undefined;
   readonly isLearner: boolean | undefined;
+  readonly lagMs: number | undefined;
   readonly replicas: readonly ReplicaVerdict[];
 };
 
@@ -220,6 +223,7 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
       logBytes: group.logSizeBytes,
       appliedPosition: this.appliedPosition,
       isLearner: group.isLearner,
+      lagMs: group.lagMs,
       replicas: group.replicas ?? [],
     };
   }
@@ -461,6 +465,7 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
   #endTurn(group: MemberGroup): void {
     this.#applyFlowControl(group.needsSnapshot);
     this.#slowPrograms.check(group, this.#readiness.phase);
+    this.#options.onLag?.(group.isFarBehind ?? false);
     // Another request would keep a busy program from ever having confirmed all of them.
     if (!this.#readiness.isConfirming) {
       this.#applied?.refresh(this.#deliveredPosition, performance.now());

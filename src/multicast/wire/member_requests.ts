@@ -116,6 +116,8 @@ const REPLIES = {
     hasVote: optional(boolean),
     /** The voters that follow its view as learners. A learner itself reports no `view`. */
     learners: optional(array(name, MAX_LIST_LENGTH)),
+    /** The age of the oldest entry that it has yet to copy. Omitted by older members. */
+    lagMs: optional(count),
     /** Only with `--data`, and omitted by older members. */
     replicas: optional(array(record<ReportedReplica>(REPLICA), MAX_LIST_LENGTH)),
     /** The position that the program has applied, if it reports that. */

@@ -4,7 +4,7 @@ import { ioTest } from "../../permissions.ts";
 import { DurableMembers } from "./durable_members.ts";
 import { crash, Members, put, untilDelivered, untilView } from "./member_processes.ts";
 
-ioTest("a member is added as a learner, votes once it runs, and can be removed", async () => {
+ioTest("a member is added as a non-voter, votes once it runs, and can be removed", async () => {
   await using group = new DurableMembers("abc");
   const allLines = Deno.readTextFileSync(group.file);
   const [lineA, lineB, lineC] = allLines.split("\n");
@@ -20,9 +20,9 @@ ioTest("a member is added as a learner, votes once it runs, and can be removed",
   assert.partialDeepStrictEqual(added.events, [{ event: "added", name: "c", address, new: true }]);
   assert.match((await operator.run("add", ["c", address])).stdout, /already in the roster/);
   assertRefused(await operator.run("add", ["d", address]), 1, /already has c at/);
-  const withLearner = await operator.run("status", []);
-  assert.equal(withLearner.code, 0);
-  assert.match(withLearner.stdout, /^c .* unreachable[^]*Voters: a.* b\nLearners: c\n/m);
+  const withNonVoter = await operator.run("status", []);
+  assert.equal(withNonVoter.code, 0);
+  assert.match(withNonVoter.stdout, /^c .* unreachable[^]*Voters: a.* b\nNon-voters, .*: c\n/m);
 
   Deno.writeTextFileSync(group.file, allLines);
   const c = group.start("c");

@@ -27,6 +27,7 @@ export function handleAdminRequest(
       roster,
       hasVote: group.hasVote,
       learners: group.learnerNames,
+      lagMs: Math.round(group.lagMs),
       replicas: group.replicas,
       applied: group.appliedPosition ?? null,
     };

@@ -37,7 +37,7 @@ export const UNFINISHED_RESTORE_DAMAGE = "mpcomm member restore hasn't finished;
 
 /**
  * Returns the state of the only voter of a new group, whose history is this member's whole log. The
- * other members become learners, so they join with empty directories. Their old directories have
+ * other members become non-voters, so they join with empty directories. Their old directories have
  * the old group's ID, and are refused.
  *
  * @throws {RangeError} if the member has never been in a view.
@@ -123,7 +123,7 @@ export function claimStore(
 
 /**
  * Makes a newly restored directory the only voter of a new group, with the rest of the members file
- * as learners. Every start repeats this until the group has run, so a wrong file leaves no trace.
+ * as non-voters. Every start repeats this until the group has run, so a wrong file leaves no trace.
  *
  * As an unconfirmed copy, the member waits for everybody in its file, and those with another group's
  * data don't count. So restoring at several members, or among the original ones, starts no group.

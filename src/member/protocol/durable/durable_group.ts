@@ -55,6 +55,7 @@ import {
 import { ProgramSession } from "./program_session.ts";
 import { ReadBarrier } from "./read_barrier.ts";
 import { ReplicaComparison } from "./replica_comparison.ts";
+import { ReplicationLag } from "./replication_lag.ts";
 import { type ReplicaVerdict, ReplicaVerdicts } from "./replica_verdicts.ts";
 import {
   type DurableView,
@@ -142,6 +143,7 @@ export class DurableGroup {
   readonly #reads: ReadBarrier;
   readonly #part: Participation;
   readonly #lag: LagMonitor;
+  readonly #replicationLag = new ReplicationLag();
   /** The length of the log at the last poll. */
   #polledIndex = 0;
   #leaveStartedAt: Millis = Infinity;
@@ -278,6 +280,16 @@ export class DurableGroup {
 
   get isLearner(): boolean {
     return this.#part.learner !== null;
+  }
+
+  /** The age of the oldest entry that this process has yet to copy; 0 in a member of a view. */
+  get lagMs(): Millis {
+    return this.#replicationLag.lagMs;
+  }
+
+  /** Whether this process has so much to copy that it isn't ready. */
+  get isFarBehind(): boolean {
+    return this.#replicationLag.isBehind;
   }
 
   /** The names of the learners in `view`. */
@@ -688,6 +700,7 @@ export class DurableGroup {
       now,
     );
     this.#pollAt = hasMoreGarbage ? now + 1 : now + POLL_INTERVAL_MS;
+    this.#measureLag(now);
     const current = this.#part.current;
     if (!current?.isRunning) return this.#reportWait(now);
     const { lastIndex } = this.#log;
@@ -699,6 +712,16 @@ export class DurableGroup {
     this.#lag.poll(now);
     if (this.#part.active !== null) this.#pollAsMember(this.#part.active, now);
     this.#ranAt = now;
+  }
+
+  #measureLag(now: Millis): void {
+    const { lastIndex, viewNumber, state: { groupId } } = this.#log;
+    if (this.#part.active !== null) return this.#replicationLag.update(lastIndex, lastIndex, now);
+    const indices = this.#membership.peers.alive
+      .filter(({ status }) => status.groupId === groupId && status.view >= viewNumber)
+      .map(({ status }) => status.lastIndex);
+    // While nobody is heard, what was missing stays so.
+    this.#replicationLag.update(lastIndex, indices.length > 0 ? Math.max(...indices) : null, now);
   }
 
   #reportWait(now: Millis): void {

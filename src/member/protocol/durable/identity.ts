@@ -48,7 +48,7 @@ export function invitesEmptyDisk(
     (status.phase === "running" || addressee.diskId === diskId);
 }
 
-/** Returns what this member knows about the voter or learner with this name. */
+/** Returns what this member knows about the voter or non-voter with this name. */
 export function describeEntry({ view, progress }: MemberState, name: string): KnownEntry | null {
   const entry = view?.roster.find((each) => each.name === name);
   if (entry === undefined) return null;

@@ -4,8 +4,8 @@
  * The roster lists everybody who belongs to the group, running or not. A **voter** is a name with
  * the disk that stores its votes and its log. Quorums count voters only.
  *
- * A **learner** copies the log, and no commit waits for it. A name without a disk is one until it has
- * caught up and becomes a voter. A voter is one in the views for which it is too slow.
+ * A **non-voter** is a name without a disk, until it has caught up. A **learner** is a voter that is
+ * too slow for a view: it copies the log, and no commit waits for it.
  */
 
 import type { Address } from "../../../base/address.ts";
@@ -23,7 +23,7 @@ export interface RosterEntry {
   /** Where the member last ran. Others send there if their members file doesn't list the name. */
   readonly host: string;
   readonly port: number;
-  /** The ID of the voter's data directory; null for a learner. */
+  /** The ID of the voter's data directory; null for a non-voter. */
   readonly diskId: string | null;
 }
 
@@ -137,7 +137,7 @@ export function isApplied(change: RosterChange, roster: Roster): boolean {
   return roster.some(({ name }) => name === change.name) === (change.type === "add");
 }
 
-/** Returns the roster after the change. An added member starts as a learner. */
+/** Returns the roster after the change. An added member starts as a non-voter. */
 export function applyChange(change: RosterChange, roster: Roster): Roster {
   if (isApplied(change, roster)) return roster;
   if (change.type === "remove") return roster.filter(({ name }) => name !== change.name);

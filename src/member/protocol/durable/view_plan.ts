@@ -47,10 +47,10 @@ export function planView(view: DurableView, processes: readonly Candidate[]): Vi
     const plan = planMembers(view, applyChange(change, view.roster), processes);
     if (plan !== null) return plan;
   }
-  for (const learner of candidates) {
-    if (!mayPromote(learner, view.roster, processes)) continue;
-    const plan = planMembers(view, promote(learner, view.roster), processes);
-    if (plan?.members.includes(learner.from)) return plan;
+  for (const nonVoter of candidates) {
+    if (!mayPromote(nonVoter, view.roster, processes)) continue;
+    const plan = planMembers(view, promote(nonVoter, view.roster), processes);
+    if (plan?.members.includes(nonVoter.from)) return plan;
   }
   return planMembers(view, view.roster, processes);
 }
