@@ -146,6 +146,11 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     return this.#hasReceived;
   }
 
+  /** The number of bytes that have arrived, and that no `receive` has returned yet. */
+  get pendingBytes(): number {
+    return this.#reader.pendingBytes;
+  }
+
   /** Whether the peer started an encryption handshake on this unencrypted connection. */
   get isPeerEncrypted(): boolean {
     return !this.#hasReceived && this.#reader.isSealed;

@@ -90,6 +90,7 @@ export class MachineNetwork {
   readonly #faults: NetworkFaults;
   readonly #faultPeriodMs: Millis;
   readonly #counts: FaultCounts;
+  readonly #random: Random;
   readonly #links: SimulatedNetwork;
   readonly #arrivalOrder = new ReorderDetector(TRACKED_MACHINES);
   /** The machine to which each IP address and host name currently routes. */
@@ -106,6 +107,7 @@ export class MachineNetwork {
     this.#faults = faults;
     this.#faultPeriodMs = options.faultPeriodMs;
     this.#counts = counts;
+    this.#random = random;
     const siteOf = (index: number) => this.#machines[index]!.site;
     const links = regionLinks(regions);
     this.#links = new SimulatedNetwork({
@@ -137,9 +139,10 @@ export class MachineNetwork {
       this.#links.extraDelayMs(indexOf(b), indexOf(a), now) + 2 * (a.extraDelayMs + b.extraDelayMs);
   }
 
-  /** Returns the share of packets that the two machines' own links lose. */
-  lossRateBetween(a: Machine, b: Machine): number {
-    return Math.max(0, ...a.lossRates, ...b.lossRates);
+  /** Draws whether the two machines' own links lose a packet. */
+  drawLoss(a: Machine, b: Machine): boolean {
+    const lossRate = Math.max(0, ...a.lossRates, ...b.lossRates);
+    return lossRate > 0 && this.#random.chance(lossRate);
   }
 
   /** Adds the first machine of a new site. */
@@ -199,6 +202,7 @@ export class MachineNetwork {
     const datagramNumber = this.#arrivalOrder.nextNumber();
     const queuedMs = this.#enqueue(from, to, datagram);
     if (queuedMs === null) return void this.#counts.overflowed++;
+    if (this.drawLoss(from, to)) return void this.#counts.lost++;
     const arrive = () => {
       const sender = from.number % TRACKED_MACHINES;
       const receiver = to.number % TRACKED_MACHINES;
@@ -214,11 +218,10 @@ export class MachineNetwork {
       indexOf(to),
       now,
       (at) => this.#time.after(extraDelayMs + (at - now) / 1000, arrive),
-      this.lossRateBetween(from, to),
     );
   }
 
-  /** From now on, no datagram is blocked, lost or held back. */
+  /** From now on, no datagram is blocked, lost or held back, except by a machine's own link. */
   heal(): void {
     this.#isHealed = true;
     this.#links.heal();

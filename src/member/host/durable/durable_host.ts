@@ -87,8 +87,8 @@ export class DurableHost implements DatagramHandler {
   #group: DurableGroup | null = null;
   #udpMonitor: UdpMonitor | undefined;
   #watchedView: View | null = null;
-  /** When the first fetch since the last reply or view was sent. */
-  #fetchingSince: Millis | null = null;
+  /** When a fetch first failed since the last reply or view. */
+  #failingSince: Millis | null = null;
   #closePromise: Promise<void> | undefined;
 
   /** A member with a disk knows from it whether the group has run. */
@@ -273,6 +273,7 @@ export class DurableHost implements DatagramHandler {
         send: (to, message) =>
           this.#sender.send(this.#addresses.addressOf(to), encodeDurableMessage(message)),
         fetch: (...request) => void this.#fetch(...request),
+        fetchedBytes: () => this.#fetchClient.fetchedBytes,
       },
       performance.now(),
     );
@@ -304,14 +305,14 @@ export class DurableHost implements DatagramHandler {
 
   async #fetch(provider: Member, requestId: number, request: FetchRequest): Promise<void> {
     const address = this.#addresses.addressOf(provider);
-    const fetchingSince = this.#fetchingSince ??= performance.now();
     let reply: FetchReply | null = null;
     try {
       reply = await this.#fetchClient.fetch(address, request);
-      this.#fetchingSince = null;
+      this.#failingSince = null;
     } catch (error) {
+      this.#failingSince ??= performance.now();
       if (
-        performance.now() - fetchingSince >= FETCH_WARNING_MS && !this.isClosed &&
+        performance.now() - this.#failingSince >= FETCH_WARNING_MS && !this.isClosed &&
         (this.#group!.view === null || this.#group!.isLearner)
       ) {
         const reason = shortReason((error as Error).cause ?? error);
@@ -352,7 +353,7 @@ export class DurableHost implements DatagramHandler {
   #watchMembers({ view, self, isLearner }: DurableGroup): void {
     if (view === null || view === this.#watchedView) return;
     this.#watchedView = view;
-    this.#fetchingSince = null;
+    this.#failingSince = null;
     const members = view.members.map((member) => {
       const { host, port } = this.#addresses.addressOf(member);
       return { ...member, host, port };

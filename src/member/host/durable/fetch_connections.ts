@@ -37,6 +37,8 @@ interface OpenConnection {
   readonly addressText: string;
   readonly connection: Promise<TcpConnection>;
   readonly controller: AbortController;
+  /** Set once `connection` has resolved. */
+  established?: TcpConnection;
 }
 
 export class FetchClient {
@@ -49,6 +51,11 @@ export class FetchClient {
     this.#authenticator = authenticator;
   }
 
+  /** How many bytes of the reply to the latest request have arrived. */
+  get fetchedBytes(): number {
+    return this.#open?.established?.pendingBytes ?? 0;
+  }
+
   /**
    * Sends a request, and makes any earlier one fail.
    *
@@ -59,7 +66,7 @@ export class FetchClient {
     const open = this.#open ??= this.#connect(address);
     this.#isBusy = true;
     try {
-      const connection = await open.connection;
+      const connection = open.established = await open.connection;
       void connection.send(request);
       const message = await connection.receive();
       if (message === undefined) throw new Error(connection.closeReason ?? "no answer");
@@ -67,7 +74,8 @@ export class FetchClient {
       if (this.#open === open) this.#isBusy = false;
       return reply;
     } catch (error) {
-      if (this.#open === open) this.close();
+      if (this.#open !== open) throw new Error("no answer");
+      this.close();
       throw error;
     }
   }

@@ -9,25 +9,28 @@
 
 import { Backoff } from "../../../base/backoff.ts";
 import type { Millis } from "../../../base/process.ts";
+import { sum } from "../../../base/sum.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import { type DurableLog, viewAt } from "./durable_log.ts";
+import { FetchTimer } from "./fetch_timer.ts";
 import type { LearnerView } from "./learner_view.ts";
 import type { FetchReply, FetchRequest, Heartbeat, LogReply } from "./messages.ts";
 import type { DurableView } from "./roster.ts";
 import type { SnapshotInfo } from "./store.ts";
 
 /**
- * The size of a reply doubles while replies take less than `TARGET_REPLY_MS`, and halves otherwise.
- * The maximum bounds how long one request blocks the provider.
+ * The size of a reply doubles while replies arrive within `TARGET_REPLY_MS` of their first byte, and
+ * halves otherwise. The maximum bounds how long one request blocks the provider.
  */
 const MIN_FETCH_BYTES = 64 * 1024;
 export const MAX_FETCH_BYTES = 2 * 2 ** 20;
 const TARGET_REPLY_MS: Millis = 500;
 
-const FETCH_TIMEOUT_MS: Millis = 30_000;
+/** A request with a learner's messages gets the time to upload them at this rate. */
+const UPLOAD_BYTES_PER_MS = 100;
 
-/** After a failure, a provider isn't asked again for this long. */
+/** A provider that fails is asked at most this often. */
 const RETRY_MS: Millis = 250;
 
 /** After this many failures in a row, a download gives way to one from another provider. */
@@ -47,6 +50,8 @@ export interface CatchUpContext {
   readonly log: DurableLog;
   /** Sends a request, which replaces any earlier one. */
   fetch(to: Member, requestId: number, request: FetchRequest): void;
+  /** Returns how many bytes of the reply to the latest request have arrived. */
+  fetchedBytes(): number;
   /** The view that this process follows as a learner, if any. */
   learner(): LearnerView | null;
   /** Called with a later view, once the log has its history. */
@@ -71,6 +76,7 @@ interface Download {
 export class CatchUp {
   readonly #context: CatchUpContext;
   readonly #log: DurableLog;
+  readonly #timer = new FetchTimer();
   #requestId = 0;
   #pending: PendingFetch | null = null;
   #download: Download | null = null;
@@ -116,9 +122,10 @@ export class CatchUp {
     this.isCaughtUp = ahead.length === 0 || now - this.#reachedEndAt < CAUGHT_UP_MS;
     this.deadline = Infinity;
     if (this.#pending !== null) {
-      const { provider, sentAt } = this.#pending;
+      const { provider, request } = this.#pending;
       const isReachable = reachable.some(({ from }) => from.id === provider.id);
-      if (isReachable && now - sentAt < FETCH_TIMEOUT_MS) return;
+      this.#timer.update(this.#context.fetchedBytes(), now);
+      if (isReachable && !this.#timer.hasExpired(this.#uploadMs(request))) return;
       this.receive(this.#requestId, null, now);
     }
     if (!hasRoom) return;
@@ -132,6 +139,7 @@ export class CatchUp {
     const provider = this.#chooseProvider(isFollowing ? learner.providers : ahead, now);
     if (provider === undefined) return;
     this.#pending = { provider, request: this.#nextRequest(provider), sentAt: now };
+    this.#timer.start(now);
     this.#context.fetch(provider, ++this.#requestId, this.#pending.request);
   }
 
@@ -158,7 +166,7 @@ export class CatchUp {
     if (this.#pending === null || requestId !== this.#requestId) return;
     const { provider, request, sentAt } = this.#pending;
     this.#pending = null;
-    this.#fetchBytes = now - sentAt < TARGET_REPLY_MS
+    this.#fetchBytes = reply !== null && this.#timer.transferMs < TARGET_REPLY_MS
       ? Math.min(2 * this.#fetchBytes, MAX_FETCH_BYTES)
       : Math.max(this.#fetchBytes / 2, MIN_FETCH_BYTES);
     if (reply !== null) this.#recordReply(now);
@@ -168,7 +176,14 @@ export class CatchUp {
     const mayResume = reply === null && this.#download !== null &&
       ++this.#download.failureCount < MAX_DOWNLOAD_FAILURES;
     if (!mayResume) this.cancel();
-    this.#lastFailure = { providerId: provider.id, at: now };
+    this.#lastFailure = { providerId: provider.id, at: sentAt };
+  }
+
+  /** Forwarded messages are void once their view has ended, so a view change doesn't wait for them. */
+  #uploadMs(request: FetchRequest): Millis {
+    const forward = request.type === "fetch-log" ? request.forward : undefined;
+    if (forward === undefined || forward.view !== this.#context.learner()?.view.number) return 0;
+    return sum(forward.entries.map(({ length }) => length)) / UPLOAD_BYTES_PER_MS;
   }
 
   #recordReply(now: Millis): void {

@@ -104,6 +104,8 @@ export interface DurableOutbox extends Pick<NamedGroupOutbox, "open" | "close"> 
    * `receiveFetchReply`. An earlier request may be dropped.
    */
   fetch(to: Member, requestId: number, request: FetchRequest): void;
+  /** Returns how many bytes of the reply to the latest `fetch` have arrived. */
+  fetchedBytes(): number;
 }
 
 /** Factories for the components of a member. The simulator replaces them to plant bugs. */
@@ -200,6 +202,7 @@ export class DurableGroup {
       roundTripMs: () => this.#roundTripMs,
       send: (to, message) => outbox.send(to, this.#withReplicaReport(message)),
       fetch: (...request) => outbox.fetch(...request),
+      fetchedBytes: () => outbox.fetchedBytes(),
       startView: (view, at) => this.#startView(view, at),
       stopView: () => this.#stopView(),
       mayBootstrap: () => {

@@ -87,7 +87,10 @@ export interface MembershipOptions {
 
 /** What the membership needs from the rest of its member. */
 export interface MembershipContext
-  extends BootstrapContext, PeersContext, Pick<CatchUpContext, "fetch" | "learner"> {
+  extends
+    BootstrapContext,
+    PeersContext,
+    Pick<CatchUpContext, "fetch" | "fetchedBytes" | "learner"> {
   isLagging(): boolean;
   reportPace(): Omit<PaceReport, "learnerIds" | "isLearning" | "isFetchFailing">;
   /** Whether the log may grow, although the others go on without it. */
@@ -161,6 +164,7 @@ export class Membership {
     this.#catchUp = new CatchUp({
       log: context.log,
       fetch: context.fetch,
+      fetchedBytes: context.fetchedBytes,
       learner: context.learner,
       installView: (view, at) => this.#installView(view, at),
       fetchBytes: options.fetchBytes,

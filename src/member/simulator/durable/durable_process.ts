@@ -72,6 +72,9 @@ const ENCODE_INTERVAL = 13;
 /** TCP sends a lost packet again after this long, which is Linux's minimum. */
 const TCP_RETRANSMIT_MS: Millis = 200;
 
+/** Simulated messages are tiny, so each entry of a reply stands for a packet of this size. */
+const PACKET_BYTES = 1400;
+
 /** The hash of the group's settings, which is the same for all members. */
 const SETTINGS_HASH = 0x7e57;
 
@@ -79,6 +82,15 @@ const SETTINGS_HASH = 0x7e57;
 const HALTED = new Error("The process has stopped");
 
 type Action = (group: DurableGroup) => void;
+
+/** The TCP connection that a process keeps for its fetches; see `FetchClient`. */
+interface FetchConnection {
+  readonly providerId: number;
+  /** Whether a firewall silently drops its packets. */
+  isForgotten: boolean;
+  /** How much of the awaited reply has arrived; null if none is awaited. */
+  receivedPackets: number | null;
+}
 
 /** The parameters with which a process is started. */
 export interface DurableLaunch {
@@ -126,6 +138,8 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   #heartbeatCount = 0;
   #acknowledgedView = -1;
   #lastVote = "";
+  /** That of the latest fetch. */
+  #connection: FetchConnection | null = null;
 
   readonly number: ProcessNumber;
   readonly store: SimulatedStore;
@@ -248,6 +262,13 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     this.#world.counts.suspicions++;
     const roundTripMs = this.#world.network.roundTripBetween(this.machine, machine);
     this.after(1.5 * roundTripMs, (group) => group.suspect(member, this.now));
+  }
+
+  /** Makes a firewall drop the packets of the open connection for fetches. A new one works. */
+  forgetConnection(): void {
+    if (this.#connection === null) return;
+    this.#connection.isForgotten = true;
+    this.#world.note("has a TCP connection that a firewall has forgotten", this.number);
   }
 
   /** Handles an event that the protocol reports to the program. */
@@ -396,6 +417,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
         if (known !== null) this.#send(to, known);
       },
       fetch: (to, requestId, request) => this.#fetch(to, requestId, request),
+      fetchedBytes: () => PACKET_BYTES * (this.#connection?.receivedPackets ?? 0),
     };
     const options = {
       self: { ...contact, id: this.id },
@@ -590,11 +612,19 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     const isElsewhere = network.lookUp(this.#addresses.addressOf(to).host) !== provider.machine;
     const encodedRequest = encodeValue(request).slice();
     const roundTripMs = () => network.roundTripBetween(this.machine, provider.machine);
-    const drawOneWayMs = () => {
-      const lossRate = network.lossRateBetween(this.machine, provider.machine);
-      let delayMs = roundTripMs() / 2;
-      while (world.drawFault(lossRate)) delayMs += TCP_RETRANSMIT_MS;
-      return delayMs;
+    const kept = this.#connection;
+    const connection = this.#connection =
+      kept?.providerId === to.id && kept.receivedPackets === null
+        ? kept
+        : { providerId: to.id, isForgotten: false, receivedPackets: null };
+    connection.receivedPackets = 0;
+    const transfer = (packetCount: number, onPacket: () => void, onEnd: () => void) => {
+      if (connection.isForgotten) return;
+      for (; packetCount > 0 && !network.drawLoss(this.machine, provider.machine); packetCount--) {
+        onPacket();
+      }
+      if (packetCount === 0) onEnd();
+      else world.time.after(TCP_RETRANSMIT_MS, () => transfer(packetCount, onPacket, onEnd));
     };
     const isBroken = () =>
       isElsewhere || !provider.isRunning || !network.canConnect(this.machine, provider.machine) ||
@@ -611,16 +641,22 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       if (isBroken()) return fail();
       const encodedReply = encodeValue(reply).slice();
       const holdMs = scheduler.drawHoldTime({ from: to.name, to: this.name, type: "fetch-reply" });
-      this.after(holdMs + drawOneWayMs(), (own) => {
+      const packetCount = 1 + (reply.type === "log" ? reply.entries.length : 0);
+      const deliver = (own: DurableGroup) => {
+        connection.receivedPackets = null;
         own.receiveFetchReply(requestId, decodeFetchReply(decodeValue(encodedReply)), this.now);
         this.reach("catch-up");
-      });
+      };
+      world.time.after(
+        holdMs + roundTripMs() / 2,
+        () => transfer(packetCount, () => connection.receivedPackets!++, () => this.act(deliver)),
+      );
     };
     counts.fetches++;
     const holdMs = scheduler.drawHoldTime({ from: this.name, to: to.name, type: "fetch" });
     world.time.after(
-      this.#blockedMs + holdMs + drawOneWayMs(),
-      () => isBroken() ? fail() : provider.act(serve),
+      this.#blockedMs + holdMs + roundTripMs() / 2,
+      () => transfer(1, () => {}, () => isBroken() ? fail() : provider.act(serve)),
     );
   }
 

@@ -48,6 +48,7 @@ function connect(log: DurableLog, source: DurableLog) {
   const catchUp = new CatchUp({
     log,
     fetch: (_, id, request) => requests.push([id, request]),
+    fetchedBytes: () => 0,
     installView: (view) => log.installView(view),
     learner: () => null,
     fetchBytes: 1,
