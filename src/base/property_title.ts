@@ -55,6 +55,7 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
   "quorum": "majority quorum",
   "positions": "position monotonicity",
   "disk-use": "bounded disk use",
+  "failover": "prompt failover",
 
   // Persistent multicast
   "durable": "durability",

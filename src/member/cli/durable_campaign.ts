@@ -138,13 +138,14 @@ export function listDurableCountRows(counts: DurableCounts): [name: string, coun
 
 /** Returns the violations of a run: those in its history, and those that the simulator detected. */
 export function findDurableViolations(result: DurableSimulationResult): FoundViolation[] {
-  const { history, ballots, garbage } = result;
+  const { history, ballots, garbage, slowFailover } = result;
   const paxos = findDurablePaxosViolation(history, ballots);
   return [
     ...checkDurable(history),
     ...(paxos === null ? [] : [{ property: "paxos", witness: paxos }]),
     ...findSimulatorViolations(result),
     ...(garbage === null ? [] : [{ property: "disk-use", witness: garbage }]),
+    ...(slowFailover === null ? [] : [{ property: "failover", witness: slowFailover }]),
   ];
 }
 

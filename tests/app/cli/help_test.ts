@@ -244,6 +244,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--late-max DURATION",
     ...CAMPAIGN,
     "--absentees SWITCH",
+    "--failover SWITCH",
     "--aimed-cuts N",
     "--backup-drills N",
     "--bad-messages PERCENT",

@@ -263,6 +263,11 @@ function ignoreRequestIds(...[options, program, outbox, now]: GroupArguments): D
   });
 }
 
+function ignoreStalls(...[options, program, outbox, now]: GroupArguments): DurableGroup {
+  let fetchedBytes = 0;
+  return new DurableGroup(options, program, { ...outbox, fetchedBytes: () => ++fetchedBytes }, now);
+}
+
 /** Doesn't truncate the log for a reply that has no entries to put in their place. */
 class CutEntriesKept extends Membership {
   readonly #reply: { isEmpty: boolean };
@@ -455,6 +460,14 @@ const BUGS: readonly DurableBug[] = [
       "synced it",
     caughtBy: "write-ahead",
     parts: withFactories({ makeLearnerView: (...args) => new UncommittedLearning(...args) }),
+  },
+  {
+    name: "no-fetch-timeout",
+    explanation:
+      "a member waits for a reply on a connection that a firewall has forgotten, while " +
+      "the majority needs it",
+    caughtBy: "failover",
+    parts: { makeGroup: ignoreStalls },
   },
 ];
 

@@ -218,6 +218,13 @@ export const DISK_KNOBS = {
     false,
     "Whether, after the faults, a bare majority must resume before the others are started",
   ),
+  hasFailover: fault(
+    "--failover",
+    SWITCH,
+    false,
+    "Whether, at the end, one member gets sick and others crash, and writes must resume within " +
+      "3 s plus four syncs",
+  ),
 };
 
 const { members, regions, failureTimeoutMs, interval, logBytes, stateBytes } = MEMBER_LOAD_KNOBS;

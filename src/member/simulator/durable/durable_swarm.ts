@@ -17,6 +17,7 @@ const OPTIONS_STREAM = 6;
 const LONG_RUN_STREAM = 16;
 const SICKNESS_STREAM = 17;
 const READ_STREAM = 18;
+const FAILOVER_STREAM = 19;
 
 /** Some runs have no reads, whose datagrams could hide a lost wake-up. */
 const READ_RATES = [0, 0.2, 0.5, 1];
@@ -33,6 +34,9 @@ const SICK_PERIOD_FACTOR = 3;
 /** A few runs last long enough to reach the timeouts of a minute. */
 const LONG_RUN_SHARE = 0.02;
 const LONG_FAULT_PERIOD_MS = 150_000;
+
+/** The share of runs that time a failover. Other faults and extreme settings would add to it. */
+const FAILOVER_RUN_SHARE = 0.05;
 
 /**
  * The main kind of fault in a run. Each run focuses on one kind, because one kind of fault can mask
@@ -74,6 +78,7 @@ function drawRunWithoutReads(seed: number): DurableSimulationOptions {
   const random = new Random([seed, OPTIONS_STREAM]);
   if (isAsynchronousSeed(seed)) return drawAsynchronousRun(seed, random);
   if (new Random([seed, LONG_RUN_STREAM]).chance(LONG_RUN_SHARE)) return longRun(seed);
+  if (isFailoverSeed(seed)) return drawFailoverRun(seed, random);
   const chance = (probability = 0.5) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const upTo = (max: number) => 1 + random.below(max);
@@ -290,12 +295,27 @@ function longRun(seed: number): DurableSimulationOptions {
   };
 }
 
+function isFailoverSeed(seed: number): boolean {
+  return new Random([seed, FAILOVER_STREAM]).chance(FAILOVER_RUN_SHARE);
+}
+
+function drawFailoverRun(seed: number, random: Random): DurableSimulationOptions {
+  return {
+    ...defaultDurableRun(seed),
+    members: random.chance(0.8) ? 3 : 5,
+    failureTimeoutMs: random.chance(0.5) ? 500 : 1000,
+    faults: { ...NO_DURABLE_FAULTS, syncMaxMs: 1 + random.below(10), hasFailover: true },
+    faultPeriodMs: 1000,
+  };
+}
+
 /**
  * Whether a run's faults rely on its timing, so that regions and other delays would mask them: it
- * has the message scheduler, or needs syncs that are slower than the network.
+ * has the message scheduler, times a failover, or needs syncs that are slower than the network.
  */
 export function hasOwnTiming(seed: number): boolean {
-  return isAsynchronousSeed(seed) || drawProfile(new Random([seed, OPTIONS_STREAM])) === "votes";
+  return isAsynchronousSeed(seed) || isFailoverSeed(seed) ||
+    drawProfile(new Random([seed, OPTIONS_STREAM])) === "votes";
 }
 
 function drawProfile(random: Random): typeof PROFILES[number] {

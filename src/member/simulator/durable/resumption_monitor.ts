@@ -1,11 +1,12 @@
 /**
- * Watches a durable group after its faults have ended, in four stages:
+ * Watches a durable group after its faults have ended, in five stages:
  *
  * 1. With `--absentees`, a random bare majority must deliver a new message and answer a read, with
  *    no operator.
  * 2. All members must come together in one view, deliver everything, and answer all reads.
  * 3. Each learner must become a member again, unless regions keep it distant.
  * 4. Each member must have deleted the log and the snapshots that it no longer needs.
+ * 5. With `--failover`, a crash after a demotion must cause only a short pause.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -15,6 +16,7 @@ import { shuffled } from "./durable_fault_injector.ts";
 import type { DurableOperator } from "./durable_operator.ts";
 import type { DurableProcess } from "./durable_process.ts";
 import type { DurableWorld } from "./durable_world.ts";
+import { FailoverMonitor } from "./failover_monitor.ts";
 
 const POLL_INTERVAL_MS: Millis = 25;
 
@@ -32,6 +34,8 @@ export interface Resumption {
   readonly unsettled: string | null;
   /** What a member keeps on its disk without need; null if nothing. */
   readonly garbage: string | null;
+  /** Why the pause after the last crash was too long; null if it wasn't. */
+  readonly slowFailover: string | null;
   /** How long the bare majority took to deliver, and then all members to settle. */
   readonly majorityMs: Millis | null;
   readonly settleMs: Millis | null;
@@ -45,7 +49,13 @@ export class ResumptionMonitor {
   /** The processes that have been asked to send a message in this stage. */
   #probed = new Set<DurableProcess>();
 
-  result: Resumption = { unsettled: null, garbage: null, majorityMs: null, settleMs: null };
+  result: Resumption = {
+    unsettled: null,
+    garbage: null,
+    slowFailover: null,
+    majorityMs: null,
+    settleMs: null,
+  };
 
   constructor(world: DurableWorld, cluster: Cluster, operator: DurableOperator, onEnd: () => void) {
     this.#world = world;
@@ -119,9 +129,18 @@ export class ResumptionMonitor {
       if (unsettled !== null) return this.#onEnd();
       this.#await(() => this.#findGarbage(), CLEANUP_TIMEOUT_MS, (garbage) => {
         this.result = { ...this.result, garbage };
-        this.#onEnd();
+        this.#awaitFailover();
       });
     });
+  }
+
+  #awaitFailover(): void {
+    const { hasFailover } = this.#world.options.faults;
+    if (!hasFailover || this.#cluster.servers.length < 3) return this.#onEnd();
+    new FailoverMonitor(this.#world, this.#cluster, (slowFailover) => {
+      this.result = { ...this.result, slowFailover };
+      this.#onEnd();
+    }).start();
   }
 
   /** Polls until `findProblem` returns null or the time is up. */
