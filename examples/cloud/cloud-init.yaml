@@ -174,13 +174,13 @@ write_files:
       RestartSec=5s
 
       # Hardening: only the state and cache directories are writable.
+      # Don't restrict /proc: mpcomm reads the boot ID there, and checks whether other processes have
+      # exited. Don't have systemd remove IPC objects: jobs under the lock run as the same user.
       ProtectSystem=strict
       ProtectHome=yes
       PrivateTmp=yes
       PrivateDevices=yes
       PrivateUsers=yes
-      ProtectProc=invisible
-      ProcSubset=pid
       ProtectClock=yes
       ProtectControlGroups=yes
       ProtectHostname=yes
@@ -190,7 +190,6 @@ write_files:
       NoNewPrivileges=yes
       CapabilityBoundingSet=
       LockPersonality=yes
-      RemoveIPC=yes
       RestrictNamespaces=yes
       RestrictRealtime=yes
       RestrictSUIDSGID=yes
@@ -253,13 +252,13 @@ write_files:
       RestartSec=5s
 
       # Hardening: only the state and cache directories are writable.
+      # Don't restrict /proc: mpcomm reads the boot ID there, and checks whether other processes have
+      # exited. Don't have systemd remove IPC objects: jobs under the lock run as the same user.
       ProtectSystem=strict
       ProtectHome=yes
       PrivateTmp=yes
       PrivateDevices=yes
       PrivateUsers=yes
-      ProtectProc=invisible
-      ProcSubset=pid
       ProtectClock=yes
       ProtectControlGroups=yes
       ProtectHostname=yes
@@ -269,7 +268,6 @@ write_files:
       NoNewPrivileges=yes
       CapabilityBoundingSet=
       LockPersonality=yes
-      RemoveIPC=yes
       RestrictNamespaces=yes
       RestrictRealtime=yes
       RestrictSUIDSGID=yes
@@ -337,13 +335,13 @@ write_files:
       RestartSec=5s
 
       # Hardening: only the state and cache directories are writable.
+      # Don't restrict /proc: mpcomm reads the boot ID there, and checks whether other processes have
+      # exited. Don't have systemd remove IPC objects: jobs under the lock run as the same user.
       ProtectSystem=strict
       ProtectHome=yes
       PrivateTmp=yes
       PrivateDevices=yes
       PrivateUsers=yes
-      ProtectProc=invisible
-      ProcSubset=pid
       ProtectClock=yes
       ProtectControlGroups=yes
       ProtectHostname=yes
@@ -353,7 +351,6 @@ write_files:
       NoNewPrivileges=yes
       CapabilityBoundingSet=
       LockPersonality=yes
-      RemoveIPC=yes
       RestrictNamespaces=yes
       RestrictRealtime=yes
       RestrictSUIDSGID=yes

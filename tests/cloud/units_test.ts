@@ -23,7 +23,7 @@ for (const { name } of HAS_PERMISSIONS ? Deno.readDirSync(FOLDER) : []) {
 const SERVICES = [...UNITS].filter(([name]) => name.endsWith(".service"));
 
 /** Ten times the exposure that systemd computes, from 0 to 100, and that a service may have. */
-const MAX_EXPOSURE = 15;
+const MAX_EXPOSURE = 17;
 
 const noTools = await whyNoTools();
 const noMachine = noTools ?? whyNoExecutable() ?? await whyNoSystemd();
@@ -78,6 +78,16 @@ ioTest("all services are hardened, started again and stopped in the same way", (
   assert.equal(/After any other failure it restarts every (\d+) seconds/.exec(page)?.[1], seconds);
 });
 
+ioTest("no service has a setting that is known to disable a feature", () => {
+  for (const [name, text] of SERVICES) {
+    assert.doesNotMatch(
+      text,
+      /^(ProcSubset|ProtectProc|RemoveIPC|DynamicUser|PrivatePIDs)=/m,
+      name,
+    );
+  }
+});
+
 ioTest(
   "on a machine with systemd, the services serve, come back after a kill with what they had, " +
     `and stop gracefully${because(noMachine)}`,
@@ -124,6 +134,16 @@ ioTest(
       }
       await machine.says("mpcomm-coordinator", /^Coordinator at 127\.0\.0\.1:5000, td 3600 s/);
       await machine.says("mpcomm-manager", /^solo \(127\.0\.0\.1:5680\) joined$/);
+    });
+
+    await t.step("each can read what mpcomm needs from the kernel", async () => {
+      const user = (await machine.do("id", "-u", "mpcomm")).trim();
+      const group = (await machine.do("id", "-g", "mpcomm")).trim();
+      for (const unit of STARTED) {
+        const pid = await machine.show(unit, "MainPID");
+        const enter = ["nsenter", "--target", pid, "--all", "--setuid", user, "--setgid", group];
+        await machine.do(...enter, "cat", ...KERNEL_FILES);
+      }
     });
 
     await t.step("only those who have the secret see the group", async () => {
@@ -182,6 +202,7 @@ ioTest(
     });
 
     await t.step("stopped, they end well", async () => {
+      await machine.do("sh", "-c", said("setpriv").replace("COMMAND", `touch ${JOB_MEMORY}`));
       await machine.do("sh", "-c", said("systemctl stop"));
       assert.equal((await machine.run("ls", "/run/mpcomm/gossip-a")).code, 2);
       assert.equal(await machine.show("mpcomm-gossip@a", "ActiveState"), "inactive");
@@ -190,6 +211,7 @@ ioTest(
         // One that had failed would still be loaded, and say so.
         assert.equal(await machine.show(unit, "ActiveState"), "inactive", unit);
       }
+      await machine.do("ls", JOB_MEMORY);
     });
 
     await t.step("the store starts empty only once, and then waits for its volume", async () => {
@@ -257,6 +279,19 @@ const STARTED = [
   "mpcomm-manager.service",
   "mpcomm-peer@solo.service",
 ];
+
+/** What mpcomm and Deno read outside `/proc/self`. Process 1 stands for any other process. */
+const KERNEL_FILES = [
+  "/proc/1/stat",
+  "/proc/meminfo",
+  "/proc/net/udp",
+  "/proc/sys/kernel/random/boot_id",
+  "/sys/class/net/lo/mtu",
+  "/sys/devices/system/cpu/online",
+];
+
+/** The shared memory of a job that runs under the lock, as the services' user. */
+const JOB_MEMORY = "/dev/shm/job";
 
 /** Where the coordinator has its metrics. */
 const METRICS = "127.0.0.1:9464";
