@@ -11,6 +11,7 @@ import { encodeFrame, frameBody, FrameReader } from "../../src/codec/framing.ts"
 import { decodeValue, encodeValue } from "../../src/codec/msgpack.ts";
 import { decodeGossip, encodeGossip } from "../../src/gossip/wire/gossip_messages.ts";
 import { Journal } from "../../src/history/journal.ts";
+import { decodeIdentifyReply } from "../../src/manager/wire/identify_messages.ts";
 import {
   decodeManagerReply,
   decodeManagerRequest,
@@ -435,6 +436,11 @@ export const WIRE_PARSERS: readonly Parser[] = [
   },
   messages("a request to the group manager", decodeManagerRequest, manager.requests),
   messages("a group manager's reply", decodeManagerReply, manager.replies),
+  messages("a reply to an address probe", decodeIdentifyReply, [
+    { type: "identity", id: 7 },
+    { type: "refused", reason: "ada is in a chat" },
+    { type: "error", reason: "Field type must be one of watch" },
+  ]),
   messages("a request for a heartbeat", decodeWatchRequest, [{ type: "watch", group: 7, id: 1 }]),
   messages("a heartbeat", decodeWatchReply, [
     { type: "here" },

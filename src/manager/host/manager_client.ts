@@ -1,6 +1,6 @@
 /** The client of the group manager: keeps a process registered, and reads the list of members. */
 
-import { type Address, formatAddress, isLoopback } from "../../base/address.ts";
+import { type Address, formatAddress, isLoopback, isUnspecified } from "../../base/address.ts";
 import {
   type Authenticator,
   ClosedInHandshakeError,
@@ -10,6 +10,11 @@ import { explainWrongServer } from "../../net/identify_server.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import { pause } from "../../os/pause.ts";
+import {
+  type AddressConflict,
+  findAddressConflict,
+  needsAddressCheck,
+} from "../protocol/address_conflict.ts";
 import { parseGroupName } from "../protocol/group_record.ts";
 import {
   haveAllRegistered,
@@ -27,6 +32,7 @@ import {
   type Member,
   type Registrant,
 } from "../wire/manager_messages.ts";
+import { probeAddress } from "./address_probe.ts";
 import {
   explainUnreachable,
   findExternalHost,
@@ -309,6 +315,27 @@ export interface RegistrationOptions extends Pick<RequestOptions, "authenticator
    * members' machines.
    */
   readonly onUnreachable?: (advice: string) => void;
+  /** Without this, the registration replaces a process at the same address even if it is alive. */
+  readonly addressCheck?: {
+    /** The ID with which this process's TCP ports answer probes; see `answerProbe`. */
+    readonly ownId: number;
+    /** Whether the UDP address is a host name, a NAT router's or a proxy's. */
+    readonly isForwarded: boolean;
+  };
+}
+
+/** A live process has registered one of this process's addresses. */
+class AddressConflictError extends Error {
+  readonly holderName: string;
+
+  constructor({ holder, field }: AddressConflict) {
+    const option = field === "udp" ? "--advertise" : "--control-port";
+    super(
+      `${holder.name} is registered at ${formatAddress(holder[field])}, and still answers: give ` +
+        `this process its own address with ${option}, or stop the other one first`,
+    );
+    this.holderName = holder.name;
+  }
 }
 
 /** A process's entry in the manager's list. Its lease is renewed until `close` is called. */
@@ -335,7 +362,7 @@ export class Registration {
    * registers again if the manager was restarted, and retries while the manager is down.
    *
    * @throws {Error} with a one-line message that names the manager, if the first registration
-   * fails.
+   * fails; or that names a live process with the same address.
    */
   static async open(
     manager: Address,
@@ -393,7 +420,10 @@ export class Registration {
       await pause(this.lease.delayMs(Math.random()), this.#wakeController.signal);
       this.#wakeController = new AbortController();
       if (this.#isClosing) return;
-      await this.#refresh().catch((error: Error) => this.lease.handleFailure(error.message));
+      await this.#refresh().catch((error: Error) => {
+        if (error instanceof AddressConflictError) this.lease.handleConflict(error.holderName);
+        else this.lease.handleFailure(error.message);
+      });
     }
   }
 
@@ -431,8 +461,38 @@ export class Registration {
     if (this.#isManagerLocal) {
       this.#advertisedRegistrant = await withReachableAddresses(this.#registrant, this.#manager);
     }
+    const conflict = await this.#findConflict(options);
+    if (conflict !== null) throw new AddressConflictError(conflict);
     const registration = { ...request, ...this.#advertisedRegistrant };
     return await sendManagerRequest(this.#manager, registration, options);
+  }
+
+  /** Returns the live process that a registration would evict from its address, if there is one. */
+  async #findConflict(options: RequestOptions): Promise<AddressConflict | null> {
+    const { addressCheck, authenticator } = this.#options;
+    if (addressCheck === undefined) return null;
+    const { name, udp, control } = this.#advertisedRegistrant;
+    const isWildcard = isUnspecified(udp.host);
+    const newcomer = {
+      ...this.#advertisedRegistrant,
+      // For a wildcard, the manager lists the host that it sees, which may be a NAT router's.
+      isAddressForwarded: addressCheck.isForwarded || isWildcard,
+      isFirstRegistration: !this.lease.hasRegistered,
+    };
+    if (!needsAddressCheck(newcomer)) return null;
+    if (isWildcard) {
+      // Only the list of a group has `seenAt`.
+      const { seenAt } = await fetchMemberList(this.#manager, { ...options, group: name });
+      newcomer.udp = { host: seenAt ?? udp.host, port: udp.port };
+      newcomer.control = { host: seenAt ?? control.host, port: control.port };
+    }
+    const check = findAddressConflict(newcomer, await listMembers(this.#manager, options));
+    const probeOptions = { authenticator, signal: this.#abortController.signal };
+    let step = check.next();
+    while (!step.done) {
+      step = check.next(await probeAddress(step.value, addressCheck.ownId, probeOptions));
+    }
+    return step.value;
   }
 }
 

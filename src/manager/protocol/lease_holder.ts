@@ -86,6 +86,10 @@ export class LeaseHolder {
     return this.#state;
   }
 
+  get hasRegistered(): boolean {
+    return this.#lease !== null;
+  }
+
   /** Whether the process's program group had installed a view before the first registration. */
   get groupHasExisted(): boolean {
     return this.#groupHasExisted ?? false;
@@ -160,6 +164,12 @@ export class LeaseHolder {
   handleFailure(reason: string): void {
     this.#consecutiveFailures++;
     this.#changeState({ type: "unreachable", reason });
+  }
+
+  /** Records that this process can't register again, because a live process has its address. */
+  handleConflict(holderName: string): void {
+    this.#consecutiveFailures = 0;
+    this.#changeState({ type: "replaced", by: holderName });
   }
 
   get #requester(): Requester {

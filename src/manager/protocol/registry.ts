@@ -7,7 +7,8 @@
  *   renewed.
  * - A killed process is restarted before its lease has expired, under its old name or on its old
  *   port. So the latest registration wins: it replaces any member with the same name, UDP address
- *   or control address, each of which only one live process can own.
+ *   or control address, each of which only one live process can own. The newcomer itself checks
+ *   that it takes no live process's address; see `address_conflict.ts`.
  * - Two live processes share a name or a public address. If each registered again after being
  *   replaced, they would evict each other forever. So an entry remembers the leases that it
  *   replaced, and their owners get the reply `replaced` instead of being asked to register again.

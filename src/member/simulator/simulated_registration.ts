@@ -1,7 +1,14 @@
 /** Runs a process's `LeaseHolder` and `GroupDirectory` on simulated connections to the manager. */
 
+import type { Address } from "../../base/address.ts";
 import { assert } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
+import {
+  type AddressConflict,
+  findAddressConflict,
+  needsAddressCheck,
+  type Responder,
+} from "../../manager/protocol/address_conflict.ts";
 import {
   haveAllRegistered,
   LeaseHolder,
@@ -46,7 +53,7 @@ export class SimulatedRegistration {
 
   /** Starts registering the process with the manager. */
   constructor(world: MemberWorld, manager: ManagerProcess, member: MemberProcess) {
-    const { contact: { name, host, port }, id, number } = member;
+    const { contact: { name, host, port }, id } = member;
     const udp = { host, port };
     this.#world = world;
     this.#manager = manager;
@@ -58,7 +65,7 @@ export class SimulatedRegistration {
     this.#registrant = {
       name: this.#directory.listedName,
       udp,
-      control: { host, port: 20_000 + number },
+      control: { host, port: controlPortOf(member) },
       id,
       isAddressForwarded: world.options.addressing === "forwarded",
     };
@@ -100,9 +107,14 @@ export class SimulatedRegistration {
         const delayMs = retryDelayMs(attempt, processRandom.float());
         return this.#member.after(delayMs, () => this.#open(attempt + 1));
       }
-      const nameHolder = this.#directory.findNameHolder(listRegistered(registry, time.nowMs));
+      const members = listRegistered(registry, time.nowMs);
+      const nameHolder = this.#directory.findNameHolder(members);
       if (nameHolder !== undefined && this.#doesReply(nameHolder)) {
         return this.#member.exit("failed", `${this.#member.name} is already in the group`);
+      }
+      const conflict = this.#findConflict(members);
+      if (conflict !== null) {
+        return this.#member.exit("failed", `${conflict.holder.name} still answers at its address`);
       }
       if (registry.hasExisted(GROUP_NAME)) {
         this.#world.record({
@@ -116,11 +128,31 @@ export class SimulatedRegistration {
     });
   }
 
-  #doesReply({ id }: Registrant): boolean {
+  #doesReply({ id }: Pick<Registrant, "id">): boolean {
     const { processes, network } = this.#world;
     const other = processes.find((process) => process.id === id)!;
     return other.isRunning && !other.isPaused && other.isAddressable &&
       network.canConnect(this.#member.machine, other.machine);
+  }
+
+  #findConflict(members: readonly Registrant[]): AddressConflict | null {
+    const isAddressForwarded = this.#world.options.addressing !== "ip";
+    const newcomer = { ...this.#registrant, isAddressForwarded, isFirstRegistration: true };
+    if (!needsAddressCheck(newcomer)) return null;
+    const check = findAddressConflict(newcomer, members);
+    let step = check.next();
+    while (!step.done) step = check.next(this.#probe(step.value));
+    return step.value;
+  }
+
+  #probe({ host, port }: Address): Responder {
+    const responder = this.#world.processes.find((process) =>
+      process.contact.host === host &&
+      [process.contact.port, controlPortOf(process)].includes(port) &&
+      this.#doesReply(process)
+    );
+    if (responder === undefined) return "nobody";
+    return responder === this.#member ? "self" : "other";
   }
 
   #refreshAfter(delayMs: Millis): void {
@@ -205,6 +237,10 @@ export class SimulatedRegistration {
 
 export function listRegistered(registry: Registry<Registrant>, now: Millis): Registrant[] {
   return registry.members(now).map(({ registrant }) => registrant);
+}
+
+function controlPortOf({ number }: MemberProcess): number {
+  return 20_000 + number;
 }
 
 function kernelOf(

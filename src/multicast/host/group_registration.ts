@@ -6,6 +6,7 @@
  */
 
 import { type Address, isUnspecified } from "../../base/address.ts";
+import { answerProbe } from "../../manager/host/address_probe.ts";
 import {
   fetchMemberList,
   type MemberList,
@@ -95,8 +96,8 @@ export class GroupRegistration {
   /**
    * Registers the member.
    *
-   * @throws {Error} with a one-line message, if that fails or another member has this name; or the
-   * signal's reason.
+   * @throws {Error} with a one-line message, if that fails or another process has this name or
+   * address; or the signal's reason.
    */
   static async open(options: GroupRegistrationOptions): Promise<GroupRegistration> {
     const { title, signal, onWarning } = options;
@@ -183,10 +184,12 @@ export class GroupRegistration {
     return this.#options.title === undefined ? "chat" : "group";
   }
 
-  /** Refuses any request on the control port. */
+  /** Refuses any request on the control port, other than a probe. */
   async #refuseRequest(connection: TcpConnection): Promise<void> {
-    const { name, onWarning } = this.#options;
+    const { name, id, onWarning } = this.#options;
     for await (const request of connection) {
+      const answer = answerProbe(request, connection, id);
+      if (answer !== null) return await answer;
       const reason = `${name} is in a ${this.#groupNoun}, and can't take part in a run`;
       await connection.send({ type: "refused", reason } satisfies ControlReply);
       // Only a process that is checking for a name conflict sends "alive" as its first request.
@@ -212,8 +215,10 @@ export class GroupRegistration {
       lasting: true,
       ...(title === undefined ? {} : this.#buildProcessDetails(list)),
     };
+    const { id, isAddressForwarded = false } = this.#options;
     this.#registration = await Registration.open(manager, registrant, {
       authenticator,
+      addressCheck: { ownId: id, isForwarded: isAddressForwarded },
       onState: (state) => this.#warnAboutState(state),
       onUnreachable: onWarning,
     });

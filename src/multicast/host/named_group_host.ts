@@ -4,6 +4,7 @@ import { type Address, unmapHost } from "../../base/address.ts";
 import type { Millis, Order } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
+import { answerProbe } from "../../manager/host/address_probe.ts";
 import { type RetryOptions, retryWhileUnavailable } from "../../manager/host/manager_client.ts";
 import type { DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
 import { requireVerifiableAddress } from "../../net/bind.ts";
@@ -207,6 +208,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       onExit: (member) => this.act((group) => group.markDead(member)),
       emulatesSilence: explainsSilence(options.link),
       handleRequest: (request) => this.#handleRequest(request),
+      handleSession: (request, connection) => answerProbe(request, connection, this.#id),
       authenticator,
       socketOptions: options.socketOptions,
       ...(requiresLiveness && { watchedCount: SPLIT_BRAIN_WATCH_COUNT }),

@@ -27,6 +27,7 @@ import {
   retryWhileUnavailable,
 } from "../../manager/host/manager_client.ts";
 import { createTracePrinter } from "../../multicast/cli/trace_option.ts";
+import { isBoundTo } from "../../multicast/host/member_address.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { advertisedAddress, chooseListenAddress } from "../../net/bind.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
@@ -96,6 +97,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
       { name, udp, control, region: options.region ?? null, lasting: true },
       {
         authenticator,
+        addressCheck: { ownId: peer.id, isForwarded: !isBoundTo(udp, peer.udp) },
         onState: (state) => {
           reportRegistration(state, terminal);
           if (state.type === "replaced") replaced.resolve();

@@ -9,6 +9,7 @@ import { isThrottled } from "../../base/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
 import type { Journal } from "../../history/journal.ts";
+import { answerProbe } from "../../manager/host/address_probe.ts";
 import { replyToAnyProbe } from "../../multicast/host/datagram_paths.ts";
 import type { GroupTraffic } from "../../multicast/host/group_traffic.ts";
 import { LivenessMonitor } from "../../multicast/host/liveness.ts";
@@ -167,6 +168,9 @@ export class PeerHost implements DatagramHandler {
   #completeRuns = 0;
   #incompleteRuns = 0;
 
+  /** Distinguishes this process from others that advertise the same address. */
+  readonly id: number = crypto.getRandomValues(new Uint32Array(1))[0]!;
+
   /** The number of datagrams that arrived between runs. */
   strayDatagrams = 0;
 
@@ -203,6 +207,7 @@ export class PeerHost implements DatagramHandler {
     this.#liveness = new LivenessMonitor({
       onSuspect: (member) => void this.#run?.host.suspect(member),
       onExit: (member) => void this.#run?.host.markDead(member),
+      handleSession: (request, connection) => answerProbe(request, connection, this.id),
       authenticator: options.authenticator,
       socketOptions: options.socketOptions,
       emulatesSilence: explainsSilence(options.link ?? {}),
@@ -284,6 +289,8 @@ export class PeerHost implements DatagramHandler {
     try {
       for await (const message of connection) {
         clearTimeout(timer);
+        const answer = answerProbe(message, connection, this.id);
+        if (answer !== null) return await answer;
         const run = this.#run?.owner.connection === connection ? this.#run : null;
         run?.owner.recordMessage();
         let request;
