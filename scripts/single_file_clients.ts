@@ -20,7 +20,7 @@ const PYTHON_MODULES = [
   "_errors",
   "_wire",
   "_state",
-  "_compare",
+  "_json_values",
   "_checker",
   "_calls",
   "_reads",

@@ -1,156 +1,86 @@
 package mpcomm
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
-	"sort"
 	"strings"
-	"unicode/utf8"
 )
 
-// differenceKind is a kind of difference. Its value is the cure.
-type differenceKind string
-
-const (
-	kindValue    differenceKind = "Make Restore replace the whole state with what was saved"
-	kindLeftover differenceKind = "Make Restore decode into a new value, since json.Unmarshal merges"
-	kindHidden   differenceKind = "JSON skips unexported fields: export it, rebuild it in Restore, " +
-		"or tag it `json:\"-\"` if it is local to this process"
-	kindType     differenceKind = "Use a concrete type, or convert it back in Restore"
-	kindEncoding differenceKind = "JSON replaces invalid UTF-8: use []byte, or encode it"
-	kindOrder    differenceKind = "Replicas can't be compared until you sort the slice, or add a Digest method"
-	kindUnstable differenceKind = "Replicas can't be compared until you leave it out, or add a Digest method"
-)
-
-type difference struct {
-	kind        differenceKind
-	path, cause string
+// decodeJSON keeps the digits of numbers. It returns nil if the JSON is too deep for encoding/json.
+func decodeJSON(data []byte) (value any) {
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.UseNumber()
+	decoder.Decode(&value)
+	return value
 }
 
-func (d difference) String() string {
-	return fmt.Sprintf("state%s %s. %s", d.path, d.cause, d.kind)
-}
-
-// compareImages returns the differences, with paths that are relative to these images.
-func compareImages(saved, restored any) []difference {
-	if old, now, ok := bothAs[structImage](saved, restored); ok && old != nil && now != nil {
-		return compareEntries(old, now, ".%s")
-	}
-	if old, now, ok := bothAs[map[string]any](saved, restored); ok {
-		return compareEntries(old, now, "[%q]")
-	}
-	if old, now, ok := bothAs[[]any](saved, restored); ok {
-		return compareItems(old, now)
-	}
-	if old, now, ok := bothAs[hiddenImage](saved, restored); ok {
-		if len(withoutKind(compareImages(old.content, now.content), kindOrder)) == 0 {
-			return nil
+// findDifference compares two decoded snapshots, and describes one difference, if there is any.
+//
+// As between replicas, the order of keys doesn't count, and null, [] and {} are equal. A new field that is
+// empty is a default.
+func findDifference(saved, restored any, at *valuePath) string {
+	switch saved := saved.(type) {
+	case map[string]any:
+		if entries, isMap := restored.(map[string]any); isMap {
+			return compareEntries(saved, entries, at)
 		}
-		return []difference{{kindHidden, "", "isn't restored"}}
-	}
-	if old, now, ok := bothAs[typedImage](saved, restored); ok {
-		if saved != nil && restored != nil && old.typeName != now.typeName {
-			return []difference{{kindType, "", "changes from " + old.typeName + " to " + now.typeName}}
+	case []any:
+		if items, isSlice := restored.([]any); isSlice {
+			return compareItems(saved, items, at)
 		}
-		return compareImages(old.content, now.content)
+	default:
+		if saved == restored || isSameFloat(saved, restored) {
+			return ""
+		}
 	}
-	if saved == restored || unorderedText(saved) == unorderedText(restored) {
-		return nil
+	if isEmptyJSON(saved) && isEmptyJSON(restored) {
+		return ""
 	}
-	cause := fmt.Sprintf("changes from %.60s to %.60s", unorderedText(saved), unorderedText(restored))
-	return []difference{{kindOfLoss(saved), "", cause}}
+	return at.String() + " has changed"
 }
 
-// bothAs converts two images to a type, of which nil counts as the empty value.
-func bothAs[T any](a, b any) (T, T, bool) {
-	first, isFirst := a.(T)
-	second, isSecond := b.(T)
-	return first, second, (isFirst || a == nil) && (isSecond || b == nil)
-}
-
-func compareEntries(saved, restored map[string]any, pathFormat string) (found []difference) {
-	for key, item := range saved {
-		other, isRestored := restored[key]
+func compareEntries(saved, restored map[string]any, at *valuePath) string {
+	for key, savedItem := range saved {
+		item, isRestored := restored[key]
 		if !isRestored {
-			found = append(found, difference{kindOfLoss(key), fmt.Sprintf(pathFormat, key), "is lost"})
-			continue
+			return at.item(key).String() + " is missing"
 		}
-		for _, d := range compareImages(item, other) {
-			found = append(found, difference{d.kind, fmt.Sprintf(pathFormat, key) + d.path, d.cause})
-		}
-	}
-	for key := range restored {
-		if _, isSaved := saved[key]; !isSaved {
-			found = append(found, difference{kindLeftover, fmt.Sprintf(pathFormat, key), "is left over: it wasn't saved"})
+		if difference := findDifference(savedItem, item, at.item(key)); difference != "" {
+			return difference
 		}
 	}
-	return found
+	for key, item := range restored {
+		if _, isSaved := saved[key]; !isSaved && !isEmptyJSON(item) {
+			return at.item(key).String() + " is there although it wasn't saved"
+		}
+	}
+	return ""
 }
 
-func compareItems(saved, restored []any) (found []difference) {
+func compareItems(saved, restored []any, at *valuePath) string {
 	if len(saved) != len(restored) {
-		kind := kindValue
-		if len(restored) > len(saved) {
-			kind = kindLeftover
-		}
-		return []difference{{kind, "", fmt.Sprintf("changes from %d to %d items", len(saved), len(restored))}}
+		return fmt.Sprintf("%v has %d items instead of %d", at, len(restored), len(saved))
 	}
 	for i := range saved {
-		for _, d := range compareImages(saved[i], restored[i]) {
-			found = append(found, difference{d.kind, fmt.Sprintf("[%d]%s", i, d.path), d.cause})
+		if difference := findDifference(saved[i], restored[i], at.item(i)); difference != "" {
+			return difference
 		}
 	}
-	if len(withoutKind(found, kindOrder)) > 0 && unorderedText(saved) == unorderedText(restored) {
-		return []difference{{kindOrder, "", "changes its order"}}
-	}
-	return found
+	return ""
 }
 
-func kindOfLoss(saved any) differenceKind {
-	if text, isText := saved.(string); isText && !utf8.ValidString(text) {
-		return kindEncoding
-	}
-	return kindValue
+// isSameFloat ignores the notation of a number, since Python writes 1.0 where Go writes 1.
+func isSameFloat(saved, restored any) bool {
+	first, _ := saved.(json.Number)
+	second, _ := restored.(json.Number)
+	x, firstErr := first.Float64()
+	y, secondErr := second.Float64()
+	return firstErr == nil && secondErr == nil && x == y && strings.ContainsAny(string(first+second), ".eE")
 }
 
-func withoutKind(found []difference, kind differenceKind) (others []difference) {
-	for _, d := range found {
-		if d.kind != kind {
-			others = append(others, d)
-		}
-	}
-	return others
-}
-
-// unorderedText returns a text that depends neither on the order of slices nor on how numbers are written.
-func unorderedText(image any) string {
-	var parts []string
-	switch image := image.(type) {
-	case nil:
-	// It equals an empty map or slice.
-	case []any:
-		for _, item := range image {
-			parts = append(parts, unorderedText(item))
-		}
-	case map[string]any:
-		for key, item := range image {
-			parts = append(parts, fmt.Sprintf("%q:%s", key, unorderedText(item)))
-		}
-	case structImage:
-		return "struct" + unorderedText(map[string]any(image))
-	case hiddenImage:
-		return unorderedText(image.content)
-	case typedImage:
-		return image.typeName + " " + unorderedText(image.content)
-	case json.Number:
-		if number, err := image.Float64(); err == nil && strings.ContainsAny(string(image), ".eE") {
-			encoded, _ := json.Marshal(number) // Python writes 1.0 where Go writes 1.
-			return string(encoded)
-		}
-		return string(image)
-	default:
-		return fmt.Sprintf("%#v", image)
-	}
-	sort.Strings(parts)
-	return "{" + strings.Join(parts, ",") + "}"
+func isEmptyJSON(value any) bool {
+	entries, isMap := value.(map[string]any)
+	items, isSlice := value.([]any)
+	return value == nil || isMap && len(entries) == 0 || isSlice && len(items) == 0
 }

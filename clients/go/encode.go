@@ -27,6 +27,9 @@ func unencodablePath(value reflect.Value, depth int) (path string, isFound bool)
 	if _, err := json.Marshal(value.Interface()); err == nil {
 		return "", false
 	}
+	if isMarshaler(reflect.PointerTo(value.Type())) {
+		return "", true // Its fields may need its lock.
+	}
 	children := map[string]reflect.Value{}
 	switch value.Kind() {
 	case reflect.Pointer, reflect.Interface:

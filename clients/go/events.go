@@ -61,9 +61,7 @@ func (group *Group) read(lines *json.Decoder) (failure string, stateErr error) {
 				observer.Diverged(line.Members, from, line.To)
 			}
 		case "deliver":
-			if err := group.deliver(&line); err != nil {
-				return "", err
-			}
+			group.deliver(&line)
 		case "restore":
 			if err := group.restore(&line); err != nil {
 				return "", fmt.Errorf("can't restore a snapshot: %w", err)
@@ -78,7 +76,7 @@ func (group *Group) read(lines *json.Decoder) (failure string, stateErr error) {
 	}
 }
 
-func (group *Group) deliver(line *event) error {
+func (group *Group) deliver(line *event) {
 	group.position.Store(line.Position)
 	line.Text += string(line.Base64)
 	id := ""
@@ -91,13 +89,13 @@ func (group *Group) deliver(line *event) error {
 		if line.Self {
 			group.calls.answer(line.Seq, group.calls.requests.result(id, digestOf(line.Text)))
 		}
-		return nil
+		return
 	}
-	group.checker.local.beforeApply()
 	result := group.apply(line.Message)
-	if err := group.checker.afterApply(); err != nil {
-		return err
+	if !group.hasApplied && group.hasHistory {
+		group.checker.checkEarly() // The member may not ask for a snapshot for a long time.
 	}
+	group.hasApplied = true
 	if id != "" {
 		outcome := encodeOutcome(result)
 		group.calls.record(id, digestOf(line.Text), outcome)
@@ -108,7 +106,6 @@ func (group *Group) deliver(line *event) error {
 	if line.Self {
 		group.calls.answer(line.Seq, result)
 	}
-	return nil
 }
 
 // apply names the message in a panic. That still ends the program, which may hold locks on a broken state.

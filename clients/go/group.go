@@ -28,6 +28,7 @@ type Group struct {
 
 	position   atomic.Int64
 	hasHistory bool // whether joiners learn about earlier messages, and so about their request IDs
+	hasApplied bool
 }
 
 // Join takes part in a group, or begins it. The options are those of `mpcomm member`.

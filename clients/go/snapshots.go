@@ -12,18 +12,12 @@ func (group *Group) restore(line *event) error {
 	group.position.Store(line.Position)
 	record := snapshotRecord{Format: 1, Calls: [][3]string{}, State: line.Snapshot}
 	var rest *bufio.Reader // what follows the record in a file
-	var size int64
 	if line.File != "" {
 		file, err := os.Open(line.File)
 		if err != nil {
 			return err
 		}
 		defer file.Close()
-		info, err := file.Stat()
-		if err != nil {
-			return err
-		}
-		size = info.Size()
 		rest = bufio.NewReader(file)
 		if start, _ := rest.Peek(len(snapshotMagic)); string(start) != snapshotMagic {
 			return fmt.Errorf("%s wasn't written by an mpcomm client", line.File)
@@ -46,9 +40,9 @@ func (group *Group) restore(line *event) error {
 	}
 	var err error
 	if record.State != nil {
-		err = group.checker.restore(record.State)
+		group.checker.restore(record.State)
 	} else if _, readsFiles := group.state.(FileState); readsFiles && rest != nil {
-		err = group.checker.restoreFile(rest, size-int64(len(line.Snapshot)), record.Digest)
+		err = group.checker.restoreFile(rest, record.Digest)
 	} else {
 		err = errors.New("other programs in this group use binary snapshots")
 	}
@@ -62,9 +56,9 @@ func (group *Group) restore(line *event) error {
 func (group *Group) takeSnapshot(path string) (answer []byte, err error) {
 	record := snapshotRecord{Format: 1, Calls: group.calls.requests.rows()}
 	fileState, writesFiles := group.state.(FileState)
-	digest, err := programDigest(group.state)
-	if err != nil {
-		return nil, err
+	digest := ""
+	if path != "" {
+		digest = group.checker.digest()
 	}
 	if path != "" && writesFiles {
 		record.Digest = digest
@@ -97,8 +91,6 @@ func (group *Group) takeSnapshot(path string) (answer []byte, err error) {
 	written := map[string]any{"snapshot-written": true}
 	if digest != "" {
 		written["digest"] = digest
-	} else if !group.checker.isComparable {
-		written["digest"] = nil
 	}
 	answer, _ = json.Marshal(written)
 	return append(answer, '\n'), file.Close()

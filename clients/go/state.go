@@ -12,8 +12,8 @@ import (
 // State is what the programs have in common. Its methods are called one at a time. Nothing else may change
 // it, and they must not call Do, Call or Read.
 //
-// The client restores some snapshots as a trial, into a copy of the state where possible, and ends the member
-// if they lose something. Tag a field `json:"-"` if it isn't part of the replicated state.
+// The client warns on stderr if a snapshot may not restore the state, for example if it has an unexported
+// field. Tag a field `json:"-"` if it isn't part of the replicated state.
 //
 // A State may also have any of these methods:
 //
@@ -22,8 +22,6 @@ import (
 //	Digest() string
 //	// Diverged reports that these members' states came to differ between two positions.
 //	Diverged(members []string, from, to int64)
-//	// TrialRestores returns false if Restore has side effects, and must not be tried.
-//	TrialRestores() bool
 type State interface {
 	// Apply takes in a message. What it returns is for the sender, from Do or Call. It refuses a request by
 	// returning an error. If it can't go on, it must panic, since the state may now differ from the others'.
@@ -61,5 +59,4 @@ type (
 	divergenceObserver interface {
 		Diverged(members []string, from, to int64)
 	}
-	trialSwitch interface{ TrialRestores() bool }
 )

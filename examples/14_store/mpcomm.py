@@ -36,37 +36,30 @@ It needs Python 3.9 or newer, and mpcomm, whose docs/PROTOCOL.md has all events.
 """
 
 from __future__ import annotations
-from collections import Counter, OrderedDict, deque
 from collections import OrderedDict
 from collections import deque
 from collections.abc import AsyncIterator
 from collections.abc import Iterator
-from enum import Enum
+from contextlib import contextmanager
+from contextlib import suppress
 from hashlib import sha256
 from itertools import chain
 from itertools import takewhile
+from traceback import format_exception_only
 from typing import Any
 from typing import Any, BinaryIO
-from typing import Any, BinaryIO, NamedTuple
 from typing import Any, BinaryIO, Protocol
 from typing import Any, NamedTuple
 from typing import Callable
 import asyncio
 import binascii
-import copy
-import gc
 import inspect
 import json
-import logging
 import os
 import re
 import shlex
 import sys
-import tempfile
-import threading
-import time
 import traceback
-import types
 
 
 __all__ = [
@@ -110,11 +103,12 @@ class MemberError(ConnectionError):
 
 
 class SnapshotError(Exception):
-    """A snapshot doesn't restore the state. The program sees it as the reason of a MemberError."""
+    """A snapshot can't be encoded. The program sees it as the reason of a MemberError."""
 
 
 def warn(message: str) -> None:
-    print(f"mpcomm: warning: {message}", file=sys.stderr, flush=True)
+    with suppress(OSError, ValueError):  # The program may have closed stderr.
+        print(f"mpcomm: warning: {message}", file=sys.stderr, flush=True)
 
 
 # Envelopes and snapshot records. See "Calls of the clients" in docs/PROTOCOL.md.
@@ -194,26 +188,6 @@ def read_record_line(file: BinaryIO) -> bytes:
 # What a program's state provides.
 
 
-_PARTS_MAX = 2000
-
-# A walk of the program's attributes ends after this many items. No early trial's snapshot has more.
-_ITEMS_MAX = 2**17
-
-_COLLECTION_TYPES = (dict, list, tuple, set, frozenset, deque)
-
-# A copy of a state shares these with the original.
-_SHARED_TYPES = (
-    type,
-    Enum,
-    types.ModuleType,
-    types.FunctionType,
-    types.BuiltinFunctionType,
-    logging.Logger,
-    type(threading.Lock()),
-    type(threading.RLock()),
-)
-
-
 class State(Protocol):
     """A replicated state.
 
@@ -254,559 +228,235 @@ def check_methods(state: object, uses_files: bool) -> None:
             raise TypeError(f"the state needs a method {name} that isn't async")
 
 
-def has_digest(state: Any) -> bool:
-    """A field named `digest`, or a method that doesn't fit, serves some other purpose."""
-    if not callable(getattr(state, "digest", None)):
-        return False
-    try:
-        check_digest(state.digest())
-    except Exception as error:
-        warn(f"snapshots are compared without the state's digest method: {error}")
-        return False
-    return True
-
-
-def check_digest(digest: object) -> str:
-    if not isinstance(digest, str) or not 1 <= len(digest) <= 256:
-        raise SnapshotError(
-            f"a snapshot's digest must be a string of 1 to 256 characters, not {digest!r:.80}"
-        )
-    return digest
-
-
-def _item_count(value: object) -> int:
-    return len(value) if isinstance(value, _COLLECTION_TYPES) else 0
-
-
-def is_small_tree(value: object) -> bool:
-    """Whether nested collections have few items, if a shared one counts once for each path to it."""
-    pending: list[Any] = [value]
-    for item in pending:
-        if count := _item_count(item):
-            if len(pending) + count > _ITEMS_MAX:
-                return False
-            pending += item.values() if isinstance(item, dict) else item
-    return True
-
-
-def parts_of(state: object) -> list[object]:
-    """Returns the objects that a state consists of, nearest first, and only so many."""
-    parts, seen = [state], {id(state)}
-    items_left = _ITEMS_MAX
-    for part in parts:
-        if isinstance(part, _SHARED_TYPES) or hasattr(type(part), "__del__"):
-            continue
-        if _item_count(part) > items_left:
-            continue
-        items_left -= _item_count(part)
-        for referent in gc.get_referents(part):
-            if id(referent) not in seen and not isinstance(referent, (str, int, float)):
-                seen.add(id(referent))
-                parts.append(referent)
-                if len(parts) == _PARTS_MAX:
-                    return parts
-    return parts
-
-
-def copy_state(state: object) -> Any:
-    """Returns a deep copy, or None if the state is large or holds a resource, such as a file or database."""
-    parts = parts_of(state)
-    if sum(map(_item_count, parts)) > _ITEMS_MAX:
-        return None
-    shared = {id(part): part for part in parts if isinstance(part, _SHARED_TYPES)}
-    if len(parts) == _PARTS_MAX or any(hasattr(type(part), "__del__") for part in parts):
-        return None  # The copy's finalizer could release the original's resource.
-    try:
-        return copy.deepcopy(state, shared)
-    except Exception:  # Each class has its own way to refuse.
-        return None
-
-
-# Comparing snapshots, including the types that JSON drops.
+# What JSON does to a snapshot, and where two snapshots differ.
 
 
 _SCALARS = frozenset({str, int, float, bool, type(None)})
 
-# How a pickle begins in base64, hex and Latin-1. Equal values may have different pickles.
-_PICKLE_PREFIXES = ("gASV", "gAWV", "800495", "800595", "\x80\x04\x95", "\x80\x05\x95")
+_EMPTY_VALUES: tuple[object, ...] = (None, [], {})
 
 
-class Kind(Enum):
-    """A kind of difference. Its value is the cure."""
+class Change(NamedTuple):
+    """A type of keys or of values that JSON turns into another."""
 
-    VALUE = "Make restore replace the whole state with what was saved"
-    LEFTOVER = "Make restore replace the state instead of merging into it"
-    TYPE = "Use only JSON's types, or convert it back in restore"
-    KEY = "Use strings as keys, or convert them back in restore"
-    EQUAL = "It stays equal, but loses its methods and identity unless you convert it back in restore"
-    COLLISION = "Use only strings as keys"
-    TUPLE = "A list never equals a tuple: use a list, or convert it back in restore"
-    ORDER = "Replicas can't be compared until you sort the list, or add a digest method"
-    UNSTABLE = "Replicas can't be compared until you leave it out, or add a digest method"
+    cls: type
+    is_key: bool
 
 
-# With these, replicas still have the same JSON, and most programs behave the same.
-TOLERATED_KINDS = (Kind.TUPLE, Kind.EQUAL)
+class _Path(NamedTuple):
+    """The place of a value in a snapshot. None stands for the whole state."""
+
+    parent: _Path | None
+    key: object
 
 
-class Difference(NamedTuple):
-    kind: Kind
-    path: str
-    cause: str
+def _format_path(path: _Path | None) -> str:
+    steps = []
+    while path is not None:
+        steps.append(f"[{path.key!r}]")
+        path = path.parent
+    return "state" + "".join(reversed(steps))
 
-    def __str__(self) -> str:
-        return f"{self.path} {self.cause}. {self.kind.value}"
+
+def _walk(state: Any) -> Iterator[tuple[_Path | None, Any]]:
+    """Yields each value with its path. It enters a container once, so it ends on a cycle."""
+    pending: list[tuple[_Path | None, Any]] = [(None, state)]
+    seen = set()
+    for path, value in pending:
+        yield path, value
+        if isinstance(value, (dict, list, tuple)) and id(value) not in seen:
+            seen.add(id(value))
+            items = value.items() if isinstance(value, dict) else enumerate(value)
+            pending += [(_Path(path, key), item) for key, item in items]
 
 
-def encode_state(value: Any) -> str:
+def encode_state(state: Any) -> str:
     """Returns JSON, or raises a SnapshotError that names the field that can't be encoded."""
     try:
-        return to_json(value)
+        return to_json(state)
     except (TypeError, ValueError) as error:
+        path = next((path for path, value in _walk(state) if not _is_encodable(value)), None)
         raise SnapshotError(
-            f"{_unencodable_path(value)} can't be saved in a snapshot: {error}. "
+            f"{_format_path(path)} can't be saved in a snapshot: {error}. "
             "Convert it in snapshot, and back in restore"
         ) from error
 
 
-def _unencodable_path(value: Any) -> str:
-    path, seen = "state", set()
-    while isinstance(value, (dict, list, tuple)) and id(value) not in seen:
-        seen.add(id(value))
-        for key, item in value.items() if isinstance(value, dict) else enumerate(value):
-            try:
-                to_json(item)
-            except (TypeError, ValueError):
-                path, value = f"{path}[{key!r}]", item
-                break
-    return path
+def _is_encodable(value: Any) -> bool:
+    """Whether JSON accepts a value, if it accepts the value's items."""
+    try:
+        if not isinstance(value, (list, tuple)):
+            to_json(dict.fromkeys(value) if isinstance(value, dict) else value)
+    except (TypeError, ValueError):
+        return False
+    return True
 
 
-def lossy_types(value: Any) -> set[type]:
-    """Returns the types of the keys and values that JSON changes. The value must have no cycle.
+def find_changes(state: Any) -> set[Change]:
+    """Returns what JSON changes in a state that it has encoded.
 
     This runs at every snapshot, so it goes level by level, which keeps most loops in C."""
-    found: set[type] = set()
-    level = [value]
+    found: set[Change] = set()
+    level = list(state) if type(state) is tuple else [state]  # Restore unpacks `return a, b` alike.
     while classes := set(map(type, level)) - _SCALARS:
-        found |= classes - {dict, list}
-        dicts = [item for item in level if isinstance(item, dict)]
-        lists = [item for item in level if isinstance(item, (list, tuple))]
-        found |= set(map(type, chain.from_iterable(dicts))) - {str}
+        # A subclass may show JSON other items than it stores.
+        dicts = [
+            each if type(each) is dict else dict(each.items()) for each in level if isinstance(each, dict)
+        ]
+        lists = [each for each in level if isinstance(each, (list, tuple))]
+        found |= {Change(cls, is_key=False) for cls in classes - {dict, list}}
+        found |= {Change(cls, is_key=True) for cls in set(map(type, chain.from_iterable(dicts))) - {str}}
         level = [*chain.from_iterable(map(dict.values, dicts)), *chain.from_iterable(lists)]
     return found
 
 
-def stays_equal(cls: type) -> bool:
-    """Whether JSON turns values of this type into equal ones, which a program can mostly use alike."""
-    return cls is OrderedDict or (issubclass(cls, Enum) and issubclass(cls, str))
+def locate_changes(state: Any, changes: set[Change]) -> Iterator[tuple[Change, str]]:
+    """Yields each of these changes with the path of its first occurrence."""
+    missing = set(changes)
+    for path, value in _walk(state):
+        if not missing:
+            return
+        candidates = [] if path is None and type(value) is tuple else [(type(value), False, path)]
+        if isinstance(value, dict):
+            candidates += [(type(key), True, _Path(path, key)) for key in value]
+        for cls, is_key, place in candidates:
+            if (change := Change(cls, is_key)) in missing:
+                missing.remove(change)
+                yield change, _format_path(place)
 
 
-def lists_in_set_order(value: Any, parts: list[object]) -> Iterator[Difference]:
-    """Finds lists that are made from a set among `parts`.
-
-    Their order depends on the process's hash seed, so no trial within one process need show it."""
-    sets = [_as_rows(part) for part in parts if isinstance(part, (set, frozenset)) and is_small_tree(part)]
-    orders = {repr(each) for each in sets if _is_in_hash_order(each)}
-    # A set may only be the index of a sequence, and have the same order by chance.
-    sequences = [part for part in parts if isinstance(part, (list, dict, deque))]
-    pending = [("state", value)] if orders else []
-    for path, item in pending:
-        if isinstance(item, dict):
-            pending += [(f"{path}[{key!r}]", child) for key, child in item.items()]
-        elif not isinstance(item, list):
-            continue
-        elif repr(rows := _as_rows(item)) not in orders:
-            pending += [
-                (f"{path}[{i}]", child) for i, child in enumerate(item) if type(child) not in _SCALARS
-            ]
-        elif rows not in (_as_rows(each) for each in sequences if len(each) == len(rows)):
-            yield Difference(Kind.ORDER, path, "has the order of a set")
+def is_empty(value: Any) -> bool:
+    return value in _EMPTY_VALUES
 
 
-def _as_rows(items: Any) -> list[Any]:
-    return [tuple(item) if isinstance(item, (list, tuple)) else item for item in list(items)]
+def find_difference(saved: Any, restored: Any, path: _Path | None = None) -> str | None:
+    """Compares two decoded snapshots, and describes the first difference.
 
-
-def _is_in_hash_order(items: list[Any]) -> bool:
-    try:
-        return set(map(type, items)) <= {str, tuple} and items != sorted(items)
-    except TypeError:  # They have no order of their own.
-        return True
-
-
-def image_of(value: Any) -> Any:
-    """Returns a deep copy in which each value of a type that JSON lacks is a pair (type, content)."""
-    cls = type(value)
-    content: Any
-    if cls in _SCALARS:
-        return value
-    if isinstance(value, dict):
-        content = {
-            key if type(key) in _SCALARS else image_of(key): item
-            if type(item) in _SCALARS
-            else image_of(item)
-            for key, item in value.items()
-        }
-    elif isinstance(value, (list, tuple)):
-        content = [item if type(item) in _SCALARS else image_of(item) for item in value]
-    else:
-        content = json.loads(to_json(value))
-    return content if cls is dict or cls is list else (cls, content)
-
-
-def differences(saved: Any, restored: Any, path: str = "state") -> Iterator[Difference]:
-    """Compares two images."""
-    if saved == restored:
-        return
-    (old_type, saved), (new_type, restored) = _split(saved), _split(restored)
-    if old_type is not new_type and not {old_type, new_type} <= _SCALARS:
-        kind = Kind.TUPLE if {old_type, new_type} == {tuple, list} else Kind.TYPE
-        if stays_equal(old_type):
-            kind = Kind.EQUAL
-        yield Difference(kind, path, f"changes from {old_type.__name__} to {new_type.__name__}")
-    if isinstance(saved, dict) and isinstance(restored, dict):
-        yield from _dict_differences(saved, restored, path)
-    elif isinstance(saved, list) and isinstance(restored, list):
-        yield from _list_differences(saved, restored, path)
-    elif all(isinstance(each, str) and each.startswith(_PICKLE_PREFIXES) for each in (saved, restored)):
-        yield Difference(Kind.UNSTABLE, path, "is a pickle that changes")
-    elif saved != restored:
-        yield Difference(Kind.VALUE, path, f"changes from {saved!r:.60} to {restored!r:.60}")
-
-
-def keys_lost_in_fields(live: object, restored: object) -> Iterator[tuple[str, Difference]]:
-    """Finds, by attribute, keys that `snapshot` itself turns into strings, and `restore` leaves so."""
-    for name, value in getattr(restored, "__dict__", {}).items():
-        if not isinstance(value, (dict, list)) or not value:
-            continue
-        try:
-            original = getattr(live, name, None)
-            if not is_small_tree(original) or not is_small_tree(value):
-                continue
-            found = list(differences(image_of(original), image_of(value), f"self.{name}"))
-        except (TypeError, ValueError, RuntimeError):
-            continue  # It isn't JSON, or it is a local field that another thread changes.
-        yield from ((name, each) for each in found if each.kind is Kind.KEY)
-
-
-def _split(image: Any) -> tuple[type, Any]:
-    return (image[0], image[1]) if isinstance(image, tuple) else (type(image), image)
-
-
-def _dict_differences(saved: dict[Any, Any], restored: dict[Any, Any], path: str) -> Iterator[Difference]:
-    converted = set()
+    As between replicas, the order of keys doesn't count, and None, [] and {} are equal. A new field that is
+    empty is a default."""
+    if isinstance(saved, list) and isinstance(restored, list):
+        if len(saved) != len(restored):
+            return f"{_format_path(path)} has {len(restored)} items instead of {len(saved)}"
+        saved, restored = dict(enumerate(saved)), dict(enumerate(restored))
+    if not isinstance(saved, dict) or not isinstance(restored, dict):
+        is_equal = saved == restored or (is_empty(saved) and is_empty(restored))
+        return None if is_equal else f"{_format_path(path)} has changed"
     for key, item in saved.items():
-        if key in restored and item == restored[key]:
-            continue
-        key_type, name = _split(key)
-        field = f"{path}[{name!r}]"
-        text = name if isinstance(name, str) else to_json(name)
-        if key_type is not str and text in saved:
-            yield Difference(Kind.COLLISION, field, f"collides with the key {text!r} in JSON")
-        elif key in restored:
-            yield from differences(item, restored[key], field)
-        elif text in restored:
-            converted.add(text)
-            kind = Kind.EQUAL if stays_equal(key_type) and text == name else Kind.KEY
-            yield Difference(kind, field, f"has a key of type {key_type.__name__}, which becomes a string")
-            yield from differences(item, restored[text], field)
-        else:
-            yield Difference(Kind.VALUE, field, "is lost")
-    for key in restored:
-        if key not in saved and key not in converted:
-            yield Difference(Kind.LEFTOVER, f"{path}[{_split(key)[1]!r}]", "is left over: it wasn't saved")
+        if key not in restored:
+            return f"{_format_path(_Path(path, key))} is missing"
+        if difference := find_difference(item, restored[key], _Path(path, key)):
+            return difference
+    for key, item in restored.items():
+        if key not in saved and not is_empty(item):
+            return f"{_format_path(_Path(path, key))} is there although it wasn't saved"
+    return None
 
 
-def _list_differences(saved: list[Any], restored: list[Any], path: str) -> Iterator[Difference]:
-    pairs = enumerate(zip(saved, restored))
-    found = [each for i, (old, new) in pairs if old != new for each in differences(old, new, f"{path}[{i}]")]
-    is_same_length = len(saved) == len(restored)
-    if is_same_length and all(each.kind in (*TOLERATED_KINDS, Kind.ORDER) for each in found):
-        yield from found
-    elif not Counter(map(_unordered, saved)) - Counter(map(_unordered, restored)):
-        if is_same_length:
-            yield Difference(Kind.ORDER, path, "changes its order")
-        else:
-            yield Difference(Kind.LEFTOVER, path, "has items left over: they weren't saved")
-    elif is_same_length:
-        yield from found
-    else:
-        kind = Kind.LEFTOVER if len(restored) > len(saved) else Kind.VALUE
-        yield Difference(kind, path, f"changes from {len(saved)} to {len(restored)} items")
-
-
-def _unordered(image: Any) -> object:
-    """Returns a hashable value that doesn't depend on the order of any list."""
-    cls, content = _split(image)
-    if isinstance(content, dict):
-        return cls, frozenset((key, _unordered(item)) for key, item in content.items())
-    if isinstance(content, list):
-        return list if cls is tuple else cls, frozenset(Counter(map(_unordered, content)).items())
-    return image
-
-
-# Checks that restoring a snapshot gives exactly the saved state.
+# Warns of snapshots that may not restore the state.
 #
-# A trial restores snapshots into a copy of the initial state, as a restart would. That copy can't hide a
-# loss, and the program's readers never see it. A state that can't be copied is never taken backwards.
-
-
-# Early trials pause the program, so they stop at a larger snapshot, or once restores took this long in total.
-_TRIAL_BYTES_MAX = 2**18
-_TRIAL_SECONDS_MAX = 2
-# From then on, a slower restore also stops the optional trials at snapshots.
-_SLOW_RESTORE_SECONDS = 0.25
-
-# The waits for a timestamp in a snapshot to change. It may count whole seconds.
-_DRIFT_WAITS_SECONDS = (0.02, 1.1)
-
-_WARNINGS_MAX = 10
-
-
-class _Sample(NamedTuple):
-    """The state at one moment."""
-
-    data: str | bytes  # JSON, or what `write_snapshot` wrote
-    image: Any
-    digest: str | None
+# The checks read only what `snapshot` and `digest` return. They add no call of `restore`, and never raise,
+# because a correct program can look like a faulty one: it may convert a value back, empty a cache, or migrate
+# an older snapshot.
 
 
 class SnapshotChecker:
-    """Takes and restores the snapshots of a state. Raises a SnapshotError if they lose something."""
+    """Encodes and restores the snapshots of a state, and warns once of each kind of loss."""
 
-    def __init__(self, state: Any, *, uses_files: bool = False, allows_trials: bool = True) -> None:
-        self.is_comparable = True  # whether equal states give equal JSON, apart from the order of keys
+    def __init__(self, state: Any, uses_files: bool = False) -> None:
         self._state = state
         self._uses_files = uses_files
-        self._has_digest = has_digest(state)
-        self._allows_trials = allows_trials and state is not None and (self._has_digest or not uses_files)
         self._initial = to_json(state.snapshot()) if hasattr(state, "snapshot") else "null"
-        self._template = copy_state(state) if self._allows_trials else None
-        self._applied = 0
-        self._has_restored = False
-        self._is_large = self._is_slow = False
-        self._is_merging = False  # whether restore keeps some of the earlier state
-        self._spent_seconds = 0.0
-        self._unstable_paths: set[str] = set()
-        self._warned: set[object] = set()
-        self._reported_types: set[type] = set()
-        self._previous = self._small_sample() if self._template is not None else None
+        self._closed_topics: set[Change | str] = set()  # those that need no further warning
+        # A field named `digest`, or a method that doesn't fit from the start, serves some other purpose.
+        method = getattr(state, "digest", None)
+        self._has_digest = callable(method) and not inspect.iscoroutinefunction(method)
+        self._has_digest = self.digest() is not None
 
     def digest(self) -> str | None:
-        return self._digest_of(self._state)
+        """Returns the state's own digest, if it has a valid one."""
+        if self._has_digest:
+            with self._warning_on_error("snapshots are compared without the state's digest method"):
+                return self.valid_digest(self._state.digest())
+        return None
 
-    def after_apply(self) -> None:
-        """Runs an early trial after the 1st, 2nd, 4th, 8th... message."""
-        self._applied += 1
-        if self._applied & (self._applied - 1) or self._is_large or self._spent_seconds > _TRIAL_SECONDS_MAX:
-            return
-        if self._template is not None:
-            current = self._small_sample()
-            if current is not None and current != self._previous:
-                self._trial(current, self._previous)
-        elif not self._uses_files:
-            self._is_large = len(self.encode(self._state.snapshot())) > _TRIAL_BYTES_MAX
+    def valid_digest(self, digest: object) -> str | None:
+        if isinstance(digest, str) and 1 <= len(digest) <= 256:
+            return digest
+        self._warn("digest", "snapshots are compared without the digest, which must have 1 to 256 characters")
+        return None
 
-    def encode(self, value: Any) -> str:
-        """Returns a snapshot of the current state as JSON."""
-        text = encode_state(value)
-        lossy = lossy_types(value)
-        if value is None and self._initial != "null":
-            raise SnapshotError("a snapshot of None restores the initial state. Wrap the state in a list")
-        if self.is_comparable and not self._has_digest and len(text) <= _TRIAL_BYTES_MAX and "[" in text:
-            self._without_harmless(list(lists_in_set_order(value, parts_of(self._state))), self._state)
-        is_suspect = any(cls is not tuple and not stays_equal(cls) for cls in lossy)
-        if not self._allows_trials:
-            self._check_without_restore(value, text, lossy)
-        elif self._is_merging and not self._is_slow:
-            self._trial(_Sample(text, image_of(value), self.digest()), self._previous)
-        elif is_suspect or (lossy and self._template is not None and len(text) <= _TRIAL_BYTES_MAX):
-            self._trial(_Sample(text, image_of(value), self.digest()), None)
+    def encode(self, snapshot: Any) -> str:
+        """Returns a snapshot as JSON. Raises a SnapshotError only if there is no JSON for it."""
+        text = encode_state(snapshot)
+        with self._warning_on_error("can't check a snapshot"):
+            self._check_values(snapshot)
         return text
 
-    def restore(self, value: Any, line: bytes | None = None) -> None:
+    def check_early(self) -> None:
+        """Checks a snapshot that the member hasn't asked for."""
+        if not self._uses_files:
+            with self._warning_on_error("can't take a snapshot"):
+                self.encode(self._state.snapshot())
+
+    def restore(self, saved: Any, line: bytes | None = None) -> None:
         """Restores a JSON snapshot. If it is from a file, that file's `line` saves encoding it again."""
-        is_reset = value is None
-        if is_reset:
-            value, line = json.loads(self._initial), None
-        line = line or to_json({"state": value}).encode() + b"\n"  # The program may change the value.
-        self._timed(self._state.restore, value)
-        if not hasattr(self._state, "snapshot"):
-            return  # The program only migrates from JSON to its own format.
-        text = encode_state(self._state.snapshot())
-        self._is_large = len(text) > _TRIAL_BYTES_MAX
-        found = []
-        if not line.endswith(b'"state":%b}\n' % text.encode()):
-            saved = json.loads(line)["state"]
-            found = self._without_harmless(list(differences(saved, json.loads(text))), self._state)
-            if found and self._has_digest and self._matches_fresh_restore(to_json(saved)):
-                found = []
-        self._after_restore(found)
-        self._has_restored |= not is_reset
+        if saved is None:
+            saved, line = json.loads(self._initial), None
+        with self._warning_on_error("can't check a snapshot"):
+            line = line or to_json({"state": saved}).encode() + b"\n"  # The program may change the value.
+        self._state.restore(saved)
+        if line is not None and not self._uses_files:
+            with self._warning_on_error("can't take a snapshot"):
+                self._check_restored(line)
 
-    def restore_file(self, file: BinaryIO, digest: str | None) -> None:
+    def restore_file(self, file: BinaryIO, saved_digest: str | None) -> None:
         """Restores a snapshot in the program's own format."""
-        self._timed(self._state.read_snapshot, file)
-        self._is_large = file.closed or file.tell() > _TRIAL_BYTES_MAX
-        is_checked = digest is not None and self._has_digest
-        self._after_restore(_digest_differences(digest, self.digest()) if is_checked else [])
-        self._has_restored = True
+        self._state.read_snapshot(file)
+        if saved_digest is not None and self.digest() not in (None, saved_digest):
+            self._warn_of_difference("the digest has changed")
 
-    def _matches_fresh_restore(self, text: str) -> bool:
-        """Whether the earlier state has left no trace in the digest, as far as that can be tried."""
-        if self._template is None or self._is_slow or not (self._has_restored or self._applied):
-            return True
-        fresh = copy_state(self._template)
-        self._load(fresh, text)
-        return self._digest_of(fresh) == self.digest()
+    def _check_values(self, snapshot: Any) -> None:
+        if snapshot is None and not is_empty(json.loads(self._initial)):
+            self._warn("null", "a snapshot of None restores the initial state. Wrap the state in a list")
+        changes = {change for change in find_changes(snapshot) if change not in self._closed_topics}
+        for change, path in locate_changes(snapshot, changes):
+            self._warn(
+                change,
+                f"the snapshot has a {'key' if change.is_key else 'value'} of type {change.cls.__name__} "
+                f"at {path}, which JSON doesn't preserve: restore will receive a different type. "
+                "Convert it in snapshot, and back in restore",
+            )
 
-    def _after_restore(self, found: list[Difference]) -> None:
-        if self._has_restored or self._applied:
-            _refuse_any(found)
-        elif found:
-            warn(f"the state differs from its snapshot: {found[0]}, unless this is a migration")
-        if self._template is not None and not self._is_large and not self._is_slow:
-            self._previous = self._small_sample()
-            if found and self._previous is not None:
-                self._trial(self._previous, None)
-
-    def _trial(self, current: _Sample, previous: _Sample | None) -> None:
-        if self._template is not None:
-            try:
-                self._trial_on(copy_state(self._template), current, previous)
-                return
-            except SnapshotError:
-                raise
-            except Exception:  # The copy may lack something that the program set up after `join`.
-                self._template = None
-        _refuse_any(self._round_trip(self._state, current))
-
-    def _trial_on(self, state: Any, current: _Sample, previous: _Sample | None) -> None:
-        _refuse_any(self._round_trip(state, current))
-        if previous is None:
+    def _check_restored(self, line: bytes) -> None:
+        snapshot = self._state.snapshot()
+        text = encode_state(snapshot)
+        self._closed_topics |= find_changes(snapshot)  # They have been converted back.
+        # With a digest, equal states needn't have equal JSON.
+        if self._has_digest or line.endswith(b'"state":%b}\n' % text.encode()):
             return
-        if not self._has_digest and len(current.data) <= _TRIAL_BYTES_MAX:
-            for name, difference in keys_lost_in_fields(self._state, state):
-                self._warn_once(name, difference)
-        self._previous = current
-        if self._is_slow or previous.data == "null":
-            return
+        if difference := find_difference(json.loads(line)["state"], json.loads(text)):
+            self._warn_of_difference(difference)
+
+    def _warn_of_difference(self, difference: str) -> None:
+        self._warn(
+            "difference",
+            f"after restoring a snapshot, {difference}. "
+            "Unless the snapshot is from another version of the program, "
+            "make restore replace the whole state, and leave caches and timestamps out of the snapshot",
+        )
+
+    @contextmanager
+    def _warning_on_error(self, context: str) -> Iterator[None]:
         try:
-            self._load(state, previous.data)
-            backwards = [] if self._is_merging else self._compare(state, previous)
-        finally:  # The copy shares global variables with the program.
-            _refuse_any(self._round_trip(state, current))
-        # A correct program may rely on snapshots being newer than its state, so this is no reason to refuse.
-        if backwards := self._without_harmless(backwards, state):
-            self._is_merging = True
-            warn(f"restoring an older snapshot keeps some of the newer state: {backwards[0]}")
+            yield
+        except Exception as error:
+            cause = format_exception_only(type(error), error)[0]  # Unlike str(error), this can't raise.
+            self._warn(context, f"{context}: {cause.strip()}")
 
-    def _round_trip(self, state: Any, sample: _Sample) -> list[Difference]:
-        self._load(state, sample.data)
-        return self._without_harmless(self._compare(state, sample), state)
-
-    def _compare(self, state: Any, sample: _Sample) -> list[Difference]:
-        digest = self._digest_of(state)
-        if digest is not None and digest == sample.digest:
-            return []
-        found = [] if self._uses_files else list(differences(sample.image, image_of(state.snapshot())))
-        return found + _digest_differences(sample.digest, digest)
-
-    def _without_harmless(self, found: list[Difference], state: Any) -> list[Difference]:
-        """Warns of the differences that a correct program may have, and returns the others."""
-        self._probe_drift({each.path for each in found if each.kind is Kind.VALUE}, state)
-        harmful = []
-        for each in found:
-            if each.kind is Kind.VALUE and each.path in self._unstable_paths:
-                continue
-            if each.kind not in (*TOLERATED_KINDS, Kind.ORDER, Kind.UNSTABLE):
-                harmful.append(each)
-            elif not self._has_digest:
-                self.is_comparable &= each.kind in TOLERATED_KINDS
-                self._warn_once(each.kind, each)
-        return harmful
-
-    def _probe_drift(self, paths: set[str], state: Any) -> None:
-        """Finds out whether these fields change without a message."""
-        for seconds in _DRIFT_WAITS_SECONDS:
-            if self._has_digest or paths <= self._unstable_paths:
-                return
-            before = image_of(state.snapshot())
-            time.sleep(seconds)
-            for kind, path, _ in differences(before, image_of(state.snapshot())):
-                if kind is Kind.VALUE:
-                    self._unstable_paths.add(path)
-                    self.is_comparable = False
-                    drift = Difference(Kind.UNSTABLE, path, "changes without a message")
-                    self._warn_once(drift.kind, drift)
-
-    def _check_without_restore(self, value: Any, text: str, lossy: set[type]) -> None:
-        is_repeat = len(text) > _TRIAL_BYTES_MAX and lossy <= self._reported_types
-        if not lossy or (is_repeat and not _has_duplicate_keys(text, lossy)):
-            return
-        self._reported_types |= lossy
-        found = list(differences(image_of(value), json.loads(text)))
-        _refuse_any([each for each in found if each.kind is Kind.COLLISION])
-        for each in found:  # All that lie within one top-level field count as one.
-            self._warn_once((each.path.rpartition("[")[0].partition("]")[0], each.cause), each)
-
-    def _warn_once(self, key: object, difference: Difference) -> None:
-        if key not in self._warned and len(self._warned) < _WARNINGS_MAX:
-            self._warned.add(key)
-            warn(f"in a snapshot, {difference}")
-
-    def _small_sample(self) -> _Sample | None:
-        """Returns the current state, unless it is too large for an early trial."""
-        data: str | bytes
-        value = None
-        if self._uses_files:
-            with tempfile.TemporaryFile() as file:
-                with open(file.fileno(), "wb", closefd=False) as writer:  # The program may close it.
-                    self._timed(self._state.write_snapshot, writer)
-                file.seek(0)
-                data = file.read(_TRIAL_BYTES_MAX + 1)
-        else:
-            value = self._state.snapshot()
-            data = encode_state(value)
-        self._is_large = len(data) > _TRIAL_BYTES_MAX
-        return None if self._is_large else _Sample(data, image_of(value), self.digest())
-
-    def _load(self, state: Any, data: str | bytes) -> None:
-        if isinstance(data, str):
-            self._timed(state.restore, json.loads(self._initial if data == "null" else data))
-            return
-        with tempfile.TemporaryFile() as file:
-            file.write(data)
-            file.seek(0)
-            self._timed(state.read_snapshot, file)
-
-    def _timed(self, method: Any, argument: Any) -> None:
-        started = time.monotonic()
-        method(argument)
-        seconds = time.monotonic() - started
-        self._spent_seconds += seconds
-        self._is_slow |= self._spent_seconds > _TRIAL_SECONDS_MAX and seconds > _SLOW_RESTORE_SECONDS
-
-    def _digest_of(self, state: Any) -> str | None:
-        return check_digest(state.digest()) if self._has_digest else None
-
-
-def _refuse_any(found: list[Difference]) -> None:
-    if found:
-        raise SnapshotError(f"the snapshot doesn't restore the state: {found[0]}")
-
-
-def _digest_differences(saved: str | None, restored: str | None) -> list[Difference]:
-    return list(differences(saved, restored, "the state's digest"))
-
-
-def _has_duplicate_keys(text: str, lossy: set[type]) -> bool:
-    if all(issubclass(cls, (dict, list, tuple)) for cls in lossy):
-        return False  # All keys are strings.
-    duplicates: list[bool] = []
-    json.loads(text, object_pairs_hook=lambda pairs: duplicates.append(len(dict(pairs)) < len(pairs)))
-    return any(duplicates)
+    def _warn(self, topic: Change | str, message: str) -> None:
+        if topic not in self._closed_topics:
+            self._closed_topics.add(topic)
+            warn(message)
 
 
 # Calls, and the table of request IDs that makes their retries take effect once.
@@ -998,7 +648,7 @@ _EARLY_CHARS_MAX = 16 * 2**20
 _CHANGES = {"deliver", "restore"}
 _CONTROLS = {"pause", "resume", "applied-wanted", "expired"}
 _ACTIONS = {
-    "deliver": "check a snapshot",
+    "deliver": "apply a message",
     "restore": "restore a snapshot",
     "snapshot-wanted": "take a snapshot",
 }
@@ -1011,14 +661,13 @@ async def join(
     *options: str,
     command: str = "mpcomm",
     state: State | FileState | None = None,
-    trial_restores: bool = True,
+    trial_restores: bool = True,  # It has no effect.
 ) -> Group:
     """Starts `mpcomm member` with these options. Raises an OSError if that fails.
 
     With a `state`, the group calls its methods instead of yielding `deliver`, `snapshot-wanted` and
-    `restore`. It also restores some snapshots as a trial, into a copy of the state where possible, and ends
-    the member if they lose something. Pass `trial_restores=False` if `restore` has side effects."""
-    group = Group(state, "--from-now-on" not in options, _data_directory(options), trial_restores)
+    `restore`. It warns on stderr if a snapshot may not restore the state."""
+    group = Group(state, "--from-now-on" not in options, _data_directory(options))
     env = {**os.environ, "MPCOMM_PROGRAM_FEATURES": "applied,expired"}
     loop = asyncio.get_running_loop()
     try:
@@ -1063,7 +712,7 @@ class Group(asyncio.SubprocessProtocol):
         state: Any = None,
         has_history: bool = True,
         data: str | None = None,
-        trial_restores: bool = True,
+        trial_restores: bool = True,  # It has no effect.
     ) -> None:
         uses_files = data is not None and hasattr(state, "write_snapshot")
         if state is not None:
@@ -1074,9 +723,8 @@ class Group(asyncio.SubprocessProtocol):
         self._state = state
         self._has_history = has_history
         self._data = data
-        self._checker = SnapshotChecker(
-            state, uses_files=uses_files, allows_trials=trial_restores and has_history
-        )
+        self._checker = SnapshotChecker(state, uses_files)
+        self._needs_early_check = has_history  # The member may not ask for a snapshot for a long time.
         self._queued_changes = 0  # how many `deliver` and `restore` events were queued for the program's loop
         self._taken_changes = 0  # how many of those it has taken
         self._applied_changes = 0  # and how many it has finished with
@@ -1162,17 +810,15 @@ class Group(asyncio.SubprocessProtocol):
 
     def snapshot(self, state: Any, digest: str | None = None) -> None:
         """Answers `snapshot-wanted`, before the next event is read. The state is anything that JSON has,
-        or this raises a TypeError or a ValueError. If JSON is sure to lose some of it, the member ends.
+        or this raises a TypeError or a ValueError.
 
         With a `digest` of 1 to 256 characters, replicas are compared by that instead of by the state."""
         try:
-            self._give_snapshot(state, None if digest is None else check_digest(digest))
+            self._give_snapshot(state, None if digest is None else self._checker.valid_digest(digest))
         except SnapshotError as error:
             if isinstance(error.__cause__, TypeError):
                 raise TypeError(str(error)) from None
-            if isinstance(error.__cause__, ValueError):
-                raise ValueError(str(error)) from None
-            self._abort(str(error))
+            raise ValueError(str(error)) from None
 
     def leave(self) -> asyncio.Future[None]:
         """Leaves the group once all is delivered. Read on until then, or await the result: both raise a
@@ -1257,13 +903,14 @@ class Group(asyncio.SubprocessProtocol):
             traceback.print_exc()
             self._abort(self._describe_failure(sender, number, error))
             return False
-        if self._has_history:
-            self._checker.after_apply()
         if id:
             encoded = encode_outcome(outcome)
             self._requests.add(id, digest, encoded)
             self._unsent_calls.settle(id, self._requests)
             outcome = json.loads(encoded) if encoded and call is not None else {}
+        if self._needs_early_check:
+            self._needs_early_check = False
+            self._checker.check_early()
         if call is not None:
             self._sent_calls.pop(seq).settle(outcome)
         return False
@@ -1306,7 +953,7 @@ class Group(asyncio.SubprocessProtocol):
             if text is None:
                 self._state.write_snapshot(file)
         self._snapshot_file = None
-        if digest is None and self._checker.is_comparable:
+        if digest is None:
             self._write({"snapshot-written": True})
         else:
             self._write({"snapshot-written": True, "digest": digest})

@@ -19,128 +19,50 @@ import (
 	"os/exec"
 	mpcommReflect "reflect"
 	"regexp"
-	mpcommSort "sort"
+	mpcommRuntime "runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
-	mpcommTime "time"
 	"unicode/utf8"
 )
 
-const (
-	// Early trials pause the program, so they stop at a larger snapshot, or once restores took this long in total.
-	mpcommMaxTrialBytes    = 256 << 10
-	mpcommMaxTrialDuration = 2 * mpcommTime.Second
-	// From then on, a slower restore also stops the optional trials at snapshots.
-	mpcommSlowRestoreDuration = 250 * mpcommTime.Millisecond
-
-	// Snapshots are repeated for this long, so that a text in the order of a map changes.
-	mpcommDriftSpinDuration = 20 * mpcommTime.Millisecond
-	// One more follows after this long, since a timestamp may count whole seconds.
-	mpcommDriftWaitDuration = 1100 * mpcommTime.Millisecond
-)
-
-var mpcommErrRestoreFailed = errors.New("the program can't restore its own snapshot")
-
-// stateSample is the state at one moment.
-type mpcommStateSample struct {
-	data   []byte // JSON, or what WriteSnapshot wrote
-	image  any
-	hidden map[*mpcommFieldInfo]any
-	digest string
-}
-
-// snapshotChecker takes and restores the snapshots of a state, and fails if they lose something.
+// snapshotChecker takes and restores the snapshots of a state, and warns once of each kind of loss.
 //
-// A trial restores snapshots into a copy of the initial state, as a restart would. That copy can't hide a
-// loss, and the program's readers never see it. A state that can't be copied gets a trial only if JSON may
-// lose some of it.
+// The checks read only what Digest returns, and what encoding/json reads of a snapshot. They add no call of
+// Restore, and never fail, because a correct program can look like a faulty one: it may convert a value
+// back, empty a cache, or migrate an older snapshot.
 type mpcommSnapshotChecker struct {
-	state       State
-	template    State // the copy, or nil
-	types       mpcommTypeCache
-	initial     *mpcommStateSample // always in JSON
-	previous    *mpcommStateSample // what the next trial goes back to, or nil
-	applied     int
-	local       mpcommLocalFields
-	proven      map[*mpcommFieldInfo]bool // unexported fields that Restore is known to rebuild
-	unstable    map[string]bool           // paths that change without a message
-	spent       mpcommTime.Duration       // in restores
-	now         func() mpcommTime.Time
-	sleep       func(mpcommTime.Duration)
-	mpcommWarnf func(format string, args ...any)
-	warned      map[mpcommDifferenceKind]bool
-
-	usesFiles    bool
-	hasHistory   bool // without it, the member never asks for a snapshot
-	allowsTrials bool
-	hasRestored  bool
-	isLarge      bool
-	isSlow       bool
-	isMerging    bool // whether Restore keeps some of the earlier state
-	isComparable bool // whether equal states give equal JSON
+	state     State
+	usesFiles bool
+	initial   []byte
+	losses    *mpcommLossFinder
+	warnings  mpcommWarningSet
 }
 
-func mpcommNewSnapshotChecker(state State, isDurable, hasHistory bool) (checker *mpcommSnapshotChecker, err error) {
-	_, writesFiles := state.(FileState)
-	_, hasDigest := state.(mpcommDigester)
-	option, hasOption := state.(mpcommTrialSwitch)
-	checker = &mpcommSnapshotChecker{
-		state:        state,
-		types:        mpcommTypeCache{},
-		proven:       map[*mpcommFieldInfo]bool{},
-		unstable:     map[string]bool{},
-		warned:       map[mpcommDifferenceKind]bool{},
-		usesFiles:    isDurable && writesFiles,
-		hasHistory:   hasHistory,
-		allowsTrials: hasHistory && (!hasOption || option.TrialRestores()),
-		isComparable: true,
-		now:          mpcommTime.Now,
-		sleep:        mpcommTime.Sleep,
-		mpcommWarnf:  mpcommWarnf,
+// warningSet has the topics that need no further warning. A topic is any comparable value.
+type mpcommWarningSet map[any]bool
+
+func (warnings mpcommWarningSet) add(topic any, format string, args ...any) {
+	if !warnings[topic] {
+		warnings[topic] = true
+		mpcommWarnf(format, args...)
 	}
+}
+
+// newSnapshotChecker records the initial state, and fails if JSON can't encode that.
+func mpcommNewSnapshotChecker(state State, isDurable, hasHistory bool) (*mpcommSnapshotChecker, error) {
 	snapshot := state.Snapshot()
-	data, err := mpcommEncodeState(snapshot)
+	initial, err := mpcommEncodeState(snapshot)
 	if err != nil {
 		return nil, err
 	}
-	checker.local = mpcommNewLocalFields(state, snapshot, checker.types)
-	if len(data) > mpcommMaxTrialBytes {
-		snapshot = nil // No trial goes back to a large state, so it needs no image.
+	_, writesFiles := state.(FileState)
+	warnings := mpcommWarningSet{}
+	checker := &mpcommSnapshotChecker{state, isDurable && writesFiles, initial, mpcommNewLossFinder(warnings), warnings}
+	if hasHistory && !checker.usesFiles {
+		checker.inspect(snapshot, initial, mpcommInitialState)
 	}
-	if checker.initial, err = checker.sample(snapshot, data); err != nil {
-		return nil, err
-	}
-	if checker.allowsTrials && (hasDigest || !checker.usesFiles) {
-		checker.template = mpcommCopyState(state, checker.types)
-	}
-	if checker.template != nil {
-		checker.previous, err = checker.smallSample()
-	}
-	return checker, err
-}
-
-// afterApply runs an early trial after the 1st, 2nd, 4th, 8th... message.
-func (checker *mpcommSnapshotChecker) afterApply() error {
-	checker.local.afterApply()
-	checker.applied++
-	isDue := checker.applied&(checker.applied-1) == 0
-	if !isDue || checker.isLarge || checker.spent > mpcommMaxTrialDuration || !checker.hasHistory {
-		return nil
-	}
-	if checker.template == nil {
-		if checker.usesFiles {
-			return nil
-		}
-		data, err := checker.encode()
-		checker.isLarge = len(data) > mpcommMaxTrialBytes
-		return err
-	}
-	current, err := checker.smallSample()
-	if current == nil || mpcommReflect.DeepEqual(current, checker.previous) {
-		return err
-	}
-	return checker.trial(current, checker.previous)
+	return checker, nil
 }
 
 // encode returns a snapshot of the current state as JSON.
@@ -150,617 +72,181 @@ func (checker *mpcommSnapshotChecker) encode() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	checker.checkOrder(data)
-	var previous *mpcommStateSample
-	if checker.isMerging && !checker.isSlow {
-		previous = checker.previous
+	if string(data) == "null" && !mpcommIsEmptyJSON(mpcommDecodeJSON(checker.initial)) {
+		checker.warnings.add("null", "a snapshot of nil restores the initial state. Wrap the state in a struct")
 	}
-	isSuspect := checker.types.mayLose(mpcommReflect.ValueOf(snapshot)) ||
-		bytes.Contains(data, []byte(`\ufffd`)) || // what json.Marshal writes for invalid UTF-8
-		!bytes.Equal(checker.orInitial(data), data)
-	if !isSuspect && previous == nil {
-		return data, nil
-	}
-	current, err := checker.sample(snapshot, data)
-	if err != nil {
-		return nil, err
-	}
-	if checker.allowsTrials {
-		return data, checker.trial(current, previous)
-	}
-	return data, checker.checkWithoutRestore(snapshot, current)
+	checker.inspect(snapshot, data, mpcommLaterState)
+	return data, nil
 }
 
-// checkOrder looks for a slice in the order of a map, which would make equal replicas look different. A small
-// map has one usual order, so a few more snapshots show whether this one is an exception.
-func (checker *mpcommSnapshotChecker) checkOrder(data []byte) {
-	if _, hasDigest := checker.state.(mpcommDigester); hasDigest || !bytes.ContainsRune(data, '[') {
+// checkEarly checks a snapshot that the member hasn't asked for.
+func (checker *mpcommSnapshotChecker) checkEarly() {
+	if checker.usesFiles {
 		return
 	}
-	for i := 1; i <= 4 && i*len(data) <= mpcommMaxTrialBytes && checker.isComparable; i++ {
-		if again, _ := json.Marshal(checker.state.Snapshot()); !bytes.Equal(again, data) {
-			checker.harmful(mpcommCompareImages(mpcommImageOfJSON(data), mpcommImageOfJSON(again)), checker.jsonImage)
-		}
-	}
-}
-
-func (checker *mpcommSnapshotChecker) jsonImage() any {
-	data, _ := json.Marshal(checker.state.Snapshot())
-	return mpcommImageOfJSON(data)
+	checker.try("can't take a snapshot", func() error {
+		_, err := checker.encode()
+		return err
+	})
 }
 
 // restore restores a JSON snapshot.
-func (checker *mpcommSnapshotChecker) restore(data []byte) error {
-	saved := checker.orInitial(data)
-	checker.loadJSON(checker.state, saved)
-	restored, err := mpcommEncodeState(checker.state.Snapshot())
+func (checker *mpcommSnapshotChecker) restore(saved []byte) {
+	if string(saved) == "null" {
+		saved = checker.initial
+	}
+	checker.state.Restore(append(json.RawMessage(nil), saved...)) // The program may keep it, and change it.
+	if !checker.usesFiles {
+		checker.try("can't take a snapshot", func() error { return checker.checkRestored(saved) })
+	}
+}
+
+func (checker *mpcommSnapshotChecker) checkRestored(saved []byte) error {
+	snapshot := checker.state.Snapshot()
+	restored, err := mpcommEncodeState(snapshot)
 	if err != nil {
 		return err
 	}
-	checker.isLarge = len(restored) > mpcommMaxTrialBytes
-	var found []mpcommDifference
-	if !checker.usesFiles && !bytes.Equal(saved, restored) {
-		found = checker.harmful(mpcommCompareImages(mpcommImageOfJSON(saved), mpcommImageOfJSON(restored)), checker.jsonImage)
+	checker.inspect(snapshot, restored, mpcommRestoredState)
+	// With a digest, equal states needn't have equal JSON.
+	if _, hasDigest := checker.state.(mpcommDigester); hasDigest || bytes.Equal(saved, restored) {
+		return nil
 	}
-	if len(found) > 0 && checker.matchesFreshDigest(saved) {
-		found = nil
+	if difference := mpcommFindDifference(mpcommDecodeJSON(saved), mpcommDecodeJSON(restored), nil); difference != "" {
+		checker.warnOfDifference(difference)
 	}
-	err = checker.afterRestore(found)
-	checker.hasRestored = checker.hasRestored || string(data) != "null"
-	return err
+	return nil
 }
 
 // restoreFile restores a snapshot in the program's own format.
-func (checker *mpcommSnapshotChecker) restoreFile(file io.Reader, size int64, savedDigest string) error {
-	if err := checker.loadFile(checker.state, file); err != nil {
+func (checker *mpcommSnapshotChecker) restoreFile(file io.Reader, savedDigest string) error {
+	if err := checker.state.(FileState).ReadSnapshot(file); err != nil || savedDigest == "" {
 		return err
 	}
-	checker.isLarge = size > mpcommMaxTrialBytes
-	digest, err := mpcommProgramDigest(checker.state)
-	if err != nil {
-		return err
-	}
-	var found []mpcommDifference
-	if savedDigest != "" && digest != "" && digest != savedDigest {
-		found = mpcommDigestChange(savedDigest, digest)
-	}
-	err = checker.afterRestore(found)
-	checker.hasRestored = true
-	return err
-}
-
-// matchesFreshDigest says whether there is a Digest, in which the earlier state has left no trace, as far
-// as that can be tried.
-func (checker *mpcommSnapshotChecker) matchesFreshDigest(saved []byte) bool {
-	state, hasDigest := checker.state.(mpcommDigester)
-	isFresh := !checker.hasRestored && checker.applied == 0
-	if !hasDigest || isFresh || checker.template == nil || checker.isSlow {
-		return hasDigest
-	}
-	found, _ := checker.roundTrip(checker.freshState(), &mpcommStateSample{data: saved, digest: state.Digest()})
-	return len(found) == 0
-}
-
-func (checker *mpcommSnapshotChecker) afterRestore(found []mpcommDifference) (err error) {
-	if len(found) > 0 {
-		if checker.hasRestored || checker.applied > 0 {
-			return mpcommRefusalFor(found, nil)
-		}
-		checker.mpcommWarnf("the state differs from its snapshot: %v, unless this is a migration", found[0])
-	}
-	if checker.template == nil || checker.isLarge || checker.isSlow {
-		return nil
-	}
-	if checker.previous, err = checker.smallSample(); checker.previous == nil || len(found) == 0 {
-		return err
-	}
-	return checker.trial(checker.previous, nil)
-}
-
-// trial restores the current sample. If there is a previous one, it goes back to that, and forward again.
-func (checker *mpcommSnapshotChecker) trial(current, previous *mpcommStateSample) error {
-	if previous != nil {
-		checker.previous = current
-	}
-	if checker.template == nil || previous != nil && string(previous.data) == "null" {
-		previous = nil
-	}
-	// Only going back shows whether Restore sets an unexported field of live data, or leaves it alone.
-	for field, content := range current.hidden {
-		isOpen := !checker.proven[field] && !checker.local.has(field) && len(checker.initial.data) <= mpcommMaxTrialBytes
-		if isOpen && len(mpcommCompareImages(checker.initial.hidden[field], content)) > 0 {
-			checker.proven[field], previous = true, checker.initial
-		}
-	}
-	if checker.template == nil {
-		return checker.trialOn(checker.state, current, previous)
-	}
-	err := checker.trialOn(checker.freshState(), current, previous)
-	if errors.Is(err, mpcommErrRestoreFailed) { // The copy may lack something that the program set up after Join.
-		checker.template, checker.proven = nil, map[*mpcommFieldInfo]bool{}
-		return checker.trial(current, nil)
-	}
-	return err
-}
-
-func (checker *mpcommSnapshotChecker) freshState() State {
-	return mpcommCopyState(checker.template, checker.types)
-}
-
-func (checker *mpcommSnapshotChecker) trialOn(state State, current, previous *mpcommStateSample) error {
-	if err := checker.verify(state, current); err != nil || previous == nil {
-		return err
-	}
-	backwards, err := checker.roundTrip(state, previous)
-	if err != nil {
-		return err
-	}
-	if err := checker.verify(state, current); err != nil {
-		return err
-	}
-	for _, d := range backwards {
-		if d.kind == mpcommKindHidden {
-			return mpcommRefusalFor([]mpcommDifference{d}, nil)
-		}
-	}
-	if checker.isMerging {
-		return nil
-	}
-	// A correct program may rely on snapshots being newer than its state, so this is no reason to refuse.
-	if kept := checker.harmful(backwards, checker.imager(state)); len(kept) > 0 {
-		checker.isMerging = true
-		checker.mpcommWarnf("restoring an older snapshot keeps some of the newer state: %v", kept[0])
+	if digest := checker.digest(); digest != "" && digest != savedDigest {
+		checker.warnOfDifference("the digest has changed")
 	}
 	return nil
 }
 
-// verify restores a sample, and fails if that loses something.
-func (checker *mpcommSnapshotChecker) verify(state State, sample *mpcommStateSample) error {
-	found, err := checker.roundTrip(state, sample)
-	return mpcommRefusalFor(checker.harmful(found, checker.imager(state)), err)
+// digest returns the state's own digest, or an empty string if it has no valid one.
+func (checker *mpcommSnapshotChecker) digest() (valid string) {
+	source, hasDigest := checker.state.(mpcommDigester)
+	if !hasDigest {
+		return ""
+	}
+	checker.try("snapshots are compared without Digest", func() error {
+		digest := source.Digest()
+		if digest == "" || utf8.RuneCountInString(digest) > 256 || !utf8.ValidString(digest) {
+			return fmt.Errorf("it must return 1 to 256 characters in UTF-8, not %.80q", digest)
+		}
+		valid = digest
+		return nil
+	})
+	return valid
 }
 
-func (checker *mpcommSnapshotChecker) roundTrip(state State, sample *mpcommStateSample) (found []mpcommDifference, err error) {
+func (checker *mpcommSnapshotChecker) inspect(snapshot any, data []byte, origin mpcommStateOrigin) {
+	checker.try("can't check a snapshot", func() error {
+		checker.losses.inspect(snapshot, data, origin)
+		return nil
+	})
+}
+
+func (checker *mpcommSnapshotChecker) warnOfDifference(difference string) {
+	checker.warnings.add("difference", "after restoring a snapshot, %s. Unless the snapshot is from another "+
+		"version of the program, make Restore decode into a new value, and leave caches and timestamps out of "+
+		"the snapshot", difference)
+}
+
+// try turns an error or a panic of a check into a warning.
+func (checker *mpcommSnapshotChecker) try(context string, check func() error) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			err = fmt.Errorf("%w: %v", mpcommErrRestoreFailed, cause)
+			checker.warnings.add(context, "%s: %v", context, cause)
 		}
 	}()
-	if !checker.usesFiles {
-		checker.loadJSON(state, checker.orInitial(sample.data))
-	} else if err := checker.loadFile(state, bufio.NewReader(bytes.NewReader(sample.data))); err != nil {
-		return nil, fmt.Errorf("%w: %v", mpcommErrRestoreFailed, err)
-	}
-	return checker.compare(state, sample), nil
-}
-
-func (checker *mpcommSnapshotChecker) compare(state State, sample *mpcommStateSample) (found []mpcommDifference) {
-	digest, _ := mpcommProgramDigest(state) // An invalid one differs from the sample's.
-	if digest != "" && digest == sample.digest {
-		return nil
-	}
-	if !checker.usesFiles {
-		found = checker.local.removeFrom(mpcommCompareImages(sample.image, checker.imager(state)()))
-	}
-	if digest != sample.digest {
-		found = append(found, mpcommDigestChange(sample.digest, digest)...)
-	}
-	return found
-}
-
-func (checker *mpcommSnapshotChecker) imager(state State) func() any {
-	return func() any {
-		image, _ := mpcommImageOf(state.Snapshot(), checker.types)
-		return image
+	if err := check(); err != nil {
+		checker.warnings.add(context, "%s: %v", context, err)
 	}
 }
 
-// harmful warns of the differences that a correct program may have, and returns the others.
-func (checker *mpcommSnapshotChecker) harmful(found []mpcommDifference, takeImage func() any) (others []mpcommDifference) {
-	if _, hasDigest := checker.state.(mpcommDigester); hasDigest {
-		return mpcommWithoutKind(found, mpcommKindOrder)
-	}
-	checker.probeDrift(found, takeImage)
-	for _, d := range found {
-		if d.kind == mpcommKindOrder {
-			checker.isComparable = false
-			checker.warnOnce(d)
-		} else if !checker.unstable[d.path] {
-			others = append(others, d)
+// decodeJSON keeps the digits of numbers. It returns nil if the JSON is too deep for encoding/json.
+func mpcommDecodeJSON(data []byte) (value any) {
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.UseNumber()
+	decoder.Decode(&value)
+	return value
+}
+
+// findDifference compares two decoded snapshots, and describes one difference, if there is any.
+//
+// As between replicas, the order of keys doesn't count, and null, [] and {} are equal. A new field that is
+// empty is a default.
+func mpcommFindDifference(saved, restored any, at *mpcommValuePath) string {
+	switch saved := saved.(type) {
+	case map[string]any:
+		if entries, isMap := restored.(map[string]any); isMap {
+			return mpcommCompareEntries(saved, entries, at)
+		}
+	case []any:
+		if items, isSlice := restored.([]any); isSlice {
+			return mpcommCompareItems(saved, items, at)
+		}
+	default:
+		if saved == restored || mpcommIsSameFloat(saved, restored) {
+			return ""
 		}
 	}
-	return others
+	if mpcommIsEmptyJSON(saved) && mpcommIsEmptyJSON(restored) {
+		return ""
+	}
+	return at.String() + " has changed"
 }
 
-// probeDrift finds out whether the values that differ also change without a message.
-func (checker *mpcommSnapshotChecker) probeDrift(found []mpcommDifference, takeImage func() any) {
-	if !checker.hasUnexplainedValue(found) {
-		return
-	}
-	before, start := takeImage(), mpcommTime.Now()
-	for isLast := false; !isLast && checker.hasUnexplainedValue(found); {
-		if isLast = mpcommTime.Since(start) > mpcommDriftSpinDuration; isLast {
-			checker.sleep(mpcommDriftWaitDuration)
-		}
-		for _, d := range mpcommCompareImages(before, takeImage()) {
-			if d.kind == mpcommKindValue {
-				checker.unstable[d.path], checker.isComparable = true, false
-				checker.warnOnce(mpcommDifference{mpcommKindUnstable, d.path, "changes without a message"})
-			}
-		}
-	}
-}
-
-func (checker *mpcommSnapshotChecker) hasUnexplainedValue(found []mpcommDifference) bool {
-	for _, d := range found {
-		if d.kind == mpcommKindValue && !checker.unstable[d.path] {
-			return true
-		}
-	}
-	return false
-}
-
-// checkWithoutRestore reports what json.Unmarshal would lose. Only invalid UTF-8 is beyond any Restore.
-func (checker *mpcommSnapshotChecker) checkWithoutRestore(snapshot any, current *mpcommStateSample) error {
-	if string(current.data) == "null" {
-		return mpcommRefusalFor(mpcommCompareImages(nil, mpcommImageOfJSON(checker.initial.data)), nil)
-	}
-	decoded := mpcommReflect.New(mpcommReflect.TypeOf(snapshot))
-	json.Unmarshal(current.data, decoded.Interface()) // What fails to decode shows as a difference.
-	image, _ := mpcommImageOf(decoded.Elem().Interface(), checker.types)
-	for _, d := range checker.local.removeFrom(mpcommCompareImages(current.image, image)) {
-		if d.kind == mpcommKindEncoding {
-			return mpcommRefusalFor([]mpcommDifference{d}, nil)
-		}
-		checker.warnOnce(d)
-	}
-	return nil
-}
-
-func (checker *mpcommSnapshotChecker) warnOnce(d mpcommDifference) {
-	if !checker.warned[d.kind] {
-		checker.warned[d.kind] = true
-		checker.mpcommWarnf("in a snapshot, %v", d)
-	}
-}
-
-// smallSample returns the current state, or nil if it is too large for an early trial.
-func (checker *mpcommSnapshotChecker) smallSample() (_ *mpcommStateSample, err error) {
-	var snapshot any
-	var written mpcommCappedBuffer
-	if checker.usesFiles {
-		err = checker.state.(FileState).WriteSnapshot(&written)
-	} else {
-		snapshot = checker.state.Snapshot()
-		written, err = mpcommEncodeState(snapshot)
-	}
-	if checker.isLarge = len(written) > mpcommMaxTrialBytes; checker.isLarge || err != nil {
-		return nil, err
-	}
-	return checker.sample(snapshot, written)
-}
-
-func (checker *mpcommSnapshotChecker) sample(snapshot any, data []byte) (*mpcommStateSample, error) {
-	digest, err := mpcommProgramDigest(checker.state)
-	if err != nil {
-		return nil, err
-	}
-	image, hidden := mpcommImageOf(snapshot, checker.types)
-	return &mpcommStateSample{data, image, hidden, digest}, nil
-}
-
-func (checker *mpcommSnapshotChecker) orInitial(data []byte) []byte {
-	if string(data) == "null" {
-		return checker.initial.data
-	}
-	return data
-}
-
-func (checker *mpcommSnapshotChecker) loadJSON(state State, data []byte) {
-	defer checker.noteDuration(checker.now())
-	state.Restore(append(json.RawMessage(nil), data...)) // The program may keep it, and change it.
-}
-
-func (checker *mpcommSnapshotChecker) loadFile(state State, file io.Reader) error {
-	defer checker.noteDuration(checker.now())
-	return state.(FileState).ReadSnapshot(file)
-}
-
-func (checker *mpcommSnapshotChecker) noteDuration(start mpcommTime.Time) {
-	duration := checker.now().Sub(start)
-	checker.spent += duration
-	checker.isSlow = checker.isSlow || checker.spent > mpcommMaxTrialDuration && duration > mpcommSlowRestoreDuration
-}
-
-// cappedBuffer discards what is written once it is too large for a trial.
-type mpcommCappedBuffer []byte
-
-func (buffer *mpcommCappedBuffer) Write(data []byte) (int, error) {
-	if len(*buffer) <= mpcommMaxTrialBytes {
-		*buffer = append(*buffer, data...)
-	}
-	return len(data), nil
-}
-
-// programDigest returns an empty string if the state has no Digest.
-func mpcommProgramDigest(state State) (string, error) {
-	source, hasDigest := state.(mpcommDigester)
-	if !hasDigest {
-		return "", nil
-	}
-	digest := source.Digest()
-	if digest == "" || utf8.RuneCountInString(digest) > 256 || !utf8.ValidString(digest) {
-		return digest, fmt.Errorf("a snapshot's digest must have 1 to 256 characters in UTF-8, not %.80q", digest)
-	}
-	return digest, nil
-}
-
-func mpcommDigestChange(saved, restored string) []mpcommDifference {
-	return []mpcommDifference{{mpcommKindValue, "", fmt.Sprintf("changes its digest from %q to %q", saved, restored)}}
-}
-
-// refusalFor turns the first difference into an error, unless there is an error already.
-func mpcommRefusalFor(found []mpcommDifference, err error) error {
-	if err != nil || len(found) == 0 {
-		return err
-	}
-	return fmt.Errorf("the snapshot doesn't restore the state: %v", found[0])
-}
-
-// differenceKind is a kind of difference. Its value is the cure.
-type mpcommDifferenceKind string
-
-const (
-	mpcommKindValue    mpcommDifferenceKind = "Make Restore replace the whole state with what was saved"
-	mpcommKindLeftover mpcommDifferenceKind = "Make Restore decode into a new value, since json.Unmarshal merges"
-	mpcommKindHidden   mpcommDifferenceKind = "JSON skips unexported fields: export it, rebuild it in Restore, " +
-		"or tag it `json:\"-\"` if it is local to this process"
-	mpcommKindType     mpcommDifferenceKind = "Use a concrete type, or convert it back in Restore"
-	mpcommKindEncoding mpcommDifferenceKind = "JSON replaces invalid UTF-8: use []byte, or encode it"
-	mpcommKindOrder    mpcommDifferenceKind = "Replicas can't be compared until you sort the slice, or add a Digest method"
-	mpcommKindUnstable mpcommDifferenceKind = "Replicas can't be compared until you leave it out, or add a Digest method"
-)
-
-type mpcommDifference struct {
-	kind        mpcommDifferenceKind
-	path, cause string
-}
-
-func (d mpcommDifference) String() string {
-	return fmt.Sprintf("state%s %s. %s", d.path, d.cause, d.kind)
-}
-
-// compareImages returns the differences, with paths that are relative to these images.
-func mpcommCompareImages(saved, restored any) []mpcommDifference {
-	if old, now, ok := mpcommBothAs[mpcommStructImage](saved, restored); ok && old != nil && now != nil {
-		return mpcommCompareEntries(old, now, ".%s")
-	}
-	if old, now, ok := mpcommBothAs[map[string]any](saved, restored); ok {
-		return mpcommCompareEntries(old, now, "[%q]")
-	}
-	if old, now, ok := mpcommBothAs[[]any](saved, restored); ok {
-		return mpcommCompareItems(old, now)
-	}
-	if old, now, ok := mpcommBothAs[mpcommHiddenImage](saved, restored); ok {
-		if len(mpcommWithoutKind(mpcommCompareImages(old.content, now.content), mpcommKindOrder)) == 0 {
-			return nil
-		}
-		return []mpcommDifference{{mpcommKindHidden, "", "isn't restored"}}
-	}
-	if old, now, ok := mpcommBothAs[mpcommTypedImage](saved, restored); ok {
-		if saved != nil && restored != nil && old.typeName != now.typeName {
-			return []mpcommDifference{{mpcommKindType, "", "changes from " + old.typeName + " to " + now.typeName}}
-		}
-		return mpcommCompareImages(old.content, now.content)
-	}
-	if saved == restored || mpcommUnorderedText(saved) == mpcommUnorderedText(restored) {
-		return nil
-	}
-	cause := fmt.Sprintf("changes from %.60s to %.60s", mpcommUnorderedText(saved), mpcommUnorderedText(restored))
-	return []mpcommDifference{{mpcommKindOfLoss(saved), "", cause}}
-}
-
-// bothAs converts two images to a type, of which nil counts as the empty value.
-func mpcommBothAs[T any](a, b any) (T, T, bool) {
-	first, isFirst := a.(T)
-	second, isSecond := b.(T)
-	return first, second, (isFirst || a == nil) && (isSecond || b == nil)
-}
-
-func mpcommCompareEntries(saved, restored map[string]any, pathFormat string) (found []mpcommDifference) {
-	for key, item := range saved {
-		other, isRestored := restored[key]
+func mpcommCompareEntries(saved, restored map[string]any, at *mpcommValuePath) string {
+	for key, savedItem := range saved {
+		item, isRestored := restored[key]
 		if !isRestored {
-			found = append(found, mpcommDifference{mpcommKindOfLoss(key), fmt.Sprintf(pathFormat, key), "is lost"})
-			continue
+			return at.item(key).String() + " is missing"
 		}
-		for _, d := range mpcommCompareImages(item, other) {
-			found = append(found, mpcommDifference{d.kind, fmt.Sprintf(pathFormat, key) + d.path, d.cause})
-		}
-	}
-	for key := range restored {
-		if _, isSaved := saved[key]; !isSaved {
-			found = append(found, mpcommDifference{mpcommKindLeftover, fmt.Sprintf(pathFormat, key), "is left over: it wasn't saved"})
+		if difference := mpcommFindDifference(savedItem, item, at.item(key)); difference != "" {
+			return difference
 		}
 	}
-	return found
+	for key, item := range restored {
+		if _, isSaved := saved[key]; !isSaved && !mpcommIsEmptyJSON(item) {
+			return at.item(key).String() + " is there although it wasn't saved"
+		}
+	}
+	return ""
 }
 
-func mpcommCompareItems(saved, restored []any) (found []mpcommDifference) {
+func mpcommCompareItems(saved, restored []any, at *mpcommValuePath) string {
 	if len(saved) != len(restored) {
-		kind := mpcommKindValue
-		if len(restored) > len(saved) {
-			kind = mpcommKindLeftover
-		}
-		return []mpcommDifference{{kind, "", fmt.Sprintf("changes from %d to %d items", len(saved), len(restored))}}
+		return fmt.Sprintf("%v has %d items instead of %d", at, len(restored), len(saved))
 	}
 	for i := range saved {
-		for _, d := range mpcommCompareImages(saved[i], restored[i]) {
-			found = append(found, mpcommDifference{d.kind, fmt.Sprintf("[%d]%s", i, d.path), d.cause})
+		if difference := mpcommFindDifference(saved[i], restored[i], at.item(i)); difference != "" {
+			return difference
 		}
 	}
-	if len(mpcommWithoutKind(found, mpcommKindOrder)) > 0 && mpcommUnorderedText(saved) == mpcommUnorderedText(restored) {
-		return []mpcommDifference{{mpcommKindOrder, "", "changes its order"}}
-	}
-	return found
+	return ""
 }
 
-func mpcommKindOfLoss(saved any) mpcommDifferenceKind {
-	if text, isText := saved.(string); isText && !utf8.ValidString(text) {
-		return mpcommKindEncoding
-	}
-	return mpcommKindValue
+// isSameFloat ignores the notation of a number, since Python writes 1.0 where Go writes 1.
+func mpcommIsSameFloat(saved, restored any) bool {
+	first, _ := saved.(json.Number)
+	second, _ := restored.(json.Number)
+	x, firstErr := first.Float64()
+	y, secondErr := second.Float64()
+	return firstErr == nil && secondErr == nil && x == y && strings.ContainsAny(string(first+second), ".eE")
 }
 
-func mpcommWithoutKind(found []mpcommDifference, kind mpcommDifferenceKind) (others []mpcommDifference) {
-	for _, d := range found {
-		if d.kind != kind {
-			others = append(others, d)
-		}
-	}
-	return others
-}
-
-// unorderedText returns a text that depends neither on the order of slices nor on how numbers are written.
-func mpcommUnorderedText(image any) string {
-	var parts []string
-	switch image := image.(type) {
-	case nil:
-	// It equals an empty map or slice.
-	case []any:
-		for _, item := range image {
-			parts = append(parts, mpcommUnorderedText(item))
-		}
-	case map[string]any:
-		for key, item := range image {
-			parts = append(parts, fmt.Sprintf("%q:%s", key, mpcommUnorderedText(item)))
-		}
-	case mpcommStructImage:
-		return "struct" + mpcommUnorderedText(map[string]any(image))
-	case mpcommHiddenImage:
-		return mpcommUnorderedText(image.content)
-	case mpcommTypedImage:
-		return image.typeName + " " + mpcommUnorderedText(image.content)
-	case json.Number:
-		if number, err := image.Float64(); err == nil && strings.ContainsAny(string(image), ".eE") {
-			encoded, _ := json.Marshal(number) // Python writes 1.0 where Go writes 1.
-			return string(encoded)
-		}
-		return string(image)
-	default:
-		return fmt.Sprintf("%#v", image)
-	}
-	mpcommSort.Strings(parts)
-	return "{" + strings.Join(parts, ",") + "}"
-}
-
-// Each trial copies the initial state, so a larger one isn't copied.
-const mpcommMaxCopiedValues = 100_000
-
-// reference identifies a value in memory. A struct and its first field differ only in their type.
-type mpcommReference struct {
-	address uintptr
-	of      mpcommReflect.Type
-}
-
-type mpcommStateCopier struct {
-	types     mpcommTypeCache
-	copies    map[mpcommReference]mpcommReflect.Value // of pointers and maps
-	count     int
-	hasFailed bool
-}
-
-// copyState returns a deep copy, or nil if the state is large or holds a resource.
-func mpcommCopyState(state State, types mpcommTypeCache) State {
-	copier := mpcommStateCopier{types: types, copies: map[mpcommReference]mpcommReflect.Value{}}
-	result := copier.copyOf(mpcommReflect.ValueOf(state))
-	if copier.hasFailed {
-		return nil
-	}
-	return result.Interface().(State)
-}
-
-func (copier *mpcommStateCopier) copyOf(source mpcommReflect.Value) mpcommReflect.Value {
-	target := mpcommReflect.New(source.Type()).Elem()
-	copier.copyInto(target, mpcommAddressable(source))
-	return target
-}
-
-func (copier *mpcommStateCopier) copyInto(target, source mpcommReflect.Value) {
-	t := source.Type()
-	copier.count++
-	if copier.hasFailed || copier.count > mpcommMaxCopiedValues || copier.types.info(t).hasResource {
-		copier.hasFailed = true
-		return
-	}
-	copier.copies[mpcommReferenceTo(source.Addr())] = target.Addr()
-	switch kind := t.Kind(); {
-	case kind == mpcommReflect.Struct && t.PkgPath() == "sync" && t != mpcommSyncMapType:
-	// The copy's locks start unlocked.
-	case mpcommIsMachinery(t) || mpcommPointee(t).String() == "time.Location":
-		target.Set(source)
-	case kind == mpcommReflect.Struct:
-		for i := 0; i < t.NumField(); i++ {
-			copier.copyInto(mpcommFieldOf(target, i), mpcommFieldOf(source, i))
-		}
-	case source.IsZero():
-	// So is the target.
-	case kind == mpcommReflect.Pointer || kind == mpcommReflect.Map:
-		target.Set(copier.copyReferenced(source))
-	case kind == mpcommReflect.Interface:
-		target.Set(copier.copyOf(source.Elem()))
-	case kind == mpcommReflect.Slice || kind == mpcommReflect.Array:
-		if kind == mpcommReflect.Slice {
-			target.Set(mpcommReflect.MakeSlice(t, source.Len(), source.Len()))
-		}
-		for i := 0; i < source.Len() && !copier.hasFailed; i++ {
-			copier.copyInto(target.Index(i), source.Index(i))
-		}
-	case kind == mpcommReflect.UnsafePointer:
-		copier.hasFailed = true
-	default:
-		target.Set(source)
-	}
-}
-
-// copyReferenced copies a pointer or a map, once for all that refer to it.
-func (copier *mpcommStateCopier) copyReferenced(source mpcommReflect.Value) mpcommReflect.Value {
-	if target, isCopied := copier.copies[mpcommReferenceTo(source)]; isCopied {
-		return target
-	}
-	if source.Kind() == mpcommReflect.Pointer {
-		target := mpcommReflect.New(source.Type().Elem())
-		copier.copyInto(target.Elem(), source.Elem())
-		return target
-	}
-	target := mpcommReflect.MakeMap(source.Type())
-	copier.copies[mpcommReferenceTo(source)] = target
-	for entries := source.MapRange(); entries.Next() && !copier.hasFailed; {
-		target.SetMapIndex(copier.copyOf(entries.Key()), copier.copyOf(entries.Value()))
-	}
-	return target
-}
-
-func mpcommReferenceTo(value mpcommReflect.Value) mpcommReference {
-	return mpcommReference{value.Pointer(), value.Type()}
-}
-
-func mpcommAddressable(value mpcommReflect.Value) mpcommReflect.Value {
-	if value.CanAddr() {
-		return value
-	}
-	result := mpcommReflect.New(value.Type()).Elem()
-	result.Set(value)
-	return result
-}
-
-// fieldOf gives full access to a field of an addressable struct, even an unexported one.
-func mpcommFieldOf(value mpcommReflect.Value, index int) mpcommReflect.Value {
-	field := value.Field(index)
-	if field.CanSet() {
-		return field
-	}
-	return mpcommReflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem()
+func mpcommIsEmptyJSON(value any) bool {
+	entries, isMap := value.(map[string]any)
+	items, isSlice := value.([]any)
+	return value == nil || isMap && len(entries) == 0 || isSlice && len(items) == 0
 }
 
 // A cycle has no end, so the search for a field that can't be encoded stops at this depth.
@@ -783,6 +269,9 @@ func mpcommUnencodablePath(value mpcommReflect.Value, depth int) (path string, i
 	}
 	if _, err := json.Marshal(value.Interface()); err == nil {
 		return "", false
+	}
+	if mpcommIsMarshaler(mpcommReflect.PointerTo(value.Type())) {
+		return "", true // Its fields may need its lock.
 	}
 	children := map[string]mpcommReflect.Value{}
 	switch value.Kind() {
@@ -888,9 +377,7 @@ func (group *Group) read(lines *json.Decoder) (failure string, stateErr error) {
 				observer.Diverged(line.Members, from, line.To)
 			}
 		case "deliver":
-			if err := group.deliver(&line); err != nil {
-				return "", err
-			}
+			group.deliver(&line)
 		case "restore":
 			if err := group.restore(&line); err != nil {
 				return "", fmt.Errorf("can't restore a snapshot: %w", err)
@@ -905,7 +392,7 @@ func (group *Group) read(lines *json.Decoder) (failure string, stateErr error) {
 	}
 }
 
-func (group *Group) deliver(line *mpcommEvent) error {
+func (group *Group) deliver(line *mpcommEvent) {
 	group.position.Store(line.Position)
 	line.Text += string(line.Base64)
 	id := ""
@@ -918,13 +405,13 @@ func (group *Group) deliver(line *mpcommEvent) error {
 		if line.Self {
 			group.calls.answer(line.Seq, group.calls.requests.result(id, mpcommDigestOf(line.Text)))
 		}
-		return nil
+		return
 	}
-	group.checker.local.beforeApply()
 	result := group.apply(line.Message)
-	if err := group.checker.afterApply(); err != nil {
-		return err
+	if !group.hasApplied && group.hasHistory {
+		group.checker.checkEarly() // The member may not ask for a snapshot for a long time.
 	}
+	group.hasApplied = true
 	if id != "" {
 		outcome := mpcommEncodeOutcome(result)
 		group.calls.record(id, mpcommDigestOf(line.Text), outcome)
@@ -935,7 +422,6 @@ func (group *Group) deliver(line *mpcommEvent) error {
 	if line.Self {
 		group.calls.answer(line.Seq, result)
 	}
-	return nil
 }
 
 // apply names the message in a panic. That still ends the program, which may hold locks on a broken state.
@@ -980,6 +466,7 @@ type Group struct {
 
 	position   atomic.Int64
 	hasHistory bool // whether joiners learn about earlier messages, and so about their request IDs
+	hasApplied bool
 }
 
 // Join takes part in a group, or begins it. The options are those of `mpcomm member`.
@@ -1188,180 +675,191 @@ func (group *Group) Wait() error {
 	return group.err
 }
 
-// An image is a deep copy of a snapshot, with what JSON drops. It consists of scalars, []any, map[string]any
-// and the types below. Empty maps and slices are nil in it.
-type (
-	mpcommStructImage map[string]any
-	// bytesImage differs from a string in that it needn't be UTF-8.
-	mpcommBytesImage string
-	// hiddenImage is the value of an unexported field.
-	mpcommHiddenImage struct{ content any }
-	// typedImage is the value in an interface.
-	mpcommTypedImage struct {
-		typeName string
-		content  any
-	}
-)
-
-// walkScope limits the walk below an unexported field, where pointers may connect everything.
-type mpcommWalkScope int
+// stateOrigin says when a snapshot was taken.
+type mpcommStateOrigin int
 
 const (
-	mpcommScopeEncoded mpcommWalkScope = iota
-	mpcommScopeHidden
-	mpcommScopeHiddenPointee // no further pointer is followed
+	mpcommInitialState mpcommStateOrigin = iota
+	mpcommRestoredState
+	mpcommLaterState
 )
 
-// Collections below an unexported field may share their items or form a cycle, so deeper ones count by size.
-const mpcommMaxHiddenDepth = 3
-
-type mpcommImageBuilder struct {
-	types       mpcommTypeCache
-	ancestors   map[mpcommReference]bool
-	hidden      map[*mpcommFieldInfo]any
-	hiddenDepth int // of slices and maps below an unexported field
+// decodedTypes are those that encoding/json can put into an `any`.
+var mpcommDecodedTypes = map[mpcommReflect.Type]bool{
+	mpcommReflect.TypeOf(""):               true,
+	mpcommReflect.TypeOf(0.0):              true,
+	mpcommReflect.TypeOf(false):            true,
+	mpcommReflect.TypeOf(json.Number("")):  true,
+	mpcommReflect.TypeOf([]any{}):          true,
+	mpcommReflect.TypeOf(map[string]any{}): true,
 }
 
-// imageOf returns the image of a snapshot, and one value of each unexported field that has any.
-func mpcommImageOf(snapshot any, types mpcommTypeCache) (image any, hidden map[*mpcommFieldInfo]any) {
-	builder := mpcommImageBuilder{types: types, ancestors: map[mpcommReference]bool{}, hidden: map[*mpcommFieldInfo]any{}}
-	return builder.build(mpcommReflect.ValueOf(&snapshot).Elem(), mpcommScopeEncoded), builder.hidden
+// lossFinder warns of the fields that encoding/json skips, and of the values that it changes.
+//
+// It finds skipped fields by their types alone, and never reads them, since other goroutines may write them.
+type mpcommLossFinder struct {
+	warnings mpcommWarningSet
+	layouts  map[mpcommTypeUse]*mpcommTypeLayout
+	// recordFields has the paths in the initial state of a Snapshot that returns, say,
+	// map[string]any{"count": n}. Restore decodes such a record into typed fields.
+	recordFields map[string]bool
+	initialMap   map[string]any
+
+	// These describe the snapshot that is being inspected.
+	origin         mpcommStateOrigin
+	mayHaveBadText bool
 }
 
-// imageOfJSON returns the image of valid JSON.
-func mpcommImageOfJSON(encoded []byte) (image any) {
-	decoder := json.NewDecoder(bytes.NewReader(encoded))
-	decoder.UseNumber()
-	decoder.Decode(&image)
-	return image
+// typeUse is a type in a place. JSON can call a method with a pointer receiver only if that is addressable.
+type mpcommTypeUse struct {
+	valueType     mpcommReflect.Type
+	isAddressable bool
 }
 
-func (builder *mpcommImageBuilder) build(value mpcommReflect.Value, scope mpcommWalkScope) any {
-	info := builder.types.info(value.Type())
-	if scope != mpcommScopeEncoded && (info.isResource || mpcommIsMachinery(value.Type())) {
-		return nil
+// typeLayout says how encoding/json treats a type.
+type mpcommTypeLayout struct {
+	fields       []int // the indexes of a struct's encoded fields
+	isOpaque     bool  // whether it encodes itself, so that its content isn't ours to read
+	hasInterface bool  // whether it may hold values of further types
+}
+
+func mpcommNewLossFinder(warnings mpcommWarningSet) *mpcommLossFinder {
+	return &mpcommLossFinder{warnings: warnings, layouts: map[mpcommTypeUse]*mpcommTypeLayout{}, recordFields: map[string]bool{}}
+}
+
+// inspect checks a snapshot that has been encoded as data, and so has no cycle.
+func (finder *mpcommLossFinder) inspect(snapshot any, data []byte, origin mpcommStateOrigin) {
+	finder.origin = origin
+	finder.mayHaveBadText = bytes.Contains(data, []byte(`\ufffd`)) // what JSON writes for invalid UTF-8
+	value := mpcommReflect.ValueOf(snapshot)
+	if record, isMap := snapshot.(map[string]any); isMap && origin == mpcommInitialState {
+		finder.initialMap = record
+	} else if isMap && value.Pointer() == mpcommReflect.ValueOf(finder.initialMap).Pointer() {
+		finder.recordFields = nil // The same map again is the state itself, not a record.
 	}
-	if info.hasMarshaler {
-		encoded, _ := json.Marshal(mpcommAddressable(value).Addr().Interface())
-		return mpcommImageOfJSON(encoded)
+	finder.inspectValue(value, nil)
+}
+
+func (finder *mpcommLossFinder) inspectValue(value mpcommReflect.Value, at *mpcommValuePath) {
+	if !value.IsValid() {
+		return
+	}
+	layout := finder.layoutOf(value.Type(), value.CanAddr(), at)
+	if layout.isOpaque || !layout.hasInterface && !finder.mayHaveBadText {
+		return
 	}
 	switch value.Kind() {
+	case mpcommReflect.String:
+		finder.inspectText(value.String(), at)
 	case mpcommReflect.Interface:
-		if value.IsNil() {
-			return nil
+		if !value.IsNil() && !mpcommDecodedTypes[value.Elem().Type()] {
+			finder.noteDynamicType(value.Elem().Type(), at)
 		}
-		if content := builder.build(value.Elem(), scope); content != nil || scope == mpcommScopeEncoded {
-			return mpcommTypedImage{value.Elem().Type().String(), content}
-		}
-		return nil
-	case mpcommReflect.Pointer, mpcommReflect.Map:
-		return builder.buildReferenced(value, scope)
+		finder.inspectValue(value.Elem(), at)
+	case mpcommReflect.Pointer:
+		finder.inspectValue(value.Elem(), at)
 	case mpcommReflect.Struct:
-		return builder.buildStruct(mpcommAddressable(value), info, scope)
-	case mpcommReflect.Slice, mpcommReflect.Array:
-		return builder.buildItems(value, scope)
-	case mpcommReflect.UnsafePointer:
-		return !value.IsNil()
-	}
-	return value.Interface()
-}
-
-func (builder *mpcommImageBuilder) buildItems(value mpcommReflect.Value, scope mpcommWalkScope) any {
-	if value.Kind() == mpcommReflect.Slice {
-		value = mpcommReflect.ValueOf(value.Interface()) // Read its length only once.
-	}
-	if value.Len() == 0 {
-		return nil
-	}
-	if value.Type().Elem().Kind() == mpcommReflect.Uint8 {
-		return mpcommBytesImage(mpcommAddressable(value).Bytes())
-	}
-	if scope != mpcommScopeEncoded && value.Kind() == mpcommReflect.Slice {
-		if builder.hiddenDepth == mpcommMaxHiddenDepth {
-			return value.Len()
+		for _, i := range layout.fields {
+			finder.inspectValue(value.Field(i), at.field(value.Type().Field(i).Name))
 		}
-		builder.hiddenDepth++
-		defer func() { builder.hiddenDepth-- }()
-	}
-	items := make([]any, value.Len())
-	for i := range items {
-		items[i] = builder.build(value.Index(i), scope)
-	}
-	return items
-}
-
-func (builder *mpcommImageBuilder) buildReferenced(value mpcommReflect.Value, scope mpcommWalkScope) any {
-	isMap := value.Kind() == mpcommReflect.Map
-	if value.IsNil() || isMap && value.Len() == 0 {
-		return nil
-	}
-	if isMap && scope != mpcommScopeEncoded {
-		if builder.hiddenDepth == mpcommMaxHiddenDepth {
-			return value.Len()
-		}
-		builder.hiddenDepth++
-		defer func() { builder.hiddenDepth-- }()
-	}
-	if builder.ancestors[mpcommReferenceTo(value)] || !isMap && scope == mpcommScopeHiddenPointee {
-		return "a reference"
-	}
-	builder.ancestors[mpcommReferenceTo(value)] = true
-	defer delete(builder.ancestors, mpcommReferenceTo(value))
-	if !isMap {
-		if scope == mpcommScopeHidden {
-			scope = mpcommScopeHiddenPointee
-		}
-		return builder.build(value.Elem(), scope)
-	}
-	image := make(map[string]any, value.Len())
-	for entries := value.MapRange(); entries.Next(); {
-		image[builder.buildKey(entries.Key(), scope)] = builder.build(entries.Value(), scope)
-	}
-	return image
-}
-
-func (builder *mpcommImageBuilder) buildKey(key mpcommReflect.Value, scope mpcommWalkScope) string {
-	switch {
-	case key.Kind() == mpcommReflect.String:
-		return key.String()
-	case key.CanInt():
-		return fmt.Sprint(key.Int()) // A String method may give several keys one name.
-	case key.CanUint():
-		return fmt.Sprint(key.Uint())
-	}
-	return fmt.Sprint(builder.build(key, scope))
-}
-
-func (builder *mpcommImageBuilder) buildStruct(value mpcommReflect.Value, info *mpcommTypeInfo, scope mpcommWalkScope) any {
-	if value.Type() == mpcommSyncMapType {
-		if scope == mpcommScopeEncoded {
-			scope = mpcommScopeHidden
-		}
-		entries := map[string]any{}
-		value.Addr().Interface().(*sync.Map).Range(func(key, item any) bool {
-			entries[fmt.Sprint(key)] = builder.build(mpcommReflect.ValueOf(&item).Elem(), scope)
-			return true
-		})
-		if len(entries) == 0 {
-			return nil
-		}
-		return entries
-	}
-	image := make(mpcommStructImage, len(info.fields))
-	for i := range info.fields {
-		field := &info.fields[i]
-		item := mpcommFieldOf(value, field.index)
-		if field.isHidden && scope == mpcommScopeEncoded {
-			content := builder.build(item, mpcommScopeHidden)
-			image[field.name] = mpcommHiddenImage{content}
-			if !item.IsZero() {
-				builder.hidden[field] = content
+	case mpcommReflect.Map:
+		for entries := value.MapRange(); entries.Next(); {
+			key := entries.Key()
+			if key.Kind() == mpcommReflect.String {
+				finder.inspectText(key.String(), at.item(key))
 			}
-		} else if content := builder.build(item, scope); content != nil && !(field.omitEmpty && item.IsZero()) {
-			image[field.name] = content
+			finder.inspectValue(entries.Value(), at.item(key))
+		}
+	case mpcommReflect.Slice, mpcommReflect.Array:
+		isBinary := value.Type().Elem().Kind() == mpcommReflect.Uint8
+		for i := 0; i < value.Len() && !isBinary; i++ {
+			finder.inspectValue(value.Index(i), at.item(i))
 		}
 	}
-	return image
+}
+
+func (finder *mpcommLossFinder) inspectText(text string, at *mpcommValuePath) {
+	if finder.mayHaveBadText && !utf8.ValidString(text) {
+		finder.warnings.add("text", "the snapshot has invalid UTF-8 at %v, which JSON doesn't preserve. "+
+			"Use []byte, or encode it", at)
+	}
+}
+
+// noteDynamicType handles a value in an interface that json.Unmarshal gives another type.
+func (finder *mpcommLossFinder) noteDynamicType(t mpcommReflect.Type, at *mpcommValuePath) {
+	isOutermost := at.isOutermostItem()
+	switch {
+	case finder.warnings[t]:
+		// It has had its warning.
+	case isOutermost && finder.origin == mpcommInitialState:
+		finder.recordFields[at.String()] = true
+	case isOutermost && finder.recordFields[at.String()]:
+		// Restore knows its type.
+	case finder.origin == mpcommRestoredState:
+		finder.warnings[t] = true // It has been converted back.
+	default:
+		finder.warnings.add(t, "the snapshot has a value of type %v in an interface at %v, which JSON doesn't "+
+			"preserve. Use a concrete type, or convert it back in Restore", t, at)
+	}
+}
+
+// layoutOf warns of the skipped fields of each struct type when it first sees that type.
+func (finder *mpcommLossFinder) layoutOf(t mpcommReflect.Type, isAddressable bool, at *mpcommValuePath) *mpcommTypeLayout {
+	if layout := finder.layouts[mpcommTypeUse{t, isAddressable}]; layout != nil {
+		return layout
+	}
+	layout := &mpcommTypeLayout{hasInterface: true} // A recursive type finds itself here.
+	finder.layouts[mpcommTypeUse{t, isAddressable}] = layout
+	switch kind := t.Kind(); {
+	case kind == mpcommReflect.Pointer:
+		layout.hasInterface = finder.layoutOf(t.Elem(), true, at).hasInterface
+	case mpcommIsMarshaler(t) || isAddressable && mpcommIsMarshaler(mpcommReflect.PointerTo(t)):
+		layout.isOpaque, layout.hasInterface = true, false
+		finder.warnOfFields(t, mpcommFieldsBesidePromotedMarshaler(t), at, "Give the struct its own MarshalJSON")
+	case kind == mpcommReflect.Struct:
+		finder.describeStruct(t, isAddressable, at, layout)
+	case kind == mpcommReflect.Map || kind == mpcommReflect.Slice || kind == mpcommReflect.Array:
+		areItemsAddressable := kind == mpcommReflect.Slice || kind == mpcommReflect.Array && isAddressable
+		layout.hasInterface = finder.layoutOf(t.Elem(), areItemsAddressable, at.everyItem()).hasInterface
+	default:
+		layout.hasInterface = kind == mpcommReflect.Interface
+	}
+	return layout
+}
+
+func (finder *mpcommLossFinder) describeStruct(t mpcommReflect.Type, isAddressable bool, at *mpcommValuePath, layout *mpcommTypeLayout) {
+	var unexported []string
+	hasInterface := false
+	for i := 0; i < t.NumField(); i++ {
+		switch field := t.Field(i); {
+		case !mpcommIsStateField(field):
+			// Nothing is lost with it.
+		case !field.IsExported() && !mpcommIsEmbeddedStruct(field):
+			unexported = append(unexported, field.Name)
+		default:
+			layout.fields = append(layout.fields, i)
+			fieldLayout := finder.layoutOf(field.Type, isAddressable, at.field(field.Name))
+			hasInterface = hasInterface || fieldLayout.hasInterface
+		}
+	}
+	layout.hasInterface = hasInterface
+	finder.warnOfFields(t, unexported, at, "Export a field that is replicated state, and tag it `json:\"-\"` "+
+		"if it is local to this process or rebuilt by Restore")
+	if name := mpcommDuplicateName(t, map[string]bool{}); name != "" {
+		layout.isOpaque = true // JSON doesn't read all of its exported fields.
+		finder.warnOfFields(t, []string{name}, at, "Rename one of the fields that have this name")
+	}
+}
+
+func (finder *mpcommLossFinder) warnOfFields(t mpcommReflect.Type, names []string, at *mpcommValuePath, cure string) {
+	var paths []string
+	for _, name := range names {
+		paths = append(paths, at.field(name).String())
+	}
+	if len(paths) > 0 {
+		finder.warnings.add([2]any{t, cure}, "the snapshot lacks %s, which JSON skips. %s",
+			strings.Join(paths, ", "), cure)
+	}
 }
 
 // A call can't be withdrawn once it is in a write, so writes are about as small as a pipe's buffer.
@@ -1803,18 +1301,12 @@ func (group *Group) restore(line *mpcommEvent) error {
 	group.position.Store(line.Position)
 	record := mpcommSnapshotRecord{Format: 1, Calls: [][3]string{}, State: line.Snapshot}
 	var rest *bufio.Reader // what follows the record in a file
-	var size int64
 	if line.File != "" {
 		file, err := os.Open(line.File)
 		if err != nil {
 			return err
 		}
 		defer file.Close()
-		info, err := file.Stat()
-		if err != nil {
-			return err
-		}
-		size = info.Size()
 		rest = bufio.NewReader(file)
 		if start, _ := rest.Peek(len(mpcommSnapshotMagic)); string(start) != mpcommSnapshotMagic {
 			return fmt.Errorf("%s wasn't written by an mpcomm client", line.File)
@@ -1837,9 +1329,9 @@ func (group *Group) restore(line *mpcommEvent) error {
 	}
 	var err error
 	if record.State != nil {
-		err = group.checker.restore(record.State)
+		group.checker.restore(record.State)
 	} else if _, readsFiles := group.state.(FileState); readsFiles && rest != nil {
-		err = group.checker.restoreFile(rest, size-int64(len(line.Snapshot)), record.Digest)
+		err = group.checker.restoreFile(rest, record.Digest)
 	} else {
 		err = errors.New("other programs in this group use binary snapshots")
 	}
@@ -1853,9 +1345,9 @@ func (group *Group) restore(line *mpcommEvent) error {
 func (group *Group) takeSnapshot(path string) (answer []byte, err error) {
 	record := mpcommSnapshotRecord{Format: 1, Calls: group.calls.requests.rows()}
 	fileState, writesFiles := group.state.(FileState)
-	digest, err := mpcommProgramDigest(group.state)
-	if err != nil {
-		return nil, err
+	digest := ""
+	if path != "" {
+		digest = group.checker.digest()
 	}
 	if path != "" && writesFiles {
 		record.Digest = digest
@@ -1888,8 +1380,6 @@ func (group *Group) takeSnapshot(path string) (answer []byte, err error) {
 	written := map[string]any{"snapshot-written": true}
 	if digest != "" {
 		written["digest"] = digest
-	} else if !group.checker.isComparable {
-		written["digest"] = nil
 	}
 	answer, _ = json.Marshal(written)
 	return append(answer, '\n'), file.Close()
@@ -1898,8 +1388,8 @@ func (group *Group) takeSnapshot(path string) (answer []byte, err error) {
 // State is what the programs have in common. Its methods are called one at a time. Nothing else may change
 // it, and they must not call Do, Call or Read.
 //
-// The client restores some snapshots as a trial, into a copy of the state where possible, and ends the member
-// if they lose something. Tag a field `json:"-"` if it isn't part of the replicated state.
+// The client warns on stderr if a snapshot may not restore the state, for example if it has an unexported
+// field. Tag a field `json:"-"` if it isn't part of the replicated state.
 //
 // A State may also have any of these methods:
 //
@@ -1908,8 +1398,6 @@ func (group *Group) takeSnapshot(path string) (answer []byte, err error) {
 //	Digest() string
 //	// Diverged reports that these members' states came to differ between two positions.
 //	Diverged(members []string, from, to int64)
-//	// TrialRestores returns false if Restore has side effects, and must not be tried.
-//	TrialRestores() bool
 type State interface {
 	// Apply takes in a message. What it returns is for the sender, from Do or Call. It refuses a request by
 	// returning an error. If it can't go on, it must panic, since the state may now differ from the others'.
@@ -1947,181 +1435,44 @@ type (
 	mpcommDivergenceObserver interface {
 		Diverged(members []string, from, to int64)
 	}
-	mpcommTrialSwitch interface{ TrialRestores() bool }
 )
-
-// localFields has the unexported scalars of a state that is its own snapshot, by path, for as long as Apply
-// hasn't changed them. They are settings of this process, which a snapshot needn't restore.
-type mpcommLocalFields map[string]*mpcommLocalField
-
-type mpcommLocalField struct {
-	info   *mpcommFieldInfo
-	value  mpcommReflect.Value
-	before any
-}
-
-func mpcommNewLocalFields(state State, snapshot any, types mpcommTypeCache) mpcommLocalFields {
-	value := mpcommReflect.Indirect(mpcommReflect.ValueOf(state))
-	if snapshot == nil || !value.CanAddr() || mpcommPointee(mpcommReflect.TypeOf(snapshot)) != value.Type() {
-		return nil
-	}
-	fields := mpcommLocalFields{}
-	infos := types.info(value.Type()).fields
-	for i, field := range infos {
-		item := mpcommFieldOf(value, field.index)
-		isNumber := item.CanInt() || item.CanUint() || item.CanFloat()
-		if field.isHidden && (isNumber || item.Kind() == mpcommReflect.Bool || item.Kind() == mpcommReflect.String) {
-			fields["."+field.name] = &mpcommLocalField{info: &infos[i], value: item}
-		}
-	}
-	return fields
-}
-
-func (fields mpcommLocalFields) beforeApply() {
-	for _, field := range fields {
-		field.before = field.value.Interface()
-	}
-}
-
-func (fields mpcommLocalFields) afterApply() {
-	for path, field := range fields {
-		if field.before != field.value.Interface() {
-			delete(fields, path)
-		}
-	}
-}
-
-func (fields mpcommLocalFields) has(info *mpcommFieldInfo) bool {
-	field := fields["."+info.name]
-	return field != nil && field.info == info
-}
-
-func (fields mpcommLocalFields) removeFrom(found []mpcommDifference) (others []mpcommDifference) {
-	for _, d := range found {
-		if fields[d.path] == nil {
-			others = append(others, d)
-		}
-	}
-	return others
-}
-
-// typeInfo says how encoding/json treats a type.
-type mpcommTypeInfo struct {
-	fields       []mpcommFieldInfo // of a struct, without those that aren't state
-	hasMarshaler bool
-	isLossy      bool // whether JSON may lose a part of any value of it, such as a shadowed field
-	isExact      bool // whether JSON keeps every value of it, apart from invalid UTF-8
-	isResource   bool // whether it is a channel, a file, a connection, a service or the like
-	hasResource  bool // whether it is one, or has one at any depth
-}
-
-type mpcommFieldInfo struct {
-	index     int
-	name      string
-	isHidden  bool // whether JSON leaves it out because it is unexported
-	omitEmpty bool
-}
-
-// typeCache belongs to one goroutine.
-type mpcommTypeCache map[mpcommReflect.Type]*mpcommTypeInfo
 
 var (
 	mpcommJsonMarshalerType = mpcommReflect.TypeOf((*json.Marshaler)(nil)).Elem()
 	mpcommTextMarshalerType = mpcommReflect.TypeOf((*mpcommEncoding.TextMarshaler)(nil)).Elem()
-	mpcommSyncMapType       = mpcommReflect.TypeOf((*sync.Map)(nil)).Elem()
-	mpcommResourceName      = regexp.MustCompile(`^(os|syscall|sql|http|context)\.|^(sync\.Cond|time\.Timer|time\.Ticker)$|\._Ctype_`)
+	mpcommCloserType        = mpcommReflect.TypeOf((*io.Closer)(nil)).Elem()
+	mpcommLocalTypeName     = regexp.MustCompile(`^(context|http|io|os|regexp)\.|\.Logger$|` +
+		`^(sync\.(Cond|Locker|Mutex|Once|Pool|RWMutex|WaitGroup)|time\.(Ticker|Timer))$`)
 )
 
-func (types mpcommTypeCache) info(t mpcommReflect.Type) *mpcommTypeInfo {
-	if info := types[t]; info != nil {
-		return info
-	}
-	info := &mpcommTypeInfo{
-		hasMarshaler: mpcommIsMarshaler(mpcommReflect.PointerTo(t)),
-		isResource:   mpcommIsResourceType(t) || mpcommIsService(mpcommPointee(t)),
-		hasResource:  mpcommHoldsResource(t, map[mpcommReflect.Type]bool{}),
-	}
-	types[t] = info // A recursive type finds itself here, as inexact.
-	switch t.Kind() {
-	case mpcommReflect.Struct:
-		types.describeStruct(t, info)
-	case mpcommReflect.Pointer, mpcommReflect.Slice, mpcommReflect.Array, mpcommReflect.Map:
-		info.isExact = types.info(t.Elem()).isExact
-	default:
-		info.isExact = t.Kind() != mpcommReflect.Interface
-	}
-	if info.hasMarshaler {
-		_, readsJSON := mpcommReflect.New(t).Interface().(json.Unmarshaler)
-		_, readsText := mpcommReflect.New(t).Interface().(mpcommEncoding.TextUnmarshaler)
-		info.isLossy = !readsJSON && !readsText
-		info.isExact = mpcommIsMarshaler(t)
-	}
-	info.isExact = info.isExact && !info.isLossy
-	return info
-}
-
-func (types mpcommTypeCache) describeStruct(t mpcommReflect.Type, info *mpcommTypeInfo) {
-	info.isExact = true
-	info.isLossy = t == mpcommSyncMapType || mpcommHasDuplicateNames(t, map[string]bool{})
-	for i := 0; i < t.NumField(); i++ {
-		field := t.Field(i)
-		tag := field.Tag.Get("json")
-		isHidden := !field.IsExported() && !mpcommIsEmbeddedStruct(field)
-		if tag == "-" || mpcommIsMachinery(field.Type) || isHidden && types.info(field.Type).isResource {
-			continue
-		}
-		if field.Anonymous && t.NumField() > 1 && mpcommIsMarshaler(mpcommReflect.PointerTo(mpcommPointee(field.Type))) {
-			info.hasMarshaler, info.isLossy = false, true // A promoted marshaler skips the other fields.
-		}
-		info.fields = append(info.fields, mpcommFieldInfo{i, field.Name, isHidden, strings.Contains(tag, ",omit")})
-		info.isExact = info.isExact && !isHidden && types.info(field.Type).isExact
-	}
-}
-
-// mayLose says whether JSON may lose a part of a value that it has encoded without an error.
-func (types mpcommTypeCache) mayLose(value mpcommReflect.Value) bool {
-	if !value.IsValid() {
+// isStateField says whether a field may hold replicated state.
+func mpcommIsStateField(field mpcommReflect.StructField) bool {
+	if field.Name == "_" || field.Tag.Get("json") == "-" {
 		return false
 	}
-	switch info := types.info(value.Type()); {
-	case info.isExact || info.isLossy:
-		return info.isLossy
-	case info.hasMarshaler:
-		return !value.CanAddr() // Then encoding/json can't call a method with a pointer receiver.
-	}
-	switch value.Kind() {
-	case mpcommReflect.Interface:
-		return !value.IsNil() && !mpcommIsDecodedType(value.Elem().Type()) || types.mayLose(value.Elem())
-	case mpcommReflect.Pointer:
-		return types.mayLose(value.Elem())
-	case mpcommReflect.Struct:
-		for _, field := range types.info(value.Type()).fields {
-			item := value.Field(field.index)
-			if field.isHidden && !item.IsZero() || !field.isHidden && types.mayLose(item) {
-				return true
-			}
-		}
-	case mpcommReflect.Map:
-		for entries := value.MapRange(); entries.Next(); {
-			if types.mayLose(entries.Value()) {
-				return true
-			}
-		}
-	case mpcommReflect.Slice, mpcommReflect.Array:
-		for i := 0; i < value.Len(); i++ {
-			if types.mayLose(value.Index(i)) {
-				return true
-			}
-		}
-	}
-	return false
+	isMeantForJSON := field.IsExported() && !field.Anonymous && mpcommPointee(field.Type).PkgPath() != "sync"
+	return isMeantForJSON || !mpcommIsLocalType(field.Type)
 }
 
-// isDecodedType says whether json.Unmarshal puts values of this type into an `any`.
-func mpcommIsDecodedType(t mpcommReflect.Type) bool {
-	switch t.String() {
-	case "string", "float64", "bool", "[]interface {}", "map[string]interface {}":
-		return true
+// isLocalType says whether a type is a lock, a channel, a connection or the like, or a collection of those.
+func mpcommIsLocalType(t mpcommReflect.Type) bool {
+	for seen := map[mpcommReflect.Type]bool{}; !seen[t]; t = t.Elem() {
+		seen[t] = true
+		switch t.Kind() {
+		case mpcommReflect.Chan, mpcommReflect.Func:
+			return true
+		case mpcommReflect.Struct, mpcommReflect.Interface:
+			canClose := t.Implements(mpcommCloserType) || mpcommReflect.PointerTo(t).Implements(mpcommCloserType)
+			return canClose || t == mpcommReflect.TypeOf((*Group)(nil)).Elem() || mpcommLocalTypeName.MatchString(t.String())
+		case mpcommReflect.Map:
+			if t.Key().Kind() == mpcommReflect.Chan || t.Key().Implements(mpcommCloserType) {
+				return true
+			}
+		case mpcommReflect.Pointer, mpcommReflect.Slice, mpcommReflect.Array:
+			// The element decides.
+		default:
+			return false
+		}
 	}
 	return false
 }
@@ -2130,89 +1481,63 @@ func mpcommIsMarshaler(t mpcommReflect.Type) bool {
 	return t.Implements(mpcommJsonMarshalerType) || t.Implements(mpcommTextMarshalerType)
 }
 
-// isMachinery says whether a type is a lock, a function or a logger, none of which is state.
-func mpcommIsMachinery(t mpcommReflect.Type) bool {
-	t = mpcommPointee(t)
-	return t.Kind() == mpcommReflect.Func || t.Name() == "Logger" || t.PkgPath() == "sync" && t != mpcommSyncMapType
+// fieldsBesidePromotedMarshaler returns the fields that are lost if a struct embeds, say, a time.Time, whose
+// MarshalJSON then encodes the whole struct.
+func mpcommFieldsBesidePromotedMarshaler(t mpcommReflect.Type) (names []string) {
+	if t.Kind() != mpcommReflect.Struct || mpcommDeclaresMarshaler(t) || mpcommDeclaresMarshaler(mpcommReflect.PointerTo(t)) {
+		return nil
+	}
+	isPromoted := false
+	for i := 0; i < t.NumField(); i++ {
+		if field := t.Field(i); field.Anonymous && mpcommIsMarshaler(mpcommReflect.PointerTo(mpcommPointee(field.Type))) {
+			isPromoted = true
+		} else if mpcommIsStateField(field) {
+			names = append(names, field.Name)
+		}
+	}
+	if !isPromoted {
+		return nil
+	}
+	return names
 }
 
-// isResourceType says whether a type is a resource, or a collection of nothing else.
-func mpcommIsResourceType(t mpcommReflect.Type) bool {
-	for seen := map[mpcommReflect.Type]bool{}; !seen[t]; t = t.Elem() {
-		seen[t] = true
-		switch t.Kind() {
-		case mpcommReflect.Map:
-			if mpcommIsResourceType(t.Key()) {
-				return true
-			}
-		case mpcommReflect.Pointer, mpcommReflect.Slice, mpcommReflect.Array:
-		// The element decides.
-		case mpcommReflect.Struct:
-			_, canClose := mpcommReflect.New(t).Interface().(io.Closer)
-			return mpcommResourceName.MatchString(t.String()) || canClose && mpcommHoldsResource(t, map[mpcommReflect.Type]bool{})
-		default:
-			return t.Kind() == mpcommReflect.Chan
+// declaresMarshaler tells a type's own method from a promoted one, which the compiler generates.
+func mpcommDeclaresMarshaler(t mpcommReflect.Type) bool {
+	for _, name := range []string{"MarshalJSON", "MarshalText"} {
+		if method, exists := t.MethodByName(name); exists {
+			entry := method.Func.Pointer()
+			file, _ := mpcommRuntime.FuncForPC(entry).FileLine(entry)
+			return file != "<autogenerated>"
 		}
 	}
 	return false
 }
 
-// isService says whether other goroutines work in a struct, so that reading it would be a data race.
-func mpcommIsService(t mpcommReflect.Type) bool {
-	return t == mpcommReflect.TypeOf((*Group)(nil)).Elem() || mpcommHasLock(t) && mpcommHoldsResource(t, map[mpcommReflect.Type]bool{})
-}
-
-func mpcommHasLock(t mpcommReflect.Type) bool {
-	for i := 0; t.Kind() == mpcommReflect.Struct && i < t.NumField(); i++ {
-		if mpcommPointee(t.Field(i).Type).PkgPath() == "sync" {
-			return true
-		}
-	}
-	return false
-}
-
-func mpcommHoldsResource(t mpcommReflect.Type, seen map[mpcommReflect.Type]bool) bool {
-	if t.Kind() == mpcommReflect.Chan || t.Kind() == mpcommReflect.Struct && mpcommResourceName.MatchString(t.String()) {
-		return true
-	}
-	if seen[t] {
-		return false
-	}
-	seen[t] = true
-	switch t.Kind() {
-	case mpcommReflect.Pointer, mpcommReflect.Slice, mpcommReflect.Array:
-		return mpcommHoldsResource(t.Elem(), seen)
-	case mpcommReflect.Map:
-		return mpcommHoldsResource(t.Key(), seen) || mpcommHoldsResource(t.Elem(), seen)
-	case mpcommReflect.Struct:
-		for i := 0; i < t.NumField(); i++ {
-			if mpcommHoldsResource(t.Field(i).Type, seen) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// hasDuplicateNames says whether two fields, embedded ones included, compete for a name in JSON.
-func mpcommHasDuplicateNames(t mpcommReflect.Type, names map[string]bool) bool {
+// duplicateName returns a name in JSON for which two fields compete, embedded ones included, if there is one.
+func mpcommDuplicateName(t mpcommReflect.Type, names map[string]bool) string {
 	for i := 0; i < t.NumField(); i++ {
 		field := t.Field(i)
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		isInlined := name == "" && mpcommIsEmbeddedStruct(field)
-		if name == "-" || !field.IsExported() && !isInlined {
+		if !mpcommIsStateField(field) || !field.IsExported() && !isInlined {
 			continue
 		}
-		if name == "" {
+		if isInlined {
+			name = field.Type.String() // A struct that embeds itself ends the recursion here.
+		} else if name == "" {
 			name = field.Name
 		}
-		isDuplicate := names[name]
+		if names[name] {
+			return field.Name
+		}
 		names[name] = true
-		if isDuplicate || isInlined && mpcommHasDuplicateNames(mpcommPointee(field.Type), names) {
-			return true
+		if isInlined {
+			if duplicate := mpcommDuplicateName(mpcommPointee(field.Type), names); duplicate != "" {
+				return duplicate
+			}
 		}
 	}
-	return false
+	return ""
 }
 
 func mpcommIsEmbeddedStruct(field mpcommReflect.StructField) bool {
@@ -2224,6 +1549,38 @@ func mpcommPointee(t mpcommReflect.Type) mpcommReflect.Type {
 		return t.Elem()
 	}
 	return t
+}
+
+// valuePath is the place of a value in a snapshot. Nil stands for the whole state.
+type mpcommValuePath struct {
+	parent *mpcommValuePath
+	format string
+	step   any
+}
+
+func (at *mpcommValuePath) field(name string) *mpcommValuePath {
+	return &mpcommValuePath{at, ".%s", name}
+}
+func (at *mpcommValuePath) item(key any) *mpcommValuePath { return &mpcommValuePath{at, "[%#v]", key} }
+func (at *mpcommValuePath) everyItem() *mpcommValuePath   { return &mpcommValuePath{at, "[%s]", "*"} }
+
+func (at *mpcommValuePath) isOutermostItem() bool {
+	return at != nil && at.parent == nil && at.format[0] == '['
+}
+
+func (at *mpcommValuePath) String() string {
+	var text strings.Builder
+	at.writeTo(&text)
+	return text.String()
+}
+
+func (at *mpcommValuePath) writeTo(text *strings.Builder) {
+	if at == nil {
+		text.WriteString("state")
+		return
+	}
+	at.parent.writeTo(text)
+	fmt.Fprintf(text, at.format, at.step)
 }
 
 // See "Calls of the clients" in docs/PROTOCOL.md.

@@ -43,10 +43,16 @@ class Desk implements AsyncDisposable {
   }
 
   /** Writes a page's program in a language into a file, and returns its path. */
-  async write(pagePath: string, language: string): Promise<string> {
+  async write(
+    pagePath: string,
+    language: string,
+    index = 0,
+    name = `counter.${language}`,
+  ): Promise<string> {
     const page = await Deno.readTextFile(new URL(pagePath, ROOT));
-    const [, text] = new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, "ms").exec(page)!;
-    const path = `${this.#folder.path}/counter.${language}`;
+    const blocks = page.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, "gms"));
+    const [, text] = [...blocks][index];
+    const path = `${this.#folder.path}/${name}`;
     await Deno.writeTextFile(path, text!.replace("127.0.0.1:5678", this.#manager));
     return path;
   }
@@ -81,6 +87,11 @@ async function countsTo(last: number, program: Program): Promise<void> {
   assert.equal(program.stdout, all);
 }
 
+async function assertSucceeds(program: Program): Promise<void> {
+  const { code, stdout, stderr } = await program.end();
+  assert.equal(code, 0, stdout + stderr);
+}
+
 /** Runs a README's program twice. In between, only the program on Deno keeps the group alive. */
 async function assertCountsVisits(onDeno: Program, visit: () => Program): Promise<void> {
   assert.equal((await visit().end()).stdout, "1\n");
@@ -105,6 +116,12 @@ ioTest(
   },
 );
 
+ioTest("docs/programs.md: the unit test of snapshot and restore passes", async () => {
+  await using desk = await Desk.create();
+  const source = await desk.write("docs/programs.md", "ts", 1);
+  await assertSucceeds(desk.start(Deno.execPath(), "run", "--no-config", source));
+});
+
 ioTest({
   name: `docs/programs.md: a program in Python counts with one on Deno${
     hasPython ? "" : " (skipped: there is no python3)"
@@ -114,7 +131,9 @@ ioTest({
     await using desk = await Desk.create();
     const onDeno = await startOnDeno(desk);
     await countsTo(1, onDeno);
-    const source = await desk.write("clients/python/README.md", "python");
+    const source = await desk.write("clients/python/README.md", "python", 0, "visits.py");
+    const unitTest = await desk.write("clients/python/README.md", "python", 1, "test_visits.py");
+    await assertSucceeds(desk.start("python3", "-B", unitTest));
     await assertCountsVisits(
       onDeno,
       () => desk.start("python3", "-B", source, ...desk.groupOptions),
@@ -145,6 +164,8 @@ ioTest({
     ).end();
     const built = await desk.start("go", "build", "-o", executable, source).end();
     assert.equal(built.stderr, "");
+    await desk.write("clients/go/README.md", "go", 1, "main_test.go");
+    await assertSucceeds(desk.start("go", "test"));
     await assertCountsVisits(onDeno, () => desk.start(executable, ...desk.groupOptions));
   },
 });

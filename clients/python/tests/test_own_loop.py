@@ -74,18 +74,16 @@ class OwnLoopTest(unittest.IsolatedAsyncioTestCase):
             self.group.snapshot(1, digest="d")
         self.assertEqual(self.written(), [{"snapshot-written": True, "digest": "d"}])
 
-    async def test_a_possible_loss_causes_one_warning_for_each_field(self):
+    async def test_a_value_that_json_changes_causes_one_warning(self):
         with contextlib.redirect_stderr(io.StringIO()) as output:
             self.group.snapshot({"a": {1: 1, 2: 2}})
-            self.group.snapshot({"a": {3: 3}, "b": {1: 1}})
-        self.assertRegex(output.getvalue(), r"\A.*warning.*'a'.*\n.*warning.*'b'.*\n\Z")
+            self.group.snapshot({"a": {3: 3}, "b": {1: 1, "1": 2}})
+        self.assertRegex(output.getvalue(), r"\A.*warning.*'a'.*\n\Z")
         self.assertEqual(len(self.written()), 2)
 
-    async def test_a_certain_loss_is_never_given(self):
+    async def test_a_value_that_json_lacks_is_named(self):
         with self.assertRaisesRegex(TypeError, r"state\['a'\]"):
             self.group.snapshot({"a": {1}})
-        with contextlib.redirect_stderr(io.StringIO()):
-            self.group.snapshot({1: 1, "1": 2})
-        with self.assertRaisesRegex(mpcomm.MemberError, "collides"):
-            await self.next_event()
+        with self.assertRaisesRegex(ValueError, r"state\[1\]"):
+            self.group.snapshot([0.0, float("nan")])
         self.assertEqual(self.written(), [])

@@ -138,8 +138,7 @@ export interface Group<Result = unknown> extends AsyncIterable<GroupEvent>, Asyn
   call(request: string | Uint8Array, options?: CallOptions): Promise<Result>;
   /**
    * A linearizable read: resolves once this program has applied every message that any member had
-   * delivered before this call. It writes nothing to the log or the disk. Look at the state before
-   * you await anything else, since a trial restore may follow.
+   * delivered before this call. It writes nothing to the log or the disk.
    *
    * Like a call, it keeps waiting while the member is cut off, and rejects if the member ends. It
    * also rejects if the order isn't total, or the executable is too old. It waits for `apply`, or

@@ -85,7 +85,7 @@ export async function joinGroup<State, Result = unknown>(
     writeSnapshot,
     readSnapshot,
     digest,
-    trialRestores,
+    trialRestores: _ignored,
     ...memberOptions
   } = Object(options) as AllOptions<unknown, Result>;
   const { data } = memberOptions;
@@ -100,15 +100,7 @@ export async function joinGroup<State, Result = unknown>(
   if (!hasState && !fromNowOn) {
     throw new TypeError("joinGroup needs snapshot and restore, or fromNowOn: true");
   }
-  const snapshots = hasState
-    ? await Snapshots.create({
-      jsonState,
-      fileState,
-      digest,
-      trialRestores,
-      isDurable: data !== undefined,
-    })
-    : null;
+  const snapshots = hasState ? await Snapshots.create({ jsonState, fileState, digest }) : null;
   const child = spawnMember(executable, memberArguments(memberOptions, fromNowOn));
   return await new Replica(child, { apply, snapshots, data, hasHistory: !fromNowOn }).begin();
 }

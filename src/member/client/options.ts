@@ -73,8 +73,8 @@ export interface StateOptions<State> {
   /**
    * Returns the state as a JSON value, so that joiners don't need all earlier messages.
    *
-   * Every result is checked. A `Map` or `Set`, or a value such as a `Date` that `restore` doesn't
-   * convert back, ends the member with an error that names the field.
+   * A value that JSON doesn't preserve, such as a `Date`, causes one `warning` event that names the
+   * field. A snapshot with a `Map`, `Set`, `BigInt` or typed array isn't saved.
    */
   readonly snapshot: () => State | Promise<State>;
   /**
@@ -106,12 +106,7 @@ export interface CheckOptions {
    * states are then compared by it, not by their JSON. Without it, `writeSnapshot` is unchecked.
    */
   readonly digest?: () => string | Promise<string>;
-  /**
-   * Whether the client may test the program by restoring its snapshots into the live state. Turn it
-   * off if a restore has side effects. By default, the client restores the current snapshot. With
-   * `data` it also restores an earlier one, if there is a `digest`, or if `snapshot` and `restore`
-   * are synchronous, so that no other code sees the earlier state. With `true` it always does.
-   */
+  /** @deprecated It has no effect. */
   readonly trialRestores?: boolean;
 }
 

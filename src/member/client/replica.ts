@@ -22,7 +22,6 @@ import { MemberProcess } from "./member_process.ts";
 import { Outbox } from "./outbox.ts";
 import { PendingReads } from "./pending_reads.ts";
 import { encodeOutcome, type Outcome, RequestTable, resultOf } from "./request_table.ts";
-import { SnapshotRefusal } from "./restore_checker.ts";
 import type { Snapshots } from "./snapshots.ts";
 
 interface Program<Result> {
@@ -73,8 +72,8 @@ export class Replica<Result> implements Group<Result> {
   #appliedCount = 0;
   /** What to do once the program has applied `count` of those lines, in ascending order. */
   readonly #barriers: { readonly count: number; readonly action: () => void }[] = [];
-  /** The `seq` of this program's latest message that its state includes. */
-  #ownSeq = 0;
+  /** A snapshot is checked after the first message, since the member may not ask for a long time. */
+  #earlyCheck: "waiting" | "due" | "done" = "waiting";
   #isInApply = false;
   #requests = new RequestTable([]);
   /** With `apply`: resolves when all lines are processed and all calls are settled. */
@@ -207,9 +206,8 @@ export class Replica<Result> implements Group<Result> {
   #abort(cause: unknown, context = ""): void {
     if (this.#isAborted) return;
     const reason = cause instanceof Error ? cause.message : cause;
-    const hasUsefulStack = cause instanceof Error && !(cause instanceof SnapshotRefusal);
     // The program may have no loop that would get the error.
-    process.stderr.write(`mpcomm: ${context}${hasUsefulStack ? cause.stack : reason}\n`);
+    process.stderr.write(`mpcomm: ${context}${cause instanceof Error ? cause.stack : reason}\n`);
     this.#failure = new Error(`The replica has failed: ${context}${reason}`, { cause });
     this.#isLeaving = this.#isAborted = true;
     this.#outbox.rejectUnsent(this.#failure);
@@ -218,23 +216,21 @@ export class Replica<Result> implements Group<Result> {
   }
 
   async *#processLines(): AsyncGenerator<GroupEvent> {
-    const { apply, snapshots, hasHistory } = this.#program;
-    if (this.#isAborted) this.#throwIfFailed();
+    const { apply } = this.#program;
     for (;;) {
       if (this.#outbox.requeueExpired(this.#requests, !this.#isLeaving)) {
         this.#whenApplied(this.#outbox.hold());
       }
       // A program that asks for the next event has applied the previous one.
       this.#markApplied();
-      if (hasHistory && snapshots?.checker.isEarlyCheckDue) {
-        await this.#guard(snapshots.checker.checkEarly(this.#ownSeq));
-      }
+      if (this.#earlyCheck === "due") await this.#checkEarly();
       if (this.#nextIndex === this.#lines.length && !await this.#takeBatch()) return;
       const line = this.#lines[this.#nextIndex]!;
       if (line.event === "restore" || line.event === "snapshot-wanted") {
         // If `restore` or `snapshot` throws, the line stays unread, so that the next `for await`
         // loop retries the call. The program can't continue until it succeeds.
-        await this.#guard(line.event === "restore" ? this.#restore(line) : this.#save(line.file));
+        await (line.event === "restore" ? this.#restore(line) : this.#save(line.file));
+        this.#reportWarnings();
         this.#nextIndex++;
         continue;
       }
@@ -278,15 +274,12 @@ export class Replica<Result> implements Group<Result> {
   #admit({ position, self, seq }: Message, key: RequestKey | null): boolean {
     this.position = position;
     this.#startedCount++;
-    if (self) {
-      this.#ownSeq = seq;
-      this.#outbox.markDelivered(seq, this.#requests);
-    }
+    if (self) this.#outbox.markDelivered(seq, this.#requests);
     if (key !== null && this.#requests.has(key.id)) {
       if (self) this.#outbox.settle(seq, this.#requests.outcome(key));
       return false;
     }
-    this.#program.snapshots?.checker.countMessage();
+    if (this.#earlyCheck === "waiting" && this.#program.hasHistory) this.#earlyCheck = "due";
     return true;
   }
 
@@ -320,7 +313,6 @@ export class Replica<Result> implements Group<Result> {
     const { snapshots } = this.#program;
     if (snapshots !== null) {
       this.position = line.position;
-      this.#ownSeq = line.own;
       const requests = new RequestTable(await snapshots.restore(line), this.#requests);
       const mayBeOld = this.#hasBeenReady || this.#outbox.hasReachedEarlyLimit;
       const hasGap = mayBeOld && requests.hasGapAfter(this.#requests.addedCount);
@@ -331,21 +323,13 @@ export class Replica<Result> implements Group<Result> {
   }
 
   async #save(file: string | undefined): Promise<void> {
-    const answer = await this.#program.snapshots?.save(this.#requests.rows(), file, this.#ownSeq);
-    if (answer !== undefined) this.#member.write(answer);
+    const answer = await this.#program.snapshots?.save(this.#requests.rows(), file);
+    if (answer) this.#member.write(answer);
   }
 
-  /** Awaits work on a snapshot, and acts on what its checks have found. */
-  async #guard(work: Promise<void>): Promise<void> {
-    try {
-      await work;
-    } catch (error) {
-      if (error instanceof SnapshotRefusal) {
-        this.#abort(error);
-        this.#isFailureReported = this.#program.apply === null;
-      }
-      throw error;
-    }
+  async #checkEarly(): Promise<void> {
+    this.#earlyCheck = "done";
+    await this.#program.snapshots?.checker.checkEarly();
     this.#reportWarnings();
   }
 

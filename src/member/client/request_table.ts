@@ -100,8 +100,9 @@ export function encodeOutcome({ result = null, error }: Outcome): string {
   if (error !== undefined) return JSON.stringify({ error });
   let problem: string;
   try {
-    const { json, lostValue } = encodeState(result);
-    if (lostValue === null) return `{"result":${json}}`;
+    const { json, unsupported } = encodeState(result);
+    const lostValue = unsupported.find(({ loss }) => loss !== "type");
+    if (lostValue === undefined) return `{"result":${json}}`;
     problem = `it contains ${lostValue.description}`;
   } catch (error) {
     problem = String(error);

@@ -2,9 +2,9 @@
 
 import { open } from "node:fs/promises";
 import type { RestoreLine } from "./lines.ts";
-import { ProgramState, type StateSettings } from "./program_state.ts";
+import type { CheckOptions, FileStateOptions, StateOptions } from "./options.ts";
 import type { RequestRow } from "./request_table.ts";
-import { RestoreChecker } from "./restore_checker.ts";
+import { SnapshotChecker } from "./snapshot_checker.ts";
 import {
   decodeInline,
   encodeHeader,
@@ -15,43 +15,60 @@ import {
   type SnapshotRecord,
   writeSnapshotFile,
 } from "./snapshot_format.ts";
-import { encodeState } from "./state_encoding.ts";
+import { type EncodedState, encodeState } from "./state_encoding.ts";
+
+/** What a program has provided. With `fileState`, `jsonState` only reads others' snapshots. */
+interface StateSettings {
+  readonly jsonState: Pick<StateOptions<unknown>, "snapshot" | "restore"> | null;
+  readonly fileState: Pick<FileStateOptions, "writeSnapshot" | "readSnapshot"> | null;
+  readonly digest: CheckOptions["digest"];
+}
 
 export class Snapshots {
-  readonly checker: RestoreChecker;
-  readonly #state: ProgramState;
+  readonly checker: SnapshotChecker;
+  readonly #settings: StateSettings;
   readonly #initialJson: string;
 
   /** Records the program's initial state. Throws a `TypeError` if JSON can't represent it. */
   static async create(settings: StateSettings): Promise<Snapshots> {
+    const { jsonState } = settings;
+    return new Snapshots(settings, encodeState(jsonState && await jsonState.snapshot()));
+  }
+
+  private constructor(settings: StateSettings, initial: EncodedState) {
     const { jsonState, fileState, digest } = settings;
-    const state = new ProgramState(settings);
-    const canCheckEarly = fileState === null || (digest !== undefined && state.allowsTrials);
-    const initial = canCheckEarly ? await state.copy() : null;
-    const { json } = initial?.encoded ?? encodeState(await jsonState?.snapshot() ?? null);
-    return new Snapshots(state, new RestoreChecker(state, initial), json);
+    this.#settings = settings;
+    this.#initialJson = initial.json;
+    this.checker = new SnapshotChecker(fileState ? null : () => jsonState!.snapshot(), digest);
+    if (fileState !== null) return;
+    // A collection is rejected even while it is empty, because later snapshots would lose entries.
+    const lost = initial.unsupported.find(({ loss }) => loss === "content");
+    if (lost !== undefined) {
+      const { path, description } = lost;
+      throw new TypeError(`snapshot must return a JSON value, but ${path} is ${description}`);
+    }
+    this.checker.checkValues(initial);
   }
 
-  private constructor(state: ProgramState, checker: RestoreChecker, initialJson: string) {
-    this.#state = state;
-    this.checker = checker;
-    this.#initialJson = initialJson;
-  }
-
-  /** Takes a snapshot, and returns the line that answers the member. */
-  async save(calls: readonly RequestRow[], path: string | undefined, own: number): Promise<string> {
-    const { fileState } = this.#state.settings;
+  /**
+   * Takes a snapshot, and returns the line that answers the member. Returns null if the snapshot has
+   * lost content, so that the member keeps the messages from which the state can be rebuilt.
+   */
+  async save(calls: readonly RequestRow[], path: string | undefined): Promise<string | null> {
+    const { jsonState, fileState } = this.#settings;
+    const digest = path === undefined ? undefined : await this.checker.digest();
     if (fileState !== null) {
-      const digest = await this.#state.digest();
       // Such a program has a durable member, which always offers a file.
       await writeSnapshotFile(path!, encodeHeader(calls, digest), fileState.writeSnapshot);
       return writtenLine(digest);
     }
-    const { encoded, digest } = await this.checker.checkedCopy(own);
-    const { json } = encoded!;
+    const encoded = encodeState(await jsonState!.snapshot());
+    const { json, unsupported } = encoded;
+    this.checker.checkValues(encoded);
+    if (unsupported.some(({ loss }) => loss === "content")) return null;
     if (path === undefined) return `{"snapshot":${encodeInline(calls, json, this.#initialJson)}}`;
     await writeSnapshotFile(path, encodeRecord(calls, json), null);
-    return writtenLine(this.checker.isComparable ? digest : null);
+    return writtenLine(digest);
   }
 
   /** Replaces the program's state, and returns the snapshot's table of requests. */
@@ -59,16 +76,15 @@ export class Snapshots {
     if (path === undefined) {
       return await this.#restoreJson(decodeInline(snapshot, this.#initialJson), own);
     }
-    const { fileState } = this.#state.settings;
+    const { fileState } = this.#settings;
     const file = await open(path);
     try {
       const { record, length } = await readSnapshotRecord(file, path);
       if (record.state !== undefined || fileState === null) {
         return await this.#restoreJson(record, own);
       }
-      const sizeBytes = (await file.stat()).size - length;
-      const read = () => fileState.readSnapshot(readChunks(file, length), own);
-      await this.checker.checkRestore({ json: null, digest: record.digest }, sizeBytes, own, read);
+      await fileState.readSnapshot(readChunks(file, length), own);
+      await this.checker.checkRestoredDigest(record.digest);
       return record.calls;
     } finally {
       await file.close();
@@ -76,22 +92,20 @@ export class Snapshots {
   }
 
   async #restoreJson(
-    { calls, state, digest }: SnapshotRecord,
+    { calls, state }: SnapshotRecord,
     own: number,
   ): Promise<readonly RequestRow[]> {
-    const { jsonState } = this.#state.settings;
+    const { jsonState } = this.#settings;
     if (state === undefined) throw new Error("Other programs in this group use binary snapshots");
     if (jsonState === null) {
       throw new Error("Other programs in this group use JSON snapshots, which need restore");
     }
-    const json = JSON.stringify(state); // The program may change what it is given.
-    const restore = () => jsonState.restore(state, own);
-    await this.checker.checkRestore({ json, digest }, json.length, own, restore);
+    await this.checker.checkRestore(state, () => jsonState.restore(state, own));
     return calls;
   }
 }
 
-/** Without a digest, the member computes one from the JSON. Null tells it not to. */
-function writtenLine(digest: string | null | undefined): string {
+/** Without a digest, the member computes one from the JSON. */
+function writtenLine(digest: string | undefined): string {
   return JSON.stringify({ "snapshot-written": true, digest });
 }

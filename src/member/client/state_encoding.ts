@@ -1,30 +1,23 @@
 /** Encodes a program's state as JSON, and finds the values that JSON doesn't preserve. */
 
-import { describeChangedKeys, hasPrivateFields } from "./hidden_data.ts";
-
 /** A value in a state that JSON doesn't preserve. */
 export interface UnsupportedValue {
+  /**
+   * - `type`: JSON has the content in another type, as for a `Date` or a class instance.
+   * - `value`: JSON has a placeholder or nothing, as for `NaN` or a function.
+   * - `content`: no `restore` can bring back a `Map`, `Set`, `BigInt` or typed array.
+   */
+  readonly loss: "type" | "value" | "content";
   /** The kind of value, such as `an instance of Set` or `NaN`. */
   readonly description: string;
   /** The location of the value, such as `state.jobs[0].workers`. */
   readonly path: string;
 }
 
-/** A state as JSON, with the first unsupported value of each kind. */
+/** A state as JSON, with the first unsupported value of each description. */
 export interface EncodedState {
   readonly json: string;
-  /** A value that can't be recovered from the JSON. */
-  lostValue: UnsupportedValue | null;
-  /** A `Map`, `Set`, `BigInt` or typed array, whose content no `restore` can bring back. */
-  lostContent: UnsupportedValue | null;
-  /** A value whose type changes in the JSON. */
-  changedValue: UnsupportedValue | null;
-  /** An instance with `#private` fields and no `toJSON`. */
-  hiddenValue: UnsupportedValue | null;
-  /** A property that is `undefined`. It reads the same after JSON has omitted it. */
-  omittedValue: UnsupportedValue | null;
-  /** Whether the state has a value that `restore` must convert back. */
-  needsConversion: boolean;
+  readonly unsupported: readonly UnsupportedValue[];
 }
 
 /**
@@ -36,24 +29,13 @@ export function encodeState(state: unknown): EncodedState {
   if (json === undefined) {
     throw new TypeError("snapshot must return a value that JSON can represent");
   }
-  const result: EncodedState = {
-    json,
-    lostValue: null,
-    lostContent: null,
-    changedValue: null,
-    hiddenValue: null,
-    omittedValue: null,
-    needsConversion: false,
-  };
+  const found = new Map<string, UnsupportedValue>();
   const pathKeys: (string | number)[] = [];
 
-  function recordUnsupported(
-    kind: "lostValue" | "lostContent" | "changedValue" | "hiddenValue" | "omittedValue",
-    description: string,
-  ): void {
-    if (result[kind] !== null) return;
-    result[kind] = { description, path: formatPath(pathKeys) };
-    if (kind !== "omittedValue") result.needsConversion = true;
+  function recordUnsupported(loss: UnsupportedValue["loss"], value: unknown): void {
+    const description = describeValue(value);
+    if (found.has(description)) return;
+    found.set(description, { loss, description, path: formatPath(pathKeys) });
   }
 
   function visitChild(key: string | number, value: unknown): void {
@@ -66,9 +48,8 @@ export function encodeState(state: unknown): EncodedState {
   function visit(value: unknown): void {
     const toJSON = (value as { readonly toJSON?: unknown } | null | undefined)?.toJSON;
     if (typeof toJSON !== "function") return visitAfterToJson(value);
-    result.needsConversion = true;
     // A program's own `toJSON` is deliberate, but the one on `Date` is easily overlooked.
-    if (isBuiltIn(value)) recordUnsupported("changedValue", describeValue(value));
+    if (isBuiltIn(value)) recordUnsupported("type", value);
     visitAfterToJson(toJSON.call(value, String(pathKeys.at(-1) ?? "")));
   }
 
@@ -76,12 +57,7 @@ export function encodeState(state: unknown): EncodedState {
     if (value === null || typeof value === "string" || typeof value === "boolean") return;
     if (Number.isFinite(value)) return;
     // An omitted property reads as undefined again, but an array element becomes null.
-    if (value === undefined) {
-      return recordUnsupported(
-        typeof pathKeys.at(-1) === "string" ? "omittedValue" : "lostValue",
-        "undefined",
-      );
-    }
+    if (value === undefined && typeof pathKeys.at(-1) === "string") return;
     if (Array.isArray(value)) {
       for (let i = 0; i < value.length; i++) visitChild(i, value[i]);
       return;
@@ -90,25 +66,26 @@ export function encodeState(state: unknown): EncodedState {
       value instanceof Map || value instanceof Set || ArrayBuffer.isView(value) ||
       typeof value === "bigint"
     ) {
-      recordUnsupported("lostContent", describeValue(value));
+      return recordUnsupported("content", value);
     }
-    if (typeof value !== "object") return recordUnsupported("lostValue", describeValue(value));
+    if (typeof value !== "object") return recordUnsupported("value", value);
     if (!isPlainObject(value)) {
-      if (isBuiltIn(value)) return recordUnsupported("lostValue", describeValue(value));
-      const isHidden = !("toJSON" in value) && hasPrivateFields(value);
-      recordUnsupported(isHidden ? "hiddenValue" : "changedValue", describeValue(value));
+      if (isBuiltIn(value)) return recordUnsupported("value", value);
+      recordUnsupported("type", value);
     }
-    const changedKeys = describeChangedKeys(value);
-    if (changedKeys !== null) recordUnsupported("changedValue", changedKeys);
     for (const key of Object.keys(value)) visitChild(key, value[key as keyof typeof value]);
   }
 
-  visit(state);
-  return result;
+  try {
+    visit(state);
+  } catch {
+    // The JSON is valid even if the state is too deep for this pass, or a getter throws in it.
+  }
+  return { json, unsupported: [...found.values()] };
 }
 
 /** Like `JSON.stringify`, but leaves a `BigInt` to the caller, which can name its path. */
-export function stringify(state: unknown): string | undefined {
+function stringify(state: unknown): string | undefined {
   try {
     return JSON.stringify(state);
   } catch {
@@ -116,29 +93,8 @@ export function stringify(state: unknown): string | undefined {
   }
 }
 
-export const TYPE_KEY = "\0type";
-
-/** Encodes a state for comparison: a value of a type that JSON lacks is `{ [TYPE_KEY], value }`. */
-export function encodeWithTypes(state: unknown): string {
-  return JSON.stringify(state, function (this: Record<string, unknown>, key, value) {
-    const original = this[key];
-    const isOmitted = original === undefined && !Array.isArray(this);
-    if (TYPE_KEY in this || isOmitted) return value;
-    const type = describeChangedKeys(value) ??
-      (hasJsonType(original) ? null : describeValue(original));
-    return type === null ? value : { [TYPE_KEY]: type, value };
-  });
-}
-
 export function formatPath(keys: readonly (string | number)[]): string {
   return `state${keys.map((key) => typeof key === "number" ? `[${key}]` : `.${key}`).join("")}`;
-}
-
-function hasJsonType(value: unknown): boolean {
-  if (typeof value === "object") {
-    return value === null || Array.isArray(value) || isPlainObject(value);
-  }
-  return typeof value === "string" || typeof value === "boolean" || Number.isFinite(value);
 }
 
 function isPlainObject(value: object): boolean {

@@ -176,7 +176,8 @@ ioTest("a state that couldn't be saved or restored is the next loop's first task
   const join = async () => {
     const state = { count: 0, failures: 0 };
     const act = (does: string, done: () => number) => {
-      if (state.failures++ === 0) throw new Error(`can't ${does} now`);
+      // The first snapshot is the client's own, whose failure only causes a warning.
+      if (state.failures++ < (does === "save" ? 2 : 1)) throw new Error(`can't ${does} now`);
       return done();
     };
     const isSaved = () => state.count > 0;

@@ -38,15 +38,16 @@ export class MockMember implements AsyncDisposable {
   static async start(
     command: readonly string[],
     folder: ProgramFolder,
-    variant: Variant,
+    variant: string,
     listening: object,
   ): Promise<MockMember> {
     const server = createServer({ allowHalfOpen: true }).listen(0, "127.0.0.1");
     await once(server, "listening");
     folder.add("mpcomm", `exec deno eval '${RELAY}' ${(server.address() as AddressInfo).port}`);
     const replica = new Replica(command, folder, { name: "a", isDurable: true, variant });
-    const [socket] = await once(server, "connection");
-    server.close();
+    const earlyEnd = replica.end().then(({ stderr }) => assert.fail(`It has ended: ${stderr}`));
+    const [socket] = await Promise.race([once(server, "connection"), earlyEnd])
+      .finally(() => server.close());
     const member = new MockMember(replica, socket, `${folder.path}/snapshot`);
     member.send({ event: "listening", name: "a", ...listening });
     return member;
@@ -144,7 +145,7 @@ export class MockMember implements AsyncDisposable {
     return this.replica.stderr.split("\n").filter((line) => line !== "");
   }
 
-  async snapshotFile(answer: { readonly digest?: string | null } = {}): Promise<string> {
+  async snapshotFile(answer: { readonly digest?: string } = {}): Promise<string> {
     this.send({ event: "snapshot-wanted", file: this.file, position: this.#position });
     assert.deepEqual(await this.read(), { "snapshot-written": true, ...answer });
     return Deno.readTextFileSync(this.file);

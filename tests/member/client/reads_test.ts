@@ -66,19 +66,6 @@ testEachClient("reads", {
     assert.deepEqual(await outcome, { result: 1 });
   },
 
-  async "a read never sees the earlier state of a trial restore"(start) {
-    await using member = await start("plain");
-    for (let count = 1; count <= 32; count++) {
-      const { outcome } = await member.beginRead();
-      member.sendTogether(() => {
-        member.send({ event: "readable", count });
-        member.deliver("put x");
-      });
-      const { result } = await outcome as { result: { changes: number } };
-      assert.ok(result.changes >= count - 1, `read ${count} saw ${result.changes} changes`);
-    }
-  },
-
   async "a read fails when the member ends"(start) {
     await using member = await start();
     const { outcome } = await member.beginRead();

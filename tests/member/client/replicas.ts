@@ -25,27 +25,16 @@ export type Language = typeof LANGUAGES[number];
 
 /**
  * - `plain`: `restore` is correct, except that it doesn't convert `balances` back.
- * - `converting`: it does convert them back.
  * - `merging`: it adds to the items that are there.
  * - `forgetful`: it leaves `changes` as it is.
- * - `monotonic`: it never lowers `changes`.
- * - `timestamped`: the snapshot also has the current time, as `seconds`.
- * - `unordered`: the snapshot also has a list `tags`, which `restore` reverses.
+ * - `failing`: `snapshot` throws after the first change.
  *
  * With `-file`, the program writes and reads the snapshot file itself. With `-digest`, its digest is
- * `changes`. With `-untried`, it turns trial restores off.
+ * `changes`. With `-untried`, it passes a released option that has no effect.
  */
 export type Variant = `${Behavior}${"" | "-file"}${"" | "-digest"}${"" | "-untried"}`;
 
-type Behavior =
-  | "count"
-  | "plain"
-  | "converting"
-  | "merging"
-  | "forgetful"
-  | "monotonic"
-  | "timestamped"
-  | "unordered";
+type Behavior = "count" | "plain" | "merging" | "forgetful" | "failing";
 
 export type Outcome = { readonly result: unknown } | { readonly code: string };
 
@@ -60,7 +49,7 @@ export function isInstalled(language: Language): boolean {
   return new Deno.Command("sh", { args: ["-c", `command -v ${command}`] }).outputSync().success;
 }
 
-/** Returns the command that starts a program of `replicas/`. For Go, it builds it first. */
+/** Returns the command for a program, by its path from `replicas/`. For Go, it builds it first. */
 export async function prepare(
   language: Language,
   folder: ProgramFolder,
@@ -109,7 +98,8 @@ async function buildGo(folder: ProgramFolder, ...sources: string[]): Promise<str
 export interface ReplicaOptions {
   readonly name: string;
   readonly isDurable: boolean;
-  readonly variant: Variant;
+  /** A `Variant`, or whatever another program expects in the environment variable `VARIANT`. */
+  readonly variant: string;
 }
 
 export class Replica extends Program {

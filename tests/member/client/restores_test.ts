@@ -1,7 +1,6 @@
-/** The three clients check that a program's snapshots restore exactly. */
+/** The three clients warn of snapshots that may not restore the state, and keep the program running. */
 
 import assert from "node:assert/strict";
-import { setTimeout } from "node:timers/promises";
 import { type MockMember, record, testEachClient } from "./mock_member.ts";
 
 function restore(member: MockMember, state: object): void {
@@ -9,134 +8,82 @@ function restore(member: MockMember, state: object): void {
 }
 
 async function assertWarnedOnce(member: MockMember, field: RegExp): Promise<void> {
-  await member.settle();
+  assert.ok("result" in await member.call("put last"));
   const lines = await member.finish();
   assert.equal(lines.length, 1, lines.join("\n"));
   assert.match(lines[0], /warning.*snapshot/);
   assert.match(lines[0], field);
 }
 
-/** No early check follows the next three messages. */
-const FOUR_PUTS = ["put d", "put c", "put b", "put a"];
-
 testEachClient("restores", {
-  async "a lossy snapshot is refused by field, before the member asks for one"(start) {
-    await using member = await start("plain");
-    const { text, outcome } = await member.beginCall("put a");
-    member.deliver("lossy");
-    member.deliverOwn(text);
-    assert.deepEqual(await outcome, { code: "other" });
-    await member.assertEnded(/snapshot.*balances/i);
-    assert.match(`${(await member.replica.event("failed")).reason}`, /snapshot.*balances/i);
-  },
-
-  async "a snapshot that becomes lossy later is never given"(start) {
-    await using member = await start("plain");
-    member.deliver(...FOUR_PUTS);
-    await member.snapshotFile();
-    member.deliver("lossy");
-    await member.assertEnded(/snapshot.*balances/i);
-  },
-
-  async "a correct program keeps its state, and nothing is printed"(start) {
-    await using member = await start("converting");
-    member.deliver("lossy", ...FOUR_PUTS, "delete d", "delete c", "delete b");
+  async "a correct program restores only the member's snapshots, and nothing is printed"(start) {
+    await using member = await start("plain-untried");
+    member.deliver("put d", "put c", "put b", "put a", "delete d", "delete c", "delete b");
     const content = await member.snapshotFile();
-    const { state } = JSON.parse(content);
-    assert.deepEqual([state.items, state.changes], [{ a: 1 }, 8]);
     member.deliver("put e");
     member.restoreFile(content);
-    assert.deepEqual(await member.snapshot(), state);
+    assert.deepEqual(await member.snapshot(), { items: { a: 1 }, changes: 7 });
     restore(member, { changes: 9, items: { z: 1, y: 1 } });
     member.send({ event: "restore", snapshot: null, own: 0 });
     assert.deepEqual(await member.snapshot(), { items: {}, changes: 0 });
     assert.deepEqual(await member.finish(), []);
+    assert.equal(member.replica.events("loading").length, 3);
   },
 
-  async "a restore that forgets a field is refused, given a fresh copy"(start, language) {
+  async "a value that JSON changes is named before the member asks for a snapshot"(start) {
+    await using member = await start("plain");
+    member.deliver("lossy");
+    await assertWarnedOnce(member, /balances/i);
+    assert.deepEqual(member.replica.events("loading"), []);
+  },
+
+  async "a later one is named once, and the snapshots are given"(start) {
+    await using member = await start("plain");
+    member.deliver("put a", "lossy");
+    await member.snapshotFile();
+    await member.snapshotFile();
+    await assertWarnedOnce(member, /balances/i);
+  },
+
+  async "a snapshot that fails early or after a restore only causes a warning"(start) {
+    await using member = await start("failing");
+    member.deliver("put a");
+    restore(member, { items: {}, changes: 2 });
+    await assertWarnedOnce(member, /not now/);
+  },
+
+  async "a field that restore forgets is named once"(start) {
     await using member = await start("forgetful");
     member.deliver("put a");
-    if (language === "TypeScript") await assertWarnedOnce(member, /changes/i);
-    else await member.assertEnded(/snapshot.*changes/i);
+    restore(member, { items: { a: 1 }, changes: 2 });
+    restore(member, { items: { a: 1 }, changes: 3 });
+    await assertWarnedOnce(member, /changes\W* has changed/);
   },
 
-  async "a field that never goes back only causes a warning"(start) {
-    await using member = await start("monotonic");
-    member.deliver(...FOUR_PUTS);
-    assert.equal(JSON.parse(await member.snapshotFile()).state.changes, 4);
-    await assertWarnedOnce(member, /changes/i);
-  },
-
-  async "a timestamp in whole seconds makes the snapshot unchecked"(start) {
-    await using member = await start("timestamped");
-    await member.call("put a");
-    await setTimeout(1100); // The next trial goes back to another second.
-    member.deliver(...FOUR_PUTS);
-    await member.snapshotFile({ digest: null });
-    restore(member, { items: {}, changes: 9, seconds: 1 });
-    assert.deepEqual(await member.call("put b"), { result: 10 });
-    await assertWarnedOnce(member, /seconds/i);
-  },
-
-  async "a merging restore only causes a warning while the state grows"(start) {
+  async "an entry that a merging restore keeps is named"(start) {
     await using member = await start("merging");
-    member.deliver(...FOUR_PUTS);
-    assert.deepEqual(await member.snapshot(), { items: { a: 1, b: 1, c: 1, d: 1 }, changes: 4 });
-    await assertWarnedOnce(member, /items/i);
-  },
-
-  async "a merging restore is refused once the program deletes"(start) {
-    await using member = await start("merging");
-    member.deliver(...FOUR_PUTS, "delete a");
-    await member.assertEnded(/snapshot.*items\W+a\b/i);
-  },
-
-  async "without trial restores, a real restore is still checked"(start) {
-    await using member = await start("merging-untried");
     member.deliver("put stale");
-    await member.call("put b");
-    assert.deepEqual(member.replica.events("loading"), []);
     restore(member, { items: { b: 1 }, changes: 3 });
-    await member.assertEnded(/snapshot.*items\W+stale/i);
+    await assertWarnedOnce(member, /items\W+stale/);
   },
 
-  async "a fresh program may migrate an older snapshot"(start) {
-    await using member = await start("plain");
-    restore(member, { items: { a: 1 } });
-    assert.deepEqual(await member.call("put b"), { result: 1 });
-    await assertWarnedOnce(member, /changes/i);
-  },
-
-  async "a list whose order changes makes the snapshot unchecked"(start) {
-    await using member = await start("unordered");
-    member.deliver(...FOUR_PUTS);
-    await member.snapshotFile({ digest: null });
-    await assertWarnedOnce(member, /tags/i);
-  },
-
-  async "the program's own digest decides what is equal"(start) {
-    await using member = await start("unordered-digest");
-    member.deliver(...FOUR_PUTS);
-    member.restoreFile(await member.snapshotFile({ digest: "4" }));
+  async "with a digest, the JSON isn't compared"(start) {
+    await using member = await start("merging-digest");
+    member.deliver("put cached");
+    restore(member, { items: {}, changes: 4 });
     await member.snapshotFile({ digest: "4" });
     assert.deepEqual(await member.finish(), []);
   },
 
-  async "an opaque snapshot stores its digest, which a restore must reproduce"(start) {
+  async "an opaque snapshot stores its digest, which a restore should reproduce"(start) {
     await using member = await start("plain-file-digest");
-    member.deliver(...FOUR_PUTS);
-    const content = await member.snapshotFile({ digest: "4" });
-    member.deliver("put e");
-    member.restoreFile(content);
-    await member.snapshotFile({ digest: "4" });
-    member.restoreFile(content.replace('"digest":"4"', '"digest":"5"'));
-    await member.assertEnded(/snapshot.*digest/i);
-  },
-
-  async "an opaque snapshot with a digest is tried early"(start) {
-    await using member = await start("forgetful-file-digest");
     member.deliver("put a");
-    await member.assertEnded(/snapshot.*digest/i);
+    const content = await member.snapshotFile({ digest: "1" });
+    member.deliver("put b");
+    member.restoreFile(content);
+    await member.snapshotFile({ digest: "1" });
+    member.restoreFile(content.replace('"digest":"1"', '"digest":"2"'));
+    await assertWarnedOnce(member, /digest has changed/);
   },
 
   async "the applied position is reported only when the snapshot has loaded"(start) {

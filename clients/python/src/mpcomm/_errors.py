@@ -1,6 +1,7 @@
 """Errors and warnings."""
 
 import sys
+from contextlib import suppress
 
 
 class CallError(Exception):
@@ -26,8 +27,9 @@ class MemberError(ConnectionError):
 
 
 class SnapshotError(Exception):
-    """A snapshot doesn't restore the state. The program sees it as the reason of a MemberError."""
+    """A snapshot can't be encoded. The program sees it as the reason of a MemberError."""
 
 
 def warn(message: str) -> None:
-    print(f"mpcomm: warning: {message}", file=sys.stderr, flush=True)
+    with suppress(OSError, ValueError):  # The program may have closed stderr.
+        print(f"mpcomm: warning: {message}", file=sys.stderr, flush=True)

@@ -16,7 +16,7 @@ from ._calls import Call, CallQueue, RequestTable, encode_outcome
 from ._checker import SnapshotChecker
 from ._errors import CallError, MemberError, SnapshotError
 from ._reads import PendingReads
-from ._state import FileState, State, check_digest, check_methods
+from ._state import FileState, State, check_methods
 from ._wire import check_record, encode_record, is_record, read_record_line, to_json, unwrap, wrap
 
 # So many events wait here for a slow program. More wait in its member, which then holds up the others.
@@ -29,7 +29,7 @@ _EARLY_CHARS_MAX = 16 * 2**20
 _CHANGES = {"deliver", "restore"}
 _CONTROLS = {"pause", "resume", "applied-wanted", "expired"}
 _ACTIONS = {
-    "deliver": "check a snapshot",
+    "deliver": "apply a message",
     "restore": "restore a snapshot",
     "snapshot-wanted": "take a snapshot",
 }
@@ -42,14 +42,13 @@ async def join(
     *options: str,
     command: str = "mpcomm",
     state: State | FileState | None = None,
-    trial_restores: bool = True,
+    trial_restores: bool = True,  # It has no effect.
 ) -> Group:
     """Starts `mpcomm member` with these options. Raises an OSError if that fails.
 
     With a `state`, the group calls its methods instead of yielding `deliver`, `snapshot-wanted` and
-    `restore`. It also restores some snapshots as a trial, into a copy of the state where possible, and ends
-    the member if they lose something. Pass `trial_restores=False` if `restore` has side effects."""
-    group = Group(state, "--from-now-on" not in options, _data_directory(options), trial_restores)
+    `restore`. It warns on stderr if a snapshot may not restore the state."""
+    group = Group(state, "--from-now-on" not in options, _data_directory(options))
     env = {**os.environ, "MPCOMM_PROGRAM_FEATURES": "applied,expired"}
     loop = asyncio.get_running_loop()
     try:
@@ -94,7 +93,7 @@ class Group(asyncio.SubprocessProtocol):
         state: Any = None,
         has_history: bool = True,
         data: str | None = None,
-        trial_restores: bool = True,
+        trial_restores: bool = True,  # It has no effect.
     ) -> None:
         uses_files = data is not None and hasattr(state, "write_snapshot")
         if state is not None:
@@ -105,9 +104,8 @@ class Group(asyncio.SubprocessProtocol):
         self._state = state
         self._has_history = has_history
         self._data = data
-        self._checker = SnapshotChecker(
-            state, uses_files=uses_files, allows_trials=trial_restores and has_history
-        )
+        self._checker = SnapshotChecker(state, uses_files)
+        self._needs_early_check = has_history  # The member may not ask for a snapshot for a long time.
         self._queued_changes = 0  # how many `deliver` and `restore` events were queued for the program's loop
         self._taken_changes = 0  # how many of those it has taken
         self._applied_changes = 0  # and how many it has finished with
@@ -193,17 +191,15 @@ class Group(asyncio.SubprocessProtocol):
 
     def snapshot(self, state: Any, digest: str | None = None) -> None:
         """Answers `snapshot-wanted`, before the next event is read. The state is anything that JSON has,
-        or this raises a TypeError or a ValueError. If JSON is sure to lose some of it, the member ends.
+        or this raises a TypeError or a ValueError.
 
         With a `digest` of 1 to 256 characters, replicas are compared by that instead of by the state."""
         try:
-            self._give_snapshot(state, None if digest is None else check_digest(digest))
+            self._give_snapshot(state, None if digest is None else self._checker.valid_digest(digest))
         except SnapshotError as error:
             if isinstance(error.__cause__, TypeError):
                 raise TypeError(str(error)) from None
-            if isinstance(error.__cause__, ValueError):
-                raise ValueError(str(error)) from None
-            self._abort(str(error))
+            raise ValueError(str(error)) from None
 
     def leave(self) -> asyncio.Future[None]:
         """Leaves the group once all is delivered. Read on until then, or await the result: both raise a
@@ -288,13 +284,14 @@ class Group(asyncio.SubprocessProtocol):
             traceback.print_exc()
             self._abort(self._describe_failure(sender, number, error))
             return False
-        if self._has_history:
-            self._checker.after_apply()
         if id:
             encoded = encode_outcome(outcome)
             self._requests.add(id, digest, encoded)
             self._unsent_calls.settle(id, self._requests)
             outcome = json.loads(encoded) if encoded and call is not None else {}
+        if self._needs_early_check:
+            self._needs_early_check = False
+            self._checker.check_early()
         if call is not None:
             self._sent_calls.pop(seq).settle(outcome)
         return False
@@ -337,7 +334,7 @@ class Group(asyncio.SubprocessProtocol):
             if text is None:
                 self._state.write_snapshot(file)
         self._snapshot_file = None
-        if digest is None and self._checker.is_comparable:
+        if digest is None:
             self._write({"snapshot-written": True})
         else:
             self._write({"snapshot-written": True, "digest": digest})

@@ -56,10 +56,7 @@ func (s *state) Restore(saved json.RawMessage) { json.Unmarshal(saved, &s.value)
 type fields struct {
 	Items    map[string]int `json:"items"`
 	Changes  int            `json:"changes"`
-	Tags     []string       `json:"tags,omitempty"`
-	Exported int            `json:"exported,omitempty"`
-	Seconds  int64          `json:"seconds,omitempty"`
-	balances int
+	Balances any            `json:"balances,omitempty"`
 }
 
 type inventory struct {
@@ -70,7 +67,7 @@ type inventory struct {
 func (s *inventory) Apply(message Message) any {
 	switch verb, key, _ := strings.Cut(message.Text, " "); verb {
 	case "lossy":
-		s.balances, s.Exported = 100, 100
+		s.Balances = 100
 	case "delete":
 		delete(s.Items, key)
 	case "local":
@@ -83,11 +80,10 @@ func (s *inventory) Apply(message Message) any {
 }
 
 func (s *inventory) Snapshot() any {
-	saved := s.fields
-	if is("timestamped") {
-		saved.Seconds = time.Now().Unix()
+	if is("failing") && s.Changes > 0 {
+		panic("not now")
 	}
-	return saved
+	return s.fields
 }
 
 func (s *inventory) Restore(saved json.RawMessage) {
@@ -102,14 +98,8 @@ func (s *inventory) Restore(saved json.RawMessage) {
 	if err := json.Unmarshal(saved, &next); err != nil {
 		panic(err)
 	}
-	next.Seconds = 0
-	switch {
-	case is("forgetful"), is("monotonic") && next.Changes < s.Changes:
+	if is("forgetful") {
 		next.Changes = s.Changes
-	case is("unordered"):
-		next.Tags = []string{next.Tags[1], next.Tags[0]}
-	case is("converting"):
-		next.balances = next.Exported
 	}
 	s.fields = next
 }
@@ -138,9 +128,6 @@ func (s *digestFileState) Digest() string { return strconv.Itoa(s.Snapshot().(fi
 
 func newState() State {
 	initial := inventory{fields: fields{Items: map[string]int{}}}
-	if is("unordered") {
-		initial.Tags = []string{"x", "y"}
-	}
 	var base State = &initial
 	if is("count") {
 		base = &state{value: 0.0}

@@ -38,8 +38,6 @@ class Count:
 class Inventory:
     def __init__(self):
         self.fields = {"changes": 0, "items": {}}
-        if "unordered" in TRAITS:
-            self.fields["tags"] = ["x", "y"]
 
     def apply(self, message):
         verb, _, key = message["text"].partition(" ")
@@ -53,8 +51,8 @@ class Inventory:
         return self.fields["changes"]
 
     def snapshot(self):
-        if "timestamped" in TRAITS:
-            return {**self.fields, "seconds": int(time.time())}
+        if "failing" in TRAITS and self.fields["changes"] > 0:
+            raise RuntimeError("not now")
         return self.fields
 
     def restore(self, saved):
@@ -63,15 +61,8 @@ class Inventory:
             time.sleep(0.01)
         if "merging" in TRAITS:
             saved["items"] = {**self.fields["items"], **saved["items"]}
-        saved.pop("seconds", None)
-        if "monotonic" in TRAITS:
-            saved["changes"] = max(saved["changes"], self.fields["changes"])
         if "forgetful" in TRAITS:
             saved["changes"] = self.fields["changes"]
-        if "unordered" in TRAITS:
-            saved["tags"].reverse()
-        if "converting" in TRAITS and "balances" in saved:
-            saved["balances"] = {int(key): value for key, value in saved["balances"].items()}
         self.fields = {"changes": 0, **saved}
 
 

@@ -26,24 +26,18 @@ const count = {
 let items: Record<string, number> = {};
 let changes = 0;
 let balances: Date | undefined;
-let tags = ["x", "y"];
 
 const inventory = {
-  snapshot: () => ({
-    items,
-    changes,
-    ...(balances && { balances }),
-    ...(is("unordered") && { tags }),
-    ...(is("timestamped") && { seconds: Math.floor(Date.now() / 1000) }),
-  }),
+  snapshot() {
+    if (is("failing") && changes > 0) throw new Error("not now");
+    return { items, changes, ...(balances && { balances }) };
+  },
   restore(saved) {
     print({ event: "loading" });
     while (existsSync("hold")) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
     items = is("merging") ? { ...items, ...saved.items } : saved.items;
-    if (is("monotonic")) changes = Math.max(changes, saved.changes);
-    else if (!is("forgetful")) changes = saved.changes ?? 0;
-    if (is("unordered")) tags = saved.tags.toReversed();
-    balances = is("converting") && saved.balances ? new Date(saved.balances) : saved.balances;
+    if (!is("forgetful")) changes = saved.changes ?? 0;
+    balances = saved.balances;
   },
   apply({ text }: Message) {
     const [verb, key] = text.split(" ");
@@ -89,13 +83,7 @@ async function read(options: ReadOptions): Promise<unknown> {
     process.stderr.write(`${error}\n`);
     throw error;
   }
-  const snapshot = structuredClone(program.snapshot());
-  // A program's own layers of asynchronous functions may delay its look by some microtasks.
-  for (let i = 0, seenChanges = changes; i < 100; i++) {
-    await null;
-    if (changes < seenChanges) return structuredClone(program.snapshot());
-  }
-  return snapshot;
+  return structuredClone(program.snapshot());
 }
 
 createInterface(process.stdin).on("line", async (line) => {
