@@ -19,7 +19,7 @@ export const MEMBER_METRICS: Metrics<ProgramStats> = {
     ({ isLearner }) => isLearner === undefined ? null : Number(isLearner),
   ),
   mpcomm_member_lag_seconds: gauge(
-    "With --data: the age of the oldest message that this member has yet to copy from the others",
+    "With --data: how long this member has known of the oldest message that it has yet to copy",
     ({ lagMs }) => lagMs === undefined ? null : Math.round(lagMs) / 1000,
   ),
   mpcomm_member_applied_position: gauge(

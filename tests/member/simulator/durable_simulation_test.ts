@@ -59,7 +59,7 @@ DURABLE.testBugs(DURABLE_BUGS, { from: 1, runs: 2000 }, ({ parts }) => ({ parts 
   "sender-assumed-stored": { witness: LOST },
   "unsynced-accept": { witness: TWO_VIEWS, from: 12 },
   "unsynced-promise": { witness: TWO_VIEWS, from: 63 },
-  "unstored-ballot": { witness: TWO_VIEWS, from: 142 },
+  "unstored-ballot": { witness: TWO_VIEWS, from: 1667 },
   "stale-promise": { witness: /with only the promises of/, from: 184 },
   "stale-ack": { witness: /before \S+ synced it/, from: 290 },
   "stale-fetch-reply": { witness: LOST, from: 30 },

@@ -105,9 +105,9 @@ export class PaceMonitor {
     for (const id of slowIds) this.#extendProbation(id, now);
     for (const [id, probation] of this.#probations) {
       const isForgotten = this.#context.peers.find(id) === undefined;
-      const isExpired = now >= probation.until + MAX_PROBATION_MS;
+      if (isForgotten || now >= probation.until + MAX_PROBATION_MS) this.#probations.delete(id);
       // A learner whose link turns lossy must return before it falls behind.
-      if (isForgotten || isExpired || this.#window.isLossy(id)) this.#probations.delete(id);
+      else if (now < probation.until && this.#window.isLossy(id)) probation.until = now;
       // Only the time in which a process answers counts for it.
       else if (this.probationIds.includes(id) && !reachableIds.includes(id)) {
         probation.until = now + probation.durationMs;

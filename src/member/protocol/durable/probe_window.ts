@@ -20,11 +20,11 @@ const LOSS_WINDOW_ROUNDS = 128;
 /** This many missing replies in a row are an outage. A shorter gap is one loss. */
 const OUTAGE_ROUNDS = 5;
 
-/** Each loss excuses this many late replies, so a link that loses 5 % or more is hardly ever slow. */
+/** Each loss excuses this many late replies, so that four in the window excuse all. */
 const LATE_REPLIES_PER_LOSS = 8;
 
 /** A link with this many losses is certain to be lossy. */
-const LOSSY_COUNT = 8;
+const LOSSY_COUNT = 12;
 
 /** A process is slow if this many of its replies cost over `factor` times the majority's, plus slack. */
 interface Limit {
@@ -34,7 +34,7 @@ interface Limit {
 }
 
 const LIMITS: readonly Limit[] = [
-  // A stall, loss, or a long distance.
+  // A stall, an outage, or a long distance.
   { factor: 2, slackMs: 20, roundCount: 5 },
   // A small but steady delay.
   { factor: 1.5, slackMs: 2, roundCount: 24 },
