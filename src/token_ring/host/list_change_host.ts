@@ -6,6 +6,7 @@
 import type { Millis } from "../../base/process.ts";
 import type { MachineListTranslator } from "../protocol/machine_list_translator.ts";
 import type { TokenRing } from "../protocol/token_ring.ts";
+import type { RingConfig } from "../wire/list_datagrams.ts";
 import { type RingMachine, toMachineLines } from "./ring_machines.ts";
 import type { RingVoteFile } from "./ring_vote_file.ts";
 
@@ -49,11 +50,16 @@ export class ListChangeHost {
     this.#isNewList = false;
   }
 
-  /** Handles the list of another ring. */
-  onOtherList(sender: RingMachine, list: readonly RingMachine[], hasQuorum: boolean): void {
+  /** Handles the list of another ring. Returns whether the node yields because of it. */
+  onOtherList(sender: RingMachine, { machines, leaseMs }: RingConfig, hasQuorum: boolean): boolean {
     const { ring, translator, applyInput } = this.#node;
-    const ids = translator.registerRemoteList(toMachineLines([sender])[0]!, toMachineLines(list));
-    if (ids !== null) applyInput((now) => ring.onOtherList({ ...ids, hasQuorum }, now));
+    const ids = translator.registerRemoteList(toMachineLines([sender])[0]!, toMachineLines(machines));
+    if (ids === null) return false;
+    let isYielding = false;
+    applyInput((now) => {
+      isYielding = ring.onOtherList({ ...ids, leaseMs, hasQuorum }, now);
+    });
+    return isYielding;
   }
 
   /** Switches the state files of stopped machines to this node's list, if it waits for them. */

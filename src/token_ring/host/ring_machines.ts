@@ -174,8 +174,12 @@ export class RingDestinations {
 
   /** Returns a node's addresses; empty while its host name is being resolved. */
   resolve(node: ProcessId): readonly Deno.NetAddr[] {
-    return this.#cachedAddresses[node] ??
-      this.#addressBook.find(this.#machines[node]!.address).addresses;
+    return this.#cachedAddresses[node] ?? this.resolveAddress(this.#machines[node]!.address);
+  }
+
+  /** Like `resolve`, for an address that the file needn't list. */
+  resolveAddress(address: Address): readonly Deno.NetAddr[] {
+    return this.#addressBook.find(address).addresses;
   }
 
   /** Returns whether a machine in the file has this address. */

@@ -11,7 +11,7 @@ import { UdpMonitor } from "../../net/udp_monitor.ts";
 import { CallbackQueue } from "../../os/callback_queue.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import { formatNames, MachineListTranslator } from "../protocol/machine_list_translator.ts";
-import type { RingMessage, RingView, Token, Vote } from "../protocol/messages.ts";
+import type { ListQuery, MachineId, RingMessage, RingView, Token, Vote } from "../protocol/messages.ts";
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
@@ -118,6 +118,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   readonly #destinations: RingDestinations;
   readonly #tokenLink: RingTokenLink;
   readonly #voteFile: RingVoteFile;
+  readonly #translator: MachineListTranslator;
   readonly #fileLock: DisposableStack;
   readonly #listChanges: ListChangeHost;
   readonly #diagnosis: RingDiagnosis;
@@ -217,6 +218,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     this.#options = options;
     this.#socket = socket;
     this.#voteFile = voteFile;
+    this.#translator = translator;
     this.#fileLock = fileLock;
     this.#startQuorum = options.startQuorum ?? "majority";
     this.#destinations = new RingDestinations(machines, socket);
@@ -245,10 +247,10 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       },
       warn,
       ageMs: () => this.#ring.ageMs(performance.now()),
-      isYielding: () => this.#ring.isYielding,
       onOtherList: (sender, list, leaseMs, ageMs) => {
-        this.#recordMismatch(sender, { machines: list, leaseMs }, ageMs !== undefined);
-        this.#listChanges.onOtherList(sender, list, ageMs !== undefined);
+        const config = { machines: list, leaseMs };
+        this.#recordMismatch(sender, config, ageMs !== undefined);
+        return this.#listChanges.onOtherList(sender, config, ageMs !== undefined);
       },
     });
     this.#tokenLink = new RingTokenLink(
@@ -491,6 +493,15 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     else this.#transmit(to, message);
   }
 
+  sendToOtherRing(to: MachineId, query: ListQuery): void {
+    const address = this.#translator.findUnlistedAddress(to);
+    if (this.#isClosed || address === null) return;
+    const codec = this.#listExchange.codecFor(this.#options.self);
+    for (const destination of this.#destinations.resolveAddress(address)) {
+      this.#socket.send(codec.encode(query), destination);
+    }
+  }
+
   storeVote(vote: Vote): void {
     this.#persist(() => this.#voteFile.store(vote));
   }
@@ -506,6 +517,11 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       "--start-quorum all prevents that";
     this.#emitLater({ type: "warning", reason });
     this.#requests.notifyWarning(reason);
+  }
+
+  otherRingGone(): void {
+    const reason = "the other ring has been gone for a lease, so this node no longer waits for it";
+    this.#emitLater({ type: "warning", reason });
   }
 
   tokenArrived({ epoch, sequence }: Token): void {

@@ -16,7 +16,8 @@
  *
  * If two rings have formed, a node yields once a machine in its list has a quorum under the other
  * list. The rings' ages don't matter: the other ring may list none of this ring's nodes, and then
- * never hears of its quorum. If each ring lists a node of the other, both may stop.
+ * never hears of its quorum. If each ring lists a node of the other, both may stop. The wait ends
+ * when the other list has lost its majority to this one, or its ring is gone (`other_rings.ts`).
  *
  * Joint consensus itself would keep the lock available, but nodes with the old file would have to
  * count votes from a list that they don't know. Half of the previous list isn't enough, since the
@@ -35,10 +36,14 @@ import {
   MAX_EPOCH,
   type Vote,
 } from "./messages.ts";
+import { haveSameMachines, type OtherRing, OtherRings, QUERY_INTERVAL_MS } from "./other_rings.ts";
 import { broadcast, type TokenRingOutbox } from "./outbox.ts";
-import { type ListHistory, majoritySize, type TokenRingOptions } from "./ring_options.ts";
-
-const QUERY_INTERVAL_MS: Millis = 250;
+import {
+  type ListHistory,
+  majoritySize,
+  SMALL_RING_SIZE,
+  type TokenRingOptions,
+} from "./ring_options.ts";
 
 /**
  * Machines that are declared dead may have had tokens that no remaining node has seen. The ring
@@ -75,14 +80,6 @@ export type ListWait =
 export interface StoppedMachine extends Pick<ListReport, "ids" | "previous" | "floor"> {
   /** The longest time for which its last promise may still hold. */
   readonly quarantineMs: Millis;
-}
-
-/** A ring with another list, as one of its nodes has described it. */
-export interface OtherRing {
-  readonly sender: MachineId;
-  readonly list: MachineList;
-  /** Whether the sender is known to have a quorum, so that its ring may be granting the lock. */
-  readonly hasQuorum: boolean;
 }
 
 /** Returns the state to store when a node that had `oldList` is started with a new list. */
@@ -129,7 +126,7 @@ export class ListChange {
    * The lists that this process has seen lose their majority. Their remaining nodes take a while to
    * notice that they have no quorum.
    */
-  #retiredLists: readonly MachineList[] = [];
+  #retiredLists: readonly { readonly list: MachineList; readonly retiredAt: Millis }[] = [];
   /**
    * Whether the node has suspended itself in favor of another ring. Seeing a token of the node's
    * current list doesn't end that wait.
@@ -142,7 +139,7 @@ export class ListChange {
   #isEstablished: boolean;
   /** The nodes that are changing lists. Only tracked until the list is established. */
   readonly #changingNodes = new Set<ProcessId>();
-  readonly #otherLists = new Map<MachineId, MachineList>();
+  readonly #otherRings: OtherRings;
   #waitReason: ListWait | null = null;
   #nextQueryAt: Millis;
 
@@ -152,6 +149,7 @@ export class ListChange {
     this.#options = options;
     this.#outbox = outbox;
     this.#history = history;
+    this.#otherRings = new OtherRings(leaseMs);
     this.#state = { previous, floor: epochFloor, isUsed };
     this.#quarantineEndsAt = isQuarantined ? now + leaseMs : now;
     this.#previousLeaseMs = history.previousLeaseMs ?? leaseMs;
@@ -169,10 +167,6 @@ export class ListChange {
   /** Whether the ring is known to use the current list. */
   get isEstablished(): boolean {
     return this.#isEstablished;
-  }
-
-  get isYielding(): boolean {
-    return this.#isYielding;
   }
 
   /** All epochs of earlier lists are below this. */
@@ -229,12 +223,22 @@ export class ListChange {
     return this.#state.previous.length === 0 && !this.#isYielding;
   }
 
-  /** Broadcasts a query if one is due. Only call this while the node waits. */
-  tick(now: Millis): void {
-    if (now < this.#nextQueryAt) return;
+  /**
+   * Broadcasts a query if one is due. Only call this while the node waits. Returns whether the wait
+   * has ended because another ring is gone.
+   */
+  tick(now: Millis): boolean {
+    if (now < this.#nextQueryAt) return false;
     this.#nextQueryAt = now + QUERY_INTERVAL_MS;
     broadcast(this.#query, this.#options, this.#outbox);
+    const hasExpired = this.#otherRings.expire();
+    const wasBlockedByOtherRing = this.#waitReason?.reason === "other-list";
     this.#updateWait(now);
+    if (this.#waitReason === null) return hasExpired && wasBlockedByOtherRing;
+    for (const machine of this.#otherRings.countQuery()) {
+      this.#outbox.sendToOtherRing?.(machine, this.#query);
+    }
+    return false;
   }
 
   /**
@@ -248,7 +252,7 @@ export class ListChange {
     now: Millis,
     awaitsStartQuorum = false,
   ): void {
-    if (isChanging && !this.#isEstablished) this.#changingNodes.add(from);
+    if (isChanging && !this.#isEstablished && !this.#isYielding) this.#changingNodes.add(from);
     if (now >= this.#quarantineEndsAt) {
       if (isChanging) this.markUsed();
       const { previous, floor: epochFloor } = this.#state;
@@ -274,38 +278,44 @@ export class ListChange {
     if (report.previous.length === 0) this.#changingNodes.delete(from);
     // While yielding, keep the other list: its ring may continue without the node that
     // revealed it.
-    if (!this.#isYielding) { for (const id of report.ids) this.#otherLists.delete(id); }
+    if (!this.#isYielding) { for (const id of report.ids) this.#otherRings.forget(id); }
     this.#updateWait(now);
   }
 
   /**
-   * Records that `sender` uses another list. A yielding node ignores this: a list without a quorum
-   * may be a typo, and must neither prolong the wait nor replace the list that caused it.
+   * Handles a node that uses another list. If that node has a quorum, its ring may be granting the
+   * lock, and this node suspends itself. Returns whether the message makes or keeps it suspended.
    */
-  recordOtherList(sender: MachineId, list: MachineList, now: Millis): void {
-    if (this.#isEstablished || this.#isYielding) return;
-    this.#otherLists.set(sender, list);
-    this.#updateWait(now);
-  }
-
-  /**
-   * Suspends this node in favor of the ring of `sender`, which uses another list and may be
-   * granting the lock.
-   */
-  yieldTo(sender: MachineId, list: MachineList, now: Millis): void {
-    const isRetired = this.#retiredLists.some((retired) =>
-      retired.length === list.length && retired.every((id) => list.includes(id))
-    );
-    if (isRetired) return;
+  receiveOtherList(other: OtherRing, now: Millis): boolean {
+    if (!this.#mustWaitFor(other, now)) return false;
     if (this.#isEstablished) {
-      this.#otherLists.clear();
+      this.#otherRings.clear();
       this.#changingNodes.clear();
       this.#reports.clear();
       this.#isYielding = true;
       this.#isEstablished = false;
     }
-    this.#otherLists.set(sender, list);
+    this.#otherRings.record(other);
     this.#updateWait(now);
+    return this.#isYielding;
+  }
+
+  #mustWaitFor(other: OtherRing, now: Millis): boolean {
+    if (this.#state.previous.length > 0) return false; // The change has its own wait.
+    if (other.hasQuorum) return !this.#isRetired(other, now);
+    if (!this.#isYielding) return !this.#isEstablished;
+    // A list without a quorum may be a typo, and doesn't prolong the wait. But if the ring that
+    // caused the wait lists nodes of this one, it may only be yielding too. Both would then resume.
+    const presentIds = this.#findTrustedMachines(this.#history.ids);
+    return this.#otherRings.includes(other.list) && other.list.some((id) => presentIds.has(id));
+  }
+
+  /** Returns whether a node's quorum may be one that it has lost without noticing yet. */
+  #isRetired({ list, leaseMs }: OtherRing, now: Millis): boolean {
+    const noticeMs = 2 * leaseMs * Math.max(1, list.length / SMALL_RING_SIZE);
+    return this.#retiredLists.some((retired) =>
+      now < retired.retiredAt + noticeMs && haveSameMachines(retired.list, list)
+    );
   }
 
   /** Records a stopped machine of a previous list whose state file was switched to this list. */
@@ -327,16 +337,16 @@ export class ListChange {
 
   #updateWait(now: Millis): void {
     if (this.#state.previous.length > 0) return this.#updateChangeWait(now);
-    if (this.#countEstablishedReports() > 0 && !this.#isYielding) return this.#completeChange(0);
+    if (this.#countEstablishedReports() > 0 && !this.#isYielding) return this.#completeChange(0, now);
     this.#waitReason = this.#computeJoinerWait();
-    if (this.#waitReason === null && this.#isYielding) this.#completeChange(0);
+    if (this.#waitReason === null && this.#isYielding) this.#completeChange(0, now);
   }
 
   #updateChangeWait(now: Millis): void {
     // The ring already uses this list, so the change was completed without this node.
     if (this.#countEstablishedReports() >= majoritySize(this.#options.size)) {
       RING_COVERAGE_POINTS.changeJoined.hit();
-      return this.#completeChange(0);
+      return this.#completeChange(0, now);
     }
     const ownIds = this.#history.ids;
     const deadIds = [
@@ -350,9 +360,9 @@ export class ListChange {
     const canComplete = (assumedIds: readonly MachineId[]) =>
       now >= this.#quarantineEndsAt &&
       hasMajorities(this.#state.previous, this.#findTrustedMachines(assumedIds));
-    if (canComplete(ownIds)) return this.#completeChange(0);
+    if (canComplete(ownIds)) return this.#completeChange(0, now);
     if (deadIds.length > 0 && canComplete([...ownIds, ...deadIds])) {
-      return this.#completeChange(EPOCHS_SKIPPED_FOR_DEAD);
+      return this.#completeChange(EPOCHS_SKIPPED_FOR_DEAD, now);
     }
     this.#waitReason = this.#computePreviousListWait([...ownIds, ...deadIds]);
   }
@@ -385,11 +395,12 @@ export class ListChange {
     }
   }
 
-  #completeChange(skippedEpochs: number): void {
+  #completeChange(skippedEpochs: number, now: Millis): void {
     RING_COVERAGE_POINTS.changeCompleted.hit();
     const floors = this.#allReports.map(({ floor: epochFloor }) => epochFloor);
     const epochFloor = Math.min(MAX_EPOCH, Math.max(this.#state.floor, ...floors) + skippedEpochs);
-    const retired = this.#isYielding ? this.#otherLists.values() : this.#state.previous;
+    const lists = this.#isYielding ? this.#otherRings.lists : this.#state.previous;
+    const retired = lists.map((list) => ({ list, retiredAt: now }));
     this.#retiredLists = [...this.#retiredLists, ...retired].slice(-MAX_RETIRED_LISTS);
     this.#state = { previous: [], floor: epochFloor, isUsed: true };
     this.#isEstablished = true;
@@ -425,7 +436,7 @@ export class ListChange {
       return { reason: "other-nodes", nodes: [...this.#changingNodes] };
     }
     const presentIds = this.#findTrustedMachines(this.#history.ids);
-    for (const list of this.#otherLists.values()) {
+    for (const list of this.#otherRings.lists) {
       const missing = list.filter((id) => !presentIds.has(id));
       if (missing.length >= majoritySize(list.length)) return { reason: "other-list", missing };
     }

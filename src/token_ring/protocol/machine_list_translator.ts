@@ -3,6 +3,7 @@
  * what a node is waiting for after the file has changed.
  */
 
+import { type Address, readAddress } from "../../base/address.ts";
 import { fnv1a } from "../../base/fnv.ts";
 import type { StoppedMachineReport } from "./durable_state.ts";
 import type { ListWait, StoppedMachine } from "./list_change.ts";
@@ -99,6 +100,13 @@ export class MachineListTranslator {
     return { sender: computeMachineId(senderLine), list: this.#register(lines) };
   }
 
+  /** Returns the address of a machine in another node's list; null if our list has that address. */
+  findUnlistedAddress(id: MachineId): Address | null {
+    const address = lineAddress(this.#linesById.get(id)!);
+    const isListed = this.#lists.current.some((line) => lineAddress(line) === address);
+    return isListed ? null : readAddress(address);
+  }
+
   /** Describes the wait in one or two sentences, without a final full stop. */
   describeWait(wait: ListWait): string {
     switch (wait.reason) {
@@ -126,7 +134,7 @@ export class MachineListTranslator {
           `${
             this.#formatIds(wait.missing)
           } could grant the lock: waiting for its nodes to run with ` +
-          "this machines file. If that ring has been shut down permanently, restart this node";
+          "this machines file, or to be gone for a lease";
     }
   }
 

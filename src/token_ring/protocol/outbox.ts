@@ -4,7 +4,7 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { RingMessage, RingView, Token, Vote } from "./messages.ts";
+import type { ListQuery, MachineId, RingMessage, RingView, Token, Vote } from "./messages.ts";
 import type { TokenRingOptions } from "./ring_options.ts";
 
 /** Identifies a lock request at one node. */
@@ -13,6 +13,8 @@ export type LockRequestId = number;
 export interface TokenRingOutbox {
   /** Sends a datagram to another node. It may be lost, duplicated, delayed or reordered. */
   send(to: ProcessId, message: RingMessage): void;
+  /** Sends a query to a machine of another ring's list, unless this node's file has its address. */
+  sendToOtherRing?(to: MachineId, query: ListQuery): void;
   /** Stores a vote, which must be durable before any later message is sent. */
   storeVote(vote: Vote): void;
   /**
@@ -23,6 +25,8 @@ export interface TokenRingOutbox {
   storeList(floor: number, isComplete: boolean): void;
   /** This node has voted for the ring's first token, although these machines were silent. */
   startedWithout?(absent: readonly ProcessId[]): void;
+  /** The ring that this node waited for is gone, and the node takes part again. */
+  otherRingGone?(): void;
   tokenArrived(token: Token): void;
   viewChanged(view: RingView): void;
   /**

@@ -8,7 +8,7 @@
  * `acceptor.ts` and `lease.ts`.
  *
  * - Getters: `deadline`, `status`, `details`, `isStarted`, `listWait`, `maySwitchStoppedMachines`,
- *   `isYielding`, `startWait`, `ageMs`.
+ *   `startWait`, `ageMs`.
  * - Network input: `receive`, `onOtherList`.
  * - Input from the disk: `addStoppedMachine`.
  * - User commands: `start`, `requireStartQuorum`, `lock`, `unlock`, `leave`.
@@ -25,7 +25,7 @@ import { Announcements } from "./announcements.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { Election } from "./election.ts";
 import { FirstTokenDelay } from "./first_token_delay.ts";
-import { ListChange, type ListWait, type OtherRing, type StoppedMachine } from "./list_change.ts";
+import { EPOCHS_SKIPPED_FOR_DEAD, ListChange, type ListWait, type StoppedMachine } from "./list_change.ts";
 import { LockGrants } from "./lock_grants.ts";
 import { Membership, type NextHop } from "./membership.ts";
 import {
@@ -45,6 +45,7 @@ import {
   type Vote,
   type Want,
 } from "./messages.ts";
+import type { OtherRing } from "./other_rings.ts";
 import { broadcast, type LockRequestId, type TokenRingOutbox } from "./outbox.ts";
 import { TokenOwner } from "./owner.ts";
 import { QuorumChecker } from "./quorum.ts";
@@ -228,11 +229,6 @@ export class TokenRing {
     return this.#listChange.maySwitchStoppedMachines;
   }
 
-  /** Whether the node waits because another ring may be granting the lock. */
-  get isYielding(): boolean {
-    return this.#listChange.isYielding;
-  }
-
   /** The machines that the ring's first token still waits for, with the start quorum `all`. */
   get startWait(): readonly ProcessId[] {
     return this.#startQuorum.missing;
@@ -398,12 +394,15 @@ export class TokenRing {
     return this.#quorum.hasQuorum !== true || this.#reachability.isUnreachable(node);
   }
 
-  /** Handles the discovery of a ring whose list overlaps this node's list. */
-  onOtherList(other: OtherRing, now: Millis): void {
-    if (this.#hasLeft || (other.hasQuorum && this.#isLeaving)) return;
-    if (other.hasQuorum) this.#listChange.yieldTo(other.sender, other.list, now);
-    else this.#listChange.recordOtherList(other.sender, other.list, now);
+  /**
+   * Handles a message from a ring whose list overlaps this node's list. Returns whether the node
+   * yields because of it, so that the other nodes must hear of it too.
+   */
+  onOtherList(other: OtherRing, now: Millis): boolean {
+    if (this.#hasLeft || (other.hasQuorum && this.#isLeaving)) return false;
+    const isYielding = this.#listChange.receiveOtherList(other, now);
     this.#advance(now);
+    return isYielding;
   }
 
   /** Handles a stopped machine of a previous list whose state file was switched to this list. */
@@ -687,10 +686,21 @@ export class TokenRing {
     if (!this.#isWaitingForList) this.#reportNoQuorumAt = now + 2 * this.#options.leaseMs;
     this.#isWaitingForList = true;
     this.#grants.revokeIfExpired(now);
-    this.#listChange.tick(now);
+    if (this.#listChange.tick(now)) this.#succeedOtherRing();
     if (this.#listChange.waitReason === null) return true;
     if (now >= this.#reportNoQuorumAt) this.#quorum.suspend(now);
     return false;
+  }
+
+  /**
+   * Moves past the epochs of a ring that is gone without reporting them. The bound is fixed, so that
+   * a ring that keeps coming back can't use up the epochs.
+   */
+  #succeedOtherRing(): void {
+    this.#election.raiseEpochFloor(EPOCHS_SKIPPED_FOR_DEAD);
+    const knowsOfToken = this.#acceptor.highestEpoch > 0;
+    if (knowsOfToken) this.#acceptor.observeEpoch(EPOCHS_SKIPPED_FOR_DEAD);
+    this.#outbox.otherRingGone?.();
   }
 
   #endListWait(now: Millis): void {

@@ -18,6 +18,7 @@ import type { RingWorld } from "./ring_world.ts";
 import { RivalRing } from "./rival_ring.ts";
 import { RING_PORT, toRingMachine } from "./simulated_list_exchange.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
+import { StrayNode } from "./stray_node.ts";
 
 /** The longest time from a change of the file to the restart of a node, in leases. */
 const MAX_ROLLOUT_LEASES = 6;
@@ -27,6 +28,9 @@ const MAX_ISOLATION_LEASES = 16;
 
 /** The operator switches between the run's lease and this multiple of it. */
 const LONG_LEASE_FACTOR = 2;
+
+/** A stray node has the run's lease, or this multiple of it. */
+const STRAY_LEASE_FACTOR = 4;
 
 /** How often nodes that share a folder look for the files of stopped machines. */
 const SEARCH_INTERVAL_MS: Millis = 500;
@@ -38,8 +42,9 @@ const SEARCH_INTERVAL_MS: Millis = 500;
  * - `stale-files`: the state files of earlier lists can't be removed.
  * - `shared-folder`: the nodes run on one computer, and find each other's state files.
  * - `dead-machines`: the only change is that machines are lost for good.
+ * - `stray-node`: the file never changes, but a listed machine runs a ring of one for a while.
  */
-const VARIANTS = ["none", "leases", "stale-files", "shared-folder", "dead-machines"] as const;
+const VARIANTS = ["none", "leases", "stale-files", "shared-folder", "dead-machines", "stray-node"] as const;
 
 export class RingListChanges {
   readonly #world: RingWorld;
@@ -56,6 +61,7 @@ export class RingListChanges {
    */
   #stragglers: ReadonlySet<ProcessId> = new Set();
   #hasStartedRival = false;
+  #strayNodeEndsAt: Millis = 0;
   #variant: typeof VARIANTS[number] = "none";
   /** The most epochs that the survivors of dead machines may skip. */
   skippedEpochs = 0;
@@ -171,6 +177,7 @@ export class RingListChanges {
   }
 
   #rollOutChange(): void {
+    if (this.#variant === "stray-node") return this.#startStrayNode();
     // The files that list all machines are reserved for the replacements.
     if (this.#variant === "dead-machines" && this.#usedFileIndexes[0] !== 0) {
       return this.#loseMachines();
@@ -211,6 +218,20 @@ export class RingListChanges {
     if (ring.endAt >= faultPeriodMs) return;
     this.#hasStartedRival = true;
     ring.start(this.#findOrAddFile(ring.machines), this.#injector, this.#random.chance(0.5));
+  }
+
+  /** Starts a ring of one on a machine of the running ring, if there is enough time. */
+  #startStrayNode(): void {
+    const { time, files, options: { leaseMs, faultPeriodMs } } = this.#world;
+    const members = files[this.#usedFileIndexes[0]!]!.map((machine) => this.#nodes[machine]!);
+    if (members.length < 2 || time.nowMs <= this.#strayNodeEndsAt) return;
+    const node = members[this.#random.below(members.length)]!;
+    const strayLeaseMs = this.#random.chance(0.5) ? STRAY_LEASE_FACTOR * leaseMs : leaseMs;
+    const others = members.filter((member) => member !== node);
+    const stray = new StrayNode(this.#world, node, others, strayLeaseMs);
+    if (stray.endAt >= faultPeriodMs) return;
+    this.#strayNodeEndsAt = stray.endAt;
+    stray.start(this.#findOrAddFile([node.self]), this.#findOrAddFile([]));
   }
 
   /** Cuts the new machines off for a while, as firewalls do that haven't been opened for them. */

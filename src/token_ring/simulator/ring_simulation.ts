@@ -34,6 +34,7 @@ import type {
   RingHistory,
   TokenArrived,
 } from "../history/ring_history.ts";
+import { EPOCHS_SKIPPED_FOR_DEAD } from "../protocol/list_change.ts";
 import type { RingMessage } from "../protocol/messages.ts";
 import { SMALL_RING_SIZE } from "../protocol/ring_options.ts";
 import type { RingMachine } from "../wire/list_datagrams.ts";
@@ -147,6 +148,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   #sentAtLoadStart = 0;
   #sentAtLoadEnd = 0;
   #lastRequestId = 0;
+  #epochsSkippedForRival = 0;
   #settledAt: Millis = Infinity;
   #quietAt: Millis = Infinity;
   #unsettledReason: string | null = null;
@@ -285,6 +287,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   result(): RingSimulationResult {
     const { options, counts: { crashed, left } } = this;
     const processCount = options.nodes + crashed + left;
+    const skippedEpochs = this.#listChanges.skippedEpochs + this.#epochsSkippedForRival;
     const history: RingHistory = {
       nodes: options.nodes,
       events: this.#events,
@@ -294,7 +297,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       wantDeliveryMs: this.#tokenRequestDeliveryMs,
       skipsIdleMembers: options.nodes > SMALL_RING_SIZE,
       killedJobs: this.#killedJobs,
-      bounds: ringBounds(options, this.#maxDelayMs, processCount, this.#listChanges.skippedEpochs),
+      bounds: ringBounds(options, this.#maxDelayMs, processCount, skippedEpochs),
       crashes: checkableCrashes(this.#tokenCrashes, this.spans.all, this.#losses, options),
       faultFreePeriods: faultFreePeriods(this.#faultsAndLossBursts, options),
       ...(this.#minorityOutcome !== null && { persistentFault: this.#minorityOutcome }),
@@ -427,6 +430,11 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       leaseMs: holder.leaseMs,
     });
     this.#killedJobs.push({ node, at, wasHolderHealthy: wasHealthy });
+  }
+
+  /** Called when a node stops waiting for a silent ring, and skips that ring's epochs. */
+  onOtherRingGone(): void {
+    this.#epochsSkippedForRival = EPOCHS_SKIPPED_FOR_DEAD;
   }
 
   /** Called right after a node has reached a trigger for targeted faults. */

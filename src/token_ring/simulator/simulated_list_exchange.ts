@@ -19,7 +19,7 @@ const MAX_FILES = 100;
 interface ExchangingProcess extends
   Pick<
     ListExchangeHost,
-    "machines" | "leaseMs" | "now" | "ageMs" | "isYielding" | "onOtherList"
+    "machines" | "leaseMs" | "now" | "ageMs" | "onOtherList"
   > {
   readonly self: ProcessId;
   /** Runs `work` in a later turn, unless the process has exited. */

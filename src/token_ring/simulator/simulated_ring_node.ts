@@ -71,6 +71,12 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** The latest process's list exchange; null before the first process. */
   #listExchange: ListExchange | null = null;
   readonly folder: SimulatedStateFolder = new SimulatedStateFolder(() => this.#uptimeSeconds);
+  /** The state of the real ring's node, while another user runs a rival here; otherwise null. */
+  #suspendedState: {
+    readonly setup: Setup | null;
+    readonly supportsUntilMs: Millis;
+    readonly rivalFolder: SimulatedStateFolder;
+  } | null = null;
   /** The latest process's setup; null if the machine has no state. */
   #setup: Setup | null = null;
   /** Whether a process has opened the state, and waits for a longer lease to expire. */
@@ -169,6 +175,10 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     return this.process?.node.listWait === null;
   }
 
+  get waitsForOtherRing(): boolean {
+    return this.process?.node.listWait?.reason === "other-list";
+  }
+
   /** The machines in this node's file. The process numbers them by their index in this list. */
   get machines(): readonly ProcessId[] {
     return this.world.files[this.#setup?.file ?? 0]!;
@@ -254,7 +264,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     );
     const lines = toLines(machines);
     const leaseMs = this.nextLeaseMs;
-    const state = this.folder.open({
+    const state = (this.#suspendedState?.rivalFolder ?? this.folder).open({
       ring: lines.join(),
       list: files[fileIndex]!.join(),
       lines,
@@ -296,16 +306,18 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         this.#performOutput(incarnation, () => world.transmit(self, to, bytes, null)),
       receive: (bytes, from) => this.#dispatch(ring, bytes, from),
       ageMs: () => ring.ageMs(clock.now),
-      isYielding: () => ring.isYielding,
       onOtherList: (sender, list, otherLeaseMs, ageMs) => {
         const hasQuorum = ageMs !== undefined;
         const ids = translator.registerRemoteList(toLines([sender])[0]!, toLines(list));
-        if (ids !== null) ring.onOtherList({ ...ids, hasQuorum }, clock.now);
-        else if (this.#leaseAdoption?.tryAdopt(otherLeaseMs, hasQuorum, leaseMs)) {
+        if (ids !== null) {
+          return ring.onOtherList({ ...ids, leaseMs: otherLeaseMs, hasQuorum }, clock.now);
+        }
+        if (this.#leaseAdoption?.tryAdopt(otherLeaseMs, hasQuorum, leaseMs)) {
           this.#leaseAdoption = null;
           this.nextLeaseMs = otherLeaseMs;
           world.time.after(0, () => this.#restart());
         }
+        return false;
       },
     });
   }
@@ -353,6 +365,31 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     this.folder.erase();
     this.#setup = null;
     this.#supportsUntilMs = -Infinity;
+    this.rivalFile = null;
+  }
+
+  /** Kills the process, and lets later ones use `file` and an empty state folder. */
+  startAsRival(file: number): void {
+    this.wake();
+    this.crash(0);
+    this.#suspendedState = {
+      setup: this.#setup,
+      supportsUntilMs: this.#supportsUntilMs,
+      rivalFolder: new SimulatedStateFolder(() => this.#uptimeSeconds),
+    };
+    this.#setup = null;
+    this.#supportsUntilMs = -Infinity;
+    this.rivalFile = file;
+    this.world.start(this.self);
+    this.startRing();
+  }
+
+  /** Undoes `startAsRival`. No process may be running. */
+  restoreOwnState(): void {
+    const { setup, supportsUntilMs } = this.#suspendedState!;
+    this.#suspendedState = null;
+    this.#setup = setup;
+    this.#supportsUntilMs = supportsUntilMs;
     this.rivalFile = null;
   }
 
@@ -545,6 +582,14 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
             this.#onLeaseRequested(message.fence !== null);
           }
         }),
+      sendToOtherRing: (to, query) =>
+        step(() => {
+          const address = this.#setup!.translator.findUnlistedAddress(to);
+          if (address === null) return;
+          const codec = this.#listExchange!.codecFor(this.machines.indexOf(self));
+          world.transmit(self, Number(address.host), codec.encode(query), null);
+        }),
+      otherRingGone: () => world.onOtherRingGone(),
       storeVote: (vote) =>
         step(() => {
           this.#setup!.state.store(vote);

@@ -54,6 +54,8 @@ interface ForeignList {
   requestedAt: Millis;
   requests: number;
   relayedAt: Millis;
+  /** The last age that a node of this list announced; null if none has had a quorum. */
+  ageMs: Millis | null;
   /** Datagrams to decode once the list is known. */
   buffered: Uint8Array[];
   /**
@@ -94,18 +96,16 @@ export interface ListExchangeHost {
   readonly warn: (reason: string) => void;
   /** Returns how long ago the node first had a quorum; null if it has no quorum now. */
   readonly ageMs: () => Millis | null;
-  /** Returns whether the node has stopped in favor of another ring. */
-  readonly isYielding: () => boolean;
   /**
    * Called when `sender` uses the list of another ring. `ageMs` is that ring's age, if the sender
-   * included it.
+   * included it. Returns whether the node yields to that ring because of this message.
    */
   readonly onOtherList: (
     sender: RingMachine,
     list: readonly RingMachine[],
     leaseMs: Millis,
     ageMs?: Millis,
-  ) => void;
+  ) => boolean;
 }
 
 /** Encodes and decodes a node's datagrams, using any of the machine lists that the node knows. */
@@ -204,6 +204,7 @@ export class ListExchange {
       requestedAt: -Infinity,
       requests: 0,
       relayedAt: -Infinity,
+      ageMs: null,
       buffered: [],
       senders: new Map(),
       isOtherRing: false,
@@ -231,7 +232,7 @@ export class ListExchange {
 
   /** Stores a part. Returns whether the list is still incomplete. */
   #storePart(part: RingListPart, from: Address): boolean {
-    const { group, from: senderIndex, leaseMs, size, firstIndex, machines, ageMs } = part;
+    const { group, leaseMs, size, firstIndex, machines } = part;
     const foreignList = this.#getOrCreateForeignList(group);
     // A list that has been verified against its ID is never changed.
     if (!foreignList.isOtherRing) {
@@ -240,8 +241,7 @@ export class ListExchange {
     const list = Array.from({ length: size }, (_, i) => foreignList.machines[i]);
     if (!list.every((machine) => machine !== undefined)) return true;
     if (foreignList.isOtherRing) {
-      this.#host.onOtherList(list[senderIndex]!, list, leaseMs, ageMs);
-      this.#relayIfYielding(part, list, foreignList);
+      this.#receiveFromOtherRing(part, list, foreignList);
     } else {
       // Verify the list, so that an ID denotes the same list on all nodes.
       this.#host.computeListId({ machines: list, leaseMs }, (listId) => {
@@ -253,20 +253,23 @@ export class ListExchange {
   }
 
   /**
-   * Forwards another ring's announcement of its quorum to the other nodes, which may not reach that
-   * ring. They don't forward it again, so it stops spreading when that ring stops announcing it.
+   * Passes on another ring's list. If the node yields, also relays it to the other nodes, which may
+   * not reach that ring. They don't relay it again, so it stops spreading when that ring is silent.
    */
-  #relayIfYielding(
+  #receiveFromOtherRing(
     part: RingListPart,
     list: readonly RingMachine[],
     foreignList: ForeignList,
   ): void {
-    if (part.ageMs === undefined || isRelayed(part) || !this.#host.isYielding()) return;
+    const isYielding = this.#host.onOtherList(list[part.from]!, list, part.leaseMs, part.ageMs);
+    const ageMs = part.ageMs ?? foreignList.ageMs;
+    foreignList.ageMs = ageMs;
+    if (!isYielding || ageMs === null || isRelayed(part)) return;
     const now = this.#host.now();
     if (now < foreignList.relayedAt + RELAY_INTERVAL_MS) return;
     foreignList.relayedAt = now;
     for (const slice of splitList(list)) {
-      const bytes = encodeListPart({ ...part, ...slice, wantsReply: false });
+      const bytes = encodeListPart({ ...part, ...slice, wantsReply: false, ageMs });
       for (const node of this.#host.machines.keys()) {
         if (node !== this.#host.self) this.#host.sendToNode(bytes, node);
       }
@@ -275,15 +278,14 @@ export class ListExchange {
 
   /** Handles a list that `part` has completed, and that matches its ID. */
   #addList(part: RingListPart, list: readonly RingMachine[], from: Address): void {
-    const { group: listId, leaseMs, ageMs } = part;
+    const { group: listId, leaseMs } = part;
     const sender = list[part.from]!;
     const { name } = sender;
     const { machines } = this.#host;
     const differences = this.#host.describeDifferences({ machines: list, leaseMs });
     if (differences !== null) {
       const foreignList = this.#getOrCreateForeignList(listId);
-      this.#host.onOtherList(sender, list, leaseMs, ageMs);
-      this.#relayIfYielding(part, list, foreignList);
+      this.#receiveFromOtherRing(part, list, foreignList);
       if (foreignList.isOtherRing) return;
       foreignList.isOtherRing = true;
       foreignList.buffered = [];

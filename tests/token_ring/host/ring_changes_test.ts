@@ -161,3 +161,22 @@ ioTest("a second process can't be the same node by listening at another address"
   await machines.run("a", "a", { listen });
   assert.deepEqual(machines.nodes.get("a")!.address, listen);
 });
+
+ioTest(
+  "a ring follows a rival to its unlisted machines, and resumes when they are gone",
+  async () => {
+    await using machines = new Machines();
+    await machines.run("ab", "abc");
+    await machines.fence("a");
+    await machines.run("cde", "cde", { startQuorum: "all" });
+    await machines.warns(/^a: another ring .* or to be gone for a lease$/);
+    await machines.warns(/^a: d \(.*\) is in another ring|^d: a \(.*\) is in another ring/);
+    const rivalFence = await machines.fence("d");
+    await machines.stop("cde");
+    assert.ok(await machines.fence("b") > rivalFence);
+    await machines.warns(/^a: the other ring has been gone for a lease/);
+    await machines.fence("a");
+    const { blockReason, waitsFor, hasQuorum } = machines.nodes.get("a")!.stats;
+    assert.deepEqual([blockReason, waitsFor, hasQuorum], [null, undefined, true]);
+  },
+);

@@ -13,6 +13,8 @@ const LEASE_MS = 1000;
 const INCARNATION = 77;
 const THREE = [0, 1, 2];
 
+const otherRing = (sender, list, hasQuorum) => ({ sender, list, leaseMs: LEASE_MS, hasQuorum });
+
 /** Node 0 of five. Each machine's ID is its number. */
 function node(history: Partial<ListHistory>, isQuarantined = false) {
   const said: (RingMessage | [floor: number, isComplete: boolean])[] = [];
@@ -112,7 +114,7 @@ Deno.test("a new machine that hears of a change waits until a node has completed
 
 Deno.test("a new machine waits while another list that it has heard of could have a majority", () => {
   const { change, report } = node({});
-  change.recordOtherList(3, [0, 1, 2, 3], 0);
+  change.receiveOtherList(otherRing(3, [0, 1, 2, 3], false), 0);
   assert.deepEqual(change.waitReason, { reason: "other-list", missing: [1, 2, 3] });
   report(1);
   assert.equal(change.waitReason, null);
@@ -121,7 +123,7 @@ Deno.test("a new machine waits while another list that it has heard of could hav
 Deno.test("a node of a running ring ignores other lists", () => {
   const { change } = node({});
   change.markEstablished();
-  change.recordOtherList(8, [0, 8, 9], 0);
+  change.receiveOtherList(otherRing(8, [0, 8, 9], false), 0);
   change.receiveQuery(1, { type: "query", incarnation: 5, isChanging: true }, 0);
   assert.equal(change.waitReason, null);
 });
@@ -129,7 +131,7 @@ Deno.test("a node of a running ring ignores other lists", () => {
 Deno.test("a ring stops for an older one, until a majority of that has joined it", () => {
   const { change, report } = node({});
   change.markEstablished();
-  change.yieldTo(1, [1, 2, 9], 0);
+  change.receiveOtherList(otherRing(1, [1, 2, 9], true), 0);
   report(3, { isEstablished: true });
   assert.deepEqual(change.waitReason, { reason: "other-list", missing: [1, 2, 9] });
   assert.equal(change.endsWaitOnToken, false);
@@ -138,8 +140,19 @@ Deno.test("a ring stops for an older one, until a majority of that has joined it
   report(2, { previous: [[1, 2, 9]], floor: 7 });
   assert.deepEqual([change.waitReason, change.epochFloor], [null, 7]);
   // A node of the older ring takes a while to notice that it has no quorum.
-  change.yieldTo(9, [1, 2, 9], 2);
+  change.receiveOtherList(otherRing(9, [1, 2, 9], true), 2);
   assert.equal(change.waitReason, null);
+  // Much later, the same message means that the ring is back.
+  change.receiveOtherList(otherRing(9, [1, 2, 9], true), 3 * LEASE_MS);
+  assert.notEqual(change.waitReason, null);
+});
+
+Deno.test("a node's own pause doesn't count as the other ring's silence", () => {
+  const { change } = node({});
+  change.markEstablished();
+  change.receiveOtherList(otherRing(1, [1], true), 0);
+  change.tick(100 * LEASE_MS);
+  assert.notEqual(change.waitReason, null);
 });
 
 Deno.test("a stopped machine counts with its floor, once its last promise has expired", () => {

@@ -91,7 +91,12 @@ Deno.test("random well-formed messages and state files break no invariant", () =
       () => ring.requireStartQuorum(now),
       () => ring.addStoppedMachine(stopped, now),
       () =>
-        ring.onOtherList({ sender: 1, list: [0, 1, 9], hasQuorum: pick(false, true, true) }, now),
+        ring.onOtherList({
+          sender: 1,
+          list: [0, 1, 9],
+          leaseMs: 1000,
+          hasQuorum: pick(false, true, true),
+        }, now),
     ];
     for (let step = 0; step < 300; step++) {
       now += pick(0, 1, 30);

@@ -17,6 +17,10 @@ class Machines extends VirtualWorld {
   readonly #votes = new Map();
   readonly #grantingLists = new Set();
   #incarnation = 0;
+  /** The lease of each list that has a longer one. */
+  readonly leases = new Map();
+  /** The fencing number of each list's last grant. */
+  readonly fences = new Map();
   /** Nodes with different lists reach each other only if one of them is named here. */
   connected = "";
 
@@ -26,17 +30,26 @@ class Machines extends VirtualWorld {
     this.run(5 * LEASE_MS);
   }
 
+  kill(names) {
+    for (const name of names) this.#nodes.get(name).process.end();
+  }
+
   /** Lets the rings settle, and returns the lists that still grant the lock after that. */
   granting() {
     this.run(5 * LEASE_MS);
+    return this.grantingWithin(5 * LEASE_MS);
+  }
+
+  grantingWithin(durationMs) {
     this.#grantingLists.clear();
-    this.run(5 * LEASE_MS);
+    this.run(durationMs);
     return [...this.#grantingLists].sort();
   }
 
   #boot(name, list, previous) {
     const self = list.indexOf(name);
     const incarnation = ++this.#incarnation;
+    const leaseMs = this.leases.get(list) ?? LEASE_MS;
     const send = (bytes, to) => {
       const isLinked = this.#nodes.get(to)?.list === list ||
         [name, to].some((end) => this.connected.includes(end));
@@ -51,7 +64,7 @@ class Machines extends VirtualWorld {
     const exchange = new ListExchange({
       self,
       machines: [...list].map((name) => ({ name, address: { host: name, port: 1 } })),
-      leaseMs: LEASE_MS,
+      leaseMs,
       group: idOf(list),
       isEncrypted: false,
       destinations: { hasHost: (host) => list.includes(host), hasAddress: () => true },
@@ -64,16 +77,21 @@ class Machines extends VirtualWorld {
       receive: ignore,
       warn: ignore,
       ageMs: () => process.protocol.ageMs(this.now),
-      isYielding: () => process.protocol.isYielding,
-      onOtherList: (sender, machines, _leaseMs, ageMs) => {
+      onOtherList: (sender, machines, leaseMs, ageMs) => {
         const other = { sender: idOf(sender.name), list: [...namesOf(machines)].map(idOf) };
-        process.protocol.onOtherList({ ...other, hasQuorum: ageMs !== undefined }, this.now);
+        const hasQuorum = ageMs !== undefined;
+        return process.protocol.onOtherList({ ...other, leaseMs, hasQuorum }, this.now);
       },
     });
     const outbox = {
       send: (to, message) => send(exchange.codecFor(to).encode(message).slice(), list[to]),
+      sendToOtherRing: (id, query) => {
+        const to = id.toString(36);
+        if (!list.includes(to)) send(exchange.codecFor(self).encode(query).slice(), to);
+      },
       storeVote: (vote) => this.#votes.set(name, vote),
-      granted: (request) => {
+      granted: (request, fence) => {
+        this.fences.set(list, fence);
         this.#grantingLists.add(list);
         this.after(100, () => {
           process.do((ring, now) => ring.unlock(request, now));
@@ -94,7 +112,7 @@ class Machines extends VirtualWorld {
       size: list.length,
       incarnation,
       next: null,
-      leaseMs: LEASE_MS,
+      leaseMs,
       idleHoldMs: 100,
       vote: this.#votes.get(name) ?? { epoch: 0, candidate: 0 },
       isQuarantined: this.#nodes.has(name),
@@ -173,7 +191,7 @@ Deno.test("a stopped ring doesn't continue because a node of the other ring has 
   const machines = new Machines();
   machines.boot("ab", "abc");
   machines.boot("cde", "cde");
-  machines.connected = "c";
+  machines.connected = "cd";
   assert.deepEqual(machines.granting(), ["cde"]);
   machines.boot("c", "abcx", ["cde"]);
   assert.deepEqual(machines.granting(), ["cde"]);
@@ -188,4 +206,82 @@ Deno.test("a stopped ring doesn't wait for the machines of a mistyped file", () 
   machines.boot("c", "cxy", ["c"]);
   machines.boot("c", "abc", ["c"]);
   assert.deepEqual(machines.granting(), ["abc"]);
+});
+
+/** Returns a ring of a, b and c that has yielded to a ring of `rival`, whose nodes all run. */
+function yieldingTo(rival, connected = rival, leaseMs = LEASE_MS) {
+  const machines = new Machines();
+  machines.leases.set(rival, leaseMs);
+  machines.boot("ab", "abc");
+  machines.boot(rival, rival);
+  machines.connected = connected;
+  assert.deepEqual(machines.granting(), [rival]);
+  return machines;
+}
+
+Deno.test("a ring resumes with higher fences each time that a rival has been gone for a lease", () => {
+  const machines = yieldingTo("c");
+  for (let round = 0; round < 3; round++) {
+    const lastFence = Math.max(...machines.fences.values());
+    machines.kill("c");
+    assert.deepEqual(machines.grantingWithin(LEASE_MS), []);
+    assert.deepEqual(machines.grantingWithin(3 * LEASE_MS), ["abc"]);
+    assert.ok(machines.fences.get("abc") > lastFence);
+    machines.boot("c", "c");
+    assert.deepEqual(machines.granting(), ["c"]);
+  }
+  assert.ok(machines.fences.get("abc") < 1010e9, "the epochs are skipped only once");
+});
+
+Deno.test("a ring waits for the longer lease of a rival that is gone", () => {
+  const machines = yieldingTo("c", "c", 20 * LEASE_MS);
+  machines.kill("c");
+  assert.deepEqual(machines.grantingWithin(20 * LEASE_MS), []);
+  assert.deepEqual(machines.grantingWithin(3 * LEASE_MS), ["abc"]);
+});
+
+Deno.test("a node that only heard of the rival from another node resumes too", () => {
+  const machines = yieldingTo("c", "a");
+  machines.kill("c");
+  assert.deepEqual(machines.granting(), ["abc"]);
+});
+
+Deno.test("a ring yields while the rival has a quorum without the machine that they share", () => {
+  const machines = yieldingTo("cde");
+  machines.kill("c");
+  assert.deepEqual(machines.grantingWithin(20 * LEASE_MS), ["cde"]);
+  machines.kill("d");
+  assert.deepEqual(machines.granting(), ["abc"]);
+});
+
+Deno.test("a ring resumes although the rival's last node has joined it and waits for the others", () => {
+  const machines = yieldingTo("cde");
+  machines.boot("c", "abc", ["cde"]);
+  assert.deepEqual(machines.granting(), ["cde"]);
+  machines.kill("de");
+  assert.deepEqual(machines.granting(), ["abc"]);
+});
+
+Deno.test("a new ring that starts beside a rival gets its first token when the rival is gone", () => {
+  const machines = new Machines();
+  machines.connected = "c";
+  machines.boot("c", "c");
+  machines.boot("ab", "abc");
+  assert.deepEqual(machines.granting(), ["c"]);
+  machines.kill("c");
+  assert.deepEqual(machines.granting(), ["abc"]);
+  assert.ok(machines.fences.get("abc") > machines.fences.get("c"));
+});
+
+Deno.test("rings that yield to each other don't take the other's wait for its end", () => {
+  for (const connected of ["cde", "c"]) {
+    const machines = new Machines();
+    machines.boot("ab", "abc");
+    machines.boot("cde", "abcde");
+    machines.connected = connected;
+    machines.run(5 * LEASE_MS);
+    assert.ok(machines.grantingWithin(30 * LEASE_MS).length < 2);
+    machines.kill("cde");
+    assert.deepEqual(machines.granting(), ["abc"]);
+  }
 });

@@ -148,23 +148,36 @@ Deno.test("--grants ends with the fault period, even if a planted bug copies the
   assert.ok(faults.epochs > 1);
 });
 
-Deno.test("a ring of new machines that ignores an older ring is caught", () => {
-  class IgnoresQuorum extends TokenRing {
+/** Asserts that the simulator catches nodes that misread what another ring says about itself. */
+function assertCaught(misread, expectedWitness) {
+  class Misreads extends TokenRing {
     override onOtherList(other, now) {
-      super.onOtherList({ ...other, hasQuorum: false }, now);
+      return super.onOtherList({ ...other, ...misread }, now);
     }
   }
-  const makeRing = (options, outbox, random, now) =>
-    new IgnoresQuorum(options, outbox, random, now);
+  const makeRing = (options, outbox, random, now) => new Misreads(options, outbox, random, now);
   const faults = { ...NO_RING_FAULTS, listChanges: 8 };
   for (let seed = 1; seed <= 100; seed++) {
-    const options = { ...defaultRingRun(seed), nodes: 5, faults, faultPeriodMs: 30_000 };
+    const run = { ...defaultRingRun(seed), nodes: 5, faultPeriodMs: 30_000 };
+    const options = { ...run, faults };
     const violations = findRingViolations(finish(new RingSimulation({ ...options, makeRing })));
-    if (violations.some(({ witness }) => /didn't yield to the older ring/.test(witness))) {
+    if (violations.some(({ witness }) => expectedWitness.test(witness))) {
       return void RING.runClean(options);
     }
   }
-  assert.fail("no run had a rival ring that kept running");
+  assert.fail(`no run had a violation like ${expectedWitness}`);
+}
+
+Deno.test("a ring of new machines that ignores an older ring is caught", () => {
+  assertCaught({ hasQuorum: false }, /didn't yield to the older ring/);
+});
+
+Deno.test("a ring that yields to a stray node for good is caught", () => {
+  assertCaught({ leaseMs: 3_600_000 }, /still yields to stray node/);
+});
+
+Deno.test("a ring that ignores a stray node's longer lease is caught", () => {
+  assertCaught({ leaseMs: 0 }, /resumed before the lease of stray node/);
 });
 
 const TWO_TOKENS = /^in epoch \d+ token \d+ arrived at node \d/;

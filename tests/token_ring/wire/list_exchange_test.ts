@@ -63,9 +63,11 @@ class Node {
       },
       receive: (bytes, from) => node.receive(bytes, from),
       ageMs: () => null,
-      isYielding: () => false,
       sendToNode: () => assert.fail("only a node that yields relays a list"),
-      onOtherList: (sender, list) => node.otherLists.push([sender.name, list.length]),
+      onOtherList: (sender, list) => {
+        node.otherLists.push([sender.name, list.length]);
+        return false;
+      },
       warn: (reason) => {
         node.warnings.push(reason);
         node.#changed.notify();
