@@ -12,6 +12,7 @@ import type { GuardedCommand } from "../host/guard/guarded_command.ts";
 import type { RingAccess, RingConnector } from "../host/ring_access.ts";
 import type { LockListener } from "../host/ring_lock.ts";
 import { describeNoQuorum } from "./tokenring_output.ts";
+import { TryTimer } from "./try_timer.ts";
 
 /** Signals that are forwarded to the command, in addition to SIGUSR1. */
 const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"] as const;
@@ -45,18 +46,6 @@ export type LockedRunResult =
   | { readonly type: "stopped" }
   | { readonly type: "failed"; readonly reason: string; readonly code: number };
 
-/**
- * How long `--try` waits for a reply. The reply normally arrives much sooner, unless the node is
- * paused.
- */
-const TRY_TIMEOUT_MS = 5000;
-
-const NO_REPLY_RESULT: LockedRunResult = {
-  type: "failed",
-  reason: "didn't get the lock within 5 s, and no holder is known",
-  code: 1,
-};
-
 /** The outcome of one lock request: a final result, or a retry. */
 type AttemptResult = LockedRunResult | { readonly type: "retry" };
 
@@ -80,18 +69,16 @@ export class LockedRun {
     void signals.untilStopped().then(() => this.#interruption.resolve({ type: "stopped" }));
     let connecting = this.#connect();
     await this.#waitForGuard(connecting);
-    const timers = [
-      new AwakeTimer(timeoutMs, () => {
-        this.#interruption.resolve({ type: "timeout", reason: this.#waitReason });
-      }),
-      new AwakeTimer(
-        isTry ? TRY_TIMEOUT_MS : Infinity,
-        () => this.#interruption.resolve(NO_REPLY_RESULT),
-      ),
-    ];
+    const timer = new AwakeTimer(timeoutMs, () => {
+      this.#interruption.resolve({ type: "timeout", reason: this.#waitReason });
+    });
+    const tryTimer = isTry
+      ? new TryTimer((reason) => this.#interruption.resolve({ type: "failed", reason, code: 1 }))
+      : null;
     try {
       for (;;) {
         const accessOrResult = await connecting;
+        if (!("type" in accessOrResult)) tryTimer?.allowTakeover(accessOrResult.leaseMs);
         const result = "type" in accessOrResult
           ? accessOrResult
           : await this.#attempt(accessOrResult);
@@ -100,7 +87,8 @@ export class LockedRun {
         connecting = this.#connect();
       }
     } finally {
-      for (const timer of timers) timer.stop();
+      timer.stop();
+      tryTimer?.stop();
       terminal.progress("");
     }
   }

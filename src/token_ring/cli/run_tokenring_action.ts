@@ -15,6 +15,7 @@ import { findNodeIndex, loadMachines, resolveListenAddress } from "./machines_fi
 import { EXIT_BUSY, EXIT_TIMEOUT } from "./run_tokenring_lock.ts";
 import type { TokenringOptions } from "./tokenring_options.ts";
 import { describeNoQuorum, TokenringOutput } from "./tokenring_output.ts";
+import { TryTimer } from "./try_timer.ts";
 
 /** Sends the command, waits until it has completed, and returns the exit code. */
 export async function runTokenringAction(
@@ -44,6 +45,13 @@ export async function runTokenringAction(
     output.reject(command, `timed out while waiting for the lock${waitReasonSuffix}`);
     interruption.resolve(EXIT_TIMEOUT);
   });
+  const tryTimer = options.try && timeout === undefined
+    ? new TryTimer((reason) => {
+      output.reject(command, `${reason}${waitReasonSuffix}`);
+      interruption.resolve(1);
+    })
+    : null;
+  tryTimer?.allowTakeover(checkedAddress.leaseMs);
   void signals.untilStopped().then(() => interruption.resolve(signals.exitCode(1)));
   const completion = client.command(command, {
     busy(holder, fence) {
@@ -71,6 +79,7 @@ export async function runTokenringAction(
     return await Promise.race([completion, interruption.promise]);
   } finally {
     timer.stop();
+    tryTimer?.stop();
     terminal.progress("");
     client.close();
   }

@@ -27,6 +27,11 @@ export class AwakeTimer {
     if (timeoutMs < Infinity) this.#schedulePoll();
   }
 
+  /** Postpones the timeout, unless the timer has fired. */
+  extend(extraMs: Millis): void {
+    if (this.#remainingMs > 0) this.#remainingMs += extraMs;
+  }
+
   stop(): void {
     clearTimeout(this.#timer);
     this.#remainingMs = Infinity;

@@ -72,6 +72,29 @@ test("--try and --timeout fail with their own exit codes", async () => {
   assertNoted(ring, 1);
 });
 
+test("--try waits while the token of a dead node is replaced", async () => {
+  await using ring = Ring.withLease("6s", "a", "b", "c");
+  const [a] = await ring.startWithProcess();
+  // Only a holder is certain to have the token when it dies.
+  await ask(a, "lock");
+  await a.event("locked");
+  a.kill("SIGKILL");
+  await a.end();
+  const tried = await ring.runLockedHere("b", ["--try"], note(ring));
+  assert.deepEqual([tried.code, tried.stderr], [0, ""]);
+  assertNoted(ring, 1);
+});
+
+test("--try gives up without a majority, also without a command", async () => {
+  await using ring = Ring.withLease("300ms", "a", "b", "c");
+  await ring.start("a", "--start").event("listening");
+  for (const command of [["--", "true"], []]) {
+    const { code, stderr } = await runHere(ring.words("a", "lock", "--try", ...command));
+    assert.match(stderr, /no quorum/);
+    assert.equal(code, 1);
+  }
+});
+
 test("lock fails without taking the lock if its guard doesn't start", async () => {
   await using ring = Ring.of("a");
   const { open } = GuardConnection;
