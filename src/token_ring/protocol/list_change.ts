@@ -123,8 +123,8 @@ export class ListChange {
   #stoppedInQuarantine: { readonly machine: StoppedMachine; readonly from: Millis }[] = [];
   readonly #stoppedMachines: StoppedMachine[] = [];
   /**
-   * The lists that this process has seen lose their majority. Their remaining nodes take a while to
-   * notice that they have no quorum.
+   * The lists that this process has seen give way to the current one. Their remaining nodes take a
+   * while to notice that they have no quorum.
    */
   #retiredLists: readonly { readonly list: MachineList; readonly retiredAt: Millis }[] = [];
   /**
@@ -189,9 +189,10 @@ export class ListChange {
    * Records that the node has seen a token, which establishes the list. Only call this if the node
    * has no previous lists.
    */
-  markEstablished(): void {
+  markEstablished(now: Millis): void {
     assert(this.#state.previous.length === 0, "no token is used before a list change is complete");
     if (this.#isEstablished) return;
+    this.#retire(this.#otherRings.lists, now);
     this.#isEstablished = true;
     this.#waitReason = null;
     this.markUsed();
@@ -278,7 +279,7 @@ export class ListChange {
     if (report.previous.length === 0) this.#changingNodes.delete(from);
     // While yielding, keep the other list: its ring may continue without the node that
     // revealed it.
-    if (!this.#isYielding) { for (const id of report.ids) this.#otherRings.forget(id); }
+    if (!this.#isYielding) this.#retire(this.#otherRings.forget(report.ids), now);
     this.#updateWait(now);
   }
 
@@ -302,8 +303,9 @@ export class ListChange {
 
   #mustWaitFor(other: OtherRing, now: Millis): boolean {
     if (this.#state.previous.length > 0) return false; // The change has its own wait.
+    if (!this.#isEstablished && !this.#isYielding) return true;
     if (other.hasQuorum) return !this.#isRetired(other, now);
-    if (!this.#isYielding) return !this.#isEstablished;
+    if (!this.#isYielding) return false;
     // A list without a quorum may be a typo, and doesn't prolong the wait. But if the ring that
     // caused the wait lists nodes of this one, it may only be yielding too. Both would then resume.
     const presentIds = this.#findTrustedMachines(this.#history.ids);
@@ -399,14 +401,17 @@ export class ListChange {
     RING_COVERAGE_POINTS.changeCompleted.hit();
     const floors = this.#allReports.map(({ floor: epochFloor }) => epochFloor);
     const epochFloor = Math.min(MAX_EPOCH, Math.max(this.#state.floor, ...floors) + skippedEpochs);
-    const lists = this.#isYielding ? this.#otherRings.lists : this.#state.previous;
-    const retired = lists.map((list) => ({ list, retiredAt: now }));
-    this.#retiredLists = [...this.#retiredLists, ...retired].slice(-MAX_RETIRED_LISTS);
+    this.#retire([...this.#state.previous, ...this.#otherRings.lists], now);
     this.#state = { previous: [], floor: epochFloor, isUsed: true };
     this.#isEstablished = true;
     this.#isYielding = false;
     this.#waitReason = null;
     this.#outbox.storeList(epochFloor, true);
+  }
+
+  #retire(lists: readonly MachineList[], now: Millis): void {
+    const retired = lists.map((list) => ({ list, retiredAt: now }));
+    this.#retiredLists = [...this.#retiredLists, ...retired].slice(-MAX_RETIRED_LISTS);
   }
 
   #computePreviousListWait(assumedIds: readonly MachineId[]): ListWait {
@@ -436,6 +441,9 @@ export class ListChange {
       return { reason: "other-nodes", nodes: [...this.#changingNodes] };
     }
     const presentIds = this.#findTrustedMachines(this.#history.ids);
+    // The process that reports may have another state file than the one that was in the other ring,
+    // and then hasn't waited for that ring's lease.
+    if (this.#isYielding) { for (const sender of this.#otherRings.senders) presentIds.delete(sender); }
     for (const list of this.#otherRings.lists) {
       const missing = list.filter((id) => !presentIds.has(id));
       if (missing.length >= majoritySize(list.length)) return { reason: "other-list", missing };

@@ -53,6 +53,10 @@ export class OtherRings {
     return Array.from(this.#answers.values(), ({ list }) => list);
   }
 
+  get senders(): MachineId[] {
+    return [...this.#answers.keys()];
+  }
+
   includes(list: MachineList): boolean {
     return this.lists.some((other) => haveSameMachines(other, list));
   }
@@ -71,8 +75,11 @@ export class OtherRings {
     });
   }
 
-  forget(sender: MachineId): void {
-    this.#answers.delete(sender);
+  /** Forgets senders that have switched to this node's list. Returns their former lists. */
+  forget(senders: readonly MachineId[]): MachineList[] {
+    const answers = senders.flatMap((sender) => this.#answers.get(sender) ?? []);
+    for (const sender of senders) this.#answers.delete(sender);
+    return answers.map(({ list }) => list);
   }
 
   clear(): void {

@@ -520,7 +520,7 @@ export class TokenRing {
   #receiveHeartbeat(from: ProcessId, message: Heartbeat, now: Millis): void {
     const { epoch, incarnation, sentAt } = message;
     if (this.#acceptor.isSuperseded(epoch)) return this.#refuseSuperseded(from, epoch);
-    this.#listChange.markEstablished();
+    this.#listChange.markEstablished(now);
     // An owner without a quorum must not keep the others from replacing its token. Older releases
     // keep sending heartbeats in that state.
     const isStalledOwner = !message.hasQuorum && message.fence === null &&
@@ -715,7 +715,7 @@ export class TokenRing {
 
   /** Takes ownership of a token that was received or created here. */
   #takeToken(token: Token, now: Millis): void {
-    this.#listChange.markEstablished();
+    this.#listChange.markEstablished(now);
     this.#firstTokenDelay.end();
     this.#startQuorum.end();
     this.#announcements.stopWanting();

@@ -122,7 +122,7 @@ Deno.test("a new machine waits while another list that it has heard of could hav
 
 Deno.test("a node of a running ring ignores other lists", () => {
   const { change } = node({});
-  change.markEstablished();
+  change.markEstablished(0);
   change.receiveOtherList(otherRing(8, [0, 8, 9], false), 0);
   change.receiveQuery(1, { type: "query", incarnation: 5, isChanging: true }, 0);
   assert.equal(change.waitReason, null);
@@ -130,8 +130,8 @@ Deno.test("a node of a running ring ignores other lists", () => {
 
 Deno.test("a ring stops for an older one, until a majority of that has joined it", () => {
   const { change, report } = node({});
-  change.markEstablished();
-  change.receiveOtherList(otherRing(1, [1, 2, 9], true), 0);
+  change.markEstablished(0);
+  change.receiveOtherList(otherRing(9, [1, 2, 9], true), 0);
   report(3, { isEstablished: true });
   assert.deepEqual(change.waitReason, { reason: "other-list", missing: [1, 2, 9] });
   assert.equal(change.endsWaitOnToken, false);
@@ -147,9 +147,20 @@ Deno.test("a ring stops for an older one, until a majority of that has joined it
   assert.notEqual(change.waitReason, null);
 });
 
+Deno.test("a new machine that has joined ignores a late answer from a removed machine", () => {
+  for (const hasReport of [false, true]) {
+    const { change, report } = node({});
+    change.receiveOtherList(otherRing(1, [1, 2, 9], true), 0);
+    if (hasReport) report(1);
+    change.markEstablished(1);
+    change.receiveOtherList(otherRing(9, [1, 2, 9], true), 2);
+    assert.equal(change.waitReason, null);
+  }
+});
+
 Deno.test("a node's own pause doesn't count as the other ring's silence", () => {
   const { change } = node({});
-  change.markEstablished();
+  change.markEstablished(0);
   change.receiveOtherList(otherRing(1, [1], true), 0);
   change.tick(100 * LEASE_MS);
   assert.notEqual(change.waitReason, null);

@@ -240,6 +240,14 @@ Deno.test("a ring waits for the longer lease of a rival that is gone", () => {
   assert.deepEqual(machines.grantingWithin(3 * LEASE_MS), ["abc"]);
 });
 
+Deno.test("a ring also waits for that lease if its own node is back on the rival's machine", () => {
+  const machines = yieldingTo("c", "c", 20 * LEASE_MS);
+  machines.boot("c", "abc");
+  assert.deepEqual(machines.grantingWithin(15 * LEASE_MS), []);
+  assert.deepEqual(machines.grantingWithin(3 * LEASE_MS), ["abc"]);
+  assert.ok(machines.fences.get("abc") > machines.fences.get("c"));
+});
+
 Deno.test("a node that only heard of the rival from another node resumes too", () => {
   const machines = yieldingTo("c", "a");
   machines.kill("c");
