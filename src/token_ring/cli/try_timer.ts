@@ -1,4 +1,4 @@
-/** Limits the wait of `lock --try` for a grant, a holder, or the news that there is no quorum. */
+/** Limits the wait of `lock --try` while no holder is known. */
 
 import type { Millis } from "../../base/process.ts";
 import { AwakeTimer } from "../host/awake_timer.ts";

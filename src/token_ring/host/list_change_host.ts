@@ -53,7 +53,10 @@ export class ListChangeHost {
   /** Handles the list of another ring. Returns whether the node yields because of it. */
   onOtherList(sender: RingMachine, { machines, leaseMs }: RingConfig, hasQuorum: boolean): boolean {
     const { ring, translator, applyInput } = this.#node;
-    const ids = translator.registerRemoteList(toMachineLines([sender])[0]!, toMachineLines(machines));
+    const ids = translator.registerRemoteList(
+      toMachineLines([sender])[0]!,
+      toMachineLines(machines),
+    );
     if (ids === null) return false;
     let isYielding = false;
     applyInput((now) => {

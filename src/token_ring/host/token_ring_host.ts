@@ -11,7 +11,14 @@ import { UdpMonitor } from "../../net/udp_monitor.ts";
 import { CallbackQueue } from "../../os/callback_queue.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import { formatNames, MachineListTranslator } from "../protocol/machine_list_translator.ts";
-import type { ListQuery, MachineId, RingMessage, RingView, Token, Vote } from "../protocol/messages.ts";
+import type {
+  ListQuery,
+  MachineId,
+  RingMessage,
+  RingView,
+  Token,
+  Vote,
+} from "../protocol/messages.ts";
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";

@@ -339,7 +339,9 @@ export class ListChange {
 
   #updateWait(now: Millis): void {
     if (this.#state.previous.length > 0) return this.#updateChangeWait(now);
-    if (this.#countEstablishedReports() > 0 && !this.#isYielding) return this.#completeChange(0, now);
+    if (this.#countEstablishedReports() > 0 && !this.#isYielding) {
+      return this.#completeChange(0, now);
+    }
     this.#waitReason = this.#computeJoinerWait();
     if (this.#waitReason === null && this.#isYielding) this.#completeChange(0, now);
   }
@@ -443,7 +445,11 @@ export class ListChange {
     const presentIds = this.#findTrustedMachines(this.#history.ids);
     // The process that reports may have another state file than the one that was in the other ring,
     // and then hasn't waited for that ring's lease.
-    if (this.#isYielding) { for (const sender of this.#otherRings.senders) presentIds.delete(sender); }
+    if (this.#isYielding) {
+      for (const sender of this.#otherRings.senders) {
+        presentIds.delete(sender);
+      }
+    }
     for (const list of this.#otherRings.lists) {
       const missing = list.filter((id) => !presentIds.has(id));
       if (missing.length >= majoritySize(list.length)) return { reason: "other-list", missing };

@@ -25,7 +25,12 @@ import { Announcements } from "./announcements.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { Election } from "./election.ts";
 import { FirstTokenDelay } from "./first_token_delay.ts";
-import { EPOCHS_SKIPPED_FOR_DEAD, ListChange, type ListWait, type StoppedMachine } from "./list_change.ts";
+import {
+  EPOCHS_SKIPPED_FOR_DEAD,
+  ListChange,
+  type ListWait,
+  type StoppedMachine,
+} from "./list_change.ts";
 import { LockGrants } from "./lock_grants.ts";
 import { Membership, type NextHop } from "./membership.ts";
 import {

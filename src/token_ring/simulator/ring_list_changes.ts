@@ -44,7 +44,14 @@ const SEARCH_INTERVAL_MS: Millis = 500;
  * - `dead-machines`: the only change is that machines are lost for good.
  * - `stray-node`: the file never changes, but a listed machine runs a ring of one for a while.
  */
-const VARIANTS = ["none", "leases", "stale-files", "shared-folder", "dead-machines", "stray-node"] as const;
+const VARIANTS = [
+  "none",
+  "leases",
+  "stale-files",
+  "shared-folder",
+  "dead-machines",
+  "stray-node",
+] as const;
 
 export class RingListChanges {
   readonly #world: RingWorld;
