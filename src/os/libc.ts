@@ -3,8 +3,18 @@
 const SYMBOLS = {
   signal: { parameters: ["i32", "usize"], result: "usize" },
   sigaction: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
+  raise: { parameters: ["i32"], result: "i32" },
+  sighold: { parameters: ["i32"], result: "i32" },
+  sigrelse: { parameters: ["i32"], result: "i32" },
+  getsid: { parameters: ["i32"], result: "i32" },
   getpgid: { parameters: ["i32"], result: "i32" },
+  setpgid: { parameters: ["i32", "i32"], result: "i32" },
+  tcgetpgrp: { parameters: ["i32"], result: "i32" },
+  tcsetpgrp: { parameters: ["i32", "i32"], result: "i32" },
   waitid: { parameters: ["i32", "u32", "buffer", "i32"], result: "i32" },
+  // Without its variadic argument, the mode.
+  open: { parameters: ["buffer", "i32"], result: "i32" },
+  close: { parameters: ["i32"], result: "i32" },
   // Only on Linux.
   pwritev2: { parameters: ["i32", "buffer", "i32", "i64", "i32"], result: "isize" },
   sync_file_range: { parameters: ["i32", "i64", "i64", "u32"], result: "i32", nonblocking: true },
@@ -25,9 +35,7 @@ const SYMBOLS = {
   read: { parameters: ["i32", "buffer", "usize"], result: "isize" },
   write: { parameters: ["i32", "buffer", "usize"], result: "isize" },
   ppoll: { parameters: ["buffer", "u64", "buffer", "pointer"], result: "i32" },
-  close: { parameters: ["i32"], result: "i32" },
   // Variadic. Linux passes such arguments like fixed ones, on arm64 too; macOS doesn't.
-  open: { parameters: ["buffer", "i32"], result: "i32" },
   ioctl: { parameters: ["i32", "u64", "buffer"], result: "i32" },
   // With the arguments of mount_setattr(2), which glibc lacks before 2.36.
   syscall: { parameters: ["i64", "i64", "buffer", "u64", "buffer", "usize"], result: "i64" },
@@ -45,6 +53,12 @@ const SYMBOLS = {
 export type Libc = Deno.DynamicLibrary<typeof SYMBOLS>["symbols"];
 
 export const SIG_IGN = 1n;
+
+/**
+ * A buffer size, in 64-bit words, that exceeds `struct sigaction` on Linux and macOS. The handler
+ * is the struct's first field.
+ */
+export const SIGACTION_WORDS = 32;
 
 const loadedSymbols: Partial<Libc> = {};
 

@@ -13,6 +13,15 @@ export function signalGroup(group: number, signal: Deno.Signal): void {
   }
 }
 
+/** Signals one process. Does nothing if it has exited. */
+export function signalProcess(pid: number, signal: Deno.Signal): void {
+  try {
+    Deno.kill(pid, signal);
+  } catch {
+    // The process has already exited.
+  }
+}
+
 /** Signals a process group and resumes it, since stopped processes don't handle signals. */
 export function signalAndResumeGroup(group: number, signal: Deno.Signal): void {
   signalGroup(group, signal);
@@ -30,13 +39,23 @@ export function groupExists(group: number): boolean {
 }
 
 /**
+ * Returns the live processes of a group, apart from `ignoredPid`.
+ *
+ * @throws {Error} if the processes can't be listed.
+ */
+export async function listLiveMembers(group: number, ignoredPid = 0): Promise<number[]> {
+  const rows = await listGroup(group);
+  return rows.filter((row) => row.pid !== ignoredPid && !row.isZombie).map(({ pid }) => pid);
+}
+
+/**
  * Whether a process group has a live process other than `ignoredPid`. Returns true if the processes
  * can't be listed.
  */
 export async function isGroupAlive(group: number, ignoredPid = 0): Promise<boolean> {
   if (!groupExists(group)) return false;
   try {
-    return (await listGroup(group)).some((row) => row.pid !== ignoredPid && !row.isZombie);
+    return (await listLiveMembers(group, ignoredPid)).length > 0;
   } catch {
     return true;
   }

@@ -165,12 +165,23 @@ export function isInBackground(table: ProcessTable, selfPid: number): boolean {
 }
 
 /**
- * Whether the terminal's foreground group has a process other than `rootPid` and its descendants.
+ * Whether no shell can continue a group of a terminal's session: no member has its parent in another
+ * group of that session.
  */
-export function isTerminalTaken(table: ProcessTable, selfPid: number, rootPid: number): boolean {
-  const terminalGroup = table.get(selfPid)?.terminalGroup ?? 0;
-  return terminalGroup > 0 &&
-    table.values().some(({ pid, group, isZombie }) =>
-      group === terminalGroup && !isZombie && !isInSubtree(table, pid, rootPid)
-    );
+export function isOrphanedGroup(table: ProcessTable, group: number): boolean {
+  return !table.values().some((row) => {
+    const parent = table.get(row.parent);
+    return row.group === group && parent !== undefined && parent.group !== group &&
+      parent.terminalGroup === row.terminalGroup;
+  });
+}
+
+/** Returns the name of a process's program; "" if it has exited. */
+export async function processName(pid: number): Promise<string> {
+  if (Deno.build.os === "linux") {
+    return (await Deno.readTextFile(`/proc/${pid}/comm`).catch(() => "")).trim();
+  }
+  const args = ["-o", "ucomm=", "-p", String(pid)];
+  const { stdout } = await programOutput("ps", { args, detached: true });
+  return new TextDecoder().decode(stdout).trim();
 }

@@ -3,7 +3,7 @@ import {
   canPassTerminal,
   descendantGroups,
   isInBackground,
-  isTerminalTaken,
+  isOrphanedGroup,
   listGroup,
   listProcesses,
   parseProcesses,
@@ -84,12 +84,7 @@ Deno.test("the terminal is passed on unless another process in the pipeline may 
   );
 });
 
-Deno.test("a terminal is taken if a live process outside the launcher's subtree has it", () => {
-  const taken = tableOf([2, 1, 2, 2], [5, 2, 5, 2], [6, 5, 6, 2]);
-  assert.ok(isTerminalTaken(taken, 6, 5));
-  assert.ok(
-    !isTerminalTaken(tableOf([2, 1, 2, 7], [5, 2, 5, 7], [6, 5, 6, 7], [7, 6, 7, 7]), 6, 5),
-  );
-  assert.ok(!isTerminalTaken(tableOf([5, 2, 5, 7], [6, 5, 6, 7]), 6, 5), "nobody of it is left");
-  assert.ok(!isTerminalTaken(tableOf([5, 2, 5, -1], [6, 5, 6, -1]), 6, 5));
+Deno.test("a group is orphaned if no member's parent is in another group of its session", () => {
+  assert.ok(!isOrphanedGroup(tableOf([2, 1, 2, 2], [5, 2, 5, 2], [6, 5, 5, 2]), 5));
+  assert.ok(isOrphanedGroup(tableOf([1, 0, 1, -1], [5, 1, 5, 2], [6, 5, 5, 2]), 5));
 });

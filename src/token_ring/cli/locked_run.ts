@@ -102,6 +102,8 @@ export class LockedRun {
     try {
       await this.#options.command.ready;
     } catch (error) {
+      // A guard that is still starting shares this process's group, and dies of its Ctrl-C.
+      if (this.#options.signals.stop.aborted) return;
       this.#interruption.resolve({ type: "stopped" });
       const accessOrResult = await connected;
       if (accessOrResult !== null && !("type" in accessOrResult)) await accessOrResult.leave(null);

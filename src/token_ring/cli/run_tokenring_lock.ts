@@ -4,6 +4,7 @@ import { escapeControls } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkEnvironmentIsInheritable } from "../../cli/user_command.ts";
+import { raiseWithDefaultAction } from "../../os/default_signal.ts";
 import { CommandError } from "../../os/find_command.ts";
 import { GuardedCommand } from "../host/guard/guarded_command.ts";
 import { LockedRun, type LockedRunResult } from "./locked_run.ts";
@@ -28,7 +29,11 @@ export async function runTokenringLock(
   const warn = withoutRepeats(terminal);
   // The guard is a second process, and starts up while this one loads everything else.
   const [name, ...args] = options.command;
-  const preparing = GuardedCommand.prepare({ command: name!, args });
+  const preparing = GuardedCommand.prepare({
+    command: name!,
+    args,
+    warn: (reason) => terminal.warn(escapeControls(reason)),
+  });
   const preparedCommand = await preparing.catch(() => null); // Usage errors are reported first.
   try {
     const { asUsageError, createConnector } = await import("./lock_connector.ts");
@@ -52,6 +57,8 @@ export async function runTokenringLock(
     return reportFailure(error, terminal);
   } finally {
     await preparedCommand?.close();
+    // A shell abandons its script or loop only if the program died of the Ctrl-C.
+    if (preparedCommand?.wasInterrupted) raiseWithDefaultAction("SIGINT");
   }
 }
 

@@ -37,7 +37,8 @@ export const command: Command<ParsedTokenringOptions> = {
     "given name runs on this machine, the command uses it; otherwise it becomes that node until " +
     "the command exits. The command finds its fencing number, which grows with every grant, in " +
     "MPCOMM_FENCE. If the lease can't be extended, the command is terminated before the lease " +
-    "expires. Exit codes: the command's own; 75 if the lock is taken (--try), 124 if the " +
+    "expires. Its background processes keep the lock for up to 10 s, and are then killed. " +
+    "Exit codes: the command's own; 75 if the lock is taken (--try), 124 if the " +
     "--timeout ran out, 76 if the lock was lost, 126 or 127 if the command can't be run or " +
     "wasn't found, 1 for any other failure.",
     "With --json, stdout has the events listening, token, view, holder, quorum, locked, " +

@@ -20,7 +20,11 @@ function say(event: string, rest: object = {}): void {
 }
 
 async function run({ command, args, leaseMs, everyMs }: Plan): Promise<number> {
-  const guarded = await GuardedCommand.prepare({ command, args });
+  const guarded = await GuardedCommand.prepare({
+    command,
+    args,
+    warn: (reason) => say("warning", { reason }),
+  });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     Deno.addSignalListener(signal, () => guarded.signal(signal));
   }

@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import {
   type CommandExit,
+  type CommandOptions,
   GuardedCommand,
 } from "../../../src/token_ring/host/guard/guarded_command.ts";
 import { writeExecutable } from "../../executable_file.ts";
@@ -78,10 +79,14 @@ export class GuardedScript implements AsyncDisposable {
   readonly witness: StreamText;
 
   /** Runs the script, by default with a long lease. */
-  static async run(script: string, leaseMs = 120_000): Promise<GuardedScript> {
+  static async run(
+    script: string,
+    leaseMs = 120_000,
+    options: Partial<CommandOptions> = {},
+  ): Promise<GuardedScript> {
     const location = await makeWitnessFifo();
     const args = ["-c", PROLOGUE + script, location.fifo];
-    const command = await GuardedCommand.prepare({ command: "sh", args });
+    const command = await GuardedCommand.prepare({ command: "sh", args, ...options });
     command.start({ fence: 1, leaseMs, remainingMs: leaseMs });
     return new GuardedScript(location, command);
   }
@@ -118,6 +123,8 @@ export interface GuardedOptions {
   readonly everyMs?: number;
   /** Whether it runs on its own pseudo-terminal, which receives the typed input. */
   readonly onTerminal?: boolean;
+  /** A line for a shell with job control on a pseudo-terminal, in which `"$@"` starts the process. */
+  readonly shellLine?: string;
   /** `sh` scripts that shadow commands in PATH. */
   readonly tools?: Readonly<Record<string, string>>;
 }
@@ -148,6 +155,10 @@ export class GuardedProcess implements AsyncDisposable {
     const { tools = {} } = options;
     for (const [name, script] of Object.entries(tools)) {
       writeExecutable(`${folder}/${name}`, `#!/bin/sh\n${script}\n`);
+    }
+    if (options.shellLine !== undefined) {
+      const shell = ["bash", "--norc", "-mc", options.shellLine, "bash", ...args];
+      return new GuardedProcess(folder, fifo, onTerminal(shell));
     }
     return new GuardedProcess(folder, fifo, options.onTerminal ? onTerminal(args) : args);
   }

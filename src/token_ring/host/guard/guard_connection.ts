@@ -11,31 +11,12 @@ import {
   type GuardReport,
   type GuardRequest,
   type ReadyMessage,
+  type StopSignal,
 } from "./guard_protocol.ts";
 
 const SOCKET_NAME = "guard";
 
 const START_TIMEOUT_MS: Millis = 30_000;
-
-/**
- * Deno can't hand a terminal to another process group. A shell with job control does so for its
- * foreground job, and afterwards takes the terminal back for mpcomm's group. The shell in this
- * script prints nothing, and survives signals sent to mpcomm's group. At start-up, bash looks for
- * the terminal on its stderr, and dash looks at /dev/tty.
- */
-const TERMINAL_LAUNCHER_SCRIPT = `exec 3>&2 2>/dev/tty; exec /bin/sh -mc '
-  trap "" HUP INT QUIT TERM; exec 2>/dev/null; (exec "$@" 2>&3 3>&-); exit 0
-' sh "$@"`;
-
-/** How a guard and its command are attached to the terminal. */
-export interface TerminalAttachment {
-  /**
-   * Whether the process group of the guard and the command takes over this process's terminal.
-   * Otherwise they run in a new session, which the terminal's signals don't reach.
-   */
-  readonly takesTerminal: boolean;
-  readonly stdin: "inherit" | "null";
-}
 
 export class GuardConnection {
   readonly #process: Deno.ChildProcess;
@@ -44,8 +25,6 @@ export class GuardConnection {
   readonly #clockWaiters: (() => void)[] = [];
   #disconnected: Promise<void> = Promise.resolve();
 
-  /** Whether the guard and its command are the terminal's foreground process group. */
-  readonly hasTerminal: boolean;
   /** The process group of the guard and the command. */
   processGroup = 0;
   /** A lower bound on the guard's clock minus this process's clock. */
@@ -62,41 +41,38 @@ export class GuardConnection {
   isDisconnected = false;
   /** Called when the command has started. */
   onStarted: () => void = () => {};
+  /** Called when the terminal has stopped the command. */
+  onStopped: (signal: StopSignal) => void = () => {};
 
   /**
    * Starts a guard and waits until it is ready, which takes about 50 ms.
    *
-   * @returns Null if the guard should have taken the terminal but couldn't.
+   * @param isDetached Whether the guard gets a session of its own, without a terminal.
    * @throws {Error} if the guard doesn't start.
    */
-  static async open(attachment: TerminalAttachment): Promise<GuardConnection | null> {
+  static async open(isDetached: boolean): Promise<GuardConnection> {
     const folder = makeSocketFolder(SOCKET_NAME.length);
     try {
       const path = `${folder}/${SOCKET_NAME}`;
       using listener = Deno.listen({ transport: "unix", path });
-      const child = startGuardProcess(path, attachment);
-      const connection = await acceptGuardConnection(listener, child);
-      const guard = new GuardConnection(child, connection, attachment);
-      if (await guard.#handshake()) return guard;
-      await guard.close();
-      return null;
-    } catch (error) {
-      if (attachment.takesTerminal) return null; // The shell didn't find the terminal.
-      throw error;
+      const child = spawnSelf(guardArgs(path), {
+        stdin: "inherit",
+        stdout: "inherit",
+        stderr: "inherit",
+        detached: isDetached,
+      });
+      const guard = new GuardConnection(child, await acceptGuardConnection(listener, child));
+      await guard.#handshake();
+      return guard;
     } finally {
       await Deno.remove(folder, { recursive: true });
     }
   }
 
-  private constructor(
-    child: Deno.ChildProcess,
-    connection: Deno.Conn,
-    attachment: TerminalAttachment,
-  ) {
+  private constructor(child: Deno.ChildProcess, connection: Deno.Conn) {
     this.#process = child;
     this.#channel = new GuardChannel(connection);
     this.#messages = this.#channel.messages();
-    this.hasTerminal = attachment.takesTerminal;
   }
 
   /** Resolves when the connection has closed. */
@@ -104,15 +80,18 @@ export class GuardConnection {
     await this.#disconnected;
   }
 
-  /**
-   * Resolves when the guard's process has exited, and this process's group has the terminal again.
-   */
+  /** Resolves when the guard's process has exited. */
   async untilExited(): Promise<void> {
     await this.#process.status;
   }
 
   send(request: GuardRequest): void {
     this.#channel.send(request);
+  }
+
+  /** Resolves when the guard can read all requests, even if this process is stopped. */
+  async flush(): Promise<void> {
+    await this.#channel.flush();
   }
 
   /**
@@ -134,7 +113,6 @@ export class GuardConnection {
     await this.untilExited();
   }
 
-  /** Kills the child process: the guard's launcher shell, or the guard itself. */
   kill(): void {
     try {
       this.#process.kill("SIGKILL");
@@ -143,15 +121,14 @@ export class GuardConnection {
     }
   }
 
-  /** Reads the guard's `ready` message. Returns whether the guard leads its own process group. */
-  async #handshake(): Promise<boolean> {
+  /** Reads the guard's `ready` message. */
+  async #handshake(): Promise<void> {
     const firstMessage = await this.#messages.next();
     if (firstMessage.done) throw new Error("The command's guard exited immediately");
     const { group: processGroup, clock } = firstMessage.value as ReadyMessage;
     this.#updateClockOffset(clock);
-    this.processGroup = processGroup ?? 0;
+    this.processGroup = processGroup;
     this.#disconnected = this.#readReports();
-    return processGroup !== null;
   }
 
   async #readReports(): Promise<void> {
@@ -168,6 +145,8 @@ export class GuardConnection {
       case "started":
         this.pid = message.pid;
         return this.onStarted();
+      case "stopped":
+        return this.onStopped(message.signal);
       case "failed":
         this.failure = new CommandError(message.reason, message.exitCode);
         return;
@@ -188,17 +167,6 @@ export class GuardConnection {
     this.clockOffsetMs = Math.max(this.clockOffsetMs, clock - performance.now());
     for (const resolve of this.#clockWaiters.splice(0)) resolve();
   }
-}
-
-function startGuardProcess(
-  socketPath: string,
-  { takesTerminal, stdin }: TerminalAttachment,
-): Deno.ChildProcess {
-  const streams = { stdin, stdout: "inherit", stderr: "inherit" } as const;
-  const attachmentOptions = takesTerminal
-    ? { wrapper: ["/bin/sh", "-c", TERMINAL_LAUNCHER_SCRIPT, "sh"] }
-    : { detached: true };
-  return spawnSelf(guardArgs(socketPath), { ...streams, ...attachmentOptions });
 }
 
 async function acceptGuardConnection(

@@ -17,29 +17,36 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
+import { foregroundGroup, passTerminal } from "../../../os/controlling_terminal.ts";
 import { startError } from "../../../os/find_command.ts";
+import { libc } from "../../../os/libc.ts";
 import { pause } from "../../../os/pause.ts";
 import {
   groupExists,
   isGroupAlive,
+  listLiveMembers,
   signalAndResumeGroup,
   signalGroup,
+  signalProcess,
 } from "../../../os/process_groups.ts";
 import {
   descendantGroups,
-  isTerminalTaken,
   listProcesses,
+  processName,
   type ProcessTable,
 } from "../../../os/process_table.ts";
 import { startProgram } from "../../../os/subprocess.ts";
 import { SleepDetector } from "../sleep_detector.ts";
 import { computeGuardDeadline, type GuardDeadline } from "../../protocol/guard_deadline.ts";
 import {
+  type ExitMessage,
   FENCE_VARIABLE,
   GuardChannel,
   type GuardReport,
   type GuardRequest,
+  type KilledProcess,
   type StartMessage,
+  STOP_SIGNALS,
 } from "./guard_protocol.ts";
 
 /**
@@ -51,17 +58,13 @@ export const KILL_GRACE_MS: Millis = 500;
 /** How often to look for new processes during termination. */
 const POLL_INTERVAL_MS: Millis = 40;
 
-/**
- * How long the guard waits, after mpcomm has died, for mpcomm's parent shell to take the terminal
- * back.
- */
-const TERMINAL_TAKEBACK_MS: Millis = 300;
-
-/**
- * The delay before resuming a stopped command on a terminal. It is needed because the command stops
- * slightly after the guard receives the signal.
- */
-const RESUME_DELAY_MS: Millis = 50;
+/** The signals that ask a job to end, and so end the wait for its background processes. */
+const INTERRUPT_NUMBERS: Partial<Record<Deno.Signal, number>> = {
+  SIGHUP: 1,
+  SIGINT: 2,
+  SIGQUIT: 3,
+  SIGTERM: 15,
+};
 
 /** How often to check whether the machine has slept, which shortens the remaining lease. */
 const SLEEP_CHECK_INTERVAL_MS: Millis = 50;
@@ -80,10 +83,7 @@ const CAUGHT_SIGNALS: readonly Deno.Signal[] = [
   "SIGIO",
   "SIGXCPU",
   "SIGXFSZ",
-  "SIGTSTP",
-  "SIGTTIN",
-  "SIGTTOU",
-  "SIGCHLD",
+  ...STOP_SIGNALS,
 ];
 
 /** Guards the command of the mpcomm process that listens on the socket. Returns the exit code. */
@@ -110,19 +110,23 @@ class Guard {
   #currentLease = { until: Infinity, leaseMs: Infinity };
   #deadline: GuardDeadline | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #hasTerminal = false;
+  #continueTimer: ReturnType<typeof setTimeout> | undefined;
+  #hasCommandExited = false;
+  /** The signal that has asked the job to end, if any. */
+  #interrupt: Deno.Signal | null = null;
   #isTerminating = false;
-  #isResuming = false;
   #isOrphaned = false;
   /** Signals from the keyboard that arrived before the command started. */
   readonly #pendingSignals: Deno.Signal[] = [];
   /** The groups that were sent SIGTERM, besides the guard's own. */
   readonly #signaledGroups = new Set<number>();
   readonly #finished = Promise.withResolvers<void>();
-  /** On a terminal: the shell that hands the terminal back when the guard exits. */
-  readonly #launcherPid = Deno.ppid;
+  readonly #parentPid = Deno.ppid;
+  /** mpcomm's process group; null if the guard has a session of its own, and so no terminal. */
+  readonly #parentGroup = groupExists(Deno.pid) ? null : libc("getpgid")(0);
 
   constructor() {
+    if (this.#parentGroup !== null) libc("setpgid")(0, 0);
     for (const signal of CAUGHT_SIGNALS) {
       Deno.addSignalListener(signal, () => this.#onSignal(signal));
     }
@@ -131,12 +135,7 @@ class Guard {
   /** Runs until the command and its processes have exited. */
   async run(connection: Deno.Conn): Promise<void> {
     this.#channel = new GuardChannel(connection);
-    const isGroupLeader = groupExists(Deno.pid);
-    this.#report({
-      type: "ready",
-      group: isGroupLeader ? Deno.pid : null,
-      clock: performance.now(),
-    });
+    this.#report({ type: "ready", group: Deno.pid, clock: performance.now() });
     void this.#readRequests();
     await this.#finished.promise;
     // mpcomm may be stopped and not reading, so limit the wait.
@@ -146,6 +145,7 @@ class Guard {
   async #readRequests(): Promise<void> {
     for await (const request of this.#channel!.messages()) this.#handle(request);
     this.#isOrphaned = true; // mpcomm has exited.
+    this.#scheduleContinue(null);
     if (this.#child === null) this.#finished.resolve();
     else this.#terminate();
   }
@@ -159,13 +159,16 @@ class Guard {
         return this.#report({ type: "clock", clock: performance.now() });
       case "signal":
         return this.#forwardSignal(request.signal);
+      case "continue":
+        return this.#scheduleContinue(request.at);
       case "clock":
         return this.#report({ type: "clock", clock: performance.now() });
     }
   }
 
-  #start({ path, command, args, env, fence, until, leaseMs, hasTerminal }: StartMessage): void {
-    this.#hasTerminal = hasTerminal;
+  #start(
+    { path, command, args, env, fence, until, leaseMs, backgroundWaitMs }: StartMessage,
+  ): void {
     this.#setDeadline(until, leaseMs);
     if (performance.now() > this.#deadline!.startBy) {
       this.#report({ type: "ending" });
@@ -190,8 +193,8 @@ class Guard {
     }
     this.#report({ type: "started", pid: this.#child.pid });
     this.#watchForSystemSleep();
-    if (hasTerminal) { for (const signal of this.#pendingSignals) signalGroup(Deno.pid, signal); }
-    void this.#child.status.then((status) => this.#onCommandExit(status));
+    for (const signal of this.#pendingSignals) signalGroup(Deno.pid, signal);
+    void this.#child.status.then((status) => this.#onCommandExit(status, backgroundWaitMs));
   }
 
   #setDeadline(until: Millis, leaseMs: Millis): void {
@@ -270,7 +273,12 @@ class Guard {
   }
 
   #otherGroupsIn(table: ProcessTable): Set<number> {
-    const groups = descendantGroups(table, this.#child!.pid);
+    // Once the command has exited, its PID may be reused, and its children have another parent.
+    const members = table.values().filter(({ pid, group }) =>
+      group === Deno.pid && pid !== Deno.pid
+    );
+    const roots = this.#hasCommandExited ? members.map(({ pid }) => pid) : [this.#child!.pid];
+    const groups = new Set([...roots].flatMap((pid) => [...descendantGroups(table, pid)]));
     groups.delete(Deno.pid);
     return groups;
   }
@@ -278,48 +286,64 @@ class Guard {
   async #kill(): Promise<void> {
     const table = await Promise.race([listProcesses().catch(() => {}), pause(POLL_INTERVAL_MS)]);
     if (table !== undefined) {
-      this.#yieldTerminal(table);
       for (const group of this.#otherGroupsIn(table)) this.#signaledGroups.add(group);
     }
+    this.#returnTerminal();
     for (const group of this.#signaledGroups) signalGroup(group, "SIGKILL");
     signalGroup(Deno.pid, "SIGKILL"); // This kills the guard too.
   }
 
-  /**
-   * Kills the launcher shell, so that it can't hand the terminal back, if another process has taken
-   * the terminal. A shell takes it when mpcomm is killed or stopped. Returns whether the terminal
-   * was taken.
-   */
-  #yieldTerminal(table: ProcessTable): boolean {
-    if (!isTerminalTaken(table, Deno.pid, this.#launcherPid)) return false;
-    if (table.get(Deno.pid)?.parent === this.#launcherPid) Deno.kill(this.#launcherPid, "SIGKILL");
-    return true;
-  }
-
-  /**
-   * Waits for mpcomm's parent to take the terminal. An interactive shell takes it just after mpcomm
-   * has died. A script never does, and relies on the launcher to hand the terminal back.
-   */
-  async #waitForTerminalTakeback(): Promise<void> {
-    const endAt = performance.now() + TERMINAL_TAKEBACK_MS;
-    while (!this.#yieldTerminal(await listProcesses())) {
-      if (!this.#isOrphaned || performance.now() >= endAt) return;
-      await pause(POLL_INTERVAL_MS);
-    }
+  /** Gives the terminal back to mpcomm's group, in case mpcomm is dead or stopped. */
+  #returnTerminal(): void {
+    if (this.#parentGroup === null) return;
+    for (const group of [Deno.pid, ...this.#signaledGroups]) passTerminal(group, this.#parentGroup);
   }
 
   /**
    * Handles the command's exit. The remaining processes in its group must not keep running without
    * the lock.
    */
-  async #onCommandExit({ code, signal }: Deno.CommandStatus): Promise<void> {
-    this.#report({ type: "ended", code, signal });
-    while (await this.#hasSurvivors()) {
+  async #onCommandExit(status: Deno.CommandStatus, backgroundWaitMs: Millis): Promise<void> {
+    this.#hasCommandExited = true;
+    // A command that succeeds has survived its signals, as an interactive one survives Ctrl-C.
+    if (status.success && this.#interrupt !== "SIGTERM") this.#interrupt = null;
+    const isAlone = (await this.#listBackground())?.length === 0;
+    const { code, signal } = status;
+    const exit: ExitMessage = { type: "ended", code, signal, killed: [] };
+    this.#report(isAlone ? exit : await this.#waitForBackground(exit, backgroundWaitMs));
+    while ((!isAlone || this.#isTerminating) && await this.#hasSurvivors()) {
       this.#terminate();
       await pause(POLL_INTERVAL_MS);
     }
-    if (this.#hasTerminal) await this.#waitForTerminalTakeback().catch(() => {}); // The process table was unavailable.
+    if (this.#isOrphaned) this.#returnTerminal();
     this.#finished.resolve();
+  }
+
+  /** Returns the group's live processes besides the guard; null if they can't be listed. */
+  async #listBackground(): Promise<number[] | null> {
+    return await listLiveMembers(Deno.pid, Deno.pid).catch(() => null);
+  }
+
+  /** Waits for the processes that have outlived the command, and returns the job's outcome. */
+  async #waitForBackground(exit: ExitMessage, waitMs: Millis): Promise<ExitMessage> {
+    const endAt = performance.now() + waitMs;
+    const wasInterrupted = this.#interrupt !== null;
+    const mayWait = () =>
+      this.#interrupt === null && !this.#isTerminating && performance.now() < endAt;
+    let pids = await this.#listBackground() ?? [];
+    while (pids.length > 0 && mayWait()) {
+      await pause(POLL_INTERVAL_MS);
+      pids = await this.#listBackground() ?? pids;
+    }
+    const signal = this.#interrupt;
+    if (signal !== null && !wasInterrupted) {
+      return { ...exit, code: 128 + INTERRUPT_NUMBERS[signal]!, signal };
+    }
+    // If the job's failure is reported, the user expects its processes to be gone.
+    if (this.#isTerminating || (wasInterrupted && exit.code !== 0)) return exit;
+    const killed: KilledProcess[] = [];
+    for (const pid of pids) killed.push({ pid, name: await processName(pid).catch(() => "") });
+    return { ...exit, killed };
   }
 
   async #hasSurvivors(): Promise<boolean> {
@@ -331,6 +355,7 @@ class Guard {
   #forwardSignal(signal: Deno.Signal): void {
     if (this.#child === null) return;
     signalAndResumeGroup(Deno.pid, signal);
+    if (this.#hasCommandExited) return;
     const { pid } = this.#child;
     void listProcesses().then((table) => {
       const group = table.get(pid)?.group ?? Deno.pid;
@@ -338,24 +363,29 @@ class Guard {
     }).catch(() => {}); // The guard's own group has received the signal regardless.
   }
 
-  /**
-   * Handles a signal that was meant for the command, or that reports a change in the command's
-   * state.
-   */
+  /** Handles a signal that was meant for the command. */
   #onSignal(signal: Deno.Signal): void {
     if (this.#child === null) {
       if (signal === "SIGINT" || signal === "SIGQUIT") this.#pendingSignals.push(signal);
       return;
     }
-    const mayHaveStopped = signal === "SIGTSTP" || signal === "SIGCHLD";
-    if (!mayHaveStopped || !this.#hasTerminal || this.#isResuming) return;
-    // Undo Ctrl-Z, which would lose the lock and any unsaved work: the user can't get the shell
-    // back without stopping mpcomm, which must keep running while it holds the lock.
-    this.#isResuming = true;
-    setTimeout(() => {
-      this.#isResuming = false;
-      signalGroup(Deno.pid, "SIGCONT");
-    }, RESUME_DELAY_MS);
+    if (signal in INTERRUPT_NUMBERS && this.#interrupt !== "SIGTERM") this.#interrupt = signal;
+    if (this.#parentGroup === null) return;
+    // A SIGTSTP without the terminal comes from mpcomm, which knows of it.
+    const isSuspension = signal === "SIGTSTP" && foregroundGroup() === Deno.pid;
+    if (isSuspension || signal === "SIGTTIN" || signal === "SIGTTOU") {
+      this.#report({ type: "stopped", signal });
+    }
+  }
+
+  /** Continues mpcomm. The signal is repeated, because mpcomm may not have stopped yet. */
+  #scheduleContinue(at: Millis | null): void {
+    clearTimeout(this.#continueTimer);
+    if (at === null) return;
+    this.#continueTimer = setTimeout(() => {
+      signalProcess(this.#parentPid, "SIGCONT");
+      this.#scheduleContinue(performance.now() + POLL_INTERVAL_MS);
+    }, Math.max(0, at - performance.now()));
   }
 
   #report(message: GuardReport): void {

@@ -15,6 +15,14 @@ import type { Millis } from "../../../base/process.ts";
 /** The environment variable that gives the command its fencing number. */
 export const FENCE_VARIABLE = "MPCOMM_FENCE";
 
+/** The signals with which a terminal stops a process group. */
+export const STOP_SIGNALS = ["SIGTSTP", "SIGTTIN", "SIGTTOU"] as const;
+
+export type StopSignal = typeof STOP_SIGNALS[number];
+
+/** How long the command's process group may outlive the command, and keep the lock. */
+export const BACKGROUND_WAIT_MS: Millis = 10_000;
+
 /** Starts the command, once the lock has been granted. */
 export interface StartMessage {
   readonly type: "start";
@@ -32,8 +40,8 @@ export interface StartMessage {
   readonly until: Millis;
   /** The ring's lease duration. */
   readonly leaseMs: Millis;
-  /** Whether the guard's process group has the terminal. */
-  readonly hasTerminal: boolean;
+  /** How long to wait for the command's background processes. */
+  readonly backgroundWaitMs: Millis;
 }
 
 /** Messages from mpcomm to the guard. */
@@ -42,22 +50,31 @@ export type GuardRequest =
   | { readonly type: "extend"; readonly until: Millis; readonly leaseMs: Millis }
   /** Forwards a signal to the command. */
   | { readonly type: "signal"; readonly signal: Deno.Signal }
+  /** mpcomm is about to stop itself, and needs SIGCONT at this time. Null cancels the request. */
+  | { readonly type: "continue"; readonly at: Millis | null }
   /** Requests the guard's clock. */
   | { readonly type: "clock" };
 
 /** The guard's first message. */
 export interface ReadyMessage {
   readonly type: "ready";
-  /** The process group of the guard and the command; null if the guard doesn't lead a group. */
-  readonly group: number | null;
+  /** The process group of the guard and the command. */
+  readonly group: number;
   readonly clock: Millis;
 }
 
-/** The command has exited. */
+/** The command has exited, and the guard no longer waits for its background processes. */
 export interface ExitMessage {
   readonly type: "ended";
   readonly code: number;
   readonly signal: string | null;
+  /** The background processes that the guard is about to kill, if the user must be told. */
+  readonly killed: readonly KilledProcess[];
+}
+
+export interface KilledProcess {
+  readonly pid: number;
+  readonly name: string;
 }
 
 /** Messages from the guard to mpcomm. */
@@ -65,6 +82,8 @@ export type GuardReport =
   | ReadyMessage
   | { readonly type: "clock"; readonly clock: Millis }
   | { readonly type: "started"; readonly pid: number }
+  /** The terminal has stopped the command's process group. */
+  | { readonly type: "stopped"; readonly signal: StopSignal }
   /** The command could not be started. */
   | { readonly type: "failed"; readonly reason: string; readonly exitCode: number }
   /** The lease is about to expire, so the guard is terminating the command. */

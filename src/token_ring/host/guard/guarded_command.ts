@@ -18,15 +18,11 @@
  * stopped, this process terminates the command. If both are killed together, the command keeps
  * running.
  *
- * If this process has a terminal to itself, the command gets the terminal, as it would from a
- * shell: Ctrl-C goes to the command, not to this process. Ctrl-Z has no effect, because the command
- * is resumed immediately. Otherwise the command runs in its own session without a terminal: Ctrl-C
- * goes to this process, which forwards it with {@linkcode GuardedCommand.signal}. If this process
- * is a background job of a terminal, the command gets no input.
+ * On a terminal, the command is part of this process's job (`job_control.ts`).
  *
- * Processes left in the command's process group are terminated with the command. A process that has
- * left the group is terminated only if its parent is one of the command's processes and is still
- * running at that time, so a daemon survives.
+ * Processes left in the command's process group get `BACKGROUND_WAIT_MS` to exit, and are then
+ * terminated. A process that has left the group is terminated only if its parent is one of the
+ * command's processes and is still running at that time, so a daemon survives.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -34,15 +30,12 @@ import { userEnvironment } from "../../../os/environment.ts";
 import { findCommand } from "../../../os/find_command.ts";
 import { pause } from "../../../os/pause.ts";
 import { isGroupAlive, signalAndResumeGroup, signalGroup } from "../../../os/process_groups.ts";
-import {
-  canPassTerminal,
-  descendantGroups,
-  isInBackground,
-  listProcesses,
-} from "../../../os/process_table.ts";
-import { GuardConnection, type TerminalAttachment } from "./guard_connection.ts";
-import { computeGuardDeadline } from "../../protocol/guard_deadline.ts";
+import { descendantGroups, listProcesses } from "../../../os/process_table.ts";
+import { GuardConnection } from "./guard_connection.ts";
+import { computeContinueTime, computeGuardDeadline } from "../../protocol/guard_deadline.ts";
 import { KILL_GRACE_MS } from "./guard_process.ts";
+import { BACKGROUND_WAIT_MS, type KilledProcess } from "./guard_protocol.ts";
+import { chooseTerminalUse, JobControl, type TerminalUse } from "./job_control.ts";
 
 /** How often to check whether killed processes have exited. */
 const POLL_INTERVAL_MS: Millis = 10;
@@ -53,10 +46,20 @@ const EXIT_TIMEOUT_MS: Millis = 2000;
 /** The exit status of a killed process. */
 const KILLED_STATUS = { code: 137, signal: "SIGKILL" } as const;
 
-export interface CommandLine {
+/** The exit code of a command that SIGINT has ended. */
+const INTERRUPTED_CODE = 130;
+
+/** The warning about killed processes names this many. */
+const MAX_NAMED_PROCESSES = 5;
+
+export interface CommandOptions {
   /** A path, or a name to look up in PATH. */
   readonly command: string;
   readonly args: readonly string[];
+  /** @default {BACKGROUND_WAIT_MS} */
+  readonly backgroundWaitMs?: Millis;
+  /** Gets messages for the user, which may contain the names of processes. */
+  readonly warn?: (reason: string) => void;
 }
 
 /** A grant of the lock. */
@@ -88,7 +91,8 @@ export interface CommandExit {
 }
 
 export class GuardedCommand {
-  readonly #commandLine: CommandLine;
+  readonly #options: CommandOptions;
+  readonly #terminalUse: TerminalUse;
   readonly #path: string;
   #exited = Promise.withResolvers<CommandExit>();
   #launched = Promise.withResolvers<boolean>();
@@ -110,28 +114,24 @@ export class GuardedCommand {
    */
   readonly ready: Promise<void>;
 
+  /** Whether Ctrl-C has ended the command, in the foreground of a shell. */
+  wasInterrupted = false;
+
   /**
-   * Finds the command and spawns its guard, which starts up while the caller does other work. If the
-   * command will take over the terminal, its guard can't start before the grant, which delays the
-   * command by about 50 ms.
+   * Finds the command and spawns its guard, which starts up while the caller does other work.
    *
    * @throws {CommandError} if the command doesn't exist or can't be run.
    */
-  static async prepare(commandLine: CommandLine): Promise<GuardedCommand> {
-    const path = await findCommand(commandLine.command);
-    const attachment = await chooseAttachment();
-    const opening = attachment.takesTerminal ? null : GuardConnection.open(attachment);
-    return new GuardedCommand(commandLine, path, opening);
+  static async prepare(options: CommandOptions): Promise<GuardedCommand> {
+    const path = await findCommand(options.command);
+    return new GuardedCommand(options, path, await chooseTerminalUse());
   }
 
-  private constructor(
-    commandLine: CommandLine,
-    path: string,
-    opening: Promise<GuardConnection | null> | null,
-  ) {
-    this.#commandLine = commandLine;
+  private constructor(options: CommandOptions, path: string, terminalUse: TerminalUse) {
+    this.#options = options;
     this.#path = path;
-    this.ready = Promise.resolve(opening).then((guard) => {
+    this.#terminalUse = terminalUse;
+    this.ready = GuardConnection.open(terminalUse === "none").then((guard) => {
       this.#guard = guard;
     });
     // Callers that await these still get the errors.
@@ -183,7 +183,7 @@ export class GuardedCommand {
 
   /**
    * Forwards a signal to the command's process group. Does nothing before `start` or after the
-   * command has exited.
+   * group has exited.
    */
   signal(signal: Deno.Signal): void {
     if (!this.#isStarted) return;
@@ -273,37 +273,71 @@ export class GuardedCommand {
       guard.onStarted = () => this.#launched.resolve(true);
       await guard.syncClock();
       if (!await this.#waitForEnoughLease() || this.#isLockLost) {
-        if (guard.hasTerminal) await guard.close(); // Return the terminal to the user during the wait.
         return { ...KILLED_STATUS, terminatedBy: "lease" };
       }
+      using jobControl = this.#startJobControl(guard);
+      const { command, args, backgroundWaitMs = BACKGROUND_WAIT_MS } = this.#options;
       guard.send({
         type: "start",
         path: this.#path,
-        ...this.#commandLine,
+        command,
+        args,
         env: userEnvironment(),
         fence,
-        hasTerminal: guard.hasTerminal,
+        backgroundWaitMs,
         ...this.#leaseOnGuardClock(),
       });
       this.#isRunning = true;
       this.#wasStartSent = true;
       for (const signal of this.#pendingSignals) guard.send({ type: "signal", signal });
       await guard.untilDisconnected();
-      return await this.#finish(guard);
+      const exit = await this.#finish(guard);
+      if (exit.code === INTERRUPTED_CODE) {
+        this.wasInterrupted = jobControl?.forwardInterrupt() ?? false;
+      }
+      jobControl?.[Symbol.dispose](); // The warning needs the terminal.
+      this.#warnOfKilledProcesses(guard.exitReport?.killed ?? []);
+      return exit;
     } finally {
       this.#isRunning = false;
       clearTimeout(this.#backupTimer);
     }
   }
 
-  /** Returns the existing guard or starts a new one, on the terminal if that is still available. */
+  /** Returns the existing guard, or starts a new one. */
   async #openGuard(): Promise<GuardConnection> {
     await this.ready;
     if (this.#guard !== null && !this.#guard.isDisconnected) return this.#guard;
-    const attachment = await chooseAttachment();
-    const guard = await GuardConnection.open(attachment) ??
-      await GuardConnection.open({ ...attachment, takesTerminal: false });
-    return guard!;
+    return await GuardConnection.open(this.#terminalUse === "none");
+  }
+
+  #startJobControl(guard: GuardConnection): JobControl | null {
+    if (this.#terminalUse === "none") return null;
+    const jobControl = new JobControl({
+      commandGroup: guard.processGroup,
+      terminalUse: this.#terminalUse,
+      continueTime: () => computeContinueTime(this.#lease!.until, this.#lease!.leaseMs),
+      scheduleContinue: (at) => {
+        guard.send({ type: "continue", at: at === null ? null : at + guard.clockOffsetMs });
+        return guard.flush();
+      },
+      warn: (reason) => this.#options.warn?.(reason),
+    });
+    guard.onStopped = (signal) => void jobControl.onCommandStopped(signal);
+    return jobControl;
+  }
+
+  #warnOfKilledProcesses(killed: readonly KilledProcess[]): void {
+    if (killed.length === 0) return;
+    const { warn, backgroundWaitMs = BACKGROUND_WAIT_MS } = this.#options;
+    const named = killed.slice(0, MAX_NAMED_PROCESSES);
+    const names = named.map(({ name, pid }) => `${name} (PID ${pid})`).join(", ") +
+      (killed.length > named.length ? ` and ${killed.length - named.length} more` : "");
+    const seconds = backgroundWaitMs / 1000;
+    warn?.(
+      `killed the command's background processes: ${names}. They get at most ${seconds} s after ` +
+        "it has exited; for more, make the command wait for them",
+    );
   }
 
   /**
@@ -318,7 +352,6 @@ export class GuardedCommand {
     if (failure !== null) throw failure;
     await waitForExit([guard.processGroup], performance.now() + EXIT_TIMEOUT_MS);
     const { code, signal } = exitReport ?? KILLED_STATUS;
-    if (signal === "SIGINT" && guard.hasTerminal) await interruptOwnGroup();
     if (isTerminating || this.#hasBackupTimerFired) return { code, signal, terminatedBy: "lease" };
     return { code, signal, terminatedBy: exitReport === null ? "guard" : null };
   }
@@ -384,28 +417,4 @@ async function waitForExit(groups: Iterable<number>, endAt: Millis): Promise<voi
   for (const group of groups) {
     while (performance.now() < endAt && await isGroupAlive(group)) await pause(POLL_INTERVAL_MS);
   }
-}
-
-/**
- * Forwards a Ctrl-C that killed the command to this process's group. A script that runs mpcomm
- * missed the Ctrl-C, because the command had the terminal, and would otherwise continue with its
- * next line.
- */
-async function interruptOwnGroup(): Promise<void> {
-  const group = (await listProcesses()).get(Deno.pid)?.group ?? Deno.pid;
-  if (group !== Deno.pid) signalGroup(group, "SIGINT");
-}
-
-/** Decides whether the guard and the command get the terminal and stdin. */
-async function chooseAttachment(): Promise<TerminalAttachment> {
-  const streams = [Deno.stdin, Deno.stdout, Deno.stderr];
-  if (!streams.some((stream) => stream.isTerminal())) {
-    return { takesTerminal: false, stdin: "inherit" };
-  }
-  const table = await listProcesses();
-  const isBackgroundJob = Deno.stdin.isTerminal() && isInBackground(table, Deno.pid);
-  return {
-    takesTerminal: canPassTerminal(table, Deno.pid),
-    stdin: isBackgroundJob ? "null" : "inherit",
-  };
 }

@@ -188,14 +188,75 @@ test("the guard outlives what a command sends to its group", async () => {
   assert.deepEqual(await run.ended, { code: 6, signal: null, terminatedBy: null });
 });
 
-test("processes left in a command's group have exited before its end is reported", async () => {
+/** Background work that ignores signals. It says when the command has exited, and never ends. */
+const STUBBORN = '(trap "" INT TERM; while kill -0 $$ 2>/dev/null; do sleep 0.02; done; ' +
+  "echo alone >&9; exec sleep 1000) &";
+
+const LONG_WAIT = { backgroundWaitMs: 1_000_000 };
+
+test("a command's background work finishes under the lock, without a warning", async () => {
   await using run = await GuardedScript.run(
-    'trap "exit 7" USR1; (trap "" TERM USR1; echo ready >&9; while :; do sleep 0.05; done) & ' +
-      "while :; do sleep 0.05; done",
+    "(while kill -0 $$ 2>/dev/null; do sleep 0.02; done; sleep 0.6; echo done >&9) & exit 7",
+    undefined,
+    { ...LONG_WAIT, warn: assert.fail },
+  );
+  assert.deepEqual(await run.ended, { code: 7, signal: null, terminatedBy: null });
+  assert.equal(await run.witness.end(), "done\n");
+});
+
+test("background work that takes too long is killed, and a warning names it", async () => {
+  const warnings: string[] = [];
+  await using run = await GuardedScript.run(
+    'trap "" TERM; sleep 1000 & until [ $(cat /proc/$!/comm) = sleep ]; do :; done; echo $! >&9',
+    undefined,
+    { backgroundWaitMs: 100, warn: (reason) => warnings.push(reason) },
+  );
+  assert.equal((await run.ended).code, 0);
+  const pid = parseInt(await run.witness.end());
+  assert.match(warnings.join("\n"), new RegExp(`^killed the .*: sleep \\(PID ${pid}\\)\\. .*$`));
+}, true);
+
+test("a zombie in the command's group isn't background work", async () => {
+  // Its parent leaves the group, and never reaps it.
+  await using run = await GuardedScript.run(
+    "(true & exec setsid sleep 1000 9>&-) & echo $! >&9",
+    undefined,
+    LONG_WAIT,
+  );
+  const [parent] = await run.witness.matches(/\d+(?=\n)/);
+  try {
+    assert.equal((await run.ended).code, 0);
+  } finally {
+    Deno.kill(Number(parent), "SIGKILL");
+  }
+}, true);
+
+test("a signal, a lost lock or the guard's death ends background work at once", async () => {
+  const ends = [
+    (run) => run.command.signal("SIGINT"),
+    (run) => run.command.handleLockLost(),
+    (run) => run.command.extend(0),
+    (_run, guard) => Deno.kill(guard, "SIGKILL"),
+  ];
+  for (const end of ends) {
+    await using run = await GuardedScript.run(`echo $PPID >&9; ${STUBBORN}`, undefined, LONG_WAIT);
+    const [, guard] = await run.witness.matches(/(\d+)\nalone/);
+    end(run, Number(guard));
+    const { code, terminatedBy } = await run.ended;
+    assert.ok(code > 128 || terminatedBy === "lease", `${end} gave ${code}`);
+    await run.witness.end();
+  }
+});
+
+test("a command that a signal has ended gets no time for background work", async () => {
+  await using run = await GuardedScript.run(
+    '(trap "" TERM; echo ready >&9; exec sleep 1000) & wait',
+    undefined,
+    LONG_WAIT,
   );
   await run.witness.matches(/ready/);
-  run.command.signal("SIGUSR1");
-  assert.equal((await run.ended).code, 7);
+  run.command.signal("SIGTERM");
+  assert.equal((await run.ended).code, 143);
   await run.witness.end();
 });
 
@@ -288,7 +349,7 @@ test("a signal that comes with the grant reaches the command", async () => {
 const onTerminal = { onTerminal: true, leaseMs: 10_000, everyMs: 1000 };
 
 test(
-  "on a terminal the command is in the foreground, reads, and gets Ctrl-C once; Ctrl-Z doesn't stop it",
+  "on a terminal the command is in the foreground, reads, and gets Ctrl-C once; without a shell, Ctrl-Z doesn't stop it",
   async () => {
     await using run = await GuardedProcess.run(
       'read stat </proc/$$/stat; set -- $stat; echo "$5 $8" >&9; ' +
@@ -310,6 +371,39 @@ test(
   },
   true,
 );
+
+test("in a pipeline, the command and then a pager can read the terminal", async () => {
+  const pager = 'while read line; do case $line in first*) break;; esac; done; echo "$line"; ' +
+    'read word </dev/tty; echo "second $word"; cat';
+  await using run = await GuardedProcess.run(
+    'read word </dev/tty; echo "first $word"; echo $$ >&9; sleep 1000 & ' +
+      'trap "kill $!; exit 0" USR2; echo ready >&9; wait',
+    { shellLine: `"$@" | { ${pager}; }; echo "status \${PIPESTATUS[*]}"` },
+  );
+  await run.type("one\n");
+  await run.stdout.matches(/first one/);
+  await run.type("two\n");
+  await run.stdout.matches(/second two/);
+  const [, pid] = await run.witness.matches(/(\d+)\nready/);
+  Deno.kill(Number(pid), "SIGUSR2");
+  assert.match((await run.end()).stdout, /status 0 0/);
+}, true);
+
+test("Ctrl-Z stops the command, which keeps its lease until fg", async () => {
+  await using run = await GuardedProcess.run('echo $$ >&9; read word; echo "got $word"', {
+    shellLine: '"$@"; echo "status $?"; read line; fg',
+    leaseMs: 5000,
+    everyMs: 100,
+  });
+  const [pid] = await run.witness.matches(/\d+(?=\n)/);
+  await run.type("\x1a");
+  await run.stdout.matches(/status 148.*the command is stopped, and keeps the lock/s);
+  assert.match(await Deno.readTextFile(`/proc/${pid}/stat`), /\) T /);
+  await run.type("\nsomething\n");
+  const { stdout, ended } = await run.end();
+  assert.match(stdout, /got something/);
+  assert.deepEqual(ended, { event: "ended", code: 0, signal: null, terminatedBy: null });
+}, true);
 
 test("kill -9 of the parent ends an interactive shell and what runs in it", async () => {
   await using run = await GuardedProcess.run("exec bash --norc --noprofile -i", onTerminal);
