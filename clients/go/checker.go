@@ -89,7 +89,7 @@ func (checker *snapshotChecker) checkRestored(saved []byte) error {
 	if err != nil {
 		return err
 	}
-	checker.inspect(snapshot, restored, restoredState)
+	checker.inspect(snapshot, restored, laterState)
 	// With a digest, equal states needn't have equal JSON.
 	if _, hasDigest := checker.state.(digester); hasDigest || bytes.Equal(saved, restored) {
 		return nil
@@ -137,8 +137,8 @@ func (checker *snapshotChecker) inspect(snapshot any, data []byte, origin stateO
 
 func (checker *snapshotChecker) warnOfDifference(difference string) {
 	checker.warnings.add("difference", "after restoring a snapshot, %s. Unless the snapshot is from another "+
-		"version of the program, make Restore decode into a new value, and leave caches and timestamps out of "+
-		"the snapshot", difference)
+		"version of the program, make Restore decode into a new value, sort slices that come from maps, and "+
+		"leave caches and timestamps out of the snapshot", difference)
 }
 
 // try turns an error or a panic of a check into a warning.

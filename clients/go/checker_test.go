@@ -156,8 +156,8 @@ func TestTheStateAfterARestoreIsComparedAsReplicasAre(t *testing.T) {
 	}
 }
 
-func TestAValueThatARestoreHasConvertedBackCausesNoWarning(t *testing.T) {
-	check(t, &program{restored: []any{1}}, "", func(checker *snapshotChecker) {
+func TestOneValueThatARestoreHasConvertedBackDoesNotVouchForOthers(t *testing.T) {
+	check(t, &program{restored: []any{1}}, "type int", func(checker *snapshotChecker) {
 		checker.restore([]byte("[1]"))
 		checker.checkEarly()
 	})

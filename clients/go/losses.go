@@ -13,7 +13,6 @@ type stateOrigin int
 
 const (
 	initialState stateOrigin = iota
-	restoredState
 	laterState
 )
 
@@ -128,11 +127,9 @@ func (finder *lossFinder) noteDynamicType(t reflect.Type, at *valuePath) {
 		finder.recordFields[at.String()] = true
 	case isOutermost && finder.recordFields[at.String()]:
 		// Restore knows its type.
-	case finder.origin == restoredState:
-		finder.warnings[t] = true // It has been converted back.
 	default:
 		finder.warnings.add(t, "the snapshot has a value of type %v in an interface at %v, which JSON doesn't "+
-			"preserve. Use a concrete type, or convert it back in Restore", t, at)
+			"preserve. Use a concrete type, or convert every such value back in Restore", t, at)
 	}
 }
 

@@ -107,7 +107,7 @@ func (checker *mpcommSnapshotChecker) checkRestored(saved []byte) error {
 	if err != nil {
 		return err
 	}
-	checker.inspect(snapshot, restored, mpcommRestoredState)
+	checker.inspect(snapshot, restored, mpcommLaterState)
 	// With a digest, equal states needn't have equal JSON.
 	if _, hasDigest := checker.state.(mpcommDigester); hasDigest || bytes.Equal(saved, restored) {
 		return nil
@@ -155,8 +155,8 @@ func (checker *mpcommSnapshotChecker) inspect(snapshot any, data []byte, origin 
 
 func (checker *mpcommSnapshotChecker) warnOfDifference(difference string) {
 	checker.warnings.add("difference", "after restoring a snapshot, %s. Unless the snapshot is from another "+
-		"version of the program, make Restore decode into a new value, and leave caches and timestamps out of "+
-		"the snapshot", difference)
+		"version of the program, make Restore decode into a new value, sort slices that come from maps, and "+
+		"leave caches and timestamps out of the snapshot", difference)
 }
 
 // try turns an error or a panic of a check into a warning.
@@ -680,7 +680,6 @@ type mpcommStateOrigin int
 
 const (
 	mpcommInitialState mpcommStateOrigin = iota
-	mpcommRestoredState
 	mpcommLaterState
 )
 
@@ -795,11 +794,9 @@ func (finder *mpcommLossFinder) noteDynamicType(t mpcommReflect.Type, at *mpcomm
 		finder.recordFields[at.String()] = true
 	case isOutermost && finder.recordFields[at.String()]:
 		// Restore knows its type.
-	case finder.origin == mpcommRestoredState:
-		finder.warnings[t] = true // It has been converted back.
 	default:
 		finder.warnings.add(t, "the snapshot has a value of type %v in an interface at %v, which JSON doesn't "+
-			"preserve. Use a concrete type, or convert it back in Restore", t, at)
+			"preserve. Use a concrete type, or convert every such value back in Restore", t, at)
 	}
 }
 

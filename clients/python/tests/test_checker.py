@@ -122,8 +122,8 @@ class CheckerTest(unittest.TestCase):
     def test_a_restore_may_change_its_argument(self):
         self.check(Program(lambda saved: {"a": saved.pop("a")}), [restore({"a": 1})], "")
 
-    def test_a_value_that_a_restore_has_converted_back_causes_no_warning(self):
-        self.check(Program(Counter), [restore({"a": 1}), snapshot(Counter("aa"))], "")
+    def test_one_value_that_a_restore_has_converted_back_does_not_vouch_for_others(self):
+        self.check(Program(Counter), [restore({"a": 1}), snapshot(Counter("aa"))], "type Counter")
 
     def test_a_check_that_fails_is_a_warning(self):
         for value in cycle(), nested(100_000), object():

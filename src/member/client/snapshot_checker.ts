@@ -14,7 +14,8 @@ import { type EncodedState, encodeState } from "./state_encoding.ts";
 const MAX_DIGEST_CHARS = 256;
 
 const DIFFERENCE_ADVICE = "Unless the snapshot is from another version of the program, make " +
-  "restore replace the whole state, and leave caches and timestamps out of the snapshot";
+  "restore replace the whole state, sort lists that come from sets or maps, and leave caches and " +
+  "timestamps out of the snapshot";
 
 export class SnapshotChecker {
   /** Null if the program writes its snapshots in its own format. */
@@ -51,12 +52,12 @@ export class SnapshotChecker {
   checkValues({ unsupported }: EncodedState): void {
     for (const { loss, description, path } of unsupported) {
       const consequence = loss === "content"
-        ? "no snapshot is saved, so the member keeps all messages until it fails at its limit"
-        : "restore will receive a different value";
+        ? "no snapshot is saved, so the member keeps all messages until it fails at its limit. " +
+          "Convert every such value in snapshot, and back in restore"
+        : "restore will receive a different value. Make sure that it converts every such value back";
       this.#warn(
         description,
-        `the snapshot has ${description} at ${path}, which JSON doesn't preserve: ${consequence}. ` +
-          "Convert it in snapshot, and back in restore",
+        `the snapshot has ${description} at ${path}, which JSON doesn't preserve: ${consequence}`,
       );
     }
   }
@@ -76,9 +77,6 @@ export class SnapshotChecker {
     await restore();
     const restored = await this.#trySnapshot();
     if (restored === null) return;
-    for (const { loss, description } of restored.unsupported) {
-      if (loss === "type") this.#closedTopics.add(description); // It has been converted back.
-    }
     if (savedJson === null || savedJson === restored.json) return;
     const difference = unlessTooDeep(() =>
       findDifference(JSON.parse(savedJson), JSON.parse(restored.json))

@@ -65,11 +65,11 @@ Deno.test("a restore may change its argument", async () => {
   assert.deepEqual(checker.takeWarnings(), []);
 });
 
-Deno.test("a value that a restore has converted back causes no warning", async () => {
+Deno.test("one value that a restore has converted back doesn't vouch for others of its type", async () => {
   const { checker, restore } = await start((saved) => saved.map((text) => new Date(text)));
   await restore([new Date(0).toJSON()]);
   await checker.checkEarly();
-  assert.deepEqual(checker.takeWarnings(), []);
+  assert.match(checker.takeWarnings().join(), /Date at state\[0\].* every such value/);
 });
 
 Deno.test("a cycle, deep nesting or a getter that throws doesn't fail a check", async () => {

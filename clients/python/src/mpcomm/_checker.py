@@ -84,13 +84,11 @@ class SnapshotChecker:
                 change,
                 f"the snapshot has a {'key' if change.is_key else 'value'} of type {change.cls.__name__} "
                 f"at {path}, which JSON doesn't preserve: restore will receive a different type. "
-                "Convert it in snapshot, and back in restore",
+                "Make sure that it converts every such value back",
             )
 
     def _check_restored(self, line: bytes) -> None:
-        snapshot = self._state.snapshot()
-        text = encode_state(snapshot)
-        self._closed_topics |= find_changes(snapshot)  # They have been converted back.
+        text = encode_state(self._state.snapshot())
         # With a digest, equal states needn't have equal JSON.
         if self._has_digest or line.endswith(b'"state":%b}\n' % text.encode()):
             return
@@ -102,7 +100,8 @@ class SnapshotChecker:
             "difference",
             f"after restoring a snapshot, {difference}. "
             "Unless the snapshot is from another version of the program, "
-            "make restore replace the whole state, and leave caches and timestamps out of the snapshot",
+            "make restore replace the whole state, sort lists that come from sets, "
+            "and leave caches and timestamps out of the snapshot",
         )
 
     @contextmanager
