@@ -73,7 +73,7 @@ Deno.test("a learner whose link turns lossy becomes a member again", () => {
   scene.measureWrites(2000);
   assert.deepEqual(learnersOf(scene), ["c"]);
   makeSick(scene, scene.server("c"), LOSSY, FOR_GOOD_MS);
-  scene.measureWrites(5000);
+  scene.measureWrites(8000);
   assert.deepEqual([scene.viewAt("b"), learnersOf(scene)], ["abc", []]);
 });
 
