@@ -1,10 +1,12 @@
-/** The foreground process group of this process's controlling terminal, on Linux and macOS. */
+/** The foreground process group of this process's controlling terminal, and its Ctrl-C, on Linux and macOS. */
 
 import { libc } from "./libc.ts";
 
 const TERMINAL_PATH = new TextEncoder().encode("/dev/tty\0");
 const O_RDONLY = 0;
+const SIGINT = 2;
 const SIGTTOU = 22;
+const SIG_DFL = 0n;
 
 /** Returns the terminal's foreground group; null without a controlling terminal. */
 export function foregroundGroup(): number | null {
@@ -28,4 +30,10 @@ export function passTerminal(from: number, to: number): boolean {
   libc("sigrelse")(SIGTTOU);
   libc("close")(fd);
   return result === 0;
+}
+
+/** Ends this process as Ctrl-C would, although Deno has a handler for it. */
+export function dieOfInterrupt(): void {
+  libc("signal")(SIGINT, SIG_DFL);
+  libc("raise")(SIGINT);
 }

@@ -2,9 +2,15 @@
  * Preserves an ignored SIGHUP, so that a process under `nohup` survives when its terminal closes.
  */
 
-import { libc, SIG_IGN, SIGACTION_WORDS } from "./libc.ts";
+import { libc, SIG_IGN } from "./libc.ts";
 
 const SIGHUP = 1;
+
+/**
+ * A buffer size, in 64-bit words, that exceeds `struct sigaction` on Linux and macOS. The handler
+ * is the struct's first field.
+ */
+const SIGACTION_WORDS = 32;
 
 let isSighupIgnored = false;
 

@@ -54,12 +54,6 @@ export type Libc = Deno.DynamicLibrary<typeof SYMBOLS>["symbols"];
 
 export const SIG_IGN = 1n;
 
-/**
- * A buffer size, in 64-bit words, that exceeds `struct sigaction` on Linux and macOS. The handler
- * is the struct's first field.
- */
-export const SIGACTION_WORDS = 32;
-
 const loadedSymbols: Partial<Libc> = {};
 
 /**

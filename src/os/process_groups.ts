@@ -13,15 +13,6 @@ export function signalGroup(group: number, signal: Deno.Signal): void {
   }
 }
 
-/** Signals one process. Does nothing if it has exited. */
-export function signalProcess(pid: number, signal: Deno.Signal): void {
-  try {
-    Deno.kill(pid, signal);
-  } catch {
-    // The process has already exited.
-  }
-}
-
 /** Signals a process group and resumes it, since stopped processes don't handle signals. */
 export function signalAndResumeGroup(group: number, signal: Deno.Signal): void {
   signalGroup(group, signal);

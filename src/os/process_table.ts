@@ -164,18 +164,6 @@ export function isInBackground(table: ProcessTable, selfPid: number): boolean {
   return ownRow !== undefined && ownRow.terminalGroup > 0 && ownRow.terminalGroup !== ownRow.group;
 }
 
-/**
- * Whether no shell can continue a group of a terminal's session: no member has its parent in another
- * group of that session.
- */
-export function isOrphanedGroup(table: ProcessTable, group: number): boolean {
-  return !table.values().some((row) => {
-    const parent = table.get(row.parent);
-    return row.group === group && parent !== undefined && parent.group !== group &&
-      parent.terminalGroup === row.terminalGroup;
-  });
-}
-
 /** Returns the name of a process's program; "" if it has exited. */
 export async function processName(pid: number): Promise<string> {
   if (Deno.build.os === "linux") {

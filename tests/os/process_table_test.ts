@@ -3,7 +3,6 @@ import {
   canPassTerminal,
   descendantGroups,
   isInBackground,
-  isOrphanedGroup,
   listGroup,
   listProcesses,
   parseProcesses,
@@ -82,9 +81,4 @@ Deno.test("the terminal is passed on unless another process in the pipeline may 
     !isInBackground(tableOf([3, 1, 3, -1]), 3),
     "without a terminal there is no background",
   );
-});
-
-Deno.test("a group is orphaned if no member's parent is in another group of its session", () => {
-  assert.ok(!isOrphanedGroup(tableOf([2, 1, 2, 2], [5, 2, 5, 2], [6, 5, 5, 2]), 5));
-  assert.ok(isOrphanedGroup(tableOf([1, 0, 1, -1], [5, 1, 5, 2], [6, 5, 5, 2]), 5));
 });

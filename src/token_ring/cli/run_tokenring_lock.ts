@@ -4,7 +4,7 @@ import { escapeControls } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkEnvironmentIsInheritable } from "../../cli/user_command.ts";
-import { raiseWithDefaultAction } from "../../os/default_signal.ts";
+import { dieOfInterrupt } from "../../os/controlling_terminal.ts";
 import { CommandError } from "../../os/find_command.ts";
 import { GuardedCommand } from "../host/guard/guarded_command.ts";
 import { LockedRun, type LockedRunResult } from "./locked_run.ts";
@@ -58,7 +58,7 @@ export async function runTokenringLock(
   } finally {
     await preparedCommand?.close();
     // A shell abandons its script or loop only if the program died of the Ctrl-C.
-    if (preparedCommand?.wasInterrupted) raiseWithDefaultAction("SIGINT");
+    if (preparedCommand?.wasInterrupted) dieOfInterrupt();
   }
 }
 

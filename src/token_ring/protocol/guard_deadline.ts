@@ -28,14 +28,6 @@ const START_MAX_LEASE_FRACTION = 0.2;
  */
 const BACKUP_KILL_FRACTION = 0.5;
 
-/** A stopped mpcomm is continued when this fraction of the lease is left, in time for a renewal. */
-const CONTINUE_LEASE_FRACTION = 0.6;
-
-/** Returns when an mpcomm that was stopped by Ctrl-Z must run again. */
-export function computeContinueTime(until: Millis, leaseMs: Millis): Millis {
-  return until - CONTINUE_LEASE_FRACTION * leaseMs;
-}
-
 /** The expiry of a lease, and the deadlines before it. */
 export interface GuardDeadline {
   readonly until: Millis;

@@ -11,8 +11,8 @@ import {
   type GuardReport,
   type GuardRequest,
   type ReadyMessage,
-  type StopSignal,
 } from "./guard_protocol.ts";
+import { sharesTerminal, type TerminalUse } from "./job_control.ts";
 
 const SOCKET_NAME = "guard";
 
@@ -41,25 +41,24 @@ export class GuardConnection {
   isDisconnected = false;
   /** Called when the command has started. */
   onStarted: () => void = () => {};
-  /** Called when the terminal has stopped the command. */
-  onStopped: (signal: StopSignal) => void = () => {};
+  /** Called when the kernel has stopped the command, because it needs the terminal. */
+  onTerminalWanted: () => void = () => {};
 
   /**
    * Starts a guard and waits until it is ready, which takes about 50 ms.
    *
-   * @param isDetached Whether the guard gets a session of its own, without a terminal.
    * @throws {Error} if the guard doesn't start.
    */
-  static async open(isDetached: boolean): Promise<GuardConnection> {
+  static async open(terminalUse: TerminalUse): Promise<GuardConnection> {
     const folder = makeSocketFolder(SOCKET_NAME.length);
     try {
       const path = `${folder}/${SOCKET_NAME}`;
       using listener = Deno.listen({ transport: "unix", path });
       const child = spawnSelf(guardArgs(path), {
-        stdin: "inherit",
+        stdin: terminalUse === "background" ? "null" : "inherit",
         stdout: "inherit",
         stderr: "inherit",
-        detached: isDetached,
+        detached: !sharesTerminal(terminalUse),
       });
       const guard = new GuardConnection(child, await acceptGuardConnection(listener, child));
       await guard.#handshake();
@@ -87,11 +86,6 @@ export class GuardConnection {
 
   send(request: GuardRequest): void {
     this.#channel.send(request);
-  }
-
-  /** Resolves when the guard can read all requests, even if this process is stopped. */
-  async flush(): Promise<void> {
-    await this.#channel.flush();
   }
 
   /**
@@ -145,8 +139,8 @@ export class GuardConnection {
       case "started":
         this.pid = message.pid;
         return this.onStarted();
-      case "stopped":
-        return this.onStopped(message.signal);
+      case "terminal-wanted":
+        return this.onTerminalWanted();
       case "failed":
         this.failure = new CommandError(message.reason, message.exitCode);
         return;

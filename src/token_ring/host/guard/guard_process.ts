@@ -27,7 +27,6 @@ import {
   listLiveMembers,
   signalAndResumeGroup,
   signalGroup,
-  signalProcess,
 } from "../../../os/process_groups.ts";
 import {
   descendantGroups,
@@ -46,8 +45,8 @@ import {
   type GuardRequest,
   type KilledProcess,
   type StartMessage,
-  STOP_SIGNALS,
 } from "./guard_protocol.ts";
+import { RESUME_DELAY_MS } from "./job_control.ts";
 
 /**
  * The time between SIGTERM and SIGKILL for processes that outlive mpcomm, the guard or the command,
@@ -83,7 +82,10 @@ const CAUGHT_SIGNALS: readonly Deno.Signal[] = [
   "SIGIO",
   "SIGXCPU",
   "SIGXFSZ",
-  ...STOP_SIGNALS,
+  "SIGTSTP",
+  "SIGTTIN",
+  "SIGTTOU",
+  "SIGCHLD",
 ];
 
 /** Guards the command of the mpcomm process that listens on the socket. Returns the exit code. */
@@ -110,7 +112,6 @@ class Guard {
   #currentLease = { until: Infinity, leaseMs: Infinity };
   #deadline: GuardDeadline | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #continueTimer: ReturnType<typeof setTimeout> | undefined;
   #hasCommandExited = false;
   /** The signal that has asked the job to end, if any. */
   #interrupt: Deno.Signal | null = null;
@@ -121,7 +122,6 @@ class Guard {
   /** The groups that were sent SIGTERM, besides the guard's own. */
   readonly #signaledGroups = new Set<number>();
   readonly #finished = Promise.withResolvers<void>();
-  readonly #parentPid = Deno.ppid;
   /** mpcomm's process group; null if the guard has a session of its own, and so no terminal. */
   readonly #parentGroup = groupExists(Deno.pid) ? null : libc("getpgid")(0);
 
@@ -145,7 +145,6 @@ class Guard {
   async #readRequests(): Promise<void> {
     for await (const request of this.#channel!.messages()) this.#handle(request);
     this.#isOrphaned = true; // mpcomm has exited.
-    this.#scheduleContinue(null);
     if (this.#child === null) this.#finished.resolve();
     else this.#terminate();
   }
@@ -159,8 +158,6 @@ class Guard {
         return this.#report({ type: "clock", clock: performance.now() });
       case "signal":
         return this.#forwardSignal(request.signal);
-      case "continue":
-        return this.#scheduleContinue(request.at);
       case "clock":
         return this.#report({ type: "clock", clock: performance.now() });
     }
@@ -309,7 +306,10 @@ class Guard {
     if (status.success && this.#interrupt !== "SIGTERM") this.#interrupt = null;
     const isAlone = (await this.#listBackground())?.length === 0;
     const { code, signal } = status;
-    const exit: ExitMessage = { type: "ended", code, signal, killed: [] };
+    // Some programs catch SIGINT and exit with its code, but a shell also has it from its last job.
+    const isInterrupted = signal === "SIGINT" ||
+      (this.#interrupt === "SIGINT" && code === 128 + INTERRUPT_NUMBERS.SIGINT!);
+    const exit: ExitMessage = { type: "ended", code, signal, isInterrupted, killed: [] };
     this.#report(isAlone ? exit : await this.#waitForBackground(exit, backgroundWaitMs));
     while ((!isAlone || this.#isTerminating) && await this.#hasSurvivors()) {
       this.#terminate();
@@ -337,7 +337,8 @@ class Guard {
     }
     const signal = this.#interrupt;
     if (signal !== null && !wasInterrupted) {
-      return { ...exit, code: 128 + INTERRUPT_NUMBERS[signal]!, signal };
+      const code = 128 + INTERRUPT_NUMBERS[signal]!;
+      return { ...exit, code, signal, isInterrupted: signal === "SIGINT" };
     }
     // If the job's failure is reported, the user expects its processes to be gone.
     if (this.#isTerminating || (wasInterrupted && exit.code !== 0)) return exit;
@@ -371,21 +372,12 @@ class Guard {
     }
     if (signal in INTERRUPT_NUMBERS && this.#interrupt !== "SIGTERM") this.#interrupt = signal;
     if (this.#parentGroup === null) return;
-    // A SIGTSTP without the terminal comes from mpcomm, which knows of it.
-    const isSuspension = signal === "SIGTSTP" && foregroundGroup() === Deno.pid;
-    if (isSuspension || signal === "SIGTTIN" || signal === "SIGTTOU") {
-      this.#report({ type: "stopped", signal });
-    }
-  }
-
-  /** Continues mpcomm. The signal is repeated, because mpcomm may not have stopped yet. */
-  #scheduleContinue(at: Millis | null): void {
-    clearTimeout(this.#continueTimer);
-    if (at === null) return;
-    this.#continueTimer = setTimeout(() => {
-      signalProcess(this.#parentPid, "SIGCONT");
-      this.#scheduleContinue(performance.now() + POLL_INTERVAL_MS);
-    }, Math.max(0, at - performance.now()));
+    if (signal === "SIGTTIN" || signal === "SIGTTOU") this.#report({ type: "terminal-wanted" });
+    if (signal !== "SIGTSTP" && signal !== "SIGCHLD") return;
+    // Undo Ctrl-Z; see `job_control.ts`.
+    setTimeout(() => {
+      if (foregroundGroup() === Deno.pid) signalGroup(Deno.pid, "SIGCONT");
+    }, RESUME_DELAY_MS);
   }
 
   #report(message: GuardReport): void {

@@ -15,11 +15,6 @@ import type { Millis } from "../../../base/process.ts";
 /** The environment variable that gives the command its fencing number. */
 export const FENCE_VARIABLE = "MPCOMM_FENCE";
 
-/** The signals with which a terminal stops a process group. */
-export const STOP_SIGNALS = ["SIGTSTP", "SIGTTIN", "SIGTTOU"] as const;
-
-export type StopSignal = typeof STOP_SIGNALS[number];
-
 /** How long the command's process group may outlive the command, and keep the lock. */
 export const BACKGROUND_WAIT_MS: Millis = 10_000;
 
@@ -50,8 +45,6 @@ export type GuardRequest =
   | { readonly type: "extend"; readonly until: Millis; readonly leaseMs: Millis }
   /** Forwards a signal to the command. */
   | { readonly type: "signal"; readonly signal: Deno.Signal }
-  /** mpcomm is about to stop itself, and needs SIGCONT at this time. Null cancels the request. */
-  | { readonly type: "continue"; readonly at: Millis | null }
   /** Requests the guard's clock. */
   | { readonly type: "clock" };
 
@@ -68,6 +61,8 @@ export interface ExitMessage {
   readonly type: "ended";
   readonly code: number;
   readonly signal: string | null;
+  /** Whether Ctrl-C has ended the command, or the wait for its background processes. */
+  readonly isInterrupted: boolean;
   /** The background processes that the guard is about to kill, if the user must be told. */
   readonly killed: readonly KilledProcess[];
 }
@@ -82,8 +77,8 @@ export type GuardReport =
   | ReadyMessage
   | { readonly type: "clock"; readonly clock: Millis }
   | { readonly type: "started"; readonly pid: number }
-  /** The terminal has stopped the command's process group. */
-  | { readonly type: "stopped"; readonly signal: StopSignal }
+  /** The kernel has stopped the command, because it needs the terminal. */
+  | { readonly type: "terminal-wanted" }
   /** The command could not be started. */
   | { readonly type: "failed"; readonly reason: string; readonly exitCode: number }
   /** The lease is about to expire, so the guard is terminating the command. */

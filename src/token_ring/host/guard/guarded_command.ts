@@ -32,10 +32,10 @@ import { pause } from "../../../os/pause.ts";
 import { isGroupAlive, signalAndResumeGroup, signalGroup } from "../../../os/process_groups.ts";
 import { descendantGroups, listProcesses } from "../../../os/process_table.ts";
 import { GuardConnection } from "./guard_connection.ts";
-import { computeContinueTime, computeGuardDeadline } from "../../protocol/guard_deadline.ts";
+import { computeGuardDeadline } from "../../protocol/guard_deadline.ts";
 import { KILL_GRACE_MS } from "./guard_process.ts";
 import { BACKGROUND_WAIT_MS, type KilledProcess } from "./guard_protocol.ts";
-import { chooseTerminalUse, JobControl, type TerminalUse } from "./job_control.ts";
+import { chooseTerminalUse, JobControl, sharesTerminal, type TerminalUse } from "./job_control.ts";
 
 /** How often to check whether killed processes have exited. */
 const POLL_INTERVAL_MS: Millis = 10;
@@ -45,9 +45,6 @@ const EXIT_TIMEOUT_MS: Millis = 2000;
 
 /** The exit status of a killed process. */
 const KILLED_STATUS = { code: 137, signal: "SIGKILL" } as const;
-
-/** The exit code of a command that SIGINT has ended. */
-const INTERRUPTED_CODE = 130;
 
 /** The warning about killed processes names this many. */
 const MAX_NAMED_PROCESSES = 5;
@@ -131,7 +128,7 @@ export class GuardedCommand {
     this.#options = options;
     this.#path = path;
     this.#terminalUse = terminalUse;
-    this.ready = GuardConnection.open(terminalUse === "none").then((guard) => {
+    this.ready = GuardConnection.open(terminalUse).then((guard) => {
       this.#guard = guard;
     });
     // Callers that await these still get the errors.
@@ -292,7 +289,7 @@ export class GuardedCommand {
       for (const signal of this.#pendingSignals) guard.send({ type: "signal", signal });
       await guard.untilDisconnected();
       const exit = await this.#finish(guard);
-      if (exit.code === INTERRUPTED_CODE) {
+      if (guard.exitReport?.isInterrupted) {
         this.wasInterrupted = jobControl?.forwardInterrupt() ?? false;
       }
       jobControl?.[Symbol.dispose](); // The warning needs the terminal.
@@ -308,22 +305,18 @@ export class GuardedCommand {
   async #openGuard(): Promise<GuardConnection> {
     await this.ready;
     if (this.#guard !== null && !this.#guard.isDisconnected) return this.#guard;
-    return await GuardConnection.open(this.#terminalUse === "none");
+    return await GuardConnection.open(this.#terminalUse);
   }
 
   #startJobControl(guard: GuardConnection): JobControl | null {
-    if (this.#terminalUse === "none") return null;
-    const jobControl = new JobControl({
-      commandGroup: guard.processGroup,
-      terminalUse: this.#terminalUse,
-      continueTime: () => computeContinueTime(this.#lease!.until, this.#lease!.leaseMs),
-      scheduleContinue: (at) => {
-        guard.send({ type: "continue", at: at === null ? null : at + guard.clockOffsetMs });
-        return guard.flush();
-      },
-      warn: (reason) => this.#options.warn?.(reason),
-    });
-    guard.onStopped = (signal) => void jobControl.onCommandStopped(signal);
+    if (!sharesTerminal(this.#terminalUse)) return null;
+    const jobControl = new JobControl(guard.processGroup, this.#terminalUse);
+    guard.onTerminalWanted = () => {
+      if (jobControl.resumeCommand()) return;
+      this.#options.warn?.(
+        "the command got SIGHUP: it needs the terminal, but is in the background",
+      );
+    };
     return jobControl;
   }
 

@@ -349,7 +349,7 @@ test("a signal that comes with the grant reaches the command", async () => {
 const onTerminal = { onTerminal: true, leaseMs: 10_000, everyMs: 1000 };
 
 test(
-  "on a terminal the command is in the foreground, reads, and gets Ctrl-C once; without a shell, Ctrl-Z doesn't stop it",
+  "on a terminal the command is in the foreground, reads, and gets Ctrl-C once; Ctrl-Z doesn't stop it",
   async () => {
     await using run = await GuardedProcess.run(
       'read stat </proc/$$/stat; set -- $stat; echo "$5 $8" >&9; ' +
@@ -389,20 +389,34 @@ test("in a pipeline, the command and then a pager can read the terminal", async 
   assert.match((await run.end()).stdout, /status 0 0/);
 }, true);
 
-test("Ctrl-Z stops the command, which keeps its lease until fg", async () => {
-  await using run = await GuardedProcess.run('echo $$ >&9; read word; echo "got $word"', {
-    shellLine: '"$@"; echo "status $?"; read line; fg',
-    leaseMs: 5000,
-    everyMs: 100,
-  });
-  const [pid] = await run.witness.matches(/\d+(?=\n)/);
+test("Ctrl-Z doesn't stop a pipeline, and a command that stops its own group goes on", async () => {
+  await using run = await GuardedProcess.run(
+    'echo ready >&9; read word; kill -STOP 0; echo "got $word"',
+    { shellLine: '"$@" | cat; echo "status ${PIPESTATUS[*]}"' },
+  );
+  await run.witness.matches(/ready/);
   await run.type("\x1a");
-  await run.stdout.matches(/status 148.*the command is stopped, and keeps the lock/s);
-  assert.match(await Deno.readTextFile(`/proc/${pid}/stat`), /\) T /);
-  await run.type("\nsomething\n");
-  const { stdout, ended } = await run.end();
-  assert.match(stdout, /got something/);
-  assert.deepEqual(ended, { event: "ended", code: 0, signal: null, terminatedBy: null });
+  await run.stdout.matches(/\^Z/);
+  await run.type("something\n");
+  assert.match((await run.end()).stdout, /got something.*status 0 0/s);
+}, true);
+
+test(
+  "a background job reads nothing from the terminal, rather than stop with the lock",
+  async () => {
+    await using run = await GuardedProcess.run("read word; echo read $?", {
+      shellLine: '"$@" & wait',
+    });
+    assert.match((await run.end()).stdout, /read 1/);
+  },
+  true,
+);
+
+test("an exit code of 130 without Ctrl-C doesn't interrupt the calling script", async () => {
+  await using run = await GuardedProcess.run("exit 130", {
+    shellLine: `sh -c '"$@"; echo "after $?"' sh "$@"`,
+  });
+  assert.match((await run.end()).stdout, /after 130/);
 }, true);
 
 test("kill -9 of the parent ends an interactive shell and what runs in it", async () => {
