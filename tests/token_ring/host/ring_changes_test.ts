@@ -170,7 +170,7 @@ ioTest(
     await machines.fence("a");
     await machines.run("cde", "cde", { startQuorum: "all" });
     await machines.warns(/^a: another ring .* or to be gone for a lease$/);
-    await machines.warns(/^a: d \(.*\) is in another ring|^d: a \(.*\) is in another ring/);
+    await machines.warns(/^d: [ab] \(.*\) is in another ring/);
     const rivalFence = await machines.fence("d");
     await machines.stop("cde");
     assert.ok(await machines.fence("b") > rivalFence);
