@@ -225,7 +225,7 @@ function addressOf({ address: { host: hostname, port } }: DatagramSocket): Deno.
   return { transport: "udp", hostname, port };
 }
 
-ioTest("sealed datagrams arrive, also at side ports and from them", async () => {
+ioTest("sealed datagrams arrive in both directions", async () => {
   await using sockets = new Sockets();
   const [a, b] = [
     await sockets.open("a", newAuthenticator(7).authenticator),
@@ -233,10 +233,8 @@ ioTest("sealed datagrams arrive, also at side ports and from them", async () => 
   ];
   a.send(bytes("hello"), addressOf(b));
   await sockets.until("b: hello");
-  for (const port of b.openSidePorts()) a.send(bytes(`at ${port}`), { ...addressOf(b), port });
-  for (const port of b.sidePorts) await sockets.until(`b: at ${port}`);
-  b.sendFromAllPorts(bytes("from all"), addressOf(a));
-  await sockets.until("a: from all");
+  b.send(bytes("reply"), addressOf(a));
+  await sockets.until("a: reply");
 });
 
 ioTest("sockets with mismatched secrets warn once, on both sides", async () => {

@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { DatagramSocket } from "../../src/net/datagram_socket.ts";
-import { LinuxSocket } from "../../src/net/udp/linux_socket.ts";
 import type { UdpPreference } from "../../src/net/udp/udp_driver.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 import { testWith } from "../requirements.ts";
@@ -189,33 +188,11 @@ linuxTest("batched: closing sends the queued datagrams", async () => {
   await receiver.expect(datagrams);
 });
 
-linuxTest("batched: side ports open only if the system limits the receive buffer", async () => {
+linuxTest("batched: the receive buffer grows as far as the system allows", async () => {
   await using endpoint = await Endpoint.open("auto");
   const limitBytes = Number(await Deno.readTextFile("/proc/sys/net/core/rmem_max"));
   const bufferBytes = endpoint.socket.status.receiveBufferBytes!;
   assert.ok(bufferBytes >= 2 * Math.min(limitBytes, 4 * 1024 * 1024));
-  assert.equal(endpoint.socket.openSidePorts().length, bufferBytes >= 8 * 212_992 ? 0 : 7);
-});
-
-linuxTest("batched: a socket whose buffer stays small receives at its side ports", async () => {
-  using cleanup = new DisposableStack();
-  const { growBuffer } = LinuxSocket.prototype;
-  cleanup.defer(() => void (LinuxSocket.prototype.growBuffer = growBuffer));
-  LinuxSocket.prototype.growBuffer = function (option) {
-    this.setOption(option, 100_000);
-  };
-  await using sender = await Endpoint.open("auto");
-  await using receiver = await Endpoint.open("auto");
-  const ports = receiver.socket.openSidePorts();
-  assert.equal(ports.length, 7);
-  const datagrams = datagramsOfSizes(repeat(1000, 40));
-  for (const port of [...ports, receiver.address.port]) {
-    for (const bytes of datagrams) sender.socket.send(bytes, udp("127.0.0.1", port));
-    await receiver.expect(datagrams);
-  }
-  receiver.socket.sendFromAllPorts(datagrams[0]!, sender.address);
-  await sender.expect(new Array(8).fill(datagrams[0]));
-  assert.equal(new Set(sender.senders.map(({ port }) => port)).size, 8);
 });
 
 for (const preference of PREFERENCES) {
