@@ -9,7 +9,7 @@ import { combineLinks, isPerfect, type LinkSpec, PERFECT_LINK } from "./link_spe
 /** The sending side of one socket. */
 export class EmulatedSender {
   readonly #addressBook: AddressBook;
-  readonly #socket: Pick<DatagramSocket, "send" | "maxUnfragmentedBytes">;
+  readonly #socket: Pick<DatagramSocket, "send">;
   readonly #isPerfect: boolean;
   readonly #emulator: LinkEmulator;
   /** Indexed by the emulator's destination numbers. */
@@ -17,7 +17,7 @@ export class EmulatedSender {
 
   /** @param seed Determines the links' random decisions. */
   constructor(
-    socket: Pick<DatagramSocket, "address" | "send" | "maxUnfragmentedBytes" | "onAccepted">,
+    socket: Pick<DatagramSocket, "address" | "send" | "onAccepted">,
     link: Partial<LinkSpec>,
     seed: number,
   ) {
@@ -50,12 +50,6 @@ export class EmulatedSender {
     this.#destinations[destination.index] = destination;
     this.#emulator.send(destination.index, datagram);
     return true;
-  }
-
-  /** See {@linkcode DatagramSocket.maxUnfragmentedBytes}. */
-  maxUnfragmentedBytes(to: Address): number {
-    const { addresses } = this.#addressBook.find(to);
-    return Math.min(...addresses.map((address) => this.#socket.maxUnfragmentedBytes(address)));
   }
 
   /** Resolves when all delayed datagrams have been transmitted. */
