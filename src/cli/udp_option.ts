@@ -20,7 +20,7 @@ export const udpOptions = object("Datagrams", {
   udp: maybe(
     "--udp",
     word(PREFERENCES),
-    "How to send and receive datagrams: 'auto' uses Linux's batching and offloads where they " +
+    "How to send and receive datagrams: 'auto' uses Linux's batching system calls where they " +
       `work, and 'portable' never does (default: ${UDP_VARIABLE}, if it is set; otherwise auto)`,
   ),
 });

@@ -97,7 +97,7 @@ for (const preference of PREFERENCES) {
       for (const datagrams of [...bursts, ...bursts].map(datagramsOfSizes)) {
         for (const bytes of datagrams) {
           for (const { address } of [batched, portable]) {
-            sender.socket.send(bytes, address, false, true);
+            sender.socket.send(bytes, address);
           }
         }
         await batched.expect(datagrams, isOrdered);
@@ -153,12 +153,12 @@ for (const preference of PREFERENCES) {
       for (const [host, seenAs] of [["::1", "::1"], ["127.0.0.1", "::ffff:127.0.0.1"]] as const) {
         await using other = await Endpoint.open(preference, host);
         for (const bytes of datagrams) {
-          other.socket.send(bytes, udp(host, dual.address.port), false, true);
+          other.socket.send(bytes, udp(host, dual.address.port));
         }
         await dual.expect(datagrams);
         const from = udp(seenAs, other.address.port);
         assert.deepEqual(dual.senders.splice(0), datagrams.map(() => from));
-        for (const bytes of datagrams) dual.socket.send(bytes, from, false, true);
+        for (const bytes of datagrams) dual.socket.send(bytes, from);
         await other.expect(datagrams);
         assert.deepEqual(other.senders, datagrams.map(() => udp(host, dual.address.port)));
       }

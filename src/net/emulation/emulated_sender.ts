@@ -29,7 +29,7 @@ export class EmulatedSender {
       seed,
       process: 0,
       links: () => spec,
-      transmit: (to, datagram) => this.#transmit(this.#destinations[to]!, datagram, false, false),
+      transmit: (to, datagram) => this.#transmit(this.#destinations[to]!, datagram, false),
     });
   }
 
@@ -38,13 +38,12 @@ export class EmulatedSender {
    * because the address isn't resolved yet.
    *
    * @param isBroadcast See {@linkcode DatagramSocket.send}.
-   * @param mayBatch Likewise.
    */
-  send(to: Address, datagram: Uint8Array, isBroadcast = false, mayBatch = false): boolean {
+  send(to: Address, datagram: Uint8Array, isBroadcast = false): boolean {
     const destination = this.#addressBook.find(to);
     if (destination.addresses.length === 0) return false;
     if (this.#isPerfect) {
-      this.#transmit(destination, datagram, isBroadcast, mayBatch);
+      this.#transmit(destination, datagram, isBroadcast);
       return true;
     }
     this.#destinations[destination.index] = destination;
@@ -61,12 +60,7 @@ export class EmulatedSender {
     this.#emulator.close();
   }
 
-  #transmit(
-    { addresses }: Destination,
-    datagram: Uint8Array,
-    isBroadcast: boolean,
-    mayBatch: boolean,
-  ): void {
-    for (const address of addresses) this.#socket.send(datagram, address, isBroadcast, mayBatch);
+  #transmit({ addresses }: Destination, datagram: Uint8Array, isBroadcast: boolean): void {
+    for (const address of addresses) this.#socket.send(datagram, address, isBroadcast);
   }
 }

@@ -1,7 +1,4 @@
-/**
- * Reads waiting datagrams with one call of `recvmmsg`, and splits the messages that the kernel has
- * coalesced from several datagrams (generic receive offload, GRO; see udp(7)).
- */
+/** Reads waiting datagrams with one call of `recvmmsg`. */
 
 import { BumpAllocator } from "../../base/bump_allocator.ts";
 import type { LinuxSocket } from "./linux_socket.ts";
@@ -9,9 +6,10 @@ import { MessageVector } from "./message_vector.ts";
 import { decodeSocketAddress, SOCKET_ADDRESS_BYTES } from "./socket_address.ts";
 import type { DatagramCallback } from "./udp_driver.ts";
 
-const MAX_MESSAGES = 16;
+/** A `read` that returns this many datagrams may have left others waiting. */
+export const MAX_MESSAGES = 16;
 
-/** Room for the largest datagram, and for the most that the kernel coalesces. */
+/** Room for the largest datagram. */
 const MESSAGE_BYTES = 65_536;
 
 /** The cache of senders is emptied when it has this many. */
@@ -25,25 +23,18 @@ interface Sender {
 export class BatchReceiver {
   readonly #socket: Pick<LinuxSocket, "receiveMessages">;
   readonly #onDatagram: DatagramCallback;
-  readonly #vector = new MessageVector(MAX_MESSAGES, 1, MAX_MESSAGES * MESSAGE_BYTES);
+  readonly #vector = new MessageVector(MAX_MESSAGES, MAX_MESSAGES * MESSAGE_BYTES);
   /** Each message's socket address, as words. */
   readonly #socketAddresses: Int32Array[] = [];
   readonly #allocator = new BumpAllocator();
   /** Recent senders by a hash of their address, because decoding an address is slow. */
   readonly #senders = new Map<number, Sender>();
-  /** The number of headers that the kernel has written to since they were prepared. */
-  #usedMessages = MAX_MESSAGES;
-
-  /** Whether the latest `read` may have left datagrams waiting. */
-  hasMore = false;
-  /** The total size of the datagrams that have been read. */
-  receivedBytes = 0;
 
   constructor(socket: Pick<LinuxSocket, "receiveMessages">, onDatagram: DatagramCallback) {
     this.#socket = socket;
     this.#onDatagram = onDatagram;
     for (let message = 0; message < MAX_MESSAGES; message++) {
-      this.#vector.setPart(message, 0, message * MESSAGE_BYTES, MESSAGE_BYTES);
+      this.#vector.setPayload(message, message * MESSAGE_BYTES, MESSAGE_BYTES);
       const { buffer, byteOffset } = this.#vector.address(message);
       this.#socketAddresses.push(new Int32Array(buffer, byteOffset, SOCKET_ADDRESS_BYTES / 4));
     }
@@ -54,34 +45,14 @@ export class BatchReceiver {
    * number. The callback must not call this method.
    */
   read(): number {
-    for (let i = 0; i < this.#usedMessages; i++) this.#vector.prepareReceive(i);
-    const messageCount = this.#socket.receiveMessages(this.#vector.headers, MAX_MESSAGES);
-    this.hasMore = messageCount === MAX_MESSAGES;
-    this.#usedMessages = messageCount;
-    if (messageCount < 0) return messageCount;
-    let datagramCount = 0;
-    for (let message = 0; message < messageCount; message++) {
-      datagramCount += this.#handleMessage(message);
-    }
-    return datagramCount;
-  }
-
-  #handleMessage(message: number): number {
     const vector = this.#vector;
-    const length = Math.min(vector.receivedBytes(message), MESSAGE_BYTES);
-    const segmentBytes = vector.receivedSegmentBytes(message) || length;
-    const from = this.#findSender(message);
-    this.receivedBytes += length;
-    const start = message * MESSAGE_BYTES;
-    const bytes = this.#allocator.copy(vector.data.subarray(start, start + length));
-    if (segmentBytes >= length) {
-      this.#onDatagram(bytes, from);
-      return 1;
+    const result = this.#socket.receiveMessages(vector.headers, MAX_MESSAGES);
+    for (let message = 0; message < result; message++) {
+      const start = message * MESSAGE_BYTES;
+      const bytes = vector.data.subarray(start, start + vector.receivedBytes(message));
+      this.#onDatagram(this.#allocator.copy(bytes), this.#findSender(message));
     }
-    for (let offset = 0; offset < length; offset += segmentBytes) {
-      this.#onDatagram(bytes.subarray(offset, offset + segmentBytes), from);
-    }
-    return Math.ceil(length / segmentBytes);
+    return result;
   }
 
   #findSender(message: number): Deno.NetAddr {

@@ -1,19 +1,16 @@
 /**
- * Sends and receives datagrams in batches, with Linux's system calls and offloads. The socket is
- * still Deno's, and the portable driver takes over whatever fails here.
+ * Sends and receives datagrams in batches, with Linux's system calls. The socket is still Deno's,
+ * and the portable driver takes over whatever fails here.
  *
- * Deno can't wait for a socket without reading from it. So the driver waits in one of three ways:
+ * Deno can't wait for a socket without reading from it. So the driver waits in one of two ways:
  *
  * - Normally the portable driver waits for the first datagram, and the rest are read in batches.
- *   GRO must be off then, because Deno would take a coalesced message for one datagram.
- * - Under load, if the caller allows it, the thread blocks briefly in `poll`, and GRO is on. This
- *   also saves a trip through the event loop for each datagram.
- * - If the thread must not block, another thread waits in `poll`, and GRO is on. That pays off only
- *   for bursts of full datagrams.
+ * - Under load, if the caller allows it, the driver polls: the thread blocks briefly in `poll`, and
+ *   all datagrams are read in batches. This saves a trip through the event loop for each datagram.
  */
 
 import type { Millis } from "../../base/process.ts";
-import { BatchReceiver } from "./batch_receiver.ts";
+import { BatchReceiver, MAX_MESSAGES } from "./batch_receiver.ts";
 import { BatchSender } from "./batch_sender.ts";
 import {
   describeFailure,
@@ -21,7 +18,6 @@ import {
   type LinuxSocket,
   SO_RCVBUF,
   SO_SNDBUF,
-  UDP_GRO,
 } from "./linux_socket.ts";
 import { PortableDriver } from "./portable_driver.ts";
 import type { DatagramCallback, UdpDriver, UdpMode, WaitMode } from "./udp_driver.ts";
@@ -39,24 +35,16 @@ const MAX_DATAGRAMS_PER_RECEIVE = 256;
 const BULK_DATAGRAMS = 16;
 const BULK_TIMEOUT_MS: Millis = 20;
 
-/**
- * For `BULK_TIMEOUT_MS` after this many datagrams and bytes were waiting at once, GRO saves more than
- * another thread's `poll` costs. Small datagrams, as from the many members of a large group, are
- * rarely coalesced.
- */
-const BURST_DATAGRAMS = 8;
-const BURST_BYTES = 16_000;
-
 /** The socket counts as busy while the pauses between datagrams are shorter than this. */
 const BUSY_PAUSE_MS: Millis = 2;
 
 const POLL_TIMEOUT_MS: Millis = 1;
 
 /**
- * After this long with GRO, the driver waits in the event loop once. An event loop that never waits
+ * After polling this long, the driver waits in the event loop once. An event loop that never waits
  * checks other sockets, pipes and signals only every 61 turns (Tokio's `event_interval`).
  */
-const GRO_PERIOD_MS: Millis = 50;
+const POLLING_PERIOD_MS: Millis = 50;
 
 /** The portable driver takes over for good once a call has failed this many times in a row. */
 const MAX_FAILURES = 3;
@@ -71,13 +59,12 @@ export class BatchedDriver implements UdpDriver {
   #receiveFailure: string | null = null;
   #isClosed = false;
   #isReading = false;
-  #isGroOn = false;
+  /** Whether the driver reads directly. Deno has no pending receive then. */
+  #isPolling = false;
   #lastDatagramAt: Millis = -Infinity;
-  #groPeriodEndsAt: Millis = -Infinity;
+  #pollingPeriodEndsAt: Millis = -Infinity;
   /** When the socket no longer counts as loaded, unless further datagrams arrive. */
   #loadEndsAt: Millis = -Infinity;
-  /** The same, for the load that justifies an asynchronous `poll`. */
-  #burstsEndAt: Millis = -Infinity;
 
   readonly receiveBufferBytes: number | null;
 
@@ -108,13 +95,13 @@ export class BatchedDriver implements UdpDriver {
     return this.#portable.failedSends;
   }
 
-  send(bytes: Uint8Array, to: Deno.NetAddr, mayBatch = true): void {
+  send(bytes: Uint8Array, to: Deno.NetAddr): void {
     if (!this.#canBatch) {
       this.flush();
       return this.#portable.send(bytes, to);
     }
     if (this.#sender.isEmpty) void Promise.resolve().then(this.flush);
-    this.#sender.add(bytes, to, mayBatch);
+    this.#sender.add(bytes, to);
   }
 
   readonly flush = (): void => {
@@ -122,29 +109,22 @@ export class BatchedDriver implements UdpDriver {
   };
 
   async receive(wait: WaitMode): Promise<number> {
-    if (!this.#canBatch) {
-      if (this.#isGroOn && !this.#isClosed) this.#socket.setOption(UDP_GRO, 0);
-      this.#isGroOn = false;
-      return await this.#portable.receive();
-    }
-    if (this.#isGroOn && performance.now() >= this.#groEndsAt(wait) && this.#tryTurnGroOff()) {
+    if (wait === "async" || !this.#canBatch) this.#isPolling = false;
+    if (!this.#canBatch) return await this.#portable.receive();
+    // With a datagram waiting, Deno's receive would return without waiting in the event loop.
+    if (this.#isPolling && this.#isPollingExpired && !this.#mayBeReadableWithin(0)) {
+      this.#isPolling = false;
       return 0;
     }
     let count = 0;
-    if (!this.#isGroOn) count = await this.#portable.receive() + this.#read();
-    else if (wait !== "blocking" || this.#mayBeReadableWithin(POLL_TIMEOUT_MS)) {
-      count = this.#read();
-    }
-    if (count === 0 && wait === "async" && this.#isGroOn && this.#canBatch) {
-      await this.#socket.pollAsync(BULK_TIMEOUT_MS);
-      count = this.#read();
-    }
-    if (wait !== "none" && this.#canBatch) this.#adaptToLoad(count, wait);
+    if (!this.#isPolling) count = await this.#portable.receive() + this.#read();
+    else if (wait === "none" || this.#mayBeReadableWithin(POLL_TIMEOUT_MS)) count = this.#read();
+    if (wait === "blocking" && this.#canBatch) this.#adaptToLoad(count);
     return count;
   }
 
   receiveWaiting(): void {
-    if (this.#isGroOn) this.#recordLoad(this.#read(), performance.now());
+    if (this.#isPolling) this.#recordLoad(this.#read(), performance.now());
   }
 
   receiveBlocking(): number {
@@ -162,13 +142,8 @@ export class BatchedDriver implements UdpDriver {
     return !this.#isClosed && this.fallbackReason === null;
   }
 
-  /** When the load becomes too low for GRO with this way of waiting. */
-  #groPaysOffUntil(wait: WaitMode): Millis {
-    return wait === "async" ? this.#burstsEndAt : this.#loadEndsAt;
-  }
-
-  #groEndsAt(wait: WaitMode): Millis {
-    return Math.min(this.#groPaysOffUntil(wait), this.#groPeriodEndsAt);
+  get #isPollingExpired(): boolean {
+    return performance.now() >= Math.min(this.#loadEndsAt, this.#pollingPeriodEndsAt);
   }
 
   /** Reads the waiting datagrams, and returns their number. */
@@ -176,20 +151,16 @@ export class BatchedDriver implements UdpDriver {
     // A call from the callback would overwrite the rest of the batch.
     if (this.#isReading) return 0;
     this.#isReading = true;
-    const bytesBefore = this.#receiver.receivedBytes;
     let count = 0;
     try {
       while (!this.#isClosed) {
         const result = this.#receiver.read();
         this.#recordResult("recvmmsg", result);
         count += Math.max(result, 0);
-        if (!this.#receiver.hasMore || count >= MAX_DATAGRAMS_PER_RECEIVE) break;
+        if (result < MAX_MESSAGES || count >= MAX_DATAGRAMS_PER_RECEIVE) break;
       }
     } finally {
       this.#isReading = false;
-    }
-    if (count >= BURST_DATAGRAMS && this.#receiver.receivedBytes - bytesBefore >= BURST_BYTES) {
-      this.#burstsEndAt = performance.now() + BULK_TIMEOUT_MS;
     }
     return count;
   }
@@ -216,22 +187,11 @@ export class BatchedDriver implements UdpDriver {
     else if (isBusy) this.#loadEndsAt = Math.max(this.#loadEndsAt, now + BUSY_PAUSE_MS);
   }
 
-  #adaptToLoad(datagramCount: number, wait: WaitMode): void {
+  #adaptToLoad(datagramCount: number): void {
     const now = performance.now();
     this.#recordLoad(datagramCount, now);
-    if (this.#isGroOn || now >= this.#groPaysOffUntil(wait)) return;
-    this.#isGroOn = this.#socket.setOption(UDP_GRO, 1);
-    this.#groPeriodEndsAt = now + GRO_PERIOD_MS;
-  }
-
-  /**
-   * Once GRO is off, the kernel no longer says which waiting messages are coalesced. So it stays off
-   * only if none are waiting.
-   */
-  #tryTurnGroOff(): boolean {
-    if (this.#mayBeReadableWithin(0)) return false;
-    this.#socket.setOption(UDP_GRO, 0);
-    this.#isGroOn = this.#mayBeReadableWithin(0) && this.#socket.setOption(UDP_GRO, 1);
-    return !this.#isGroOn;
+    if (this.#isPolling || now >= this.#loadEndsAt) return;
+    this.#isPolling = true;
+    this.#pollingPeriodEndsAt = now + POLLING_PERIOD_MS;
   }
 }

@@ -14,12 +14,6 @@ const SYMBOLS = {
   sendmmsg: { parameters: ["i32", "buffer", "u32", "i32"], result: "i32" },
   recvmmsg: { parameters: ["i32", "buffer", "u32", "i32", "pointer"], result: "i32" },
   poll: { parameters: ["buffer", "u64", "i32"], result: "i32" },
-  pollAsync: {
-    name: "poll",
-    parameters: ["buffer", "u64", "i32"],
-    result: "i32",
-    nonblocking: true,
-  },
   __errno_location: { parameters: [], result: "pointer" },
 } as const;
 
@@ -31,10 +25,8 @@ type SocketOption = readonly [level: number, name: number];
 export const SO_TYPE: SocketOption = [1, 3];
 export const SO_SNDBUF: SocketOption = [1, 7];
 export const SO_RCVBUF: SocketOption = [1, 8];
-export const UDP_SEGMENT: SocketOption = [17, 103];
-export const UDP_GRO: SocketOption = [17, 104];
 
-export const Errno = { EINTR: 4, EIO: 5, EAGAIN: 11, EINVAL: 22, EMSGSIZE: 90 } as const;
+export const Errno = { EINTR: 4, EAGAIN: 11 } as const;
 
 const AF_INET = 2;
 const SOCK_DGRAM = 2;
@@ -54,9 +46,8 @@ export class LinuxSocket {
   readonly #libc: Libc;
   readonly #descriptor: number;
   readonly #errno: Deno.UnsafePointerView;
-  /** A `struct pollfd` for each thread. */
+  /** A `struct pollfd`. */
   readonly #pollRequest: Int32Array<ArrayBuffer>;
-  readonly #asyncPollRequest: Int32Array<ArrayBuffer>;
 
   /**
    * Finds the descriptor of an open socket. The result must not be used once that socket is closed.
@@ -81,7 +72,6 @@ export class LinuxSocket {
     this.#descriptor = descriptor;
     this.#errno = new Deno.UnsafePointerView(libc.__errno_location()!);
     this.#pollRequest = Int32Array.of(descriptor, POLLIN);
-    this.#asyncPollRequest = Int32Array.of(descriptor, POLLIN);
   }
 
   /** Returns an integer option, or null if the kernel doesn't know it. */
@@ -92,12 +82,6 @@ export class LinuxSocket {
     return result === 0 ? value[0]! : null;
   }
 
-  /** Sets an integer option, and returns whether the kernel accepted it. */
-  setOption([level, name]: SocketOption, value: number): boolean {
-    const buffer = Int32Array.of(value);
-    return this.#libc.setsockopt(this.#descriptor, level, name, buffer, buffer.byteLength) === 0;
-  }
-
   /**
    * Enlarges `SO_RCVBUF` or `SO_SNDBUF` as far as the system allows. The limit may be lower than the
    * default size, and a change can't be undone, so the request is tried on another socket first.
@@ -106,10 +90,10 @@ export class LinuxSocket {
     const descriptor = this.#libc.socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (descriptor < 0) return;
     const trial = new LinuxSocket(this.#libc, descriptor);
-    trial.setOption(option, bytes);
+    trial.#setOption(option, bytes);
     const grantedBytes = trial.getOption(option) ?? 0;
     this.#libc.close(descriptor);
-    if (grantedBytes > (this.getOption(option) ?? 0)) this.setOption(option, bytes);
+    if (grantedBytes > (this.getOption(option) ?? 0)) this.#setOption(option, bytes);
   }
 
   /**
@@ -138,12 +122,9 @@ export class LinuxSocket {
     return result >= 0 ? result : -this.#errno.getInt32();
   }
 
-  /**
-   * Waits on another thread until a datagram is waiting, the time is up, or the call fails. The socket
-   * may be closed meanwhile, but keeps its port until then.
-   */
-  async pollAsync(timeoutMs: number): Promise<void> {
-    await this.#libc.pollAsync(this.#asyncPollRequest, 1n, timeoutMs);
+  #setOption([level, name]: SocketOption, value: number): void {
+    const buffer = Int32Array.of(value);
+    this.#libc.setsockopt(this.#descriptor, level, name, buffer, buffer.byteLength);
   }
 
   /** Makes each call in a form that has no effect, and so fails only if the call is unavailable. */

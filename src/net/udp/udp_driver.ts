@@ -8,7 +8,7 @@ export const MAX_UDP_BYTES = 65_535;
 /** Called for each datagram. Its bytes are never reused. */
 export type DatagramCallback = (bytes: Uint8Array, from: Deno.NetAddr) => void;
 
-/** `batched` uses Linux's batching system calls and offloads; `portable` uses only Deno's API. */
+/** `batched` uses Linux's batching system calls; `portable` uses only Deno's API. */
 export type UdpMode = "batched" | "portable";
 
 /** `auto` selects the batched mode wherever it works. */
@@ -43,10 +43,8 @@ export interface UdpDriver {
   /**
    * Sends a datagram at the next `flush` at the latest. The caller may then reuse the bytes.
    * Datagrams keep their order, unless Deno defers them, as it does in a long burst.
-   *
-   * @param mayBatch Whether the datagram may share a GSO batch with its neighbours; true by default.
    */
-  send(bytes: Uint8Array, to: Deno.NetAddr, mayBatch?: boolean): void;
+  send(bytes: Uint8Array, to: Deno.NetAddr): void;
   /** Sends the queued datagrams. It is called anyway once the current task ends. */
   flush(): void;
   /**

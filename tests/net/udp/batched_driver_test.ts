@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { BatchedDriver } from "../../../src/net/udp/batched_driver.ts";
-import { LinuxSocket, SO_RCVBUF, UDP_GRO } from "../../../src/net/udp/linux_socket.ts";
+import { LinuxSocket, SO_RCVBUF } from "../../../src/net/udp/linux_socket.ts";
 import type { WaitMode } from "../../../src/net/udp/udp_driver.ts";
 import { inTime } from "../../waiter.ts";
 import { datagramsOfSizes, linuxTest, repeat, udp } from "./datagrams.ts";
@@ -22,8 +22,14 @@ class Loop implements Disposable {
   wait: WaitMode = "blocking";
   #isClosed = false;
 
-  get isGroOn(): boolean {
-    return this.calls.getOption(UDP_GRO) === 1;
+  /** Sends a datagram, and returns whether the driver reads it directly. Nothing else may be waiting. */
+  async isPolling(): Promise<boolean> {
+    this.received = [];
+    this.send(BURST.slice(0, 1));
+    this.driver.receiveWaiting();
+    const isPolling = this.received.length > 0;
+    while (this.received.length === 0) await this.receive();
+    return isPolling;
   }
 
   send(datagrams: readonly Uint8Array[]): void {
@@ -43,9 +49,9 @@ class Loop implements Disposable {
     assert.deepEqual(this.received, datagrams);
   }
 
-  async turnGroOn(): Promise<void> {
+  async startPolling(): Promise<void> {
     await this.exchange(BURST);
-    assert.ok(this.isGroOn);
+    assert.ok(await this.isPolling());
   }
 
   [Symbol.dispose](): void {
@@ -54,94 +60,48 @@ class Loop implements Disposable {
   }
 }
 
-for (const wait of ["blocking", "async"] as const) {
-  linuxTest(
-    `${wait}: GRO turns on under load and off when idle, and nothing is merged or lost`,
-    async () => {
-      using loop = new Loop();
-      loop.wait = wait;
-      for (let round = 0; round < 3; round++) {
-        await loop.turnGroOn();
-        await loop.exchange(BURST);
-        while (loop.isGroOn) await loop.receive();
-        await loop.exchange(BURST.slice(0, 3));
-      }
-    },
-  );
-}
-
-linuxTest("small datagrams, or a few large ones, don't start an asynchronous poll", async () => {
+linuxTest("polling starts under load and ends when idle, and nothing is lost", async () => {
   using loop = new Loop();
-  loop.wait = "async";
-  for (const sizes of [repeat(100, 60), repeat(9000, 4)]) {
-    await loop.exchange(datagramsOfSizes(sizes));
-    assert.ok(!loop.isGroOn);
+  for (let round = 0; round < 3; round++) {
+    await loop.startPolling();
+    await loop.exchange(BURST);
+    await new Promise((resolve) => setTimeout(resolve, 30));
+    assert.equal(await loop.driver.receive("blocking"), 0);
+    assert.ok(!await loop.isPolling());
   }
 });
 
-linuxTest("datagrams that arrive during an asynchronous poll are passed on", async () => {
+linuxTest("the wait mode async ends polling at once, and never blocks", async () => {
   using loop = new Loop();
+  await loop.startPolling();
   loop.wait = "async";
-  const pollAsync = loop.calls.pollAsync.bind(loop.calls);
-  loop.calls.pollAsync = async () => {
-    loop.received = [];
-    const polled = pollAsync(60_000);
-    setTimeout(() => loop.send(BURST)); // The event loop keeps running.
-    await polled;
-  };
-  do {
-    await loop.turnGroOn();
-    loop.received = [];
-    await loop.receive();
-  } while (loop.received.length === 0); // After a pause, GRO turns off instead.
+  loop.calls.poll = () => assert.fail("poll was called");
+  loop.received = [];
+  setTimeout(() => loop.send(BURST));
+  await loop.receive();
   assert.deepEqual(loop.received, BURST);
-});
-
-linuxTest("the descriptor isn't used after a close during an asynchronous poll", async () => {
-  using loop = new Loop();
-  loop.wait = "async";
-  let isClosed = false;
-  const pollAsync = loop.calls.pollAsync.bind(loop.calls);
-  loop.calls.pollAsync = (timeoutMs) => {
-    const polled = pollAsync(timeoutMs);
-    loop[Symbol.dispose]();
-    isClosed = true;
-    for (const call of ["poll", "receiveMessages", "setOption"] as const) {
-      loop.calls[call] = () => assert.fail(`${call} was called`);
-    }
-    return polled;
-  };
-  while (!isClosed) {
-    await loop.turnGroOn();
-    await loop.receive();
-  }
-  await assert.rejects(loop.receive(), Deno.errors.BadResource);
+  assert.ok(!await loop.isPolling());
 });
 
 linuxTest("under sustained load, the driver regularly waits in the event loop", async () => {
   using loop = new Loop();
-  await loop.turnGroOn();
+  await loop.startPolling();
   // Each round blocks the thread for at least a millisecond.
-  for (let round = 0; round < 60 && loop.isGroOn; round++) {
+  for (let round = 0; await loop.isPolling(); round++) {
+    assert.ok(round < 60);
     await loop.exchange(BURST);
     await loop.receive();
   }
-  assert.ok(!loop.isGroOn);
-  await loop.turnGroOn();
+  await loop.startPolling();
 });
 
-linuxTest("GRO stays on if a coalesced message arrives just before it is turned off", async () => {
+linuxTest("polling outlasts its period while datagrams are waiting", async () => {
   using loop = new Loop();
-  await loop.turnGroOn();
-  loop.received = [];
-  const setOption = loop.calls.setOption.bind(loop.calls);
-  loop.calls.setOption = (option, value) => {
-    loop.calls.setOption = setOption;
-    loop.send(BURST);
-    return setOption(option, value);
-  };
-  while (loop.received.length === 0) await loop.receive();
-  assert.deepEqual(loop.received, BURST);
+  await loop.startPolling();
+  await new Promise((resolve) => setTimeout(resolve, 60));
+  loop.send(BURST);
+  assert.equal(await loop.driver.receive("blocking"), BURST.length);
+  assert.ok(await loop.isPolling());
 });
 
 linuxTest("the portable mode takes over if recvmmsg keeps failing", async () => {
@@ -159,12 +119,12 @@ linuxTest("the portable mode takes over if recvmmsg keeps failing", async () => 
 
 linuxTest("the portable mode takes over if poll starts to fail under load", async () => {
   using loop = new Loop();
-  await loop.turnGroOn();
+  await loop.startPolling();
   loop.calls.poll = () => -EPERM;
   for (let i = 0; i < 3 && loop.driver.mode === "batched"; i++) await loop.receive();
   assert.equal(loop.driver.fallbackReason, "poll failed with errno 1");
   await loop.exchange(BURST);
-  assert.ok(!loop.isGroOn);
+  assert.ok(!await loop.isPolling());
 });
 
 linuxTest("a single failure doesn't end the batched mode", async () => {
@@ -191,32 +151,30 @@ linuxTest("a denied sendmmsg isn't called again", async () => {
 
 linuxTest("the descriptor isn't used after a callback has closed the socket", async () => {
   using loop = new Loop();
-  await loop.turnGroOn();
+  await loop.startPolling();
   loop.onDatagram = () => {
     loop[Symbol.dispose]();
-    for (const call of ["poll", "receiveMessages", "sendMessages", "setOption"] as const) {
+    for (const call of ["poll", "receiveMessages", "sendMessages"] as const) {
       loop.calls[call] = () => assert.fail(`${call} was called`);
     }
   };
-  // Growing datagrams aren't coalesced, so they need more than one call.
-  const datagrams = datagramsOfSizes(Array.from({ length: 40 }, (_, i) => i));
-  loop.send(datagrams);
+  loop.send(BURST);
   await loop.receive();
-  loop.send(datagrams);
+  loop.send(BURST);
   loop.driver.receiveWaiting();
   await assert.rejects(loop.receive(), Deno.errors.BadResource);
 });
 
 linuxTest("a callback that asks for waiting datagrams doesn't disturb its batch", async () => {
   using loop = new Loop();
-  await loop.turnGroOn();
+  await loop.startPolling();
   loop.onDatagram = () => loop.driver.receiveWaiting();
-  await loop.exchange(datagramsOfSizes(Array.from({ length: 40 }, (_, i) => i)));
+  await loop.exchange(BURST);
 });
 
 linuxTest("a callback's error is passed on, and later batches are intact", async () => {
   using loop = new Loop();
-  await loop.turnGroOn();
+  await loop.startPolling();
   loop.onDatagram = () => assert.fail("from the callback");
   loop.send(datagramsOfSizes([1, 2, 3]));
   await assert.rejects(loop.receive(), /from the callback/);
