@@ -204,8 +204,7 @@ class Sockets implements AsyncDisposable {
       },
       endTurn() {},
     };
-    // The batched mode opens no side ports if it gets a large buffer.
-    const socket = await DatagramSocket.open(LOOPBACK, handler, authenticator, { udp: "portable" });
+    const socket = await DatagramSocket.open(LOOPBACK, handler, authenticator);
     this.#sockets.push(socket);
     return socket;
   }
