@@ -141,31 +141,6 @@ export class MsgpackWriter {
     } else for (let i = 0; i < bytes.length; i++) buffer[offset + i] = bytes[i]!;
     this.length += bytes.length;
   }
-
-  /**
-   * Writes a number below 128 in a format that takes up to `spareBytes` more than the shortest one.
-   */
-  paddedUint(value: number, spareBytes: number): void {
-    const widthBytes = spareBytes >= 4 ? 4 : Math.min(spareBytes, 2);
-    if (widthBytes > 0) this.buffer[this.length++] = 0xcc + (widthBytes >> 1);
-    for (let i = 1; i < widthBytes; i++) this.buffer[this.length++] = 0;
-    this.buffer[this.length++] = value;
-  }
-
-  /** Writes a number below 2^32 in the format uint 32. */
-  uint32(value: number): void {
-    this.buffer[this.length] = 0xce;
-    this.view.setUint32(this.length + 1, value);
-    this.length += 5;
-  }
-
-  /** Writes bytes in the longest format, bin 32. */
-  binary32(bytes: Uint8Array): void {
-    this.buffer[this.length] = 0xc6;
-    this.view.setUint32(this.length + 1, bytes.length);
-    this.length += 5;
-    this.raw(bytes);
-  }
 }
 
 /** The size of an unsigned integer in its shortest format. */

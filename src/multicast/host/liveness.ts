@@ -87,6 +87,11 @@ export interface LivenessOptions {
    * request.
    */
   readonly handleSession?: (request: unknown, connection: TcpConnection) => Promise<void> | null;
+  /** Takes over a connection whose `watch` request offers a backlog. By default it is closed. */
+  readonly acceptBacklog?: (
+    watch: WatchRequest,
+    connection: TcpConnection,
+  ) => Promise<void> | undefined;
 }
 
 /** The incoming and outgoing liveness connections of one process. */
@@ -188,6 +193,7 @@ export class LivenessMonitor {
    * that the request names.
    */
   async acceptWatcher(connection: TcpConnection, watch: WatchRequest): Promise<void> {
+    if (watch.backlog !== undefined) return await this.#options.acceptBacklog?.(watch, connection);
     if (watch.identity !== undefined && hasExited(watch.identity)) {
       await connection.send({ type: "exited" } satisfies ExitedReply);
     }

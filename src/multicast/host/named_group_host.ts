@@ -62,6 +62,7 @@ import {
   type ListedMember,
 } from "./member_address.ts";
 import { handleMemberRequest } from "./member_server.ts";
+import { TcpCarrier } from "./tcp_carrier.ts";
 
 export type {
   TracedSegment,
@@ -103,7 +104,7 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
   readonly link?: Partial<LinkSpec> | undefined;
   readonly socketOptions?: SocketOptions | undefined;
   /**
-   * Whether all members support datagrams larger than the default size.
+   * Whether all members support large datagrams on loopback, and FEC.
    *
    * @default {false}
    */
@@ -147,6 +148,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   #socket!: DatagramSocket;
   #sender!: EmulatedSender;
   #network!: GroupNetwork;
+  #carrier: TcpCarrier | undefined;
   #group: Group | null = null;
   /** The latest view. */
   #view: View | null = null;
@@ -209,6 +211,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       emulatesSilence: explainsSilence(options.link),
       handleRequest: (request) => this.#handleRequest(request),
       handleSession: (request, connection) => answerProbe(request, connection, this.#id),
+      acceptBacklog: (watch, connection) => this.#carrier?.accept(watch, connection, this.#network),
       authenticator,
       socketOptions: options.socketOptions,
       ...(requiresLiveness && { watchedCount: SPLIT_BRAIN_WATCH_COUNT }),
@@ -393,13 +396,17 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       ...staticContacts.map(({ name }) => name),
       ...prefixedSettings(this.#options),
     ]);
+    const carrier = this.#carrier = new TcpCarrier({
+      socket: this.#socket,
+      authenticator: this.#options.authenticator,
+      addressOf: (member) => routes.addressOf(member),
+      receive: (bytes, now) => this.#network.receiveFromTcp(bytes, this.#group!, now),
+    });
     const network = new GroupNetwork({
       order,
       maxDatagramBytes: pathHints.datagramBytes,
-      send: (to, datagram, isForAll, mayBatch) => {
-        this.#sender.send(routes.addressOf(to), datagram, isForAll, mayBatch);
-      },
-      maxUnfragmentedBytes: (to) => this.#sender.maxUnfragmentedBytes(routes.addressOf(to)),
+      send: (to, datagram, isForAll) => this.#sender.send(routes.addressOf(to), datagram, isForAll),
+      connect: link === undefined ? carrier.connect : undefined,
       accepts: (_from, message) => {
         if (message !== null) this.#inspectViewMessage(message);
         return true;
@@ -528,6 +535,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     this.#leaveCompletion.resolve();
     this.#group?.abandon();
     this.#sender?.close();
+    this.#network?.closeConnections();
     await Promise.all([
       this.#registration?.close(),
       this.#liveness.close(),

@@ -31,6 +31,14 @@ export const TRANSPORT_COVERAGE = {
   dataAsHello: new CoveragePoint("data arrived from a process whose hello was lost"),
 } as const satisfies Readonly<Record<string, CoveragePoint>>;
 
+/** Points in the choice between UDP and TCP, which only runs with a backlog reach. */
+export const CARRIER_COVERAGE = {
+  tcpChosen: new CoveragePoint("a backlog went through TCP"),
+  tcpFailed: new CoveragePoint("a connection was refused or reset, and UDP carried the backlog"),
+  tcpTooSlow: new CoveragePoint("a slow or stalled connection gave way to UDP"),
+  rewound: new CoveragePoint("segments that had gone through TCP were sent again by UDP"),
+} as const satisfies Readonly<Record<string, CoveragePoint>>;
+
 /** Points at which a receiver's buffers reach their limits. */
 export const BUFFER_COVERAGE = {
   reorderLimitExceeded: new CoveragePoint("a segment was too far ahead to be buffered"),

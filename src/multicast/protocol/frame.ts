@@ -15,22 +15,11 @@ export const FrameKind = {
   data: 1,
   /** One fragment of a best-effort message. */
   bestEffort: 2,
-  /** A path MTU probe, or its reply. */
-  mtuProbe: 3,
-  /** Flow control: the rate at which the others may send to this process. */
-  rateLimit: 4,
   /** Forward error correction. */
   parity: 5,
   /** Reports the fraction of the addressee's datagrams that were lost. */
   lossReport: 6,
 } as const;
-
-/** The kinds of frames that describe a network path and carry no messages. */
-export const NETWORK_PATH_FRAME_KINDS: readonly number[] = [
-  FrameKind.mtuProbe,
-  FrameKind.rateLimit,
-  FrameKind.lossReport,
-];
 
 /** Bits of {@linkcode Frame.flags}. */
 export const FrameFlag = {
@@ -41,6 +30,11 @@ export const FrameFlag = {
    * delivered every stop marker.
    */
   done: 2,
+  /**
+   * In a data frame: segments up to `lastSentSeq` may still be in a TCP connection, so only a later
+   * segment shows that one is lost.
+   */
+  usesTcp: 4,
 } as const;
 
 /**
@@ -185,13 +179,6 @@ export class Frame {
   /** best-effort: the number of fragments in the message. */
   fragmentCount = 1;
 
-  /** mtuProbe: the process that has to reply, and the size of the probe. */
-  probeTarget: ProcessId = 0;
-  probeBytes = 0;
-
-  /** rateLimit: the maximum rate at which each member may send to the frame's sender. */
-  bytesPerSecond = 0;
-
   /** lossReport: the fraction of datagrams lost. */
   lossRate = 0;
 
@@ -201,15 +188,6 @@ export class Frame {
   readonly segmentCounts: number[] = [];
   /** Incoming parity: the number of datagrams that the recovered segments came from. */
   recoveredDatagramCount = 0;
-
-  /** The maximum datagram size for this frame; 0 for the base size, which every path carries. */
-  datagramBytes = 0;
-
-  /**
-   * By process number: whether the datagrams of a multicast frame may be sent as a batch (GSO).
-   * Frames for one process, which include all retransmissions, are never batched.
-   */
-  mayBatchTo: readonly boolean[] | null = null;
 
   constructor(groupSize: number) {
     this.acks = new Uint32Array(groupSize);
@@ -247,11 +225,21 @@ export interface FrameOutbox {
   send(to: ProcessId, frame: Frame): void;
   /** Sends the frame to every other member. */
   multicast(frame: Frame): void;
-  /**
-   * Returns the largest datagram that the system would send to a process without fragmenting it, or
-   * Infinity if that is unknown. An ICMP "packet too big" lowers it. A call costs some microseconds.
-   */
-  maxUnfragmentedBytes?(to: ProcessId): number;
+  /** Undefined if all frames must travel by UDP. */
+  readonly tcp?: TcpOutbox | undefined;
+}
+
+/** `opening` lasts until the other end has agreed to take frames. A failure leads to `closed`. */
+export type ConnectionState = "closed" | "opening" | "open";
+
+/** The TCP connections to all other members. Frames in them are lost if they close. */
+export interface TcpOutbox {
+  /** The lowest state of any connection. */
+  readonly state: ConnectionState;
+  open(): void;
+  close(): void;
+  /** Sends a data frame through each connection that is open. */
+  multicast(frame: Frame): void;
 }
 
 /**

@@ -54,10 +54,10 @@ export const LOCAL_LIMITS: Partial<GroupLimits> = Object.freeze({
 export interface NetworkPathOptions {
   /** The largest fragment of a message, in bytes. */
   readonly fragmentBytes: number;
-  /** The base datagram size, which every path carries; `fragmentBytes` by default. */
+  /** The datagram size, for reports; `fragmentBytes` by default. */
   readonly datagramBytes?: number | undefined;
-  /** Larger datagram sizes for path MTU discovery to try, in ascending order; none by default. */
-  readonly largerDatagramSizes?: readonly number[] | undefined;
+  /** Whether all members support loss reports and parities; false by default. */
+  readonly usesFec?: boolean | undefined;
   /**
    * Whether all processes are on one machine, so that all data in flight is in a receive buffer;
    * false by default.

@@ -97,7 +97,6 @@ export class PathMember {
     const outbox: GroupOutbox = {
       send: (to, frame) => channel.send(to, frame),
       multicast: (frame) => this.#multicast(frame),
-      maxUnfragmentedBytes: (to) => context.maxUnfragmentedBytes(to),
       onMulticast() {},
       onReceive() {},
       deliver: (sender, seq) => context.time.addToTrace(sender * 2 ** 32 + seq),
@@ -106,7 +105,7 @@ export class PathMember {
     const options = { self, size, order, fragmentBytes, datagramBytes: maxDatagramBytes };
     const mtuBytes = context.options.interfaceMtuBytes ?? context.options.mtuBytes;
     this.#group = makeProcess(
-      { ...options, largerDatagramSizes: listProbeSizes({ mtuBytes, maxDatagramBytes }) },
+      { ...options, usesFec: listProbeSizes({ mtuBytes, maxDatagramBytes }).length > 0 },
       outbox,
     );
     this.#scheduleTick(0);

@@ -155,10 +155,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
       fragmentBytes,
       limits,
       failureTimeoutMs,
-      // Without an MTU there is nothing to probe.
-      largerDatagramSizes: mtuBytes === undefined
-        ? []
-        : listProbeSizes({ mtuBytes, maxDatagramBytes }),
+      usesFec: mtuBytes !== undefined && listProbeSizes({ mtuBytes, maxDatagramBytes }).length > 0,
     }, this);
     this.#workload = new Workload(options, options.random);
   }

@@ -178,7 +178,7 @@ const REQUESTS = {
      */
     patienceMs: optional(number(1, MAX_INTERVAL_MS)),
     /**
-     * Whether all members support path feedback: probes, side ports, rate limits and loss reports.
+     * Whether all members support probes, loss reports, parities, and requests to carry a backlog.
      * Implied if `patienceMs` is set.
      */
     probes: optional(boolean),

@@ -18,14 +18,14 @@ import {
   MAX_STRIPE_DATAGRAMS,
   SegmentKind,
 } from "../protocol/frame.ts";
-import { decodeFeedback } from "./feedback_datagram.ts";
+import { decodeLossReport } from "./loss_report.ts";
 import { ParityDecoder } from "./parity.ts";
-import { decodeMtuProbeReply, PROBE_FIRST_BYTE } from "./probe_datagram.ts";
+import { PROBE_FIRST_BYTE } from "./probe_datagram.ts";
 
 /** Each segment takes at least four bytes. */
 const MAX_SEGMENTS_PER_DATAGRAM = 2 ** 14;
 
-const ALL_FLAGS = FrameFlag.replyRequested | FrameFlag.done;
+const ALL_FLAGS = FrameFlag.replyRequested | FrameFlag.done | FrameFlag.usesTcp;
 
 /** The result of {@linkcode DatagramReader.read}. */
 export type ReadResult = "frame" | "other run" | "malformed";
@@ -78,23 +78,13 @@ export class DatagramReader {
     return reader.isDone ? "frame" : "malformed";
   }
 
-  /**
-   * Reads a text datagram: a rate limit, a loss report, or the reply to a path MTU probe. Any other
-   * text is intended for another reader, and yields "other run".
-   */
+  /** Reads a loss report. Any other text is intended for another reader, and yields "other run". */
   #readTextDatagram(bytes: Uint8Array, frame: Frame): ReadResult {
-    const feedback = decodeFeedback(bytes);
-    const probeReply = feedback === null ? decodeMtuProbeReply(bytes, this.#runNumber) : null;
-    const from = feedback?.from ?? probeReply?.from ?? Infinity;
-    if ((feedback !== null && feedback.run !== this.#runNumber) || from >= this.#groupSize) {
-      return "other run";
-    }
-    frame.from = from | 0; // Otherwise V8 would switch this field of all frames to floating point.
-    if (feedback === null) frame.kind = FrameKind.mtuProbe;
-    else frame.kind = feedback.kind === "pace" ? FrameKind.rateLimit : FrameKind.lossReport;
-    frame.bytesPerSecond = feedback?.value ?? 0;
-    frame.lossRate = Math.min(1, (feedback?.value ?? 0) / 1e6);
-    frame.probeBytes = probeReply?.bytes ?? 0;
+    const report = decodeLossReport(bytes);
+    if (report?.run !== this.#runNumber || report.from >= this.#groupSize) return "other run";
+    frame.kind = FrameKind.lossReport;
+    frame.from = report.from | 0; // Otherwise V8 would switch this field to floating point.
+    frame.lossRate = report.lossRate;
     return "frame";
   }
 

@@ -4,17 +4,13 @@
  *
  * The encoder is hand-written because this is the hot path. A library would allocate an array and
  * an object for every segment.
- *
- * The kernel can send datagrams as one batch only if they have the same size. So a frame's full
- * datagrams are padded to the largest of them, by encoding some numbers in a longer format.
  */
 
 import { binaryHeaderBytes, MsgpackWriter, uintBytes } from "../../codec/msgpack_writer.ts";
 import { DATAGRAM_VERSION, MAX_DATAGRAM_BYTES } from "../../codec/tuples.ts";
 import { type Frame, FrameKind, SEGMENT_OVERHEAD_BYTES, SegmentKind } from "../protocol/frame.ts";
-import { encodeFeedback } from "./feedback_datagram.ts";
+import { encodeLossReport } from "./loss_report.ts";
 import { ParityEncoder } from "./parity.ts";
-import { encodeMtuProbe } from "./probe_datagram.ts";
 
 /**
  * Returns the maximum size of a datagram's header. A fragment of `maxDatagramBytes` minus this size
@@ -34,7 +30,6 @@ const writer = new MsgpackWriter(MAX_DATAGRAM_BYTES);
 const LIST_HEADER_BYTES = 3;
 
 const MAX_BINARY_HEADER_BYTES = 5;
-const UINT32_BYTES = 5;
 
 /**
  * A fraction of a datagram and a few more bytes are reserved for the parity's overhead, since a
@@ -43,30 +38,13 @@ const UINT32_BYTES = 5;
 const PARITY_OVERHEAD_FRACTION = 1 / 16;
 const PARITY_OVERHEAD_BYTES = 12;
 
-/**
- * A frame with fewer datagrams isn't padded. Such frames are typical of slow paths, where bytes are
- * scarcer than CPU time.
- */
-const MIN_PADDED_DATAGRAMS = 9;
-
-/** The part of a data frame that goes into one datagram. */
-interface DatagramPlan {
-  readonly firstIndex: number;
-  readonly endIndex: number;
-  /** The datagram's size without padding. */
-  readonly sizeBytes: number;
-}
-
 /** Writes frames as datagrams of a bounded size. */
 export class DatagramWriter {
   readonly #runNumber: number;
   readonly #maxDatagramBytes: number;
   readonly #parityEncoder = new ParityEncoder();
 
-  /**
-   * @param maxDatagramBytes The size limit. It is exceeded only if a frame's `datagramBytes` is
-   * higher, or if a single segment is larger.
-   */
+  /** @param maxDatagramBytes The size limit. It is exceeded only if a single segment is larger. */
   constructor(run: number, maxDatagramBytes: number) {
     this.#runNumber = run;
     this.#maxDatagramBytes = maxDatagramBytes;
@@ -80,20 +58,14 @@ export class DatagramWriter {
    */
   write(frame: Frame, transmit: (datagram: Uint8Array) => void): void {
     if (frame.kind === FrameKind.data) return this.#writeData(frame, transmit);
-    if (frame.kind === FrameKind.mtuProbe) {
-      return transmit(encodeMtuProbe(this.#runNumber, frame.probeTarget, frame.probeBytes));
+    if (frame.kind === FrameKind.lossReport) {
+      const { from, lossRate } = frame;
+      return transmit(encodeLossReport({ run: this.#runNumber, from, lossRate }));
     }
-    if (frame.kind === FrameKind.rateLimit) return transmit(this.#encodeFeedback(frame, "pace"));
-    if (frame.kind === FrameKind.lossReport) return transmit(this.#encodeFeedback(frame, "lost"));
     if (frame.kind === FrameKind.parity) return this.#writeParities(frame, transmit);
     if (frame.kind === FrameKind.hello) this.#writeHello(frame);
     else this.#writeBestEffort(frame);
     transmit(writer.buffer.subarray(0, writer.length));
-  }
-
-  #encodeFeedback({ from, bytesPerSecond, lossRate }: Frame, kind: "pace" | "lost"): Uint8Array {
-    const value = kind === "pace" ? bytesPerSecond : Math.ceil(1e6 * lossRate);
-    return encodeFeedback({ run: this.#runNumber, from, kind, value });
   }
 
   #writeParities(frame: Frame, transmit: (datagram: Uint8Array) => void): void {
@@ -138,77 +110,50 @@ export class DatagramWriter {
     writer.array(frame.gaps.length);
     for (let i = 0; i < frame.gaps.length; i++) writer.uint(frame.gaps[i]!);
     const headerBytes = writer.length;
-    const plans = this.#planDatagrams(frame, headerBytes);
-    let fullBytes = 0;
-    for (let i = 0; i < plans.length; i++) fullBytes = Math.max(fullBytes, plans[i]!.sizeBytes);
-    for (let i = 0; i < plans.length; i++) {
-      const plan = plans[i]!;
-      const firstSeq = frame.firstSeq + plan.firstIndex;
-      // A receiver combines a parity with whichever copy of a datagram it has. So the segments of a
-      // stripe are never padded, not even when they are retransmitted.
-      const mayBeInStripe = frame.stripe > 0 || firstSeq < this.#parityEncoder.nextSeq;
-      const isPadded = plans.length >= MIN_PADDED_DATAGRAMS && i < plans.length - 1 &&
-        !mayBeInStripe;
+    let firstIndex = 0;
+    do {
       writer.length = headerBytes;
-      writer.uint(firstSeq);
-      this.#writeSegments(frame, plan, isPadded ? fullBytes - plan.sizeBytes : 0);
+      writer.uint(frame.firstSeq + firstIndex);
+      const endIndex = this.#findDatagramEnd(frame, firstIndex);
+      this.#writeSegments(frame, firstIndex, endIndex);
       transmit(writer.buffer.subarray(0, writer.length));
-    }
+      firstIndex = endIndex;
+    } while (firstIndex < frame.payloads.length);
   }
 
-  /** Distributes the segments over datagrams. Each gets as many as fit, but at least one. */
-  #planDatagrams(frame: Frame, headerBytes: number): DatagramPlan[] {
-    const { firstSeq, timestamps, kinds, payloads } = frame;
-    const maxBytes = Math.max(this.#maxDatagramBytes, frame.datagramBytes);
+  /** Returns the index after a datagram's last segment. It gets as many as fit, but at least one. */
+  #findDatagramEnd(frame: Frame, firstIndex: number): number {
+    const { timestamps, kinds, payloads } = frame;
+    const maxBytes = this.#maxDatagramBytes;
     const limitBytes = frame.stripe === 0
       ? maxBytes
       : (1 - PARITY_OVERHEAD_FRACTION) * maxBytes - PARITY_OVERHEAD_BYTES;
     const filledBytes = maxBytes - maxHeaderBytes(frame.acks.length) + SEGMENT_OVERHEAD_BYTES;
-    const plans: DatagramPlan[] = [];
-    let i = 0;
-    do {
-      const firstIndex = i;
-      let sizeBytes = headerBytes + uintBytes(firstSeq + i) + LIST_HEADER_BYTES;
-      let packedBytes = 0;
-      while (i < payloads.length) {
-        const { length } = payloads[i]!;
-        const segmentBytes = uintBytes(timestamps[i]!) + 1 + binaryHeaderBytes(length) + length;
-        if (i > firstIndex && sizeBytes + segmentBytes > limitBytes) break;
-        sizeBytes += segmentBytes;
-        checkFits(sizeBytes, length);
-        packedBytes += length + SEGMENT_OVERHEAD_BYTES;
-        // A fragment that `DatagramPacker` has cut to fill a datagram is that datagram's last.
-        if (kinds[i++] === SegmentKind.more && packedBytes === filledBytes) break;
-      }
-      plans.push({ firstIndex, endIndex: i, sizeBytes });
-    } while (i < payloads.length);
-    return plans;
+    let sizeBytes = writer.length + LIST_HEADER_BYTES;
+    let packedBytes = 0;
+    let i = firstIndex;
+    while (i < payloads.length) {
+      const { length } = payloads[i]!;
+      const segmentBytes = uintBytes(timestamps[i]!) + 1 + binaryHeaderBytes(length) + length;
+      if (i > firstIndex && sizeBytes + segmentBytes > limitBytes) break;
+      sizeBytes += segmentBytes;
+      checkFits(sizeBytes, length);
+      packedBytes += length + SEGMENT_OVERHEAD_BYTES;
+      // A fragment that `DatagramPacker` has cut to fill a datagram is that datagram's last.
+      if (kinds[i++] === SegmentKind.more && packedBytes === filledBytes) break;
+    }
+    return i;
   }
 
-  /** Writes a datagram's segment list, with as much of `paddingBytes` as its formats allow. */
-  #writeSegments(frame: Frame, plan: DatagramPlan, paddingBytes: number): void {
-    const { firstIndex, endIndex } = plan;
+  #writeSegments(frame: Frame, firstIndex: number, endIndex: number): void {
     const listOffset = writer.length;
     writer.buffer[listOffset] = 0xdc;
     writer.view.setUint16(listOffset + 1, 3 * (endIndex - firstIndex));
     writer.length += LIST_HEADER_BYTES;
-    let spareBytes = paddingBytes;
     for (let i = firstIndex; i < endIndex; i++) {
-      const payload = frame.payloads[i]!;
-      const timestamp = frame.timestamps[i]!;
-      const timestampPaddingBytes = UINT32_BYTES - uintBytes(timestamp);
-      if (timestampPaddingBytes > 0 && spareBytes >= timestampPaddingBytes) {
-        writer.uint32(timestamp);
-        spareBytes -= timestampPaddingBytes;
-      } else writer.uint(timestamp);
-      const wideningBytes = MAX_BINARY_HEADER_BYTES - binaryHeaderBytes(payload.length);
-      const isWidened = spareBytes >= wideningBytes;
-      if (isWidened) spareBytes -= wideningBytes;
-      const kindOffset = writer.length;
-      writer.paddedUint(frame.kinds[i]!, spareBytes);
-      spareBytes -= writer.length - kindOffset - 1;
-      if (isWidened) writer.binary32(payload);
-      else writer.binary(payload);
+      writer.uint(frame.timestamps[i]!);
+      writer.uint(frame.kinds[i]!);
+      writer.binary(frame.payloads[i]!);
     }
     if (frame.stripe === 0) return;
     this.#parityEncoder.add(

@@ -7,10 +7,11 @@ import type { BumpAllocator } from "../../base/bump_allocator.ts";
 import type { PathState } from "../../base/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import { SAFE_DATAGRAM_BYTES } from "../../codec/tuples.ts";
-import { Frame, FrameKind, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
+import { Frame, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import type { ViewSyncGroup, ViewSyncOutbox } from "../protocol/views/view_sync_group.ts";
+import { ChannelConnections, type Connect } from "./channel_connections.ts";
 import { DatagramReader } from "./datagram_reader.ts";
 import { DatagramWriter, maxHeaderBytes } from "./datagram_writer.ts";
 import { decodeViewMessage, encodeViewMessage, isViewDatagram } from "./view_messages.ts";
@@ -24,17 +25,12 @@ export interface GroupNetworkOptions {
    */
   readonly maxDatagramBytes?: number;
   /**
-   * Sends a datagram. Its bytes are reused after the call. `isMulticastOrParity` is false for
-   * all other datagrams, which may be retransmissions. `mayBatch` allows GSO.
+   * Sends a datagram. Its bytes are reused after the call. `isBroadcast` says that the same bytes go
+   * to the other members too.
    */
-  readonly send: (
-    to: Member,
-    datagram: Uint8Array,
-    isMulticastOrParity?: boolean,
-    mayBatch?: boolean,
-  ) => void;
-  /** See {@linkcode FrameOutbox.maxUnfragmentedBytes}. */
-  readonly maxUnfragmentedBytes?: (to: Member) => number;
+  readonly send: (to: Member, datagram: Uint8Array, isBroadcast?: boolean) => void;
+  /** Opens a TCP connection for a backlog. Without it, all frames travel by UDP. */
+  readonly connect?: Connect | undefined;
   /** Filters incoming traffic; `message` is null for a frame. By default everything is accepted. */
   readonly accepts?: (from: Member, message: ViewMessage | null) => boolean;
   /** Replaces the codec of view messages, for example with one that caches its results. */
@@ -60,6 +56,7 @@ interface Channel {
   readonly members: readonly Member[];
   readonly reader: DatagramReader;
   readonly frame: Frame;
+  readonly connections: ChannelConnections;
 }
 
 export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "sendViewMessage"> {
@@ -82,11 +79,14 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
   readonly fragmentBytes = (memberCount: number): number =>
     this.#maxDatagramBytes - maxHeaderBytes(memberCount);
 
-  /**
-   * Fills in a path's datagram size, which is the default unless probing has found a larger one.
-   */
+  /** Whether any channel has a TCP connection, in either direction. */
+  get hasConnections(): boolean {
+    return this.#channels.some(({ connections }) => connections.isInUse);
+  }
+
+  /** Fills in a path's datagram size. */
   withDatagramSize(path: PathState): PathState {
-    return { ...path, datagramBytes: Math.max(path.datagramBytes, this.#maxDatagramBytes) };
+    return { ...path, datagramBytes: this.#maxDatagramBytes };
   }
 
   /** Passes a datagram to `group`. Datagrams of other groups and unknown channels are ignored. */
@@ -95,6 +95,25 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
       ? this.#receiveMessage(bytes, group, now)
       : this.#receiveFrame(bytes, group, now);
     if (!isValid) this.malformed++;
+  }
+
+  /**
+   * Registers a TCP connection through which a member wants to send a channel's frames. It is closed
+   * with the channel. Returns false if this process isn't member `selfId` of such a channel.
+   */
+  acceptConnection(
+    channelId: number,
+    from: ProcessId,
+    selfId: number,
+    connection: { close(): void },
+  ): boolean {
+    const channel = this.#channels.find(({ id }) => id === channelId);
+    return channel?.connections.accept(from, selfId, connection) ?? false;
+  }
+
+  /** Like `receive`, for the contents of a TCP connection, which are always frames. */
+  receiveFromTcp(bytes: Uint8Array, group: GroupReceiver, now: Millis): void {
+    if (!this.#receiveFrame(bytes, group, now)) this.malformed++;
   }
 
   /** Opens a channel with this ID between these members. */
@@ -106,38 +125,36 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
       memberCount,
       highestSegmentKind(this.#options.order),
     );
+    const { send, connect, allocator } = this.#options;
+    const connections = new ChannelConnections(channelId, members, self, connect);
     this.#channels = [
-      { id: channelId, members, reader, frame: new Frame(memberCount) },
+      { id: channelId, members, reader, frame: new Frame(memberCount), connections },
       ...this.#channels,
     ];
     const writer = new DatagramWriter(channelId, this.#maxDatagramBytes);
-    const { send, maxUnfragmentedBytes, allocator } = this.#options;
-    let mayBatchTo: Frame["mayBatchTo"] = null;
     const sendToAll = (bytes: Uint8Array): void => {
       const datagram = allocator?.copy(bytes) ?? bytes;
       for (let q = 0; q < memberCount; q++) {
-        if (q !== self) send(members[q]!, datagram, true, mayBatchTo?.[q]);
+        if (q !== self) send(members[q]!, datagram, true);
       }
     };
     return {
-      send: (to, frame) => {
-        const isParity = frame.kind === FrameKind.parity;
-        writer.write(
-          frame,
-          (bytes) => send(members[to]!, allocator?.copy(bytes) ?? bytes, isParity),
-        );
-      },
-      multicast: (frame) => {
-        mayBatchTo = frame.mayBatchTo;
-        writer.write(frame, sendToAll);
-      },
-      maxUnfragmentedBytes: (to) => maxUnfragmentedBytes?.(members[to]!) ?? Infinity,
+      send: (to, frame) =>
+        writer.write(frame, (bytes) => send(members[to]!, allocator?.copy(bytes) ?? bytes)),
+      multicast: (frame) => writer.write(frame, sendToAll),
+      tcp: connections.maySend ? connections : undefined,
     };
   }
 
   /** Closes a channel, so that its frames are ignored from now on. */
   close(channelId: number): void {
+    for (const { id, connections } of this.#channels) if (id === channelId) connections.closeAll();
     this.#channels = this.#channels.filter((channel) => channel.id !== channelId);
+  }
+
+  /** Closes the TCP connections of all channels. */
+  closeConnections(): void {
+    for (const { connections } of this.#channels) connections.closeAll();
   }
 
   sendViewMessage(to: Member, message: ViewMessage): void {

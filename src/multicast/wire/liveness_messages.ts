@@ -3,8 +3,9 @@
  * may have crashed.
  */
 
+import { MAX_GROUP_SIZE, type ProcessId } from "../../base/process.ts";
 import { type ProcessIdentity, processIdentity } from "../../codec/process_identity.ts";
-import { integer, messages, optional, type Shape } from "../../codec/validation.ts";
+import { integer, messages, optional, record, type Shape } from "../../codec/validation.ts";
 import { MAX_SEQ } from "../protocol/frame.ts";
 
 /**
@@ -18,7 +19,15 @@ export interface WatchRequest {
   readonly id: number;
   /** The identity that the member sent in `here` on an earlier connection. */
   readonly identity?: ProcessIdentity | undefined;
+  /**
+   * Asks to send frames through the connection instead, and `group` is then their run number. It is
+   * part of `watch` because earlier releases ignore it, but would warn of an unknown request.
+   */
+  readonly backlog?: { readonly from: ProcessId } | undefined;
 }
+
+/** Agrees to a request with `backlog`. Each further message in the connection is a data frame. */
+export const BACKLOG_REPLY = { type: "backlog" } as const;
 
 /** Confirms that the process is the requested member. */
 export interface HereReply {
@@ -39,6 +48,7 @@ export const watchFields: Shape<Omit<WatchRequest, "type">> = {
   group: integer(1, 2 ** 48 - 1),
   id: integer(0, MAX_SEQ),
   identity: optional(processIdentity),
+  backlog: optional(record({ from: integer(0, MAX_GROUP_SIZE - 1) })),
 };
 
 /**

@@ -36,11 +36,6 @@ export class ParityEncoder {
   #cache: { readonly stripe: number; readonly index: number; readonly parities: Parity[] } | null =
     null;
 
-  /** No segment from this sequence number on has been added to a stripe. */
-  get nextSeq(): number {
-    return this.#nextSeq;
-  }
-
   /** Adds an outgoing datagram's segments to the stripe with this number. */
   add(
     stripeNumber: number,

@@ -10,8 +10,6 @@
  * ```
  */
 
-import type { ProcessId } from "../../base/process.ts";
-
 /** A probe or its reply. */
 export interface Probe {
   readonly isReply: boolean;
@@ -52,30 +50,4 @@ export function createProbeReply(bytes: Uint8Array): Uint8Array<ArrayBuffer> | n
   const reply = new Uint8Array(bytes);
   reply.set(new TextEncoder().encode(REPLY_PREFIX));
   return reply;
-}
-
-/**
- * An MTU probe's number is the receiver's process number times this radix, plus the probe's size.
- */
-const SIZE_RADIX = 100_000;
-
-/** Returns a path MTU probe of this size for a process of a run. */
-export function encodeMtuProbe(run: number, to: ProcessId, sizeBytes: number): Uint8Array {
-  return encodeProbe(run.toString(16), to * SIZE_RADIX + sizeBytes, sizeBytes);
-}
-
-/**
- * Returns the process that replied to an MTU probe, and the size that the reply confirms. Returns
- * null if the datagram isn't a reply to an MTU probe of this run.
- */
-export function decodeMtuProbeReply(
-  datagram: Uint8Array,
-  run: number,
-): { readonly from: ProcessId; readonly bytes: number } | null {
-  const probe = decodeProbe(datagram);
-  if (probe === null || !probe.isReply || probe.checkId !== run.toString(16)) return null;
-  const bytes = probe.probeNumber % SIZE_RADIX;
-  return bytes === datagram.length
-    ? { from: Math.floor(probe.probeNumber / SIZE_RADIX), bytes }
-    : null;
 }

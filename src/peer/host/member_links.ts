@@ -3,75 +3,56 @@
 import { BumpAllocator } from "../../base/bump_allocator.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
-import { PROBE_FIRST_BYTE } from "../../multicast/wire/probe_datagram.ts";
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import { LinkEmulator } from "../../net/emulation/link_emulator.ts";
 import { type LinkSpec, minOneWayDelayMs } from "../../net/emulation/link_spec.ts";
-import { SidePorts } from "./side_ports.ts";
 
 export interface MemberLinksOptions {
-  readonly run: number;
   readonly seed: number;
   readonly self: ProcessId;
   /** Indexed by process number. The hosts are IP literals. */
   readonly members: readonly Member[];
   /** The emulated link to each member; null for no emulation. */
   readonly links: ((to: ProcessId) => LinkSpec) | null;
-  /** Returns the minimum round-trip time to a member, or null if it is unknown. */
-  readonly roundTripMs: (id: number) => Millis | null;
-  /** Returns the time of the current turn. */
-  readonly now: () => Millis;
 }
 
-type Socket = Pick<DatagramSocket, "send" | "sendFromAllPorts" | "openSidePorts">;
+type Socket = Pick<DatagramSocket, "send">;
 
 export class MemberLinks {
   readonly #options: MemberLinksOptions;
   readonly #socket: Socket;
-  readonly #sidePorts: SidePorts;
   readonly #emulator: LinkEmulator | null;
   readonly #addresses = new Map<number, Deno.NetAddr>();
   /** Maps each member to the original process whose emulated links it uses. */
   readonly #originalProcesses = new Map<number, ProcessId>();
   readonly #allocator = new BumpAllocator();
-  /** The datagrams in the emulator that are for all members, and whether each may be batched. */
-  readonly #emulatedMulticasts = new WeakMap<Uint8Array, boolean>();
+  /** The datagrams in the emulator that are for all members. */
+  readonly #emulatedMulticasts = new WeakSet<Uint8Array>();
   #lastMulticast: { readonly datagram: Uint8Array; readonly copy: Uint8Array } | null = null;
   /** When the partition from each member ends. */
   readonly #partitionEndTimes = new Map<number, Millis>();
 
   constructor(options: MemberLinksOptions, socket: Socket) {
-    const { run, seed, self, members, links, roundTripMs } = options;
+    const { seed, self, members, links } = options;
     this.#options = options;
     this.#socket = socket;
-    const getAddress = (id: number) => this.#addresses.get(id);
-    this.#sidePorts = new SidePorts(
-      { run, self: members[self]!.id, socket, addressOf: getAddress, roundTripMs },
-    );
     for (const member of members) this.#addMember(member);
     this.#emulator = links === null ? null : new LinkEmulator({
       seed,
       process: self,
-      transmit: (to, datagram) => {
-        const mayBatch = this.#emulatedMulticasts.get(datagram);
-        this.#transmit(to, datagram, mayBatch !== undefined, mayBatch === true);
-      },
+      transmit: (to, datagram) =>
+        this.#transmit(to, datagram, this.#emulatedMulticasts.has(datagram)),
       areDatagramsImmutable: true,
       links: (to) => links(this.#originalProcesses.get(to)!),
     });
   }
 
   /** Sends a datagram, whose bytes may be reused afterwards. */
-  send(to: Member, datagram: Uint8Array, isForAllMembers = false, mayBatch = false): void {
+  send(to: Member, datagram: Uint8Array, isForAllMembers = false): void {
     if (!this.#addresses.has(to.id)) this.#addMember(to);
     if (this.isPartitionedFrom(to)) return;
-    const { members, self } = this.#options;
-    const isSelf = to.id === members[self]!.id;
-    if (this.#emulator === null || isSelf) {
-      return this.#transmit(to.id, datagram, isForAllMembers, mayBatch);
-    }
+    if (this.#emulator === null) return this.#transmit(to.id, datagram, isForAllMembers);
     const copy = isForAllMembers ? this.#copyMulticast(datagram) : this.#allocator.copy(datagram);
-    if (isForAllMembers && !mayBatch) this.#emulatedMulticasts.set(copy, false);
     this.#emulator.send(to.id, copy);
   }
 
@@ -79,14 +60,9 @@ export class MemberLinks {
   #copyMulticast(datagram: Uint8Array): Uint8Array {
     if (this.#lastMulticast?.datagram !== datagram) {
       this.#lastMulticast = { datagram, copy: this.#allocator.copy(datagram) };
-      this.#emulatedMulticasts.set(this.#lastMulticast.copy, true);
+      this.#emulatedMulticasts.add(this.#lastMulticast.copy);
     }
     return this.#lastMulticast.copy;
-  }
-
-  /** Handles a side-port datagram and returns true; returns false for any other datagram. */
-  receive(datagram: Uint8Array): boolean {
-    return datagram[0] === PROBE_FIRST_BYTE && this.#sidePorts.receive(datagram, performance.now());
   }
 
   /** Simulates a partition: drops all traffic from and to these processes for `ms`. */
@@ -132,14 +108,7 @@ export class MemberLinks {
     this.#addresses.set(id, { transport: "udp", hostname, port });
   }
 
-  /**
-   * Only datagrams for all members may use side ports. The others, including retransmissions, must
-   * arrive even if the side ports are blocked.
-   */
-  #transmit(to: number, datagram: Uint8Array, isForAllMembers: boolean, mayBatch: boolean): void {
-    const address = this.#addresses.get(to)!;
-    if (!isForAllMembers) return this.#socket.send(datagram, address);
-    const destination = this.#sidePorts.choose(to, address, datagram.length, this.#options.now());
-    this.#socket.send(datagram, destination, true, mayBatch);
+  #transmit(to: number, datagram: Uint8Array, isForAllMembers: boolean): void {
+    this.#socket.send(datagram, this.#addresses.get(to)!, isForAllMembers);
   }
 }

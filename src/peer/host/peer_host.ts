@@ -10,7 +10,7 @@ import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
 import type { Journal } from "../../history/journal.ts";
 import { answerProbe } from "../../manager/host/address_probe.ts";
-import { replyToAnyProbe } from "../../multicast/host/datagram_paths.ts";
+import { replyToProbe } from "../../multicast/host/datagram_paths.ts";
 import type { GroupTraffic } from "../../multicast/host/group_traffic.ts";
 import { LivenessMonitor } from "../../multicast/host/liveness.ts";
 import type { TraceEvent, TraceListener } from "../../multicast/protocol/trace/trace_event.ts";
@@ -208,6 +208,7 @@ export class PeerHost implements DatagramHandler {
       onSuspect: (member) => void this.#run?.host.suspect(member),
       onExit: (member) => void this.#run?.host.markDead(member),
       handleSession: (request, connection) => answerProbe(request, connection, this.id),
+      acceptBacklog: (watch, connection) => this.#run?.host.acceptBacklog(watch, connection),
       authenticator: options.authenticator,
       socketOptions: options.socketOptions,
       emulatesSilence: explainsSilence(options.link ?? {}),
@@ -267,14 +268,14 @@ export class PeerHost implements DatagramHandler {
   /** @ignore */
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
     // A datagram can arrive even before `open` has stored the socket.
-    if (this.#socket === undefined || replyToAnyProbe(this.#socket, bytes, from)) return;
+    if (this.#socket === undefined || replyToProbe(this.#socket, bytes, from)) return;
     if (this.#run === null) this.strayDatagrams++;
     else this.#run.host.receive(bytes);
   }
 
   /** @ignore */
   get isExclusive(): boolean {
-    return this.#options.ownsThread === true && this.#run?.host.emulatesLinks === false;
+    return this.#options.ownsThread === true && this.#run?.host.needsEventLoop === false;
   }
 
   /** @ignore */
@@ -371,6 +372,7 @@ export class PeerHost implements DatagramHandler {
           links,
           loopbackBytes,
           liveness,
+          authenticator: this.#options.authenticator,
           onEvent: onGroupEvent,
           onTrace: onTrace && ((event) => trace(event)),
           onWarning: (reason) => this.#options.onEvent?.({ type: "warning", reason }),
@@ -457,7 +459,7 @@ export class PeerHost implements DatagramHandler {
     if (isComplete) this.#completeRuns++;
     else this.#incompleteRuns++;
     const waitingFor = isComplete ? [] : host.group.waitingFor;
-    const ports = [this.udp.port, ...this.#socket.sidePorts];
+    const ports = [this.udp.port];
     const paths = buildPathReport(run);
     const sequencer = start.sequencer === undefined ? null : host.group.sequencer;
     const load = run.loadMeter.read(ports);

@@ -21,6 +21,7 @@ import {
   type GroupSource,
 } from "../../../multicast/host/member_address.ts";
 import { awaitLeave, randomId } from "../../../multicast/host/named_group_host.ts";
+import { TcpCarrier } from "../../../multicast/host/tcp_carrier.ts";
 import { selectAwaited } from "../../../multicast/protocol/discovery/group_status.ts";
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member, View } from "../../../multicast/protocol/views/view.ts";
@@ -84,6 +85,7 @@ export class DurableHost implements DatagramHandler {
   #socket!: DatagramSocket;
   #sender!: EmulatedSender;
   #network!: GroupNetwork;
+  #carrier: TcpCarrier | undefined;
   #group: DurableGroup | null = null;
   #udpMonitor: UdpMonitor | undefined;
   #watchedView: View | null = null;
@@ -129,6 +131,7 @@ export class DurableHost implements DatagramHandler {
       emulatesSilence: explainsSilence(options.link),
       handleRequest: (request) => this.#handleRequest(request),
       handleSession: (request, connection) => this.#handleSession(request, connection),
+      acceptBacklog: (watch, connection) => this.#carrier?.accept(watch, connection, this.#network),
       authenticator,
       socketOptions,
     });
@@ -245,13 +248,18 @@ export class DurableHost implements DatagramHandler {
       largerDatagrams: true,
       isEmulated: link !== undefined,
     });
+    const carrier = this.#carrier = new TcpCarrier({
+      socket: this.#socket,
+      authenticator: this.#options.authenticator,
+      addressOf: (member) => this.#addresses.addressOf(member),
+      receive: (bytes, now) => this.#receiveFromTcp(bytes, now),
+    });
     const network = this.#network = new GroupNetwork({
       order: DURABLE_ORDER,
       maxDatagramBytes: pathHints.datagramBytes,
-      send: (to, datagram, isForAll, mayBatch) =>
-        this.#sender.send(this.#addresses.addressOf(to), datagram, isForAll, mayBatch),
-      maxUnfragmentedBytes: (to) =>
-        this.#sender.maxUnfragmentedBytes(this.#addresses.addressOf(to)),
+      send: (to, datagram, isForAll) =>
+        this.#sender.send(this.#addresses.addressOf(to), datagram, isForAll),
+      connect: link === undefined ? carrier.connect : undefined,
     });
     this.#group = new DurableGroup(
       {
@@ -286,6 +294,14 @@ export class DurableHost implements DatagramHandler {
     }
     this.#options.onStart(this);
     this.#socket.scheduleTurn();
+  }
+
+  #receiveFromTcp(bytes: Uint8Array, now: Millis): void {
+    try {
+      this.#network.receiveFromTcp(bytes, this.#frameReceiver, now);
+    } catch (error) {
+      this.#handleError(error);
+    }
   }
 
   #listAwaited(): AwaitedPeer[] {
@@ -377,6 +393,7 @@ export class DurableHost implements DatagramHandler {
     this.#leaveCompletion.resolve();
     this.#group?.abandon();
     this.#sender?.close();
+    this.#network?.closeConnections();
     this.#fetchClient.close();
     await this.#liveness.close();
     await this.#socket.close();

@@ -86,7 +86,7 @@ export class ActiveView {
       {
         send: (to, frame) => frames.send(to, frame),
         multicast: (frame) => frames.multicast(frame),
-        maxUnfragmentedBytes: (to) => frames.maxUnfragmentedBytes?.(to) ?? Infinity,
+        tcp: frames.tcp,
         onMulticast: () => {},
         onReceive: () => {},
         deliver: (sender, _seq, _time, payload) => {

@@ -9,7 +9,7 @@ import type { ViewSyncOutbox } from "../views/view_sync_group.ts";
 /** The properties of the network paths, as far as the host knows them. */
 export type PathHints = Pick<
   ViewOptions,
-  "limits" | "datagramBytes" | "largerDatagramSizes" | "isLocal"
+  "limits" | "datagramBytes" | "usesFec" | "isLocal"
 >;
 
 export interface NamedGroupOptions

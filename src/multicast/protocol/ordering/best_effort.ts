@@ -28,8 +28,6 @@ export class BestEffortMulticast {
   /**
    * @param dedupWindow The number of a sender's latest messages among which duplicates are
    * detected. A multiple of 8.
-   * @param isLocal Whether all processes are on one machine. Only then are datagrams batched, because
-   * no acknowledgement would reveal a network that drops batches.
    */
   constructor(
     self: ProcessId,
@@ -37,7 +35,6 @@ export class BestEffortMulticast {
     outbox: GroupOutbox,
     fragmentBytes: number,
     dedupWindow: number,
-    isLocal = false,
   ) {
     this.#self = self;
     this.#outbox = outbox;
@@ -45,7 +42,6 @@ export class BestEffortMulticast {
     this.#frame = new Frame(groupSize);
     this.#frame.kind = FrameKind.bestEffort;
     this.#frame.from = self;
-    this.#frame.mayBatchTo = new Array<boolean>(groupSize).fill(isLocal);
     this.#streams = Array.from({ length: groupSize }, () => new BestEffortStream(dedupWindow));
   }
 

@@ -66,7 +66,7 @@ export class TracedProcess extends GroupProcess {
         this.#frames.onSend(null, frame);
         outbox.multicast(frame);
       },
-      maxUnfragmentedBytes: (to) => outbox.maxUnfragmentedBytes?.(to) ?? Infinity,
+      tcp: undefined, // A trace shows datagrams.
       onMulticast: (seq, time, sizeBytes) => {
         this.#reportBestEffort("multicast", self, seq);
         outbox.onMulticast(seq, time, sizeBytes);
@@ -108,7 +108,7 @@ export class TracedProcess extends GroupProcess {
 
   override receive(frame: Frame, now: Millis): boolean {
     const { kind, from } = frame;
-    if (this.#isFrozen || from === this.#self) return super.receive(frame, now);
+    if (this.#isFrozen) return super.receive(frame, now);
     const previousSeq = this.#ackMatrix.ownRow[from]!;
     const previousProgress = this.progressFrom(from);
     const previousDeliveredCount = this.deliveredCount;

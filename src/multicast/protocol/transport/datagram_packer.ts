@@ -1,8 +1,7 @@
 /**
  * Datagram packing: a large message that doesn't fit into a datagram's free space is split to fill
  * the datagram. Otherwise, with messages of 1000 bytes, a third of each Ethernet datagram would stay
- * empty, and a datagram costs the same however full it is. Full datagrams are also alike in size,
- * which lets the kernel send them in batches.
+ * empty, and a datagram costs the same however full it is.
  *
  * Without pacing, a full window must open by a quarter before sending resumes, since one message
  * per acknowledgement would swamp a slow neighbour.
@@ -16,7 +15,7 @@ const MIN_SPLIT_FRACTION = 1 / 8;
 /** Predicts how a sequence of segments is distributed over datagrams. */
 export class DatagramPacker {
   /** The bytes available for segments in one datagram. */
-  capacityBytes: number;
+  readonly capacityBytes: number;
   #usedBytes = 0;
 
   constructor(capacityBytes: number) {

@@ -145,6 +145,12 @@ export class MemberLink {
     return Math.min(incoming.deadline, recentRepairs.deadline, repairAt, resendAt, probeAt);
   }
 
+  /** Forgets the requested repairs, because their segments will be sent again anyway. */
+  cancelRepairs(): void {
+    this.requestedRanges = [];
+    this.repairAt = Infinity;
+  }
+
   /** Call this when the member has sent new information, or is no longer awaited. */
   stopProbing(): void {
     this.probeAt = Infinity;

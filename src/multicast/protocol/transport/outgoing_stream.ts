@@ -1,10 +1,14 @@
 /**
  * The sending end of this process's stream. It queues segments, releases them as the congestion
  * windows of all paths and the pacer allow, and keeps them until they are stable.
+ *
+ * While TCP carries the stream, one window for all members replaces those limits, and the
+ * congestion windows don't count its segments.
  */
 
 import { assert } from "../../../base/assert.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
+import { CARRIER_COVERAGE } from "../coverage.ts";
 import { type Frame, MAX_SEQ, SEGMENT_OVERHEAD_BYTES } from "../frame.ts";
 import type { GroupLimits } from "../limits.ts";
 import { CongestionWindow } from "./congestion_control.ts";
@@ -51,8 +55,8 @@ const MIN_REPAIR_BYTES = 1024;
 /** The assumed number of lossy paths whose retransmissions compete with new data. */
 const ASSUMED_LOSSY_PATHS = 2;
 
-/** Roughly the base datagram size. */
-const BASE_DATAGRAM_BYTES = 1200;
+/** Roughly the size of a datagram between machines. */
+const DATAGRAM_BYTES = 1200;
 
 /**
  * Once this many bytes are in flight, segments are held back to be coalesced into fewer datagrams.
@@ -85,7 +89,7 @@ const MIN_OPEN_BYTES = 15_000;
  */
 const MIN_SHARE_BYTES = 4 * 1024;
 
-/** Invariant: `stableSeq <= lastSentSeq <= #lastQueuedSeq`. */
+/** Invariant: `stableSeq <= lastSentSeq <= highestSentSeq <= #lastQueuedSeq`. */
 export class OutgoingStream {
   readonly #reorderLimit: number;
   /** The segments from `stableSeq + 1` to `#lastQueuedSeq`. */
@@ -105,6 +109,17 @@ export class OutgoingStream {
   #lastSentSeq = 0;
   #stableSeq = 0;
   #startedAt: Millis = Infinity;
+  /** The last segment that was sent before the latest `switchToUdp`. */
+  #rewoundFromSeq = 0;
+  /** The sizes of the segments up to `#stableSeq`, and from there to `#lastSentSeq`. */
+  #stableBytes = 0;
+  #unstableBytes = 0;
+
+  /** The first segment that TCP carries, and its window; Infinity while UDP carries the stream. */
+  #firstTcpSeq = Infinity;
+  #tcpWindowBytes = Infinity;
+  /** The size of the stable segments that TCP has carried. */
+  #tcpStableBytes = 0;
 
   /** The bytes that may be sent before a window is full, and the window that fills first. */
   #openBytes = Infinity;
@@ -140,9 +155,28 @@ export class OutgoingStream {
     this.#updateLimits();
   }
 
-  /** The last segment sent at least once. */
+  /** The segment before the next one to be sent. */
   get lastSentSeq(): number {
     return this.#lastSentSeq;
+  }
+
+  /** The last segment sent at least once. It is above `lastSentSeq` only after `switchToUdp`. */
+  get highestSentSeq(): number {
+    return Math.max(this.#lastSentSeq, this.#rewoundFromSeq);
+  }
+
+  /** The total size of the segments that all members have received. */
+  get stableBytes(): number {
+    return this.#stableBytes;
+  }
+
+  get usesTcp(): boolean {
+    return this.#firstTcpSeq < Infinity;
+  }
+
+  /** The smallest congestion window. */
+  get udpWindowBytes(): number {
+    return Math.min(...this.#peerWindows.map(({ bytes }) => bytes));
   }
 
   /** The last segment that all members have received. */
@@ -159,20 +193,29 @@ export class OutgoingStream {
    */
   get deadline(): Millis {
     if (!this.hasUnsent || !this.#isOpen) return Infinity;
-    return this.#pacer.readyAt(this.#queuedBytes);
+    return this.usesTcp ? -Infinity : this.#pacer.readyAt(this.#queuedBytes);
   }
 
   /** Whether another segment would be sent soon, rather than sit in the queue. */
   get isWritable(): boolean {
     const openBytes = Math.max(this.#openBytes, this.#minOpenBytes);
-    return this.#queuedBytes < Math.min(openBytes, 2 * this.#pacer.quantumBytes) &&
+    const pacedBytes = this.usesTcp ? Infinity : 2 * this.#pacer.quantumBytes;
+    return this.#queuedBytes < Math.min(openBytes, pacedBytes) &&
       this.#lastQueuedSeq - this.#stableSeq < this.#reorderLimit && this.#lastQueuedSeq < MAX_SEQ;
   }
 
   /** Whether the stream must wait for acknowledgements before it can send more. */
   get isBlocked(): boolean {
-    return this.#queuedBytes >= this.#openBytes ||
-      this.#lastQueuedSeq - this.#stableSeq >= this.#reorderLimit;
+    return this.isWindowFull || this.#lastQueuedSeq - this.#stableSeq >= this.#reorderLimit;
+  }
+
+  get isWindowFull(): boolean {
+    return this.#queuedBytes >= this.#openBytes;
+  }
+
+  /** Whether more than half of the segments that a receiver can buffer are in flight. */
+  get hasManySegmentsInFlight(): boolean {
+    return this.#lastSentSeq - this.#stableSeq > this.#reorderLimit / 2;
   }
 
   get saturatesPath(): boolean {
@@ -181,8 +224,7 @@ export class OutgoingStream {
 
   /** Whether more than half of a window is in use. */
   get isNearlyFull(): boolean {
-    return this.#openBytes < (this.#tightestWindow?.bytes ?? 0) / 2 ||
-      this.#lastSentSeq - this.#stableSeq > this.#reorderLimit / 2;
+    return this.#openBytes < this.#windowBytes / 2 || this.hasManySegmentsInFlight;
   }
 
   /** The number of segments that can be queued, regardless of the windows. */
@@ -204,25 +246,43 @@ export class OutgoingStream {
     this.#updateLimits();
   }
 
-  /** Applies q's advertised rate limit, in bytes per millisecond. */
-  applyRateLimit(q: ProcessId, rate: number, now: Millis): void {
-    this.#windows[q]!.applyRateLimit(rate, now);
-    this.#updateLimits();
-  }
-
   /** Returns the average throughput to q since the first segment was sent. */
   bytesPerSecond(q: ProcessId, now: Millis): number {
-    return 1000 * this.#windows[q]!.arrivedBytes / Math.max(1, now - this.#startedAt);
+    const bytes = this.#windows[q]!.arrivedBytes + this.#tcpStableBytes;
+    return 1000 * bytes / Math.max(1, now - this.#startedAt);
   }
 
   windowTo(q: ProcessId): CongestionWindow {
     return this.#windows[q]!;
   }
 
-  /** Sets how much larger than the base size a datagram may be. */
-  set extraDatagramBytes(bytes: number) {
-    const capacity = this.#fragmentBytes + SEGMENT_OVERHEAD_BYTES + bytes;
-    this.#queuedPacker.capacityBytes = this.#sendingPacker.capacityBytes = capacity;
+  /** Whether a sent segment has gone through TCP. */
+  isInTcp(seq: number): boolean {
+    return seq >= this.#firstTcpSeq;
+  }
+
+  /** Lets TCP carry the next segments, with this many bytes in flight. */
+  switchToTcp(windowBytes: number): void {
+    if (!this.usesTcp) this.#firstTcpSeq = this.#lastSentSeq + 1;
+    this.#tcpWindowBytes = windowBytes;
+    this.#updateLimits();
+  }
+
+  /**
+   * Lets UDP carry the stream, from the first segment that may still be in a connection (go-back-N).
+   * Repairs would do too, but they aren't meant for megabytes, and don't grow the windows.
+   */
+  switchToUdp(): void {
+    const lastKeptSeq = Math.max(this.#stableSeq, this.#firstTcpSeq - 1);
+    if (lastKeptSeq < this.#lastSentSeq) CARRIER_COVERAGE.rewound.hit();
+    this.#rewoundFromSeq = this.highestSentSeq;
+    while (this.#lastSentSeq > lastKeptSeq) {
+      const bytes = this.#bytesOf(this.#lastSentSeq--);
+      this.#unstableBytes -= bytes;
+      this.#queuedBytes += bytes;
+    }
+    this.#firstTcpSeq = this.#tcpWindowBytes = Infinity;
+    this.#updateLimits();
   }
 
   /** Returns how many of a message's remaining bytes go into the next segment. */
@@ -252,11 +312,22 @@ export class OutgoingStream {
   takeSendable(now: Millis): number {
     if (!this.hasUnsent) return 0;
     if (!this.#isOpen) {
-      this.#markBottlenecks();
+      if (!this.usesTcp) this.#markBottlenecks();
       return 0;
     }
     if (this.#lastSentSeq === 0) this.#startedAt = now;
     const previousSentSeq = this.#lastSentSeq;
+    if (this.usesTcp) {
+      while (this.hasUnsent && this.#openBytes > 0) this.#openBytes -= this.#markNextSent(false);
+    } else this.#takePaced(now);
+    assert(
+      this.hasUnsent === (this.#queuedBytes !== 0),
+      "the queued bytes are those of the unsent segments",
+    );
+    return this.#lastSentSeq - previousSentSeq;
+  }
+
+  #takePaced(now: Millis): void {
     let allowedBytes = this.#pacer.refill(this.#pacingRate, this.#queuedBytes, now);
     const packsDatagrams = this.#packsDatagrams;
     this.#sendingPacker.startDatagram();
@@ -265,22 +336,27 @@ export class OutgoingStream {
       const hasAllowance = allowedBytes > 0 && this.#openBytes > 0;
       if (!hasAllowance && !(packsDatagrams && this.#sendingPacker.fits(payloadBytes))) break;
       this.#sendingPacker.add(payloadBytes);
-      const seq = ++this.#lastSentSeq;
-      const bytes = payloadBytes + SEGMENT_OVERHEAD_BYTES;
-      this.#sentBytes.add(this.#stableSeq, seq, bytes);
+      const bytes = this.#markNextSent(true);
       this.#pacer.spend(bytes);
-      this.#queuedBytes -= bytes;
       this.#openBytes -= bytes;
       allowedBytes -= bytes;
     }
-    assert(
-      this.hasUnsent === (this.#queuedBytes !== 0),
-      "the queued bytes are those of the unsent segments",
-    );
     const hasBacklog = this.hasUnsent && !this.#pacer.isCoalescing;
     if (this.#openBytes <= this.#queuedBytes || hasBacklog) this.#markBottlenecks();
     this.#pacer.hasBacklog = hasBacklog || this.#openBytes <= 0;
-    return this.#lastSentSeq - previousSentSeq;
+  }
+
+  /** Returns the segment's size. */
+  #markNextSent(isByUdp: boolean): number {
+    const bytes = this.#bytesOf(++this.#lastSentSeq);
+    this.#sentBytes.add(this.#stableSeq, this.#lastSentSeq, isByUdp ? bytes : 0);
+    this.#queuedBytes -= bytes;
+    this.#unstableBytes += bytes;
+    return bytes;
+  }
+
+  #bytesOf(seq: number): number {
+    return this.#segments.payloadAt(seq).length + SEGMENT_OVERHEAD_BYTES;
   }
 
   /**
@@ -302,14 +378,12 @@ export class OutgoingStream {
     return bytes / this.#pacingRate;
   }
 
-  /**
-   * Records that these segments were lost on the way to q. `datagramBytes` is 0 for the base size.
-   */
-  onLoss(q: ProcessId, firstSeq: number, lastSeq: number, datagramBytes: number): void {
+  /** Records that these segments were lost on the way to q. */
+  onLoss(q: ProcessId, firstSeq: number, lastSeq: number): void {
     const window = this.#windows[q]!;
     const endBytes = this.#sentBytes.upTo(lastSeq);
     const bytes = endBytes - this.#sentBytes.upTo(firstSeq - 1);
-    window.onLoss(bytes, Math.max(datagramBytes, BASE_DATAGRAM_BYTES));
+    window.onLoss(bytes, DATAGRAM_BYTES);
     window.onRepairRequested(bytes, endBytes, this.#sentBytes.totalBytes);
   }
 
@@ -321,16 +395,26 @@ export class OutgoingStream {
 
   /** Records that every segment up to `seq` has reached q. */
   onAcked(q: ProcessId, seq: number, now: Millis): void {
-    assert(seq <= this.#lastSentSeq, "only a sent segment is acknowledged");
-    this.#windows[q]!.onAcked(this.#sentBytes.upTo(seq), this.#sentBytes.totalBytes, now);
+    assert(seq <= this.highestSentSeq, "only a sent segment is acknowledged");
+    const bytes = this.#sentBytes.upTo(Math.min(seq, this.#lastSentSeq));
+    this.#windows[q]!.onAcked(bytes, this.#sentBytes.totalBytes, now);
     this.#updateLimits();
   }
 
   /** Discards the segments up to `stableSeq`, which all members have received. */
   release(stableSeq: number): void {
     // In a group of one, even unsent segments are stable.
-    const lastReleasedSeq = Math.min(stableSeq, this.#lastSentSeq);
-    while (this.#stableSeq < lastReleasedSeq) this.#segments.drop(++this.#stableSeq);
+    const lastReleasedSeq = Math.min(stableSeq, this.highestSentSeq);
+    while (this.#stableSeq < lastReleasedSeq) {
+      // A segment that waits to be sent again may have arrived through TCP after all.
+      if (this.#stableSeq === this.#lastSentSeq) this.#markNextSent(false);
+      const bytes = this.#bytesOf(++this.#stableSeq);
+      this.#segments.drop(this.#stableSeq);
+      this.#unstableBytes -= bytes;
+      this.#stableBytes += bytes;
+      if (this.isInTcp(this.#stableSeq)) this.#tcpStableBytes += bytes;
+    }
+    if (this.usesTcp) this.#updateLimits();
   }
 
   /**
@@ -366,15 +450,20 @@ export class OutgoingStream {
   }
 
   get #packsDatagrams(): boolean {
-    return !this.#isLocal &&
-      this.#sendingPacker.capacityBytes < PACKING_FRACTION * (this.#tightestWindow?.bytes ?? 0);
+    return !this.#isLocal && !this.usesTcp &&
+      this.#sendingPacker.capacityBytes < PACKING_FRACTION * this.#windowBytes;
+  }
+
+  /** The size of the window that fills first. */
+  get #windowBytes(): number {
+    return this.usesTcp ? this.#tcpWindowBytes : this.#tightestWindow?.bytes ?? 0;
   }
 
   get #minOpenBytes(): number {
-    const isPaced = this.#pacingRate < Infinity;
+    const isPaced = this.#pacingRate < Infinity && !this.usesTcp;
     return this.#isLocal || isPaced
       ? 0
-      : Math.min(MIN_OPEN_BYTES, MIN_OPEN_FRACTION * (this.#tightestWindow?.bytes ?? 0));
+      : Math.min(MIN_OPEN_BYTES, MIN_OPEN_FRACTION * this.#windowBytes);
   }
 
   /** Marks the windows whose paths limit the stream, or nearly do. */
@@ -404,6 +493,7 @@ export class OutgoingStream {
       const { rate } = window;
       if (rate < this.#pacingRate) this.#pacingRate = rate;
     }
+    if (this.usesTcp) this.#openBytes = this.#tcpWindowBytes - this.#unstableBytes;
     this.#pacer.coalesceMs = inFlightBytes < COALESCE_ABOVE_BYTES
       ? 0
       : Math.min(COALESCE_RTT_FRACTION * minRoundTripMs, MAX_COALESCE_MS);

@@ -16,6 +16,9 @@
  * See Chang and Maxemchuk 1984 for negative acknowledgements, and Birman and Joseph 1987 for
  * stability.
  *
+ * A backlog of new segments may travel through TCP instead (`carrier_selector.ts`). Everything else
+ * stays on UDP, and the sequence numbers and acknowledgements are the same.
+ *
  * Methods by role: `receive` is input, `multicast` and `acknowledge` are commands, `tick` does the
  * work that is due, and `deadline` says when to call it next.
  *
@@ -28,16 +31,15 @@ import type { PathState } from "../../../base/path_state.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { AckMatrix } from "../ack_matrix.ts";
 import { TRANSPORT_COVERAGE } from "../coverage.ts";
-import { Frame, FrameFlag, FrameKind, type FrameOutbox } from "../frame.ts";
+import { Frame, FrameFlag, FrameKind, type FrameOutbox, type TcpOutbox } from "../frame.ts";
 import { GROUP_LIMITS, type NetworkPathOptions } from "../limits.ts";
-import { BatchLossDetector } from "./batch_loss.ts";
+import { CarrierSelector } from "./carrier_selector.ts";
+import type { LimitingFactor } from "./congestion_control.ts";
 import { AckTimer, ImmediateAckPolicy } from "./delayed_acks.ts";
 import { FecSender, LossReporter } from "./fec.ts";
-import { ReceiveRateLimiter } from "./flow_control.ts";
 import { IncomingStream, type SegmentHandler } from "./incoming_stream.ts";
 import { MemberLink } from "./member_link.ts";
 import { OutgoingStream } from "./outgoing_stream.ts";
-import { PathMtuDiscovery } from "./path_mtu.ts";
 import type { RetainedSegments } from "./retained_segments.ts";
 import { type RepairOutbox, Retransmitter } from "./retransmitter.ts";
 import { RttEstimator } from "./rtt_estimator.ts";
@@ -58,6 +60,9 @@ const MAX_POSTPONED_TIMEOUTS = 3;
 /** After this many timeouts, the backoff is far above its initial value. */
 const HIGH_BACKOFF_TIMEOUTS = 4;
 
+/** A member limits the stream if it has acknowledged at most this fraction of what is in flight. */
+const LAGGING_FRACTION = 1 / 4;
+
 /** One process's transport to all other members. */
 export class ReliableMulticast {
   readonly #self: ProcessId;
@@ -65,10 +70,10 @@ export class ReliableMulticast {
   readonly #ackMatrix: AckMatrix;
   readonly #outbox: FrameOutbox;
   readonly #frame: Frame;
-  readonly #pathMtus: PathMtuDiscovery;
-  readonly #batchLoss: BatchLossDetector;
-  /** The next three fields are null if some member doesn't support their datagram types. */
-  readonly #rateLimiter: ReceiveRateLimiter | null;
+  /** Both are null if all frames must travel by UDP. */
+  readonly #tcp: TcpOutbox | null;
+  readonly #carrierSelector: CarrierSelector | null;
+  /** Both are null if some member doesn't support their datagram types. */
   readonly #lossReporter: LossReporter | null;
   readonly #fec: FecSender | null;
   readonly #datagramBytes: number;
@@ -95,6 +100,7 @@ export class ReliableMulticast {
    * @param maxAckDelayMs Must be the same at all members; 0 if deliveries depend on
    * acknowledgements.
    * @param retainedSegments Keeps unstable segments for a flush; null if no flush will need them.
+   * @param tcp The connections that may carry a backlog.
    */
   constructor(
     self: ProcessId,
@@ -104,8 +110,9 @@ export class ReliableMulticast {
     maxAckDelayMs: Millis = 0,
     limits = GROUP_LIMITS,
     retainedSegments: RetainedSegments | null = null,
-    { fragmentBytes, datagramBytes = fragmentBytes, largerDatagramSizes = [], isLocal = false }:
+    { fragmentBytes, datagramBytes = fragmentBytes, usesFec = false, isLocal = false }:
       NetworkPathOptions = { fragmentBytes: Infinity },
+    tcp?: TcpOutbox,
   ) {
     this.#self = self;
     this.#groupSize = groupSize;
@@ -113,34 +120,34 @@ export class ReliableMulticast {
     this.#outbox = outbox;
     this.#frame = new Frame(groupSize);
     this.#frame.kind = FrameKind.data;
-    this.#pathMtus = new PathMtuDiscovery(self, groupSize, outbox, largerDatagramSizes);
-    this.#batchLoss = new BatchLossDetector(groupSize);
     this.#datagramBytes = datagramBytes;
-    const supportsPathFrames = largerDatagramSizes.length > 0;
-    this.#rateLimiter = supportsPathFrames ? new ReceiveRateLimiter(self, groupSize, outbox) : null;
-    this.#lossReporter = supportsPathFrames ? new LossReporter(self, groupSize, outbox) : null;
-    this.#fec = supportsPathFrames ? new FecSender(self, groupSize, outbox) : null;
+    this.#lossReporter = usesFec ? new LossReporter(self, groupSize, outbox) : null;
+    this.#fec = usesFec ? new FecSender(self, groupSize, outbox) : null;
     this.#frame.from = self;
     this.#ackTimer = new AckTimer(maxAckDelayMs);
     this.#immediateAcks = new ImmediateAckPolicy(maxAckDelayMs);
     this.#rttSampler = new RttSampler(maxAckDelayMs > 0);
     this.#retainedSegments = retainedSegments;
     this.#outgoing = new OutgoingStream(self, groupSize, limits, fragmentBytes, isLocal);
+    this.#tcp = tcp ?? null;
+    this.#carrierSelector = tcp === undefined ? null : new CarrierSelector({
+      tcp,
+      stream: this.#outgoing,
+      receiverCount: groupSize - 1,
+      roundTripMs: () => this.roundTripMs,
+      onTcpRound: (factor) => this.#endTcpRound(factor),
+      onRewind: () => this.#restartTimers(),
+    });
     // With FEC, duplicate repairs would add little, and a loss report would count each duplicate as
     // a datagram that was merely late.
     const duplicatesRepairs = this.#fec === null;
     const repairOutbox: RepairOutbox = {
       emptyFrame: (flags) => this.#emptyFrame(flags),
-      send: (q, frame) => {
-        const { firstSeq, timestamps } = frame;
-        this.#batchLoss.onResent(q, firstSeq, firstSeq + timestamps.length - 1, this.#now);
-        this.#send(q, frame);
-      },
+      send: (q, frame) => this.#send(q, frame),
     };
     const delaysAcks = maxAckDelayMs > 0;
     this.#retransmitter = new Retransmitter(
       this.#outgoing,
-      this.#pathMtus,
       limits,
       repairOutbox,
       delaysAcks,
@@ -198,23 +205,8 @@ export class ReliableMulticast {
     return this.#links[q]!.takeRemeasureRequest() || this.#outgoing.startSample(q, now);
   }
 
-  /**
-   * Handles an MTU probe, a rate limit, a loss report, or any frame from this process itself.
-   * Returns false if the frame is invalid: the only frames that a process sends to itself are MTU
-   * probes.
-   */
-  receivePathFrame(frame: Frame, now: Millis): boolean {
-    const { kind, from: q } = frame;
-    if (q === this.#self) {
-      if (kind === FrameKind.mtuProbe) this.#rateLimiter?.receiveProbe(now);
-      return kind === FrameKind.mtuProbe;
-    }
-    if (kind === FrameKind.mtuProbe) this.#pathMtus.pathTo(q).confirm(frame.probeBytes, now);
-    if (kind === FrameKind.rateLimit) {
-      this.#outgoing.applyRateLimit(q, frame.bytesPerSecond / 1000, now);
-    }
-    if (kind === FrameKind.lossReport) this.#fec?.receiveLossReport(q, frame.lossRate, now);
-    return true;
+  receiveLossReport({ from, lossRate }: Frame, now: Millis): void {
+    this.#fec?.receiveLossReport(from, lossRate, now);
   }
 
   /** The number of retransmitted segments. */
@@ -260,7 +252,7 @@ export class ReliableMulticast {
         roundTripMs: roundTrip.isMeasured ? roundTrip.minMs : null,
         bytesPerSecond: this.#outgoing.bytesPerSecond(q, this.#now),
         lostRate: Math.max(repairRate, this.#fec?.lossRate(q) ?? 0),
-        datagramBytes: this.#pathMtus.pathTo(q).bytes,
+        datagramBytes: this.#datagramBytes,
         limitedBy: this.#outgoing.windowTo(q).limitedBy,
       };
     });
@@ -310,7 +302,7 @@ export class ReliableMulticast {
    */
   receive(frame: Frame, now: Millis, handler: SegmentHandler): boolean {
     const q = frame.from;
-    if (frame.acks[this.#self]! > this.#outgoing.lastSentSeq) return false;
+    if (frame.acks[this.#self]! > this.#outgoing.highestSentSeq) return false;
     this.#handler = handler;
     this.#now = now;
     const link = this.#links[q]!;
@@ -357,7 +349,7 @@ export class ReliableMulticast {
     let deadline = Math.min(
       this.#ackTimer.deadline,
       this.#outgoing.deadline,
-      this.#pathMtus.deadline,
+      this.#carrierSelector?.deadline ?? Infinity,
       this.#fec?.deadline ?? Infinity,
     );
     for (let q = 0; q < this.#groupSize; q++) {
@@ -377,6 +369,7 @@ export class ReliableMulticast {
     this.#now = now;
     this.#clock = clock;
     this.#flags = isFinished ? FrameFlag.done : 0;
+    this.#carrierSelector?.tick(now);
     this.#transmit();
     if (this.#fec !== null && now >= this.#fec.deadline) {
       this.#fec.tick(this.#outgoing.announcedClock(clock), now);
@@ -384,8 +377,6 @@ export class ReliableMulticast {
     for (let q = 0; q < this.#groupSize; q++) {
       if (q !== this.#self) this.#tickLink(q, this.#links[q]!);
     }
-    this.#rateLimiter?.tick(now);
-    this.#pathMtus.probe(now, (q, probeCount) => this.#links[q]!.roundTrip.timeoutMs(probeCount));
     for (const q of awaited) this.#probe(q);
     for (const link of this.#links) {
       if (link.probeAt <= now) link.stopProbing(); // No longer awaited.
@@ -395,16 +386,15 @@ export class ReliableMulticast {
   // --- receiving
 
   #receiveSegments(frame: Frame, link: MemberLink): void {
-    const { from, firstSeq, timestamps, kinds, payloads } = frame;
+    const { flags, firstSeq, timestamps, kinds, payloads } = frame;
     const { incoming } = link;
-    this.#rateLimiter?.add(from, payloads);
     if (timestamps.length > 0) this.#lossReporter?.add(frame, incoming);
     for (let i = 0; i < timestamps.length; i++) {
       const seq = firstSeq + i;
       const isNew = incoming.receive(seq, timestamps[i]!, kinds[i]!, payloads[i]!, this.#now);
       if (!isNew) link.isReplyOwed = true;
     }
-    incoming.recordHighestSeq(frame.lastSentSeq, this.#now);
+    if (!(flags & FrameFlag.usesTcp)) incoming.recordHighestSeq(frame.lastSentSeq, this.#now);
   }
 
   #accept(q: ProcessId, seq: number, time: number, kind: number, payload: Uint8Array): void {
@@ -456,13 +446,35 @@ export class ReliableMulticast {
       link.repairedBytes = 0;
     }
     if (link.timeoutCount >= HIGH_BACKOFF_TIMEOUTS) TRANSPORT_COVERAGE.backoffReset.hit();
+    this.#restartTimersOf(q, link);
+    this.#outgoing.onAcked(q, ackedSeq, this.#now);
+    this.#releaseStableSegments();
+  }
+
+  #restartTimersOf(q: ProcessId, link: MemberLink): void {
+    const hasUnacked = this.#ackMatrix.ackedSeq(q, this.#self) < this.#outgoing.lastSentSeq;
     link.timeoutCount = 0;
-    const hasUnacked = ackedSeq < this.#outgoing.lastSentSeq;
     link.ackOwedSince = hasUnacked ? this.#now : Infinity;
     link.resendAt = hasUnacked ? this.#firstResendAt(q) : Infinity;
-    this.#outgoing.onAcked(q, ackedSeq, this.#now);
-    this.#batchLoss.onAcked(q, ackedSeq);
-    this.#releaseStableSegments();
+  }
+
+  /** Call this when sent segments have gone back into the queue. */
+  #restartTimers(): void {
+    for (const [q, link] of this.#links.entries()) {
+      if (q === this.#self) continue;
+      link.cancelRepairs();
+      this.#restartTimersOf(q, link);
+    }
+  }
+
+  /** Attributes a round's limiting factor to the members whose acknowledgements lag. */
+  #endTcpRound(factor: LimitingFactor): void {
+    const { stableSeq, lastSentSeq } = this.#outgoing;
+    const laggingSeq = stableSeq + LAGGING_FRACTION * (lastSentSeq - stableSeq);
+    for (let q = 0; q < this.#groupSize; q++) {
+      const isLagging = this.#ackMatrix.ackedSeq(q, this.#self) <= laggingSeq;
+      this.#outgoing.windowTo(q).addTcpRound(isLagging ? factor : "sender");
+    }
   }
 
   #releaseStableSegments(): void {
@@ -473,49 +485,49 @@ export class ReliableMulticast {
 
   /** Multicasts the segments that the window allows, or else an acknowledgement if one is due. */
   #transmit(): void {
+    const { highestSentSeq, usesTcp } = this.#outgoing;
     const segmentCount = this.#outgoing.takeSendable(this.#now);
-    if (segmentCount === 0) {
+    if (segmentCount > 0) this.#multicastSegments(segmentCount, highestSentSeq);
+    // An acknowledgement in a connection would wait behind the backlog.
+    if (segmentCount === 0 || usesTcp) {
       if (this.#now < this.#ackTimer.deadline) return;
       if (this.#ackTimer.isForSendersOnly) return this.#ackToSenders();
+      this.#outbox.multicast(this.#emptyFrame());
     }
-    const { lastSentSeq: lastSeq, stableSeq } = this.#outgoing;
-    const firstSeq = lastSeq - segmentCount + 1;
-    const isTimed = segmentCount > 0 &&
-      this.#rttSampler.start(firstSeq, stableSeq, this.#links, this.#now);
-    const requestsAck = segmentCount > 0 && this.#delaysAcks &&
-      this.#immediateAcks.shouldRequest(
-        this.#now,
-        lastSeq,
-        stableSeq,
-        this.#outgoing.isNearlyFull,
-        isTimed,
-      );
-    const frame = this.#emptyFrame(requestsAck ? FrameFlag.replyRequested : 0);
-    const bytes = this.#outgoing.fillFrame(frame, firstSeq, lastSeq, Infinity);
-    frame.datagramBytes = this.#pathMtus.commonDatagramBytes(bytes, this.#now);
-    const datagramBytes = Math.max(this.#datagramBytes, frame.datagramBytes);
-    this.#outgoing.extraDatagramBytes = datagramBytes - this.#datagramBytes;
-    if (this.#outgoing.saturatesPath) this.#fec?.abandonStripe();
-    else if (segmentCount > 0 && this.#fec !== null) {
-      const datagramCount = bytes / datagramBytes;
-      frame.stripe = this.#fec.addToStripe(datagramCount, this.#slowestRoundTripMs(), this.#now);
-    }
-    // Single datagrams aren't sampled, so they must not form batches with those of other frames.
-    const isBatch = bytes > datagramBytes;
-    if (isBatch) this.#batchLoss.onMulticast(firstSeq, lastSeq, this.#now);
-    frame.mayBatchTo = isBatch ? this.#batchLoss.mayBatchTo : null;
-    this.#outbox.multicast(frame);
     this.#hasNewAcks = false;
     this.#ackTimer.markSent();
-    for (let q = 0; q < this.#groupSize; q++) {
-      const link = this.#links[q]!;
-      link.isReplyOwed = link.isAckPending = false;
-      if (segmentCount > 0 && link.timeoutCount === 0) this.#restartResendTimer(q, link);
-    }
-    this.#links[this.#self]!.resendAt = Infinity; // A process sends nothing to itself.
+    for (const link of this.#links) link.isReplyOwed = link.isAckPending = false;
     if (this.#groupSize > 1) return;
     this.#releaseStableSegments();
     this.#needsTick = this.#outgoing.hasUnsent;
+  }
+
+  /** Multicasts the last `count` sent segments. Those up to `highestSentSeq` aren't new. */
+  #multicastSegments(count: number, highestSentSeq: number): void {
+    const { lastSentSeq: lastSeq, stableSeq, usesTcp, isNearlyFull } = this.#outgoing;
+    const firstSeq = lastSeq - count + 1;
+    const resentCount = Math.min(lastSeq, highestSentSeq) - firstSeq + 1;
+    this.#retransmitter.retransmittedCount += resentCount;
+    const isTimed = !usesTcp && resentCount === 0 &&
+      this.#rttSampler.start(firstSeq, stableSeq, this.#links, this.#now);
+    const requestsAck = this.#delaysAcks &&
+      this.#immediateAcks.shouldRequest(this.#now, lastSeq, stableSeq, isNearlyFull, isTimed);
+    const frame = this.#emptyFrame(requestsAck ? FrameFlag.replyRequested : 0);
+    const bytes = this.#outgoing.fillFrame(frame, firstSeq, lastSeq, Infinity);
+    if (usesTcp || this.#outgoing.saturatesPath) this.#fec?.abandonStripe();
+    else if (this.#fec !== null) {
+      const datagramCount = bytes / this.#datagramBytes;
+      frame.stripe = this.#fec.addToStripe(datagramCount, this.#slowestRoundTripMs(), this.#now);
+    }
+    (usesTcp ? this.#tcp! : this.#outbox).multicast(frame);
+    for (let q = 0; q < this.#groupSize; q++) {
+      if (q === this.#self) continue;
+      const link = this.#links[q]!;
+      const ackedSeq = this.#ackMatrix.ackedSeq(q, this.#self);
+      // A member that has the segments already won't advance its acknowledgement.
+      if (ackedSeq >= firstSeq) this.#outgoing.onAcked(q, ackedSeq, this.#now);
+      if (ackedSeq < lastSeq && link.timeoutCount === 0) this.#restartResendTimer(q, link);
+    }
   }
 
   /**
@@ -584,8 +596,7 @@ export class ReliableMulticast {
   #emptyFrame(flags = 0): Frame {
     const frame = this.#frame;
     frame.clear();
-    frame.flags = this.#flags | flags;
-    frame.datagramBytes = 0;
+    frame.flags = this.#flags | flags | (this.#outgoing.usesTcp ? FrameFlag.usesTcp : 0);
     frame.stripe = 0;
     frame.lastSentSeq = this.#outgoing.lastSentSeq;
     frame.clock = this.#outgoing.announcedClock(this.#clock);

@@ -9,7 +9,6 @@ import { type Frame, FrameFlag } from "../frame.ts";
 import type { GroupLimits } from "../limits.ts";
 import type { MemberLink } from "./member_link.ts";
 import type { OutgoingStream } from "./outgoing_stream.ts";
-import type { PathMtuDiscovery } from "./path_mtu.ts";
 import { isWorthDuplicating } from "./recent_repairs.ts";
 
 /**
@@ -35,7 +34,6 @@ export interface RepairOutbox {
 
 export class Retransmitter {
   readonly #outgoing: OutgoingStream;
-  readonly #pathMtus: PathMtuDiscovery;
   readonly #maxRequestQueueLength: number;
   readonly #outbox: RepairOutbox;
   readonly #delaysAcks: boolean;
@@ -53,14 +51,12 @@ export class Retransmitter {
    */
   constructor(
     outgoing: OutgoingStream,
-    pathMtus: PathMtuDiscovery,
     { gapLimit }: GroupLimits,
     outbox: RepairOutbox,
     delaysAcks: boolean,
     duplicatesRepairs: boolean,
   ) {
     this.#outgoing = outgoing;
-    this.#pathMtus = pathMtus;
     this.#maxRequestQueueLength = REQUEST_QUEUE_FACTOR * gapLimit;
     this.#outbox = outbox;
     this.#delaysAcks = delaysAcks;
@@ -85,9 +81,7 @@ export class Retransmitter {
       if (first > last) continue; // The range has since arrived.
       if (link.recentRepairs.isInFlight(first, last, queuedSince, now)) continue;
       if (link.isRepairScheduled(last)) continue;
-      if (last > link.highestRequestedSeq) {
-        this.#outgoing.onLoss(q, first, last, this.#pathMtus.pathTo(q).bytes);
-      } else this.#pathMtus.pathTo(q).revalidate(now);
+      if (last > link.highestRequestedSeq) this.#outgoing.onLoss(q, first, last);
       link.highestRequestedSeq = Math.max(link.highestRequestedSeq, last);
       this.#outgoing.onAckedOrLost(q, last, now);
       if (link.requestedRanges.length < this.#maxRequestQueueLength) {
@@ -164,7 +158,6 @@ export class Retransmitter {
       }
       TRANSPORT_COVERAGE.repairedTwice.hit();
       const frame = this.#outbox.emptyFrame();
-      frame.datagramBytes = this.#pathMtus.pathTo(q).bytes;
       this.#outgoing.chargeRepair(this.#outgoing.fillFrame(frame, first, repair.last, Infinity));
       this.#outbox.send(q, frame);
     }
@@ -173,10 +166,15 @@ export class Retransmitter {
   #resendUnacknowledged(q: ProcessId, link: MemberLink): void {
     const first = this.#ackedSeq + 1;
     const { lastSentSeq } = this.#outgoing;
-    this.#resend(q, link, first, lastSentSeq, MAX_TIMEOUT_RESEND_BYTES, FrameFlag.replyRequested);
-    TRANSPORT_COVERAGE.resentOnTimeout.hit();
-    if (link.timeoutCount > 0) this.#outgoing.windowTo(q).onRepeatedTimeout();
-    link.roundTrip.onTimeout();
+    if (this.#outgoing.isInTcp(first)) {
+      // TCP repeats the segment itself, but the acknowledgement may have been lost.
+      this.#outbox.send(q, this.#outbox.emptyFrame(FrameFlag.replyRequested));
+    } else {
+      this.#resend(q, link, first, lastSentSeq, MAX_TIMEOUT_RESEND_BYTES, FrameFlag.replyRequested);
+      TRANSPORT_COVERAGE.resentOnTimeout.hit();
+      if (link.timeoutCount > 0) this.#outgoing.windowTo(q).onRepeatedTimeout();
+      link.roundTrip.onTimeout();
+    }
     link.resendAt = this.#now + link.roundTrip.timeoutMs(++link.timeoutCount);
     link.postponeProbe(this.#now);
   }
@@ -192,9 +190,6 @@ export class Retransmitter {
     link.isSampleAmbiguous ||= link.isTimed;
     link.isTimed = false;
     const frame = this.#outbox.emptyFrame(flags);
-    this.#pathMtus.pathTo(q).applyLimit(this.#now, true);
-    // After a timeout, fall back to the base size: the datagrams may be too large for the path.
-    frame.datagramBytes = link.timeoutCount > 0 ? 0 : this.#pathMtus.pathTo(q).bytes;
     const bytes = this.#outgoing.fillFrame(frame, first, last, maxBytes);
     link.recordRepair(
       first + frame.timestamps.length - 1,

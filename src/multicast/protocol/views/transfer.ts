@@ -47,6 +47,7 @@ export class Transfer {
     }, {
       send: (to, frame) => frameOutbox.send(to, frame),
       multicast: (frame) => frameOutbox.multicast(frame),
+      tcp: frameOutbox.tcp,
       onMulticast: () => {},
       onReceive: () => {},
       deliver: (sender, _seq, _time, payload) => {

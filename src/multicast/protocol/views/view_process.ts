@@ -7,7 +7,13 @@ import { assert } from "../../../base/assert.ts";
 import { indicesWhere } from "../../../base/indices.ts";
 import { ORDER_TRAITS } from "../../../base/order_traits.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
-import { type Frame, FrameKind, type FrameOutbox, type GroupOutbox } from "../frame.ts";
+import {
+  type Frame,
+  FrameKind,
+  type FrameOutbox,
+  type GroupOutbox,
+  type TcpOutbox,
+} from "../frame.ts";
 import { GroupProcess } from "../group_process.ts";
 import type { SequencerPreference } from "../ordering/sequencer_choice.ts";
 import { CoordinatorTimer } from "./coordinator_timer.ts";
@@ -158,7 +164,7 @@ export class ViewProcess implements GroupOutbox {
     } = options;
     this.#mayContinue = mayContinue;
     this.#isCutHeldByAll = ORDER_TRAITS[order].heldBy === "all";
-    const { datagramBytes, largerDatagramSizes, isLocal } = options;
+    const { datagramBytes, usesFec, isLocal } = options;
     const size = view.members.length;
     const sendViewMessage = (to: ProcessId, body: ViewMessageBody) =>
       outbox.sendViewMessage(to, body);
@@ -216,7 +222,7 @@ export class ViewProcess implements GroupOutbox {
         fragmentBytes: fragmentBytes(size),
         initialTime,
         datagramBytes,
-        largerDatagramSizes,
+        usesFec,
         isLocal,
         hasViewChanges: failureTimeoutMs < Infinity && size > 1,
       },
@@ -627,8 +633,8 @@ export class ViewProcess implements GroupOutbox {
   }
 
   /** @ignore */
-  maxUnfragmentedBytes(to: ProcessId): number {
-    return this.#frameOutbox.maxUnfragmentedBytes?.(to) ?? Infinity;
+  get tcp(): TcpOutbox | undefined {
+    return this.#frameOutbox.tcp;
   }
 
   /** @ignore */

@@ -1,0 +1,107 @@
+/**
+ * Opens and accepts the TCP connections that carry a backlog. They use the port of the liveness
+ * connections, but their failure says nothing about a member.
+ */
+
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import { splitFrames } from "../../codec/framing.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import type { DatagramSocket } from "../../net/datagram_socket.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import type { ConnectionState } from "../protocol/frame.ts";
+import type { Member } from "../protocol/views/view.ts";
+import type { Connect, Connection } from "../wire/channel_connections.ts";
+import type { GroupNetwork } from "../wire/group_network.ts";
+import { BACKLOG_REPLY, type WatchRequest } from "../wire/liveness_messages.ts";
+
+/** A member of an earlier release may never reply. */
+const REPLY_TIMEOUT_MS: Millis = 5000;
+
+export interface TcpCarrierOptions {
+  /** The socket whose turns and counts the connections share. */
+  readonly socket: Pick<DatagramSocket, "scheduleTurn" | "countSent">;
+  readonly authenticator: Authenticator | undefined;
+  readonly addressOf: (member: Member) => Address;
+  /** Returns false during an emulated partition, which breaks a connection that is used. */
+  readonly isReachable?: (member: Member) => boolean;
+  /** Handles a datagram from a connection. Its bytes are never reused. */
+  readonly receive: (bytes: Uint8Array, now: Millis) => void;
+}
+
+export class TcpCarrier {
+  readonly #options: TcpCarrierOptions;
+
+  constructor(options: TcpCarrierOptions) {
+    this.#options = options;
+  }
+
+  readonly connect: Connect = (to, channelId, from) => {
+    const request = { type: "watch", group: channelId, id: to.id, backlog: { from } } as const;
+    return new OutgoingConnection(to, request, this.#options);
+  };
+
+  /** Receives a member's backlog until the connection closes, unless the network rejects it. */
+  async accept(
+    { group, id, backlog }: WatchRequest,
+    connection: TcpConnection,
+    network: GroupNetwork,
+  ): Promise<void> {
+    if (!network.acceptConnection(group, backlog!.from, id, connection)) return;
+    const { receive, socket } = this.#options;
+    void connection.send(BACKLOG_REPLY);
+    for (;;) {
+      const frames = await connection.receiveFrames();
+      if (frames === undefined) return;
+      const now = performance.now();
+      for (const datagram of splitFrames(frames)) receive(datagram, now);
+      socket.scheduleTurn();
+    }
+  }
+}
+
+class OutgoingConnection implements Connection {
+  readonly #member: Member;
+  readonly #options: TcpCarrierOptions;
+  readonly #closeController = new AbortController();
+  #connection: TcpConnection | null = null;
+
+  state: ConnectionState = "opening";
+
+  constructor(member: Member, request: WatchRequest, options: TcpCarrierOptions) {
+    this.#member = member;
+    this.#options = options;
+    void this.#run(request);
+  }
+
+  send(framedDatagram: Uint8Array): void {
+    if (this.#options.isReachable?.(this.#member) === false) this.close();
+    if (this.state !== "open") return;
+    this.#options.socket.countSent(framedDatagram.length);
+    void this.#connection!.sendFrame(framedDatagram);
+  }
+
+  close(): void {
+    this.state = "closed";
+    this.#closeController.abort();
+    this.#connection?.close();
+  }
+
+  async #run(request: WatchRequest): Promise<void> {
+    const { addressOf, authenticator } = this.#options;
+    const { signal } = this.#closeController;
+    const connection = this.#connection = await connectTcp("member", addressOf(this.#member), {
+      signal,
+      authenticator,
+      firstDeadlineMs: REPLY_TIMEOUT_MS,
+    }).catch(() => null);
+    if (connection === null || signal.aborted) return this.close();
+    void connection.send(request);
+    const reply = await connection.receive() as { readonly type?: unknown } | null | undefined;
+    if (reply?.type !== BACKLOG_REPLY.type || signal.aborted) return this.close();
+    this.state = "open";
+    await connection.receive(); // The receiver sends nothing more, so this waits for the end.
+    this.close();
+  }
+}

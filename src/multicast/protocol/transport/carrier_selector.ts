@@ -1,0 +1,266 @@
+/**
+ * Chooses whether UDP or TCP carries the new segments of this process's stream. A backlog overflows
+ * a UDP socket's small buffer, whereas TCP's buffers grow. But TCP is slower for single messages,
+ * it may be blocked, and random loss on a long path throttles most of its congestion controls.
+ *
+ * ```text
+ * on UDP, when the window has been full for a round:   connect, then switch to TCP
+ * on TCP, after a round with little traffic:           switch to UDP
+ * on TCP, when a connection fails:                     switch to UDP, and suspend TCP
+ * when a backlog's rate has stopped growing:           record it as this carrier's rate;
+ *                                                      if the other's is higher, switch to that
+ * ```
+ *
+ * A stall is a rate of 0. The stream moves at the pace of its slowest path, so one carrier serves all
+ * members. A wrong choice costs only time: segments stay queued until they are acknowledged.
+ *
+ * TCP controls congestion itself. Its window here only keeps the backlog out of the connections,
+ * where it would add latency and take memory.
+ */
+
+import { Backoff } from "../../../base/backoff.ts";
+import type { Millis } from "../../../base/process.ts";
+import { CARRIER_COVERAGE } from "../coverage.ts";
+import type { TcpOutbox } from "../frame.ts";
+import type { LimitingFactor } from "./congestion_control.ts";
+import type { OutgoingStream } from "./outgoing_stream.ts";
+
+/** A round lasts the longest round trip, but at least this long. Shorter bursts stay on UDP. */
+const MIN_ROUND_MS: Millis = 20;
+
+/** A carrier's rate is measured over this many rounds, but at least this long. */
+const ROUNDS_PER_PERIOD = 3;
+const MIN_PERIOD_MS: Millis = 500;
+
+/** A rate that grows by this factor from one period to the next is still in slow start. */
+const GROWTH_FACTOR = 1.5;
+
+/** The other carrier takes over only if it is faster by this factor. */
+const SWITCH_FACTOR = 1.25;
+
+/**
+ * What UDP is assumed to carry to all members together, in bytes per millisecond: about its limit
+ * on a long path with a stock receive buffer. A faster connection needs no trial of UDP.
+ */
+const ASSUMED_UDP_RATE = 8000;
+
+/** A measured rate of UDP replaces the assumed one for this long. */
+const UDP_RATE_TTL_MS: Millis = 60_000;
+
+/** How long TCP is suspended. The time doubles until TCP has proved to be the faster carrier. */
+const FIRST_SUSPENSION_MS: Millis = 10_000;
+const MAX_SUSPENSION_MS: Millis = 300_000;
+
+/** TCP's window is this multiple of the bandwidth-delay product, which lets the rate double. */
+const WINDOW_GAIN = 2;
+
+/** Added to the round trip in that product, since a busy process acknowledges only between turns. */
+const TURN_MS: Millis = 5;
+
+/** After a round with a lower rate, the window keeps this fraction of its size. */
+const WINDOW_DECAY = 7 / 8;
+
+/** Twice the largest send buffer that Linux gives a connection by default. */
+const MAX_WINDOW_BYTES = 8 * 2 ** 20;
+
+export interface CarrierContext {
+  readonly tcp: Omit<TcpOutbox, "multicast">;
+  readonly stream: Pick<
+    OutgoingStream,
+    | "stableBytes"
+    | "isWindowFull"
+    | "hasManySegmentsInFlight"
+    | "udpWindowBytes"
+    | "usesTcp"
+    | "switchToTcp"
+    | "switchToUdp"
+  >;
+  readonly receiverCount: number;
+  /** Returns the longest of the minimum round trips. */
+  roundTripMs(): Millis;
+  /** Called after each round on TCP. */
+  onTcpRound(factor: LimitingFactor): void;
+  /** Called after each switch to UDP. */
+  onRewind(): void;
+}
+
+/** Measures the stream's rate from a starting point. */
+class Interval {
+  readonly startedAt: Millis;
+  readonly startBytes: number;
+  /** Whether the window has been full since then. */
+  wasWindowFull = false;
+
+  constructor(stableBytes: number, now: Millis) {
+    this.startedAt = now;
+    this.startBytes = stableBytes;
+  }
+
+  /** Returns bytes per millisecond. */
+  rate(stableBytes: number, now: Millis): number {
+    return (stableBytes - this.startBytes) / (now - this.startedAt);
+  }
+}
+
+export class CarrierSelector {
+  readonly #context: CarrierContext;
+  readonly #assumedUdpRate: number;
+  readonly #suspension = new Backoff(FIRST_SUSPENSION_MS, MAX_SUSPENSION_MS);
+  #suspendedUntil: Millis = -Infinity;
+  /** Whether the connections were opened, and haven't been found closed since. */
+  #hasConnected = false;
+
+  /** When the backlog began; Infinity if there is none, and UDP carries the stream. */
+  #backlogSince: Millis = Infinity;
+  #round = new Interval(0, 0);
+  #period = new Interval(0, 0);
+  #roundTripMs: Millis = 0;
+  /** The rate of the previous period on this carrier. */
+  #previousRate = 0;
+  #windowBytes = 0;
+
+  /** The rate at which TCP last gave way. */
+  #tcpRate = 0;
+  #measuredUdpRate = 0;
+  #udpRateExpiresAt: Millis = -Infinity;
+
+  constructor(context: CarrierContext) {
+    this.#context = context;
+    this.#assumedUdpRate = ASSUMED_UDP_RATE / context.receiverCount;
+  }
+
+  /** When to call `tick` next. On UDP, the acknowledgements of a backlog cause enough calls. */
+  get deadline(): Millis {
+    return this.#context.stream.usesTcp ? this.#roundEndsAt : Infinity;
+  }
+
+  /** Call this before each transmission, when the application has queued what it may. */
+  tick(now: Millis): void {
+    const { stream, tcp } = this.#context;
+    if (this.#backlogSince === Infinity) {
+      if (!stream.isWindowFull) return;
+      this.#backlogSince = now;
+      this.#restartMeasuring(now);
+    }
+    if (stream.isWindowFull) this.#round.wasWindowFull = true;
+    if (this.#hasConnected && tcp.state === "closed") {
+      CARRIER_COVERAGE.tcpFailed.hit();
+      this.#suspendTcp(0, now);
+    }
+    if (now >= this.#roundEndsAt) this.#endRound(now);
+    if (stream.usesTcp) this.#growWindow();
+    else if (stream.isWindowFull && now >= this.#suspendedUntil) this.#tryTcp(now);
+  }
+
+  get #roundMs(): Millis {
+    return Math.max(this.#roundTripMs, MIN_ROUND_MS);
+  }
+
+  get #roundEndsAt(): Millis {
+    return this.#round.startedAt + this.#roundMs;
+  }
+
+  #tryTcp(now: Millis): void {
+    const { stream, tcp } = this.#context;
+    const backlogMs = now - this.#backlogSince;
+    // Connecting takes round trips of its own, so it doesn't wait for a whole round.
+    if (!this.#hasConnected && backlogMs >= MIN_ROUND_MS) {
+      this.#hasConnected = true;
+      tcp.open();
+    }
+    if (backlogMs < this.#roundMs || tcp.state !== "open") return;
+    CARRIER_COVERAGE.tcpChosen.hit();
+    this.#setWindow(0);
+    this.#restartMeasuring(now);
+    this.#round.wasWindowFull = stream.isWindowFull;
+  }
+
+  #endRound(now: Millis): void {
+    const { stream } = this.#context;
+    const { wasWindowFull } = this.#round;
+    const rate = this.#round.rate(stream.stableBytes, now);
+    this.#startRound(now);
+    if (stream.usesTcp) {
+      this.#setWindow(Math.max(this.#windowFor(rate), WINDOW_DECAY * this.#windowBytes));
+      const isStarting = this.#previousRate === 0;
+      this.#context.onTcpRound(!wasWindowFull ? "sender" : isStarting ? "start" : "path");
+    }
+    const periodMs = Math.max(ROUNDS_PER_PERIOD * this.#roundMs, MIN_PERIOD_MS);
+    const isBusy = rate >= this.#assumedUdpRate || (rate > 0 && stream.hasManySegmentsInFlight);
+    if (wasWindowFull) {
+      if (now >= this.#period.startedAt + periodMs) this.#endPeriod(now);
+    } else if (stream.usesTcp && isBusy) {
+      // The carrier isn't the bottleneck, so this rate says nothing about it.
+      this.#period = new Interval(stream.stableBytes, now);
+    } else {
+      this.#switchToUdp(now);
+      this.#backlogSince = Infinity;
+    }
+  }
+
+  /** Compares the carriers, after a period in which the window was full in every round. */
+  #endPeriod(now: Millis): void {
+    const { stableBytes, usesTcp } = this.#context.stream;
+    const rate = this.#period.rate(stableBytes, now);
+    const isGrowing = rate > GROWTH_FACTOR * this.#previousRate;
+    this.#period = new Interval(stableBytes, now);
+    this.#previousRate = rate;
+    if (isGrowing) return;
+    if (!usesTcp) {
+      this.#measuredUdpRate = rate;
+      this.#udpRateExpiresAt = now + UDP_RATE_TTL_MS;
+      if (this.#tcpRate > SWITCH_FACTOR * rate) this.#suspendedUntil = -Infinity;
+      return;
+    }
+    const udpRate = now < this.#udpRateExpiresAt ? this.#measuredUdpRate : this.#assumedUdpRate;
+    if (rate > SWITCH_FACTOR * udpRate) this.#suspension.reset();
+    if (SWITCH_FACTOR * rate > udpRate) return;
+    CARRIER_COVERAGE.tcpTooSlow.hit();
+    this.#suspendTcp(rate, now);
+  }
+
+  #suspendTcp(rate: number, now: Millis): void {
+    this.#context.tcp.close();
+    this.#hasConnected = false;
+    this.#tcpRate = rate;
+    this.#suspendedUntil = now + this.#suspension.next();
+    this.#switchToUdp(now);
+  }
+
+  #switchToUdp(now: Millis): void {
+    const { stream, onRewind } = this.#context;
+    if (!stream.usesTcp) return;
+    stream.switchToUdp();
+    onRewind();
+    this.#restartMeasuring(now);
+  }
+
+  /** In slow start, the window must grow within the round. */
+  #growWindow(): void {
+    const bytes = this.#context.stream.stableBytes - this.#round.startBytes;
+    const windowBytes = this.#windowFor(bytes / this.#roundMs);
+    if (windowBytes > this.#windowBytes) this.#setWindow(windowBytes);
+  }
+
+  #windowFor(rate: number): number {
+    return Math.min(WINDOW_GAIN * rate * (this.#roundTripMs + TURN_MS), MAX_WINDOW_BYTES);
+  }
+
+  /** Switches to TCP if necessary. Its window is never smaller than UDP's. */
+  #setWindow(bytes: number): void {
+    const { stream } = this.#context;
+    this.#windowBytes = Math.max(bytes, stream.udpWindowBytes);
+    stream.switchToTcp(this.#windowBytes);
+  }
+
+  #startRound(now: Millis): void {
+    this.#roundTripMs = this.#context.roundTripMs();
+    this.#round = new Interval(this.#context.stream.stableBytes, now);
+  }
+
+  #restartMeasuring(now: Millis): void {
+    this.#startRound(now);
+    this.#period = new Interval(this.#context.stream.stableBytes, now);
+    this.#previousRate = 0;
+  }
+}
