@@ -120,7 +120,7 @@ async function main(args: readonly string[]): Promise<number> {
 function describeConditions({ hasOffloads }: Options): string {
   return [
     `The emulated networks have an MTU of 1500, ${hasOffloads ? "with" : "without"} offloads.`,
-    `Socket buffers are limited to ${STOCK_BUFFER_BYTES / 1024} KiB unless a row says otherwise.`,
+    `Socket buffers are limited to ${STOCK_BUFFER_BYTES / 1024} KiB.`,
     `The system's libsodium is ${loadSystemSodium() === null ? "missing" : "installed"}.`,
   ].join(" ");
 }

@@ -9,7 +9,7 @@
 import { newSecret } from "../../src/net/secret_file.ts";
 import type { RunSummary } from "../../src/report/run_event.ts";
 import { MEMBERS } from "../peers/distance/lab.ts";
-import { runMpcomm, runTcp, slowest, startRegions } from "../peers/distance/systems.ts";
+import { ENDLESS, runMpcomm, runTcp, slowest, startRegions } from "../peers/distance/systems.ts";
 import { launcherOf } from "../peers/launcher.ts";
 import { LARGEST_WINDOWS, startCorosync } from "../peers/machines/corosync.ts";
 import type { Load } from "../peers/machines/group.ts";
@@ -22,7 +22,7 @@ import { enterNamespaces, FOLDER, Machines } from "../peers/machines/machines.ts
 import type { Measurement, Result } from "../peers/measurement.ts";
 import { MEASUREMENTS } from "../peers/measurements.ts";
 import { measureLab } from "../peers/mpcomm.ts";
-import { corosync, jgroups, mpcomm, mpcommMembers } from "../peers/ordered/contenders.ts";
+import { corosync, floodMembers, jgroups, mpcomm } from "../peers/ordered/contenders.ts";
 import { type Contender, runOnce, WARM_UP_RUNS } from "../peers/ordered/course.ts";
 import { complain, write } from "../peers/output.ts";
 
@@ -52,8 +52,6 @@ export interface Experiment {
   readonly title: string;
   /** Whether a run takes several times as long as mpcomm's. */
   readonly isSlow?: boolean;
-  /** The limit for a socket's buffers, if it isn't a stock kernel's. */
-  readonly bufferBytes?: number;
   measure(setup: Setup): Promise<Figures>;
 }
 
@@ -78,10 +76,19 @@ const LOOPBACK_MTU = "  knet_mtu: 65535";
  */
 export const EXPERIMENTS = {
   "regions-1000": mpcommOverRegions(1000),
-  "regions-1000-large-buffers": {
-    ...mpcommOverRegions(1000),
-    title: "mpcomm, buffers of 4 MiB",
-    bufferBytes: 4 * 2 ** 20,
+  "regions-1000-portable": mpcommOverRegions(1000, { udp: "portable" }),
+  "regions-1000-closed": mpcommOverRegions(1000, { group: "closed" }),
+  "regions-1000-loss1": mpcommOverRegions(1000, { lossRate: 0.01 }),
+  "regions-1000-loss5": mpcommOverRegions(1000, { lossRate: 0.05 }),
+  "regions-1000-member": {
+    system: "mpcomm",
+    title: "mpcomm member",
+    measure: (setup) =>
+      overRegions(setup, 1000, async (machines, load) => {
+        const flood = { ...load, messages: ENDLESS };
+        const launch = launcherOf(setup.executable);
+        return { perSecond: await floodMembers(machines, FOLDER, flood, launch) };
+      }),
   },
   "regions-64": mpcommOverRegions(64),
   "regions-tcp": {
@@ -120,7 +127,12 @@ export const EXPERIMENTS = {
   "bridge-1000-member": {
     system: "mpcomm",
     title: "mpcomm member",
-    measure: (setup) => onBridge(setup, mpcommMembers(launcherOf(setup.executable)), BRIDGE_LARGE),
+    async measure({ executable, hasOffloads }) {
+      await using machines = await Machines.startOnBridge(BRIDGE_LARGE.members);
+      if (!hasOffloads) await machines.disableOffloads();
+      const flood = { ...BRIDGE_LARGE, seconds: REGIONS_SECONDS };
+      return { perSecond: await floodMembers(machines, FOLDER, flood, launcherOf(executable)) };
+    },
   },
   "bridge-1000-jgroups": {
     system: "jgroups",
@@ -156,16 +168,37 @@ export const EXPERIMENTS = {
 /** The name of an experiment. */
 export type ExperimentName = keyof typeof EXPERIMENTS;
 
-function mpcommOverRegions(payloadBytes: number): Experiment {
+/** Departures from an open group with default options, on wires without loss. */
+interface RegionsVariant {
+  readonly group?: "open" | "closed";
+  readonly udp?: "auto" | "portable";
+  readonly lossRate?: number;
+}
+
+function mpcommOverRegions(
+  payloadBytes: number,
+  { group = "open", udp = "auto", lossRate = 0 }: RegionsVariant = {},
+): Experiment {
   return {
     system: "mpcomm",
-    title: "mpcomm",
+    title: `mpcomm peer, ${group}`,
     measure: (setup) =>
       overRegions(setup, payloadBytes, async (machines, load) => {
-        const summary = await runMpcomm(machines, load, launcherOf(setup.executable));
+        const summary = await runMpcomm(machines, load, {
+          launch: launcherOf(setup.executable),
+          optionsOf: () => ["--udp", udp],
+          commonOptions: group === "closed" ? ["--secret-file", await writeSecret()] : [],
+        });
         return { perSecond: summary.deliveredPerSecond ?? NaN };
-      }),
+      }, lossRate),
   };
+}
+
+/** Returns the path of a new secret. */
+async function writeSecret(): Promise<string> {
+  const secretFile = `${FOLDER}/group.key`;
+  await Deno.writeTextFile(secretFile, newSecret(null), { mode: 0o600 });
+  return secretFile;
 }
 
 function mpcommOnBridge(
@@ -178,9 +211,8 @@ function mpcommOnBridge(
     title: `mpcomm peer, ${group}`,
     async measure(setup) {
       const launch = launcherOf(setup.executable);
-      const secretFile = `${FOLDER}/group.key`;
-      await Deno.writeTextFile(secretFile, newSecret(null), { mode: 0o600 });
-      const contender = mpcomm("lamport", group === "closed" ? { launch, secretFile } : { launch });
+      const secret = group === "closed" ? { secretFile: await writeSecret() } : {};
+      const contender = mpcomm("lamport", { launch, ...secret });
       return await onBridge(setup, contender, measurement, runs);
     },
   };
@@ -219,8 +251,9 @@ async function overRegions(
   { hasOffloads }: Setup,
   payloadBytes: number,
   measure: (machines: Machines, load: Load) => Promise<Figures>,
+  lossRate = 0,
 ): Promise<Figures> {
-  await using machines = await startRegions(FOLDER);
+  await using machines = await startRegions(FOLDER, lossRate);
   if (!hasOffloads) await machines.disableOffloads();
   const load = { members: MEMBERS, payloadBytes, seconds: REGIONS_SECONDS, intervalMs: 0 };
   return await measure(machines, load);
@@ -270,7 +303,7 @@ if (import.meta.main) {
     Deno.exit(2);
   }
   const experiment: Experiment = EXPERIMENTS[name as ExperimentName];
-  await enterNamespaces(experiment.bufferBytes);
+  await enterNamespaces();
   try {
     write(JSON.stringify(await experiment.measure({ executable: executable!, hasOffloads })));
     Deno.exit(0);

@@ -34,6 +34,14 @@ function rate(name: string, what: string, experiment: ExperimentName): Subject {
   return { name, what, figure: "perSecond", better: "higher", ours: experiment };
 }
 
+function regions(
+  variant: "portable" | "member" | "closed" | "loss1" | "loss5",
+  what: string,
+): Subject {
+  const name = `regions-1000-${variant}` as const;
+  return rate(name, `three hosts, \`aws-2020\`, 1000 B, ${what}: messages/s`, name);
+}
+
 function latency(
   name: string,
   what: string,
@@ -102,7 +110,11 @@ export const ROWS: readonly Row[] = [
   row(REGIONS_LARGE, ["over", 0.8], { experiment: "regions-tcp" }),
   row(REGIONS_LARGE, ["over", 2], { experiment: "regions-corosync" }),
   row(REGIONS_LARGE, null, { experiment: "regions-jgroups" }),
-  row(REGIONS_LARGE, ["over", 0.85], { experiment: "regions-1000-large-buffers" }),
+  row(regions("portable", "`--udp portable`"), ["over", 0.8], { experiment: "regions-1000" }),
+  row(regions("member", "through `member`"), ["over", 1.5], { experiment: "regions-corosync" }),
+  row(regions("closed", "closed group"), null, { experiment: "regions-1000" }),
+  row(regions("loss1", "1 % loss"), null),
+  row(regions("loss5", "5 % loss"), null),
   row(REGIONS_SMALL, ["over", 0.5], { experiment: "regions-tcp", figure: "smallPerSecond" }),
   row(BRIDGE, null, { experiment: "bridge-1000-jgroups" }),
   row(warm(BRIDGE, "warmPerSecond"), null, { experiment: "bridge-1000-jgroups" }),

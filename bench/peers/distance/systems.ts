@@ -3,14 +3,12 @@
 import { fileURLToPath } from "node:url";
 import { AWS_2020 } from "../../../src/net/emulation/topologies.ts";
 import { regionOf } from "../../../src/net/emulation/topology.ts";
-import { selfCommand } from "../../../src/os/self_command.ts";
 import { permanentlyLost, type RunSummary } from "../../../src/report/run_event.ts";
-import type { Launcher } from "../launcher.ts";
 import { LARGEST_WINDOWS, startCorosync } from "../machines/corosync.ts";
 import type { Group, Load } from "../machines/group.ts";
 import { DEFAULT_BUNDLE_BYTES, PACKET_BUNDLE_BYTES, startJgroups } from "../machines/jgroups.ts";
 import { FOLDER, Machines } from "../machines/machines.ts";
-import { startPeers } from "../machines/mpcomm.ts";
+import { type PeerSetup, startPeers } from "../machines/mpcomm.ts";
 import { within } from "../measurement.ts";
 import { linesOf } from "../persistent/lines.ts";
 import { judged, MEMBERS } from "./lab.ts";
@@ -40,12 +38,16 @@ export async function rateOf({ rate }: Contender, payloadBytes: number): Promise
   return await within(FAILURE_TIMEOUT_MS, rate(machines, folder, load));
 }
 
-/** Starts a machine in each of the first regions of `aws-2020`. */
-export function startRegions(folder: string): Promise<Machines> {
+/**
+ * Starts a machine in each of the first regions of `aws-2020`. The wires between them lose this share
+ * of all packets; with loss, they have no offloads.
+ */
+export function startRegions(folder: string, lossRate = 0): Promise<Machines> {
   // One more than the number of members, for systems that need a process to start the run.
   return Machines.start(folder, MEMBERS + 1, (from, to) => {
     if (Math.max(from, to) > MEMBERS) return {};
-    return AWS_2020.link(regionOf(AWS_2020, from - 1), regionOf(AWS_2020, to - 1));
+    const link = AWS_2020.link(regionOf(AWS_2020, from - 1), regionOf(AWS_2020, to - 1));
+    return { ...link, lossRate };
   });
 }
 
@@ -75,7 +77,7 @@ export const CONTENDERS: readonly Contender[] = [
 ];
 
 /** More than anybody can multicast in that time. */
-const ENDLESS = 2_000_000;
+export const ENDLESS = 2_000_000;
 
 async function mpcommRate(machines: Machines, _folder: string, load: Load): Promise<number> {
   const { deliveredPerSecond } = await runMpcomm(machines, load);
@@ -90,9 +92,9 @@ async function mpcommRate(machines: Machines, _folder: string, load: Load): Prom
 export async function runMpcomm(
   machines: Machines,
   { members, payloadBytes, seconds }: Load,
-  launch: Launcher = selfCommand,
+  setup: PeerSetup = {},
 ): Promise<RunSummary> {
-  const { compare } = await startPeers(machines, members, { launch });
+  const { compare } = await startPeers(machines, members, setup);
   const event = await compare(...[
     ...["--json", "--messages", String(ENDLESS), "--payload", String(payloadBytes)],
     ...["--interval", "0ms", "--timeout", `${seconds}s`],

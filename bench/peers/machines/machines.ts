@@ -41,9 +41,9 @@ export function isInside(): boolean {
 /**
  * Runs this program again in namespaces that end with it, and exits with its exit code. Returns
  * only in the copy that runs inside, which has to end with `Deno.exit`. All programs inside get
- * this limit for their sockets' buffers, whatever the machine's own is.
+ * a stock kernel's limit for their sockets' buffers, whatever the machine's own is.
  */
-export async function enterNamespaces(bufferBytes = STOCK_BUFFER_BYTES): Promise<void> {
+export async function enterNamespaces(): Promise<void> {
   if (isInside()) {
     void endWithInput();
     await runTool("mount", ["-t", "tmpfs", "tmpfs", FOLDER]);
@@ -64,7 +64,7 @@ export async function enterNamespaces(bufferBytes = STOCK_BUFFER_BYTES): Promise
   const source = fileURLToPath(new URL("buffer_limit.c", import.meta.url));
   await runTool("gcc", ["-O2", "-o", limiter, source]);
   const child = new Deno.Command(limiter, {
-    args: [String(bufferBytes), "unshare", ...unshare, ...program],
+    args: [String(STOCK_BUFFER_BYTES), "unshare", ...unshare, ...program],
     env: { [INSIDE]: "1" },
     stdin: "piped",
   }).spawn();
