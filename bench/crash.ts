@@ -117,7 +117,7 @@ async function contendersOf(
   return [
     ...(there.includes("corosync") ? timeouts.flatMap(corosync) : []),
     ...(there.includes("jgroups") ? timeouts.flatMap(jgroups) : []),
-    ...(there.includes("mpcomm") ? mpcomm() : []),
+    ...(there.includes("mpcomm") ? [mpcomm("lamport"), mpcomm("sequencer")] : []),
   ];
 }
 

@@ -1,5 +1,5 @@
 /**
- * Prints mpcomm's speed beside that of plain TCP, corosync and JGroups, and says
+ * Prints mpcomm's speed beside that of plain TCP, corosync, JGroups and its last release, and says
  * which targets it meets. Needs root.
  *
  * `deno run -A bench/scorecard.ts [--runs N] [--only ROW,...]`
@@ -15,7 +15,13 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { readOptions, runScript } from "../scripts/command_line.ts";
 import { loadSystemSodium } from "../src/codec/encryption/aead_implementations.ts";
-import { type Build, buildWorkingTree, unpack } from "./against/build.ts";
+import {
+  type Build,
+  buildCommit,
+  buildWorkingTree,
+  LAST_RELEASE,
+  unpack,
+} from "./against/build.ts";
 import { Workspace } from "./against/workspace.ts";
 import { installed } from "./peers/installed.ts";
 import { STOCK_BUFFER_BYTES, whyNoMachines } from "./peers/machines/machines.ts";
@@ -37,17 +43,20 @@ const NAMES = [...new Set(ROWS.map(({ name }) => name))];
 
 const HELP = `Usage: scorecard.ts [OPTIONS]
 
-Compares mpcomm with plain TCP, corosync and JGroups, and says which targets it meets. Only the rows
-named warm follow warm-up runs. Needs root. The figures of each run go to stderr.
+Compares mpcomm with plain TCP, corosync, JGroups and its last release, and says which targets it
+meets. Only the rows named warm, and the durable store, follow warm-up runs. Needs root. The figures
+of each run go to stderr.
 
   --runs N            runs of each system (default: 5)
   --slow-runs N       runs of JGroups, and of corosync in the regions (default: as --runs)
   --only ROW,...      measure only these rows
   --executable FILE   measure this mpcomm (default: compile the working tree)
+  --release FILE      the last release (default: compile ${LAST_RELEASE})
   --no-offloads       emulate networks without TSO, USO and GRO, for all systems
 
-Rows: ${NAMES.slice(0, 5).join(", ")},
-${NAMES.slice(5).join(", ")}
+Rows: ${NAMES.slice(0, 4).join(", ")},
+${NAMES.slice(4, 10).join(", ")},
+${NAMES.slice(10).join(", ")}
 
 Exit code 1 if a run failed or a system isn't installed. A missed target doesn't change it.`;
 
@@ -56,6 +65,7 @@ interface Options {
   readonly runs: number;
   readonly slowRuns: number;
   readonly executable: string | undefined;
+  readonly release: string | undefined;
   readonly hasOffloads: boolean;
 }
 
@@ -66,6 +76,7 @@ function parseOptions(args: readonly string[]): Options | null {
     "slow-runs": { type: "string" },
     "only": { type: "string", default: NAMES.join() },
     "executable": { type: "string" },
+    "release": { type: "string" },
     "no-offloads": { type: "boolean", default: false },
     "help": { type: "boolean", short: "h" },
   });
@@ -76,6 +87,7 @@ function parseOptions(args: readonly string[]): Options | null {
     runs: parseRuns(values.runs),
     slowRuns: parseRuns(values["slow-runs"] ?? values.runs, "--slow-runs"),
     executable: values.executable,
+    release: values.release,
     hasOffloads: !values["no-offloads"],
   };
 }
@@ -97,6 +109,7 @@ async function main(args: readonly string[]): Promise<number> {
   const build = options.executable === undefined
     ? await buildWorkingTree(workspace)
     : await unpack(workspace, "today", resolve(options.executable));
+  const release = experiments.some(isOfRelease) ? await buildRelease(workspace, options) : null;
   const runsOf = (name: ExperimentName) => {
     const { isSlow }: Experiment = EXPERIMENTS[name];
     return isSlow ? options.slowRuns : options.runs;
@@ -104,7 +117,13 @@ async function main(args: readonly string[]): Promise<number> {
   const outcomes = await runInTurns(experiments, runsOf, async (name, run) => {
     if (!systems.includes(EXPERIMENTS[name].system)) return "not installed";
     const title = `run ${run} of ${runsOf(name)}: ${name}`;
-    return await runExperiment(workspace, title, name, build, options);
+    return await runExperiment(
+      workspace,
+      title,
+      name,
+      isOfRelease(name) ? release! : build,
+      options,
+    );
   });
   const scores = options.rows.map((row) => scoreOf(row, outcomes));
   table(COLUMNS, scores.map(({ cells }) => cells));
@@ -114,6 +133,17 @@ async function main(args: readonly string[]): Promise<number> {
   write(describeConditions(options));
   complain(`took ${secondsSince(since)} s`);
   return scores.every(({ isComplete }) => isComplete) ? 0 : 1;
+}
+
+function isOfRelease(name: ExperimentName): boolean {
+  const { isRelease = false }: Experiment = EXPERIMENTS[name];
+  return isRelease;
+}
+
+function buildRelease(workspace: Workspace, { release }: Options): Promise<Build> {
+  return release === undefined
+    ? buildCommit(workspace, LAST_RELEASE)
+    : unpack(workspace, LAST_RELEASE, resolve(release));
 }
 
 /** The properties of this machine and its networks on which mpcomm's figures depend. */

@@ -1,6 +1,8 @@
 /**
  * What `scorecard.ts` measures. An experiment is one run of one system, in fresh processes and
- * without a warm-up run; some then go on to measure the same processes warm. It fails unless the order and completeness of the deliveries are verified.
+ * without a warm-up run; some then go on to measure the same processes warm. It fails unless the
+ * order and completeness of the deliveries are verified. The store's puts are the exception: they
+ * follow a warm-up, and only their answers are checked.
  *
  * As a program, it runs one experiment in namespaces of its own, and prints its figures as JSON:
  * `deno run -A bench/scorecard/experiments.ts NAME EXECUTABLE [--no-offloads]`
@@ -8,8 +10,15 @@
 
 import { newSecret } from "../../src/net/secret_file.ts";
 import type { RunSummary } from "../../src/report/run_event.ts";
+import { Stores } from "../../tests/member/cli/stores.ts";
+import { LAST_RELEASE } from "../against/build.ts";
+import { Workspace } from "../against/workspace.ts";
+import { type Course, MIN_GAP_MS } from "../peers/crash/measurement.ts";
+import { mpcomm as mpcommWithLogs } from "../peers/crash/mpcomm.ts";
+import { play } from "../peers/crash/play.ts";
 import { MEMBERS } from "../peers/distance/lab.ts";
 import { ENDLESS, runMpcomm, runTcp, slowest, startRegions } from "../peers/distance/systems.ts";
+import { LOCALHOST } from "../peers/host.ts";
 import { launcherOf } from "../peers/launcher.ts";
 import { LARGEST_WINDOWS, startCorosync } from "../peers/machines/corosync.ts";
 import type { Load } from "../peers/machines/group.ts";
@@ -25,10 +34,13 @@ import { measureLab } from "../peers/mpcomm.ts";
 import { corosync, floodMembers, jgroups, mpcomm } from "../peers/ordered/contenders.ts";
 import { type Contender, runOnce, WARM_UP_RUNS } from "../peers/ordered/course.ts";
 import { complain, write } from "../peers/output.ts";
+import { Generator, HTTP, VALUE_BYTES } from "../peers/store/load.ts";
 
 /** What came out of one run. Rates are per second. */
 export interface Figures extends Partial<Result> {
   readonly p50Ms?: number;
+  /** The longest time without a delivery at any survivor of a crash. */
+  readonly pauseMs?: number;
   /** Of a later run in the same processes. */
   readonly warmPerSecond?: number;
   readonly warmP50Us?: number;
@@ -52,6 +64,8 @@ export interface Experiment {
   readonly title: string;
   /** Whether a run takes several times as long as mpcomm's. */
   readonly isSlow?: boolean;
+  /** Whether the scorecard gives it the executable of the last release. */
+  readonly isRelease?: boolean;
   measure(setup: Setup): Promise<Figures>;
 }
 
@@ -70,16 +84,48 @@ const LOOPBACK_SIX = { ...MEASUREMENTS.six, messages: 30_000 };
 /** Without it, knet starts with small packets, and needs a while to discover the MTU. */
 const LOOPBACK_MTU = "  knet_mtu: 65535";
 
+/** The defaults of `crash.ts`, with the first member killed. */
+const KILL: Course = {
+  name: "kill -9 of the first of five",
+  members: 5,
+  payloadBytes: 1000,
+  seconds: 8,
+  intervalMs: 2,
+  fault: "kill",
+  victim: 1,
+  delayMs: 0,
+};
+
+/** The load of `store.ts --durable`, with the clients spread over the replicas. */
+const STORE = { replicas: 3, clients: 64, keys: 100, seconds: 4 };
+
+/** The experiments that the last release runs too. */
+const REPEATED = {
+  "regions-64": mpcommOverRegions(64),
+  "regions-1000-loss1": mpcommOverRegions(1000, { lossRate: 0.01 }),
+  "regions-1000-loss5": mpcommOverRegions(1000, { lossRate: 0.05 }),
+  "bridge-1000": mpcommOnBridge(BRIDGE_LARGE, "open", "cold and warm"),
+  "latency": mpcommOnBridge(MEASUREMENTS.one, "open", "cold and warm"),
+  "crash": { system: "mpcomm", title: "mpcomm", measure: pauseAfterKill },
+  "durable": { system: "mpcomm", title: "mpcomm", measure: durablePuts },
+} as const satisfies Readonly<Record<string, Experiment>>;
+
 /**
  * All experiments. Where `distance.ts` and `side_by_side.ts` find one configuration of a system
  * several times faster than the other, only that one runs.
  */
 export const EXPERIMENTS = {
+  ...REPEATED,
+  "regions-64-release": ofRelease(REPEATED["regions-64"]),
+  "regions-1000-loss1-release": ofRelease(REPEATED["regions-1000-loss1"]),
+  "regions-1000-loss5-release": ofRelease(REPEATED["regions-1000-loss5"]),
+  "bridge-1000-release": ofRelease(REPEATED["bridge-1000"]),
+  "latency-release": ofRelease(REPEATED.latency),
+  "crash-release": ofRelease(REPEATED.crash),
+  "durable-release": ofRelease(REPEATED.durable),
   "regions-1000": mpcommOverRegions(1000),
   "regions-1000-portable": mpcommOverRegions(1000, { udp: "portable" }),
   "regions-1000-closed": mpcommOverRegions(1000, { group: "closed" }),
-  "regions-1000-loss1": mpcommOverRegions(1000, { lossRate: 0.01 }),
-  "regions-1000-loss5": mpcommOverRegions(1000, { lossRate: 0.05 }),
   "regions-1000-member": {
     system: "mpcomm",
     title: "mpcomm member",
@@ -90,7 +136,6 @@ export const EXPERIMENTS = {
         return { perSecond: await floodMembers(machines, FOLDER, flood, launch) };
       }),
   },
-  "regions-64": mpcommOverRegions(64),
   "regions-tcp": {
     system: "tcp",
     title: "plain TCP",
@@ -123,7 +168,6 @@ export const EXPERIMENTS = {
         return { perSecond: await slowest(group) };
       }),
   },
-  "bridge-1000": mpcommOnBridge(BRIDGE_LARGE, "open", "cold and warm"),
   "bridge-1000-member": {
     system: "mpcomm",
     title: "mpcomm member",
@@ -149,7 +193,6 @@ export const EXPERIMENTS = {
   "loopback-64": mpcommOnLoopback(LOOPBACK_SIX),
   "loopback-64-corosync": corosyncOnLoopback(LOOPBACK_SIX, "default"),
   "loopback-64-corosync-windows": corosyncOnLoopback(LOOPBACK_SIX, "largest"),
-  "latency": mpcommOnBridge(MEASUREMENTS.one, "open", "cold and warm"),
   "latency-closed": mpcommOnBridge(MEASUREMENTS.one, "closed"),
   "latency-corosync": corosyncOnBridge(MEASUREMENTS.one),
   "latency-jgroups": {
@@ -167,6 +210,10 @@ export const EXPERIMENTS = {
 
 /** The name of an experiment. */
 export type ExperimentName = keyof typeof EXPERIMENTS;
+
+function ofRelease(experiment: Experiment): Experiment {
+  return { ...experiment, title: `mpcomm ${LAST_RELEASE}`, isRelease: true };
+}
 
 /** Departures from an open group with default options, on wires without loss. */
 interface RegionsVariant {
@@ -274,6 +321,29 @@ async function onBridge(
   for (let i = 1; i < WARM_UP_RUNS; i++) await runOnce(machines, run, measurement);
   const { perSecond, p50Us, p99Us } = await runOnce(machines, run, measurement);
   return { ...cold, warmPerSecond: perSecond, warmP50Us: p50Us, warmP99Us: p99Us };
+}
+
+async function pauseAfterKill({ executable }: Setup): Promise<Figures> {
+  const outcome = await play(mpcommWithLogs("lamport", launcherOf(executable)), KILL, FOLDER);
+  if (!outcome.isSame || outcome.misplaced > 0) throw new Error("the survivors' logs are wrong");
+  if (outcome.falselyLeft > 0) throw new Error("a live member was excluded");
+  // Shorter pauses aren't recorded.
+  return { pauseMs: Math.max(outcome.gapMs, MIN_GAP_MS) };
+}
+
+/** The rate of many clients and the latency of one, after a warm-up. The data is on disk. */
+async function durablePuts({ executable }: Setup): Promise<Figures> {
+  const { replicas, clients, keys, seconds } = STORE;
+  Deno.env.set("MPCOMM", executable); // Stores starts this executable.
+  using workspace = new Workspace();
+  const generator = await Generator.build(workspace.folder, HTTP);
+  await using stores = await Stores.startDurable(replicas, workspace.folder);
+  const servers = stores.replicas.map(({ port }) => `${LOCALHOST.address}:${port}`);
+  const load = { request: HTTP.put(VALUE_BYTES), servers, keys, seconds };
+  await generator.closedLoop(LOCALHOST, clients, load);
+  const { perSecond } = await generator.closedLoop(LOCALHOST, clients, load);
+  const { p50Ms } = await generator.closedLoop(LOCALHOST, 1, load);
+  return { perSecond, p50Us: p50Ms * 1000 };
 }
 
 /** The default lab, which has six processes in six regions, with these options. */

@@ -82,11 +82,18 @@ const REGIONS_LARGE = rate(
 );
 const REGIONS_SMALL = rate("regions-64", "three hosts, `aws-2020`, 64 B: messages/s", "regions-64");
 const BRIDGE = rate("bridge", "three hosts on a bridge, 1000 B: messages/s", "bridge-1000");
+const BRIDGE_P50 = latency("bridge", "the same, at full load", "bridge-1000", "p50");
+const BRIDGE_MEMORY: Subject = {
+  ...BRIDGE,
+  what: "the same: peak memory of a peer, MiB",
+  figure: "peakMiB",
+  better: "lower",
+};
 const LOOPBACK_LARGE = rate("loopback-1000", "loopback, 3 × 1000 B: messages/s", "loopback-1000");
 const LOOPBACK_SMALL = rate("loopback-64", "loopback, 6 × 64 B: messages/s", "loopback-64");
 const P50 = latency("latency", "one message at a time", "latency", "p50");
 const P99 = latency("latency", "one message at a time", "latency", "p99");
-const LOSS = latency("loss", "one message at a time from each, 1 % loss", "loss", "p50");
+const LOSS = "one message at a time from each, 1 % loss";
 const CLOSED_P50 = latency(
   "closed",
   "closed group, one message at a time",
@@ -97,28 +104,38 @@ const CLOSED_RATE = rate("closed", "closed group, 64 B: messages/s", "bridge-64-
 const MEMBER = rate("member", "`member` on a bridge, 1000 B: messages/s", "bridge-1000-member");
 const LAST_LAMPORT = lastDelivery("`lamport`", "last-delivery");
 const LAST_SEQUENCER = lastDelivery("`--sequencer auto`", "last-delivery-sequencer");
-const MEMORY: Subject = {
-  name: "memory",
-  what: "peak memory of a peer on the bridge, 1000 B: MiB",
-  figure: "peakMiB",
+const CRASH: Subject = {
+  name: "crash",
+  what: "pause after kill -9 of one of five: ms",
+  figure: "pauseMs",
   better: "lower",
-  ours: "bridge-1000",
+  ours: "crash",
 };
+const PUTS = rate("durable", "durable store, 64 clients: puts/s", "durable");
+const PUT_P50 = latency("durable", "durable store, one client's put", "durable", "p50");
+
+/** No worse than the reference. Ratios between 0.9 and 1.1 are ties, because runs vary that much. */
+const NO_LOWER: Target = ["over", 0.9];
+const NO_HIGHER: Target = ["under", 1.1];
 
 /** All rows. */
 export const ROWS: readonly Row[] = [
-  row(REGIONS_LARGE, ["over", 0.8], { experiment: "regions-tcp" }),
-  row(REGIONS_LARGE, ["over", 2], { experiment: "regions-corosync" }),
+  row(REGIONS_LARGE, ["over", 0.85], { experiment: "regions-tcp" }),
+  row(REGIONS_LARGE, ["over", 3.5], { experiment: "regions-corosync" }),
   row(REGIONS_LARGE, null, { experiment: "regions-jgroups" }),
   row(regions("portable", "`--udp portable`"), ["over", 0.8], { experiment: "regions-1000" }),
   row(regions("member", "through `member`"), ["over", 1.5], { experiment: "regions-corosync" }),
   row(regions("closed", "closed group"), null, { experiment: "regions-1000" }),
-  row(regions("loss1", "1 % loss"), null),
-  row(regions("loss5", "5 % loss"), null),
-  row(REGIONS_SMALL, ["over", 0.5], { experiment: "regions-tcp", figure: "smallPerSecond" }),
+  row(regions("loss1", "1 % loss"), NO_LOWER, { experiment: "regions-1000-loss1-release" }),
+  row(regions("loss5", "5 % loss"), NO_LOWER, { experiment: "regions-1000-loss5-release" }),
+  row(REGIONS_SMALL, ["over", 2], { experiment: "regions-64-release" }),
+  row(REGIONS_SMALL, null, { experiment: "regions-tcp", figure: "smallPerSecond" }),
+  row(BRIDGE, ["over", 1.5], { experiment: "bridge-1000-release" }),
+  row(BRIDGE_P50, ["under", 25_000]),
+  row(BRIDGE_MEMORY, ["under", 160]),
   row(BRIDGE, null, { experiment: "bridge-1000-jgroups" }),
   row(warm(BRIDGE, "warmPerSecond"), null, { experiment: "bridge-1000-jgroups" }),
-  row(MEMBER, ["over", 0.7], { experiment: "bridge-1000" }),
+  row(MEMBER, null, { experiment: "bridge-1000" }),
   row(
     LOOPBACK_LARGE,
     ["over", 2],
@@ -127,20 +144,26 @@ export const ROWS: readonly Row[] = [
   ),
   row(
     LOOPBACK_SMALL,
-    ["over", 2.5],
+    null,
     { experiment: "loopback-64-corosync" },
     { experiment: "loopback-64-corosync-windows" },
   ),
-  row(P50, ["under", 0.8], { experiment: "latency-corosync" }),
-  row(P99, ["under", 1.2], { experiment: "latency-corosync" }),
+  row(P50, NO_HIGHER, { experiment: "latency-release" }),
+  row(P99, NO_HIGHER, { experiment: "latency-release" }),
+  row(P50, null, { experiment: "latency-corosync" }),
+  row(P99, null, { experiment: "latency-corosync" }),
   row(P50, null, { experiment: "latency-jgroups" }),
   row(P99, null, { experiment: "latency-jgroups" }),
   row(warm(P50, "warmP50Us"), null, { experiment: "latency-jgroups" }),
   row(warm(P99, "warmP99Us"), null, { experiment: "latency-jgroups" }),
-  row(LOSS, ["under", 1.2], { experiment: "loss-corosync" }),
-  row(CLOSED_P50, ["under", 1.2], { experiment: "latency" }),
-  row(CLOSED_RATE, ["over", 0.92], { experiment: "bridge-64" }),
-  row(LAST_LAMPORT, ["under", 290]),
-  row(LAST_SEQUENCER, ["under", 145]),
-  row(MEMORY, null),
+  row(latency("loss", LOSS, "loss", "p50"), null, { experiment: "loss-corosync" }),
+  row(latency("loss", LOSS, "loss", "p99"), null, { experiment: "loss-corosync" }),
+  row(rate("loss", `${LOSS}: messages/s`, "loss"), null, { experiment: "loss-corosync" }),
+  row(CRASH, NO_HIGHER, { experiment: "crash-release" }),
+  row(PUTS, NO_LOWER, { experiment: "durable-release" }),
+  row(PUT_P50, NO_HIGHER, { experiment: "durable-release" }),
+  row(CLOSED_P50, null, { experiment: "latency" }),
+  row(CLOSED_RATE, null, { experiment: "bridge-64" }),
+  row(LAST_LAMPORT, null),
+  row(LAST_SEQUENCER, null),
 ];

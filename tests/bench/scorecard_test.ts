@@ -1,13 +1,18 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { type ExperimentName, EXPERIMENTS } from "../../bench/scorecard/experiments.ts";
-import { ROWS } from "../../bench/scorecard/rows.ts";
+import { LAST_RELEASE } from "../../bench/against/build.ts";
+import {
+  type Experiment,
+  type ExperimentName,
+  EXPERIMENTS,
+} from "../../bench/scorecard/experiments.ts";
+import { type Row, ROWS } from "../../bench/scorecard/rows.ts";
 import { experimentsOf, type Outcome, runInTurns, scoreOf } from "../../bench/scorecard/scores.ts";
 import { ioTest } from "../permissions.ts";
 
-/** Scores the first row with this name. The cells leave out the row's description. */
-function score(name: string, outcomes: Record<string, Outcome[]>) {
-  const row = ROWS.find((each) => each.name === name)!;
+/** Scores the first row with this name and figure. The cells leave out the row's description. */
+function score(name: string, outcomes: Record<string, Outcome[]>, figure?: Row["figure"]) {
+  const row = ROWS.find((each) => each.name === name && each.figure === (figure ?? each.figure))!;
   const { cells, isComplete } = scoreOf(
     row,
     new Map(Object.entries(outcomes) as [ExperimentName, Outcome[]][]),
@@ -33,15 +38,16 @@ Deno.test("a row compares mpcomm's median with that of the best configuration", 
 
 Deno.test("a ratio of times is below 1 if mpcomm is faster", () => {
   const line = (p50Us: number) =>
-    score("latency", { "latency": [{ p50Us }], "latency-corosync": [{ p50Us: 100 }] }).line;
-  assert.equal(line(70), "70 | corosync | 100 | 0.70 | under 0.8 | yes");
-  assert.equal(line(80), "80 | corosync | 100 | 0.80 | under 0.8 | **no**");
+    score("latency", { "latency": [{ p50Us }], "latency-release": [{ p50Us: 100 }] }).line;
+  assert.equal(line(70), `70 | mpcomm ${LAST_RELEASE} | 100 | 0.70 | under 1.1 | yes`);
+  assert.equal(line(110), `110 | mpcomm ${LAST_RELEASE} | 100 | 1.10 | under 1.1 | **no**`);
 });
 
 Deno.test("without a reference, the target is for the figure itself", () => {
-  const line = (p50Ms: number) => score("last-delivery", { "last-delivery": [{ p50Ms }] }).line;
-  assert.equal(line(140), "140 | - | - | - | under 290 | yes");
-  assert.equal(line(300), "300 | - | - | - | under 290 | **no**");
+  const line = (peakMiB: number) =>
+    score("bridge", { "bridge-1000": [{ peakMiB }] }, "peakMiB").line;
+  assert.equal(line(140), "140 | - | - | - | under 160 | yes");
+  assert.equal(line(300), "300 | - | - | - | under 160 | **no**");
 });
 
 Deno.test("a run that fails or lacks its figure is shown, and leaves the row without a verdict", () => {
@@ -49,7 +55,7 @@ Deno.test("a run that fails or lacks its figure is shown, and leaves the row wit
     assert.deepEqual(
       score("member", { "bridge-1000-member": [...rates(9), bad], "bridge-1000": rates(3, 3) }),
       {
-        line: "9, failed runs: 1 | mpcomm peer, open | 3 (3-3) | 3.00 | over 0.7 | **incomplete**",
+        line: "9, failed runs: 1 | mpcomm peer, open | 3 (3-3) | 3.00 | - | **incomplete**",
         isComplete: false,
       },
     );
@@ -67,7 +73,7 @@ Deno.test("a configuration that failed is shown beside the best one", () => {
 
 Deno.test("a system that isn't installed is shown", () => {
   assert.deepEqual(score("loss", { "loss": [{ p50Us: 5 }], "loss-corosync": ["not installed"] }), {
-    line: "5 | corosync | not installed | - | under 1.2 | **incomplete**",
+    line: "5 | corosync | not installed | - | - | **incomplete**",
     isComplete: false,
   });
 });
@@ -80,7 +86,7 @@ Deno.test("rows share their experiments, which take turns in alternating directi
     turns.push(name);
     return Promise.resolve({ p50Us: run });
   });
-  const fast = ["latency", "latency-corosync"];
+  const fast = ["latency", "latency-release", "latency-corosync"];
   assert.deepEqual(turns, [...fast, "latency-jgroups", ...fast.toReversed()]);
   assert.deepEqual(outcomes.get("latency"), [{ p50Us: 1 }, { p50Us: 2 }]);
 });
@@ -88,6 +94,16 @@ Deno.test("rows share their experiments, which take turns in alternating directi
 Deno.test("every experiment belongs to a row", () => {
   const used = new Set(experimentsOf(ROWS));
   assert.deepEqual(used, new Set(Object.keys(EXPERIMENTS)));
+});
+
+Deno.test("a row that is compared with the last release gives both the same experiment", () => {
+  for (const { ours, references } of ROWS) {
+    for (const { experiment } of references) {
+      const { isRelease = false, measure }: Experiment = EXPERIMENTS[experiment];
+      assert.equal(isRelease, experiment.endsWith("-release"), experiment);
+      if (isRelease) assert.equal(measure, EXPERIMENTS[ours].measure, experiment);
+    }
+  }
 });
 
 ioTest("an unknown row or a bad number of runs is wrong usage", async () => {

@@ -2,6 +2,8 @@
 
 import { createHash } from "node:crypto";
 import { pause } from "../../../src/os/pause.ts";
+import { selfCommand } from "../../../src/os/self_command.ts";
+import type { Launcher } from "../launcher.ts";
 import type { Group, MemberReport } from "../machines/group.ts";
 import { end, type Machines } from "../machines/machines.ts";
 import { startPeers } from "../machines/mpcomm.ts";
@@ -11,14 +13,14 @@ import { type Contender, type Course, MIN_GAP_MS } from "./measurement.ts";
 /** What each member would multicast without an interval: more than it can in that time. */
 const FULL_RATE_MESSAGES = 200_000;
 
-/** Both total orders. */
-export function mpcomm(): Contender[] {
-  return ["lamport", "sequencer"].map((order) => ({
+/** With one of the total orders. */
+export function mpcomm(order: "lamport" | "sequencer", launch: Launcher = selfCommand): Contender {
+  return {
     system: "mpcomm",
     setup: order,
     faults: ["kill", "unplug", "busy"],
-    start: (machines, folder, course) => start(machines, folder, course, order),
-  }));
+    start: (machines, folder, course) => start(machines, folder, course, order, launch),
+  };
 }
 
 async function start(
@@ -26,9 +28,10 @@ async function start(
   folder: string,
   { members, payloadBytes, seconds, intervalMs }: Course,
   order: string,
+  launch: Launcher,
 ): Promise<Group> {
   const logOptions = (node: number) => ["--log", `${folder}/${node}.jsonl`];
-  const { peers, compare } = await startPeers(machines, members, { optionsOf: logOptions });
+  const { peers, compare } = await startPeers(machines, members, { optionsOf: logOptions, launch });
   const messages = intervalMs === 0 ? FULL_RATE_MESSAGES : Math.ceil(seconds * 1000 / intervalMs);
   const comparison = compare(...[
     ...["--order", order, "--messages", String(messages), "--payload", String(payloadBytes)],

@@ -277,15 +277,19 @@ export class Machines implements AsyncDisposable {
   }
 
   /**
-   * From now on, the bridge drops this share of the UDP packets on their way to each machine. A rule
-   * on the machine would drop whole batches, after GRO.
+   * From now on, the bridge drops this share of the UDP and TCP packets on their way to each machine.
+   * A rule on the machine would drop whole batches, after GRO. The last machine, which only starts
+   * and observes runs, is spared.
    */
   async dropIncoming(lossRate: number): Promise<void> {
+    const observer = addressOf(this.#machines.length);
     const rules = lossRate === 0 ? "" : `
       table bridge loss {
         chain forward {
           type filter hook forward priority 0
-          ip protocol udp numgen random mod 10000 < ${Math.round(lossRate * 10_000)} drop
+          ip saddr ${observer} accept
+          ip daddr ${observer} accept
+          ip protocol { tcp, udp } numgen random mod 10000 < ${Math.round(lossRate * 10_000)} drop
         }
       }`;
     await configure(this.#wires, [`echo 'flush ruleset; ${rules}' | nft -f -`]);
