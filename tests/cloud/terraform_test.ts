@@ -235,8 +235,9 @@ function needed(hosts: readonly InventoryHost[], manager: number, peer: number):
     for (const from of hosts) {
       const opens = (port: string) => open.push(`${to.region} ${port} from ${addressOf(from)}`);
       if (to.roles.has("manager")) opens(`tcp/${manager}`);
-      if (to.roles.has("peer") && from.roles.has("peer")) opens(`udp/${peer}`);
-      if (to.roles.has("peer") && from.roles.has("compare")) opens(`tcp/${peer}`);
+      if (!to.roles.has("peer")) continue;
+      if (from.roles.has("peer")) opens(`udp/${peer}`);
+      if (from.roles.has("peer") || from.roles.has("compare")) opens(`tcp/${peer}`);
     }
   }
   return open.toSorted();

@@ -32,7 +32,7 @@ variable "manager_port" {
 }
 
 variable "peer_port" {
-  description = "Port of each peer: UDP for multicasts, TCP for start signals and logs."
+  description = "Port of each peer: UDP for multicasts, TCP for backlogs, start signals and logs."
   type        = number
   default     = 5680
 }

@@ -78,6 +78,8 @@ export const command: Command<PeerOptions> = {
     "Multicasts use UDP; start signals and logs use TCP (the control port), on the same host. If " +
     "--listen sets a port, the control port has the same number unless --control-port overrides " +
     "it. Otherwise both are any free ports.",
+    "A backlog of multicasts uses the TCP port with the UDP port's number, so open both to the " +
+    "other peers. Without TCP the group still works, but is slower between regions.",
   ],
   parser,
   examples: {

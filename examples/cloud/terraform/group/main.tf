@@ -65,7 +65,8 @@ locals {
     manager = [{ name = "manager", protocol = "tcp", port = var.manager_port, from = local.hosts }]
     peer = [
       { name = "multicast", protocol = "udp", port = var.peer_port, from = local.peers },
-      { name = "control", protocol = "tcp", port = var.peer_port, from = local.compare },
+      # The comparison server starts runs here, and the other peers send their backlogs.
+      { name = "control", protocol = "tcp", port = var.peer_port, from = distinct(concat(local.compare, local.peers)) },
     ]
     compare = []
   }

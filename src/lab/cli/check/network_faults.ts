@@ -33,7 +33,8 @@ export function listenPorts({ roles, peer, manager }: InventoryHost): ProbePort[
 
 /**
  * Returns the paths that an experiment needs between `hosts`. A path identifies its two hosts by
- * index. Paths from a host to itself are omitted.
+ * index. Paths from a host to itself are omitted, and so is TCP between peers, without which a
+ * group is only slower.
  */
 export function requiredPaths(
   { manager, compare, peers }: Inventory,
