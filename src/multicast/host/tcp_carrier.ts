@@ -21,7 +21,7 @@ const REPLY_TIMEOUT_MS: Millis = 5000;
 
 export interface TcpCarrierOptions {
   /** The socket whose turns and counts the connections share. */
-  readonly socket: Pick<DatagramSocket, "scheduleTurn" | "countSent">;
+  readonly socket: Pick<DatagramSocket, "scheduleTurn" | "shareEventLoop" | "countSent">;
   readonly authenticator: Authenticator | undefined;
   readonly addressOf: (member: Member) => Address;
   /** Returns false during an emulated partition, which breaks a connection that is used. */
@@ -50,6 +50,7 @@ export class TcpCarrier {
   ): Promise<void> {
     if (!network.acceptConnection(group, backlog!.from, id, connection)) return;
     const { receive, socket } = this.#options;
+    using _ = socket.shareEventLoop();
     void connection.send(BACKLOG_REPLY);
     for (;;) {
       const frames = await connection.receiveFrames();
@@ -89,7 +90,8 @@ class OutgoingConnection implements Connection {
   }
 
   async #run(request: WatchRequest): Promise<void> {
-    const { addressOf, authenticator } = this.#options;
+    const { addressOf, authenticator, socket } = this.#options;
+    using _ = socket.shareEventLoop();
     const { signal } = this.#closeController;
     const connection = this.#connection = await connectTcp("member", addressOf(this.#member), {
       signal,

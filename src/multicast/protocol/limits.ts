@@ -58,6 +58,8 @@ export interface NetworkPathOptions {
   readonly datagramBytes?: number | undefined;
   /** Whether all members support loss reports and parities; false by default. */
   readonly usesFec?: boolean | undefined;
+  /** Whether to open the TCP connections during the handshake already; false by default. */
+  readonly expectsBacklog?: boolean | undefined;
   /**
    * Whether all processes are on one machine, so that all data in flight is in a receive buffer;
    * false by default.

@@ -52,10 +52,6 @@ export class ChannelConnections implements TcpOutbox {
     return this.#connect !== undefined && length > 1 && length <= MAX_MEMBERS;
   }
 
-  get isInUse(): boolean {
-    return this.#outgoing.length > 0 || this.#incoming.size > 0;
-  }
-
   get state(): ConnectionState {
     let state: ConnectionState = this.#outgoing.length === 0 ? "closed" : "open";
     for (const connection of this.#outgoing) {

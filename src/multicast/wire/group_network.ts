@@ -79,11 +79,6 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
   readonly fragmentBytes = (memberCount: number): number =>
     this.#maxDatagramBytes - maxHeaderBytes(memberCount);
 
-  /** Whether any channel has a TCP connection, in either direction. */
-  get hasConnections(): boolean {
-    return this.#channels.some(({ connections }) => connections.isInUse);
-  }
-
   /** Fills in a path's datagram size. */
   withDatagramSize(path: PathState): PathState {
     return { ...path, datagramBytes: this.#maxDatagramBytes };

@@ -275,7 +275,7 @@ export class PeerHost implements DatagramHandler {
 
   /** @ignore */
   get isExclusive(): boolean {
-    return this.#options.ownsThread === true && this.#run?.host.needsEventLoop === false;
+    return this.#options.ownsThread === true && this.#run?.host.emulatesLinks === false;
   }
 
   /** @ignore */

@@ -25,8 +25,14 @@ import type { TcpOutbox } from "../frame.ts";
 import type { LimitingFactor } from "./congestion_control.ts";
 import type { OutgoingStream } from "./outgoing_stream.ts";
 
-/** A round lasts the longest round trip, but at least this long. Shorter bursts stay on UDP. */
-const MIN_ROUND_MS: Millis = 20;
+/** A backlog stays on UDP until it has lasted this long, and a round trip. */
+const MIN_BACKLOG_MS: Millis = 20;
+
+/**
+ * A round lasts the longest round trip, but at least this long. Busy processes acknowledge in
+ * bursts, and a rate that is measured over less time would inflate the window.
+ */
+const MIN_ROUND_MS: Millis = 100;
 
 /** A carrier's rate is measured over this many rounds, but at least this long. */
 const ROUNDS_PER_PERIOD = 3;
@@ -51,11 +57,23 @@ const UDP_RATE_TTL_MS: Millis = 60_000;
 const FIRST_SUSPENSION_MS: Millis = 10_000;
 const MAX_SUSPENSION_MS: Millis = 300_000;
 
-/** TCP's window is this multiple of the bandwidth-delay product, which lets the rate double. */
+/** TCP's window is this multiple of the bandwidth-delay product. */
 const WINDOW_GAIN = 2;
 
-/** Added to the round trip in that product, since a busy process acknowledges only between turns. */
-const TURN_MS: Millis = 5;
+/** The multiple in slow start, where TCP's rate runs a round ahead of the measured one. */
+const START_WINDOW_GAIN = 4;
+
+/**
+ * Busy processes inflate even the minimum round trip by up to this much. A window that covered it
+ * would let the fastest sender take ever more of their time.
+ */
+const PROCESSING_MS: Millis = 10;
+
+/**
+ * Instead, the senders get equal shares of this much for processing, which makes batches large
+ * enough. A slow stream gets only a round's worth.
+ */
+const PROCESSING_BYTES = 320 * 1024;
 
 /** After a round with a lower rate, the window keeps this fraction of its size. */
 const WINDOW_DECAY = 7 / 8;
@@ -68,6 +86,7 @@ export interface CarrierContext {
   readonly stream: Pick<
     OutgoingStream,
     | "stableBytes"
+    | "unstableBytes"
     | "isWindowFull"
     | "hasManySegmentsInFlight"
     | "udpWindowBytes"
@@ -88,8 +107,6 @@ export interface CarrierContext {
 class Interval {
   readonly startedAt: Millis;
   readonly startBytes: number;
-  /** Whether the window has been full since then. */
-  wasWindowFull = false;
 
   constructor(stableBytes: number, now: Millis) {
     this.startedAt = now;
@@ -107,16 +124,20 @@ export class CarrierSelector {
   readonly #assumedUdpRate: number;
   readonly #suspension = new Backoff(FIRST_SUSPENSION_MS, MAX_SUSPENSION_MS);
   #suspendedUntil: Millis = -Infinity;
-  /** Whether the connections were opened, and haven't been found closed since. */
+  /** Whether a backlog has needed the connections, and they haven't been found closed since. */
   #hasConnected = false;
 
   /** When the backlog began; Infinity if there is none, and UDP carries the stream. */
   #backlogSince: Millis = Infinity;
   #round = new Interval(0, 0);
   #period = new Interval(0, 0);
+  /** Whether the window has been full in this round, and in each earlier round of this period. */
+  #wasFullInRound = false;
+  #wasFullInPeriod = true;
   #roundTripMs: Millis = 0;
-  /** The rate of the previous period on this carrier. */
+  /** The rate of the previous period on this carrier, and whether it had grown. */
   #previousRate = 0;
+  #isGrowing = true;
   #windowBytes = 0;
 
   /** The rate at which TCP last gave way. */
@@ -134,6 +155,12 @@ export class CarrierSelector {
     return this.#context.stream.usesTcp ? this.#roundEndsAt : Infinity;
   }
 
+  /** Opens the connections. A call before a backlog saves it their round trips. */
+  connect(): void {
+    const { tcp } = this.#context;
+    if (tcp.state === "closed") tcp.open();
+  }
+
   /** Call this before each transmission, when the application has queued what it may. */
   tick(now: Millis): void {
     const { stream, tcp } = this.#context;
@@ -142,7 +169,7 @@ export class CarrierSelector {
       this.#backlogSince = now;
       this.#restartMeasuring(now);
     }
-    if (stream.isWindowFull) this.#round.wasWindowFull = true;
+    if (stream.isWindowFull) this.#wasFullInRound = true;
     if (this.#hasConnected && tcp.state === "closed") {
       CARRIER_COVERAGE.tcpFailed.hit();
       this.#suspendTcp(0, now);
@@ -164,49 +191,55 @@ export class CarrierSelector {
     const { stream, tcp } = this.#context;
     const backlogMs = now - this.#backlogSince;
     // Connecting takes round trips of its own, so it doesn't wait for a whole round.
-    if (!this.#hasConnected && backlogMs >= MIN_ROUND_MS) {
+    if (!this.#hasConnected && backlogMs >= MIN_BACKLOG_MS) {
       this.#hasConnected = true;
-      tcp.open();
+      this.connect();
     }
-    if (backlogMs < this.#roundMs || tcp.state !== "open") return;
+    if (backlogMs < Math.max(this.#roundTripMs, MIN_BACKLOG_MS) || tcp.state !== "open") return;
     CARRIER_COVERAGE.tcpChosen.hit();
     this.#setWindow(0);
     this.#restartMeasuring(now);
-    this.#round.wasWindowFull = stream.isWindowFull;
+    this.#wasFullInRound = stream.isWindowFull;
   }
 
   #endRound(now: Millis): void {
     const { stream } = this.#context;
-    const { wasWindowFull } = this.#round;
+    const wasWindowFull = this.#wasFullInRound;
     const rate = this.#round.rate(stream.stableBytes, now);
     this.#startRound(now);
     if (stream.usesTcp) {
       this.#setWindow(Math.max(this.#windowFor(rate), WINDOW_DECAY * this.#windowBytes));
-      const isStarting = this.#previousRate === 0;
-      this.#context.onTcpRound(!wasWindowFull ? "sender" : isStarting ? "start" : "path");
+      this.#context.onTcpRound(!wasWindowFull ? "sender" : this.#isGrowing ? "start" : "path");
     }
-    const periodMs = Math.max(ROUNDS_PER_PERIOD * this.#roundMs, MIN_PERIOD_MS);
-    const isBusy = rate >= this.#assumedUdpRate || (rate > 0 && stream.hasManySegmentsInFlight);
-    if (wasWindowFull) {
-      if (now >= this.#period.startedAt + periodMs) this.#endPeriod(now);
-    } else if (stream.usesTcp && isBusy) {
-      // The carrier isn't the bottleneck, so this rate says nothing about it.
-      this.#period = new Interval(stream.stableBytes, now);
-    } else {
+    if (!wasWindowFull && (!stream.usesTcp || this.#isLightLoad(rate))) {
       this.#switchToUdp(now);
       this.#backlogSince = Infinity;
+      return;
     }
+    this.#wasFullInPeriod &&= wasWindowFull;
+    const periodMs = Math.max(ROUNDS_PER_PERIOD * this.#roundMs, MIN_PERIOD_MS);
+    if (now >= this.#period.startedAt + periodMs) this.#endPeriod(now);
   }
 
-  /** Compares the carriers, after a period in which the window was full in every round. */
+  /** Whether UDP could carry this rate, and what is in flight. */
+  #isLightLoad(rate: number): boolean {
+    const { unstableBytes, hasManySegmentsInFlight } = this.#context.stream;
+    return Math.max(rate, unstableBytes / this.#roundMs) < this.#assumedUdpRate &&
+      !hasManySegmentsInFlight;
+  }
+
   #endPeriod(now: Millis): void {
-    const { stableBytes, usesTcp } = this.#context.stream;
-    const rate = this.#period.rate(stableBytes, now);
-    const isGrowing = rate > GROWTH_FACTOR * this.#previousRate;
-    this.#period = new Interval(stableBytes, now);
+    const rate = this.#period.rate(this.#context.stream.stableBytes, now);
+    // A rate says nothing about a carrier that wasn't the bottleneck.
+    const isCarrierRate = this.#wasFullInPeriod || rate === 0;
+    this.#isGrowing = rate > GROWTH_FACTOR * this.#previousRate;
     this.#previousRate = rate;
-    if (isGrowing) return;
-    if (!usesTcp) {
+    this.#startPeriod(now);
+    if (isCarrierRate && !this.#isGrowing) this.#compareCarriers(rate, now);
+  }
+
+  #compareCarriers(rate: number, now: Millis): void {
+    if (!this.#context.stream.usesTcp) {
       this.#measuredUdpRate = rate;
       this.#udpRateExpiresAt = now + UDP_RATE_TTL_MS;
       if (this.#tcpRate > SWITCH_FACTOR * rate) this.#suspendedUntil = -Infinity;
@@ -243,7 +276,10 @@ export class CarrierSelector {
   }
 
   #windowFor(rate: number): number {
-    return Math.min(WINDOW_GAIN * rate * (this.#roundTripMs + TURN_MS), MAX_WINDOW_BYTES);
+    const gain = this.#isGrowing ? START_WINDOW_GAIN : WINDOW_GAIN;
+    const pathBytes = gain * rate * Math.max(0, this.#roundTripMs - PROCESSING_MS);
+    const shareBytes = PROCESSING_BYTES / this.#context.receiverCount;
+    return Math.min(pathBytes + Math.min(shareBytes, rate * MIN_ROUND_MS), MAX_WINDOW_BYTES);
   }
 
   /** Switches to TCP if necessary. Its window is never smaller than UDP's. */
@@ -256,11 +292,18 @@ export class CarrierSelector {
   #startRound(now: Millis): void {
     this.#roundTripMs = this.#context.roundTripMs();
     this.#round = new Interval(this.#context.stream.stableBytes, now);
+    this.#wasFullInRound = false;
+  }
+
+  #startPeriod(now: Millis): void {
+    this.#period = new Interval(this.#context.stream.stableBytes, now);
+    this.#wasFullInPeriod = true;
   }
 
   #restartMeasuring(now: Millis): void {
     this.#startRound(now);
-    this.#period = new Interval(this.#context.stream.stableBytes, now);
+    this.#startPeriod(now);
     this.#previousRate = 0;
+    this.#isGrowing = true;
   }
 }

@@ -170,6 +170,11 @@ export class OutgoingStream {
     return this.#stableBytes;
   }
 
+  /** The total size of the other sent segments. */
+  get unstableBytes(): number {
+    return this.#unstableBytes;
+  }
+
   get usesTcp(): boolean {
     return this.#firstTcpSeq < Infinity;
   }

@@ -205,6 +205,11 @@ export class ReliableMulticast {
     return this.#links[q]!.takeRemeasureRequest() || this.#outgoing.startSample(q, now);
   }
 
+  /** See {@linkcode CarrierSelector.connect}. */
+  connect(): void {
+    this.#carrierSelector?.connect();
+  }
+
   receiveLossReport({ from, lossRate }: Frame, now: Millis): void {
     this.#fec?.receiveLossReport(from, lossRate, now);
   }
@@ -474,6 +479,8 @@ export class ReliableMulticast {
     for (let q = 0; q < this.#groupSize; q++) {
       const isLagging = this.#ackMatrix.ackedSeq(q, this.#self) <= laggingSeq;
       this.#outgoing.windowTo(q).addTcpRound(isLagging ? factor : "sender");
+      // Acknowledgements give no samples now, since their segments have waited in a connection.
+      this.#links[q]!.needsRemeasuring = true;
     }
   }
 

@@ -164,7 +164,7 @@ export class ViewProcess implements GroupOutbox {
     } = options;
     this.#mayContinue = mayContinue;
     this.#isCutHeldByAll = ORDER_TRAITS[order].heldBy === "all";
-    const { datagramBytes, usesFec, isLocal } = options;
+    const { datagramBytes, usesFec, expectsBacklog, isLocal } = options;
     const size = view.members.length;
     const sendViewMessage = (to: ProcessId, body: ViewMessageBody) =>
       outbox.sendViewMessage(to, body);
@@ -223,6 +223,7 @@ export class ViewProcess implements GroupOutbox {
         initialTime,
         datagramBytes,
         usesFec,
+        expectsBacklog,
         isLocal,
         hasViewChanges: failureTimeoutMs < Infinity && size > 1,
       },
