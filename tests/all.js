@@ -402,6 +402,7 @@ import "./multicast/protocol/termination_test.ts";
 import "./multicast/protocol/trace/simulated_trace_test.ts";
 import "./multicast/protocol/trace/traced_process_test.ts";
 import "./multicast/protocol/transport/batch_loss_test.ts";
+import "./multicast/protocol/transport/carrier_selector_test.ts";
 import "./multicast/protocol/transport/congestion_control_test.ts";
 import "./multicast/protocol/transport/delayed_acks_test.ts";
 import "./multicast/protocol/transport/fec_test.ts";

@@ -1,0 +1,189 @@
+import assert from "node:assert/strict";
+import { CarrierWorld, MESSAGE_BYTES } from "./carrier_world.ts";
+
+/** Returns a group whose backlog has been going through TCP for a while. */
+function worldOnTcp(options = {}): CarrierWorld {
+  const world = new CarrierWorld(options);
+  world.waitingCount = Infinity;
+  world.run(1200);
+  assertOnTcp(world);
+  return world;
+}
+
+function assertOnTcp(world: CarrierWorld): void {
+  const { udp, tcp } = world.run(200);
+  assert.ok(tcp > 100 * udp, `${tcp} bytes by TCP, and ${udp} by UDP`);
+}
+
+function assertOnUdp(world: CarrierWorld, ms = 200): void {
+  const { udp, tcp } = world.run(ms);
+  assert.equal(tcp, 0);
+  assert.ok(udp > 10 * MESSAGE_BYTES, `${udp} bytes by UDP`);
+}
+
+/** Ends the load, and checks that all processes deliver each message once, in order. */
+function assertNothingLost(world: CarrierWorld): void {
+  world.waitingCount = 0;
+  world.run(4000);
+  const expected = Array.from({ length: world.sender.multicastCount }, (_, i) => i);
+  for (const delivered of world.delivered) assert.deepEqual(delivered, expected);
+  assert.equal(world.malformedCount, 0);
+}
+
+Deno.test("single messages and a burst that fits the window open no connection", () => {
+  const world = new CarrierWorld();
+  world.run(1000, 0.1);
+  world.waitingCount = 40;
+  world.run(500);
+  assert.deepEqual(world.connections, []);
+  assertNothingLost(world);
+});
+
+Deno.test("the order none stays on UDP", () => {
+  const world = new CarrierWorld({ order: "none", expectsBacklog: true });
+  world.waitingCount = 500;
+  assertOnUdp(world);
+  assert.deepEqual(world.connections, []);
+});
+
+for (const order of ["fifo", "causal", "lamport", "sequencer"] as const) {
+  Deno.test(`${order}: a backlog fills the connections, and nothing is sent twice`, () => {
+    const world = worldOnTcp({ order });
+    const { retransmittedCount } = world.sender;
+    assert.ok(world.run(500).tcp > 0.9 * 500 * world.tcpRates[2]!);
+    assertNothingLost(world);
+    assert.equal(world.sender.retransmittedCount, retransmittedCount);
+  });
+
+  Deno.test(`${order}: a reset connection loses nothing, and UDP takes over at once`, () => {
+    const world = worldOnTcp({ order });
+    const { retransmittedCount } = world.sender;
+    world.connections[1]!.state = "closed";
+    world.run(10);
+    assertOnUdp(world);
+    assert.ok(world.sender.retransmittedCount > retransmittedCount + 100);
+    assertNothingLost(world);
+  });
+}
+
+Deno.test("about two bandwidth-delay products are in flight", () => {
+  const world = worldOnTcp({ roundTripMs: 100 });
+  world.run(3000);
+  const inFlightBytes = world.sender.undeliveredCount * MESSAGE_BYTES;
+  const products = inFlightBytes / (100 * world.tcpRates[2]!);
+  assert.ok(products > 1.5 && products < 2.5, `${products}`);
+});
+
+Deno.test("a fast connection has at most 8 MiB in flight", () => {
+  const world = new CarrierWorld({ roundTripMs: 200 });
+  world.tcpRates.fill(Infinity);
+  world.waitingCount = 40_000;
+  let maxBytes = 0;
+  while (world.waitingCount > 0) maxBytes = Math.max(maxBytes, world.run(199).tcp);
+  assert.ok(maxBytes > 7 * 2 ** 20 && maxBytes <= 8 * 2 ** 20, `${maxBytes}`);
+});
+
+Deno.test("after a backlog, single messages are datagrams again", () => {
+  const world = worldOnTcp();
+  world.waitingCount = 0;
+  world.run(400, 0.1);
+  const { udp, tcp } = world.run(500, 0.1);
+  assert.equal(tcp, 0);
+  assert.ok(udp >= 49 * MESSAGE_BYTES);
+  assertNothingLost(world);
+});
+
+Deno.test("a steady load that UDP can carry ends up on UDP", () => {
+  const world = new CarrierWorld({ roundTripMs: 180 });
+  world.udpRate = 5000;
+  world.run(5000, 1);
+  assert.equal(world.run(2000, 1).tcp, 0);
+  assert.ok(world.waitingCount < 10);
+  assertNothingLost(world);
+});
+
+Deno.test("the next backlog uses the same connections", () => {
+  const world = worldOnTcp();
+  assertNothingLost(world);
+  world.waitingCount = Infinity;
+  world.run(200);
+  assertOnTcp(world);
+  assert.equal(world.connections.length, 2);
+});
+
+Deno.test("if one member refuses, UDP carries the backlog, and retries get rarer", () => {
+  const world = new CarrierWorld();
+  world.refusingProcess = 1;
+  world.udpRate = 100;
+  world.waitingCount = Infinity;
+  assertOnUdp(world, 60_000);
+  assert.deepEqual(world.connections.map(({ state }) => state), new Array(6).fill("closed"));
+  assertNothingLost(world);
+});
+
+for (const roundTripMs of [1, 180]) {
+  Deno.test(`a stalled connection gives way within 1.5 s, at a round trip of ${roundTripMs} ms`, () => {
+    const world = worldOnTcp({ roundTripMs });
+    world.tcpRates[2] = 0;
+    world.run(1500);
+    assertOnUdp(world, 400);
+    assertNothingLost(world);
+  });
+}
+
+Deno.test("a connection that stalls with the last messages gives way too", () => {
+  const world = worldOnTcp();
+  world.tcpRates[2] = 0;
+  world.run(5);
+  assertNothingLost(world);
+});
+
+Deno.test("a connection that is slower than UDP gives way within 2 s, and is tried again later", () => {
+  const world = new CarrierWorld({ roundTripMs: 100 });
+  world.tcpRates[1] = 100;
+  world.waitingCount = Infinity;
+  assert.ok(world.run(2000).tcp > 0);
+  assertOnUdp(world, 8000);
+  world.tcpRates[1] = 6000;
+  world.run(3000);
+  assertOnTcp(world);
+  assertNothingLost(world);
+});
+
+Deno.test("a slow connection comes back if UDP turns out to be slower still", () => {
+  const world = new CarrierWorld();
+  world.udpRate = 300;
+  world.tcpRates.fill(1000);
+  world.waitingCount = Infinity;
+  world.run(4000);
+  assert.equal(world.connections.length, 4);
+  assertOnTcp(world);
+  world.run(5000);
+  assert.equal(world.connections.length, 4);
+  assertNothingLost(world);
+});
+
+Deno.test("lost acknowledgements are requested again, without a retransmission", () => {
+  const world = worldOnTcp();
+  const { retransmittedCount } = world.sender;
+  world.dropsAcks = true;
+  world.run(100);
+  world.dropsAcks = false;
+  world.run(200);
+  assertOnTcp(world);
+  assert.equal(world.sender.retransmittedCount, retransmittedCount);
+});
+
+Deno.test("the paths say which member limits a backlog in TCP, and count its bytes", () => {
+  const world = new CarrierWorld();
+  world.tcpRates[1] = 50_000;
+  world.waitingCount = Infinity;
+  world.run(4000);
+  const [, fast, slow] = world.sender.paths;
+  assert.deepEqual([fast!.limitedBy, slow!.limitedBy], ["sender", "path"]);
+  assert.ok(slow!.bytesPerSecond > 5e6 && slow!.bytesPerSecond < 6.1e6);
+});
+
+Deno.test("a sender that expects a backlog connects during the handshake", () => {
+  assert.equal(new CarrierWorld({ expectsBacklog: true }).connections.length, 2);
+});
