@@ -6,7 +6,7 @@
  * ```text
  * on UDP, when the window has been full for a round:   connect, then switch to TCP
  * on TCP, after a round with little traffic:           switch to UDP
- * on TCP, when a connection fails:                     switch to UDP, and suspend TCP
+ * on a failed connection, or random loss far away:     switch to UDP, and suspend TCP
  * when a backlog's rate has stopped growing:           record it as this carrier's rate;
  *                                                      if the other's is higher, switch to that
  * ```
@@ -39,7 +39,7 @@ const ROUNDS_PER_PERIOD = 3;
 const MIN_PERIOD_MS: Millis = 500;
 
 /** A rate that grows by this factor from one period to the next is still in slow start. */
-const GROWTH_FACTOR = 1.5;
+const GROWTH_FACTOR = 2.5;
 
 /** The other carrier takes over only if it is faster by this factor. */
 const SWITCH_FACTOR = 1.25;
@@ -56,6 +56,9 @@ const UDP_RATE_TTL_MS: Millis = 60_000;
 /** How long TCP is suspended. The time doubles until TCP has proved to be the faster carrier. */
 const FIRST_SUSPENSION_MS: Millis = 10_000;
 const MAX_SUSPENSION_MS: Millis = 300_000;
+
+/** From this round trip on, TCP recovers too slowly from random loss. */
+const LONG_PATH_MS: Millis = 20;
 
 /** TCP's window is this multiple of the bandwidth-delay product. */
 const WINDOW_GAIN = 2;
@@ -91,6 +94,7 @@ export interface CarrierContext {
     | "hasManySegmentsInFlight"
     | "udpWindowBytes"
     | "usesTcp"
+    | "takeRandomLoss"
     | "switchToTcp"
     | "switchToUdp"
   >;
@@ -164,6 +168,7 @@ export class CarrierSelector {
   /** Call this before each transmission, when the application has queued what it may. */
   tick(now: Millis): void {
     const { stream, tcp } = this.#context;
+    if (stream.takeRandomLoss()) this.#avoidLossyPath(now);
     if (this.#backlogSince === Infinity) {
       if (!stream.isWindowFull) return;
       this.#backlogSince = now;
@@ -250,6 +255,14 @@ export class CarrierSelector {
     if (SWITCH_FACTOR * rate > udpRate) return;
     CARRIER_COVERAGE.tcpTooSlow.hit();
     this.#suspendTcp(rate, now);
+  }
+
+  /** Saves a trial of TCP, which would take two seconds to show that it is slower. */
+  #avoidLossyPath(now: Millis): void {
+    if (this.#context.roundTripMs() < LONG_PATH_MS) return;
+    this.#tcpRate = 0;
+    this.#suspendedUntil = Math.max(this.#suspendedUntil, now + FIRST_SUSPENSION_MS);
+    this.#switchToUdp(now);
   }
 
   #suspendTcp(rate: number, now: Millis): void {

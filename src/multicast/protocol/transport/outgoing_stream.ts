@@ -89,6 +89,9 @@ const MIN_OPEN_BYTES = 15_000;
  */
 const MIN_SHARE_BYTES = 4 * 1024;
 
+/** A paced window of this many shares is unlikely to overflow the receive buffer. */
+const SMALL_WINDOW_SHARES = 4;
+
 /** Invariant: `stableSeq <= lastSentSeq <= highestSentSeq <= #lastQueuedSeq`. */
 export class OutgoingStream {
   readonly #reorderLimit: number;
@@ -97,6 +100,7 @@ export class OutgoingStream {
   readonly #sentBytes = new SentBytes();
   readonly #fragmentBytes: number;
   readonly #isLocal: boolean;
+  readonly #bufferShareBytes: number;
   /** The datagram boundaries of the queued segments, and of the segments being sent. */
   readonly #queuedPacker: DatagramPacker;
   readonly #sendingPacker: DatagramPacker;
@@ -120,6 +124,7 @@ export class OutgoingStream {
   #tcpWindowBytes = Infinity;
   /** The size of the stable segments that TCP has carried. */
   #tcpStableBytes = 0;
+  #hasRandomLoss = false;
 
   /** The bytes that may be sent before a window is full, and the window that fills first. */
   #openBytes = Infinity;
@@ -142,7 +147,7 @@ export class OutgoingStream {
     // A member's receive buffer may be small, and drops datagrams when it is full. All senders share
     // one half; the other half is for the kernel's overhead and acknowledgements.
     const halfBufferBytes = Math.max(1, sharedBufferBytes / 2);
-    const bufferShareBytes = Math.max(
+    const bufferShareBytes = this.#bufferShareBytes = Math.max(
       Math.min(MIN_SHARE_BYTES, halfBufferBytes),
       halfBufferBytes / Math.max(1, groupSize - 1),
     );
@@ -388,8 +393,18 @@ export class OutgoingStream {
     const window = this.#windows[q]!;
     const endBytes = this.#sentBytes.upTo(lastSeq);
     const bytes = endBytes - this.#sentBytes.upTo(firstSeq - 1);
+    // A full buffer drops whole bursts, and TCP's first segments may overtake the last datagrams.
+    this.#hasRandomLoss ||= bytes < 2 * DATAGRAM_BYTES && !this.isInTcp(lastSeq + 1) &&
+      window.bytes <= SMALL_WINDOW_SHARES * this.#bufferShareBytes;
     window.onLoss(bytes, DATAGRAM_BYTES);
     window.onRepairRequested(bytes, endBytes, this.#sentBytes.totalBytes);
+  }
+
+  /** Returns whether, since the last call, a datagram was lost that no receive buffer has dropped. */
+  takeRandomLoss(): boolean {
+    const hasRandomLoss = this.#hasRandomLoss;
+    this.#hasRandomLoss = false;
+    return hasRandomLoss;
   }
 
   /** Records that every segment up to `seq` has either reached q or been lost. */

@@ -24,7 +24,7 @@ function assertOnUdp(world: CarrierWorld, ms = 200): void {
 /** Ends the load, and checks that all processes deliver each message once, in order. */
 function assertNothingLost(world: CarrierWorld): void {
   world.waitingCount = 0;
-  world.run(4000);
+  world.run(8000);
   const expected = Array.from({ length: world.sender.multicastCount }, (_, i) => i);
   for (const delivered of world.delivered) assert.deepEqual(delivered, expected);
   assert.equal(world.malformedCount, 0);
@@ -162,6 +162,26 @@ Deno.test("a slow connection comes back if UDP turns out to be slower still", ()
   assert.equal(world.connections.length, 4);
   assertNothingLost(world);
 });
+
+Deno.test("a random loss on a long path postpones TCP", () => {
+  const world = new CarrierWorld({ roundTripMs: 100 });
+  world.lossCount = 1;
+  world.waitingCount = Infinity;
+  assertOnUdp(world, 10_000);
+  world.run(1000);
+  assertOnTcp(world);
+  assertNothingLost(world);
+});
+
+for (const [roundTripMs, lossCount] of [[100, 10], [2, 1]] as const) {
+  Deno.test(`${lossCount} lost in a row don't postpone TCP at a round trip of ${roundTripMs} ms`, () => {
+    const world = new CarrierWorld({ roundTripMs });
+    world.lossCount = lossCount;
+    world.waitingCount = Infinity;
+    world.run(1000);
+    assertOnTcp(world);
+  });
+}
 
 Deno.test("lost acknowledgements are requested again, without a retransmission", () => {
   const world = worldOnTcp();

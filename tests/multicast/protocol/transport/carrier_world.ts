@@ -34,10 +34,12 @@ export class CarrierWorld {
   readonly #udpPipes = Array.from({ length: SIZE }, () => new Pipe());
 
   /** In bytes per millisecond, to each member. A connection with the rate 0 is stalled. */
-  udpRate = 1000;
+  udpRate = 3000;
   tcpRates = [Infinity, 6000, 6000];
   refusingProcess = -1;
   dropsAcks = false;
+  /** The number of further data datagrams to process 2 that are lost. */
+  lossCount = 0;
   /** The messages that wait for process 0 to become writable. */
   waitingCount = 0;
 
@@ -106,6 +108,7 @@ export class CarrierWorld {
     const { nowMs } = this.time;
     if (from === 0 && to === 2) this.udpBytes += bytes.length;
     if (from !== 0 && this.dropsAcks) return;
+    if (to === 2 && bytes.length > MESSAGE_BYTES / 2 && this.lossCount-- > 0) return;
     const leftAt = from === 0 ? this.#udpPipes[to]!.pass(bytes.length, this.udpRate, nowMs) : nowMs;
     this.time.at(leftAt + this.#oneWayMs, () => this.#receive(to, bytes));
   }
