@@ -24,12 +24,7 @@ import {
   encodeDurableMessage,
 } from "../../src/member/wire/durable_messages.ts";
 import { decodeStoredState, encodeStoredState } from "../../src/member/wire/stored_state.ts";
-import {
-  Frame,
-  FrameKind,
-  NETWORK_PATH_FRAME_KINDS,
-  SegmentKind,
-} from "../../src/multicast/protocol/frame.ts";
+import { Frame, FrameKind, SegmentKind } from "../../src/multicast/protocol/frame.ts";
 import {
   decodeSegmentPart,
   decodeStateParts,
@@ -44,21 +39,22 @@ import {
 } from "../../src/multicast/wire/control_messages.ts";
 import { DatagramReader } from "../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter } from "../../src/multicast/wire/datagram_writer.ts";
-import { decodeFeedback, encodeFeedback } from "../../src/multicast/wire/feedback_datagram.ts";
 import {
   decodeWatchReply,
   decodeWatchRequest,
 } from "../../src/multicast/wire/liveness_messages.ts";
 import {
+  decodeLossReport,
+  encodeLossReport,
+  type LossReport,
+} from "../../src/multicast/wire/loss_report.ts";
+import {
   decodeMemberReply,
   decodeMemberRequest,
 } from "../../src/multicast/wire/member_requests.ts";
-import { decodePortMessage, encodePortMessage } from "../../src/multicast/wire/port_datagram.ts";
 import {
   createProbeReply,
-  decodeMtuProbeReply,
   decodeProbe,
-  encodeMtuProbe,
   encodeProbe,
 } from "../../src/multicast/wire/probe_datagram.ts";
 import {
@@ -201,6 +197,8 @@ const SECOND_PARITY = parityDatagrams(2, 7);
 /** What has come before, so that a parity makes up for the last datagram. */
 const BEFORE = [...FIRST_ROW, ...SECOND_ROW.slice(0, -1)];
 
+const LOSS_REPORT = encodeLossReport({ run: RUN, from: 1, lossRate: 0.25 });
+
 const FRAMES: Parser = {
   what: "a group's datagram",
   samples: [
@@ -214,18 +212,14 @@ const FRAMES: Parser = {
     ...datagramsOf(dataFrame({ segments: [[5, 3, Uint8Array.of(0, 0, 0, 2, 0, 0, 0, 1)]] })),
     ...SECOND_ROW.slice(-1),
     ...SECOND_PARITY,
-    encodeFeedback({ run: RUN, from: 2, kind: "pace", value: 1_500_000 }),
-    encodeFeedback({ run: RUN, from: 1, kind: "lost", value: 12 }),
-    createProbeReply(encodeMtuProbe(RUN, 2, 60))!,
+    LOSS_REPORT,
   ],
   read(input) {
     const reader = new DatagramReader(RUN, SELF, SIZE, SegmentKind.order);
     const frame = new Frame(SIZE);
     for (const datagram of BEFORE) assert.equal(reader.read(datagram, frame), "frame");
     if (reader.read(input, frame) !== "frame") return null;
-    if (!NETWORK_PATH_FRAME_KINDS.includes(frame.kind)) {
-      assertInRange(frame, SELF, SIZE, SegmentKind.order);
-    }
+    if (frame.kind !== FrameKind.lossReport) assertInRange(frame, SELF, SIZE, SegmentKind.order);
     return frame;
   },
 };
@@ -376,24 +370,17 @@ export const WIRE_PARSERS: readonly Parser[] = [
   ]),
   stored("a durable member's state", decodeStoredState, encodeStoredState, durable.STORED_STATE),
   {
-    what: "a notice",
-    samples: FRAMES.samples.filter((sample) => decodeFeedback(sample) !== null),
-    read: decodeFeedback,
-    write: encodeFeedback,
-  },
-  {
-    what: "a list of ports",
-    samples: [null, [41_000, 41_001]].map((ports) =>
-      encodePortMessage({ run: RUN, from: 2, port: 7001, ports })
-    ),
-    read: decodePortMessage,
-    write: encodePortMessage,
+    what: "a loss report",
+    samples: [LOSS_REPORT],
+    read: decodeLossReport,
+    // The encoder rounds up, which would turn a floating-point error into another millionth.
+    write: (report: LossReport) =>
+      encodeLossReport({ ...report, lossRate: report.lossRate - 1e-9 }),
   },
   {
     what: "a probe",
-    samples: [encodeProbe("c0ffee", 7, 40), createProbeReply(encodeMtuProbe(RUN, 2, 60))!],
+    samples: [encodeProbe("c0ffee", 7, 40), createProbeReply(encodeProbe("7", 200_060, 60))!],
     read(input) {
-      decodeMtuProbeReply(input, RUN);
       const answer = createProbeReply(input);
       assert.ok(
         answer === null || (answer.length === input.length && createProbeReply(answer) === null),
@@ -441,7 +428,10 @@ export const WIRE_PARSERS: readonly Parser[] = [
     { type: "refused", reason: "ada is in a chat" },
     { type: "error", reason: "Field type must be one of watch" },
   ]),
-  messages("a request for a heartbeat", decodeWatchRequest, [{ type: "watch", group: 7, id: 1 }]),
+  messages("a request for a heartbeat", decodeWatchRequest, [
+    { type: "watch", group: 7, id: 1 },
+    { type: "watch", group: 7, id: 1, backlog: { from: 2 } },
+  ]),
   messages("a heartbeat", decodeWatchReply, [
     { type: "here" },
     { type: "here", identity: { scope: "boot", pid: 7, startTicks: 9 } },

@@ -216,14 +216,6 @@ async function readCounter(
   return Number(/bytes (\d+)/.exec(new TextDecoder().decode(stdout))![1]);
 }
 
-cloudTest("a peer stops sending batches that the network drops", async (cloud) => {
-  await addRule(cloud, 0, "input", "meta l4proto udp meta length > 1500 counter drop");
-  assert.equal((await (await startExperiment(cloud, BULK)).end()).code, 0);
-  const droppedBytes = await readCounter(cloud);
-  // A peer that kept batching would lose all of its 5 MB once. This one loses about a tenth.
-  assert.ok(droppedBytes > 0 && droppedBytes < 3e6, `${droppedBytes} bytes were dropped`);
-});
-
 cloudTest("peers send no datagram that the kernel's path MTU would fragment", async (cloud) => {
   const { address } = cloud.all[0];
   await cloud.execute(

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
-import { decodeMtuProbeReply, encodeMtuProbe } from "../../../src/multicast/wire/probe_datagram.ts";
+import { decodeProbe, encodeProbe } from "../../../src/multicast/wire/probe_datagram.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { testWith } from "../../requirements.ts";
@@ -38,26 +38,32 @@ testWith("Unix sockets")(
   },
 );
 
-testWith("Unix sockets")("a member answers a probe for jumbo frames", async () => {
-  await using manager = startHere(["manager", "--listen", "127.0.0.1:0", "--json"]);
-  const at = String((await manager.event("listening")).address);
-  const port = freePort();
-  using folder = new TemporaryFolder();
-  const words = ["--listen", `127.0.0.1:${port}`, "--socket", `${folder}/socket`];
-  await using _member = startHere(["member", "--manager", at, "--group", "g", ...words]);
-  let program: Deno.UnixConn | null = null;
-  while (program === null) {
-    await setImmediate();
-    program = await Deno.connect({ transport: "unix", path: `${folder}/socket` }).catch(() => null);
-  }
-  await program.read(new Uint8Array(1)); // Its first event says that it listens.
-  const socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
-  const timer = setTimeout(() => socket.close(), BOUND_MS);
-  const probe = encodeMtuProbe(7, 1, 8952);
-  await socket.send(probe, { transport: "udp", hostname: "127.0.0.1", port });
-  const [answer] = await socket.receive(new Uint8Array(65_536));
-  clearTimeout(timer);
-  socket.close();
-  program.close();
-  assert.deepEqual(decodeMtuProbeReply(answer, 7), { from: 1, bytes: 8952 });
-});
+testWith("Unix sockets")(
+  "a member echoes an earlier release's probe for jumbo frames",
+  async () => {
+    await using manager = startHere(["manager", "--listen", "127.0.0.1:0", "--json"]);
+    const at = String((await manager.event("listening")).address);
+    const port = freePort();
+    using folder = new TemporaryFolder();
+    const words = ["--listen", `127.0.0.1:${port}`, "--socket", `${folder}/socket`];
+    await using _member = startHere(["member", "--manager", at, "--group", "g", ...words]);
+    let program: Deno.UnixConn | null = null;
+    while (program === null) {
+      await setImmediate();
+      program = await Deno.connect({ transport: "unix", path: `${folder}/socket` }).catch(() =>
+        null
+      );
+    }
+    await program.read(new Uint8Array(1)); // Its first event says that it listens.
+    const socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
+    const timer = setTimeout(() => socket.close(), BOUND_MS);
+    const probe = encodeProbe("7", 108_952, 8952);
+    await socket.send(probe, { transport: "udp", hostname: "127.0.0.1", port });
+    const [answer] = await socket.receive(new Uint8Array(65_536));
+    clearTimeout(timer);
+    socket.close();
+    program.close();
+    assert.deepEqual(decodeProbe(answer), { isReply: true, checkId: "7", probeNumber: 108_952 });
+    assert.equal(answer.length, probe.length);
+  },
+);

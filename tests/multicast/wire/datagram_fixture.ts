@@ -166,7 +166,7 @@ export function assertInRange(
 ): void {
   assertInteger(frame.from, 0, size - 1);
   assert.notEqual(frame.from, self);
-  assertInteger(frame.flags, 0, 3);
+  assertInteger(frame.flags, 0, 7);
   assert.ok([0, 1, 2, FrameKind.parity].includes(frame.kind));
   if (frame.kind === FrameKind.hello) {
     assert.ok(Number.isFinite(frame.sentAt) && Number.isFinite(frame.echoedSentAt));

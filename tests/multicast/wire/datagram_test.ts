@@ -50,6 +50,7 @@ const FRAMES: Record<string, Frame> = {
     clock: 7,
     segments: [[7, 1, text("a")], [7, 0, text("b")]],
   }),
+  "an acknowledgement beside a backlog in TCP": dataFrame({ sent: 900, firstSeq: 901, flags: 4 }),
   "a request for two gaps": dataFrame({ sent: 3, gaps: [3, 3, 5, 9], firstSeq: 4, flags: 1 }),
   "a clock of two entries, and the message behind it": dataFrame({
     firstSeq: 4,

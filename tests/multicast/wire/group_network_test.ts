@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { GroupNetwork } from "../../../src/multicast/wire/group_network.ts";
+import { FrameKind } from "../../../src/multicast/protocol/frame.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { ViewSyncGroup } from "../../../src/multicast/protocol/views/view_sync_group.ts";
 import { encodeViewMessage } from "../../../src/multicast/wire/view_messages.ts";
+import { text } from "./datagram_fixture.ts";
 
 const GROUP = 77;
 const MEMBERS: readonly Member[] = [0, 1, 2].map((id) => ({
@@ -91,4 +93,44 @@ Deno.test("only undecodable datagrams count as malformed", () => {
   network.receive(alive(GROUP).subarray(0, 9), group, 0);
   network.receive(Uint8Array.of(1, 2, 3), group, 0);
   assert.equal(network.malformed, 2);
+});
+
+/** Opens a channel for process 0, and returns what the network makes of a datagram. */
+function receiveOne(datagram: Uint8Array) {
+  const network = new GroupNetwork({ order: "lamport", send: () => assert.fail("a reply") });
+  network.open(GROUP, MEMBERS, 0);
+  const frames: unknown[] = [];
+  network.receive(datagram, {
+    receive: () => assert.fail("a view message"),
+    receiveFrame: (_channelId, { timestamps, kinds, payloads }) =>
+      frames.push([timestamps, kinds, payloads]) > 0,
+  }, 0);
+  return { frames, malformed: network.malformed };
+}
+
+Deno.test("an earlier release's rate limits, side ports and probe replies are ignored", () => {
+  const run = GROUP.toString(16);
+  const texts = [
+    `mpcomm pace ${run} 1 1500000`,
+    `mpcomm ports? ${run} 1 7001`,
+    `mpcomm ports ${run} 1 7001 41000 41001`,
+    `mpcomm heard ${run} 108952`.padEnd(8952),
+  ];
+  for (const each of texts) {
+    assert.deepEqual(receiveOne(text(each)), { frames: [], malformed: 0 }, each);
+  }
+});
+
+Deno.test("an earlier release's padded datagram is read", () => {
+  // It widens timestamps to uint 32, kinds to uint 8, 16 or 32, and payloads to bin 32.
+  const header = [0x9b, 1, FrameKind.data, GROUP, 1, 0, 3, 3, 0x93, 0, 3, 0, 0x90, 1, 0xdc, 0, 9];
+  const segments = [
+    [0xce, 0, 0, 0, 1, 0xce, 0, 0, 0, 0, 0xc6, 0, 0, 0, 1, 0x61],
+    [0xce, 0, 0, 0, 2, 0xcd, 0, 1, 0xc6, 0, 0, 0, 1, 0x62],
+    [3, 0xcc, 0, 0xc4, 1, 0x63],
+  ];
+  assert.deepEqual(receiveOne(Uint8Array.from([...header, ...segments.flat()])), {
+    frames: [[[1, 2, 3], [0, 1, 0], ["a", "b", "c"].map(text)]],
+    malformed: 0,
+  });
 });

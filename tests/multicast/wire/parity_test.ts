@@ -1,26 +1,27 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { Frame, FrameKind } from "../../../src/multicast/protocol/frame.ts";
+import { Frame, FrameKind, SegmentKind } from "../../../src/multicast/protocol/frame.ts";
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter } from "../../../src/multicast/wire/datagram_writer.ts";
 import { effort } from "../../effort.ts";
-import { assertInRange, RUN, SELF, SIZE } from "./datagram_fixture.ts";
+import { assertInRange, dataFrame, datagramsOf, RUN, SELF, SIZE } from "./datagram_fixture.ts";
 
 /** A sender that adds parities, and a receiver that loses some datagrams. */
 class Stream {
-  readonly #writer = new DatagramWriter(RUN, 400);
+  readonly #writer: DatagramWriter;
   readonly #reader = new DatagramReader(RUN, SELF, SIZE);
   #sent = 0;
   /** The current stripe. */
   stripe = 1;
 
+  constructor(maxDatagramBytes: number) {
+    this.#writer = new DatagramWriter(RUN, maxDatagramBytes);
+  }
+
   /** Sends segments with these payloads, and returns their datagrams. */
-  send(payloads: readonly Uint8Array[], stripe = this.stripe, datagramBytes = 0): Uint8Array[] {
+  send(payloads: readonly Uint8Array[], stripe = this.stripe): Uint8Array[] {
     const frame = new Frame(SIZE);
-    Object.assign(
-      frame,
-      { from: 1, stripe, datagramBytes, firstSeq: this.#sent + 1 } satisfies Partial<Frame>,
-    );
+    Object.assign(frame, { from: 1, stripe, firstSeq: this.#sent + 1 } satisfies Partial<Frame>);
     for (const payload of payloads) frame.push(++this.#sent, 0, payload);
     frame.clock = frame.lastSentSeq = this.#sent;
     return this.#write(frame);
@@ -55,8 +56,8 @@ class Stream {
 }
 
 /** A receiver starts keeping datagrams with the first parity that it sees. */
-function startStream(): Stream {
-  const stream = new Stream();
+function startStream(maxDatagramBytes = 400): Stream {
+  const stream = new Stream(maxDatagramBytes);
   for (const datagram of stream.send([new Uint8Array(1)])) stream.receive(datagram);
   for (const datagram of stream.parities(0)) stream.receive(datagram);
   stream.stripe++;
@@ -90,9 +91,9 @@ Deno.test("as many datagrams as there are parities may be lost", () => {
 Deno.test("a parity fits into the datagram size of its stripe", () => {
   for (const maxBytes of [400, 1452, 8952]) {
     for (const size of [0, 10, 300]) {
-      const stream = startStream();
+      const stream = startStream(maxBytes);
       const payloads = Array.from({ length: 10_000 }, () => new Uint8Array(size));
-      const datagrams = [...stream.send(payloads, 2, maxBytes), ...stream.parities(0)];
+      const datagrams = [...stream.send(payloads), ...stream.parities(0)];
       assert.ok(datagrams.every(({ length }) => length <= maxBytes), `${maxBytes} ${size}`);
     }
   }
@@ -108,6 +109,19 @@ Deno.test("retransmitted datagrams count towards a recovery, and unprotected one
   stream.stripe++;
   stream.send([Uint8Array.of(4)]);
   assert.deepEqual([...stream.receive(stream.parities(0)[0]!)], [[5, Uint8Array.of(4)]]);
+});
+
+Deno.test("a parity recovers a lost datagram from the retransmissions of the others", () => {
+  const stream = startStream(1452);
+  const payloads = [990, 1000, 800].map((length, i) => new Uint8Array(length).fill(i + 1));
+  stream.send(payloads);
+  const [parity] = stream.parities(0);
+  const retransmission = dataFrame({
+    firstSeq: 2,
+    segments: payloads.map((payload, i) => [i + 2, SegmentKind.last, payload]),
+  });
+  for (const datagram of datagramsOf(retransmission, 1452).slice(0, 2)) stream.receive(datagram);
+  assert.deepEqual([...stream.receive(parity!)], [[4, payloads[2]]]);
 });
 
 Deno.test("a retransmission of part of a datagram doesn't replace the whole one", () => {

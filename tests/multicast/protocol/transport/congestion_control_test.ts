@@ -107,13 +107,6 @@ Deno.test("a queue that never overflows drains when the competing flows have lef
   assert.ok(path.queueMs < 100, `${path.queueMs} ms`);
 });
 
-Deno.test("a receiver can't set a rate limit that stops the stream", () => {
-  const path = new Path(50, 5000);
-  path.run(1000);
-  path.window.applyRateLimit(0.001, path.now);
-  assert.equal(path.window.rate, 100);
-});
-
 Deno.test("on a slow path the window shrinks below its initial size", () => {
   const path = new Path(80, 100);
   path.run(5000);
@@ -201,18 +194,6 @@ Deno.test("on one machine only the receiver limits the stream", () => {
   }
   assert.equal(window.bytes, BUFFER_SHARE_BYTES);
   assert.equal(window.limitedBy, "receiver");
-});
-
-Deno.test("a receiver's rate limit applies for as long as it is advertised", () => {
-  const path = new Path(80, 5000);
-  for (let i = 0; i < 20; i++) {
-    path.window.applyRateLimit(100, path.now);
-    path.run(100);
-    assert.equal(path.window.rate, 100);
-  }
-  assert.equal(path.window.limitedBy, "receiver");
-  path.run(500);
-  assert.ok(path.window.rate > 1000);
 });
 
 Deno.test("behind a long queue, a repair stays in the window until it or later data arrives", () => {

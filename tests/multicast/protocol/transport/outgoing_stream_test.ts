@@ -26,22 +26,21 @@ function multicast(outgoing: OutgoingStream, maxCount = Infinity): number {
 }
 
 /** Sends the next segments, and returns the sizes of their datagrams. */
-function sendDatagrams(outgoing: OutgoingStream, maxBytes: number): number[] {
+function sendDatagrams(outgoing: OutgoingStream): number[] {
   const first = outgoing.lastSentSeq + 1;
   const last = outgoing.lastSentSeq + outgoing.takeSendable(0);
   const frame = new Frame(3);
   outgoing.fillFrame(frame, first, last, Infinity);
   const sizes: number[] = [];
-  new DatagramWriter(1, maxBytes).write(frame, ({ length }) => sizes.push(length));
+  new DatagramWriter(1, DATAGRAM_BYTES).write(frame, ({ length }) => sizes.push(length));
   return sizes;
 }
 
 Deno.test("messages are split so that they fill datagrams", () => {
   const outgoing = stream();
-  outgoing.extraDatagramBytes = 220;
   multicast(outgoing, 20);
-  const sizes = sendDatagrams(outgoing, DATAGRAM_BYTES + 220);
-  assert.ok(sizes.length <= 16, `${sizes}`);
+  const sizes = sendDatagrams(outgoing);
+  assert.ok(sizes.length < 20 && sizes.slice(0, -1).every((size) => size > 1100), `${sizes}`);
 });
 
 Deno.test("a lone message isn't split", () => {

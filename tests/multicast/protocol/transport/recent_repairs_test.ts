@@ -20,7 +20,7 @@ function member({ roundTripMs = 40, hasParities = false } = {}) {
     if (timestamps.length > 0) segments.push([now, firstSeq, timestamps.length]);
   };
   const outbox = { send: (_to: number, frame: Frame) => record(frame), multicast: record };
-  const paths = { fragmentBytes: 1200, largerDatagramSizes: hasParities ? [1452] : [] };
+  const paths = { fragmentBytes: 1200, usesFec: hasParities };
   const link = new ReliableMulticast(
     0,
     2,

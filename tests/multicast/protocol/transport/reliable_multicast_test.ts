@@ -327,28 +327,6 @@ Deno.test("each lost datagram of a burst is counted", () => {
   assert.equal(incoming.collectNacks(1000, []), 5);
 });
 
-Deno.test("only a frame of several datagrams may be batched, since only its loss is sampled", () => {
-  for (const [bytes, expected] of [[900, false], [3000, true]] as const) {
-    const mayBatch: boolean[] = [];
-    const multicast = (frame: Frame) => mayBatch.push(frame.mayBatchTo?.[1] ?? false);
-    const outbox = { send: () => {}, multicast };
-    const path = { fragmentBytes: 1200 };
-    const sender = new ReliableMulticast(
-      0,
-      2,
-      new AckMatrix(0, 2),
-      outbox,
-      0,
-      GROUP_LIMITS,
-      null,
-      path,
-    );
-    sender.multicast(10, 0, new Uint8Array(bytes));
-    sender.tick(0, 10, false, []);
-    assert.deepEqual(mayBatch, [expected]);
-  }
-});
-
 Deno.test("lost acknowledgements don't distort the round-trip estimate", () => {
   const link = new Link();
   link.measure(40);
