@@ -351,6 +351,7 @@ import "./multicast/checkers/paxos_test.ts";
 import "./multicast/checkers/planted_fault_test.ts";
 import "./multicast/checkers/property_test.ts";
 import "./multicast/checkers/views_test.ts";
+import "./multicast/cli/backlog_namespaces_test.ts";
 import "./multicast/cli/broken_invariant_test.ts";
 import "./multicast/cli/check_path_test.ts";
 import "./multicast/cli/fault_options_test.ts";
