@@ -35,6 +35,8 @@ class Host {
   readonly warnings: string[] = [];
   sentBytes = 0;
   isReachable = true;
+  /** The number of connections that keep the socket from blocking the thread. */
+  eventLoopShares = 0;
   /** The number of incoming connections that have ended or were refused. */
   endedCount = 0;
   tcp!: TcpOutbox;
@@ -54,6 +56,15 @@ class Host {
     this.carrier = new TcpCarrier({
       socket: {
         scheduleTurn: () => this.#changed.notify(),
+        shareEventLoop: () => {
+          this.eventLoopShares++;
+          return {
+            [Symbol.dispose]: () => {
+              this.eventLoopShares--;
+              this.#changed.notify();
+            },
+          };
+        },
         countSent: (sizeBytes) => this.sentBytes += sizeBytes,
       },
       authenticator,
@@ -153,12 +164,12 @@ ioTest("a sender with another secret, or with none, is refused", async () => {
     const connection = carrier.connect(receiver.member, RUN, i + 1);
     assert.equal(await stateAfter("opening", connection), "closed");
   }
-  assert.equal(receiver.network.hasConnections, false);
+  assert.equal(receiver.endedCount, 0, "no request reached the carrier");
 });
 
 ioTest("a connection is refused unless it names the receiver and one of its channels", async () => {
   await using hosts = await startHosts();
-  const [{ carrier }, { member, network }] = hosts;
+  const [{ carrier }, { member }] = hosts;
   const attempts = {
     "an unknown channel": carrier.connect(member, RUN + 1, 0),
     "another member": carrier.connect({ ...member, id: hosts[2].member.id }, RUN, 0),
@@ -168,7 +179,6 @@ ioTest("a connection is refused unless it names the receiver and one of its chan
   for (const [what, connection] of Object.entries(attempts)) {
     assert.equal(await stateAfter("opening", connection), "closed", what);
   }
-  assert.equal(network.hasConnections, false);
 });
 
 ioTest("a closed port, an earlier release's reply and its silence count as refusals", async () => {
@@ -205,10 +215,12 @@ ioTest("closing a channel closes its connections in both directions", async () =
   await using hosts = await startHosts();
   const [first, second] = hosts;
   assert.deepEqual([await open(first), await open(second)], ["open", "open"]);
+  assert.equal(first.eventLoopShares, 3);
   first.network.close(RUN);
-  assert.deepEqual([first.tcp.state, first.network.hasConnections], ["closed", false]);
+  assert.equal(first.tcp.state, "closed");
   assert.equal(await stateAfter("open", second.tcp), "closed", "one closed connection is enough");
   for (const host of hosts) await host.until("end", () => host.endedCount === 1);
+  await first.until("release of the event loop", () => first.eventLoopShares === 0);
 });
 
 ioTest("a connection that is closed while it opens stays closed", async () => {
