@@ -4,8 +4,8 @@
  * it may be blocked, and random loss on a long path throttles most of its congestion controls.
  *
  * ```text
- * on UDP, when the window has been full for a round:   connect, then switch to TCP
- * on TCP, after a round with little traffic:           switch to UDP
+ * on UDP, when the window is full for a round trip:    connect, then switch to TCP
+ * on TCP, after a period with little traffic:          switch to UDP
  * on a failed connection, or random loss far away:     switch to UDP, and suspend TCP
  * when a backlog's rate has stopped growing:           record it as this carrier's rate;
  *                                                      if the other's is higher, switch to that
@@ -39,16 +39,16 @@ const ROUNDS_PER_PERIOD = 3;
 const MIN_PERIOD_MS: Millis = 500;
 
 /** A rate that grows by this factor from one period to the next is still in slow start. */
-const GROWTH_FACTOR = 2.5;
+const GROWTH_FACTOR = 1.5;
 
 /** The other carrier takes over only if it is faster by this factor. */
 const SWITCH_FACTOR = 1.25;
 
 /**
- * What UDP is assumed to carry to all members together, in bytes per millisecond: about its limit
- * on a long path with a stock receive buffer. A faster connection needs no trial of UDP.
+ * What UDP is assumed to carry to all members together, in bytes per millisecond: about what it
+ * reaches on a long path with a stock receive buffer. A faster connection needs no trial of UDP.
  */
-const ASSUMED_UDP_RATE = 8000;
+const ASSUMED_UDP_RATE = 4000;
 
 /** A measured rate of UDP replaces the assumed one for this long. */
 const UDP_RATE_TTL_MS: Millis = 60_000;
@@ -56,9 +56,6 @@ const UDP_RATE_TTL_MS: Millis = 60_000;
 /** How long TCP is suspended. The time doubles until TCP has proved to be the faster carrier. */
 const FIRST_SUSPENSION_MS: Millis = 10_000;
 const MAX_SUSPENSION_MS: Millis = 300_000;
-
-/** From this round trip on, TCP recovers too slowly from random loss. */
-const LONG_PATH_MS: Millis = 20;
 
 /** TCP's window is this multiple of the bandwidth-delay product. */
 const WINDOW_GAIN = 2;
@@ -89,7 +86,6 @@ export interface CarrierContext {
   readonly stream: Pick<
     OutgoingStream,
     | "stableBytes"
-    | "unstableBytes"
     | "isWindowFull"
     | "hasManySegmentsInFlight"
     | "udpWindowBytes"
@@ -138,6 +134,8 @@ export class CarrierSelector {
   /** Whether the window has been full in this round, and in each earlier round of this period. */
   #wasFullInRound = false;
   #wasFullInPeriod = true;
+  /** Whether, at any time in this period, more was in flight than a light load explains. */
+  #wasBusyInPeriod = false;
   #roundTripMs: Millis = 0;
   /** The rate of the previous period on this carrier, and whether it had grown. */
   #previousRate = 0;
@@ -168,13 +166,14 @@ export class CarrierSelector {
   /** Call this before each transmission, when the application has queued what it may. */
   tick(now: Millis): void {
     const { stream, tcp } = this.#context;
-    if (stream.takeRandomLoss()) this.#avoidLossyPath(now);
+    if (stream.takeRandomLoss(now)) this.#avoidLossyPath(now);
     if (this.#backlogSince === Infinity) {
       if (!stream.isWindowFull) return;
       this.#backlogSince = now;
       this.#restartMeasuring(now);
     }
-    if (stream.isWindowFull) this.#wasFullInRound = true;
+    this.#wasFullInRound ||= stream.isWindowFull;
+    this.#wasBusyInPeriod ||= stream.isWindowFull || stream.hasManySegmentsInFlight;
     if (this.#hasConnected && tcp.state === "closed") {
       CARRIER_COVERAGE.tcpFailed.hit();
       this.#suspendTcp(0, now);
@@ -216,31 +215,26 @@ export class CarrierSelector {
       this.#setWindow(Math.max(this.#windowFor(rate), WINDOW_DECAY * this.#windowBytes));
       this.#context.onTcpRound(!wasWindowFull ? "sender" : this.#isGrowing ? "start" : "path");
     }
-    if (!wasWindowFull && (!stream.usesTcp || this.#isLightLoad(rate))) {
-      this.#switchToUdp(now);
-      this.#backlogSince = Infinity;
-      return;
-    }
+    if (!wasWindowFull && !stream.usesTcp) return this.#endBacklog(now);
     this.#wasFullInPeriod &&= wasWindowFull;
     const periodMs = Math.max(ROUNDS_PER_PERIOD * this.#roundMs, MIN_PERIOD_MS);
     if (now >= this.#period.startedAt + periodMs) this.#endPeriod(now);
   }
 
-  /** Whether UDP could carry this rate, and what is in flight. */
-  #isLightLoad(rate: number): boolean {
-    const { unstableBytes, hasManySegmentsInFlight } = this.#context.stream;
-    return Math.max(rate, unstableBytes / this.#roundMs) < this.#assumedUdpRate &&
-      !hasManySegmentsInFlight;
-  }
-
   #endPeriod(now: Millis): void {
     const rate = this.#period.rate(this.#context.stream.stableBytes, now);
+    if (!this.#wasBusyInPeriod && rate < this.#assumedUdpRate) return this.#endBacklog(now);
     // A rate says nothing about a carrier that wasn't the bottleneck.
     const isCarrierRate = this.#wasFullInPeriod || rate === 0;
     this.#isGrowing = rate > GROWTH_FACTOR * this.#previousRate;
     this.#previousRate = rate;
     this.#startPeriod(now);
     if (isCarrierRate && !this.#isGrowing) this.#compareCarriers(rate, now);
+  }
+
+  #endBacklog(now: Millis): void {
+    this.#switchToUdp(now);
+    this.#backlogSince = Infinity;
   }
 
   #compareCarriers(rate: number, now: Millis): void {
@@ -259,7 +253,6 @@ export class CarrierSelector {
 
   /** Saves a trial of TCP, which would take two seconds to show that it is slower. */
   #avoidLossyPath(now: Millis): void {
-    if (this.#context.roundTripMs() < LONG_PATH_MS) return;
     this.#tcpRate = 0;
     this.#suspendedUntil = Math.max(this.#suspendedUntil, now + FIRST_SUSPENSION_MS);
     this.#switchToUdp(now);
@@ -311,6 +304,7 @@ export class CarrierSelector {
   #startPeriod(now: Millis): void {
     this.#period = new Interval(this.#context.stream.stableBytes, now);
     this.#wasFullInPeriod = true;
+    this.#wasBusyInPeriod = false;
   }
 
   #restartMeasuring(now: Millis): void {

@@ -89,6 +89,9 @@ const MIN_OPEN_BYTES = 15_000;
  */
 const MIN_SHARE_BYTES = 4 * 1024;
 
+/** From this round trip on, TCP recovers too slowly from random loss. */
+const LONG_PATH_MS: Millis = 20;
+
 /** A paced window of this many shares is unlikely to overflow the receive buffer. */
 const SMALL_WINDOW_SHARES = 4;
 
@@ -124,7 +127,9 @@ export class OutgoingStream {
   #tcpWindowBytes = Infinity;
   /** The size of the stable segments that TCP has carried. */
   #tcpStableBytes = 0;
-  #hasRandomLoss = false;
+  /** A missing segment, which counts as lost rather than reordered if q still lacks it at `at`. */
+  #suspectedLoss: { readonly q: ProcessId; readonly seq: number; readonly at: Millis } | null =
+    null;
 
   /** The bytes that may be sent before a window is full, and the window that fills first. */
   #openBytes = Infinity;
@@ -173,11 +178,6 @@ export class OutgoingStream {
   /** The total size of the segments that all members have received. */
   get stableBytes(): number {
     return this.#stableBytes;
-  }
-
-  /** The total size of the other sent segments. */
-  get unstableBytes(): number {
-    return this.#unstableBytes;
   }
 
   get usesTcp(): boolean {
@@ -389,22 +389,26 @@ export class OutgoingStream {
   }
 
   /** Records that these segments were lost on the way to q. */
-  onLoss(q: ProcessId, firstSeq: number, lastSeq: number): void {
+  onLoss(q: ProcessId, firstSeq: number, lastSeq: number, now: Millis): void {
     const window = this.#windows[q]!;
     const endBytes = this.#sentBytes.upTo(lastSeq);
     const bytes = endBytes - this.#sentBytes.upTo(firstSeq - 1);
-    // A full buffer drops whole bursts, and TCP's first segments may overtake the last datagrams.
-    this.#hasRandomLoss ||= bytes < 2 * DATAGRAM_BYTES && !this.isInTcp(lastSeq + 1) &&
+    const { minRoundTripMs } = window;
+    // A receive buffer that overflows drops whole bursts, and only those of a large window.
+    const mayBeRandom = bytes < 2 * DATAGRAM_BYTES &&
       window.bytes <= SMALL_WINDOW_SHARES * this.#bufferShareBytes;
+    if (mayBeRandom && minRoundTripMs >= LONG_PATH_MS) {
+      this.#suspectedLoss ??= { q, seq: lastSeq, at: now + minRoundTripMs / 2 };
+    }
     window.onLoss(bytes, DATAGRAM_BYTES);
     window.onRepairRequested(bytes, endBytes, this.#sentBytes.totalBytes);
   }
 
-  /** Returns whether, since the last call, a datagram was lost that no receive buffer has dropped. */
-  takeRandomLoss(): boolean {
-    const hasRandomLoss = this.#hasRandomLoss;
-    this.#hasRandomLoss = false;
-    return hasRandomLoss;
+  /** Returns whether a long path has lost a datagram at random since the last call. */
+  takeRandomLoss(now: Millis): boolean {
+    if (this.#suspectedLoss === null || now < this.#suspectedLoss.at) return false;
+    this.#suspectedLoss = null;
+    return true;
   }
 
   /** Records that every segment up to `seq` has either reached q or been lost. */
@@ -416,6 +420,7 @@ export class OutgoingStream {
   /** Records that every segment up to `seq` has reached q. */
   onAcked(q: ProcessId, seq: number, now: Millis): void {
     assert(seq <= this.highestSentSeq, "only a sent segment is acknowledged");
+    if (this.#suspectedLoss?.q === q && seq >= this.#suspectedLoss.seq) this.#suspectedLoss = null;
     const bytes = this.#sentBytes.upTo(Math.min(seq, this.#lastSentSeq));
     this.#windows[q]!.onAcked(bytes, this.#sentBytes.totalBytes, now);
     this.#updateLimits();

@@ -81,7 +81,7 @@ export class Retransmitter {
       if (first > last) continue; // The range has since arrived.
       if (link.recentRepairs.isInFlight(first, last, queuedSince, now)) continue;
       if (link.isRepairScheduled(last)) continue;
-      if (last > link.highestRequestedSeq) this.#outgoing.onLoss(q, first, last);
+      if (last > link.highestRequestedSeq) this.#outgoing.onLoss(q, first, last, now);
       link.highestRequestedSeq = Math.max(link.highestRequestedSeq, last);
       this.#outgoing.onAckedOrLost(q, last, now);
       if (link.requestedRanges.length < this.#maxRequestQueueLength) {

@@ -86,7 +86,7 @@ Deno.test("a fast connection has at most 8 MiB in flight", () => {
 Deno.test("after a backlog, single messages are datagrams again", () => {
   const world = worldOnTcp();
   world.waitingCount = 0;
-  world.run(400, 0.1);
+  world.run(1100, 0.1);
   const { udp, tcp } = world.run(500, 0.1);
   assert.equal(tcp, 0);
   assert.ok(udp >= 49 * MESSAGE_BYTES);
@@ -167,10 +167,21 @@ Deno.test("a random loss on a long path postpones TCP", () => {
   const world = new CarrierWorld({ roundTripMs: 100 });
   world.lossCount = 1;
   world.waitingCount = Infinity;
-  assertOnUdp(world, 10_000);
+  world.run(300);
+  assertOnUdp(world, 9700);
   world.run(1000);
   assertOnTcp(world);
   assertNothingLost(world);
+});
+
+Deno.test("a datagram that is requested, but was only late, doesn't postpone TCP", () => {
+  const world = new CarrierWorld({ roundTripMs: 100 });
+  world.lossCount = 1;
+  world.lostDelayMs = 30;
+  world.waitingCount = Infinity;
+  world.run(1000);
+  assert.ok(world.sender.retransmittedCount > 0);
+  assertOnTcp(world);
 });
 
 for (const [roundTripMs, lossCount] of [[100, 10], [2, 1]] as const) {

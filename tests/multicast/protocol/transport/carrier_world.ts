@@ -38,8 +38,9 @@ export class CarrierWorld {
   tcpRates = [Infinity, 6000, 6000];
   refusingProcess = -1;
   dropsAcks = false;
-  /** The number of further data datagrams to process 2 that are lost. */
+  /** The number of further data datagrams to process 2 that are lost, or this much late. */
   lossCount = 0;
+  lostDelayMs = Infinity;
   /** The messages that wait for process 0 to become writable. */
   waitingCount = 0;
 
@@ -108,9 +109,11 @@ export class CarrierWorld {
     const { nowMs } = this.time;
     if (from === 0 && to === 2) this.udpBytes += bytes.length;
     if (from !== 0 && this.dropsAcks) return;
-    if (to === 2 && bytes.length > MESSAGE_BYTES / 2 && this.lossCount-- > 0) return;
+    const isLost = to === 2 && bytes.length > MESSAGE_BYTES / 2 && this.lossCount-- > 0;
+    const delayMs = this.#oneWayMs + (isLost ? this.lostDelayMs : 0);
+    if (delayMs === Infinity) return;
     const leftAt = from === 0 ? this.#udpPipes[to]!.pass(bytes.length, this.udpRate, nowMs) : nowMs;
-    this.time.at(leftAt + this.#oneWayMs, () => this.#receive(to, bytes));
+    this.time.at(leftAt + delayMs, () => this.#receive(to, bytes));
   }
 
   #connect(to: number) {
