@@ -282,7 +282,7 @@ export class OrderSimulation extends Simulation {
       earliestStopMs: earliestStopMs(options),
       payloadBytes: options.payloadBytes,
       maxDatagramBytes: options.maxDatagramBytes,
-      mtuBytes: options.mtuBytes,
+      usesFec: options.mtuBytes !== undefined,
       makeGroup: options.makeGroup,
       member: createMember(slot, number),
       sequencer: preferredSequencer(options.sequencer, number, (p) => createMember(p, p).name),

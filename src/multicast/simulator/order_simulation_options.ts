@@ -140,8 +140,8 @@ const CAPACITY_KNOBS = {
   mtuBytes: optional(
     "--mtu",
     MTU,
-    "Largest packet that links carry, including headers; larger ones are dropped silently " +
-      "(default: unlimited)",
+    "Largest packet that links carry, including headers; larger ones are dropped silently. " +
+      "With it, lossy links also get parity datagrams (default: unlimited)",
   ),
   mtuFromMs: optional("--mtu-from", DURATION, "When --mtu starts to apply (default: immediately)"),
 } satisfies KnobsFor<LinkCapacity>;

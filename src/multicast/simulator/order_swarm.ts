@@ -34,7 +34,7 @@
 import type { Millis, Order } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
-import { IP_UDP_HEADER_BYTES, type LinkCapacity } from "../../simulation/simulator/bottleneck.ts";
+import type { LinkCapacity } from "../../simulation/simulator/bottleneck.ts";
 import { type Faults, PARTITION_MODES } from "../../simulation/simulator/faults.ts";
 import type { GroupLimits } from "../protocol/limits.ts";
 import { COST_SCENARIOS, SCENARIO_NAMES } from "./cost_scenarios.ts";
@@ -68,9 +68,6 @@ const CONTENDED_SHARE = 0.25;
 
 /** Enough for each process to have its own host. */
 const MAX_HOSTS = 100;
-
-/** The minimum MTU of IPv6, the MTU of Ethernet, and that of jumbo frames in many clouds. */
-const MTUS = [1280, 1500, 9000];
 
 /**
  * The share of runs that use one of the fixed `COST_SCENARIOS`, whose costs are comparable across
@@ -128,7 +125,7 @@ export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions
   };
 }
 
-/** Draws a limited rate or MTU for some runs. */
+/** Draws a limited rate for some runs, and an MTU, which turns on FEC. */
 function drawCapacity(run: OrderSimulationOptions, random: Random): Partial<LinkCapacity> {
   // Choose a rate at which the whole load takes up to a few seconds, and which always leaves
   // bandwidth for heartbeats.
@@ -143,15 +140,7 @@ function drawCapacity(run: OrderSimulationOptions, random: Random): Partial<Link
         queueBytes: 3000 + Math.round(kbitPerSecond / 8 * queueMs),
       }
       : {}),
-    ...(random.chance(0.25)
-      ? {
-        mtuBytes: Math.max(
-          MTUS[random.below(MTUS.length)]!,
-          run.maxDatagramBytes + IP_UDP_HEADER_BYTES,
-        ),
-        ...(random.chance(0.3) ? { mtuFromMs: Math.round(run.faultPeriodMs / 2) } : {}),
-      }
-      : {}),
+    ...(random.chance(0.25) ? { mtuBytes: 1500 } : {}),
   };
 }
 

@@ -11,7 +11,6 @@ import {
   type SimulatedNetwork,
 } from "../../simulation/simulator/simulated_network.ts";
 import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
-import { createProbeReply, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import { TARGETED_LOSS_RATE } from "./fault_targets.ts";
 import type { GroupObserver } from "./network_recorder.ts";
 import type { FaultFreeTracker } from "./order_bounds.ts";
@@ -116,10 +115,7 @@ export class OrderTraffic {
     const { slots, onReceived, time } = this.#world;
     const { process, number } = slots[packet.to]!;
     this.#reportOutcome(packet, "arrived");
-    const bytes = packet.bytes;
-    const reply = bytes[0] === PROBE_FIRST_BYTE ? createProbeReply(bytes) : null;
-    if (reply !== null) return this.send(slots[packet.to]!, packet.from, reply, false);
-    process.receive(bytes, time.nowMs);
+    process.receive(packet.bytes, time.nowMs);
     onReceived(number);
   }
 

@@ -9,22 +9,15 @@ import { DeadlineTimer, type VirtualTime } from "../../simulation/simulator/virt
 import {
   type Frame,
   FrameKind,
-  type FrameOutbox,
   type GroupOutbox,
   SEGMENT_OVERHEAD_BYTES,
 } from "../protocol/frame.ts";
 import { GroupProcess } from "../protocol/group_process.ts";
 import { finishTurn, MAX_MULTICASTS_PER_TURN } from "../protocol/turn.ts";
 import { GroupNetwork, type GroupReceiver } from "../wire/group_network.ts";
-import { createProbeReply, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import type { DatagramUsage } from "./flow_meter.ts";
 import type { MakeProcess, PathOptions } from "./path_options.ts";
-import {
-  createMember,
-  getSlot,
-  listProbeSizes,
-  type SharedDatagramBuffers,
-} from "./simulated_channels.ts";
+import { createMember, getSlot, type SharedDatagramBuffers } from "./simulated_channels.ts";
 
 /** The delay before the next tick, if a process still has work after a tick. */
 const TICK_DELAY_MS: Millis = 0.05;
@@ -40,21 +33,13 @@ interface PathMemberContext {
   readonly run: number;
   /** The offset within a millisecond at which the process's timers fire. */
   readonly timerOffsetMs: Millis;
-  transmit(to: ProcessId, bytes: Uint8Array, isInBatch?: boolean): void;
-  maxUnfragmentedBytes(to: ProcessId): number;
-}
-
-interface OutgoingDatagram {
-  readonly to: ProcessId;
-  readonly bytes: Uint8Array;
-  readonly mayBatch: boolean;
+  transmit(to: ProcessId, bytes: Uint8Array): void;
 }
 
 export class PathMember {
   readonly #context: PathMemberContext;
   readonly #group: GroupProcess;
   readonly #network: GroupNetwork;
-  readonly #channel: FrameOutbox;
   readonly #receiver: GroupReceiver = {
     receive: () => false, // The membership is fixed.
     receiveFrame: (_run, frame, now) => this.#receiveFrame(frame, now),
@@ -62,8 +47,6 @@ export class PathMember {
   /** The class of the datagram that is being received. */
   #usage: DatagramUsage = "new";
   readonly #payload: Uint8Array;
-  /** The datagrams of the frame that is being multicast; otherwise null. */
-  #multicastDatagrams: OutgoingDatagram[] | null = null;
   #isTickScheduled = false;
   readonly #timer: DeadlineTimer;
   /**
@@ -86,28 +69,20 @@ export class PathMember {
       order,
       maxDatagramBytes,
       allocator: context.datagrams.allocator,
-      send: (member, bytes, _isMulticastOrParity, mayBatch = false) => {
-        const to = getSlot(member);
-        if (this.#multicastDatagrams === null) context.transmit(to, bytes);
-        else this.#multicastDatagrams.push({ to, bytes, mayBatch });
-      },
+      send: (member, bytes) => context.transmit(getSlot(member), bytes),
     });
     const members = Array.from({ length: size }, (_, p) => createMember(p, p));
-    const channel = this.#channel = this.#network.open(context.run, members, self);
+    const channel = this.#network.open(context.run, members, self);
     const outbox: GroupOutbox = {
       send: (to, frame) => channel.send(to, frame),
-      multicast: (frame) => this.#multicast(frame),
+      multicast: (frame) => channel.multicast(frame),
       onMulticast() {},
       onReceive() {},
       deliver: (sender, seq) => context.time.addToTrace(sender * 2 ** 32 + seq),
     };
     const fragmentBytes = this.#network.fragmentBytes(size);
     const options = { self, size, order, fragmentBytes, datagramBytes: maxDatagramBytes };
-    const mtuBytes = context.options.interfaceMtuBytes ?? context.options.mtuBytes;
-    this.#group = makeProcess(
-      { ...options, usesFec: listProbeSizes({ mtuBytes, maxDatagramBytes }).length > 0 },
-      outbox,
-    );
+    this.#group = makeProcess({ ...options, usesFec: true }, outbox);
     this.#scheduleTick(0);
   }
 
@@ -117,12 +92,7 @@ export class PathMember {
   }
 
   /** Handles a datagram, and classifies it for the flow meter. */
-  receive(bytes: Uint8Array, from: ProcessId): DatagramUsage {
-    const reply = bytes[0] === PROBE_FIRST_BYTE ? createProbeReply(bytes) : null;
-    if (reply !== null) {
-      this.#context.transmit(from, reply);
-      return "new";
-    }
+  receive(bytes: Uint8Array): DatagramUsage {
     this.#usage = "new";
     this.#network.receive(bytes, this.#receiver, this.#context.time.nowMs);
     return this.#usage;
@@ -133,17 +103,6 @@ export class PathMember {
     const isValid = this.#group.receive(frame, now);
     this.#scheduleTick(0);
     return isValid;
-  }
-
-  /** Sends a frame's datagrams. If a process gets several, they form a batch where that is allowed. */
-  #multicast(frame: Frame): void {
-    this.#multicastDatagrams = [];
-    this.#channel.multicast(frame);
-    const hasSeveral = this.#multicastDatagrams.length > this.#context.options.processes - 1;
-    for (const { to, bytes, mayBatch } of this.#multicastDatagrams) {
-      this.#context.transmit(to, bytes, hasSeveral && mayBatch);
-    }
-    this.#multicastDatagrams = null;
   }
 
   #classify({ kind, from, firstSeq, timestamps, payloads }: Frame): DatagramUsage {

@@ -2,7 +2,6 @@
 
 import type { PathState } from "../../base/path_state.ts";
 import type { Millis, Order } from "../../base/process.ts";
-import type { LinkCapacity } from "../../simulation/simulator/bottleneck.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import {
   DELIVERY_KNOBS,
@@ -122,21 +121,10 @@ export const PATH_LOAD_KNOBS = {
 
 /** The options of a run. */
 export interface PathOptions
-  extends
-    SeedOptions,
-    Pick<LinkCapacity, "mtuFromMs">,
-    SettingValues<typeof PATH_KNOBS>,
-    SettingValues<typeof PATH_LOAD_KNOBS> {
+  extends SeedOptions, SettingValues<typeof PATH_KNOBS>, SettingValues<typeof PATH_LOAD_KNOBS> {
   readonly order: Order;
   /** Only the per-datagram faults apply. The delays come from the path's own options. */
   readonly faults: Faults;
-  /** Whether the network drops the first process's GSO batches. */
-  readonly dropsBatches?: boolean;
-  /**
-   * The MTU of the machines' interfaces, if it exceeds the path's and a router reports that by ICMP.
-   * After one packet that is too big, a machine fragments the following ones.
-   */
-  readonly interfaceMtuBytes?: number;
   readonly makeProcess?: MakeProcess;
 }
 

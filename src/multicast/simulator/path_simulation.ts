@@ -49,8 +49,6 @@ export class PathSimulation extends Simulation {
   readonly #groupFlow = new FlowMeter();
   readonly #crossFlow = new FlowMeter();
   readonly #queueDelaysMs: Millis[] = [];
-  /** The links, as `from * processes + to`, whose sender has received an ICMP "packet too big". */
-  readonly #linksWithKnownMtu = new Set<number>();
   readonly #endMs: Millis;
   /** The second process's receive buffer; null unless that process is slow. */
   readonly #receiveBuffer: ReceiveBuffer | null;
@@ -139,18 +137,15 @@ export class PathSimulation extends Simulation {
           datagrams: this.#datagrams,
           run,
           timerOffsetMs: random.below(1000) / 1000,
-          maxUnfragmentedBytes: (to) => this.#knownMtuBytes(self, to) - IP_UDP_HEADER_BYTES,
-          transmit: (to, bytes, isInBatch) => {
-            if (isInBatch && self === 0 && this.#options.dropsBatches) return;
+          transmit: (to, bytes) => {
             const packetBytes = bytes.length + IP_UDP_HEADER_BYTES;
             const read = () => {
-              const usage = members[to]!.receive(bytes, self);
+              const usage = members[to]!.receive(bytes);
               if (self === 0 && to === 1) meter.add(this.time.nowMs, packetBytes, usage);
             };
             const buffer = run === 1 && to === 1 ? this.#receiveBuffer : null;
             const arrive = buffer === null ? read : () => buffer.enqueue(bytes.length, read);
-            if (to === self) this.time.after(0, arrive);
-            else this.#sendDatagram(self, to, packetBytes, arrive);
+            this.#send(self, to, packetBytes, arrive);
           },
         }),
       );
@@ -166,29 +161,6 @@ export class PathSimulation extends Simulation {
       sendAck: (bytes, arrive) => this.#send(1, 0, bytes, arrive),
       onSegment: () => this.#crossFlow.add(this.time.nowMs, SEGMENT_BYTES),
     });
-  }
-
-  #knownMtuBytes(from: ProcessId, to: ProcessId): number {
-    const { processes, mtuBytes } = this.#options;
-    return this.#linksWithKnownMtu.has(from * processes + to) ? mtuBytes : Infinity;
-  }
-
-  /** Sends a datagram as Linux does: in fragments, once it is known to exceed the path's MTU. */
-  #sendDatagram(from: ProcessId, to: ProcessId, bytes: number, arrive: () => void): void {
-    const { processes, mtuBytes, mtuFromMs = 0, interfaceMtuBytes } = this.#options;
-    if (bytes <= this.#knownMtuBytes(from, to)) {
-      const isTooBig = bytes > mtuBytes && this.time.nowMs >= mtuFromMs;
-      if (isTooBig && interfaceMtuBytes !== undefined) {
-        this.#linksWithKnownMtu.add(from * processes + to);
-      }
-      return this.#send(from, to, bytes, arrive);
-    }
-    let missingCount = Math.ceil(bytes / mtuBytes);
-    for (let offset = 0; offset < bytes; offset += mtuBytes) {
-      this.#send(from, to, Math.min(mtuBytes, bytes - offset), () => {
-        if (--missingCount === 0) arrive();
-      });
-    }
   }
 
   #send(from: ProcessId, to: ProcessId, bytes: number, arrive: () => void): void {

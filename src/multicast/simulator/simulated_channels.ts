@@ -1,7 +1,6 @@
-/** The addresses, datagram sizes and shared buffers of the simulated processes' channels. */
+/** The addresses and shared buffers of the simulated processes' channels. */
 
 import { BumpAllocator } from "../../base/bump_allocator.ts";
-import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage, ViewMessageBody } from "../protocol/views/view_messages.ts";
 import type { ViewCodec } from "../wire/group_network.ts";
@@ -20,24 +19,6 @@ export class SharedDatagramBuffers {
  * Sends a datagram to a slot (a machine address). The caller never modifies the bytes afterwards.
  */
 export type Transmit = (slot: number, bytes: Uint8Array, isTargeted: boolean) => void;
-
-/** The MTU of Ethernet, and that of jumbo frames in many clouds. */
-const COMMON_MTUS = [1500, 9000] as const;
-
-/**
- * Returns the larger datagram sizes that processes probe on a path with this MTU. Ethernet's size
- * is always probed, even if the path drops it.
- */
-export function listProbeSizes(
-  { mtuBytes, maxDatagramBytes }: {
-    readonly mtuBytes: number;
-    readonly maxDatagramBytes: number;
-  },
-): readonly number[] {
-  return COMMON_MTUS.filter((mtu) => mtu <= Math.max(COMMON_MTUS[0], mtuBytes))
-    .map((mtu) => mtu - IP_UDP_HEADER_BYTES)
-    .filter((bytes) => bytes > maxDatagramBytes);
-}
 
 /** Returns the slot in which a member runs. */
 export function getSlot({ port }: Pick<Member, "port">): number {

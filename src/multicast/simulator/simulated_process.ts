@@ -26,12 +26,7 @@ import {
 import { Workload, type WorkloadOptions } from "../protocol/workload.ts";
 import { GroupNetwork, type GroupReceiver } from "../wire/group_network.ts";
 import { type FaultTarget, isTargetedFrame } from "./fault_targets.ts";
-import {
-  getSlot,
-  listProbeSizes,
-  type SharedDatagramBuffers,
-  type Transmit,
-} from "./simulated_channels.ts";
+import { getSlot, type SharedDatagramBuffers, type Transmit } from "./simulated_channels.ts";
 
 /** The minimum fragment size. It applies even if datagrams then exceed their intended size. */
 const MIN_FRAGMENT_BYTES = 64;
@@ -69,8 +64,7 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   readonly earliestStopMs: Millis;
   readonly payloadBytes: number;
   readonly maxDatagramBytes: number;
-  /** The largest packet that links carry; undefined if unlimited. */
-  readonly mtuBytes?: number | undefined;
+  readonly usesFec: boolean;
   /** The failure timeout; Infinity if membership is fixed. */
   readonly failureTimeoutMs: Millis;
   readonly makeGroup?: MakeGroup | undefined;
@@ -127,7 +121,6 @@ export class SimulatedProcess implements ViewSyncOutbox {
       size,
       order,
       maxDatagramBytes,
-      mtuBytes,
       limits,
       failureTimeoutMs,
       datagrams,
@@ -155,7 +148,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
       fragmentBytes,
       limits,
       failureTimeoutMs,
-      usesFec: mtuBytes !== undefined && listProbeSizes({ mtuBytes, maxDatagramBytes }).length > 0,
+      usesFec: options.usesFec,
     }, this);
     this.#workload = new Workload(options, options.random);
   }

@@ -64,7 +64,9 @@ Deno.test("each order keeps its guarantees under all faults, and no stronger one
     addFaultCounts(faults, result.faults);
     assert.deepEqual(result.violated, NOT_GUARANTEED[order], order);
   }
-  for (const [kind, count] of Object.entries(faults)) {
+  const { swallowed, ...drawnFaults } = faults;
+  assert.equal(swallowed, 0, "every datagram fits the MTU");
+  for (const [kind, count] of Object.entries(drawnFaults)) {
     assert.ok(count >= 10, `${kind} happened ${count} times`);
   }
 });
