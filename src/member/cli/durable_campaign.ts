@@ -2,6 +2,7 @@
 
 import { plural } from "../../base/plural.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { CARRIER_COVERAGE } from "../../multicast/protocol/coverage.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan, SelectedRun } from "../../simulation/cli/campaign_plan.ts";
 import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/finished_run.ts";
@@ -65,7 +66,7 @@ export function planDurableCampaign(options: SimulateMemberOptions): CampaignPla
       plan: (knobValues) =>
         planDurableCampaign({ ...options, swarm: false, ...knobs.unsetAll(), ...knobValues }),
     },
-    coveragePoints: Object.values(DURABLE_COVERAGE_POINTS),
+    coveragePoints: Object.values({ ...DURABLE_COVERAGE_POINTS, ...CARRIER_COVERAGE }),
     costDescriptions: DURABLE_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {

@@ -2,6 +2,7 @@
 
 import { plural } from "../../base/plural.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { CARRIER_COVERAGE } from "../../multicast/protocol/coverage.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan, SelectedRun } from "../../simulation/cli/campaign_plan.ts";
 import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/finished_run.ts";
@@ -54,7 +55,7 @@ export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan
       plan: (knobValues) =>
         planMemberCampaign({ ...options, swarm: false, ...MEMBER_KNOBS.unsetAll(), ...knobValues }),
     },
-    coveragePoints: [],
+    coveragePoints: Object.values(CARRIER_COVERAGE),
     costDescriptions: MEMBER_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {

@@ -39,7 +39,7 @@ export function configureDurableRun(
   const defaults = defaultDurableRun(seed);
   let base = isSwarm ? drawDurableRun(seed) : defaults;
   if (isSwarm && !hasOwnTiming(seed)) base = withSwarmRegions(base);
-  if (base.regions !== undefined || options["--regions"] !== undefined) {
+  if ((base.regions ?? base.connectionFates ?? options["--regions"]) !== undefined) {
     // A swarm's tiny replies take a round trip for each entry, which would outlast `--liveness`.
     base = { ...base, fetchBytes: defaults.fetchBytes };
   }

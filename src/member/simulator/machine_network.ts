@@ -2,6 +2,12 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import {
+  type ConnectionFate,
+  type ConnectionPath,
+  SimulatedConnection,
+} from "../../multicast/simulator/simulated_connection.ts";
+import type { Connection } from "../../multicast/wire/channel_connections.ts";
 import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
 import type { FaultCounts, Faults } from "../../simulation/simulator/faults.ts";
 import type { PlanOutcomes } from "../../simulation/simulator/plan_outcomes.ts";
@@ -12,6 +18,7 @@ import {
   ReorderDetector,
   SimulatedNetwork,
 } from "../../simulation/simulator/simulated_network.ts";
+import { randomStream, type SeedOptions } from "../../simulation/simulator/streams.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberFaults } from "./member_options.ts";
 
@@ -26,6 +33,9 @@ const MAX_QUEUE_DELAY_MS: Millis = 300;
  * with earlier ones.
  */
 const TRACKED_MACHINES = 16;
+
+/** The ID of the PRNG stream for the fates of connections. */
+const CONNECTION_STREAM = 20;
 
 /** All host names end with this. */
 export const HOST_NAME_SUFFIX = ".example";
@@ -74,10 +84,11 @@ export type Firewall = (from: Machine, to: Machine) => boolean;
 type NetworkFaults = Faults & Partial<Pick<MemberFaults, "transferDelayMs">>;
 
 interface NetworkWorld {
-  readonly options: Partial<PlannedEvents> & {
+  readonly options: SeedOptions & Partial<PlannedEvents> & {
     readonly faults: NetworkFaults;
     readonly faultPeriodMs: Millis;
     readonly regions?: Regions;
+    readonly connectionFates?: readonly ConnectionFate[];
   };
   readonly time: VirtualTime;
   readonly counts: FaultCounts;
@@ -91,6 +102,8 @@ export class MachineNetwork {
   readonly #faultPeriodMs: Millis;
   readonly #counts: FaultCounts;
   readonly #random: Random;
+  readonly #connectionRandom: Random;
+  readonly #connectionFates: readonly ConnectionFate[] | undefined;
   readonly #links: SimulatedNetwork;
   readonly #arrivalOrder = new ReorderDetector(TRACKED_MACHINES);
   /** The machine to which each IP address and host name currently routes. */
@@ -108,6 +121,8 @@ export class MachineNetwork {
     this.#faultPeriodMs = options.faultPeriodMs;
     this.#counts = counts;
     this.#random = random;
+    this.#connectionRandom = randomStream(options, CONNECTION_STREAM);
+    this.#connectionFates = options.connectionFates;
     const siteOf = (index: number) => this.#machines[index]!.site;
     const links = regionLinks(regions);
     this.#links = new SimulatedNetwork({
@@ -194,6 +209,19 @@ export class MachineNetwork {
   /** Returns whether TCP works between two machines, which needs both directions. */
   canConnect(a: Machine, b: Machine): boolean {
     return !this.#isBlocked(a, b) && !this.#isBlocked(b, a);
+  }
+
+  /** Opens a connection for a backlog. */
+  connect(
+    from: Machine,
+    to: Machine,
+    receiver: Omit<ConnectionPath, "delayMs" | "isCut">,
+  ): Connection {
+    return new SimulatedConnection(this.#time, this.#connectionRandom, this.#connectionFates!, {
+      ...receiver,
+      delayMs: () => this.roundTripBetween(from, to) / 2,
+      isCut: () => !this.canConnect(from, to),
+    });
   }
 
   /** Sends a datagram, which may be lost, delayed or duplicated. */

@@ -1,7 +1,9 @@
 /** The options of a simulated member group: its deployment, its load and its faults. */
 
 import { TOTAL_ORDERS } from "../../base/order_traits.ts";
+import type { PathHints } from "../../multicast/protocol/discovery/named_group_options.ts";
 import { SEQUENCER_KNOB } from "../../multicast/simulator/sequencer_knob.ts";
+import { CONNECTIONS_KNOB } from "../../multicast/simulator/simulated_connection.ts";
 import {
   DELIVERY_KNOBS,
   DISORDER_KNOBS,
@@ -157,6 +159,10 @@ export const MEMBER_FAULT_KNOBS = {
     0,
     "How often the connections of running members are closed and refused, while datagrams pass",
   ),
+  connectionFates: {
+    ...CONNECTIONS_KNOB,
+    help: `Shrink the send window to a few messages. ${CONNECTIONS_KNOB.help}`,
+  },
   addressChanges: fault(
     "--address-changes",
     FAULT_COUNT,
@@ -314,6 +320,13 @@ export function defaultMemberRun(seed: number): MemberSimulationOptions {
     ...settingDefaults(MEMBER_FAULT_KNOBS),
     faults: NO_MEMBER_FAULTS,
   };
+}
+
+/** Simulated messages are tiny, so a run with connections needs a tiny window for a backlog. */
+export function pathHintsOf(
+  { connectionFates }: Pick<MemberSimulationOptions, "connectionFates">,
+): PathHints {
+  return connectionFates === undefined ? {} : { limits: { sharedBufferBytes: 64 } };
 }
 
 /** Returns the name of the member with this index: a to z, then a1 and so on. */

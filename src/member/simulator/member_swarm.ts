@@ -9,7 +9,7 @@ import {
   type MemberSimulationOptions,
   NO_MEMBER_FAULTS,
 } from "./member_options.ts";
-import { drawTimingFaults } from "./timing_swarm.ts";
+import { drawTimingFaults, withBacklog } from "./timing_swarm.ts";
 
 /** The ID of the PRNG stream for drawing options. It differs from the IDs that the run uses. */
 const OPTIONS_STREAM = 6;
@@ -52,7 +52,9 @@ type Profile = typeof PROFILES[number][0];
 export function drawMemberRun(seed: number): MemberSimulationOptions {
   const random = new Random([seed, LONG_RUN_STREAM]);
   const bootstrap = random.chance(0.85) ? "always" : random.chance(0.85) ? "first" : "never";
-  const run = random.chance(LONG_RUN_SHARE) ? drawLongRun(seed, random) : drawShortRun(seed);
+  const run = random.chance(LONG_RUN_SHARE)
+    ? drawLongRun(seed, random)
+    : withBacklog(drawShortRun(seed));
   return { ...run, bootstrap };
 }
 

@@ -6,7 +6,7 @@
 import { type Address, formatAddress } from "../../base/address.ts";
 import { AddressCache } from "../../base/address_cache.ts";
 import { BumpAllocator } from "../../base/bump_allocator.ts";
-import type { Millis } from "../../base/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import { GroupExistence } from "../../multicast/protocol/discovery/group_existence.ts";
 import {
   applyGroupList,
@@ -28,6 +28,7 @@ import type { NamedGroupOutbox } from "../../multicast/protocol/discovery/named_
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
 import type { ViewMessage } from "../../multicast/protocol/views/view_messages.ts";
 import { preferredSequencer } from "../../multicast/simulator/sequencer_knob.ts";
+import type { Connection } from "../../multicast/wire/channel_connections.ts";
 import { SimulatedHost, startClock } from "../../simulation/simulator/simulated_host.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import type { ExitKind, MessageNumber, ProcessNumber } from "../history/member_history.ts";
@@ -36,7 +37,7 @@ import type { ProgramGroup } from "../protocol/program_group.ts";
 import { stateCodec } from "../wire/replica_state.ts";
 import { attestPredecessor, closeConnections } from "./liveness_connections.ts";
 import { type Datagram, isHostName, type Machine, type Socket } from "./machine_network.ts";
-import { memberName } from "./member_options.ts";
+import { memberName, pathHintsOf } from "./member_options.ts";
 import { GroupNetwork } from "../../multicast/wire/group_network.ts";
 import type { MemberProcess, MemberWorld } from "./member_world.ts";
 import { SimulatedProgram } from "./simulated_program.ts";
@@ -131,6 +132,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
     this.#codec = new GroupNetwork({
       order: world.options.order,
       send: (to, bytes) => this.#send(this.#routes.addressOf(to), this.#allocator.copy(bytes)),
+      connect: world.options.connectionFates && ((...request) => this.#connect(...request)),
     });
     this.number = world.processes.push(this) - 1;
     // The high 16 bits of an ID are random. The low 16 bits hold the process number plus 1, which
@@ -432,6 +434,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
         ),
         failureTimeoutMs: options.failureTimeoutMs,
         fragmentBytes: codec.fragmentBytes,
+        pathHints: pathHintsOf(options),
         random: randomStream(options, PROTOCOL_STREAM, this.number),
         codec: stateCodec,
         keepsLog: true,
@@ -460,6 +463,20 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
       const machine = network.lookUp(hostname);
       if (machine !== undefined) network.transmit(this.#socket, machine, port, datagram);
     }
+  }
+
+  #connect(to: Member, channelId: number, from: ProcessId): Connection {
+    const { network, processes } = this.#world;
+    const receiver = processes.find(({ id }) => id === to.id)!;
+    return network.connect(this.machine, receiver.machine, {
+      runAtReceiver: (action) => {
+        receiver.gate.run(action);
+        return receiver.isRunning;
+      },
+      accept: (connection) => receiver.#codec.acceptConnection(channelId, from, to.id, connection),
+      receive: (datagram) =>
+        receiver.act((group) => receiver.#codec.receiveFromTcp(datagram, group, receiver.now)),
+    });
   }
 
   #receive(datagram: Datagram, from: Socket): void {

@@ -1,6 +1,7 @@
 /** The campaign plan of `simulate order`. */
 
 import type { CoveragePoint } from "../../base/coverage.ts";
+import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import { plural } from "../../base/plural.ts";
 import type { Order } from "../../base/process.ts";
 import type { Warn } from "../../cli/config_files/config_file.ts";
@@ -25,7 +26,7 @@ import type { SavedTopology } from "../../simulation/host/saved_run_file.ts";
 import { countPlannedProcesses } from "../../simulation/simulator/planned_events.ts";
 import { promised } from "../checkers/check_run.ts";
 import type { Property } from "../checkers/verdict.ts";
-import { requiredCoverage } from "../protocol/coverage.ts";
+import { CARRIER_COVERAGE, requiredCoverage } from "../protocol/coverage.ts";
 import { ORDER_BUGS, type PlantedBug } from "../simulator/order_bugs.ts";
 import { ORDER_COSTS } from "../simulator/order_costs.ts";
 import { OrderSimulation } from "../simulator/order_simulation.ts";
@@ -83,7 +84,10 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     this.bug = ORDER_BUGS.get(options.bug ?? "") ?? null;
     this.order = options.order ?? this.bug?.order ?? "lamport";
     this.subject = this.order;
-    this.coveragePoints = requiredCoverage(this.order);
+    this.coveragePoints = [
+      ...requiredCoverage(this.order),
+      ...(ORDER_TRAITS[this.order].isReliable ? Object.values(CARRIER_COVERAGE) : []),
+    ];
     this.isDefaultSwarm = topology === null && !ORDER_KNOBS.isAnySet(options);
     this.isSwarm = options.swarm || this.isDefaultSwarm;
     this.hasCheckOption = options.check !== undefined;
@@ -195,7 +199,6 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   listCountRows(faults: OrderCounts): [string, number][] {
     return [
       ...listDatagramRows(faults),
-      ["datagrams too large for a link", faults.swallowed],
       ["processes crashed", faults.crashed],
       ["processes paused", faults.paused],
       ["processes started late or restarted", faults.started],

@@ -155,6 +155,5 @@ function listCountRows(counts: PathCounts): [string, number][] {
     ["queueing delay p99 (ms)", mean(counts.queueP99Ms)],
     ["recovery time after the cut (ms)", mean(counts.recoveredMs, counts.cuts)],
     ...listDatagramRows(counts),
-    ["datagrams too large for a link", counts.swallowed],
   ];
 }

@@ -107,6 +107,7 @@ function listSettings(options: CostScenario): unknown[] {
     options.failureTimeoutMs ?? null,
     options.bytesPerSecond,
     options.mtuBytes,
+    options.connectionFates,
   ];
 }
 

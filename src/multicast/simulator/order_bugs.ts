@@ -209,6 +209,17 @@ const BUGS: readonly PlantedBug[] = [
     caughtBy: "integrity",
     makeGroup: withProcess((...args) => new DoubleNumberingGroup(...args)),
   },
+  {
+    // correct: retransmit a segment until it is acknowledged, whichever carrier it took
+    // bug:     never retransmit a segment that was written to a connection
+    name: "tcp-trusted",
+    order: "lamport",
+    explanation:
+      "a message that was written to a TCP connection is never sent again, so if the connection " +
+      "stalls or is reset, all processes wait forever for the one that missed it",
+    caughtBy: "liveness",
+    makeGroup: withProcess((options, outbox) => new GroupProcess(options, trustTcp(outbox))),
+  },
 ];
 
 /** Bugs in the authentication of datagrams. They don't depend on the order. */
@@ -234,6 +245,25 @@ export function withGroupFactories(factories: Partial<GroupFactories>): MakeGrou
   return withProcess((options, outbox) =>
     new GroupProcess(options, outbox, { ...DEFAULT_GROUP_FACTORIES, ...factories })
   );
+}
+
+/** Returns an outbox that drops each datagram whose first segment has gone through TCP. */
+function trustTcp(outbox: GroupOutbox): GroupOutbox {
+  const { tcp } = outbox;
+  const writtenSeqs = new Set<number>();
+  const isWritten = (frame: Frame) =>
+    frame.timestamps.length > 0 && writtenSeqs.has(frame.firstSeq);
+  return withOverrides(dropUnicasts(outbox, isWritten), {
+    multicast: (frame) => {
+      if (!isWritten(frame)) outbox.multicast(frame);
+    },
+    tcp: tcp && withOverrides(tcp, {
+      multicast: (frame) => {
+        for (const i of frame.timestamps.keys()) writtenSeqs.add(frame.firstSeq + i);
+        tcp.multicast(frame);
+      },
+    }),
+  });
 }
 
 /** Returns an outbox that drops the unicast frames that match `isDropped`. */

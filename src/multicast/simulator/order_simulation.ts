@@ -63,7 +63,15 @@ import { SIMULATED_RUN, SimulatedProcess } from "./simulated_process.ts";
 import { type MemberStatus, ViewTracker } from "./view_tracker.ts";
 
 /** Independent PRNG streams. Changing a number changes the run that each seed produces. */
-const STREAMS = { links: 1, faults: 2, workload: 3, changes: 5, attacker: 8, ballots: 9 } as const;
+const STREAMS = {
+  links: 1,
+  faults: 2,
+  workload: 3,
+  changes: 5,
+  attacker: 8,
+  ballots: 9,
+  connections: 11,
+} as const;
 
 /**
  * This long after the last fault, the simulator checks the quorum, and ends the run if the group
@@ -294,6 +302,7 @@ export class OrderSimulation extends Simulation {
       time: this.time,
       faultTargets: options.faultTargets ?? [],
       transmit: (to, bytes, isTarget) => this.#traffic.send(node, to, bytes, isTarget),
+      connect: options.connectionFates && ((...request) => this.#traffic.connect(node, ...request)),
       listener: {
         onConnect: (...connection) => this.#faultInjector.onConnect(...connection),
         onViewChange: (process, event) => this.#onViewEvent(process, event),
@@ -554,6 +563,7 @@ export class OrderSimulation extends Simulation {
       faultFreeTracker: this.#faultFreeTracker,
       time: this.time,
       slots: this.#nodesBySlot,
+      connectionRandom: randomStream(this.#options, STREAMS.connections),
       onReceived: (p: ProcessId) => this.#onReceived(p),
     };
     return new OrderTraffic(world, slotCount);

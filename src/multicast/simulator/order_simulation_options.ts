@@ -50,6 +50,7 @@ import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
 import { FAILURE_TIMEOUT_MS } from "../protocol/views/failure_detector.ts";
 import { FAULT_TARGETS } from "./fault_targets.ts";
 import { SEQUENCER_KNOB } from "./sequencer_knob.ts";
+import { CONNECTIONS_KNOB } from "./simulated_connection.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 
 /** All messages must be delivered within this time after the network heals. */
@@ -245,6 +246,7 @@ export const ORDER_FAULT_KNOBS = {
   regions: REGIONS_KNOB,
   ...DISORDER_KNOBS,
   ...CAPACITY_KNOBS,
+  connectionFates: CONNECTIONS_KNOB,
   ...MEMBERSHIP_KNOBS,
   slow: PROCESS_KNOBS.slow,
   slowMs: PROCESS_KNOBS.slowMs,
@@ -295,7 +297,7 @@ export interface OrderSimulationOptions extends
   SettingValues<typeof LOAD_KNOBS>,
   Pick<
     SettingValues<typeof ORDER_FAULT_KNOBS>,
-    "regions" | "faultTargets" | "faultPeriodMs" | "livenessMs"
+    "regions" | "connectionFates" | "faultTargets" | "faultPeriodMs" | "livenessMs"
   >,
   Partial<GroupLimits>,
   Partial<MembershipOptions>,

@@ -44,12 +44,14 @@ import {
   LIVENESS_MS,
   type OrderSimulationOptions,
 } from "./order_simulation_options.ts";
+import { drawFates } from "./simulated_connection.ts";
 
 /** The PRNG streams for drawing options; distinct from those that the run uses. */
 const OPTIONS_STREAM = 4;
 const MEMBERSHIP_STREAM = 6;
 const CAPACITY_STREAM = 7;
 const CONTENTION_STREAM = 10;
+const BACKLOG_STREAM = 12;
 
 /**
  * The share of each kind of trivial run: with a single process, without messages, or with a perfect
@@ -65,6 +67,9 @@ const FIXED_MEMBERSHIP_SHARE = 0.3;
 
 /** Among the runs with dynamic membership, the share whose faults target view changes. */
 const CONTENDED_SHARE = 0.25;
+
+/** Among the other runs with a small send window, the share in which TCP may carry a backlog. */
+const BACKLOG_SHARE = 0.6;
 
 /** Enough for each process to have its own host. */
 const MAX_HOSTS = 100;
@@ -122,6 +127,17 @@ export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions
   return {
     ...runWithMembership,
     ...drawCapacity(runWithMembership, new Random([seed, CAPACITY_STREAM])),
+    ...drawBacklog(run, new Random([seed, BACKLOG_STREAM])),
+  };
+}
+
+/** Draws connections, and a send window that a few messages fill. */
+function drawBacklog(run: OrderSimulationOptions, random: Random): Partial<OrderSimulationOptions> {
+  if (run.sharedBufferBytes === undefined || !random.chance(BACKLOG_SHARE)) return {};
+  return {
+    connectionFates: drawFates(random),
+    sharedBufferBytes: 32 << random.below(4),
+    ...(random.chance(0.5) ? { intervalMaxMs: 0 } : {}),
   };
 }
 

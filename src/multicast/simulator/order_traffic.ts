@@ -4,6 +4,7 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import {
   type CopyOutcome,
@@ -11,10 +12,14 @@ import {
   type SimulatedNetwork,
 } from "../../simulation/simulator/simulated_network.ts";
 import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
+import type { Member } from "../protocol/views/view.ts";
+import type { Connection } from "../wire/channel_connections.ts";
 import { TARGETED_LOSS_RATE } from "./fault_targets.ts";
 import type { GroupObserver } from "./network_recorder.ts";
 import type { FaultFreeTracker } from "./order_bounds.ts";
 import type { OrderCounts, OrderSimulationOptions } from "./order_simulation_options.ts";
+import { getSlot } from "./simulated_channels.ts";
+import { SimulatedConnection } from "./simulated_connection.ts";
 import { type Packet, type SimulatedNode, traceEvent } from "./simulated_node.ts";
 
 /** The parts of the simulation that `OrderTraffic` uses. */
@@ -27,6 +32,7 @@ export interface TrafficWorld {
   readonly time: VirtualTime;
   /** The current or most recent node in each slot. */
   readonly slots: readonly (SimulatedNode | undefined)[];
+  readonly connectionRandom: Random;
   /** Called after a process has received a datagram. */
   onReceived(process: ProcessId): void;
 }
@@ -79,6 +85,27 @@ export class OrderTraffic {
       arrivesAt,
     };
     observer.onSend(datagram, now / 1000);
+  }
+
+  connect({ slot }: SimulatedNode, to: Member, channelId: number, from: ProcessId): Connection {
+    const { network, time, slots, options, connectionRandom, onReceived } = this.#world;
+    const node = slots[getSlot(to)]!;
+    return new SimulatedConnection(time, connectionRandom, options.connectionFates!, {
+      delayMs: () => options.faults.delayMeanMs + network.extraDelayMs(slot, node.slot, time.now),
+      isCut: () =>
+        node.isSilentCrash || network.isCut(slot, node.slot) || network.isCut(node.slot, slot),
+      runAtReceiver: (action) => {
+        node.gate.run(() => {
+          if (!node.hasExited) action();
+        });
+        return !node.hasExited;
+      },
+      accept: (connection) => node.process.acceptConnection(channelId, from, to.id, connection),
+      receive: (datagram) => {
+        node.process.receive(datagram, time.nowMs, true);
+        onReceived(node.number);
+      },
+    });
   }
 
   scheduleArrival(at: Micros, packet: Packet): void {

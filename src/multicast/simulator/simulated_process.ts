@@ -24,6 +24,7 @@ import {
   type ViewSyncOutbox,
 } from "../protocol/views/view_sync_group.ts";
 import { Workload, type WorkloadOptions } from "../protocol/workload.ts";
+import type { Connect } from "../wire/channel_connections.ts";
 import { GroupNetwork, type GroupReceiver } from "../wire/group_network.ts";
 import { type FaultTarget, isTargetedFrame } from "./fault_targets.ts";
 import { getSlot, type SharedDatagramBuffers, type Transmit } from "./simulated_channels.ts";
@@ -76,6 +77,7 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   readonly faultTargets: readonly FaultTarget[];
   readonly datagrams: SharedDatagramBuffers;
   readonly transmit: Transmit;
+  readonly connect: Connect | undefined;
   readonly listener: ProcessListener;
   /** The log of all processes' Paxos messages. */
   readonly ballots: BallotEvent[];
@@ -137,6 +139,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
       order,
       maxDatagramBytes,
       send: (to, bytes) => transmit(getSlot(to), bytes, this.#isTargeted),
+      connect: options.connect,
       viewCodec: datagrams.viewMessageCache,
       allocator: datagrams.allocator,
     });
@@ -217,10 +220,15 @@ export class SimulatedProcess implements ViewSyncOutbox {
     this.#isInProtocolCall = false;
   }
 
-  receive(bytes: Uint8Array, now: Millis): void {
+  receive(bytes: Uint8Array, now: Millis, isFromTcp = false): void {
     this.#enterProtocol(now);
-    this.#network.receive(bytes, this.#receiver, now);
+    if (isFromTcp) this.#network.receiveFromTcp(bytes, this.#receiver, now);
+    else this.#network.receive(bytes, this.#receiver, now);
     this.#isInProtocolCall = false;
+  }
+
+  acceptConnection(...request: Parameters<GroupNetwork["acceptConnection"]>): boolean {
+    return this.#network.acceptConnection(...request);
   }
 
   #receiveMessage(message: ViewMessage, now: Millis): boolean {
@@ -324,6 +332,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
         this.#isTargeted = isTargetedFrame(faultTargets, frame, false);
         channel.multicast(frame);
       },
+      tcp: channel.tcp,
     };
   }
 

@@ -319,7 +319,7 @@ function hintAfterFailure({ shrink, report, save }: CampaignOptions): string {
 
 /** Returns table rows for the faults that affected datagrams. */
 export function listDatagramRows(counts: FaultCounts): [name: string, count: number][] {
-  return [
+  const rows: [string, number][] = [
     ["datagrams lost", counts.lost],
     ["datagrams duplicated", counts.duplicated],
     ["datagrams reordered", counts.reordered],
@@ -328,4 +328,7 @@ export function listDatagramRows(counts: FaultCounts): [name: string, count: num
     ["datagrams delayed by slow links", counts.clogged],
     ["datagrams lost to full buffers", counts.overflowed],
   ];
+  // No swarm sends such datagrams, so a row with 0 would be reported as a gap in its coverage.
+  if (counts.swallowed > 0) rows.push(["datagrams too large for a link", counts.swallowed]);
+  return rows;
 }

@@ -156,6 +156,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--shared-buffer BYTES",
     ...CAPACITY,
     "--mtu-from DURATION",
+    "--connections FATE,...",
   ],
   "simulate path": [
     ...CAMPAIGN,
@@ -243,6 +244,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--drift PERCENT",
     "--late-max DURATION",
     ...CAMPAIGN,
+    "--connections FATE,...",
     "--absentees SWITCH",
     "--failover SWITCH",
     "--aimed-cuts N",

@@ -43,6 +43,7 @@ const WITNESSES: ReadonlyMap<string, RegExp> = new Map([
   ["clock-cut-short", EFFECT_FIRST],
   ["leaves-too-early", STUCK],
   ["numbering-twice", /^process \d delivered \d:\d+ twice$/],
+  ["tcp-trusted", STUCK],
   ...VIEW_BUGS.map(({ name }) => [name, /^process \d|^only \d/] as const),
   ["nonce-again", /^two datagrams were sealed with the same key and number/],
   ["replay-across-runs", /^an attacker got a datagram into process \d/],

@@ -248,6 +248,7 @@ export const DURABLE_KNOBS = {
   partitionMaxMs: MEMBER_FAULT_KNOBS.partitionMaxMs,
   rejectRate: MEMBER_FAULT_KNOBS.rejectRate,
   linkCuts: MEMBER_FAULT_KNOBS.linkCuts,
+  connectionFates: MEMBER_FAULT_KNOBS.connectionFates,
   pauses: MEMBER_FAULT_KNOBS.pauses,
   slowReads: MEMBER_FAULT_KNOBS.slowReads,
   pauseMaxMs: MEMBER_FAULT_KNOBS.pauseMaxMs,

@@ -6,7 +6,7 @@
 import type { Address } from "../../../base/address.ts";
 import { BumpAllocator } from "../../../base/bump_allocator.ts";
 import { DURABLE_ORDER } from "../../../base/order_traits.ts";
-import type { Millis } from "../../../base/process.ts";
+import type { Millis, ProcessId } from "../../../base/process.ts";
 import { decodeValue, encodeValue } from "../../../codec/msgpack.ts";
 import {
   LEAVE_POLL_INTERVAL_MS,
@@ -19,6 +19,8 @@ import type {
 } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import { coordinatorOf } from "../../../multicast/protocol/views/view_change.ts";
+import { TCP_RETRANSMIT_MS } from "../../../multicast/simulator/simulated_connection.ts";
+import type { Connection } from "../../../multicast/wire/channel_connections.ts";
 import { SimulatedHost, startClock } from "../../../simulation/simulator/simulated_host.ts";
 import type { ExitKind, MessageNumber, ProcessNumber } from "../../history/member_history.ts";
 import { claimStore } from "../../protocol/durable/disaster_recovery.ts";
@@ -49,7 +51,8 @@ import {
   isDurableDatagram,
 } from "../../wire/durable_messages.ts";
 import type { Datagram, Machine } from "../machine_network.ts";
-import { GroupNetwork } from "../../../multicast/wire/group_network.ts";
+import { GroupNetwork, type GroupReceiver } from "../../../multicast/wire/group_network.ts";
+import { pathHintsOf } from "../member_options.ts";
 import type { Moment } from "./durable_options.ts";
 import type { DurableWorld } from "./durable_world.ts";
 import type { MessageType } from "./message_scheduler.ts";
@@ -68,9 +71,6 @@ const MAX_IMMEDIATE_TURNS = 1000;
  * much of a run's time. The interval is prime so that every recipient gets encoded ones.
  */
 const ENCODE_INTERVAL = 13;
-
-/** TCP sends a lost packet again after this long, which is Linux's minimum. */
-const TCP_RETRANSMIT_MS: Millis = 200;
 
 /** Simulated messages are tiny, so each entry of a reply stands for a packet of this size. */
 const PACKET_BYTES = 1400;
@@ -120,6 +120,10 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   readonly #world: DurableWorld;
   readonly #launch: DurableLaunch;
   readonly #codec: GroupNetwork;
+  readonly #frameReceiver: GroupReceiver = {
+    receive: () => false,
+    receiveFrame: (channelId, frame, now) => this.#group!.receiveFrame(channelId, frame, now),
+  };
   readonly #addresses: MemberAddresses;
   readonly #allocator = new BumpAllocator();
   /** The members of each view in which the process has multicast, or been a learner. */
@@ -163,6 +167,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     this.#codec = new GroupNetwork({
       order: DURABLE_ORDER,
       send: (to, bytes) => this.#transmit(to, "frame", this.#allocator.copy(bytes)),
+      connect: world.options.connectionFates && ((...request) => this.#connect(...request)),
     });
     this.number = processes.push(this) - 1;
     // The high 16 bits of an ID are random, and the low 16 bits make it unique.
@@ -427,6 +432,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       listHash: hashNames(contacts.map(({ name }) => name)),
       failureTimeoutMs,
       fragmentBytes: codec.fragmentBytes,
+      pathHints: pathHintsOf(world.options),
       randomId: () => world.drawId(),
       logBytes,
       fetchBytes,
@@ -594,13 +600,26 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       const { now } = this;
       const isEncoded = datagram instanceof Uint8Array;
       if (isEncoded && !isDurableDatagram(datagram)) {
-        const receiveFrame = group.receiveFrame.bind(group);
-        return this.#codec.receive(datagram, { receive: () => false, receiveFrame }, now);
+        return this.#codec.receive(datagram, this.#frameReceiver, now);
       }
       const message = isEncoded ? decodeDurableMessage(datagram) : datagram as DurableMessage;
       this.#addresses.observe(message, source);
       const known = this.isOld ? asOldRelease(message) : message;
       if (known !== null) group.receive(known, now);
+    });
+  }
+
+  #connect(to: Member, channelId: number, from: ProcessId): Connection {
+    const receiver = this.#findProcess(to.id)!;
+    return this.#world.network.connect(this.machine, receiver.machine, {
+      runAtReceiver: (action) => {
+        receiver.act(action);
+        return receiver.isRunning;
+      },
+      accept: (connection) =>
+        !receiver.isOld && receiver.#codec.acceptConnection(channelId, from, to.id, connection),
+      receive: (datagram) =>
+        receiver.#codec.receiveFromTcp(datagram, receiver.#frameReceiver, receiver.now),
     });
   }
 

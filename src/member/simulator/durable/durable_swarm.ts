@@ -1,7 +1,7 @@
 /** Swarm testing for durable groups: each seed also chooses the group, the load and the faults. */
 
 import { Random } from "../../../base/random.ts";
-import { drawTimingFaults } from "../timing_swarm.ts";
+import { drawTimingFaults, withBacklog } from "../timing_swarm.ts";
 import { drawAsynchronousRun, isAsynchronousSeed } from "./asynchronous_swarm.ts";
 import {
   defaultDurableRun,
@@ -115,7 +115,7 @@ function drawRunWithoutReads(seed: number): DurableSimulationOptions {
     faultPeriodMs: endsInBootstrap ? 100 : hasLongOutages ? 10_000 : 1000 * (2 + random.below(3)),
     livenessMs: 20_000,
   };
-  return withSickMembers(run, profile === "learners");
+  return withSickMembers(hasOwnTiming(seed) ? run : withBacklog(run), profile === "learners");
 
   function drawBaseFaults(): DurableFaults {
     const isLossy = chance(profile === "anything" || profile === "network" ? 0.5 : 0.15);
