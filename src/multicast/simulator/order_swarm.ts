@@ -127,17 +127,20 @@ export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions
   return {
     ...runWithMembership,
     ...drawCapacity(runWithMembership, new Random([seed, CAPACITY_STREAM])),
-    ...drawBacklog(run, new Random([seed, BACKLOG_STREAM])),
+    ...drawBacklog(runWithMembership, new Random([seed, BACKLOG_STREAM])),
   };
 }
 
-/** Draws connections, and a send window that a few messages fill. */
+/** Draws connections, and a load that fills the send window many times. */
 function drawBacklog(run: OrderSimulationOptions, random: Random): Partial<OrderSimulationOptions> {
   if (run.sharedBufferBytes === undefined || !random.chance(BACKLOG_SHARE)) return {};
+  const messages = Math.max(run.messages, Math.ceil(200 / run.processes ** 2));
   return {
     connectionFates: drawFates(random),
     sharedBufferBytes: 32 << random.below(4),
-    ...(random.chance(0.5) ? { intervalMaxMs: 0 } : {}),
+    messages,
+    payloadBytes: Math.min(run.payloadBytes, run.maxDatagramBytes),
+    intervalMaxMs: random.chance(0.7) ? 0 : spreadIntervalMs(messages, run.faultPeriodMs),
   };
 }
 

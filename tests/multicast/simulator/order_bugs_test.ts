@@ -65,7 +65,7 @@ const SEEN_ON: ReadonlyMap<string, number> = new Map([
   ["cut-not-delivered", 8],
   ["old-state", 13],
   ["nonce-again", 13],
-  ["replay-across-runs", 13],
+  ["tcp-trusted", 113],
   ["reflection", 7],
   ["vote-after-restart", 24],
   ["outsider-delivers", 24],
