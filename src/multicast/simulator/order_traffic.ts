@@ -87,9 +87,11 @@ export class OrderTraffic {
     observer.onSend(datagram, now / 1000);
   }
 
-  connect({ slot }: SimulatedNode, to: Member, channelId: number, from: ProcessId): Connection {
-    const { network, time, slots, options, connectionRandom, onReceived } = this.#world;
+  connect(sender: SimulatedNode, to: Member, channelId: number, from: ProcessId): Connection {
+    const { network, time, slots, options, connectionRandom, observer, onReceived } = this.#world;
+    const { slot } = sender;
     const node = slots[getSlot(to)]!;
+    const numbersInFlight: number[] = [];
     return new SimulatedConnection(time, connectionRandom, options.connectionFates!, {
       delayMs: () => options.faults.delayMeanMs + network.extraDelayMs(slot, node.slot, time.now),
       isCut: () =>
@@ -101,7 +103,22 @@ export class OrderTraffic {
         return !node.hasExited;
       },
       accept: (connection) => node.process.acceptConnection(channelId, from, to.id, connection),
+      onSend: (bytes, arrivesAt) => {
+        const number = this.#reorderDetector.nextNumber();
+        numbersInFlight.push(number);
+        this.sentBytes += bytes.length;
+        observer?.onSend({
+          number,
+          from: sender.number,
+          to: node.number,
+          bytes,
+          outcome: "passed",
+          arrivesAt,
+        }, time.nowMs);
+      },
       receive: (datagram) => {
+        const number = numbersInFlight.shift()!;
+        observer?.onOutcome?.(number, false, "arrived", time.nowMs);
         node.process.receive(datagram, time.nowMs, true);
         onReceived(node.number);
       },

@@ -53,6 +53,8 @@ export interface ConnectionPath {
   runAtReceiver(action: () => void): boolean;
   accept(connection: { close(): void }): boolean;
   receive(datagram: Uint8Array): void;
+  /** Observes a datagram that is sent, and when it will arrive at the earliest. */
+  onSend?(datagram: Uint8Array, arrivesAt: Millis): void;
 }
 
 export class SimulatedConnection implements Connection {
@@ -92,7 +94,9 @@ export class SimulatedConnection implements Connection {
     if (this.state !== "open") return;
     const queuedMs = Math.max(0, (this.#inFlight.at(-1)?.arrivesAt ?? 0) - this.#time.nowMs);
     const delayMs = Math.max(queuedMs, this.#path.delayMs()) + this.#datagramMs;
-    this.#transmit(delayMs, () => this.#path.receive(splitFrames(framedDatagram)[0]!));
+    const datagram = splitFrames(framedDatagram)[0]!;
+    this.#path.onSend?.(datagram, this.#time.nowMs + delayMs);
+    this.#transmit(delayMs, () => this.#path.receive(datagram));
   }
 
   /** The kernel still delivers what was sent, so it may arrive after its copy by UDP. */

@@ -145,7 +145,7 @@ Deno.test("flights and fault counts match a naive scan of all datagrams", () => 
   let again = 0;
   let doubled = 0;
   for (const order of ORDERS) {
-    // Without size probes, all datagrams are msgpack, and there are no parity datagrams.
+    // Without an MTU, there are no parity datagrams, so all datagrams are msgpack.
     const drawn = SEEDS.map((seed) => ({ ...drawRun(seed, order), mtuBytes: undefined }));
     for (const options of [...drawn, ...overflowRuns(order)]) {
       const { log, result, trace } = observe(options);
