@@ -15,7 +15,9 @@ Deno.test("a short, slow path stays busy although acknowledgements queue behind 
 });
 
 Deno.test("a short path that drops the first window isn't taken for loopback", () => {
-  const { used } = measure(4, 1, { durationMs: 4000 });
+  // A single run uses anything from 70% to 95%.
+  const shares = [1, 2, 3, 4].map((seed) => measure(4, 1, { seed, durationMs: 4000 }).used);
+  const used = shares.reduce((sum, share) => sum + share) / shares.length;
   assert.ok(used > 0.75, `used ${used}`);
 });
 
