@@ -34,10 +34,10 @@ ioTest("without a seed a new one is drawn and printed, and it repeats the campai
 
 /**
  * Runs with changing membership take long to shrink, so only one of their bugs per property is
- * tested here; `order_bugs_test.ts` tests all of them.
+ * tested here, and none that needs a backlog; `order_bugs_test.ts` tests all of them.
  */
 const SHRUNK = [...ORDER_BUGS.values()].filter(({ name }) =>
-  !VIEW_BUGS.some((bug) => bug.name === name) ||
+  (name !== "tcp-trusted" && !VIEW_BUGS.some((bug) => bug.name === name)) ||
   ["majority-of-answers", "rest-forgotten", "rest-repeated", "old-frames"].includes(name)
 );
 
