@@ -122,7 +122,7 @@ mpcomm_tune() {
   case " $* " in
   ' participant'*' --stdin '* | ' coordinator status '* | ' coordinator remove '* | *' --help'*)
     mpcomm_tuning= ;;
-  ' peer '*) mpcomm_tuning='--no-code-cache --v8-flags=--invocation-count-for-turbofan=300000' ;;
+  ' peer '*) mpcomm_tuning='--no-code-cache --v8-flags=--invocation-count-for-turbofan=60000' ;;
   ' participant '*)
     mpcomm_set MALLOC_ARENA_MAX 1 # glibc would keep a pool for each thread.
     mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=2,--no-turbofan,--no-sparkplug,--single-threaded-gc' ;;

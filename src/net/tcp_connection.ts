@@ -113,6 +113,9 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   #isMalformed = false;
   #isClosed = false;
 
+  /** Whether the peer may close in the middle of a message without counting as malformed. */
+  mayEndInFrame = false;
+
   /** Takes ownership of an open connection. */
   constructor(conn: ByteStream, options: ConnectionOptions = {}) {
     this.#conn = conn;
@@ -366,7 +369,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
 
   #handleEndOfStream(): void {
     // The connection is only half closed, so replies can still be sent.
-    if (this.#reader.pendingBytes === 0) this.#closeReason ??= CLOSED_BY_PEER;
+    if (this.#reader.pendingBytes === 0 || this.mayEndInFrame) this.#closeReason ??= CLOSED_BY_PEER;
     else this.#failMalformed(new Error("it ended in the middle of a frame"));
   }
 

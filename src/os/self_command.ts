@@ -35,7 +35,7 @@ export const BUNDLE_FLAGS: readonly string[] = [
  */
 export const PEER_FLAGS: readonly string[] = [
   "--no-code-cache",
-  "--v8-flags=--invocation-count-for-turbofan=300000",
+  "--v8-flags=--invocation-count-for-turbofan=60000",
 ];
 
 export interface SelfCommand {

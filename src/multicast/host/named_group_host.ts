@@ -248,10 +248,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
 
   /** The current members in join order, followed by known non-members. */
   get memberStatuses(): readonly MemberStatus[] {
-    const statuses = this.#group?.memberStatuses(performance.now()) ?? [];
-    return statuses.map(({ path, ...status }) =>
-      path === undefined ? status : { ...status, path: this.#network.withDatagramSize(path) }
-    );
+    return this.#group?.memberStatuses(performance.now()) ?? [];
   }
 
   get stats(): GroupStats & GroupTraffic {

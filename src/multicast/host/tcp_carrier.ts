@@ -51,12 +51,18 @@ export class TcpCarrier {
     if (!network.acceptConnection(group, backlog!.from, id, connection)) return;
     const { receive, socket } = this.#options;
     using _ = socket.shareEventLoop();
+    connection.mayEndInFrame = true; // The sender discards its queue when it closes.
     void connection.send(BACKLOG_REPLY);
     for (;;) {
       const frames = await connection.receiveFrames();
       if (frames === undefined) return;
       const now = performance.now();
-      for (const datagram of splitFrames(frames)) receive(datagram, now);
+      try {
+        for (const datagram of splitFrames(frames)) receive(datagram, now);
+      } catch (error) {
+        // A broken invariant must end the process. The server would only close the connection.
+        return reportError(error);
+      }
       socket.scheduleTurn();
     }
   }
@@ -76,11 +82,11 @@ class OutgoingConnection implements Connection {
     void this.#run(request);
   }
 
-  send(framedDatagram: Uint8Array): void {
+  send(frames: Uint8Array, datagramCount: number): void {
     if (this.#options.isReachable?.(this.#member) === false) this.close();
     if (this.state !== "open") return;
-    this.#options.socket.countSent(framedDatagram.length);
-    void this.#connection!.sendFrame(framedDatagram);
+    this.#options.socket.countSent(frames.length, datagramCount);
+    void this.#connection!.sendFrame(frames);
   }
 
   close(): void {

@@ -236,6 +236,7 @@ export type ConnectionState = "closed" | "opening" | "open";
 export interface TcpOutbox {
   /** The lowest state of any connection. */
   readonly state: ConnectionState;
+  /** Opens those that are closed. */
   open(): void;
   close(): void;
   /** Sends a data frame through each connection that is open. */

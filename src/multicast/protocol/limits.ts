@@ -33,8 +33,8 @@ export interface GroupLimits {
 }
 
 export const GROUP_LIMITS: GroupLimits = Object.freeze({
-  holdbackLimit: 65_536,
-  reorderLimit: 32_768,
+  holdbackLimit: 32_768,
+  reorderLimit: 16_384,
   // The receive buffer of a UDP socket on Linux, including the kernel's overhead.
   sharedBufferBytes: 212_992,
   gapLimit: MAX_GAPS_PER_FRAME,

@@ -90,14 +90,16 @@ export class SimulatedConnection implements Connection {
     this.#leaveOpeningAfter(REPLY_TIMEOUT_MS, "closed");
   }
 
-  send(framedDatagram: Uint8Array): void {
-    if (this.state !== "open") return;
+  send(frames: Uint8Array): void {
+    if (this.state === "open") splitFrames(frames).forEach(this.#sendDatagram);
+  }
+
+  readonly #sendDatagram = (datagram: Uint8Array): void => {
     const queuedMs = Math.max(0, (this.#inFlight.at(-1)?.arrivesAt ?? 0) - this.#time.nowMs);
     const delayMs = Math.max(queuedMs, this.#path.delayMs()) + this.#datagramMs;
-    const datagram = splitFrames(framedDatagram)[0]!;
     this.#path.onSend?.(datagram, this.#time.nowMs + delayMs);
     this.#transmit(delayMs, () => this.#path.receive(datagram));
-  }
+  };
 
   /** The kernel still delivers what was sent, so it may arrive after its copy by UDP. */
   close(): void {

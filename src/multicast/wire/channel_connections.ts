@@ -1,7 +1,7 @@
 /** The TCP connections of one channel, which carry the same datagrams as UDP does, only larger. */
 
 import type { ProcessId } from "../../base/process.ts";
-import { frameBody } from "../../codec/framing.ts";
+import { HEADER_BYTES, writeFrameLength } from "../../codec/framing.ts";
 import type { ConnectionState, Frame, TcpOutbox } from "../protocol/frame.ts";
 import type { Member } from "../protocol/views/view.ts";
 import { DatagramWriter } from "./datagram_writer.ts";
@@ -9,14 +9,17 @@ import { DatagramWriter } from "./datagram_writer.ts";
 /** A receiver decodes only whole datagrams, so larger ones would stall it on a slow path. */
 const DATAGRAM_BYTES = 16_000;
 
+/** Collects datagrams for one write. All connections share its copy, so none has to join them. */
+const batch = new Uint8Array(4 * (HEADER_BYTES + DATAGRAM_BYTES));
+
 /** A larger group stays on UDP, since each member would need two connections to every other. */
 const MAX_MEMBERS = 32;
 
 /** The sending end of a connection. None of its methods calls back into the protocol. */
 export interface Connection {
   readonly state: ConnectionState;
-  /** Sends a datagram with its length prefix. The bytes never change. */
-  send(framedDatagram: Uint8Array): void;
+  /** Sends this many datagrams, each with its length prefix. The bytes never change. */
+  send(frames: Uint8Array, datagramCount: number): void;
   close(): void;
 }
 
@@ -62,9 +65,11 @@ export class ChannelConnections implements TcpOutbox {
   }
 
   open(): void {
-    this.close();
-    this.#outgoing = this.#members.toSpliced(this.#self, 1)
-      .map((member) => this.#connect!(member, this.#channelId, this.#self));
+    this.#outgoing = this.#members.toSpliced(this.#self, 1).map((member, i) => {
+      const connection = this.#outgoing[i];
+      const isUsable = connection !== undefined && connection.state !== "closed";
+      return isUsable ? connection : this.#connect!(member, this.#channelId, this.#self);
+    });
   }
 
   /** Closes the outgoing connections. */
@@ -74,10 +79,21 @@ export class ChannelConnections implements TcpOutbox {
   }
 
   multicast(frame: Frame): void {
+    let length = 0;
+    let datagramCount = 0;
+    const flush = (): void => {
+      const frames = batch.slice(0, length);
+      for (const connection of this.#outgoing) connection.send(frames, datagramCount);
+      length = datagramCount = 0;
+    };
     this.#writer.write(frame, (datagram) => {
-      const framedDatagram = frameBody(datagram);
-      for (const connection of this.#outgoing) connection.send(framedDatagram);
+      if (length + HEADER_BYTES + datagram.length > batch.length) flush();
+      writeFrameLength(batch, datagram.length, length);
+      batch.set(datagram, length + HEADER_BYTES);
+      length += HEADER_BYTES + datagram.length;
+      datagramCount++;
     });
+    flush();
   }
 
   /** Returns whether a connection is meant for this process. If so, it replaces the sender's last. */

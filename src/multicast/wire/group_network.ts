@@ -4,7 +4,6 @@
  */
 
 import type { BumpAllocator } from "../../base/bump_allocator.ts";
-import type { PathState } from "../../base/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import { SAFE_DATAGRAM_BYTES } from "../../codec/tuples.ts";
 import { Frame, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
@@ -78,11 +77,6 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
   /** Returns the maximum fragment size in a view with `memberCount` members. */
   readonly fragmentBytes = (memberCount: number): number =>
     this.#maxDatagramBytes - maxHeaderBytes(memberCount);
-
-  /** Fills in a path's datagram size. */
-  withDatagramSize(path: PathState): PathState {
-    return { ...path, datagramBytes: this.#maxDatagramBytes };
-  }
 
   /** Passes a datagram to `group`. Datagrams of other groups and unknown channels are ignored. */
   receive(bytes: Uint8Array, group: GroupReceiver, now: Millis): void {

@@ -13,6 +13,9 @@ const FILLER_TEXT = "the quick brown fox jumps over the lazy dog and the lamp go
 /** Room for the longest `SENDER:SEQ `. */
 const MAX_HEADER_BYTES = 32;
 
+/** Up to this length, a loop compares faster than a native call. */
+const MAX_LOOP_BYTES = 96;
+
 const encoder = new TextEncoder();
 
 /** Creates and verifies the payloads of one run, which all have the same size. */
@@ -56,8 +59,13 @@ export class Payloads {
       if (payload[i] !== this.#header[i]) return false;
     }
     const text = this.#text(sender, seq, headerBytes);
-    // A byte loop would take ten times as long.
-    return Buffer.compare(payload.subarray(headerBytes), text) === 0;
+    if (text.length > MAX_LOOP_BYTES) {
+      return Buffer.compare(payload.subarray(headerBytes), text) === 0;
+    }
+    for (let i = 0; i < text.length; i++) {
+      if (payload[headerBytes + i] !== text[i]) return false;
+    }
+    return true;
   }
 
   /** Returns the text that follows the message's header. */
@@ -89,8 +97,10 @@ function writeHeader(buffer: Uint8Array, sender: ProcessId, seq: number): number
 function writeDecimal(buffer: Uint8Array, at: number, value: number): number {
   let end = at + 1;
   for (let power = 10; power <= value; power *= 10) end++;
-  for (let i = end - 1, rest = value; i >= at; i--, rest = rest / 10 >>> 0) {
-    if (i < buffer.length) buffer[i] = 0x30 + rest % 10;
+  for (let i = end - 1, rest = value >>> 0; i >= at; i--) {
+    const quotient = rest / 10 | 0;
+    if (i < buffer.length) buffer[i] = 0x30 + rest - 10 * quotient;
+    rest = quotient;
   }
   return Math.min(end, buffer.length);
 }

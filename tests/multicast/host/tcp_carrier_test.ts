@@ -35,6 +35,8 @@ class Host {
   readonly warnings: string[] = [];
   sentBytes = 0;
   isReachable = true;
+  /** What the protocol throws on each frame. */
+  bug: Error | null = null;
   /** The number of connections that keep the socket from blocking the thread. */
   eventLoopShares = 0;
   /** The number of incoming connections that have ended or were refused. */
@@ -49,6 +51,7 @@ class Host {
     const group = {
       receive: () => assert.fail("a view message"),
       receiveFrame: (_channelId, { payloads }) => {
+        if (this.bug !== null) throw this.bug;
         this.payloads.push(...payloads);
         return true;
       },
@@ -84,6 +87,7 @@ class Host {
       acceptBacklog: async (watch, connection) => {
         await this.carrier.accept(watch, connection, this.network);
         this.endedCount++;
+        if (connection.isMalformed) this.warnings.push("malformed");
         this.#changed.notify();
       },
     });
@@ -199,7 +203,7 @@ ioTest("a closed port, an earlier release's reply and its silence count as refus
     carrier.connect(earlier, RUN + 1, 0),
   ];
   for (const connection of connections) {
-    connection.send(framedDatagram("too early"));
+    connection.send(framedDatagram("too early"), 1);
     assert.equal(await stateAfter("opening", connection), "closed");
   }
   await server.close();
@@ -241,8 +245,8 @@ ioTest("a sender's second connection replaces its first", async () => {
   const second = carrier.connect(receiver.member, RUN, 0);
   assert.equal(await stateAfter("opening", second), "open");
   assert.equal(await stateAfter("open", first), "closed");
-  first.send(framedDatagram("first"));
-  second.send(framedDatagram("second"));
+  first.send(framedDatagram("first"), 1);
+  second.send(framedDatagram("second"), 1);
   await receiver.until("frame", () => receiver.payloads.length > 0);
   assert.deepEqual(receiver.payloads, [text("second")]);
   assert.equal(other.tcp.state, "open");
@@ -258,10 +262,47 @@ ioTest("malformed contents of a connection are counted, and later frames still p
     datagramsOf(frameOf(0, [text("cut short")]))[0].subarray(0, -1),
     encodeViewMessage({ group: RUN, view: 1, from: sender.member, body: { type: "alive" } }),
   ];
-  for (const bytes of malformed) connection.send(frameBody(bytes));
-  connection.send(framedDatagram("valid"));
+  for (const bytes of malformed) connection.send(frameBody(bytes), 1);
+  connection.send(framedDatagram("valid"), 1);
   await receiver.until("frame", () => receiver.payloads.length > 0);
   assert.deepEqual([receiver.network.malformed, receiver.payloads], [3, [text("valid")]]);
+});
+
+ioTest("a sender that closes in the middle of a datagram isn't malformed", async () => {
+  await using hosts = await startHosts();
+  const [sender, receiver] = hosts;
+  const connection = sender.carrier.connect(receiver.member, RUN, 0);
+  assert.equal(await stateAfter("opening", connection), "open");
+  const whole = framedDatagram("whole");
+  connection.send(Uint8Array.of(...whole, ...whole.subarray(0, -1)), 2);
+  await receiver.until("frame", () => receiver.payloads.length > 0);
+  connection.close();
+  await receiver.until("end", () => receiver.endedCount === 1);
+  assert.deepEqual(receiver.warnings, []);
+});
+
+ioTest("an exception in the protocol is uncaught, as it is for a datagram", async () => {
+  await using hosts = await startHosts();
+  const [sender, receiver] = hosts;
+  const uncaught = Promise.withResolvers();
+  addEventListener("error", (event) => {
+    event.preventDefault();
+    uncaught.resolve(event.error);
+  }, { once: true });
+  receiver.bug = new Error("a broken invariant");
+  assert.equal(await open(sender), "open");
+  sender.tcp.multicast(frameOf(0, [text("any")]));
+  assert.equal(await uncaught.promise, receiver.bug);
+});
+
+ioTest("opening again replaces only the connections that are closed", async () => {
+  await using hosts = await startHosts();
+  const [sender, healthy, restarted] = hosts;
+  assert.equal(await open(sender), "open");
+  restarted.network.closeConnections();
+  assert.equal(await stateAfter("open", sender.tcp), "closed");
+  assert.equal(await open(sender), "open");
+  assert.deepEqual([healthy.endedCount, restarted.endedCount], [0, 1]);
 });
 
 ioTest("an emulated partition breaks a connection when it is used", async () => {

@@ -314,13 +314,13 @@ Deno.test("a stream's memory at the receivers is bounded, and it resumes when th
   const [{ process: sender }, , stuck] = group.members as [VirtualMember, unknown, VirtualMember];
   let multicast = 0;
   group.runUntil(() => {
-    for (; multicast < 72_000 && sender.isWritable; multicast++) {
+    for (; multicast < 40_000 && sender.isWritable; multicast++) {
       sender.multicast(new Uint8Array(0), group.now);
     }
     return false;
   }, 2000);
-  assert.equal(stuck.journal.length, 65_536, "exactly the limit is held back");
-  assert.ok(multicast > 65_536);
+  assert.equal(stuck.journal.length, 32_768, "exactly the limit is held back");
+  assert.ok(multicast > 32_768);
   assert.equal(stuck.delivered.length, 0);
 
   isLinkDown = false;
@@ -357,24 +357,24 @@ Deno.test("a multicast for which there is no room is refused whole, and changes 
   const [{ process, journal }, other] = group.members as [VirtualMember, VirtualMember];
   other.isPaused = true;
   // Each message takes a slot, even when the group isn't writable. Three slots remain.
-  for (let seq = 1; seq <= 65_533; seq++) process.multicast(textPayload(0, seq), group.now);
+  for (let seq = 1; seq <= 32_765; seq++) process.multicast(textPayload(0, seq), group.now);
   assert.equal(process.isWritable, false);
   const fourFragments = new Uint8Array(5000);
   assert.throws(() => process.multicast(fourFragments, group.now), {
     name: "RangeError",
     message: "No room for 4 segments: wait until the group is writable",
   });
-  assert.equal(process.multicastCount, 65_533);
-  assert.equal(journal.length, 65_533);
-  for (let seq = 65_534; seq <= 65_536; seq++) process.multicast(textPayload(0, seq), group.now);
+  assert.equal(process.multicastCount, 32_765);
+  assert.equal(journal.length, 32_765);
+  for (let seq = 32_766; seq <= 32_768; seq++) process.multicast(textPayload(0, seq), group.now);
   assert.throws(() => process.stop(group.now), /^RangeError: No room for 1 segments/);
 
   other.isPaused = false;
-  assert.ok(group.runUntil(() => process.deliveredCount === 65_536 && process.isWritable, 60_000));
+  assert.ok(group.runUntil(() => process.deliveredCount === 32_768 && process.isWritable, 60_000));
   for (const { process } of group.members) process.stop(group.now);
   assert.ok(group.runUntil(() => group.members.every((m) => m.process.areAllFinished), 60_000));
   assert.deepEqual(group.violations, []);
-  assert.equal(other.process.deliveredCount, 65_536);
+  assert.equal(other.process.deliveredCount, 32_768);
 });
 
 Deno.test(

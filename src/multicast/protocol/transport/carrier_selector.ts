@@ -86,11 +86,11 @@ export interface CarrierContext {
   readonly stream: Pick<
     OutgoingStream,
     | "stableBytes"
+    | "hasUnstable"
     | "isWindowFull"
     | "hasManySegmentsInFlight"
     | "udpWindowBytes"
     | "usesTcp"
-    | "takeRandomLoss"
     | "switchToTcp"
     | "switchToUdp"
   >;
@@ -136,9 +136,11 @@ export class CarrierSelector {
   #wasFullInPeriod = true;
   /** Whether, at any time in this period, more was in flight than a light load explains. */
   #wasBusyInPeriod = false;
+  /** Whether segments were in flight when this period began. */
+  #wasWaitingInPeriod = false;
   #roundTripMs: Millis = 0;
   /** The rate of the previous period on this carrier, and whether it had grown. */
-  #previousRate = 0;
+  #previousRate: number | null = null;
   #isGrowing = true;
   #windowBytes = 0;
 
@@ -159,14 +161,19 @@ export class CarrierSelector {
 
   /** Opens the connections. A call before a backlog saves it their round trips. */
   connect(): void {
-    const { tcp } = this.#context;
-    if (tcp.state === "closed") tcp.open();
+    this.#context.tcp.open();
+  }
+
+  /** Saves a trial of TCP, which would take two seconds to show that it is slower. */
+  onRandomLoss(now: Millis): void {
+    this.#tcpRate = 0;
+    this.#suspendedUntil = Math.max(this.#suspendedUntil, now + FIRST_SUSPENSION_MS);
+    this.#switchToUdp(now);
   }
 
   /** Call this before each transmission, when the application has queued what it may. */
   tick(now: Millis): void {
     const { stream, tcp } = this.#context;
-    if (stream.takeRandomLoss(now)) this.#avoidLossyPath(now);
     if (this.#backlogSince === Infinity) {
       if (!stream.isWindowFull) return;
       this.#backlogSince = now;
@@ -225,9 +232,11 @@ export class CarrierSelector {
     const rate = this.#period.rate(this.#context.stream.stableBytes, now);
     if (!this.#wasBusyInPeriod && rate < this.#assumedUdpRate) return this.#endBacklog(now);
     // A rate says nothing about a carrier that wasn't the bottleneck.
-    const isCarrierRate = this.#wasFullInPeriod || rate === 0;
-    this.#isGrowing = rate > GROWTH_FACTOR * this.#previousRate;
-    this.#previousRate = rate;
+    const isStalled = rate === 0 && this.#wasWaitingInPeriod;
+    const isCarrierRate = this.#wasFullInPeriod || isStalled;
+    this.#isGrowing = rate > GROWTH_FACTOR * (this.#previousRate ?? 0);
+    // The first period includes what the other carrier had in flight, which would hide the growth.
+    this.#previousRate = this.#previousRate === null ? 0 : rate;
     this.#startPeriod(now);
     if (isCarrierRate && !this.#isGrowing) this.#compareCarriers(rate, now);
   }
@@ -251,23 +260,17 @@ export class CarrierSelector {
     this.#suspendTcp(rate, now);
   }
 
-  /** Saves a trial of TCP, which would take two seconds to show that it is slower. */
-  #avoidLossyPath(now: Millis): void {
-    this.#tcpRate = 0;
-    this.#suspendedUntil = Math.max(this.#suspendedUntil, now + FIRST_SUSPENSION_MS);
-    this.#switchToUdp(now);
-  }
-
   #suspendTcp(rate: number, now: Millis): void {
-    this.#context.tcp.close();
-    this.#hasConnected = false;
     this.#tcpRate = rate;
     this.#suspendedUntil = now + this.#suspension.next();
     this.#switchToUdp(now);
   }
 
+  /** Also closes the connections, since a host answers datagrams faster without them. */
   #switchToUdp(now: Millis): void {
-    const { stream, onRewind } = this.#context;
+    const { stream, tcp, onRewind } = this.#context;
+    tcp.close();
+    this.#hasConnected = false;
     if (!stream.usesTcp) return;
     stream.switchToUdp();
     onRewind();
@@ -305,12 +308,13 @@ export class CarrierSelector {
     this.#period = new Interval(this.#context.stream.stableBytes, now);
     this.#wasFullInPeriod = true;
     this.#wasBusyInPeriod = false;
+    this.#wasWaitingInPeriod = this.#context.stream.hasUnstable;
   }
 
   #restartMeasuring(now: Millis): void {
     this.#startRound(now);
     this.#startPeriod(now);
-    this.#previousRate = 0;
+    this.#previousRate = null;
     this.#isGrowing = true;
   }
 }

@@ -149,6 +149,7 @@ export class MemberLink {
   cancelRepairs(): void {
     this.requestedRanges = [];
     this.repairAt = Infinity;
+    this.recentRepairs.cancelDuplicates();
   }
 
   /** Call this when the member has sent new information, or is no longer awaited. */

@@ -127,7 +127,7 @@ export class OutgoingStream {
   #tcpWindowBytes = Infinity;
   /** The size of the stable segments that TCP has carried. */
   #tcpStableBytes = 0;
-  /** A missing segment, which counts as lost rather than reordered if q still lacks it at `at`. */
+  /** A missing segment, which counts as lost rather than reordered if q still lacks it after `at`. */
   #suspectedLoss: { readonly q: ProcessId; readonly seq: number; readonly at: Millis } | null =
     null;
 
@@ -192,6 +192,10 @@ export class OutgoingStream {
   /** The last segment that all members have received. */
   get stableSeq(): number {
     return this.#stableSeq;
+  }
+
+  get hasUnstable(): boolean {
+    return this.#stableSeq < this.#lastSentSeq;
   }
 
   get hasUnsent(): boolean {
@@ -390,6 +394,7 @@ export class OutgoingStream {
 
   /** Records that these segments were lost on the way to q. */
   onLoss(q: ProcessId, firstSeq: number, lastSeq: number, now: Millis): void {
+    if (this.isInTcp(firstSeq)) return; // Then q had no room for them.
     const window = this.#windows[q]!;
     const endBytes = this.#sentBytes.upTo(lastSeq);
     const bytes = endBytes - this.#sentBytes.upTo(firstSeq - 1);
@@ -404,11 +409,15 @@ export class OutgoingStream {
     window.onRepairRequested(bytes, endBytes, this.#sentBytes.totalBytes);
   }
 
-  /** Returns whether a long path has lost a datagram at random since the last call. */
-  takeRandomLoss(now: Millis): boolean {
-    if (this.#suspectedLoss === null || now < this.#suspectedLoss.at) return false;
+  /**
+   * Returns whether q's latest acknowledgement shows that a long path has lost a datagram at random.
+   * A timer wouldn't do, since q may only be paused.
+   */
+  confirmRandomLoss(q: ProcessId, ackedSeq: number, now: Millis): boolean {
+    const loss = this.#suspectedLoss;
+    if (loss?.q !== q || (ackedSeq < loss.seq && now < loss.at)) return false;
     this.#suspectedLoss = null;
-    return true;
+    return ackedSeq < loss.seq;
   }
 
   /** Records that every segment up to `seq` has either reached q or been lost. */
@@ -420,7 +429,6 @@ export class OutgoingStream {
   /** Records that every segment up to `seq` has reached q. */
   onAcked(q: ProcessId, seq: number, now: Millis): void {
     assert(seq <= this.highestSentSeq, "only a sent segment is acknowledged");
-    if (this.#suspectedLoss?.q === q && seq >= this.#suspectedLoss.seq) this.#suspectedLoss = null;
     const bytes = this.#sentBytes.upTo(Math.min(seq, this.#lastSentSeq));
     this.#windows[q]!.onAcked(bytes, this.#sentBytes.totalBytes, now);
     this.#updateLimits();

@@ -80,4 +80,8 @@ export class RecentRepairs {
     while (now >= this.deadline) due.push(this.#awaitingDuplicate.shift()!);
     return due;
   }
+
+  cancelDuplicates(): void {
+    this.#awaitingDuplicate.length = 0;
+  }
 }

@@ -317,6 +317,11 @@ export class ReliableMulticast {
     this.#receiveSegments(frame, link);
     this.#ackMatrix.applyPendingClock(q);
     const ackedSeq = this.#ackMatrix.ackedSeq(q, this.#self);
+    // The acknowledgements in a frame that has waited in a connection are stale.
+    const isFromTcp = frame.flags & FrameFlag.usesTcp && frame.timestamps.length > 0;
+    if (!isFromTcp && this.#outgoing.confirmRandomLoss(q, ackedSeq, now)) {
+      this.#carrierSelector?.onRandomLoss(now);
+    }
     if (frame.gaps.length > 0) {
       this.#retransmitter.receiveNack(q, link, ackedSeq, frame.gaps, now);
     }

@@ -30,6 +30,14 @@ function assertNothingLost(world: CarrierWorld): void {
   assert.equal(world.malformedCount, 0);
 }
 
+/** Process 2 multicasts too, so that its frames show what it is still missing. */
+function runWithReplies(world: CarrierWorld, ms: number): void {
+  for (let i = 0; i < ms; i += 10) {
+    world.processes[2]!.multicast(new Uint8Array(1), world.time.nowMs);
+    world.run(10);
+  }
+}
+
 Deno.test("single messages and a burst that fits the window open no connection", () => {
   const world = new CarrierWorld();
   world.run(1000, 0.1);
@@ -102,13 +110,13 @@ Deno.test("a steady load that UDP can carry ends up on UDP", () => {
   assertNothingLost(world);
 });
 
-Deno.test("the next backlog uses the same connections", () => {
+Deno.test("the connections close after a backlog, and the next one opens new ones", () => {
   const world = worldOnTcp();
   assertNothingLost(world);
+  assert.deepEqual(world.connections.map(({ state }) => state), ["closed", "closed"]);
   world.waitingCount = Infinity;
-  world.run(200);
+  world.run(300);
   assertOnTcp(world);
-  assert.equal(world.connections.length, 2);
 });
 
 Deno.test("if one member refuses, UDP carries the backlog, and retries get rarer", () => {
@@ -136,6 +144,17 @@ Deno.test("a connection that stalls with the last messages gives way too", () =>
   world.tcpRates[2] = 0;
   world.run(5);
   assertNothingLost(world);
+});
+
+Deno.test("a period in which nothing was waiting for an acknowledgement is no stall", () => {
+  const world = worldOnTcp({ roundTripMs: 180 });
+  for (let idleMs = 600; idleMs < 1000; idleMs += 100) {
+    world.waitingCount = 0;
+    world.run(idleMs);
+    world.waitingCount = Infinity;
+    world.run(1500);
+    assertOnTcp(world);
+  }
 });
 
 Deno.test("a connection that is slower than UDP gives way within 2 s, and is tried again later", () => {
@@ -167,7 +186,7 @@ Deno.test("a random loss on a long path postpones TCP", () => {
   const world = new CarrierWorld({ roundTripMs: 100 });
   world.lossCount = 1;
   world.waitingCount = Infinity;
-  world.run(300);
+  runWithReplies(world, 300);
   assertOnUdp(world, 9700);
   world.run(1000);
   assertOnTcp(world);
@@ -179,7 +198,7 @@ Deno.test("a datagram that is requested, but was only late, doesn't postpone TCP
   world.lossCount = 1;
   world.lostDelayMs = 30;
   world.waitingCount = Infinity;
-  world.run(1000);
+  runWithReplies(world, 1000);
   assert.ok(world.sender.retransmittedCount > 0);
   assertOnTcp(world);
 });
@@ -189,10 +208,22 @@ for (const [roundTripMs, lossCount] of [[100, 10], [2, 1]] as const) {
     const world = new CarrierWorld({ roundTripMs });
     world.lossCount = lossCount;
     world.waitingCount = Infinity;
-    world.run(1000);
+    runWithReplies(world, 1000);
     assertOnTcp(world);
   });
 }
+
+Deno.test("a segment that a full receiver drops doesn't count as random loss", () => {
+  const world = worldOnTcp({ roundTripMs: 100 });
+  const receiver = world.processes[2]!;
+  const { hasRoom } = receiver;
+  receiver.hasRoom = () => false;
+  world.run(5);
+  receiver.hasRoom = hasRoom;
+  world.run(1000);
+  assertOnTcp(world);
+  assertNothingLost(world);
+});
 
 Deno.test("lost acknowledgements are requested again, without a retransmission", () => {
   const world = worldOnTcp();

@@ -1,7 +1,7 @@
 /** A group in virtual time in which process 0 sends, over scripted UDP paths and connections. */
 
 import type { Order } from "../../../../src/base/process.ts";
-import { HEADER_BYTES } from "../../../../src/codec/framing.ts";
+import { splitFrames } from "../../../../src/codec/framing.ts";
 import type { ConnectionState } from "../../../../src/multicast/protocol/frame.ts";
 import { GroupProcess } from "../../../../src/multicast/protocol/group_process.ts";
 import { finishTurn } from "../../../../src/multicast/protocol/turn.ts";
@@ -26,7 +26,7 @@ class Pipe {
 export class CarrierWorld {
   readonly time = new VirtualTime();
   readonly processes: GroupProcess[] = [];
-  /** The numbers of the messages that each process has delivered. */
+  /** The numbers of process 0's messages that each process has delivered. */
   readonly delivered: number[][] = Array.from({ length: SIZE }, () => []);
   readonly connections: { state: ConnectionState }[] = [];
   readonly #networks: GroupNetwork[] = [];
@@ -64,8 +64,10 @@ export class CarrierWorld {
           ...network.open(RUN, members, self),
           onMulticast() {},
           onReceive() {},
-          deliver: (_sender, _seq, _time, payload) =>
-            this.delivered[self]!.push(new DataView(payload.slice(0, 4).buffer).getUint32(0)),
+          deliver: (sender, _seq, _time, payload) => {
+            if (sender !== 0) return;
+            this.delivered[self]!.push(new DataView(payload.slice(0, 4).buffer).getUint32(0));
+          },
         }),
       );
     }
@@ -122,14 +124,16 @@ export class CarrierWorld {
     const connection = {
       state: "opening" as ConnectionState,
       close: () => void (connection.state = "closed"),
-      send: (framed: Uint8Array) => {
-        if (to === 2) this.tcpBytes += framed.length;
+      send: (frames: Uint8Array) => {
+        if (to === 2) this.tcpBytes += frames.length;
         isStalled ||= this.tcpRates[to] === 0;
         if (isStalled) return;
-        const leftAt = pipe.pass(framed.length, this.tcpRates[to]!, this.time.nowMs);
-        this.time.at(leftAt + this.#oneWayMs, () => {
-          if (connection.state === "open") this.#receive(to, framed.subarray(HEADER_BYTES));
-        });
+        for (const datagram of splitFrames(frames)) {
+          const leftAt = pipe.pass(datagram.length, this.tcpRates[to]!, this.time.nowMs);
+          this.time.at(leftAt + this.#oneWayMs, () => {
+            if (connection.state === "open") this.#receive(to, datagram);
+          });
+        }
       },
     };
     this.time.after(4 * this.#oneWayMs, () => {

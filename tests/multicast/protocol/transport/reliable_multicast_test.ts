@@ -172,9 +172,9 @@ Deno.test("a segment that is too far ahead is dropped, and requested once it fit
 Deno.test("a segment with a huge number is dropped, and only its existence is recorded", () => {
   const link = new Link();
   link.receive(0, 2 ** 32 - 1, 2 ** 32 - 1);
-  link.receive(0, 32_770, 32_770);
+  link.receive(0, 16_386, 16_386);
   link.tick(60);
-  assert.deepEqual(link.requests, [[1, 32_768]]);
+  assert.deepEqual(link.requests, [[1, 16_384]]);
   link.receive(61, 1, 1);
   assert.deepEqual(link.accepted, ["1:1@10=1"]);
 });
