@@ -444,7 +444,7 @@ import "./multicast/simulator/order_simulation_test.ts";
 import "./multicast/simulator/order_swarm_test.ts";
 import "./multicast/simulator/path_simulation_test.ts";
 import "./multicast/simulator/simulated_channels_test.ts";
-import "./multicast/simulator/virtual_networks_test.ts";
+import "./multicast/simulator/simulated_connection_test.ts";
 import "./multicast/wire/control_messages_test.ts";
 import "./multicast/wire/datagram_malformed_test.ts";
 import "./multicast/wire/datagram_test.ts";

@@ -78,10 +78,9 @@ export const blocks = [
     ],
     [
       "peer",
-      "UDP for multicasts, TCP at the same port for backlogs, and TCP for start signals and " +
-      "logs, all on the host of --listen. By default, any free ports of the address from which " +
-      "it connects to the manager; or of all addresses, if a closed group's manager runs on this " +
-      "machine and others reach it.",
+      "UDP for multicasts and TCP for backlogs, runs and logs, both on the host of --listen. By " +
+      "default, any free ports of the address from which it connects to the manager; or of all " +
+      "addresses, if a closed group's manager runs on this machine and others reach it.",
     ],
     [
       "compare",
@@ -148,8 +147,7 @@ export const blocks = [
     [
       "ports",
       "Open the manager's TCP port to all members, each peer's UDP port to the others, and the TCP " +
-      "port with the same number to them and to the machine that runs compare. Without TCP " +
-      "between its members, a group still works, but is slower between regions.",
+      "port with the same number to them and to compare.",
     ],
     ["user", "Run it as a separate user, not as root: it needs no privileged port."],
     [
