@@ -38,7 +38,7 @@ const MESSAGE_BYTES = 50_000;
 const MAX_OUTSTANDING = 40;
 
 /** A busy machine must not cause a view change. A suspicion from TCP wouldn't wait for this. */
-const PATIENCE = ["--failure-timeout", "60s"];
+const FAILURE_TIMEOUT = ["--failure-timeout", "60s"];
 
 async function nft({ prefix: [command, ...args] }: Machine, script: string): Promise<string> {
   const output = await new Deno.Command(command, { args: [...args, "nft", script] }).output();
@@ -102,7 +102,7 @@ firewallTest("peers lose nothing when TCP is blocked, reset or dropped", async (
     "3",
     "--json",
     ...workload,
-    ...PATIENCE,
+    ...FAILURE_TIMEOUT,
   ];
   do {
     const ending = await runToEnd(compare, server);
@@ -151,7 +151,7 @@ async function runMembers(faults: readonly Fault[], { isDurable = false } = {}):
   Deno.writeTextFileSync(file, lines.join(""));
   const members = machines.all.map((machine, i) => {
     const data = isDurable ? ["--data", `${programs.folder}/${i}`] : [];
-    const words = ["member", "--machines", file, "--name", NAMES[i], ...data, ...PATIENCE];
+    const words = ["member", "--machines", file, "--name", NAMES[i], ...data, ...FAILURE_TIMEOUT];
     return programs.runProcess(words, machine);
   });
   await Promise.all(members.map((member) => untilView(member, NAMES.slice(0, members.length))));

@@ -64,10 +64,10 @@ const WINDOW_GAIN = 2;
 const START_WINDOW_GAIN = 4;
 
 /**
- * Busy processes inflate even the minimum round trip by up to this much. A window that covered it
+ * Busy processes inflate even the minimum round trip by about this much. A window that covered it
  * would let the fastest sender take ever more of their time.
  */
-const PROCESSING_MS: Millis = 10;
+const PROCESSING_MS: Millis = 5;
 
 /**
  * Instead, the senders get equal shares of this much for processing, which makes batches large

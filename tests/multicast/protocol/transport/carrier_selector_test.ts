@@ -82,6 +82,14 @@ Deno.test("about two bandwidth-delay products are in flight", () => {
   assert.ok(products > 1.5 && products < 2.5, `${products}`);
 });
 
+Deno.test("a path of 10 ms is filled, although processing could explain its round trip", () => {
+  const world = new CarrierWorld({ roundTripMs: 10 });
+  world.tcpRates.fill(30_000);
+  world.waitingCount = Infinity;
+  world.run(700);
+  assert.ok(world.run(100).tcp > 0.9 * 100 * 30_000);
+});
+
 Deno.test("a fast connection has at most 8 MiB in flight", () => {
   const world = new CarrierWorld({ roundTripMs: 200 });
   world.tcpRates.fill(Infinity);
