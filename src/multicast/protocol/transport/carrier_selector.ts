@@ -5,7 +5,7 @@
  *
  * ```text
  * on UDP, when the window is full for a round trip:    connect, then switch to TCP
- * on TCP, after a period with little traffic:          switch to UDP
+ * on TCP, after a while with little traffic:           switch to UDP
  * on a failed connection, or random loss far away:     switch to UDP, and suspend TCP
  * when a backlog's rate has stopped growing:           record it as this carrier's rate;
  *                                                      if the other's is higher, switch to that
@@ -37,6 +37,12 @@ const MIN_ROUND_MS: Millis = 100;
 /** A carrier's rate is measured over this many rounds, but at least this long. */
 const ROUNDS_PER_PERIOD = 3;
 const MIN_PERIOD_MS: Millis = 500;
+
+/**
+ * A connection's slow start takes about this many round trips. A pause in a backlog keeps the
+ * connections for as long, and at least for a period.
+ */
+const SLOW_START_ROUND_TRIPS = 16;
 
 /** A rate that grows by this factor from one period to the next is still in slow start. */
 const GROWTH_FACTOR = 1.5;
@@ -75,7 +81,7 @@ const PROCESSING_MS: Millis = 5;
  */
 const PROCESSING_BYTES = 320 * 1024;
 
-/** After a round with a lower rate, the window keeps this fraction of its size. */
+/** After a round with a full window and a lower rate, the window keeps this fraction of its size. */
 const WINDOW_DECAY = 7 / 8;
 
 /** Twice the largest send buffer that Linux gives a connection by default. */
@@ -134,14 +140,16 @@ export class CarrierSelector {
   /** Whether the window has been full in this round, and in each earlier round of this period. */
   #wasFullInRound = false;
   #wasFullInPeriod = true;
-  /** Whether, at any time in this period, more was in flight than a light load explains. */
-  #wasBusyInPeriod = false;
+  /** When the stream last had more traffic than a light load explains. */
+  #busyAt: Millis = 0;
   /** Whether segments were in flight when this period began. */
   #wasWaitingInPeriod = false;
   #roundTripMs: Millis = 0;
   /** The rate of the previous period on this carrier, and whether it had grown. */
   #previousRate: number | null = null;
   #isGrowing = true;
+  /** Whether TCP has grown or kept up since its last slow period. Busy receivers cause single ones. */
+  #hasDoneWell = false;
   #windowBytes = 0;
 
   /** The rate at which TCP last gave way. */
@@ -180,7 +188,7 @@ export class CarrierSelector {
       this.#restartMeasuring(now);
     }
     this.#wasFullInRound ||= stream.isWindowFull;
-    this.#wasBusyInPeriod ||= stream.isWindowFull || stream.hasManySegmentsInFlight;
+    if (stream.isWindowFull || stream.hasManySegmentsInFlight) this.#busyAt = now;
     if (this.#hasConnected && tcp.state === "closed") {
       CARRIER_COVERAGE.tcpFailed.hit();
       this.#suspendTcp(0, now);
@@ -219,7 +227,8 @@ export class CarrierSelector {
     const rate = this.#round.rate(stream.stableBytes, now);
     this.#startRound(now);
     if (stream.usesTcp) {
-      this.#setWindow(Math.max(this.#windowFor(rate), WINDOW_DECAY * this.#windowBytes));
+      const decay = wasWindowFull ? WINDOW_DECAY : 1;
+      this.#setWindow(Math.max(this.#windowFor(rate), decay * this.#windowBytes));
       this.#context.onTcpRound(!wasWindowFull ? "sender" : this.#isGrowing ? "start" : "path");
     }
     if (!wasWindowFull && !stream.usesTcp) return this.#endBacklog(now);
@@ -230,11 +239,14 @@ export class CarrierSelector {
 
   #endPeriod(now: Millis): void {
     const rate = this.#period.rate(this.#context.stream.stableBytes, now);
-    if (!this.#wasBusyInPeriod && rate < this.#assumedUdpRate) return this.#endBacklog(now);
+    if (rate >= this.#assumedUdpRate) this.#busyAt = now;
+    const maxPauseMs = Math.max(SLOW_START_ROUND_TRIPS * this.#roundTripMs, MIN_PERIOD_MS);
+    if (now >= this.#busyAt + maxPauseMs) return this.#endBacklog(now);
     // A rate says nothing about a carrier that wasn't the bottleneck.
     const isStalled = rate === 0 && this.#wasWaitingInPeriod;
     const isCarrierRate = this.#wasFullInPeriod || isStalled;
     this.#isGrowing = rate > GROWTH_FACTOR * (this.#previousRate ?? 0);
+    this.#hasDoneWell ||= this.#isGrowing && Boolean(this.#previousRate);
     // The first period includes what the other carrier had in flight, which would hide the growth.
     this.#previousRate = this.#previousRate === null ? 0 : rate;
     this.#startPeriod(now);
@@ -255,7 +267,9 @@ export class CarrierSelector {
     }
     const udpRate = now < this.#udpRateExpiresAt ? this.#measuredUdpRate : this.#assumedUdpRate;
     if (rate > SWITCH_FACTOR * udpRate) this.#suspension.reset();
-    if (SWITCH_FACTOR * rate > udpRate) return;
+    const isForgiven = this.#hasDoneWell && rate > 0;
+    this.#hasDoneWell = SWITCH_FACTOR * rate > udpRate;
+    if (this.#hasDoneWell || isForgiven) return;
     CARRIER_COVERAGE.tcpTooSlow.hit();
     this.#suspendTcp(rate, now);
   }
@@ -307,7 +321,6 @@ export class CarrierSelector {
   #startPeriod(now: Millis): void {
     this.#period = new Interval(this.#context.stream.stableBytes, now);
     this.#wasFullInPeriod = true;
-    this.#wasBusyInPeriod = false;
     this.#wasWaitingInPeriod = this.#context.stream.hasUnstable;
   }
 
@@ -316,5 +329,6 @@ export class CarrierSelector {
     this.#startPeriod(now);
     this.#previousRate = null;
     this.#isGrowing = true;
+    this.#hasDoneWell = false;
   }
 }

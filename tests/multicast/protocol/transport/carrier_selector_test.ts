@@ -102,10 +102,37 @@ Deno.test("a fast connection has at most 8 MiB in flight", () => {
 Deno.test("after a backlog, single messages are datagrams again", () => {
   const world = worldOnTcp();
   world.waitingCount = 0;
-  world.run(1100, 0.1);
+  world.run(1700, 0.1);
   const { udp, tcp } = world.run(500, 0.1);
   assert.equal(tcp, 0);
   assert.ok(udp >= 49 * MESSAGE_BYTES);
+  assertNothingLost(world);
+});
+
+Deno.test("a pause in a backlog on a long path keeps the connections and the window", () => {
+  const world = worldOnTcp({ roundTripMs: 180 });
+  world.run(2000);
+  world.waitingCount = 0;
+  world.run(2000);
+  world.waitingCount = Infinity;
+  assert.ok(world.run(10).tcp > 180 * world.tcpRates[2]!);
+  assert.equal(world.connections.length, 2);
+  assertNothingLost(world);
+});
+
+Deno.test("one slow period doesn't suspend a connection that has been fast, but two do", () => {
+  const world = worldOnTcp();
+  for (let offsetMs = 0; offsetMs < 500; offsetMs += 100) {
+    world.run(1500 + offsetMs);
+    world.tcpRates[2] = 500;
+    world.run(60); // What is sent meanwhile takes about 700 ms.
+    world.tcpRates[2] = 6000;
+    world.run(1000);
+    assert.equal(world.connections[1]!.state, "open");
+  }
+  world.tcpRates[2] = 500;
+  world.run(1700);
+  assertOnUdp(world);
   assertNothingLost(world);
 });
 
