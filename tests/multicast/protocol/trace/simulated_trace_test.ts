@@ -63,7 +63,8 @@ function assertSound({ text }: TraceRecord) {
 for (const order of ORDERS) {
   Deno.test(`a trace of ${order} is true, and leaves the run unchanged`, () => {
     for (let seed = 1; seed <= effort(30); seed++) {
-      const options = drawOrderRun(seed, order);
+      // A traced process keeps its backlog on UDP.
+      const options = { ...drawOrderRun(seed, order), connectionFates: undefined };
       const { traceHash, processes } = simulateTraced(options);
       assert.equal(traceHash, simulateOrder(options).traceHash, `seed ${seed}`);
       for (const { group, records, delivered } of processes) {
