@@ -31,13 +31,13 @@ async function runCi(changes: Record<string, string>) {
 }
 
 ioTest("CI counts each test once, the skipped ones too, and each other stage as one", async () => {
-  assert.deepEqual(await runCi({}), [true, "113 passed, 0 failed, 3 skipped"]);
+  assert.deepEqual(await runCi({}), [true, "112 passed, 0 failed, 3 skipped"]);
 });
 
 ioTest("CI fails if plain deno test does, or if a suite fails or prints no totals", async () => {
-  assert.deepEqual(await runCi({ test: "exit 1" }), [false, "112 passed, 1 failed, 3 skipped"]);
+  assert.deepEqual(await runCi({ test: "exit 1" }), [false, "111 passed, 1 failed, 3 skipped"]);
   for (const script of ["exit 0", "echo 0 passed, 0 failed; exit 1", "echo 0 passed, 1 failed"]) {
-    assert.deepEqual(await runCi({ "task test:system": script }), [false, "103 passed, 1 failed"]);
+    assert.deepEqual(await runCi({ "task test:system": script }), [false, "102 passed, 1 failed"]);
   }
 });
 
