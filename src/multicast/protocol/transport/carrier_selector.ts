@@ -7,7 +7,7 @@
  * on UDP, when the window is full for a round trip:    connect, then switch to TCP
  * on TCP, after a while with little traffic:           switch to UDP
  * on a failed connection, or random loss far away:     switch to UDP, and suspend TCP
- * when a backlog's rate has stopped growing:           record it as this carrier's rate;
+ * when a backlog's rate hasn't grown for two periods:  record it as this carrier's rate;
  *                                                      if the other's is higher, switch to that
  * ```
  *
@@ -146,10 +146,10 @@ export class CarrierSelector {
   #wasWaitingInPeriod = false;
   #roundTripMs: Millis = 0;
   /** The rate of the previous period on this carrier, and whether it had grown. */
-  #previousRate: number | null = null;
+  #previousRate = 0;
   #isGrowing = true;
-  /** Whether TCP has grown or kept up since its last slow period. Busy receivers cause single ones. */
-  #hasDoneWell = false;
+  /** Whether the carrier limited the previous period's rate, and that rate hadn't grown. */
+  #wasSteady = false;
   #windowBytes = 0;
 
   /** The rate at which TCP last gave way. */
@@ -244,13 +244,15 @@ export class CarrierSelector {
     if (now >= this.#busyAt + maxPauseMs) return this.#endBacklog(now);
     // A rate says nothing about a carrier that wasn't the bottleneck.
     const isStalled = rate === 0 && this.#wasWaitingInPeriod;
-    const isCarrierRate = this.#wasFullInPeriod || isStalled;
-    this.#isGrowing = rate > GROWTH_FACTOR * (this.#previousRate ?? 0);
-    this.#hasDoneWell ||= this.#isGrowing && Boolean(this.#previousRate);
-    // The first period includes what the other carrier had in flight, which would hide the growth.
-    this.#previousRate = this.#previousRate === null ? 0 : rate;
+    this.#isGrowing = rate > GROWTH_FACTOR * this.#previousRate;
+    const isSteady = (this.#wasFullInPeriod || isStalled) && !this.#isGrowing;
+    const isMeasured = isSteady && this.#wasSteady;
+    // One slow period may only mean that a process was busy.
+    const carrierRate = Math.max(rate, this.#previousRate);
+    this.#previousRate = rate;
+    this.#wasSteady = isSteady;
     this.#startPeriod(now);
-    if (isCarrierRate && !this.#isGrowing) this.#compareCarriers(rate, now);
+    if (isMeasured) this.#compareCarriers(carrierRate, now);
   }
 
   #endBacklog(now: Millis): void {
@@ -267,9 +269,7 @@ export class CarrierSelector {
     }
     const udpRate = now < this.#udpRateExpiresAt ? this.#measuredUdpRate : this.#assumedUdpRate;
     if (rate > SWITCH_FACTOR * udpRate) this.#suspension.reset();
-    const isForgiven = this.#hasDoneWell && rate > 0;
-    this.#hasDoneWell = SWITCH_FACTOR * rate > udpRate;
-    if (this.#hasDoneWell || isForgiven) return;
+    if (SWITCH_FACTOR * rate > udpRate) return;
     CARRIER_COVERAGE.tcpTooSlow.hit();
     this.#suspendTcp(rate, now);
   }
@@ -327,8 +327,8 @@ export class CarrierSelector {
   #restartMeasuring(now: Millis): void {
     this.#startRound(now);
     this.#startPeriod(now);
-    this.#previousRate = null;
+    this.#previousRate = 0;
     this.#isGrowing = true;
-    this.#hasDoneWell = false;
+    this.#wasSteady = false;
   }
 }
