@@ -451,6 +451,7 @@ import "./multicast/wire/datagram_test.ts";
 import "./multicast/wire/erasure_code_test.ts";
 import "./multicast/wire/group_network_test.ts";
 import "./multicast/wire/liveness_messages_test.ts";
+import "./multicast/wire/jumbo_frames_test.ts";
 import "./multicast/wire/loss_report_test.ts";
 import "./multicast/wire/parity_test.ts";
 import "./net/address_book_test.ts";

@@ -5,12 +5,12 @@ import { loopbackDatagramBytes, SAFE_DATAGRAM_BYTES } from "../../net/datagram_s
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import type { PathHints } from "../protocol/discovery/named_group_options.ts";
 import { LOCAL_LIMITS } from "../protocol/limits.ts";
-import { createProbeReply, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
+import { createProbeReply } from "../wire/probe_datagram.ts";
 
 export interface PathOptions {
   /** The host that the member advertises. */
   readonly host: string;
-  /** Whether all members support large datagrams on loopback, and FEC. */
+  /** Whether all members support large datagrams, and FEC. */
   readonly largerDatagrams: boolean;
   readonly isEmulated: boolean;
 }
@@ -33,7 +33,7 @@ export function replyToProbe(
   bytes: Uint8Array,
   from: Deno.NetAddr,
 ): boolean {
-  const reply = bytes[0] === PROBE_FIRST_BYTE ? createProbeReply(bytes) : null;
+  const reply = createProbeReply(bytes);
   if (reply !== null) socket.send(reply, from);
   return reply !== null;
 }

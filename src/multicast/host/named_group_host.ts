@@ -404,6 +404,9 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       maxDatagramBytes: pathHints.datagramBytes,
       send: (to, datagram, isForAll) => this.#sender.send(routes.addressOf(to), datagram, isForAll),
       connect: link === undefined ? carrier.connect : undefined,
+      readMtu: largerDatagrams && !pathHints.isLocal
+        ? (to) => this.#sender.readMtu(routes.addressOf(to))
+        : undefined,
       accepts: (_from, message) => {
         if (message !== null) this.#inspectViewMessage(message);
         return true;

@@ -140,7 +140,7 @@ export class Frame {
   from: ProcessId = 0;
   flags = 0;
 
-  /** hello: the sender's clock, to be echoed. */
+  /** hello: the sender's clock, to be echoed. Outgoing new segments: the same, but not encoded. */
   sentAt: Millis = 0;
   /** hello: the `sentAt` of the hello that this one replies to, or -1. */
   echoedSentAt: Millis = -1;

@@ -291,6 +291,8 @@ export class OrderSimulation extends Simulation {
       payloadBytes: options.payloadBytes,
       maxDatagramBytes: options.maxDatagramBytes,
       usesFec: options.mtuBytes !== undefined,
+      // The system doesn't learn of an MTU that applies later, so that is a black hole.
+      systemMtuBytes: options.mtuFromMs ? Infinity : options.mtuBytes ?? null,
       makeGroup: options.makeGroup,
       member: createMember(slot, number),
       sequencer: preferredSequencer(options.sequencer, number, (p) => createMember(p, p).name),

@@ -159,8 +159,15 @@ function drawCapacity(run: OrderSimulationOptions, random: Random): Partial<Link
         queueBytes: 3000 + Math.round(kbitPerSecond / 8 * queueMs),
       }
       : {}),
-    ...(random.chance(0.25) ? { mtuBytes: 1500 } : {}),
+    ...(random.chance(0.25) ? drawMtu(run, random) : {}),
   };
+}
+
+/** Draws Ethernet's MTU, jumbo frames, or jumbo frames that run into a black hole. */
+function drawMtu(run: OrderSimulationOptions, random: Random): Partial<LinkCapacity> {
+  if (random.chance(0.5)) return { mtuBytes: 1500 };
+  if (random.chance(0.5)) return { mtuBytes: 9000 };
+  return { mtuBytes: 1500, mtuFromMs: Math.round(run.faultPeriodMs / 2) };
 }
 
 /**

@@ -14,6 +14,7 @@ import {
 import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { Connection } from "../wire/channel_connections.ts";
+import { createProbeReply } from "../wire/probe_datagram.ts";
 import { TARGETED_LOSS_RATE } from "./fault_targets.ts";
 import type { GroupObserver } from "./network_recorder.ts";
 import type { FaultFreeTracker } from "./order_bounds.ts";
@@ -157,10 +158,12 @@ export class OrderTraffic {
   /** Passes a packet to its receiver. */
   deliver(packet: Packet): void {
     const { slots, onReceived, time } = this.#world;
-    const { process, number } = slots[packet.to]!;
+    const node = slots[packet.to]!;
     this.#reportOutcome(packet, "arrived");
-    process.receive(packet.bytes, time.nowMs);
-    onReceived(number);
+    const reply = createProbeReply(packet.bytes);
+    if (reply !== null) return this.send(node, packet.from, reply, false);
+    node.process.receive(packet.bytes, time.nowMs);
+    onReceived(node.number);
   }
 
   /** Drops a packet whose receiver has exited. */

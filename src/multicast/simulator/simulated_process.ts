@@ -66,6 +66,8 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   readonly payloadBytes: number;
   readonly maxDatagramBytes: number;
   readonly usesFec: boolean;
+  /** The path MTU that the system reports, if any. */
+  readonly systemMtuBytes: number | null;
   /** The failure timeout; Infinity if membership is fixed. */
   readonly failureTimeoutMs: Millis;
   readonly makeGroup?: MakeGroup | undefined;
@@ -140,6 +142,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
       maxDatagramBytes,
       send: (to, bytes) => transmit(getSlot(to), bytes, this.#isTargeted),
       connect: options.connect,
+      readMtu: () => options.systemMtuBytes,
       viewCodec: datagrams.viewMessageCache,
       allocator: datagrams.allocator,
     });

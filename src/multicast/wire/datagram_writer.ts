@@ -9,6 +9,7 @@
 import { binaryHeaderBytes, MsgpackWriter, uintBytes } from "../../codec/msgpack_writer.ts";
 import { DATAGRAM_VERSION, MAX_DATAGRAM_BYTES } from "../../codec/tuples.ts";
 import { type Frame, FrameKind, SEGMENT_OVERHEAD_BYTES, SegmentKind } from "../protocol/frame.ts";
+import type { JumboFrames } from "./jumbo_frames.ts";
 import { encodeLossReport } from "./loss_report.ts";
 import { ParityEncoder } from "./parity.ts";
 
@@ -54,10 +55,11 @@ export class DatagramWriter {
    * Encodes a frame, and passes each resulting datagram to `transmit`. The bytes are reused once
    * `transmit` returns, so `transmit` must not call any writer.
    *
+   * @param jumbo May raise the size limit for segments that need several datagrams.
    * @throws {RangeError} A segment does not fit into any datagram.
    */
-  write(frame: Frame, transmit: (datagram: Uint8Array) => void): void {
-    if (frame.kind === FrameKind.data) return this.#writeData(frame, transmit);
+  write(frame: Frame, transmit: (datagram: Uint8Array) => void, jumbo?: JumboFrames): void {
+    if (frame.kind === FrameKind.data) return this.#writeData(frame, transmit, jumbo);
     if (frame.kind === FrameKind.lossReport) {
       const { from, lossRate } = frame;
       return transmit(encodeLossReport({ run: this.#runNumber, from, lossRate }));
@@ -100,7 +102,7 @@ export class DatagramWriter {
     this.#writeBinary(frame.payloads[0]!);
   }
 
-  #writeData(frame: Frame, transmit: (datagram: Uint8Array) => void): void {
+  #writeData(frame: Frame, transmit: (datagram: Uint8Array) => void, jumbo?: JumboFrames): void {
     this.#writeHeader(frame, 11);
     writer.uint(frame.clock);
     writer.uint(frame.lastSentSeq);
@@ -110,11 +112,17 @@ export class DatagramWriter {
     writer.array(frame.gaps.length);
     for (let i = 0; i < frame.gaps.length; i++) writer.uint(frame.gaps[i]!);
     const headerBytes = writer.length;
+    let maxBytes = this.#maxDatagramBytes;
     let firstIndex = 0;
     do {
       writer.length = headerBytes;
       writer.uint(frame.firstSeq + firstIndex);
-      const endIndex = this.#findDatagramEnd(frame, firstIndex);
+      let endIndex = this.#findDatagramEnd(frame, firstIndex, maxBytes);
+      // A stripe keeps the base size, from which its number of parities is computed.
+      if (jumbo && firstIndex === 0 && endIndex < frame.payloads.length && frame.stripe === 0) {
+        maxBytes = Math.max(maxBytes, jumbo.chooseDatagramBytes(frame.sentAt));
+        endIndex = this.#findDatagramEnd(frame, firstIndex, maxBytes);
+      }
       this.#writeSegments(frame, firstIndex, endIndex);
       transmit(writer.buffer.subarray(0, writer.length));
       firstIndex = endIndex;
@@ -122,9 +130,8 @@ export class DatagramWriter {
   }
 
   /** Returns the index after a datagram's last segment. It gets as many as fit, but at least one. */
-  #findDatagramEnd(frame: Frame, firstIndex: number): number {
+  #findDatagramEnd(frame: Frame, firstIndex: number, maxBytes: number): number {
     const { timestamps, kinds, payloads } = frame;
-    const maxBytes = this.#maxDatagramBytes;
     const limitBytes = frame.stripe === 0
       ? maxBytes
       : (1 - PARITY_OVERHEAD_FRACTION) * maxBytes - PARITY_OVERHEAD_BYTES;

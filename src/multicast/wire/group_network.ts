@@ -13,6 +13,8 @@ import type { ViewSyncGroup, ViewSyncOutbox } from "../protocol/views/view_sync_
 import { ChannelConnections, type Connect } from "./channel_connections.ts";
 import { DatagramReader } from "./datagram_reader.ts";
 import { DatagramWriter, maxHeaderBytes } from "./datagram_writer.ts";
+import { JumboFrames } from "./jumbo_frames.ts";
+import { decodeProbe, encodeProbe } from "./probe_datagram.ts";
 import { decodeViewMessage, encodeViewMessage, isViewDatagram } from "./view_messages.ts";
 
 export interface GroupNetworkOptions {
@@ -30,6 +32,8 @@ export interface GroupNetworkOptions {
   readonly send: (to: Member, datagram: Uint8Array, isBroadcast?: boolean) => void;
   /** Opens a TCP connection for a backlog. Without it, all frames travel by UDP. */
   readonly connect?: Connect | undefined;
+  /** Returns the system's path MTU, or null if it is unknown. Jumbo frames need it. */
+  readonly readMtu?: ((to: Member) => number | null) | undefined;
   /** Filters incoming traffic; `message` is null for a frame. By default everything is accepted. */
   readonly accepts?: (from: Member, message: ViewMessage | null) => boolean;
   /** Replaces the codec of view messages, for example with one that caches its results. */
@@ -56,6 +60,7 @@ interface Channel {
   readonly reader: DatagramReader;
   readonly frame: Frame;
   readonly connections: ChannelConnections;
+  readonly jumbo: JumboFrames | undefined;
 }
 
 export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "sendViewMessage"> {
@@ -114,10 +119,14 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
       memberCount,
       highestSegmentKind(this.#options.order),
     );
-    const { send, connect, allocator } = this.#options;
+    const { send, connect, allocator, readMtu } = this.#options;
     const connections = new ChannelConnections(channelId, members, self, connect);
+    const jumbo = readMtu && new JumboFrames(self, memberCount, {
+      readMtu: (q) => readMtu(members[q]!),
+      sendProbe: (q, bytes) => send(members[q]!, encodeProbe(channelId.toString(16), q, bytes)),
+    });
     this.#channels = [
-      { id: channelId, members, reader, frame: new Frame(memberCount), connections },
+      { id: channelId, members, reader, frame: new Frame(memberCount), connections, jumbo },
       ...this.#channels,
     ];
     const writer = new DatagramWriter(channelId, this.#maxDatagramBytes);
@@ -130,7 +139,8 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
     return {
       send: (to, frame) =>
         writer.write(frame, (bytes) => send(members[to]!, allocator?.copy(bytes) ?? bytes)),
-      multicast: (frame) => writer.write(frame, sendToAll),
+      // Repairs go through `send`, so they pass a path that drops jumbo frames.
+      multicast: (frame) => writer.write(frame, sendToAll, jumbo),
       tcp: connections.maySend ? connections : undefined,
     };
   }
@@ -168,6 +178,9 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
       return !this.#accepts(members[frame.from]!, null) ||
         group.receiveFrame(channelId, frame, now);
     }
+    const probe = decodeProbe(bytes);
+    const channel = this.#channels.find(({ id }) => id.toString(16) === probe?.checkId);
+    if (probe?.isReply) channel?.jumbo?.confirm(probe.probeNumber, bytes.length, now);
     return true;
   }
 

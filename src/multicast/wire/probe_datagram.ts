@@ -38,6 +38,7 @@ export function encodeProbe(
 
 /** Returns null if the datagram is neither a probe nor a reply. */
 export function decodeProbe(bytes: Uint8Array): Probe | null {
+  if (bytes[0] !== PROBE_FIRST_BYTE) return null;
   const [, kind, checkId, probeNumber] = PATTERN.exec(new TextDecoder().decode(bytes)) ?? [];
   if (checkId === undefined) return null;
   return { isReply: kind === "heard", checkId, probeNumber: Number(probeNumber) };

@@ -3,6 +3,7 @@
 import type { Address } from "../../base/address.ts";
 import { AddressBook, type Destination } from "../address_book.ts";
 import type { DatagramSocket } from "../datagram_socket.ts";
+import { LinuxSocket } from "../udp/linux_socket.ts";
 import { LinkEmulator } from "./link_emulator.ts";
 import { combineLinks, isPerfect, type LinkSpec, PERFECT_LINK } from "./link_spec.ts";
 
@@ -49,6 +50,12 @@ export class EmulatedSender {
     this.#destinations[destination.index] = destination;
     this.#emulator.send(destination.index, datagram);
     return true;
+  }
+
+  /** Returns the system's path MTU, or null if it is unknown or the links are emulated. */
+  readMtu(to: Address): number | null {
+    const [address] = this.#addressBook.find(to).addresses;
+    return this.#isPerfect && address !== undefined ? LinuxSocket.readPathMtu(address) : null;
   }
 
   /** Resolves when all delayed datagrams have been transmitted. */

@@ -3,11 +3,16 @@
  * are in this file. The constants and struct layouts are those of x86-64 and arm64, which agree.
  */
 
-import { decodeSocketAddress, SOCKET_ADDRESS_BYTES } from "./socket_address.ts";
+import {
+  decodeSocketAddress,
+  encodeSocketAddress,
+  SOCKET_ADDRESS_BYTES,
+} from "./socket_address.ts";
 
 const SYMBOLS = {
   socket: { parameters: ["i32", "i32", "i32"], result: "i32" },
   close: { parameters: ["i32"], result: "i32" },
+  connect: { parameters: ["i32", "buffer", "u32"], result: "i32" },
   getsockname: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
   getsockopt: { parameters: ["i32", "i32", "i32", "buffer", "buffer"], result: "i32" },
   setsockopt: { parameters: ["i32", "i32", "i32", "buffer", "u32"], result: "i32" },
@@ -25,10 +30,13 @@ type SocketOption = readonly [level: number, name: number];
 export const SO_TYPE: SocketOption = [1, 3];
 export const SO_SNDBUF: SocketOption = [1, 7];
 export const SO_RCVBUF: SocketOption = [1, 8];
+const IP_MTU: SocketOption = [0, 14];
+const IPV6_MTU: SocketOption = [41, 24];
 
 export const Errno = { EINTR: 4, EAGAIN: 11 } as const;
 
 const AF_INET = 2;
+const AF_INET6 = 10;
 const SOCK_DGRAM = 2;
 const SOCK_CLOEXEC = 0x80000;
 const MSG_DONTWAIT = 0x40;
@@ -65,6 +73,25 @@ export class LinuxSocket {
       return candidate;
     }
     throw new Error("The socket's descriptor wasn't found");
+  }
+
+  /**
+   * Returns the kernel's path MTU to an address: the interface's, unless ICMP has lowered it. Only a
+   * connected socket reports it (see IP_MTU in ip(7)). Nothing is sent. Returns null without a
+   * route, or unless `find` has loaded the system calls.
+   */
+  static readPathMtu(to: Deno.NetAddr): number | null {
+    const libc = loadedLibc;
+    const address = encodeSocketAddress(to);
+    if (libc === undefined || address === null) return null;
+    const isIPv6 = to.hostname.includes(":");
+    const descriptor = libc.socket(isIPv6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (descriptor < 0) return null;
+    const mtuBytes = libc.connect(descriptor, address, address.length) === 0
+      ? new LinuxSocket(libc, descriptor).getOption(isIPv6 ? IPV6_MTU : IP_MTU)
+      : null;
+    libc.close(descriptor);
+    return mtuBytes;
   }
 
   private constructor(libc: Libc, descriptor: number) {

@@ -65,7 +65,7 @@ Deno.test("each order keeps its guarantees under all faults, and no stronger one
     assert.deepEqual(result.violated, NOT_GUARANTEED[order], order);
   }
   const { swallowed, ...drawnFaults } = faults;
-  assert.equal(swallowed, 0, "every datagram fits the MTU");
+  assert.ok(swallowed > 0, "some run has a black hole for jumbo frames");
   for (const [kind, count] of Object.entries(drawnFaults)) {
     assert.ok(count >= 10, `${kind} happened ${count} times`);
   }

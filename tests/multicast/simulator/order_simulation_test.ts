@@ -231,3 +231,29 @@ Deno.test("over long distances, FEC recovers occasional losses without retransmi
   assert.equal(later.length, 3 * (messages - 1000));
   assert.ok(soon.length > 0.98 * later.length, `${soon.length} of ${later.length}`);
 });
+
+Deno.test("jumbo frames save datagrams, and a black hole for them loses no message", () => {
+  const simulate = (mtu: Partial<OrderSimulationOptions>) => {
+    const options = {
+      ...CALM,
+      messages: 80,
+      payloadBytes: 20_000,
+      intervalMinMs: 100,
+      intervalMaxMs: 100,
+      faultPeriodMs: 10_000,
+      ...mtu,
+    };
+    const result = simulateOrder(options);
+    assert.deepEqual(findViolations("lamport", result), []);
+    assert.deepEqual(result.unfinished, []);
+    return result;
+  };
+  const ethernet = simulate({ mtuBytes: 1500 });
+  const jumbo = simulate({ mtuBytes: 9000 });
+  assert.equal(ethernet.faults.swallowed + jumbo.faults.swallowed, 0);
+  assert.ok(jumbo.datagrams < ethernet.datagrams / 2, `${jumbo.datagrams} datagrams`);
+
+  // Each sender loses up to three datagrams per message and receiver for 2.5 s, and then only probes.
+  const { swallowed } = simulate({ mtuBytes: 1500, mtuFromMs: 2000 }).faults;
+  assert.ok(swallowed > 50 && swallowed < 6 * (3 * 25 + 10), `${swallowed} were dropped`);
+});

@@ -260,6 +260,8 @@ export class DurableHost implements DatagramHandler {
       send: (to, datagram, isForAll) =>
         this.#sender.send(this.#addresses.addressOf(to), datagram, isForAll),
       connect: link === undefined ? carrier.connect : undefined,
+      readMtu: (to) =>
+        pathHints.isLocal ? null : this.#sender.readMtu(this.#addresses.addressOf(to)),
     });
     this.#group = new DurableGroup(
       {

@@ -525,6 +525,7 @@ export class ReliableMulticast {
     const requestsAck = this.#delaysAcks &&
       this.#immediateAcks.shouldRequest(this.#now, lastSeq, stableSeq, isNearlyFull, isTimed);
     const frame = this.#emptyFrame(requestsAck ? FrameFlag.replyRequested : 0);
+    frame.sentAt = this.#now;
     const bytes = this.#outgoing.fillFrame(frame, firstSeq, lastSeq, Infinity);
     if (usesTcp || this.#outgoing.saturatesPath) this.#fec?.abandonStripe();
     else if (this.#fec !== null) {
