@@ -3,6 +3,7 @@
 import { type Address, formatAddress } from "../../src/base/address.ts";
 import { pause } from "../../src/os/pause.ts";
 import { Program } from "../cli/processes.ts";
+import { waitUntilStopped } from "../cli/stopped_process.ts";
 import { freePorts } from "../free_ports.ts";
 
 /** The command and its version; null if there is none. */
@@ -50,6 +51,7 @@ export class ServerProcess extends Program {
 
   override kill(signal: Deno.Signal): void {
     this.send(signal);
+    if (signal === "SIGSTOP") waitUntilStopped(this.pid);
   }
 }
 
