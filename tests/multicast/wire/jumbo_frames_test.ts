@@ -38,7 +38,7 @@ Deno.test("jumbo frames are used once every member has echoed a probe of their s
   assert.deepEqual(probes, [[1, JUMBO_BYTES], [2, JUMBO_BYTES]]);
   jumbo.confirm(1, JUMBO_BYTES, 1);
   jumbo.confirm(2, JUMBO_BYTES - 1, 1);
-  for (const stranger of [0, 3]) jumbo.confirm(stranger, JUMBO_BYTES, -1e6);
+  for (const outsider of [0, 3]) jumbo.confirm(outsider, JUMBO_BYTES, -1e6);
   assert.equal(jumbo.chooseDatagramBytes(1), 0);
   jumbo.confirm(2, JUMBO_BYTES, 2);
   assert.equal(jumbo.chooseDatagramBytes(2), JUMBO_BYTES);
