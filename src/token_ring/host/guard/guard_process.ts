@@ -304,13 +304,16 @@ class Guard {
     this.#hasCommandExited = true;
     // A command that succeeds has survived its signals, as an interactive one survives Ctrl-C.
     if (status.success && this.#interrupt !== "SIGTERM") this.#interrupt = null;
+    const wasInterrupted = this.#interrupt !== null; // A later signal interrupts the background work.
     const isAlone = (await this.#listBackground())?.length === 0;
     const { code, signal } = status;
     // Some programs catch SIGINT and exit with its code, but a shell also has it from its last job.
     const isInterrupted = signal === "SIGINT" ||
       (this.#interrupt === "SIGINT" && code === 128 + INTERRUPT_NUMBERS.SIGINT!);
     const exit: ExitMessage = { type: "ended", code, signal, isInterrupted, killed: [] };
-    this.#report(isAlone ? exit : await this.#waitForBackground(exit, backgroundWaitMs));
+    this.#report(
+      isAlone ? exit : await this.#waitForBackground(exit, backgroundWaitMs, wasInterrupted),
+    );
     while ((!isAlone || this.#isTerminating) && await this.#hasSurvivors()) {
       this.#terminate();
       await pause(POLL_INTERVAL_MS);
@@ -325,9 +328,12 @@ class Guard {
   }
 
   /** Waits for the processes that have outlived the command, and returns the job's outcome. */
-  async #waitForBackground(exit: ExitMessage, waitMs: Millis): Promise<ExitMessage> {
+  async #waitForBackground(
+    exit: ExitMessage,
+    waitMs: Millis,
+    wasInterrupted: boolean,
+  ): Promise<ExitMessage> {
     const endAt = performance.now() + waitMs;
-    const wasInterrupted = this.#interrupt !== null;
     const mayWait = () =>
       this.#interrupt === null && !this.#isTerminating && performance.now() < endAt;
     let pids = await this.#listBackground() ?? [];

@@ -248,6 +248,18 @@ test("a signal, a lost lock or the guard's death ends background work at once", 
   }
 });
 
+test("a signal just after the command's exit fails the job", async () => {
+  // The guard takes a while to list so many processes, and the signal arrives meanwhile.
+  await using run = await GuardedScript.run(
+    `for i in $(seq 200); do sleep 1000 & done; ${STUBBORN.replace("sleep 0.02", ":")}`,
+    undefined,
+    LONG_WAIT,
+  );
+  await run.witness.matches(/alone/);
+  run.command.signal("SIGINT");
+  assert.deepEqual(await run.ended, { code: 130, signal: "SIGINT", terminatedBy: null });
+});
+
 test("a command that a signal has ended gets no time for background work", async () => {
   await using run = await GuardedScript.run(
     '(trap "" TERM; echo ready >&9; exec sleep 1000) & wait',
