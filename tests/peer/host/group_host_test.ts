@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
+import { decodeValue } from "../../../src/codec/msgpack.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { Authenticator } from "../../../src/net/authenticator.ts";
 import { type DatagramHandler, DatagramSocket } from "../../../src/net/datagram_socket.ts";
 import { createGroupCipher } from "../../../src/net/encrypted_stream.ts";
 import { GroupHost } from "../../../src/peer/host/group_host.ts";
 import { Payloads } from "../../../src/peer/host/payload.ts";
+import { Float, writeMsgpack } from "../../codec/any_msgpack.ts";
 import { NaiveClient } from "../../docs/naive_client.ts";
 import { NaiveSeal } from "../../docs/naive_seal.ts";
 import { ioTest } from "../../permissions.ts";
@@ -27,6 +29,23 @@ class Node implements DatagramHandler {
     this.#changed = changed;
   }
 
+  join(self: number, members: readonly Member[]): void {
+    this.host = new GroupHost({
+      run: RUN,
+      self,
+      members,
+      links: null,
+      order: "lamport",
+      log: true,
+      seed: 1,
+      messages: MESSAGES,
+      intervalMinMs: 0,
+      intervalMaxMs: 5,
+      outstanding: null,
+      payloadBytes: PAYLOAD_BYTES,
+    }, this.socket);
+  }
+
   receive(bytes: Uint8Array): void {
     this.host?.receive(bytes);
   }
@@ -35,6 +54,10 @@ class Node implements DatagramHandler {
     this.host?.endTurn();
     this.#changed.notify();
   }
+}
+
+function membersAt(ports: readonly number[]): Member[] {
+  return ports.map((port, id) => ({ id, incarnation: 0, name: `${id}`, host: ANY.host, port }));
 }
 
 /**
@@ -89,29 +112,8 @@ async function runWithClient(secret: Uint8Array | null): Promise<void> {
   const socket = createSocket("udp4").bind(ANY.port, ANY.host);
   await once(socket, "listening");
   const ports = [...nodes.map((node) => node.socket.address.port), socket.address().port];
-  const members = ports.map((port, id) => ({
-    id,
-    incarnation: 0,
-    name: `${id}`,
-    host: ANY.host,
-    port,
-  }));
-  for (const [self, node] of nodes.entries()) {
-    node.host = new GroupHost({
-      run: RUN,
-      self,
-      members,
-      links: null,
-      order: "lamport",
-      log: true,
-      seed: 1,
-      messages: MESSAGES,
-      intervalMinMs: 0,
-      intervalMaxMs: 5,
-      outstanding: null,
-      payloadBytes: PAYLOAD_BYTES,
-    }, node.socket);
-  }
+  const members = membersAt(ports);
+  for (const [self, node] of nodes.entries()) node.join(self, members);
   {
     using running = startClient(socket, members, secret, changed);
     await changed.until(
@@ -136,4 +138,30 @@ ioTest("a group with an older client works, and its members never change", async
 
 ioTest("a client that seals as in docs/PROTOCOL.md takes part in a closed group", async () => {
   await runWithClient(new Uint8Array(32).fill(7));
+});
+
+ioTest("the reply to a hello has no time from before the hello arrived", async () => {
+  const changed = new Waiter();
+  const node = new Node(changed);
+  node.socket = await DatagramSocket.open(ANY, node);
+  await using socket = createSocket("udp4").bind(ANY.port, ANY.host);
+  await once(socket, "listening");
+  const repliedAt = new Map();
+  socket.on("message", (bytes) => {
+    const [sentAt, echoedSentAt] = decodeValue(bytes).slice(5);
+    repliedAt.set(echoedSentAt, sentAt);
+    changed.notify();
+  });
+  node.join(0, membersAt([node.socket.address.port, socket.address().port]));
+  // The version, the kind, the run, the sender, and the flag that requests a reply.
+  const hello = (sentAt) => writeMsgpack([1, 0, RUN, 1, 1, new Float(sentAt), new Float(-1)]);
+
+  node.receive(hello(1));
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5); // The process is preempted.
+  const arrivedAt = performance.now();
+  node.receive(hello(2));
+  await changed.until("the reply", () => repliedAt.has(2));
+  node.host!.close();
+  await node.socket.close();
+  assert.ok(repliedAt.get(2) >= arrivedAt, `${repliedAt.get(2)} is before ${arrivedAt}`);
 });
