@@ -6,13 +6,13 @@
  * ```text
  * on UDP, when the window is full for a round trip:    connect, then switch to TCP
  * on TCP, after a while with little traffic:           switch to UDP
- * on a failed connection, or random loss far away:     switch to UDP, and suspend TCP
+ * on a failure, a stall, or random loss far away:      switch to UDP, and suspend TCP
  * when a backlog's rate hasn't grown for two periods:  record it as this carrier's rate;
  *                                                      if the other's is higher, switch to that
  * ```
  *
- * A stall is a rate of 0. The stream moves at the pace of its slowest path, so one carrier serves all
- * members. A wrong choice costs only time: segments stay queued until they are acknowledged.
+ * The stream moves at the pace of its slowest path, so one carrier serves all members. A wrong
+ * choice costs only time: segments stay queued until they are acknowledged.
  *
  * TCP controls congestion itself. Its window here only keeps the backlog out of the connections,
  * where it would add latency and take memory.
@@ -43,6 +43,9 @@ const MIN_PERIOD_MS: Millis = 500;
  * connections for as long, and at least for a period.
  */
 const SLOW_START_ROUND_TRIPS = 16;
+
+/** A connection has stalled if nothing is acknowledged for this long, and for a period. */
+const MIN_STALL_MS: Millis = 1000;
 
 /** A rate that grows by this factor from one period to the next is still in slow start. */
 const GROWTH_FACTOR = 1.5;
@@ -142,8 +145,8 @@ export class CarrierSelector {
   #wasFullInPeriod = true;
   /** When the stream last had more traffic than a light load explains. */
   #busyAt: Millis = 0;
-  /** Whether segments were in flight when this period began. */
-  #wasWaitingInPeriod = false;
+  /** The end of the last round in which segments became stable, or after which none were in flight. */
+  #progressAt: Millis = 0;
   #roundTripMs: Millis = 0;
   /** The rate of the previous period on this carrier, and whether it had grown. */
   #previousRate = 0;
@@ -226,14 +229,19 @@ export class CarrierSelector {
     const wasWindowFull = this.#wasFullInRound;
     const rate = this.#round.rate(stream.stableBytes, now);
     this.#startRound(now);
+    const periodMs = Math.max(ROUNDS_PER_PERIOD * this.#roundMs, MIN_PERIOD_MS);
+    if (rate > 0 || !stream.hasUnstable) this.#progressAt = now;
     if (stream.usesTcp) {
+      if (now >= this.#progressAt + Math.max(periodMs, MIN_STALL_MS)) {
+        CARRIER_COVERAGE.tcpTooSlow.hit();
+        return this.#suspendTcp(0, now);
+      }
       const decay = wasWindowFull ? WINDOW_DECAY : 1;
       this.#setWindow(Math.max(this.#windowFor(rate), decay * this.#windowBytes));
       this.#context.onTcpRound(!wasWindowFull ? "sender" : this.#isGrowing ? "start" : "path");
     }
     if (!wasWindowFull && !stream.usesTcp) return this.#endBacklog(now);
     this.#wasFullInPeriod &&= wasWindowFull;
-    const periodMs = Math.max(ROUNDS_PER_PERIOD * this.#roundMs, MIN_PERIOD_MS);
     if (now >= this.#period.startedAt + periodMs) this.#endPeriod(now);
   }
 
@@ -242,10 +250,9 @@ export class CarrierSelector {
     if (rate >= this.#assumedUdpRate) this.#busyAt = now;
     const maxPauseMs = Math.max(SLOW_START_ROUND_TRIPS * this.#roundTripMs, MIN_PERIOD_MS);
     if (now >= this.#busyAt + maxPauseMs) return this.#endBacklog(now);
-    // A rate says nothing about a carrier that wasn't the bottleneck.
-    const isStalled = rate === 0 && this.#wasWaitingInPeriod;
     this.#isGrowing = rate > GROWTH_FACTOR * this.#previousRate;
-    const isSteady = (this.#wasFullInPeriod || isStalled) && !this.#isGrowing;
+    // A rate says nothing about a carrier that wasn't the bottleneck.
+    const isSteady = this.#wasFullInPeriod && !this.#isGrowing;
     const isMeasured = isSteady && this.#wasSteady;
     // One slow period may only mean that a process was busy.
     const carrierRate = Math.max(rate, this.#previousRate);
@@ -321,12 +328,12 @@ export class CarrierSelector {
   #startPeriod(now: Millis): void {
     this.#period = new Interval(this.#context.stream.stableBytes, now);
     this.#wasFullInPeriod = true;
-    this.#wasWaitingInPeriod = this.#context.stream.hasUnstable;
   }
 
   #restartMeasuring(now: Millis): void {
     this.#startRound(now);
     this.#startPeriod(now);
+    this.#progressAt = now;
     this.#previousRate = 0;
     this.#isGrowing = true;
     this.#wasSteady = false;

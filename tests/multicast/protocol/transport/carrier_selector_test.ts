@@ -177,6 +177,23 @@ for (const roundTripMs of [1, 180]) {
   });
 }
 
+Deno.test("at a round trip of 400 ms, a stall is noticed within 2 s of the last delivery", () => {
+  const world = new CarrierWorld({ roundTripMs: 400 });
+  world.waitingCount = Infinity;
+  world.run(5000);
+  assert.equal(world.connections[1]!.state, "open");
+  world.tcpRates[2] = 0;
+  let pauseMs = 0;
+  while (world.connections[1]!.state === "open") {
+    const { length } = world.delivered[2]!;
+    world.run(20);
+    pauseMs = world.delivered[2]!.length > length ? 0 : pauseMs + 20;
+    assert.ok(pauseMs <= 2000);
+  }
+  world.udpRate = 5000;
+  assertNothingLost(world);
+});
+
 Deno.test("a connection that stalls with the last messages gives way too", () => {
   const world = worldOnTcp();
   world.tcpRates[2] = 0;
@@ -184,7 +201,7 @@ Deno.test("a connection that stalls with the last messages gives way too", () =>
   assertNothingLost(world);
 });
 
-Deno.test("a period in which nothing was waiting for an acknowledgement is no stall", () => {
+Deno.test("a time in which nothing was waiting for an acknowledgement is no stall", () => {
   const world = worldOnTcp({ roundTripMs: 180 });
   for (let idleMs = 600; idleMs < 1000; idleMs += 100) {
     world.waitingCount = 0;
