@@ -110,7 +110,7 @@ async function accept(
     initialBytes,
     onTampered,
   });
-  return await encryptedStream.awaitFirstRecord() ? encryptedStream : "repeated";
+  return await encryptedStream.awaitFirstRecord() ? encryptedStream : null;
 }
 
 /**
