@@ -67,22 +67,22 @@ class IntegrityChecker implements Checker {
 /**
  * Checks that a healed group needs no operator while a majority of its latest view is running.
  * After a split, the check applies only if each side has such a majority, because either side may
- * be the one that survives.
+ * be the one that survives. That includes a side that has died, since members may have yielded to it.
  */
 class SelfRecoveryChecker implements Checker {
   readonly property = "self-recovery";
   /** The running members that an operator has declared dead, by view. */
   readonly #wronglyRemovedByView = new Map<string, Set<ProcessNumber>>();
+  /** The largest number of sides that have run at once, by the view of each. */
+  readonly #sideCounts = new Map<ViewInstalled, number>();
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
     if (event.event === "removed" && event.isWrong) this.#recordWrongRemoval(event, group);
+    if (event.event === "view") this.#countSides(findActiveViews(group));
     if (event.event !== "operator-needed") return null;
+    const activeViews = findActiveViews(group);
+    if (activeViews.some((view) => this.#sideCounts.get(view)! > activeViews.length)) return null;
     const reachable = event.reachable.map((number) => group.processes[number]!);
-    const activeViews = [...group.latestViews.values()].filter((view) =>
-      group.runningProcesses.some((process) =>
-        process.view !== null && viewKey(process.view) === viewKey(view)
-      )
-    );
     const sides = activeViews.map((view) => {
       const removed = this.#wronglyRemovedByView.get(viewKey(view));
       const survivors = reachable.filter(({ number }) =>
@@ -101,6 +101,12 @@ class SelfRecoveryChecker implements Checker {
       `view ${view.number} was running: ${survivors.map(({ label }) => label).join(", ")}`;
   }
 
+  #countSides(views: readonly ViewInstalled[]): void {
+    for (const view of views) {
+      this.#sideCounts.set(view, Math.max(views.length, this.#sideCounts.get(view) ?? 0));
+    }
+  }
+
   #recordWrongRemoval({ process, name }: RemovalAccepted, group: ObservedGroup): void {
     const { view } = group.processes[process]!;
     if (view === null) return;
@@ -109,6 +115,13 @@ class SelfRecoveryChecker implements Checker {
       if (group.processes[member]!.name === name) removed.add(member);
     }
   }
+}
+
+/** Returns each group's latest view, if a running process has installed it. */
+function findActiveViews({ latestViews, runningProcesses }: ObservedGroup): ViewInstalled[] {
+  return [...latestViews.values()].filter((latest) =>
+    runningProcesses.some(({ view }) => view !== null && viewKey(view) === viewKey(latest))
+  );
 }
 
 function viewKey({ group, number }: ViewInstalled): string {

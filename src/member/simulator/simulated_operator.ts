@@ -46,16 +46,15 @@ export function removeAwaitedMembers(
 ): boolean {
   const { processes, network, manager, time } = world;
   const running = processes.filter(({ isRunning }) => isRunning);
-  const connected = running.filter(({ machine }) =>
-    network.canConnect(stuckProcess.machine, machine)
+  const responsive = running.filter(({ machine, isPaused }) =>
+    !isPaused && network.canConnect(stuckProcess.machine, machine)
   );
-  const responsive = connected.filter(({ isPaused }) => !isPaused);
   const survey = surveyGroup(world, stuckProcess, responsive);
   let isAccepted = false;
   for (const name of listAwaitedNames(stuckProcess)) {
     if (responsive.some((process) => mustRemoveUnaided(world, process, name))) continue;
     const liveProcesses = running.filter((process) =>
-      process.name === name && (process.lastView !== null || !connected.includes(process))
+      process.name === name && (process.lastView !== null || !responsive.includes(process))
     );
     const isWrong = liveProcesses.some((liveProcess) =>
       policy !== "healed" ||

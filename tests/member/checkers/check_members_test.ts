@@ -189,6 +189,14 @@ Deno.test("an operator may be needed only without a majority of the latest view"
   assert.deepEqual(stuck(0, 2), ["self-recovery"]);
 });
 
+Deno.test("or if a second group has died, to which members may have yielded", () => {
+  const afterSplit = () =>
+    new HistoryWriter().start("d", ["d"]).bootstrap(3, 2, [3]).end("crashed", 3);
+  const stuck = { event: "operator-needed", reachable: [0, 2] } as const;
+  assert.deepEqual(afterSplit().add(stuck).violated, []);
+  assert.deepEqual(afterSplit().view(0, 2, [0, 1, 2]).add(stuck).violated, ["self-recovery"]);
+});
+
 Deno.test("the group waits for a member that falls behind, but not for a joiner", () => {
   const violated = (backlog: "none" | "joiner" | "member", isBlocking: boolean | null) =>
     new HistoryWriter().add({ event: "reading", process: 0, backlog, isBlocking }).violated;

@@ -87,6 +87,15 @@ for (const variant of ["", " --durable"]) {
   });
 }
 
+Deno.test("a careful operator doesn't remove a new process that is only paused", () => {
+  const { history } = runClean(createPlan(
+    "--interval 1000s --crash 0@2s,1@2s,2@2s --restart 0@2.1s,1@2.1s,2@2.1s --stop 2@2.1s-9s " +
+      "--removals 5",
+  ));
+  assert.ok(history.some(({ text }) => text === "waits for c (unreachable)"));
+  assert.deepEqual(select(history, "removed"), []);
+});
+
 Deno.test("simulate member refuses planned link faults if members share machines", () => {
   assert.throws(() => createPlan("--per-machine 2 --cut 0/1@1s-2s"), /needs --per-machine 1/);
 });
