@@ -9,7 +9,6 @@
  */
 
 import type { Millis } from "../base/process.ts";
-import { sumBy } from "../base/sum.ts";
 
 /** The kernel's cumulative counters. */
 export interface LoadCounts {
@@ -49,22 +48,20 @@ export function parseLoadCounts(text: string): LoadCounts {
 
 /** A process's load over an interval. */
 export interface ProcessLoad {
-  /** Datagrams that overflowed its receive buffers. */
+  /** Datagrams that overflowed its receive buffer. */
   readonly dropped: number;
   /** The fraction of the time that its event loop was busy, in steps of 0.01. */
   readonly busyRate: number;
 }
 
-/** Computes the load on `ports` from two readings that were taken `elapsedMs` apart. */
+/** Computes the load on `port` from two readings that were taken `elapsedMs` apart. */
 export function loadBetween(
   before: LoadCounts,
   after: LoadCounts,
-  ports: readonly number[],
+  port: number,
   elapsedMs: Millis,
 ): ProcessLoad {
-  const countDropped = ({ dropped }: LoadCounts): number =>
-    sumBy(ports, (port) => dropped.get(port) ?? 0);
-  const dropped = countDropped(after) - countDropped(before);
+  const dropped = (after.dropped.get(port) ?? 0) - (before.dropped.get(port) ?? 0);
   const busyRate = toBusyRate(after.busyMs - before.busyMs, elapsedMs);
   return { dropped: Math.max(0, dropped), busyRate };
 }
@@ -113,14 +110,14 @@ export class LoadMeter {
     this.#lagMeter = initialCounts?.busyMs ? null : new LagMeter();
   }
 
-  /** Returns the load on `ports` since the start, as far as the system provides it. */
-  async read(ports: readonly number[]): Promise<Partial<ProcessLoad>> {
+  /** Returns the load on `port` since the start, as far as the system provides it. */
+  async read(port: number): Promise<Partial<ProcessLoad>> {
     const elapsedMs = performance.now() - this.#startedAt;
     const lagMs = this.#lagMeter?.stop();
     const before = this.#initialCounts;
     const after = before && await readLoadCounts();
     return {
-      ...(before && after && loadBetween(before, after, ports, elapsedMs)),
+      ...(before && after && loadBetween(before, after, port, elapsedMs)),
       ...(lagMs !== undefined && { busyRate: toBusyRate(lagMs, elapsedMs) }),
     };
   }

@@ -23,16 +23,16 @@ Deno.test("a port's dropped datagrams are those of its own sockets", () => {
 Deno.test("a process is busy while it runs, and while it waits for a processor", () => {
   const [before, after] = [parseLoadCounts(""), parseLoadCounts(FILES)];
   assert.equal(after.busyMs, 3000);
-  assert.deepEqual(loadBetween(before, after, [0x93], 4000), { dropped: 7, busyRate: 0.75 });
-  assert.equal(loadBetween(before, after, [0x93, 0xa29e], 4000).dropped, 4915);
-  assert.deepEqual(loadBetween(before, after, [0x94], 2000), { dropped: 0, busyRate: 1 });
-  assert.deepEqual(loadBetween(after, before, [0x93], 2000), { dropped: 0, busyRate: 0 });
+  assert.deepEqual(loadBetween(before, after, 0x93, 4000), { dropped: 7, busyRate: 0.75 });
+  assert.equal(loadBetween(before, after, 0xa29e, 4000).dropped, 4908);
+  assert.deepEqual(loadBetween(before, after, 0x94, 2000), { dropped: 0, busyRate: 1 });
+  assert.deepEqual(loadBetween(after, before, 0x93, 2000), { dropped: 0, busyRate: 0 });
 });
 
 Deno.test("without the kernel's counters, a blocked event loop counts as busy", async () => {
   const meter = new LoadMeter(null);
   blockThread(100);
-  const { busyRate, dropped } = await meter.read([]);
+  const { busyRate, dropped } = await meter.read(0);
   assert.ok(busyRate !== undefined && busyRate >= 0.8, `${busyRate}`);
   assert.equal(dropped, undefined);
 });

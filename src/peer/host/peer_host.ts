@@ -459,10 +459,9 @@ export class PeerHost implements DatagramHandler {
     if (isComplete) this.#completeRuns++;
     else this.#incompleteRuns++;
     const waitingFor = isComplete ? [] : host.group.waitingFor;
-    const ports = [this.udp.port];
     const paths = buildPathReport(run);
     const sequencer = start.sequencer === undefined ? null : host.group.sequencer;
-    const load = run.loadMeter.read(ports);
+    const load = run.loadMeter.read(this.udp.port);
     // If the run was aborted, leave the group now: the journal must not grow during the transfer.
     if (!isComplete) host.close();
     this.#options.onEvent?.({
