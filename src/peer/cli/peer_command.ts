@@ -79,7 +79,7 @@ export const command: Command<PeerOptions> = {
     "--listen sets a port, the control port has the same number unless --control-port overrides " +
     "it. Otherwise both are any free ports.",
     "A backlog of multicasts uses the TCP port with the UDP port's number, so open both to the " +
-    "other peers. Without TCP the group still works, but is slower between regions.",
+    "other peers. Without TCP the group still works, but a backlog is slower.",
   ],
   parser,
   examples: {
