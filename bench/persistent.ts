@@ -6,6 +6,8 @@
  *
  * With `--replicated`, it compares three coordinators on three NATS servers with JetStream itself on
  * three. NATS acknowledges from disk only from version 2.10 on; the table says what each system did.
+ * mpcomm then packs a whole commit into each synced NATS message; a publisher that batches would gain
+ * as much from JetStream alone. Mosquitto always acknowledges from memory.
  *
  * The drivers in `peers/persistent` speak each system's own protocol over plain sockets. Each
  * subscriber is a process that checks that every message arrives once, in order and intact. The
