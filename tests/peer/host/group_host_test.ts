@@ -148,7 +148,7 @@ ioTest("the reply to a hello has no time from before the hello arrived", async (
   await once(socket, "listening");
   const repliedAt = new Map();
   socket.on("message", (bytes) => {
-    const [sentAt, echoedSentAt] = decodeValue(bytes).slice(5);
+    const [sentAt, echoedSentAt] = (decodeValue(bytes) as number[]).slice(5);
     repliedAt.set(echoedSentAt, sentAt);
     changed.notify();
   });
