@@ -6,7 +6,8 @@
  * must have received, as its state, exactly the messages of the earlier views.
  *
  * In a non-uniform order, an excluded process may have delivered messages that the others delivered
- * later, or never. If it rejoins, those messages are not compared.
+ * later, or never. If it rejoins, those messages are not compared, neither at that process nor at
+ * the joiners that take over its state.
  */
 
 import type { GroupViews, ViewSpan } from "../history/group_views.ts";
@@ -23,10 +24,7 @@ interface ViewDeliveries {
   readonly log: DeliveryLog;
   readonly span: ViewSpan;
   readonly messages: Int32Array;
-  /**
-   * The messages that the process delivered in views from which it was later excluded. The process
-   * doesn't deliver these messages again.
-   */
+  /** The messages that the process had before the group. It doesn't deliver them again. */
   readonly nonUniformMessages: ReadonlySet<number>;
 }
 
@@ -51,7 +49,7 @@ class SynchronyChecker {
     for (const deliveries of this.#viewDeliveries) {
       const { number, continuesToNext } = deliveries.span;
       const currentReference = this.#references.get(number);
-      // Prefer a process that was never excluded.
+      // Prefer a process that was never ahead of the group.
       const isBetter = currentReference === undefined ||
         (currentReference.nonUniformMessages.size > 0 && deliveries.nonUniformMessages.size === 0);
       if (continuesToNext && isBetter) this.#references.set(number, deliveries);
@@ -213,12 +211,9 @@ function splitByView(
   log: DeliveryLog,
   spans: readonly ViewSpan[],
 ): ViewDeliveries[] {
-  const nonUniformMessages = new Set<number>();
+  const nonUniformMessages = index.nonUniformDeliveries(log);
   return spans.map((span) => {
     const messages = index.firstDeliveriesBetween(log, span.from, span.to);
-    if (span.isLeftBehind && !index.isUniform) {
-      for (const m of messages) nonUniformMessages.add(m);
-    }
     return { log, span, messages, nonUniformMessages };
   });
 }

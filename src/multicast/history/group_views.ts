@@ -30,6 +30,8 @@ export interface GroupView {
 /** The part of a process's journal that belongs to one view: the events in `[from, to)`. */
 export interface ViewSpan {
   readonly number: number;
+  /** The events from here up to `from` are the state that the process received. */
+  readonly restoredFrom: number;
   readonly from: number;
   readonly to: number;
   /**
@@ -151,11 +153,12 @@ export class GroupViews {
       number === records[i - 1]?.number! + 1 && restored === 0 &&
       !this.find(number)!.departures.has(process)
     );
-    return records.map(({ number, after }, i) => {
+    return records.map(({ number, after, restored }, i) => {
       const next = records[i + 1];
       const continuesToNext = continuesPreviousView[i + 1] ?? false;
       return {
         number,
+        restoredFrom: i === 0 ? 0 : after - restored,
         from: after,
         to: next === undefined ? Math.max(after, end) : next.after - next.restored,
         continuesPrevious: continuesPreviousView[i]!,

@@ -239,16 +239,19 @@ export class MessageIndex {
   }
 
   /**
-   * Returns the messages that a process delivered in a view where it was left behind, and that the
-   * group delivered later or never. Non-uniform orders allow that.
+   * Returns the messages that a process had before the group delivered them, if it ever did.
+   * Non-uniform orders allow that if the process delivered them in a view where it was left behind,
+   * or took over the state of such a process.
    */
   nonUniformDeliveries(log: DeliveryLog): ReadonlySet<number> {
     const messages = new Set<number>();
     if (this.isUniform || this.views === null) return messages;
     const viewNumbers = this.#viewNumbers ??= this.#findViewNumbers(this.views);
-    for (const { number, from, to, isLeftBehind } of this.views.spansOf(log.process)) {
-      if (!isLeftBehind) continue;
-      for (const m of this.firstDeliveriesBetween(log, from, to)) {
+    for (const { number, restoredFrom, from, to, isLeftBehind } of this.views.spansOf(log.process)) {
+      for (const m of this.firstDeliveriesBetween(log, restoredFrom, from)) {
+        if (viewNumbers[m]! >= number) messages.add(m);
+      }
+      for (const m of isLeftBehind ? this.firstDeliveriesBetween(log, from, to) : []) {
         if (viewNumbers[m]! > number) messages.add(m);
       }
     }
@@ -261,20 +264,27 @@ export class MessageIndex {
    */
   #findViewNumbers(views: GroupViews): Float64Array {
     const viewNumbers = new Float64Array(this.messageCount).fill(Infinity);
-    const nextViewNumber = views.sortedViews.at(-1)!.number + 1;
+    const leftBehindNumbers = viewNumbers.slice();
     for (const log of this.logs) {
-      const assignView = (from: number, to: number, number: number) => {
+      for (const { number, from, to, isLeftBehind } of views.spansOf(log.process)) {
+        const numbers = isLeftBehind ? leftBehindNumbers : viewNumbers;
         for (const m of this.firstDeliveriesBetween(log, from, to)) {
-          viewNumbers[m] = Math.min(viewNumbers[m]!, number);
+          numbers[m] = Math.min(numbers[m]!, number);
+        }
+      }
+    }
+    // A transferred state holds the messages of earlier views, and those that the provider had
+    // delivered before it was left behind.
+    for (const log of this.logs) {
+      const assignRestored = (from: number, to: number, number: number) => {
+        for (const m of this.firstDeliveriesBetween(log, from, to)) {
+          if (leftBehindNumbers[m]! > number) viewNumbers[m] = Math.min(viewNumbers[m]!, number);
         }
       };
-      let previousSpanEnd = 0;
-      for (const { number, from, to, isLeftBehind } of views.spansOf(log.process)) {
-        assignView(previousSpanEnd, from, number - 1); // These came by state transfer, from earlier views.
-        if (!isLeftBehind) assignView(from, to, number);
-        previousSpanEnd = to;
-      }
-      assignView(previousSpanEnd, log.columns.kind.length, nextViewNumber);
+      const spans = views.spansOf(log.process);
+      for (const { number, restoredFrom, from } of spans) assignRestored(restoredFrom, from, number - 1);
+      const nextViewNumber = views.sortedViews.at(-1)!.number + 1;
+      assignRestored(spans.at(-1)?.to ?? 0, log.columns.kind.length, nextViewNumber);
     }
     return viewNumbers;
   }

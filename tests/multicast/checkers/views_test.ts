@@ -230,6 +230,53 @@ Deno.test("an answer may precede its question if only an excluded process had de
   );
 });
 
+/**
+ * Processes 3 and 4 are excluded in view 1, where they may have delivered 3:1. Process 4 rejoins,
+ * and process 5 joins with a state that has 3:1. If process 3 rejoins too, the group delivers 3:1.
+ */
+function runWithEarlyState(isDeliveredEarly: boolean, isSenderBack: boolean): Run {
+  const silent = (process: number) => ({ process, why: "silent" as const });
+  const [first, second, third, fourth, fifth, sixth] = [
+    { number: 1, members: [0, 1, 2, 3, 4] },
+    { number: 2, members: [0, 1, 2], left: [silent(3), silent(4)] },
+    { number: 3, members: [0, 1, 2, 4] },
+    { number: 4, members: [0, 1, 2, 4, 5] },
+    { number: 5, members: [0, 1, 2, 4, 5, 3] },
+    { number: 6, members: [0, 1, 2, 4, 5], left: [silent(3)] },
+  ];
+  const early = Number(isDeliveredEarly);
+  const ending = (after: number) => isSenderBack ? [[after, fifth], [1, sixth]] as const : [];
+  const staying = [[0, first], [0, second], [0, third], [0, fourth], ...ending(0)] as const;
+  const late = isSenderBack ? "3:1" : "";
+  return runWithViews(
+    [late, late, late, "m1 3:1", "3:1", "3:1"],
+    [
+      staying,
+      staying,
+      staying,
+      isSenderBack ? [[0, first], [1 + early, fifth]] : [[0, first]],
+      [[0, first], [early, third], [early, fourth], ...ending(early)],
+      [[1, { ...fourth, restored: 1 }], ...ending(1)],
+    ],
+    [3],
+  );
+}
+
+for (const order of ["fifo", "causal"]) {
+  Deno.test(`${order}: a joiner's state is ahead of the group only by an excluded process's deliveries`, () => {
+    for (const isSenderBack of [true, false]) {
+      const { verdicts } = checkRun(runWithEarlyState(true, isSenderBack), { order });
+      for (const property of promised(order)) {
+        assert.equal(verdicts[property].outcome, "holds", verdicts[property].witness?.sentence);
+      }
+    }
+    assert.equal(
+      checkRun(runWithEarlyState(false, true), { order }).verdicts.views.witness?.sentence,
+      "process 0 delivered 3:1 in view 5, but process 5 didn't, and both continued to view 6",
+    );
+  });
+}
+
 Deno.test("in a total order, an excluded process must have delivered a prefix", () => {
   const run = runWithViews(
     ["m1 m2 0:1 0:2", "0:1 0:2", "0:2"],
