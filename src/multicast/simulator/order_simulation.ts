@@ -424,8 +424,8 @@ export class OrderSimulation extends Simulation {
 
   #getMemberStatus({ id, incarnation }: Member, view: readonly Member[]): MemberStatus {
     const node = this.#nodes[id]!;
-    const { hasExited, isSilentCrash, isIsolated, slot, process } = node;
-    if (isIsolated) return "unreachable";
+    const { hasExited, isSilentCrash, slot, process } = node;
+    if (this.#isolatedSlots.has(slot)) return "unreachable";
     if (!hasExited && process.group.self.incarnation === incarnation) {
       return process.isLeaving ? "leaving" : "alive";
     }

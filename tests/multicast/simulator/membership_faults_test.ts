@@ -50,6 +50,22 @@ Deno.test("a restart proves a crash on another host, unless it is at a new addre
   assert.equal(moved.unfinished.length, 2);
 });
 
+Deno.test("a restart proves nothing if a one-way fault keeps the join request from arriving", () => {
+  const crash = { process: 1, atMs: 0 };
+  const results = SEEDS.map((seed) =>
+    simulateClean({
+      seed,
+      processes: 2,
+      hosts: 2,
+      crashPlan: [crash],
+      restartPlan: [crash],
+      cutPlan: [{ parts: [[0], [1]], fromMs: 0, untilMs: 1000 }],
+      oneWayFaults: 1,
+    })
+  );
+  assert.ok(results.some((result) => unfinishedOf(result).includes(0)));
+});
+
 Deno.test("a majority admits a process that restarts at a new address", () => {
   const faults = { ...NO_FAULTS, crashes: 1 };
   const result = simulateClean({ hosts: 4, restarts: 1, moveRate: 1, faults });
