@@ -34,6 +34,9 @@ export class EndedViews {
    * size, since other processes may have taken over the addresses of older members.
    */
   readonly #formerMembers = new Map<number, Member>();
+  /** The IDs of the processes that were answered with a decision since `#answeredSince`. */
+  readonly #answeredIds = new Set<number>();
+  #answeredSince: Millis = -Infinity;
   readonly #send: SendViewMessage;
 
   constructor(send: SendViewMessage) {
@@ -130,13 +133,27 @@ export class EndedViews {
   }
 
   /** Replies to a process whose view differs from this member's current `view`. */
-  replyToOtherView(from: Member, viewNumber: number, body: ViewMessageBody, view: View): void {
+  replyToOtherView(from: Member, viewNumber: number, body: ViewMessageBody, view: View, now: Millis): void {
     const flush = this.#flushes.get(viewNumber);
     // If the requested flush has already been closed, the member's only option is to rejoin.
     const successor = body.type === "want" ? undefined : this.#successors.get(viewNumber);
     if (body.type === "want" && flush !== undefined) flush.serve(from, body.run, body.held);
     else if (viewNumber > view.number) this.#send(from, view.number, { type: "alive" });
-    else if (successor !== undefined) this.#send(from, viewNumber, { type: "decided", successor });
-    else this.#send(from, view.number, { type: "inside", members: view.members });
+    else if (successor === undefined) this.#send(from, view.number, { type: "inside", members: view.members });
+    else if (this.#mayAnswer(from, now)) this.#send(from, viewNumber, { type: "decided", successor });
+  }
+
+  /**
+   * Limits the rate of decisions. A member keeps sending heartbeats while it fetches segments, and a
+   * decision in reply to each one can fill a slow link, so that the segments never arrive.
+   */
+  #mayAnswer({ id }: Member, now: Millis): boolean {
+    if (now - this.#answeredSince >= FIRST_REMINDER_MS) {
+      this.#answeredIds.clear();
+      this.#answeredSince = now;
+    }
+    if (this.#answeredIds.has(id)) return false;
+    this.#answeredIds.add(id);
+    return true;
   }
 }

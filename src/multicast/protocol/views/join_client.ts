@@ -11,12 +11,18 @@ import type { ViewMessageBody } from "./view_messages.ts";
 const FIRST_RETRY_MS: Millis = 20;
 const MAX_RETRY_MS: Millis = 500;
 
+/**
+ * A request lists a responder for this long after its last reply. A joiner that has stopped
+ * receiving would otherwise be admitted and excluded again and again, and block the group.
+ */
+const REPLY_TTL_MS: Millis = 10 * MAX_RETRY_MS;
+
 /** Leaves room for all responders and one whole member list. */
 const MAX_ADDED_CONTACTS = 2 * MAX_GROUP_SIZE;
 
 export class JoinClient {
   /** The processes that have replied, by ID, oldest first; at most as many as a request can list. */
-  readonly #responders = new Map<number, Member>();
+  readonly #responders = new Map<number, { member: Member; repliedAt: Millis }>();
   /** The number of contacts that `start` was given. They come first, and are never dropped. */
   #initialCount = 0;
   readonly #retryTimer = new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS);
@@ -46,8 +52,8 @@ export class JoinClient {
     this.#initialCount = this.contacts.length;
   }
 
-  recordReply(responder: Member): void {
-    this.#responders.set(responder.id, responder);
+  recordReply(member: Member, now: Millis): void {
+    this.#responders.set(member.id, { member, repliedAt: now });
     if (this.#forwardingMarker.length + this.#responders.size <= MAX_GROUP_SIZE) return;
     // If the oldest responder is still a member, it replies again.
     const [oldestId] = this.#responders.keys();
@@ -64,7 +70,7 @@ export class JoinClient {
     if (newContacts.length === 0) return;
     this.#setContacts([...this.contacts, ...newContacts]);
     if (this.contacts.length <= this.#initialCount + MAX_ADDED_CONTACTS) return;
-    const needed = [...members, ...this.#responders.values()];
+    const needed = [...members, ...this.#responders.values().map(({ member }) => member)];
     this.contacts = this.contacts.filter((contact, i) =>
       i < this.#initialCount || positionOf(contact, needed) !== -1
     );
@@ -73,11 +79,11 @@ export class JoinClient {
   /** Sends the requests if they are due. */
   tick(now: Millis, send: (to: Member, body: ViewMessageBody) => void): void {
     if (this.contacts.length === 0 || !this.#retryTimer.fireIfDue(now)) return;
-    const body: ViewMessageBody = {
-      type: "join",
-      heard: [...this.#forwardingMarker, ...this.#responders.keys()],
-    };
-    for (const member of this.contacts) send(member, body);
+    for (const [id, { repliedAt }] of this.#responders) {
+      if (now - repliedAt > REPLY_TTL_MS) this.#responders.delete(id);
+    }
+    const heard = [...this.#forwardingMarker, ...this.#responders.keys()];
+    for (const member of this.contacts) send(member, { type: "join", heard });
   }
 
   #setContacts(contacts: readonly Member[]): void {

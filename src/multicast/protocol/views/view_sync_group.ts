@@ -387,7 +387,7 @@ export class ViewSyncGroup {
       // exchange.
       const isOldDecision = body.type === "decided" && viewNumber < viewProcess.view.number;
       if (!isOldDecision) {
-        this.#endedViews.replyToOtherView(sender, viewNumber, body, viewProcess.view);
+        this.#endedViews.replyToOtherView(sender, viewNumber, body, viewProcess.view, now);
       }
       return true;
     }
@@ -593,7 +593,7 @@ export class ViewSyncGroup {
     now: Millis,
   ): void {
     if (body.type === "inside") {
-      if (viewNumber > 0) this.#joinClient.recordReply(sender);
+      if (viewNumber > 0) this.#joinClient.recordReply(sender, now);
       this.#joinClient.addContacts(this.#withoutSelf(body.members));
     } else if (body.type === "decided") {
       const { successor } = body;

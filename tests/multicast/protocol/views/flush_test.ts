@@ -9,8 +9,8 @@ import {
 import { Scene } from "./scene.ts";
 
 /** Of four members, the coordinator a starts to leave while d is missing a message of b. */
-function leaveWhileOneLags(order: Order): Scene {
-  const scene = new Scene(4, order);
+function leaveWhileOneLags(order: Order, failureTimeoutMs = 1000): Scene {
+  const scene = new Scene(4, order, { failureTimeoutMs });
   const [a, b, , d] = scene.peers;
   scene.drop({ to: d, type: "frame" });
   scene.multicast(b);
@@ -86,4 +86,18 @@ Deno.test("a transfer's run number is recognized, also where run numbers wrap ar
       }
     }
   }
+});
+
+Deno.test("a member that is fetching isn't sent the decision again for each heartbeat", () => {
+  const scene = leaveWhileOneLags("fifo", 100);
+  const [, b, c, d] = scene.peers;
+  const exclusion = { type: "freeze", view: 2 } as const;
+  scene.drop({ to: d, type: "frame" }, exclusion);
+  scene.runFor(1000);
+  const heartbeats = scene.countSent({ from: d, to: b, type: "alive" });
+  const decisions = scene.countSent({ from: b, to: d, type: "decided" });
+  assert.ok(heartbeats > 100 && decisions < 30, `${decisions} for ${heartbeats} heartbeats`);
+  scene.heal();
+  scene.waitForView(b, c, d);
+  assert.deepEqual(d.log, ["1:1"]);
 });

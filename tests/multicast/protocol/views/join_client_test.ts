@@ -23,10 +23,10 @@ for (const [what, listOf] of Object.entries(ENDLESS_LISTS)) {
     const [responder, ...initial] = membersFrom(1, 3 * MAX_GROUP_SIZE);
     client.start(initial);
     client.addContacts([responder]);
-    client.recordReply(responder);
+    client.recordReply(responder, 0);
     for (let round = 1; round <= 6; round++) {
       const list = listOf(round);
-      client.recordReply(list[0]);
+      client.recordReply(list[0], 0);
       client.addContacts(list);
       assert.ok([...initial, responder, ...list].every((each) => client.contacts.includes(each)));
       assert.ok(client.contacts.length <= initial.length + 2 * MAX_GROUP_SIZE);
@@ -49,9 +49,25 @@ Deno.test("a full request keeps the mark of a forwarded address, and the latest 
   const client = new JoinClient(memberOf(0), true);
   const responders = membersFrom(1, MAX_GROUP_SIZE);
   client.start([responders[0]]);
-  for (const responder of responders) client.recordReply(responder);
+  for (const responder of responders) client.recordReply(responder, 0);
   const requests: unknown[] = [];
   client.tick(0, (_to, body) => requests.push(body));
   const heard = [0, ...responders.slice(1).map(({ id }) => id)];
   assert.deepEqual(requests, [{ type: "join", heard }]);
+});
+
+Deno.test("a joiner that stops receiving before it learns of its admission doesn't block the group", () => {
+  const scene = new Scene(2, "fifo", { failureTimeoutMs: 300 });
+  const [a, b] = scene.peers;
+  const joiner = scene.add();
+  joiner.group.join([a.self, b.self]);
+  scene.waitUntilSent({ type: "freeze" });
+  scene.drop({ to: joiner });
+  scene.runFor(10_000);
+  scene.waitForView(a, b);
+  const { number } = a.group.view!;
+  scene.runFor(10_000);
+  assert.equal(a.group.view!.number, number);
+  scene.heal();
+  scene.waitForView(a, b, joiner);
 });
