@@ -144,19 +144,23 @@ function drawBacklog(run: OrderSimulationOptions, random: Random): Partial<Order
   };
 }
 
+/** A link's queue holds at least two full packets. */
+const MIN_QUEUE_BYTES = 3000;
+
 /** Draws a limited rate for some runs, and an MTU, which turns on FEC. */
 function drawCapacity(run: OrderSimulationOptions, random: Random): Partial<LinkCapacity> {
-  // Choose a rate at which the whole load takes up to a few seconds, and which always leaves
-  // bandwidth for heartbeats.
+  // Choose a rate at which the whole load takes up to a few seconds, and at which the queue drains
+  // well within the failure timeout. Otherwise processes would keep suspecting each other.
+  const timeoutMs = run.failureTimeoutMs ?? 1000;
+  const minKbitPerSecond = Math.max(200, 8 * MIN_QUEUE_BYTES / (timeoutMs / 2));
   const transferKbit = 8 * run.messages * (run.payloadBytes + 200) / 1000;
-  const kbitPerSecond = Math.max(200, Math.ceil(transferKbit / random.between(0.1, 3)));
-  // With a longer queueing delay, processes would suspect each other.
-  const queueMs = random.between(10, (run.failureTimeoutMs ?? 1000) / 5);
+  const kbitPerSecond = Math.ceil(Math.max(minKbitPerSecond, transferKbit / random.between(0.1, 3)));
+  const queueMs = random.between(10, timeoutMs / 5);
   return {
     ...(random.chance(0.25)
       ? {
         bytesPerSecond: 125 * kbitPerSecond,
-        queueBytes: 3000 + Math.round(kbitPerSecond / 8 * queueMs),
+        queueBytes: MIN_QUEUE_BYTES + Math.round(kbitPerSecond / 8 * queueMs),
       }
       : {}),
     ...(random.chance(0.25) ? drawMtu(run, random) : {}),
