@@ -22,6 +22,7 @@ const MAX_REQUESTS = 1000;
 /** The part of a `ViewProcess` that is notified of crashes and join requests. */
 interface CurrentView {
   readonly view: View;
+  readonly self: ProcessId;
   markDead(p: ProcessId): void;
   suspect(p: ProcessId): void;
   wake(): void;
@@ -41,6 +42,8 @@ export class JoinRequests {
    * The IDs of the processes that were suspected of crashing since the current view was installed.
    */
   readonly #suspectedIds = new Set<number>();
+  /** The IDs of the latest requesters, in the order of their first requests. */
+  readonly #requesterIds: number[] = [];
 
   /**
    * Handles a join request, and returns the reply or null. `responderIds` lists the members that
@@ -57,18 +60,24 @@ export class JoinRequests {
     if (members.some(({ id, incarnation }) => id === from.id && incarnation > from.incarnation)) {
       return null;
     }
+    if (!this.#requesterIds.includes(from.id)) this.#requesterIds.push(from.id);
+    if (this.#requesterIds.length > MAX_REQUESTS) this.#requesterIds.shift();
     this.#deadIds.delete(from.id);
     this.#suspectedIds.delete(from.id);
     // A member that still sends requests hasn't learned yet that it was admitted. Don't record its
     // requests: if the member left soon afterwards, they would look like requests to rejoin.
     if (positionOf(from, members) === -1) this.#recordRequest(from, responderIds, now);
     if (currentView === null) return null;
+    const isAnswered = responderIds.includes(members[currentView.self]!.id);
     for (const [p, member] of members.entries()) {
       if (isSameMember(member, from)) continue;
+      // A late request may come from the member's predecessor at that address. The sender is its
+      // successor only if it has received a reply that was sent after the member had started.
+      const isSuccessor = hasTakenPort(from, isForwarded(from, responderIds), member) &&
+        isAnswered && this.#requesterIds.indexOf(member.id) < this.#requesterIds.indexOf(from.id);
       // A process has one incarnation at a time.
-      if (member.id === from.id || hasTakenPort(from, isForwarded(from, responderIds), member)) {
-        currentView.markDead(p);
-      } else if (member.name === from.name && hasSameAddress(member, from)) currentView.suspect(p);
+      if (member.id === from.id || isSuccessor) currentView.markDead(p);
+      else if (member.name === from.name && hasSameAddress(member, from)) currentView.suspect(p);
     }
     currentView.wake();
     return { type: "inside", members };

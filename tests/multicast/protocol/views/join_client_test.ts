@@ -71,3 +71,23 @@ Deno.test("a joiner that stops receiving before it learns of its admission doesn
   scene.heal();
   scene.waitForView(a, b, joiner);
 });
+
+for (const [when, isAnswered] of [["never answered", false], ["answered", true]] as const) {
+  Deno.test(`a late request of a predecessor that was ${when} doesn't prove a member's death`, () => {
+    const scene = new Scene(1, "lamport");
+    const [a] = scene.peers;
+    const predecessor = scene.add();
+    const request = (heard: number[]) => {
+      const body = { type: "join", heard } as const;
+      a.group.receive({ group: 0, view: 0, from: predecessor.self, body }, scene.now);
+    };
+    if (isAnswered) request([]);
+    scene.kill(predecessor.id);
+    const successor = scene.restart(predecessor.id);
+    scene.waitForView(a, successor);
+    scene.separate(a);
+    request(isAnswered ? [a.id] : []);
+    scene.runFor(3000);
+    assert.deepEqual(a.members, [a.id, successor.id]);
+  });
+}
