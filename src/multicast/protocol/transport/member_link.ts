@@ -8,6 +8,9 @@ import type { RttEstimator } from "./rtt_estimator.ts";
 /** If the first round-trip sample is above this, the round trip is measured again. */
 const SLOW_FIRST_SAMPLE_MS: Millis = 1000;
 
+/** Caps such a sample, since it sets the timeouts until another hello is answered. */
+const MAX_UNCONFIRMED_MS: Millis = 2000;
+
 /** The number of hellos in a handshake. */
 const HANDSHAKE_SAMPLES = 4;
 
@@ -108,7 +111,7 @@ export class MemberLink {
     if (this.#sampleCount >= HANDSHAKE_SAMPLES && this.helloSentAt < this.#sampledAt) return;
     this.#sampleCount++;
     this.#sampledAt = now;
-    roundTrip.sample(roundTripMs);
+    roundTrip.sample(isUnconfirmed ? Math.min(roundTripMs, MAX_UNCONFIRMED_MS) : roundTripMs);
   }
 
   /** Whether a segment has been requested, and still waits for its batch of retransmissions. */

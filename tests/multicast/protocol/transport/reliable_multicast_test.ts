@@ -375,3 +375,13 @@ Deno.test("a process requests missing segments at the normal rate after a long p
   for (let now = 15_100; now < 15_600; now += 10) link.tick(now);
   assert.deepEqual(link.requests.slice(0, 3), [[1, 1], [1, 1], [1, 1]]);
 });
+
+Deno.test("after a pause in the handshake, a loss is repaired in seconds even if no hello is answered", () => {
+  const link = new Link();
+  link.measure(60_000, 60_000);
+  link.measure(59_750, 60_000); // The reply to another hello from before the pause.
+  link.multicast();
+  link.tick(60_000);
+  link.tick(67_000);
+  assert.deepEqual(link.sent.map(({ timestamps }) => timestamps), [[10], [10]]);
+});
