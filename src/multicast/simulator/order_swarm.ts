@@ -149,15 +149,15 @@ const MIN_QUEUE_BYTES = 3000;
 
 /** Draws a limited rate for some runs, and an MTU, which turns on FEC. */
 function drawCapacity(run: OrderSimulationOptions, random: Random): Partial<LinkCapacity> {
-  // Choose a rate at which the whole load takes up to a few seconds, and at which the queue drains
-  // well within the failure timeout. Otherwise processes would keep suspecting each other.
-  const timeoutMs = run.failureTimeoutMs ?? 1000;
-  const minKbitPerSecond = Math.max(200, 8 * MIN_QUEUE_BYTES / (timeoutMs / 2));
+  // Choose a rate at which the whole load takes up to a few seconds. The queue and the delay must
+  // stay well below the failure timeout, or else processes would keep suspecting each other.
+  const maxQueueMs = (run.failureTimeoutMs ?? 1000) / 5;
+  const minKbitPerSecond = Math.max(200, 8 * MIN_QUEUE_BYTES / maxQueueMs);
   const transferKbit = 8 * run.messages * (run.payloadBytes + 200) / 1000;
   const kbitPerSecond = Math.ceil(Math.max(minKbitPerSecond, transferKbit / random.between(0.1, 3)));
-  const queueMs = random.between(10, timeoutMs / 5);
+  const queueMs = random.between(10, maxQueueMs);
   return {
-    ...(random.chance(0.25)
+    ...(random.chance(0.25) && run.faults.delayMeanMs <= maxQueueMs / 2
       ? {
         bytesPerSecond: 125 * kbitPerSecond,
         queueBytes: MIN_QUEUE_BYTES + Math.round(kbitPerSecond / 8 * queueMs),
