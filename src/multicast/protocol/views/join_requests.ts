@@ -121,12 +121,12 @@ export class JoinRequests {
    * the view of known crashes.
    */
   onViewInstalled(currentView: CurrentView): void {
-    for (const { id } of currentView.view.members) this.#requests.delete(id);
+    const { view: { members, joiners }, self } = currentView;
+    for (const { id } of members) this.#requests.delete(id);
+    if (joiners.includes(self)) this.#suspectedIds.clear(); // All members have since replied.
     // The view may have been decided before some of its members were known to be dead.
     this.#reportDead(currentView);
-    for (const [p, { id }] of currentView.view.members.entries()) {
-      if (this.#suspectedIds.has(id)) currentView.suspect(p);
-    }
+    for (const [p, { id }] of members.entries()) if (this.#suspectedIds.has(id)) currentView.suspect(p);
     this.#suspectedIds.clear(); // A false suspicion must not end every later view.
   }
 

@@ -121,3 +121,15 @@ Deno.test("a member that was wrongly declared dead rejoins, although its own vie
   world.filter = () => true;
   assert.ok(world.runUntil(() => a.members.join() === [c.id, d.id, a.id].join()));
 });
+
+Deno.test("a rejoining member doesn't bring along its suspicions from before its exclusion", () => {
+  const scene = new Scene(3, "lamport");
+  const [a, b, c] = scene.peers;
+  scene.separate(c);
+  c.group.suspect(b.self);
+  scene.waitForView(a, b);
+  scene.heal();
+  scene.waitForView(a, b, c);
+  scene.runFor(2000);
+  assert.deepEqual([a.group.view!.number, b.self.incarnation], [3, 0]);
+});
