@@ -43,9 +43,13 @@ class SynchronyChecker {
     this.#index = index;
     this.#viewNumbers = new Uint32Array(index.messageCount);
     const logs = index.logs.filter((log) => !log.isDamaged);
-    this.#viewDeliveries = logs.flatMap((log) =>
-      splitByView(index, log, views.spansOf(log.process))
-    );
+    this.#viewDeliveries = logs.flatMap((log) => {
+      const nonUniformMessages = index.nonUniformDeliveries(log);
+      return views.spansOf(log.process).map((span) => {
+        const messages = index.firstDeliveriesBetween(log, span.from, span.to);
+        return { log, span, messages, nonUniformMessages };
+      });
+    });
     for (const deliveries of this.#viewDeliveries) {
       const { number, continuesToNext } = deliveries.span;
       const currentReference = this.#references.get(number);
@@ -204,16 +208,4 @@ class SynchronyChecker {
       this.#index.witnessEvent(other, m),
     ]);
   }
-}
-
-function splitByView(
-  index: MessageIndex,
-  log: DeliveryLog,
-  spans: readonly ViewSpan[],
-): ViewDeliveries[] {
-  const nonUniformMessages = index.nonUniformDeliveries(log);
-  return spans.map((span) => {
-    const messages = index.firstDeliveriesBetween(log, span.from, span.to);
-    return { log, span, messages, nonUniformMessages };
-  });
 }

@@ -247,7 +247,8 @@ export class MessageIndex {
     const messages = new Set<number>();
     if (this.isUniform || this.views === null) return messages;
     const viewNumbers = this.#viewNumbers ??= this.#findViewNumbers(this.views);
-    for (const { number, restoredFrom, from, to, isLeftBehind } of this.views.spansOf(log.process)) {
+    const spans = this.views.spansOf(log.process);
+    for (const { number, restoredFrom, from, to, isLeftBehind } of spans) {
       for (const m of this.firstDeliveriesBetween(log, restoredFrom, from)) {
         if (viewNumbers[m]! >= number) messages.add(m);
       }
@@ -263,30 +264,25 @@ export class MessageIndex {
    * that the group never delivered.
    */
   #findViewNumbers(views: GroupViews): Float64Array {
-    const viewNumbers = new Float64Array(this.messageCount).fill(Infinity);
-    const leftBehindNumbers = viewNumbers.slice();
+    const delivered = new Float64Array(this.messageCount).fill(Infinity);
+    const leftBehind = delivered.slice();
+    const restored = delivered.slice();
+    const nextViewNumber = views.sortedViews.at(-1)!.number + 1;
     for (const log of this.logs) {
-      for (const { number, from, to, isLeftBehind } of views.spansOf(log.process)) {
-        const numbers = isLeftBehind ? leftBehindNumbers : viewNumbers;
+      const assignView = (numbers: Float64Array, from: number, to: number, number: number) => {
         for (const m of this.firstDeliveriesBetween(log, from, to)) {
           numbers[m] = Math.min(numbers[m]!, number);
         }
-      }
-    }
-    // A transferred state holds the messages of earlier views, and those that the provider had
-    // delivered before it was left behind.
-    for (const log of this.logs) {
-      const assignRestored = (from: number, to: number, number: number) => {
-        for (const m of this.firstDeliveriesBetween(log, from, to)) {
-          if (leftBehindNumbers[m]! > number) viewNumbers[m] = Math.min(viewNumbers[m]!, number);
-        }
       };
       const spans = views.spansOf(log.process);
-      for (const { number, restoredFrom, from } of spans) assignRestored(restoredFrom, from, number - 1);
-      const nextViewNumber = views.sortedViews.at(-1)!.number + 1;
-      assignRestored(spans.at(-1)?.to ?? 0, log.columns.kind.length, nextViewNumber);
+      for (const { number, restoredFrom, from, to, isLeftBehind } of spans) {
+        assignView(restored, restoredFrom, from, number - 1);
+        assignView(isLeftBehind ? leftBehind : delivered, from, to, number);
+      }
+      assignView(restored, spans.at(-1)?.to ?? 0, log.columns.kind.length, nextViewNumber);
     }
-    return viewNumbers;
+    // A restored message is from an earlier view, unless it comes from a process left behind.
+    return delivered.map((n, m) => restored[m]! < leftBehind[m]! ? Math.min(n, restored[m]!) : n);
   }
 
   /** Returns the position of a process's first delivery of m, for a witness. */

@@ -12,7 +12,7 @@ import { MAX_GROUP_SIZE, type Millis } from "../../../base/process.ts";
 import { type Frame } from "../frame.ts";
 import type { Flush } from "./flush.ts";
 import { type Member, positionOf, type Successor, type View } from "./view.ts";
-import type { ViewMessageBody } from "./view_messages.ts";
+import type { ViewMessage, ViewMessageBody } from "./view_messages.ts";
 
 /** The backoff for repeating a decision to members that haven't installed the new view. */
 const FIRST_REMINDER_MS: Millis = 50;
@@ -34,9 +34,9 @@ export class EndedViews {
    * size, since other processes may have taken over the addresses of older members.
    */
   readonly #formerMembers = new Map<number, Member>();
-  /** The IDs of the processes that were answered with a decision since `#answeredSince`. */
+  /** The IDs of the processes that were answered with a decision since the timer last fired. */
   readonly #answeredIds = new Set<number>();
-  #answeredSince: Millis = -Infinity;
+  readonly #answerTimer = new RetryTimer(FIRST_REMINDER_MS, FIRST_REMINDER_MS);
   readonly #send: SendViewMessage;
 
   constructor(send: SendViewMessage) {
@@ -133,14 +133,17 @@ export class EndedViews {
   }
 
   /** Replies to a process whose view differs from this member's current `view`. */
-  replyToOtherView(from: Member, viewNumber: number, body: ViewMessageBody, view: View, now: Millis): void {
+  replyToOtherView({ from, view: viewNumber, body }: ViewMessage, view: View, now: Millis): void {
     const flush = this.#flushes.get(viewNumber);
     // If the requested flush has already been closed, the member's only option is to rejoin.
     const successor = body.type === "want" ? undefined : this.#successors.get(viewNumber);
     if (body.type === "want" && flush !== undefined) flush.serve(from, body.run, body.held);
     else if (viewNumber > view.number) this.#send(from, view.number, { type: "alive" });
-    else if (successor === undefined) this.#send(from, view.number, { type: "inside", members: view.members });
-    else if (this.#mayAnswer(from, now)) this.#send(from, viewNumber, { type: "decided", successor });
+    else if (successor === undefined) {
+      this.#send(from, view.number, { type: "inside", members: view.members });
+    } else if (this.#mayAnswer(from, now)) {
+      this.#send(from, viewNumber, { type: "decided", successor });
+    }
   }
 
   /**
@@ -148,10 +151,7 @@ export class EndedViews {
    * decision in reply to each one can fill a slow link, so that the segments never arrive.
    */
   #mayAnswer({ id }: Member, now: Millis): boolean {
-    if (now - this.#answeredSince >= FIRST_REMINDER_MS) {
-      this.#answeredIds.clear();
-      this.#answeredSince = now;
-    }
+    if (this.#answerTimer.fireIfDue(now)) this.#answeredIds.clear();
     if (this.#answeredIds.has(id)) return false;
     this.#answeredIds.add(id);
     return true;

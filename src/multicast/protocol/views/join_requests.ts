@@ -126,7 +126,9 @@ export class JoinRequests {
     if (joiners.includes(self)) this.#suspectedIds.clear(); // All members have since replied.
     // The view may have been decided before some of its members were known to be dead.
     this.#reportDead(currentView);
-    for (const [p, { id }] of members.entries()) if (this.#suspectedIds.has(id)) currentView.suspect(p);
+    for (const [p, { id }] of members.entries()) {
+      if (this.#suspectedIds.has(id)) currentView.suspect(p);
+    }
     this.#suspectedIds.clear(); // A false suspicion must not end every later view.
   }
 

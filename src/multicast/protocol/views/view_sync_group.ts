@@ -360,7 +360,8 @@ export class ViewSyncGroup {
   }
 
   /** Handles a membership message. Returns false if the message is invalid for this group. */
-  receive({ group, view: viewNumber, from: sender, body }: ViewMessage, now: Millis): boolean {
+  receive(message: ViewMessage, now: Millis): boolean {
+    const { group, view: viewNumber, from: sender, body } = message;
     if (this.hasLeft || sender.id === this.#self.id) return true;
     const viewProcess = this.#viewProcess;
     if (body.type === "join") {
@@ -370,7 +371,7 @@ export class ViewSyncGroup {
       return true;
     }
     if (viewProcess === null) {
-      this.#receiveAsNonMember({ group, view: viewNumber, from: sender, body }, now);
+      this.#receiveAsNonMember(message, now);
       return true;
     }
     if (group !== viewProcess.view.group) return true; // The message concerns a former group.
@@ -386,9 +387,7 @@ export class ViewSyncGroup {
       // Don't reply to an old decision: the reply would be another decision, causing an endless
       // exchange.
       const isOldDecision = body.type === "decided" && viewNumber < viewProcess.view.number;
-      if (!isOldDecision) {
-        this.#endedViews.replyToOtherView(sender, viewNumber, body, viewProcess.view, now);
-      }
+      if (!isOldDecision) this.#endedViews.replyToOtherView(message, viewProcess.view, now);
       return true;
     }
     if (!viewProcess.isValid(body)) return false;
