@@ -122,18 +122,16 @@ export const reportedView: Check<ReportedView> = record<ReportedView>({
   ),
 });
 
+/**
+ * The fields that a program group member adds to its requests. The manager records them even if the
+ * lease is invalid.
+ */
 const viewReportFields = {
   /** The sender's member ID. */
   id,
   /** The sender's current view. */
   view: optional(reportedView),
 };
-
-/**
- * The fields that a program group member adds to its requests. The manager records them even if the
- * lease is invalid.
- */
-export type ViewReport = Infer<typeof viewReportFields>;
 
 const REQUESTS = {
   /**

@@ -55,14 +55,6 @@ export function checkSimulation(
   return { violations, optionalViolations };
 }
 
-/** Returns all violations in a run of `order`. */
-export function findViolations(
-  order: string,
-  result: OrderSimulationResult,
-): readonly FoundViolation[] {
-  return checkSimulation(order, result).violations;
-}
-
 function describeUnfinished({ process, state, waitingFor }: UnfinishedProcess): string {
   const waitPhrase = waitingFor.length === 0
     ? "isn't waiting for anybody"

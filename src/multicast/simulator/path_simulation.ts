@@ -30,13 +30,6 @@ const STREAMS = { links: 1, timers: 2 } as const;
 /** How long a run continues after the cut links are restored. */
 const RECOVERY_MS: Millis = 10_000;
 
-/** Runs a simulation to completion. */
-export function simulatePath(options: PathOptions): PathResult {
-  const simulation = new PathSimulation(options);
-  simulation.advance(Infinity);
-  return simulation.result();
-}
-
 export class PathSimulation extends Simulation {
   readonly #options: PathOptions;
   readonly #network: SimulatedNetwork;

@@ -376,7 +376,6 @@ const REPLIES = {
 };
 
 export type ControlReply = MessageOf<typeof REPLIES>;
-export type AcceptedReply = MessageOf<typeof REPLIES, "accepted">;
 export type ProgressReply = MessageOf<typeof REPLIES, "progress">;
 export type LogReply = MessageOf<typeof REPLIES, "log">;
 export type ViewInstalled = MessageOf<typeof REPLIES, "view">;

@@ -130,10 +130,6 @@ export const MACHINE_KNOBS = {
   ),
 };
 
-/** The faults of a system whose nodes restart after a crash or a leave. */
-export interface MachineFaults
-  extends Omit<Faults, "slow" | "slowMs">, FaultValues<typeof MACHINE_KNOBS> {}
-
 /** The size of the messages that processes multicast. */
 export const PAYLOAD_KNOB = setting(
   "--payload",

@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import { checkPath } from "../../../src/multicast/cli/check_path.ts";
 import { DEFAULT_PATH, type PathOptions } from "../../../src/multicast/simulator/path_options.ts";
-import { simulatePath } from "../../../src/multicast/simulator/path_simulation.ts";
 import { longTest } from "../../effort.ts";
+import { simulatePath } from "../../multicast/simulator/runs.ts";
 
 const LOSSY = { ...DEFAULT_PATH.faults, lossRate: 0.01 };
 const BESIDE_TCP = { crossTraffic: "tcp", durationMs: 100_000 } as const;

@@ -7,7 +7,6 @@ import assert from "node:assert/strict";
 import { type Order, ORDERS } from "../../../src/base/process.ts";
 import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
 import { PROPERTIES, type Property } from "../../../src/multicast/checkers/verdict.ts";
-import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import {
@@ -17,6 +16,7 @@ import {
 } from "../../../src/simulation/simulator/faults.ts";
 import { effort } from "../../effort.ts";
 import { firstSeed } from "../../seeds.ts";
+import { findViolations } from "./runs.ts";
 
 /** The totals of a swarm's runs. */
 interface SwarmTotals {

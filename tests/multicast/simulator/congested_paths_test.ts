@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { DEFAULT_PATH, type PathOptions } from "../../../src/multicast/simulator/path_options.ts";
-import { simulatePath } from "../../../src/multicast/simulator/path_simulation.ts";
+import { simulatePath } from "./runs.ts";
 
 function measure(mbit: number, delayMs: number, options: Partial<PathOptions> = {}) {
   const path = { ...DEFAULT_PATH, seed: 1, bytesPerSecond: 125_000 * mbit, delayMs };

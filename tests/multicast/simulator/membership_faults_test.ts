@@ -1,7 +1,6 @@
 /** Firewalls, hosts, one-way faults, moves and ballot faults, each in isolation. */
 
 import assert from "node:assert/strict";
-import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
 import { ORDER_BUGS } from "../../../src/multicast/simulator/order_bugs.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import type {
@@ -9,7 +8,7 @@ import type {
   OrderSimulationResult,
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
 import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
-import { CALM } from "./runs.ts";
+import { CALM, findViolations } from "./runs.ts";
 
 /** A group that multicasts for longer than its faults last. */
 const BUSY: OrderSimulationOptions = {

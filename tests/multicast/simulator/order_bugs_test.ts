@@ -5,7 +5,6 @@
 
 import assert from "node:assert/strict";
 import { promised } from "../../../src/multicast/checkers/check_run.ts";
-import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
 import { SortAtEndOrdering } from "../../../src/multicast/simulator/buggy_orderings.ts";
 import {
   ORDER_BUGS,
@@ -23,6 +22,7 @@ import { VIEW_BUGS } from "../../../src/multicast/simulator/view_bugs.ts";
 import type { FoundViolation } from "../../../src/report/simulated_run.ts";
 import { effort } from "../../effort.ts";
 import { actionsOf } from "../checkers/script.ts";
+import { findViolations } from "./runs.ts";
 
 /** The expected witness of each bug. */
 const OPPOSITE = /^process \d delivered \d:\d+ before (\d:\d+), but process \d delivered \1 first$/;

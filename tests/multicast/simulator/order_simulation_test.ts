@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../src/base/process.ts";
-import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
 import {
   OrderSimulation,
   simulateOrder,
@@ -14,7 +13,7 @@ import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import { effort } from "../../effort.ts";
 import { actionsOf } from "../checkers/script.ts";
-import { CALM, comparableResult } from "./runs.ts";
+import { CALM, comparableResult, findViolations } from "./runs.ts";
 
 Deno.test("the same seed gives the same run, and another seed a different one", () => {
   for (const order of ["lamport", "none"] as const) {

@@ -5,12 +5,12 @@ import {
   DEFAULT_PATH,
   type PathOptions,
 } from "../../../src/multicast/simulator/path_options.ts";
-import { simulatePath } from "../../../src/multicast/simulator/path_simulation.ts";
 import { ReceiveBuffer } from "../../../src/multicast/simulator/path_simulation.ts";
 import { measurePath, measureSeconds } from "../../../src/multicast/simulator/path_statistics.ts";
 import { drawPath } from "../../../src/multicast/simulator/path_swarm.ts";
 import { VirtualTime } from "../../../src/simulation/simulator/virtual_time.ts";
 import { effort } from "../../effort.ts";
+import { simulatePath } from "./runs.ts";
 
 /** A path of 10 Mbit/s. */
 const PATH: PathOptions = {

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
 import { frameBody } from "../../../src/codec/framing.ts";
-import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
 import { CARRIER_COVERAGE } from "../../../src/multicast/protocol/coverage.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import {
@@ -11,7 +10,7 @@ import {
 import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import { VirtualTime } from "../../../src/simulation/simulator/virtual_time.ts";
 import { effort } from "../../effort.ts";
-import { CALM } from "./runs.ts";
+import { CALM, findViolations } from "./runs.ts";
 
 const SENT = Array.from({ length: 20 }, (_, i) => i);
 

@@ -272,14 +272,6 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.cacheReply(request, message.seq, message.at);
   }
 
-  /**
-   * Appends messages whose answers are added separately or have expired. Gaps between them must be
-   * recorded as deletions.
-   */
-  appendAll(messages: readonly Message[]): void {
-    for (const message of messages) this.#pendingMessages.push(message);
-  }
-
   cacheReply(request: string, seq: number, at: number): void {
     this.#pendingAnswers.push({ request, seq });
     this.#lastAnswerAt = at;

@@ -5,7 +5,6 @@ import { themeColor } from "../theme.ts";
 /** Colours for canvases. */
 export interface Palette {
   readonly bg: string;
-  readonly panel: string;
   readonly fg: string;
   readonly muted: string;
   readonly line: string;
@@ -25,7 +24,6 @@ export interface Palette {
 export function readPalette(): Palette {
   return {
     bg: themeColor("--bg"),
-    panel: themeColor("--panel"),
     fg: themeColor("--fg"),
     muted: themeColor("--muted"),
     line: themeColor("--line"),

@@ -246,7 +246,7 @@ withPaths("readers may keep the WAL from restarting over many checkpoints", (pat
 withPaths("recorded gaps are skipped, also at the end", (path) => {
   {
     using log = open(path);
-    log.appendAll([1, 2, 5, 6].map((seq) => message(seq)));
+    for (const seq of [1, 2, 5, 6]) log.append(message(seq), `request ${seq}`);
     recordDeletion(log, { first: 3, last: 4 });
     recordDeletion(log, { first: 7, last: 9 });
     log.advanceTo(9, 1009);
