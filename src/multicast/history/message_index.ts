@@ -264,25 +264,34 @@ export class MessageIndex {
    * that the group never delivered.
    */
   #findViewNumbers(views: GroupViews): Float64Array {
-    const delivered = new Float64Array(this.messageCount).fill(Infinity);
-    const leftBehind = delivered.slice();
-    const restored = delivered.slice();
+    const viewNumbers = new Float64Array(this.messageCount).fill(Infinity);
     const nextViewNumber = views.sortedViews.at(-1)!.number + 1;
     for (const log of this.logs) {
-      const assignView = (numbers: Float64Array, from: number, to: number, number: number) => {
-        for (const m of this.firstDeliveriesBetween(log, from, to)) {
-          numbers[m] = Math.min(numbers[m]!, number);
-        }
+      const between = (from: number, to: number) => this.firstDeliveriesBetween(log, from, to);
+      const assignView = (messages: Int32Array, number: number) => {
+        for (const m of messages) viewNumbers[m] = Math.min(viewNumbers[m]!, number);
       };
       const spans = views.spansOf(log.process);
       for (const { number, restoredFrom, from, to, isLeftBehind } of spans) {
-        assignView(restored, restoredFrom, from, number - 1);
-        assignView(isLeftBehind ? leftBehind : delivered, from, to, number);
+        // A state holds earlier views' messages, and those in which its provider is ahead.
+        assignView(this.#notProvided(between(restoredFrom, from), views, number), number - 1);
+        if (!isLeftBehind) assignView(between(from, to), number);
       }
-      assignView(restored, spans.at(-1)?.to ?? 0, log.columns.kind.length, nextViewNumber);
+      assignView(between(spans.at(-1)?.to ?? 0, log.columns.kind.length), nextViewNumber);
     }
-    // A restored message is from an earlier view, unless it comes from a process left behind.
-    return delivered.map((n, m) => restored[m]! < leftBehind[m]! ? Math.min(n, restored[m]!) : n);
+    return viewNumbers;
+  }
+
+  /** Filters out the messages that a view's first member, which provides the state, had before. */
+  #notProvided(messages: Int32Array, views: GroupViews, viewNumber: number): Int32Array {
+    if (messages.length === 0) return messages;
+    const [record] = views.find(viewNumber)!.records.values();
+    const provider = this.#logsByProcess.get(record!.members[0]!);
+    const span = provider && views.spansOf(provider.process).find((s) => s.number === viewNumber);
+    if (!span?.continuesPrevious) return messages;
+    const isProvided = new Uint8Array(this.messageCount);
+    for (const m of this.firstDeliveriesBetween(provider!, 0, span.from)) isProvided[m] = 1;
+    return messages.filter((m) => !isProvided[m]);
   }
 
   /** Returns the position of a process's first delivery of m, for a witness. */

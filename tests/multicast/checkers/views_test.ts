@@ -234,13 +234,13 @@ Deno.test("an answer may precede its question if only an excluded process had de
  * Processes 3 and 4 are excluded in view 1, where they may have delivered 3:1. Process 4 rejoins,
  * and process 5 joins with a state that has 3:1. If process 3 rejoins too, the group delivers 3:1.
  */
-function runWithEarlyState(isDeliveredEarly: boolean, isSenderBack: boolean): Run {
+function runWithEarlyState(isDeliveredEarly: boolean, isSenderBack: boolean, provider = 4): Run {
   const silent = (process: number) => ({ process, why: "silent" as const });
   const [first, second, third, fourth, fifth, sixth] = [
     { number: 1, members: [0, 1, 2, 3, 4] },
     { number: 2, members: [0, 1, 2], left: [silent(3), silent(4)] },
     { number: 3, members: [0, 1, 2, 4] },
-    { number: 4, members: [0, 1, 2, 4, 5] },
+    { number: 4, members: [...new Set([provider, 0, 1, 2, 4, 5])] },
     { number: 5, members: [0, 1, 2, 4, 5, 3] },
     { number: 6, members: [0, 1, 2, 4, 5], left: [silent(3)] },
   ];
@@ -274,6 +274,9 @@ for (const order of ["fifo", "causal"]) {
       checkRun(runWithEarlyState(false, true), { order }).verdicts.views.witness?.sentence,
       "process 0 delivered 3:1 in view 5, but process 5 didn't, and both continued to view 6",
     );
+    // Process 0 can't have provided what it never had.
+    const { views, agreement } = checkRun(runWithEarlyState(true, false, 0), { order }).verdicts;
+    assert.deepEqual([views.outcome, agreement.outcome], ["violated", "violated"]);
   });
 }
 
