@@ -112,6 +112,7 @@ export class MemberLink {
     this.#sampleCount++;
     this.#sampledAt = now;
     roundTrip.sample(isUnconfirmed ? Math.min(roundTripMs, MAX_UNCONFIRMED_MS) : roundTripMs);
+    if (isUnconfirmed) roundTrip.minMs = roundTripMs; // The minimum never rises, so don't cap it.
   }
 
   /** Whether a segment has been requested, and still waits for its batch of retransmissions. */
