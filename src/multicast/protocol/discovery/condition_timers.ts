@@ -10,7 +10,7 @@ const MAX_GAP_MS: Millis = 5000;
 
 const MAX_TIMERS = 1000;
 
-/** One timer per condition, keyed by a process ID or a group number. */
+/** One timer per condition, keyed by a process ID. */
 export class ConditionTimers {
   readonly #timers = new Map<number, { readonly since: Millis; readonly lastObservedAt: Millis }>();
 

@@ -57,7 +57,7 @@ export interface DiscoveryPolicy extends MembershipRules, NameRules {
   /** Records an existing group's member list at a joiner. Returns false if it has to be ignored. */
   recordGroup(message: ViewMessage, members: readonly Member[], now: Millis): boolean;
   /** Called at a joiner for a member list in which another process has the joiner's name. */
-  onRejected?(message: ViewMessage, now: Millis): void;
+  onRejected?(message: ViewMessage, members: readonly Member[], now: Millis): void;
   /** Returns whether a joiner may take this member's name. */
   tryReleaseName(nameHolder: Member): boolean;
   /** Handles a message from a process with a different list of members. */

@@ -327,7 +327,7 @@ export class GroupDiscovery {
     if (nameHolder === undefined) this.#nameConflicts.clear(self);
     else {
       if (this.#nameConflicts.recordRejection(self, nameHolder, from, now)) this.#reportNameTaken();
-      this.policy.onRejected?.(message, now);
+      this.policy.onRejected?.(message, members, now);
       return false;
     }
     if (positionOf(self, members) !== -1) {

@@ -71,7 +71,7 @@ export class ProgramPolicy implements DiscoveryPolicy {
   );
   /** The processes that use the same group name with different settings. */
   readonly #settingsMismatches = new ConditionTimers();
-  /** The other groups with this name, by group number. */
+  /** The other groups with this name, by the ID of their first member. */
   readonly #rivalGroups = new ConditionTimers();
   /** The number of this process's last view. The process with the highest one recreates the group. */
   #lastViewNumber = 0;
@@ -102,7 +102,9 @@ export class ProgramPolicy implements DiscoveryPolicy {
 
   tick(hasTransferFailed: boolean, now: Millis): void {
     this.#lastViewNumber = this.#membership.group.view?.number ?? this.#lastViewNumber;
-    if (hasTransferFailed || this.#isOutdated(now)) {
+    const { unattainableSuccessor } = this.#membership.group;
+    if (unattainableSuccessor !== null) this.#switchGroup(unattainableSuccessor.members, now);
+    else if (hasTransferFailed || this.#isOutdated(now)) {
       this.#switchGroup(this.#joinersWithLaterView(now), now);
     }
     // The message counts must be fresh: if the group has since lost its majority, this process may
@@ -162,10 +164,16 @@ export class ProgramPolicy implements DiscoveryPolicy {
     return true;
   }
 
-  onRejected(message: ViewMessage, now: Millis): void {
+  onRejected(message: ViewMessage, members: readonly Member[], now: Millis): void {
     // A rejection is sent to the request's source address, so it doesn't prove that frames would
-    // reach this process. Pass it on with view 0, so that it doesn't count as a reply.
-    this.#membership.group.receive({ ...message, view: 0 }, now);
+    // reach this process. With view 0 it doesn't count as a reply. But to prove the death of a
+    // member at its own address, the process has to list the reply.
+    const { group } = this.#membership;
+    const { isAddressForwarded = false } = this.#options;
+    const isSuccessor = members.some((other) =>
+      hasTakenPort(group.self, isAddressForwarded, other)
+    );
+    group.receive(isSuccessor ? message : { ...message, view: 0 }, now);
   }
 
   hasReplaced(joiner: Member, isForwarded: boolean, member: Member): boolean {
@@ -350,8 +358,10 @@ export class ProgramPolicy implements DiscoveryPolicy {
     const delayMs = yieldDelayMs(rank, hasHistory);
     // The group sizes change as members yield. Restart the delay while this side is winning, so
     // that it doesn't yield as soon as the sizes flip.
-    if (delayMs === Infinity) this.#rivalGroups.reset(other.group);
-    if (this.#rivalGroups.observe(other.group, now) < delayMs) return;
+    // A former member without a quorum announces the same group number, so go by the first member.
+    const { id } = other.members[0]!;
+    if (delayMs === Infinity) this.#rivalGroups.reset(id);
+    if (this.#rivalGroups.observe(id, now) < delayMs) return;
     if (!hasHistory) this.#lastViewNumber = 0;
     this.#membership.startMerge();
     this.#membership.groupNumbers.adopt(other.group, now);

@@ -193,11 +193,6 @@ export class FailureDetector {
     this.#isReportSent = false;
   }
 
-  /** Records evidence from outside this view that p is alive. */
-  refuteCrash(p: ProcessId, now: Millis): void {
-    this.#peers[p]!.refute(this.#failureTimeoutMs, now);
-  }
-
   /** Records that p is proven dead. */
   markDead(p: ProcessId): void {
     const peer = this.#peers[p]!;
@@ -455,11 +450,10 @@ class PeerState {
     this.#silentSince = Math.max(now, this.#silentSince);
     this.isSilent = this.isSuspectedByOthers = this.isPinged = false;
     this.receivedAt = now;
-    this.refute(failureTimeoutMs, now);
+    if (this.hasCrashed) this.#refute(failureTimeoutMs, now);
   }
 
-  refute(failureTimeoutMs: Millis, now: Millis): void {
-    if (!this.hasCrashed) return;
+  #refute(failureTimeoutMs: Millis, now: Millis): void {
     // A crashed process's last datagrams may arrive after the report, but not this late.
     const graceMs = Math.min(failureTimeoutMs, REFUTED_AFTER_MS);
     if (now - this.crashSuspectedAt >= graceMs) this.crashSuspectedAt = Infinity;

@@ -308,12 +308,26 @@ export class ViewProcess implements GroupOutbox {
     return this.#detector.lastContactAt;
   }
 
-  /** Whether this member has been frozen for a while, and can't reach a quorum. */
+  /**
+   * Whether this member has been frozen for a while, and can't reach a quorum or, after the
+   * decision, any member that may have its missing segments.
+   */
   hasLostQuorum(now: Millis): boolean {
-    if (now - this.frozenAt < NO_QUORUM_TIMEOUT_MS || this.#viewChange.decision !== null) {
-      return false;
-    }
-    return !this.#canReachQuorum;
+    if (now - this.frozenAt < NO_QUORUM_TIMEOUT_MS) return false;
+    if (this.#viewChange.decision === null) return !this.#canReachQuorum;
+    return this.#areAllSources((p) => this.#detector.isUnreachable(p));
+  }
+
+  /** The decided successor, if this member can't follow it because all sources are dead. */
+  get unattainableSuccessor(): Successor | null {
+    return this.#areAllSources((p) => this.#detector.isDead(p)) ? this.#viewChange.decision : null;
+  }
+
+  /** Whether this member still has to fetch the decided cut, and all sources meet the condition. */
+  #areAllSources(condition: (p: ProcessId) => boolean): boolean {
+    const { decision } = this.#viewChange;
+    return decision !== null && !this.#isReadyToEndView &&
+      this.#stayingMembers(decision).every((p) => p === this.self || condition(p));
   }
 
   /** The members that this member is waiting for. */
@@ -391,7 +405,7 @@ export class ViewProcess implements GroupOutbox {
     if (p === -1 || positionOf(from, successor.members) !== -1) this.#isDecisionHandedOver = true;
     if (p !== -1) {
       this.#announcers = [p, ...this.#announcers.filter((q) => q !== p)];
-      this.#detector.refuteCrash(p, this.#now);
+      this.#detector.recordHeartbeat(p, this.#now);
     }
     this.#membershipDueAt = -Infinity;
   }

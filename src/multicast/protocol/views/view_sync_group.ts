@@ -124,6 +124,11 @@ export class ViewSyncGroup {
       viewProcess.unreachable.every((p) => viewProcess.hasCrashed(p));
   }
 
+  /** See `ViewProcess.unattainableSuccessor`. */
+  get unattainableSuccessor(): Successor | null {
+    return this.#viewProcess?.unattainableSuccessor ?? null;
+  }
+
   /** The members that this process or another member can't reach. */
   get suspectedMembers(): readonly Member[] {
     return this.#viewProcess?.suspectedMembers ?? [];

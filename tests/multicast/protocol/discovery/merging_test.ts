@@ -92,3 +92,13 @@ Deno.test("a winning side that shrinks waits for its full delay before it yields
   assert.ok(!scene.runUntil(hasYielded, 2000));
   scene.expect(hasYielded);
 });
+
+Deno.test("the announcements of a deaf former member don't keep two groups from merging", () => {
+  const scene = new Scene("open");
+  const [a, b, c, deaf] = scene.formGroup("abcd");
+  const losers = scene.formGroup("xy");
+  scene.delay([a, b, c, ...losers], [deaf], Infinity);
+  scene.expect(() => areTogether(a, b, c));
+  scene.list(a, b, c, deaf, ...losers);
+  scene.expect(() => losers.every(({ group }) => group.hasLeft));
+});
