@@ -51,18 +51,17 @@ export function maybe<T>(name: DeclaredName, value: ValueParser<"sync", T>, desc
   return optional(valueOption(name, value, description));
 }
 
-/** Declares an option with a default. The help shows the default as `defaultText`. */
+/** Declares an option with a default. The help shows the default. */
 export function defaulted<T>(
   name: DeclaredName,
   value: ValueParser<"sync", T>,
   defaultValue: NoInfer<T>,
   description: string,
-  defaultText = value.format(defaultValue),
 ) {
   return withDefault<"sync", T, unknown, T>(
     valueOption(name, value, description),
     () => defaultValue,
-    { message: [text(defaultText)] },
+    { message: [text(value.format(defaultValue))] },
   );
 }
 

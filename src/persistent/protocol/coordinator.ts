@@ -141,7 +141,6 @@ export class Coordinator {
   readonly #options: CoordinatorOptions;
   readonly #log: MessageLog;
   readonly #outbox: CoordinatorOutbox;
-  readonly #parts: CoordinatorParts;
   readonly #liveness: MemberLiveness;
   /** Looks up messages by their real age, correcting for clock jumps. */
   readonly #ageIndex: Pick<MessageLog, "firstSince">;
@@ -189,7 +188,6 @@ export class Coordinator {
     this.#limits = limits;
     this.#log = log;
     this.#outbox = outbox;
-    this.#parts = parts;
     const clock = new SteadyClock(latestTime(log), now);
     this.#startedAt = clock.read(now);
     this.#ageIndex = { firstSince: (time) => log.firstSince(clock.readingAt(time)) };

@@ -4,6 +4,7 @@
  * Each column is one of the rounds that the report contains; `first` is the round of column 0.
  */
 
+import { sum } from "../../base/sum.ts";
 import type { DeliveredRounds } from "../event_columns.ts";
 import type { PackedMatrix, ReportedProcess, ReportedView } from "../report_data.ts";
 import { senderNames } from "./formats.ts";
@@ -132,11 +133,9 @@ export class DeliveryMatrix {
     return this.#isOutOfOrder.indexOf(1);
   }
 
-  /** Counts the out-of-order columns from `from` up to but excluding `to`. */
-  countOutOfOrder(from = 0, to = this.columns): number {
-    let count = 0;
-    for (let column = from; column < to; column++) count += this.#isOutOfOrder[column]!;
-    return count;
+  /** Counts the out-of-order columns. */
+  countOutOfOrder(): number {
+    return sum(this.#isOutOfOrder);
   }
 
   /** Returns the column in which a process first delivered a message, or -1. */

@@ -59,8 +59,6 @@ export interface ChartOptions {
   readonly description: string;
   /** Draws the plot for a width in CSS pixels. */
   readonly draw: (width: number) => Element;
-  /** The minimum width in CSS pixels; on a narrower screen, the plot scrolls. */
-  readonly minWidth?: number;
   /** Whether the plot can be clicked. */
   readonly isInteractive?: boolean;
   /** Content between the title and the plot. */
@@ -83,7 +81,7 @@ const MIN_WIDTH_PX = 280;
 
 /** Creates a chart, which is drawn once it is in the document. */
 export function createChart(options: ChartOptions): Chart {
-  const { title, description, draw, minWidth = MIN_WIDTH_PX } = options;
+  const { title, description, draw } = options;
   const role = options.isInteractive ? "group" : "img";
   const plot = h("div", { class: "plot scroll", role, "aria-label": `${title}. ${description}` });
   const element = h(
@@ -108,7 +106,7 @@ export function createChart(options: ChartOptions): Chart {
     setCursor(currentCursor);
   };
   new ResizeObserver(() => {
-    const newWidth = Math.max(minWidth, Math.floor(plot.clientWidth));
+    const newWidth = Math.max(MIN_WIDTH_PX, Math.floor(plot.clientWidth));
     if (plot.clientWidth === 0 || newWidth === width) return;
     width = newWidth;
     redraw();

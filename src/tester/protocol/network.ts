@@ -71,7 +71,6 @@ const NO_DELAY: readonly Millis[] = [0];
 export class Network<Content = Message> {
   readonly traffic: Traffic = {
     messages: 0,
-    characters: 0,
     lost: 0,
     cut: 0,
     duplicated: 0,
@@ -200,7 +199,6 @@ export class Network<Content = Message> {
   #countMessage(message: Content): void {
     const { traffic, traffic: { types } } = this;
     traffic.messages++;
-    traffic.characters += this.#traits.lengthOf(message);
     const typeName = this.#traits.typeOf(message);
     const name = types.size < MAX_MESSAGE_TYPES || types.has(typeName) ? typeName : "(others)";
     types.set(name, (types.get(name) ?? 0) + 1);

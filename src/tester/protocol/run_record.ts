@@ -76,8 +76,6 @@ export interface Flight {
 /** Statistics of the messages between nodes and services. */
 export interface Traffic {
   messages: number;
-  /** The total length of the messages' lines. */
-  characters: number;
   lost: number;
   cut: number;
   duplicated: number;

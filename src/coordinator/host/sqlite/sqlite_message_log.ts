@@ -249,12 +249,6 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.#pendingMetadata = { ...this.#currentMetadata, store, history, lastSeq };
   }
 
-  /** Advances the latest sequence number and time without storing the corresponding message. */
-  advanceTo(lastSeq: number, lastAt: number): void {
-    if (lastSeq < this.lastSeq || (lastSeq === this.lastSeq && lastAt <= this.lastAt)) return;
-    this.#pendingMetadata = { ...this.#currentMetadata, lastSeq, lastAt };
-  }
-
   /**
    * Marks the store as a backup, or clears the mark. A coordinator that starts on a backup records a
    * restore.

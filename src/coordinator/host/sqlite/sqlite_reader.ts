@@ -8,7 +8,6 @@ import { DatabaseSync, type StatementSync } from "node:sqlite";
 import type { CachedReply, MemberRecord } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import type { StoreHistory } from "../../../persistent/protocol/store_history.ts";
-import type { ClockReading } from "../machine_clock.ts";
 import {
   type Incompleteness,
   isAccessError,
@@ -28,7 +27,6 @@ import {
   type PageRow,
   prepareAnswerQuery,
   prepareMessageQuery,
-  readClockReading,
   readMembers,
   readMessagesAfter,
   readMetadata,
@@ -159,10 +157,6 @@ export class SqliteReader implements Disposable {
   /** The time of the latest message, or 0 before the first. */
   get lastAt(): number {
     return Math.max(this.#lastRow.at, this.#metadata.lastAt);
-  }
-
-  get clockReading(): ClockReading | null {
-    return this.#read(() => readClockReading(this.db));
   }
 
   /** Returns all members, sorted by ID. */

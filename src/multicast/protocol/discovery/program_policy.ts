@@ -169,9 +169,8 @@ export class ProgramPolicy implements DiscoveryPolicy {
     // reach this process. With view 0 it doesn't count as a reply. But to prove the death of a
     // member at its own address, the process has to list the reply.
     const { group } = this.#membership;
-    const { isAddressForwarded = false } = this.#options;
     const isSuccessor = members.some((other) =>
-      hasTakenPort(group.self, isAddressForwarded, other)
+      hasTakenPort(group.self, this.#options.isAddressForwarded ?? false, other)
     );
     group.receive(isSuccessor ? message : { ...message, view: 0 }, now);
   }

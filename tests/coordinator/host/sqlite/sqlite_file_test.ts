@@ -249,13 +249,12 @@ withPaths("recorded gaps are skipped, also at the end", (path) => {
     for (const seq of [1, 2, 5, 6]) log.append(message(seq), `request ${seq}`);
     recordDeletion(log, { first: 3, last: 4 });
     recordDeletion(log, { first: 7, last: 9 });
-    log.advanceTo(9, 1009);
     log.commit();
   }
   assert.equal(formatOf(path), 3);
   using log = open(path);
   const seqs = (after: number) => log.read(after, 100, 1e6).map(({ seq }) => seq);
-  assert.deepEqual([log.lastSeq, log.lastAt, log.kept], [9, 1009, 4]);
+  assert.deepEqual([log.lastSeq, log.lastAt, log.kept], [9, 1006, 4]);
   assert.deepEqual([0, 2, 3, 6, 8].map(seqs), [[1, 2], [5, 6], [5, 6], [], []]);
   assert.deepEqual([1002, 1003, 1007].map((at) => log.firstSince(at)), [2, 5, 10]);
   store(log, 1);
