@@ -54,8 +54,9 @@ export class CleanLeaveChecker implements Checker {
       (member.view?.group === view.group && member.view.number >= view.number);
     const members = view.members.map((number) => group.processes[number]!);
     // The leave isn't at fault if another member had the state and is still running, crashed later,
-    // or reported the loss.
+    // or reported the loss, or if the group has continued in a later view.
     if (members.some((member) => hasState(member) && member.exitKind !== "left")) return;
+    if (members.some((m) => m.view?.group === view.group && m.view.number > view.number)) return;
     const joiner = members.find(({ exitKind, isLeaving }) => exitKind === null && !isLeaving);
     if (joiner === undefined) return;
     const witness = `at ${formatTime(at)}, ${label} left without an error and took the last copy ` +

@@ -242,3 +242,10 @@ Deno.test("a start with empty state obeys its policy, and says whether a state w
   const falseAlarm = new HistoryWriter().add({ event: "ready", process: 0, origin: "after-loss" });
   assert.deepEqual(falseAlarm.violated, ["loss"]);
 });
+
+Deno.test("a leave doesn't abandon a joiner that a later view has excluded", () => {
+  const history = new HistoryWriter().start("d");
+  for (const process of [0, 1, 2]) history.view(process, 2, [0, 1, 2, 3], [3]);
+  history.view(0, 3, [0]).end("left", 0, 1, 2);
+  assert.deepEqual(history.violated, []);
+});
