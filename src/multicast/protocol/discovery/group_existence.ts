@@ -36,7 +36,7 @@ export class GroupExistence {
   /** Datagrams are reordered, so this group may yet turn out to be one that has just been created. */
   #sighting: Sighting | null = null;
   #isInView = false;
-  /** The IDs of the processes that asked to join while this one wasn't in a group yet. */
+  /** The IDs of the processes without a state that asked to join while this one was in no group. */
   readonly #otherJoinerIds = new Set<number>();
   /** The ID of the other joiner that created the group; 0 if none did. */
   #creatorId = 0;
@@ -65,7 +65,7 @@ export class GroupExistence {
   recordMessage({ from, group, view, body }: ViewMessage): void {
     const { selfId, settingsHash, onPeerBootstrap } = this.#options;
     const isWaiting = !this.#isInView && this.#otherJoinerIds.size < MAX_GROUP_SIZE;
-    if (body.type === "join" && isWaiting) this.#otherJoinerIds.add(from.id);
+    if (body.type === "join" && view === 0 && isWaiting) this.#otherJoinerIds.add(from.id);
     const isOurGroup = body.type === "terms"
       ? body.terms === settingsHash
       : body.type === "inside" && this.#groupNumbers.includes(group);

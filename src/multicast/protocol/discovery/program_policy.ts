@@ -71,7 +71,7 @@ export class ProgramPolicy implements DiscoveryPolicy {
   );
   /** The processes that use the same group name with different settings. */
   readonly #settingsMismatches = new ConditionTimers();
-  /** The other groups with this name, by the ID of their first member. */
+  /** The other groups with this name, by first member: an excluded member has the same number. */
   readonly #rivalGroups = new ConditionTimers();
   /** The number of this process's last view. The process with the highest one recreates the group. */
   #lastViewNumber = 0;
@@ -357,7 +357,6 @@ export class ProgramPolicy implements DiscoveryPolicy {
     const delayMs = yieldDelayMs(rank, hasHistory);
     // The group sizes change as members yield. Restart the delay while this side is winning, so
     // that it doesn't yield as soon as the sizes flip.
-    // A former member without a quorum announces the same group number, so go by the first member.
     const { id } = other.members[0]!;
     if (delayMs === Infinity) this.#rivalGroups.reset(id);
     if (this.#rivalGroups.observe(id, now) < delayMs) return;

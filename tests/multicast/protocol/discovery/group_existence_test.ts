@@ -68,3 +68,11 @@ Deno.test("a process's own group counts once the process has lost its view", () 
   existence.recordView(null);
   assert.equal(existence.hasExisted, true);
 });
+
+Deno.test("a former member's reply from view 1, without a quorum, is no sign of a new group", () => {
+  const { existence, losses, hear } = startWaiting();
+  hear(3, A);
+  existence.recordMessage({ group: GROUP, view: 1, from: B, body: { type: "join", heard: [] } });
+  hear(1, B);
+  assert.deepEqual(losses, []);
+});
