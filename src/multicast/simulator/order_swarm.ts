@@ -154,9 +154,8 @@ function drawCapacity(run: OrderSimulationOptions, random: Random): Partial<Link
   const maxQueueMs = (run.failureTimeoutMs ?? 1000) / 5;
   const minKbitPerSecond = Math.max(200, 8 * MIN_QUEUE_BYTES / maxQueueMs);
   const transferKbit = 8 * run.messages * (run.payloadBytes + 200) / 1000;
-  const kbitPerSecond = Math.ceil(
-    Math.max(minKbitPerSecond, transferKbit / random.between(0.1, 3)),
-  );
+  const transferSeconds = random.between(0.1, 3);
+  const kbitPerSecond = Math.ceil(Math.max(minKbitPerSecond, transferKbit / transferSeconds));
   const queueMs = random.between(10, maxQueueMs);
   return {
     ...(random.chance(0.25) && run.faults.delayMeanMs <= maxQueueMs / 2

@@ -164,10 +164,11 @@ export function excludeBlockedByCrash(
   return unfinished.filter(({ process }) => !crashedOrBlocked.has(process));
 }
 
-/** Returns whether a process is trying to join, but all its contacts are unreachable. */
+/** Returns whether a process needs others to join or for a quorum, and knows no reachable one. */
 export function hasNoReachableContacts(p: ProcessId, nodes: readonly SimulatedNode[]): boolean {
-  const { isNonMember, waitingFor } = nodes[p]!.process.group;
-  return isNonMember && waitingFor.every((contact) => !isReachable(nodes[contact]!));
+  const { isNonMember, waitingFor, view } = nodes[p]!.process.group;
+  const ids = isNonMember ? waitingFor : view?.members.map(({ id }) => id) ?? [];
+  return (isNonMember || ids.length > 2) && ids.every((q) => q === p || !isReachable(nodes[q]!));
 }
 
 /** Says why a node has exited, as the reason for a skipped event. */

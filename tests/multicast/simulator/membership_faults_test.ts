@@ -114,3 +114,16 @@ Deno.test("interruptions make coordinators compete, and messages arrive in later
   assert.ok(countBallots(contested) > 2);
   assert.ok(contested.faults.interrupted > 2 && contested.faults.stale > 2);
 });
+
+Deno.test("a process needn't finish if all members that it knows crashed while it was cut off", () => {
+  const result = simulateClean({
+    hosts: 1,
+    restarts: 1,
+    restartMaxMs: 100,
+    moveRate: 1,
+    crashPlan: [{ process: 0, atMs: 2000 }, { process: 1, atMs: 4000 }],
+    cutPlan: [{ parts: [[0, 1, 3], [2]], fromMs: 100, untilMs: 6000 }],
+    faultPeriodMs: 6000,
+  });
+  assert.deepEqual(unfinishedOf(result), [2]);
+});
