@@ -576,8 +576,11 @@ export class Membership {
     if (reachable.some(({ status }) => status.view > view.number)) return true;
     const plan = this.#plan();
     const learners = learnersOf(plan ?? {});
-    if (learners.some((learner) => includes(view.members, learner))) return true;
-    if (this.#context.activity() === "starting") {
+    const isStarting = this.#context.activity() === "starting";
+    // A slow learner would replace a slow member only because that one's heartbeat comes later.
+    const isSwap = isStarting && plan?.members.some((member) => includes(learnersOf(view), member));
+    if (!isSwap && learners.some((learner) => includes(view.members, learner))) return true;
+    if (isStarting) {
       const timeoutMs = INSTALL_TIMEOUT_MS + this.#options.failureTimeoutMs;
       return now - this.#installedAt > timeoutMs + this.peers.longestBlockingMs(view.members);
     }

@@ -11,10 +11,7 @@ import type { ViewMessageBody } from "./view_messages.ts";
 const FIRST_RETRY_MS: Millis = 20;
 const MAX_RETRY_MS: Millis = 500;
 
-/**
- * A request lists a responder for this long after its last reply. A joiner that has stopped
- * receiving would otherwise be admitted and excluded again and again, and block the group.
- */
+/** Replies expire, or else a joiner that has stopped receiving would be admitted again and again. */
 const REPLY_TTL_MS: Millis = 10 * MAX_RETRY_MS;
 
 /** Leaves room for all responders and one whole member list. */

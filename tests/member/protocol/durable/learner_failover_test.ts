@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { FetchTimer } from "../../../../src/member/protocol/durable/fetch_timer.ts";
 import { ReplicationLag } from "../../../../src/member/protocol/durable/replication_lag.ts";
+import { NO_DURABLE_FAULTS } from "../../../../src/member/simulator/durable/durable_options.ts";
 import { makeSick } from "../../../../src/member/simulator/durable/sickness.ts";
 import { LoadedScene } from "./loaded_scene.ts";
 
@@ -149,4 +150,18 @@ Deno.test("a fetch expires only while nothing arrives, and not for the process's
   }
   for (; now < 120_600; now += 100) timer.update(119, now);
   assert.ok(timer.hasExpired(0));
+});
+
+Deno.test("a group with full logs resumes after a power cut, although a learner is heard first", () => {
+  const faults = { ...NO_DURABLE_FAULTS, delayMinMs: 16, delayMeanMs: 16 };
+  const scene = new LoadedScene(3, "", { logBytes: 10, faults });
+  faults.snapshotMaxMs = FOR_GOOD_MS;
+  while (!scene.process("a").group!.needsSnapshot) scene.send("a");
+  scene.run(200);
+  scene.switchOff("abc");
+  const viewCount = scene.counts.views;
+  for (const name of "abc") scene.cluster.start(scene.server(name));
+  makeSick(scene, scene.server("b"), { kind: "distant", delayMs: 1 }, FOR_GOOD_MS);
+  scene.run(3000);
+  assert.deepEqual([learnersOf(scene), scene.counts.views], [["c"], viewCount + 1]);
 });
