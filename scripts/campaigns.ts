@@ -100,6 +100,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     args: [...TEST, "tests/tester/cli/sockets/example_programs_test.ts"],
     env: { MPCOMM_EFFORT: "20", MPCOMM_SEED: "random" },
   },
+  assignments: {
+    description: "right and wrong solutions of each assignment of test sockets, 20 times",
+    args: [...TEST, "tests/tester/cli/sockets/assignments_test.ts"],
+    env: { MPCOMM_EFFORT: "20" },
+  },
 };
 
 /** Runs a campaign with further arguments, and returns its exit code. */

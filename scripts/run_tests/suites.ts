@@ -41,7 +41,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "member/client/{calls,durable_calls,reads,restores,snapshots}_test.ts",
   "persistent/cli/persistent_python_test.ts",
   "released/programs_test.ts",
-  "tester/cli/sockets/example_programs_test.ts",
+  "tester/cli/sockets/{assignments,example_programs}_test.ts",
   "tester/cli/{right_programs,test_command,wrong_programs}_test.ts",
   // Long simulations. Shorter ones of each protocol stay in the default suite.
   "app/cli/{campaigns,simulate_saved}_test.ts",

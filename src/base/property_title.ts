@@ -126,9 +126,16 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
   "strict-serializable": "strict serializability",
 }));
 
+/** The ID of a check in a scenario's script is this prefix and the name that its author gave it. */
+export const CHECK_PREFIX = "check:";
+
+export function isScriptCheck(id: string): boolean {
+  return id.startsWith(CHECK_PREFIX);
+}
+
 /**
  * Returns a property's title. An unknown ID, as in a file from a later release, is its own title.
  */
 export function propertyTitle(id: string): string {
-  return PROPERTY_TITLES.get(id) ?? id;
+  return isScriptCheck(id) ? id.slice(CHECK_PREFIX.length) : PROPERTY_TITLES.get(id) ?? id;
 }

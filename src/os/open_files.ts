@@ -1,4 +1,4 @@
-/** Finds the files and ports that other processes have open, in Linux's /proc. */
+/** Finds the files and ports that other processes have open, and their activity, in Linux's /proc. */
 
 import { readdirSync } from "node:fs";
 
@@ -6,22 +6,53 @@ const TCP_LISTEN = "0A";
 
 /** Whether a process's network namespace has a UDP socket or a TCP listener on a port. */
 export function isPortBound(pid: number, port: number): boolean {
-  const suffix = `:${port.toString(16).toUpperCase().padStart(4, "0")}`;
-  return ["tcp", "tcp6", "udp", "udp6"].some((table) => {
+  return listBoundSockets(pid).some((socket) => socket.port === port);
+}
+
+/** Whether a process itself has a UDP socket or a TCP listener on some port. */
+export function hasBoundPort(pid: number): boolean {
+  const files = new Set(listOpenFiles(pid));
+  return listBoundSockets(pid).some(({ inode }) => files.has(`socket:[${inode}]`));
+}
+
+function listBoundSockets(pid: number): { port: number; inode: string }[] {
+  return ["tcp", "tcp6", "udp", "udp6"].flatMap((table) => {
     const text = tryToRead(() => Deno.readTextFileSync(`/proc/${pid}/net/${table}`)) ?? "";
-    return text.split("\n").some((row) => {
-      const [, localAddress = "", , state] = row.trim().split(/\s+/);
-      return localAddress.endsWith(suffix) && (table.startsWith("udp") || state === TCP_LISTEN);
-    });
+    return text.trim().split("\n").slice(1).map((row) => row.trim().split(/\s+/))
+      .filter((fields) => table.startsWith("udp") || fields[3] === TCP_LISTEN)
+      .map((fields) => ({ port: parseInt(fields[1]!.split(":")[1]!, 16), inode: fields[9]! }));
+  });
+}
+
+/**
+ * Returns how many packets each interface of a process's network namespace has received and sent.
+ * Returns null if the process has exited.
+ */
+export function countPackets(pid: number | "thread-self"): Map<string, number> | null {
+  const text = tryToRead(() => Deno.readTextFileSync(`/proc/${pid}/net/dev`));
+  if (text === null) return null;
+  const rows = text.trim().split("\n").slice(2).map((row) => row.trim().split(/[\s:]+/));
+  return new Map(rows.map((fields) => [fields[0]!, Number(fields[2]) + Number(fields[10])]));
+}
+
+/** Whether one of a process's threads is running, or is waiting for a processor or a disk. */
+export function isRunnable(pid: number): boolean {
+  const threads = tryToRead(() => readdirSync(`/proc/${pid}/task`)) ?? [];
+  return threads.some((thread) => {
+    const stat = tryToRead(() => Deno.readTextFileSync(`/proc/${pid}/task/${thread}/stat`)) ?? "";
+    return /\) [RD] [^)]*$/.test(stat);
   });
 }
 
 /** Whether one of this user's processes has a file open. The path must have no symbolic links. */
 export function isFileOpen(path: string): boolean {
-  return readdirSync("/proc").filter((name) => /^\d+$/.test(name)).some((pid) => {
-    const fds = tryToRead(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
-    return fds.some((fd) => tryToRead(() => Deno.readLinkSync(`/proc/${pid}/fd/${fd}`)) === path);
-  });
+  return readdirSync("/proc").filter((name) => /^\d+$/.test(name))
+    .some((pid) => listOpenFiles(Number(pid)).includes(path));
+}
+
+function listOpenFiles(pid: number): string[] {
+  const fds = tryToRead(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
+  return fds.flatMap((fd) => tryToRead(() => Deno.readLinkSync(`/proc/${pid}/fd/${fd}`)) ?? []);
 }
 
 /** Returns null if `read` fails, as it does for a file that has vanished or is another user's. */

@@ -16,6 +16,7 @@ const C_OFLAG = 1;
 const C_LFLAG = 3;
 const ICANON = 2;
 const TCSANOW = 0;
+const POLLIN = 1;
 
 /** More than the kernel buffers. It limits `drain` if some process is still writing. */
 const MAX_PENDING_BYTES = 2 ** 20;
@@ -30,6 +31,8 @@ export class PseudoTerminal {
   readonly #slave: number;
   readonly #stream: ReadStream;
   readonly #onOutput: (bytes: Buffer) => void;
+  /** What has been typed, but didn't fit the terminal's buffer yet. */
+  #unwritten: Buffer<ArrayBuffer> = Buffer.alloc(0);
   #retryTimer: ReturnType<typeof setTimeout> | undefined;
 
   /** @throws {Error} if the system has no pseudo-terminal left. */
@@ -43,9 +46,18 @@ export class PseudoTerminal {
     this.#stream = new ReadStream(this.#master).on("data", onOutput).on("error", onError);
   }
 
-  /** Types lines, which the kernel truncates to 4,095 bytes each. Call it once. */
+  /** Types lines, which the kernel truncates to 4,095 bytes each. */
   type(lines: readonly string[]): void {
-    this.#write(Buffer.from(lines.map((line) => `${line}\n`).join("")));
+    const bytes = Buffer.from(lines.map((line) => `${line}\n`).join(""));
+    this.#unwritten = Buffer.concat([this.#unwritten, bytes]);
+    this.#write();
+  }
+
+  /** Uses ppoll(2), because FIONREAD misses a line that the kernel is still passing on. */
+  hasUnreadInput(): boolean {
+    const request = Int32Array.of(this.#slave, POLLIN);
+    const noTimeout = new BigInt64Array(2);
+    return this.#unwritten.length > 0 || libc("ppoll")(request, 1n, noTimeout, null) !== 0;
   }
 
   /** Passes on the output that has been written so far. */
@@ -70,11 +82,13 @@ export class PseudoTerminal {
   }
 
   /** Not with the stream, which stalls once the terminal's buffer has been full (Deno 2.9). */
-  #write(bytes: Buffer<ArrayBuffer>): void {
+  #write(): void {
+    clearTimeout(this.#retryTimer);
+    const bytes = this.#unwritten;
     if (bytes.length === 0 || this.#stream.destroyed) return;
     const count = Number(libc("write")(this.#master, bytes, BigInt(bytes.length)));
-    const rest = bytes.subarray(Math.max(0, count));
-    this.#retryTimer = setTimeout(() => this.#write(rest), WRITE_RETRY_MS);
+    this.#unwritten = bytes.subarray(Math.max(0, count));
+    this.#retryTimer = setTimeout(() => this.#write(), WRITE_RETRY_MS);
   }
 }
 

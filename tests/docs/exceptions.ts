@@ -27,8 +27,8 @@ export const NOT_RUN: readonly Exception[] = [
     reason: "it needs a student's program: the exercise types such lines with its skeleton",
   },
   {
-    start: "mpcomm test sockets --topology aws-2020 --deliveries 100 --grade",
-    reason: "it needs a class: examples/20_sockets grades one",
+    start: "mpcomm test sockets --assignment",
+    reason: "it needs a class: tests/tester/cli/sockets/assignments_test.ts has solutions",
   },
   {
     start: "mpcomm member backup",

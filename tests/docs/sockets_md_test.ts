@@ -7,20 +7,12 @@ import { commandLines, readPage } from "./page.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
-ioTest("the manual's scenario has six peers, and one host for the other roles", async () => {
+ioTest("the manual's scenario has a server, three peers and a script", async () => {
   const page = await Deno.readTextFile(new URL("docs/sockets.md", ROOT));
   const [, text] = /^```json5\n(.*?)^```$/ms.exec(page)!;
-  assert.equal(parseScenario(text!, "sockets.md").hosts.length, 7);
+  const { hosts, script } = parseScenario(text!, "sockets.md");
+  assert.deepEqual([hosts.length, script.length], [4, 2]);
 });
-
-ioTest(
-  "the original assignment's scenario starts each role after those that it calls",
-  async () => {
-    const text = await Deno.readTextFile(new URL("examples/20_sockets/assignment.json5", ROOT));
-    const { roles } = parseScenario(text, "assignment.json5");
-    assert.deepEqual(roles.map(({ name }) => name), ["api.ipify.org", "manager", "peer", "server"]);
-  },
-);
 
 /** Returns a page's `test sockets` command, without the program. */
 async function socketsCommandOf(path: string) {

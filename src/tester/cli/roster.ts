@@ -10,31 +10,24 @@
  *
  * See cli/config_files/config_file.ts for the other accepted formats. With a header row, there may
  * also be columns for the options and for the command's working folder. If the command line has a
- * `--scenario`, the last column is the folder.
+ * `--scenario` or an `--assignment`, the last column is the folder, which options may follow.
  */
 
 import { dirname, resolve } from "node:path";
-import { merge } from "@optique/core/constructs";
 import { describeTrailingSeparator } from "../../cli/config_files/comments.ts";
 import { readEntries, type Warn } from "../../cli/config_files/config_file.ts";
 import { type Entry, FileSchema } from "../../cli/config_files/file_schema.ts";
-import { UsageError } from "../../cli/exit_codes.ts";
-import { outputOptions } from "../../cli/options.ts";
-import { parseOptions } from "../../cli/parse_options.ts";
 import { quote } from "../../cli/quote.ts";
 import { parseKeyword } from "../../cli/values/keywords.ts";
 import { readTextFile, withErrorLocation } from "../../os/files.ts";
 import { commandLine, rejectShellOperators, shellSplit } from "../../os/shell_quote.ts";
 import { TEST_WORKLOADS, type TestWorkload, WORKLOADS } from "../protocol/messages.ts";
 import {
-  claimOptions,
-  faultOptions,
-  FOREIGN_OPTIONS,
+  asSyntaxError,
   formatFlags,
-  isGiven,
-  loadOptions,
-  runOptions,
-  socketOptions,
+  givenOptions,
+  hasScenario,
+  parseTestFlags,
   type TestFlags,
   type TestSpec,
 } from "./test_options.ts";
@@ -53,6 +46,8 @@ export interface Submission {
 
 const MAX_FILE_BYTES = 2 ** 20;
 const MAX_SUBMISSIONS = 10_000;
+
+const TRAILING_OPTIONS = /\s--\w.*/;
 
 const LIMIT_FIELDS: readonly (keyof TestFlags)[] = [
   "maxMsgsPerOp",
@@ -82,16 +77,6 @@ function rosterSchema(columns: readonly Field[]): FileSchema<Field> {
   });
 }
 
-/** A dummy command that is used only to parse the options on a roster line. */
-const ROW_COMMAND = {
-  usage: [],
-  description: [],
-  examples: {},
-  foreignOptions: FOREIGN_OPTIONS,
-  parser: merge(loadOptions, socketOptions, claimOptions, faultOptions, runOptions, outputOptions),
-  run: () => Promise.resolve(0),
-};
-
 /**
  * Loads a roster.
  *
@@ -117,7 +102,7 @@ export async function parseRoster(
   commonFlags: TestFlags,
   warn: Warn = () => {},
 ): Promise<Submission[]> {
-  const lastColumn = commonFlags.scenario === undefined ? "command" : "folder";
+  const lastColumn = hasScenario(commonFlags) ? "folder" : "command";
   const schema = rosterSchema(workload ? ["name", lastColumn] : ["name", "workload", "command"]);
   const submissions = new Map<string, Submission>();
   const parseEntry = (entry: Entry<Field>) =>
@@ -197,13 +182,14 @@ function parseSubmissions(
     );
   }
   // With a common scenario, only the folder tells the students' programs apart.
-  const folderName = commonFlags.scenario === undefined
-    ? entry.find("folder")
-    : entry.get("folder");
-  const folder = resolve(baseFolder, folderName ?? ".");
-  const scenario = lineOptions.scenario === undefined
-    ? commonFlags.scenario && resolve(commonFlags.scenario)
-    : resolve(folder, lineOptions.scenario);
+  const folderCell = hasScenario(commonFlags) ? entry.get("folder") : entry.find("folder");
+  const folder = resolve(baseFolder, folderCell?.replace(TRAILING_OPTIONS, "") ?? ".");
+  const { scenario, assignment } = hasScenario(lineOptions) ? lineOptions : commonFlags;
+  const scenarioFolder = hasScenario(lineOptions) ? folder : ".";
+  const roles = [
+    ...commonFlags.roles.filter(({ name }) => !lineOptions.roles.some((own) => own.name === name)),
+    ...lineOptions.roles,
+  ];
   return workloads.filter((workload) => workload === (fixedWorkload ?? workload)).map(
     (workload) => {
       // A limit stays, and is rejected: a program must not pass a limit that wasn't measured.
@@ -213,13 +199,16 @@ function parseSubmissions(
       const test: TestSpec = {
         ...commonFlags,
         ...Object.fromEntries(clearedFlags),
-        ...Object.fromEntries(Object.entries(lineOptions).filter(([, value]) => isGiven(value))),
+        ...givenOptions(lineOptions),
         workload,
         command,
-        scenario,
+        scenario: scenario && resolve(scenarioFolder, scenario),
+        assignment,
+        roles,
       };
       asSyntaxError(() => checkTest(test));
-      const column = commandLine([workload, ...formatFlags(lineOptions)]);
+      // Like a command, a role says what is tested, and not how.
+      const column = commandLine([workload, ...formatFlags({ ...lineOptions, roles: [] })]);
       return { name, column, folder, test, line: entry.line };
     },
   );
@@ -240,28 +229,22 @@ function parseCommand(
   entry: Entry<Field>,
   commonFlags: TestFlags,
 ): { command: string[]; lineOptions: TestFlags } {
-  const optionCell = splitCommand(entry.find("options") ?? "");
+  // Only the line's text still has the quotes of options that follow a folder.
+  const hasTrailingOptions = TRAILING_OPTIONS.test(entry.find("folder") ?? "");
+  const trailingOptions = hasTrailingOptions ? TRAILING_OPTIONS.exec(entry.text)?.[0] : undefined;
+  const optionCell = splitCommand(entry.find("options") ?? trailingOptions ?? "");
   const tokens = splitCommand(entry.find("command") ?? "");
   const optionsEnd = tokens[0]?.startsWith("-") ? [...tokens, "--"].indexOf("--") : undefined;
   const options = [...optionCell, ...tokens.slice(0, optionsEnd ?? 0)];
   const command = tokens.slice(optionsEnd === undefined ? 0 : optionsEnd + 1);
-  const hasScenario = commonFlags.scenario !== undefined ||
-    options.some((word) => /^--scenario(?:=|$)/.test(word));
+  const hasRoles = hasScenario(commonFlags) ||
+    options.some((word) => /^--(?:scenario|assignment)(?:=|$)/.test(word));
   // An empty spreadsheet cell means that the student has submitted nothing.
   const isEmpty = entry.find("command") === undefined && /[;\t|]|,(?:,|$)/.test(entry.text);
-  if (!command[0] && !isEmpty && !hasScenario) {
+  if (!command[0] && !isEmpty && !hasRoles) {
     entry.get("command"); // Throws a better error if the column is missing.
     throw new SyntaxError("expected OPTIONS -- COMMAND, or a COMMAND");
   }
   rejectShellOperators(command.slice(1));
-  return { command, lineOptions: asSyntaxError(() => parseOptions(ROW_COMMAND, options)) };
-}
-
-/** Calls `parse`, and rethrows a `UsageError` as a `SyntaxError` for the current roster line. */
-function asSyntaxError<T>(parse: () => T): T {
-  try {
-    return parse();
-  } catch (error) {
-    throw error instanceof UsageError ? new SyntaxError(error.message) : error;
-  }
+  return { command, lineOptions: parseTestFlags(options) };
 }

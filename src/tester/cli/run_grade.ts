@@ -10,7 +10,6 @@ import { rm } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { truncate } from "../../base/json_text.ts";
 import { plural } from "../../base/plural.ts";
-import { propertyTitle } from "../../base/property_title.ts";
 import { EXIT_FAILURE, inputError } from "../../cli/exit_codes.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
@@ -33,12 +32,13 @@ import { loadRoster, type Submission } from "./roster.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
 import {
   formatFlags,
+  hasScenario,
   optionName,
   testArgs,
   type TestFlags,
   type TestOptions,
 } from "./test_options.ts";
-import { printWarning, styleVerdict } from "./test_output.ts";
+import { describeViolation, type NamedCheck, printWarning, styleVerdict } from "./test_output.ts";
 import { STUDENT_VARIABLE } from "./test_report.ts";
 import { inapplicableFlags, loadTestTopology } from "./test_settings.ts";
 
@@ -70,7 +70,11 @@ interface Grade {
   /** The folder with its histories and logs; null if there is none, or if it is incomplete. */
   readonly out: string | null;
   readonly warnings: readonly string[];
+  /** Only a test with a scenario has them. */
+  readonly checks?: readonly NamedCheck[] | undefined;
 }
+
+const CHECK_VERDICTS = { holds: "right", violated: "wrong", inconclusive: "inconclusive" } as const;
 
 /** Grades the submissions in a roster and returns the exit code. */
 export async function runGrade(
@@ -160,9 +164,7 @@ async function prepareMachine(
   options: TestOptions,
   terminal: Terminal,
 ): Promise<number> {
-  const socketTests = submissions.map(({ test }) => test).filter(({ workload }) =>
-    workload === "sockets"
-  );
+  const socketTests = submissions.filter(({ test }) => test.workload === "sockets");
   if (socketTests.length === 0) return options.jobs ?? navigator.hardwareConcurrency;
   const { prepareGrading } = await import("./sockets/socket_driver.ts");
   return await prepareGrading(socketTests, options, terminal);
@@ -277,7 +279,7 @@ async function gradeSubmission(
       warnings: [],
     }
   );
-  if (test.command.length === 0 && test.scenario === undefined) {
+  if (test.command.length === 0 && !hasScenario(test)) {
     return gradeWithoutRun("wrong", "there is no command");
   }
   try {
@@ -344,6 +346,7 @@ async function gradeSubmission(
     report: eventLines("report").length > 0 ? reportPath : null,
     out: eventLines("out").length > 0 ? outPath : null,
     warnings: eventLines("warning").map((line) => JSON.parse(line).text),
+    checks: event.checks,
   };
 }
 
@@ -361,23 +364,30 @@ function collectResults(
 }
 
 function toResult(grade: Grade | undefined): TestResult {
-  if (grade === undefined) return { verdict: "not graded", reason: null, page: null };
-  const { verdict, report } = grade;
+  if (grade === undefined) {
+    return { verdict: "not graded", reason: null, page: null, checks: new Map(), warnings: [] };
+  }
+  const { verdict, report, checks = [], warnings } = grade;
   return {
     verdict,
     reason: verdict === "right" ? null : describeReason(grade),
     page: report && basename(report),
+    checks: new Map(checks.map(({ name, outcome }) => [name, CHECK_VERDICTS[outcome]])),
+    warnings,
   };
 }
 
-function describeReason({ verdict, property, sentence, stderr }: Grade): string {
+function describeReason({ verdict, property, sentence, stderr, checks = [] }: Grade): string {
+  const otherFailures = checks
+    .filter((check) => check.details.length > 0 && check.sentence !== sentence)
+    .map((check) => ` Also, "${check.name}" failed: ${check.sentence}.`);
   const prefix = verdict === "wrong" && property && property !== "protocol"
-    ? `${propertyTitle(property)} was violated: `
+    ? `${describeViolation(property)}: `
     : "";
   const stderrNote = STDERR_PROPERTIES.has(property) && stderr.length > 0
     ? ` Last line of its stderr: ${stderr.at(-1)}`
     : "";
-  return escapeControls(`${prefix}${sentence}.${stderrNote}`);
+  return escapeControls(`${prefix}${sentence}.${otherFailures.join("")}${stderrNote}`);
 }
 
 /** Formats the table, followed by the reason for each verdict other than "right". */

@@ -16,7 +16,7 @@ import type { Verdict } from "../checkers/check_run.ts";
 import { isLimit } from "../checkers/limits.ts";
 import { type CheckedRun, type Driver, findInParallel, type Runner } from "./checked_run.ts";
 import { shrink, type ShrinkResult } from "./shrink.ts";
-import { DEFAULTS, type TestOptions, type TestSpec } from "./test_options.ts";
+import { comparesLogs, DEFAULTS, type TestOptions, type TestSpec } from "./test_options.ts";
 import {
   createTracer,
   describeProgram,
@@ -217,6 +217,7 @@ async function trySeeds(
 /** Formats the workload with its claims: "multicast (total)". */
 function describeClaim(test: TestSpec): string {
   const { workload, order = DEFAULTS.order, isolation = DEFAULTS.isolation, uniform } = test;
+  if (!comparesLogs(test)) return workload;
   const claim = workload === "multicast" || workload === "sockets"
     ? order.join(", ")
     : workload.startsWith("txn") && isolation;
@@ -249,7 +250,10 @@ function describeVerdict(
   const inconclusiveNote = inconclusive === 0
     ? ""
     : `; ${inconclusive} more ${inconclusive === 1 ? "was" : "were"} inconclusive`;
-  return [`${nameList(satisfied.map(propertyTitle))} held in ${runsText}${inconclusiveNote}.`];
+  const titles = satisfied.map(propertyTitle);
+  const lacksDelay = representative.warnings.some(({ property }) => property === "delay");
+  const delayNote = lacksDelay ? ", without delay" : "";
+  return [`${nameList(titles)} held in ${runsText}${delayNote}${inconclusiveNote}.`];
 }
 
 function describeHowToRepeat(test: TestSpec): string {

@@ -7,7 +7,13 @@ import { checkEnvironmentIsInheritable, findStrayArgument } from "../../cli/user
 import { refuseOnWindows } from "../../cli/windows.ts";
 import { TEST_WORKLOADS } from "../protocol/messages.ts";
 import { normalizeMaelstromArgs } from "./maelstrom_args.ts";
-import { FOREIGN_OPTIONS, type TestOptions, testParser } from "./test_options.ts";
+import {
+  ASSIGNMENTS,
+  FOREIGN_OPTIONS,
+  hasScenario,
+  type TestOptions,
+  testParser,
+} from "./test_options.ts";
 
 const USAGE = "test WORKLOAD [OPTIONS] -- COMMAND [ARG...]";
 
@@ -16,6 +22,7 @@ export const command: Command<TestOptions> = {
     USAGE,
     "test -w WORKLOAD --bin FILE [OPTIONS] [ARG...]",
     "test sockets --scenario FILE [OPTIONS]",
+    "test sockets --assignment NAME --role NAME=COMMAND... [OPTIONS]",
     "test [WORKLOAD] --grade FILE [OPTIONS]",
   ],
   description: [
@@ -38,7 +45,7 @@ export const command: Command<TestOptions> = {
     "{index}, {name}, {address} and {machines} (a file of NAME HOST:PORT lines) are replaced. " +
     "See docs/sockets.md.",
     "Exit code 3: the program is wrong. Exit code 1: the result is inconclusive. With --json, " +
-    "stdout has the events trial, verdict, grade, warning, message, stderr, out and report.",
+    "stdout has the events trial, verdict, grade, warning, message, stderr, out, report and scenario.",
   ],
   normalize: (args) => normalizeMaelstromArgs(args, testParser.usage),
   parser: testParser,
@@ -53,6 +60,8 @@ export const command: Command<TestOptions> = {
       "look for a failing run, and shrink it",
     "test sockets --peers 3 --topology aws-2020 -- python3 peer.py {index} {machines}":
       "a program with its own sockets, across regions",
+    'test sockets --assignment chat --role peer="java Chat {index} {machines}"':
+      "a solution of one of the five assignments",
     "test --grade class.txt --runs 5 --report pages": "grade all the programs in a class",
     "test -w broadcast --bin ./node --node-count 5 --nemesis partition":
       "Maelstrom's command line, with its defaults and its verdict",
@@ -77,7 +86,11 @@ export const command: Command<TestOptions> = {
       ["--grade", "Test all programs listed in a file"],
     ],
   },
-  check({ workload, workloadOption, bin, command, scenario, grade, trace, runs = 1 }, args) {
+  check(options, args) {
+    const { workload, workloadOption, bin, command, assignment, grade, trace, runs = 1 } = options;
+    if (options.printScenario && assignment === undefined) {
+      throw new UsageError(`--print-scenario: needs an --assignment: ${ASSIGNMENTS.join(", ")}`);
+    }
     const isMaelstromForm = bin !== undefined || workloadOption !== undefined;
     const strayArgument = isMaelstromForm ? undefined : findStrayArgument(command, args);
     if (strayArgument !== undefined) {
@@ -95,18 +108,20 @@ export const command: Command<TestOptions> = {
       if (command.length > 0 || bin !== undefined) {
         throw new UsageError("--grade: the commands come from the file");
       }
-      if (scenario !== undefined && workload !== "sockets") {
-        throw new UsageError(
-          "--scenario: applies only to sockets: write test sockets --grade FILE",
-        );
+      if (hasScenario(options) && workload !== "sockets") {
+        const option = assignment === undefined ? "--scenario" : "--assignment";
+        throw new UsageError(`${option}: applies only to sockets: write test sockets --grade FILE`);
       }
     } else if (workload === undefined) {
       throw new UsageError(`WORKLOAD is missing: one of ${TEST_WORKLOADS.join(", ")}`);
-    } else if (bin === undefined && scenario === undefined && !command[0]) {
+    } else if (bin === undefined && !hasScenario(options) && !command[0] && !options.roles[0]) {
       throw new UsageError(isMaelstromForm ? "--bin is missing" : `COMMAND is missing: ${USAGE}`);
     }
   },
   async run(typedOptions, terminal) {
+    if (typedOptions.printScenario) {
+      return (await import("./sockets/assignments.ts")).printScenario(typedOptions, terminal);
+    }
     refuseOnWindows("test");
     checkEnvironmentIsInheritable();
     const { applyMaelstromOptions } = await import("./maelstrom_form.ts");

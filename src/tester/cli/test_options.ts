@@ -12,8 +12,17 @@ import type { InferValue } from "@optique/core/parser";
 import { argument } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
+import { UsageError } from "../../cli/exit_codes.ts";
 import { faultListOption } from "../../cli/fault_list_option.ts";
-import { maybe, maybeArgument, outputOptions, renamed, toggle } from "../../cli/options.ts";
+import {
+  maybe,
+  maybeArgument,
+  outputOptions,
+  renamed,
+  toggle,
+  valueOption,
+} from "../../cli/options.ts";
+import { parseOptions } from "../../cli/parse_options.ts";
 import { quote } from "../../cli/quote.ts";
 import { intervalFaults, pointFaults, shapedPartitions } from "../../cli/values/fault_plan.ts";
 import { keywordList, word } from "../../cli/values/keywords.ts";
@@ -33,6 +42,7 @@ import { anyText, valueParser } from "../../cli/values/value_parser.ts";
 import { entryPattern } from "../../multicast/cli/pattern_option.ts";
 import { formatLinkOverride } from "../../net/emulation/link_spec.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
+import { rejectShellOperators, shellSplit } from "../../os/shell_quote.ts";
 import { COMMON_LEVELS, ISOLATION_LEVELS } from "../../judge/checkers/isolation/levels.ts";
 import { CLAIMED_ORDERS } from "../checkers/multicast.ts";
 import type { Host } from "../host/sockets/socket_run_host.ts";
@@ -84,10 +94,30 @@ const LATENCY_DISTRIBUTIONS = ["constant", "uniform", "exponential"] as const;
 
 export type LatencyDistribution = (typeof LATENCY_DISTRIBUTIONS)[number];
 
+export const ASSIGNMENTS = ["multicast", "chat", "persistent", "tokenring", "gossip"] as const;
+
+export type Assignment = (typeof ASSIGNMENTS)[number];
+
+/** The value of a `--role`. */
+export interface RoleCommand {
+  readonly name: string;
+  readonly command: readonly [string, ...string[]];
+  /** The whole value, as it was given. */
+  readonly text: string;
+}
+
+/** The options that take no value, by field. */
+const TOGGLES = { uniform: "--uniform", endless: "--endless", oneHost: "--one-host" } as const;
+
 /** The name and the value parser of each option, by field. */
 const OPTION_PARSERS = {
   nodes: ["--peers", wholeNumber("N", { min: 1, max: MAX_NODES })],
   scenario: ["--scenario", file()],
+  assignment: [
+    "--assignment",
+    word({ metavar: "NAME", noun: "assignment", keywords: ASSIGNMENTS }),
+  ],
+  roles: ["--role", roleParser()],
   pattern: ["--pattern", entryPattern()],
   deliveries: ["--deliveries", wholeNumber("N", { min: 1, max: MAX_DELIVERIES })],
   clients: ["--clients", wholeNumber("N", { min: 1, max: MAX_CLIENTS })],
@@ -206,6 +236,14 @@ export const socketOptions = object("Socket programs", {
     OPTION_PARSERS.scenario,
     "Run the roles in this file, such as a manager and its peers, instead of a COMMAND",
   ),
+  assignment: declareOption(
+    OPTION_PARSERS.assignment,
+    `Run the built-in scenario of an assignment: ${ASSIGNMENTS.join(", ")}`,
+  ),
+  roles: multiple(valueOption(
+    ...OPTION_PARSERS.roles,
+    "Set the command of one of the scenario's roles. Can be repeated",
+  )),
   pattern: declareOption(
     OPTION_PARSERS.pattern,
     "Only the log entries that match are deliveries. Groups such as (?<message>.*) name their " +
@@ -214,6 +252,15 @@ export const socketOptions = object("Socket programs", {
   deliveries: declareOption(
     OPTION_PARSERS.deliveries,
     "How many entries each log must have. The run ends then, even if the programs never exit",
+  ),
+  endless: toggle(
+    [TOGGLES.endless],
+    "The programs never stop. At the time limit, their logs must be prefixes of one another, " +
+      "have at least --deliveries entries, and still be growing",
+  ),
+  oneHost: toggle(
+    [TOGGLES.oneHost],
+    "Run all programs on one host, so that they can use localhost. Their packets have no delay",
   ),
 });
 
@@ -224,7 +271,7 @@ export const claimOptions = object("What the program claims", {
       "as causal,total (default: total)",
   ),
   uniform: toggle(
-    ["--uniform"],
+    [TOGGLES.uniform],
     "A node's deliveries, reads and acknowledgements count even if it crashes permanently",
   ),
   isolation: declareOption(
@@ -339,6 +386,10 @@ export const testParser = merge(
   faultOptions,
   runOptions,
   object("Options", {
+    printScenario: toggle(
+      ["--print-scenario"],
+      "Print the scenario of the --assignment, in order to adapt it, and run nothing",
+    ),
     noShrink: toggle(["--no-shrink"], "With --runs, don't shrink the run that fails"),
     jobs: maybe(
       "--jobs",
@@ -400,6 +451,18 @@ export interface TestSpec extends TestFlags {
   readonly command: readonly string[];
   /** The scenario's hosts, once its file has been read. */
   readonly hosts?: readonly Host[];
+  /** Whether the scenario's script has checks, once its file has been read. */
+  readonly hasChecks?: boolean;
+}
+
+/** Whether the programs are the roles of a file or of an assignment. */
+export function hasScenario({ scenario, assignment }: TestFlags): boolean {
+  return scenario !== undefined || assignment !== undefined;
+}
+
+/** A script's checks replace the comparison of the logs, unless an option asks for that too. */
+export function comparesLogs({ hasChecks, deliveries, endless }: TestSpec): boolean {
+  return !hasChecks || deliveries !== undefined || endless;
 }
 
 /** Whether an option was given. */
@@ -407,9 +470,45 @@ export function isGiven(value: unknown): boolean {
   return value !== undefined && value !== false && !(Array.isArray(value) && value.length === 0);
 }
 
+/** Leaves out the options that weren't given. */
+export function givenOptions<Options extends object>(options: Options): Partial<Options> {
+  const entries = Object.entries(options).filter(([, value]) => isGiven(value));
+  return Object.fromEntries(entries) as Partial<Options>;
+}
+
+/** A dummy command that is used only to parse the options in a file. */
+const FLAGS_COMMAND = {
+  usage: [],
+  description: [],
+  examples: {},
+  foreignOptions: FOREIGN_OPTIONS,
+  parser: merge(loadOptions, socketOptions, claimOptions, faultOptions, runOptions, outputOptions),
+  run: () => Promise.resolve(0),
+};
+
+/**
+ * Parses the options on a roster's line, or in a scenario.
+ *
+ * @throws {SyntaxError} naming the invalid option.
+ */
+export function parseTestFlags(args: readonly string[]): TestFlags {
+  return asSyntaxError(() => parseOptions(FLAGS_COMMAND, args));
+}
+
+/** Calls `parse`, and rethrows a `UsageError` as a `SyntaxError` for the current line of a file. */
+export function asSyntaxError<T>(parse: () => T): T {
+  try {
+    return parse();
+  } catch (error) {
+    throw error instanceof UsageError ? new SyntaxError(error.message) : error;
+  }
+}
+
 /** Returns the command-line name of an option. */
 export function optionName(field: keyof TestFlags): string {
-  return field === "uniform" ? "--uniform" : OPTION_PARSERS[field][0];
+  return field in TOGGLES
+    ? TOGGLES[field as keyof typeof TOGGLES]
+    : OPTION_PARSERS[field as keyof typeof OPTION_PARSERS][0];
 }
 
 /** Formats options as command-line arguments. */
@@ -417,10 +516,13 @@ export function formatFlags(flags: Partial<TestFlags>): string[] {
   const args = Object.entries(OPTION_PARSERS).flatMap(([field, [name, parser]]) => {
     const value = flags[field as keyof typeof OPTION_PARSERS];
     if (!isGiven(value)) return [];
-    const text = parser.format(value as never);
-    return text.startsWith("-") ? [`${name}=${text}`] : [name, text];
+    const texts = (field === "roles" ? flags.roles! : [value]).map((each) =>
+      parser.format(each as never)
+    );
+    return texts.flatMap((text) => text.startsWith("-") ? [`${name}=${text}`] : [name, text]);
   });
-  return flags.uniform ? [...args, "--uniform"] : args;
+  const toggles = Object.entries(TOGGLES).filter(([field]) => flags[field as keyof typeof TOGGLES]);
+  return [...args, ...toggles.map(([, name]) => name)];
 }
 
 /** Returns the arguments after `mpcomm` that run a test, with extra options. */
@@ -441,6 +543,23 @@ function withSynonym<T>(
   canonical: string,
 ) {
   return { ...parser, parse: (text: string) => parser.parse(text.replace(synonym, canonical)) };
+}
+
+function roleParser(): ValueParser<"sync", RoleCommand> {
+  return valueParser({
+    metavar: "NAME=COMMAND",
+    example: "peer=./peer",
+    parse(text) {
+      const [, name, line = ""] = /^([\w.-]+)=(.*)$/s.exec(text) ?? [];
+      const [program, ...args] = shellSplit(line);
+      if (name === undefined || !program) {
+        throw new SyntaxError(`expected NAME=COMMAND, such as peer="./peer 1", got ${quote(text)}`);
+      }
+      rejectShellOperators(args);
+      return { name, command: [program, ...args], text };
+    },
+    format: ({ text }) => text,
+  });
 }
 
 /** Parses `10`, or `2n` for two clients per node. */

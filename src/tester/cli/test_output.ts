@@ -6,7 +6,7 @@
 
 import { briefJson, truncate } from "../../base/json_text.ts";
 import { plural } from "../../base/plural.ts";
-import { propertyTitle } from "../../base/property_title.ts";
+import { isScriptCheck, propertyTitle } from "../../base/property_title.ts";
 import { formatTable } from "../../text/table.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -18,18 +18,35 @@ import type { Finding, TranscriptListener } from "../host/test_run_host.ts";
 import { requestTable } from "../report/run_summary.ts";
 import type { CheckedRun } from "./checked_run.ts";
 import { measureCosts, summarizeRun } from "./run_costs.ts";
-import { DEFAULTS, testArgs, type TestOptions, type TestSpec } from "./test_options.ts";
+import {
+  comparesLogs,
+  DEFAULTS,
+  hasScenario,
+  testArgs,
+  type TestOptions,
+  type TestSpec,
+} from "./test_options.ts";
 import { resolveTestSize } from "./test_settings.ts";
 
 const MAX_TRACED_LENGTH = 400;
+
+/** These say whether a run of socket programs was a valid test, and earn no partial credit. */
+const RUN_PROPERTIES: ReadonlySet<string> = new Set(["protocol", "termination", "faults"]);
+
+/** A check of a scenario, as the JSON events have it. */
+export interface NamedCheck extends Pick<Finding, "outcome" | "sentence"> {
+  readonly name: string;
+  readonly details: readonly string[];
+}
 
 /** Returns the command line that runs a test. */
 export function testCommandLine(test: TestSpec, ...extra: readonly string[]): string {
   return commandLine(["mpcomm", ...testArgs(test, ...extra)]);
 }
 
-/** Returns the program's command line, or the path of the scenario. */
-export function describeProgram({ scenario, command }: TestSpec): string {
+/** Returns the program's command line, the path of the scenario, or the assignment. */
+export function describeProgram({ scenario, assignment, command }: TestSpec): string {
+  if (assignment !== undefined) return `the ${assignment} assignment`;
   return scenario ?? commandLine(command);
 }
 
@@ -38,7 +55,9 @@ export function describeSize(test: TestSpec): string {
   const { nodes, rate, timeMs } = resolveTestSize(test);
   if (test.workload === "sockets") {
     const limit = formatDuration(timeMs + (test.settleMs ?? DEFAULTS.settleMs));
-    return `${plural(test.hosts?.length ?? nodes, "host")} for at most ${limit}`;
+    const hostCount = new Set(test.hosts?.map(({ address }) => address)).size || nodes;
+    const duration = test.endless ? ` for ${limit}` : ` for at most ${limit}`;
+    return plural(hostCount, "host") + (comparesLogs(test) ? duration : " and a script");
   }
   return `${plural(nodes, "node")}, ${plural(rate, "request")} a second for ${
     formatDuration(timeMs)
@@ -96,12 +115,21 @@ export function reasonFields(run: CheckedRun | null) {
     },
     // A socket program that hangs is inconclusive, so it has no witness.
     ...run?.test.workload === "sockets" && { stderr: run.stderrExcerpt?.lines ?? [] },
+    ...run !== null && hasScenario(run.test) && { checks: listChecks(run) },
   };
 }
 
-/** Prints the tables of a run, unless a node error aborted it. */
+/** Lists the checks of a scenario's script, and the properties of its logs. */
+function listChecks({ findings }: CheckedRun): NamedCheck[] {
+  return findings.filter(({ property, isPromised }) => isPromised && !RUN_PROPERTIES.has(property))
+    .map(({ property, outcome, sentence, details = [] }) => (
+      { name: propertyTitle(property), outcome, sentence, details }
+    ));
+}
+
+/** Prints the tables of a run. After a node error, only a script's checks are worth showing. */
 export function printTables(run: CheckedRun, terminal: Terminal): void {
-  if (run.record.nodeError !== null) return;
+  if (run.record.nodeError !== null && !run.test.hasChecks) return;
   const summary = summarizeRun(run);
   const style = { styleHeader: terminal.bold, maxWidth: terminal.tableWidth };
   const [header, rows] = requestTable(summary);
@@ -150,16 +178,23 @@ export function styleVerdict(verdict: Verdict, terminal: Terminal, word: string 
 /** Formats a finding as a full sentence: "FIFO order was violated: ...". */
 export function describeFinding({ property, outcome, sentence }: Finding): string {
   const needsNoPrefix = outcome === "inconclusive" || property === "protocol";
-  return withFullStop(
-    needsNoPrefix ? sentence! : `${propertyTitle(property)} was violated: ${sentence}`,
-  );
+  return withFullStop(needsNoPrefix ? sentence! : `${describeViolation(property)}: ${sentence}`);
+}
+
+export function describeViolation(property: string): string {
+  const title = propertyTitle(property);
+  return isScriptCheck(property) ? `the check "${title}" failed` : `${title} was violated`;
 }
 
 /** Returns the lines that explain a failure and give advice. */
 export function explainFailure(run: CheckedRun): string[] {
   const { advice } = run.reason!;
+  const otherChecks = run.findings.filter((finding) => finding !== run.reason && finding.details);
+  const indentDetails = ({ details = [] }: Finding) => details.map((line) => `  ${line}`);
   return [
     describeFinding(run.reason!),
+    ...indentDetails(run.reason!),
+    ...otherChecks.flatMap((check) => [`Also, ${describeFinding(check)}`, ...indentDetails(check)]),
     ...advice === null ? [] : [withFullStop(advice)],
     ...stderrLines(run),
   ]

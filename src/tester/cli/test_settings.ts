@@ -34,6 +34,7 @@ import { checkSocketOptions } from "./sockets/socket_options.ts";
 import {
   DEFAULTS,
   ECHO_DEFAULTS,
+  hasScenario,
   isGiven,
   type LatencyDistribution,
   optionName,
@@ -93,6 +94,10 @@ const APPLICABLE_WORKLOADS: Readonly<Partial<Record<keyof TestFlags, readonly Te
   maxLatencyMs: SPREADING_VALUES,
   uniform: [...EVENTUALLY_CONSISTENT, "sockets"],
   scenario: ["sockets"],
+  assignment: ["sockets"],
+  roles: ["sockets"],
+  endless: ["sockets"],
+  oneHost: ["sockets"],
   pattern: ["sockets"],
   deliveries: ["sockets"],
   clients: WORKLOADS,
@@ -178,7 +183,7 @@ export function checkTest(test: TestSpec): void {
   if (hasRestarts && (workload === "multicast" || workload === "sockets")) {
     reject(`${faults ? "--faults" : "--restart"}: in ${workload}, a node that crashes stays dead`);
   }
-  const areNodesKnown = test.scenario === undefined || test.hosts !== undefined;
+  const areNodesKnown = !hasScenario(test) || test.hosts !== undefined;
   if (areNodesKnown) checkFaultsFit(test, nodes);
 }
 

@@ -52,6 +52,8 @@ export interface Finding {
   readonly sentence: string | null;
   /** The likely cause, or what to do. */
   readonly advice: string | null;
+  /** For a failed check of a script, the lines that show what was typed, expected and logged. */
+  readonly details?: readonly string[];
   /** Whether the violation would disappear once the nodes catch up. */
   readonly mayResolve: boolean;
   /** Non-null if and only if the property is violated. */

@@ -58,6 +58,7 @@ export interface ProcessTree {
   readonly tag: string;
   /** The ids of the tree's process groups. */
   readonly groups: Set<number>;
+  pids: number[];
   residentBytes: number;
 }
 
@@ -99,7 +100,7 @@ export class Reaper implements AsyncDisposable {
 
   /** Starts tracking a process group and its descendants. */
   adopt(group: number, tag: string): ProcessTree {
-    const tree = { tag, groups: new Set([group]), residentBytes: 0 };
+    const tree = { tag, groups: new Set([group]), pids: [], residentBytes: 0 };
     this.#trees.set(group, tree);
     this.#sendGroups();
     return tree;
@@ -133,6 +134,7 @@ export class Reaper implements AsyncDisposable {
       for (const group of tree.groups) treesByGroup.set(group, tree);
       tree.groups.clear();
       tree.groups.add(rootGroup);
+      tree.pids = [];
       tree.residentBytes = 0;
     }
     for (const row of table.values()) {
@@ -148,6 +150,7 @@ export class Reaper implements AsyncDisposable {
       }
       if (tree === undefined) continue;
       tree.groups.add(row.group);
+      tree.pids.push(row.pid);
       tree.residentBytes += row.residentBytes;
     }
     this.#sendGroups();

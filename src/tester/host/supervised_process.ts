@@ -36,6 +36,11 @@ export class SupervisedProcess {
     return this.#tree !== null;
   }
 
+  /** The process and its descendants, as the reaper last listed them. */
+  get pids(): readonly number[] {
+    return this.#tree?.pids ?? [];
+  }
+
   signal(signal: Deno.Signal): void {
     for (const group of this.#tree?.groups ?? []) signalGroup(group, signal);
   }

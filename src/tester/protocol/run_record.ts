@@ -92,9 +92,9 @@ export interface Traffic {
 export interface NodeError {
   /**
    * "output": the node printed something invalid. "silence": it didn't reply. "end": it exited.
-   * "excess": it exceeded a resource limit.
+   * "excess": it exceeded a resource limit. "setUp": the test's own set-up may be at fault.
    */
-  readonly kind: "output" | "silence" | "end" | "excess";
+  readonly kind: "output" | "silence" | "end" | "excess" | "setUp";
   readonly node: number;
   /** What happened, and what to do about it. Neither text has a final full stop. */
   readonly sentence: string;

@@ -1,7 +1,12 @@
 /** Formats the results of a class for a spreadsheet, with a row for each student. */
 
 import { stringify } from "csv-stringify/sync";
-import { type ClassResults, countVerdicts } from "./class_results.ts";
+import {
+  type ClassResults,
+  countVerdicts,
+  listCheckColumns,
+  type StudentResults,
+} from "./class_results.ts";
 
 /**
  * The start of every such file. Excel needs the byte order mark to read UTF-8. A spreadsheet saves
@@ -19,20 +24,43 @@ const CONSTANT = /^(?:true|false|#N\/A|#[A-Z/0]+[!?])$/i;
 /** Spreadsheets may skip the blanks before a formula. */
 const FORMULA = /^\s*[-+=@]/;
 
-/** Formats the file. A test that a student doesn't have is an empty cell. */
-export function formatClassCsv({ columns, students }: ClassResults): string {
-  const rows = students.map((student) => [
+/**
+ * Formats the file. A test or a check that a student doesn't have is an empty cell. The last column
+ * exists only if there are warnings.
+ */
+export function formatClassCsv(results: ClassResults): string {
+  const { columns, students } = results;
+  const checks = listCheckColumns(results);
+  const warnings = students.map(listWarnings);
+  const hasWarnings = warnings.some((texts) => texts.length > 0);
+  const header = [
+    "name",
+    "right",
+    "tests",
+    ...columns,
+    ...checks.map(({ title }) => asText(title)),
+    ...hasWarnings ? ["warnings"] : [],
+  ];
+  const rows = students.map((student, row) => [
     asText(student.name),
     countVerdicts(student, "right"),
     student.results.size,
     ...columns.map((column) => student.results.get(column)?.verdict ?? null),
+    ...checks.map(({ cells }) => cells[row]),
+    ...hasWarnings ? [asText(warnings[row]!.join(" "))] : [],
   ]);
-  return stringify([["name", "right", "tests", ...columns], ...rows], {
+  return stringify([header, ...rows], {
     bom: true,
     escape_formulas: true,
     quoted_string: true,
     record_delimiter: "windows",
   });
+}
+
+function listWarnings({ results }: StudentResults): string[] {
+  return [...results].flatMap(([column, { warnings }]) =>
+    warnings.map((text) => results.size > 1 ? `${column}: ${text}` : text)
+  );
 }
 
 /** Puts an apostrophe before text that a spreadsheet would evaluate or convert, even in quotes. */

@@ -7,6 +7,7 @@ import type { ReportData } from "../../report/report_data.ts";
 import {
   type ClassResults,
   countVerdicts,
+  listCheckColumns,
   type StudentResults,
   type TestResult,
 } from "./class_results.ts";
@@ -23,6 +24,7 @@ const STYLE = `
 .grades tr > * { padding-right: 28px; }
 .grades tbody th { min-width: 12ch; max-width: 40ch; overflow-wrap: anywhere; }
 .grades td { white-space: nowrap; }
+.grades thead th { white-space: normal; vertical-align: bottom; }
 .grades a { color: inherit; }
 .grades .right { color: var(--good); }
 .grades .wrong { color: var(--bad); font-weight: 700; }
@@ -60,39 +62,52 @@ function renderSummary({ students, csvFile }: ClassIndex): string {
     `${count("inconclusive")} inconclusive.${download}</p>`;
 }
 
-function renderTable({ columns, students }: ClassResults): string {
-  const header = ["name", ...columns, "right"].map((text) =>
+function renderTable(index: ClassResults): string {
+  const { columns, students } = index;
+  const checks = listCheckColumns(index);
+  const header = ["name", ...columns, "right", ...checks.map(({ title }) => title)].map((text) =>
     `<th scope="col">${escapeHtml(text)}</th>`
   );
-  const rows = students.map((student) => {
-    const cells = columns.map((column) => renderCell(student.results.get(column)));
-    const score = `${countVerdicts(student, "right")} of ${student.results.size}`;
-    return `<tr><th scope="row">${renderName(student)}</th>${cells.join("")}<td>${score}</td></tr>`;
+  const rows = students.map((student, row) => {
+    const cells = [
+      ...columns.map((column) => renderCell(student.results.get(column))),
+      `<td>${countVerdicts(student, "right")} of ${student.results.size}</td>`,
+      ...checks.map(({ cells }) =>
+        `<td class="${cells[row] ?? "muted"}">${cells[row] ?? "-"}</td>`
+      ),
+    ];
+    return `<tr><th scope="row">${renderName(student)}</th>${cells.join("")}</tr>`;
   });
   const totals = columns.map((column) => {
     const results = students.flatMap(({ results }) => results.get(column) ?? []);
     const rightCount = results.filter(({ verdict }) => verdict === "right").length;
     return `<td>${rightCount} of ${results.length}</td>`;
   });
+  const checkTotals = checks.map(({ cells }) =>
+    `<td>${cells.filter((cell) => cell === "right").length}</td>`
+  );
+  const footer = [...totals, "<td></td>", ...checkTotals].join("");
   return [
     '<table class="grades">',
     `<thead><tr>${header.join("")}</tr></thead>`,
     `<tbody>${rows.join("\n")}</tbody>`,
-    `<tfoot class="muted"><tr><th scope="row">right</th>${totals.join("")}<td></td></tr></tfoot>`,
+    `<tfoot class="muted"><tr><th scope="row">right</th>${footer}</tr></tfoot>`,
     "</table>",
   ].join("\n");
 }
 
 function renderCell(result: TestResult | undefined): string {
   if (result === undefined) return '<td class="muted">-</td>';
-  const { verdict, page } = result;
+  const { verdict, page, warnings } = result;
   const style = verdict === "not graded" ? "muted" : verdict;
-  return `<td class="${style}">${renderLink(verdict, page)}</td>`;
+  const mark = warnings.length === 0 ? "" : ` (${plural(warnings.length, "warning")})`;
+  return `<td class="${style}">${renderLink(verdict, page)}${mark}</td>`;
 }
 
 function renderReasons(student: StudentResults): string[] {
-  const paragraphs = [...student.results].flatMap(([column, { reason, page }]) =>
-    reason === null ? [] : `<p class="prose">${renderLink(column, page)}: ${escapeHtml(reason)}</p>`
+  const paragraphs = [...student.results].flatMap(([column, { reason, page, warnings }]) =>
+    [...reason === null ? [] : [reason], ...warnings.map((text) => `Warning: ${text}`)]
+      .map((text) => `<p class="prose">${renderLink(column, page)}: ${escapeHtml(text)}</p>`)
   );
   return paragraphs.length === 0 ? [] : [`<h3>${renderName(student)}</h3>`, ...paragraphs];
 }

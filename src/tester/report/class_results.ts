@@ -1,12 +1,17 @@
 /** The results of a class, as the terminal, the index page and the CSV file show them. */
 
+type Verdict = "right" | "wrong" | "inconclusive";
+
 /** One student's result in one test. Its text may contain anything that a program printed. */
 export interface TestResult {
-  readonly verdict: "right" | "wrong" | "inconclusive" | "not graded";
+  readonly verdict: Verdict | "not graded";
   /** Why the verdict is wrong or inconclusive; otherwise null. */
   readonly reason: string | null;
   /** The file name of the test's report, if there is one. */
   readonly page: string | null;
+  /** The verdict of each of its scenario's checks, by name. */
+  readonly checks: ReadonlyMap<string, Verdict>;
+  readonly warnings: readonly string[];
 }
 
 export interface StudentResults {
@@ -19,6 +24,28 @@ export interface ClassResults {
   /** The tests: each is a workload with its options. */
   readonly columns: readonly string[];
   readonly students: readonly StudentResults[];
+}
+
+/** The verdicts of one check, with a cell for each student. A cell is null without that check. */
+export interface CheckColumn {
+  readonly title: string;
+  readonly cells: readonly (Verdict | null)[];
+}
+
+/** A check is named after its test too, if some student has checks in several tests. */
+export function listCheckColumns({ students }: ClassResults): CheckColumn[] {
+  const isAmbiguous = students.some(({ results }) =>
+    [...results.values()].filter(({ checks }) => checks.size > 0).length > 1
+  );
+  const rows = students.map(({ results }) =>
+    new Map(
+      [...results].flatMap(([column, { checks }]) =>
+        [...checks].map(([name, verdict]) => [isAmbiguous ? `${column}: ${name}` : name, verdict])
+      ),
+    )
+  );
+  const titles = new Set(rows.flatMap((row) => [...row.keys()]));
+  return [...titles].map((title) => ({ title, cells: rows.map((row) => row.get(title) ?? null) }));
 }
 
 export function countVerdicts({ results }: StudentResults, wanted: TestResult["verdict"]): number {

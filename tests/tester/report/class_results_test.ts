@@ -3,8 +3,15 @@ import { CSV_PREFIX, formatClassCsv } from "../../../src/tester/report/class_csv
 import { renderClassIndex } from "../../../src/tester/report/class_index.ts";
 
 /** A class with one student and one test. */
-function classOf(name: string, column = "echo", reason = "", page: string | null = null) {
-  const results = new Map([[column, { verdict: "wrong" as const, reason, page }]]);
+function classOf(
+  name: string,
+  column = "echo",
+  reason = "",
+  page: string | null = null,
+  fields = {},
+) {
+  const result = { verdict: "wrong" as const, reason, page, checks: new Map(), warnings: [] };
+  const results = new Map([[column, { ...result, ...fields }]]);
   return { columns: [column], students: [{ name, results }] };
 }
 
@@ -30,7 +37,10 @@ Deno.test("other names are only quoted", () => {
 Deno.test("everything that comes from a roster or a program is text in the index page", () => {
   const text = `"><x-tag>&lt;`;
   const page = renderClassIndex({
-    ...classOf(text, text, text, "a#b?.html"),
+    ...classOf(text, text, text, "a#b?.html", {
+      checks: new Map([[text, "right"]]),
+      warnings: [text],
+    }),
     title: text,
     csvFile: text,
     provenance: { version: text, command: text },
@@ -38,4 +48,16 @@ Deno.test("everything that comes from a roster or a program is text in the index
   assert.doesNotMatch(page, /<x-tag|&lt;|<script/);
   assert.ok(page.includes("<bdi>&#34;&#62;&#60;x-tag&#62;&#38;lt;</bdi>"));
   assert.ok(page.includes('<a href="a%23b%3F.html">wrong</a>'));
+});
+
+Deno.test("checks and warnings follow the verdicts, as text", () => {
+  const fields = { checks: new Map([["=1", "right"], ["b", "wrong"]]), warnings: ["-x.", "y."] };
+  const ada = classOf("ada", "sockets", "", null, fields);
+  const students = [...ada.students, ...classOf("ben", "sockets").students];
+  assert.deepEqual(formatClassCsv({ ...ada, students }).split("\r\n"), [
+    `${CSV_PREFIX}"sockets","'=1","b","warnings"`,
+    `"ada",0,1,"wrong","right","wrong","'-x. y."`,
+    `"ben",0,1,"wrong",,,""`,
+    "",
+  ]);
 });

@@ -3,7 +3,7 @@
  *
  * The tester doesn't know what the programs multicast, so equal logs aren't enough: a deadlock
  * leaves them too. The programs must also have communicated, have met the requested faults, and
- * have finished.
+ * have finished or, if they are endless, still be delivering.
  */
 
 import { type FaultPlan, startMs } from "../../../base/fault_plan.ts";
@@ -13,7 +13,7 @@ import { quoteEntry } from "../../../history/entry_text.ts";
 import type { Verdict as LogVerdict, Witness } from "../../../multicast/checkers/verdict.ts";
 import type { Finding } from "../../history/run_history.ts";
 import type { Isolation } from "../../history/sockets/isolation.ts";
-import { idleMs, survivors } from "../../history/sockets/socket_history.ts";
+import { idleMs, loggingHosts, silentMs, survivors } from "../../history/sockets/socket_history.ts";
 import { explainDuplicate } from "../advice.ts";
 import { type CheckResult, isPermanentViolation, isUnmet } from "../check_run.ts";
 import {
@@ -25,7 +25,8 @@ import {
   type Violation,
 } from "../finding.ts";
 import { ADVICE, type CheckedDeliveries, DESCRIPTIONS } from "../multicast.ts";
-import { entryTime, type LoggedRun } from "./host_logs.ts";
+import { checkScript } from "./check_script.ts";
+import { entryTime, isSilent, type LoggedRun, stallMs } from "./host_logs.ts";
 import {
   explainCauses,
   explainIncomparable,
@@ -48,12 +49,21 @@ const TERMINATION: Property = {
   description: "The run ends before its time limit",
 };
 
+const LIVENESS: Property = {
+  property: "liveness",
+  description: "Each log is still growing at the time limit",
+};
+
 const FAULTS: Property = {
   property: "faults",
   description: "The requested faults begin before the programs have finished",
 };
 
-const LOG_DESCRIPTIONS = { ...DESCRIPTIONS, integrity: "A node delivers a message at most once" };
+const LOG_DESCRIPTIONS = {
+  ...DESCRIPTIONS,
+  integrity: "A node delivers a message at most once",
+  prefix: "Each log is a prefix of the longest",
+};
 
 type LogProperty = keyof typeof LOG_DESCRIPTIONS;
 
@@ -77,24 +87,34 @@ export function checkSocketRun(
 }
 
 function collectFindings(run: LoggedRun, comparison: CheckedDeliveries): Finding[] {
-  const { record: { nodeError }, claims: { deliveries } } = run;
-  const logFindings = checkLogProperties(run, comparison);
+  const { record: { nodeError }, claims: { deliveries, comparesLogs } } = run;
+  const logFindings = comparesLogs ? checkLogProperties(run, comparison) : [];
   if (nodeError !== null) {
+    const { kind, node, sentence } = nodeError;
     const advice = joinHints([nodeError.advice, explainProgramError(run)]);
-    const failure = violationAtEnd(run, nodeError.node, nodeError.sentence, advice);
     // The logs come first: they may be why it failed, as when a comparison server rejects them.
+    // An error of the set-up may have cut them short, which is no program's fault.
     return [
-      ...logFindings.filter(({ outcome }) => outcome === "violated"),
-      createFinding(PROTOCOL, failure),
+      ...logFindings.filter(({ outcome, mayResolve }) =>
+        outcome === "violated" && !(kind === "setUp" && mayResolve)
+      ),
+      kind === "setUp"
+        ? inconclusiveFinding(PROTOCOL, sentence, advice)
+        : createFinding(PROTOCOL, violationAtEnd(run, node, sentence, advice)),
+      ...checkScript(run),
     ];
   }
-  return [
-    ...run.ending === "timeLimit" ? [timeLimitFinding(run)] : [],
+  const findings = [
     checkProtocol(run),
+    ...checkScript(run),
     ...logFindings,
     ...deliveries === null ? [] : [checkDeliveryCount(run, deliveries)],
     ...checkFaults(run),
   ];
+  if (run.ending !== "timeLimit") return findings;
+  const ending = run.claims.isEndless ? checkLiveness(run) : checkTermination(run);
+  // The time limit explains other doubts, whereas other violations explain a stall.
+  return ending.outcome === "inconclusive" ? [ending, ...findings] : [...findings, ending];
 }
 
 /** Returns a finding only if the run wasn't the requested test. */
@@ -118,13 +138,60 @@ function listFaults({ cuts, crashes, stops }: FaultPlan): { option: string; atMs
     .sort((a, b) => a.atMs - b.atMs);
 }
 
-function timeLimitFinding(run: LoggedRun): Finding {
-  const { name } = run.hosts.find(({ end }) => end === "running")!;
+function checkTermination(run: LoggedRun): Finding {
+  const host = run.hosts.findIndex(({ end }) => end === "running");
   const progress = run.logs.every(({ entries }) => entries.length === 0)
     ? "no log had an entry"
     : `the logs had last grown ${formatSeconds(sinceLastGrowthMs(run), 1)} earlier`;
-  const sentence = `${name} was still running at the time limit, and ${progress}`;
-  return inconclusiveFinding(TERMINATION, sentence, explainTimeLimit(run));
+  const sentence = `${run.hosts[host]!.name} was still running at the time limit, and ${progress}` +
+    describeSilence(run);
+  if (!isDeadlocked(run)) return inconclusiveFinding(TERMINATION, sentence, explainTimeLimit(run));
+  const violation = violationAtEnd(run, host, sentence, explainMissingEntries(run));
+  return createFinding(TERMINATION, { ...violation, mayResolve: true });
+}
+
+/** Silent programs may also have finished, and just never exit. Their logs must rule that out. */
+function isDeadlocked(run: LoggedRun): boolean {
+  const { claims, hosts, logs } = run;
+  if (!isSilent(run, claims) || hosts.some(({ end }) => end === "crashed")) return false;
+  if (claims.deliveries === null) return hosts.every(({ log }) => !log?.bytes.length);
+  return logs.some(({ entries, problemCount }) =>
+    problemCount === 0 && entries.length < claims.deliveries!
+  );
+}
+
+/** Returns a clause that says when silent programs stopped; "" if they weren't silent. */
+function describeSilence(run: LoggedRun): string {
+  if (!isSilent(run, run.claims)) return "";
+  const subject = isDeadlocked(run) ? "the programs are deadlocked: " : "";
+  const traffic = run.lastPacketAt === null
+    ? "no packet was ever sent"
+    : `the traffic stopped at ${formatSeconds(Math.max(0, run.lastPacketAt), 1)}`;
+  return `; ${subject}${traffic}, and nothing was printed in the last ${
+    formatSeconds(silentMs(run), 1)
+  }`;
+}
+
+/** A log that has stalled is still a prefix of the others, so each must be seen to grow. */
+function checkLiveness(run: LoggedRun): Finding {
+  const hosts = loggingHosts(run);
+  const idleMsOf = (host: number): number => idleMs(run, [hosts[host]!]);
+  const stalled = survivors(run).filter((host) => idleMsOf(host) >= stallMs(run, run.claims));
+  const host = stalled.find((each) => !mayBeUnflushed(run, each)) ?? stalled[0];
+  if (host === undefined) return createFinding(LIVENESS, null);
+  const sentence = `${hosts[host]!.name}'s log didn't grow in the last ` +
+    formatSeconds(idleMsOf(host), 1) + describeSilence(run);
+  if (mayBeUnflushed(run, host)) {
+    return inconclusiveFinding(LIVENESS, sentence, "Does the program flush its log?");
+  }
+  const advice = joinHints([explainCauses(run), "If deliveries may be that rare, raise --settle"]);
+  const violation = violationAtEnd(run, host, sentence, advice);
+  return createFinding(LIVENESS, { ...violation, mayResolve: true });
+}
+
+function mayBeUnflushed({ hosts, logs }: LoggedRun, host: number): boolean {
+  const { lineTimes, warning } = hosts[host]!.log!;
+  return logs[host]!.isPrefix && lineTimes === null && warning !== null;
 }
 
 function sinceLastGrowthMs({ hosts, record }: LoggedRun): number {
@@ -135,6 +202,13 @@ function sinceLastGrowthMs({ hosts, record }: LoggedRun): number {
 }
 
 function checkProtocol(run: LoggedRun): Finding {
+  const unread = run.script.typed.find(({ wasRead }) => !wasRead);
+  if (unread !== undefined) {
+    const { label } = run.script.programs[unread.program]!;
+    const sentence = `${label} didn't read the typed line ${quoteEntry(unread.text)} in time`;
+    return inconclusiveFinding(PROTOCOL, sentence, "Has it exited, or does a command hang?");
+  }
+  if (!run.claims.comparesLogs) return createFinding(PROTOCOL, null);
   if (run.isolation !== null) {
     return inconclusiveFinding(PROTOCOL, describeIsolation(run, run.isolation), explainCauses(run));
   }
@@ -155,13 +229,15 @@ function checkLogProperties(
   run: LoggedRun,
   { checkResult: { verdicts } }: CheckedDeliveries,
 ): Finding[] {
-  const { order, pattern, deliveries } = run.claims;
-  const promised = new Set<string>(["integrity", "agreement", ...order]);
+  const { order, pattern, deliveries, isEndless } = run.claims;
+  // Endless logs are cut off at different points.
+  const equality = isEndless ? "prefix" : "agreement";
+  const promised = new Set<string>(["integrity", equality, ...order]);
   const listed = new Set([...promised, "total"]);
   if (pattern?.hasMessageIds) listed.add("fifo");
   // Only the count can show that a text which all logs repeat is several messages.
   const hasEqualRepeats = verdicts.integrity.outcome === "inconclusive" &&
-    verdicts.agreement.outcome === "holds";
+    verdicts[equality].outcome === "holds";
   if (hasEqualRepeats && deliveries !== null) promised.delete("integrity");
   const properties = Object.keys(LOG_DESCRIPTIONS) as LogProperty[];
   return properties.filter((property) => listed.has(property)).map((property) => {
@@ -218,19 +294,22 @@ function toViolation(run: LoggedRun, witness: Witness): Violation {
 function explainViolation(run: LoggedRun, { property, positions }: Witness): string | null {
   if (positions.includes(-1)) return explainMissingEntries(run);
   return joinHints([
-    property === "integrity" ? explainDuplicate(run.record) : ADVICE[property as LogProperty]!,
+    property === "integrity"
+      ? explainDuplicate(run.record)
+      : ADVICE[property as keyof typeof ADVICE] ?? null,
     run.claims.pattern === undefined ? "If a quoted entry isn't a delivery, use --pattern" : null,
   ]);
 }
 
 function checkDeliveryCount(run: LoggedRun, expected: number): Finding {
   const { logs } = run;
+  const bound = run.claims.isEndless ? "at least " : "";
   const property = {
     property: "deliveries",
-    description: `Each log has ${plural(expected, "entry", "entries")}`,
+    description: `Each log has ${bound}${plural(expected, "entry", "entries")}`,
   };
   const ahead = logs.findIndex(({ entries }) => entries.length > expected);
-  if (ahead >= 0) {
+  if (ahead >= 0 && !run.claims.isEndless) {
     const sentence = describeCount(run, ahead, expected);
     return createFinding(property, violationAtEnd(run, ahead, sentence, explainSurplus(run)));
   }
@@ -248,8 +327,10 @@ function shortfallFinding(
 ): Finding {
   const { logs, hosts, ending } = run;
   const count = describeCount(run, host, expected);
-  const advice = explainMissingEntries(run);
-  if (logs[host]!.isPrefix || logs[host]!.problemCount > 0) {
+  const isSlow = run.claims.isEndless && logs[host]!.isPrefix;
+  const advice = isSlow ? "If the programs need longer, raise --time" : explainMissingEntries(run);
+  const mayGrow = run.claims.isEndless ? mayBeUnflushed(run, host) : logs[host]!.isPrefix;
+  if (mayGrow || logs[host]!.problemCount > 0) {
     return inconclusiveFinding(property, `${count}, but its log may be incomplete`, advice);
   }
   if (hosts.some(({ end }) => end === "crashed")) {
@@ -260,8 +341,8 @@ function shortfallFinding(
       explainShortfallAfterCrash(run),
     );
   }
-  const stall = ending === "timeLimit"
-    ? `, and no log grew in the last ${formatSeconds(idleMs(run), 1)}`
+  const stall = ending === "timeLimit" && !isSlow
+    ? `, and no log grew in the last ${formatSeconds(idleMs(run), 1)}${describeSilence(run)}`
     : "";
   const violation = violationAtEnd(run, host, count + stall, advice);
   return createFinding(property, { ...violation, mayResolve: true });

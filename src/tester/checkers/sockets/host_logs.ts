@@ -18,6 +18,7 @@ import {
   idleMs,
   type LoggingHost,
   loggingHosts,
+  silentMs,
   type SocketHistory,
   survivors,
   tcpBackoffMs,
@@ -26,11 +27,15 @@ import type { CheckedDeliveries, ClaimedOrder } from "../multicast.ts";
 
 /** The guarantees that socket programs are checked against. */
 export interface SocketClaims {
+  /** If not, only the script's checks count. */
+  readonly comparesLogs: boolean;
+  /** Whether the programs never stop. Their logs must then be prefixes, and keep growing. */
+  readonly isEndless: boolean;
   readonly order: readonly ClaimedOrder[];
   /** Whether the other hosts must deliver all that a crashed host delivered. */
   readonly uniform: boolean;
   readonly pattern: EntryPattern | undefined;
-  /** The number of entries that each log must have, if it is known. */
+  /** The number of entries that each log must have, if it is known. An endless one may have more. */
   readonly deliveries: number | null;
   /** At the time limit, logs that haven't grown for this long are taken to be final. */
   readonly stallMs: Millis;
@@ -48,8 +53,19 @@ export interface LoggedRun extends SocketHistory {
   readonly isolation: Isolation | null;
 }
 
-export function countEntries(log: Uint8Array, options: EntryOptions): number {
-  return readEntryLog("", log, options).entries.length;
+export function countEntries(
+  log: Uint8Array,
+  options: EntryOptions,
+): { entries: number; hasRepeats: boolean } {
+  const texts = readEntryLog("", log, options).entries.map(({ text }) => text);
+  return { entries: texts.length, hasRepeats: new Set(texts).size < texts.length };
+}
+
+/** Returns the lines of a log that match the pattern, which is what a script's checks see. */
+export function selectText(log: Uint8Array, pattern: EntryPattern | undefined): string {
+  const text = new TextDecoder().decode(log);
+  if (pattern === undefined) return text;
+  return text.split("\n").filter((line) => pattern.match(line.trim()).length > 0).join("\n");
 }
 
 export function readLogs(recorded: SocketHistory, claims: SocketClaims): LoggedRun {
@@ -79,9 +95,18 @@ function isFinal({ end, log }: LoggingHost, history: SocketHistory, claims: Sock
   if (end !== "running") return end === "exited";
   if (ending === "deliveries") return true;
   // The program may have entries that it hasn't written yet.
-  if (log.warning !== null) return false;
-  const stallMs = Math.max(claims.stallMs, tcpBackoffMs(history));
-  return ending === "role" || ending === "timeLimit" && idleMs(history) >= stallMs;
+  if (log.warning !== null) return isSilent(history, claims);
+  return ending === "role" || ending === "timeLimit" && idleMs(history) >= stallMs(history, claims);
+}
+
+/** Returns after how long without growth a log is taken to be final. */
+export function stallMs(history: SocketHistory, claims: SocketClaims): Millis {
+  return Math.max(claims.stallMs, tcpBackoffMs(history));
+}
+
+/** Whether the programs had long stopped sending, printing and logging at the time limit. */
+export function isSilent(history: SocketHistory, claims: SocketClaims): boolean {
+  return history.ending === "timeLimit" && silentMs(history) >= stallMs(history, claims);
 }
 
 export function compareLogs(run: LoggedRun): CheckedDeliveries {

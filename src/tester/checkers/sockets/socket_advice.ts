@@ -4,12 +4,13 @@ import { plural } from "../../../base/plural.ts";
 import { sum } from "../../../base/sum.ts";
 import { quoteEntry } from "../../../history/entry_text.ts";
 import type { FailedDestination } from "../../history/sockets/socket_history.ts";
-import type { LoggedRun } from "./host_logs.ts";
+import { isSilent, type LoggedRun } from "./host_logs.ts";
 
 const MAX_LISTED_ADDRESSES = 6;
 
 const LOCALHOST_ADVICE = "No host sent data to another. Does the program send to localhost? Each " +
-  "host has its own: bind to 0.0.0.0, and send to the addresses in the file {machines}";
+  "host has its own: bind to 0.0.0.0, and send to the addresses in the file {machines}, or " +
+  "test with --one-host";
 
 const RELAY_ADVICE =
   "Do the programs send to each other, and not to localhost? If a role without " +
@@ -24,19 +25,23 @@ export function explainMissingEntries(run: LoggedRun): string {
 }
 
 /** Suggests why the programs were still running at the time limit. */
-export function explainTimeLimit(run: LoggedRun): string {
+export function explainTimeLimit(run: LoggedRun): string | null {
   const { claims: { deliveries }, hosts } = run;
   if (deliveries !== null && hosts.some(({ end }) => end === "crashed")) {
     return explainShortfallAfterCrash(run);
   }
-  const remedy = deliveries === null
-    ? "If the programs never exit, say with --deliveries N how many entries complete a log. If " +
-      "they need longer, raise --time"
-    : "If the programs need longer, raise --time";
+  const remedy = joinHints([
+    deliveries === null
+      ? "If the programs never exit, say with --deliveries N how many entries complete a log"
+      : null,
+    isSilent(run, run.claims)
+      ? null
+      : "If the programs need longer, raise --time. If they never stop sending, use --endless",
+  ]);
   const cause = explainCauses(run) ?? explainEmptyLogs(run);
   return joinHints(
     run.stderrExcerpt?.isException ? [cause, remedy] : [remedy, cause, explainSelection(run)],
-  )!;
+  );
 }
 
 /** After a crash, nobody knows how many messages were sent. */
@@ -96,6 +101,7 @@ function explainIsolation(run: LoggedRun): string | null {
   if (mayHaveUndeclaredRelay) return RELAY_ADVICE;
   const { lost, cut } = record.traffic;
   if (lost + cut + network.closedPorts.length + network.unknownAddresses.length > 0) return null;
+  if (hosts.every(({ address }) => address === hosts[0]!.address)) return null;
   if (network.hosts.every(({ sent }) => sent === 0)) return LOCALHOST_ADVICE;
   return `Does every program send to ${
     hosts[host]!.name

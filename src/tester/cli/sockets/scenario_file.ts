@@ -15,12 +15,13 @@ import { existsSync } from "node:fs";
 import { dirname, join, normalize, resolve } from "node:path";
 import { plural } from "../../../base/plural.ts";
 import { JsonValue } from "../../../cli/config_files/json_value.ts";
-import { quote } from "../../../cli/quote.ts";
+import { nameList, quote } from "../../../cli/quote.ts";
 import { readTextFile, withErrorLocation } from "../../../os/files.ts";
 import { rejectShellOperators, shellSplit } from "../../../os/shell_quote.ts";
 import {
   createScenario,
   describeInvalidHosts,
+  instantiate,
   type LogSource,
   MAX_HOSTS,
   numberedNames,
@@ -28,21 +29,32 @@ import {
   type Readiness,
   type Role,
   type Scenario,
+  type ScenarioFile,
+  STANDARD_PLACEHOLDERS,
 } from "../../host/sockets/socket_run_host.ts";
+import {
+  givenOptions,
+  optionName,
+  parseTestFlags,
+  type RoleCommand,
+  type TestFlags,
+} from "../test_options.ts";
+import { parseLine, parseScript } from "./script_file.ts";
 
 const MAX_FILE_BYTES = 2 ** 20;
 const MAX_PROGRAMS = 256;
-/** A terminal holds 4,095 bytes of a line, and a character takes up to three. */
-const MAX_INPUT_LENGTH = 1000;
 
 /** A plain path in the scenario's folder, unlike a shell's command line or a class path. */
 const OWN_FILE = /^\{scenario\}\/([\p{L}\p{M}\p{N}_./-]+)$/u;
 
 const OPTIONAL_KEYS = [
+  "command",
   "copies",
   "addresses",
   "hostsOf",
   "environment",
+  "placeholders",
+  "files",
   "input",
   "ready",
   "log",
@@ -50,13 +62,27 @@ const OPTIONAL_KEYS = [
   "relays",
 ] as const;
 
+/** The options that a scenario may set. */
+const DEFAULTABLE =
+  "--link --topology --time --settle --timeout --deliveries --pattern --endless --one-host";
+
 type RoleFields =
-  & Record<"name" | "command", JsonValue>
+  & Record<"name", JsonValue>
   & Partial<Record<typeof OPTIONAL_KEYS[number], JsonValue>>;
 
+export interface ParsedScenario extends Scenario {
+  /** Defaults for the command line. */
+  readonly options: Partial<TestFlags>;
+  /** The addresses that the file gives its hosts. */
+  readonly fixedAddresses: readonly string[];
+}
+
 /** @throws {Error} if the file can't be read, or a `SyntaxError` with file and line. */
-export async function readScenario(path: string): Promise<Scenario> {
-  const scenario = parseScenario(await readTextFile(path, MAX_FILE_BYTES), path);
+export async function readScenario(
+  path: string,
+  commands: readonly RoleCommand[] = [],
+): Promise<ParsedScenario> {
+  const scenario = parseScenario(await readTextFile(path, MAX_FILE_BYTES), path, commands);
   const folder = dirname(resolve(path));
   checkOwnFiles(scenario.roles, folder, path);
   return { ...scenario, folder };
@@ -81,36 +107,119 @@ function mentions({ command, environment, input }: Role, text: string): boolean 
   return [...command, ...Object.values(environment), ...input].some((word) => word.includes(text));
 }
 
-/** @throws {SyntaxError} with file and line. */
-export function parseScenario(text: string, fileName: string): Scenario {
-  const list = JsonValue.parse(text, fileName).object(["roles"]).roles;
-  const allFields = list.array().map((role) => role.object(["name", "command"], OPTIONAL_KEYS));
+/**
+ * @param commands They replace those of the file.
+ * @throws {SyntaxError} with file and line.
+ */
+export function parseScenario(
+  text: string,
+  fileName: string,
+  commands: readonly RoleCommand[] = [],
+): ParsedScenario {
+  const file = JsonValue.parse(text, fileName).object(["roles"], ["script", "options"]);
+  const allFields = file.roles.array().map((role) => role.object(["name"], OPTIONAL_KEYS));
+  const roleNames = allFields.map(({ name }) => parseName(name));
+  const stray = commands.find(({ name }) => !roleNames.includes(name));
+  if (stray !== undefined) {
+    throw file.roles.error(`--role names ${stray.name}, but the roles are ${nameList(roleNames)}`);
+  }
   const roles: Role[] = [];
   const addresses = new Map<string, string>();
   const hostNames = new Set<string>();
-  for (const fields of allFields) {
-    const hosts = parseHosts(fields, allFields);
-    const relays = fields.relays?.boolean() ?? false;
-    const role: Role = { name: parseName(fields.name), hosts, relays, ...parseProgram(fields) };
-    if (fields.hostsOf === undefined) addHostNames(fields.name, hosts, hostNames);
-    if (fields.addresses !== undefined) addAddresses(fields.addresses, hosts, addresses);
+  for (const [index, fields] of allFields.entries()) {
+    const assigned = commands.find(({ name }) => name === roleNames[index]);
+    const role = parseRole(fields, allFields, assigned);
+    if (fields.hostsOf === undefined || role.guestOf !== undefined) {
+      addHostNames(fields.name, role.hosts, hostNames);
+    }
+    if (fields.addresses !== undefined) addAddresses(fields.addresses, role.hosts, addresses);
     const problem = describeConflict(role, roles) ??
       describeInvalidHosts(createScenario([...roles, role], addresses).hosts);
     if (problem !== null) throw fields.name.error(problem);
     roles.push(role);
   }
-  if (roles.every(({ log }) => log === null)) throw list.error("no role has a log");
-  return createScenario(roles, addresses);
+  if (roles.every(({ log }) => log === null)) throw file.roles.error("no role has a log");
+  const scenario = createScenario(roles, addresses);
+  checkPaths(scenario, allFields);
+  return {
+    ...scenario,
+    script: file.script === undefined ? [] : parseScript(file.script, roles),
+    options: file.options === undefined ? {} : parseDefaults(file.options),
+    fixedAddresses: [...addresses.values()],
+  };
 }
 
-function describeConflict({ name, hosts, log }: Role, earlier: readonly Role[]): string | null {
-  if (earlier.some((role) => role.name === name)) return `two roles have the name ${name}`;
-  if (earlier.flatMap((role) => role.hosts).length + hosts.length > MAX_PROGRAMS) {
-    return `a scenario may have at most ${MAX_PROGRAMS} programs`;
+function parseDefaults(value: JsonValue): Partial<TestFlags> {
+  const text = value.string();
+  const flags = givenOptions(
+    withErrorLocation(value.location, () => parseTestFlags(shellSplit(text))),
+  );
+  const names = (Object.keys(flags) as (keyof TestFlags)[]).map(optionName);
+  if (names.every((name) => DEFAULTABLE.split(" ").includes(name))) return flags;
+  throw value.error(`a scenario can set only ${DEFAULTABLE}`);
+}
+
+function parseRole(
+  fields: RoleFields,
+  allFields: readonly RoleFields[],
+  assigned: RoleCommand | undefined,
+): Role {
+  const name = parseName(fields.name);
+  const hosts = parseHosts(fields, allFields);
+  const placeholders = parsePlaceholders(fields.placeholders, hosts.length);
+  const known = [...STANDARD_PLACEHOLDERS, ...placeholders.keys()].map((key) => `{${key}}`);
+  const unknown = assigned?.command.find((word) => /^\{\w+\}$/.test(word) && !known.includes(word));
+  if (unknown !== undefined) {
+    throw fields.name.error(`--role ${name} uses ${unknown}, but it has only ${known.join(", ")}`);
   }
-  const other = earlier.find((role) => role.log !== null && role.hosts[0] === hosts[0]);
-  if (log === null || other === undefined) return null;
-  return `${other.name} and ${name} share a host, which has one log: give one of them log: "none"`;
+  const role: Role = {
+    name,
+    hosts,
+    placeholders,
+    isAssigned: assigned !== undefined,
+    relays: fields.relays?.boolean() ?? false,
+    ...parseProgram(fields, assigned),
+  };
+  if (!isSecondLog(fields, allFields)) return role;
+  const hasCopies = hosts[0] !== fields.hostsOf!.string();
+  return { ...role, guestOf: hosts, hosts: hasCopies ? numberedNames(name, hosts.length) : [name] };
+}
+
+/** Whether a role brings a log to hosts that have their owner's, or an earlier role's. */
+function isSecondLog(fields: RoleFields, allFields: readonly RoleFields[]): boolean {
+  const hasLog = ({ log }: RoleFields): boolean =>
+    log === undefined || parseLogSource(log) !== null;
+  const owner = fields.hostsOf?.string();
+  const position = allFields.indexOf(fields);
+  return owner !== undefined && hasLog(fields) &&
+    allFields.some((other, i) =>
+      hasLog(other) &&
+      (other.name.string() === owner || i < position && other.hostsOf?.string() === owner)
+    );
+}
+
+function describeConflict({ name, hosts }: Role, earlier: readonly Role[]): string | null {
+  if (earlier.some((role) => role.name === name)) return `two roles have the name ${name}`;
+  return earlier.flatMap((role) => role.hosts).length + hosts.length > MAX_PROGRAMS
+    ? `a scenario may have at most ${MAX_PROGRAMS} programs`
+    : null;
+}
+
+/** Checks the paths with their placeholders replaced. One file read as two logs would always agree. */
+function checkPaths(scenario: Scenario, allFields: readonly RoleFields[]): void {
+  const { instances } = instantiate(scenario, { machines: "{machines}", shared: "{shared}" }, []);
+  const taken = new Set<string>();
+  for (const { role, host, log, files } of instances) {
+    const { name } = allFields[role]!;
+    for (const { path } of log?.kind === "file" ? [log, ...files] : files) {
+      if (!isInsideFolder(path)) throw name.error(`${quote(path)} isn't inside the working folder`);
+      const key = `${scenario.hosts[host]!.folderOwner}/${path}`;
+      if (taken.has(key)) {
+        throw name.error(`two logs or files in a folder are called ${quote(path)}`);
+      }
+      taken.add(key);
+    }
+  }
 }
 
 function parseName(value: JsonValue): string {
@@ -161,12 +270,18 @@ function addAddresses(
   }
 }
 
-function parseProgram(fields: RoleFields): ProgramSpec {
-  const { command, environment, input, ready, log, endsRun } = fields;
+function parseProgram(fields: RoleFields, assigned: RoleCommand | undefined): ProgramSpec {
+  const { name, environment, input, files, ready, log, endsRun } = fields;
+  const ownCommand = fields.command && parseCommand(fields.command);
+  const command = assigned?.command ?? ownCommand;
+  if (command === undefined) {
+    throw name.error(`"command" is missing: give it with --role ${name.string()}=COMMAND`);
+  }
   return {
-    command: parseCommand(command),
+    command,
     environment: environment === undefined ? {} : parseEnvironment(environment),
-    input: input?.array().map(parseInputLine) ?? [],
+    input: input?.array().map(parseLine) ?? [],
+    files: files === undefined ? [] : parseFiles(files),
     ready: ready === undefined ? { kind: "start" } : parseReadiness(ready),
     log: log === undefined ? { kind: "stdout" } : parseLogSource(log),
     endsRun: endsRun?.boolean() ?? false,
@@ -197,10 +312,26 @@ function parseEnvironment(object: JsonValue): Record<string, string> {
   return Object.fromEntries(variables);
 }
 
-function parseInputLine(value: JsonValue): string {
-  const line = value.string();
-  if (line.length <= MAX_INPUT_LENGTH && !/(?!\t)\p{Cc}/u.test(line)) return line;
-  throw value.expected(`one line of up to ${plural(MAX_INPUT_LENGTH, "printable character")}`);
+function parsePlaceholders(object: JsonValue | undefined, copies: number): Role["placeholders"] {
+  const placeholders = new Map<string, string[]>();
+  for (const [name, value] of object?.members() ?? []) {
+    if (!/^\w+$/.test(name) || STANDARD_PLACEHOLDERS.includes(name)) {
+      throw value.error(`${quote(name)} can't be the name of a new placeholder`);
+    }
+    const values = value.type === "Array" ? value.array() : Array<JsonValue>(copies).fill(value);
+    if (values.length !== copies) throw value.expected(`one text, or ${copies}: one for each copy`);
+    placeholders.set(name, values.map(parseLine));
+  }
+  return placeholders;
+}
+
+function parseFiles(object: JsonValue): ScenarioFile[] {
+  return [...object.members()].map(([path, value]) => {
+    const appends = value.type === "Object";
+    const lines = (appends ? value.object(["append"]).append : value).array();
+    const text = lines.map((line) => `${line.string()}\n`).join("");
+    return { path: normalize(path), text, appends };
+  });
 }
 
 function parseReadiness(value: JsonValue): Readiness {
@@ -211,6 +342,7 @@ function parseReadiness(value: JsonValue): Readiness {
     throw value.expected('"TEXT", { port: NUMBER } or { exit: 0 }');
   }
   const { port, exit } = value.object([], ["port", "exit"]);
+  if (port?.type === "String" && port.string() === "any") return { kind: "port", port: "any" };
   if (port !== undefined) return { kind: "port", port: port.integer(1, 65_535) };
   exit!.integer(0, 0);
   return { kind: "exit" };
@@ -228,9 +360,12 @@ function parseLogSource(value: JsonValue): LogSource | null {
 
 function parseLogPath(value: JsonValue): string {
   const path = normalize(value.string());
-  const isInside = path.split("/").every((name) => !["", ".", ".."].includes(name)) &&
-    !/\{(?:machines|scenario|shared)\}/.test(path);
-  if (!isInside) throw value.expected("a file inside the host's working folder");
+  if (!isInsideFolder(path)) throw value.expected("a file inside the host's working folder");
   if (/\*.*[*/]/s.test(path)) throw value.expected("at most one *, in the file's name");
   return path;
+}
+
+function isInsideFolder(path: string): boolean {
+  return path.split("/").every((name) => !["", ".", ".."].includes(name)) &&
+    !/\{(?:machines|scenario|shared)\}/.test(path);
 }

@@ -4,12 +4,12 @@ import { resolve } from "node:path";
 import { plural } from "../../../base/plural.ts";
 import type { Millis } from "../../../base/process.ts";
 import { inputError, UsageError } from "../../../cli/exit_codes.ts";
+import { quote } from "../../../cli/quote.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { type LinkSpec, PERFECT_LINK } from "../../../net/emulation/link_spec.ts";
 import { CommandError } from "../../../os/find_command.ts";
-import { countEntries } from "../../checkers/sockets/host_logs.ts";
+import { countEntries, selectText } from "../../checkers/sockets/host_logs.ts";
 import {
-  commandScenario,
   executeSocketRun,
   type Scenario,
   type SocketRunResult,
@@ -17,11 +17,10 @@ import {
 } from "../../host/sockets/socket_run_host.ts";
 import { VirtualNetwork } from "../../host/sockets/virtual_network.ts";
 import type { Driver, Runner, RunObservers, RunWriter } from "../checked_run.ts";
-import { DEFAULTS, type TestOptions, type TestSpec } from "../test_options.ts";
+import type { Submission } from "../roster.ts";
+import { comparesLogs, DEFAULTS, type TestOptions, type TestSpec } from "../test_options.ts";
 import { printWarning } from "../test_output.ts";
 import {
-  checkCommandExists,
-  checkTest,
   faultPlanOf,
   linkBetween,
   loadTestTopology,
@@ -29,7 +28,7 @@ import {
   resolveTestSize,
   type SeededTest,
 } from "../test_settings.ts";
-import { readScenario } from "./scenario_file.ts";
+import { loadScenario } from "./load_scenario.ts";
 import { toCheckedRun } from "./socket_result.ts";
 
 /** What all runs of a test share. */
@@ -56,17 +55,18 @@ export async function openDriver(
   jobs: number | undefined,
   terminal: Terminal,
 ): Promise<Driver> {
-  const scenario = spec.scenario === undefined
-    ? await scenarioOfCommand(spec)
-    : await loadScenario(spec.scenario);
-  const { hosts } = scenario;
-  const test = { ...spec, hosts };
-  checkTest(test);
+  const { scenario, test } = await loadScenario(spec);
+  const { hosts, script } = scenario;
   const topology = await loadTestTopology(test, (text) => terminal.warn(text));
   await checkNetworkSupport();
   const links = hosts.map((_, from) => hosts.map((_, to) => linkBetween(test, topology, from, to)));
   const delayMs = Math.max(...links.flat().map((link) => longestDelayMs(link)));
-  if (delayMs < MIN_USEFUL_DELAY_MS) printWarning(NO_DELAY_WARNING, terminal);
+  const comparesOrders = comparesLogs(test) ||
+    script.some((step) => step.kind === "check" && step.sameOrder.length > 0);
+  // A run on one host has its own warning, since no link would help.
+  if (delayMs < MIN_USEFUL_DELAY_MS && comparesOrders && !test.oneHost) {
+    printWarning(NO_DELAY_WARNING, terminal);
+  }
   return {
     test,
     jobs: (test.runs ?? 1) === 1 ? 1 : chooseJobs(jobs, hosts.length, terminal),
@@ -83,35 +83,30 @@ export async function openDriver(
  * @returns How many tests run in parallel.
  */
 export async function prepareGrading(
-  tests: readonly TestSpec[],
+  submissions: readonly Submission[],
   options: TestOptions,
   terminal: Terminal,
 ): Promise<number> {
   const { scenario: path, jobs } = options;
-  let hostCounts = tests.map((test) => resolveTestSize(test).nodes);
-  if (path !== undefined) {
-    const scenario = await loadScenario(path);
-    if (!(await Deno.stat(path)).isFile) {
-      throw new UsageError(`--scenario: ${path}: each test reads it again, so save it to a file`);
-    }
-    for (const test of tests) {
-      if (test.scenario === resolve(path)) checkTest({ ...test, hosts: scenario.hosts });
-    }
-    hostCounts = [scenario.hosts.length];
+  if (path !== undefined && (await Deno.stat(path).catch(() => null))?.isFile === false) {
+    throw new UsageError(`--scenario: ${path}: each test reads it again, so save it to a file`);
   }
+  const hostCounts: number[] = [];
+  for (const submission of submissions) hostCounts.push(await checkSubmission(submission, options));
   await checkNetworkSupport();
   return chooseJobs(jobs, Math.max(...hostCounts), terminal);
 }
 
-async function scenarioOfCommand(test: TestSpec): Promise<Scenario> {
-  const [program = "", ...args] = test.command;
-  // A name with a placeholder is looked up when the run starts.
-  if (!/^\S*\{/.test(program)) await checkCommandExists(program);
-  return commandScenario([program, ...args], resolveTestSize(test).nodes);
-}
-
-function loadScenario(path: string): Promise<Scenario> {
-  return readScenario(path).catch((error) => Promise.reject(inputError(error, "--scenario")));
+/** Checks a submission's options against the teacher's scenario, and returns its number of hosts. */
+async function checkSubmission({ name, test }: Submission, options: TestOptions): Promise<number> {
+  const path = options.scenario;
+  const hasCommonFile = path !== undefined && test.scenario === resolve(path);
+  if (test.assignment === undefined && !hasCommonFile) return resolveTestSize(test).nodes;
+  const spec = hasCommonFile ? { ...test, scenario: path } : test;
+  const { scenario } = await loadScenario(spec).catch((error) => {
+    throw inputError(error, undefined, `${error.message} (while checking ${quote(name)})`);
+  });
+  return scenario.hosts.length;
 }
 
 /** Opens a network of one host, so that a test fails before it removes earlier results. */
@@ -177,6 +172,7 @@ function buildSettings(
   network: SocketRunSettings["network"],
 ): SocketRunSettings {
   const source = scenario.roles.some(({ log }) => log?.kind === "file") ? "file" : "output";
+  const { timeoutMs = DEFAULTS.timeoutMs, pattern } = test;
   return {
     scenario,
     network,
@@ -185,10 +181,14 @@ function buildSettings(
     plan: faultPlanOf(test),
     timeMs: resolveTestSize(test).timeMs,
     settleMs: test.settleMs ?? DEFAULTS.settleMs,
-    readyTimeoutMs: 2 * (test.timeoutMs ?? DEFAULTS.timeoutMs),
+    timeoutMs,
+    readyTimeoutMs: 2 * timeoutMs,
     memoryBytes: test.memoryBytes ?? DEFAULTS.memoryBytes,
-    deliveries: test.deliveries ?? null,
-    countEntries: (bytes) => countEntries(bytes, { source, pattern: test.pattern }),
+    deliveries: test.endless ? null : test.deliveries ?? null,
+    comparesLogs: comparesLogs(test),
+    hasPattern: pattern !== undefined,
+    countEntries: (bytes) => countEntries(bytes, { source, pattern }),
+    selectText: (bytes) => selectText(bytes, pattern),
   };
 }
 
@@ -199,12 +199,13 @@ function saveLogs(writer: RunWriter, { hosts }: SocketRunResult): void {
 }
 
 function describeProgress(
-  { deliveries }: TestSpec,
+  test: TestSpec,
   elapsedMs: Millis,
   entryCounts: readonly number[],
 ): string {
-  const state = deliveries === undefined
-    ? "waiting for the programs to exit"
-    : `the shortest log has ${Math.min(...entryCounts)} of ${deliveries} entries`;
-  return `${Math.floor(elapsedMs / 1000)} s: ${state}`;
+  const time = `${Math.floor(elapsedMs / 1000)} s`;
+  if (!comparesLogs(test)) return `${time}: following the script`;
+  if (test.endless) return `${time}: waiting for the time limit`;
+  if (test.deliveries === undefined) return `${time}: waiting for the programs to exit`;
+  return `${time}: the shortest log has ${Math.min(...entryCounts)} of ${test.deliveries} entries`;
 }

@@ -2,6 +2,7 @@
 
 import { indicesWhere } from "../../../base/indices.ts";
 import { formatInteger, plural } from "../../../base/plural.ts";
+import { isScriptCheck } from "../../../base/property_title.ts";
 import { sum } from "../../../base/sum.ts";
 import { escapeControls, nameList } from "../../../cli/quote.ts";
 import { describeSelection } from "../../../multicast/checkers/check_entries.ts";
@@ -27,7 +28,7 @@ import {
   type TestRunStats,
 } from "../../report/run_summary.ts";
 import type { CheckedRun, RunWarning } from "../checked_run.ts";
-import { DEFAULTS, formatFlags } from "../test_options.ts";
+import { comparesLogs, DEFAULTS, formatFlags } from "../test_options.ts";
 import { withFullStop } from "../test_output.ts";
 import { hasRandomFaults, type SeededTest } from "../test_settings.ts";
 
@@ -42,6 +43,7 @@ const ENDINGS: Readonly<Record<LoggedRun["ending"], string>> = {
   exited: "when the programs had exited",
   role: "when the role that ends it had exited",
   deliveries: "when the running programs' logs had enough entries",
+  script: "when the script was over",
   error: "when a program failed",
   timeLimit: "at its time limit",
 };
@@ -75,16 +77,21 @@ export function toCheckedRun(
     }),
     eventFields: eventFields(run),
     describeStats: (stats) => describeStats(run, stats),
-    checkDeliveries: () => run.logs.some(({ entries }) => entries.length > 0) ? comparison : null,
+    checkDeliveries: () =>
+      run.claims.comparesLogs && run.logs.some(({ entries }) => entries.length > 0)
+        ? comparison
+        : null,
   };
 }
 
 function socketClaims(test: SeededTest, settings: SocketRunSettings): SocketClaims {
-  const { order = DEFAULTS.order, uniform, pattern } = test;
-  const { deliveries, settleMs, delayMs } = settings;
+  const { order = DEFAULTS.order, uniform, pattern, deliveries = null } = test;
+  const { settleMs, delayMs } = settings;
   const stallMs = Math.max(settleMs, MIN_STALL_MS + STALL_DELAYS * delayMs);
   const relays = indicesWhere(settings.scenario.hosts, ({ isRelay }) => isRelay);
   return {
+    comparesLogs: comparesLogs(test),
+    isEndless: test.endless,
     order,
     uniform,
     pattern,
@@ -122,7 +129,7 @@ function findHangingStderr(
   { ending, hosts, logs }: LoggedRun,
   reason: Finding | null,
 ): StderrExcerpt | null {
-  if (reason === null || ending !== "timeLimit" && ending !== "role") return null;
+  if (reason === null || !["timeLimit", "role", "script"].includes(ending)) return null;
   const node = [...reason.witness?.nodes.toReversed() ?? [], ...logs.keys()]
     .find((host) => hosts[host]!.end === "running" && hosts[host]!.stderrTail.length > 0);
   return node === undefined ? null : { node, isException: false, lines: hosts[node]!.stderrTail };
@@ -136,17 +143,22 @@ function toWarnings(caveats: Caveats): RunWarning[] {
 
 /** Says how the run differed from the one that was asked for. */
 function describeRunCaveats(run: LoggedRun): Caveats {
-  const { record, network, hosts, notes, ending } = run;
+  const { record, network, hosts, notes, ending, claims } = run;
+  const logAddresses = hosts.flatMap(({ address, log }) => log === null ? [] : address);
   const unknownAddresses = listUnknownAddresses(run);
   const { kernelDrops, queueDrops, latePackets } = network.overload;
   const dropped = kernelDrops + queueDrops;
   const bufferDrops = sum(network.receiveBufferDrops);
-  const logWarnings = hosts.flatMap(({ log }) => log?.warning ?? []);
+  // Other logs are always killed while they are open.
+  const needsWholeLogs = claims.comparesLogs && !claims.isEndless;
+  const logWarnings = needsWholeLogs ? hosts.flatMap(({ log }) => log?.warning ?? []) : [];
   const otherLogs = logWarnings.length > 1 ? ` (${logWarnings.length} logs have warnings)` : "";
   return {
     faults: ending !== "error" && record.plan.cuts.length > 0 && record.traffic.cut === 0 &&
       "no packet met a cut: if the programs send at other times, move --cut, or with --faults, " +
         "set --time to how long they run",
+    delay: new Set(logAddresses).size < logAddresses.length &&
+      "programs that share a host ran without delay or loss, so even one without ordering may pass",
     addresses: unknownAddresses && `no host has the address ${unknownAddresses}`,
     overload: dropped + latePackets > 0 &&
       `this machine couldn't keep up: it dropped ${plural(dropped, "packet")}, and forwarded ` +
@@ -172,7 +184,8 @@ function describeVerdictCaveats(
   const integrity = findings.find(({ property }) => property === "integrity");
   const count = findings.find(({ property }) => property === "deliveries");
   const otherViolation = findings.find((finding) =>
-    finding !== reason && finding.isPromised && finding.outcome === "violated"
+    finding !== reason && finding.isPromised && finding.outcome === "violated" &&
+    !isScriptCheck(finding.property)
   );
   const order = verdicts.total.outcome === "holds" ? ", all in the same order" : "";
   return {
@@ -181,7 +194,7 @@ function describeVerdictCaveats(
     deliveries: count?.isPromised === false && count.sentence,
     // After a program has failed, the tables that show these two aren't printed.
     violation: ending === "error" && otherViolation && `in addition, ${otherViolation.sentence}`,
-    entries: ending === "error" &&
+    entries: ending === "error" && run.claims.comparesLogs &&
       `log entries when a program failed: ${formatEntryCounts(logs)}${order}`,
     exception: reason === null && stderrExcerpt?.isException &&
       `${hosts[stderrExcerpt.node]!.name} wrote an exception to stderr; --trace shows it`,
@@ -194,11 +207,15 @@ function describeStats(run: LoggedRun, stats: TestRunStats): string[] {
     .map(([protocol, count]) => `${formatInteger(count)} ${protocol.toUpperCase()}`);
   const firstEntry = quoteFirstEntry(run);
   const example = firstEntry === null ? "" : `; the first is ${firstEntry}`;
-  return [
+  const runSentences = [
     `The run ended after ${formatSeconds(record.endedAt, 1)}, ${ENDINGS[ending]}.`,
     `Packets between hosts: ${packetCounts.join(", ") || "none"}${describeFaultCounts(stats)}.`,
     ...describeLateness(stats),
     ...describeFaults(run),
+  ];
+  if (!claims.comparesLogs) return runSentences;
+  return [
+    ...runSentences,
     `Log entries: ${formatEntryCounts(logs)}${example}.`,
     ...claims.pattern === undefined ? [] : [`${describeSelection(logs)}.`],
     `Not checked: ${listUnchecked(run).join("; ")}.`,
@@ -218,14 +235,17 @@ function formatEntryCounts(logs: LoggedRun["logs"]): string {
   return logs.map(({ name, entries }) => `${formatInteger(entries.length)} at ${name}`).join(", ");
 }
 
-function listUnchecked({ hosts, claims: { pattern, deliveries, uniform } }: LoggedRun): string[] {
+function listUnchecked({ hosts, claims }: LoggedRun): string[] {
+  const { pattern, deliveries, uniform } = claims;
+  if (!claims.comparesLogs) return ["whatever the script has no check for"];
   const crashed = hosts.filter(({ end, log }) => end === "crashed" && log !== null).map((
     { name },
   ) => name);
   return [
     "validity and causal order (logs don't show multicasts)",
     !pattern?.hasMessageIds && "FIFO order (needs sender and seq in --pattern)",
-    deliveries === null && "messages that all logs lack (needs --deliveries)",
+    claims.isEndless && "messages that all logs lack",
+    deliveries === null && !claims.isEndless && "messages that all logs lack (needs --deliveries)",
     !uniform && crashed.length > 0 &&
     `entries that only the crashed ${nameList(crashed)} logged (needs --uniform)`,
   ].filter((text) => text !== false);

@@ -5,7 +5,8 @@
  * all survivors delivered must have travelled within the group, from one host to all of them.
  */
 
-import { loggingHosts, type SocketHistory, survivors } from "./socket_history.ts";
+import type { HostTraffic } from "../../protocol/sockets/network_record.ts";
+import { loggingHosts, machineOf, type SocketHistory, survivors } from "./socket_history.ts";
 
 export interface Isolation {
   readonly host: number;
@@ -13,16 +14,19 @@ export interface Isolation {
   readonly from: number | null;
 }
 
+/** By sender, then by receiver. */
+type Links = readonly (readonly HostTraffic[])[];
+
 /** Returns null if the traffic can explain equal logs. */
 export function findIsolation(history: SocketHistory, relays: readonly number[]): Isolation | null {
-  const { links } = history.network;
+  const links = linksBetweenHosts(history);
   const group = [...loggingHosts(history).keys(), ...relays];
   const receivers = survivors(history);
   const unreached = receivers.filter((to) =>
     group.every((from) => links[from]![to]!.received === 0)
   );
   const isOrigin = (host: number): boolean =>
-    reachableFrom(history, host, group).isSupersetOf(new Set(receivers));
+    reachableFrom(links, host, group).isSupersetOf(new Set(receivers));
   // The only sender needn't receive anything, unless something was sent to it.
   const isSoleSender = (host: number): boolean =>
     group.some((to) => links[host]![to]!.received > 0) &&
@@ -32,13 +36,25 @@ export function findIsolation(history: SocketHistory, relays: readonly number[])
   if (group.some(isOrigin)) return null;
 
   const sender = receivers[0]!;
-  const reached = reachableFrom(history, sender, group);
+  const reached = reachableFrom(links, sender, group);
   return { host: receivers.find((host) => !reached.has(host))!, from: sender };
+}
+
+/** Hosts that share a machine share its links, and any of its loopback packets may be theirs. */
+function linksBetweenHosts(history: SocketHistory): Links {
+  const { links, loopbackPackets } = history.network;
+  const machines = history.hosts.map((_, host) => machineOf(history, host));
+  return machines.map((sender, from) =>
+    machines.map((receiver, to) => {
+      if (sender !== receiver || from === to) return links[sender]![receiver]!;
+      return { sent: loopbackPackets[sender]!, received: loopbackPackets[sender]! };
+    })
+  );
 }
 
 /** Returns a host, and those to which its data may have travelled within the group. */
 function reachableFrom(
-  { network: { links } }: SocketHistory,
+  links: Links,
   origin: number,
   group: readonly number[],
 ): Set<number> {

@@ -5,6 +5,7 @@ import type { RunRecord } from "../../protocol/run_record.ts";
 import type { HostLog, HostRecord, SocketRunRecord } from "../../protocol/sockets/socket_record.ts";
 
 export type { FailedDestination } from "../../protocol/sockets/network_record.ts";
+export type * from "../../protocol/sockets/script.ts";
 export type { HostRecord };
 
 export interface SocketHistory extends SocketRunRecord {
@@ -26,16 +27,27 @@ export function survivors(history: SocketHistory): number[] {
   return loggingHosts(history).flatMap(({ end }, host) => end === "crashed" ? [] : host);
 }
 
-/** Returns for how long, at the end, no log had grown and no fault had been injected. */
-export function idleMs(history: SocketHistory): Millis {
+/** Returns the first host with a host's address. The network's record counts their packets there. */
+export function machineOf({ hosts }: SocketHistory, host: number): number {
+  return hosts.findIndex(({ address }) => address === hosts[host]!.address);
+}
+
+/** Returns for how long, at the end, none of these logs had grown and no fault had been injected. */
+export function idleMs(history: SocketHistory, hosts = loggingHosts(history)): Millis {
   const { endedAt, plan: { crashes, stops, cuts } } = history.record;
   const lastActivityAt = Math.max(
     0,
-    ...loggingHosts(history).map(({ log }) => log.grewAt ?? 0),
+    ...hosts.map(({ log }) => log.grewAt ?? 0),
     ...crashes.map(({ atMs }) => atMs),
     ...[...stops, ...cuts].map(({ untilMs }) => untilMs),
   );
   return Math.max(0, endedAt - lastActivityAt);
+}
+
+/** Like `idleMs`, but no packet was exchanged and nothing was printed either. */
+export function silentMs(history: SocketHistory): Millis {
+  const { record: { endedAt }, lastPacketAt, lastOutputAt } = history;
+  return Math.min(idleMs(history), endedAt - Math.max(lastPacketAt ?? 0, lastOutputAt ?? 0));
 }
 
 /**

@@ -27,6 +27,10 @@ const KNOWN_CAUSES = [
   { pattern: /No such file.*\/etc\/hosts/, advice: "run sudo touch /etc/hosts" },
 ] as const;
 
+/** Docker's default profiles forbid user namespaces, mounts and a new /proc. */
+const DOCKER_OPTIONS = "--security-opt seccomp=unconfined --security-opt apparmor=unconfined " +
+  "--security-opt systempaths=unconfined (untested), or else --privileged";
+
 const CONTAINER_MARKERS = ["/.dockerenv", "/run/.containerenv"];
 
 /** @throws {Error} with one line of advice, on another system or if a tool is missing. */
@@ -36,7 +40,7 @@ export async function findNetworkTools(
 ): Promise<NetworkTools> {
   if (os === "windows") throw unsupported("it needs Linux", "run mpcomm in WSL 2 (wsl --install)");
   if (os !== "linux") {
-    throw unsupported("it needs Linux", "use a virtual machine, or docker run --privileged");
+    throw unsupported("it needs Linux", `use a virtual machine, or docker run ${DOCKER_OPTIONS}`);
   }
   return {
     unshare: await findTool("unshare", searchPath),
@@ -62,7 +66,7 @@ function adviseOn(cause: string, read: ReadSetting): string {
   const isDenied = /not permitted|denied|read-only/i.test(cause);
   if (isDenied && CONTAINER_MARKERS.some((path) => read(path) !== null)) {
     const outside = remedies.map((remedy) => `${remedy} outside it`);
-    return ["start this container with --privileged", ...outside].join(", and ");
+    return [`start this container with ${DOCKER_OPTIONS}`, ...outside].join(", and ");
   }
   if (remedies.length > 0) return remedies.join(", and ");
   if (/No space left/.test(cause)) return "raise the limits in /proc/sys/user/max_*_namespaces";

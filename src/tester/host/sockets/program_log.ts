@@ -136,7 +136,7 @@ export class FileLog implements ProgramLog {
       .filter((path) => matchesWildcard(this.#pattern, path)).sort();
     if (name === undefined) return null;
     if (otherName !== undefined) {
-      return this.#reject("output", {
+      return this.#reject("setUp", {
         sentence: `wrote more than one log: ${briefJson(name)} and ${briefJson(otherName)}`,
         advice: `Make the role's "log" in the scenario match only one file`,
       });

@@ -1,12 +1,15 @@
 /** One copy of a socket program: its process, its terminal and its log. */
 
 import { Buffer } from "node:buffer";
+import { sum } from "../../../base/sum.ts";
 import type { Millis } from "../../../base/process.ts";
 import { userEnvironment, type Variables } from "../../../os/environment.ts";
-import { isPortBound } from "../../../os/open_files.ts";
+import { countPackets, hasBoundPort, isPortBound, isRunnable } from "../../../os/open_files.ts";
 import { PseudoTerminal } from "../../../os/pseudo_terminal.ts";
 import type { NodeAction } from "../../protocol/node_lifecycle.ts";
 import type { Instance } from "../../protocol/sockets/scenario.ts";
+import type { TextSource } from "../../protocol/sockets/script.ts";
+import type { EntryCount } from "../../protocol/sockets/socket_run.ts";
 import type { Reaper } from "../reaper.ts";
 import { describeExit, EXIT_127_ADVICE, SupervisedProcess } from "../supervised_process.ts";
 import {
@@ -26,7 +29,11 @@ export interface ProcessContext {
   readonly folder: string;
   readonly memoryBytes: number;
   /** Null if the number of entries doesn't matter. */
-  readonly countEntries: ((log: Uint8Array) => number) | null;
+  readonly countEntries: ((log: Uint8Array) => EntryCount) | null;
+  /** Returns the part of a log that a script's checks see. */
+  readonly selectText: (log: Uint8Array) => string;
+  /** Whether the script checks this program's output. */
+  readonly keepsOutput: boolean;
   now(): Millis;
 }
 
@@ -36,7 +43,7 @@ export interface ProcessListener {
   onReady(): void;
   onOutput(stream: OutputStream, bytes: Buffer): void;
   onLogGrowth(): void;
-  onEntryCount(entries: number): void;
+  onEntryCount(count: EntryCount): void;
   /** The program has exited with code 0. */
   onExit(): void;
   readonly onError: ErrorListener;
@@ -56,6 +63,9 @@ const MAX_OUTPUT_BYTES = 256 * 2 ** 20;
 /** A longer log is counted less often, so that counting takes a bounded share of the time. */
 const COUNTED_BYTES_PER_MS = 4096;
 
+/** How much of the end of stdout is kept to explain an error. */
+const STDOUT_TAIL_BYTES = 200;
+
 export class SocketProcess {
   readonly #instance: Instance;
   readonly #context: ProcessContext;
@@ -63,10 +73,14 @@ export class SocketProcess {
   readonly #terminal: PseudoTerminal;
   readonly #process: SupervisedProcess;
   readonly #log: ProgramLog | null;
+  /** Stdout and stderr together, if the script checks them. */
+  readonly #output: StreamLog | null;
   /** The end of each stream, where the ready text may have begun. */
   readonly #tails: Record<OutputStream, Buffer> = { stdout: Buffer.of(), stderr: Buffer.of() };
   #state: "launching" | "running" | "ended" = "launching";
   #launchErrors = "";
+  #stdoutTail: Buffer = Buffer.of();
+  #packetCount = 0;
   #isReady = false;
   #outputBytes = 0;
   #logBytes = 0;
@@ -82,6 +96,7 @@ export class SocketProcess {
     this.#log = log?.kind === "file"
       ? new FileLog(context.folder, log.path, listener.onError)
       : log && new StreamLog(listener.onError);
+    this.#output = context.keepsOutput ? new StreamLog(listener.onError) : null;
     this.#terminal = new PseudoTerminal(
       (bytes) => this.#handleOutput("stdout", bytes),
       listener.onFailure,
@@ -100,6 +115,36 @@ export class SocketProcess {
     if (!this.#process.isSpawned) return;
     child.stdout.on("data", () => listener.onSpawned());
     child.stderr.on("data", (bytes: Buffer) => this.#handleOutput("stderr", bytes));
+  }
+
+  /** The end of stdout, which may be a prompt without a line break. */
+  get stdoutTail(): string {
+    return this.#stdoutTail.toString().trim();
+  }
+
+  type(line: string): void {
+    this.#terminal.type([line]);
+  }
+
+  hasUnreadInput(): boolean {
+    return this.#terminal.hasUnreadInput();
+  }
+
+  isRunnable(): boolean {
+    return this.#state === "running" && this.#process.pids.some(isRunnable);
+  }
+
+  /** Counts the packets of its host, including those to itself, for as long as it runs. */
+  countPackets(): number {
+    const counts = this.#state === "running" ? countPackets(this.#process.child.pid!) : null;
+    if (counts !== null) this.#packetCount = sum(counts.values());
+    return this.#packetCount;
+  }
+
+  /** Returns what a script's checks see, including an unterminated last line. */
+  readText(source: TextSource): string {
+    if (source === "log") return this.#context.selectText(this.#log!.read(false).bytes);
+    return new TextDecoder().decode(this.#output!.read(false).bytes);
   }
 
   control(action: NodeAction): void {
@@ -163,6 +208,10 @@ export class SocketProcess {
       });
     }
     this.#listener.onOutput(stream, bytes);
+    this.#output?.append(bytes, this.#context.now());
+    if (stream === "stdout") {
+      this.#stdoutTail = Buffer.concat([this.#stdoutTail, bytes]).subarray(-STDOUT_TAIL_BYTES);
+    }
     if (this.#log instanceof StreamLog && this.#instance.log?.kind === stream) {
       this.#log.append(bytes, this.#context.now());
       this.#checkLogGrowth();
@@ -183,7 +232,9 @@ export class SocketProcess {
   #checkPort(): void {
     const { ready } = this.#instance;
     if (this.#isReady || ready.kind !== "port") return;
-    this.#isReady = isPortBound(this.#process.child.pid!, ready.port);
+    this.#isReady = ready.port === "any"
+      ? this.#process.pids.some(hasBoundPort)
+      : isPortBound(this.#process.child.pid!, ready.port);
     if (this.#isReady) this.#listener.onReady();
   }
 
@@ -216,13 +267,12 @@ export class SocketProcess {
     }
     this.#state = "ended";
     this.#wasKilledWithOpenLog = signal !== null && this.#log instanceof StreamLog;
+    this.#terminal.drain();
+    if (code === 127) return this.#listener.onError("setUp", { sentence, advice: EXIT_127_ADVICE });
     if (code !== 0) {
-      const advice = code === 127
-        ? EXIT_127_ADVICE
-        : "A program must exit with code 0, or keep running";
+      const advice = "A program must exit with code 0, or keep running";
       return this.#listener.onError("end", { sentence, advice });
     }
-    this.#terminal.drain();
     // The ready text may still be in the pipe of stderr.
     if (this.#instance.ready.kind === "text" && !this.#isReady) await this.#process.drain();
     this.#checkLogGrowth();

@@ -1,15 +1,19 @@
 /** Executes a run of socket programs with real processes, on a virtual network. */
 
 import type { Buffer } from "node:buffer";
+import { readdirSync } from "node:fs";
 import { resolve } from "node:path";
+import { sumBy } from "../../../base/sum.ts";
 import type { Millis } from "../../../base/process.ts";
-import { findCommand } from "../../../os/find_command.ts";
+import { CommandError, findCommand } from "../../../os/find_command.ts";
+import { tryToRead } from "../../../os/open_files.ts";
 import { WakeUpTimer } from "../../../os/wake_up_timer.ts";
 import type { RunRecord } from "../../protocol/run_record.ts";
 import type { NetworkRecord } from "../../protocol/sockets/network_record.ts";
 import { type Instance, instantiate, type Scenario } from "../../protocol/sockets/scenario.ts";
+import type { Step } from "../../protocol/sockets/script.ts";
 import type { HostLog, HostRecord, SocketRunRecord } from "../../protocol/sockets/socket_record.ts";
-import { type RunRules, SocketRun } from "../../protocol/sockets/socket_run.ts";
+import { type EntryCount, type RunRules, SocketRun } from "../../protocol/sockets/socket_run.ts";
 import { Reaper } from "../reaper.ts";
 import { INSPECTION_INTERVAL_MS, RunClock } from "../run_clock.ts";
 import type { RunHooks, RunResult } from "../test_run_host.ts";
@@ -19,8 +23,8 @@ import { type NetworkSettings, VirtualNetwork } from "./virtual_network.ts";
 import { WorkingFolders } from "./working_folders.ts";
 
 export { describeInvalidHosts, MAX_HOSTS } from "../../protocol/sockets/addresses.ts";
-export { commandScenario, createScenario, numberedNames } from "../../protocol/sockets/scenario.ts";
-export type * from "../../protocol/sockets/scenario.ts";
+export * from "../../protocol/sockets/scenario.ts";
+export type * from "../../protocol/sockets/script.ts";
 
 export interface SocketRunSettings extends RunRules {
   readonly scenario: Scenario;
@@ -29,7 +33,9 @@ export interface SocketRunSettings extends RunRules {
   /** The memory limit of a program, including its children. */
   readonly memoryBytes: number;
   readonly network: Omit<NetworkSettings, "hosts">;
-  readonly countEntries: (log: Uint8Array) => number;
+  readonly countEntries: (log: Uint8Array) => EntryCount;
+  /** Returns the part of a log that the script's checks see. */
+  readonly selectText: (log: Uint8Array) => string;
 }
 
 export interface SocketRunHooks extends Omit<RunHooks, "onStopped" | "onProgress"> {
@@ -54,7 +60,8 @@ export async function executeSocketRun(
   let host: SocketRunHost | null = null;
   await using reaper = new Reaper(() => host?.inspect());
   const folders = new WorkingFolders(reaper.folder, folder, scenario);
-  const instances = instantiate(scenario, folders);
+  const programFiles = tryToRead(() => readdirSync(folder)) ?? [];
+  const { instances, script } = instantiate(scenario, folders, programFiles);
   await checkCommands(instances, folder);
   const notes = await folders.create(instances, hooks.stop);
   if (hooks.stop.aborted) return null;
@@ -64,7 +71,7 @@ export async function executeSocketRun(
     readOnlyRoot: folders.readOnlyRoot,
   });
   if (hooks.stop.aborted) return null;
-  host = new SocketRunHost(settings, hooks, { instances, reaper, folders, network });
+  host = new SocketRunHost(settings, hooks, { instances, script, reaper, folders, network });
   const result = await host.run();
   return result && { ...result, notes };
 }
@@ -72,15 +79,23 @@ export async function executeSocketRun(
 /** Checks that the commands exist, except for paths that a build step may create. */
 async function checkCommands(instances: readonly Instance[], folder: string): Promise<void> {
   let followsBuildStep = false;
-  for (const { command: [program], environment, ready } of instances) {
-    if (!program.includes("/")) await findCommand(program, environment["PATH"]);
-    else if (!followsBuildStep) await findCommand(resolve(folder, program));
+  for (const { label, command: [program], environment, ready } of instances) {
+    const isPath = program.includes("/");
+    try {
+      if (!isPath) await findCommand(program, environment["PATH"]);
+      else if (!followsBuildStep) await findCommand(resolve(folder, program));
+    } catch (error) {
+      // Grading blames a student for a missing program, but not for what this machine lacks.
+      if (isPath && !program.startsWith("/") || !(error instanceof CommandError)) throw error;
+      throw new CommandError(`${label}: ${error.message}`, error.exitCode);
+    }
     followsBuildStep ||= ready.kind === "exit";
   }
 }
 
 interface RunResources {
   readonly instances: readonly Instance[];
+  readonly script: readonly Step[];
   readonly reaper: Reaper;
   readonly folders: WorkingFolders;
   readonly network: VirtualNetwork;
@@ -98,16 +113,25 @@ class SocketRunHost {
   readonly #processes: SocketProcess[] = [];
   readonly #finished = Promise.withResolvers<void>();
   #isClosing = false;
+  #packetCount = 0;
+  #lastPacketAt: Millis | null = null;
+  #lastOutputAt: Millis | null = null;
 
   constructor(settings: SocketRunSettings, hooks: SocketRunHooks, resources: RunResources) {
-    const { instances, network } = resources;
+    const { instances, script, network } = resources;
     this.#settings = settings;
     this.#hooks = hooks;
     this.#resources = resources;
-    this.#run = new SocketRun(instances, settings, {
+    this.#run = new SocketRun(instances, script, settings, {
       spawn: (id) => this.#spawn(id),
       control: (id, action) => this.#processes[id]!.control(action),
       startClock: () => network.startClock(settings.plan.cuts).catch(this.#finished.reject),
+      stdoutTail: (id) => this.#processes[id]!.stdoutTail,
+      type: (id, line) => this.#processes[id]!.type(line),
+      hasUnreadInput: (id) => this.#processes[id]!.hasUnreadInput(),
+      read: (id, source) => this.#processes[id]!.readText(source),
+      countPackets: () => this.#countPackets(),
+      isAnyRunnable: () => this.#processes.some((process) => process.isRunnable()),
     });
     const listener = hooks.createListener?.((at) =>
       this.#run.clockStartedAt === null ? null : at - this.#origin
@@ -141,6 +165,7 @@ class SocketRunHost {
     if (this.#isClosing) return;
     this.#step(() => {
       for (const process of this.#processes) process.inspect();
+      this.#countPackets();
     });
     const entryCounts = this.#settings.deliveries === null ? [] : this.#run.entryCounts;
     this.#hooks.onProgress?.(this.#run.elapsedMs, entryCounts);
@@ -149,6 +174,10 @@ class SocketRunHost {
   /** The time from which the result's times count. */
   get #origin(): Millis {
     return this.#run.clockStartedAt ?? 0;
+  }
+
+  #toRunTime(at: Millis | null): Millis | null {
+    return at === null ? null : at - this.#origin;
   }
 
   /** Handles an event, if there is one, and runs the work that is due. */
@@ -164,9 +193,16 @@ class SocketRunHost {
     }
   }
 
+  /** Asks the kernel instead of the switch, which doesn't see the packets within a host. */
+  #countPackets(): number {
+    const count = sumBy(this.#processes, (process) => process.countPackets());
+    if (count !== this.#packetCount) this.#lastPacketAt = this.#clock.now();
+    return this.#packetCount = count;
+  }
+
   #spawn(id: number): void {
-    const { instances, reaper, folders, network } = this.#resources;
-    const { memoryBytes, deliveries, countEntries } = this.#settings;
+    const { instances, script, reaper, folders, network } = this.#resources;
+    const { memoryBytes, deliveries, countEntries, selectText } = this.#settings;
     const instance = instances[id]!;
     this.#processes[id] = new SocketProcess(instance, {
       network,
@@ -174,6 +210,10 @@ class SocketRunHost {
       folder: folders.paths[instance.host]!,
       memoryBytes,
       countEntries: deliveries === null ? null : countEntries,
+      selectText,
+      keepsOutput: script.some((step) =>
+        step.kind === "check" && step.source === "output" && step.programs.includes(id)
+      ),
       now: () => this.#clock.now(),
     }, this.#createListener(id, instance.host));
   }
@@ -185,7 +225,7 @@ class SocketRunHost {
       onReady: () => this.#step(() => run.handleReady(id)),
       onOutput: (stream, bytes) => this.#handleOutput(host, stream, bytes),
       onLogGrowth: () => run.handleLogGrowth(id, this.#clock.now()),
-      onEntryCount: (entries) => run.handleEntryCount(id, entries),
+      onEntryCount: (count) => run.handleEntryCount(id, count),
       onExit: () => this.#step((now) => run.handleExit(id, now)),
       onError: (kind, diagnostic) =>
         this.#step((now) => run.handleError(id, kind, diagnostic, now)),
@@ -194,6 +234,7 @@ class SocketRunHost {
   }
 
   #handleOutput(host: number, stream: OutputStream, bytes: Buffer): void {
+    if (!this.#isClosing) this.#lastOutputAt = this.#clock.now();
     if (stream === "stdout") return this.#hooks.onStdout?.(host, bytes);
     this.#hooks.onStderr?.(host, bytes);
     this.#transcript.addStderr(host, bytes, this.#clock.now());
@@ -236,6 +277,9 @@ class SocketRunHost {
       missedFaults: this.#run.missedFaults,
       hosts,
       network,
+      lastPacketAt: this.#toRunTime(this.#lastPacketAt),
+      lastOutputAt: this.#toRunTime(this.#lastOutputAt),
+      script: this.#run.scriptRecord,
     };
   }
 
@@ -244,11 +288,10 @@ class SocketRunHost {
     const id = instances.findIndex((instance) => instance.host === host && instance.log !== null);
     if (id < 0) return null;
     const log = this.#processes[id]?.readLog();
-    const grewAt = this.#run.logGrewAt(id);
     return {
       bytes: log?.bytes ?? new Uint8Array(),
       lineTimes: log?.lineTimes?.map((at) => at - this.#origin) ?? null,
-      grewAt: grewAt === null ? null : grewAt - this.#origin,
+      grewAt: this.#toRunTime(this.#run.logGrewAt(id)),
       warning: log?.warning ? `${instances[id]!.label} ${log.warning}` : null,
     };
   }

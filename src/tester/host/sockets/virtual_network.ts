@@ -22,18 +22,12 @@ import {
   type SwitchReply,
 } from "./switch/control_messages.ts";
 import { SWITCH_OPTION } from "./switch/switch_entry.ts";
+import { mapAllIds, mapsAllIds, userNamespaceArgs } from "./user_namespace.ts";
 
 export type { NetworkSettings };
 
 /** The switch keeps the user's id, and has all capabilities within its namespaces. */
-const UNSHARE_OPTIONS = [
-  "--map-current-user",
-  "--keep-caps",
-  "--net",
-  "--mount",
-  "--pid",
-  "--kill-child",
-];
+const UNSHARE_OPTIONS = ["--keep-caps", "--net", "--mount", "--pid", "--kill-child"];
 
 const SWITCH_VARIABLES = {
   // The advice depends on the text of errors.
@@ -87,23 +81,16 @@ export class VirtualNetwork implements AsyncDisposable {
   static async open(settings: NetworkSettings): Promise<VirtualNetwork> {
     const problem = describeInvalidHosts(settings.hosts);
     if (problem !== null) throw new RangeError(problem);
-    const network = new VirtualNetwork(await findNetworkTools());
+    const tools = await findNetworkTools();
+    const network = new VirtualNetwork(tools, await spawnSwitch(tools));
     await network.#send({ kind: "open", settings });
     await Promise.race([network.#ready.promise, network.#record]);
     return network;
   }
 
-  private constructor(tools: NetworkTools) {
+  private constructor(tools: NetworkTools, child: Deno.ChildProcess) {
     this.#tools = tools;
-    this.#child = spawnSelf([SWITCH_OPTION], {
-      wrapper: [tools.unshare, ...UNSHARE_OPTIONS, "--"],
-      env: SWITCH_VARIABLES,
-      // The terminal's signals are for the tester, which then closes the network.
-      detached: true,
-      stdin: "piped",
-      stdout: "piped",
-      stderr: "piped",
-    });
+    this.#child = child;
     this.#input = this.#child.stdin.getWriter();
     this.#record = this.#supervise();
     this.failed = new Promise((resolve) => this.#record.catch(resolve));
@@ -194,6 +181,26 @@ export class VirtualNetwork implements AsyncDisposable {
       }
     }
     return null;
+  }
+}
+
+async function spawnSwitch(tools: NetworkTools): Promise<Deno.ChildProcess> {
+  const child = spawnSelf([SWITCH_OPTION], {
+    wrapper: [tools.unshare, ...UNSHARE_OPTIONS, ...userNamespaceArgs()],
+    env: SWITCH_VARIABLES,
+    // The terminal's signals are for the tester, which then closes the network.
+    detached: true,
+    stdin: "piped",
+    stdout: "piped",
+    stderr: "piped",
+  });
+  try {
+    if (mapsAllIds()) await mapAllIds(child);
+    return child;
+  } catch (error) {
+    signalGroup(child.pid, "SIGKILL");
+    await child.output();
+    throw setUpError((error as Error).message);
   }
 }
 

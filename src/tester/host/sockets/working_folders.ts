@@ -10,17 +10,22 @@
  * | `copy/course/ada/*` and above | links into `original`, so that `../x/peer.py` works |
  */
 
+import { rmSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { describeFileError } from "../../../os/files.ts";
 import { hasMountFlag } from "../../../os/mount_flags.ts";
+import { tryToRead } from "../../../os/open_files.ts";
 import { pause } from "../../../os/pause.ts";
 import {
   formatMachines,
   type Instance,
   type RunPaths,
   type Scenario,
+  type ScenarioFile,
 } from "../../protocol/sockets/scenario.ts";
 import { CopyPlan, type CopyStep } from "./copy_plan.ts";
+
+const NEWLINE = 0x0a;
 
 export class WorkingFolders implements RunPaths {
   readonly machines: string;
@@ -48,8 +53,8 @@ export class WorkingFolders implements RunPaths {
     this.machines = join(root, "machines.txt");
     this.shared = join(root, "shared");
     this.readOnlyRoot = join(root, "original");
-    this.paths = scenario.hosts.map(({ name }) =>
-      join(this.#copyRoot, dirname(this.#source), `mpcomm-${name}`)
+    this.paths = scenario.hosts.map(({ folderOwner }) =>
+      join(this.#copyRoot, dirname(this.#source), `mpcomm-${folderOwner}`)
     );
   }
 
@@ -64,10 +69,13 @@ export class WorkingFolders implements RunPaths {
       Deno.writeTextFileSync(this.machines, formatMachines(this.#scenario));
       Deno.mkdirSync(this.shared);
       Deno.mkdirSync(this.readOnlyRoot);
-      for (const folder of this.paths) {
+      for (const folder of new Set(this.paths)) {
         if (stop.aborted) return [];
         for (const step of plan.steps) this.#apply(step, folder);
         await pause(0); // Serve signals and concurrent runs.
+      }
+      for (const { host, files } of instances) {
+        for (const file of files) this.#write(file, this.paths[host]!);
       }
       for (const path of plan.neighbours) this.#link(path, join(this.#copyRoot, path));
     } catch (cause) {
@@ -89,6 +97,18 @@ export class WorkingFolders implements RunPaths {
       case "alias":
         return Deno.symlinkSync(join(folder, step.target), path);
     }
+  }
+
+  /** Replaces a file instead of writing to it, because it may be a link, or read-only. */
+  #write({ path, text, appends }: ScenarioFile, folder: string): void {
+    const target = join(folder, path);
+    const original = appends ? tryToRead(() => Deno.readFileSync(join(this.#source, path))) : null;
+    Deno.mkdirSync(dirname(target), { recursive: true });
+    rmSync(target, { force: true });
+    Deno.writeFileSync(target, original ?? new Uint8Array());
+    // The original's last line may be unterminated.
+    const separator = original?.length && original.at(-1) !== NEWLINE ? "\n" : "";
+    Deno.writeTextFileSync(target, separator + text, { append: true });
   }
 
   #copy(original: string, path: string, modifiedAt: Date): void {

@@ -2,7 +2,7 @@
 
 export interface VirtualHost {
   readonly name: string;
-  /** In dotted decimal notation. */
+  /** In dotted decimal notation. Hosts with the same address are one machine. */
   readonly address: string;
 }
 
@@ -40,6 +40,11 @@ export function subnetBroadcast(address: Ipv4, allAddresses: readonly Ipv4[]): I
   return allAddresses.includes(first) || allAddresses.includes(last) ? null : last;
 }
 
+/** Returns the first host with a host's address. It has the network interface that they share. */
+export function machineOf(hosts: readonly VirtualHost[], host: number): number {
+  return hosts.findIndex(({ address }) => address === hosts[host]!.address);
+}
+
 /** Returns why these hosts can't form a network, or null if they can. */
 export function describeInvalidHosts(hosts: readonly VirtualHost[]): string | null {
   if (hosts.length > MAX_HOSTS) return `${hosts.length} hosts exceed the limit of ${MAX_HOSTS}`;
@@ -48,8 +53,7 @@ export function describeInvalidHosts(hosts: readonly VirtualHost[]): string | nu
     if (!isHostName(name)) return `${JSON.stringify(name)} can't be a host's name`;
     if (!isHostAddress(address)) return `${JSON.stringify(address)} can't be a host's IPv4 address`;
     if (taken.has(name.toLowerCase())) return `two hosts have the name ${name}`;
-    if (taken.has(address)) return `two hosts have the address ${address}`;
-    taken.add(name.toLowerCase()).add(address);
+    taken.add(name.toLowerCase());
   }
   return null;
 }

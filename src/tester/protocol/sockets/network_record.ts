@@ -1,4 +1,7 @@
-/** What a virtual network records. Hosts are numbered by their position in its settings. */
+/**
+ * What a virtual network records. Hosts are numbered by their position in its settings. If several
+ * share an address, all their packets count for the first.
+ */
 
 import type { Flight, Traffic } from "../run_record.ts";
 import type { IpProtocol } from "./ip_packet.ts";
@@ -21,6 +24,8 @@ export interface NetworkRecord {
   readonly overload: Overload;
   /** For each host, the datagrams that arrived while their socket's receive buffer was full. */
   readonly receiveBufferDrops: readonly number[];
+  /** For each host, the packets that it sent to itself. The switch never sees those. */
+  readonly loopbackPackets: readonly number[];
 }
 
 /** Counts the UDP datagrams, and the TCP segments with data, between a host and the others. */

@@ -39,7 +39,8 @@ export interface SwitchOutbox {
 }
 
 export interface SwitchRecord
-  extends Omit<NetworkRecord, "flights" | "hitCaptureLimit" | "receiveBufferDrops"> {
+  extends
+    Omit<NetworkRecord, "flights" | "hitCaptureLimit" | "receiveBufferDrops" | "loopbackPackets"> {
   readonly clockStartedAt: Millis;
 }
 
@@ -205,12 +206,13 @@ export class PacketSwitch {
 }
 
 function buildRoutes(addresses: readonly Ipv4[]): Map<Ipv4, readonly number[]> {
-  const routes = new Map(addresses.map((address, host) => [address, [host]]));
+  const machines = indicesWhere(addresses, (address, host) => addresses.indexOf(address) === host);
+  const routes = new Map(machines.map((host) => [addresses[host]!, [host]]));
   const broadcasts = addresses.map((address) => subnetBroadcast(address, addresses));
   for (const broadcast of broadcasts.filter((address) => address !== null)) {
-    routes.set(broadcast, indicesWhere(broadcasts, (other) => other === broadcast));
+    routes.set(broadcast, machines.filter((host) => broadcasts[host] === broadcast));
   }
-  return routes.set(LIMITED_BROADCAST, [...addresses.keys()]);
+  return routes.set(LIMITED_BROADCAST, machines);
 }
 
 function countFailure(

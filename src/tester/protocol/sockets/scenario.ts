@@ -1,6 +1,7 @@
 /** A scenario says which socket programs run on which hosts, and in which order they start. */
 
 import type { VirtualHost } from "./addresses.ts";
+import type { Step } from "./script.ts";
 
 /** Where a program records its deliveries. A path may have `*` in its last part. */
 export type LogSource =
@@ -11,7 +12,15 @@ export type LogSource =
 export type Readiness =
   | { readonly kind: "start" | "exit" }
   | { readonly kind: "text"; readonly text: string }
-  | { readonly kind: "port"; readonly port: number };
+  | { readonly kind: "port"; readonly port: number | "any" };
+
+/** A file that is written into a program's working folder before the run. */
+export interface ScenarioFile {
+  readonly path: string;
+  readonly text: string;
+  /** Whether the text is added to the programs' own file, instead of replacing it. */
+  readonly appends: boolean;
+}
 
 /** How to run a program. */
 export interface ProgramSpec {
@@ -19,6 +28,7 @@ export interface ProgramSpec {
   readonly environment: Readonly<Record<string, string>>;
   /** The lines that are typed. */
   readonly input: readonly string[];
+  readonly files: readonly ScenarioFile[];
   readonly ready: Readiness;
   readonly log: LogSource | null;
   /** Whether the run ends once all programs with this flag have exited. */
@@ -30,6 +40,15 @@ export interface Role extends ProgramSpec {
   readonly name: string;
   /** The names of its hosts, which other roles may share. A host has at most one log. */
   readonly hosts: readonly string[];
+  /**
+   * The hosts whose addresses and folders its own hosts use. A second log on a machine needs a host
+   * of its own, because checkers and faults tell logs apart by their hosts.
+   */
+  readonly guestOf?: readonly string[];
+  /** Its own placeholders, each with a value for each copy. */
+  readonly placeholders: ReadonlyMap<string, readonly string[]>;
+  /** Whether `--role` has set its command. */
+  readonly isAssigned: boolean;
   /** Whether the hosts with logs may get their messages from this role, as from a sequencer. */
   readonly relays: boolean;
 }
@@ -37,6 +56,8 @@ export interface Role extends ProgramSpec {
 export interface Host extends VirtualHost {
   readonly hasLog: boolean;
   readonly isRelay: boolean;
+  /** The name of the host whose working folder it uses. */
+  readonly folderOwner: string;
 }
 
 export interface Scenario {
@@ -44,6 +65,7 @@ export interface Scenario {
   readonly roles: readonly Role[];
   /** Those with logs come first. Faults and links refer to a host by its position here. */
   readonly hosts: readonly Host[];
+  readonly script: readonly Step[];
   /** The absolute path of the scenario file's folder, if there is a file. */
   readonly folder?: string;
 }
@@ -55,9 +77,11 @@ export interface Instance extends ProgramSpec {
   /** Positions in the scenario's lists. */
   readonly role: number;
   readonly host: number;
+  /** Whether it belongs to the test, rather than to the programs under test. */
+  readonly isHelper: boolean;
 }
 
-/** The port of every host in the `{machines}` file. */
+/** The port in the `{machines}` file. Hosts that share an address get the following ports. */
 export const MACHINES_PORT = 5000;
 
 /** Hosts without a fixed address are numbered from 1 in this subnet. */
@@ -73,13 +97,23 @@ export function createScenario(
   const takenAddresses = new Set(fixedAddresses.values());
   const freeAddresses = [...names].map((_, index) => `${DEFAULT_SUBNET}.${index + 1}`)
     .filter((address) => !takenAddresses.has(address));
+  const owners = new Map(
+    roles.flatMap(({ hosts, guestOf = hosts }) => hosts.map((name, i) => [name, guestOf[i]!])),
+  );
+  const addresses = new Map(fixedAddresses);
   const hosts = [...names].map((name, index): Host => ({
     name,
-    address: fixedAddresses.get(name) ?? freeAddresses.shift()!,
+    address: addresses.getOrInsertComputed(owners.get(name)!, () => freeAddresses.shift()!),
     hasLog: index < loggingNames.length,
     isRelay: roles.some((role) => role.relays && role.hosts.includes(name)),
+    folderOwner: owners.get(name)!,
   }));
-  return { roles, hosts };
+  return { roles, hosts, script: [] };
+}
+
+/** Gives all hosts one address, so that they share `localhost`. They keep their folders. */
+export function onOneHost(scenario: Scenario, address = scenario.hosts[0]!.address): Scenario {
+  return { ...scenario, hosts: scenario.hosts.map((host) => ({ ...host, address })) };
 }
 
 /** Returns the scenario of a command line: hosts `n0`, `n1` and so on, which log to stdout. */
@@ -90,6 +124,9 @@ export function commandScenario(command: ProgramSpec["command"], copies: number)
     command,
     environment: {},
     input: [],
+    files: [],
+    placeholders: new Map(),
+    isAssigned: false,
     ready: { kind: "start" },
     log: { kind: "stdout" },
     endsRun: false,
@@ -103,8 +140,10 @@ export function numberedNames(prefix: string, count: number): string[] {
 
 /** Returns the content of the `{machines}` file, which lists the hosts that have logs. */
 export function formatMachines({ hosts }: Scenario): string {
-  return hosts.filter(({ hasLog }) => hasLog)
-    .map(({ name, address }) => `${name} ${address}:${MACHINES_PORT}\n`).join("");
+  return hosts.filter(({ hasLog }) => hasLog).map(({ name, address }, index) => {
+    const earlier = hosts.slice(0, index).filter((other) => other.address === address);
+    return `${name} ${address}:${MACHINES_PORT + earlier.length}\n`;
+  }).join("");
 }
 
 /** The temporary paths that placeholders stand for. */
@@ -114,43 +153,100 @@ export interface RunPaths {
   readonly shared: string;
 }
 
-/** Returns the copies of all roles, in start order. */
-export function instantiate(
-  { roles, hosts, folder }: Scenario,
-  { machines, shared }: RunPaths,
-): Instance[] {
-  const paths = folder === undefined ? { machines } : { machines, shared, scenario: folder };
-  return roles.flatMap((role, roleIndex) =>
-    role.hosts.map((name, index): Instance => {
-      const host = hosts.findIndex((candidate) => candidate.name === name);
-      const { address } = hosts[host]!;
-      const isOwnHost = name === role.name || name === `${role.name}${index}`;
-      return {
-        ...replacePlaceholders(role, { index: `${index}`, name, address, ...paths }),
-        label: isOwnHost ? name : `${role.name} on ${name}`,
-        role: roleIndex,
-        host,
-      };
-    })
-  );
+/** The placeholders that every scenario file may use. */
+export const STANDARD_PLACEHOLDERS: readonly string[] = [
+  "index",
+  "name",
+  "address",
+  "machines",
+  "shared",
+  "scenario",
+];
+
+export const PLACEHOLDER = /\{(\w+)\}/g;
+
+/** A role on one of its hosts. */
+export interface Copy {
+  readonly role: Role;
+  /** Its position among the role's copies. */
+  readonly index: number;
+  /** The name of its host. */
+  readonly name: string;
 }
 
-function replacePlaceholders(
-  spec: ProgramSpec,
-  values: Readonly<Record<string, string | undefined>>,
-): ProgramSpec {
-  const replace = (text: string): string =>
-    text.replace(
-      /\{(\w+)\}/g,
-      (match, key: string) => Object.hasOwn(values, key) ? values[key]! : match,
-    );
-  const { command: [program, ...args], environment, input, ready, log, endsRun } = spec;
+/** Returns the copies of all roles, in start order. A program's number is its position here. */
+export function listCopies(roles: readonly Role[]): Copy[] {
+  return roles.flatMap((role) => role.hosts.map((name, index) => ({ role, index, name })));
+}
+
+/**
+ * Returns the programs and the script of a run, with their placeholders replaced.
+ *
+ * @param programFiles The names in the programs' folder.
+ */
+export function instantiate(
+  scenario: Scenario,
+  paths: RunPaths,
+  programFiles: readonly string[],
+): { instances: Instance[]; script: Step[] } {
+  const { roles, hosts } = scenario;
+  const copies = listCopies(roles);
+  const replacers = copies.map((copy) => createReplacer(scenario, paths, copy));
+  const instances = copies.map(({ role, index, name }, program): Instance => {
+    const isOwnHost = name === role.name || name === `${role.name}${index}`;
+    return {
+      ...replaceTexts(role, replacers[program]!),
+      label: isOwnHost ? name : `${role.name} on ${name}`,
+      role: roles.indexOf(role),
+      host: hosts.findIndex((host) => host.name === name),
+      isHelper: isHelper(role, programFiles),
+    };
+  });
+  const script = scenario.script.map((step): Step => {
+    if (step.kind !== "type") return step;
+    const lines = step.lines.map(({ program, text }) => (
+      { program, text: replacers[program]!(text) }
+    ));
+    return { ...step, lines };
+  });
+  return { instances, script };
+}
+
+/** A role without a log is a helper, unless something shows that it runs a program under test. */
+function isHelper(role: Role, programFiles: readonly string[]): boolean {
+  if (role.log !== null || role.isAssigned) return false;
+  if (role.command.some((word) => word.includes("{scenario}"))) return true;
+  if (role.ready.kind === "exit") return false;
+  // The first parts of relative paths, also in a shell's command line or a class path.
+  const names = role.command.flatMap((word) => word.split(/[\s"':=]+/))
+    .map((path) => path.replace(/^\.\//, "").split("/")[0]!).filter(Boolean);
+  // Java's classes and Python's modules are named without their extensions.
+  return !programFiles.some((file) => names.includes(file) || names.includes(file.split(".")[0]!));
+}
+
+type Replacer = (text: string) => string;
+
+function createReplacer(
+  { hosts, folder }: Scenario,
+  { machines, shared }: RunPaths,
+  { role, index, name }: Copy,
+): Replacer {
+  const { address } = hosts.find((host) => host.name === name)!;
+  const paths = folder === undefined ? { machines } : { machines, shared, scenario: folder };
+  const values = new Map(Object.entries({ index: `${index}`, name, address, ...paths }));
+  for (const [key, ownValues] of role.placeholders) values.set(key, ownValues[index]!);
+  return (text) => text.replace(PLACEHOLDER, (match, key: string) => values.get(key) ?? match);
+}
+
+function replaceTexts(spec: ProgramSpec, replace: Replacer): ProgramSpec {
+  const { command: [program, ...args], environment, input, files, ready, log, endsRun } = spec;
   return {
     command: [replace(program), ...args.map(replace)],
     environment: Object.fromEntries(
       Object.entries(environment).map(([name, value]) => [name, replace(value)]),
     ),
     input: input.map(replace),
+    files: files.map((file) => ({ ...file, path: replace(file.path), text: replace(file.text) })),
     ready: ready.kind === "text" ? { kind: "text", text: replace(ready.text) } : ready,
     log: log?.kind === "file" ? { kind: "file", path: replace(log.path) } : log,
     endsRun,

@@ -4,6 +4,7 @@ import type { FaultPlan } from "../../../base/fault_plan.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { VirtualHost } from "./addresses.ts";
 import type { NetworkRecord } from "./network_record.ts";
+import type { ScriptRecord } from "./script.ts";
 
 /**
  * Why a run ended.
@@ -11,10 +12,11 @@ import type { NetworkRecord } from "./network_record.ts";
  * - `exited`: no program with a log was left.
  * - `role`: the role that ends the run had exited, and the logs had stopped growing.
  * - `deliveries`: every running program's log had the expected number of entries.
+ * - `script`: the script was over, and its checks are all that the run is for.
  * - `error`: a program failed, exceeded a limit, or never got ready.
  * - `timeLimit`: none of these happened in time.
  */
-export type Ending = "exited" | "role" | "deliveries" | "error" | "timeLimit";
+export type Ending = "exited" | "role" | "deliveries" | "script" | "error" | "timeLimit";
 
 /** A program has `exited` with code 0, has `failed` by itself, or was `crashed` by a fault. */
 export type ProgramState = "unstarted" | "running" | "exited" | "failed" | "crashed";
@@ -42,6 +44,11 @@ export interface SocketRunRecord {
   readonly missedFaults: FaultPlan;
   readonly hosts: readonly HostRecord[];
   readonly network: NetworkRecord;
+  /** When a host last sent or received a packet, to within an inspection; null if none did. */
+  readonly lastPacketAt: Millis | null;
+  /** When a program last printed something; null if none did. */
+  readonly lastOutputAt: Millis | null;
+  readonly script: ScriptRecord;
   /** What the user should know about the working folders. */
   readonly notes: readonly string[];
 }

@@ -5,7 +5,8 @@
  * event, and at the `deadline`. Programs are identified by their position in the list of instances.
  *
  * Roles start one after the other. The clock of the faults and of the time limit starts when the
- * last role is ready, so that a slow start doesn't use them up.
+ * last role is ready, so that a slow start doesn't use them up. The script starts then too, and only
+ * an error ends the run before it is over.
  */
 
 import { assert } from "../../../base/assert.ts";
@@ -22,29 +23,39 @@ import { type NodeAction, PauseCounts } from "../node_lifecycle.ts";
 import type { Diagnostic } from "../replies.ts";
 import type { NodeError } from "../run_record.ts";
 import type { Instance, Readiness } from "./scenario.ts";
+import type { ScriptRecord, Step } from "./script.ts";
+import { type ScriptedPrograms, type ScriptRules, ScriptRun } from "./script_run.ts";
 import type { Ending, ProgramState } from "./socket_record.ts";
 
-export interface RunRules {
+export interface RunRules extends ScriptRules {
   /** Without restarts: a log can't show what a restarted program should deliver. */
   readonly plan: FaultPlan;
-  /** The time limit is the sum of these two. */
+  /** The time limit is the sum of these two. A longer script takes the place of the first. */
   readonly timeMs: Millis;
   readonly settleMs: Millis;
-  /** How long each role may take to get ready. */
-  readonly readyTimeoutMs: Millis;
-  /** The longest delay of a link. */
-  readonly delayMs: Millis;
   /** The number of entries that completes a log, if it is known. */
   readonly deliveries: number | null;
+  /** Whether the logs are compared. If not, the run ends with its script. */
+  readonly comparesLogs: boolean;
+  /** Whether a pattern selects the logs' entries. */
+  readonly hasPattern: boolean;
+}
+
+export interface EntryCount {
+  readonly entries: number;
+  /** Whether two entries have the same text. */
+  readonly hasRepeats: boolean;
 }
 
 /** The effects of a run. They must not call back into it. */
-export interface SocketRunOutbox {
+export interface SocketRunOutbox
+  extends Omit<ScriptedPrograms, "stop" | "reject" | "hasIndirectLog"> {
   /** Spawns a process that waits for the action `start`, so that all copies start together. */
   spawn(program: number): void;
   control(program: number, action: NodeAction): void;
   /** Starts the clock of the network's partitions. */
   startClock(): void;
+  stdoutTail(program: number): string;
 }
 
 interface Program extends Instance {
@@ -52,7 +63,7 @@ interface Program extends Instance {
   state: ProgramState;
   isSpawned: boolean;
   isReady: boolean;
-  entries: number;
+  count: EntryCount;
   grewAt: Millis | null;
 }
 
@@ -67,6 +78,8 @@ export class SocketRun {
   readonly #rules: RunRules;
   readonly #outbox: SocketRunOutbox;
   readonly #programs: readonly Program[];
+  readonly #steps: readonly Step[];
+  readonly #script: ScriptRun | null;
   readonly #schedule = new DueQueue<() => void>();
   readonly #pauses = new PauseCounts();
   readonly #injectedFaults = new Set<PlannedFault>();
@@ -82,7 +95,12 @@ export class SocketRun {
   #ending: Ending | null = null;
   #nodeError: NodeError | null = null;
 
-  constructor(instances: readonly Instance[], rules: RunRules, outbox: SocketRunOutbox) {
+  constructor(
+    instances: readonly Instance[],
+    steps: readonly Step[],
+    rules: RunRules,
+    outbox: SocketRunOutbox,
+  ) {
     assert(rules.plan.restarts.length === 0, "socket programs are never restarted");
     this.#rules = rules;
     this.#outbox = outbox;
@@ -92,9 +110,19 @@ export class SocketRun {
       state: "unstarted",
       isSpawned: false,
       isReady: false,
-      entries: 0,
+      count: { entries: 0, hasRepeats: false },
       grewAt: null,
     }));
+    this.#steps = steps;
+    this.#script = steps.length === 0 ? null : new ScriptRun(steps, rules, {
+      ...outbox,
+      stop: (id) => {
+        this.#pauses.change(instances[id]!.host, 1); // So that no fault's end resumes it.
+        outbox.control(id, "stop");
+      },
+      hasIndirectLog: (id) => rules.hasPattern || instances[id]!.log?.kind === "file",
+      reject: (id, diagnostic) => this.handleError(id, "setUp", diagnostic, this.#now),
+    });
     this.#schedule.push(0, () => this.#spawnRole(0));
   }
 
@@ -117,7 +145,18 @@ export class SocketRun {
   }
 
   get deadline(): Millis {
-    return Math.min(this.#schedule.nextDueAt, this.#plannedEnd().at);
+    const scriptDueAt = this.#clockStartedAt === null ? null : this.#script?.deadline;
+    return Math.min(this.#schedule.nextDueAt, scriptDueAt ?? Infinity, this.#plannedEnd().at);
+  }
+
+  get scriptRecord(): ScriptRecord {
+    const { typed = [], outcomes = [] } = this.#script ?? {};
+    return {
+      steps: this.#steps,
+      programs: this.#programs.map(({ label, host }) => ({ label, host })),
+      typed,
+      outcomes: outcomes.map((outcome) => ({ ...outcome, at: outcome.at - this.#clockStartedAt! })),
+    };
   }
 
   get injectedFaults(): FaultPlan {
@@ -130,7 +169,7 @@ export class SocketRun {
 
   /** The number of entries in each log. */
   get entryCounts(): number[] {
-    return this.#programs.filter(hasLog).map(({ entries }) => entries);
+    return this.#programs.filter(hasLog).map(({ count }) => count.entries);
   }
 
   logGrewAt(id: number): Millis | null {
@@ -162,8 +201,8 @@ export class SocketRun {
     this.#lastActivityAt = this.#programs[id]!.grewAt = now;
   }
 
-  handleEntryCount(id: number, entries: number): void {
-    this.#programs[id]!.entries = entries;
+  handleEntryCount(id: number, count: EntryCount): void {
+    this.#programs[id]!.count = count;
   }
 
   /** Handles an exit with code 0. */
@@ -174,7 +213,7 @@ export class SocketRun {
     program.isReady ||= program.ready.kind === "exit";
     this.#lastActivityAt = now;
     if (program.isReady) return;
-    this.handleError(id, "end", {
+    this.handleError(id, "setUp", {
       sentence: `exited with code 0, but didn't ${describeReadiness(program.ready)}`,
       advice: `Check the role's "ready" in the scenario`,
     }, now);
@@ -182,10 +221,17 @@ export class SocketRun {
 
   /** The first error counts even after the end, when the rest of the logs is read. */
   handleError(id: number, kind: NodeError["kind"], diagnostic: Diagnostic, now: Millis): void {
-    const { host, label } = this.#programs[id]!;
-    const { sentence, advice } = diagnostic;
+    const { host, label, isHelper } = this.#programs[id]!;
     if (this.#ending === null) this.#now = now;
-    this.#nodeError ??= { kind, node: host, sentence: `${label} ${sentence}`, advice };
+    // A changed prompt would be on stdout.
+    const tail = isHelper || kind === "setUp" ? this.#outbox.stdoutTail(id) : "";
+    const output = tail && `; its stdout ends with ${JSON.stringify(tail)}`;
+    this.#nodeError ??= {
+      kind: isHelper ? "setUp" : kind,
+      node: host,
+      sentence: `${isHelper ? "the helper " : ""}${label} ${diagnostic.sentence}${output}`,
+      advice: diagnostic.advice,
+    };
     this.#ending = "error";
   }
 
@@ -195,14 +241,14 @@ export class SocketRun {
     this.#now = now;
     this.#advanceRoles();
     while (this.#schedule.nextDueAt <= now) this.#schedule.pop()!();
-    const liveLogs = this.#programs.filter(hasLog)
-      .filter(({ state }) => state === "unstarted" || state === "running");
-    const isComplete = liveLogs.every(({ entries }) =>
-      entries >= (this.#rules.deliveries ?? Infinity)
+    if (this.#clockStartedAt !== null) this.#script?.tick(now);
+    const liveLogs = this.#liveLogs();
+    const isComplete = liveLogs.every(({ count }) =>
+      count.entries >= (this.#rules.deliveries ?? Infinity)
     );
     this.#completeSince = isComplete ? Math.min(this.#completeSince, now) : Infinity;
     const { ending, at } = this.#plannedEnd();
-    if (liveLogs.length === 0) this.#ending ??= "exited";
+    if (liveLogs.length === 0 && this.#scriptEndedAt < Infinity) this.#ending ??= "exited";
     else if (at <= now) this.#ending ??= ending;
   }
 
@@ -210,18 +256,39 @@ export class SocketRun {
     return EXCHANGE_DELAYS * this.#rules.delayMs;
   }
 
+  /** Infinity while the script isn't over. */
+  get #scriptEndedAt(): Millis {
+    return this.#script?.endedAt ?? 0;
+  }
+
+  #liveLogs(): Program[] {
+    return this.#programs.filter(hasLog)
+      .filter(({ state }) => state === "unstarted" || state === "running");
+  }
+
   /** Returns how and when the run ends if nothing else happens. */
   #plannedEnd(): { readonly ending: Ending; readonly at: Millis } {
+    const { timeMs, settleMs, comparesLogs } = this.#rules;
+    const scriptEndedAt = this.#scriptEndedAt;
     if (this.#clockStartedAt === null) return { ending: "timeLimit", at: Infinity };
+    if (!comparesLogs) return { ending: "script", at: scriptEndedAt };
     const lingerMs = LINGER_MS + this.#exchangeMs;
     if (this.#completeSince < Infinity) {
-      return { ending: "deliveries", at: this.#completeSince + lingerMs };
+      const waitMs = this.#mayDuplicatesFillLogs() ? Math.max(lingerMs, settleMs) : lingerMs;
+      return { ending: "deliveries", at: Math.max(this.#completeSince, scriptEndedAt) + waitMs };
     }
-    const limitAt = this.#clockStartedAt + this.#rules.timeMs + this.#rules.settleMs;
-    const quietAt = this.#lastActivityAt + lingerMs;
+    const limitAt = Math.max(this.#clockStartedAt + timeMs, scriptEndedAt) + settleMs;
+    const quietAt = Math.max(this.#lastActivityAt, scriptEndedAt) + lingerMs;
     return this.#hasFinalRoleExited() && !this.#isFaultActive() && quietAt <= limitAt
       ? { ending: "role", at: quietAt }
       : { ending: "timeLimit", at: limitAt };
+  }
+
+  /** If so, the logs may be only half done. One more entry would prove it. */
+  #mayDuplicatesFillLogs(): boolean {
+    const counts = this.#liveLogs().map(({ count }) => count);
+    return counts.some(({ hasRepeats }) => hasRepeats) &&
+      counts.every(({ entries }) => entries === this.#rules.deliveries);
   }
 
   #hasFinalRoleExited(): boolean {
@@ -245,7 +312,7 @@ export class SocketRun {
     const program = programs.find(({ isReady }) => !isReady);
     if (program === undefined) return;
     const seconds = this.#rules.readyTimeoutMs / 1000;
-    this.handleError(program.id, "silence", {
+    this.handleError(program.id, "setUp", {
       sentence: `didn't ${describeReadiness(program.ready)} within ${seconds} s`,
       advice: `Check the role's "ready" in the scenario. If the program is just slow, increase ` +
         "--timeout",
@@ -318,7 +385,8 @@ function hasLog({ log }: Instance): boolean {
 
 function describeReadiness(ready: Readiness): string {
   if (ready.kind === "text") return `print ${briefJson(ready.text)}`;
-  return ready.kind === "port" ? `listen on port ${ready.port}` : ready.kind;
+  if (ready.kind !== "port") return ready.kind;
+  return ready.port === "any" ? "listen on any port" : `listen on port ${ready.port}`;
 }
 
 function filterFaults(plan: FaultPlan, isKept: (fault: PlannedFault) => boolean): FaultPlan {

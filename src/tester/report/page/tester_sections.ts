@@ -120,6 +120,16 @@ function verdictSection(testRun: TestRunReport, { report }: PageContext): HTMLEl
     "verdict",
     "Verdict",
     ...report.summary.map(createSentence),
+    ...findings.flatMap(({ property, sentence, details }) =>
+      details === undefined ? [] : [
+        property === reason ? null : h(
+          "p",
+          { class: "prose" },
+          h("strong", {}, `Also, "${propertyTitle(property)}" failed: ${sentence}.`),
+        ),
+        h("pre", { class: "tester-text" }, details.join("\n")),
+      ]
+    ),
     advice === null
       ? null
       : h("p", { class: "prose" }, advice.endsWith("?") ? advice : `${advice}.`),

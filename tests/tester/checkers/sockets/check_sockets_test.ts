@@ -14,11 +14,15 @@ function createHost(text, index, scene) {
   const bytes = new TextEncoder().encode(entries.map((entry) => `${entry}\n`).join(""));
   return {
     name: `n${index}`,
-    address: `10.0.0.${index + 1}`,
+    address: `10.0.0.${scene.oneHost ? 1 : index + 1}`,
     end: scene.crashed === index ? "crashed" : scene.ending ? "running" : "exited",
-    log: text.trim() === "-"
-      ? null
-      : { bytes, lineTimes: [...entries.keys()], grewAt: 100, warning: null, ...scene.log },
+    log: text.trim() === "-" ? null : {
+      bytes,
+      lineTimes: [...entries.keys()],
+      grewAt: scene.grewAt?.[index] ?? 100,
+      warning: null,
+      ...scene.log,
+    },
   };
 }
 
@@ -46,6 +50,9 @@ function expect(logs, scene, expected) {
     stderrExcerpt: scene.stderrExcerpt ?? null,
     missedFaults: { ...EMPTY_FAULT_PLAN, ...scene.missed },
     notes: [],
+    lastPacketAt: scene.lastPacketAt ?? 29_900,
+    lastOutputAt: scene.lastOutputAt ?? null,
+    script: { steps: [], programs: [], typed: [], outcomes: [], ...scene.script },
     record: {
       endedAt: 30_000,
       plan: { ...EMPTY_FAULT_PLAN, ...scene.plan },
@@ -58,10 +65,19 @@ function expect(logs, scene, expected) {
       closedPorts: [],
       unknownAddresses: [],
       receiveBufferDrops: [],
+      loopbackPackets: [],
       overload: { ...NO_OVERLOAD, ...scene.overload },
       ...scene.network,
     },
-  }, { order: ["total"], uniform: false, deliveries: null, stallMs: 10_000, relays: [], ...scene });
+  }, {
+    order: ["total"],
+    uniform: false,
+    deliveries: null,
+    stallMs: 10_000,
+    relays: [],
+    comparesLogs: true,
+    ...scene,
+  });
   const { verdict, reason, findings } = checkSocketRun(run, compareLogs(run));
   assert.match(`${verdict} ${reason?.property}: ${reason?.sentence}. ${reason?.advice}`, expected);
   return findings;
@@ -236,4 +252,116 @@ Deno.test("the usual bugs get their advice", () => {
     { ...STALLED, stderrExcerpt: { node: 1, isException: true } },
     /a thread of n1.*--time/,
   );
+});
+
+Deno.test("silent programs are deadlocked, also if they write their logs at the end", () => {
+  const silent = { ...STALLED, lastPacketAt: 4000, log: { warning: "wrote no file" } };
+  const deadlock = /^wrong .*deadlocked: the traffic stopped at 4\.0 s(?!.*--time)/;
+  expect("|", { ...silent, deliveries: 2 }, deadlock);
+  expect("|", silent, deadlock);
+  expect("|", { ...silent, lastPacketAt: 25_000 }, /^inconclusive termination.*--time/);
+  expect("|", { ...silent, lastOutputAt: 25_000 }, /^inconclusive termination.*--time/);
+  expect("| |", { ...silent, deliveries: 2, crashed: 0 }, /^inconclusive/);
+  // Without a count, programs that never exit may have finished.
+  expect("a b | a b", silent, /^inconclusive termination.*stopped at 4.*--deliveries(?!.*--time)/);
+});
+
+Deno.test("endless logs must be prefixes of one another, long enough, and growing", () => {
+  const endless = { ...GROWING, isEndless: true, deliveries: 2 };
+  expect("a b | a b c d | a b c", endless, /^right/);
+  expect("a a b | a a b a", endless, /^right/);
+  expect("a b | b a c", endless, /^wrong total/);
+  expect("a c | a b c", endless, /^wrong prefix/);
+  expect("a b b | a b c d", endless, /^wrong/);
+  expect("a:1 a:1 | a:1 a:1 a:2", { ...endless, pattern: IDS }, /^wrong integrity/);
+  expect("a b c | a b", { ...endless, deliveries: 3 }, /^wrong deliveries: n1 .*instead of 3/);
+  expect("a b | a b", { ...endless, traffic: "" }, /^inconclusive protocol/);
+  expect("a b | a b", { ...endless, log: {} }, /^wrong liveness: n0's log didn't grow/);
+  const oneStalls = { ...endless, log: {}, grewAt: [29_000, 100] };
+  expect("a b c | a b", oneStalls, /^wrong liveness: n1's log/);
+  const buffered = { lineTimes: null, warning: "open" };
+  expect("a b c | a b", { ...oneStalls, log: buffered }, /^inconclusive liveness.*flush/);
+});
+
+Deno.test("programs on one host must have used its loopback", () => {
+  const scene = (packets) => ({
+    oneHost: true,
+    traffic: "",
+    network: { loopbackPackets: [packets, 0] },
+  });
+  expect("a b | a b", scene(4), /^right/);
+  expect("a b | a b", scene(0), /^inconclusive protocol(?!.*localhost)/);
+});
+
+Deno.test("an error of the set-up makes no program wrong, unless its logs are in disorder", () => {
+  const nodeError = { kind: "setUp", node: 0, sentence: "the helper failed", advice: "Look" };
+  expect("a b | a", { record: { nodeError } }, /^inconclusive protocol: the helper failed/);
+  expect("a b | b a", { record: { nodeError } }, /^wrong total/);
+});
+
+/** Each check is a name, its conditions, and its mismatches. It was reached if it has those. */
+function scripted(...checks) {
+  const conditions = { has: [], once: [], inOrder: [], sameOrder: [], lacks: [], grows: null };
+  const steps = checks.map(([name, fields]) => (
+    { kind: "check", name, programs: [0], source: "log", ...conditions, ...fields }
+  ));
+  const outcomes = checks.flatMap(([, , mismatches], index) =>
+    mismatches === undefined ? [] : {
+      step: index + 1,
+      at: 0,
+      mismatches: mismatches.map(([kind, ...words]) => ({
+        kind,
+        words,
+        program: 0,
+        text: "x\x1b",
+      })),
+    }
+  );
+  const script = {
+    steps: [{ kind: "type" }, ...steps],
+    programs: [{ label: "n0", host: 0 }],
+    typed: [{ program: 0, text: "send a", step: 0, wasRead: true }],
+    outcomes,
+  };
+  return { ending: "script", comparesLogs: false, script };
+}
+
+const outcomesOf = (findings) => findings.slice(1).map(({ outcome }) => outcome).join(" ");
+
+Deno.test("a script's checks replace the comparison, and a failed one shows its evidence", () => {
+  expect("a b | b a", scripted(["total", { has: ["a"] }, []]), /^right/);
+  const scene = scripted(["all", { has: ["b"] }, []], ["all", { has: ["a"] }, [["missing", "a"]]]);
+  const [, check] = expect("x | x", scene, /^wrong check:all: n0's log lacks "a"/);
+  assert.deepEqual(check.details, [
+    "Typed:",
+    "  at n0: send a",
+    'Expected at n0: "a".',
+    "n0's log had:",
+    "  x\\u001b",
+  ]);
+});
+
+Deno.test("a missing word fails one check, and earns nothing in those that need it", () => {
+  const findings = expect(
+    "x | x",
+    scripted(
+      ["first", { has: ["a"] }, [["missing", "a"]]],
+      ["dependent", { once: ["a"] }, [["missing", "a"]]],
+      ["another bug", { has: ["a"], lacks: ["b"] }, [["forbidden", "b"], ["missing", "a"]]],
+      ["moves", { grows: true }, [["stalled"]]],
+      ["stops", { grows: false }, []],
+      ["unreached", { has: ["c"] }],
+    ),
+    /^wrong check:first/,
+  );
+  assert.equal(
+    outcomesOf(findings),
+    "violated inconclusive violated violated inconclusive inconclusive",
+  );
+});
+
+Deno.test("a run with an unread line doesn't pass", () => {
+  const scene = scripted(["all", { has: ["a"] }, []]);
+  scene.script.typed[0].wasRead = false;
+  expect("a | a", scene, /^inconclusive protocol: n0 didn't read the typed line "send a"/);
 });

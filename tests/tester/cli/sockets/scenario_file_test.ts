@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { parseScenario, readScenario } from "../../../../src/tester/cli/sockets/scenario_file.ts";
+import { withDefaults } from "../../../../src/tester/cli/sockets/load_scenario.ts";
+import { formatFlags, parseTestFlags } from "../../../../src/tester/cli/test_options.ts";
 import {
   commandScenario,
   formatMachines,
   instantiate,
+  onOneHost,
 } from "../../../../src/tester/protocol/sockets/scenario.ts";
 import { inFolder } from "../../../cli/reports.ts";
 import { ioTest } from "../../../permissions.ts";
@@ -25,10 +28,8 @@ Deno.test("a scenario lists hosts with logs first, and gives them free addresses
 });
 
 Deno.test("placeholders are replaced in all texts of a role, and roles can share a host", () => {
-  const [manager, , peer, server] = instantiate(
-    { ...parseScenario(ASSIGNMENT, "f"), folder: "/t" },
-    PATHS,
-  );
+  const scenario = { ...parseScenario(ASSIGNMENT, "f"), folder: "/t" };
+  const [manager, , peer, server] = instantiate(scenario, PATHS, []).instances;
   assert.deepEqual(peer, {
     label: "peer1",
     role: 1,
@@ -36,6 +37,8 @@ Deno.test("placeholders are replaced in all texts of a role, and roles can share
     command: ["/t/p", "peer1 x"],
     environment: { A: "/s/10.0.0.3" },
     input: ["1"],
+    files: [],
+    isHelper: false,
     ready: { kind: "text", text: "peer1> " },
     log: { kind: "file", path: "logs/peer1-*.log" },
     endsRun: false,
@@ -45,7 +48,8 @@ Deno.test("placeholders are replaced in all texts of a role, and roles can share
 
 Deno.test("other braces stay, and a placeholder's value isn't replaced again", () => {
   const code = "{} {x} {constructor} {shared} { index }";
-  const [{ command }] = instantiate(commandScenario([code, "{machines}", "{{index}}"], 1), PATHS);
+  const scenario = commandScenario([code, "{machines}", "{{index}}"], 1);
+  const [{ command }] = instantiate(scenario, PATHS, []).instances;
   assert.deepEqual(command, [code, "/{name}/m", "{0}"]);
 });
 
@@ -67,7 +71,12 @@ Deno.test("a wrong scenario is refused, with the line", () => {
     [{ addresses: ["127.0.0.1"] }, /IPv4/],
     [{ addresses: ["192.0.2.1"] }, /hostsOf/],
     [{ hostsOf: "b" }, /its own hosts/],
-    [{ hostsOf: "a" }, /one log/],
+    [{ placeholders: { name: "x" } }, /new placeholder/],
+    [{ placeholders: { id: ["1", "2"] } }, /one for each copy/],
+    [{ files: { "../x": [] } }, /isn't inside/],
+    [{ files: { "{p}": [] }, placeholders: { p: "/etc/x" } }, /isn't inside/],
+    [{ files: { x: "text" } }, /a list/],
+    [{ files: { x: [] }, log: { file: "x" } }, /two logs or files/],
     [{ hostsOf: "a", copies: 1 }, /no copies/],
     [{ environment: { "A=": "" } }, /variable/],
     [{ input: ["a\nb"] }, /one line/],
@@ -114,3 +123,90 @@ ioTest(
       await read("sh {scenario}/build.sh", "{scenario}/p");
     }),
 );
+
+Deno.test("each further log on a machine gets a host with the same address and folder", () => {
+  const parse = (...roles) => parseScenario(JSON.stringify({ roles }), "f");
+  const guest = { name: "guest", hostsOf: "p", command: "g" };
+  const scenario = parse(guest, { name: "p", copies: 2, command: "p" });
+  assert.equal(
+    formatMachines(scenario),
+    "guest0 10.0.0.1:5000\nguest1 10.0.0.2:5000\np0 10.0.0.1:5001\np1 10.0.0.2:5001\n",
+  );
+  assert.deepEqual(scenario.hosts.map(({ folderOwner }) => folderOwner), ["p0", "p1", "p0", "p1"]);
+  const unlogged = { name: "p", command: "p", log: "none" };
+  const { hosts } = parse(unlogged, guest, { ...guest, name: "second" });
+  assert.deepEqual(hosts.map(({ name }) => name), ["p", "second"]);
+  const log = { file: "log" };
+  assert.throws(() => parse({ ...unlogged, log }, { ...guest, log }), /two logs or files/);
+  assert.equal(
+    formatMachines(onOneHost(commandScenario(["p"], 2))),
+    "n0 10.0.0.1:5000\nn1 10.0.0.1:5001\n",
+  );
+});
+
+Deno.test("--role replaces a command, and must fit the scenario", () => {
+  const parse = (...args) => parseScenario(ASSIGNMENT, "f", parseTestFlags(args).roles);
+  const { command, isAssigned } = parse("--role", "manager=java 'A B' {name}").roles[0];
+  assert.deepEqual([command, isAssigned], [["java", "A B", "{name}"], true]);
+  assert.throws(() => parse("--role", "pear=x"), /names pear, but the roles are manager, peer and/);
+  assert.throws(() => parse("--role", "peer=x {conf}"), /uses \{conf\}, but it has only \{index\}/);
+  assert.throws(() => parse("--role", "peer"), /expected NAME=COMMAND/);
+  assert.throws(() => parse("--role", "peer=a && b"), /needs a shell/);
+});
+
+Deno.test("a scenario's options are defaults for the command line", () => {
+  const parse = (options) =>
+    parseScenario(JSON.stringify({ options, roles: [{ name: "p", command: "p" }] }), "f").options;
+  const defaults = parse("--link delay=40ms,loss=1% --deliveries 6");
+  const merge = (...args) => formatFlags(withDefaults(parseTestFlags(args), defaults)).join(" ");
+  assert.equal(merge(), "--deliveries 6 --link delay=40ms,loss=1%");
+  assert.equal(
+    merge("--deliveries", "7", "--link", "loss=2%"),
+    "--deliveries 7 --link delay=40ms,loss=2%",
+  );
+  assert.equal(merge("--topology", "lan"), "--deliveries 6 --topology lan --link loss=1%");
+  assert.throws(() => parse("--runs 2"), /f:1: a scenario can set only --link/);
+  assert.throws(() => parse("--time soon"), /f:1: .*--time/);
+});
+
+Deno.test("a mistake in a script is refused, with its line", () => {
+  const check = { check: "x", host: "p" };
+  const cases: [object, RegExp][] = [
+    [{ host: "p0", say: "a" }, /a step needs "type"/],
+    [{ type: "a" }, /"host" is missing/],
+    [{ host: "p2", type: "a" }, /a role or a host: p, p0, p1 and s/],
+    [{ host: [], type: "a" }, /a role or a host/],
+    [{ host: "p0", type: [] }, /expected a line/],
+    [{ host: "p0", type: "a\nb" }, /one line/],
+    [{ host: "p0", type: "{port}" }, /no placeholder \{port\}/],
+    [{ host: "p", type: "a" }, /p1 has been stopped/],
+    [{ host: "p0", type: "a", wait: "1s" }, /unknown key "wait"/],
+    [{ wait: 2 }, /a duration such as/],
+    [{ wait: "2" }, /unit|duration/],
+    [{ wait: "61m" }, /at most an hour/],
+    [check, /either "grows", or words/],
+    [{ ...check, grows: true, has: ["a"] }, /either "grows", or words/],
+    [{ ...check, check: "", has: ["a"] }, /a name/],
+    [{ ...check, has: "a" }, /a list/],
+    [{ ...check, has: [] }, /at least 1 word/],
+    [{ ...check, has: [" "] }, /a word/],
+    [{ ...check, has: ["{name}"] }, /without placeholders/],
+    [{ ...check, inOrder: ["a", "a"] }, /all different/],
+    [{ ...check, host: "p0", sameOrder: ["a", "b"] }, /two hosts/],
+    [{ ...check, once: ["a"], lacks: ["a"] }, /required and forbidden/],
+    [{ ...check, once: ["m1", "m10"] }, /would be found in the other/],
+    [{ ...check, host: "s", has: ["a"] }, /role s has no log/],
+    [{ ...check, of: "stdout", has: ["a"] }, /"log" or "output"/],
+  ];
+  const roles = JSON.stringify([
+    { name: "p", copies: 2, command: "p" },
+    { name: "s", command: "s", log: "none" },
+  ]);
+  for (const [step, message] of cases) {
+    const text = `{roles: ${roles}, script: [{stop: "p1"},\n${JSON.stringify(step)}]}`;
+    assert.throws(
+      () => parseScenario(text, "f"),
+      new RegExp(`^SyntaxError: f:2: .*(${message.source})`),
+    );
+  }
+});

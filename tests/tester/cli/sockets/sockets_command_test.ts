@@ -108,7 +108,7 @@ socketTest("a program that fails or hangs has its stderr shown", async (cwd) => 
     cwd,
     "--peers 2 --time 3s --settle 0s -- sh -c 'echo stuck >&2; sleep 600'",
   );
-  assert.deepEqual([hung.code, hung.verdict.stderr], [1, ["stuck"]]);
+  assert.deepEqual([hung.code, hung.verdict.stderr], [3, ["stuck"]]);
   assert.match(hung.stderr, /^Note: n0 received no UDP or TCP data from another host\.$/m);
   assert.match(hung.stderr, /The end of n0's stderr:\n {2}stuck/);
 });
@@ -198,4 +198,49 @@ socketTest("a log entry can't reverse its row in the report", async (cwd) => {
   await test(cwd, String.raw`--peers 2 --report r.html -- printf 'a\342\200\256b\n'`);
   const { testRun } = await readReport(`${cwd}/r.html`);
   assert.ok(!JSON.stringify(testRun).includes("\u202e"));
+});
+
+socketTest("no student is wrong for the teacher's set-up, and the cause is shown", async (cwd) => {
+  Deno.writeTextFileSync(`${cwd}/class.txt`, "ada .\n");
+  const peers = { name: "peer", copies: 2, command: PEER };
+  const build = { name: "build", ready: { exit: 0 }, log: "none" };
+  const cases: [object[], RegExp][] = [
+    [
+      [{ ...build, command: "sh -c 'echo no tool; exit 1' {scenario}" }, peers],
+      /helper .*"no tool"/,
+    ],
+    [
+      [{ ...build, command: "sh -c 'echo compiling; sleep 600'" }, peers],
+      /didn't exit .*"compiling"/,
+    ],
+    [
+      [{ ...peers, command: "sh -c 'printf Hello; cat'", ready: "Hi" }],
+      /didn't print "Hi" .*"Hello"/,
+    ],
+    [[{ ...peers, command: "no-such-interpreter peer.py" }], /not found: no-such-interpreter/],
+  ];
+  for (const [roles, cause] of cases) {
+    Deno.writeTextFileSync(`${cwd}/roles.json`, JSON.stringify({ roles }));
+    const { all, stderr } = await test(cwd, "--scenario roles.json --timeout 2s --grade class.txt");
+    assert.equal(all("grade")[0].verdict, "inconclusive", stderr);
+    assert.match(all("grade")[0].sentence, cause);
+  }
+});
+
+socketTest("options that contradict each other are refused", async (cwd) => {
+  const chat = "--assignment chat --role peer=x";
+  const cases = {
+    "--assignment chat -- ./chat": /with --role NAME=COMMAND/,
+    "--role peer=x": /needs --assignment or --scenario/,
+    "--print-scenario": /needs an --assignment/,
+    [`${chat} --scenario roles.json`]: /can't be used with --scenario/,
+    [`${chat} --role peer=y`]: /peer is given twice/,
+    [`${chat} --order total`]: /compares the logs only with/,
+    [`${chat} --one-host --cut 0/1@1s-2s`]: /can't be partitioned/,
+    "--assignment multicast --one-host": /roles have several/,
+    "--endless --order reliable -- true": /must include total/,
+  };
+  for (const [args, message] of Object.entries(cases)) {
+    assertRefused(await test(cwd, args), 2, message);
+  }
 });

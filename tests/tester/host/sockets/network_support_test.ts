@@ -15,7 +15,7 @@ const SYSTEMS: [name: string, cause: string, files: object, advice: RegExp][] = 
   ["WSL 2", DENIED, { "/proc/sys/kernel/osrelease": "6.6-microsoft-standard-WSL2" }, /allows/],
   ["Ubuntu 24.04", DENIED, APPARMOR, /sysctl -w kernel.apparmor_restrict_unprivileged_userns=0$/],
   ["Debian 10", DENIED, { "/proc/sys/kernel/unprivileged_userns_clone": "0" }, /clone=1$/],
-  ["Docker", DENIED, DOCKER, /--privileged$/],
+  ["Docker", DENIED, DOCKER, /seccomp=unconfined .*apparmor=.*systempaths=.*untested/],
   ["Docker on Ubuntu", DENIED, { ...DOCKER, ...APPARMOR }, /--privileged, and .* outside it$/],
   ["a kernel without veth", "add a veth pair: Operation not supported", DOCKER, /modprobe veth$/],
   ["Linux 5.10", "syscall: Function not implemented", {}, /Linux 5.12 or later/],

@@ -2,14 +2,16 @@
 
 import { EMPTY_FAULT_PLAN } from "../../../../src/base/fault_plan.ts";
 import { PERFECT_LINK } from "../../../../src/net/emulation/link_spec.ts";
+import { countEntries } from "../../../../src/tester/checkers/sockets/host_logs.ts";
 import { parseScenario } from "../../../../src/tester/cli/sockets/scenario_file.ts";
 import { executeSocketRun } from "../../../../src/tester/host/sockets/socket_run_host.ts";
 import { BOUND_MS } from "../../../waiter.ts";
 
 const DELAY_MS = 20;
 
+/** Takes the roles, or a whole scenario. */
 export async function runRoles(folder, roles, settings = {}, hooks = {}) {
-  const scenario = parseScenario(JSON.stringify({ roles }), "f");
+  const scenario = parseScenario(JSON.stringify(Array.isArray(roles) ? { roles } : roles), "f");
   const { hosts } = scenario;
   const links = hosts.map(() => hosts.map(() => ({ ...PERFECT_LINK, delayMs: DELAY_MS })));
   const decoder = new TextDecoder();
@@ -19,11 +21,15 @@ export async function runRoles(folder, roles, settings = {}, hooks = {}) {
     plan: EMPTY_FAULT_PLAN,
     timeMs: BOUND_MS,
     settleMs: 0,
+    timeoutMs: BOUND_MS,
     readyTimeoutMs: BOUND_MS,
     delayMs: DELAY_MS,
     deliveries: null,
     memoryBytes: 2 ** 30,
-    countEntries: (log) => decoder.decode(log).split("\n").filter(Boolean).length,
+    comparesLogs: true,
+    hasPattern: false,
+    countEntries: (log) => countEntries(log, { source: "output" }),
+    selectText: (log) => decoder.decode(log),
     network: { links, seed: 1, captureFile: null, keepsFlights: true },
     ...settings,
   }, { stop: new AbortController().signal, isTranscribed: true, ...hooks });

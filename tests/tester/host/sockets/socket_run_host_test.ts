@@ -253,6 +253,65 @@ test("a program that fails or exceeds a limit ends the run", async () => {
   }
 });
 
+test("a scenario's files replace or extend the copies, and never the originals", async () => {
+  using folder = new TemporaryFolder();
+  writeFiles(folder, { "lab/own": "a", "other": "b" });
+  Deno.symlinkSync(`${folder}/other`, `${folder}/lab/link`);
+  const files = { own: { append: ["{id}"] }, link: ["c"], "new/{name}": ["d", "e"] };
+  const { logs } = await runRoles(`${folder}/lab`, [
+    shell("cat own link new/*", { copies: 2, files, placeholders: { id: ["7", "8"] } }),
+  ]);
+  assert.deepEqual(logs, ["a\n7\nc\nd\ne\n", "a\n8\nc\nd\ne\n"]);
+  assert.equal(Deno.readTextFileSync(`${folder}/lab/own`), "a");
+  assert.equal(Deno.readTextFileSync(`${folder}/other`), "b");
+});
+
+test("programs on one host share localhost, and each must bind a port of its own", async () => {
+  const udp = "s = socket.socket(type=socket.SOCK_DGRAM)";
+  const ready = { port: "any" };
+  const { logs, network } = await run([
+    python([udp, "s.bind(('127.0.0.1', 7))", "input()"], { ready }),
+    python([udp, "time.sleep(1)", "s.bind(('127.0.0.1', 8))", "print(s.recv(9))"], {
+      name: "slow",
+      hostsOf: "p",
+      ready,
+    }),
+    python([udp, "s.sendto(b'x', ('localhost', 8))", "print(socket.gethostbyname('slow'))"], {
+      name: "last",
+      hostsOf: "p",
+      endsRun: true,
+    }),
+  ], { deliveries: null });
+  assert.deepEqual(logs, ["", "b'x'\n", "10.0.0.1\n"]);
+  assert.deepEqual(network.loopbackPackets.map(Boolean), [true, false, false]);
+});
+
+test("a script sees prompts and stderr, and knows which lines were read", async () => {
+  const { script } = await run({
+    roles: [shell('read a; printf "got $a> "; echo oops >&2; sleep 999')],
+    script: [
+      { host: "p", type: "one" },
+      { check: "log", host: "p", has: ["got one> "], lacks: ["oops"] },
+      { check: "output", host: "p", of: "output", has: ["got one> ", "oops"] },
+      { host: "p", type: "two" },
+    ],
+  }, { comparesLogs: false, timeoutMs: 3000 });
+  assert.deepEqual(script.outcomes.map(({ mismatches }) => mismatches), [[], []]);
+  assert.deepEqual(script.typed.map(({ wasRead }) => wasRead), [true, false]);
+});
+
+testWith("user namespaces and root", has("user namespaces") && has("root"))(
+  "root's programs keep their access to other users' folders",
+  async () => {
+    using folder = new TemporaryFolder();
+    writeFiles(folder, { "home/file": "secret" });
+    Deno.chownSync(`${folder}/home`, 1000, 1000);
+    Deno.chmodSync(`${folder}/home`, 0o700);
+    const { logs } = await runRoles(`${folder}/home`, [shell("cat {scenario}/file")]);
+    assert.deepEqual(logs, ["secret"]);
+  },
+);
+
 test("a missing command is no verdict, and neither is a stopped run", async () => {
   await assert.rejects(run([{ name: "p", command: "./missing" }]), /Command not found/);
   const stop = new AbortController();

@@ -20,9 +20,9 @@ Deno.test("a host needs a name that can resolve to it", () => {
   }
 });
 
-Deno.test("hosts must be distinct, and within the limit", () => {
+Deno.test("hosts must have distinct names, and be within the limit", () => {
   const duplicate = { name: HOST.name.toUpperCase(), address: "192.0.2.2" };
   assert.match(describeInvalidHosts([HOST, duplicate])!, /two hosts have the name/);
-  assert.match(describeInvalidHosts([HOST, { ...HOST, name: "b" }])!, /two hosts have the address/);
+  assert.equal(describeInvalidHosts([HOST, { ...HOST, name: "b" }]), null);
   assert.match(describeInvalidHosts(Array(MAX_HOSTS + 1).fill(HOST))!, /limit of 64/);
 });

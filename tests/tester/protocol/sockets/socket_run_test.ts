@@ -1,41 +1,14 @@
 import assert from "node:assert/strict";
 import { EMPTY_FAULT_PLAN } from "../../../../src/base/fault_plan.ts";
-import { parseScenario } from "../../../../src/tester/cli/sockets/scenario_file.ts";
-import { instantiate } from "../../../../src/tester/protocol/sockets/scenario.ts";
-import { SocketRun } from "../../../../src/tester/protocol/sockets/socket_run.ts";
+import { virtualRun } from "./virtual_run.ts";
 
 const PEERS = { name: "p", copies: 2, command: "p" };
 const SERVER = { name: "s", command: "s", log: "none" };
 
-/** A run in virtual time, in which spawning takes none. One exchange takes 100 ms. */
+const count = (entries, hasRepeats = false) => ({ entries, hasRepeats });
+
 function scene(roles, faults = {}, deliveries: number | null = null) {
-  const scenario = parseScenario(JSON.stringify({ roles }), "f");
-  const actions: string[] = [];
-  const spawning: number[] = [];
-  let now = 0;
-  const run = new SocketRun(instantiate(scenario, { machines: "m", shared: "s" }), {
-    plan: { ...EMPTY_FAULT_PLAN, ...faults },
-    timeMs: 5000,
-    settleMs: 1000,
-    readyTimeoutMs: 2000,
-    delayMs: 25,
-    deliveries,
-  }, {
-    spawn: (id) => spawning.push(id),
-    control: (id, action) => actions.push(`${now} ${action} ${id}`),
-    startClock: () => actions.push(`${now} clock`),
-  });
-  /** Advances to a time, or to the end. Returns the ending and the time. */
-  const until = (time = Infinity) => {
-    for (;;) {
-      run.tick(now);
-      if (spawning.length > 0) run.handleSpawned(spawning.shift()!);
-      else if (run.ending !== null || now === time) return `${run.ending} ${now}`;
-      else now = Math.min(run.deadline, time);
-    }
-  };
-  until(0);
-  return { run, actions, until };
+  return virtualRun({ roles }, { plan: { ...EMPTY_FAULT_PLAN, ...faults }, deliveries });
 }
 
 Deno.test("a role starts after the previous one is ready, and the clock after the last", () => {
@@ -106,8 +79,8 @@ Deno.test("after the final role's exit, a run waits for growing logs, pauses and
 
 Deno.test("a run ends shortly after every live log is complete", () => {
   const { run, until } = scene([PEERS], { crashes: [{ process: 1, atMs: 1000 }] }, 3);
-  run.handleEntryCount(0, 3);
-  run.handleEntryCount(1, 2);
+  run.handleEntryCount(0, count(3));
+  run.handleEntryCount(1, count(2));
   assert.equal(until(), "deliveries 1600");
 });
 
@@ -125,9 +98,52 @@ Deno.test("a fault counts as missed if the logs are already complete", () => {
     cuts: [{ parts: [[0], [1]], fromMs: 60, untilMs: 70 }],
   };
   const { run, until } = scene([PEERS], faults, 3);
-  run.handleEntryCount(0, 3);
-  run.handleEntryCount(1, 3);
+  run.handleEntryCount(0, count(3));
+  run.handleEntryCount(1, count(3));
   assert.equal(until(), "deliveries 600");
   assert.deepEqual(run.missedFaults, { ...EMPTY_FAULT_PLAN, ...faults });
   assert.equal(run.hostState(0), "running");
+});
+
+Deno.test("logs that repeat a text are complete only once they have settled", () => {
+  const { run, until } = scene([PEERS], {}, 4);
+  run.handleEntryCount(0, count(4, true));
+  run.handleEntryCount(1, count(4));
+  assert.equal(until(), "deliveries 1000");
+});
+
+Deno.test("an entry too many ends the wait for duplicates", () => {
+  const { run, until } = scene([PEERS], {}, 4);
+  for (const id of [0, 1]) run.handleEntryCount(id, count(4, true));
+  assert.equal(until(700), "null 700");
+  run.handleEntryCount(1, count(5, true));
+  assert.equal(until(), "deliveries 700");
+});
+
+Deno.test("only a program under test is blamed for its failure", () => {
+  const failure = { sentence: "failed", advice: "Look" };
+  const kindOf = (fields) => {
+    const { run } = scene([{ ...SERVER, ...fields }, PEERS]);
+    run.handleError(0, "end", failure, 0);
+    return run.nodeError!.kind;
+  };
+  const helpers = [
+    "nats-server",
+    "python3 /opt/bin/ada.py",
+    "python3 {scenario}/ada.py",
+    "sh -c x",
+  ];
+  for (const command of helpers) assert.equal(kindOf({ command }), "setUp", command);
+  const own = ["python3 ada.py", "./bin/ada", "java ada", "java -cp lib:bin X", "sh -c 'x ada.py'"];
+  for (const command of own) assert.equal(kindOf({ command }), "end", command);
+  assert.equal(kindOf({ command: "make", ready: { exit: 0 } }), "end");
+  assert.equal(kindOf({ command: "sh {scenario}/run.sh", log: "stdout" }), "end");
+});
+
+Deno.test("a changed prompt and a slow build are errors of the set-up", () => {
+  for (const ready of ["Waiting", { exit: 0 }]) {
+    const { run, until } = scene([{ ...PEERS, ready }]);
+    until();
+    assert.equal(run.nodeError!.kind, "setUp");
+  }
 });

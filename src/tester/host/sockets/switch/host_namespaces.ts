@@ -1,11 +1,13 @@
 /**
- * Gives each host a network namespace and a host name, and connects it to the switch.
+ * Gives each host a network namespace and a host name, and connects it to the switch. Hosts with
+ * the same address share those of the first.
  *
  * Only the calling thread enters a namespace, so everything here is synchronous. The switch's
  * descriptors keep the namespaces alive, even while a host has no process.
  */
 
 import { existsSync } from "node:fs";
+import { countPackets } from "../../../../os/open_files.ts";
 import { cString, systemCall } from "../../../../os/system_call.ts";
 import {
   type Ipv4,
@@ -46,20 +48,23 @@ const O_RDONLY = 0;
 export function createHosts(hosts: readonly VirtualHost[]): HostNamespaces[] {
   const addresses = hosts.map(({ address }) => parseIpv4(address)!);
   disableIpv6();
-  return addresses.map((address, host) => {
-    const index = FIRST_INTERFACE_INDEX + host;
-    const namespaces = createNamespaces(hosts[host]!.name);
-    addVethPair(index, {
-      name: INTERFACE_NAME,
-      index,
-      macAddress: macAddressOf(host),
-      namespace: namespaces.net,
-    });
-    using _restore = saveNetworkNamespace();
-    systemCall("setns", namespaces.net, CLONE_NEWNET);
-    configureHost(index, address, subnetBroadcast(address, addresses));
-    return namespaces;
-  });
+  const byAddress = new Map<Ipv4, HostNamespaces>();
+  return addresses.map((address, host) =>
+    byAddress.getOrInsertComputed(address, () => {
+      const index = FIRST_INTERFACE_INDEX + host;
+      const namespaces = createNamespaces(hosts[host]!.name);
+      addVethPair(index, {
+        name: INTERFACE_NAME,
+        index,
+        macAddress: macAddressOf(host),
+        namespace: namespaces.net,
+      });
+      using _restore = saveNetworkNamespace();
+      systemCall("setns", namespaces.net, CLONE_NEWNET);
+      configureHost(index, address, subnetBroadcast(address, addresses));
+      return namespaces;
+    })
+  );
 }
 
 /** A locally administered address. */
@@ -78,6 +83,12 @@ export function readUdpCounter(
     .filter((line) => line.startsWith("Udp:"))
     .map((line) => line.split(" "));
   return Number(values![names!.indexOf(name)]);
+}
+
+export function countLoopbackPackets({ net }: HostNamespaces): number {
+  using _restore = saveNetworkNamespace();
+  systemCall("setns", net, CLONE_NEWNET);
+  return countPackets("thread-self")!.get("lo")!;
 }
 
 function createNamespaces(hostName: string): HostNamespaces {

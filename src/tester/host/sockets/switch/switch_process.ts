@@ -8,6 +8,7 @@
 import { randomInt } from "node:crypto";
 import { assert } from "../../../../base/assert.ts";
 import { libc, SIG_IGN } from "../../../../os/libc.ts";
+import { machineOf } from "../../../protocol/sockets/addresses.ts";
 import { setUpError } from "../network_support.ts";
 import { CaptureFile } from "./capture_file.ts";
 import {
@@ -18,7 +19,12 @@ import {
   type SwitchCommand,
   type SwitchReply,
 } from "./control_messages.ts";
-import { createHosts, readUdpCounter } from "./host_namespaces.ts";
+import {
+  countLoopbackPackets,
+  createHosts,
+  type HostNamespaces,
+  readUdpCounter,
+} from "./host_namespaces.ts";
 import { mountProc, mountReadOnlyRoot, mountResolverFiles } from "./mounts.ts";
 import { SwitchHost } from "./switch_host.ts";
 
@@ -50,10 +56,13 @@ function serve(settings: NetworkSettings, commands: Iterable<SwitchCommand>): vo
     host.startClock(command.cuts);
     host.runUntilInput();
   }
+  const readCounters = (read: (namespaces: HostNamespaces) => number): number[] =>
+    opened.namespaces.map((each, i) => machineOf(settings.hosts, i) === i ? read(each) : 0);
   const record = {
-    ...host.close(opened.namespaces.map((each) => readUdpCounter(each, "InDatagrams"))),
+    ...host.close(readCounters((each) => readUdpCounter(each, "InDatagrams"))),
     hitCaptureLimit: capture?.hitLimit ?? false,
-    receiveBufferDrops: opened.namespaces.map((each) => readUdpCounter(each, "RcvbufErrors")),
+    receiveBufferDrops: readCounters((each) => readUdpCounter(each, "RcvbufErrors")),
+    loopbackPackets: readCounters(countLoopbackPackets),
   };
   for (const message of host.flights.finish()) write(message);
   reply({ kind: "closed", record });

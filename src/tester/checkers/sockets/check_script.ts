@@ -1,0 +1,137 @@
+/**
+ * Turns the outcomes of a script's steps into a finding for each named check.
+ *
+ * Teachers give partial credit by these findings, so one bug should fail one check. If a word is
+ * missing or a log has stalled, the first check fails, and later ones that need it are inconclusive.
+ */
+
+import { CHECK_PREFIX } from "../../../base/property_title.ts";
+import { displayEntry, quoteEntry } from "../../../history/entry_text.ts";
+import type { Finding } from "../../history/run_history.ts";
+import type { CheckOutcome, CheckStep, Mismatch } from "../../history/sockets/socket_history.ts";
+import { createFinding, inconclusiveFinding } from "../finding.ts";
+import type { LoggedRun } from "./host_logs.ts";
+import { explainCauses, joinHints } from "./socket_advice.ts";
+
+const MAX_SHOWN_LINES = 12;
+
+const PATTERN_ADVICE = "If some lines are debug output, select the others with --pattern";
+
+export function checkScript(run: LoggedRun): Finding[] {
+  const findings = run.script.steps.flatMap((step, index) =>
+    step.kind === "check" ? judgeStep(run, step, index) : []
+  );
+  return [...Map.groupBy(findings, ({ property }) => property).values()].map((steps) =>
+    steps.find(({ outcome }) => outcome === "violated") ??
+      steps.find(({ outcome }) => outcome === "inconclusive") ?? steps[0]!
+  );
+}
+
+function judgeStep(run: LoggedRun, step: CheckStep, index: number): Finding {
+  const { programs, outcomes } = run.script;
+  const labels = step.programs.map((program) => programs[program]!.label);
+  const property = {
+    property: CHECK_PREFIX + step.name,
+    description: `Expected at ${labels.join(", ")}: ${describeExpectation(step)}`,
+  };
+  const outcome = outcomes.find((each) => each.step === index);
+  if (outcome === undefined) return inconclusiveFinding(property, "some checks weren't reached");
+  const earlier = outcomes.filter((each) => each.step < index)
+    .flatMap(({ mismatches }) => mismatches);
+  const mismatch = outcome.mismatches.find((each) => !isKnown(each, earlier));
+  if (mismatch === undefined) {
+    // A log that has stalled before would stop growing without any cause.
+    const stall = earlier.find(({ kind, program }) =>
+      step.grows === false && kind === "stalled" && step.programs.includes(program)
+    );
+    const obstacle = outcome.mismatches[0] ?? stall;
+    if (obstacle === undefined) return createFinding(property, null);
+    const reason = describeMismatch(run, step, obstacle);
+    return inconclusiveFinding(property, `"${step.name}" can't be checked, because ${reason}`);
+  }
+  const { host } = programs[mismatch.program]!;
+  const mayBeDebugOutput = !["missing", "stalled"].includes(mismatch.kind) &&
+    run.hosts[host]!.log?.lineTimes && run.claims.pattern === undefined;
+  const finding = createFinding(property, {
+    sentence: describeMismatch(run, step, mismatch),
+    advice: joinHints([explainCauses(run), mayBeDebugOutput ? PATTERN_ADVICE : null]),
+    requests: [],
+    nodes: [host],
+    at: outcome.at,
+  });
+  const logLines = mismatch.text.split(/[\r\n]+/).filter((line) => line.trim() !== "");
+  const details = [
+    ...section("Typed", listTypedLines(run, outcome, mismatch)),
+    `${property.description}.`,
+    ...section(`${nameText(run, step, mismatch.program)} had`, narrowDown(logLines, mismatch)),
+  ];
+  return { ...finding, details };
+}
+
+/** Whether earlier checks have failed on the same missing words, or on the same stalled log. */
+function isKnown({ kind, program, words }: Mismatch, earlier: readonly Mismatch[]): boolean {
+  const alike = earlier.filter((each) => each.kind === kind && each.program === program);
+  if (kind === "stalled") return alike.length > 0;
+  return kind === "missing" && words.every((word) => alike.some((m) => m.words.includes(word)));
+}
+
+function nameText({ script }: LoggedRun, { source }: CheckStep, program: number): string {
+  return `${script.programs[program]!.label}'s ${source}`;
+}
+
+function listWords(words: readonly string[]): string {
+  return words.map(quoteEntry).join(", ");
+}
+
+function describeExpectation({ has, once, inOrder, sameOrder, lacks, grows }: CheckStep): string {
+  if (grows !== null) return grows ? "more output" : "no more output";
+  return [
+    has.length > 0 && listWords(has),
+    once.length > 0 && `${listWords(once)} exactly once`,
+    inOrder.length > 0 && `${listWords(inOrder)} in this order`,
+    sameOrder.length > 0 && `${listWords(sameOrder)} in the same order everywhere`,
+    lacks.length > 0 && `not ${listWords(lacks)}`,
+  ].filter(Boolean).join("; ");
+}
+
+function describeMismatch(run: LoggedRun, step: CheckStep, mismatch: Mismatch): string {
+  const { kind, program, words } = mismatch;
+  const order = words.map(quoteEntry).join(" before ");
+  const predicates: Readonly<Record<Mismatch["kind"], string>> = {
+    missing: `lacks ${listWords(words)}`,
+    repeated: `has ${listWords(words)} more than once`,
+    forbidden: `has ${listWords(words)}`,
+    order: `has ${order}`,
+    sameOrder: `has ${order}, unlike ${nameText(run, step, step.programs[0]!)}`,
+    stalled: "didn't grow",
+    growing: "kept growing",
+  };
+  return `${nameText(run, step, program)} ${predicates[kind]}`;
+}
+
+/** Starts after the last check before a mismatched word was typed, or else before this check. */
+function listTypedLines(run: LoggedRun, outcome: CheckOutcome, mismatch: Mismatch): string[] {
+  const { outcomes, programs } = run.script;
+  const typed = run.script.typed.filter(({ step }) => step < outcome.step);
+  const origin = typed.find(({ text }) => mentions(text, mismatch)) ?? typed.at(-1);
+  const start = outcomes.findLast(({ step }) => step < (origin?.step ?? 0))?.step ?? -1;
+  return typed.filter(({ step }) => step > start).map(({ program, text, wasRead }) =>
+    `at ${programs[program]!.label}: ${text}${wasRead ? "" : " (not read)"}`
+  );
+}
+
+/** Of a long log, keeps the lines with the mismatched words. */
+function narrowDown(lines: readonly string[], mismatch: Mismatch): readonly string[] {
+  const relevant = lines.filter((line) => mentions(line, mismatch));
+  return lines.length > MAX_SHOWN_LINES && relevant.length > 0 ? ["...", ...relevant] : lines;
+}
+
+function mentions(text: string, { words }: Mismatch): boolean {
+  return words.some((word) => text.includes(word));
+}
+
+function section(heading: string, lines: readonly string[]): string[] {
+  if (lines.length === 0) return [`${heading}: nothing.`];
+  const shown = lines.length > MAX_SHOWN_LINES ? ["...", ...lines.slice(-MAX_SHOWN_LINES)] : lines;
+  return [`${heading}:`, ...shown.map((line) => `  ${displayEntry(line)}`)];
+}

@@ -1,0 +1,173 @@
+/** Reads the `script` of a scenario. The files in `assignments` are examples. */
+
+import { indicesWhere } from "../../../base/indices.ts";
+import { plural } from "../../../base/plural.ts";
+import type { JsonValue } from "../../../cli/config_files/json_value.ts";
+import { nameList, quote } from "../../../cli/quote.ts";
+import { withErrorLocation } from "../../../os/files.ts";
+import { parseDuration } from "../../../os/parse_quantity.ts";
+import {
+  type CheckStep,
+  type Copy,
+  listCopies,
+  PLACEHOLDER,
+  type Role,
+  STANDARD_PLACEHOLDERS,
+  type Step,
+  type TextSource,
+} from "../../host/sockets/socket_run_host.ts";
+
+/** A terminal holds 4,095 bytes of a line, and a character takes up to three. */
+const MAX_LINE_LENGTH = 1000;
+const MAX_STEPS = 1000;
+const MAX_WORDS = 1000;
+const MAX_NAME_LENGTH = 60;
+const MAX_WAIT_MS = 3_600_000;
+
+const WORD_KEYS = ["has", "once", "inOrder", "sameOrder", "lacks"] as const;
+
+/** @throws {SyntaxError} with file and line. */
+export function parseScript(list: JsonValue, roles: readonly Role[]): Step[] {
+  const values = list.array();
+  if (values.length > MAX_STEPS) throw list.error(`a script may have ${plural(MAX_STEPS, "step")}`);
+  const parser = new StepParser(listCopies(roles));
+  return values.map((value) => parser.parse(value));
+}
+
+export function parseLine(value: JsonValue): string {
+  const line = value.string();
+  if (line.length <= MAX_LINE_LENGTH && !/(?!\t)\p{Cc}/u.test(line)) return line;
+  throw value.expected(`one line of up to ${plural(MAX_LINE_LENGTH, "printable character")}`);
+}
+
+/** Parses the steps of one script, in their order. */
+class StepParser {
+  readonly #copies: readonly Copy[];
+  readonly #stopped = new Set<number>();
+  readonly #words = new Set<string>();
+
+  constructor(copies: readonly Copy[]) {
+    this.#copies = copies;
+  }
+
+  parse(value: JsonValue): Step {
+    const keys = value.members();
+    if (keys.has("check")) return this.#parseCheck(value);
+    if (keys.has("type")) return this.#parseType(value);
+    if (keys.has("wait")) return parseWait(value);
+    if (!keys.has("stop")) throw value.error(`a step needs "type", "wait", "stop" or "check"`);
+    const programs = this.#parsePrograms(value.object(["stop"]).stop);
+    for (const program of programs) this.#stopped.add(program);
+    return { kind: "stop", programs };
+  }
+
+  #parseType(value: JsonValue): Step {
+    const { host, type } = value.object(["host", "type"]);
+    const texts = (type.type === "Array" ? type.array() : [type]).map(parseLine);
+    if (texts.length === 0) throw type.expected("a line");
+    const lines = this.#parsePrograms(host).flatMap((program) => {
+      const { role, name } = this.#copies[program]!;
+      if (this.#stopped.has(program)) throw host.error(`${name} has been stopped`);
+      for (const [placeholder, key] of texts.join("\n").matchAll(PLACEHOLDER)) {
+        if (STANDARD_PLACEHOLDERS.includes(key!) || role.placeholders.has(key!)) continue;
+        throw type.error(`role ${role.name} has no placeholder ${placeholder}`);
+      }
+      return texts.map((text) => ({ program, text }));
+    });
+    return { kind: "type", lines };
+  }
+
+  #parseCheck(value: JsonValue): CheckStep {
+    const fields = value.object(["check", "host"], ["of", "grows", ...WORD_KEYS]);
+    const check: CheckStep = {
+      kind: "check",
+      name: parseCheckName(fields.check),
+      programs: this.#parsePrograms(fields.host),
+      source: fields.of === undefined ? "log" : parseSource(fields.of),
+      grows: fields.grows?.boolean() ?? null,
+      has: this.#parseWords(fields.has, 1),
+      once: this.#parseWords(fields.once, 1),
+      inOrder: this.#parseWords(fields.inOrder, 2),
+      sameOrder: this.#parseWords(fields.sameOrder, 2),
+      lacks: this.#parseWords(fields.lacks, 1),
+    };
+    const problem = this.#describeProblem(check);
+    if (problem !== null) throw value.error(problem);
+    return check;
+  }
+
+  #describeProblem(check: CheckStep): string | null {
+    const { programs, source, grows, sameOrder, lacks } = check;
+    if (WORD_KEYS.some((key) => check[key].length > 0) === (grows !== null)) {
+      return `a check needs either "grows", or words in ${WORD_KEYS.join(", ")}`;
+    }
+    if (sameOrder.length > 0 && programs.length < 2) return "sameOrder needs two hosts or more";
+    const required = WORD_KEYS.flatMap((key) => key === "lacks" ? [] : check[key]);
+    const contradiction = lacks.find((word) => required.includes(word));
+    if (contradiction !== undefined) return `${quote(contradiction)} is required and forbidden`;
+    const unlogged = programs.map((program) => this.#copies[program]!.role)
+      .find(({ log }) => log === null);
+    return source === "log" && unlogged !== undefined
+      ? `role ${unlogged.name} has no log: to check what it prints, add of: "output"`
+      : null;
+  }
+
+  #parseWords(list: JsonValue | undefined, minCount: number): string[] {
+    if (list === undefined) return [];
+    const words = list.array().map((value) => this.#parseWord(value));
+    if (words.length >= minCount && new Set(words).size === words.length) return words;
+    throw list.expected(`at least ${plural(minCount, "word")}, all different`);
+  }
+
+  /** A word is searched for anywhere, so "m1" would also be found in "m10". */
+  #parseWord(value: JsonValue): string {
+    const word = parseLine(value);
+    if (this.#words.has(word)) return word;
+    if (word.trim() === "" || word.search(PLACEHOLDER) >= 0) {
+      throw value.expected("a word without placeholders");
+    }
+    const other = this.#words.values().find((each) => each.includes(word) || word.includes(each));
+    if (other !== undefined) {
+      throw value.error(`one of ${quote(other)} and ${quote(word)} would be found in the other`);
+    }
+    if (this.#words.add(word).size <= MAX_WORDS) return word;
+    throw value.error(`a script may check ${plural(MAX_WORDS, "different word")}`);
+  }
+
+  /** A role stands for all its copies. A host stands for its program with a log, or else its last. */
+  #parsePrograms(value: JsonValue): number[] {
+    const copies = this.#copies;
+    const programs = (value.type === "Array" ? value.array() : [value]).flatMap((item) => {
+      const ofRole = indicesWhere(copies, ({ role }) => role.name === item.string());
+      if (ofRole.length > 0) return ofRole;
+      const onHost = indicesWhere(copies, ({ name }) => name === item.string());
+      const program = onHost.find((each) => copies[each]!.role.log !== null) ?? onHost.at(-1);
+      if (program !== undefined) return program;
+      const names = new Set(copies.flatMap(({ role, name }) => [role.name, name]));
+      throw item.expected(`a role or a host: ${nameList([...names])}`);
+    });
+    if (programs.length === 0) throw value.expected("a role or a host");
+    return [...new Set(programs)];
+  }
+}
+
+function parseWait(value: JsonValue): Step {
+  const { wait } = value.object(["wait"]);
+  if (wait.type !== "String") throw wait.expected('a duration such as "2s"');
+  const text = wait.string();
+  const durationMs = withErrorLocation(wait.location, () => parseDuration(text));
+  if (durationMs > MAX_WAIT_MS) throw wait.expected("at most an hour");
+  return { kind: "wait", durationMs };
+}
+
+function parseCheckName(value: JsonValue): string {
+  const name = value.string().trim();
+  if (name !== "" && name.length <= MAX_NAME_LENGTH && !/\p{C}/u.test(name)) return name;
+  throw value.expected(`a name of up to ${plural(MAX_NAME_LENGTH, "printable character")}`);
+}
+
+function parseSource(value: JsonValue): TextSource {
+  const source = value.string();
+  if (source === "log" || source === "output") return source;
+  throw value.expected('"log" or "output"');
+}

@@ -1,0 +1,117 @@
+/**
+ * A scenario's script: what is typed at the programs, and what their logs must then have.
+ *
+ * Programs are identified by their position in the list of instances.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+
+/** A `type` step types all its lines at the same moment. A `stop` lasts for the rest of the run. */
+export type Step =
+  | { readonly kind: "type"; readonly lines: readonly ProgramText[] }
+  | { readonly kind: "wait"; readonly durationMs: Millis }
+  | { readonly kind: "stop"; readonly programs: readonly number[] }
+  | CheckStep;
+
+/** A program's log, or all that it has printed on stdout and stderr. */
+export type TextSource = "log" | "output";
+
+/**
+ * Several steps may have one name, and that check passes if they all do. A word is found anywhere,
+ * so the format of a log doesn't matter. All words except those of `lacks` must be there.
+ */
+export interface CheckStep {
+  readonly kind: "check";
+  readonly name: string;
+  readonly programs: readonly number[];
+  readonly source: TextSource;
+  /** Whether each text must grow, or all must stop growing. Null if the step has words instead. */
+  readonly grows: boolean | null;
+  readonly has: readonly string[];
+  readonly once: readonly string[];
+  readonly inOrder: readonly string[];
+  readonly sameOrder: readonly string[];
+  readonly lacks: readonly string[];
+}
+
+export interface ProgramText {
+  readonly program: number;
+  readonly text: string;
+}
+
+/** How a program's text fails a check. */
+export interface Mismatch extends ProgramText {
+  readonly kind:
+    | "repeated"
+    | "forbidden"
+    | "order"
+    | "sameOrder"
+    | "missing"
+    | "stalled"
+    | "growing";
+  /** The words concerned. For an order, they are two, in the order of this text. */
+  readonly words: readonly string[];
+}
+
+export interface TypedLine extends ProgramText {
+  /** The position of its step. */
+  readonly step: number;
+  /** Whether the program read the line before the next step began. */
+  readonly wasRead: boolean;
+}
+
+export interface CheckOutcome {
+  readonly step: number;
+  readonly at: Millis;
+  /** Empty if the step passed. */
+  readonly mismatches: readonly Mismatch[];
+}
+
+export interface ScriptRecord {
+  readonly steps: readonly Step[];
+  /** The label and the host of each program. */
+  readonly programs: readonly { readonly label: string; readonly host: number }[];
+  readonly typed: readonly TypedLine[];
+  /** Of the checks that were reached. */
+  readonly outcomes: readonly CheckOutcome[];
+}
+
+/** Returns each way in which a text fails a check of words. Missing words come last. */
+export function findMismatches(check: CheckStep, texts: readonly ProgramText[]): Mismatch[] {
+  const { has, once, inOrder, sameOrder, lacks } = check;
+  // A program may echo a line when it is typed, so its last occurrence is the delivery.
+  const deliveryOrder = (text: string) => sortBy(sameOrder, (word) => text.lastIndexOf(word));
+  const commonOrder = deliveryOrder(texts[0]!.text);
+  const required = [...new Set([...has, ...once, ...inOrder, ...sameOrder])];
+  const mismatches = texts.flatMap(({ program, text }) => {
+    const wordsByKind: readonly (readonly [Mismatch["kind"], readonly string[]])[] = [
+      ["repeated", once.filter((word) => text.indexOf(word) < text.lastIndexOf(word))],
+      ["forbidden", lacks.filter((word) => text.includes(word))],
+      ["order", findInversion(sortBy(inOrder, (word) => text.indexOf(word)), inOrder)],
+      ["sameOrder", findInversion(deliveryOrder(text), commonOrder)],
+      ["missing", required.filter((word) => !text.includes(word))],
+    ];
+    return wordsByKind.flatMap(([kind, words]) =>
+      words.length === 0 ? [] : { kind, words, program, text }
+    );
+  });
+  return mismatches.sort((a, b) => Number(a.kind === "missing") - Number(b.kind === "missing"));
+}
+
+/** Sorts words by their positions, and leaves out those that have none. */
+function sortBy(words: readonly string[], positionOf: (word: string) => number): string[] {
+  return words.map((word) => ({ word, position: positionOf(word) }))
+    .filter(({ position }) => position >= 0)
+    .sort((a, b) => a.position - b.position)
+    .map(({ word }) => word);
+}
+
+/** Returns two words that `actual` has in another order than `expected`, or none. */
+function findInversion(actual: readonly string[], expected: readonly string[]): string[] {
+  const ranks = new Map(expected.map((word, rank) => [word, rank]));
+  const common = actual.filter((word) => ranks.has(word));
+  const second = common.findIndex((word, i) =>
+    i > 0 && ranks.get(word)! < ranks.get(common[i - 1]!)!
+  );
+  return second < 0 ? [] : common.slice(second - 1, second + 1);
+}

@@ -1,0 +1,227 @@
+/**
+ * Performs a script, one step after the other. The caller calls `tick` at the `deadline`.
+ *
+ * Programs don't say when they have finished a command, and a fixed pause is too short on a busy
+ * machine. So a step waits for what it expects: a typed line until it has been read and the
+ * programs are quiet again, and a check until its words are there. Each wait has a limit.
+ */
+
+import { briefJson } from "../../../base/json_text.ts";
+import type { Millis } from "../../../base/process.ts";
+import type { Diagnostic } from "../replies.ts";
+import {
+  type CheckOutcome,
+  type CheckStep,
+  findMismatches,
+  type Mismatch,
+  type ProgramText,
+  type Step,
+  type TextSource,
+  type TypedLine,
+} from "./script.ts";
+
+export interface ScriptRules {
+  /** How long a program may take to read a line, or to meet a check. */
+  readonly timeoutMs: Millis;
+  /** How long a role may take to get ready, and a program to read its first line. */
+  readonly readyTimeoutMs: Millis;
+  /** The longest delay of a link. */
+  readonly delayMs: Millis;
+}
+
+/** What a script does to the programs, and what it sees of them. */
+export interface ScriptedPrograms {
+  type(program: number, line: string): void;
+  stop(program: number): void;
+  /** Ends the run, because the script doesn't fit this program. */
+  reject(program: number, diagnostic: Diagnostic): void;
+  /** Whether its log is a file, or is selected by a pattern. Either may be the wrong one. */
+  hasIndirectLog(program: number): boolean;
+  hasUnreadInput(program: number): boolean;
+  read(program: number, source: TextSource): string;
+  /** A number that changes whenever a host sends or receives a packet. */
+  countPackets(): number;
+  /** Whether some program is running on a processor, or waiting for one. */
+  isAnyRunnable(): boolean;
+}
+
+/** Each `yield` waits for the next poll. */
+type Waiting<Result = void> = Generator<void, Result, void>;
+
+const POLL_INTERVAL_MS = 50;
+
+/** A program may sleep before it sends. After this time, a line is taken to cause no packet. */
+const MAX_REACTION_MS = 3000;
+
+/** The programs are quiet after this time plus a round trip without a packet or a computation. */
+const QUIET_MS = 500;
+
+/**
+ * Programs with heartbeats or busy loops are never quiet, so a step waits at most this long, plus
+ * `MAX_SETTLING_DELAYS` link delays. A higher limit makes their runs slower.
+ */
+const MAX_SETTLING_MS = 1200;
+const MAX_SETTLING_DELAYS = 8;
+
+export class ScriptRun {
+  readonly typed: TypedLine[] = [];
+  readonly outcomes: CheckOutcome[] = [];
+  /** Infinity until the last step is over. */
+  endedAt: Millis = Infinity;
+  deadline: Millis = 0;
+  readonly #rules: ScriptRules;
+  readonly #programs: ScriptedPrograms;
+  readonly #remainingSteps: Waiting;
+  /** The programs that have read a line. */
+  readonly #readers = new Set<number>();
+  #now: Millis = 0;
+  #packetCount = 0;
+  #lastPacketAt: Millis = -Infinity;
+  #lastRunnableAt: Millis = -Infinity;
+  /** From when the next check's timeout counts. Failed checks in a row share one. */
+  #expectedSince: Millis = 0;
+
+  constructor(steps: readonly Step[], rules: ScriptRules, programs: ScriptedPrograms) {
+    this.#rules = rules;
+    this.#programs = programs;
+    this.#remainingSteps = this.#perform(steps);
+  }
+
+  tick(now: Millis): void {
+    if (now < this.deadline) return;
+    this.#now = now;
+    const packetCount = this.#programs.countPackets();
+    if (packetCount !== this.#packetCount) this.#lastPacketAt = now;
+    this.#packetCount = packetCount;
+    if (this.#programs.isAnyRunnable()) this.#lastRunnableAt = now;
+    if (this.#remainingSteps.next().done) this.endedAt = now;
+    this.deadline = this.endedAt === Infinity ? now + POLL_INTERVAL_MS : Infinity;
+  }
+
+  *#perform(steps: readonly Step[]): Waiting {
+    yield* this.#settle();
+    this.#expectedSince = this.#now;
+    for (const [index, step] of steps.entries()) {
+      switch (step.kind) {
+        case "type":
+          yield* this.#type(step.lines, index);
+          break;
+        case "wait":
+          yield* this.#until(() => false, this.#now + step.durationMs);
+          this.#expectedSince = this.#now;
+          break;
+        case "stop":
+          for (const program of step.programs) this.#programs.stop(program);
+          break;
+        case "check":
+          yield* this.#check(step, index);
+          break;
+      }
+    }
+  }
+
+  *#type(lines: readonly ProgramText[], step: number): Waiting {
+    const { timeoutMs, readyTimeoutMs } = this.#rules;
+    const hasRead = (program: number): boolean => !this.#programs.hasUnreadInput(program);
+    const programs = lines.map(({ program }) => program);
+    const starting = programs.filter((program) => !this.#readers.has(program));
+    // A program that hangs has already been waited for.
+    const awaited = programs.filter((program) => starting.includes(program) || hasRead(program));
+    const typedAt = this.#now;
+    const waitMs = starting.length > 0 ? readyTimeoutMs : timeoutMs;
+    for (const { program, text } of lines) this.#programs.type(program, text);
+    yield* this.#until(() => awaited.every(hasRead), typedAt + waitMs);
+    for (const { program, text } of lines) {
+      this.typed.push({ program, text, step, wasRead: hasRead(program) });
+      if (hasRead(program)) this.#readers.add(program);
+      if (this.#readers.has(program)) continue;
+      this.#programs.reject(program, {
+        sentence: `didn't read its first typed line, ${briefJson(text)}, within ${waitMs / 1000} s`,
+        advice: "Does it take commands on stdin? If the program is just slow, increase --timeout",
+      });
+    }
+    this.#expectedSince = this.#now;
+    const hasReacted = (): boolean => this.#lastPacketAt > typedAt || !programs.some(hasRead);
+    yield* this.#until(hasReacted, this.#now + MAX_REACTION_MS);
+    yield* this.#settle();
+  }
+
+  *#check(check: CheckStep, step: number): Waiting {
+    const mismatches = check.grows === null
+      ? yield* this.#awaitWords(check)
+      : check.grows
+      ? yield* this.#awaitGrowth(check)
+      : yield* this.#awaitPause(check);
+    if (this.#mayReadWrongLogs(check, mismatches)) {
+      this.#programs.reject(check.programs[0]!, {
+        sentence: `had an empty log at the first check, ${briefJson(check.name)}`,
+        advice: `Does it flush each message to the role's "log", and does any --pattern fit? ` +
+          "Programs that use localhost need --one-host",
+      });
+      return yield; // The run is over, so this is never resumed.
+    }
+    this.outcomes.push({ step, at: this.#now, mismatches });
+    if (mismatches.length === 0) this.#expectedSince = this.#now;
+  }
+
+  /** Whether the first check found only empty logs, for which the scenario may be to blame. */
+  #mayReadWrongLogs({ source, programs }: CheckStep, mismatches: readonly Mismatch[]): boolean {
+    const emptyLogs = mismatches.filter(({ program, text }) =>
+      text === "" && this.#programs.hasIndirectLog(program)
+    );
+    return this.outcomes.length === 0 && source === "log" && emptyLogs.length === programs.length;
+  }
+
+  *#awaitWords(check: CheckStep): Waiting<Mismatch[]> {
+    const findAll = (): Mismatch[] => findMismatches(check, this.#read(check));
+    const mayResolve = ({ kind }: Mismatch): boolean => kind === "missing" || kind === "sameOrder";
+    const isDecided = (): boolean => !findAll().some(mayResolve);
+    const deadline = this.#expectedSince + this.#rules.timeoutMs;
+    // If the words had to be waited for, a duplicate may be right behind them.
+    if (!isDecided() && (yield* this.#until(isDecided, deadline))) yield* this.#settle();
+    return findAll();
+  }
+
+  *#awaitGrowth(check: CheckStep): Waiting<Mismatch[]> {
+    const before = this.#read(check);
+    const findStalled = (): ProgramText[] =>
+      this.#read(check).filter(({ text }, i) => text.length <= before[i]!.text.length);
+    yield* this.#until(() => findStalled().length === 0, this.#now + this.#rules.timeoutMs);
+    return findStalled().map((each) => ({ ...each, kind: "stalled", words: [] }));
+  }
+
+  /** Within the timeout, the texts must begin a pause that lasts as long as growth may take. */
+  *#awaitPause(check: CheckStep): Waiting<Mismatch[]> {
+    const { timeoutMs } = this.#rules;
+    const lastGrowthAllowedAt = this.#now + timeoutMs;
+    for (;;) {
+      const before = this.#read(check);
+      const findGrown = (): ProgramText[] =>
+        this.#read(check).filter(({ text }, i) => text.length > before[i]!.text.length);
+      if (!(yield* this.#until(() => findGrown().length > 0, this.#now + timeoutMs))) return [];
+      if (this.#now <= lastGrowthAllowedAt) continue;
+      return findGrown().map((each) => ({ ...each, kind: "growing", words: [] }));
+    }
+  }
+
+  *#settle(): Waiting {
+    const { delayMs } = this.#rules;
+    const startedAt = this.#now;
+    const activeAt = (): Millis => Math.max(startedAt, this.#lastPacketAt, this.#lastRunnableAt);
+    const isQuiet = (): boolean => this.#now - activeAt() >= QUIET_MS + 2 * delayMs;
+    yield* this.#until(isQuiet, startedAt + MAX_SETTLING_MS + MAX_SETTLING_DELAYS * delayMs);
+  }
+
+  /** Returns whether the condition came true by the deadline. */
+  *#until(condition: () => boolean, deadline: Millis): Waiting<boolean> {
+    while (!condition()) {
+      if (this.#now >= deadline) return false;
+      yield;
+    }
+    return true;
+  }
+
+  #read({ programs, source }: CheckStep): ProgramText[] {
+    return programs.map((program) => ({ program, text: this.#programs.read(program, source) }));
+  }
+}

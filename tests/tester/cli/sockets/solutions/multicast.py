@@ -1,0 +1,77 @@
+"""Ordered multicast, with the original assignment's roles: `multicast.py ROLE [BUG]`.
+
+The first peer is the sequencer.
+"""
+
+import json
+import socket
+import sys
+from urllib.request import urlopen
+
+import constMP
+
+role, *bugs = sys.argv[1:]
+MANAGER = (constMP.GROUPMNGR_ADDR, 5680)
+PEER_PORT = 6789
+sock = socket.socket(type=socket.SOCK_DGRAM)
+
+
+def send(message, hosts):
+    for host in hosts:
+        sock.sendto(json.dumps(message).encode(), (host, PEER_PORT))
+
+
+def receive():
+    return json.loads(sock.recv(9999))
+
+
+def call_manager(address):
+    sock.sendto(json.dumps(address).encode(), MANAGER)
+    return receive()
+
+
+def manage():
+    sock.bind(("", MANAGER[1]))
+    peers = []
+    while True:
+        data, client = sock.recvfrom(99)
+        if address := json.loads(data):
+            peers.append(address)
+        sock.sendto(json.dumps(peers).encode(), client)
+
+
+def start_peers():
+    peers = call_manager(None)
+    send(["start", int(input()), peers], peers)
+
+
+def run_peer():
+    sock.bind(("", PEER_PORT))
+    address = urlopen("https://api.ipify.org").read().decode()
+    call_manager(address)
+    print("Waiting for signal")
+    early = []
+    while (message := receive())[0] != "start":
+        early.append(message)
+    _, count, peers = message
+    texts = [f"message {number} of {address}" for number in range(count)]
+    for text in texts:
+        send(["new", text], peers[:1])
+    log = []
+    while len(log) < count * constMP.N:
+        kind, text = early.pop(0) if early else receive()
+        if kind == "new":
+            send(["ordered", text], peers)
+        else:
+            log.append(text)
+    if "own-first" in bugs:
+        log.sort(key=lambda text: text not in texts)
+    if address == peers[1] and "duplicates" in bugs:
+        log.append(log[0])
+    if address == peers[1] and "loses-one" in bugs:
+        log.pop()
+    with open("logfile0.log", "w") as file:
+        file.write("\n".join(log))
+
+
+{"manager": manage, "peer": run_peer, "server": start_peers}[role]()

@@ -1,0 +1,146 @@
+import assert from "node:assert/strict";
+import { EMPTY_FAULT_PLAN } from "../../../../src/base/fault_plan.ts";
+import { findMismatches } from "../../../../src/tester/protocol/sockets/script.ts";
+import { virtualRun } from "./virtual_run.ts";
+
+const PEERS = { name: "p", copies: 2, command: "p" };
+const TWO_LINES = [{ host: "p0", type: "a" }, { host: "p1", type: "b" }];
+
+/** The programs are quiet after 550 ms, and a step waits for that for at most 1,400 ms. */
+function scene(script, rules = {}, role = {}) {
+  const run = virtualRun({ roles: [{ ...PEERS, ...role }], script }, rules);
+  return {
+    ...run,
+    typed: () => run.actions.filter((action) => action.includes("type")),
+    outcomes: () =>
+      run.run.scriptRecord.outcomes.map(({ at, mismatches }) =>
+        [at, ...mismatches.map(({ kind, program }) => `${kind} ${program}`)].join(" ")
+      ),
+  };
+}
+
+Deno.test("a script starts once all programs are ready, and types at a role's copies at once", () => {
+  const { run, until, typed } = scene([{ host: "p", type: ["{name}", "b"] }], {}, { ready: "up" });
+  run.handleReady(0);
+  until(1000);
+  run.handleReady(1);
+  until();
+  assert.deepEqual(typed(), ["1550 type 0 p0", "1550 type 0 b", "1550 type 1 p1", "1550 type 1 b"]);
+});
+
+Deno.test("the next line waits for quiet traffic and idle programs, up to a limit", () => {
+  const secondLineAt = (act) => {
+    const { until, programs, typed } = scene(TWO_LINES);
+    until(Infinity, (now) => now > 550 && act(programs, now));
+    return parseInt(typed()[1]);
+  };
+  assert.equal(secondLineAt((programs) => programs.packets = 1), 1150);
+  assert.equal(secondLineAt((programs, now) => programs.packets = Math.min(now, 900)), 1450);
+  assert.equal(secondLineAt((programs, now) => programs.packets = Number(now >= 3000)), 3550);
+  const isStarved = (programs, now) =>
+    Object.assign(programs, { packets: 1, isRunnable: now <= 1000 });
+  assert.equal(secondLineAt(isStarved), 1550);
+  assert.equal(secondLineAt((programs) => programs.packets++), 2000);
+  assert.equal(secondLineAt(() => {}), 4100);
+});
+
+Deno.test("a program that never reads is an error of the set-up", () => {
+  const { run, until, programs, typed } = scene(TWO_LINES);
+  programs.deaf.add(0);
+  assert.equal(until(), "error 2550");
+  assert.deepEqual([run.nodeError!.kind, typed().length], ["setUp", 1]);
+});
+
+Deno.test("a program that stops reading is waited for once", () => {
+  const { run, until, programs, typed } = scene(
+    ["a", "b", "c", "d"].map((type) => ({ host: "p0", type })),
+  );
+  programs.onLine = (id, line) => line === "b" && programs.deaf.add(id);
+  until();
+  assert.deepEqual(typed().map((action) => parseInt(action)), [550, 4100, 6150, 6700]);
+  assert.deepEqual(run.scriptRecord.typed.map(({ wasRead }) => wasRead), [
+    true,
+    false,
+    false,
+    false,
+  ]);
+});
+
+Deno.test("a check waits for its words, and then for a duplicate", () => {
+  const { until, programs, outcomes } = scene([{ check: "x", host: "p0", once: ["a"] }]);
+  const logAt = (now) => now < 1000 ? "" : now < 1400 ? "a" : "aa";
+  assert.equal(until(Infinity, (now) => programs.logs[0] = logAt(now)), "script 1550");
+  assert.deepEqual(outcomes(), ["1550 repeated 0"]);
+});
+
+Deno.test("failed checks in a row share one timeout", () => {
+  const { until, outcomes } = scene(
+    ["a", "b"].map((word) => ({ check: word, host: "p1", has: [word] })),
+  );
+  until();
+  assert.deepEqual(outcomes(), ["2050 missing 1", "2050 missing 1"]);
+});
+
+Deno.test("empty log files at the first check are an error of the set-up", () => {
+  const script = [{ check: "x", host: "p", has: ["a"] }];
+  const endingOf = (logs, rules, role) => {
+    const { until, programs } = scene(script, rules, role);
+    programs.logs = logs;
+    return until();
+  };
+  const file = { log: { file: "log" } };
+  assert.equal(endingOf(["", ""], {}, file), "error 2050");
+  assert.equal(endingOf(["", ""], { hasPattern: true }, {}), "error 2050");
+  assert.equal(endingOf(["a", ""], {}, file), "script 2050");
+  assert.equal(endingOf(["", ""], {}, {}), "script 2050");
+});
+
+Deno.test("every log must grow, and a pause must last as long as growth may take", () => {
+  const outcomeOf = (grows, lengthsAt) => {
+    const { until, programs, outcomes } = scene([{ check: "x", host: "p", grows }]);
+    until(Infinity, (now) => programs.logs = lengthsAt(now).map((length) => "x".repeat(length)));
+    return outcomes()[0];
+  };
+  assert.equal(outcomeOf(true, (now) => [now, now / 1000]), "1000");
+  assert.equal(outcomeOf(true, (now) => [now, 1]), "2050 stalled 1");
+  assert.equal(outcomeOf(false, (now) => [Math.min(now, 1000), 1]), "2500");
+  assert.equal(outcomeOf(false, (now) => [1, now / 1400]), "2800 growing 1");
+});
+
+Deno.test("neither complete logs, nor exits, nor the time limit interrupt a script", () => {
+  const script = [{ wait: "10s" }];
+  assert.equal(scene(script).until(), "timeLimit 11550");
+  const complete = scene(script, { deliveries: 1 });
+  const exited = scene(script);
+  for (const id of [0, 1]) {
+    complete.run.handleEntryCount(id, { entries: 1, hasRepeats: false });
+    exited.run.handleExit(id, 0);
+  }
+  assert.equal(complete.until(), "deliveries 11150");
+  assert.equal(exited.until(), "exited 10550");
+});
+
+Deno.test("the end of a pause doesn't resume a program that the script has stopped", () => {
+  const plan = { ...EMPTY_FAULT_PLAN, stops: [{ process: 1, fromMs: 10, untilMs: 900 }] };
+  const { until, actions } = scene([{ stop: "p1" }], { plan });
+  until();
+  assert.deepEqual(actions.slice(3), ["10 stop 1", "550 stop 1"]);
+});
+
+Deno.test("words are found in any text, and each condition names its own", () => {
+  const mismatches = (conditions, ...texts: string[]) =>
+    findMismatches(
+      { has: [], once: [], inOrder: [], sameOrder: [], lacks: [], ...conditions },
+      texts.map((text, program) => ({ program, text })),
+    ).map(({ kind, program, words }) => `${kind} ${program} ${words}`);
+  assert.deepEqual(mismatches({ once: ["a"], inOrder: ["a", "b"], lacks: ["c"] }, "1:a2:b"), []);
+  assert.deepEqual(mismatches({ has: ["a", "b"] }, "aab", "a"), ["missing 1 b"]);
+  assert.deepEqual(mismatches({ once: ["a", "b"] }, "b", "aab"), ["repeated 1 a", "missing 0 a"]);
+  assert.deepEqual(mismatches({ lacks: ["a", "b"] }, "b"), ["forbidden 0 b"]);
+  assert.deepEqual(mismatches({ inOrder: ["a", "b", "c"] }, "abca", "ca"), [
+    "order 1 c,a",
+    "missing 1 b",
+  ]);
+  assert.deepEqual(mismatches({ sameOrder: ["a", "b"] }, "ba", "ba", "ab"), ["sameOrder 2 a,b"]);
+  assert.deepEqual(mismatches({ sameOrder: ["a", "b"] }, "> a\nb\na", "> b\nb\na"), []);
+});
