@@ -207,8 +207,9 @@ function parseSubmissions(
         roles,
       };
       asSyntaxError(() => checkTest(test));
-      // Like a command, a role says what is tested, and not how.
-      const column = commandLine([workload, ...formatFlags({ ...lineOptions, roles: [] })]);
+      // Like a command, these two say how to run the program, and not what it must do.
+      const claims = { ...lineOptions, roles: [], oneHost: false };
+      const column = commandLine([workload, ...formatFlags(claims)]);
       return { name, column, folder, test, line: entry.line };
     },
   );
@@ -224,15 +225,23 @@ function splitCommand(text: string): string[] {
   );
 }
 
+/** In a line of plain words, options may follow the folder. Only its text still has their quotes. */
+function findOptions(entry: Entry<Field>, commonFlags: TestFlags): string {
+  const cell = entry.find("options") ?? (entry.find("command") && "");
+  const isInFolder = TRAILING_OPTIONS.test(entry.find("folder") ?? "");
+  if (!hasScenario(commonFlags) || cell !== undefined && !isInFolder) return cell ?? "";
+  if (!/[\s,;|"]--\w/.test(entry.text)) return "";
+  const options = /^[^\s,;|]+\s+[^,;|]+?\s(--\w.*)/.exec(entry.text)?.[1];
+  if (options !== undefined && (cell ?? entry.find("email")) === undefined) return options;
+  throw new SyntaxError('options need a column of their own, called "options" in a header line');
+}
+
 /** Returns a line's options and its command, which is empty if there is a scenario or no program. */
 function parseCommand(
   entry: Entry<Field>,
   commonFlags: TestFlags,
 ): { command: string[]; lineOptions: TestFlags } {
-  // Only the line's text still has the quotes of options that follow a folder.
-  const hasTrailingOptions = TRAILING_OPTIONS.test(entry.find("folder") ?? "");
-  const trailingOptions = hasTrailingOptions ? TRAILING_OPTIONS.exec(entry.text)?.[0] : undefined;
-  const optionCell = splitCommand(entry.find("options") ?? trailingOptions ?? "");
+  const optionCell = splitCommand(findOptions(entry, commonFlags));
   const tokens = splitCommand(entry.find("command") ?? "");
   const optionsEnd = tokens[0]?.startsWith("-") ? [...tokens, "--"].indexOf("--") : undefined;
   const options = [...optionCell, ...tokens.slice(0, optionsEnd ?? 0)];

@@ -241,19 +241,17 @@ function describeVerdict(
   representative: CheckedRun,
   { right, inconclusive }: Tally["counts"],
 ): string[] {
-  if (representative.verdict !== "right") return explainFailure(representative);
-  const satisfied = representative.findings.filter(({ isPromised }) => isPromised).map((
-    { property },
-  ) => property)
+  const { verdict, findings, warnings } = representative;
+  if (verdict !== "right") return explainFailure(representative);
+  const satisfied = findings.filter(({ isPromised }) => isPromised).map(({ property }) => property)
     .filter((property) => property !== "protocol" && property !== "availability");
   const runsText = right + inconclusive === 1 ? "this run" : plural(right, "run");
   const inconclusiveNote = inconclusive === 0
     ? ""
     : `; ${inconclusive} more ${inconclusive === 1 ? "was" : "were"} inconclusive`;
-  const titles = satisfied.map(propertyTitle);
-  const lacksDelay = representative.warnings.some(({ property }) => property === "delay");
-  const delayNote = lacksDelay ? ", without delay" : "";
-  return [`${nameList(titles)} held in ${runsText}${delayNote}${inconclusiveNote}.`];
+  const titles = nameList(satisfied.map(propertyTitle));
+  const delayNote = warnings.some(({ property }) => property === "delay") ? ", without delay" : "";
+  return [`${titles} held in ${runsText}${delayNote}${inconclusiveNote}.`];
 }
 
 function describeHowToRepeat(test: TestSpec): string {

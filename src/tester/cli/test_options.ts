@@ -96,8 +96,6 @@ export type LatencyDistribution = (typeof LATENCY_DISTRIBUTIONS)[number];
 
 export const ASSIGNMENTS = ["multicast", "chat", "persistent", "tokenring", "gossip"] as const;
 
-export type Assignment = (typeof ASSIGNMENTS)[number];
-
 /** The value of a `--role`. */
 export interface RoleCommand {
   readonly name: string;

@@ -21,7 +21,7 @@ export interface ClassIndex extends ClassResults {
 
 const STYLE = `
 .grades tbody tr + tr > *, .grades tfoot tr > * { border-top: 1px solid var(--line); }
-.grades tr > * { padding-right: 28px; }
+.grades tr > * { padding-right: 16px; }
 .grades tbody th { min-width: 12ch; max-width: 40ch; overflow-wrap: anywhere; }
 .grades td { white-space: nowrap; }
 .grades thead th { white-space: normal; vertical-align: bottom; }
@@ -83,15 +83,11 @@ function renderTable(index: ClassResults): string {
     const rightCount = results.filter(({ verdict }) => verdict === "right").length;
     return `<td>${rightCount} of ${results.length}</td>`;
   });
-  const checkTotals = checks.map(({ cells }) =>
-    `<td>${cells.filter((cell) => cell === "right").length}</td>`
-  );
-  const footer = [...totals, "<td></td>", ...checkTotals].join("");
   return [
     '<table class="grades">',
     `<thead><tr>${header.join("")}</tr></thead>`,
     `<tbody>${rows.join("\n")}</tbody>`,
-    `<tfoot class="muted"><tr><th scope="row">right</th>${footer}</tr></tfoot>`,
+    `<tfoot class="muted"><tr><th scope="row">right</th>${totals.join("")}<td></td></tr></tfoot>`,
     "</table>",
   ].join("\n");
 }

@@ -222,3 +222,38 @@ Deno.test("a comment that starts with a number doesn't become a student", async 
     assert.deepEqual(found, ["#42: ./b", "ada: ./a"]);
   }
 });
+
+Deno.test("a line's roles replace the common ones, and no option is dropped", async () => {
+  const args = ["sockets", "--assignment", "chat", "--role", "peer=./chat", "--role", "x=y"];
+  const own = `--role 'peer=java -cp a:b Chat --id={index} c,d' --one-host`;
+  const expected = [
+    "--role",
+    "x=y",
+    "--role",
+    "peer=java -cp a:b Chat --id={index} c,d",
+    "--one-host",
+  ];
+  for (const text of [`ben ben ${own}`, `name,folder,options\nben,ben,"${own}"`]) {
+    assert.deepEqual(await read(text, ...args), [[
+      "ben",
+      "sockets",
+      "--assignment",
+      "chat",
+      ...expected,
+    ]]);
+  }
+  for (
+    const text of [
+      "ben,ben,--role peer=./own",
+      "folder,name\nben --role peer=./own,ben",
+      "name\tfolder\temail\nben\tben --role peer=./own\tben@example.org",
+      "name,folder,options\nben,ben --one-host,--time 9s",
+    ]
+  ) {
+    await assert.rejects(
+      read(text, ...args),
+      /class.txt:\d: options need a column of their own/,
+      text,
+    );
+  }
+});

@@ -15,6 +15,7 @@ import { explainCauses, joinHints } from "./socket_advice.ts";
 
 const MAX_SHOWN_LINES = 12;
 
+const TIMEOUT_ADVICE = "If the program is just slow, increase --timeout";
 const PATTERN_ADVICE = "If some lines are debug output, select the others with --pattern";
 
 export function checkScript(run: LoggedRun): Finding[] {
@@ -50,11 +51,13 @@ function judgeStep(run: LoggedRun, step: CheckStep, index: number): Finding {
     return inconclusiveFinding(property, `"${step.name}" can't be checked, because ${reason}`);
   }
   const { host } = programs[mismatch.program]!;
-  const mayBeDebugOutput = !["missing", "stalled"].includes(mismatch.kind) &&
-    run.hosts[host]!.log?.lineTimes && run.claims.pattern === undefined;
+  const mayBeDebugOutput = run.hosts[host]!.log?.lineTimes && run.claims.pattern === undefined;
+  const hint = ["missing", "stalled"].includes(mismatch.kind)
+    ? TIMEOUT_ADVICE
+    : mayBeDebugOutput && PATTERN_ADVICE;
   const finding = createFinding(property, {
     sentence: describeMismatch(run, step, mismatch),
-    advice: joinHints([explainCauses(run), mayBeDebugOutput ? PATTERN_ADVICE : null]),
+    advice: joinHints([explainCauses(run), hint || null]),
     requests: [],
     nodes: [host],
     at: outcome.at,

@@ -167,9 +167,8 @@ function describeSilence(run: LoggedRun): string {
   const traffic = run.lastPacketAt === null
     ? "no packet was ever sent"
     : `the traffic stopped at ${formatSeconds(Math.max(0, run.lastPacketAt), 1)}`;
-  return `; ${subject}${traffic}, and nothing was printed in the last ${
-    formatSeconds(silentMs(run), 1)
-  }`;
+  const silence = formatSeconds(silentMs(run), 1);
+  return `; ${subject}${traffic}, and nothing was printed in the last ${silence}`;
 }
 
 /** A log that has stalled is still a prefix of the others, so each must be seen to grow. */
@@ -238,16 +237,23 @@ function checkLogProperties(
   // Only the count can show that a text which all logs repeat is several messages.
   const hasEqualRepeats = verdicts.integrity.outcome === "inconclusive" &&
     verdicts[equality].outcome === "holds";
-  if (hasEqualRepeats && deliveries !== null) promised.delete("integrity");
+  const mayBeEqual = isEndless ? !hasMostTextsTwice(run) : deliveries !== null;
+  if (hasEqualRepeats && mayBeEqual) promised.delete("integrity");
   const properties = Object.keys(LOG_DESCRIPTIONS) as LogProperty[];
   return properties.filter((property) => listed.has(property)).map((property) => {
     const description = LOG_DESCRIPTIONS[property];
     const isPromised = promised.has(property);
     const finding = toFinding(run, { property, description, isPromised }, verdicts[property]);
-    return property === "integrity" && hasEqualRepeats
+    return property === "integrity" && hasEqualRepeats && !isEndless
       ? { ...finding, advice: REPEAT_ADVICE }
       : finding;
   });
+}
+
+/** Endless logs have no count that duplicates would exceed. But random words repeat unevenly. */
+function hasMostTextsTwice({ logs }: LoggedRun): boolean {
+  const groups = [...Map.groupBy(logs[0]!.entries, ({ text }) => text).values()];
+  return groups.filter(({ length }) => length === 2).length > 0.75 * groups.length;
 }
 
 function toFinding(run: LoggedRun, property: Property, { reason, witness }: LogVerdict): Finding {

@@ -2,20 +2,14 @@
 
 import { EXIT_SUCCESS } from "../../../cli/exit_codes.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
-import { type Assignment, formatFlags, type TestOptions } from "../test_options.ts";
+import { formatFlags, type TestOptions } from "../test_options.ts";
 import chat from "./assignments/chat.json5" with { type: "text" };
 import gossip from "./assignments/gossip.json5" with { type: "text" };
 import multicast from "./assignments/multicast.json5" with { type: "text" };
 import persistent from "./assignments/persistent.json5" with { type: "text" };
 import tokenring from "./assignments/tokenring.json5" with { type: "text" };
 
-export const ASSIGNMENT_SCENARIOS: Readonly<Record<Assignment, string>> = {
-  multicast,
-  chat,
-  persistent,
-  tokenring,
-  gossip,
-};
+export const ASSIGNMENT_SCENARIOS = { multicast, chat, persistent, tokenring, gossip } as const;
 
 /** Runs `--print-scenario`, and returns the exit code. */
 export function printScenario(options: TestOptions, terminal: Terminal): number {

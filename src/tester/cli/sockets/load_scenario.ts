@@ -17,10 +17,13 @@ export async function loadScenario<Test extends TestSpec>(
   spec: Test,
 ): Promise<{ scenario: Scenario; test: Test }> {
   const parsed = await readSource(spec);
-  const configured = withDefaults(spec, parsed.options);
-  const scenario = configured.oneHost ? onOneHost(parsed, findOnlyAddress(parsed)) : parsed;
+  const [address, otherAddress] = parsed.fixedAddresses;
+  if (spec.oneHost && otherAddress !== undefined) {
+    throw new UsageError("--one-host: a host has one address, but the scenario has several");
+  }
+  const scenario = spec.oneHost ? onOneHost(parsed, address) : parsed;
   const hasChecks = scenario.script.some(({ kind }) => kind === "check");
-  const test = { ...configured, hosts: scenario.hosts, hasChecks };
+  const test = { ...withDefaults(spec, parsed.options), hosts: scenario.hosts, hasChecks };
   checkTest(test);
   return { scenario, test };
 }
@@ -40,11 +43,6 @@ async function readSource(test: TestSpec): Promise<ParsedScenario> {
   if (!/^\S*\{/.test(program)) await checkCommandExists(program);
   const scenario = commandScenario([program, ...args], resolveTestSize(test).nodes);
   return { ...scenario, options: {}, fixedAddresses: [] };
-}
-
-function findOnlyAddress({ fixedAddresses }: ParsedScenario): string | undefined {
-  if (fixedAddresses.length <= 1) return fixedAddresses[0];
-  throw new UsageError(`--one-host: a host has one address, but the scenario's roles have several`);
 }
 
 /** The command line's options win. Its `--link` changes only the properties that it names. */

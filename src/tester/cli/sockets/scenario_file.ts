@@ -19,6 +19,7 @@ import { nameList, quote } from "../../../cli/quote.ts";
 import { readTextFile, withErrorLocation } from "../../../os/files.ts";
 import { rejectShellOperators, shellSplit } from "../../../os/shell_quote.ts";
 import {
+  BUILT_IN_KEYS,
   createScenario,
   describeInvalidHosts,
   instantiate,
@@ -30,11 +31,10 @@ import {
   type Role,
   type Scenario,
   type ScenarioFile,
-  STANDARD_PLACEHOLDERS,
 } from "../../host/sockets/socket_run_host.ts";
 import {
   givenOptions,
-  optionName,
+  isGiven,
   parseTestFlags,
   type RoleCommand,
   type TestFlags,
@@ -61,10 +61,6 @@ const OPTIONAL_KEYS = [
   "endsRun",
   "relays",
 ] as const;
-
-/** The options that a scenario may set. */
-const DEFAULTABLE =
-  "--link --topology --time --settle --timeout --deliveries --pattern --endless --one-host";
 
 type RoleFields =
   & Record<"name", JsonValue>
@@ -151,12 +147,14 @@ export function parseScenario(
 
 function parseDefaults(value: JsonValue): Partial<TestFlags> {
   const text = value.string();
-  const flags = givenOptions(
-    withErrorLocation(value.location, () => parseTestFlags(shellSplit(text))),
+  const flags = withErrorLocation(value.location, () => parseTestFlags(shellSplit(text)));
+  const { link, topology, timeMs, settleMs, timeoutMs, deliveries, pattern, ...others } = flags;
+  const options = { link, topology, timeMs, settleMs, timeoutMs, deliveries, pattern };
+  if (!Object.values(others).some(isGiven)) return givenOptions(options);
+  throw value.error(
+    "a scenario can set only --link, --topology, --time, --settle, --timeout, --deliveries " +
+      "and --pattern",
   );
-  const names = (Object.keys(flags) as (keyof TestFlags)[]).map(optionName);
-  if (names.every((name) => DEFAULTABLE.split(" ").includes(name))) return flags;
-  throw value.error(`a scenario can set only ${DEFAULTABLE}`);
 }
 
 function parseRole(
@@ -167,8 +165,8 @@ function parseRole(
   const name = parseName(fields.name);
   const hosts = parseHosts(fields, allFields);
   const placeholders = parsePlaceholders(fields.placeholders, hosts.length);
-  const known = [...STANDARD_PLACEHOLDERS, ...placeholders.keys()].map((key) => `{${key}}`);
-  const unknown = assigned?.command.find((word) => /^\{\w+\}$/.test(word) && !known.includes(word));
+  const known = [...BUILT_IN_KEYS, ...placeholders.keys()].map((key) => `{${key}}`);
+  const unknown = assigned?.text.match(/(?<!\$)\{\w+\}/g)?.find((word) => !known.includes(word));
   if (unknown !== undefined) {
     throw fields.name.error(`--role ${name} uses ${unknown}, but it has only ${known.join(", ")}`);
   }
@@ -315,7 +313,7 @@ function parseEnvironment(object: JsonValue): Record<string, string> {
 function parsePlaceholders(object: JsonValue | undefined, copies: number): Role["placeholders"] {
   const placeholders = new Map<string, string[]>();
   for (const [name, value] of object?.members() ?? []) {
-    if (!/^\w+$/.test(name) || STANDARD_PLACEHOLDERS.includes(name)) {
+    if (!/^\w+$/.test(name) || BUILT_IN_KEYS.includes(name)) {
       throw value.error(`${quote(name)} can't be the name of a new placeholder`);
     }
     const values = value.type === "Array" ? value.array() : Array<JsonValue>(copies).fill(value);

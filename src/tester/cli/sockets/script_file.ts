@@ -7,14 +7,13 @@ import { nameList, quote } from "../../../cli/quote.ts";
 import { withErrorLocation } from "../../../os/files.ts";
 import { parseDuration } from "../../../os/parse_quantity.ts";
 import {
+  BUILT_IN_KEYS,
   type CheckStep,
   type Copy,
   listCopies,
   PLACEHOLDER,
   type Role,
-  STANDARD_PLACEHOLDERS,
   type Step,
-  type TextSource,
 } from "../../host/sockets/socket_run_host.ts";
 
 /** A terminal holds 4,095 bytes of a line, and a character takes up to three. */
@@ -22,7 +21,6 @@ const MAX_LINE_LENGTH = 1000;
 const MAX_STEPS = 1000;
 const MAX_WORDS = 1000;
 const MAX_NAME_LENGTH = 60;
-const MAX_WAIT_MS = 3_600_000;
 
 const WORD_KEYS = ["has", "once", "inOrder", "sameOrder", "lacks"] as const;
 
@@ -69,7 +67,7 @@ class StepParser {
       const { role, name } = this.#copies[program]!;
       if (this.#stopped.has(program)) throw host.error(`${name} has been stopped`);
       for (const [placeholder, key] of texts.join("\n").matchAll(PLACEHOLDER)) {
-        if (STANDARD_PLACEHOLDERS.includes(key!) || role.placeholders.has(key!)) continue;
+        if (BUILT_IN_KEYS.includes(key!) || role.placeholders.has(key!)) continue;
         throw type.error(`role ${role.name} has no placeholder ${placeholder}`);
       }
       return texts.map((text) => ({ program, text }));
@@ -83,7 +81,7 @@ class StepParser {
       kind: "check",
       name: parseCheckName(fields.check),
       programs: this.#parsePrograms(fields.host),
-      source: fields.of === undefined ? "log" : parseSource(fields.of),
+      source: parseSource(fields.of),
       grows: fields.grows?.boolean() ?? null,
       has: this.#parseWords(fields.has, 1),
       once: this.#parseWords(fields.once, 1),
@@ -155,9 +153,7 @@ function parseWait(value: JsonValue): Step {
   const { wait } = value.object(["wait"]);
   if (wait.type !== "String") throw wait.expected('a duration such as "2s"');
   const text = wait.string();
-  const durationMs = withErrorLocation(wait.location, () => parseDuration(text));
-  if (durationMs > MAX_WAIT_MS) throw wait.expected("at most an hour");
-  return { kind: "wait", durationMs };
+  return { kind: "wait", durationMs: withErrorLocation(wait.location, () => parseDuration(text)) };
 }
 
 function parseCheckName(value: JsonValue): string {
@@ -166,8 +162,8 @@ function parseCheckName(value: JsonValue): string {
   throw value.expected(`a name of up to ${plural(MAX_NAME_LENGTH, "printable character")}`);
 }
 
-function parseSource(value: JsonValue): TextSource {
-  const source = value.string();
+function parseSource(value: JsonValue | undefined): CheckStep["source"] {
+  const source = value?.string() ?? "log";
   if (source === "log" || source === "output") return source;
-  throw value.expected('"log" or "output"');
+  throw value!.expected('"log" or "output"');
 }

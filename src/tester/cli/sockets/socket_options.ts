@@ -55,6 +55,11 @@ function describeClaimProblem(test: TestSpec): string | null {
     return `${uniform ? "--uniform" : "--order"}: a script with checks compares the logs only ` +
       "with --deliveries or --endless";
   }
+  if (test.hasChecks && (test.crashes.length > 0 || test.faults?.includes("crash"))) {
+    return `${
+      test.faults ? "--faults" : "--crash"
+    }: a crashed program would fail the script's checks`;
+  }
   if (endless && order !== undefined && !order.includes("total")) {
     return "--endless: the logs must be prefixes of one another, so --order must include total";
   }

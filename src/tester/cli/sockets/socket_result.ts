@@ -44,7 +44,7 @@ const ENDINGS: Readonly<Record<LoggedRun["ending"], string>> = {
   role: "when the role that ends it had exited",
   deliveries: "when the running programs' logs had enough entries",
   script: "when the script was over",
-  error: "when a program failed",
+  error: "because of an error",
   timeLimit: "at its time limit",
 };
 

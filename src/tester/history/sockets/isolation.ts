@@ -6,7 +6,7 @@
  */
 
 import type { HostTraffic } from "../../protocol/sockets/network_record.ts";
-import { loggingHosts, machineOf, type SocketHistory, survivors } from "./socket_history.ts";
+import { loggingHosts, type SocketHistory, survivors } from "./socket_history.ts";
 
 export interface Isolation {
   readonly host: number;
@@ -41,9 +41,8 @@ export function findIsolation(history: SocketHistory, relays: readonly number[])
 }
 
 /** Hosts that share a machine share its links, and any of its loopback packets may be theirs. */
-function linksBetweenHosts(history: SocketHistory): Links {
-  const { links, loopbackPackets } = history.network;
-  const machines = history.hosts.map((_, host) => machineOf(history, host));
+function linksBetweenHosts({ hosts, network: { links, loopbackPackets } }: SocketHistory): Links {
+  const machines = hosts.map((host) => hosts.findIndex(({ address }) => address === host.address));
   return machines.map((sender, from) =>
     machines.map((receiver, to) => {
       if (sender !== receiver || from === to) return links[sender]![receiver]!;

@@ -27,11 +27,6 @@ export function survivors(history: SocketHistory): number[] {
   return loggingHosts(history).flatMap(({ end }, host) => end === "crashed" ? [] : host);
 }
 
-/** Returns the first host with a host's address. The network's record counts their packets there. */
-export function machineOf({ hosts }: SocketHistory, host: number): number {
-  return hosts.findIndex(({ address }) => address === hosts[host]!.address);
-}
-
 /** Returns for how long, at the end, none of these logs had grown and no fault had been injected. */
 export function idleMs(history: SocketHistory, hosts = loggingHosts(history)): Millis {
   const { endedAt, plan: { crashes, stops, cuts } } = history.record;

@@ -128,6 +128,15 @@ export class FileLog implements ProgramLog {
     return { bytes: completeLines(bytes), lineTimes: null, warning };
   }
 
+  /** If the log is missing, returns a file that the program has written since then instead. */
+  findSubstitute(since: Date): string | undefined {
+    const names = this.#find() === null ? tryToRead(() => readdirSync(this.#folder)) : null;
+    return names?.find((name) => {
+      const info = tryToRead(() => Deno.lstatSync(join(this.#folder, name)));
+      return info?.isFile && info.size > 0 && info.mtime! > since;
+    });
+  }
+
   /** Returns null if there is no file yet, or after reporting why it can't be a log. */
   #find(): LogFile | null {
     const parent = dirname(this.#pattern);

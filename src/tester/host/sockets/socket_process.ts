@@ -77,6 +77,7 @@ export class SocketProcess {
   readonly #output: StreamLog | null;
   /** The end of each stream, where the ready text may have begun. */
   readonly #tails: Record<OutputStream, Buffer> = { stdout: Buffer.of(), stderr: Buffer.of() };
+  readonly #spawnedAt = new Date();
   #state: "launching" | "running" | "ended" = "launching";
   #launchErrors = "";
   #stdoutTail: Buffer = Buffer.of();
@@ -191,6 +192,10 @@ export class SocketProcess {
   /** Returns the log of a closed process. */
   readLog(): LogContent | null {
     return this.#log?.read(this.#wasKilledWithOpenLog) ?? null;
+  }
+
+  findSubstituteLog(): string | undefined {
+    return this.#log instanceof FileLog ? this.#log.findSubstitute(this.#spawnedAt) : undefined;
   }
 
   #start(): void {

@@ -3,6 +3,7 @@
 import type { Buffer } from "node:buffer";
 import { readdirSync } from "node:fs";
 import { resolve } from "node:path";
+import { indicesWhere } from "../../../base/indices.ts";
 import { sumBy } from "../../../base/sum.ts";
 import type { Millis } from "../../../base/process.ts";
 import { CommandError, findCommand } from "../../../os/find_command.ts";
@@ -255,6 +256,7 @@ class SocketRunHost {
   }
 
   #result(network: NetworkRecord): Omit<SocketRunResult, "notes"> {
+    if (this.#settings.comparesLogs) this.#checkLogNames();
     // Reading a log may reveal an error, so this comes first.
     const hosts = this.#settings.scenario.hosts.map(({ name, address }, host): HostRecord => ({
       name,
@@ -279,8 +281,18 @@ class SocketRunHost {
       network,
       lastPacketAt: this.#toRunTime(this.#lastPacketAt),
       lastOutputAt: this.#toRunTime(this.#lastOutputAt),
-      script: this.#run.scriptRecord,
+      script: { steps: this.#resources.script, ...this.#run.scriptRecord },
     };
+  }
+
+  /** If all programs wrote other files than their logs, the scenario may name the wrong ones. */
+  #checkLogNames(): void {
+    const ids = indicesWhere(this.#resources.instances, ({ log }) => log !== null);
+    const names = ids.map((id) => this.#processes[id]?.findSubstituteLog());
+    if (names.includes(undefined)) return;
+    const sentence = `wrote ${JSON.stringify(names[0])}, but not its log`;
+    const advice = `Check the role's "log" in the scenario`;
+    this.#run.handleError(ids[0]!, "setUp", { sentence, advice }, this.#clock.now());
   }
 
   #readLog(host: number): HostLog | null {

@@ -35,11 +35,9 @@ export async function mapAllIds({ pid, stdin, stdout }: Deno.ChildProcess): Prom
   reader.releaseLock();
   if (hasFailed) return; // Its stderr has the cause.
   for (const map of ["uid_map", "gid_map"]) {
-    const ownRanges = Deno.readTextFileSync(`/proc/self/${map}`);
-    Deno.writeTextFileSync(
-      `/proc/${pid}/${map}`,
-      ownRanges.replace(/(\d+) +\d+ +(\d+)/g, "$1 $1 $2"),
-    );
+    const ranges = Deno.readTextFileSync(`/proc/self/${map}`);
+    const identity = ranges.replace(/(\d+) +\d+ +(\d+)/g, "$1 $1 $2");
+    Deno.writeTextFileSync(`/proc/${pid}/${map}`, identity);
   }
   const writer = stdin.getWriter();
   await writer.write(new TextEncoder().encode("\n"));

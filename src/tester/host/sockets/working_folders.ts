@@ -25,8 +25,6 @@ import {
 } from "../../protocol/sockets/scenario.ts";
 import { CopyPlan, type CopyStep } from "./copy_plan.ts";
 
-const NEWLINE = 0x0a;
-
 export class WorkingFolders implements RunPaths {
   readonly machines: string;
   readonly shared: string;
@@ -107,8 +105,7 @@ export class WorkingFolders implements RunPaths {
     rmSync(target, { force: true });
     Deno.writeFileSync(target, original ?? new Uint8Array());
     // The original's last line may be unterminated.
-    const separator = original?.length && original.at(-1) !== NEWLINE ? "\n" : "";
-    Deno.writeTextFileSync(target, separator + text, { append: true });
+    Deno.writeTextFileSync(target, original === null ? text : `\n${text}`, { append: true });
   }
 
   #copy(original: string, path: string, modifiedAt: Date): void {

@@ -153,15 +153,8 @@ export interface RunPaths {
   readonly shared: string;
 }
 
-/** The placeholders that every scenario file may use. */
-export const STANDARD_PLACEHOLDERS: readonly string[] = [
-  "index",
-  "name",
-  "address",
-  "machines",
-  "shared",
-  "scenario",
-];
+/** The names of the placeholders that every scenario file may use. */
+export const BUILT_IN_KEYS = ["index", "name", "address", "machines", "shared", "scenario"];
 
 export const PLACEHOLDER = /\{(\w+)\}/g;
 
@@ -224,13 +217,11 @@ function isHelper(role: Role, programFiles: readonly string[]): boolean {
   return !programFiles.some((file) => names.includes(file) || names.includes(file.split(".")[0]!));
 }
 
-type Replacer = (text: string) => string;
-
 function createReplacer(
   { hosts, folder }: Scenario,
   { machines, shared }: RunPaths,
   { role, index, name }: Copy,
-): Replacer {
+): (text: string) => string {
   const { address } = hosts.find((host) => host.name === name)!;
   const paths = folder === undefined ? { machines } : { machines, shared, scenario: folder };
   const values = new Map(Object.entries({ index: `${index}`, name, address, ...paths }));
@@ -238,7 +229,7 @@ function createReplacer(
   return (text) => text.replace(PLACEHOLDER, (match, key: string) => values.get(key) ?? match);
 }
 
-function replaceTexts(spec: ProgramSpec, replace: Replacer): ProgramSpec {
+function replaceTexts(spec: ProgramSpec, replace: (text: string) => string): ProgramSpec {
   const { command: [program, ...args], environment, input, files, ready, log, endsRun } = spec;
   return {
     command: [replace(program), ...args.map(replace)],

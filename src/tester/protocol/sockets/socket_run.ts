@@ -78,7 +78,6 @@ export class SocketRun {
   readonly #rules: RunRules;
   readonly #outbox: SocketRunOutbox;
   readonly #programs: readonly Program[];
-  readonly #steps: readonly Step[];
   readonly #script: ScriptRun | null;
   readonly #schedule = new DueQueue<() => void>();
   readonly #pauses = new PauseCounts();
@@ -113,7 +112,6 @@ export class SocketRun {
       count: { entries: 0, hasRepeats: false },
       grewAt: null,
     }));
-    this.#steps = steps;
     this.#script = steps.length === 0 ? null : new ScriptRun(steps, rules, {
       ...outbox,
       stop: (id) => {
@@ -149,10 +147,9 @@ export class SocketRun {
     return Math.min(this.#schedule.nextDueAt, scriptDueAt ?? Infinity, this.#plannedEnd().at);
   }
 
-  get scriptRecord(): ScriptRecord {
+  get scriptRecord(): Omit<ScriptRecord, "steps"> {
     const { typed = [], outcomes = [] } = this.#script ?? {};
     return {
-      steps: this.#steps,
       programs: this.#programs.map(({ label, host }) => ({ label, host })),
       typed,
       outcomes: outcomes.map((outcome) => ({ ...outcome, at: outcome.at - this.#clockStartedAt! })),

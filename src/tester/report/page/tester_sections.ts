@@ -127,7 +127,7 @@ function verdictSection(testRun: TestRunReport, { report }: PageContext): HTMLEl
           { class: "prose" },
           h("strong", {}, `Also, "${propertyTitle(property)}" failed: ${sentence}.`),
         ),
-        h("pre", { class: "tester-text" }, details.join("\n")),
+        h("pre", { class: "tester-text", style: "max-height: none" }, details.join("\n")),
       ]
     ),
     advice === null

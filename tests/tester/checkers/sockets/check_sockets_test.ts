@@ -270,6 +270,7 @@ Deno.test("endless logs must be prefixes of one another, long enough, and growin
   const endless = { ...GROWING, isEndless: true, deliveries: 2 };
   expect("a b | a b c d | a b c", endless, /^right/);
   expect("a a b | a a b a", endless, /^right/);
+  expect("a a b b c c d d e | a a b b", endless, /^inconclusive integrity: "a" is repeated/);
   expect("a b | b a c", endless, /^wrong total/);
   expect("a c | a b c", endless, /^wrong prefix/);
   expect("a b b | a b c d", endless, /^wrong/);

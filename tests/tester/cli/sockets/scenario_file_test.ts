@@ -149,7 +149,10 @@ Deno.test("--role replaces a command, and must fit the scenario", () => {
   const { command, isAssigned } = parse("--role", "manager=java 'A B' {name}").roles[0];
   assert.deepEqual([command, isAssigned], [["java", "A B", "{name}"], true]);
   assert.throws(() => parse("--role", "pear=x"), /names pear, but the roles are manager, peer and/);
-  assert.throws(() => parse("--role", "peer=x {conf}"), /uses \{conf\}, but it has only \{index\}/);
+  assert.throws(
+    () => parse("--role", "peer=x ${HOME} --file={conf}"),
+    /uses \{conf\}, but it has only \{index\}/,
+  );
   assert.throws(() => parse("--role", "peer"), /expected NAME=COMMAND/);
   assert.throws(() => parse("--role", "peer=a && b"), /needs a shell/);
 });
@@ -165,7 +168,9 @@ Deno.test("a scenario's options are defaults for the command line", () => {
     "--deliveries 7 --link delay=40ms,loss=2%",
   );
   assert.equal(merge("--topology", "lan"), "--deliveries 6 --topology lan --link loss=1%");
-  assert.throws(() => parse("--runs 2"), /f:1: a scenario can set only --link/);
+  for (const options of ["--runs 2", "--json"]) {
+    assert.throws(() => parse(options), /f:1: a scenario can set only --link/);
+  }
   assert.throws(() => parse("--time soon"), /f:1: .*--time/);
 });
 
@@ -183,7 +188,6 @@ Deno.test("a mistake in a script is refused, with its line", () => {
     [{ host: "p0", type: "a", wait: "1s" }, /unknown key "wait"/],
     [{ wait: 2 }, /a duration such as/],
     [{ wait: "2" }, /unit|duration/],
-    [{ wait: "61m" }, /at most an hour/],
     [check, /either "grows", or words/],
     [{ ...check, grows: true, has: ["a"] }, /either "grows", or words/],
     [{ ...check, check: "", has: ["a"] }, /a name/],

@@ -217,6 +217,7 @@ socketTest("no student is wrong for the teacher's set-up, and the cause is shown
       [{ ...peers, command: "sh -c 'printf Hello; cat'", ready: "Hi" }],
       /didn't print "Hi" .*"Hello"/,
     ],
+    [[{ ...peers, command: "sh -c 'echo a > out'", log: { file: "log" } }], /wrote "out", but not/],
     [[{ ...peers, command: "no-such-interpreter peer.py" }], /not found: no-such-interpreter/],
   ];
   for (const [roles, cause] of cases) {
@@ -237,7 +238,8 @@ socketTest("options that contradict each other are refused", async (cwd) => {
     [`${chat} --role peer=y`]: /peer is given twice/,
     [`${chat} --order total`]: /compares the logs only with/,
     [`${chat} --one-host --cut 0/1@1s-2s`]: /can't be partitioned/,
-    "--assignment multicast --one-host": /roles have several/,
+    [`${chat} --faults crash`]: /would fail the script's checks/,
+    "--assignment multicast --one-host": /has several/,
     "--endless --order reliable -- true": /must include total/,
   };
   for (const [args, message] of Object.entries(cases)) {
