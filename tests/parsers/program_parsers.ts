@@ -2,7 +2,6 @@
  * The parsers of what programs say to their members and to `mpcomm test`, and of what is said about them.
  */
 
-import { EMPTY_FAULT_PLAN } from "../../src/base/fault_plan.ts";
 import { encodeFrame } from "../../src/codec/framing.ts";
 import type { Channel, RequestHandler } from "../../src/member/host/channel.ts";
 import { JsonChannel } from "../../src/member/host/json_channel.ts";
@@ -11,13 +10,13 @@ import { encodeProgramMessage } from "../../src/member/protocol/program_message.
 import { ReplicaLog, type ReplicaState } from "../../src/member/protocol/replica_log.ts";
 import { stateCodec } from "../../src/member/wire/replica_state.ts";
 import { parseRoster } from "../../src/tester/cli/roster.ts";
-import type { TestFlags } from "../../src/tester/cli/test_options.ts";
+import { parseTestFlags } from "../../src/tester/cli/test_options.ts";
 import { parseLine } from "../../src/tester/wire/node_lines.ts";
 import type { Parser } from "./parser.ts";
 
 const encoder = new TextEncoder();
 
-const NO_CHOICES = { ...EMPTY_FAULT_PLAN, uniform: false } as TestFlags;
+const NO_CHOICES = parseTestFlags([]);
 
 /** A state with a snapshot, and two messages since. */
 function makeState(): ReplicaState {

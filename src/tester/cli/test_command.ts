@@ -22,7 +22,6 @@ export const command: Command<TestOptions> = {
     USAGE,
     "test -w WORKLOAD --bin FILE [OPTIONS] [ARG...]",
     "test sockets --scenario FILE [OPTIONS]",
-    "test sockets --assignment NAME --role NAME=COMMAND... [OPTIONS]",
     "test [WORKLOAD] --grade FILE [OPTIONS]",
   ],
   description: [
@@ -54,13 +53,11 @@ export const command: Command<TestOptions> = {
     "test echo -- python3 echo.py": "the first step: does it read, answer and flush?",
     "test multicast --order causal --topology aws-2020 --report run.html -- ./node":
       "causal order between regions, with diagrams",
-    "test broadcast --link loss=1% --cut 0,1/2,3,4@2s-5s -- ruby broadcast.rb":
-      "does it catch up after a cut?",
     "test lin-kv --faults cut,stop,crash --time 30s --runs 50 -- ./raft":
       "look for a failing run, and shrink it",
     "test sockets --peers 3 --topology aws-2020 -- python3 peer.py {index} {machines}":
       "a program with its own sockets, across regions",
-    'test sockets --assignment chat --role peer="java Chat {index} {machines}"':
+    'test sockets --assignment chat --role peer="./chat {machines}"':
       "a solution of one of the five assignments",
     "test --grade class.txt --runs 5 --report pages": "grade all the programs in a class",
     "test -w broadcast --bin ./node --node-count 5 --nemesis partition":

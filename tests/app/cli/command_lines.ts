@@ -4,13 +4,14 @@ import assert from "node:assert/strict";
 import { COMMANDS } from "../../../main.ts";
 import { findTopic } from "../../../src/app/cli/topics.ts";
 import { parseOptions } from "../../../src/cli/parse_options.ts";
+import { shellSplit } from "../../../src/os/shell_quote.ts";
 
 /**
  * Checks that the program accepts `line`: `mpcomm`, a command of one or two words, and compatible
  * options.
  */
 export async function assertCommandLine(line: string): Promise<void> {
-  const [program, ...words] = line.split(" ");
+  const [program, ...words] = shellSplit(line);
   assert.equal(program, "mpcomm", line);
   const [first, second, ...others] = words;
   if (first === "help" && second !== undefined) {
