@@ -52,7 +52,8 @@ const STATIC_CHECKS: readonly Step[] = [
     name: "deno check",
     args: ["check", "--quiet", V8_FLAGS, "--doc", "main.ts", "src", "scripts", "bench"],
   },
-  { name: "deno lint", args: ["lint"] },
+  // With a plugin, the linter now and then crashes in one of V8's background threads (Deno 2.9).
+  { name: "deno lint", args: ["lint"], env: { DENO_V8_FLAGS: "--single-threaded" } },
   { name: "deno fmt", args: ["fmt", "--check"] },
 ];
 
