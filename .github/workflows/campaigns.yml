@@ -30,6 +30,7 @@ jobs:
           - durable
           - programs
           - sockets
+          - assignments
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     # ci.yml explains the container, and the owner of the checkout.

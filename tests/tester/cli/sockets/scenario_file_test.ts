@@ -174,7 +174,7 @@ Deno.test("a scenario's options are defaults for the command line", () => {
   assert.throws(() => parse("--time soon"), /f:1: .*--time/);
 });
 
-Deno.test("a mistake in a script is refused, with its line", () => {
+Deno.test("an error in a script is refused, with its line", () => {
   const check = { check: "x", host: "p" };
   const cases: [object, RegExp][] = [
     [{ host: "p0", say: "a" }, /a step needs "type"/],
