@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
-import { isDeepStrictEqual } from "node:util";
+import { inspect, isDeepStrictEqual } from "node:util";
 import { errors } from "@nats-io/transport-node";
 import { JetStream } from "../../../../src/coordinator/host/replication/jet_stream.ts";
 import {
@@ -15,6 +15,7 @@ import {
 import { type Call, StreamFailure } from "../../../../src/persistent/protocol/replication/tasks.ts";
 import { ioTest } from "../../../permissions.ts";
 import { NATS_SERVER, NatsCluster, OLD_SERVER } from "../../../persistent/nats_cluster.ts";
+import { BOUND_MS } from "../../../waiter.ts";
 
 /** Connects to a server that does this with its connection. */
 async function connectTo(serve: (socket: Socket) => void): Promise<JetStream> {
@@ -72,14 +73,18 @@ for (const server of [NATS_SERVER, OLD_SERVER]) {
     const place = { servers: cluster.addresses, name: "mpcomm", isTls: false };
     const jetStream = await JetStream.connect(place);
     await using _ = { [Symbol.asyncDispose]: () => jetStream.close() };
+    const deadline = performance.now() + BOUND_MS;
+    const assertInTime = (what: unknown, outcome: unknown) =>
+      assert.ok(performance.now() < deadline, `${inspect(what)} keeps giving ${inspect(outcome)}`);
     // A server may lag, or not have a leader yet.
     const until = async (call: Call, holds: (outcome: unknown) => boolean = () => true) => {
       for (;;) {
         const outcome = await jetStream.perform(call);
         if (!(outcome instanceof StreamFailure) && holds(outcome)) return outcome;
+        assertInTime(call, outcome);
       }
     };
-    while (!await jetStream.create().then(() => true, () => false));
+    while (!await jetStream.create().then(() => true, (error) => assertInTime("create", error)));
     const entry = (index: number, term = "a") =>
       emptyEntry({ ...INITIAL_POSITION, index: index - 1 }, term, 5);
     const append = (index: number, term?: string) =>
