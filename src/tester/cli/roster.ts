@@ -230,7 +230,7 @@ function findOptions(entry: Entry<Field>, commonFlags: TestFlags): string {
   const cell = entry.find("options") ?? (entry.find("command") && "");
   const isInFolder = TRAILING_OPTIONS.test(entry.find("folder") ?? "");
   if (!hasScenario(commonFlags) || cell !== undefined && !isInFolder) return cell ?? "";
-  if (!/[\s,;|"]--\w/.test(entry.text)) return "";
+  if (!isInFolder && !/[,;|\t]\s*"?--\w/.test(entry.text)) return "";
   const options = /^[^\s,;|]+\s+[^,;|]+?\s(--\w.*)/.exec(entry.text)?.[1];
   if (options !== undefined && (cell ?? entry.find("email")) === undefined) return options;
   throw new SyntaxError('options need a column of their own, called "options" in a header line');

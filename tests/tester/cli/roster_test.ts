@@ -257,3 +257,15 @@ Deno.test("a line's roles replace the common ones, and no option is dropped", as
     );
   }
 });
+
+Deno.test("a note that mentions an option stays a note", async () => {
+  for (
+    const text of [
+      "name,folder,notes\nada,a,try --time 9s",
+      "name folder notes\nada a try --time 9s",
+    ]
+  ) {
+    const tests = await read(text, "sockets", "--assignment", "chat");
+    assert.deepEqual(tests, [["ada", "sockets", "--assignment", "chat"]], text);
+  }
+});
