@@ -188,7 +188,7 @@ ioTest(
       await say("again");
       killed.add("0");
       for (const unit of KILLED) await machine.becomes(unit, "MainPID", isNew);
-      const kept = /^Coordinator at .*\(members: 2, messages kept: [12]\)/;
+      const kept = /^Coordinator at .*; restored 2 members /;
       await machine.says("mpcomm-coordinator", kept);
       await using ada = RunningProcess.start(
         [...member, "--json", "--exec", "reconnect"],

@@ -235,7 +235,7 @@ export const FILE_READERS: readonly FileReader[] = [
       ["lines", "café\n#1\nname\n", "no newlines", "a comma at the end"],
       ["lines", "мир\nдом\n", "no newlines", "a comma at the end"],
     ],
-    read: (bytes) => parseWords(textOf(bytes), "f"),
+    read: (bytes) => parseWords(textOf(bytes), "f", () => {}),
   },
   {
     what: "a secret",

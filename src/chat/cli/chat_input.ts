@@ -1,7 +1,7 @@
 /** Parses chat input into text to multicast and slash commands. */
 
 import { quote } from "../../cli/quote.ts";
-import { SessionCommands } from "../../cli/terminal/session_commands.ts";
+import { commandName, SessionCommands } from "../../cli/terminal/session_commands.ts";
 import type { ChatOutput } from "./chat_output.ts";
 
 /** The part of a chat session that commands act on. */
@@ -42,7 +42,8 @@ export function parseChatInput(line: string): ChatInput {
   if (line.trim() === "") return { type: "empty" };
   if (line.startsWith("//")) return { type: "text", text: line.slice(1) };
   if (!line.startsWith("/")) return { type: "text", text: line };
-  const [command = "", ...args] = line.slice(1).trim().split(/\s+/);
+  const [word = "", ...args] = line.slice(1).trim().split(/\s+/);
+  const command = commandName(word);
   if (CHAT_COMMANDS.find(command) !== undefined) {
     if (args.length === 0) return { type: "command", command };
     return { type: "invalid", reason: `/${command} takes no arguments; not sent` };
@@ -51,5 +52,5 @@ export function parseChatInput(line: string): ChatInput {
   const hint = suggestion === undefined
     ? "/help lists the commands; to start a line with /, type //"
     : `did you mean /${suggestion}?`;
-  return { type: "invalid", reason: `no command ${quote(`/${command}`)} (${hint}); not sent` };
+  return { type: "invalid", reason: `no command ${quote(`/${word}`)} (${hint}); not sent` };
 }

@@ -23,7 +23,6 @@ export interface SessionCommand<Session> {
 }
 
 interface SessionCommandsOptions {
-  readonly ignoresCase?: boolean;
   /** The command that sends text, which is suggested for a line that isn't a command. */
   readonly textCommand?: string;
 }
@@ -31,18 +30,22 @@ interface SessionCommandsOptions {
 /** From this length on, a word that is two edits away from a command counts as a typo. */
 const LONG_WORD_LENGTH = 6;
 
+/** Returns the command that a typed word names. Every prompt ignores case, and takes `exit` for `quit`. */
+export function commandName(word: string): string {
+  const name = word.trim().toLowerCase();
+  return name === "exit" ? "quit" : name;
+}
+
 export class SessionCommands<Session extends { readonly output: SessionOutput }> {
   readonly #commands: ReadonlyMap<string, SessionCommand<Session>>;
-  readonly #ignoresCase: boolean;
   readonly #textCommand: string | undefined;
 
   /** The help lists the commands in the order of `commands`. */
   constructor(
     commands: Readonly<Record<string, SessionCommand<Session>>>,
-    { ignoresCase = false, textCommand }: SessionCommandsOptions = {},
+    { textCommand }: SessionCommandsOptions = {},
   ) {
     this.#commands = new Map(Object.entries(commands));
-    this.#ignoresCase = ignoresCase;
     this.#textCommand = textCommand;
   }
 
@@ -78,7 +81,7 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
   async execute(line: string, session: Session): Promise<void> {
     const [, word, rest = ""] = /^\s*(\S+)([^]*)$/.exec(line) ?? [];
     if (word === undefined) return;
-    const name = this.#ignoresCase ? word.toLowerCase() : word;
+    const name = commandName(word);
     const command = this.find(name);
     if (command === undefined) {
       return session.output.reject(word, `no command ${quote(word)}: ${this.#hint(word, rest)}`);

@@ -31,6 +31,11 @@ export class SessionOutput {
     return this.#rejectedCount;
   }
 
+  /** Whether the output is for a person, which it isn't with `--json` or `--quiet`. */
+  get showsText(): boolean {
+    return !this.terminal.json && !this.terminal.quiet;
+  }
+
   /** Reports a successful command. With an empty summary, only the JSON event is printed. */
   ok(command: string, summary: string, fields: Readonly<Record<string, unknown>> = {}): void {
     this.event({ event: "ok", command, ...fields });

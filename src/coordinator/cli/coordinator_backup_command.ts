@@ -49,7 +49,7 @@ export const command: Command<CoordinatorBackupOptions> = {
     "coordinator backup monday.db --store group.db": "back up a file store",
     "coordinator backup monday.db --store nats://10.0.0.1,10.0.0.2,10.0.0.3":
       "back up a replicated store",
-    "coordinator backup monday.db --coordinator 127.0.0.1:5000":
+    "coordinator backup monday.db --coordinator 127.0.0.1:5100":
       "back up the store that this coordinator uses",
   },
   check({ store, coordinator }) {

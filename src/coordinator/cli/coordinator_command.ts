@@ -92,8 +92,8 @@ export const command: Command<CoordinatorOptions> = {
   examples: {
     "coordinator c.conf": "with the port and td from a file",
     "coordinator c.conf --fresh": "the same, starting with an empty group",
-    "coordinator --listen 127.0.0.1:5000 --td 60": "without a file, for this machine only",
-    "coordinator --listen 0.0.0.0:5000 --td 2 --store :memory: --json":
+    "coordinator --listen 127.0.0.1:5100 --td 60": "without a file, for this machine only",
+    "coordinator --listen 0.0.0.0:5100 --td 2 --store :memory: --json":
       "for a test, with other machines",
     "coordinator c.conf --store nats://10.0.0.1,10.0.0.2,10.0.0.3 --acknowledge disk":
       "one of several replicas",

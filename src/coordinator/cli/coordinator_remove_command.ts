@@ -36,7 +36,7 @@ export const command: Command<CoordinatorRemoveOptions> = {
   ],
   parser,
   examples: {
-    "coordinator remove ben --coordinator 127.0.0.1:5000": "ben won't come back",
+    "coordinator remove ben --coordinator 127.0.0.1:5100": "ben won't come back",
   },
   async run(options, terminal) {
     const { id, coordinator } = options;

@@ -38,9 +38,9 @@ export const command: Command<CoordinatorStatusOptions> = {
   ],
   parser,
   examples: {
-    "coordinator status --coordinator 127.0.0.1:5000": "a table",
-    "coordinator status --coordinator 10.0.0.5:5000 --json": "one JSON object",
-    "coordinator status --coordinator 127.0.0.1:5000 --watch": "a table that stays up to date",
+    "coordinator status --coordinator 127.0.0.1:5100": "a table",
+    "coordinator status --coordinator 10.0.0.5:5100 --json": "one JSON object",
+    "coordinator status --coordinator 127.0.0.1:5100 --watch": "a table that stays up to date",
   },
   check({ watch, interval }) {
     if (interval !== undefined && !watch) {

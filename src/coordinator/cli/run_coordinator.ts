@@ -10,6 +10,7 @@ import { nameList, quote } from "../../cli/quote.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import { serve, type ServiceOptions } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
+import { commandName } from "../../cli/terminal/session_commands.ts";
 import { isInBackground } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatSeconds } from "../../cli/values/numbers.ts";
@@ -72,7 +73,13 @@ export async function runCoordinator(
     requireDurability(options, acknowledgement);
   const fatalError = Promise.withResolvers<never>();
   let storeFailure: string | null = null;
+  const unreachableIds = new Set<string>();
   const onEvent = (event: CoordinatorEvent) => {
+    if (terminal.interactive) {
+      // A connection follows every `register` and `reconnect`, and is news only after a failure.
+      if (event.type === "lost") unreachableIds.add(event.id);
+      if (event.type === "connected" && !unreachableIds.delete(event.id)) return;
+    }
     if (event.type === "store") storeFailure = event.failure;
     reportEvent(event, config.tdMs, terminal);
     try {
@@ -174,9 +181,12 @@ function printStartup(
   const address = formatAddress(host.address);
   const { acknowledgement, stats: { status } } = host;
   const storeName = store === IN_MEMORY ? "memory" : store;
-  const contents = status === null
+  const ids = status?.members.map(({ id }) => id) ?? [];
+  const restoredNote = ids.length === 0
     ? ""
-    : ` (members: ${status.members.length}, messages kept: ${status.kept})`;
+    : `; restored ${plural(ids.length, "member")} (${
+      nameList(ids)
+    }), --fresh starts an empty group`;
   terminal.event({
     event: "listening",
     address,
@@ -186,16 +196,9 @@ function printStartup(
     acknowledgement,
   });
   terminal.print(
-    `Coordinator at ${address}, td ${formatSeconds(tdMs)} s, store ${storeName}${contents}; ` +
+    `Coordinator at ${address}, td ${formatSeconds(tdMs)} s, store ${storeName}${restoredNote}; ` +
       "Ctrl-C stops it",
   );
-  if (status !== null && status.members.length > 0) {
-    const ids = status.members.map(({ id }) => id);
-    terminal.print(
-      `Continuing with ${plural(ids.length, "stored member")} (${nameList(ids)}); to start with ` +
-        "an empty group, restart with --fresh",
-    );
-  }
   if (store === IN_MEMORY) {
     terminal.warn(
       "nothing is stored on disk: members and messages are lost when this process ends",
@@ -218,7 +221,7 @@ async function runCommands(
     for (;;) {
       const line = await nextLine(terminal, stop);
       if (line === null) break;
-      const command = line.trim();
+      const command = line.trim().replace(/^\S+/, commandName);
       const [, id] = /^remove\s+(\S+)$/.exec(command) ?? [];
       if (command === "quit") return;
       try {

@@ -18,7 +18,8 @@ export const command: Command<GossipOptions> = {
     "its nodes. Nodes learn from each other which nodes are up and which are down. A node " +
     "rereads the file when it changes, and looks for missing nodes at their new addresses.",
     "With --neighbors on every node, rumors and anti-entropy use only the links that were added, " +
-    "in both directions. Without it, a node gossips with every node of the network.",
+    "in both directions. So does a node that has asked for its links in a terminal. Any other " +
+    "node gossips with the whole network.",
     "Commands, one per line: add NAME (connect to this node from the file), say TEXT, list (show " +
     "the rumors that are kept), status, help, quit. quit, Ctrl-C, and Ctrl-D in a terminal " +
     "notify the other nodes and exit. When a script's input on stdin ends, the node keeps " +

@@ -59,8 +59,8 @@ export const parser = merge(
     words: maybe(
       "--words",
       file(),
-      "A file with the words for --generate, one per line (default: a built-in list of English " +
-        "words)",
+      "A file with the words for --generate, one per line; the first line may be their number " +
+        "(default: a built-in list of English words)",
     ),
   }),
   object("How rumors spread", {

@@ -25,6 +25,8 @@ export interface GossipMachines {
 export interface SelfAndPeers {
   readonly self: GroupMember;
   readonly peers: readonly string[];
+  /** Whether rumors follow only the added links: with `--neighbors`, or if the user was asked for them. */
+  readonly usesNeighbors: boolean;
 }
 
 /**
@@ -79,22 +81,18 @@ export async function chooseSelfAndPeers(
   terminal: Terminal,
   prompt: Prompt,
 ): Promise<SelfAndPeers | null> {
-  const { peers } = options;
+  const { peers, neighbors: usesNeighbors } = options;
   const self = await chooseLocalNode(givenName(options), machines, terminal, prompt);
   if (self === null) return null;
   const file = { machines, self: self.name };
   if (peers !== undefined) {
     withOptionName("--add", () => peers.forEach((peer) => assertCanAdd(peer, file, [])));
-    return { self, peers };
+    return { self, peers, usesNeighbors };
   }
-  if (!terminal.interactive || machines.length === 1) return { self, peers: [] };
-  terminal.notice(
-    options.neighbors
-      ? "Rumors follow only the added links, in both directions (--neighbors)."
-      : "Rumors go to any node; with --neighbors, only along the added links.",
-  );
+  if (!terminal.interactive || machines.length === 1) return { self, peers: [], usesNeighbors };
+  terminal.notice("Rumors go only to neighbors: the nodes that you add, and those that add you.");
   const chosenPeers = await askForPeers(prompt, file);
-  return chosenPeers === null ? null : { self, peers: chosenPeers };
+  return chosenPeers === null ? null : { self, peers: chosenPeers, usesNeighbors: true };
 }
 
 async function askForPeers(prompt: Prompt, file: GossipMachines): Promise<string[] | null> {

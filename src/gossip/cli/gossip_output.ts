@@ -4,6 +4,7 @@
  */
 
 import { type Address, formatAddress } from "../../base/address.ts";
+import { plural } from "../../base/plural.ts";
 import { escapeControls, nameList } from "../../cli/quote.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -101,11 +102,11 @@ export class GossipOutput extends SessionOutput {
     this.#printLine(`UDP: ${describeUdp(udp)}`);
   }
 
-  /** Prints the final summary. */
+  /** Prints the final summary. People get the measures from `status`. */
   printSummary(report: GossipNodeReport): void {
     const summary = summarize(report);
     this.event({ event: "summary", ...summary, unheard: report.unconfirmedCount });
-    for (const line of describeSummary(summary)) this.notice(line);
+    this.notice(`${this.self} has left, and knew ${plural(summary.rumors, "rumor")}`);
   }
 
   #printRumor(rumor: DeliveredRumor): void {

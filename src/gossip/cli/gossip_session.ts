@@ -38,10 +38,9 @@ export const GOSSIP_COMMANDS: SessionCommands<GossipSession> = new SessionComman
   help: { description: "show the commands", run: ({ output }) => output.help(GOSSIP_COMMANDS) },
   quit: {
     description: "notify the other nodes and exit",
-    synonyms: ["exit"],
     run: (session) => session.requestQuit(),
   },
-}, { ignoresCase: true, textCommand: "say" });
+}, { textCommand: "say" });
 
 export class GossipSession {
   readonly output: GossipOutput;
@@ -134,7 +133,7 @@ export class GossipSession {
     assertCanAdd(name, this.#machinesFile, addedNames);
     this.#join(name);
     const isPeerUp = record !== undefined && isUp(record);
-    this.output.ok("add", isPeerUp ? `${name} is already up` : `looking for ${name}`, { name });
+    this.output.ok("add", isPeerUp ? `connected to ${name}` : `looking for ${name}`, { name });
   }
 
   list(): void {

@@ -37,7 +37,7 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
   const { signals } = prompt;
   const path = await findMachinesFile(options.machines, terminal);
   const machines = await loadGossipMachines(path, (text) => terminal.warn(text));
-  const words = await loadWords(options.words).catch((error) => {
+  const words = await loadWords(options.words, (text) => terminal.warn(text)).catch((error) => {
     throw inputError(error, "--words");
   });
   const authenticator = await createAuthenticator(options, terminal);
@@ -108,7 +108,7 @@ function printSummary(node: GossipHost, output: GossipOutput, terminal: Terminal
 
 function openNode(
   options: GossipOptions,
-  { self }: SelfAndPeers,
+  { self, usesNeighbors }: SelfAndPeers,
   authenticator: Authenticator,
   onEvent: GossipHostOptions["onEvent"],
   onWarning: Warn,
@@ -124,7 +124,6 @@ function openNode(
     link,
     listen,
     advertise,
-    neighbors,
   } = options;
   return GossipHost.open({
     ...self,
@@ -134,7 +133,7 @@ function openNode(
     stop,
     k,
     fanout,
-    usesNeighbors: neighbors,
+    usesNeighbors,
     intervalMs: interval,
     antiEntropyMs: antiEntropy,
     reaction: selectedReaction({ blind }),

@@ -1,5 +1,6 @@
 /** The word list for `--generate`. */
 
+import type { Warn } from "../../cli/config_files/config_file.ts";
 import { EMPTY_ROW, splitLines, trim, unquote } from "../../cli/config_files/rows.ts";
 import { readTextFile } from "../../os/files.ts";
 
@@ -43,9 +44,9 @@ const DEFAULT_WORDS = (
  *
  * @throws {Error} naming the file and line, if the file is unreadable or has no words.
  */
-export async function loadWords(path: string | undefined): Promise<readonly string[]> {
+export async function loadWords(path: string | undefined, warn: Warn): Promise<readonly string[]> {
   if (path === undefined) return DEFAULT_WORDS;
-  return parseWords(await readTextFile(path, MAX_FILE_BYTES), path);
+  return parseWords(await readTextFile(path, MAX_FILE_BYTES), path, warn);
 }
 
 /**
@@ -54,7 +55,7 @@ export async function loadWords(path: string | undefined): Promise<readonly stri
  *
  * @throws {Error} naming the file and line, if a word is too long or there are no words.
  */
-export function parseWords(text: string, path: string): readonly string[] {
+export function parseWords(text: string, path: string, warn: Warn): readonly string[] {
   const lines = splitLines(text).map(trim);
   const tooLongIndex = lines.findIndex(({ length }) => length > MAX_WORD_LENGTH);
   if (tooLongIndex >= 0) {
@@ -64,6 +65,19 @@ export function parseWords(text: string, path: string): readonly string[] {
   }
   const words = withoutQuotes(withoutEmptyColumns(lines.filter((line) => !EMPTY_ROW.test(line))));
   if (words.length === 0) throw new Error(`${path}: the file has no words`);
+  return withoutCount(words, path, warn);
+}
+
+/** Removes a first line with the number of words, which the assignment's file has. */
+function withoutCount(lines: readonly string[], path: string, warn: Warn): readonly string[] {
+  const isNumber = (line: string) => /^\d+$/.test(line);
+  const [count = "", ...words] = lines;
+  if (!isNumber(count) || words.length === 0) return lines;
+  if (Number(count) === words.length) return words;
+  if (words.every(isNumber)) return lines;
+  warn(
+    `${path}: skipped the first line as the number of words: it says ${count}, but the file has ${words.length}`,
+  );
   return words;
 }
 

@@ -131,7 +131,7 @@ export const command: Command<ParticipantOptions> = {
     "Commands, one per line: register [PORT], deregister, disconnect, reconnect [PORT], msend " +
     "[MESSAGE], join [PORT], status, help, quit. Each command prints one reply: 'ok' or an " +
     "error. Without a port, any free one is used. The message is everything after 'msend' and " +
-    "one space.",
+    "one space. In a terminal, 'msend' alone asks for it.",
     "While a member is offline, msend puts the message into a queue on disk, next to the log. " +
     "On reconnecting, the queue is sent first, in order, and each message exactly once.",
     "quit, Ctrl-C, and Ctrl-D in a terminal disconnect and exit. At the end of a script on " +
@@ -147,7 +147,7 @@ export const command: Command<ParticipantOptions> = {
   parser,
   examples: {
     "participant a.conf": "type 'register 6001', then 'msend hello'",
-    "participant --id a --log a.log --coordinator 127.0.0.1:5000": "the same without a config file",
+    "participant --id a --log a.log --coordinator 127.0.0.1:5100": "the same without a config file",
     "participant a.conf --exec join": "register or reconnect immediately",
     "participant a.conf msend --stdin": "meanwhile, multicast the lines of stdin",
     "participant a.conf --no-listen --exec join": "join without opening a port",

@@ -75,6 +75,10 @@ export class ParticipantOutput extends SessionOutput {
     if (queued > 0) this.notice(`${formatQueuedCount(queued)} will be sent when you reconnect`);
   }
 
+  askForMessage(): void {
+    this.terminal.result("Type the message, or an empty line to send none:");
+  }
+
   report(event: ParticipantEvent): void {
     switch (event.type) {
       case "message":
@@ -124,10 +128,7 @@ export class ParticipantOutput extends SessionOutput {
         this.#reportStateChange(event);
         return;
       case "gap":
-        if (event.gap.type === "restored" || event.gap.type === "deleted") {
-          this.event(toLossEvent(event.gap));
-        }
-        return this.warn(escapeControls(this.#describeGap(event.gap)));
+        return this.#reportGap(event.gap);
       case "warning":
         this.warn(event.reason);
     }
@@ -139,20 +140,29 @@ export class ParticipantOutput extends SessionOutput {
     this.terminal.warn(reason);
   }
 
+  #reportGap(gap: Gap): void {
+    if (gap.type === "restored" || gap.type === "deleted") this.event(toLossEvent(gap));
+    // A person who has typed `reconnect` expects an expiry, but a service's operator must notice it.
+    if (gap.type === "missed" && !gap.isNewMember && this.interactive) {
+      const messages = describeRange(gap.first, gap.last);
+      this.terminal.result(`Not delivered: ${messages} expired while you were offline`);
+    } else this.warn(escapeControls(this.#describeGap(gap)));
+  }
+
   #describeGap(gap: Gap): string {
     switch (gap.type) {
       case "missed": {
         const { first, last, isNewMember } = gap;
         const reason = isNewMember
           ? `${this.self} is a new member, and receives only later messages`
-          : "older than td, or removed from the log";
+          : `${first === last ? "it has" : "they have"} expired at the coordinator`;
         return `${this.#logPath} is missing ${describeRange(first, last)}: ${reason}`;
       }
       case "new log":
         return `${this.#logPath} is new: the messages that ${this.self} received up to number ` +
           `${gap.last} are in its earlier log`;
       case "other store":
-        return `the coordinator has a different store: messages that ${this.self} missed in the ` +
+        return `the coordinator has a different store, as after --fresh: messages that ${this.self} missed in the ` +
           "earlier one won't arrive";
       case "restored":
       case "deleted":

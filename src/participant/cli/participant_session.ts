@@ -4,8 +4,8 @@
  */
 
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
-import { SessionCommands } from "../../cli/terminal/session_commands.ts";
-import { parseWholeNumber } from "../../cli/values/numbers.ts";
+import { commandName, SessionCommands } from "../../cli/terminal/session_commands.ts";
+import { formatSeconds, parseWholeNumber } from "../../cli/values/numbers.ts";
 import { MAX_PAYLOAD_BYTES } from "../../persistent/protocol/messages.ts";
 import type { MsendOutcome } from "../host/participant_events.ts";
 import type {
@@ -35,6 +35,7 @@ export type SessionHost = Pick<
   | "deregister"
   | "msend"
   | "status"
+  | "fetchTdMs"
   | "cancel"
   | "stopRetryingLog"
 >;
@@ -51,7 +52,7 @@ export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new Ses
     run: (session) => session.deregister(),
   },
   disconnect: {
-    description: "go offline; the coordinator keeps your messages for td seconds",
+    description: "go offline; the coordinator keeps your messages for a while (td)",
     run: (session) => session.disconnect(),
   },
   reconnect: {
@@ -81,7 +82,6 @@ export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new Ses
   },
   quit: {
     description: "disconnect if online, and exit",
-    synonyms: ["exit"],
     run: (session) => session.sendQueueAndQuit(),
   },
 }, { textCommand: "msend" });
@@ -100,6 +100,8 @@ export class ParticipantSession {
   #hasQuit = false;
   /** Whether the input has ended. The session then continues only while messages may arrive. */
   #hasInputEnded = false;
+  /** Whether the next typed line is the message of an `msend`. */
+  #isAskingForMessage = false;
 
   constructor(host: SessionHost, output: ParticipantOutput) {
     this.#host = host;
@@ -127,11 +129,21 @@ export class ParticipantSession {
   executeLine(line: string): Promise<void> {
     // `quit` interrupts the running command. This only happens in interactive use, since a script's
     // next line isn't read until the command finishes.
-    if (line.trim() === "quit") {
+    if (commandName(line) === "quit") {
       this.#host.stopRetryingLog();
       if (this.#isWaitingForCoordinator) this.#host.cancel();
     }
     return this.#enqueue(() => PARTICIPANT_COMMANDS.execute(line, this));
+  }
+
+  /** Like {@linkcode executeLine}, but `msend` alone asks for its message. */
+  async executeTypedLine(line: string): Promise<void> {
+    const isMessage = this.#isAskingForMessage;
+    this.#isAskingForMessage = !isMessage && commandName(line) === "msend";
+    if (this.#isAskingForMessage) this.output.askForMessage();
+    else if (!isMessage) await this.executeLine(line);
+    else if (line.trim() === "") this.output.ok("msend", "nothing was sent");
+    else await this.executeLine(`msend ${line}`);
   }
 
   /** Handles the end of the input. Quits unless messages may still arrive. */
@@ -183,12 +195,13 @@ export class ParticipantSession {
   }
 
   async disconnect(): Promise<void> {
-    const summary = "disconnected; `reconnect PORT` gets the messages of the last td seconds";
-    this.#respond(
-      "disconnect",
-      await this.#retryAfterRestore(() => this.#host.disconnect()),
-      () => summary,
-    );
+    const outcome = await this.#retryAfterRestore(() => this.#host.disconnect());
+    // A script that reads no text shouldn't wait for another request.
+    const tdMs = outcome.ok && this.output.showsText ? await this.#host.fetchTdMs() : null;
+    const messages = tdMs === null
+      ? "the missed messages that haven't expired"
+      : `the messages of the last ${formatSeconds(tdMs)} s`;
+    this.#respond("disconnect", outcome, () => `disconnected; \`reconnect PORT\` gets ${messages}`);
   }
 
   /**

@@ -57,10 +57,12 @@ export async function runParticipant(
     const execDone = runExecCommands(options.exec ?? "", session).then((isSuccess) => {
       if (!isSuccess) exitCode = 1;
     });
+    const isTyped = terminal.isStdinTerminal && !terminal.json;
     const openPrompt = () =>
       prompt.open({
         output,
-        feed: (line) => session.executeLine(line),
+        feed: (line) => isTyped ? session.executeTypedLine(line) : session.executeLine(line),
+        onQuit: () => session.executeLine("quit"),
         onScriptEnd: () => {
           if (host.logLockError === null) void session.handleEndOfInput();
           else inputEnded.resolve();

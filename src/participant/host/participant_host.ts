@@ -292,6 +292,12 @@ export class ParticipantHost {
     };
   }
 
+  /** Returns the coordinator's td, or null if it doesn't arrive within a short timeout. */
+  async fetchTdMs(): Promise<Millis | null> {
+    const status = await this.#requests.status();
+    return status instanceof Error ? null : status.tdMs;
+  }
+
   /** Abandons the current command, which may or may not have been executed. */
   cancel(): void {
     void this.#queueSender.stop();

@@ -47,10 +47,10 @@ export const TOKENRING_COMMANDS: SessionCommands<TokenringSession> = new Session
   help: { description: "show the commands", run: ({ output }) => output.help(TOKENRING_COMMANDS) },
   quit: {
     description: "pass the token on and leave the ring",
-    synonyms: ["exit", "leave"],
+    synonyms: ["leave"],
     run: (session) => session.requestQuit(),
   },
-}, { ignoresCase: true });
+});
 
 const SUCCESS_MESSAGES: Readonly<Record<RingCommand, string>> = {
   // A node that has just come up can't know whether the others already have a token.

@@ -127,7 +127,7 @@ ioTest(
         await using coordinator = startHere(words(...store));
         const { lastSeq, members } = await (await clientOf(coordinator)).status();
         assert.deepEqual([lastSeq, members.length], [5, 1]);
-        await coordinator.complaint(/^Continuing with 1 stored member \(\w+\); .* --fresh$/m);
+        await coordinator.complaint(/^Coordinator at .* restored 1 member \(\w+\), --fresh /);
         const complaint = /^mpcomm coordinator: --store: .*another process is using this store\n$/;
         assertRefused(await runToEnd(words(...store)), 1, complaint);
         assertRefused(await runHere(words(...store, "--fresh")), 1, complaint);

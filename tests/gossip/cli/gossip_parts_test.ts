@@ -9,7 +9,7 @@ import { GossipOutput } from "../../../src/gossip/cli/gossip_output.ts";
 import { GossipSession, type SessionNode } from "../../../src/gossip/cli/gossip_session.ts";
 import { describeSummary, summarize } from "../../../src/gossip/cli/gossip_summary.ts";
 import { watchMachines } from "../../../src/gossip/cli/run_gossip.ts";
-import { loadWords } from "../../../src/gossip/cli/word_list.ts";
+import { loadWords, parseWords } from "../../../src/gossip/cli/word_list.ts";
 import type { DeliveredRumor, GossipNodeReport } from "../../../src/gossip/host/gossip_host.ts";
 import { SYSTEM_CLOCK } from "../../../src/net/emulation/link_clock.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
@@ -327,7 +327,7 @@ function measure(
 }
 
 Deno.test("the built-in words are numerous, plain and unique", async () => {
-  const words = await loadWords(undefined);
+  const words = await loadWords(undefined, assert.fail);
   assert.ok(words.length >= 300);
   assert.equal(new Set(words).size, words.length);
   for (const word of words) assert.match(word, /^[a-z]{2,10}$/);
@@ -338,9 +338,19 @@ ioTest("words are the lines of a file, with any line ending", () =>
     const file = `${folder}/words.txt`;
     for (const text of ["a b\n#c\n", "\uFEFFa b \r\n\r\n#c", "a b\r\u00a0#c\r"]) {
       await Deno.writeTextFile(file, text);
-      assert.deepEqual(await loadWords(file), ["a b", "#c"], text);
+      assert.deepEqual(await loadWords(file, assert.fail), ["a b", "#c"], text);
     }
   }));
+
+Deno.test("a first line with the number of words is no word, and a wrong number gets a warning", () => {
+  for (const text of ["2\nfig\n7\n", '\r\n"2";\r\n"fig";\r\n"7";\r\n']) {
+    assert.deepEqual(parseWords(text, "f", assert.fail), ["fig", "7"]);
+  }
+  assert.deepEqual(parseWords("1\n2\n3", "f", assert.fail), ["1", "2", "3"]);
+  const warnings = [];
+  assert.deepEqual(parseWords("9\nfig", "f", (text) => warnings.push(text)), ["fig"]);
+  assert.match(warnings.join(), /^f: skipped the first line .* 9, but the file has 1$/);
+});
 
 Deno.test("a generator says the words that it draws", async () => {
   const said = Promise.withResolvers<string>();

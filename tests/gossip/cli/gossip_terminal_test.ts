@@ -27,7 +27,7 @@ testWith("a pseudo-terminal")(
     };
     await answer("Your name (a, b or c)?", "z", 'No machine "z": choose a, b or c');
     await answer("Your name (a, b or c)?", "a");
-    screen += "Rumors go to any node; with --neighbors, only along the added links.\n";
+    screen += "Rumors go only to neighbors: the nodes that you add, and those that add you.\n";
     const count = "How many nodes to add (or their names, or all)? [0]";
     await answer(count, "3", 'expected a whole number from 0 to 2, got "3"');
     await answer(count, "b, z", 'No machine "z": choose b or c');
@@ -38,6 +38,7 @@ testWith("a pseudo-terminal")(
     await answer("Name of node 2?", "d", 'No machine "d": choose b or c');
     await answer("Name of node 2?", "c");
     screen += "a at PORT: looking for b and c; type 'say TEXT' to spread a rumor\nb is up\n";
+    screen += "b is a neighbor\n";
     await person.sees(a, `${screen}a>`);
 
     await a.type("say hel");
@@ -52,7 +53,7 @@ testWith("a pseudo-terminal")(
     await a.type("\x04");
     const { code, stdout } = await a.end();
     assert.equal(code, 0);
-    assert.match(person.screenOf(stdout), /\nok: goodbye\nRumors: 2, sent \d+ times/);
+    assert.match(person.screenOf(stdout), /\nok: goodbye\na has left, and knew 2 rumors$/);
     await b.event("peer", ({ name, state }) => name === "a" && state === "down");
   },
 );

@@ -228,7 +228,7 @@ ioTest("in text output a rumor is one line, with its origin and hops", async () 
   await a.type("quit\n");
   const { code, stderr } = await a.end();
   assert.equal(code, 0);
-  assert.match(stderr, /^Rumors: 2, sent /m);
+  assert.match(stderr, /^\w has left, and knew 2 rumors$/m);
 });
 
 ioTest("a node reports that its port is taken", async () => {

@@ -123,7 +123,7 @@ ioTest(
     };
     assert.match(
       String(await away("kim", old)),
-      /kim\.log is missing message 2: older than td, or remo/,
+      /kim\.log is missing message 2: it has expired/,
     );
     const another = (log: string) =>
       Deno.writeTextFileSync(log, "# store former after 9 for pia\n");

@@ -87,7 +87,34 @@ Deno.test("everything after msend and one space is the message", async () => {
     assert.deepEqual(await callsFor(`msend ${text}`), [["msend", text]]);
     assert.deepEqual(await callsFor(`  msend ${text}`), [["msend", text]]);
   }));
-  for (const line of ["msend\thello", "msends", "Msend x"]) await refusalOf(line);
+  for (const line of ["msend\thello", "msends"]) await refusalOf(line);
+});
+
+Deno.test("commands ignore case, and exit is quit", async () => {
+  assert.deepEqual(await callsFor("Register 6001"), [["register", 6001]]);
+  assert.deepEqual(await callsFor("MSEND Exit"), [["msend", "Exit"]]);
+  const { session, streams } = makeSession();
+  await session.executeLine("Exit");
+  assert.deepEqual(streams.events, [{ event: "ok", command: "quit" }]);
+});
+
+Deno.test("a typed msend alone takes the next line as its message, unless that is empty", async () => {
+  const { session, did } = makeSession();
+  for (const line of ["msend", "quit", "msend ", "", "Msend", "msend", "status"]) {
+    await session.executeTypedLine(line);
+  }
+  assert.deepEqual(did, [["msend", "quit"], ["msend", "msend"], ["status"]]);
+});
+
+Deno.test("an expiry is a warning only where nobody is typing", () => {
+  const textOn = (...terminals) => {
+    const streams = new FakeStreams(terminals);
+    new ParticipantOutput(new Terminal({ command: "m", streams }), "a")
+      .report({ type: "gap", gap: { type: "missed", first: 4, last: 4, isNewMember: false } });
+    return streams.screen;
+  };
+  assert.match(textOn("stdin", "stdout"), /^Not delivered: message 4 expired /);
+  assert.match(textOn(), /^m: warning: .* message 4: it has expired/);
 });
 
 Deno.test("an unknown command gets a suggestion", async () => {

@@ -28,7 +28,13 @@ testWith("a pseudo-terminal")(
     // The response and the message race, so either may come first.
     await a.output(/ok: message 2 is stored/);
     await a.output(/2 a: hello/);
-    await a.type("\x04");
+    await a.type("disconnect\r");
+    await a.output(/gets the messages of the last \d+ s/);
+    await a.type("reconnect\r");
+    await a.output(/reconnected/);
+    await a.type("msend\r");
+    await a.output(/Type the message/);
+    await a.type("\x04"); // Quits, and isn't taken for the message.
     const { code, stdout } = await a.end();
     assert.equal(code, 0);
     assert.match(person.screenOf(stdout), /\na> msend hello\n[^]*\nok: goodbye$/);
