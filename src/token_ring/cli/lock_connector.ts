@@ -41,7 +41,7 @@ export async function createConnector(
       if (isWidened) warnIfExposed(bound.host, authenticator, terminal);
     },
     onEvent: (event) => {
-      if (event.type === "warning") warn(event.reason);
+      if (event.type === "warning" && !event.isHarmless) warn(event.reason);
     },
   });
 }

@@ -64,8 +64,8 @@ export async function runTokenring(
   const [node, subscribe] = opened;
   const session = new TokenringSession(node, output);
   const isAlone = () => {
-    const { hasQuorum, reached } = node.status;
-    return hasQuorum === null ? null : !hasQuorum && reached <= 1;
+    const { hasQuorum, reached, epoch } = node.status;
+    return hasQuorum === null ? null : !hasQuorum && reached <= 1 && epoch === 0;
   };
   using _hint = hintIfAlone(machines, isAlone, terminal);
   const sampleTimer = setInterval(
@@ -79,7 +79,7 @@ export async function runTokenring(
     if (listen === undefined) {
       warnIfBoundToLoopback(node.address.host, machines[position.self]!, machines, terminal);
     }
-    output.printListening(node.address, machines.length, node.isStarted);
+    output.printListening(node.address, machines, node.isStarted || options.start);
     serve(terminal, authenticator, RING_METRICS, () => node.stats);
     subscribe((event) => session.handleEvent(event));
     node.commandHandler = session;

@@ -8,6 +8,7 @@ import { nameList } from "../../cli/quote.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import { describeUdp } from "../../cli/udp_option.ts";
 import { describeRefusals } from "../../cli/warnings.ts";
+import { isOnOneHost, type RingMachine } from "../host/ring_machines.ts";
 import type { RingHostEvent, RingNodeStatus } from "../host/ring_node.ts";
 
 /** The minimum interval between two token arrivals that are printed in text output. */
@@ -23,12 +24,16 @@ export class TokenringOutput extends SessionOutput implements Disposable {
   #flushedAt = -Infinity;
   #flushTimer: ReturnType<typeof setTimeout> | undefined;
   #tokenPrintedAt = -Infinity;
-  /** The reachable machines as last printed since the quorum changed, and as last sampled. */
+  /** The reachable machines as last printed; null unless the node has said that they are too few. */
   #printedCount: number | null = null;
   #sampledCount: number | null = null;
+  #isOnOneHost = false;
+  #hasSeenRing = false;
 
-  /** Prints the node's address, and how to start the ring. */
-  printListening(address: Address, machineCount: number, isStarted: boolean): void {
+  /** Prints the node's address and, unless the ring is started, how to start it. */
+  printListening(address: Address, machines: readonly RingMachine[], isStarted: boolean): void {
+    this.#isOnOneHost = isOnOneHost(machines);
+    const machineCount = machines.length;
     const formattedAddress = formatAddress(address);
     this.event({
       event: "listening",
@@ -40,7 +45,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
       ? "a ring of one"
       : `one of ${machineCount} machines`;
     const hint = isStarted
-      ? "the ring has already been started"
+      ? "type 'lock' to keep the token when it arrives"
       : "type 'start' at any node to create the token, if there is none";
     this.notice(`${this.self} at ${formattedAddress}, ${ringDescription}: ${hint}`);
   }
@@ -54,6 +59,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
       case "token":
         return this.#printToken(event.value, event.epoch, isWaiting);
       case "view":
+        this.#hasSeenRing = true;
         this.event({ event: "view", number: event.number, members: event.members });
         return this.notice(`In the ring: ${nameList(event.members)}`);
       case "holder":
@@ -62,21 +68,19 @@ export class TokenringOutput extends SessionOutput implements Disposable {
         return this.#printQuorum(event.hasQuorum, event.reached, event.machines, event.waitsFor);
       case "warning":
         this.event({ event: "warning", reason: event.reason });
-        return this.terminal.warn(event.reason);
+        if (!event.isHarmless) this.terminal.warn(event.reason);
     }
   }
 
   /**
-   * Prints the number of reachable machines once two samples in a row show a new one. Quorum events
-   * can't keep it up to date: they occur only when it crosses the majority.
+   * While too few machines are reachable, prints their number once two samples in a row show a new
+   * one. Quorum events occur only when it crosses the majority.
    */
-  sampleReachability({ hasQuorum, reached, machines }: RingNodeStatus): void {
+  sampleReachability({ reached, machines }: RingNodeStatus): void {
     const isSettled = reached === this.#sampledCount;
     this.#sampledCount = reached;
-    if (hasQuorum === null || !isSettled || reached === this.#printedCount) return;
-    this.#printedCount = reached;
-    const prefix = hasQuorum ? "Quorum" : "Still no quorum";
-    this.notice(`${prefix}: ${reached} of ${machines} machines reachable`);
+    if (this.#printedCount === null || !isSettled || reached === this.#printedCount) return;
+    if (reached < majoritySize(machines)) this.#printTooFew(reached, machines);
   }
 
   /** Reports a command from another terminal. */
@@ -153,14 +157,24 @@ export class TokenringOutput extends SessionOutput implements Disposable {
       machines: machineCount,
     });
     this.#sampledCount = null;
-    this.#printedCount = hasQuorum ? null : reachableCount;
-    // A quorum check ends as soon as a majority has replied, so its count may be too low.
-    if (hasQuorum) this.notice("Quorum: a majority of the machines is reachable");
-    // If the node is waiting for a list change or the start quorum, a separate warning reports
-    // that.
-    else if (waitReason === undefined) {
-      this.terminal.warn(describeNoQuorum(reachableCount, machineCount));
-    }
+    if (hasQuorum && this.#printedCount !== null) this.notice("Enough nodes answer now");
+    this.#printedCount = null;
+    // A wait for a list change or for the start quorum has its own warning.
+    if (!hasQuorum && waitReason === undefined) this.#printTooFew(reachableCount, machineCount);
+  }
+
+  #printTooFew(reachableCount: number, machineCount: number): void {
+    this.#printedCount = reachableCount;
+    const needed = majoritySize(machineCount);
+    const remedy = `start ${Math.max(1, needed - reachableCount)} more` +
+      (this.#hasSeenRing ? "" : ", or shorten the machines file and restart all nodes");
+    // On one host, nodes are absent because the user starts and stops them one by one.
+    if (this.#isOnOneHost && this.showsText) {
+      const verb = reachableCount === 1 ? "answers" : "answer";
+      this.notice(
+        `Only ${reachableCount} of ${machineCount} nodes ${verb}, and the token needs ${needed}: ${remedy}`,
+      );
+    } else this.terminal.warn(`${describeNoQuorum(reachableCount, machineCount)}; ${remedy}`);
   }
 
   /** Other flushes leave the timer running, which costs less than setting it for each token. */

@@ -45,6 +45,11 @@ export async function identifyRing(
   return { ring: await computeRingId(machines), list: formatId(listHash), group: Number(listId) };
 }
 
+/** Whether all nodes share a host, so that no partition can hide a running one. */
+export function isOnOneHost(machines: readonly RingMachine[]): boolean {
+  return new Set(canonicalize(machines).map(({ address }) => address.host)).size === 1;
+}
+
 /** Returns the `ring` of a {@linkcode RingIdentity}. */
 export async function computeRingId(machines: readonly RingMachine[]): Promise<string> {
   return formatId(await hashMachines(canonicalize(machines)));

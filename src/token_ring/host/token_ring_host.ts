@@ -33,6 +33,7 @@ import { describeDifferences } from "./ring_differences.ts";
 import type { LockHandle, LockListener, LockProvider } from "./ring_lock.ts";
 import {
   identifyRing,
+  isOnOneHost,
   newIncarnation,
   nodeNames,
   RingDestinations,
@@ -102,7 +103,8 @@ export type RingHostEvent =
     readonly isUnknown?: boolean;
   }
   /** A problem that doesn't stop the node. */
-  | { readonly type: "warning"; readonly reason: string };
+  /** A harmless warning needs no action, and appears only in JSON. */
+  | { readonly type: "warning"; readonly reason: string; readonly isHarmless?: boolean };
 
 /** A node's status and counters. */
 export interface RingStats extends RingNodeStatus, DatagramCounts {
@@ -522,8 +524,9 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     const reason = `the ring's first token was created without ${names}. If an ` +
       "absent machine runs with another machines file, the lock can have two holders; " +
       "--start-quorum all prevents that";
-    this.#emitLater({ type: "warning", reason });
-    this.#requests.notifyWarning(reason);
+    const isHarmless = isOnOneHost(this.#options.machines);
+    this.#emitLater({ type: "warning", reason, isHarmless });
+    if (!isHarmless) this.#requests.notifyWarning(reason);
   }
 
   otherRingGone(): void {

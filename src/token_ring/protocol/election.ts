@@ -305,8 +305,17 @@ export class Election {
     }
   }
 
-  /** Takes the next step if it is due. Returns the request to broadcast, if any. */
-  advance(lastToken: TokenVersion, viewNumber: number, now: Millis): Proposal | null {
+  /**
+   * Takes the next step if it is due. Returns the request to broadcast, if any.
+   *
+   * @param runningCount How many nodes may be running, including this one.
+   */
+  advance(
+    lastToken: TokenVersion,
+    viewNumber: number,
+    now: Millis,
+    runningCount = Infinity,
+  ): Proposal | null {
     const hasEnoughPreVotes = this.#preVote !== null &&
       this.#preVote.granted.size + 1 >= this.#votesNeeded;
     if (!hasEnoughPreVotes && now < this.deadline) return null;
@@ -328,8 +337,10 @@ export class Election {
         this.#timeoutMs = Infinity; // Out of epochs: the state files must be removed.
         return null;
       }
-      // Before the first epoch there is no token to disturb.
-      const needsPreVotes = this.#isPreVoteEnabled && this.#votesNeeded > 1 && this.#epochFloor > 0;
+      // Before the first epoch there is no token to disturb. But a vote binds its voter to the list
+      // of machines, which the user may want to shorten if too few of them are running.
+      const mayDoHarm = this.#epochFloor > 0 || runningCount < this.#votesNeeded;
+      const needsPreVotes = this.#isPreVoteEnabled && this.#votesNeeded > 1 && mayDoHarm;
       if (needsPreVotes && !hasEnoughPreVotes) return this.#askForPreVotes(rank, now);
       campaign = new Campaign(this.#epochFloor + 1, lastToken, viewNumber, now);
       this.#campaign = campaign;

@@ -18,6 +18,7 @@ export class FirstTokenDelay {
   /** A machine that is still silent at this time counts as absent. */
   readonly #absentAt: Millis;
   #hasUnreportedVote = false;
+  #isTokenKnown = false;
 
   constructor(options: TokenRingOptions, timing: RingTiming, now: Millis) {
     const { self, size, vote, firstTokenDelayMs = 0 } = options;
@@ -31,6 +32,10 @@ export class FirstTokenDelay {
   /** The node doesn't campaign before this time. */
   get until(): Millis {
     return this.#until;
+  }
+
+  get silentCount(): number {
+    return this.#silentNodes.size;
   }
 
   /** Records a message from a node. Returns whether it is the first message from that node. */
@@ -47,7 +52,7 @@ export class FirstTokenDelay {
 
   /** Returns, once, the machines that the ring was started without; otherwise null. */
   takeAbsentNodes(now: Millis): ProcessId[] | null {
-    if (!this.#hasUnreportedVote || now < this.#absentAt) return null;
+    if (!this.#hasUnreportedVote || !this.#isTokenKnown || now < this.#absentAt) return null;
     this.#hasUnreportedVote = false;
     return this.#silentNodes.size === 0 ? null : [...this.#silentNodes];
   }
@@ -55,5 +60,6 @@ export class FirstTokenDelay {
   /** Ends the delay, because the ring has a token. */
   end(): void {
     this.#until = -Infinity;
+    this.#isTokenKnown = true;
   }
 }

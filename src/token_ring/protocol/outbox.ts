@@ -23,7 +23,7 @@ export interface TokenRingOutbox {
    * @param isComplete Whether the change is complete, so that the previous lists can be dropped.
    */
   storeList(floor: number, isComplete: boolean): void;
-  /** This node has voted for the ring's first token, although these machines were silent. */
+  /** The ring's first token was created with this node's vote, although these machines were silent. */
   startedWithout?(absent: readonly ProcessId[]): void;
   /** The ring that this node waited for is gone, and the node takes part again. */
   otherRingGone?(): void;

@@ -777,7 +777,8 @@ export class TokenRing {
     const { self, size, incarnation, next } = this.#options;
     const { latestVersion } = this.#location;
     const viewNumber = this.#membership.view.number;
-    const proposal = this.#election.advance(latestVersion, viewNumber, now);
+    const runningCount = size - this.#firstTokenDelay.silentCount;
+    const proposal = this.#election.advance(latestVersion, viewNumber, now, runningCount);
     if (proposal !== null) {
       const { epoch } = proposal;
       const voters = proposal.voters.map(({ node }) => node);

@@ -27,9 +27,8 @@ test("lock without a node joins the ring, creates the token if necessary, and le
   );
   // A process that starts much earlier than the other warns that it is alone.
   const alone = "mpcomm tokenring: warning: no quorum: only 1 of 3 machines answers; ";
-  const absent = "mpcomm tokenring: warning: the ring's first token was created without c\\. ";
   for (const { code, stderr } of both) {
-    assert.match(stderr, new RegExp(`^(${alone}.*\\n)?(${absent}.*\\n)?$`));
+    assert.match(stderr, new RegExp(`^(${alone}.*\\n)?$`));
     assert.equal(code, 0);
   }
   assertNoted(ring, both.length);

@@ -190,7 +190,7 @@ Deno.test("start at a node that has just come up allows for a token elsewhere", 
   assert.match(streams.err, /^ok: looking for the token; if there is none, /);
 });
 
-Deno.test("each settled change of the reachable machines is printed once, and isn't an event", () => {
+Deno.test("the reachable machines are printed only while they are too few, and aren't an event", () => {
   const { session, output, streams } = makeSession();
   const changeQuorum = (hasQuorum: boolean, counts: number[]) => {
     const status = { ...STATUS, hasQuorum, machines: 4 };
@@ -199,6 +199,28 @@ Deno.test("each settled change of the reachable machines is printed once, and is
   };
   changeQuorum(false, [1, 1, 2, 2]);
   changeQuorum(true, [3, 4, 4, 3, 4, 4, 3, 3, 4, 4]);
-  assert.deepEqual(streams.err.match(/\d(?= of 4)/g), ["1", "2", "4", "3", "4"]);
+  assert.deepEqual(streams.err.match(/\d(?= of 4)/g), ["1", "2"]);
   assert.equal(streams.events.length, 2);
 });
+
+for (const otherHost of ["localhost", "192.0.2.1"]) {
+  Deno.test(`too few nodes get a remedy, with the others on ${otherHost}`, () => {
+    const streams = new FakeStreams();
+    const output = new TokenringOutput(new Terminal({ command: "m", streams }), "a");
+    const machines = [..."abcdef"].map((name, i) => (
+      { name, address: { host: i === 0 ? "127.0.0.1" : otherHost, port: 7001 + i } }
+    ));
+    output.printListening(machines[0].address, machines, true);
+    const textOf = (event) => {
+      streams.err = "";
+      output.printEvent(event, false);
+      return streams.err;
+    };
+    const tooFew = { type: "quorum", hasQuorum: false, reached: 3, machines: 6 };
+    assert.equal(textOf({ ...tooFew, hasQuorum: true, reached: 4 }), "");
+    assert.match(textOf(tooFew), /3 of 6 .* start 1 more, or shorten the machines file/);
+    assert.equal(streams.err.includes("warning"), otherHost !== "localhost");
+    textOf({ type: "view", number: 1, members: [..."abcd"] });
+    assert.match(textOf(tooFew), /start 1 more\n$/);
+  });
+}

@@ -167,9 +167,29 @@ for (
   });
 }
 
+/** Gives c, which never runs, another host. Returns the machines. */
+function moveLastMachine(ring: Ring) {
+  const machines = ring.names.map((name, i) => ({ name, address: addressOf(ring, i) }));
+  machines[2].address.host = "127.0.0.2";
+  const lines = machines.map(({ name, address }) => `${name} ${address.host}:${address.port}\n`);
+  Deno.writeTextFileSync(ring.file, lines.join(""));
+  return machines;
+}
+
+test("on one host, a first start names the absent nodes only in JSON", async () => {
+  await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c");
+  const b = ring.start("b");
+  await b.event("listening");
+  const { code, stderr } = await runClient(ring, "a", ...JOB);
+  await b.event("warning", ({ reason }) => /created without c/.test(String(reason)));
+  assert.equal(code, 0);
+  assert.doesNotMatch(stderr + b.stderr, /created without/);
+});
+
 for (const running of [["a", "b"], ["b"]]) {
   test(`a first start names the absent machines once, with the nodes ${running}`, async () => {
     await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c");
+    moveLastMachine(ring);
     const nodes = running.map((name) => ring.start(name));
     for (const node of nodes) await node.event("listening");
     const warning = /first token was created without c\./;
@@ -184,9 +204,9 @@ for (const running of [["a", "b"], ["b"]]) {
 
 test("a client that hasn't asked for warnings gets none", async () => {
   await using ring = Ring.of("a", "b", "c");
+  const machines = moveLastMachine(ring);
   const a = ring.start("a");
   for (const node of [a, ring.start("b")]) await node.event("listening");
-  const machines = ring.names.map((name, i) => ({ name, address: addressOf(ring, i) }));
   const { group } = await identifyRing(machines, 60_000);
   const connection = await connectTcp("node", addressOf(ring, 0), { timeoutMs: 60_000 });
   await connection.send({ type: "lock", group, node: "a", sentAt: 0 });

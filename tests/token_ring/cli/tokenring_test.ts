@@ -281,10 +281,10 @@ ioTest("a node reports that its port is taken", async () => {
   assertRefused(ending, 1, line);
 });
 
-ioTest("when the last machine arrives, every node says that all are reachable", async () => {
+ioTest("when the last machine arrives, every node says that all are in the ring", async () => {
   await using ring = Ring.of("a", "b", "c", "d");
   const nodes = [ring.start("a", "--start"), ring.start("b"), ring.start("c")];
-  await Promise.all(nodes.map((node) => node.complaint(/3 of 4 machines reachable/)));
+  await Promise.all(nodes.map((node) => inRing(node, ["a", "b", "c"])));
   nodes.push(ring.start("d"));
-  await Promise.all(nodes.map((node) => node.complaint(/4 of 4 machines reachable/)));
+  await Promise.all(nodes.map((node) => node.complaint(/In the ring: \w, \w, \w and \w/)));
 });

@@ -59,7 +59,32 @@ Deno.test("a start by a majority names the absent machines, once on each voter",
   ring.restart(1);
   assertServed(ring, [0, 1]);
   const warnings = ring.of("started without").map(({ node, absent }) => [node, absent]);
-  assert.deepEqual(warnings, [[1, [2]], [0, [2]]]);
+  assert.deepEqual(warnings, [[0, [2]], [1, [2]]]);
+});
+
+Deno.test("a minority casts no first vote, so that its list can still be shortened", () => {
+  const nodeOptions = () => ({ firstTokenDelayMs: 1000, history: NEW_HISTORY });
+  const ring = new VirtualRing({ size: 6, absent: [3, 4, 5], nodeOptions });
+  ring.start(0);
+  ring.run(10_000);
+  assert.deepEqual([ring.of("stored"), ring.of("started without")], [[], []]);
+  assert.deepEqual([ring.ring(0).status.hasQuorum, ring.of("quorum")[0].reached], [false, 3]);
+  ring.boot(3);
+  assertServed(ring, [0, 1, 2, 3]);
+  assert.deepEqual(ring.of("started without")[0].absent, [4, 5]);
+});
+
+Deno.test("a vote that leads to no token isn't reported as a start", () => {
+  const ring = new VirtualRing({
+    size: 3,
+    absent: [2],
+    nodeOptions: () => ({ firstTokenDelayMs: 1000 }),
+  });
+  ring.fate = (_from, _to, { type }) => type === "promise" ? [] : [1];
+  ring.start(0);
+  ring.run(10_000);
+  assert.notDeepEqual(ring.of("stored"), []);
+  assert.deepEqual(ring.of("started without"), []);
 });
 
 Deno.test("a change from a list that never had a token doesn't count as a start", () => {
