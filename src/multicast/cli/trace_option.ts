@@ -26,7 +26,7 @@ export function createTracePrinter(terminal: Terminal): TraceListener {
 }
 
 /** The time of day, unlike the time since the start, can be compared between terminals. */
-function formatTime(date: Date): string {
+export function formatTime(date: Date): string {
   const milliseconds = String(date.getMilliseconds()).padStart(3, "0");
   return `${date.toTimeString().slice(0, "HH:MM:SS".length)}.${milliseconds}`;
 }

@@ -35,6 +35,7 @@ import { checkRegion, type Topology } from "../../net/emulation/topology.ts";
 import { JournalFile } from "../host/journal_file.ts";
 import { type PeerEvent, PeerHost } from "../host/peer_host.ts";
 import { warmUp } from "../host/warm_up.ts";
+import { DeliveryPrinter } from "./delivery_printer.ts";
 import { PEER_METRICS } from "./peer_metrics.ts";
 
 export interface PeerOptions extends SecretOptions, UdpOptions, ServiceOptions, OutputOptions {
@@ -72,6 +73,8 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
     () => defaultListenAddress(manager, { authenticator }),
   );
   const warmUpController = new AbortController();
+  const showsDeliveries = terminal.isStdoutTerminal && !terminal.json && !options.trace;
+  let deliveryPrinter: DeliveryPrinter | undefined;
   const peer = await PeerHost.open({
     ownsThread: true,
     listen,
@@ -82,8 +85,10 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
     socketOptions,
     authenticator,
     onTrace: options.trace ? createTracePrinter(terminal) : undefined,
+    onDeliver: showsDeliveries ? (delivery) => deliveryPrinter?.print(delivery) : undefined,
     onEvent: (event) => {
       warmUpController.abort();
+      if (event.type === "started") deliveryPrinter = new DeliveryPrinter(terminal);
       if (log !== null) logRunEvent(event, log, terminal);
       printEvent(event, terminal);
     },

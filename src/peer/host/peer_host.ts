@@ -35,7 +35,7 @@ import { explainsSilence } from "../../net/udp_monitor.ts";
 import { blockThread } from "../../os/pause.ts";
 import { type LoadCounts, LoadMeter, readLoadCounts } from "../../os/process_load.ts";
 import { startProgram } from "../../os/subprocess.ts";
-import { GroupHost } from "./group_host.ts";
+import { type Delivery, GroupHost } from "./group_host.ts";
 import { JournalTransfer } from "./journal_transfer.ts";
 import { computeMachineId } from "./machine_id.ts";
 import { buildLinks, computeMinDelays, type LinkSettings, ownRegion } from "./run_links.ts";
@@ -134,6 +134,7 @@ export interface PeerHostOptions extends LinkSettings {
    */
   readonly ownsThread?: boolean;
   readonly onEvent?: (event: PeerEvent) => void;
+  readonly onDeliver?: ((delivery: Delivery) => void) | undefined;
   /** Called with each step of the multicast protocol. */
   readonly onTrace?: TraceListener | undefined;
 }
@@ -374,6 +375,7 @@ export class PeerHost implements DatagramHandler {
           liveness,
           authenticator: this.#options.authenticator,
           onEvent: onGroupEvent,
+          onDeliver: this.#options.onDeliver,
           onTrace: onTrace && ((event) => trace(event)),
           onWarning: (reason) => this.#options.onEvent?.({ type: "warning", reason }),
         },

@@ -1,0 +1,58 @@
+/** Prints a peer's deliveries, no faster than a person can follow. */
+
+import { formatInteger } from "../../base/plural.ts";
+import type { Millis } from "../../base/process.ts";
+import { escapeControls } from "../../cli/quote.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { formatTime } from "../../multicast/cli/trace_option.ts";
+import type { Delivery } from "../host/group_host.ts";
+
+/**
+ * The size of the token bucket. Every peer prints this many first deliveries of a run, so their
+ * terminals can be compared line by line.
+ */
+const BURST_LINES = 60;
+
+const LINES_PER_SECOND = 5;
+
+/** Prints the deliveries of one run. */
+export class DeliveryPrinter {
+  readonly #terminal: Terminal;
+  #tokens = BURST_LINES;
+  #refilledAt: Millis = 0;
+  #deliveredCount = 0;
+  #hasSkipped = false;
+
+  constructor(terminal: Terminal) {
+    this.#terminal = terminal;
+  }
+
+  print({ sender, senderName, seq, time, at }: Delivery): void {
+    this.#deliveredCount++;
+    if (!this.#takeToken(at)) return this.#explainSkipping();
+    const name = senderName === undefined ? "" : ` (${escapeControls(senderName)})`;
+    const timestamp = Number.isNaN(time) ? "" : `, timestamp ${time}`;
+    this.#terminal.print(
+      `${this.#terminal.dim(formatTime(new Date(at)))}  ` +
+        `delivery ${formatInteger(this.#deliveredCount)}: ` +
+        `message ${seq} from process ${sender}${name}${timestamp}`,
+    );
+  }
+
+  #takeToken(now: Millis): boolean {
+    const refill = Math.max(0, now - this.#refilledAt) * LINES_PER_SECOND / 1000;
+    this.#tokens = Math.min(BURST_LINES, this.#tokens + refill);
+    this.#refilledAt = now;
+    if (this.#tokens < 1) return false;
+    this.#tokens--;
+    return true;
+  }
+
+  #explainSkipping(): void {
+    if (this.#hasSkipped) return;
+    this.#hasSkipped = true;
+    this.#terminal.print(
+      `From here on, only ${LINES_PER_SECOND} deliveries a second are shown; --trace shows all`,
+    );
+  }
+}
