@@ -65,13 +65,13 @@ export function formatRuns(
         return styles.dim(text);
       })
     ),
-    row("latency p50", (run) => formatMs(run.latencyMs?.p50)),
-    row("latency p99", (run) => formatMs(run.latencyMs?.p99)),
   ];
   if (runs.some(({ latencyOf }) => latencyOf === "last-delivery")) {
-    rows.push(row("own delivery p50", (run) => formatPreciseMs(run.ownLatencyMs?.p50)));
-    rows.push(row("own delivery p99", (run) => formatPreciseMs(run.ownLatencyMs?.p99)));
+    rows.push(row("latency p50", (run) => formatMs(run.latencyMs?.p50)));
+    rows.push(row("latency p99", (run) => formatMs(run.latencyMs?.p99)));
   }
+  rows.push(row("own delivery p50", (run) => formatPreciseMs(run.ownLatencyMs?.p50)));
+  rows.push(row("own delivery p99", (run) => formatPreciseMs(run.ownLatencyMs?.p99)));
   if (hasViews) {
     const formatViewDuration =
       (key: "longestStandstillMs" | "longestWaitMs") => (run: RunSummary) =>

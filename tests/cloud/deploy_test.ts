@@ -74,7 +74,7 @@ async function assertJudged(folder: string, printed: string): Promise<void> {
   const names = Array.from(Deno.readDirSync(folder), ({ name }) => name);
   assert.equal(names.length, 1);
   const results = `${folder}/${names[0]}`;
-  assert.equal(await Deno.readTextFile(`${results}/table.txt`), printed);
+  assert.equal(await Deno.readTextFile(`${results}/table.txt`), `${printed}Report: report.html\n`);
   const report = await Deno.readTextFile(`${results}/report.html`);
   assert.match(report, /^<!DOCTYPE html>[^]*<\/html>\s*$/i);
   assert.match(

@@ -2,6 +2,7 @@
 
 import { formatAddress } from "../../base/address.ts";
 import { type Order, ORDERS } from "../../base/process.ts";
+import { commandName } from "../../cli/terminal/session_commands.ts";
 import { parseWholeNumber } from "../../cli/values/numbers.ts";
 import { formatOrderList, parseOrderList } from "../../cli/values/order.ts";
 import { firstFaultOption } from "../../multicast/cli/fault_options.ts";
@@ -36,6 +37,7 @@ export function describeAnswers(defaultOrders: readonly Order[]): string {
  * @throws {RangeError | SyntaxError} explaining what is expected.
  */
 export function parseAnswer(answer: string, defaultOrders: readonly Order[]): ExperimentRequest {
+  if (commandName(answer) === "quit") return { messages: 0, orders: defaultOrders };
   // A space between digits doesn't end the number, so "1 000" is reported as a malformed number.
   const [count = "", ...orderWords] = answer.trim().split(/\s+(?![\d\s])/);
   if (ORDERS.some((order) => count.split(",")[0] === order)) {

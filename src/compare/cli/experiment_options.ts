@@ -85,11 +85,11 @@ export function experimentOptions() {
       wholeNumber("SEED", { min: 0, max: 0xffff_ffff }),
       "Seed for all random numbers (default: a new one, which is printed)",
     ),
-    timeoutMs: defaulted(
+    timeoutMs: maybe(
       "--timeout",
       duration({ minMs: 1, maxMs: 24 * HOUR_MS }),
-      120 * SECOND_MS,
-      "Abort an order's run after this time, and check what has been collected",
+      "Abort an order's run after this time, and check what has been collected (default: after " +
+        "two minutes without progress)",
     ),
     log: defaulted(
       renamed("--log-mode", "--log"),

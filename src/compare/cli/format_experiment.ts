@@ -50,7 +50,7 @@ export function experimentArgs(
     "--sequencer": experiment.sequencer,
     "--interval": formatInterval(interval),
     "--payload": experiment.payloadBytes,
-    "--timeout": formatDuration(timeoutMs),
+    "--timeout": timeoutMs === undefined ? undefined : formatDuration(timeoutMs),
     "--outstanding": experiment.outstanding,
     "--senders": experiment.senders,
     "--warm-up": experiment.warmUp > 0 ? experiment.warmUp : undefined,

@@ -14,6 +14,7 @@ import {
 } from "../../manager/host/manager_client.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { pause } from "../../os/pause.ts";
+import { DEFAULT_WAIT_MS } from "../host/run_deadline.ts";
 import type { CompareRunOptions } from "./compare_options.ts";
 
 /** The polling interval while processes are missing. */
@@ -61,7 +62,7 @@ export class PeerWaiter {
    * timeout or a signal.
    */
   async wait(): Promise<readonly Member[] | null> {
-    const deadline = performance.now() + this.#options.timeoutMs;
+    const deadline = performance.now() + (this.#options.timeoutMs ?? DEFAULT_WAIT_MS);
     const { expectedCount } = this;
     let eligibleCount = 0;
     // If members are already registered at the first poll, don't wait for more.

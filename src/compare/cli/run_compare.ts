@@ -13,8 +13,10 @@ import { isRelayed } from "../../cli/lab_relay.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
+import { commandName } from "../../cli/terminal/session_commands.ts";
 import { sharesConsoleWithLab, waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { formatSeconds } from "../../cli/values/numbers.ts";
 import { describeMalformed, warnAboutLoopbackMembers } from "../../cli/warnings.ts";
 import { listMembers } from "../../manager/host/manager_client.ts";
 import { checkDigests } from "../../multicast/checkers/check_digests.ts";
@@ -25,7 +27,7 @@ import {
   firstFaultOption,
   pickPlan,
 } from "../../multicast/cli/fault_options.ts";
-import { INTERRUPTED_PROBLEM } from "../../multicast/cli/multicast_report.ts";
+import { CUT_SHORT, INTERRUPTED_PROBLEM } from "../../multicast/cli/cut_short.ts";
 import { prepareLogFolder } from "../../multicast/cli/protect_logs.ts";
 import { explainVerdicts, withCorruption } from "../../multicast/cli/run_verdicts.ts";
 import { buildRunSummary, type RunResult } from "../../multicast/cli/summarize_run.ts";
@@ -165,6 +167,10 @@ class ComparisonServer {
     while (!this.#stop.aborted) {
       const answer = await this.#terminal.ask(QUESTION, this.#stop);
       if (answer === null) break;
+      if (commandName(answer) === "help") {
+        this.#terminal.result(describeAnswers(this.#options.order));
+        continue;
+      }
       let request: ExperimentRequest;
       try {
         request = await this.#readAnswer(answer);
@@ -266,17 +272,20 @@ class ComparisonServer {
           break;
         }
         const comparedRun = await this.#run(comparison, order, messages, seed);
+        const cutShortProblem = explainEarlyEnd(comparedRun, this.#stop.aborted);
+        if (cutShortProblem !== undefined) this.#terminal.result(`${order}: ${cutShortProblem}.`);
         const { judgement: checkResult, event } = this.#checkAndPrint(comparedRun, order, messages);
         this.#warnIfOutdated(comparedRun, order, comparison);
-        const isCutShort = this.#stop.aborted && comparedRun.run.incomplete.size > 0;
-        if (isCutShort) interruptionNotice = "Interrupted: the last run was cut short";
+        if (cutShortProblem === INTERRUPTED_PROBLEM) {
+          interruptionNotice = "Interrupted: the last run was cut short";
+        }
         try {
           await savedRuns.add({
             order,
             compared: comparedRun,
             checkResult,
             event,
-            isCutShort,
+            cutShortProblem,
           });
         } catch (error) { // Report the results even if the logs can't be saved.
           this.#terminal.error(`${order}: ${(error as Error).message}`);
@@ -287,10 +296,8 @@ class ComparisonServer {
         this.#groupSize = comparison.size;
         this.#hasAllowedDisorder ||= comparison.size > 1 && !ORDER_TRAITS[order].isTotal;
         const problems = comparedRun.problems.map(describeProblem);
-        this.#live?.publishVerdict(event, [
-          ...isCutShort ? [INTERRUPTED_PROBLEM] : [],
-          ...problems,
-        ]);
+        if (cutShortProblem !== undefined) problems.unshift(cutShortProblem);
+        this.#live?.publishVerdict(event, problems);
         const orderExitCode = runExitCode(order, comparedRun, checkResult);
         this.#runsByOutcome[OUTCOME_BY_EXIT_CODE[orderExitCode] ?? "failed"]++;
         exitCode = Math.max(exitCode, orderExitCode);
@@ -545,6 +552,22 @@ class ComparisonServer {
     await comparison.quit();
     this.#terminal.print(`Stopped ${plural(members.length, "process", "processes")}`);
   }
+}
+
+/** Says why a run ended before its processes had finished, if it did. */
+function explainEarlyEnd(
+  { run, problems, expiredDeadline }: ComparedRun,
+  isInterrupted: boolean,
+): string | undefined {
+  if (isInterrupted && run.incomplete.size > 0) return INTERRUPTED_PROBLEM;
+  if (expiredDeadline === null || problems.length === 0) {
+    return run.incomplete.size === run.processes ? CUT_SHORT : undefined;
+  }
+  const { limitMs, isStallLimit } = expiredDeadline;
+  const limit = isStallLimit
+    ? `${Math.round(limitMs / 1000)} s without progress`
+    : `${formatSeconds(limitMs)} s`;
+  return `${CUT_SHORT} by the time limit of ${limit} (--timeout)`;
 }
 
 function describeSequencer({ sequencer, names, regions }: ComparedRun): RunSummary["sequencer"] {

@@ -2,10 +2,12 @@
 
 import { UNKNOWN_ORDER } from "../../base/order_texts.ts";
 import { EXIT_FAILURE, EXIT_VIOLATED, inputError } from "../../cli/exit_codes.ts";
+import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { firstViolatedVerdict, promised } from "../../multicast/checkers/check_run.ts";
 import { hasOnlyDeliveries, hasSendersAndNumbers } from "../../multicast/checkers/foreign_logs.ts";
 import type { Property } from "../../multicast/checkers/verdict.ts";
+import { isCutShortProblem } from "../../multicast/cli/cut_short.ts";
 import { checkNotInputLog } from "../../multicast/cli/protect_logs.ts";
 import {
   type CheckedLog,
@@ -47,6 +49,10 @@ export async function runCompareLogs(
       : {};
     terminal.event({ ...event, ...orderFields });
     const title = formatRunTitle(event);
+    const cutShortProblem = loggedRun.notes.problems.find(isCutShortProblem);
+    if (cutShortProblem !== undefined) {
+      terminal.result(`${title}: ${escapeControls(cutShortProblem)}.`);
+    }
     if (reportUncheckable(loggedRun, title, terminal)) exitCode = Math.max(exitCode, EXIT_FAILURE);
     else {
       const { demanded } = event;

@@ -5,11 +5,7 @@ import type { Order } from "../../base/process.ts";
 import { isRelayed, sendFolderToLab } from "../../cli/lab_relay.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
-import {
-  buildMulticastReport,
-  buildRunReport,
-  INTERRUPTED_PROBLEM,
-} from "../../multicast/cli/multicast_report.ts";
+import { buildMulticastReport, buildRunReport } from "../../multicast/cli/multicast_report.ts";
 import type { RunResult } from "../../multicast/cli/summarize_run.ts";
 import { RUN_METADATA_FILE, type RunNotes } from "../../multicast/host/log_directory.ts";
 import {
@@ -51,8 +47,8 @@ export interface CheckedRun {
   readonly compared: ComparedRun;
   readonly checkResult: RunResult;
   readonly event: RunSummary;
-  /** Whether the user interrupted the run. */
-  readonly isCutShort?: boolean;
+  /** Why the run ended early, if it did. */
+  readonly cutShortProblem?: string | undefined;
 }
 
 /**
@@ -92,10 +88,11 @@ export class SavedRuns {
 
   /** Writes the logs of a run if requested, and builds its section of the report. */
   async add(checkedRun: CheckedRun): Promise<void> {
-    const { order, compared, isCutShort = false } = checkedRun;
+    const { order, compared, cutShortProblem } = checkedRun;
     const { out, report, hasLivePage = false } = this.#options;
     const { run, latencyOf, trace } = compared;
-    const problems = [...isCutShort ? [INTERRUPTED_PROBLEM] : [], ...describeCulprits(compared)];
+    const problems = describeCulprits(compared);
+    if (cutShortProblem !== undefined) problems.unshift(cutShortProblem);
     if (report !== undefined || hasLivePage) await this.#addToReport(checkedRun, problems);
     if (out === undefined) return;
     const { processes, incomplete, cut, returns } = run;

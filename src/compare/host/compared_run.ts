@@ -12,6 +12,7 @@ import { combinePaths } from "../../multicast/history/run_paths.ts";
 import type { EndReply } from "../../multicast/wire/control_messages.ts";
 import type { GroupRun } from "./group_run.ts";
 import type { PeerLink, Problem } from "./peer_link.ts";
+import type { RunDeadline } from "./run_deadline.ts";
 
 export interface ComparedRun {
   /** The run. It has no journals if no logs were kept. */
@@ -49,6 +50,8 @@ export interface ComparedRun {
   /** The crashes, pauses and partitions, with their times; null if there were none. */
   readonly trace: NetworkTrace | null;
   readonly problems: readonly Problem[];
+  /** The deadline, if it ended the run. */
+  readonly expiredDeadline: RunDeadline | null;
 }
 
 /** Combines the results of a run. For a crashed process, uses what it reported before the crash. */
@@ -106,6 +109,7 @@ export function collectRun(groupRun: GroupRun, hasLogs: boolean): ComparedRun {
     sequencer: finalReports.find(({ complete }) => complete)?.sequencer ?? null,
     exitedProcesses: crashedProcesses(faults.recorded),
     trace: faultTrace(faults.recorded),
+    expiredDeadline: groupRun.expiredDeadline,
     problems: links.filter(({ process }) => !replacedProcesses.has(process))
       .flatMap((link) => link.findProblem(members, groupRun.isExcluded(link)) ?? []),
   };

@@ -12,6 +12,7 @@ import { pause } from "../../os/pause.ts";
 import { collectRun, type ComparedRun } from "./compared_run.ts";
 import { GroupRun } from "./group_run.ts";
 import { connectToMember, type MemberConnection } from "./member_connection.ts";
+import { DEFAULT_WAIT_MS } from "./run_deadline.ts";
 import type { RunObserver, RunProgress, RunSpec } from "./run_spec.ts";
 
 export type { ComparedRun, RunProgress, RunSpec };
@@ -79,7 +80,7 @@ export class Comparison {
 
   /** Runs one order and collects the results. */
   async run(spec: RunSpec, observer: RunObserver): Promise<ComparedRun> {
-    await this.#reconnect(spec.timeoutMs, observer);
+    await this.#reconnect(spec.timeoutMs ?? DEFAULT_WAIT_MS, observer);
     const run = new GroupRun(this.#memberConnections, spec, {
       ...observer,
       authenticator: this.#authenticator,

@@ -25,6 +25,7 @@ import { pause } from "../../os/pause.ts";
 import { WallClock } from "../../os/wall_clock.ts";
 import { connectToMember, type MemberConnection } from "./member_connection.ts";
 import { PeerLink } from "./peer_link.ts";
+import { RunDeadline } from "./run_deadline.ts";
 import { type GroupRunEvent, ViewTracker } from "./run_events.ts";
 import type { RunObserver, RunProgress, RunSpec } from "./run_spec.ts";
 
@@ -101,6 +102,7 @@ export class GroupRun {
   readonly #journalLimits: { processes: number; maxEvents: number };
   readonly #faultInjector: FaultInjector;
   readonly #views: ViewTracker;
+  readonly #deadline: RunDeadline;
   readonly #abortController = new AbortController();
   readonly #completion = Promise.withResolvers<void>();
   readonly #slots: readonly Slot[];
@@ -127,6 +129,8 @@ export class GroupRun {
   /** Maps the new number of each restarted process to its previous one. */
   readonly returns = new Map<ProcessId, ProcessId>();
   readonly faults = new FaultRecorder();
+  /** The deadline, if it has ended the run. */
+  expiredDeadline: RunDeadline | null = null;
 
   constructor(
     memberConnections: readonly MemberConnection[],
@@ -136,6 +140,7 @@ export class GroupRun {
     const { timeoutMs: _, senders, messages, plan, failureTimeoutMs, ...workload } = spec;
     const processCount = memberConnections.length;
     this.#spec = spec;
+    this.#deadline = new RunDeadline(spec, performance.now());
     this.#observer = observer;
     const members = memberConnections.map(({ member }) => member);
     this.#hasViewChanges = hasViewChanges(members, spec);
@@ -201,7 +206,7 @@ export class GroupRun {
   async run(): Promise<void> {
     const { signal } = this.#observer;
     const abortRun = () => this.#abortController.abort();
-    const timer = setTimeout(abortRun, this.#spec.timeoutMs);
+    void this.#abortAtDeadline();
     const heartbeat = setInterval(() => {
       for (const link of this.links) link.sendHeartbeat();
     }, HEARTBEAT_MS);
@@ -215,7 +220,6 @@ export class GroupRun {
       this.#faultInjector.stop();
       this.#scheduleAbort(null);
       clearTimeout(this.#noQuorumTimer);
-      clearTimeout(timer);
       clearInterval(heartbeat);
       signal.removeEventListener("abort", abortRun);
       abortRun();
@@ -251,7 +255,9 @@ export class GroupRun {
 
   /** Re-evaluates the run after any process's state has changed. */
   #update(): void {
-    this.#observer.onProgress(this.#buildProgress());
+    const progress = this.#buildProgress();
+    this.#deadline.recordProgress(progress.multicast + progress.delivered, performance.now());
+    this.#observer.onProgress(progress);
     if (!this.#abortController.signal.aborted) { // After an abort, closed connections aren't crashes.
       for (const { process, isDisconnected, hasStarted, lastEventAt } of this.links) {
         if (isDisconnected && hasStarted) this.faults.recordCrash(process, lastEventAt);
@@ -310,6 +316,16 @@ export class GroupRun {
   }
 
   // --- ending the run
+
+  async #abortAtDeadline(): Promise<void> {
+    const { signal } = this.#abortController;
+    do {
+      await pause(Math.max(0, this.#deadline.at - performance.now()), signal);
+      if (signal.aborted) return;
+    } while (performance.now() < this.#deadline.at);
+    this.expiredDeadline = this.#deadline;
+    this.#abortController.abort();
+  }
 
   /** Returns whether the group has recovered from all planned faults. */
   #hasRecovered(liveLinks: readonly PeerLink[]): boolean {

@@ -11,8 +11,8 @@ import type { GroupRunEvent } from "./run_events.ts";
 export interface RunSpec extends RunWorkload {
   /** The number of senders. The processes with the lowest numbers send; the others only receive. */
   readonly senders: number;
-  /** The run is cut short after this time. */
-  readonly timeoutMs: Millis;
+  /** The run is cut short after this time or, if undefined, when it has stalled. */
+  readonly timeoutMs: Millis | undefined;
   /** How long a process may be silent before the others remove it, if they support view changes. */
   readonly failureTimeoutMs: Millis;
   readonly plan: FaultPlan;

@@ -26,7 +26,7 @@ export interface DisorderMeasures {
   rounds: number;
   /**
    * The number of rounds in which the compared processes didn't all deliver the same message. A log
-   * that has already ended counts as different.
+   * that has already ended counts as different, unless all logs are prefixes of the longest one.
    */
   roundsOutOfOrder: number;
   /**
@@ -70,7 +70,7 @@ export function measureDisorder(index: MessageIndex): DisorderMeasures {
   return {
     compared: comparedLogs.length,
     rounds,
-    roundsOutOfOrder: countRoundsOutOfOrder(comparedLogs, rounds),
+    roundsOutOfOrder: countRoundsOutOfOrder(comparedLogs),
     ...countLost(index, comparedLogs),
     duplicated: sum(
       logs.map(({ messages, firstDeliveries }) => messages.length - firstDeliveries.length),
@@ -79,21 +79,18 @@ export function measureDisorder(index: MessageIndex): DisorderMeasures {
   };
 }
 
-function countRoundsOutOfOrder(logs: readonly DeliveryLog[], rounds: number): number {
-  const [reference, ...others] = logs;
-  if (reference === undefined) return 0;
-  const isRoundDifferent = new Uint8Array(rounds);
-  let minLength = reference.messages.length;
-  let maxLength = reference.messages.length;
-  for (const { messages } of others) {
-    const commonLength = Math.min(messages.length, reference.messages.length);
-    for (let i = 0; i < commonLength; i++) {
-      if (messages[i] !== reference.messages[i]) isRoundDifferent[i] = 1;
+function countRoundsOutOfOrder(logs: readonly DeliveryLog[]): number {
+  const [longest, ...others] = logs.map(({ messages }) => messages)
+    .sort((a, b) => b.length - a.length);
+  if (longest === undefined) return 0;
+  const isRoundDifferent = new Uint8Array(longest.length);
+  for (const messages of others) {
+    for (let i = 0; i < messages.length; i++) {
+      if (messages[i] !== longest[i]) isRoundDifferent[i] = 1;
     }
-    minLength = Math.min(minLength, messages.length);
-    maxLength = Math.max(maxLength, messages.length);
   }
-  isRoundDifferent.fill(1, minLength, maxLength); // One log has ended, and another hasn't.
+  if (!isRoundDifferent.includes(1)) return 0;
+  isRoundDifferent.fill(1, others.at(-1)!.length); // One log has ended, and another hasn't.
   return sum(isRoundDifferent);
 }
 

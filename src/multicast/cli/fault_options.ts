@@ -64,7 +64,7 @@ interface PlannedRun extends FaultOptions {
   readonly order?: readonly Order[] | undefined;
   readonly messages?: number | undefined;
   readonly interval: DurationRange;
-  readonly timeoutMs: Millis;
+  readonly timeoutMs: Millis | undefined;
   readonly log: "full" | "none";
 }
 
@@ -76,7 +76,7 @@ interface PlannedRun extends FaultOptions {
 export function checkFaults(run: PlannedRun, peerCount: number | undefined): void {
   const optionName = firstFaultOption(run);
   if (optionName === null) return;
-  const { order, log, interval, messages, timeoutMs } = run;
+  const { order, log, interval, messages, timeoutMs = Infinity } = run;
   const bestEffort = order?.find((name) => !ORDER_TRAITS[name].isReliable);
   if (bestEffort !== undefined) {
     throw new UsageError(

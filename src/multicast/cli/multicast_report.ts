@@ -24,6 +24,7 @@ import type { Witness } from "../checkers/verdict.ts";
 import { withCommonLowerBound } from "../report/latency_report.ts";
 import { buildOrderReport, type OrderSource } from "../report/order_report.ts";
 import { summarizeRuns } from "../report/run_summary.ts";
+import { INTERRUPTED_PROBLEM, isCutShortProblem } from "./cut_short.ts";
 import { explainMessageId } from "./message_notation.ts";
 import type { RunResult } from "./summarize_run.ts";
 
@@ -31,12 +32,6 @@ import type { RunResult } from "./summarize_run.ts";
 const MAX_NAMED_PROCESSES = 5;
 /** Timestamps from one machine never differ by more than this. */
 const CLOCK_TOLERANCE_MS = 1;
-
-/**
- * The problem recorded for a run that the user interrupted. Stored logs contain this text, so it
- * must not change.
- */
-export const INTERRUPTED_PROBLEM = "interrupted before its end, so much of it may be missing";
 
 /** A run with its check results and everything else that a report shows about it. */
 export interface ReportableRun extends Omit<OrderSource, "verdicts"> {
@@ -74,6 +69,7 @@ export function buildMulticastReport(
     title: commonTitle(runReports, isPlanned),
     provenance: { ...provenance, facts: [...provenance.facts, ...facts] },
     summary: [
+      ...runReports.flatMap(describeCutShort),
       ...describeOverload(summaries),
       ...summarizeRuns(summaries, new Set(interruptedRuns.map(({ summary }) => summary))),
       ...runReports.flatMap((runReport) => [
@@ -104,8 +100,15 @@ function describeNotation(runReports: readonly MulticastRunReport[]): string[] {
   return explanation === null ? [] : [`${explanation}.`];
 }
 
+function describeCutShort({ summary, problems = [] }: MulticastRunReport): string[] {
+  return problems.filter(isCutShortProblem).map((problem) =>
+    `${formatRunTitle(summary)}: ${problem}.`
+  );
+}
+
 function describeProblems({ summary, problems = [] }: MulticastRunReport): string[] {
-  return [...problems.slice(0, MAX_NAMED_PROCESSES), ...summary.caveats ?? []].map((problem) =>
+  const others = problems.filter((problem) => !isCutShortProblem(problem));
+  return [...others.slice(0, MAX_NAMED_PROCESSES), ...summary.caveats ?? []].map((problem) =>
     `${formatRunTitle(summary)}: ${problem}.`
   );
 }

@@ -27,6 +27,7 @@ export function summarizeRuns(
     ...(runs.length > 0 && runs.every(isEmpty) ? [NOTHING_MULTICAST] : []),
     ...runs.flatMap(describeViolations),
     ...disorderedRuns.map(describeDisorder),
+    ...comparableRuns.flatMap(describeIncompleteOrder),
     ...Map.groupBy(comparableRuns.filter(isOrdered), describeAllProcesses).values().flatMap(
       describeOrder,
     ),
@@ -74,21 +75,36 @@ function isDisordered({ roundsOutOfOrder }: RunSummary): boolean {
 }
 
 function describeDisorder(run: RunSummary): string {
-  const { rounds, roundsOutOfOrder, undelivered = 0 } = run;
+  const { rounds, roundsOutOfOrder } = run;
   const title = formatRunTitle(run);
   const roundsText = rounds === 1
     ? "the only round"
     : `${formatInteger(roundsOutOfOrder!)} of ${formatInteger(rounds)} rounds`;
-  const lostCount = permanentlyLost(run) ?? 0;
-  const shortfalls = [
-    ...(lostCount > 0 ? [describeMissing(lostCount)] : []),
-    ...(undelivered > 0 ? [describePending(undelivered)] : []),
-  ];
-  const reasons = [...shortfalls, ...explainDisorder(run)].join(", and ");
+  const reasons = [...describeShortfalls(run), ...explainDisorder(run)].join(", and ");
   return `${findOrderTexts(title)?.disorder?.opening ?? `With ${title}`}, ${
     describeComparedProcesses(run)
   } disagreed in ` +
     `${roundsText}${reasons === "" ? "" : `: ${reasons}`}.`;
+}
+
+/** Describes a run whose logs agree as far as they go, but lack deliveries. */
+function describeIncompleteOrder(run: RunSummary): string[] {
+  const shortfalls = describeShortfalls(run).join(", and ");
+  if (run.roundsOutOfOrder !== 0 || run.properties.total !== "holds" || shortfalls === "") {
+    return [];
+  }
+  return [`With ${formatRunTitle(run)}, ${SAME_ORDER}, but ${shortfalls}.`];
+}
+
+const SAME_ORDER = "what was delivered came in the same order everywhere";
+
+function describeShortfalls(run: RunSummary): string[] {
+  const { undelivered = 0 } = run;
+  const lostCount = permanentlyLost(run) ?? 0;
+  return [
+    ...(lostCount > 0 ? [describeMissing(lostCount)] : []),
+    ...(undelivered > 0 ? [describePending(undelivered)] : []),
+  ];
 }
 
 function describeMissing(lostCount: number): string {
@@ -110,9 +126,7 @@ function describePending(undeliveredCount: number): string {
  */
 function explainDisorder(run: RunSummary): string[] {
   const { order, properties, lost } = run;
-  if (properties.total === "holds" && lost !== null && lost > 0) {
-    return ["what was delivered came in the same order everywhere"];
-  }
+  if (properties.total === "holds" && lost !== null && lost > 0) return [SAME_ORDER];
   if (promisedProperties(run).some((property) => properties[property] === "violated")) return [];
   const cause = findOrderTexts(order)?.disorder?.cause;
   if (cause === undefined) return [];
@@ -149,11 +163,13 @@ function describeOrderingCost(runs: readonly RunSummary[]): string[] {
   const reasons = new Set(
     slowerRuns.flatMap(({ order }) => findOrderTexts(order)?.latencyCause ?? []),
   );
+  const latencies = formatList(slowerRuns.map(describeLatency));
+  // Without a total order, a sender's own delivery involves no network, so it is no baseline.
+  const cost = baseline.latencyOf === "last-delivery"
+    ? `median latency was ${latencies}, and ${describeLatency(baseline)}`
+    : `a sender's median wait to deliver its own message was ${latencies}`;
   return [
-    `That is the price of order: median latency was ${
-      formatList(slowerRuns.map(describeLatency))
-    }, and ` +
-    `${describeLatency(baseline)}.${[...reasons].map((reason) => ` ${reason}`).join("")}`,
+    [`That is the price of order: ${cost}.`, ...reasons].join(" "),
     ...[...slowerRuns, baseline].flatMap(describeLatencyCoverage),
   ];
 }

@@ -150,25 +150,24 @@ export class DeliveryMatrix {
   #findDifferences(): Uint8Array {
     const isOutOfOrder = new Uint8Array(this.columns);
     const loggedProcesses = [...this.#rounds.keys()].filter((process) => this.hasLog(process));
-    // Use a process that stayed until the end as the reference, because its log is the longest.
     const lengthOf = (process: number) => this.#rounds[process]!.sender.length;
-    const [referenceProcess, ...otherProcesses] = loggedProcesses.sort((a, b) =>
-      this.isGrowing
-        ? lengthOf(b) - lengthOf(a)
-        : Number(this.#hasLeft[a]) - Number(this.#hasLeft[b])
+    const [longestProcess, ...otherProcesses] = loggedProcesses.sort((a, b) =>
+      lengthOf(b) - lengthOf(a)
     );
-    if (referenceProcess === undefined) return isOutOfOrder;
-    const reference = this.#rounds[referenceProcess]!;
+    if (longestProcess === undefined) return isOutOfOrder;
+    const longest = this.#rounds[longestProcess]!;
     for (const process of otherProcesses) {
       const { sender, seq } = this.#rounds[process]!;
-      const mayEndEarly = this.isGrowing || this.#hasLeft[process];
-      const end = mayEndEarly ? Math.min(sender.length, this.columns) : this.columns;
-      // Beyond its end, a typed array returns undefined, which stands for no delivery.
-      for (let column = 0; column < end; column++) {
-        if (sender[column] !== reference.sender[column] || seq[column] !== reference.seq[column]) {
+      for (let column = 0; column < Math.min(sender.length, this.columns); column++) {
+        if (sender[column] !== longest.sender[column] || seq[column] !== longest.seq[column]) {
           isOutOfOrder[column] = 1;
         }
       }
+    }
+    // The end of a log is a difference too, unless all logs are prefixes of the longest one.
+    if (this.isGrowing || !isOutOfOrder.includes(1)) return isOutOfOrder;
+    for (const process of otherProcesses) {
+      if (!this.#hasLeft[process]) isOutOfOrder.fill(1, lengthOf(process), longest.sender.length);
     }
     return isOutOfOrder;
   }

@@ -66,7 +66,7 @@ test(
       assert.equal(
         provenance.command,
         `mpcomm lab --inventory ${hosts.inventory} --messages 10 --order none,lamport ` +
-          `--interval 0-2ms --payload 100 --timeout 2m --seed 7 --report ${report}`,
+          `--interval 0-2ms --payload 100 --seed 7 --report ${report}`,
       );
       const where = provenance.facts.find(([name]) => name === "Where it ran")?.[1];
       assert.equal(where, "on the 3 hosts of an inventory, started through ssh");

@@ -39,7 +39,13 @@ Deno.test("a process without a journal is excluded from the rounds, but one with
   const { compared, roundsOutOfOrder, lost } = measureDisorder(indexOf([...scripts, null]));
   assert.deepEqual([compared, roundsOutOfOrder, lost], [2, 0, 0]);
   const empty = measureDisorder(indexOf([...scripts, ""]));
-  assert.deepEqual([empty.compared, empty.roundsOutOfOrder, empty.lost], [3, 2, 2]);
+  assert.deepEqual([empty.compared, empty.roundsOutOfOrder, empty.lost], [3, 0, 2]);
+});
+
+Deno.test("logs that are prefixes of one another have no round out of order", () => {
+  const count = (...scripts) => measureDisorder(indexOf(scripts)).roundsOutOfOrder;
+  assert.equal(count("m1 m2 m3 d0:1", "d0:1 d0:2 d0:3", "d0:1 d0:2"), 0);
+  assert.equal(count("m1 m2 m3 d0:1", "d0:1 d0:2 d0:3", "d0:1 d0:3"), 2);
 });
 
 Deno.test("deliveries missing from a truncated log are neither lost nor out of order", () => {

@@ -137,7 +137,7 @@ Deno.test("logs of different lengths are a loss, and no disorder", () => {
     assert.ok(!found.includes(property), property);
   }
   const { rounds, roundsOutOfOrder, lost } = checkRun(run).measures;
-  assert.deepEqual([rounds, roundsOutOfOrder, lost], [40, 15, 16]);
+  assert.deepEqual([rounds, roundsOutOfOrder, lost], [40, 0, 16]);
 });
 
 Deno.test("an empty log of a finished process violates agreement", () => {

@@ -301,8 +301,11 @@ export function referenceMeasures(run: ReferenceRun) {
     run.log(p)
   );
   const rounds = Math.max(0, ...logs.map((log) => log.length));
+  const arePrefixes = intactLogs.every((a) =>
+    intactLogs.every((b) => a.every((m, i) => i >= b.length || m === b[i]))
+  );
   let roundsOutOfOrder = 0;
-  for (let i = 0; i < rounds; i++) {
+  for (let i = 0; i < rounds && !arePrefixes; i++) {
     if (new Set(intactLogs.map((log) => log[i])).size > 1) roundsOutOfOrder++;
   }
   const { multicast } = run;

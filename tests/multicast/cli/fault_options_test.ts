@@ -44,7 +44,7 @@ ioTest("a plan that can't be played is refused before anything starts", async ()
     "--stop 2@3s-5s --crash 2@4s": /--crash: process 2 is paused at 4s: crash it before/,
     "--stop 2@3s-5s --log-mode none": /--stop: with --log-mode none, nothing would be known/,
     "--cut 0/1@3s-5s --interval 0ms": /--cut: with --interval 0ms, --messages is required/,
-    "--crash 2@3m": /--timeout: the run would stop after 2m, .*: allow more than 182s/,
+    "--crash 2@3m --timeout 2m": /--timeout: the run would stop after 2m, .*: allow more than 182s/,
     "--failure-timeout 1ms": /--failure-timeout: .*50ms/,
   };
   for (const [words, message] of Object.entries(refusals)) {

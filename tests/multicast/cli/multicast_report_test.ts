@@ -8,8 +8,8 @@ import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
 import {
   buildMulticastReport,
   buildRunReport,
-  INTERRUPTED_PROBLEM,
 } from "../../../src/multicast/cli/multicast_report.ts";
+import { INTERRUPTED_PROBLEM } from "../../../src/multicast/cli/cut_short.ts";
 import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
 import { buildRunSummary } from "../../../src/multicast/cli/summarize_run.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
@@ -112,12 +112,12 @@ Deno.test("the report of an interrupted run says so, and doesn't summarize it as
   assert.match(same!, /^With lamport, both processes delivered/);
   const [cut, summary] = await reportOn(kept, [INTERRUPTED_PROBLEM]);
   assert.deepEqual(summary, [cutShort]);
-  assert.deepEqual(buildMulticastReport([first, cut], MADE).summary, [same, cutShort]);
+  assert.deepEqual(buildMulticastReport([first, cut], MADE).summary, [cutShort, same]);
   // That a promise was broken is true all the same.
   const broken = runOf(["m1+1 d0:1+2 r1:1+3 d1:1+3", "m1+1 d1:1+2 r0:1+3 d0:1+3"]);
   assert.deepEqual((await reportOn(broken, [INTERRUPTED_PROBLEM]))[1], [
-    "With lamport, a promised property was violated: total order.",
     cutShort,
+    "With lamport, a promised property was violated: total order.",
     "0:1 is message 1 of process 0.",
   ]);
 });
@@ -153,7 +153,7 @@ Deno.test("a crash that blocked all processes is reported, and missing messages 
     faults: [{ kind: "crash", at, ...links }],
   });
   const [{ summary: event }, summary] = await reportOn(run, [], trace(17));
-  assert.ok(event.lost! > 0 && event.roundsOutOfOrder! > 0);
+  assert.ok(event.lost! > 0 && event.roundsOutOfOrder === 0);
   assert.deepEqual(summary, [
     "lamport: p1 crashed after 7.0 ms.",
     "lamport: no process is known to have finished the run, because the others waited for those that had crashed.",

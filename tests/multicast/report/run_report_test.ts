@@ -77,11 +77,13 @@ Deno.test("rates have a row where they were measured, and unknown latencies a da
     datagrams: null,
     bytes: null,
     latencyMs: null,
+    ownLatencyMs: null,
     latencyOf: "own-delivery",
     deliveredPerSecond: 123_456,
   });
   const table = formatRuns([measuredRun], PLAIN);
-  assert.match(table, /latency p50 +-\n/);
+  assert.match(table, /own delivery p50 +-\n/);
+  assert.doesNotMatch(table, /latency p50/);
   assert.match(table, /delivered per second +123,456\n/);
   assert.doesNotMatch(table, /datagrams/);
   assert.match(table, /the sender's own delivery/);
@@ -173,6 +175,13 @@ Deno.test("the summary describes the disorder, the order, and its price", () => 
     "lamport waits until no earlier message can arrive, and until everybody is known to have the " +
     "message.",
   ]);
+});
+
+Deno.test("a sender's own delivery without order is no baseline for the price", () => {
+  const own = { latencyOf: "own-delivery" } as const;
+  const price = summarizeRuns([{ ...DISORDER, ...own }, run("lamport", own)])[2];
+  assert.match(price, /its own message was 80 ms with lamport\./);
+  assert.doesNotMatch(price, /none/);
 });
 
 Deno.test("runs of different groups have a sentence for each size", () => {
@@ -323,7 +332,9 @@ Deno.test("the cost per message counts the messages that were multicast, by any 
 
 Deno.test("the summary makes no false claims", () => {
   assert.deepEqual(summarizeRuns([run("lamport", { peers: 1, rounds: 10, messages: 10 })]), []);
-  assert.deepEqual(summarizeRuns([run("lamport", { lost: 1 })]), []);
+  assert.deepEqual(summarizeRuns([run("lamport", { lost: 1 })]), [
+    "With lamport, what was delivered came in the same order everywhere, but 1 delivery is missing.",
+  ]);
   assert.deepEqual(
     summarizeRuns([run("lamport", { messages: 31 })]),
     [],

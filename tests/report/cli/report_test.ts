@@ -165,7 +165,7 @@ ioTest(
       assert.equal(
         provenance.command,
         `mpcomm compare --manager ${group.address} --peers 3 --messages 20 --order fifo ` +
-          "--interval 0ms --payload 100 --timeout 2m --senders 2 --seed 7 " +
+          "--interval 0ms --payload 100 --senders 2 --seed 7 " +
           `--report '${file}'`,
       );
     }),

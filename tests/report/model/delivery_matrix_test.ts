@@ -41,9 +41,10 @@ Deno.test("in a run in progress, a process that lags behind isn't out of order",
   assert.deepEqual(outOfOrder(matrix), [2]);
 });
 
-Deno.test("a log that has ended differs from one that delivers a message", () => {
+Deno.test("a log that has ended differs from a longer one, unless it is a prefix", () => {
   const matrix = matrixOf(["0:1 1:1 0:2 1:2", "0:1 1:1"]);
-  assert.deepEqual(outOfOrder(matrix), [2, 3]);
+  assert.deepEqual(outOfOrder(matrix), []);
+  assert.deepEqual(outOfOrder(matrixOf(["0:1 0:2", "0:1 1:1 0:2 1:2"])), [1, 2, 3]);
   assert.equal(matrix.at(1, 2), null);
   assert.equal(matrix.senderAt(1, 2), -1);
   assert.deepEqual(matrix.at(0, 2), { sender: 0, seq: 2 });

@@ -1,5 +1,6 @@
 /** Starts the runs of a deployment, shows their output, and fetches their results. */
 
+import { existsSync } from "node:fs";
 import { formatAddress } from "../../../base/address.ts";
 import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
 import { TerminalSanitizer } from "../../../cli/quote.ts";
@@ -17,6 +18,8 @@ import {
   type DeploymentHosts,
   describeMissingServer,
 } from "./deployment_hosts.ts";
+
+const REPORT_FILE = "report.html";
 
 /** Manages the runs of a deployment, one at a time. */
 export class DeploymentRuns {
@@ -58,11 +61,11 @@ export class DeploymentRuns {
       }
       await this.#start(deployments);
     }
-    const sanitizers = { stdout: new TerminalSanitizer(), stderr: new TerminalSanitizer() };
+    const filters = { stdout: new RunOutputFilter(), stderr: new RunOutputFilter() };
     let exitCode = EXIT_FAILURE;
     await this.#hosts.forEachHost([compare], async (deployed) => {
       exitCode = await deployed.follow((streamName, bytes) =>
-        this.#terminal.relay(streamName, sanitizers[streamName].push(bytes))
+        this.#terminal.relay(streamName, filters[streamName].push(bytes))
       );
     });
     await this.fetch(fetchState);
@@ -104,6 +107,8 @@ export class DeploymentRuns {
         }
       });
       this.#terminal.notice(`results: ${folder}`);
+      const report = `${folder}/${REPORT_FILE}`;
+      if (existsSync(report)) this.#terminal.notice(`report: ${report}`);
       await deployed.setFetchState(fetchState);
     });
     return 0;
@@ -149,11 +154,30 @@ export class DeploymentRuns {
       "--manager",
       formatAddress(manager.manager),
       "--report",
-      "report.html",
+      REPORT_FILE,
       ...(this.#options.log === "none" ? [] : ["--out", "logs"]),
       ...withFormerNames(experimentArgs(experiment)),
       ...(this.#options.json ? ["--json"] : []),
     ];
+  }
+}
+
+/**
+ * Makes the comparison server's output safe for a terminal, and removes the line with the report's
+ * path, which is only valid on its host.
+ */
+export class RunOutputFilter {
+  readonly #sanitizer = new TerminalSanitizer();
+  #partialLine = "";
+
+  push(bytes: Uint8Array): Uint8Array {
+    const reportLine = `Report: ${REPORT_FILE}\n`;
+    const text = this.#partialLine + new TextDecoder().decode(this.#sanitizer.push(bytes));
+    const lines = text.split(/(?<=\n)/).filter((line) => line !== reportLine);
+    this.#partialLine = lines.length > 0 && reportLine.startsWith(lines.at(-1)!)
+      ? lines.pop()!
+      : "";
+    return new TextEncoder().encode(lines.join(""));
   }
 }
 

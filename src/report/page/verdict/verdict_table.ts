@@ -140,15 +140,17 @@ function costRows(runs: readonly RunSummary[]): HTMLElement[] {
     isKnown: (run: RunSummary) => boolean,
     cell: (run: RunSummary) => string,
   ): HTMLElement[] => runs.some(isKnown) ? [metricRow(name, runs, cell)] : [];
+  const hasLastDelivery = runs.some(({ latencyOf }) => latencyOf === "last-delivery");
+  const latencyName = hasLastDelivery ? "latency" : "own delivery";
   const hasLatency = ({ latencyMs }: RunSummary) => latencyMs !== null;
   const hasTrafficCounts = ({ datagrams, messages }: RunSummary) =>
     datagrams !== null && messages !== 0;
   return [
-    ...rowIfKnown("latency p50", hasLatency, ({ latencyMs }) => formatMs(latencyMs?.p50)),
-    ...rowIfKnown("latency p99", hasLatency, ({ latencyMs }) => formatMs(latencyMs?.p99)),
+    ...rowIfKnown(`${latencyName} p50`, hasLatency, ({ latencyMs }) => formatMs(latencyMs?.p50)),
+    ...rowIfKnown(`${latencyName} p99`, hasLatency, ({ latencyMs }) => formatMs(latencyMs?.p99)),
     ...rowIfKnown(
       "own delivery p50",
-      ({ ownLatencyMs }) => ownLatencyMs !== null,
+      ({ ownLatencyMs }) => hasLastDelivery && ownLatencyMs !== null,
       ({ ownLatencyMs }) => formatMs(ownLatencyMs?.p50),
     ),
     ...rowIfKnown(

@@ -34,6 +34,7 @@ test("a deployment leaves the hosts empty, and exits with the run's code", 2, as
   const [results] = site.results(1);
   const names = Array.from(Deno.readDirSync(results!), ({ name }) => name).toSorted();
   assert.equal(names.join(" "), RESULTS);
+  assert.ok(violated.stderr.includes(`\nreport: ${results}/report.html\n`), violated.stderr);
   assert.equal(await Deno.readTextFile(`${results}/table.txt`), violated.stdout);
   assert.equal(await Deno.readTextFile(`${results}/code`), "3\n");
   assert.match(await Deno.readTextFile(`${results}/hosts/b.log`), /^peer: peer --manager /);
@@ -418,7 +419,7 @@ test("a run that is just starting isn't reported as killed", 1, async (site) => 
   await Deno.remove(site.file("a", "run/fate"));
   await Deno.symlink("/dev/full", site.file("a", "run/fate"));
   const { stderr } = await site.deploy(1, "fetch");
-  assert.match(stderr, /^results: .*\nmpcomm deploy: a: .*No space left on device$/m);
+  assert.match(stderr, /^report: .*\nmpcomm deploy: a: .*No space left on device$/m);
 });
 
 test("an up that fails its checks stops nothing, and leaves nothing new", 3, async (site) => {

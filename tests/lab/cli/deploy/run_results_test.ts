@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { saveResults } from "../../../../src/lab/cli/deploy/deployment_runs.ts";
+import { RunOutputFilter, saveResults } from "../../../../src/lab/cli/deploy/deployment_runs.ts";
 import { HAS_PERMISSIONS } from "../../../permissions.ts";
 import { canRun, testWith } from "../../../requirements.ts";
 
@@ -50,3 +50,12 @@ testWith("chattr +i", CAN_MAKE_IMMUTABLE)(
     await Deno.remove(folder, { recursive: true });
   },
 );
+
+Deno.test("the remote report's path is left out, wherever the output is split", () => {
+  const bytes = new TextEncoder().encode("Registered: é\nReport: report.html\nend\n");
+  for (let at = 0; at <= bytes.length; at++) {
+    const filter = new RunOutputFilter();
+    const output = [...filter.push(bytes.slice(0, at)), ...filter.push(bytes.slice(at))];
+    assert.equal(new TextDecoder().decode(Uint8Array.from(output)), "Registered: é\nend\n");
+  }
+});
