@@ -465,6 +465,7 @@ import "./net/emulation/link_model_test.ts";
 import "./net/emulation/link_spec_test.ts";
 import "./net/emulation/topology_test.ts";
 import "./net/metrics_server_test.ts";
+import "./net/overlapping_bind_test.ts";
 import "./net/own_addresses_test.ts";
 import "./net/port_check_test.ts";
 import "./net/relay_frames_test.ts";

@@ -28,6 +28,8 @@ const SYSTEM_TESTS: readonly string[] = [
   "coordinator/cli/outbound_replicated_test.ts",
   "coordinator/**/{backup,stream_copy}_test.ts",
   "coordinator/**/{check,file_repair}_test.ts",
+  // A C compiler.
+  "net/overlapping_bind_test.ts",
   // Wine, qemu and other versions of Deno.
   "platforms/*_test.ts",
   // Packaging, mutation testing, and the test runner itself.

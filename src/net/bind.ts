@@ -12,9 +12,10 @@ import {
   loopbackIfWildcard,
   wildcardHostFor,
 } from "../base/address.ts";
+import { refuseOverlap } from "./overlapping_bind.ts";
 import { isOwnHost } from "./own_addresses.ts";
 import { isIP, resolveAll } from "./resolve.ts";
-import { listenError } from "./tcp_errors.ts";
+import { airPlayHint, listenError } from "./tcp_errors.ts";
 
 /** What the user has said about a process's address. */
 export interface AddressSettings {
@@ -67,7 +68,7 @@ export async function chooseListenAddress(
  */
 export async function bind<Socket>(
   address: Address,
-  listen: (hostname: string, isForeign: boolean) => Socket,
+  listen: (hostname: string, isForeign: boolean) => Socket | Promise<Socket>,
   resolve: (host: string) => Promise<readonly string[]> = resolveAll,
 ): Promise<Socket> {
   const { host } = address;
@@ -80,13 +81,22 @@ export async function bind<Socket>(
   let firstError: unknown;
   for (const [i, hostname] of hostnames.entries()) {
     try {
-      return listen(hostname, i === ips.length);
+      return await listen(hostname, i === ips.length);
     } catch (error) {
       if (!(error instanceof Deno.errors.AddrNotAvailable)) throw listenError(error, address);
       firstError ??= error;
     }
   }
   throw listenError(firstError, address);
+}
+
+/** Like {@linkcode bind}, for a TCP server. */
+export function bindTcp<Server>(address: Address, listen: (ip: string) => Server): Promise<Server> {
+  return bind(address, (ip) => refuseOverlap(ip, address.port).then(() => listen(ip)))
+    .catch((error: Error) => {
+      if (error.cause instanceof Deno.errors.AddrInUse) error.message += airPlayHint(address.port);
+      throw error;
+    });
 }
 
 /**
@@ -143,7 +153,7 @@ export async function localAddressOf(address: Address): Promise<Address> {
 /** Returns whether the address can be bound for both TCP and UDP. */
 function isFree(address: Address): Promise<boolean> {
   const { port } = address;
-  return bind(address, (hostname) => {
+  return bindTcp(address, (hostname) => {
     Deno.listen({ hostname, port }).close();
     Deno.listenDatagram({ transport: "udp", hostname, port }).close();
     return true;

@@ -11,6 +11,7 @@ import { encodeFrame, FrameReader } from "../codec/framing.ts";
 import { decodeValue } from "../codec/msgpack.ts";
 import { type Authenticator, remoteReason } from "./authenticator.ts";
 import { openTcp } from "./tcp_client.ts";
+import { airPlayHint } from "./tcp_errors.ts";
 
 /** The timeout for connecting. Waiting for the reply has a separate timeout of the same length. */
 const PROBE_TIMEOUT_MS = 1000;
@@ -41,8 +42,10 @@ export async function explainWrongServer(
   authenticator?: Authenticator,
 ): Promise<Error> {
   const actualServer = await identifyServer(address, authenticator);
+  if (actualServer === null) error.message += airPlayHint(address.port);
   if (actualServer === null || actualServer.includes(expectedKind)) return error;
-  return new Error(`No ${expectedKind} at ${formatAddress(address)}, but ${actualServer}`, {
+  const hint = /HTTP|RTSP/.test(actualServer) ? airPlayHint(address.port) : "";
+  return new Error(`No ${expectedKind} at ${formatAddress(address)}, but ${actualServer}${hint}`, {
     cause: error,
   });
 }

@@ -7,7 +7,7 @@ import Gauge from "prom-client/lib/gauge.js";
 import Registry from "prom-client/lib/registry.js";
 import type { Address } from "../base/address.ts";
 import type { Metric, Metrics } from "../os/metrics.ts";
-import { bind } from "./bind.ts";
+import { bindTcp } from "./bind.ts";
 
 const METRICS_PATH = "/metrics";
 const READY_PATH = "/ready";
@@ -35,7 +35,7 @@ export class MetricsServer implements AsyncDisposable {
    * @throws {Error} naming the address, if binding fails.
    */
   static async open(address: Address): Promise<MetricsServer> {
-    return await bind(address, (hostname) => new MetricsServer(hostname, address.port));
+    return await bindTcp(address, (hostname) => new MetricsServer(hostname, address.port));
   }
 
   private constructor(hostname: string, port: number) {

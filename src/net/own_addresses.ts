@@ -62,7 +62,7 @@ export function isOwnHost(
 }
 
 /** Returns an empty list where interfaces can't be read: on some phones, and without permission. */
-function listInterfaces(): readonly NetworkInterface[] {
+export function listInterfaces(): readonly NetworkInterface[] {
   try {
     return Deno.networkInterfaces();
   } catch {

@@ -2,6 +2,7 @@
 
 import { type Address, formatAddress, isLoopback, wildcardHostFor } from "../base/address.ts";
 import { RejectedError } from "./authenticator.ts";
+import { isBound } from "./overlapping_bind.ts";
 import { isOwnHost, OWN_HOST_VARIABLE } from "./own_addresses.ts";
 
 /** Wraps a failure to listen on `address`. The original error is the cause. */
@@ -19,6 +20,13 @@ function describeListenError(error: unknown, address: Address): string {
     return `No permission to listen on ${formatAddress(address)}`;
   }
   return `Can't listen on ${formatAddress(address)} (${shortReason(error)})`;
+}
+
+/** Returns a sentence to append if an unknown program has this TCP port, or "". */
+export function airPlayHint(port: number): string {
+  if (port !== 5000 && port !== 7000) return "";
+  return `. On a Mac, AirPlay may hold port ${port}: choose another port, or turn off AirPlay ` +
+    "Receiver in System Settings";
 }
 
 /**
@@ -59,14 +67,8 @@ function connectHint(error: unknown, { host, port }: Address, peerIsServer: bool
 /** Returns a hint if the server may be on this machine, behind a NAT that doesn't loop back; or "". */
 function hairpinHint(error: unknown, { host, port }: Address): string {
   if (!isUnreachable(error) || isOwnHost(host)) return "";
-  try {
-    // Succeeds unless a local server would get the connection.
-    Deno.listen({ hostname: host.includes(":") ? "::1" : "127.0.0.1", port }).close();
-    return "";
-  } catch (listenFailure) {
-    if (!(listenFailure instanceof Deno.errors.AddrInUse)) return "";
-    return ` If ${host} is this machine, set ${OWN_HOST_VARIABLE}=${host}`;
-  }
+  const hasLocalServer = isBound(host.includes(":") ? "::1" : "127.0.0.1", port);
+  return hasLocalServer ? ` If ${host} is this machine, set ${OWN_HOST_VARIABLE}=${host}` : "";
 }
 
 /** Whether the host itself didn't respond, although a router or a firewall may have. */

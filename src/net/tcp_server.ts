@@ -5,7 +5,7 @@
 import { type Address, unmapHost } from "../base/address.ts";
 import { pause } from "../os/pause.ts";
 import { Authenticator, type GroupCipher, type Refusal, remoteReason } from "./authenticator.ts";
-import { bind } from "./bind.ts";
+import { bindTcp } from "./bind.ts";
 import { stallPortCheck } from "./port_check.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
 
@@ -71,7 +71,7 @@ const ACCEPT_RETRY_MS = 50;
 
 /** @throws {Error} naming the address, if binding fails. */
 export function listenTcp(address: Address): Promise<Deno.TcpListener> {
-  return bind(address, (hostname) => Deno.listen({ hostname, port: address.port }));
+  return bindTcp(address, (hostname) => Deno.listen({ hostname, port: address.port }));
 }
 
 /** A listening socket and its connections. */

@@ -5,6 +5,7 @@ import {
   type AddressSettings,
   advertisedAddress,
   bind,
+  bindTcp,
   chooseListenAddress,
   requireVerifiableAddress,
 } from "../../src/net/bind.ts";
@@ -78,4 +79,16 @@ Deno.test("a process on the wildcard advertises the address that it was given", 
   for (const setting of ["listen", "listed", "advertise"]) {
     assert.equal(formatAddress(advertisedAddress({ [setting]: at("vm:7001") }, bound)), "vm:7001");
   }
+});
+
+ioTest("the error for a TCP port that AirPlay uses names it", async () => {
+  const refuse = () => {
+    throw new Deno.errors.AddrInUse();
+  };
+  const host = "192.0.2.1";
+  for (const port of [5000, 7000]) {
+    await assert.rejects(bindTcp({ host, port }, refuse), /in use\. On a Mac, AirPlay .* turn off/);
+    await assert.rejects(bind({ host, port }, refuse), /in use$/);
+  }
+  await assert.rejects(bindTcp({ host, port: 5001 }, refuse), /in use$/);
 });

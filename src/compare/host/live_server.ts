@@ -8,7 +8,7 @@
 
 import { type Address, formatAddress, loopbackIfWildcard } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
-import { bind } from "../../net/bind.ts";
+import { bindTcp } from "../../net/bind.ts";
 import { isIP } from "../../net/resolve.ts";
 import { waitAtMost } from "../../os/pause.ts";
 import { LiveFeed, type LiveFeedOptions } from "./live_feed.ts";
@@ -58,7 +58,7 @@ export class LiveServer {
     page: string,
     options: LiveServerOptions = {},
   ): Promise<LiveServer> {
-    return await bind(
+    return await bindTcp(
       address,
       (hostname) => new LiveServer({ ...address, hostname }, page, options),
     );

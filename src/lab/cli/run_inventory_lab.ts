@@ -56,7 +56,7 @@ export async function runInventoryLab(
   resolveSequencer(rawOptions.sequencer, inventory.peers);
   resolveSocketOptions(rawOptions);
   checkFaults(rawOptions, inventory.peers.length);
-  checkLiveAddress(rawOptions.liveListen);
+  await checkLiveAddress(rawOptions.liveListen);
   const options = await resolveLabOptions(rawOptions, inventory.peers.length, terminal);
   const executables = await Executables.find(options.executables);
   const secret = await loadSecretLine(options, terminal) ?? newSecret(null);

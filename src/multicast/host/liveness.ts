@@ -24,6 +24,7 @@ import type { Authenticator } from "../../net/authenticator.ts";
 import { type DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { airPlayHint } from "../../net/tcp_errors.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
 import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { pause, waitAtMost } from "../../os/pause.ts";
@@ -135,7 +136,7 @@ export class LivenessMonitor {
     if (this.isListening) return;
     throw new Error(
       `Another program is listening on ${formatAddress(address)} (TCP), where the other members ` +
-        "expect this member",
+        `expect this member${airPlayHint(address.port)}`,
     );
   }
 

@@ -1,14 +1,15 @@
 /** Why a client's attempts to reach a coordinator have failed. */
 
-import { type Address, formatAddress } from "../../base/address.ts";
+import { type Address, formatAddress, isLoopback } from "../../base/address.ts";
 import { RejectedError } from "../../net/authenticator.ts";
-import { shortReason } from "../../net/tcp_errors.ts";
+import { airPlayHint, shortReason } from "../../net/tcp_errors.ts";
 import type { CoordinatorSelector } from "../protocol/failover.ts";
 
 /** A coordinator was reached but didn't reply. */
 export class NoReplyError extends Error {
   constructor(address: Address, readonly reason: string) {
-    super(`No answer from the coordinator at ${formatAddress(address)} (${reason})`);
+    const hint = isLoopback(address.host) ? airPlayHint(address.port) : "";
+    super(`No answer from the coordinator at ${formatAddress(address)} (${reason})${hint}`);
   }
 }
 

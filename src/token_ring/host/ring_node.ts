@@ -84,11 +84,9 @@ export class RingNode extends TokenRingHost {
       if (isFirstAttempt) {
         const serverDescription = await identifyServer(this.address, options.authenticator);
         const ownerSuffix = serverDescription === null ? "" : `, by ${serverDescription}`;
-        const reason =
-          `${
-            (error as Error).message
-          } (TCP${ownerSuffix}): other processes can't connect to this node ` +
-          "yet";
+        const [problem, ...hints] = (error as Error).message.split(". ");
+        const consequence = "other processes can't connect to this node yet";
+        const reason = [`${problem} (TCP${ownerSuffix}): ${consequence}`, ...hints].join(". ");
         options.onEvent({ type: "warning", reason });
       }
       if (this.#leaving !== null) return;

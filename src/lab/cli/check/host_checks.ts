@@ -2,6 +2,7 @@
 
 import type { Millis } from "../../../base/process.ts";
 import { nameList } from "../../../cli/quote.ts";
+import { airPlayHint } from "../../../net/tcp_errors.ts";
 import {
   checkSessionLimit,
   findPortOwner,
@@ -72,7 +73,7 @@ export async function findPortConflicts(
     const list = nameList(Array.from(ports).toSorted((a, b) => a - b).map(String));
     return `${
       ports.size === 1 ? `port ${list} is` : `ports ${list} are`
-    } already in use${ownerSuffix}`;
+    } already in use${ownerSuffix}${Array.from(ports, airPlayHint).join("")}`;
   });
 }
 

@@ -2,7 +2,7 @@
 
 import type { Address } from "../../../base/address.ts";
 import { inputError, UsageError } from "../../../cli/exit_codes.ts";
-import { listenError } from "../../../net/tcp_errors.ts";
+import { listenTcp } from "../../../net/tcp_server.ts";
 import type { SshPorts } from "../../host/ssh/ssh_ports.ts";
 
 const LOOPBACK_HOST = "127.0.0.1";
@@ -10,7 +10,7 @@ const MAX_PORT_ATTEMPTS = 10;
 const FORWARD_CHECK_TIMEOUT_MS = 10_000;
 
 /** Throws if the page can't be served at the `--live-listen` address. */
-export function checkLiveAddress(listen: Address | undefined): void {
+export async function checkLiveAddress(listen: Address | undefined): Promise<void> {
   if (listen === undefined) return;
   if (listen.host !== LOOPBACK_HOST) {
     throw new UsageError(
@@ -18,9 +18,9 @@ export function checkLiveAddress(listen: Address | undefined): void {
     );
   }
   try {
-    findFreePort(listen.port);
+    await findFreePort(listen.port);
   } catch (error) {
-    throw inputError(listenError(error, listen), "--live-listen");
+    throw inputError(error, "--live-listen");
   }
 }
 
@@ -33,7 +33,7 @@ export function checkLiveAddress(listen: Address | undefined): void {
  */
 export async function forwardLivePage(ports: SshPorts, port: number): Promise<Address> {
   for (let attempt = 1; attempt <= (port === 0 ? MAX_PORT_ATTEMPTS : 1); attempt++) {
-    const localPort = port === 0 ? findFreePort(port) : port;
+    const localPort = port === 0 ? await findFreePort(port) : port;
     if (await ports.isTaken(localPort)) continue;
     await ports.forward(localPort);
     return { host: LOOPBACK_HOST, port: localPort };
@@ -65,13 +65,8 @@ export async function checkForward(port: number): Promise<void> {
   );
 }
 
-/**
- * Returns `port` if it is free, or any free port if `port` is 0. Throws Deno's error if the port
- * can't be bound.
- */
-function findFreePort(port: number): number {
-  const listener = Deno.listen({ hostname: LOOPBACK_HOST, port });
-  const { port: localPort } = listener.addr;
-  listener.close();
-  return localPort;
+/** Returns `port` if it is free, or any free port if `port` is 0. Throws if it can't be bound. */
+async function findFreePort(port: number): Promise<number> {
+  using listener = await listenTcp({ host: LOOPBACK_HOST, port });
+  return listener.addr.port;
 }

@@ -8,6 +8,7 @@ import type { DatagramCipher } from "../../../codec/encryption/datagram_seal.ts"
 import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../../../codec/encryption/envelope.ts";
 import { decodeProbe, encodeProbe } from "../../../multicast/wire/probe_datagram.ts";
 import { SAFE_DATAGRAM_BYTES } from "../../../net/datagram_sizes.ts";
+import { refuseOverlap } from "../../../net/overlapping_bind.ts";
 import { isIPv6, resolveHost } from "../../../net/resolve.ts";
 import { pause } from "../../../os/pause.ts";
 import type { PathOutcome } from "../../protocol/messages.ts";
@@ -101,6 +102,7 @@ class ProbeProcess {
     for (const port of this.#plan.listen) {
       if (port.transport === "udp") continue;
       try {
+        await refuseOverlap(port.host, port.port);
         const listener = Deno.listen({ hostname: port.host, port: port.port });
         this.#listeners.push(listener);
         void this.#acceptAndGreet(listener);
