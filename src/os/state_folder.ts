@@ -2,6 +2,9 @@
 
 import { join } from "node:path";
 
+/** What to do if the default folder can't be used. */
+export const STATE_FOLDER_REMEDY = "Fix that, or set XDG_STATE_HOME to a writable folder";
+
 /** Returns the default folder for mpcomm's state, or null if the environment doesn't define one. */
 export function stateFolder(): string | null {
   const stateHome = Deno.env.get("XDG_STATE_HOME");

@@ -49,7 +49,7 @@ export function fallbackUnlessTransient<T>(fallback: T): (error: unknown) => T {
 }
 
 /** The errno of a failed system call. Node's own codes, such as ERR_INVALID_URL, don't count. */
-function findErrno(error: Error): string | undefined {
+export function findErrno(error: Error): string | undefined {
   const { code } = error as { readonly code?: unknown };
   if (typeof code === "string" && /^E(?!RR_)[A-Z\d_]+$/.test(code)) return code;
   // Deno sets `code` only for the common values. EDQUOT and ESTALE are not among them.

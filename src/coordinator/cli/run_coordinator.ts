@@ -46,7 +46,7 @@ import {
 } from "./coordinator_output.ts";
 import type { ReplicaOptions, StartupContext } from "./open_replica.ts";
 import { removeMember } from "./run_status.ts";
-import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
+import { DEFAULT_STORE, formatNatsUrl, parseNatsUrl } from "./store_option.ts";
 
 export interface CoordinatorOptions
   extends ReplicaOptions, SecretOptions, ServiceOptions, OutputOptions {
@@ -158,7 +158,9 @@ async function listenWithFileStore(
     try {
       return SqliteMessageLog.open(store, { fresh });
     } catch (error) {
-      throw inputError(error, "--store");
+      if (store !== DEFAULT_STORE) throw inputError(error, "--store");
+      const remedy = "For another store, start it in another folder, or add --store FILE";
+      throw inputError(error, undefined, `${(error as Error).message}. ${remedy}`);
     }
   };
   const location = store === IN_MEMORY ? store : resolve(store);

@@ -12,7 +12,7 @@ import { replaceDurably } from "../../os/durable_file.ts";
 import { describeFileError } from "../../os/files.ts";
 import { withNewFolder } from "../../os/new_paths.ts";
 import { ownBootId } from "../../os/process_identity.ts";
-import { stateFolder } from "../../os/state_folder.ts";
+import { STATE_FOLDER_REMEDY, stateFolder } from "../../os/state_folder.ts";
 import {
   isSameProcess,
   MAX_VIEWS,
@@ -101,7 +101,8 @@ export class ManagerStateFile implements GroupStore {
   }
 
   save(groups: readonly StoredGroup[]): boolean {
-    const { onWarning } = this.#options;
+    const { isExplicit, onWarning } = this.#options;
+    const remedy = isExplicit ? "Fix that, or choose another --state" : STATE_FOLDER_REMEDY;
     const json = JSON.stringify(groups);
     try {
       if (json !== this.#savedJson) this.#write(groups);
@@ -109,7 +110,7 @@ export class ManagerStateFile implements GroupStore {
       if (!this.#isFailing) {
         onWarning(
           `${(error as Error).message}; if this manager is restarted, a group of programs may be ` +
-            "started twice. Fix the error, or choose another file with --state",
+            `started twice. ${remedy}`,
         );
       }
       this.#isFailing = true;

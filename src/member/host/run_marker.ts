@@ -10,7 +10,7 @@ import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
 import { replaceDurably } from "../../os/durable_file.ts";
 import { describeFileError } from "../../os/files.ts";
-import { stateFolder } from "../../os/state_folder.ts";
+import { STATE_FOLDER_REMEDY, stateFolder } from "../../os/state_folder.ts";
 
 const FORMAT_VERSION = 1;
 
@@ -50,7 +50,8 @@ export class RunMarker {
   write(): void {
     if (this.#shouldSkipWrite) return;
     this.#shouldSkipWrite = true;
-    const consequence = "a later start may not notice that the group's state was lost";
+    const consequence =
+      `a later start may not notice that the group's state was lost. ${STATE_FOLDER_REMEDY}`;
     if (this.#path === null) {
       return this.#warn(`neither XDG_STATE_HOME nor HOME is set, so ${consequence}`);
     }

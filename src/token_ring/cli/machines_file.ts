@@ -7,6 +7,8 @@ import { findMachine } from "../../cli/local_node.ts";
 import { DEFAULT_MAX_MEMBERS, loadMembers } from "../../cli/members_file.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { isIP, resolveAll } from "../../net/resolve.ts";
+import { STATE_FOLDER_REMEDY, stateFolder } from "../../os/state_folder.ts";
+import { findErrno } from "../../os/transient_error.ts";
 import { MAX_RING_NODES, type RingMachine, toMachineLines } from "../host/ring_machines.ts";
 import { VoteFileError } from "../host/ring_vote_file.ts";
 
@@ -100,9 +102,12 @@ export async function resolveListenAddress(
   return listen;
 }
 
-/**
- * Converts a state file error into a usage error of `--state`, and returns other errors unchanged.
- */
-export function asUsageError(error: unknown): unknown {
-  return error instanceof VoteFileError ? inputError(error, "--state") : error;
+/** Converts a state file error into a usage error, and returns other errors unchanged. */
+export function asUsageError(error: unknown, stateOption: string | undefined): unknown {
+  if (!(error instanceof VoteFileError)) return error;
+  if (stateOption !== undefined) return inputError(error, "--state");
+  const isSystemError = error.cause instanceof Error && findErrno(error.cause) !== undefined;
+  if (!isSystemError && stateFolder() !== null) return inputError(error);
+  const message = `${error.message}. ${STATE_FOLDER_REMEDY}`;
+  return inputError(error, "Cannot save the node's state", message);
 }

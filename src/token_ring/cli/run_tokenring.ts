@@ -129,7 +129,7 @@ async function openNode(
     onEvent: (event: RingHostEvent) => onEvent(event),
   };
   const node = await openPermanentNode(nodeOptions, stop).catch((error) => {
-    throw asUsageError(error);
+    throw asUsageError(error, options.state);
   });
   if (node === null) return null;
   return [node, (listener) => {

@@ -50,7 +50,7 @@ export async function runTokenringLock(
       warn,
     });
     const result = await run.run().catch((error) => {
-      throw asUsageError(error);
+      throw asUsageError(error, options.state);
     });
     return result.type === "stopped" ? signals.exitCode(1) : reportResult(result, terminal);
   } catch (error) {

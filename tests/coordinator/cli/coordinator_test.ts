@@ -11,6 +11,7 @@ import { runHere, startHere } from "../../cli/run_here.ts";
 import { CAN_MOUNT, onTmpfs } from "../../cli/small_disk.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 const IN_MEMORY = ["--td", "2", "--store", ":memory:"];
 
@@ -220,3 +221,13 @@ ioTest(
       }
     }),
 );
+
+ioTest("an unusable default store isn't blamed on --store", async () => {
+  using folder = new TemporaryFolder();
+  Deno.mkdirSync(`${folder}/coordinator.db`);
+  const words = ["coordinator", "--listen", "127.0.0.1:0", "--td", "60"];
+  await using coordinator = RunningProcess.start(words, { cwd: `${folder}` });
+  const { code, stderr } = await coordinator.end();
+  assert.match(stderr, /^mpcomm coordinator: coordinator\.db: .*start it in another folder/);
+  assert.equal(code, 2);
+});

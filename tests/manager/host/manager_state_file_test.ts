@@ -115,7 +115,7 @@ ioTest("a failure to write is reported once, and the next request tries again", 
   await using manager = await listen(stateFile(path, { onWarning: (line) => warnings.push(line) }));
   const { lease } = await register(manager, "g/a", 1);
   await register(manager, "g/b", 2);
-  assert.match(warnings.join("\n"), /^Cannot write .*may be started twice.*--state$/);
+  assert.match(warnings.join("\n"), /^Cannot write .*may be started twice.*XDG_STATE_HOME/);
   assert.equal(manager.stats.isUnsaved, true);
 
   Deno.removeSync(`${folder}/blocked`);

@@ -37,6 +37,9 @@ ioTest("a marker that can't be written causes one warning", () => {
     marker.write();
     marker.write();
     assert.equal(warnings.length, 1);
-    assert.match(warnings[0]!, /a later start may not notice that the group's state was lost$/);
+    assert.match(
+      warnings[0]!,
+      /a later start may not notice that the group's state was lost\. .*XDG_STATE_HOME/,
+    );
   }
 });

@@ -172,6 +172,17 @@ testWith("POSIX signals")(
   },
 );
 
+testWith("POSIX files")("an unusable default state folder isn't blamed on --state", async () => {
+  await using ring = Ring.of("a");
+  for (const action of [[], ["lock", "--", "true"]]) {
+    const words = ["tokenring", "--machines", ring.file, "--name", "a", ...action];
+    await using node = RunningProcess.start(words, { env: { XDG_STATE_HOME: ring.file } });
+    const { code, stderr } = await node.end();
+    assert.match(stderr, /^mpcomm tokenring: Cannot save the node's state: .*set XDG_STATE_HOME/);
+    assert.equal(code, 2);
+  }
+});
+
 ioTest("machines in another order and notation are the same ring", async () => {
   await using ring = Ring.of("b", "a");
   const file = `${ring.folder}/other.txt`;
