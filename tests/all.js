@@ -484,6 +484,7 @@ import "./os/browser_test.ts";
 import "./os/deno_version_test.ts";
 import "./os/durable_file_test.ts";
 import "./os/file_lock_test.ts";
+import "./os/file_sync_test.ts";
 import "./os/files_test.ts";
 import "./os/find_command_test.ts";
 import "./os/line_buffer_test.ts";

@@ -24,3 +24,15 @@ export function failFolderSyncs(code: string, fails = (_number: number) => true)
   };
   return { [Symbol.dispose]: () => void Object.assign(prototype, { sync, syncSync }) };
 }
+
+/** Makes all of Deno's syncs fail, but not fsync(2), until it is disposed of. */
+export function failFullSyncs(error: Error): Disposable {
+  const { prototype } = Deno.FsFile;
+  const { sync, syncSync, syncData, syncDataSync } = prototype;
+  prototype.sync = prototype.syncData = () => Promise.reject(error);
+  prototype.syncSync = prototype.syncDataSync = () => {
+    throw error;
+  };
+  const originals = { sync, syncSync, syncData, syncDataSync };
+  return { [Symbol.dispose]: () => void Object.assign(prototype, originals) };
+}

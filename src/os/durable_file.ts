@@ -1,6 +1,7 @@
 /** Writes that survive a crash or a power failure. */
 
 import { basename, dirname, join } from "node:path";
+import { syncFile, syncFileSync } from "./file_sync.ts";
 import { blockThread } from "./pause.ts";
 
 export interface ReplaceOptions {
@@ -77,7 +78,7 @@ export function renameFile(oldPath: string, newPath: string): void {
 export async function syncFolder(folder: string): Promise<void> {
   try {
     using file = await Deno.open(folder, syncOptions());
-    await file.sync();
+    await syncFile(file, folder, "all");
   } catch (error) {
     if (!isUnsyncable(error)) throw error;
   }
@@ -87,7 +88,7 @@ export async function syncFolder(folder: string): Promise<void> {
 export function syncFolderSync(folder: string): void {
   try {
     using file = Deno.openSync(folder, syncOptions());
-    file.syncSync();
+    syncFileSync(file, folder, "all");
   } catch (error) {
     if (!isUnsyncable(error)) throw error;
   }
@@ -110,7 +111,7 @@ export function writeDurably(path: string, contents: string): void {
   using file = Deno.openSync(path, { write: true, create: true, truncate: true });
   const bytes = new TextEncoder().encode(contents);
   for (let written = 0; written < bytes.length;) written += file.writeSync(bytes.subarray(written));
-  file.syncSync();
+  syncFileSync(file, path, "all");
 }
 
 function removeTempFile(path: string): void {

@@ -1,4 +1,4 @@
-/** Linux's system calls, with failures as exceptions. */
+/** System calls, with failures as exceptions. */
 
 import { type Libc, libc } from "./libc.ts";
 
@@ -14,6 +14,8 @@ export class SystemCallError extends Error {
 
 type ArgumentsOf<Call> = Call extends (...args: infer Arguments) => unknown ? Arguments : never;
 
+const ERRNO_SYMBOL = Deno.build.os === "darwin" ? "__error" : "__errno_location";
+
 let errnoView: Deno.UnsafePointerView | undefined;
 
 /** @throws {SystemCallError} if the call returns -1. */
@@ -22,7 +24,7 @@ export function systemCall<Name extends keyof Libc>(
   ...args: ArgumentsOf<Libc[Name]>
 ): number {
   // Loading a symbol after the call could overwrite errno.
-  errnoView ??= new Deno.UnsafePointerView(libc("__errno_location")()!);
+  errnoView ??= new Deno.UnsafePointerView(libc(ERRNO_SYMBOL)()!);
   const call = libc(name) as (...args: unknown[]) => number | bigint;
   const result = Number(call(...args));
   if (result === -1) throw new SystemCallError(name, errnoView.getInt32());

@@ -232,6 +232,8 @@ async function runWithOptions(
   const terminal = new Terminal({ ...terminalOptions, json, isStdoutTaken, quiet, color });
   const { runAsService } = await import("../../cli/service.ts");
   const { withRollback } = await import("../../cli/rollback.ts");
+  const { onSyncFallback } = await import("../../os/file_sync.ts");
+  onSyncFallback((reason) => terminal.warn(reason));
   const run = () => withRollback(terminal, () => command.run(options, terminal, table));
   const code = await runAsService(options, terminal, run);
   terminal.progress("");

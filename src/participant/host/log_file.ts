@@ -10,6 +10,7 @@
 
 import { appendOptions, appendSome } from "../../os/append_file.ts";
 import { FileLock } from "../../os/file_lock.ts";
+import { syncFile } from "../../os/file_sync.ts";
 import { describeFileError, isFileAtPath } from "../../os/files.ts";
 import { TransientError } from "../../os/transient_error.ts";
 import { syncParentFolder } from "../../persistent/host/file_paths.ts";
@@ -137,7 +138,7 @@ export class LogFile {
       // Write synchronously: handing the write to another thread would cost more than any step
       // except the sync.
       while (written < bytes.length) written += appendSome(file, bytes.subarray(written));
-      await file.syncData();
+      await syncFile(file, this.#path, "data");
       const info = file.statSync();
       if (info.size >= this.#lengthBytes + written && isFileAtPath(info, this.#path)) {
         this.#lengthBytes = info.size;

@@ -15,6 +15,7 @@
 
 import { appendOptions } from "../../os/append_file.ts";
 import type { FileLock } from "../../os/file_lock.ts";
+import { syncFile } from "../../os/file_sync.ts";
 import { isFileAtPath } from "../../os/files.ts";
 import { directoryPrefix, syncParentFolder } from "../../persistent/host/file_paths.ts";
 
@@ -73,7 +74,7 @@ export async function rotateLog(
     const options = { ...appendOptions(), createNew: true, mode: (mode ?? 0o666) & 0o777 };
     file = await Deno.open(tempPath, options);
     for (let offset = 0; offset < bytes.length;) offset += await file.write(bytes.subarray(offset));
-    await file.syncData();
+    await syncFile(file, tempPath, "data");
     lock.replace(file, tempPath, path);
   } catch (error) {
     file?.close();

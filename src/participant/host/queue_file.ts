@@ -7,6 +7,7 @@
  */
 
 import { FileLock } from "../../os/file_lock.ts";
+import { syncFile } from "../../os/file_sync.ts";
 import { describeFileError, isFileAtPath } from "../../os/files.ts";
 import { TransientError } from "../../os/transient_error.ts";
 import { syncParentFolder } from "../../persistent/host/file_paths.ts";
@@ -140,7 +141,7 @@ export class QueueFile {
     else {
       await file.truncate(length);
       // The previous process may have been killed between writing a status byte and syncing it.
-      await file.syncData();
+      await syncFile(file, this.path, "data");
     }
     for (const { message } of waiting) this.#queue.add(message);
     this.#offsets = waiting.map(({ offset }) => offset);
@@ -158,7 +159,7 @@ export class QueueFile {
   async #append(message: QueuedMessage): Promise<void> {
     const line = encoder.encode(formatQueueLine(message));
     try {
-      await writeAndSync(this.#lock.file!, this.#lengthBytes, line);
+      await writeAndSync(this.#lock.file!, this.path, this.#lengthBytes, line);
     } catch (error) {
       await this.#lock.file!.truncate(this.#lengthBytes).catch(() => {}); // If this fails, the file is rewritten next time.
       throw error;
@@ -169,7 +170,7 @@ export class QueueFile {
 
   async #writeStatus(status: string): Promise<void> {
     if (!await this.#isIntact()) await this.#rewrite(this.messages);
-    await writeAndSync(this.#lock.file!, this.#offsets[0]!, encoder.encode(status));
+    await writeAndSync(this.#lock.file!, this.path, this.#offsets[0]!, encoder.encode(status));
   }
 
   /** Atomically replaces the file with one that holds these messages. */
@@ -184,7 +185,7 @@ export class QueueFile {
       mode,
     });
     try {
-      await writeAndSync(file, 0, encoder.encode(lines.join("")));
+      await writeAndSync(file, this.#tempPath, 0, encoder.encode(lines.join("")));
       this.#lock.replace(file, this.#tempPath);
       await syncParentFolder(this.path);
     } catch (error) {
@@ -219,10 +220,15 @@ function ignoreNotFound(error: unknown): void {
 }
 
 /** Writes bytes and syncs them. */
-async function writeAndSync(file: Deno.FsFile, offset: number, bytes: Uint8Array): Promise<void> {
+async function writeAndSync(
+  file: Deno.FsFile,
+  path: string,
+  offset: number,
+  bytes: Uint8Array,
+): Promise<void> {
   await file.seek(offset, Deno.SeekMode.Start);
   for (let bytesWritten = 0; bytesWritten < bytes.length;) {
     bytesWritten += await file.write(bytes.subarray(bytesWritten));
   }
-  await file.syncData();
+  await syncFile(file, path, "data");
 }

@@ -11,6 +11,7 @@ import { rmSync, statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import type { Millis } from "../../../base/process.ts";
 import { renameFile } from "../../../os/durable_file.ts";
+import { syncFile } from "../../../os/file_sync.ts";
 import { PartialFile } from "../../../os/partial_file.ts";
 import { syncParentFolder } from "../../../persistent/host/file_paths.ts";
 import type { CachedReply } from "../../../persistent/protocol/message_log.ts";
@@ -227,7 +228,7 @@ class TempStoreFile implements StoreSink, Disposable {
   async #sync(): Promise<void> {
     this.#unsyncedBytes = 0;
     this.#write(() => this.#db.exec("COMMIT"));
-    await this.#partial.file.sync().catch((error) => {
+    await syncFile(this.#partial.file, this.#partial.path, "all").catch((error) => {
       throw toFileError(error, this.#path);
     });
   }

@@ -5,6 +5,7 @@
 
 import { constants, copyFileSync, lstatSync, rmSync, statSync } from "node:fs";
 import { renameFile } from "../../../os/durable_file.ts";
+import { syncFileSync } from "../../../os/file_sync.ts";
 import { writeStoreFile } from "../copy/file_target.ts";
 import type { CopyOptions } from "../copy/store_copy.ts";
 import { requireWritable, StoreInUseError, toFileError } from "../sqlite/sqlite_errors.ts";
@@ -90,7 +91,7 @@ function keepOriginal(path: string, keptPath: string): void {
         // Not every file system has hard links.
         copyFileSync(path + suffix, keptPath + suffix, constants.COPYFILE_EXCL);
         using copy = Deno.openSync(keptPath + suffix, { write: true });
-        copy.syncSync();
+        syncFileSync(copy, keptPath + suffix, "all");
       }
     }
   } catch (error) {

@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { renameFile, syncFolder } from "../../../os/durable_file.ts";
+import { syncFile } from "../../../os/file_sync.ts";
 import { describeFileError, resolvePath } from "../../../os/files.ts";
 import { PartialFile } from "../../../os/partial_file.ts";
 import { readAt } from "../../../os/sqlite_wal.ts";
@@ -88,21 +89,21 @@ export class BackupWriter implements Disposable {
   }
 
   append({ bytes, checksum }: BackupRecord): Promise<void> {
-    return this.#attempt(async ({ file }) => {
+    return this.#attempt(async ({ file, path }) => {
       const prefix = Buffer.alloc(PREFIX_BYTES);
       prefix.writeUInt32BE(bytes.length);
       prefix.writeUInt32BE(checksum, CHECKSUM_OFFSET);
       this.#write(prefix);
       this.#write(bytes);
       if (this.sizeBytes - this.#syncedBytes < SYNC_INTERVAL_BYTES) return;
-      await file.syncData();
+      await syncFile(file, path, "data");
       this.#syncedBytes = this.sizeBytes;
     });
   }
 
   finish(): Promise<void> {
     return this.#attempt(async (partial) => {
-      await partial.file.sync();
+      await syncFile(partial.file, partial.path, "all");
       if (!partial.isAtPath) throw new TransientError("its temporary file was removed");
       renameFile(partial.path, partial.destination);
       await syncFolder(dirname(partial.destination));

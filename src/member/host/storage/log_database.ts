@@ -12,6 +12,7 @@ import { pathToFileURL } from "node:url";
 import { crc32 } from "node:zlib";
 import { assert } from "../../../base/assert.ts";
 import { sumBy } from "../../../base/sum.ts";
+import { syncFileSync } from "../../../os/file_sync.ts";
 import {
   checkpoint,
   NO_AUTOMATIC_CHECKPOINTS,
@@ -285,7 +286,7 @@ export class LogDatabase {
     // With `synchronous = FULL`, SQLite would call fsync, which also waits for the file system's
     // journal to record the time of the change. It still syncs around checkpoints by itself.
     this.#wal ??= Deno.openSync(`${this.#path}-wal`, { write: true });
-    this.#wal.syncDataSync();
+    syncFileSync(this.#wal, `${this.#path}-wal`, "data");
     this.#isInTransaction = false;
     this.#checkpointIfDue();
     return true;

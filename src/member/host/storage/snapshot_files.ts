@@ -13,6 +13,7 @@ import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { renameFile, syncOptions } from "../../../os/durable_file.ts";
+import { syncFile, syncFileSync } from "../../../os/file_sync.ts";
 import { readAt } from "../../../os/sqlite_wal.ts";
 import { writeBackGradually } from "../../../os/write_back.ts";
 import type { SnapshotFile, SnapshotInfo } from "../../protocol/durable/store.ts";
@@ -156,7 +157,7 @@ export class SnapshotFiles {
       checksums.add(buffer.subarray(0, count));
     }
     await writeBackGradually(path, checksums.sizeBytes);
-    await file.sync();
+    await syncFile(file, path, "all");
     this.#verified.set(NEW_SNAPSHOT, checksums);
     return { format, sizeBytes: checksums.sizeBytes, checksum: checksums.checksum };
   }
@@ -184,14 +185,14 @@ export class SnapshotFiles {
     }
     checksums.add(bytes);
     if (checksums.sizeBytes - download.syncedBytes < SYNC_INTERVAL_BYTES) return;
-    file.syncDataSync();
+    syncFileSync(file, this.#path(nameOf("download", download.snapshot)), "data");
     download.syncedBytes = checksums.sizeBytes;
   }
 
   finishDownload(): boolean {
     const { snapshot, file, checksums } = this.#download!;
     const name = nameOf("download", snapshot);
-    file.syncSync();
+    syncFileSync(file, this.#path(name), "all");
     this.#closeDownload();
     const isIntact = checksums.matches(snapshot);
     if (isIntact) this.#verified.set(name, checksums);
