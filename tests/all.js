@@ -648,6 +648,7 @@ import "./scripts/release_test.ts";
 import "./scripts/run_tests_test.ts";
 import "./scripts/self_extracting_test.ts";
 import "./scripts/simulations_test.ts";
+import "./scripts/unpack_test.ts";
 import "./scripts/work_folder_test.ts";
 import "./simulation/cli/campaign_printer_test.ts";
 import "./simulation/cli/campaign_tables_test.ts";

@@ -34,6 +34,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "platforms/*_test.ts",
   // Packaging, mutation testing, and the test runner itself.
   "scripts/{ci_run,compile,deno_install,mutate,npm,release,run_tests,self_extracting}_test.ts",
+  "scripts/unpack_test.ts",
   "scripts/release/*_test.ts",
   // Python, Go, Prometheus, other shells and man page formatters.
   "app/cli/{alerts,completion,examples_*,man,monitoring}_test.ts",
