@@ -21,7 +21,7 @@ mpcomm_fail() {
 mpcomm_need() {
   for mpcomm_tool in "$@"; do
     command -v "$mpcomm_tool" >/dev/null ||
-      mpcomm_fail "$mpcomm_tool is missing, and the first start needs it: is PATH right?"
+      mpcomm_fail "$mpcomm_tool is missing, and the first start needs it: install it, or correct PATH"
   done
 }
 
@@ -74,21 +74,22 @@ mpcomm_slice() {
 
 # Unpacks the part $1 from the gzip stream at byte $2, $3 bytes long: $4 bytes, from byte $5 of what
 # is in the stream. The part gets its name when it is complete and on disk, in one step that never
-# replaces a file that somebody else may be running. Exits with 3 if the stream is damaged.
+# replaces a file that somebody else may be running. Exits with 3 if the stream is damaged, and with 4
+# if this system can't run the runtime from any folder.
 mpcomm_part() {
   mpcomm_has "$1" && return
-  mkdir -p "${1%/*}" || exit 1
+  flaw=$(mkdir -p "${1%/*}" 2>&1) || mpcomm_give_up "$flaw"
   # What a killed first start left behind.
   find "${1%/*}" -name '*.new.*' -mtime +0 -exec rm -f {} +
   attempt=0
-  until (set -C && : >"$1.new.$$.$attempt") 2>/dev/null; do
+  until flaw=$({ set -C && : >"$1.new.$$.$attempt"; } 2>&1); do
     attempt=$((attempt + 1))
-    [ "$attempt" -lt 5 ] || { echo "cannot write into ${1%/*}" && exit 1; }
+    [ "$attempt" -lt 5 ] || mpcomm_give_up "$flaw"
   done
   new=$1.new.$$.$attempt
   chmod 700 "$new" || exit 1
   # A noexec mount shows now, before the work: every start may try it on its way to the last resort.
-  [ -x "$new" ] || mpcomm_refused "Permission denied"
+  [ -x "$new" ] || mpcomm_give_up "its file system doesn't let programs run (noexec)"
   # gzip finds damage at the end of its stream, so all of that is read; and it says so through
   # descriptor 3, since the status of a pipeline is that of its last command.
   flaw=$({ { mpcomm_slice "$2" "$3" | gzip -dc || echo gzip >&3; } |
@@ -99,27 +100,48 @@ mpcomm_part() {
   fi
   case $1 in
   *.mjs) ;; # Only the runtime can be tried by itself.
-  *) trial=$("$new" --version 2>&1 </dev/null) || mpcomm_refused "$trial" ;;
+  *) { trial=$("$new" --version 2>&1 </dev/null); } 2>/dev/null || mpcomm_refused $? "$trial" ;;
   esac
   sync "$new" 2>/dev/null # Where that cannot be had, a crash of the machine is a risk.
   ln "$new" "$1" 2>/dev/null || mpcomm_has "$1" || mv -f "$new" "$1" || exit 1
   rm -f "$new"
 }
 
-# Ends with what the system said against the runtime, $1. Without the right libc it says no more than
-# that something was not found.
+# Gives up on a folder, with the cause at the end of a tool's message $1.
+mpcomm_give_up() {
+  printf '%s\n' "${1##*: }"
+  exit 1
+}
+
+# Ends with the reason why the runtime has failed, from its status $1 and its output $2. Without the
+# right libc the system says no more than that something was not found.
 mpcomm_refused() {
   # shellcheck disable=SC2195 # The placeholder is filled in.
-  case '@SYSTEM@: '$1 in
-  Linux*'not found'* | Linux*'No such file'*) echo "cannot run it: it needs glibc 2.27 or newer" ;;
-  *) echo "cannot run it: ${1##*: }" ;;
+  case "$1 @SYSTEM@: $2" in
+  *'out of memory'* | *'llocate memory'* | *'failed to map'* | *'memory allocation'*)
+    echo "not enough memory: free some, or raise the limits of ulimit -v and -d" ;;
+  *'temporarily unavailable'*) echo "too many processes: end some, or raise the limit of ulimit -u" ;;
+  *'Too many open files'*) echo "too many open files: raise the limit of ulimit -n" ;;
+  *'shared libraries: '*)
+    library=${2#*shared libraries: }
+    echo "it needs the library ${library%%:*}: install that" ;;
+  *Linux*GLIBC_* | 12[67]' Linux'*'not found'* | 12[67]' Linux'*'No such file'*)
+    echo "it needs glibc 2.27 or newer: use a system or container that has it, such as Debian" ;;
+  *.npmrc*'Not a directory'*) echo "HOME is $HOME: set it to a folder" ;;
+  *dyld*) echo "this macOS can't load it, and may need an update: $2" ;;
+  126*) mpcomm_give_up "the system refuses to run programs from there (${2##*: })" ;;
+  137*) mpcomm_give_up "its runtime was killed (check the free memory, and any security software)" ;;
+  129* | 1[3-5][0-9]*)
+    echo "it died of SIG$(kill -l "$1"): check ulimit -a, and any sandbox or emulator${2:+: $2}" ;;
+  *) printf '%s\n' "${2:-its runtime exited with code $1}" && exit 1 ;;
   esac
-  exit 1
+  exit 4
 }
 
 # Unpacks both parts into the cache $1. A subshell: umask, traps and variables stay in it.
 mpcomm_unpack() (
   umask 077
+  export LC_ALL=C NO_COLOR=1 # mpcomm_refused reads messages.
   new=
   trap '[ -z "$new" ] || rm -f "$new"' EXIT
   trap 'exit 1' HUP INT PIPE TERM
@@ -127,10 +149,13 @@ mpcomm_unpack() (
   mpcomm_has_program "$1" && exit
   modules=$1/${mpcomm_program%/*}/modules.mjs
   mpcomm_part "$modules" @PROGRAM_FROM@ @PROGRAM_LENGTH@ @PROGRAM_SIZE@ @PROGRAM_BEGIN@
-  # Another first start may have written them, and removed the script.
-  DENO_DIR=$1/deno "$1/$mpcomm_runtime" run @FLAGS@ "$modules" "${modules%/*}" </dev/null ||
-    mpcomm_has_program "$1" || exit 1
-  rm -f "$modules"
+  {
+    trial=$(DENO_DIR=$1/deno "$1/$mpcomm_runtime" run @FLAGS@ "$modules" "${modules%/*}" 2>&1)
+  } </dev/null 2>/dev/null
+  code=$?
+  # Another first start may have written them, and removed the script and the staging folders.
+  [ $code -eq 0 ] || mpcomm_has_program "$1" || mpcomm_refused $code "$trial"
+  rm -rf "$modules" "${modules%/*}"/staging.* || : # Another one may still be writing there.
 )
 
 # Unpacks into the cache $1 and becomes the program. Returns if that failed, with the reason, one
@@ -139,14 +164,17 @@ mpcomm_unpack_and_start() {
   if mpcomm_open "$1"; then
     mpcomm_reason=$(mpcomm_unpack "$mpcomm_cache" 2>&1)
   else
-    mpcomm_reason=$mpcomm_cache && false
+    mpcomm_reason=${mpcomm_cache##*: } && false
   fi
-  case $? in
+  mpcomm_status=$?
+  # shellcheck disable=SC2086 # Splitting makes one line of it.
+  mpcomm_reason=$(set -f && echo ${mpcomm_reason:-cannot write})
+  case $mpcomm_status in
   0) mpcomm_start "$@" && mpcomm_reason="it vanished" ;;
   3) mpcomm_fail "$mpcomm_self is damaged, copy it again" ;;
+  4) mpcomm_fail "cannot start its runtime: $mpcomm_reason" ;;
   esac
-  # shellcheck disable=SC2086 # Splitting makes one line of it.
-  mpcomm_reason=$(set -f && echo "cannot unpack into $1:" ${mpcomm_reason:-cannot write})
+  mpcomm_reason="cannot unpack into $1: $mpcomm_reason"
 }
 
 # Whether the directory $1 is the user's own and closed to everybody else. It may have inherited the
@@ -179,10 +207,10 @@ mpcomm_need id ls
 mpcomm_find_temporary
 if mpcomm_is_private "$mpcomm_temporary"; then mpcomm_start "$mpcomm_temporary" "$@"; fi
 
-if ! [ -f "$mpcomm_self" ] || ! [ -r "$mpcomm_self" ]; then mpcomm_fail "cannot read $0"; fi
-mpcomm_need uname wc tail head gzip mkdir find rm chmod ln mv
+if ! [ -f "$mpcomm_self" ] || ! [ -r "$mpcomm_self" ]; then mpcomm_fail "cannot read $0: save it as a readable file, and run that"; fi
+mpcomm_need uname wc tail head cat gzip mkdir find rm chmod ln mv
 [ "$(uname -sm)" = '@SYSTEM@' ] ||
-  mpcomm_fail "$mpcomm_self is made for @SYSTEM@, this is $(uname -sm)"
+  mpcomm_fail "$mpcomm_self is made for @SYSTEM@, this is $(uname -sm): use the file for this system"
 [ $(($(wc -c <"$mpcomm_self"))) -ge @TOTAL_SIZE@ ] ||
   mpcomm_fail "$mpcomm_self is truncated, copy it again"
 
@@ -191,15 +219,16 @@ if [ -n "$mpcomm_home" ]; then
   mpcomm_unpack_and_start "$mpcomm_home" "$@"
   mpcomm_reasons="$mpcomm_reason; "
 fi
-mkdir -m 700 "$mpcomm_temporary" 2>/dev/null
-mpcomm_reason="cannot make $mpcomm_temporary for this user alone"
+mpcomm_reason=$(mkdir -m 700 "$mpcomm_temporary" 2>&1)
+mpcomm_reason="cannot make $mpcomm_temporary: ${mpcomm_reason##*: }"
+[ ! -e "$mpcomm_temporary" ] || mpcomm_reason="cannot make $mpcomm_temporary for this user alone"
 if mpcomm_is_private "$mpcomm_temporary"; then mpcomm_unpack_and_start "$mpcomm_temporary" "$@"; fi
 mpcomm_reasons=$mpcomm_reasons$mpcomm_reason
 
 # No secure place works. A user other than root may use a private folder although others can write to a
 # parent, as to an emptyDir of Kubernetes.
 mpcomm_is_last_resort=true
-mpcomm_remedy=
+mpcomm_remedy="; set XDG_CACHE_HOME to a writable folder that has 150 MB free and lets programs run"
 [ "$mpcomm_in_tmpdir" != "$mpcomm_temporary" ] || mpcomm_in_tmpdir=
 for mpcomm_place in "$mpcomm_home" "$mpcomm_in_tmpdir" "$mpcomm_temporary"; do
   [ -n "$mpcomm_place" ] || continue

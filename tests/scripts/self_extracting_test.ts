@@ -5,12 +5,15 @@ import { PEER_FLAGS } from "../../src/os/self_command.ts";
 import { effort } from "../effort.ts";
 import { writeExecutable } from "../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
+import { TemporaryFolder } from "../temporary_folder.ts";
 import { Archive, archiveBytes, WHOLE } from "./archive.ts";
 
 /** A program that prints its arguments, one in brackets a line. */
 const ECHO = `printf '[%s]\\n' "$@"\n`;
 
 const REMEDY = "set XDG_CACHE_HOME or TMPDIR to a folder that no other user can change";
+const FOLDER_REMEDY =
+  "set XDG_CACHE_HOME to a writable folder that has 150 MB free and lets programs run";
 
 /** Whether a command is there and does what it is told. */
 async function succeeds(command: string, args: readonly string[]): Promise<boolean> {
@@ -256,11 +259,11 @@ ioTest("without a home it unpacks where only this user can, and trusts nothing e
   const refused = {
     code: 1,
     stdout: "",
-    stderr: `mpcomm: cannot make ${folder} for this user alone\n`,
+    stderr: `mpcomm: cannot make ${folder} for this user alone; ${FOLDER_REMEDY}\n`,
   };
   await Deno.mkdir(folder);
   await Deno.chmod(folder, 0o777);
-  const stderr = refused.stderr.replace("\n", `; ${REMEDY}\n`);
+  const stderr = refused.stderr.replace(FOLDER_REMEDY, REMEDY);
   assert.deepEqual(await archive.run([], { env }), { ...refused, stderr }, "open to everybody");
   await Deno.chmod(folder, 0o700);
   await Deno.rename(folder, `${folder}-elsewhere`);
@@ -310,8 +313,8 @@ ioTest(
     const both = `${mount(`${folder}/home`)} && ${mount(`${folder}/temporary`)}`;
     const { code, stdout, stderr } = await inNamespace(both, env);
     assert.deepEqual([code, stdout], [1, ""]);
-    const why = "cannot unpack into [^\n]*: cannot run it: Permission denied";
-    assert.match(stderr, new RegExp(`^mpcomm: ${why}; ${why}\n$`));
+    const why = "cannot unpack into [^\n]*: its file system doesn't let programs run \\(noexec\\)";
+    assert.match(stderr, new RegExp(`^mpcomm: ${why}; ${why}; ${FOLDER_REMEDY}\n$`));
   },
 );
 
@@ -322,7 +325,8 @@ ioTest("a tool that the first start lacks is named in one line", async () => {
   const missing = (tool: string) => ({
     code: 1,
     stdout: "",
-    stderr: `mpcomm: ${tool} is missing, and the first start needs it: is PATH right?\n`,
+    stderr:
+      `mpcomm: ${tool} is missing, and the first start needs it: install it, or correct PATH\n`,
   });
   const env = { PATH: bin };
   assert.deepEqual(await archive.run(["x"], { env }), missing("id"), "an empty PATH");
@@ -331,7 +335,7 @@ ioTest("a tool that the first start lacks is named in one line", async () => {
     const found = await new Deno.Command("sh", { args: ["-c", `command -v ${tool}`] }).output();
     await Deno.symlink(new TextDecoder().decode(found.stdout).trim(), `${bin}/${tool}`);
   }
-  for (const tool of ["uname", "gzip", "mv"]) {
+  for (const tool of ["uname", "gzip", "mv", "cat"]) {
     await Deno.rename(`${bin}/${tool}`, `${bin}/no-${tool}`);
     assert.deepEqual(await archive.run(["x"], { env }), missing(tool));
     assert.deepEqual(archive.unpacked(), []);
@@ -349,9 +353,31 @@ ioTest("a system without the libc that the runtime wants is told which", {
   writeExecutable(archive.path, bytes);
   const { code, stdout, stderr } = await archive.run();
   assert.deepEqual([code, stdout], [1, ""]);
-  const why = "cannot unpack into [^\n]*: cannot run it: it needs glibc 2\\.27 or newer";
-  assert.match(stderr, new RegExp(`^mpcomm: ${why}; ${why}\n$`));
+  assert.match(stderr, /^mpcomm: cannot start its runtime: it needs glibc 2\.27 or newer: .*\n$/);
   assert.ok(!archive.unpacked().includes("mpcomm"));
+});
+
+ioTest("a runtime that fails is reported with the cause and a remedy", {
+  ignore: Deno.build.os !== "linux",
+}, async () => {
+  await using archive = await Archive.make(ECHO);
+  using folder = new TemporaryFolder();
+  writeExecutable(archive.path, await archiveBytes(ECHO, undefined, `${folder}/loader`));
+  for (
+    const [failure, message] of [
+      ["echo 'Error loading .npmrc: Not a directory'; exit 1", /HOME is .*: set it to a folder/],
+      ["kill -KILL $$", /was killed \(check the free memory/],
+      ["ulimit -c 0; kill -SYS $$", /died of SIGSYS: check .* sandbox/],
+      ["echo 'loading shared libraries: libm.so.6: No such file'; exit 127", /libm.so.6: install/],
+      ["echo 'x: Operation not permitted'; exit 126", /refuses to run programs .*XDG_CACHE_HOME/],
+      ["[ $2 = --version ] || { echo 'Fatal process out of memory'; exit 133; }", /ulimit -v/],
+    ] as const
+  ) {
+    writeExecutable(`${folder}/loader`, `#!/bin/sh\n${failure}\n`);
+    const { code, stderr } = await archive.run();
+    assert.match(stderr, message);
+    assert.deepEqual([code, stderr.split("\n").length], [1, 2]);
+  }
 });
 
 ioTest("a file for another system says so", async () => {
@@ -590,6 +616,15 @@ ioTest(
     }
   },
 );
+
+ioTest("each folder that can't be written is named with its cause", WITH_MOUNTS, async () => {
+  const { stderr } = await withTmp("ro", "LC_ALL=C user ./mpcomm");
+  assert.equal(
+    stderr,
+    `mpcomm: cannot unpack into ${IN_HOME}: Permission denied; ` +
+      `cannot make ${IN_TMP}: Read-only file system; ${FOLDER_REMEDY}\n`,
+  );
+});
 
 ioTest("a new executable can be tried although TMPDIR is noexec", WITH_MOUNTS, async () => {
   await using archive = await Archive.make(`echo mpcomm 1.2.3\n`);
