@@ -9,9 +9,6 @@ import { reason, runCommand, runFetching } from "./command.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
-/** The bundler itself is a package, which the first run has to fetch. */
-const LIMIT_MS = 120_000;
-
 /** A bundle's target; for browsers it is a script, not a module. */
 export type Platform = "deno" | "browser";
 
@@ -114,14 +111,8 @@ function withStableNames(
 
 async function runBundler(entry: string, flags: readonly string[]): Promise<void> {
   const args = ["--quiet", "--config", join(ROOT, "deno.json"), ...flags, entry];
-  const outcome = await runFetching(Deno.execPath(), ["bundle", ...args], {
-    cwd: ROOT,
-    limitMs: LIMIT_MS,
-  });
-  if (!outcome.success) {
-    const why = outcome.timedOut ? `not done after ${LIMIT_MS / 1000} s` : reason(outcome.stderr);
-    throw new Error(`Cannot bundle ${entry}: ${why}`);
-  }
+  const outcome = await runFetching(Deno.execPath(), ["bundle", ...args], { cwd: ROOT });
+  if (!outcome.success) throw new Error(`Cannot bundle ${entry}: ${reason(outcome.stderr)}`);
 }
 
 /** The folder where Deno keeps npm packages. */

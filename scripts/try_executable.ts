@@ -5,9 +5,6 @@ import { dirname, resolve } from "node:path";
 import { reason, runCommand } from "./command.ts";
 import { inWorkFolder } from "./work_folder.ts";
 
-/** Long enough to unpack on a busy machine. */
-const LIMIT_MS = 120_000;
-
 const PREFIX = "mpcomm-try-";
 
 /**
@@ -30,17 +27,9 @@ async function checkVersion(
   env: Record<string, string>,
   version?: string,
 ): Promise<void> {
-  const outcome = await runCommand(executable, ["--version"], { env, limitMs: LIMIT_MS })
-    .catch((error: Error) => ({
-      success: false,
-      timedOut: false,
-      stdout: "",
-      stderr: error.message,
-    }));
-  if (!outcome.success) {
-    const why = outcome.timedOut ? `not done after ${LIMIT_MS / 1000} s` : reason(outcome.stderr);
-    throw new Error(`The executable doesn't run: ${why}`);
-  }
+  const outcome = await runCommand(executable, ["--version"], { env })
+    .catch((error: Error) => ({ success: false, stdout: "", stderr: error.message }));
+  if (!outcome.success) throw new Error(`The executable doesn't run: ${reason(outcome.stderr)}`);
   if (version !== undefined && !outcome.stdout.startsWith(`mpcomm ${version}`)) {
     throw new Error(`The executable prints ${JSON.stringify(outcome.stdout)} as its version`);
   }

@@ -16,9 +16,6 @@ export interface PinnedPackage {
 /** Where to look for npm and the cache: `PATH`, `XDG_CACHE_HOME` and `HOME`, and what npm reads. */
 type Environment = Record<string, string>;
 
-/** How long npm may take to fetch one; it retries by itself. */
-const LIMIT_MS = 300_000;
-
 /**
  * Returns the archive of a package, a `.tgz`, from the user's cache or npm.
  *
@@ -67,8 +64,7 @@ async function npmPack(pin: PinnedPackage, env: Environment): Promise<Uint8Array
   try {
     const flags = ["--loglevel", "error", "--ignore-scripts", "--pack-destination", folder];
     const outcome = await npm(["pack", ...flags, nameOf(pin)], folder, env);
-    const failure = outcome.timedOut ? `not done after ${LIMIT_MS / 1000} s` : npmReason(outcome);
-    if (!outcome.success) throw new Error(`Cannot fetch ${nameOf(pin)}: ${failure}`);
+    if (!outcome.success) throw new Error(`Cannot fetch ${nameOf(pin)}: ${npmReason(outcome)}`);
     const [file] = Array.from(Deno.readDirSync(folder), ({ name }) => name);
     if (file === undefined) throw new Error(`Cannot fetch ${nameOf(pin)}: npm wrote no file`);
     return await Deno.readFile(join(folder, file));
@@ -79,7 +75,7 @@ async function npmPack(pin: PinnedPackage, env: Environment): Promise<Uint8Array
 
 async function npm(args: readonly string[], cwd: string, env: Environment): Promise<Outcome> {
   try {
-    return await runCommand("npm", args, { cwd, env, limitMs: LIMIT_MS });
+    return await runCommand("npm", args, { cwd, env });
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) throw new Error("There is no npm on the PATH");
     throw error;
