@@ -25,6 +25,7 @@ What comes at the same time travels together. A GET waits for `read`, and so see
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import json
 import re
 import signal
@@ -230,7 +231,8 @@ async def main(address: str, *options: str) -> int:
     store, (host, port) = Store(), address.rsplit(":", 1)
     await store.loop.create_server(lambda: Client(store), host, int(port))
     store.group = await mpcomm.join(*options, state=store.values)
-    store.loop.add_signal_handler(signal.SIGTERM, store.leave)
+    with contextlib.suppress(NotImplementedError):  # On Windows, SIGTERM can't be caught.
+        store.loop.add_signal_handler(signal.SIGTERM, store.leave)
     await store.follow()
     if not store.is_leaving:
         raise ConnectionError("this replica has left the group")

@@ -113,3 +113,13 @@ ioTest(
     });
   },
 );
+
+ioTest("a store runs where the event loop has no signal handlers, as on Windows", async () => {
+  const program = `
+import asyncio, runpy, sys
+del asyncio.SelectorEventLoop.add_signal_handler
+sys.path.insert(0, sys.argv.pop(1))
+runpy.run_module("store", run_name="__main__")`;
+  await using stores = await Stores.startProgram([PYTHON, "-Bc", program, EXAMPLE], 1, []);
+  await stores.areComplete();
+});
