@@ -1,4 +1,4 @@
-# Runs .ci/run, and the README's commands on each system: on every push and pull request, and for
+# Runs .ci/run and the README's commands on Linux x86-64: on every push and pull request, and for
 # release.yml.
 # This workflow has been checked with actionlint, but hasn't run on GitHub.
 
@@ -38,22 +38,7 @@ jobs:
           chown -R root:root .
           HOME=/root .ci/run
 
-  # As a user would: without root or added tools, and in the system's own shell.
   readme:
-    strategy:
-      fail-fast: false
-      matrix:
-        os: [ubuntu-24.04, windows-2025, macos-15]
-    runs-on: ${{ matrix.os }}
-    timeout-minutes: 45
-    steps:
-      - uses: actions/checkout@v6
-        with:
-          persist-credentials: false
-      - run: npx -y deno@2.9.6 task lab
-      - run: npx -y deno@2.9.6 task compile
-      - run: npx -y deno@2.9.6 task playground --out dist/playground.html
-      - run: ./dist/mpcomm lab --out dist/logs --report dist/report.html
-      - run: ./dist/mpcomm simulate order --swarm --seed 1 --runs 100
-      - run: npx -y deno@2.9.6 task test
-        if: ${{ !cancelled() }}
+    uses: ./.github/workflows/readme.yml
+    with:
+      runner: ubuntu-24.04

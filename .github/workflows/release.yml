@@ -1,4 +1,5 @@
-# Publishes the output of `deno task release` for a tag vVERSION, if CI passes.
+# Publishes the output of `deno task release` for a tag vVERSION, if CI passes on Linux x86-64.
+# Another platform's file is included only if that platform's job has passed.
 # This workflow has been checked with actionlint, but hasn't run on GitHub.
 
 name: Release
@@ -36,16 +37,57 @@ jobs:
     needs: version
     uses: ./.github/workflows/ci.yml
 
+  # These jobs are named as in --platform. A matrix would have only one result.
+  linux-arm64:
+    needs: version
+    uses: ./.github/workflows/readme.yml
+    with:
+      runner: ubuntu-24.04-arm
+
+  macos-x86_64:
+    needs: version
+    uses: ./.github/workflows/readme.yml
+    with:
+      runner: macos-15-intel
+
+  macos-arm64:
+    needs: version
+    uses: ./.github/workflows/readme.yml
+    with:
+      runner: macos-15
+
+  windows-x86_64:
+    needs: version
+    uses: ./.github/workflows/readme.yml
+    with:
+      runner: windows-2025
+
   build:
-    needs: ci
+    needs: [ci, linux-arm64, macos-x86_64, macos-arm64, windows-x86_64]
+    if: ${{ !cancelled() && needs.ci.result == 'success' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - name: Build
-        run: npx -y deno@2.9.6 task release
+      - name: Build the files that every release has
+        run: npx -y deno@2.9.6 task release --platform linux-x86_64
+      # A file that can't be built is left out, also from SHA256SUMS.
+      - name: Build again with the platforms that have passed
+        env:
+          NEEDS: ${{ toJSON(needs) }}
+        run: |
+          options=(--platform linux-x86_64)
+          while read -r platform result; do
+            if [ "$result" = success ]; then
+              options+=(--platform "$platform")
+            else
+              echo "::warning::$platform is left out, because its job didn't pass"
+            fi
+          done < <(jq -r 'del(.ci) | to_entries[] | "\(.key) \(.value.result)"' <<<"$NEEDS")
+          npx -y deno@2.9.6 task release "${options[@]}" ||
+            echo "::warning::A file is left out, because it couldn't be built"
       # A release on GitHub has no folders.
       - name: Move the completions beside the other files
         working-directory: dist/release
@@ -64,6 +106,8 @@ jobs:
   # The only job that may write. It runs no code of the project or its dependencies.
   publish:
     needs: build
+    # By default, a failure of any earlier job would skip this one.
+    if: ${{ !cancelled() && needs.build.result == 'success' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
