@@ -252,6 +252,9 @@ export interface GroupOutbox extends FrameOutbox {
   onMulticast(seq: number, time: number, sizeBytes: number): void;
   /** A message has been received from the network. It may not be deliverable yet. */
   onReceive(sender: ProcessId, seq: number, time: number): void;
-  /** Hands a message to the application, which may read `payload` but not keep it. */
-  deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array): void;
+  /**
+   * Hands a message to the application, which may read `payload` but not keep it. `stamp` is the
+   * sender's Lamport timestamp, if the order has one.
+   */
+  deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array, stamp?: number): void;
 }

@@ -7,10 +7,7 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatTime } from "../../multicast/cli/trace_option.ts";
 import type { Delivery } from "../host/group_host.ts";
 
-/**
- * The size of the token bucket. Every peer prints this many first deliveries of a run, so their
- * terminals can be compared line by line.
- */
+/** The token bucket's size. All peers print a run's first deliveries, so they can be compared. */
 const BURST_LINES = 60;
 
 const LINES_PER_SECOND = 5;
@@ -27,11 +24,11 @@ export class DeliveryPrinter {
     this.#terminal = terminal;
   }
 
-  print({ sender, senderName, seq, time, at }: Delivery): void {
+  print({ sender, senderName, seq, stamp, at }: Delivery): void {
     this.#deliveredCount++;
     if (!this.#takeToken(at)) return this.#explainSkipping();
     const name = senderName === undefined ? "" : ` (${escapeControls(senderName)})`;
-    const timestamp = Number.isNaN(time) ? "" : `, timestamp ${time}`;
+    const timestamp = stamp === undefined ? "" : `, timestamp ${stamp}`;
     this.#terminal.print(
       `${this.#terminal.dim(formatTime(new Date(at)))}  ` +
         `delivery ${formatInteger(this.#deliveredCount)}: ` +

@@ -11,7 +11,7 @@ function printed(count, intervalMs) {
   const streams = new FakeStreams();
   const printer = new DeliveryPrinter(new Terminal({ command: "m", streams }));
   for (let seq = 1; seq <= count; seq++) {
-    printer.print({ sender: 1, senderName: "b", seq, time: NaN, at: seq * intervalMs });
+    printer.print({ sender: 1, senderName: "b", seq, stamp: undefined, at: seq * intervalMs });
   }
   return streams.out;
 }
@@ -30,6 +30,7 @@ testWith("a pseudo-terminal")("a peer prints its deliveries only on a terminal",
   await using ben = RunningProcess.start([...words, "ben"]);
   await group.comparesCleanly(4, "--names", "ada,ben", "--messages", "2");
   await ada.output(/delivery \d: message 2 from process 1 \(ben\), timestamp \d+/);
+  assert.match(ada.stdout, /delivery 1: message 1 .*, timestamp 1\b/); // Ada's own clock is later.
   await ben.output(/delivered everything/);
   assert.doesNotMatch(ben.stdout, /delivery/);
 });

@@ -17,7 +17,7 @@ export interface SegmentSink {
    * `advance`.
    */
   readonly isBudgetSpent: boolean;
-  deliverSegment(sender: ProcessId, kind: number, payload: Uint8Array): void;
+  deliverSegment(sender: ProcessId, kind: number, payload: Uint8Array, stamp?: number): void;
 }
 
 /** An ordering's environment: the transport below it, and the sink above it. */

@@ -116,8 +116,10 @@ export class CrossViewMessages {
         application.onMulticast(seq, time, sizeBytes);
       },
       onReceive: (sender, seq, time) => application.onReceive(sender, seq, time),
-      deliver: (sender, seq, time, payload) => {
-        if (!this.counts.isDuplicate(sender, seq)) application.deliver(sender, seq, time, payload);
+      deliver: (sender, seq, time, payload, stamp) => {
+        if (!this.counts.isDuplicate(sender, seq)) {
+          application.deliver(sender, seq, time, payload, stamp);
+        }
       },
     };
   }

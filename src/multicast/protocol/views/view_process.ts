@@ -77,7 +77,7 @@ export interface ViewOutbox {
    */
   onMulticast(seq: number, time: number, sizeBytes: number): void;
   onReceive(sender: number, seq: number, time: number): void;
-  deliver(sender: number, seq: number, time: number, payload: Uint8Array): void;
+  deliver(sender: number, seq: number, time: number, payload: Uint8Array, stamp?: number): void;
 }
 
 /** A receipt or delivery that is buffered until this member has the group's state. */
@@ -87,6 +87,7 @@ interface BufferedEvent {
   readonly time: number;
   /** Null for a receipt. */
   readonly payload: Uint8Array | null;
+  readonly stamp?: number | undefined;
 }
 
 export class ViewProcess implements GroupOutbox {
@@ -473,9 +474,9 @@ export class ViewProcess implements GroupOutbox {
     assert(!this.hasState, "a member takes over the state at most once in a view");
     this.#deliveredBefore = deliveredByPosition(this.view.members, state);
     this.isOpen = this.frozenAt === Infinity;
-    for (const { sender, seq, time, payload } of this.#bufferedEvents) {
+    for (const { sender, seq, time, payload, stamp } of this.#bufferedEvents) {
       if (payload === null) this.onReceive(sender, seq, time);
-      else this.deliver(sender, seq, time, payload);
+      else this.deliver(sender, seq, time, payload, stamp);
     }
     this.#bufferedEvents = [];
   }
@@ -670,9 +671,9 @@ export class ViewProcess implements GroupOutbox {
   }
 
   /** @ignore */
-  deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array): void {
+  deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array, stamp?: number): void {
     if (this.#deliveredBefore === null) {
-      this.#bufferedEvents.push({ sender, seq, time, payload });
+      this.#bufferedEvents.push({ sender, seq, time, payload, stamp });
       return;
     }
     this.#deliveredInView[sender] = seq;
@@ -681,6 +682,7 @@ export class ViewProcess implements GroupOutbox {
       this.#deliveredBefore[sender]! + seq,
       time,
       payload,
+      stamp,
     );
   }
 }

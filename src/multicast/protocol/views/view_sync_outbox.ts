@@ -53,7 +53,7 @@ export interface ViewSyncOutbox {
   /** A message from the process with this ID has been received from the network. */
   onReceive(sender: number, seq: number, time: number): void;
   /** Delivers a message to the application, which may read `payload` but not keep it. */
-  deliver(sender: number, seq: number, time: number, payload: Uint8Array): void;
+  deliver(sender: number, seq: number, time: number, payload: Uint8Array, stamp?: number): void;
   /** Returns the application's current state, for a joiner. */
   saveState(): Uint8Array;
   /**
