@@ -152,7 +152,8 @@ class Ring {
 /** Whether a line says that all are in the ring, to a program or to people. */
 function isWholeRing(line: string, names: readonly string[]): boolean {
   const isView = line.startsWith('{"event":"view"') && line.includes(JSON.stringify(names));
-  return isView || line === `In the ring: ${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
+  return isView ||
+    line.startsWith(`In the ring: ${names.slice(0, -1).join(", ")} and ${names.at(-1)}`);
 }
 
 /** A node, and the driver of its prompt. */

@@ -13,7 +13,6 @@ import { isRelayed } from "../../cli/lab_relay.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
-import { commandName } from "../../cli/terminal/session_commands.ts";
 import { sharesConsoleWithLab, waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatSeconds } from "../../cli/values/numbers.ts";
@@ -167,10 +166,6 @@ class ComparisonServer {
     while (!this.#stop.aborted) {
       const answer = await this.#terminal.ask(QUESTION, this.#stop);
       if (answer === null) break;
-      if (commandName(answer) === "help") {
-        this.#terminal.result(describeAnswers(this.#options.order));
-        continue;
-      }
       let request: ExperimentRequest;
       try {
         request = await this.#readAnswer(answer);

@@ -76,7 +76,7 @@ export async function runCoordinator(
   const unreachableIds = new Set<string>();
   const onEvent = (event: CoordinatorEvent) => {
     if (terminal.interactive) {
-      // A connection follows every `register` and `reconnect`, and is news only after a failure.
+      // A connection follows every `register` and `reconnect`, and matters only after a failure.
       if (event.type === "lost") unreachableIds.add(event.id);
       if (event.type === "connected" && !unreachableIds.delete(event.id)) return;
     }

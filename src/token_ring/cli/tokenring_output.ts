@@ -27,12 +27,12 @@ export class TokenringOutput extends SessionOutput implements Disposable {
   /** The reachable machines as last printed; null unless the node has said that they are too few. */
   #printedCount: number | null = null;
   #sampledCount: number | null = null;
-  #isOnOneHost = false;
+  #machines: readonly RingMachine[] = [];
   #hasSeenRing = false;
 
   /** Prints the node's address and, unless the ring is started, how to start it. */
   printListening(address: Address, machines: readonly RingMachine[], isStarted: boolean): void {
-    this.#isOnOneHost = isOnOneHost(machines);
+    this.#machines = machines;
     const machineCount = machines.length;
     const formattedAddress = formatAddress(address);
     this.event({
@@ -58,10 +58,13 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     switch (event.type) {
       case "token":
         return this.#printToken(event.value, event.epoch, isWaiting);
-      case "view":
+      case "view": {
+        const { number, members } = event;
         this.#hasSeenRing = true;
-        this.event({ event: "view", number: event.number, members: event.members });
-        return this.notice(`In the ring: ${nameList(event.members)}`);
+        this.event({ event: "view", number, members });
+        const count = `${members.length} of ${this.#machines.length}`;
+        return this.notice(`In the ring: ${nameList(members)} (${count})`);
+      }
       case "holder":
         return this.#printHolder(event, isWaiting && event.name === this.self);
       case "quorum":
@@ -166,10 +169,11 @@ export class TokenringOutput extends SessionOutput implements Disposable {
   #printTooFew(reachableCount: number, machineCount: number): void {
     this.#printedCount = reachableCount;
     const needed = majoritySize(machineCount);
+    const mayShorten = reachableCount > 1 && !this.#hasSeenRing;
     const remedy = `start ${Math.max(1, needed - reachableCount)} more` +
-      (this.#hasSeenRing ? "" : ", or shorten the machines file and restart all nodes");
+      (mayShorten ? ", or shorten the machines file and restart all nodes" : "");
     // On one host, nodes are absent because the user starts and stops them one by one.
-    if (this.#isOnOneHost && this.showsText) {
+    if (isOnOneHost(this.#machines) && this.showsText) {
       const verb = reachableCount === 1 ? "answers" : "answer";
       this.notice(
         `Only ${reachableCount} of ${machineCount} nodes ${verb}, and the token needs ${needed}: ${remedy}`,

@@ -102,8 +102,7 @@ export type RingHostEvent =
     readonly fence: number | null;
     readonly isUnknown?: boolean;
   }
-  /** A problem that doesn't stop the node. */
-  /** A harmless warning needs no action, and appears only in JSON. */
+  /** A problem that doesn't stop the node. A harmless one appears only in JSON. */
   | { readonly type: "warning"; readonly reason: string; readonly isHarmless?: boolean };
 
 /** A node's status and counters. */

@@ -617,6 +617,10 @@ export class TokenRing {
   }
 
   #replyToPreVote(from: ProcessId, { epoch, lastToken }: Propose, now: Millis): void {
+    // A minority casts no first vote, so only pre-votes show that the ring has been started.
+    const { silentCount, until } = this.#firstTokenDelay;
+    const isInMinority = now >= until && 2 * silentCount >= this.#options.size;
+    if (isInMinority && !this.isStarted && !this.#startQuorum.isWaiting) this.#election.start(now);
     const isCandidateBetterInformed = from === this.#location.owner ||
       this.#location.isNew(lastToken);
     const waitMs = this.#election.preVoteWaitMs(from, isCandidateBetterInformed, now);

@@ -69,6 +69,7 @@ Deno.test("a minority casts no first vote, so that its list can still be shorten
   ring.run(10_000);
   assert.deepEqual([ring.of("stored"), ring.of("started without")], [[], []]);
   assert.deepEqual([ring.ring(0).status.hasQuorum, ring.of("quorum")[0].reached], [false, 3]);
+  assert.deepEqual([ring.ring(1).isStarted, ring.ring(1).status.hasQuorum], [true, false]);
   ring.boot(3);
   assertServed(ring, [0, 1, 2, 3]);
   assert.deepEqual(ring.of("started without")[0].absent, [4, 5]);
