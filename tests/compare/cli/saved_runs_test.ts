@@ -24,6 +24,7 @@ const EXPERIMENT: Experiment = {
 };
 
 const COMPARED: ComparedRun = {
+  expiredDeadline: null,
   run: runOf([
     "m1+1 d0:1+2 r1:1+4 d1:1+5",
     "m1+1 d1:1+2 r0:1+4 d0:1+5",

@@ -347,7 +347,7 @@ Deno.test("a first line with the number of words is no word, and a wrong number 
     assert.deepEqual(parseWords(text, "f", assert.fail), ["fig", "7"]);
   }
   assert.deepEqual(parseWords("1\n2\n3", "f", assert.fail), ["1", "2", "3"]);
-  const warnings = [];
+  const warnings: string[] = [];
   assert.deepEqual(parseWords("9\nfig", "f", (text) => warnings.push(text)), ["fig"]);
   assert.match(warnings.join(), /^f: skipped the first line .* 9, but the file has 1$/);
 });

@@ -17,10 +17,10 @@ function printed(count, intervalMs) {
 }
 
 Deno.test("slow deliveries are all printed, and fast ones at a limited rate, with one notice", () => {
-  assert.equal(printed(200, 250).match(/ from process 1 \(b\)\n/g).length, 200);
+  assert.equal(printed(200, 250).match(/ from process 1 \(b\)\n/g)?.length, 200);
   const fast = printed(10_100, 1);
-  assert.equal(fast.match(/ delivery /g).length, 60 + 10 * 5);
-  assert.equal(fast.match(/are shown/g).length, 1);
+  assert.equal(fast.match(/ delivery /g)?.length, 60 + 10 * 5);
+  assert.equal(fast.match(/are shown/g)?.length, 1);
 });
 
 testWith("a pseudo-terminal")("a peer prints its deliveries only on a terminal", async () => {
