@@ -208,8 +208,9 @@ ioTest(
       );
       assert.equal(code, 1);
       const report = await readReport(file);
-      assert.match(report.summary[0]!, /^fifo: process 1 \(p1\) can't be reached: /);
-      assert.equal(report.summary[1], "fifo: no process is known to have finished the run.");
+      assert.equal(report.summary[0], "fifo: the run was cut short.");
+      assert.match(report.summary[1]!, /^fifo: process 1 \(p1\) can't be reached: /);
+      assert.equal(report.summary[2], "fifo: no process is known to have finished the run.");
       const { log, processes, verdicts } = report.runs[0]!;
       assert.deepEqual([log!.total, log!.startAt], [0, null]);
       assert.deepEqual(processes.map(({ hasLog }) => hasLog), [true, false]);
