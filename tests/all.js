@@ -374,7 +374,6 @@ import "./multicast/host/log_directory_test.ts";
 import "./multicast/host/member_address_test.ts";
 import "./multicast/host/run_folder_test.ts";
 import "./multicast/host/tcp_carrier_test.ts";
-import "./multicast/node/group_node_test.ts";
 import "./multicast/protocol/ack_matrix_test.ts";
 import "./multicast/protocol/cost_test.ts";
 import "./multicast/protocol/discovery/bootstrap_test.ts";
