@@ -1,9 +1,9 @@
 /** A broker that runs, with subscribers of ours, each a process of its own. */
 
 import { fileURLToPath } from "node:url";
+import type { SystemName } from "./feed.ts";
 import { linesOf } from "./lines.ts";
 import { type Publisher, type Service, type Subscriber, SUBSCRIBERS } from "./measurement.ts";
-import type { SystemName } from "./subscriber.ts";
 
 /** Starts the subscribers of a broker that takes connections. Ends the broker in the end. */
 export async function startService(

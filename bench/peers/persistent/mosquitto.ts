@@ -2,6 +2,7 @@
 
 import { startService } from "./broker.ts";
 import { AckCounter, ByteStream, join, lost } from "./byte_stream.ts";
+import type { Feed, FeedOptions } from "./feed.ts";
 import {
   type Contender,
   freePort,
@@ -10,7 +11,6 @@ import {
   type Publisher,
   untilListening,
 } from "./measurement.ts";
-import type { Feed, FeedOptions } from "./subscriber.ts";
 
 /** How to get it. */
 export const INSTALL = "apt-get install mosquitto";

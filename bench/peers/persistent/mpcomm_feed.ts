@@ -12,9 +12,9 @@ import {
   type DeliveryReply,
 } from "../../../src/persistent/wire/persistent_messages.ts";
 import { ByteStream, lost } from "./byte_stream.ts";
+import type { Coming, Feed, FeedOptions } from "./feed.ts";
 import { bodies, frames } from "./frames.ts";
 import { isPayload } from "./measurement.ts";
-import type { Coming, Feed, FeedOptions } from "./subscriber.ts";
 
 /** What a subscriber gets. */
 export function mpcommFeed(options: FeedOptions): Feed {

@@ -4,6 +4,7 @@ import { pause, waitAtMost } from "../../../src/os/pause.ts";
 import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../../../tests/persistent/nats_cluster.ts";
 import { startService } from "./broker.ts";
 import { AckCounter, ByteStream, join, lost } from "./byte_stream.ts";
+import type { Feed, FeedOptions } from "./feed.ts";
 import {
   type Contender,
   isPayload,
@@ -11,7 +12,6 @@ import {
   payloadOf,
   type Publisher,
 } from "./measurement.ts";
-import type { Feed, FeedOptions } from "./subscriber.ts";
 
 /** How to get it. */
 export const INSTALL = "apt-get install nats-server";

@@ -7,6 +7,7 @@
 
 import { startService } from "./broker.ts";
 import { AckCounter, ByteStream, join, lost } from "./byte_stream.ts";
+import type { Feed, FeedOptions } from "./feed.ts";
 import {
   type Contender,
   freePort,
@@ -15,7 +16,6 @@ import {
   type Publisher,
   untilListening,
 } from "./measurement.ts";
-import type { Feed, FeedOptions } from "./subscriber.ts";
 
 /** How to get it. */
 export const INSTALL = "apt-get install redis-server";

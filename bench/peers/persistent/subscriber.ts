@@ -4,6 +4,7 @@
  * the time of that), `total`. It ends with its input.
  */
 
+import type { Feed, FeedOptions, SystemName } from "./feed.ts";
 import { linesOf } from "./lines.ts";
 import { now } from "./measurement.ts";
 import { mosquittoFeed } from "./mosquitto.ts";
@@ -11,32 +12,12 @@ import { mpcommFeed } from "./mpcomm_feed.ts";
 import { natsFeed } from "./nats.ts";
 import { redisFeed } from "./redis.ts";
 
-/** What a feed needs to know. */
-export interface FeedOptions {
-  readonly port: number;
-  readonly name: string;
-  /** Told how many messages have come so far. */
-  readonly onMessage: (count: number) => void;
-}
-
-/** Messages that come. */
-export interface Coming {
-  /** Resolves when no more will come; rejects if they are not what was sent. */
-  readonly ended: Promise<void>;
-}
-
-/** Messages from a broker. */
-export interface Feed {
-  /** Resolves when messages can come. */
-  open(): Promise<Coming>;
-  /** Goes away as somebody who comes back. */
-  close(): Promise<void>;
-}
-
-const FEEDS = { redis: redisFeed, mosquitto: mosquittoFeed, nats: natsFeed, mpcomm: mpcommFeed };
-
-/** What it can subscribe to. */
-export type SystemName = keyof typeof FEEDS;
+const FEEDS: Readonly<Record<SystemName, (options: FeedOptions) => Feed>> = {
+  redis: redisFeed,
+  mosquitto: mosquittoFeed,
+  nats: natsFeed,
+  mpcomm: mpcommFeed,
+};
 
 if (import.meta.main) await main();
 

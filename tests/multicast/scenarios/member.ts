@@ -4,9 +4,16 @@ import type { ProcessId } from "../../../src/base/process.ts";
 import type { AckMatrix } from "../../../src/multicast/protocol/ack_matrix.ts";
 import { DEFAULT_GROUP_FACTORIES } from "../../../src/multicast/protocol/group_process.ts";
 import type { Ordering } from "../../../src/multicast/protocol/ordering/ordering.ts";
-import { type GroupSettings, RecordedMember } from "../protocol/recorded_member.ts";
+import {
+  type GroupSettings,
+  type MemberWorld,
+  RecordedMember,
+} from "../protocol/recorded_member.ts";
 import { describePayload } from "./describe.ts";
-import type { World } from "./world.ts";
+
+interface LoggingWorld extends MemberWorld {
+  logEvent(level: "action" | "detail", text: string): void;
+}
 
 /** A process is running, paused or crashed. */
 export type Health = "up" | "paused" | "crashed";
@@ -16,12 +23,12 @@ export class Member extends RecordedMember {
   /** The payloads of the deliveries, as {@linkcode describePayload} has them. */
   readonly log: string[] = [];
   health: Health = "up";
-  readonly #world: World;
+  readonly #world: LoggingWorld;
   readonly #ackMatrix: AckMatrix;
   readonly #ordering: Ordering;
   #receivedCount = 0;
 
-  constructor(world: World, self: ProcessId, settings: GroupSettings) {
+  constructor(world: LoggingWorld, self: ProcessId, settings: GroupSettings) {
     // Uses the real components, and keeps the two that `status` inspects.
     let [ackMatrix, ordering]: [AckMatrix?, Ordering?] = [];
     super(world, self, settings, {
