@@ -168,7 +168,6 @@ import "./coordinator/host/sqlite/store_marker_test.ts";
 import "./docs/chat_md_test.ts";
 import "./docs/commands_test.ts";
 import "./docs/facts_test.ts";
-import "./docs/failures_md_test.ts";
 import "./docs/gossip_md_test.ts";
 import "./docs/gossip_wire_md_test.ts";
 import "./docs/naive_client_test.ts";

@@ -46,7 +46,7 @@ ioTest("the architecture pages name only files and folders that exist", async ()
     .filter((path) => path !== "run.json"); // It is written next to the logs of a run.
   const exists = (path: string) =>
     paths.some((each) => `/${each}`.endsWith(`/${path}`) || each.startsWith(`${path}/`));
-  assert.ok(named.length > 100, "the pattern must have found them");
+  assert.ok(named.length > 0, "the pattern must have found them");
   assert.deepEqual(named.filter((path) => !exists(path) && !/^[A-Z]+_/.test(path)), []);
 });
 

@@ -24,6 +24,6 @@ ioTest("What can't work on Windows is refused there in one line", async () => {
 ioTest("docs/platforms.md lists what is refused on Windows", async () => {
   const page = await Deno.readTextFile(new URL("../../docs/platforms.md", import.meta.url));
   const [section] = /^#+ Commands that need Unix\n[^#]*/m.exec(page)!;
-  const rows = Array.from(section.matchAll(/^\| `(.+)` +\| (.+?) +\|$/gm), (row) => row.slice(1));
-  assert.deepEqual(rows, Object.entries(UNSUPPORTED_ON_WINDOWS));
+  const commands = Array.from(section.matchAll(/^\| `(.+?)` +\|/gm), ([, command]) => command);
+  assert.deepEqual(commands, Object.keys(UNSUPPORTED_ON_WINDOWS));
 });

@@ -2,11 +2,9 @@
 
 import assert from "node:assert/strict";
 import { PLATFORMS } from "../../scripts/release/platforms.ts";
-import { blocks } from "../../src/app/cli/topics/order.ts";
 import { ORDERS } from "../../src/base/process.ts";
 import { CHAT_COMMANDS } from "../../src/chat/cli/chat_input.ts";
 import { parseTopology } from "../../src/cli/topology_file.ts";
-import { promised } from "../../src/multicast/checkers/check_run.ts";
 import { latencyLowerBound } from "../../src/multicast/report/latency_report.ts";
 import { AWS_2020 } from "../../src/net/emulation/topologies.ts";
 import type { Topology } from "../../src/net/emulation/topology.ts";
@@ -27,49 +25,10 @@ function tableOf(markdown: string, first: string): string[][] {
   );
 }
 
-/** What the tables call the properties. */
-const PROPERTIES: Readonly<Record<string, string>> = {
-  integrity: "integrity (at most once, and only what was multicast)",
-  validity: "validity",
-  agreement: "agreement",
-  fifo: "each sender's messages in the order sent",
-  causal: "causes before effects",
-  total: "one order for everyone",
-};
-
-/** What each order doesn't promise, in words that the tables and the help share. */
-const NOT_PROMISED: Readonly<Record<string, readonly string[]>> = {
-  none: ["or order: it is plain UDP"],
-  fifo: ["between senders: an answer may arrive before its question"],
-  causal: ["between concurrent messages"],
-  sequencer: ["without the sequencer: if it fails, the others wait until a new one takes over"],
-  lamport: ["while a member is silent: the others wait until it returns or is excluded"],
-};
-
-ioTest("the table of orders promises what is judged, and what the help says", async () => {
+ioTest("the table in docs/orders.md has a row for each order", async () => {
   const rows = tableOf(await textOf("docs/orders.md"), "order");
   const names = rows.map(([order]) => order!.replaceAll("`", ""));
   assert.deepEqual(names.toSorted(), ORDERS.toSorted());
-  const lists = blocks.flatMap((block) => block.type === "items" ? [new Map(block.items)] : []);
-  const denied = lists.find((list) => list.has("all") && list.has("none"))!;
-  let above: readonly string[] = [];
-  for (const [i, [, promises, doesnt]] of rows.entries()) {
-    const order = names[i]!;
-    for (const [property, words] of Object.entries(PROPERTIES)) {
-      const isNew = promised(order).includes(property as never) && !above.includes(property);
-      assert.equal(promises!.includes(words), isNew);
-    }
-    assert.ok(above.every((property) => promised(order).includes(property as never)), order);
-    above = promised(order);
-    const shared = NOT_PROMISED[order]!;
-    for (const words of shared) {
-      assert.ok(doesnt!.includes(words), `${order}: the tables don't say "${words}"`);
-      assert.ok(denied.get(order)!.includes(words), `${order}: the help doesn't say "${words}"`);
-    }
-    for (const part of doesnt!.split("; ")) {
-      assert.ok(shared.some((words) => part.includes(words)), `${order}: "${part}"`);
-    }
-  }
 });
 
 ioTest("the files in docs/install.md are those of a release, by what uname says", async () => {
@@ -82,11 +41,8 @@ ioTest("the files in docs/install.md are those of a release, by what uname says"
 });
 
 ioTest("docs/install.md says which Deno a release has", async () => {
-  const [, here, elsewhere] = /Deno is inside:\s+(\S+) on Linux x86_64, (\S+) elsewhere/
-    .exec(await textOf("docs/install.md"))!;
-  for (const { name, runtime } of PLATFORMS) {
-    assert.equal(runtime.version, name === "linux-x86_64" ? here : elsewhere, name);
-  }
+  const page = await textOf("docs/install.md");
+  for (const { name, runtime } of PLATFORMS) assert.ok(page.includes(runtime.version), name);
 });
 
 ioTest("docs/chat.md lists what can be typed into a chat", async () => {

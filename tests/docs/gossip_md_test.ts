@@ -13,8 +13,7 @@ import {
 import { ReceiptTracker } from "../../src/gossip/protocol/receipts.ts";
 import { RumorPacker } from "../../src/gossip/protocol/rumor_packer.ts";
 import { MAX_RUNS } from "../../src/gossip/protocol/seen_rumors.ts";
-
-const PROSE = (page + operatorsPage).replaceAll(/\s+/g, " ");
+import { numbersIn } from "./page.ts";
 
 /** What stands first in the rows of a section's tables. */
 function rowsOf(markdown: string, section: string): string[] {
@@ -60,23 +59,15 @@ Deno.test("gossip's pages: the limits are those of the program", () => {
   assert.equal(DEFAULT_KEEP_BYTES, 64 * 2 ** 20);
   assert.equal(MAX_RUMOR_BYTES, 2 ** 20);
   assert.equal(DEFAULT_MEMBERSHIP.suspicionMs, 5000);
-  const said = [
-    `latest ${DEFAULT_KEEP_RUMORS.toLocaleString("en-US")} rumors`,
-    `${MAX_MEMBERS} machines at most`,
-    `for ${MAX_RUNS.toLocaleString("en-US")} processes`,
-  ];
-  for (const text of said) assert.ok(PROSE.includes(text), text);
-
   const tracker = new ReceiptTracker();
   for (let seq = 1; seq <= 200; seq++) tracker.track(seq, [], 0);
-  assert.equal(numberIn(/its\s+latest ([\d,]+) rumors/), tracker.spreadStats.length);
-  const large = numberIn(/more than ([\d,]+) characters are offered/);
+  const numbers = numbersIn(page + operatorsPage);
+  for (const limit of [DEFAULT_KEEP_RUMORS, MAX_MEMBERS, MAX_RUNS, tracker.spreadStats.length]) {
+    assert.ok(numbers.includes(limit), `${limit}`);
+  }
+
   const rumor = { origin: "a", run: 1, seq: 1, hops: 1, wantsReceipt: false };
   const isLarge = (length: number) =>
     new RumorPacker().isLarge({ ...rumor, text: "x".repeat(length) });
-  assert.deepEqual([isLarge(large), isLarge(large + 1)], [false, true]);
+  assert.ok(numbers.some((n) => !isLarge(n) && isLarge(n + 1)), "the size of a large rumor");
 });
-
-function numberIn(pattern: RegExp): number {
-  return Number(pattern.exec(PROSE)?.[1]?.replaceAll(",", ""));
-}

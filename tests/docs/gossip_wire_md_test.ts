@@ -11,6 +11,7 @@ import {
   MAX_NODE_NAME_LENGTH,
 } from "../../src/gossip/wire/gossip_messages.ts";
 import { GOSSIP_MESSAGES } from "./gossip_examples.ts";
+import { numbersIn } from "./page.ts";
 import { exampleBytes, limit } from "./protocol_md.ts";
 
 for (const [name, message] of Object.entries(GOSSIP_MESSAGES)) {
@@ -33,5 +34,5 @@ Deno.test("docs/PROTOCOL.md: the limits of a gossip network are those of the pro
   assert.equal(limit("rumor"), MAX_RUMOR_BYTES);
   assert.equal(limit("rumors or entries in a message"), MAX_GOSSIP_ENTRIES);
   assert.equal(limit("message of a gossip network"), MAX_GOSSIP_BYTES);
-  assert.ok(page.includes(`up to ${MAX_UDP_BYTES.toLocaleString("en-US")} bytes goes by UDP`));
+  assert.ok(numbersIn(page).includes(MAX_UDP_BYTES));
 });

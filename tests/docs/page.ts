@@ -79,6 +79,12 @@ export function commandLines(sections: readonly Section[]): CommandLine[] {
   );
 }
 
+/** The integers in a text, with or without thousands separators. */
+export function numbersIn(markdown: string): number[] {
+  const written = markdown.match(/\b\d+(?:,\d{3})*\b/g) ?? [];
+  return written.map((digits) => Number(digits.replaceAll(",", "")));
+}
+
 /** What blocks of commands are called. */
 const SHELLS = new Set(["sh", "console"]);
 

@@ -10,6 +10,7 @@ import {
   STATE_AFTER_OK,
 } from "../../src/persistent/protocol/participant_states.ts";
 import { formatMessageLine } from "../participant/host/message_line.ts";
+import { numbersIn } from "./page.ts";
 
 Deno.test("docs/PROTOCOL.md: picture and table of the states are those of the program", () => {
   const hint = "run: deno run --allow-read --allow-write scripts/state_diagram.ts";
@@ -53,10 +54,8 @@ Deno.test("docs/PROTOCOL.md: the example of a log is what the program writes", (
 });
 
 Deno.test("docs/persistent.md: the commands and the longest message are those of the program", () => {
-  const written = [...page.matchAll(/^\| `(\w+(?: \[\w+\])?)` +\| [a-z]/gm)].map(([, text]) =>
-    text
-  );
+  const written = [...page.matchAll(/^\| `(\w+(?: \[\w+\])?)` +\|/gm)].map(([, text]) => text);
   const all = PARTICIPANT_COMMANDS.usages;
   assert.deepEqual(written.slice(0, all.length), all);
-  assert.ok(page.includes(`at most ${MAX_PAYLOAD_BYTES.toLocaleString("en")} bytes`));
+  assert.ok(numbersIn(page).includes(MAX_PAYLOAD_BYTES));
 });

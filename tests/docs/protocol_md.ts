@@ -12,13 +12,6 @@ export const examples: ReadonlyMap<string, string> = new Map(
     .map(([, name, block]) => [name!, block!]),
 );
 
-/** How many fenced blocks other than JSON the page has, and how many comments announce an example. */
-export const counts = {
-  blocks:
-    PAGE.match(/^```\w*\n(.|\n)*?^```$/gm)!.filter((block) => !block.startsWith("```json")).length,
-  announced: PAGE.match(/<!-- example/g)!.length,
-};
-
 /** The bytes of an example in hexadecimal; `#` begins a comment. */
 export function exampleBytes(name: string): Uint8Array {
   const block = examples.get(name);

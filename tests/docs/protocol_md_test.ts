@@ -42,12 +42,12 @@ import {
   stopPayload,
   text,
 } from "../multicast/wire/datagram_fixture.ts";
-import { ioTest } from "../permissions.ts";
 import { CHAT_EXAMPLES } from "./chat_examples.ts";
 import { GOSSIP_EXAMPLES } from "./gossip_examples.ts";
+import { numbersIn } from "./page.ts";
 import { PERSISTENT_FRAMES } from "./persistent_examples.ts";
 import { PROGRAM_EXAMPLES } from "./program_examples.ts";
-import { counts, exampleBytes, exampleLine, examples, limit } from "./protocol_md.ts";
+import { exampleBytes, exampleLine, examples, limit, PAGE } from "./protocol_md.ts";
 import { RING_EXAMPLES } from "./ring_examples.ts";
 import { SEALED_CONNECTION, SEALED_DATAGRAMS } from "./sealed_examples.ts";
 import { VIEW_MESSAGES } from "./view_examples.ts";
@@ -150,12 +150,7 @@ Deno.test("docs/PROTOCOL.md: no example goes unchecked", () => {
     ...["text", "payload"],
   ];
   assert.deepEqual([...examples.keys()].sort(), checked.sort());
-  assert.equal(counts.announced, checked.length);
-  assert.equal(
-    counts.blocks,
-    checked.length + 5,
-    "all blocks but the log, drawings and the handshake",
-  );
+  assert.equal(PAGE.match(/<!-- example/g)!.length, checked.length);
 });
 
 Deno.test("docs/PROTOCOL.md: the limits are those of the program", () => {
@@ -180,7 +175,6 @@ Deno.test("docs/PROTOCOL.md: the limits are those of the program", () => {
   for (const [label, value] of limits) assert.equal(limit(label), value, label);
 });
 
-ioTest("docs/PROTOCOL.md: the run of the examples is the number that the page names", async () => {
-  const page = await Deno.readTextFile(new URL("../../docs/PROTOCOL.md", import.meta.url));
-  assert.ok(page.includes(`\`run\` is ${RUN.toLocaleString("en-US")} `));
+Deno.test("docs/PROTOCOL.md: the run of the examples is the number that the page names", () => {
+  assert.ok(numbersIn(PAGE).includes(RUN));
 });

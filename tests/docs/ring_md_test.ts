@@ -9,6 +9,7 @@ import {
   RingDatagramCodec,
   RingDatagramKind,
 } from "../../src/token_ring/wire/ring_datagrams.ts";
+import { numbersIn } from "./page.ts";
 import { exampleBytes, limit } from "./protocol_md.ts";
 import {
   RING_CONTROL,
@@ -40,7 +41,7 @@ for (const [name, message] of Object.entries(RING_CONTROL)) {
 Deno.test("docs/PROTOCOL.md: the group of the examples is that of their machines", async () => {
   const { group } = await identifyRing(RING_MACHINES, RING_LEASE_MS);
   assert.equal(group, RING_GROUP);
-  assert.ok(page.includes(`\`group\` is ${RING_GROUP.toLocaleString("en-US")}.`));
+  assert.ok(numbersIn(page).includes(RING_GROUP));
 });
 
 Deno.test("docs/PROTOCOL.md: the kinds of a ring's datagrams are those of the program", () => {

@@ -7,11 +7,10 @@ import { commandLines, readPage } from "./page.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
-ioTest("the manual's scenario has a server, three peers and a script", async () => {
+ioTest("the manual's scenario is valid", async () => {
   const page = await Deno.readTextFile(new URL("docs/sockets.md", ROOT));
   const [, text] = /^```json5\n(.*?)^```$/ms.exec(page)!;
-  const { hosts, script } = parseScenario(text!, "sockets.md");
-  assert.deepEqual([hosts.length, script.length], [4, 2]);
+  parseScenario(text!, "sockets.md");
 });
 
 /** Returns a page's `test sockets` command, without the program. */

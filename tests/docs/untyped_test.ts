@@ -8,7 +8,6 @@ import { PAGES_NOT_RUN } from "./exceptions.ts";
 import { assertDeployed, assertUntyped } from "./untyped.ts";
 
 const ROOT = new URL("../../", import.meta.url);
-const ignore = Deno.build.os === "windows";
 
 async function textOf(path: string): Promise<string> {
   return await Deno.readTextFile(new URL(path, ROOT));
@@ -35,50 +34,34 @@ testWith("a POSIX shell")("deploy.sh takes what the pages tell it", async () => 
   assert.ok(checked >= 6, `only ${checked} lines found`);
 });
 
-for (
-  const [path, from, to] of [
-    ["docs/deployment.md", "--order none,lamport", "--ordr none"],
-    ["docs/deployment.md", "--interval 50-200ms", "--interval soon"],
-    ["docs/deployment.md", "manager,compare,peer", "boss,compare,peer"],
-    ["docs/deployment.md", "lab --inventory hosts", "lab --inventori hosts"],
-    ["docs/deployment.md", "eu-central-1    peer", "eu-central-1    boss"],
-    ["examples/cloud/systemd/README.md", "--name a lock", "--nam a lock"],
-  ] as const
-) {
-  ioTest(`"${to}" in ${path} would be noticed`, async () => {
-    const text = await textOf(path);
-    assert.ok(text.includes(from));
-    const exceptions = [{ start: "mpcomm lab --inv", reason: "" }, {
-      start: "setpriv",
-      reason: "",
-    }];
-    await assert.rejects(() => assertUntyped(text.replace(from, to), exceptions));
-  });
+/** A page with an inventory and one command line. */
+function pageWith(command: string): string {
+  const inventory = [
+    "ubuntu@203.0.113.10 us-east-1 manager,compare,peer",
+    "ubuntu@203.0.113.20 eu-central-1 peer",
+  ];
+  return ["`hosts.txt`:", "```text", ...inventory, "```", "```sh", command, "```"].join("\n");
 }
 
-for (
-  const [path, from, to] of [
-    ["docs/teaching.md", "-i hosts.txt all", "-i hosts.txt everything"],
-    ["docs/teaching.md", "-i hosts.txt all", "-I hosts.txt all"],
-    ["docs/teaching.md", "-i hosts.txt all", "-i host.txt all"],
-    ["docs/teaching.md", "all --order none,lamport", "all --order none,lambert"],
-    ["docs/teaching.md", "eu-central-1    peer", "eu-central-1    boss"],
-    ["docs/deployment.md", "-i hosts.txt up", "-i hosts.txt pu"],
-    ["examples/cloud/README.md", "./deploy.sh check", "./deploy.sh chekc"],
-    [
-      "examples/cloud/terraform/README.md",
-      "--accept-new-host-keys all",
-      "--accept-new-hosts all",
-    ],
-  ] as const
-) {
-  ioTest({
-    name: `"${to}" in ${path} would be noticed, as a word for deploy.sh`,
-    ignore,
-    fn: async () => {
-      const text = await textOf(path);
-      assert.ok(text.includes(from));
-      await assert.rejects(() => assertDeployed(text.replace(from, to)));
-    },
-  });
-}
+ioTest("a wrong option, value or role on a page would be noticed", async () => {
+  const page = pageWith("mpcomm lab --inventory hosts.txt --order none --interval 50-200ms");
+  assert.equal(await assertUntyped(page), 1);
+  for (const [from, to] of [["--order", "--ordr"], ["50-200ms", "soon"], ["manager", "boss"]]) {
+    await assert.rejects(() => assertUntyped(page.replace(from, to)), to);
+  }
+});
+
+testWith("a POSIX shell")("a wrong argument of deploy.sh on a page would be noticed", async () => {
+  const page = pageWith("./deploy.sh -i hosts.txt all --order none,lamport");
+  assert.equal(await assertDeployed(page), 1);
+  const mistakes = [
+    [" all ", " everything "],
+    [" -i ", " -I "],
+    ["-i hosts.txt", "-i host.txt"],
+    ["lamport", "lambert"],
+    ["manager", "boss"],
+  ];
+  for (const [from, to] of mistakes) {
+    await assert.rejects(() => assertDeployed(page.replace(from, to)), to);
+  }
+});

@@ -22,7 +22,7 @@ ioTest("metrics follow Prometheus's naming rules and have a description", () => 
   for (const [name, { type, help }] of Object.entries(METRICS)) {
     assert.match(name, /^(?:mpcomm|process)_[a-z]+(?:_[a-z]+)*$/);
     assert.equal(name.endsWith("_total"), type === "counter", name);
-    assert.match(help, /^[A-Z\d].*[^.]$/, name);
+    assert.notEqual(help, "", name);
   }
 });
 

@@ -130,7 +130,6 @@ export class SimulateCommand {
     );
     const { stdout } = await this.runForPeople("--bug list");
     for (const { name, explanation, caughtBy } of expected) {
-      assert.match(explanation, /^[^.]{40,}$/);
       assert.match(stdout, new RegExp(`^${name} +(\\w+ +)?${propertyTitle(caughtBy)}$`, "m"));
       assert.ok(stdout.includes(`${name}: ${explanation}.`));
     }

@@ -129,7 +129,7 @@ Deno.test("help describes each command", async () => {
   const { session, streams } = makeSession();
   await session.executeLine("help");
   assert.deepEqual(streams.events, [{ event: "ok", command: "help" }]);
-  assert.match(streams.err, /^register \[PORT\] +\w[^]*^join \[PORT\] +\w[^]*^quit +disconnect/m);
+  assert.match(streams.err, /^register \[PORT\] +\w[^]*^join \[PORT\] +\w[^]*^quit +\w/m);
   assert.doesNotMatch(streams.err, /undefined/);
 });
 

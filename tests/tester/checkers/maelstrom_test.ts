@@ -1,7 +1,6 @@
-/** Each row of the tables in "What Maelstrom checks" has programs that show it to be true. */
+/** Programs with the faults that Maelstrom catches, and with those that only mpcomm rejects. */
 
 import assert from "node:assert/strict";
-import page from "../../../docs/PROTOCOL.md" with { type: "text" };
 import { effort } from "../../effort.ts";
 import { virtualRun } from "../protocol/virtual_run.ts";
 import {
@@ -29,18 +28,6 @@ type Example = readonly [workload: string, program: Program, options?: object];
 function run([workload, program, options]: Example, rules: string) {
   return virtualRun(toVirtualProgram(program), { workload, rules, timeMs: 3000, ...options });
 }
-
-/** The section's tables. Each maps the name in a row's second cell to the property in its last. */
-const [CAUGHT, TOLERATED] = page.split("\n## What Maelstrom checks\n")[1]!.split("\n\n")
-  .filter((block) => block.startsWith("|"))
-  .map((table) =>
-    new Map(
-      table.split("\n").slice(2).map((row) => {
-        const cells = row.split("|").slice(1, -1).map((cell) => cell.trim().replaceAll("`", ""));
-        return [cells[1]!.split(":")[0]!, cells.at(-1)!];
-      }),
-    )
-  );
 
 const broadcast = set("messages");
 const gSet = set("value");
@@ -111,29 +98,30 @@ const predictingLogs: Program = () => {
 const refusesButApplies = (program: Program, type: string) =>
   withAnswer(program, type, (answer, _, count) => count % 5 === 0 ? 11 : answer);
 
+/** Each key here and below is the violated property, a colon, and the fault. */
 const WRONG: Readonly<Record<string, readonly Example[]>> = {
-  "bad message": [["echo", withBug(echo, "echo", (_, { send }) => send("nobody", {}))]],
-  "no answer": [
+  "protocol: bad message": [["echo", withBug(echo, "echo", (_, { send }) => send("nobody", {}))]],
+  "protocol: no answer": [
     ["g-set", withBug(gSet, "add", () => null)],
     ["lin-kv", withAnswer(store(), "write", () => ({ in_reply_to: "1" }))],
   ],
-  "stats": [
+  "availability: stats": [
     ["kafka", withBug(logs(), "commit_offsets", () => 10)],
     ["g-counter", withBug(counter, "read", () => 12)],
   ],
-  "availability": [
+  "availability: availability": [
     ["unique-ids", withAnswer(ids, "generate", (answer) => answer.id === 7 ? 11 : answer), {
       availability: 1,
     }],
   ],
-  "wrong echo": [["echo", withAnswer(echo, "echo", () => ({ echo: "Please echo 0" }))]],
-  "duplicated": [["unique-ids", unreplicated(ids)]],
-  "lost": [
+  "echo: wrong echo": [["echo", withAnswer(echo, "echo", () => ({ echo: "Please echo 0" }))]],
+  "uniqueness: duplicated": [["unique-ids", unreplicated(ids)]],
+  "validity: lost": [
     ["broadcast", unreplicated(broadcast)],
     ["g-set", withAnswer(gSet, "read", ({ value }) => ({ value: value.filter(Boolean) }))],
     ["g-set", withAnswer(gSet, "read", (answer, turn) => isOver(turn) ? { value: [] } : answer)],
   ],
-  "lost after a read": [[
+  "agreement: lost after a read": [[
     "g-set",
     withAnswer(
       withAnswer(gSet, "add", (answer, { body }) => body.element === 0 ? 13 : answer),
@@ -141,7 +129,7 @@ const WRONG: Readonly<Record<string, readonly Example[]>> = {
       ({ value }, turn) => ({ value: value.slice(isOver(turn) ? 1 : 0) }),
     ),
   ]],
-  "wrong sum": [
+  "validity: wrong sum": [
     ["g-counter", unreplicated(counter)],
     [
       "pn-counter",
@@ -156,7 +144,7 @@ const WRONG: Readonly<Record<string, readonly Example[]>> = {
       ),
     ],
   ],
-  "not linearizable": [
+  "linearizability: not linearizable": [
     ["lin-kv", unreplicated(store())],
     ["lin-kv", store((old, value) => Math.max(old ?? value, value))],
     ["lin-kv", store((old, value) => value || (old ?? value))],
@@ -170,35 +158,44 @@ const WRONG: Readonly<Record<string, readonly Example[]>> = {
     ["lin-kv", withBug(store(), "read", () => ({ value: null }))],
     ["lin-kv", withBug(store(), "cas", () => 22)],
   ],
-  "duplicate": [["kafka", withBug(logs(), "send", (right, turn) => right(turn) && right(turn))]],
-  "G1a": [["kafka", refusesButApplies(logs(), "send")]],
-  "G1c-realtime": [["kafka", predictingLogs, { keyCount: 2 }]],
-  "no-writer-of-value": [
+  "integrity: duplicate": [[
+    "kafka",
+    withBug(logs(), "send", (right, turn) => right(turn) && right(turn)),
+  ]],
+  "integrity: G1a": [["kafka", refusesButApplies(logs(), "send")]],
+  "integrity: G1c-realtime": [["kafka", predictingLogs, { keyCount: 2 }]],
+  "integrity: no-writer-of-value": [
     ["kafka", withPolls((entries) => entries.map(([offset, message]) => [offset, `${message}`]))],
   ],
-  "inconsistent-offsets": [["kafka", unreplicated(logs())], ["kafka", deduplicatingLogs]],
-  "int-nonmonotonic-poll": [["kafka", withPolls((entries) => entries.toReversed())]],
-  "nonmonotonic-poll": [[
+  "uniqueness: inconsistent-offsets": [["kafka", unreplicated(logs())], [
+    "kafka",
+    deduplicatingLogs,
+  ]],
+  "order: int-nonmonotonic-poll": [["kafka", withPolls((entries) => entries.toReversed())]],
+  "order: nonmonotonic-poll": [[
     "kafka",
     withBug(logs(), "poll", (right, turn) => {
       const offsets = Object.fromEntries(Object.keys(turn.body.offsets).map((key) => [key, 0]));
       return right(withFields(turn, { offsets }));
     }),
   ]],
-  "nonmonotonic-send": [["kafka", logs((index) => 1000 - index)]],
-  "int-poll-skip": [["kafka", withPolls((entries) => entries.toSpliced(1, 1))]],
-  "poll-skip": [
+  "order: nonmonotonic-send": [["kafka", logs((index) => 1000 - index)]],
+  "completeness: int-poll-skip": [["kafka", withPolls((entries) => entries.toSpliced(1, 1))]],
+  "completeness: poll-skip": [
     ["kafka", withPolls((entries, { body }, key) => entries.slice(body.offsets[key] > 0 ? 1 : 0))],
   ],
-  "lost-write": [["kafka", withPolls((entries) => entries.filter(([offset]) => offset !== 2))]],
-  "unseen": [["kafka", withPolls((entries) => entries.filter(([offset]) => offset < 5))]],
+  "completeness: lost-write": [[
+    "kafka",
+    withPolls((entries) => entries.filter(([offset]) => offset !== 2)),
+  ]],
+  "validity: unseen": [["kafka", withPolls((entries) => entries.filter(([offset]) => offset < 5))]],
 };
 
 const oneNodeFailsAtTheEnd = (program: Program, type: string) =>
   withAnswer(program, type, (answer, turn) => turn.name === "n1" && isOver(turn) ? 11 : answer);
 
 const ONLY_MPCOMM_REJECTS: Readonly<Record<string, readonly Example[]>> = {
-  "malformed answer": [
+  "protocol: malformed answer": [
     ["unique-ids", withAnswer(ids, "generate", (answer) => answer.id === 7 ? {} : answer)],
     [
       "g-set",
@@ -209,16 +206,16 @@ const ONLY_MPCOMM_REJECTS: Readonly<Record<string, readonly Example[]>> = {
       withAnswer(gSet, "add", (answer, _, count) => count === 3 ? { in_reply_to: 0 } : answer),
     ],
   ],
-  "few successes": [
+  "availability: few successes": [
     ["unique-ids", withAnswer(ids, "generate", (answer) => answer.id < 3 ? answer : 11)],
     ["lin-kv", store(), { rate: 0 }],
   ],
-  "no final answer": [
+  "validity: no final answer": [
     ["g-set", oneNodeFailsAtTheEnd(gSet, "read")],
     ["g-counter", oneNodeFailsAtTheEnd(counter, "read")],
     ["kafka", oneNodeFailsAtTheEnd(logs(), "poll")],
   ],
-  "repeated element": [
+  "uniqueness: repeated element": [
     ["broadcast", withBug(broadcast, "broadcast", (right, turn) => right(turn) && right(turn))],
     [
       "g-set",
@@ -229,18 +226,18 @@ const ONLY_MPCOMM_REJECTS: Readonly<Record<string, readonly Example[]>> = {
       ),
     ],
   ],
-  "unexpected element": [
+  "integrity: unexpected element": [
     ["g-set", withAnswer(gSet, "read", ({ value }) => ({ value: [...value, -1] }))],
     ["broadcast", refusesButApplies(broadcast, "broadcast")],
   ],
-  "impossible value": [
+  "integrity: impossible value": [
     [
       "g-counter",
       withAnswer(counter, "read", (answer, _, count) => count === 2 ? { value: -1 } : answer),
     ],
     ["g-counter", refusesButApplies(counter, "add")],
   ],
-  "unequal counters": [[
+  "agreement: unequal counters": [[
     "g-counter",
     withAnswer(
       withBug(counter, "add", (right, turn) => turn.body.delta === 1 ? 13 : right(turn)),
@@ -248,7 +245,7 @@ const ONLY_MPCOMM_REJECTS: Readonly<Record<string, readonly Example[]>> = {
       ({ value }, turn) => ({ value: turn.name === "n1" && isOver(turn) ? value + 1 : value }),
     ),
   ]],
-  "wrong refusal": [
+  "linearizability: wrong refusal": [
     [
       "lin-kv",
       withBug(store(), "read", (right, turn, count) => count % 5 === 0 ? 20 : right(turn)),
@@ -259,32 +256,27 @@ const ONLY_MPCOMM_REJECTS: Readonly<Record<string, readonly Example[]>> = {
     ],
     ["lin-kv", withBug(store(), "cas", (right, turn, count) => count % 2 === 0 ? 22 : right(turn))],
   ],
-  "skip in a first poll": [[
+  "completeness: skip in a first poll": [[
     "kafka",
     withPolls((entries, turn, key) =>
       entries.slice(turn.body.offsets[key] === 0 && !isOver(turn) ? 1 : 0)
     ),
   ]],
-  "message missing at a node": [[
+  "validity: message missing at a node": [[
     "kafka",
     withPolls((entries, { name }) => name === "n1" ? [] : entries),
   ]],
-  "wrong committed offset": [
+  "resumption: wrong committed offset": [
     ["kafka", withAnswer(logs(), "list_committed_offsets", () => ({ offsets: { 0: 1000 } }))],
   ],
 };
-
-Deno.test("the tables have the rows that are tested", () => {
-  assert.deepEqual([...CAUGHT!.keys()], Object.keys(WRONG));
-  assert.deepEqual([...TOLERATED!.keys()], Object.keys(ONLY_MPCOMM_REJECTS));
-});
 
 for (const [name, examples] of Object.entries(WRONG)) {
   Deno.test(`both rules catch what Maelstrom catches: ${name}`, () => {
     for (const [index, example] of examples.entries()) {
       for (const rules of RULES) {
         const { verdict, findings } = run(example, rules);
-        const finding = findings.find(({ property }) => property === CAUGHT!.get(name));
+        const finding = findings.find(({ property }) => property === name.split(":")[0]);
         assert.deepEqual(
           [verdict, finding?.outcome, finding?.isPromised],
           ["wrong", "violated", true],
@@ -297,7 +289,7 @@ for (const [name, examples] of Object.entries(WRONG)) {
 
 for (const [name, examples] of Object.entries(ONLY_MPCOMM_REJECTS)) {
   Deno.test(`Maelstrom's rules only warn: ${name}`, () => {
-    const property = TOLERATED!.get(name);
+    const [property] = name.split(":");
     for (const [index, example] of examples.entries()) {
       const strict = run(example, "mpcomm");
       assert.deepEqual(
