@@ -23,7 +23,12 @@ interface Campaign {
 }
 
 const RUN = ["run", "--quiet", "--allow-all"];
-const TEST = ["test", "--allow-all", "--no-check"];
+const TEST = [
+  "test",
+  "--allow-all",
+  "--no-check",
+  "--preload=./scripts/run_tests/default_timeout.ts",
+];
 
 /** All campaigns, by name. */
 export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {

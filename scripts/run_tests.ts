@@ -18,6 +18,8 @@ import { fileURLToPath } from "node:url";
 import { runScript } from "./command_line.ts";
 import { writeBatches } from "./run_tests/batches.ts";
 import { filesOfPaths, filesOfSuite, filesWithExamples } from "./run_tests/suites.ts";
+import { SILENCE_TIMEOUT_MS } from "./run_tests/time_limits.ts";
+import { outputUntilSilent } from "./run_tests/watchdog.ts";
 import { inWorkFolder } from "./work_folder.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
@@ -66,6 +68,7 @@ const TEST = [
   V8_FLAGS,
   "--config=deno.json",
   "--preload=./scripts/run_tests/forbid_exit.ts",
+  "--preload=./scripts/run_tests/default_timeout.ts",
 ];
 
 /** Tests often wait. With still more jobs, the same work takes more CPU time. */
@@ -78,13 +81,15 @@ const SUMMARY = /^(?:ok|FAILED) \| (\d+) passed[^|]*\| (\d+) failed[^|\n]*(?:\| 
 const SKIPPED = /^.* \.\.\. ignored .*\n/gm;
 
 async function runStep({ name, args, env }: Step): Promise<Result> {
-  const { success, signal, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+  const child = new Deno.Command(Deno.execPath(), {
     args: [...args],
     cwd: ROOT,
     env: { NO_COLOR: "1", ...env },
     stdin: "null",
-  }).output();
-  const output = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
+    stdout: "piped",
+    stderr: "piped",
+  }).spawn();
+  const { success, signal, output } = await outputUntilSilent(child, SILENCE_TIMEOUT_MS);
   const [, passed = success ? 1 : 0, failed = 0, skipped = 0] =
     [...output.matchAll(SUMMARY)].at(-1) ?? [];
   // There is no summary if a module can't be resolved, or if Deno is killed.

@@ -1,6 +1,7 @@
 // What `deno test` runs without a path. An isolate for each test file would take minutes just to
 // load. `all_test.ts` checks that this list is complete.
 
+import "../scripts/run_tests/default_timeout.ts";
 import "./all_test.ts";
 import "./app/cli/advertise_test.ts";
 import "./app/cli/alerts_test.ts";
@@ -646,6 +647,7 @@ import "./scripts/release_test.ts";
 import "./scripts/run_tests_test.ts";
 import "./scripts/self_extracting_test.ts";
 import "./scripts/simulations_test.ts";
+import "./scripts/time_limits_test.ts";
 import "./scripts/unpack_test.ts";
 import "./scripts/work_folder_test.ts";
 import "./simulation/cli/campaign_printer_test.ts";

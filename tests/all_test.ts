@@ -6,7 +6,7 @@ import { ioTest } from "./permissions.ts";
 const ROOT = fileURLToPath(new URL("../", import.meta.url));
 
 ioTest("tests/all.js imports exactly the test files, for plain deno test", () => {
-  const actual = new Set(Deno.readTextFileSync(`${ROOT}tests/all.js`).match(/^import .*/gm));
+  const actual = new Set(Deno.readTextFileSync(`${ROOT}tests/all.js`).match(/^import "\.\/.*/gm));
   const expected = new Set(
     filesOfPaths(ROOT, ["tests"]).map((file) => `import "${file.replace("tests", ".")}";`),
   );

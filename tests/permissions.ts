@@ -10,6 +10,7 @@
  * top level (`with { type: "text" }`), and looks for tools only if `HAS_PERMISSIONS`.
  */
 
+import "../scripts/run_tests/default_timeout.ts";
 import { useTemporaryStateHome } from "./state_home.ts";
 
 const PERMISSIONS = ["read", "write", "net", "env", "run", "sys", "ffi"] as const;

@@ -11,11 +11,23 @@
  * ```
  */
 
-/** No test waits longer than this for one thing, however busy the machine is. */
-export const BOUND_MS = 300_000;
+import { setImmediate } from "node:timers/promises";
+import { BOUND_MS } from "../scripts/run_tests/time_limits.ts";
+
+export { BOUND_MS };
+
+/** The real timers, since a test may replace the global ones. */
+const { setTimeout, clearTimeout } = globalThis;
+
+/** What is awaited. A function is called on a timeout, so it can add the latest state. */
+type Description = string | (() => string);
 
 /** What there is as long as there is nothing. */
 type Nothing = undefined | null | false;
+
+function isSomething<T>(found: T | Nothing): found is T {
+  return found !== undefined && found !== null && found !== false;
+}
 
 /** A condition variable for tests. */
 export class Waiter {
@@ -60,7 +72,7 @@ export class Waiter {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const look = () => {
       const found = find();
-      if (found !== undefined && found !== null && found !== false) resolve(found);
+      if (isSomething(found)) resolve(found);
       else if (this.#isOver) reject(new Error(`It ended without ${what}. ${this.#state()}`));
     };
     this.#watchers.add(look);
@@ -76,17 +88,44 @@ export class Waiter {
 /** Waits for `work`; throws an `Error` with what is missing if it takes too long. */
 export async function inTime<T>(
   work: Promise<T>,
-  what: () => string,
+  what: Description,
   boundMs = BOUND_MS,
 ): Promise<T> {
-  const late = Promise.withResolvers<never>();
-  const timer = setTimeout(
-    () => late.reject(new Error(`After ${boundMs} ms there is no ${what()}`)),
-    boundMs,
-  );
+  const late = Promise.withResolvers<void>();
+  const timer = setTimeout(late.resolve, boundMs);
   try {
-    return await Promise.race([work, late.promise]);
+    const result = await Promise.race([work.then((value) => ({ value })), late.promise]);
+    if (result) return result.value;
+    // Thrown here and not in the timer, so that the stack has the line that waits.
+    throw new Error(`After ${boundMs} ms there is no ${typeof what === "string" ? what : what()}`);
   } finally {
     clearTimeout(timer);
+  }
+}
+
+/**
+ * Repeats `find` until it finds something, for changes that raise no event. Throws on a timeout,
+ * even if `find` hangs.
+ *
+ * @param intervalMs The pause between two calls; 0 is one turn of the event loop.
+ */
+export async function poll<T>(
+  what: Description,
+  find: () => T | Nothing | Promise<T | Nothing>,
+  intervalMs = 0,
+  boundMs = BOUND_MS,
+): Promise<T> {
+  let isOver = false;
+  const repeat = async () => {
+    while (!isOver) {
+      const found = await find();
+      if (isSomething(found)) return found;
+      await (intervalMs === 0 ? setImmediate() : new Promise((end) => setTimeout(end, intervalMs)));
+    }
+  };
+  try {
+    return await inTime(repeat(), what, boundMs) as T;
+  } finally {
+    isOver = true;
   }
 }

@@ -131,7 +131,7 @@ ioTest("the system suite runs its own files and the examples in comments", async
 
 ioTest("the files of every campaign exist", () => {
   for (const [name, { args }] of Object.entries(CAMPAIGNS)) {
-    const paths = args.filter((word) => word.includes("/"));
+    const paths = args.filter((word) => word.includes("/") && !word.startsWith("--"));
     assert.ok(paths.length > 0, name);
     for (const path of paths) assert.notDeepEqual(globSync(path, { cwd: ROOT }), [], path);
   }
