@@ -54,6 +54,7 @@ import "./bench/against_test.ts";
 import "./bench/output_test.ts";
 import "./bench/scorecard_test.ts";
 import "./bench/sick_test.ts";
+import "./bounded_loops_test.ts";
 import "./chat/cli/chat_input_test.ts";
 import "./chat/cli/chat_output_test.ts";
 import "./chat/cli/chat_session_test.ts";

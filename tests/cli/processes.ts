@@ -18,7 +18,7 @@
 
 import assert from "node:assert/strict";
 import { promisedProperties, type RunSummary } from "../../src/report/run_event.ts";
-import { BOUND_MS, Waiter } from "../waiter.ts";
+import { poll, Waiter } from "../waiter.ts";
 import { mpcommWords } from "./mpcomm.ts";
 
 /** A line of JSON that a process printed. */
@@ -305,12 +305,11 @@ export class ProcessTag {
    * notified of an exit.
    */
   async settle(count: number): Promise<void> {
-    const end = performance.now() + BOUND_MS;
-    for (;;) {
-      const found = await this.processes();
-      if (found.length === count) return;
-      assert.ok(performance.now() < end, `there are ${found.length} processes, not ${count}`);
-    }
+    let found: number[] = [];
+    await poll(
+      () => `count of ${count} processes, but of ${found.length}`,
+      async () => (found = await this.processes()).length === count,
+    );
   }
 }
 

@@ -10,6 +10,7 @@ import {
   warnIfUnreachable,
 } from "../../src/cli/warnings.ts";
 import { ioTest } from "../permissions.ts";
+import { inTime } from "../waiter.ts";
 import { FakeStreams } from "./fake_streams.ts";
 
 /** Returns the warnings for member a, whose socket is at `host`, given the members' hosts. */
@@ -140,7 +141,7 @@ Deno.test("a member that is still alone with a file of loopback addresses gets a
     return looks === 2 ? true : null;
   };
   using _hint = hintIfAlone(HERE, isAlone, new Terminal({ command: "m", streams }), 1);
-  await alone.promise;
+  await inTime(alone.promise, "warning");
   assert.match(
     streams.err,
     /^No other member has appeared yet\. The file has only addresses of this machine/,
@@ -156,7 +157,7 @@ Deno.test("a member whose peers have appeared and left gets no hint", async () =
   const later = Promise.withResolvers<void>();
   let others = 0;
   using _later = hintIfAlone(HERE, () => (++others === 3 && later.resolve(), null), terminal, 1);
-  await later.promise;
+  await inTime(later.promise, "later warning");
   assert.equal(looks, 1);
   assert.equal(streams.err, "");
 });

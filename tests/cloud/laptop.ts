@@ -6,7 +6,7 @@ import { localPlatform } from "../../src/lab/cli/inventory/executables.ts";
 import { mpcommWords } from "../cli/mpcomm.ts";
 import { Program, RunningProcess, runToEnd } from "../cli/processes.ts";
 import { writeExecutable } from "../executable_file.ts";
-import { BOUND_MS } from "../waiter.ts";
+import { poll } from "../waiter.ts";
 import { output } from "./ssh_host.ts";
 import { SHARED_EXECUTABLE, type SshHost, type SshHosts } from "./ssh_hosts.ts";
 
@@ -142,15 +142,13 @@ const KEPT = /\/\.cache\/(mpcomm\/.*)?$/;
  * @param rest A command that may remain.
  */
 export async function assertClear(hosts: readonly SshHost[], rest = ""): Promise<void> {
-  const end = performance.now() + BOUND_MS;
   for (const host of hosts) {
-    for (;;) {
+    let left: string[] = [];
+    await poll(() => `clean-up on ${host.name}: it has ${JSON.stringify(left)}`, async () => {
       const processes = (await host.processes()).map(({ command }) => command)
         .filter((command) => command !== rest);
-      const files = (await host.files()).filter((file) => !KEPT.test(file));
-      if (processes.length + files.length === 0) break;
-      const left = JSON.stringify([...processes, ...files]);
-      assert.ok(performance.now() < end, `${host.name} still has ${left}`);
-    }
+      left = [...processes, ...(await host.files()).filter((file) => !KEPT.test(file))];
+      return left.length === 0;
+    });
   }
 }

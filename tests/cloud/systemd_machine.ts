@@ -6,7 +6,7 @@
 import { fileURLToPath } from "node:url";
 import { basename, dirname, join } from "node:path";
 import { HAS_PERMISSIONS, NO_PERMISSIONS } from "../permissions.ts";
-import { BOUND_MS } from "../waiter.ts";
+import { BOUND_MS, inTime, poll } from "../waiter.ts";
 
 const SCRIPT = fileURLToPath(new URL("systemd_machine.sh", import.meta.url));
 
@@ -136,9 +136,11 @@ export class SystemdMachine implements AsyncDisposable {
 
   /** Resolves when a property of a unit is such a one. */
   async becomes(unit: string, property: string, test: (value: string) => boolean): Promise<void> {
-    await until(
-      async () => test(await this.show(unit, property)) || undefined,
-      async () => `${property} of ${unit} stays ${await this.show(unit, property)}`,
+    let value = "";
+    await poll(
+      () => `other ${property} of ${unit} than ${value}`,
+      async () => test(value = await this.show(unit, property)),
+      LOOK_AGAIN_MS,
     );
   }
 
@@ -215,22 +217,8 @@ async function firstProcess(child: Deno.ChildProcess): Promise<number> {
 
 async function end(child: Deno.ChildProcess): Promise<void> {
   await child.stdin.close().catch(() => {}); // It is closed already.
-  await child.status;
+  await inTime(child.status, "shutdown of the machine");
   if (!child.stderr.locked) await child.stderr.cancel();
-}
-
-/** Looks until there is something. */
-async function until<T>(
-  look: () => Promise<T | undefined>,
-  why: () => Promise<string>,
-): Promise<T> {
-  const end = performance.now() + BOUND_MS;
-  for (;;) {
-    const found = await look();
-    if (found !== undefined) return found;
-    if (performance.now() > end) throw new Error(await why());
-    await new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS));
-  }
 }
 
 function kill(child: Deno.ChildProcess): void {

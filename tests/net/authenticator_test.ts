@@ -8,6 +8,7 @@ import { connectTcp } from "../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../src/net/tcp_connection.ts";
 import { TcpServer } from "../../src/net/tcp_server.ts";
 import { ioTest } from "../permissions.ts";
+import { inTime, Waiter } from "../waiter.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
@@ -193,15 +194,14 @@ ioTest("a thousand silent connections don't lock out a member", async () => {
 /** Opens sockets, each with its own authenticator, and collects what they receive. */
 class Sockets implements AsyncDisposable {
   readonly #sockets: DatagramSocket[] = [];
-  #changed = Promise.withResolvers<void>();
+  readonly #changed = new Waiter(() => `So far: ${this.heard}`);
   readonly heard: string[] = [];
 
   async open(name: string, authenticator: Authenticator): Promise<DatagramSocket> {
     const handler: DatagramHandler = {
       receive: (bytes) => {
         this.heard.push(`${name}: ${new TextDecoder().decode(bytes)}`);
-        this.#changed.resolve();
-        this.#changed = Promise.withResolvers();
+        this.#changed.notify();
       },
       endTurn() {},
     };
@@ -211,7 +211,7 @@ class Sockets implements AsyncDisposable {
   }
 
   async until(line: string): Promise<void> {
-    while (!this.heard.includes(line)) await this.#changed.promise;
+    await this.#changed.until(line, () => this.heard.includes(line));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -256,7 +256,7 @@ ioTest("sockets with mismatched secrets warn once, on both sides", async () => {
     const a = await sockets.open("a", new Authenticator(seal(mine), notify));
     const b = await sockets.open("b", new Authenticator(seal(theirs), notify));
     a.send(bytes("hello"), addressOf(b));
-    await changed.promise;
+    await inTime(changed.promise, "warning on both sides");
     for (let i = 0; i < 20; i++) {
       a.send(bytes("hello"), addressOf(b));
       b.send(bytes("hello"), addressOf(a));

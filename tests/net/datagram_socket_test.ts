@@ -5,7 +5,7 @@ import { DatagramSocket } from "../../src/net/datagram_socket.ts";
 import type { UdpPreference } from "../../src/net/udp/udp_driver.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 import { testWith } from "../requirements.ts";
-import { Waiter } from "../waiter.ts";
+import { inTime, Waiter } from "../waiter.ts";
 import { datagramsOfSizes, HAS_BATCHING, linuxTest, repeat, udp } from "./udp/datagrams.ts";
 
 const PREFERENCES = ["auto", "portable"] as const;
@@ -174,7 +174,7 @@ for (const preference of PREFERENCES) {
     };
     const datagrams = datagramsOfSizes(repeat(100, 50));
     for (const bytes of datagrams) sender.socket.send(bytes, receiver.address);
-    await closed.promise;
+    await inTime(closed.promise, "third datagram");
     assert.equal(receiver.received.length, 3);
   });
 }

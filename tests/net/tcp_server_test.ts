@@ -4,6 +4,7 @@ import { connectTcp } from "../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../src/net/tcp_connection.ts";
 import { type Listener, TcpServer } from "../../src/net/tcp_server.ts";
 import { ioTest } from "../permissions.ts";
+import { inTime, poll } from "../waiter.ts";
 
 const LOOPBACK: Address = { host: "127.0.0.1", port: 0 };
 
@@ -81,7 +82,7 @@ ioTest(
 
     first.close();
     // The slot is free once the server has noticed the close; until then it rejects connections.
-    while (await roundTrip(server, "fourth") !== "fourth");
+    await poll("room for a connection", async () => await roundTrip(server, "fourth") === "fourth");
     second.close();
     await server.close();
   },
@@ -138,7 +139,7 @@ Deno.test("a server can be closed while accept keeps failing", async () => {
     close() {},
   };
   const server = new TcpServer(broken, echo);
-  await failed.promise;
+  await inTime(failed.promise, "failure");
   await server.close();
 });
 

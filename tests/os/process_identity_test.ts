@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { processIdentity } from "../../src/codec/process_identity.ts";
-import { pause } from "../../src/os/pause.ts";
 import {
   hasExited,
   ownIdentity,
@@ -9,6 +8,7 @@ import {
 } from "../../src/os/process_identity.ts";
 import { ioTest } from "../permissions.ts";
 import { has, testWith } from "../requirements.ts";
+import { poll } from "../waiter.ts";
 
 const MODULE = import.meta.resolve("../../src/os/process_identity.ts");
 
@@ -50,7 +50,7 @@ testWith("Linux")("a zombie has exited", async () => {
     stdout: "piped",
   }).spawn();
   const identity = await readIdentity(parent);
-  while (!hasExited(identity)) await pause(5);
+  await poll("exit", () => hasExited(identity), 5);
   Deno.kill(identity.pid, 0);
   await parent.stdin.close();
 });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { DatagramSocket } from "../../src/net/datagram_socket.ts";
 import { WakeUpTimer } from "../../src/os/wake_up_timer.ts";
 import { testWith } from "../requirements.ts";
+import { inTime } from "../waiter.ts";
 
 /** A timer, and a promise of its next firing. */
 function timerAndRing(): { timer: WakeUpTimer; rung: Promise<void>; rings: () => number } {
@@ -56,7 +57,7 @@ testWith("a POSIX shell")(
       new Deno.Command("bash", { args: ["-c", script] }).outputSync();
     };
     send("hello");
-    await first.promise;
+    await inTime(first.promise, "first datagram");
     const { timer, rung } = timerAndRing();
     timer.set(1, 0);
     send("1 2 3");

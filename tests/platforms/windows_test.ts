@@ -3,13 +3,12 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { stripVTControlCharacters } from "node:util";
-import { pause } from "../../src/os/pause.ts";
 import { commandLine } from "../../src/os/shell_quote.ts";
 import { ProcessTag, type Program } from "../cli/processes.ts";
 import { isFree } from "../free_ports.ts";
 import { optionalEnv } from "../permissions.ts";
 import { testWith } from "../requirements.ts";
-import { BOUND_MS } from "../waiter.ts";
+import { poll } from "../waiter.ts";
 import * as smoke from "./smoke.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
@@ -47,11 +46,7 @@ class WineWorkspace extends smoke.Workspace {
   override async kill(...programs: Program[]): Promise<void> {
     await super.kill(...programs);
     await this.#idle.disposeAsync();
-    const deadline = performance.now() + BOUND_MS;
-    while (!this.ports.every(isFree)) {
-      assert.ok(performance.now() < deadline, `one of the ports ${this.ports} is still in use`);
-      await pause(100);
-    }
+    await poll(`release of the ports ${this.ports}`, () => this.ports.every(isFree), 100);
     await this.startWine();
   }
 }

@@ -13,6 +13,7 @@ import { ask as tell } from "../cli/nodes.ts";
 import { type PrintedEvent, Program, RunningProcess } from "../cli/processes.ts";
 import { spawnHere, startHere } from "../cli/run_here.ts";
 import { freePort, freePorts } from "../free_ports.ts";
+import { poll } from "../waiter.ts";
 
 /** How a command line ended. */
 export interface Outcome {
@@ -325,7 +326,7 @@ async function gossip(stage: Stage): Promise<void> {
   await tell(a, "say hello");
   await b.event("rumor");
   // Some figures are null until the receipt for the rumor has arrived.
-  while ((await tell(a, "status")).lastMs === null) await pause(10);
+  await poll("receipt", async () => (await tell(a, "status")).lastMs !== null, 10);
   for (const command of ["list", "status", "help"]) await tell(b, command);
   await b.type("quit\n");
   await a.event("peer", ({ state }) => state === "down");

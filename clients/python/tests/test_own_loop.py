@@ -1,5 +1,6 @@
 """Programs that handle the events in their own loop. The test plays the member."""
 
+import asyncio
 import contextlib
 import io
 import json
@@ -19,7 +20,13 @@ class OwnLoopTest(unittest.IsolatedAsyncioTestCase):
         self.pipe = mock.Mock()
         self.group = mpcomm.Group()
         self.group.connection_made(mock.Mock(get_pipe_transport=lambda fd: self.pipe))
-        self.next_event = self.group.__aiter__().__anext__
+        self.events = self.group.__aiter__()
+
+    async def next_event(self):
+        try:
+            return await asyncio.wait_for(self.events.__anext__(), 60)
+        except asyncio.TimeoutError:
+            self.fail("After 60 s there is no next event")
 
     def send(self, *events):
         self.group.pipe_data_received(1, "".join(json.dumps(event) + "\n" for event in events).encode())

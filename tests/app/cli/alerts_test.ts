@@ -5,7 +5,6 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { pause } from "../../../src/os/pause.ts";
 import { ask } from "../../cli/nodes.ts";
 import type { Program } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
@@ -13,7 +12,7 @@ import { Gossips } from "../../gossip/cli/gossips.ts";
 import { canRun, testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { inRing, Ring, SHORT_LEASE } from "../../token_ring/cli/rings.ts";
-import { BOUND_MS } from "../../waiter.ts";
+import { poll } from "../../waiter.ts";
 
 const RULES = fileURLToPath(
   new URL("../../../examples/monitoring/mpcomm.rules.yml", import.meta.url),
@@ -35,18 +34,17 @@ class Timeline {
   /** Waits until the node exports these values, and records all of its metrics. */
   async reaches(values: Record<string, number | undefined>, alerts: string[]) {
     const { url } = await this.node.event("metrics");
-    for (const end = performance.now() + BOUND_MS;; await pause(POLL_INTERVAL_MS)) {
-      const text = await (await fetch(String(url))).text();
+    let text = "";
+    const samples = await poll(() => `${JSON.stringify(values)} in:\n${text}`, async () => {
+      text = await (await fetch(String(url))).text();
       const samples = new Map(
         text.matchAll(/^(\w\S+) (\S+)$/gm).map(([, series, value]) => [series, Number(value)]),
       );
-      if (
-        Object.entries(values).every(([name, value]) => samples.get(this.prefix + name) === value)
-      ) {
-        return void this.#states.push({ samples, alerts });
-      }
-      assert.ok(performance.now() < end, `${JSON.stringify(values)} isn't in:\n${text}`);
-    }
+      const expected = Object.entries(values);
+      return expected.every(([name, value]) => samples.get(this.prefix + name) === value) &&
+        samples;
+    }, POLL_INTERVAL_MS);
+    this.#states.push({ samples, alerts });
   }
 
   /** Replays the states in promtool: exactly the expected alerts must fire at the end of each. */
@@ -78,11 +76,12 @@ class Timeline {
 
 /** Waits until a node's status matches. */
 async function untilStatus(ring: Ring, name: string, pattern: RegExp) {
-  for (const end = performance.now() + BOUND_MS;; await pause(POLL_INTERVAL_MS)) {
+  let output = "";
+  await poll(() => `${pattern} in:\n${output}`, async () => {
     const { stdout, stderr } = await runHere(ring.wordsWithoutLease(name, "status"));
-    if (pattern.test(stdout)) return;
-    assert.ok(performance.now() < end, stdout + stderr);
-  }
+    output = stdout + stderr;
+    return pattern.test(stdout);
+  }, POLL_INTERVAL_MS);
 }
 
 const blocked = (reason: string) => ({ [`blocked{reason="${reason}"}`]: 1 });

@@ -15,7 +15,7 @@ import { Gossips } from "../../gossip/cli/gossips.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { Ring } from "../../token_ring/cli/rings.ts";
-import { BOUND_MS } from "../../waiter.ts";
+import { poll } from "../../waiter.ts";
 import { knownMetrics, metricsIn } from "./known_metrics.ts";
 
 const FOLDER = fileURLToPath(new URL("../../../examples/monitoring/", import.meta.url));
@@ -143,14 +143,12 @@ const ASK_AGAIN_MS = 250;
 /** Resolves when Prometheus has an answer. */
 async function answered(url: string, question: string): Promise<void> {
   let said = "nothing";
-  for (const end = performance.now() + BOUND_MS; performance.now() < end;) {
+  await poll(() => `answer to ${question}: ${said}`, async () => {
     const response = await fetch(url).catch(() => null); // It is starting.
     said = await response?.text() ?? said;
-    if (response?.ok && JSON.parse(said).data.result.length > 0) return;
     assert.notEqual(response?.status, 400, `${question}: ${said}`);
-    await new Promise((resolve) => setTimeout(resolve, ASK_AGAIN_MS));
-  }
-  assert.fail(`${question}: ${said}`);
+    return response?.ok && JSON.parse(said).data.result.length > 0;
+  }, ASK_AGAIN_MS);
 }
 
 /** Runs one of Prometheus' tools in the folder of the example. */

@@ -14,6 +14,7 @@ import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { Ring } from "../../token_ring/cli/rings.ts";
+import { poll } from "../../waiter.ts";
 
 const MAIN = fileURLToPath(new URL("../../../main.ts", import.meta.url));
 const IS_LINUX = Deno.build.os === "linux";
@@ -98,7 +99,7 @@ testWith("the Linux executable", IS_LINUX && !IS_FROM_SOURCE)(
       return (BigInt(`0x${mask}`) & 1n << 9n) !== 0n;
     };
     // Nothing can protect the shell before its first command.
-    while (!isIgnoring()) await pause(1);
+    await poll("ignored SIGUSR1", isIgnoring, 1);
     const signals = setInterval(() => manager.kill("SIGUSR1"), 2);
     try {
       await manager.event("listening");

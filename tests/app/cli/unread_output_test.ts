@@ -12,6 +12,7 @@ import { Gossips, hears } from "../../gossip/cli/gossips.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 import { Ring } from "../../token_ring/cli/rings.ts";
+import { poll } from "../../waiter.ts";
 
 const TEXTS = Array.from({ length: 30 }, (_, i) => `line ${i}`);
 
@@ -75,9 +76,9 @@ ioTest("coordinator and participant: messages are stored, delivered and logged",
     const status = await runHere(["coordinator", "status", "--coordinator", place, "--json"]);
     return status.events.flatMap((event) => event.members as { id: string; backlog: number }[]);
   };
-  while ((await backlogs()).length < 2); // Each call takes a round trip.
+  await poll("second member", async () => (await backlogs()).length >= 2);
   for (const text of TEXTS) assert.equal((await ask(ada, `msend ${text}`)).event, "ok");
-  while ((await backlogs()).some(({ backlog }) => backlog > 0));
+  await poll("empty backlog", async () => !(await backlogs()).some(({ backlog }) => backlog > 0));
   const log = Deno.readTextFileSync(`${programs.folder}/ben.log`);
   for (const text of TEXTS) assert.ok(log.includes(text), text);
   assert.deepEqual([coordinator.stdout, ben.stdout], ["", ""]);
@@ -125,8 +126,10 @@ ioTest("manager, peer and compare: the run completes, and so does the next one",
   const first = programs.runUnread(compare, reading.promise);
   await other.event("ended");
   // The peers refuse to take part until the first one has released them.
-  let second = await runHere(compare);
-  while (/takes part in another run/.test(second.stderr)) second = await runHere(compare);
+  const second = await poll("release of the peers", async () => {
+    const ending = await runHere(compare);
+    return !/takes part in another run/.test(ending.stderr) && ending;
+  });
   assert.equal(second.code, 0, second.stderr);
   assert.deepEqual([manager.stdout, unread.stdout, first.stdout], ["", "", ""]);
   reading.resolve();

@@ -15,6 +15,7 @@ import type { GroupSource, ListedMember } from "../../../src/multicast/host/name
 import { encodeViewMessage, isViewDatagram } from "../../../src/multicast/wire/view_messages.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { ioTest } from "../../permissions.ts";
+import { inTime, Waiter } from "../../waiter.ts";
 
 const LOOPBACK = "127.0.0.1";
 
@@ -22,7 +23,7 @@ const LOOPBACK = "127.0.0.1";
 class TestMember implements AsyncDisposable {
   readonly events: ChatEvent[] = [];
   host!: ChatHost;
-  #waiting: { holds: () => boolean; resolve: () => void }[] = [];
+  readonly #changed = new Waiter(() => JSON.stringify(this.events.slice(-10)));
 
   static async open(options: Omit<ChatHostOptions, "onEvent">): Promise<TestMember> {
     const member = new TestMember();
@@ -46,9 +47,8 @@ class TestMember implements AsyncDisposable {
   }
 
   /** Resolves as soon as an event makes it hold. */
-  until(holds: () => boolean): Promise<void> {
-    if (holds()) return Promise.resolve();
-    return new Promise((resolve) => this.#waiting.push({ holds, resolve }));
+  async until(holds: () => boolean): Promise<void> {
+    await this.#changed.until(String(holds), holds);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -57,9 +57,7 @@ class TestMember implements AsyncDisposable {
 
   #take(event: ChatEvent): void {
     this.events.push(event);
-    const ready = this.#waiting.filter(({ holds }) => holds());
-    this.#waiting = this.#waiting.filter((each) => !ready.includes(each));
-    for (const { resolve } of ready) resolve();
+    this.#changed.notify();
   }
 }
 
@@ -163,7 +161,7 @@ ioTest("members of a manager's chat find each other, beside a peer that is no ch
   const ben = stack.use(await TestMember.open({ name: "ben", group }));
   await ben.until(() => ben.members.length === 2);
   await ada.until(() => ada.members.length === 2);
-  while (!isViewDatagram((await outsider.receive())[0])); // It is asked, and doesn't answer.
+  while (!isViewDatagram((await inTime(outsider.receive(), "view datagram"))[0])); // It is asked, and doesn't answer.
   const cyd = stack.use(await TestMember.open({ name: "cyd", group }));
   await Promise.all([ada, ben, cyd].map((each) => each.until(() => each.members.length === 3)));
   for (const each of [ada, ben, cyd]) each.host.sendLine("hello");
@@ -328,7 +326,7 @@ ioTest("a legacy peer and the user are both warned that they are incompatible", 
   };
   const nextGreeting = async () => {
     for (;;) {
-      const [bytes] = await older.receive();
+      const [bytes] = await inTime(older.receive(), "legacy greeting");
       if (isLegacyGreeting(bytes)) return decodeLegacyGreeting(bytes)!;
     }
   };

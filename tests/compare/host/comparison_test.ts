@@ -13,6 +13,7 @@ import type { EndReply, StartRequest } from "../../../src/multicast/wire/control
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { PeerHost } from "../../../src/peer/host/peer_host.ts";
 import { ioTest } from "../../permissions.ts";
+import { inTime } from "../../waiter.ts";
 import { ACCEPTED, END, FakePeer, handOver, type PeerScript } from "./fake_peer.ts";
 
 const SPEC: RunSpec = {
@@ -134,7 +135,7 @@ async function firstRequest(isWatched: boolean): Promise<Record<string, unknown>
   await comparison.run(SPEC, { signal, onProgress, viewer: isWatched ? viewer : null });
   await comparison.close();
   await server.close();
-  return await heard.promise;
+  return await inTime(heard.promise, "event");
 }
 
 ioTest("without a viewer, the wire traffic is unchanged", async () => {
@@ -241,7 +242,7 @@ ioTest("the slowest process is reported while it limits the others", async () =>
         paths: [0, 1, 2].filter((q) => q !== process)
           .map((q) => slowTo(q, q === 1 ? "path" : "sender")),
       }), 20);
-    await found.promise;
+    await inTime(found.promise, "finding");
     clearInterval(repeat);
     await say(END);
   };

@@ -49,7 +49,10 @@ class Viewer {
   /** Reads this many messages; by default, all of them. */
   async read(count = Infinity): Promise<unknown[]> {
     while (this.messages.length < count) {
-      const { done, value } = await this.#reader.read();
+      const { done, value } = await inTime(
+        this.#reader.read(),
+        `message ${this.messages.length + 1}`,
+      );
       if (done) break;
       this.text += value;
     }

@@ -5,7 +5,6 @@ import { writeStoreFile } from "../../../src/coordinator/host/copy/file_target.t
 import { ReplicatedStore } from "../../../src/coordinator/host/copy/stream_source.ts";
 import { JetStream } from "../../../src/coordinator/host/replication/jet_stream.ts";
 import { SqliteMessageLog } from "../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
-import { pause } from "../../../src/os/pause.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import type { Message } from "../../../src/persistent/protocol/messages.ts";
 import { call } from "../../../src/persistent/protocol/replication/tasks.ts";
@@ -16,7 +15,7 @@ import { ioTest } from "../../permissions.ts";
 import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-import { BOUND_MS } from "../../waiter.ts";
+import { poll } from "../../waiter.ts";
 import {
   contentsOf,
   contentsWith,
@@ -116,10 +115,7 @@ ioTest("a backup keeps the gap of a trimmed stream, once it is recorded", NEEDS_
 
   // A coordinator records the loss.
   await group.startCoordinator(0);
-  for (const end = performance.now() + BOUND_MS; (await runHere(backup)).code !== 0;) {
-    assert.ok(performance.now() < end, "the backup still fails");
-    await pause(200);
-  }
+  await poll("successful backup", async () => (await runHere(backup)).code === 0, 200);
   await group.kill(0);
   const words = cluster.words("new");
   await succeeds("restore", `${folder}/b.db`, "--store", words[1]!);

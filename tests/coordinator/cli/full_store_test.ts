@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { setTimeout } from "node:timers/promises";
 import {
   CoordinatorClient,
   newRequestId,
@@ -14,7 +13,7 @@ import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { runCommands } from "../../persistent/cli/persistent_group.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-import { BOUND_MS } from "../../waiter.ts";
+import { BOUND_MS, poll } from "../../waiter.ts";
 
 const SIZE_BYTES = 2 * 1024 * 1024;
 
@@ -69,7 +68,7 @@ for (const cause of ["the disk is full", "the file size limit"]) {
     if (!isLimit) {
       await coordinator.type("quit\n");
       const { pid } = coordinator;
-      while (!existsSync(`/proc/${pid}/root${disk}/more`)) await setTimeout(20);
+      await poll("file that fills the disk", () => existsSync(`/proc/${pid}/root${disk}/more`), 20);
       await client.status({ timeoutMs: BOUND_MS });
     }
     // A message that is refused doesn't take the other requests of its turn with it.
@@ -81,7 +80,7 @@ for (const cause of ["the disk is full", "the file size limit"]) {
 
     await coordinator.type("remove gone\n");
     await coordinator.event("member", ({ change }) => change === "deregistered");
-    while ((await client.status()).kept > 10);
+    await poll("clean-up of the messages", async () => (await client.status()).kept <= 10);
     for (let i = 0; i < lastSeq / 2; i++) assert.equal((await msend()).type, "ok");
   });
 }

@@ -3,7 +3,6 @@ import { jetstreamManager, type StreamConfig } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 import { type Address, formatAddress } from "../../../src/base/address.ts";
 import { JetStream } from "../../../src/coordinator/host/replication/jet_stream.ts";
-import { pause } from "../../../src/os/pause.ts";
 import {
   emptyEntry,
   INITIAL_POSITION,
@@ -14,6 +13,7 @@ import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { runCommands } from "../../persistent/cli/persistent_group.ts";
 import { CAN_SYNC, NATS_SERVER, NatsCluster, OLD_SERVER } from "../../persistent/nats_cluster.ts";
+import { poll } from "../../waiter.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 const WITH_SERVER = { ignore: NATS_SERVER === null };
@@ -232,7 +232,8 @@ ioTest("one unsuitable server of three doesn't stop a start", { ignore: !CAN_SYN
   await cluster.killServer(odd);
   await cluster.startServer(odd, { more: "max_payload: 65536" });
   // It was given only that server, and finds the others.
-  while ((moving.server?.server_name ?? `n${odd + 1}`) === `n${odd + 1}`) await pause(20);
+  const name = `n${odd + 1}`;
+  await poll(`server other than ${name}`, () => (moving.server?.server_name ?? name) !== name, 20);
   for (let i = 0; i < 12; i++) {
     await using jetStream = await open(cluster.addresses);
     assert.notEqual(jetStream.server!.server_name, `n${odd + 1}`);

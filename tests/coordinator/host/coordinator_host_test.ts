@@ -17,6 +17,7 @@ import {
 import { ioTest } from "../../permissions.ts";
 import { Receiver } from "../../persistent/host/receiver.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { poll } from "../../waiter.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
@@ -84,7 +85,7 @@ ioTest(
     await ada.has(["one", "two"]);
     await ben.has(["one", "two"]);
     // His acknowledgement takes another connection, which the next request might overtake.
-    while (world.host.status().members[1]!.backlog > 0) await world.ask({ type: "status" });
+    await poll("empty backlog", () => world.host.status().members[1]!.backlog === 0);
     await world.ok({ type: "disconnect", id: "ben", session });
     await ben.until(() => ben.closes.length > 0);
     assert.deepEqual(ben.closes, ["left"]);

@@ -6,6 +6,7 @@ import { ownIdentity } from "../../../src/os/process_identity.ts";
 import { outboundAddress } from "../../../src/persistent/protocol/outbound_address.ts";
 import type { OpenMessage } from "../../../src/persistent/wire/persistent_messages.ts";
 import { ioTest } from "../../permissions.ts";
+import { inTime } from "../../waiter.ts";
 
 ioTest(
   "a coordinator that stops doesn't wait for participants that are just answering",
@@ -29,7 +30,7 @@ ioTest(
       },
     );
     connections.connect(participant.address, { store: "store", id: "ann", session: "s", after: 0 });
-    await closed.promise;
+    await inTime(closed.promise, "closed connection");
     assert.equal(opened, 0);
     await participant.close();
   },
@@ -62,10 +63,10 @@ async function isGoneAfter(
   });
   const opening = { store: "store", id: "ann", session: "s", after: 0 };
   connections.connect(server.address, opening);
-  await closed.promise;
+  await inTime(closed.promise, "closed connection");
   if (then === "close") await server.close();
   connections.connect(server.address, opening);
-  const isGone = await failed.promise;
+  const isGone = await inTime(failed.promise, "failure");
   await Promise.all([connections.close(), server.close()]);
   return isGone;
 }
@@ -117,7 +118,7 @@ ioTest(
     const process = { ...ownIdentity(), pid: child.pid };
     void participant.send({ type: "opened", id: "ann", session: "s", logged: 0, process });
     await participant.finish();
-    assert.deepEqual(await failed.promise, [null, true]);
+    assert.deepEqual(await inTime(failed.promise, "failure"), [null, true]);
     await Promise.all([connections.close(), server.close()]);
   },
 );
@@ -141,7 +142,7 @@ async function hearAfterSecondAttempt(isOutbound: boolean): Promise<unknown> {
     heard.resolve(await connection.receive());
   });
   connections.connect(server.address, opening);
-  const message = await heard.promise;
+  const message = await inTime(heard.promise, "message");
   await Promise.all([connections.close(), server.close()]);
   return message;
 }

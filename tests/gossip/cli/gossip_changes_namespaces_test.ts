@@ -7,6 +7,7 @@ import { type Machine, Machines, whyNoNamespaces } from "../../cli/network_names
 import { ask } from "../../cli/nodes.ts";
 import type { Program } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
+import { poll } from "../../waiter.ts";
 import { Gossips, hears, upOf } from "./gossips.ts";
 
 const reason = await whyNoNamespaces();
@@ -43,11 +44,10 @@ function rejecting(...others: Machine[]): string[] {
 
 /** Resolves when a machine's firewall has refused this many connections. */
 async function refusals(machine: Machine, count: number): Promise<void> {
-  for (;;) {
+  await poll(`count of ${count} refused connections`, async () => {
     const rules = await runOn(machine, "nft", "list", "ruleset");
-    if (Number(/counter packets (\d+)/.exec(rules)![1]) >= count) return;
-    await new Promise((resolve) => setTimeout(resolve, 200));
-  }
+    return Number(/counter packets (\d+)/.exec(rules)![1]) >= count;
+  }, 200);
 }
 
 function downsOf(node: Program): string[] {

@@ -17,7 +17,7 @@ import type { PrintedEvent } from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
-import { Waiter } from "../../waiter.ts";
+import { inTime, Waiter } from "../../waiter.ts";
 
 const REPORT: GossipNodeReport = {
   udp: { mode: "portable", fallbackReason: null, receiveBufferBytes: null },
@@ -357,7 +357,7 @@ Deno.test("a generator says the words that it draws", async () => {
   const draw = (random: Random) => `word ${random.below(1)}`;
   const generator = new ChatGenerator(new Random(1), said.resolve, SYSTEM_CLOCK, draw);
   generator.start(1000);
-  assert.equal(await said.promise, "word 0");
+  assert.equal(await inTime(said.promise, "word"), "word 0");
   generator.stop();
 });
 

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { setImmediate } from "node:timers";
 import {
   formatRumorId,
   type GossipEvent,
@@ -11,7 +10,7 @@ import {
 import { encodeGossip } from "../../../src/gossip/wire/gossip_messages.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { BOUND_MS, Waiter } from "../../waiter.ts";
+import { poll, Waiter } from "../../waiter.ts";
 import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
 
 /** The options that a test may override. */
@@ -74,11 +73,7 @@ class Node implements AsyncDisposable {
 
   /** Checks in each turn of the event loop, since reports change without an event. */
   async reports(test: (report: GossipNodeReport) => boolean): Promise<void> {
-    const end = performance.now() + BOUND_MS;
-    while (!test(this.host.report)) {
-      assert.ok(performance.now() < end, "it never came");
-      await new Promise<void>((resolve) => setImmediate(resolve));
-    }
+    await poll(`report with ${test}`, () => test(this.host.report));
   }
 
   async hears(text: string): Promise<void> {

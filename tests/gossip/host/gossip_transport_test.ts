@@ -12,7 +12,7 @@ import type { LinkSpec } from "../../../src/net/emulation/link_spec.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { BOUND_MS, Waiter } from "../../waiter.ts";
+import { BOUND_MS, poll, Waiter } from "../../waiter.ts";
 import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
 
 /** A transport, and the calls to its handler. */
@@ -75,7 +75,7 @@ class Endpoint implements GossipHandler, AsyncDisposable {
 
 /** Polls in each turn of the event loop, for changes that raise no event. */
 async function turnsUntil(test: () => boolean): Promise<void> {
-  while (!test()) await new Promise<void>((resolve) => setImmediate(resolve));
+  await poll(String(test), test);
 }
 
 /** Returns a push with a text of this length. */

@@ -22,6 +22,7 @@ import {
   type EpidemicStatistics,
   EpidemicTrials,
 } from "../../../src/gossip/simulator/epidemic_trials.ts";
+import { stepUntil } from "../../bounded_loops.ts";
 import { effort, longTest } from "../../effort.ts";
 
 const PLAIN: EpidemicOptions = {
@@ -157,7 +158,7 @@ longTest(
       for (let trial = 0; trial < trials; trial++) {
         const options = { ...PLAIN, ...RESTLESS, nodes };
         const epidemic = new Epidemic(options, new Random([1, nodes, trial]));
-        while (epidemic.reached < nodes) epidemic.step();
+        stepUntil(() => epidemic.reached >= nodes, () => epidemic.step());
         cycles += epidemic.cycle;
       }
       const beyond = cycles / trials - Math.log2(nodes) - Math.log(nodes);

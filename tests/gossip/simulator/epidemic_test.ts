@@ -17,6 +17,7 @@ import {
   MAX_CURVE_TRIALS,
   RunningMean,
 } from "../../../src/gossip/simulator/epidemic_trials.ts";
+import { stepUntil } from "../../bounded_loops.ts";
 
 const PLAIN: EpidemicOptions = {
   nodes: 2,
@@ -39,7 +40,7 @@ interface Outcome {
 function run(options: Partial<EpidemicOptions>, seed = 1): Outcome {
   const all = { ...PLAIN, ...options };
   const epidemic = new Epidemic(all, new Random(seed));
-  while (!epidemic.isOver) epidemic.step();
+  stepUntil(() => epidemic.isOver, () => epidemic.step());
   const { residue, traffic, tLast } = epidemic.result();
   const { reached, cycle: cycles } = epidemic;
   assert.equal(residue, (all.nodes - reached) / all.nodes);
@@ -94,7 +95,7 @@ Deno.test("blind nodes stop without knowing what their partners say", () => {
 Deno.test("the averages are over those who heard the rumor, the first one in cycle 0", () => {
   const epidemic = new Epidemic(PLAIN, new Random(1));
   assert.deepEqual(epidemic.result(), { residue: 0.5, traffic: 0, tLast: 0, tAverage: 0 });
-  while (!epidemic.isOver) epidemic.step();
+  stepUntil(() => epidemic.isOver, () => epidemic.step());
   assert.deepEqual(epidemic.result(), { residue: 0, traffic: 1.5, tLast: 1, tAverage: 0.5 });
 });
 
@@ -102,7 +103,7 @@ Deno.test("who never heard the rumor isn't in the averages", () => {
   // Blind with k = 1 the rumor goes to one node in each cycle, until it comes to one that knows it.
   const options = { ...PLAIN, nodes: 1000, reaction: "blind", k: 1 } as const;
   const epidemic = new Epidemic(options, new Random(1));
-  while (!epidemic.isOver) epidemic.step();
+  stepUntil(() => epidemic.isOver, () => epidemic.step());
   const { residue, tLast, tAverage } = epidemic.result();
   assert.ok(residue > 0.5 && tLast > 1);
   assert.equal(tAverage, tLast / 2);
@@ -128,7 +129,7 @@ Deno.test("every epidemic ends, reaches some nodes, and is repeatable", () => {
 Deno.test("nodes that never lose interest continue when all nodes know the rumor", () => {
   const options = { ...PLAIN, nodes: 50, rules: { losesInterest: false } };
   const epidemic = new Epidemic(options, new Random(1));
-  while (epidemic.reached < 50) epidemic.step();
+  stepUntil(() => epidemic.reached >= 50, () => epidemic.step());
   for (let i = 0; i < 100; i++) epidemic.step();
   assert.ok(!epidemic.isOver);
   assert.ok(epidemic.result().traffic > 100);

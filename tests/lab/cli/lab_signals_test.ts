@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ProcessTag, RunningProcess, runsOf } from "../../cli/processes.ts";
 import { testWith } from "../../requirements.ts";
-import { BOUND_MS } from "../../waiter.ts";
+import { poll } from "../../waiter.ts";
 
 /** A run that continues until it is stopped. */
 const LONG = [
@@ -50,8 +50,7 @@ testWith("Linux with ps")(
     lab.kill("SIGINT");
     // The lab asks the comparison server to stop, and makes it go on so that it can. It will wait
     // for seconds for the journals of the others.
-    const end = performance.now() + BOUND_MS;
-    while (await areAllStopped(others)) assert.ok(performance.now() < end, "it was not heard");
+    await poll("process that continues", async () => !await areAllStopped(others));
     lab.kill("SIGINT");
     const ending = await lab.end();
     await tag.settle(0);

@@ -12,6 +12,7 @@ import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TcpProxy } from "../../persistent/host/tcp_proxy.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { inTime } from "../../waiter.ts";
 
 const loopback = (port: number): Address => ({ host: "127.0.0.1", port });
 
@@ -134,7 +135,7 @@ ioTest("a peer whose lease has expired doesn't evict the new owner of its addres
   const outage = await TcpServer.listen(loopback(0), () => Promise.resolve(isCutOff.resolve()));
   await using _outage = { [Symbol.asyncDispose]: () => outage.close() };
   link.target = outage.address;
-  await isCutOff.promise;
+  await inTime(isCutOff.promise, "cut-off");
   clock.ms += 300;
   await using owner = start("peer", manager.address, "ada", address, address);
   await owner.event("listening");

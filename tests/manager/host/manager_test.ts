@@ -22,7 +22,7 @@ import { externalHosts } from "../../../src/net/own_addresses.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
-import { BOUND_MS } from "../../waiter.ts";
+import { BOUND_MS, inTime } from "../../waiter.ts";
 
 const LOOPBACK: Address = { host: "127.0.0.1", port: 0 };
 
@@ -43,7 +43,8 @@ class Events<T> {
   };
 
   async next(): Promise<T> {
-    return this.#queue.shift() ?? await new Promise<T>((resolve) => this.#waiting = resolve);
+    return this.#queue.shift() ??
+      await inTime(new Promise<T>((resolve) => this.#waiting = resolve), "next event");
   }
 }
 
@@ -353,7 +354,7 @@ ioTest("closing a registration doesn't wait for a manager that hangs", async () 
     closeTimeoutMs: 50,
   });
   hang = true;
-  await hanging.promise;
+  await inTime(hanging.promise, "hanging request");
   await registration.close();
   await server.close();
 });

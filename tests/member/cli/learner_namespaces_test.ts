@@ -1,11 +1,10 @@
 /** A learner of a durable group behind a firewall, with real processes. */
 
 import assert from "node:assert/strict";
-import { pause } from "../../../src/os/pause.ts";
 import { Machines, whyNoNamespaces } from "../../cli/network_namespaces.ts";
 import { canRun, testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-import { BOUND_MS } from "../../waiter.ts";
+import { poll } from "../../waiter.ts";
 import { crash, Members, put, untilView } from "./member_processes.ts";
 
 const hasTools = await whyNoNamespaces() === null && canRun("curl", "--version");
@@ -23,11 +22,11 @@ function filter(machine, rule) {
 }
 
 async function untilServed(machine, path, pattern) {
-  for (const end = performance.now() + BOUND_MS;; await pause(100)) {
-    const text = await runOn(machine, "curl", "-sw", "%{http_code}", `127.0.0.1:9100${path}`);
-    if (pattern.test(text)) return;
-    assert.ok(performance.now() < end, `${pattern} isn't in:\n${text}`);
-  }
+  let text = "";
+  await poll(() => `${pattern} in:\n${text}`, async () => {
+    text = await runOn(machine, "curl", "-sw", "%{http_code}", `127.0.0.1:9100${path}`);
+    return pattern.test(text);
+  }, 100);
 }
 
 testWith("network namespaces and curl", hasTools)(

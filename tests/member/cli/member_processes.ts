@@ -8,7 +8,7 @@ import {
   runToEnd,
   type StartOptions,
 } from "../../cli/processes.ts";
-import { inTime } from "../../waiter.ts";
+import { poll } from "../../waiter.ts";
 
 /** A member's row in the event of `member status`. */
 export interface StatusRow {
@@ -70,11 +70,10 @@ export class Members implements AsyncDisposable {
   /** Repeats `member status` until it satisfies the test. */
   untilStatus(test: (status: Status) => boolean, options: StartOptions = {}): Promise<Status> {
     let last: Status | undefined;
-    const poll = async () => {
-      do last = await this.status(options); while (!test(last) && !this.#isOver);
-      return last;
-    };
-    return inTime(poll(), () => `such status: ${JSON.stringify(last)}`);
+    return poll(() => `such status: ${JSON.stringify(last)}`, async () => {
+      last = await this.status(options);
+      return (test(last) || this.#isOver) && last;
+    });
   }
 
   /** Runs an operator's command. */

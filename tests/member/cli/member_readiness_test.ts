@@ -1,12 +1,12 @@
 /** What operators see of a member's start and end. */
 
 import assert from "node:assert/strict";
-import { setImmediate } from "node:timers/promises";
 import type { Program } from "../../cli/processes.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { inTime, poll } from "../../waiter.ts";
 
 /** A member, and a connection to it in place of its program. */
 class Member implements AsyncDisposable {
@@ -24,11 +24,11 @@ class Member implements AsyncDisposable {
       XDG_STATE_HOME: `${folder}`,
       ...env,
     });
-    for (;;) {
-      await setImmediate();
-      const connection = await Deno.connect({ transport: "unix", path }).catch(() => null);
-      if (connection !== null) return new Member(command, connection);
-    }
+    const connection = await poll(
+      `socket at ${path}`,
+      () => Deno.connect({ transport: "unix", path }).catch(() => null),
+    );
+    return new Member(command, connection);
   }
 
   private constructor(command: Program, connection: Deno.UnixConn) {
@@ -42,7 +42,7 @@ class Member implements AsyncDisposable {
       const end = this.#read.indexOf("\n");
       if (end === -1) {
         const bytes = new Uint8Array(4096);
-        const length = await this.#connection.read(bytes);
+        const length = await inTime(this.#connection.read(bytes), `event "${type}"`);
         assert.ok(length !== null, `it has ended without ${type}`);
         this.#read += new TextDecoder().decode(bytes.subarray(0, length));
         continue;
@@ -79,7 +79,8 @@ testWith("Unix sockets")(
     const notified: string[] = [];
     const untilNotified = async (beginning: string) => {
       while (!notified.at(-1)?.startsWith(beginning)) {
-        notified.push(new TextDecoder().decode((await systemd.receive())[0]));
+        const [bytes] = await inTime(systemd.receive(), `${beginning} after ${notified}`);
+        notified.push(new TextDecoder().decode(bytes));
       }
     };
     const address = `127.0.0.1:${freePort()}`;

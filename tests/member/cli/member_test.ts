@@ -5,7 +5,7 @@ import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-import { BOUND_MS } from "../../waiter.ts";
+import { inTime, poll } from "../../waiter.ts";
 
 testWith("Unix sockets")(
   "a program may send final messages after its member was asked to stop",
@@ -15,19 +15,18 @@ testWith("Unix sockets")(
     const at = String((await manager.event("listening")).address);
     const path = `${folder}/socket`;
     await using member = startHere(["member", "--manager", at, "--group", "g", "--socket", path]);
-    let program: Deno.UnixConn | null = null;
-    while (program === null) {
-      await setImmediate();
-      program = await Deno.connect({ transport: "unix", path }).catch(() => null);
-    }
+    const program = await poll(
+      `socket at ${path}`,
+      () => Deno.connect({ transport: "unix", path }).catch(() => null),
+    );
     const pieces = program.readable.values();
     let read = "";
     const readOn = async () => {
-      const { value } = await pieces.next();
+      const { value } = await inTime(pieces.next(), `output after ${read}`);
       read += new TextDecoder().decode(value);
       return value !== undefined;
     };
-    while (!read.includes('"view"')) await readOn();
+    while (!read.includes('"view"')) assert.ok(await readOn(), `It ended without a view: ${read}`);
     member.kill("SIGTERM");
     await setImmediate();
     const lines = '{"multicast":"my lock is free"}\n{"leave":true}\n';
@@ -45,22 +44,18 @@ testWith("Unix sockets")(
     const at = String((await manager.event("listening")).address);
     const port = freePort();
     using folder = new TemporaryFolder();
-    const words = ["--listen", `127.0.0.1:${port}`, "--socket", `${folder}/socket`];
+    const path = `${folder}/socket`;
+    const words = ["--listen", `127.0.0.1:${port}`, "--socket", path];
     await using _member = startHere(["member", "--manager", at, "--group", "g", ...words]);
-    let program: Deno.UnixConn | null = null;
-    while (program === null) {
-      await setImmediate();
-      program = await Deno.connect({ transport: "unix", path: `${folder}/socket` }).catch(() =>
-        null
-      );
-    }
-    await program.read(new Uint8Array(1)); // Its first event says that it listens.
+    const program = await poll(
+      `socket at ${path}`,
+      () => Deno.connect({ transport: "unix", path }).catch(() => null),
+    );
+    await inTime(program.read(new Uint8Array(1)), "event"); // Its first event says that it listens.
     const socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
-    const timer = setTimeout(() => socket.close(), BOUND_MS);
     const probe = encodeProbe("7", 108_952, 8952);
     await socket.send(probe, { transport: "udp", hostname: "127.0.0.1", port });
-    const [answer] = await socket.receive(new Uint8Array(65_536));
-    clearTimeout(timer);
+    const [answer] = await inTime(socket.receive(new Uint8Array(65_536)), "echo");
     socket.close();
     program.close();
     assert.deepEqual(decodeProbe(answer), { isReply: true, checkId: "7", probeNumber: 108_952 });

@@ -7,6 +7,7 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { ProgramFolder } from "../../app/cli/program_folder.ts";
 import { ioTest } from "../../permissions.ts";
+import { inTime } from "../../waiter.ts";
 import {
   isInstalled,
   type Language,
@@ -79,6 +80,10 @@ export class MockMember implements AsyncDisposable {
   }
 
   async read(): Promise<Record<string, unknown>> {
+    return await inTime(this.#readLine(), "line from the replica");
+  }
+
+  async #readLine(): Promise<Record<string, unknown>> {
     return JSON.parse((await this.#lines.next()).value);
   }
 
@@ -126,14 +131,17 @@ export class MockMember implements AsyncDisposable {
 
   /** Resolves when the replica has asked to leave, or has closed its output. */
   async untilLeaving(): Promise<void> {
-    const { value = '{"leave":true}' } = await this.#lines.next();
+    const { value = '{"leave":true}' } = await inTime(this.#lines.next(), "request to leave");
     assert.deepEqual(JSON.parse(value), { leave: true });
   }
 
   /** Asserts that the replica ends its member instead of giving a snapshot, and says why. */
   async assertEnded(...reasons: RegExp[]): Promise<void> {
     this.send({ event: "snapshot-wanted", file: this.file, position: this.#position });
-    assert.equal(await this.read().catch(() => "ended"), "ended");
+    assert.equal(
+      await inTime(this.#readLine().catch(() => "ended"), "end of the replica"),
+      "ended",
+    );
     for (const reason of reasons) await this.replica.complaint(reason);
   }
 

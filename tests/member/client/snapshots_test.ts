@@ -9,6 +9,7 @@ import { type GroupEvent, type GroupOptions, joinGroup } from "mpcomm";
 import { writeExecutable } from "../../executable_file.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { inTime } from "../../waiter.ts";
 import { envelope } from "./mock_member.ts";
 
 /** Asks for two snapshots, and delivers each answer's length. */
@@ -100,7 +101,7 @@ exit 1
     const loop = (async () => {
       for await (const _event of group) if (seen.push(group.isReady) === 4) hasSeenAll.resolve();
     })();
-    await hasSeenAll.promise;
+    await inTime(hasSeenAll.promise, "fourth event");
     assert.deepEqual(seen, [false, true, false, true]);
     const message = "1 message is lost";
     await Promise.all([loop, group.leave()].map((each) => assert.rejects(each, { message })));
@@ -172,7 +173,7 @@ echo '{"event":"left"}'
     snapshot: () => 0,
     restore() {},
   });
-  await isApplying.promise;
+  await inTime(isApplying.promise, "call of apply");
   const outcomes = Promise.all([group.call("add", { id: "x" }), group.leave()]);
   result.resolve(1);
   assert.deepEqual(await outcomes, [1, undefined]);

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { connect } from "node:net";
-import { setImmediate } from "node:timers/promises";
 import { text } from "node:stream/consumers";
 import { openStreams } from "../../../src/member/host/program_streams.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { poll } from "../../waiter.ts";
 
 testWith("Unix sockets")(
   "a program at a Unix socket keeps reading after closing its output",
@@ -62,11 +62,10 @@ testWith("Unix sockets")(
     await new Deno.Command(Deno.execPath(), { args: ["eval", code] }).output();
     assert.ok(existsSync(path));
     const opening = openStreams(path, signal);
-    let program: Deno.UnixConn | null = null;
-    while (program === null) {
-      await setImmediate();
-      program = await Deno.connect({ transport: "unix", path }).catch(() => null);
-    }
+    const program = await poll(
+      `socket at ${path}`,
+      () => Deno.connect({ transport: "unix", path }).catch(() => null),
+    );
     program.close();
     (await opening)!.output.destroy();
 

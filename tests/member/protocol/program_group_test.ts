@@ -1,6 +1,7 @@
 /** Programs in virtual time, controlled by the tests. */
 
 import assert from "node:assert/strict";
+import { stepUntil } from "../../bounded_loops.ts";
 import { areTogether, begin } from "./scenes.ts";
 import { VirtualPrograms } from "./virtual_programs.ts";
 
@@ -110,10 +111,10 @@ Deno.test("an abandoned member's stats show it in no group", () => {
 Deno.test("a joiner is asked for a snapshot if its log is too long for it to send", () => {
   const world = new VirtualPrograms({ names: ["a", "b"] }, { logBytes: 100 });
   const [a, b] = begin(world, "a", "b");
-  while (!a.group.needsSnapshot) {
+  stepUntil(() => a.group.needsSnapshot, () => {
     (b.group.needsSnapshot ? a : b).say("something");
     world.run(5);
-  }
+  });
   world.kill(b);
   const joiner = world.start("b");
   assert.ok(world.runUntil(() => areTogether(a, joiner)));
@@ -142,10 +143,10 @@ Deno.test("a program with a malformed snapshot is asked again, but not immediate
 Deno.test("a program's messages are sent although it has exited without a snapshot", () => {
   const world = new VirtualPrograms({ names: ["a", "b"] }, { logBytes: 100 });
   const [a, b] = begin(world, "a", "b");
-  while (!a.group.needsSnapshot) {
+  stepUntil(() => a.group.needsSnapshot, () => {
     (b.group.needsSnapshot ? a : b).say("something");
     world.run(5);
-  }
+  });
   a.say("the last word");
   a.group.expectNoSnapshot();
   a.leave();

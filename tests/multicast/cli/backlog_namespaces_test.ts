@@ -5,13 +5,12 @@
  */
 
 import assert from "node:assert/strict";
-import { pause } from "../../../src/os/pause.ts";
 import { type Machine, Machines, whyNoNamespaces } from "../../cli/network_namespaces.ts";
 import { Programs } from "../../cli/nodes.ts";
 import { assertClean, type RunningProcess, runsOf, runToEnd } from "../../cli/processes.ts";
 import { send, untilView } from "../../member/cli/member_processes.ts";
 import { canRun, testWith } from "../../requirements.ts";
-import { BOUND_MS } from "../../waiter.ts";
+import { BOUND_MS, poll } from "../../waiter.ts";
 
 const hasTools = await whyNoNamespaces() === null && canRun("nft", "--version");
 const firewallTest = testWith("network namespaces and nft", hasTools);
@@ -159,12 +158,9 @@ async function runMembers(faults: readonly Fault[], { isDurable = false } = {}):
   const viewCounts = countViews();
 
   const loading = new AbortController();
-  const untilFallback = async () => {
-    while (!await hasFallenBack()) await pause(100);
-  };
   const [sentCounts] = await Promise.all([
     Promise.all(members.map((member, i) => load(member, NAMES[i], loading.signal))),
-    untilFallback().finally(() => loading.abort()),
+    poll("fallback", hasFallenBack, 100).finally(() => loading.abort()),
   ]);
   const total = sentCounts.reduce((sum, count) => sum + count);
   await Promise.all(members.map((member) => member.count("deliver", total)));

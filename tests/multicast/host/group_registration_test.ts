@@ -17,12 +17,11 @@ import { isProvenDead } from "../../../src/multicast/protocol/discovery/death_pr
 import type { GroupList } from "../../../src/multicast/protocol/discovery/group_list.ts";
 import { externalHosts } from "../../../src/net/own_addresses.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
-import { pause } from "../../../src/os/pause.ts";
 import { ownIdentity } from "../../../src/os/process_identity.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
-import { BOUND_MS } from "../../waiter.ts";
+import { BOUND_MS, inTime, poll } from "../../waiter.ts";
 
 const LOOPBACK: Address = { host: "127.0.0.1", port: 0 };
 
@@ -81,9 +80,7 @@ async function register(manager: Address, name: string, id: number, more?: Parti
 async function untilLost(manager: Address, ids: readonly number[]): Promise<void> {
   const lost = async () =>
     (await fetchMemberList(manager, { group: "g" })).lost.map(({ id }) => id);
-  const endsAt = performance.now() + BOUND_MS;
-  while (String(await lost()) !== String(ids) && performance.now() < endsAt) await pause(5);
-  assert.deepEqual(await lost(), ids);
+  await poll(`list with ${ids} as lost`, async () => String(await lost()) === String(ids), 5);
 }
 
 /** The identity of an earlier process with this one's PID. */
@@ -130,7 +127,7 @@ ioTest("a replaced member keeps reporting, and deregisters when it exits", async
     onWarning: (line) => line.includes("in place of") && replaced.resolve(),
   });
   await register(manager.address, "a", 2);
-  await replaced.promise;
+  await inTime(replaced.promise, "replacement");
   a.reportView(viewOf(2, { a: 1, b: 3 }));
   await untilLost(manager.address, [1, 3]);
   assert.ok((await a.read()).contacts.every(({ isSuperseded }) => !isSuperseded), "not to itself");
@@ -234,7 +231,10 @@ ioTest("the first member of a view polls the list even when it isn't seeking", a
   await using manager = await listen();
   await using a = await open(manager.address, "a", 1, { title: undefined });
   const group = { isSearching: false, members: viewOf(2, { a: 1, b: 2 }).members };
-  const list = await new Promise<GroupList>((resolve) => a.watch(group, resolve));
+  const list = await inTime(
+    new Promise<GroupList>((resolve) => a.watch(group, resolve)),
+    "list of the group",
+  );
   assert.deepEqual(list.contacts, [{ name: "a", ...udpOf(1) }]);
 });
 
@@ -251,7 +251,7 @@ ioTest("a member of a group of programs waits for its manager, with one warning"
     warned.resolve();
   };
   const opening = open(address, "a", 1, { signal, onWarning });
-  await warned.promise;
+  await inTime(warned.promise, "warning");
   await using manager = await listen({}, address);
   await using _a = await opening;
   assert.equal(manager.members().length, 1);

@@ -7,7 +7,7 @@ import { type ConnectionHandler, TcpServer } from "../../../src/net/tcp_server.t
 import { ownIdentity, type ProcessIdentity } from "../../../src/os/process_identity.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { Waiter } from "../../waiter.ts";
+import { inTime, Waiter } from "../../waiter.ts";
 
 const GROUP = 5;
 const SELF: Member = { id: 0, incarnation: 0, name: "a", host: "127.0.0.1", port: 1 };
@@ -138,7 +138,7 @@ for (const [what, identityOf] of Object.entries(UNPROVEN)) {
         answered.resolve();
         await connection.receive();
       });
-      await answered.promise;
+      await inTime(answered.promise, "answer");
       await proxy.close();
       await watcher.untilSuspected(round);
     }

@@ -11,10 +11,9 @@ import { encodeViewMessage } from "../../../src/multicast/wire/view_messages.ts"
 import { Authenticator } from "../../../src/net/authenticator.ts";
 import { createGroupCipher } from "../../../src/net/encrypted_stream.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
-import { pause } from "../../../src/os/pause.ts";
 import { freePort, freePorts } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { BOUND_MS, Waiter } from "../../waiter.ts";
+import { inTime, poll, Waiter } from "../../waiter.ts";
 import { dataFrame, datagramsOf, RUN, text } from "../wire/datagram_fixture.ts";
 
 const HOST = "127.0.0.1";
@@ -125,9 +124,7 @@ async function stateAfter(
   state: ConnectionState,
   connection: Pick<Connection, "state">,
 ): Promise<ConnectionState> {
-  for (const end = performance.now() + BOUND_MS; connection.state === state; await pause(1)) {
-    assert.ok(performance.now() < end, `it is still ${state}`);
-  }
+  await poll(`state after ${state}`, () => connection.state !== state, 1);
   return connection.state;
 }
 
@@ -292,7 +289,7 @@ ioTest("an exception in the protocol is uncaught, as it is for a datagram", asyn
   receiver.bug = new Error("a broken invariant");
   assert.equal(await open(sender), "open");
   sender.tcp.multicast(frameOf(0, [text("any")]));
-  assert.equal(await uncaught.promise, receiver.bug);
+  assert.equal(await inTime(uncaught.promise, "uncaught error"), receiver.bug);
 });
 
 ioTest("opening again replaces only the connections that are closed", async () => {

@@ -11,6 +11,7 @@ import type { Run } from "../../../src/history/run.ts";
 import { checkRun, promised } from "../../../src/multicast/checkers/check_run.ts";
 import { Frame } from "../../../src/multicast/protocol/frame.ts";
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
+import { LivelockDetector } from "../../bounded_loops.ts";
 import { type MemberWorld, RecordedMember } from "./recorded_member.ts";
 
 /** The network's treatment of one datagram: the delays of its copies. */
@@ -90,7 +91,9 @@ export class VirtualGroup implements MemberWorld {
   /** Runs until `condition` holds. Returns false if `limitMs` of virtual time pass first. */
   runUntil(condition: () => boolean, limitMs: Millis): boolean {
     const end = this.now + limitMs;
+    const livelock = new LivelockDetector();
     for (;;) {
+      livelock.turn(this.now);
       for (const member of this.members) this.#tick(member);
       this.#checkComplete();
       if (condition()) return true;

@@ -8,6 +8,7 @@
 import { assert } from "../../../src/base/assert.ts";
 import type { Millis, ProcessId } from "../../../src/base/process.ts";
 import type { Run } from "../../../src/history/run.ts";
+import { LivelockDetector } from "../../bounded_loops.ts";
 import type { GroupSettings, MemberWorld } from "../protocol/recorded_member.ts";
 import { describeDatagram } from "./describe.ts";
 import { Member } from "./member.ts";
@@ -168,7 +169,9 @@ export class World implements MemberWorld {
   /** Runs events until `end`, or until `done`. Returns the time of the next event. */
   #runEvents(end: Millis, arrivalOf: (datagram: Datagram) => Millis, done: () => boolean): Millis {
     this.endTurn(this.members);
+    const livelock = new LivelockDetector();
     for (;;) {
+      livelock.turn(this.now);
       const arrivals = this.inFlight.filter((datagram) => this.#canArrive(datagram));
       const next = Math.min(...arrivals.map(arrivalOf), ...this.#deadlines());
       if (done() || next > end) return next;

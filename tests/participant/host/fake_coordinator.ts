@@ -10,6 +10,7 @@ import {
   decodeDeliveryReply,
   type DeliveryReply,
 } from "../../../src/persistent/wire/persistent_messages.ts";
+import { inTime } from "../../waiter.ts";
 
 /** No reply, although the connection stays open. */
 export const SILENCE = Symbol("silence");
@@ -84,7 +85,7 @@ export class FakeLink implements Disposable {
 
   /** Returns the participant's next message, or null if it has closed the connection. */
   async hear(): Promise<DeliveryReply | null> {
-    const message = await this.connection.receive();
+    const message = await inTime(this.connection.receive(), "message from the participant");
     return message === undefined ? null : decodeDeliveryReply(message);
   }
 

@@ -4,6 +4,7 @@ import type { Message } from "../../../src/persistent/protocol/messages.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { inTime } from "../../waiter.ts";
 
 const STORE = "store-5";
 
@@ -94,7 +95,7 @@ ioTest("messages aren't acknowledged until they can be written at the log's path
   Deno.renameSync(`${folder}/mount`, `${folder}/gone`);
   log.append([message(2)]);
   assert.match(
-    await warning.promise,
+    await inTime(warning.promise, "warning"),
     /^Cannot write .*: no such file or folder; the coordinator keeps/,
   );
   assert.deepEqual(reported, [1]);

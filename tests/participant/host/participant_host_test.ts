@@ -10,6 +10,7 @@ import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { inTime } from "../../waiter.ts";
 import { FakeCoordinator, FakeLink, ok } from "./fake_coordinator.ts";
 
 /** A participant, and a coordinator that the test controls. */
@@ -280,7 +281,7 @@ ioTest(
     });
     await stage.host.register();
     const { port } = stage.session.address;
-    await changed.promise;
+    await inTime(changed.promise, "change of state");
     assert.deepEqual([stage.host.state, asked], ["unregistered", 2]);
     assert.deepEqual(warnings, [
       `the coordinator can't connect to 127.0.0.1:${port}, so no messages arrive: open a TCP port to ` +
@@ -301,7 +302,7 @@ for (const acceptsMove of [true, undefined]) {
     }, { disconnectedPollMs: 20, listen: { host: "0.0.0.0", port: 0 } });
     await stage.host.register();
     const { address, session } = stage.session;
-    await askedTwice.promise;
+    await inTime(askedTwice.promise, "second request");
     const move = stage.coordinator.requests.find((request) => request.type === "move");
     assert.deepEqual(move && [move.session, move.address], acceptsMove && [session, address]);
     assert.equal(stage.host.state, "online");
@@ -326,7 +327,7 @@ ioTest(
     );
     await stage.host.register();
     await stage.host.status();
-    assert.deepEqual(await back.promise, { ok: true, seq: 0 });
+    assert.deepEqual(await inTime(back.promise, "reconnection"), { ok: true, seq: 0 });
   },
 );
 
@@ -363,7 +364,7 @@ ioTest("a coordinator that promises heartbeats and sends none times out", async 
   const opened = await link.hear();
   assert.ok(opened?.type === "opened" && opened.watches);
   link.say({ type: "alive" });
-  assert.equal(await gone.promise, "silent for 0.1 s");
+  assert.equal(await inTime(gone.promise, "lost connection"), "silent for 0.1 s");
   // An earlier version promises nothing.
   using old = await stage.link();
   const reply = await old.hear();

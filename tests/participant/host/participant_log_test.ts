@@ -13,6 +13,7 @@ import { MAX_EPOCH_ID_LENGTH, MAX_EPOCHS } from "../../../src/persistent/protoco
 import { ANY_CHARACTER } from "../../any_character.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { inTime } from "../../waiter.ts";
 import { formatMessageLine } from "./message_line.ts";
 
 const STORE = "store-1";
@@ -391,7 +392,7 @@ testLog("after a batch is abandoned, no later one is written", async (path) => {
   Deno.renameSync(path, `${path}.moved`);
   Deno.mkdirSync(path);
   log.append([message(2)]);
-  await failed.promise;
+  await inTime(failed.promise, "failure");
   log.append([message(3)]);
   Deno.removeSync(path);
   Deno.renameSync(`${path}.moved`, path);

@@ -16,6 +16,7 @@ import {
   journalChunks,
   JournalTransfer,
 } from "../../../src/peer/host/journal_transfer.ts";
+import { Waiter } from "../../waiter.ts";
 
 const limits = { processes: 3, maxEvents: 1_000_000 };
 
@@ -179,22 +180,21 @@ class Receiver {
   readonly lengths: number[] = [];
   /** Resolves the promises of what has been sent. */
   readonly accept: ((ok: boolean) => void)[] = [];
-  #sent = Promise.withResolvers<void>();
+  readonly #changed = new Waiter(() => `So far: ${this.lengths}`);
 
   send(part: LogReply | ViewInstalled): Promise<boolean> {
     // A copy, as a connection makes one: the journal may grow afterwards.
     if (part.type === "log") appendChunk(this.journal, structuredClone(part), limits);
     else appendView(this.journal, part, limits);
     this.lengths.push(this.journal.length);
-    this.#sent.resolve();
-    this.#sent = Promise.withResolvers();
+    this.#changed.notify();
     const { promise, resolve } = Promise.withResolvers<boolean>();
     this.accept.push(resolve);
     return promise;
   }
 
   async untilSent(count: number): Promise<void> {
-    while (this.lengths.length < count) await this.#sent.promise;
+    await this.#changed.until(`chunk ${count}`, () => this.lengths.length >= count);
   }
 }
 

@@ -16,7 +16,7 @@ import { connectTcp } from "../../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
 import { appendChunk, appendView } from "../../../src/peer/host/journal_transfer.ts";
 import { freePorts } from "../../free_ports.ts";
-import { Waiter } from "../../waiter.ts";
+import { inTime, Waiter } from "../../waiter.ts";
 
 const LIMITS = { processes: 200, maxEvents: 10_000_000 };
 
@@ -58,7 +58,7 @@ export class PeerProcess {
     const child = new Deno.Command(Deno.execPath(), { args, stdout: "piped", stdin: "null" })
       .spawn();
     const reader = child.stdout.getReader();
-    assert.ok(!(await reader.read()).done, "the process is ready");
+    assert.ok(!(await inTime(reader.read(), `start of peer ${name}`)).done, "the process is ready");
     void reader.cancel();
     const connection = await connectTcp("peer", { host: "127.0.0.1", port: controlPort! });
     const udp = { host: "127.0.0.1", port: port! };

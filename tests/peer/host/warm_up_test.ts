@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { setImmediate } from "node:timers";
 import { cipherFromSecretLine, newSecret } from "../../../src/net/secret_file.ts";
 import { warmUp } from "../../../src/peer/host/warm_up.ts";
 import { ioTest } from "../../permissions.ts";
+import { poll } from "../../waiter.ts";
 
 const OPEN_GROUP = { cipher: null, socketOptions: {} } as const;
 const AMPLE_MS = 600_000;
@@ -56,7 +56,7 @@ ioTest("the warm-up ends early when it is aborted, or when its time is up", asyn
   assert.equal(await warmUp(OPEN_GROUP, AbortSignal.abort(), AMPLE_MS), false);
   const controller = new AbortController();
   const running = warmUp(OPEN_GROUP, controller.signal, AMPLE_MS);
-  while (sockets.open.size < 3) await new Promise((resolve) => setImmediate(resolve));
+  await poll("third socket", () => sockets.open.size >= 3);
   controller.abort();
   assert.equal(await running, false);
   assert.equal(await warmUp(OPEN_GROUP, NEVER, 0), false);

@@ -14,7 +14,7 @@ import { ask, Programs } from "../../cli/nodes.ts";
 import { type PrintedEvent, type Program, RunningProcess } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
-import { BOUND_MS } from "../../waiter.ts";
+import { BOUND_MS, poll } from "../../waiter.ts";
 
 /** A line of a participant's log. */
 export interface LoggedMessage {
@@ -156,11 +156,11 @@ export class PersistentGroup extends Programs {
    * first wait for the participants' output.
    */
   async settled(holds: (status: CoordinatorStatus) => boolean): Promise<CoordinatorStatus> {
-    for (const end = performance.now() + BOUND_MS;;) {
-      const status = await this.status();
-      if (holds(status)) return status;
-      assert.ok(performance.now() < end, `in the end it is still ${JSON.stringify(status)}`);
-    }
+    let status: CoordinatorStatus | undefined;
+    return await poll(
+      () => `such status: ${JSON.stringify(status)}`,
+      async () => holds(status = await this.status()) && status,
+    );
   }
 
   /** Resolves when all these have acknowledged everything. */

@@ -12,6 +12,7 @@ import {
   SILENCE,
 } from "../../participant/host/fake_coordinator.ts";
 import { ioTest } from "../../permissions.ts";
+import { inTime } from "../../waiter.ts";
 import { PersistentGroup } from "../cli/persistent_group.ts";
 
 const BUSY: Answerer = (request, number) => number === 1 ? null : ok(request, number);
@@ -46,7 +47,7 @@ ioTest("a request waits for a coordinator that comes back", async () => {
     onWarning: () => started.resolve(FakeCoordinator.start((request) => ok(request), address.port)),
   });
   assert.equal(reply.type, "ok");
-  await (await started.promise)[Symbol.asyncDispose]();
+  await (await inTime(started.promise, "started server"))[Symbol.asyncDispose]();
 });
 
 ioTest("a request times out, and a signal cancels it earlier", async () => {
@@ -311,7 +312,7 @@ ioTest(
       stream.send(msend("x")),
       /^Error: No coordinator at [^ ]+ \([^)]*\)$/,
     );
-    assert.equal(await cause.promise, reason);
+    assert.equal(await inTime(cause.promise, "cause of the failure"), reason);
     await coordinator[Symbol.asyncDispose]();
     await sent;
     await stream.close();

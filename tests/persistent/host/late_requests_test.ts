@@ -12,6 +12,7 @@ import { CoordinatorClient } from "../../../src/persistent/host/coordinator_clie
 import type { Reply, Request } from "../../../src/persistent/protocol/messages.ts";
 import { FakeCoordinator, ok, SILENCE } from "../../participant/host/fake_coordinator.ts";
 import { ioTest } from "../../permissions.ts";
+import { inTime } from "../../waiter.ts";
 
 function msend(text: string): Request {
   return { type: "msend", request: text, id: "ben", payload: new TextEncoder().encode(text) };
@@ -59,7 +60,7 @@ for (
     await requests.send(msend("before"), undefined);
 
     const givenUp = assert.rejects(requests.send(late, 300));
-    const request = await held.promise;
+    const request = await inTime(held.promise, "held request");
     if (late.type === "msend") requests.cancel();
     await givenUp;
     assert.equal((await requests.send(msend("second"), undefined)).type, "ok");

@@ -9,6 +9,7 @@ import {
   decodeDeliveryMessage,
   type DeliveryMessage,
 } from "../../../src/persistent/wire/persistent_messages.ts";
+import { inTime } from "../../waiter.ts";
 
 /** A session with an outbound address. */
 export class OutboundMember {
@@ -46,7 +47,7 @@ export class OutboundMember {
 
 /** Returns the coordinator's next message, or null if it has closed the connection. */
 export async function hear(connection: TcpConnection): Promise<DeliveryMessage | null> {
-  const message = await connection.receive();
+  const message = await inTime(connection.receive(), "message from the coordinator");
   return message === undefined ? null : decodeDeliveryMessage(message);
 }
 

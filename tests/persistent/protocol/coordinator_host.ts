@@ -15,6 +15,7 @@ import type {
   Request,
 } from "../../../src/persistent/protocol/messages.ts";
 import type { Timeline } from "../../../src/persistent/protocol/store_history.ts";
+import { LivelockDetector } from "../../bounded_loops.ts";
 
 /** A request without what the host fills in. */
 export type Ask = {
@@ -172,7 +173,9 @@ export class CoordinatorHost implements CoordinatorOutbox {
   /** Moves the clock, with all deadlines on the way. */
   wait(ms: number): void {
     const end = this.now + ms;
+    const livelock = new LivelockDetector();
     while (this.coordinator.deadline <= end) {
+      livelock.turn(this.now);
       this.now = this.coordinator.deadline;
       this.coordinator.tick(this.now);
       this.endTurn();

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import type { CoordinatorOptions } from "../../../src/persistent/protocol/coordinator.ts";
 import { MAX_MEMBERS } from "../../../src/persistent/protocol/messages.ts";
+import { stepUntil } from "../../bounded_loops.ts";
 import { CoordinatorHost, reasonOf } from "./coordinator_host.ts";
 
 /** A coordinator with A online, and A's delivery connection. */
@@ -288,7 +289,7 @@ Deno.test("a failed connection is retried with a backoff of up to two seconds", 
   for (let i = 0; i < 9; i++) {
     host.fail("A");
     const known = host.attempts.length;
-    while (host.attempts.length === known) host.wait(10);
+    stepUntil(() => host.attempts.length !== known, () => host.wait(10));
     times.push(host.now - begin);
   }
   const pauses = times.map((time, i) => time - (times[i - 1] ?? 0));

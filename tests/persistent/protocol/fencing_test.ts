@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { ConnectionFence } from "../../../src/persistent/protocol/fencing.ts";
 import type { Request } from "../../../src/persistent/protocol/messages.ts";
 import { RequestPipeline } from "../../../src/persistent/protocol/request_pipeline.ts";
+import { stepUntil } from "../../bounded_loops.ts";
 import { Group } from "./group.ts";
 
 const address = { host: "ben", port: 1 };
@@ -106,7 +107,7 @@ for (const [name, fault] of Object.entries(STORE_FAULTS)) {
     group.handle(second);
 
     pipeline.startConnection(); // Neither reply has arrived.
-    while (pipeline.pendingCount > 0) exchange();
+    stepUntil(() => pipeline.pendingCount === 0, () => exchange());
     group.wait(100);
     assert.deepEqual(ben.lines, ["first", "second"]);
   });

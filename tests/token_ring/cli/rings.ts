@@ -5,6 +5,7 @@ import { Nodes } from "../../cli/nodes.ts";
 import { type Ending, type Program, type RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { testWith } from "../../requirements.ts";
+import { poll } from "../../waiter.ts";
 
 /** The default lease in tests, longer than any stall of a busy machine. */
 const LEASE = "60s";
@@ -81,11 +82,11 @@ export class Ring extends Nodes {
    * Resolves when a request is waiting at a node. No event reports that, so this polls the status.
    */
   async untilWaiting(name: string): Promise<void> {
-    for (;;) {
+    await poll(`waiting request at ${name}`, async () => {
       const { code, events, stderr } = await runHere(this.words(name, "status", "--json"));
       assert.equal(code, 0, stderr);
-      if (Number(events[0]?.waiting) > 0) return;
-    }
+      return Number(events[0]?.waiting) > 0;
+    });
   }
 
   #lockWords(name: string, options: readonly string[], command: readonly string[]): string[] {

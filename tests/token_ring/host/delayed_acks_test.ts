@@ -1,14 +1,15 @@
 import assert from "node:assert/strict";
 import { ackDelayMs, DelayedAcks } from "../../../src/token_ring/host/delayed_acks.ts";
 import type { TokenAck } from "../../../src/token_ring/protocol/messages.ts";
+import { Waiter } from "../../waiter.ts";
 
 /** Delayed acks, and the ones that were sent. */
 class Acks implements Disposable {
   readonly sent: string[] = [];
-  #wake: () => void = () => {};
+  readonly #changed = new Waiter(() => `So far: ${this.sent}`);
   readonly acks = new DelayedAcks((to, { sequence }) => {
     this.sent.push(`${sequence} to ${to}`);
-    this.#wake();
+    this.#changed.notify();
   });
 
   /** Receives a token from `to`. */
@@ -19,7 +20,7 @@ class Acks implements Disposable {
 
   /** Resolves when the sent acks satisfy the condition. */
   async until(test: () => boolean): Promise<void> {
-    while (!test()) await new Promise<void>((resolve) => this.#wake = resolve);
+    await this.#changed.until(String(test), test);
   }
 
   [Symbol.dispose](): void {

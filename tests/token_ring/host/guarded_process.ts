@@ -12,7 +12,7 @@ import {
   GuardedCommand,
 } from "../../../src/token_ring/host/guard/guarded_command.ts";
 import { writeExecutable } from "../../executable_file.ts";
-import { Waiter } from "../../waiter.ts";
+import { inTime, Waiter } from "../../waiter.ts";
 import type { Plan } from "./guarded_command_fixture.ts";
 
 /** Prepended to each script: opens the witness as descriptor 9. */
@@ -191,7 +191,7 @@ export class GuardedProcess implements AsyncDisposable {
 
   /** Waits for the process, and for all that it leaves behind. */
   async end(): Promise<GuardedEnding> {
-    const { code } = await this.#child.status;
+    const { code } = await inTime(this.#child.status, () => `exit after ${this.stdout.text}`);
     const stdout = await this.stdout.end();
     const ended = /\{"event":"ended".*\}/.exec(stdout)?.[0] ?? "null";
     return { code, stdout, ended: JSON.parse(ended) };

@@ -11,6 +11,7 @@ import {
 import { freePort, freePorts } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { inTime } from "../../waiter.ts";
 
 /** A ring of one. */
 class SingleNodeRing extends TemporaryFolder {
@@ -73,7 +74,7 @@ ioTest(
     const old = await openOld(ring.port);
     const opening = ring.open();
     assert.match(
-      await ring.warned.promise,
+      await inTime(ring.warned.promise, "warning"),
       /is using the address of a: this node takes part as soon/,
     );
     await old.close();
@@ -88,7 +89,7 @@ ioTest("it can be stopped while it waits", async () => {
   const old = await openOld(ring.port);
   const stop = new AbortController();
   const opening = ring.open(stop.signal);
-  await ring.warned.promise;
+  await inTime(ring.warned.promise, "warning");
   stop.abort();
   assert.equal(await opening, null);
   await old.close();
@@ -118,9 +119,9 @@ ioTest(
       lost: lost.resolve,
       refused: lost.resolve,
     });
-    await granted.promise;
+    await inTime(granted.promise, "grant");
     const leaving = first!.leave();
-    assert.equal(await lost.promise, "the node is stopping");
+    assert.equal(await inTime(lost.promise, "loss of the lock"), "the node is stopping");
     const second = await ring.open();
     await leaving;
     await handle.unlock();
@@ -151,7 +152,7 @@ ioTest("a node that is leaving can be asked until its address is free", async ()
   const first = await open(0);
   const second = await open(1);
   first.start();
-  await together.promise;
+  await inTime(together.promise, "complete ring");
   await second.close();
   // The node gives up its address only once it has been asked, however slow this machine is.
   const asked = Promise.withResolvers<void>();
@@ -180,7 +181,7 @@ ioTest("a waiting lock hands over the address and may ask again", async () => {
     refused: lost.resolve,
   });
   const node = await ring.open();
-  assert.equal(await lost.promise, "the node is stopping");
+  assert.equal(await inTime(lost.promise, "loss of the lock"), "the node is stopping");
   await node!.leave();
 });
 
@@ -197,9 +198,9 @@ ioTest("a lock in use keeps the node's address until it is released", async () =
     lost: assert.fail,
     refused: assert.fail,
   });
-  await granted.promise;
+  await inTime(granted.promise, "grant");
   const opening = ring.open();
-  await ring.warned.promise;
+  await inTime(ring.warned.promise, "warning");
   await handle.unlock();
   const node = await opening;
   assert.equal(node!.status.isTemporary, false);

@@ -5,6 +5,7 @@ import { RingTokenLink } from "../../../src/token_ring/host/ring_token_link.ts";
 import type { TokenMessage } from "../../../src/token_ring/protocol/messages.ts";
 import { RingDatagramCodec } from "../../../src/token_ring/wire/ring_datagrams.ts";
 import { ioTest } from "../../permissions.ts";
+import { Waiter } from "../../waiter.ts";
 
 const GROUP = 77;
 
@@ -53,7 +54,7 @@ class Successors implements AsyncDisposable {
   readonly clock = new StoppedClock();
   readonly link: RingTokenLink;
   readonly #servers: TcpServer[];
-  #wake: () => void = () => {};
+  readonly #changed = new Waiter(() => `So far: ${this.heard}`);
 
   private constructor(servers: TcpServer[]) {
     this.#servers = servers;
@@ -83,7 +84,7 @@ class Successors implements AsyncDisposable {
 
   notify(what: string): void {
     this.heard.push(what);
-    this.#wake();
+    this.#changed.notify();
   }
 
   /** How often this was heard. */
@@ -93,7 +94,7 @@ class Successors implements AsyncDisposable {
 
   /** Resolves when this was heard, so many times. */
   async hears(what: string, times = 1): Promise<void> {
-    while (this.count(what) < times) await new Promise<void>((done) => this.#wake = done);
+    await this.#changed.until(what, () => this.count(what) >= times);
   }
 
   /**

@@ -14,6 +14,7 @@ import { recordDeletion } from "../../../../src/persistent/protocol/store_histor
 import { ioTest } from "../../../permissions.ts";
 import { testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
+import { poll } from "../../../waiter.ts";
 import { copyReleasedStore } from "../repair/damaged_stores.ts";
 
 /** Runs a test with the paths of two stores that don't exist yet. */
@@ -210,10 +211,10 @@ withPaths("what a long reader has held back is copied by another thread", async 
   const before = generation();
   log.file.maintain();
   assert.equal(generation(), before);
-  while (generation() === before) {
-    await new Promise((resolve) => setTimeout(resolve, 50));
+  await poll("new generation", () => {
     log.file.maintain();
-  }
+    return generation() !== before;
+  }, 50);
   store(log, 1);
   copyFileSync(path, copy);
   assertIncomplete(copy, "missing-wal");

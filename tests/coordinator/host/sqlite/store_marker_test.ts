@@ -14,6 +14,7 @@ import {
 } from "../../../../src/persistent/host/coordinator_client.ts";
 import { ioTest } from "../../../permissions.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
+import { poll } from "../../../waiter.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
@@ -47,9 +48,10 @@ async function run(path: string, messages = 0, joiner?: string, fresh = false) {
     }
     const { lastSeq } = await client.status();
     // The marker follows without a stop.
-    while (readMarker(path) !== null && readMarker(path)!.lastSeq !== lastSeq) {
+    await poll(`marker at ${lastSeq}`, async () => {
       await client.status();
-    }
+      return (readMarker(path)?.lastSeq ?? lastSeq) === lastSeq;
+    });
   } finally {
     await host.close();
   }

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { assertRefused } from "../../../cli/processes.ts";
 import { runHere } from "../../../cli/run_here.ts";
 import { ioTest } from "../../../permissions.ts";
+import { poll } from "../../../waiter.ts";
 import { AWAY, DeployedHosts, WAITING, when } from "./deployed_hosts.ts";
 
 /** What a run brings back. */
@@ -398,7 +399,7 @@ test("a host's lock admits one call at a time, and a dead holder is skipped", 1,
   await site.hosts.plant("a", "readlink", 'echo >>~/waits; exec /bin/readlink "$@"');
   await using down = site.start("down");
   const waits = () => Deno.readTextFile(`${site.hosts.home("a")}/waits`).catch(() => "");
-  while ((await waits()).length < 4) continue;
+  await poll("fourth wait", async () => (await waits()).length >= 4);
   assert.equal(site.deployed(), "a");
   await other.stdin.close();
   assert.equal((await down.end()).code, 0);
@@ -411,7 +412,7 @@ test("a run that is just starting isn't reported as killed", 1, async (site) => 
   await site.hosts.plant("a", "setsid", slow);
   await using run = site.start("run", "--seed", "3");
   const home = site.hosts.home("a");
-  while (!existsSync(`${home}/starts`)) await site.deploy(0, "status");
+  await poll("start of the program", () => existsSync(`${home}/starts`), 10);
   assert.match((await site.deploy(0, "status")).stdout, /^a: no run so far$/m);
   await Deno.writeTextFile(`${home}/go`, "");
   assert.equal((await run.end()).code, 3);

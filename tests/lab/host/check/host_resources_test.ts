@@ -3,6 +3,7 @@ import { findPortOwner } from "../../../../src/lab/host/check/host_resources.ts"
 import { readLines } from "../../../../src/lab/host/child_output.ts";
 import type { SshHost } from "../../../../src/lab/host/ssh/ssh_host.ts";
 import { testWith } from "../../../requirements.ts";
+import { inTime } from "../../../waiter.ts";
 
 testWith("Linux")(
   "a port held by an earlier lab is reported with the command that stops that lab",
@@ -24,7 +25,10 @@ testWith("Linux")(
         return new TextDecoder().decode(stdout);
       },
     } as SshHost;
-    const owner = await findPortOwner(here, { transport: "tcp", port: await port.promise });
+    const owner = await findPortOwner(here, {
+      transport: "tcp",
+      port: await inTime(port.promise, "port"),
+    });
     // Without ss and lsof, nobody knows.
     if (owner !== null) {
       assert.match(owner, /^another lab: wait .*'rm -r \S+\/mpcomm-\S+' on that host/);

@@ -7,6 +7,7 @@ import { cipherFromSecretLine, newSecret } from "../../../../src/net/secret_file
 import { PeerHost } from "../../../../src/peer/host/peer_host.ts";
 import { freePort } from "../../../free_ports.ts";
 import { ioTest } from "../../../permissions.ts";
+import { inTime } from "../../../waiter.ts";
 
 const LOCAL = "127.0.0.1";
 
@@ -31,7 +32,7 @@ class Probe implements AsyncDisposable {
 
   /** The next line. */
   async next<T>(): Promise<T> {
-    return JSON.parse((await this.#lines.read()).value!);
+    return JSON.parse((await inTime(this.#lines.read(), "line from the probe")).value!);
   }
 
   /** Resolves when there are so many ends and arrivals. */

@@ -8,6 +8,7 @@ import { DataDirectory } from "../../../../src/member/host/storage/data_director
 import { ioTest } from "../../../permissions.ts";
 import { testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
+import { poll } from "../../../waiter.ts";
 import { bytesOf, createDirectory, readFiles, saveSnapshot } from "./directories.ts";
 
 const SIMILAR_NAMES = [
@@ -123,7 +124,7 @@ testWith("Unix sockets")("a file that has replaced the member's socket stays", a
   using folder = new TemporaryFolder();
   const stop = new AbortController();
   const streams = openStreams(`${folder}/s`, stop.signal);
-  while (namesIn(`${folder}`).length === 0) await setImmediate();
+  await poll("file", () => namesIn(`${folder}`).length > 0);
   Deno.removeSync(`${folder}/s`);
   Deno.writeTextFileSync(`${folder}/s`, "mine");
   stop.abort();

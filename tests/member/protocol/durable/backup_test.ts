@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { readSeq } from "../../../../src/member/protocol/durable/log_entry.ts";
+import { stepUntil } from "../../../bounded_loops.ts";
 import { Scene } from "./scene.ts";
 
 Deno.test("a member keeps a backup's data through later snapshots, until it is closed", () => {
@@ -8,7 +9,7 @@ Deno.test("a member keeps a backup's data through later snapshots, until it is c
   const { disk } = scene.server("a");
   const sendUntilSnapshot = () => {
     const index = disk.synced.state!.snapshot?.index;
-    while (disk.synced.state!.snapshot?.index === index) scene.send("b");
+    stepUntil(() => disk.synced.state!.snapshot?.index !== index, () => scene.send("b"));
   };
   sendUntilSnapshot();
   scene.send("b");
@@ -38,6 +39,6 @@ Deno.test("a backup leaves out what only some members have stored", () => {
   scene.send("a");
   const group = scene.process("a").group!;
   scene.process("a").program.send();
-  while (group.position < 2) scene.time.step();
+  stepUntil(() => group.position >= 2, () => scene.time.step());
   assert.equal(group.openBackup()!.header.lastIndex, 1);
 });

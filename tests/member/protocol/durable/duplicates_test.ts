@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { recoverState } from "../../../../src/member/protocol/durable/disaster_recovery.ts";
 import { DUPLICATE_DISKS, type Server } from "../../../../src/member/simulator/durable/cluster.ts";
+import { stepUntil } from "../../../bounded_loops.ts";
 import { Scene } from "./scene.ts";
 
 /** The cluster reports a defect if a view of the real members includes a duplicate. */
@@ -255,7 +256,10 @@ Deno.test("a member that is cut off doesn't take a clone with a later view for a
 Deno.test("a member that has missed the first view doesn't run the next one with a clone", () => {
   const scene = new Scene();
   for (const name of "abc") scene.cluster.start(scene.server(name));
-  while (![..."bc"].every((name) => scene.process(name)?.store.state?.view)) scene.time.step();
+  stepUntil(
+    () => [..."bc"].every((name) => scene.process(name)?.store.state?.view),
+    () => scene.time.step(),
+  );
   for (const name of "bc") cut(scene, scene.server("a"), scene.server(name), 6000);
   scene.run();
   assert.equal(scene.process("a").store.state!.view!.number, 0);
@@ -277,7 +281,10 @@ Deno.test("a duplicate that is heard first after an outage doesn't overtake the 
 Deno.test("a member that has missed the first view resumes with a moved voter in its file", () => {
   const scene = new Scene();
   for (const name of "abc") scene.cluster.start(scene.server(name));
-  while (![..."bc"].every((name) => scene.process(name)?.store.state?.view)) scene.time.step();
+  stepUntil(
+    () => [..."bc"].every((name) => scene.process(name)?.store.state?.view),
+    () => scene.time.step(),
+  );
   scene.switchOff("a");
   scene.run();
   scene.switchOff("bc");

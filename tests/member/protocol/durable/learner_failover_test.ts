@@ -5,6 +5,7 @@ import { FetchTimer } from "../../../../src/member/protocol/durable/fetch_timer.
 import { ReplicationLag } from "../../../../src/member/protocol/durable/replication_lag.ts";
 import { NO_DURABLE_FAULTS } from "../../../../src/member/simulator/durable/durable_options.ts";
 import { makeSick } from "../../../../src/member/simulator/durable/sickness.ts";
+import { stepUntil } from "../../../bounded_loops.ts";
 import { LoadedScene } from "./loaded_scene.ts";
 
 const FOR_GOOD_MS = 1e7;
@@ -128,7 +129,7 @@ Deno.test("the lag is the age of the oldest missing entry, and readiness returns
 function timeOut(timer) {
   timer.start(0);
   let now = 0;
-  while (!timer.hasExpired(0)) timer.update(0, now += 100);
+  stepUntil(() => timer.hasExpired(0), () => timer.update(0, now += 100));
   return now;
 }
 
@@ -156,7 +157,7 @@ Deno.test("a group with full logs resumes after a power cut, although a learner 
   const faults = { ...NO_DURABLE_FAULTS, delayMinMs: 16, delayMeanMs: 16 };
   const scene = new LoadedScene(3, "", { logBytes: 10, faults });
   faults.snapshotMaxMs = FOR_GOOD_MS;
-  while (!scene.process("a").group!.needsSnapshot) scene.send("a");
+  stepUntil(() => scene.process("a").group!.needsSnapshot, () => scene.send("a"));
   scene.run(200);
   scene.switchOff("abc");
   const viewCount = scene.counts.views;

@@ -8,6 +8,7 @@ import { finishTurn } from "../../../../src/multicast/protocol/turn.ts";
 import { createMember } from "../../../../src/multicast/simulator/simulated_channels.ts";
 import { GroupNetwork } from "../../../../src/multicast/wire/group_network.ts";
 import { VirtualTime } from "../../../../src/simulation/simulator/virtual_time.ts";
+import { stepUntil } from "../../../bounded_loops.ts";
 
 const SIZE = 3;
 const RUN = 1;
@@ -71,7 +72,7 @@ export class CarrierWorld {
         }),
       );
     }
-    while (!this.processes.every(({ isReady }) => isReady)) this.run(1);
+    stepUntil(() => this.processes.every(({ isReady }) => isReady), () => this.run(1));
   }
 
   get sender(): GroupProcess {

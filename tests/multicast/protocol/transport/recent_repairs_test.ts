@@ -5,6 +5,7 @@ import { GROUP_LIMITS } from "../../../../src/multicast/protocol/limits.ts";
 import { ReliableMulticast } from "../../../../src/multicast/protocol/transport/reliable_multicast.ts";
 import { COST_SCENARIOS } from "../../../../src/multicast/simulator/cost_scenarios.ts";
 import { simulateOrder } from "../../../../src/multicast/simulator/order_simulation.ts";
+import { LivelockDetector } from "../../../bounded_loops.ts";
 import { dataFrame } from "../../wire/datagram_fixture.ts";
 
 const HANDLER = { hasRoom: () => true, accept() {} };
@@ -46,7 +47,9 @@ function member({ roundTripMs = 40, hasParities = false } = {}) {
     },
     /** Ticks only at the link's own deadlines, as a host does. */
     runUntil(end: number) {
+      const livelock = new LivelockDetector();
       while (link.deadline <= end) {
+        livelock.turn(now);
         now = Math.max(now, link.deadline);
         link.tick(now, 100, false, []);
       }

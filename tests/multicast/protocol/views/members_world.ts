@@ -25,6 +25,7 @@ import {
   encodeViewMessage,
   isViewDatagram,
 } from "../../../../src/multicast/wire/view_messages.ts";
+import { LivelockDetector } from "../../../bounded_loops.ts";
 
 /** A process, its application, and the events that it has reported. */
 export class Peer implements ViewSyncOutbox {
@@ -218,7 +219,9 @@ export class World {
   /** Runs until `condition` holds. Returns false if `limitMs` pass first. */
   runUntil(condition: () => boolean, limitMs: Millis = 30_000): boolean {
     const end = this.now + limitMs;
+    const livelock = new LivelockDetector();
     while (!condition()) {
+      livelock.turn(this.now);
       const next = Math.min(this.#queue.nextDueAt, ...this.alive.map((peer) => this.#dueAt(peer)));
       if (next > end) {
         this.now = end;

@@ -7,6 +7,7 @@ import type { Entry } from "../../../../src/persistent/protocol/replication/entr
 import type { StoredCheckpoint } from "../../../../src/persistent/protocol/replication/tasks.ts";
 import type { StoreHistory } from "../../../../src/persistent/protocol/store_history.ts";
 import { entryAt } from "../../../../src/persistent/simulator/replication/stream_states.ts";
+import { stepUntil } from "../../../bounded_loops.ts";
 import { type Actor, NO_ANSWER, Stage } from "./stage.ts";
 
 /** A leader of Ada, who has sent three messages, and of Ben, who has got none. */
@@ -149,7 +150,7 @@ Deno.test("after a trim, the bucket's checkpoint counts even if its own entry wa
   one.payloadBytes = 500_000;
   one.delayOf = (call) => call.type === "append" && call.entry.messages.length > 0 ? 6000 : 1;
   one.give("msend", "ada", "large");
-  while (one.seq !== 4) stage.pass(1);
+  stepUntil(() => one.seq === 4, () => stage.pass(1));
   one.kill();
   const padding = entriesOf(stage).findLast((entry) => entry.padding !== undefined)!;
   const { checkpoint } = stage.perform({
@@ -332,7 +333,7 @@ Deno.test("an earlier stream's checkpoint is ignored even if a hole has its inde
   assert.equal(insist(stage, "d"), 4);
   one.ask("register", "cy");
   assert.ok(stage.states.latest.stream!.last < index);
-  while (stage.states.latest.stream!.last < index + 2) one.ask("msend", "ada");
+  stepUntil(() => stage.states.latest.stream!.last >= index + 2, () => one.ask("msend", "ada"));
   stage.states.delete(index, stage.time.nowMs);
   stage.states.change({ bucket }, stage.time.nowMs);
   const next = restart(stage);
@@ -343,7 +344,7 @@ Deno.test("an earlier stream's checkpoint is ignored even if a hole has its inde
 
 Deno.test("a coordinator starts over if the stream is replaced while it reads it", () => {
   const [stage, one] = group();
-  while (stage.states.latest.stream!.last < 20) one.ask("msend", "ada");
+  stepUntil(() => stage.states.latest.stream!.last >= 20, () => one.ask("msend", "ada"));
   const two = stage.add("two");
   two.delayOf = (call) => call.type === "get" && call.index > 15 ? 10_000 : 1;
   stage.pass(50);
@@ -351,7 +352,7 @@ Deno.test("a coordinator starts over if the stream is replaced while it reads it
   deleteStream(stage, stage.time.nowMs);
   const seq = insist(stage, "d");
   one.ask("register", "cy");
-  while (stage.states.latest.stream!.last < 20) one.ask("msend", "ada");
+  stepUntil(() => stage.states.latest.stream!.last >= 20, () => one.ask("msend", "ada"));
   one.kill();
   stage.pass(15_000);
   assert.deepEqual(two.term!.members(two.now).map(({ id }) => id), ["ada", "ben", "cy"]);

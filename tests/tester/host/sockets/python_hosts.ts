@@ -6,6 +6,7 @@ import {
   type NetworkSettings,
   VirtualNetwork,
 } from "../../../../src/tester/host/sockets/virtual_network.ts";
+import { inTime } from "../../../waiter.ts";
 
 export const PYTHON = "/usr/bin/python3";
 
@@ -48,7 +49,10 @@ export function spawn(network: VirtualNetwork, host: number, code: string, cwd =
 /** Waits for a line break, which must be the child's first output. */
 export async function whenReady(child: Deno.ChildProcess) {
   const reader = child.stdout.getReader({ mode: "byob" });
-  assert.deepEqual((await reader.read(new Uint8Array(1))).value, Uint8Array.of(10));
+  assert.deepEqual(
+    (await inTime(reader.read(new Uint8Array(1)), "first line")).value,
+    Uint8Array.of(10),
+  );
   reader.releaseLock();
   return child;
 }
@@ -60,7 +64,10 @@ export function start(network: VirtualNetwork, host: number, code: string) {
 
 /** Resolves when all processes that share the child's stdout have ended. */
 export async function finish(child: Deno.ChildProcess) {
-  const chunks = await Array.fromAsync(child.stdout.pipeThrough(new TextDecoderStream()));
+  const chunks = await inTime(
+    Array.fromAsync(child.stdout.pipeThrough(new TextDecoderStream())),
+    "end of the output",
+  );
   return { ...await child.status, text: chunks.join("").trim() };
 }
 

@@ -4,6 +4,7 @@ import { signalOf } from "../../../../src/tester/host/sockets/virtual_network.ts
 import { MAX_HOSTS } from "../../../../src/tester/protocol/sockets/addresses.ts";
 import { canRun, has, testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
+import { poll } from "../../../waiter.ts";
 import {
   finish,
   openNetwork,
@@ -32,9 +33,9 @@ function spawnTester(code, script = "", userOptions = ["--map-root-user"]) {
 }
 
 async function whenInState(pid, state) {
-  while (!(await Deno.readTextFile(`/proc/${pid}/stat`)).includes(`) ${state} `)) {
-    await new Promise((resolve) => setTimeout(resolve, 1));
-  }
+  const isInState = async () =>
+    (await Deno.readTextFile(`/proc/${pid}/stat`)).includes(`) ${state} `);
+  await poll(`state ${state} of process ${pid}`, isInState, 1);
 }
 
 test("hosts of unrelated subnets share a low port, and only their datagrams travel", async () => {

@@ -4,6 +4,7 @@ import { EMPTY_FAULT_PLAN } from "../../../../src/base/fault_plan.ts";
 import { parseScenario } from "../../../../src/tester/cli/sockets/scenario_file.ts";
 import { instantiate } from "../../../../src/tester/protocol/sockets/scenario.ts";
 import { SocketRun } from "../../../../src/tester/protocol/sockets/socket_run.ts";
+import { LivelockDetector } from "../../../bounded_loops.ts";
 
 const PROGRAM_FILES = ["ada.py", "bin", ".git"];
 
@@ -53,7 +54,9 @@ export function virtualRun(file, rules = {}) {
   });
   /** Advances to a time, or to the end. Returns the ending and the time. */
   const until = (time = Infinity, onTick = (_now: number) => {}) => {
+    const livelock = new LivelockDetector();
     for (;;) {
+      livelock.turn(now);
       onTick(now);
       run.tick(now);
       if (spawning.length > 0) run.handleSpawned(spawning.shift()!);
