@@ -5,6 +5,7 @@ import { pause } from "../../src/os/pause.ts";
 import { Program } from "../cli/processes.ts";
 import { waitUntilStopped } from "../cli/stopped_process.ts";
 import { freePorts } from "../free_ports.ts";
+import { poll } from "../waiter.ts";
 
 /** The command and its version; null if there is none. */
 export const NATS_SERVER = await findServer(["nats-server", "/usr/sbin/nats-server"]);
@@ -68,12 +69,14 @@ export class NatsCluster implements AsyncDisposable {
    * elected a leader.
    */
   static async start(options: ClusterOptions = {}, parent?: string): Promise<NatsCluster> {
-    for (;;) {
-      const cluster = new NatsCluster(options.size ?? 3, parent);
+    return await poll("complete NATS cluster", async () => {
+      await using stack = new AsyncDisposableStack();
+      const cluster = stack.use(new NatsCluster(options.size ?? 3, parent));
       await Promise.all(cluster.addresses.map((_, i) => cluster.startServer(i, options)));
-      if (cluster.servers.length === 1 || await cluster.#isWhole()) return cluster;
-      await cluster[Symbol.asyncDispose]();
-    }
+      if (cluster.servers.length > 1 && !await cluster.#isWhole()) return null;
+      stack.move();
+      return cluster;
+    });
   }
 
   private constructor(size: number, dir: string | undefined) {
@@ -86,10 +89,10 @@ export class NatsCluster implements AsyncDisposable {
 
   /**
    * Occasionally, new 2.10 servers form a cluster without one of them and never admit it. No event
-   * reports that, so poll them.
+   * reports that, so poll them: for 30 s at most, and for 5 s once there is a leader.
    */
   async #isWhole(): Promise<boolean> {
-    for (let looksWithLeader = 0; looksWithLeader < 50; await pause(100)) {
+    for (let looks = 0, looksWithLeader = 0; looks < 300 && looksWithLeader < 50; looks++) {
       for (const monitor of this.monitors) {
         const { meta_cluster: meta } = await (await fetch(`http://${formatAddress(monitor)}/jsz`))
           .json();
@@ -97,6 +100,7 @@ export class NatsCluster implements AsyncDisposable {
         if (meta.leader && meta.replicas.length === this.servers.length - 1) return true;
         if (meta.leader) looksWithLeader++;
       }
+      await pause(100);
     }
     return false;
   }

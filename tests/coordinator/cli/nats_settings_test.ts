@@ -13,7 +13,7 @@ import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { runCommands } from "../../persistent/cli/persistent_group.ts";
 import { CAN_SYNC, NATS_SERVER, NatsCluster, OLD_SERVER } from "../../persistent/nats_cluster.ts";
-import { poll } from "../../waiter.ts";
+import { inTime, poll } from "../../waiter.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 const WITH_SERVER = { ignore: NATS_SERVER === null };
@@ -33,8 +33,10 @@ async function administer({ addresses }: NatsCluster, login = {}) {
 }
 
 async function open(servers: readonly Address[]) {
-  const jetStream = await JetStream.connect({ servers, name: "mpcomm", isTls: false });
-  return Object.assign(jetStream, { [Symbol.asyncDispose]: () => jetStream.close() });
+  const place = { servers, name: "mpcomm", isTls: false };
+  const jetStream = await inTime(JetStream.connect(place), "connection to NATS");
+  const close = () => inTime(jetStream.close(), "end of the connection to NATS");
+  return Object.assign(jetStream, { [Symbol.asyncDispose]: close });
 }
 
 function append(jetStream: JetStream, index: number): Promise<unknown> {
@@ -240,7 +242,7 @@ ioTest("one unsuitable server of three doesn't stop a start", { ignore: !CAN_SYN
   }
   await cluster.killServer(odd);
   await cluster.startServer(odd, { more: "jetstream: disabled" });
-  for (let i = 0; i < 12; i++) await (await open(cluster.addresses)).close();
+  for (let i = 0; i < 12; i++) await (await open(cluster.addresses))[Symbol.asyncDispose]();
   await leads(cluster.words(), "--acknowledge", "disk");
   await leads(["--store", `nats://${formatAddress(cluster.addresses[odd]!)}`]);
 
