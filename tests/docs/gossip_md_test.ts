@@ -11,7 +11,7 @@ import {
   DEFAULT_KEEP_RUMORS,
 } from "../../src/gossip/protocol/gossip_options.ts";
 import { ReceiptTracker } from "../../src/gossip/protocol/receipts.ts";
-import { RumorPacker } from "../../src/gossip/protocol/rumor_packer.ts";
+import { isLarge } from "../../src/gossip/protocol/rumor_packer.ts";
 import { MAX_RUNS } from "../../src/gossip/protocol/seen_rumors.ts";
 import { numbersIn } from "./page.ts";
 
@@ -67,7 +67,6 @@ Deno.test("gossip's pages: the limits are those of the program", () => {
   }
 
   const rumor = { origin: "a", run: 1, seq: 1, hops: 1, wantsReceipt: false };
-  const isLarge = (length: number) =>
-    new RumorPacker().isLarge({ ...rumor, text: "x".repeat(length) });
-  assert.ok(numbers.some((n) => !isLarge(n) && isLarge(n + 1)), "the size of a large rumor");
+  const isOffered = (length: number) => isLarge({ ...rumor, text: "x".repeat(length) });
+  assert.ok(numbers.some((n) => !isOffered(n) && isOffered(n + 1)), "the size of a large rumor");
 });

@@ -2,19 +2,23 @@
  * Anti-entropy (Demers et al. 1987, sections 1.3 and 1.5), the backstop for rumor mongering: two
  * nodes compare all the rumors they have seen, and each sends the rumors that the other is missing.
  *
- * The initiator sends a digest. The partner replies with a `supply` message that holds the missing
- * rumors, and also sends its own digest if it is missing rumors itself. An incomplete supply is
- * followed by another digest and another supply. If no supply arrives in time, the initiator tries
- * another partner.
+ * ```text
+ * periodically:   send a digest of the rumors seen to a partner; without a reply, try another one
+ * on a digest:    reply with a supply of the stored rumors that the digest lacks
+ *                 if the digest opened the exchange and lists unseen rumors: send a digest too
+ * on a supply:    deliver its new rumors; if it was incomplete, send another digest
+ * ```
  */
 
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { Contact } from "./contacts.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
-import type { Digest, Rumor, RumorMessage, SupplyMessage } from "./messages.ts";
-import type { RumorStore } from "./rumor_store.ts";
-import { DigestIndex, type SeenRumors } from "./seen_rumors.ts";
+import type { GossipOptions } from "./gossip_options.ts";
+import type { Digest, Envelope, Rumor, SupplyMessage } from "./messages.ts";
+import type { Overlay } from "./overlay.ts";
+import type { RumorDatabase } from "./rumor_database.ts";
+import { DigestIndex } from "./seen_rumors.ts";
 
 /**
  * The limits of one supply, in UTF-16 units of text and in rumors. A supply with a single rumor may
@@ -44,11 +48,9 @@ const REPLY_TIMEOUT_MS: Millis = 1000;
  */
 const MAX_ATTEMPTS = 4;
 
-export type SendToPartner = (message: RumorMessage) => void;
-
 export class AntiEntropy {
-  readonly #seen: SeenRumors;
-  readonly #store: RumorStore;
+  readonly #database: RumorDatabase;
+  readonly #overlay: Overlay;
   readonly #random: Random;
   readonly #intervalMs: Millis | null;
   readonly #maxSupplyRumors: number;
@@ -61,20 +63,18 @@ export class AntiEntropy {
   #attempts = 0;
   #earlyExchangesLeft = 0;
 
-  /** @param intervalMs The mean time between exchanges; null to disable them. */
   constructor(
-    seen: SeenRumors,
-    store: RumorStore,
-    intervalMs: Millis | null,
+    options: GossipOptions,
+    database: RumorDatabase,
+    overlay: Overlay,
     random: Random,
     now: Millis,
-    maxSupplyRumors = MAX_SUPPLY_RUMORS,
   ) {
-    this.#seen = seen;
-    this.#maxSupplyRumors = maxSupplyRumors;
-    this.#store = store;
+    this.#database = database;
+    this.#overlay = overlay;
     this.#random = random;
-    this.#intervalMs = intervalMs;
+    this.#intervalMs = options.antiEntropyMs;
+    this.#maxSupplyRumors = options.maxSupplyRumors ?? MAX_SUPPLY_RUMORS;
     this.#exchangeAt = this.#drawNextExchangeTime(now);
   }
 
@@ -90,10 +90,7 @@ export class AntiEntropy {
   onPeerUp(peer: Contact, now: Millis): void {
     if (this.#intervalMs === null || this.#partner !== null) return;
     this.#partner = peer;
-    this.#exchangeAt = Math.min(
-      this.#exchangeAt,
-      now + this.#random.float() * EARLY_EXCHANGE_WINDOW_MS,
-    );
+    this.#exchangeSoon(now);
   }
 
   /**
@@ -103,68 +100,63 @@ export class AntiEntropy {
   scheduleEarlyExchanges(now: Millis): void {
     if (this.#intervalMs === null) return;
     this.#earlyExchangesLeft = EARLY_EXCHANGES;
-    this.#exchangeAt = Math.min(
-      this.#exchangeAt,
-      now + this.#random.float() * EARLY_EXCHANGE_WINDOW_MS,
-    );
+    this.#exchangeSoon(now);
   }
 
-  /**
-   * If an exchange is due, marks it as started and returns its partner: a given node, or "random"
-   * for a random member. Returns null if no exchange is due.
-   */
-  takeDuePartner(now: Millis): Contact | "random" | null {
+  tick(now: Millis): void {
     if (now >= this.#replyDeadline && this.#attempts < MAX_ATTEMPTS) {
       GOSSIP_COVERAGE_POINTS.exchangeRetried.hit();
-      this.#expectReply(now);
-      return "random";
+      return this.#openExchange(null, now);
     }
     if (now >= this.#replyDeadline) this.#replyDeadline = Infinity;
-    if (now < this.#exchangeAt) return null;
-    const partner = this.#partner;
-    this.#partner = null;
+    if (now < this.#exchangeAt) return;
     this.#earlyExchangesLeft = Math.max(0, this.#earlyExchangesLeft - 1);
     this.#exchangeAt = this.#earlyExchangesLeft > 0
       ? now + EARLY_EXCHANGE_WINDOW_MS * (0.5 + this.#random.float())
       : this.#drawNextExchangeTime(now);
     this.#attempts = 0;
+    this.#openExchange(this.#partner, now);
+    this.#partner = null;
+  }
+
+  receive(message: (Digest | SupplyMessage) & Envelope, now: Millis): void {
+    if (message.type === "digest") this.#receiveDigest(message, message.from, now);
+    else this.#receiveSupply(message, message.from, now);
+  }
+
+  #openExchange(preferred: Contact | null, now: Millis): void {
     this.#expectReply(now);
-    return partner ?? "random";
+    const partner = preferred ?? this.#overlay.choosePartners(1, "anti-entropy")[0];
+    if (partner !== undefined) this.#sendDigest(partner, true);
   }
 
-  /** Returns the digest that opens an exchange. */
-  openingDigest(): Digest {
-    return { type: "digest", entries: this.#seen.digest(), isOpening: true };
-  }
-
-  /** Replies to a digest with a supply, even if the supply is empty. */
-  replyToDigest({ entries, isOpening }: Digest, now: Millis, send: SendToPartner): void {
-    send(this.#buildSupply(new DigestIndex(entries)));
-    if (!isOpening || !this.#seen.isMissingAnyOf(entries)) return;
+  /** Replies with a supply, even if the supply is empty. */
+  #receiveDigest({ entries, isOpening }: Digest, partner: Contact, now: Millis): void {
+    const supply = this.#buildSupply(new DigestIndex(entries));
+    this.#overlay.send(partner, { ...supply, ...this.#database.toBatch(supply.rumors, now) });
+    if (!isOpening || !this.#database.seen.isMissingAnyOf(entries)) return;
     GOSSIP_COVERAGE_POINTS.digestReturned.hit();
-    this.#sendFollowUpDigest(now, send);
+    this.#continueExchange(partner, now);
   }
 
-  /**
-   * Handles a supply after its rumors have been stored. `isAnyNew` is true if any of those rumors
-   * was new.
-   */
-  receiveSupply(
-    { isMore }: SupplyMessage,
-    isAnyNew: boolean,
-    now: Millis,
-    send: SendToPartner,
-  ): void {
+  #receiveSupply(supply: SupplyMessage, partner: Contact, now: Millis): void {
     this.#replyDeadline = Infinity;
+    const isAnyNew = this.#database.merge(supply, now).includes(true);
+    if (!isAnyNew) return;
     // If some rumors were missing, others may be missing too, as after a partition.
-    if (isAnyNew) this.scheduleEarlyExchanges(now);
-    if (isMore && isAnyNew) this.#sendFollowUpDigest(now, send);
+    this.scheduleEarlyExchanges(now);
+    if (supply.isMore) this.#continueExchange(partner, now);
   }
 
-  #sendFollowUpDigest(now: Millis, send: SendToPartner): void {
+  #continueExchange(partner: Contact, now: Millis): void {
     this.#attempts = 0;
     this.#expectReply(now);
-    send(this.#followUpDigest());
+    this.#sendDigest(partner, false);
+  }
+
+  #sendDigest(partner: Contact, isOpening: boolean): void {
+    const entries = this.#database.seen.digest();
+    this.#overlay.send(partner, { type: "digest", entries, isOpening });
   }
 
   #expectReply(now: Millis): void {
@@ -172,15 +164,16 @@ export class AntiEntropy {
     this.#replyDeadline = now + REPLY_TIMEOUT_MS;
   }
 
-  #followUpDigest(): Digest {
-    return { ...this.openingDigest(), isOpening: false };
+  #exchangeSoon(now: Millis): void {
+    const soon = now + this.#random.float() * EARLY_EXCHANGE_WINDOW_MS;
+    this.#exchangeAt = Math.min(this.#exchangeAt, soon);
   }
 
   /** Builds a supply of the stored rumors that a digest doesn't list, oldest first. */
   #buildSupply(partnerDigest: DigestIndex): SupplyMessage {
     const rumors: Rumor[] = [];
     let textLength = 0;
-    for (const rumor of this.#store.all) {
+    for (const rumor of this.#database.stored.all) {
       if (partnerDigest.has(rumor)) continue;
       const isFull = textLength + rumor.text.length > MAX_SUPPLY_TEXT_LENGTH ||
         rumors.length >= this.#maxSupplyRumors;

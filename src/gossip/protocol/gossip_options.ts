@@ -1,4 +1,4 @@
-/** A gossip node's settings, the rules that planted bugs replace, and the interface to its host. */
+/** A gossip node's settings, and the interface to its host. */
 
 import type { Millis } from "../../base/process.ts";
 import type { DeliveredRumor, GossipMessage, NodeName } from "./messages.ts";
@@ -81,9 +81,9 @@ export interface NodeLimits {
   readonly maxPeers?: number;
   /** See `MAX_QUEUED` in `update_queue.ts`. */
   readonly maxQueuedUpdates?: number;
-  /** See `MAX_BATCH_RUMORS` in `hot_rumors.ts`. */
+  /** See `MAX_BATCH_RUMORS` in `rumor_spreader.ts`. */
   readonly maxBatchRumors?: number;
-  /** See `MAX_HOT_MS` in `hot_rumors.ts`. */
+  /** See `MAX_HOT_MS` in `rumor_spreader.ts`. */
   readonly maxHotMs?: Millis;
   /** See `MAX_SUPPLY_RUMORS` in `anti_entropy.ts`. */
   readonly maxSupplyRumors?: number;
@@ -127,23 +127,6 @@ export interface GossipOptions extends MongeringOptions, MembershipOptions, Node
   /** How many rumors to keep for other nodes. */
   readonly keepRumors: number;
 }
-
-/** The rules that correctness depends on. The simulator plants bugs by replacing them. */
-export interface GossipRules {
-  /** Whether nodes remember the rumors that they have seen, and ignore duplicates. */
-  readonly remembersSeen: boolean;
-  /** Whether nodes run anti-entropy. */
-  readonly hasAntiEntropy: boolean;
-  /** Whether nodes ever stop spreading a rumor. */
-  readonly losesInterest: boolean;
-}
-
-/** The correct rules. */
-export const GOSSIP_RULES: GossipRules = {
-  remembersSeen: true,
-  hasAntiEntropy: true,
-  losesInterest: true,
-};
 
 /**
  * The outputs of a gossip node. The host queues the outputs, and never calls back into the node

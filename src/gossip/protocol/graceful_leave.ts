@@ -7,9 +7,9 @@
 import type { Millis } from "../../base/process.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { MemberTable } from "./member_table.ts";
-import type { MemberRecord, NodeName } from "./messages.ts";
+import type { MemberRecord, NodeName, Rumor } from "./messages.ts";
 import { REQUEST_TIMEOUT_MS } from "./rumor_packer.ts";
-import type { RumorKey } from "./rumor_store.ts";
+import type { RumorKey, RumorStore } from "./rumor_store.ts";
 
 /** How many members must acknowledge the departure. They spread the news to the other members. */
 const ACKS_NEEDED = 5;
@@ -93,8 +93,9 @@ export class UnconfirmedRumors {
   /**
    * Returns the next batch to resend: the unconfirmed rumors that are still stored, oldest first.
    */
-  nextBatch(isStored: (key: RumorKey) => boolean): readonly RumorKey[] {
-    return [...this.#unconfirmed.values().filter(isStored).take(MAX_BATCH_RUMORS)];
+  nextBatch(store: RumorStore): readonly Rumor[] {
+    const stored = this.#unconfirmed.values().map((key) => store.get(key));
+    return [...stored.filter((rumor) => rumor !== undefined).take(MAX_BATCH_RUMORS)];
   }
 
   /** When the next resend or the timeout is due; Infinity unless the node is flushing. */

@@ -96,6 +96,11 @@ export interface Push extends RumorBatch {
   readonly type: "push";
 }
 
+/** Asks for the receiver's hot rumors. */
+export interface Pull {
+  readonly type: "pull";
+}
+
 /** Announces the IDs of large rumors, which are sent only if the receiver requests them. */
 export interface Offer {
   readonly type: "offer";
@@ -224,8 +229,7 @@ export type MembershipMessage =
 export type RumorMessage =
   | Push
   | Offer
-  /** Asks for the receiver's hot rumors. */
-  | { readonly type: "pull" }
+  | Pull
   | Feedback
   | Receipt
   | Inquiry

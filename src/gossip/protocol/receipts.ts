@@ -8,7 +8,9 @@
 
 import type { Millis } from "../../base/process.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
-import type { Arrival, Inquiry, NodeName, Receipt, Rumor, RumorId } from "./messages.ts";
+import type { GossipOptions } from "./gossip_options.ts";
+import type { Arrival, Envelope, Inquiry, NodeName, Receipt, Rumor, RumorId } from "./messages.ts";
+import type { Overlay } from "./overlay.ts";
 import { type RumorKey, toRumorKey } from "./rumor_store.ts";
 
 /** The spread of a rumor that this node created. */
@@ -29,17 +31,6 @@ export interface RumorSpreadStats {
   readonly lastMs: Millis | null;
   /** The rumor's highest hop count at any node; 0 if no node has received it. */
   readonly lastHops: number;
-}
-
-export interface GossipCounts {
-  /** Rumors sent by rumor mongering, including those that the receiver already had. */
-  rumorsSent: number;
-  /** Rumors received by rumor mongering that this node already had. */
-  duplicates: number;
-  /** Rumors first received by anti-entropy. */
-  supplied: number;
-  /** The number of messages sent, of all types. */
-  messagesSent: number;
 }
 
 interface TrackedRumor {
@@ -154,12 +145,45 @@ const MAX_STORED_ARRIVALS = 10_000;
 
 type StoredArrival = Omit<Arrival, "ageMs"> & { readonly at: Millis };
 
-/** Records how rumors reached this node, and creates the receipts for their origins. */
-export class ArrivalLog {
-  /** Oldest first. */
+/** Sends receipts for other nodes' rumors, and collects those for this node's rumors. */
+export class Receipts {
+  readonly #options: GossipOptions;
+  readonly #overlay: Overlay;
+  readonly #tracker = new ReceiptTracker();
+  /** How rumors reached this node, oldest first. */
   readonly #arrivals = new Map<RumorKey, StoredArrival>();
   /** Keyed by origin process. */
   readonly #pendingReceipts = new Map<string, Receipt & { readonly arrivals: Arrival[] }>();
+
+  constructor(options: GossipOptions, overlay: Overlay) {
+    this.#options = options;
+    this.#overlay = overlay;
+  }
+
+  get deadline(): Millis {
+    return this.#tracker.deadline;
+  }
+
+  get spreadStats(): RumorSpreadStats[] {
+    return this.#tracker.spreadStats;
+  }
+
+  track(seq: number, now: Millis): void {
+    this.#tracker.track(seq, this.#overlay.upNames, now);
+  }
+
+  receiveReceipt({ from, origin, run, arrivals }: Receipt & Envelope, now: Millis): void {
+    if (origin !== this.#options.name || run !== this.#options.run) return;
+    for (const arrival of arrivals) this.#tracker.recordReceipt(from.name, arrival, now);
+  }
+
+  /** Requests the missing receipts. */
+  tick(now: Millis): void {
+    if (now < this.deadline) return;
+    for (const [name, seqs] of this.#tracker.takeInquiries(now)) {
+      this.#overlay.sendIfUp(name, { type: "inquiry", run: this.#options.run, seqs });
+    }
+  }
 
   /** Records a rumor's first arrival. */
   recordFirst(rumor: Rumor, isByMongering: boolean, now: Millis): void {
@@ -192,24 +216,24 @@ export class ArrivalLog {
     else this.#pendingReceipts.set(key, { type: "receipt", origin, run, arrivals: [arrival] });
   }
 
-  /** Returns and clears the pending receipts, one per origin process. */
-  takeReceipts(): readonly Receipt[] {
-    if (this.#pendingReceipts.size === 0) return [];
-    const receipts = [...this.#pendingReceipts.values()];
+  /** Sends one receipt to each origin process, skipping origins that are down. */
+  sendPending(): void {
+    if (this.#pendingReceipts.size === 0) return;
+    for (const receipt of this.#pendingReceipts.values()) {
+      this.#overlay.sendIfUp(receipt.origin, receipt);
+    }
     this.#pendingReceipts.clear();
-    return receipts;
   }
 
-  /**
-   * Returns the receipt that replies to an inquiry, or null if none of the rumors is remembered.
-   */
-  replyToInquiry(origin: NodeName, { run, seqs }: Inquiry, now: Millis): Receipt | null {
+  /** Replies with a receipt, unless none of the rumors is remembered. */
+  replyToInquiry({ from, run, seqs }: Inquiry & Envelope, now: Millis): void {
+    const origin = from.name;
     const arrivals = seqs.flatMap((seq): Arrival[] => {
       const storedArrival = this.#arrivals.get(toRumorKey({ origin, run, seq }));
       if (storedArrival === undefined) return [];
       const { at, ...arrival } = storedArrival;
       return [{ ...arrival, ageMs: Math.max(0, Math.round(now - at)) }];
     });
-    return arrivals.length === 0 ? null : { type: "receipt", origin, run, arrivals };
+    if (arrivals.length > 0) this.#overlay.send(from, { type: "receipt", origin, run, arrivals });
   }
 }

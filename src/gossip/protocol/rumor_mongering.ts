@@ -2,10 +2,20 @@
  * Rumor mongering (Demers et al., Epidemic Algorithms for Replicated Database Maintenance, 1987,
  * section 1.4): which rumors a node spreads, and when it loses interest in them.
  *
- * A rumor that is new to a node is hot: the node pushes it, or sends it to nodes that pull. The
- * node stops after enough contacts. In feedback mode, only contacts with partners that already knew
- * the rumor count; in blind mode, all contacts count. So a rumor can die out before it has reached
- * every node. With a larger `k`, a rumor misses fewer nodes but causes more traffic.
+ * ```text
+ * on a new rumor r:      r is hot; count[r] := 0
+ * in each round:         choose random partners; push the hot rumors to them, or pull theirs
+ * on receipt of r:       tell the sender whether r was known (feedback)
+ * on feedback for r:     if r was known, count a contact; otherwise count[r] := 0
+ * to count a contact:    count[r] := count[r] + 1; r cools if count[r] = k (counter),
+ *                        or with probability 1/k (coin)
+ * ```
+ *
+ * In blind mode there is no feedback, and every send counts. A rumor that has cooled is never sent
+ * again, so it can die out before it has reached every node; anti-entropy (`anti_entropy.ts`)
+ * repairs that. With a larger `k`, a rumor misses fewer nodes but causes more traffic.
+ *
+ * This class keeps the counts. `rumor_spreader.ts` runs the rounds and sends the messages.
  *
  * ```ts
  * import { Random } from "../../base/random.ts";
@@ -24,10 +34,7 @@
  */
 
 import type { Random } from "../../base/random.ts";
-import { GOSSIP_RULES, type GossipRules, type MongeringOptions } from "./gossip_options.ts";
-
-/** The rules that planted bugs may replace. */
-export type MongeringRules = Pick<GossipRules, "losesInterest">;
+import type { MongeringOptions } from "./gossip_options.ts";
 
 const NO_RUMORS: ReadonlyMap<never, number> = new Map<never, number>();
 
@@ -39,7 +46,6 @@ const NO_RUMORS: ReadonlyMap<never, number> = new Map<never, number>();
 export class RumorMongering<Rumor> {
   readonly #options: MongeringOptions;
   readonly #random: Random;
-  readonly #rules: MongeringRules;
   /**
    * For each hot rumor, the number of consecutive contacts that counted towards stopping. Null
    * while no rumor is hot, so that the many idle nodes of a simulation use little memory.
@@ -47,17 +53,12 @@ export class RumorMongering<Rumor> {
   #contactCounts: Map<Rumor, number> | null = null;
 
   /** @throws {RangeError} If `k` is not a positive integer. */
-  constructor(
-    options: MongeringOptions,
-    random: Random,
-    rules: MongeringRules = GOSSIP_RULES,
-  ) {
+  constructor(options: MongeringOptions, random: Random) {
     if (!(Number.isSafeInteger(options.k) && options.k >= 1)) {
       throw new RangeError(`k must be a positive integer, got ${options.k}`);
     }
     this.#options = options;
     this.#random = random;
-    this.#rules = rules;
   }
 
   /** Whether no rumor is hot. */
@@ -107,7 +108,7 @@ export class RumorMongering<Rumor> {
     const previousCount = this.#contactCounts?.get(rumor);
     if (previousCount === undefined) return;
     const count = previousCount + 1;
-    if (this.#rules.losesInterest && this.#shouldStop(count)) this.forget(rumor);
+    if (this.#shouldStop(count)) this.forget(rumor);
     else this.#contactCounts!.set(rumor, count);
   }
 

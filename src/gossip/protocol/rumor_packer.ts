@@ -23,33 +23,27 @@ const RUMOR_OVERHEAD_LENGTH = 24;
  */
 const MAX_SMALL_TEXT_LENGTH = 4096;
 
-export class RumorPacker {
-  /** Returns whether the rumor is offered before it is sent. */
-  isLarge({ text }: Rumor): boolean {
-    return text.length > MAX_SMALL_TEXT_LENGTH;
-  }
+/** Returns whether the rumor is offered before it is sent. */
+export function isLarge({ text }: Rumor): boolean {
+  return text.length > MAX_SMALL_TEXT_LENGTH;
+}
 
-  /** Returns the messages that carry or offer these rumors. */
-  pack(rumors: readonly Rumor[]): (Push | Offer)[] {
-    const messages: (Push | Offer)[] = [];
-    const largeRumors = rumors.filter((rumor) => this.isLarge(rumor));
-    for (const batch of splitIntoBatches(largeRumors, overheadLength)) {
-      messages.push({
-        type: "offer",
-        rumors: batch.map(({ origin, run, seq }) => ({ origin, run, seq })),
-      });
-    }
-    const smallRumors = rumors.filter((rumor) => !this.isLarge(rumor));
-    for (
-      const batch of splitIntoBatches(
-        smallRumors,
-        (rumor) => overheadLength(rumor) + rumor.text.length,
-      )
-    ) {
-      messages.push({ type: "push", rumors: batch });
-    }
-    return messages;
+/** Returns the messages that carry or offer these rumors. */
+export function packRumors(rumors: readonly Rumor[]): (Push | Offer)[] {
+  const messages: (Push | Offer)[] = [];
+  for (const batch of splitIntoBatches(rumors.filter(isLarge), overheadLength)) {
+    messages.push({ type: "offer", rumors: batch.map(toRumorId) });
   }
+  const smallRumors = rumors.filter((rumor) => !isLarge(rumor));
+  const pushLength = (rumor: Rumor) => overheadLength(rumor) + rumor.text.length;
+  for (const batch of splitIntoBatches(smallRumors, pushLength)) {
+    messages.push({ type: "push", rumors: batch });
+  }
+  return messages;
+}
+
+export function toRumorId({ origin, run, seq }: RumorId): RumorId {
+  return { origin, run, seq };
 }
 
 function overheadLength({ origin }: RumorId): number {

@@ -21,7 +21,7 @@
 import { assert } from "../../base/assert.ts";
 import type { Random } from "../../base/random.ts";
 import type { MongeringOptions } from "../protocol/gossip_options.ts";
-import { type MongeringRules, RumorMongering } from "../protocol/rumor_mongering.ts";
+import { RumorMongering } from "../protocol/rumor_mongering.ts";
 
 export { GOSSIP_MODES } from "../protocol/gossip_options.ts";
 export type { MongeringOptions };
@@ -31,8 +31,6 @@ export interface EpidemicOptions extends MongeringOptions {
   readonly nodes: number;
   /** Partners per cycle; less than `nodes`. */
   readonly fanout: number;
-  /** Replaces the real rules, for a planted bug. */
-  readonly rules?: MongeringRules;
 }
 
 export interface EpidemicResult {
@@ -82,11 +80,8 @@ export class Epidemic {
   #sendCount = 0;
 
   constructor(options: EpidemicOptions, random: Random) {
-    const { nodes, fanout, mode, rules } = options;
-    this.#nodes = Array.from(
-      { length: nodes },
-      () => new RumorMongering<number>(options, random, rules),
-    );
+    const { nodes, fanout, mode } = options;
+    this.#nodes = Array.from({ length: nodes }, () => new RumorMongering<number>(options, random));
     this.#sampler = new PartnerSampler(nodes, fanout, random);
     this.#isPushing = mode !== "pull";
     this.#isPulling = mode !== "push";

@@ -4,13 +4,9 @@ import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { Contact } from "../protocol/contacts.ts";
 import { GossipNode } from "../protocol/gossip_node.ts";
-import {
-  GOSSIP_RULES,
-  type GossipOptions,
-  type GossipOutbox,
-  type GossipRules,
-} from "../protocol/gossip_options.ts";
+import type { GossipOptions, GossipOutbox } from "../protocol/gossip_options.ts";
 import { type GossipMessage, MAX_MEMBERS, type MemberRecord } from "../protocol/messages.ts";
+import { toRumorKey } from "../protocol/rumor_store.ts";
 import type { GossipFactory } from "./gossip_simulation_options.ts";
 
 export interface GossipBug {
@@ -31,7 +27,7 @@ const BUGS: readonly GossipBug[] = [
     explanation:
       "nodes never lose interest in a rumor, so they keep sending it when all nodes know it",
     caughtBy: "silent",
-    makeNode: withRules({ losesInterest: false }),
+    makeNode: withOptions({ stop: "counter", k: Number.MAX_SAFE_INTEGER, maxHotMs: Infinity }),
   },
   {
     // correct: a rumor that was received before is ignored.
@@ -40,7 +36,7 @@ const BUGS: readonly GossipBug[] = [
       "nodes don't remember which rumors they have received, so the user sees a rumor again each " +
       "time that it arrives",
     caughtBy: "once",
-    makeNode: withRules({ remembersSeen: false }),
+    makeNode: (...args) => new DeliversDuplicates(...args),
   },
   {
     // correct: pairs of nodes periodically compare all their rumors.
@@ -49,7 +45,7 @@ const BUGS: readonly GossipBug[] = [
       "nodes never compare their rumors, so nodes that a rumor missed, or that were cut off or " +
       "late, never get it",
     caughtBy: "everywhere",
-    makeNode: withRules({ hasAntiEntropy: false }),
+    makeNode: withOptions({ antiEntropyMs: null }),
   },
   {
     // correct: a digest lists the received rumors of each origin, with the gaps.
@@ -75,8 +71,7 @@ const BUGS: readonly GossipBug[] = [
     explanation:
       "the list of rumors has no limit, so a node that runs for long enough fills its memory",
     caughtBy: "kept",
-    makeNode: (options, ...rest) =>
-      new GossipNode({ ...options, keepRumors: Infinity, keepBytes: Infinity }, ...rest),
+    makeNode: withOptions({ keepRumors: Infinity, keepBytes: Infinity }),
   },
   {
     // correct: a rumor is sent to a few partners per round.
@@ -85,7 +80,7 @@ const BUGS: readonly GossipBug[] = [
       "a node that receives a rumor sends it to all others, so the cost of a rumor grows with " +
       "the square of the number of nodes",
     caughtBy: "bounded",
-    makeNode: (options, ...rest) => new GossipNode({ ...options, fanout: MAX_MEMBERS }, ...rest),
+    makeNode: withOptions({ fanout: MAX_MEMBERS }),
   },
   {
     // correct: a node is reported only when it changes between up and down.
@@ -284,9 +279,9 @@ export const GOSSIP_BUGS: ReadonlyMap<string, GossipBug> = new Map(
   BUGS.map((bug) => [bug.name, bug]),
 );
 
-/** Returns a factory for the real protocol with some rules replaced. */
-function withRules(rules: Partial<GossipRules>): GossipFactory {
-  return (...args) => new GossipNode(...args, { ...GOSSIP_RULES, ...rules });
+/** Returns a factory for the real protocol with some options replaced. */
+function withOptions(replaced: Partial<GossipOptions>): GossipFactory {
+  return (options, ...rest) => new GossipNode({ ...options, ...replaced }, ...rest);
 }
 
 /** Returns a factory for the real protocol with modified outgoing messages. */
@@ -344,18 +339,33 @@ function withTruncatedRumors(message: GossipMessage): GossipMessage {
   return { ...message, rumors };
 }
 
-class ReportsEveryWelcome extends GossipNode {
-  readonly #outbox: GossipOutbox;
+/** A node that can produce outputs besides the real ones. */
+class NodeWithOutbox extends GossipNode {
+  protected readonly outbox: GossipOutbox;
 
   constructor(...args: Parameters<GossipFactory>) {
     super(...args);
-    this.#outbox = args[1];
+    this.outbox = args[1];
   }
+}
 
+class DeliversDuplicates extends NodeWithOutbox {
+  override receive(message: GossipMessage, now: Millis): void {
+    if (message.type !== "push" && message.type !== "supply") return super.receive(message, now);
+    const stored = new Map(this.rumors.map((rumor) => [toRumorKey(rumor), rumor]));
+    super.receive(message, now);
+    for (const rumor of message.rumors) {
+      const original = stored.get(toRumorKey(rumor));
+      if (original !== undefined) this.outbox.deliver({ ...original, hops: rumor.hops });
+    }
+  }
+}
+
+class ReportsEveryWelcome extends NodeWithOutbox {
   override receive(message: GossipMessage, now: Millis): void {
     super.receive(message, now);
     const { name, address } = message.from;
-    if (message.type === "welcome") this.#outbox.peerChanged(name, true, address);
+    if (message.type === "welcome") this.outbox.peerChanged(name, true, address);
   }
 }
 

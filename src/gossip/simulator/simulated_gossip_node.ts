@@ -24,12 +24,10 @@ import {
   type MongeringOptions,
 } from "../protocol/gossip_options.ts";
 import type { DeliveredRumor, GossipMessage, Rumor, RumorId } from "../protocol/messages.ts";
-import { RumorPacker } from "../protocol/rumor_packer.ts";
+import { isLarge } from "../protocol/rumor_packer.ts";
 import type { GossipFactory, GossipSimulationOptions } from "./gossip_simulation_options.ts";
 import type { GossipWorld } from "./gossip_world.ts";
 import { fromPacket, type Packet } from "./packet.ts";
-
-const PACKER = new RumorPacker();
 
 const PORT = 7000;
 
@@ -406,7 +404,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
       for (const rumor of message.rumors) this.world.recordSend(nodeRun, rumor);
     } else if (message.type === "push") {
       for (const rumor of message.rumors) {
-        if (!PACKER.isLarge(rumor)) this.world.recordSend(nodeRun, rumor);
+        if (!isLarge(rumor)) this.world.recordSend(nodeRun, rumor);
       }
     }
     this.process?.exchanges.recordSend(address, message);

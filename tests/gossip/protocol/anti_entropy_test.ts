@@ -1,57 +1,73 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
 import { AntiEntropy } from "../../../src/gossip/protocol/anti_entropy.ts";
-import type { Rumor, RumorMessage } from "../../../src/gossip/protocol/messages.ts";
-import { RumorStore } from "../../../src/gossip/protocol/rumor_store.ts";
-import { SeenRumors } from "../../../src/gossip/protocol/seen_rumors.ts";
+import type { GossipOutbox } from "../../../src/gossip/protocol/gossip_options.ts";
+import type { Digest, SupplyMessage } from "../../../src/gossip/protocol/messages.ts";
+import type { Overlay } from "../../../src/gossip/protocol/overlay.ts";
+import { Receipts } from "../../../src/gossip/protocol/receipts.ts";
+import { RumorDatabase } from "../../../src/gossip/protocol/rumor_database.ts";
+import { KNOBS } from "./virtual_gossip.ts";
+
+/** The partner that the overlay chooses, and the sender of every message. */
+const RANDOM = {
+  name: "random",
+  address: "10.0.0.9:7001",
+  incarnation: 1,
+  state: "alive",
+} as const;
 
 /** One node's rumors and anti-entropy. */
 class Side {
-  readonly seen = new SeenRumors();
-  readonly store = new RumorStore(10_000, 100_000_000);
+  readonly database: RumorDatabase;
   readonly antiEntropy: AntiEntropy;
+  readonly sent: { to: string; body: Digest | SupplyMessage }[] = [];
 
-  constructor(intervalMs: number | null = 10_000, seed = 1) {
-    this.antiEntropy = new AntiEntropy(this.seen, this.store, intervalMs, new Random(seed), 0);
+  constructor(antiEntropyMs: number | null = 10_000) {
+    const self = { name: "self", address: "10.0.0.1:7001", run: 1, incarnation: 1 };
+    const options = { ...KNOBS, ...self, antiEntropyMs, keepRumors: 10_000, keepBytes: 1e8 };
+    const overlay = {
+      choosePartners: () => [RANDOM],
+      send: ({ name }, body) => this.sent.push({ to: name, body }),
+    } as unknown as Overlay;
+    const outbox = { deliver() {} } as unknown as GossipOutbox;
+    this.database = new RumorDatabase(options, outbox, new Receipts(options, overlay), 0, () => {});
+    this.antiEntropy = new AntiEntropy(options, this.database, overlay, new Random(1), 0);
   }
 
   hear(origin: string, seq: number, text = "word"): void {
-    this.take({ origin, run: 1, seq, text, wantsReceipt: false, hops: 1 });
+    const rumors = [{ origin, run: 1, seq, text, wantsReceipt: false, hops: 1 }];
+    this.database.merge({ type: "push", rumors }, 0);
   }
 
-  /** Returns whether it is new. */
-  take(rumor: Rumor): boolean {
-    if (!this.seen.add(rumor)) return false;
-    this.store.add(rumor);
-    return true;
+  receive(body: Digest | SupplyMessage): void {
+    this.antiEntropy.receive({ ...body, from: RANDOM, updates: [] }, 0);
+  }
+
+  /** Returns the name of the partner with which an exchange starts now, if any. */
+  tick(now: number): string | null {
+    this.antiEntropy.tick(now);
+    return this.sent.pop()?.to ?? null;
   }
 
   /** Receives an empty supply. */
   answered(): void {
-    const nothing = { type: "supply", rumors: [], isMore: false } as const;
-    this.antiEntropy.receiveSupply(nothing, false, 0, () => assert.fail("nothing is to be said"));
+    this.receive({ type: "supply", rumors: [], isMore: false });
+    assert.deepEqual(this.sent, [], "nothing is to be said");
   }
 
   get list(): string[] {
-    return [...this.store.all].map(({ origin, seq }) => `${origin}${seq}`).toSorted();
+    return [...this.database.stored.all].map(({ origin, seq }) => `${origin}${seq}`).toSorted();
   }
 }
 
 /** Passes messages back and forth until the exchange ends. Returns their types. */
 function exchange(asking: Side, other: Side): string[] {
   const said: string[] = [];
-  const queue: { to: Side; from: Side; message: RumorMessage }[] = [];
-  const say = (from: Side, to: Side) => (message: RumorMessage) => {
-    said.push(message.type);
-    queue.push({ to, from, message });
-  };
-  say(asking, other)(asking.antiEntropy.openingDigest());
-  for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-    const { to, from, message } = next;
-    if (message.type === "digest") to.antiEntropy.replyToDigest(message, 0, say(to, from));
-    else if (message.type === "supply") {
-      const isAnyNew = message.rumors.map((rumor) => to.take(rumor)).includes(true);
-      to.antiEntropy.receiveSupply(message, isAnyNew, 0, say(to, from));
+  asking.antiEntropy.tick(asking.antiEntropy.deadline);
+  for (let [from, to] = [asking, other]; from.sent.length > 0; [from, to] = [to, from]) {
+    for (const { body } of from.sent.splice(0)) {
+      said.push(body.type);
+      to.receive(body);
     }
     assert.ok(said.length < 1000, "it comes to an end");
   }
@@ -89,7 +105,7 @@ Deno.test("thousands of rumors, and large ones, all arrive in several supplies",
 Deno.test("evicted rumors can't be supplied", () => {
   const ada = new Side();
   const bob = new Side();
-  bob.seen.add({ origin: "x", run: 1, seq: 1 });
+  bob.database.seen.add({ origin: "x", run: 1, seq: 1 });
   bob.hear("x", 2);
   exchange(ada, bob);
   assert.deepEqual(ada.list, ["x2"]);
@@ -102,8 +118,8 @@ Deno.test("an exchange with a random partner is due about every interval", () =>
   for (let i = 0; i < 100; i++) {
     const at = side.antiEntropy.deadline;
     assert.ok(at - last >= 5000 && at - last <= 15_000);
-    assert.equal(side.antiEntropy.takeDuePartner(at - 0.001), null);
-    assert.equal(side.antiEntropy.takeDuePartner(at), "random");
+    assert.equal(side.tick(at - 0.001), null);
+    assert.equal(side.tick(at), "random");
     side.answered();
     last = at;
   }
@@ -115,7 +131,7 @@ Deno.test("nodes that come up trigger one early exchange", () => {
   side.antiEntropy.onPeerUp({ name: "b", address: "10.0.0.8:7001" }, 100);
   const at = side.antiEntropy.deadline;
   assert.ok(at >= 100 && at <= 1100);
-  assert.deepEqual(side.antiEntropy.takeDuePartner(at), { name: "a", address: "10.0.0.7:7001" });
+  assert.equal(side.tick(at), "a");
   side.answered();
   assert.ok(side.antiEntropy.deadline >= at + 5000);
 });
@@ -129,7 +145,7 @@ Deno.test("early exchanges follow when rumors have cooled, and then the regular 
   assert.ok(side.antiEntropy.deadline <= at, "not later");
   for (let next = at, i = 0; i < 2; i++, next = side.antiEntropy.deadline) {
     assert.ok(next <= at + i * 1500, "soon");
-    assert.equal(side.antiEntropy.takeDuePartner(next), "random");
+    assert.equal(side.tick(next), "random");
     side.answered();
   }
   assert.ok(side.antiEntropy.deadline >= at + 5000, "and then in their time");
@@ -143,7 +159,7 @@ Deno.test("an unanswered digest is retried a few times", () => {
   const first = side.antiEntropy.deadline;
   let asked = 0;
   for (let now = first; now < first + 4500; now += 10) {
-    if (side.antiEntropy.takeDuePartner(now) !== null) asked++;
+    if (side.tick(now) !== null) asked++;
   }
   assert.equal(asked, 4);
 });
@@ -152,5 +168,5 @@ Deno.test("without an interval there are no exchanges", () => {
   const side = new Side(null);
   side.antiEntropy.onPeerUp({ name: "a", address: "10.0.0.7:7001" }, 100);
   assert.equal(side.antiEntropy.deadline, Infinity);
-  assert.equal(side.antiEntropy.takeDuePartner(1e9), null);
+  assert.equal(side.tick(1e9), null);
 });

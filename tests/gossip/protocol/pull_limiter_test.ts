@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { PullLimiter } from "../../../src/gossip/protocol/gossip_node.ts";
+import { PullLimiter } from "../../../src/gossip/protocol/rumor_spreader.ts";
 
 Deno.test("a node isn't pulled again within a round trip", () => {
   const asked = new PullLimiter();

@@ -144,10 +144,8 @@ Deno.test("rumors may cool during an iteration without others being skipped", ()
   assert.ok(mongering.isIdle);
 });
 
-Deno.test("without the rule to lose interest, a rumor stays hot", () => {
-  const options = { mode: "push", reaction: "blind", stop: "counter", k: 1 } as const;
-  const rules = { losesInterest: false };
-  const mongering = new RumorMongering<string>(options, new Random(1), rules);
+Deno.test("a rumor that is forgotten cools, whatever its count", () => {
+  const mongering = makeMongering({ reaction: "blind", stop: "counter", k: 101 });
   mongering.learn("a");
   for (let i = 0; i < 100; i++) mongering.recordSent("a");
   assert.ok(mongering.isHot("a"));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Rumor } from "../../../src/gossip/protocol/messages.ts";
-import { RequestedRumors, RumorPacker } from "../../../src/gossip/protocol/rumor_packer.ts";
+import { packRumors, RequestedRumors } from "../../../src/gossip/protocol/rumor_packer.ts";
 
 function rumor(seq: number, length: number): Rumor {
   const text = "x".repeat(length);
@@ -10,7 +10,7 @@ function rumor(seq: number, length: number): Rumor {
 /** What is in each message: its type, and the numbers of its rumors. */
 function packed(lengths: readonly number[]): string[] {
   const rumors = lengths.map((length, i) => rumor(i + 1, length));
-  return new RumorPacker().pack(rumors).map(({ type, rumors }) =>
+  return packRumors(rumors).map(({ type, rumors }) =>
     `${type} ${rumors.map(({ seq }) => seq).join(" ")}`
   );
 }
@@ -31,12 +31,12 @@ Deno.test("a rumor that doesn't fit into a datagram goes alone", () => {
 
 Deno.test("large rumors are offered together, without their texts", () => {
   assert.deepEqual(packed([10, 5000, 10, 1_000_000]), ["offer 2 4", "push 1 3"]);
-  const [offer] = new RumorPacker().pack([rumor(1, 5000)]);
+  const [offer] = packRumors([rumor(1, 5000)]);
   assert.deepEqual(offer, { type: "offer", rumors: [{ origin: "ada", run: 1, seq: 1 }] });
 });
 
 Deno.test("a hundred offers need several messages", () => {
-  const messages = new RumorPacker().pack(Array.from({ length: 100 }, (_, i) => rumor(i, 5000)));
+  const messages = packRumors(Array.from({ length: 100 }, (_, i) => rumor(i, 5000)));
   assert.ok(messages.length > 1 && messages.length < 10);
   assert.equal(messages.flatMap(({ rumors }) => rumors).length, 100);
 });

@@ -147,7 +147,7 @@ longTest("1.4: a pull misses far fewer than a push that sends as much", () => {
   assert.ok(pull.residue < push.residue / 3, `${pull.residue}, ${push.residue}`);
 });
 
-const RESTLESS = { rules: { losesInterest: false } };
+const RESTLESS = { k: Number.MAX_SAFE_INTEGER };
 
 longTest(
   "1.3: a push that never stops reaches all of n nodes in log2 n + ln n cycles, and a few",

@@ -127,7 +127,7 @@ Deno.test("every epidemic ends, reaches some nodes, and is repeatable", () => {
 });
 
 Deno.test("nodes that never lose interest continue when all nodes know the rumor", () => {
-  const options = { ...PLAIN, nodes: 50, rules: { losesInterest: false } };
+  const options = { ...PLAIN, nodes: 50, k: Number.MAX_SAFE_INTEGER };
   const epidemic = new Epidemic(options, new Random(1));
   stepUntil(() => epidemic.reached >= 50, () => epidemic.step());
   for (let i = 0; i < 100; i++) epidemic.step();
