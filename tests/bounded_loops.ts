@@ -13,7 +13,7 @@ export function stepUntil(isDone: () => unknown, step: () => unknown): void {
   }
 }
 
-/** Fails an event loop whose clock stands still, as when `tick` leaves a deadline in the past. */
+/** Fails an event loop whose clock stalls, as when `tick` leaves a deadline in the past. */
 export class LivelockDetector {
   #now = NaN;
   #turns = 0;

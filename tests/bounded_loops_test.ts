@@ -8,7 +8,7 @@ Deno.test("stepping ends with its condition, or fails and quotes it", () => {
   assert.throws(() => stepUntil(() => count < 0, () => count++), /Still false .*count ?< ?0/);
 });
 
-Deno.test("many turns are a livelock only if the clock stands still", () => {
+Deno.test("many turns are a livelock only if the clock stalls", () => {
   const detector = new LivelockDetector();
   for (let i = 0; i < 200_000; i++) detector.turn(i >> 10);
   assert.throws(() => {

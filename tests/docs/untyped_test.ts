@@ -54,14 +54,14 @@ ioTest("a wrong option, value or role on a page would be noticed", async () => {
 testWith("a POSIX shell")("a wrong argument of deploy.sh on a page would be noticed", async () => {
   const page = pageWith("./deploy.sh -i hosts.txt all --order none,lamport");
   assert.equal(await assertDeployed(page), 1);
-  const mistakes = [
+  const bugs = [
     [" all ", " everything "],
     [" -i ", " -I "],
     ["-i hosts.txt", "-i host.txt"],
     ["lamport", "lambert"],
     ["manager", "boss"],
   ];
-  for (const [from, to] of mistakes) {
+  for (const [from, to] of bugs) {
     await assert.rejects(() => assertDeployed(page.replace(from, to)), to);
   }
 });
