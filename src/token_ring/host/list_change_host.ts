@@ -1,6 +1,6 @@
 /**
  * The I/O of a change of the machines file: feeds the protocol the lists of other rings, and the
- * state files of stopped machines. The rules are in `protocol/list_change.ts`.
+ * state files of stopped machines. The rules are in `protocol/list_layer.ts`.
  */
 
 import type { Millis } from "../../base/process.ts";

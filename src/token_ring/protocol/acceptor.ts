@@ -12,7 +12,7 @@
 import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Vote } from "./messages.ts";
-import { RING_RULES, type RingRules } from "./ring_options.ts";
+import type { RingContext, RingRules } from "./ring_options.ts";
 
 /**
  * Converts a stored vote after the nodes were renumbered, so that no candidate can get this node's
@@ -25,7 +25,7 @@ export function renumberedVote({ epoch }: Vote, self: ProcessId): Vote {
 
 export class Acceptor {
   readonly #leaseMs: Millis;
-  readonly #rules: Pick<RingRules, "isSuperseded">;
+  readonly #rules: RingRules;
   /** Never decreases, even across restarts. */
   #vote: Vote;
   /** The highest epoch voted in or seen. Never below `#vote.epoch`. */
@@ -37,14 +37,7 @@ export class Acceptor {
   #supportsOthersUntil: Millis;
   #supportsSelfUntil: Millis = -Infinity;
 
-  /** @param isQuarantined Whether an earlier process may have promised support. */
-  constructor(
-    leaseMs: Millis,
-    vote: Vote,
-    isQuarantined: boolean,
-    now: Millis,
-    rules: Pick<RingRules, "isSuperseded"> = RING_RULES,
-  ) {
+  constructor({ leaseMs, vote, isQuarantined, rules }: RingContext, now: Millis) {
     this.#leaseMs = leaseMs;
     this.#rules = rules;
     this.#vote = vote;

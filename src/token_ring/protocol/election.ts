@@ -30,7 +30,7 @@ import {
   type TokenVersion,
   type Vote,
 } from "./messages.ts";
-import type { RingTiming } from "./ring_options.ts";
+import type { RingContext, RingRules, RingTiming } from "./ring_options.ts";
 import type { RoundTrips } from "./round_trips.ts";
 
 /**
@@ -115,7 +115,7 @@ interface PreVote {
 export class Election {
   readonly #self: ProcessId;
   readonly #votesNeeded: number;
-  readonly #isPreVoteEnabled: boolean;
+  readonly #rules: RingRules;
   readonly #timing: RingTiming;
   readonly #roundTrips: RoundTrips;
   readonly #rank: (now: Millis) => number;
@@ -139,26 +139,20 @@ export class Election {
   /** When the token or its owner was last seen. */
   #tokenSeenAt: Millis = -Infinity;
 
+  /** @param rank Returns how many nodes should campaign before this one. */
   constructor(
-    options: {
-      readonly self: ProcessId;
-      readonly votesNeeded: number;
-      readonly timing: RingTiming;
-      readonly roundTrips: RoundTrips;
-      /** Returns how many nodes should campaign before this one. */
-      readonly rank: (now: Millis) => number;
-      readonly hasPreVote: boolean;
-    },
+    { self, size, random, rules, timing }: RingContext,
     acceptor: Acceptor,
-    random: Random,
+    roundTrips: RoundTrips,
+    rank: (now: Millis) => number,
     now: Millis,
   ) {
-    this.#self = options.self;
-    this.#votesNeeded = options.votesNeeded;
-    this.#isPreVoteEnabled = options.hasPreVote;
-    this.#timing = options.timing;
-    this.#roundTrips = options.roundTrips;
-    this.#rank = options.rank;
+    this.#self = self;
+    this.#votesNeeded = rules.votesNeeded(size);
+    this.#rules = rules;
+    this.#timing = timing;
+    this.#roundTrips = roundTrips;
+    this.#rank = rank;
     this.#acceptor = acceptor;
     this.#random = random;
     this.#timerResetAt = now;
@@ -337,11 +331,10 @@ export class Election {
         this.#timeoutMs = Infinity; // Out of epochs: the state files must be removed.
         return null;
       }
-      // Before the first epoch there is no token to disturb. But a vote binds its voter to the list
-      // of machines, which the user may want to shorten if too few of them are running.
-      const mayDoHarm = this.#epochFloor > 0 || runningCount < this.#votesNeeded;
-      const needsPreVotes = this.#isPreVoteEnabled && this.#votesNeeded > 1 && mayDoHarm;
-      if (needsPreVotes && !hasEnoughPreVotes) return this.#askForPreVotes(rank, now);
+      const { needsPreVotes } = this.#rules;
+      if (needsPreVotes(this.#epochFloor, runningCount, this.#votesNeeded) && !hasEnoughPreVotes) {
+        return this.#askForPreVotes(rank, now);
+      }
       campaign = new Campaign(this.#epochFloor + 1, lastToken, viewNumber, now);
       this.#campaign = campaign;
     }

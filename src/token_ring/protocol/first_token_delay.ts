@@ -4,7 +4,7 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { RingTiming, TokenRingOptions } from "./ring_options.ts";
+import type { RingContext } from "./ring_options.ts";
 
 /** Tracks the machines from which this process hasn't received a message yet. */
 export class FirstTokenDelay {
@@ -20,8 +20,7 @@ export class FirstTokenDelay {
   #hasUnreportedVote = false;
   #isTokenKnown = false;
 
-  constructor(options: TokenRingOptions, timing: RingTiming, now: Millis) {
-    const { self, size, vote, firstTokenDelayMs = 0 } = options;
+  constructor({ self, size, vote, timing, firstTokenDelayMs = 0 }: RingContext, now: Millis) {
     this.#staggerMs = 2 * timing.discoveryDelayMs * self / size;
     this.#absentAt = now + firstTokenDelayMs;
     if (firstTokenDelayMs === 0 || vote.epoch > 0 || size === 1) return;

@@ -6,7 +6,7 @@
 import { type Address, readAddress } from "../../base/address.ts";
 import { fnv1a } from "../../base/fnv.ts";
 import type { StoppedMachineReport } from "./durable_state.ts";
-import type { ListWait, StoppedMachine } from "./list_change.ts";
+import type { ListWait, StoppedMachine } from "./list_layer.ts";
 import type { MachineId, MachineList } from "./messages.ts";
 import type { ListHistory } from "./ring_options.ts";
 import { lineAddress, lineName, type StoredLists } from "./state_file.ts";

@@ -6,9 +6,8 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import type { RingMember, RingView, Token } from "./messages.ts";
-import type { TokenRingOutbox } from "./outbox.ts";
 import type { Reachability } from "./reachability.ts";
-import { type RingTiming, SMALL_RING_SIZE, type TokenRingOptions } from "./ring_options.ts";
+import { type RingContext, SMALL_RING_SIZE } from "./ring_options.ts";
 import {
   findSuccessor,
   NO_VIEW,
@@ -49,9 +48,7 @@ export interface NextHop {
 
 export class Membership {
   readonly #self: ProcessId;
-  readonly #incarnation: number;
-  readonly #outbox: TokenRingOutbox;
-  readonly #timing: RingTiming;
+  readonly #context: RingContext;
   readonly #reachability: Reachability;
   readonly #machines: MachineState[];
   #view: RingView = NO_VIEW;
@@ -63,18 +60,11 @@ export class Membership {
   /** Whether a node has joined, left or restarted since the view was last revised. */
   #needsRevision = false;
 
-  constructor(
-    options: TokenRingOptions,
-    outbox: TokenRingOutbox,
-    timing: RingTiming,
-    reachability: Reachability,
-  ) {
+  constructor(context: RingContext, reachability: Reachability) {
+    this.#self = context.self;
+    this.#context = context;
     this.#reachability = reachability;
-    this.#self = options.self;
-    this.#incarnation = options.incarnation;
-    this.#outbox = outbox;
-    this.#timing = timing;
-    this.#machines = Array.from({ length: options.size }, () => ({
+    this.#machines = Array.from({ length: context.size }, () => ({
       incarnation: 0,
       preferredSuccessor: null,
       wasSkipped: false,
@@ -124,7 +114,7 @@ export class Membership {
   recordTokenRequest(node: ProcessId, now: Millis): void {
     const machine = this.#machines[node]!;
     if (machine.tokenRequestExpiresAt <= now) machine.waitingSince = now;
-    machine.tokenRequestExpiresAt = now + this.#timing.wantExpiryMs;
+    machine.tokenRequestExpiresAt = now + this.#context.timing.wantExpiryMs;
   }
 
   /**
@@ -156,7 +146,7 @@ export class Membership {
 
   /** Returns whether a machine has replied very recently, and since it started to wait. */
   hasJustReplied(node: ProcessId, now: Millis): boolean {
-    const since = Math.max(this.#machines[node]!.waitingSince, now - this.#timing.retryMs);
+    const since = Math.max(this.#machines[node]!.waitingSince, now - this.#context.timing.retryMs);
     return this.#reachability.repliedAt(node) >= since;
   }
 
@@ -200,7 +190,7 @@ export class Membership {
 
   /** Whether this node is in the view. */
   get isMember(): boolean {
-    return this.includes(this.#self, this.#incarnation);
+    return this.includes(this.#self, this.#context.incarnation);
   }
 
   includes(node: ProcessId, incarnation: number): boolean {
@@ -222,7 +212,7 @@ export class Membership {
       if (node !== this.#self && !machine.isJoining) this.updateMachine(node, incarnation, next);
       if (machine.incarnation === incarnation) machine.isJoining = false;
     }
-    this.#outbox.viewChanged(view);
+    this.#context.outbox.viewChanged(view);
     return true;
   }
 
@@ -238,13 +228,9 @@ export class Membership {
     return view;
   }
 
-  /**
-   * Returns the token's next hop, assuming that all members are reachable.
-   *
-   * @param isLeaving Whether this node removes itself from the view.
-   */
-  nextHop(token: Token, isLeaving: boolean, now: Millis): NextHop {
-    const view = isLeaving ? this.#computeNextView(token, isLeaving, now) : token.view;
+  /** Returns the hop with which this node leaves the view, assuming that all members reply. */
+  hopWithoutSelf(token: Token, now: Millis): NextHop {
+    const view = this.#computeNextView(token, true, now);
     return { view, to: findSuccessor(token.view, this.#self, view) };
   }
 
@@ -305,7 +291,7 @@ export class Membership {
   #computeNextView({ view: currentView }: Token, isLeaving: boolean, now: Millis): RingView {
     const isStaying = (member: RingMember) =>
       member.node === this.#self ? !isLeaving : !this.#hasDeparted(member);
-    const joiners = this.#findJoiners(now - this.#timing.quorumCheckIntervalMs)
+    const joiners = this.#findJoiners(now - this.#context.timing.quorumCheckIntervalMs)
       .filter(({ node, incarnation }) => !viewIncludes(currentView, node, incarnation));
     if (joiners.length === 0 && currentView.members.every(isStaying)) return currentView;
     const stayingMembers = currentView.members.filter(isStaying);

@@ -62,7 +62,7 @@ export type MachineList = readonly MachineId[];
 /** The maximum number of previous lists, and of IDs, that a node keeps. */
 export const MAX_PREVIOUS_LISTS = 16;
 
-/** A node's durable state for changes of the machine list. See `list_change.ts`. */
+/** A node's durable state for changes of the machine list. See `list_layer.ts`. */
 export interface ListState<List = MachineList> {
   /** Lists that the node has used, and that may still be able to grant the lock. */
   readonly previous: readonly List[];

@@ -5,10 +5,15 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { ListQuery, MachineId, RingMessage, RingView, Token, Vote } from "./messages.ts";
-import type { TokenRingOptions } from "./ring_options.ts";
 
 /** Identifies a lock request at one node. */
 export type LockRequestId = number;
+
+export interface LockRequest {
+  readonly id: LockRequestId;
+  /** Whether it is for a command, which a guard kills before the lease expires. */
+  readonly isGuarded: boolean;
+}
 
 export interface TokenRingOutbox {
   /** Sends a datagram to another node. It may be lost, duplicated, delayed or reordered. */
@@ -50,8 +55,7 @@ export interface TokenRingOutbox {
 /** Sends a message to all other machines in the file, including those outside the view. */
 export function broadcast(
   message: RingMessage,
-  { self, size }: TokenRingOptions,
-  outbox: TokenRingOutbox,
+  { self, size, outbox }: { self: ProcessId; size: number; outbox: TokenRingOutbox },
 ): void {
   for (let node = 0; node < size; node++) {
     if (node !== self) outbox.send(node, message);

@@ -10,14 +10,8 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
-import type { TokenRingOutbox } from "./outbox.ts";
 import type { Reachability } from "./reachability.ts";
-import {
-  majoritySize,
-  type RingTiming,
-  SMALL_RING_SIZE,
-  type TokenRingOptions,
-} from "./ring_options.ts";
+import { majoritySize, type RingContext, SMALL_RING_SIZE } from "./ring_options.ts";
 
 /**
  * A check fails after this many retries. The first check allows more retries, because the other
@@ -27,10 +21,8 @@ const MAX_RETRIES = 6;
 const MAX_FIRST_CHECK_RETRIES = 10;
 
 export class QuorumChecker {
-  readonly #outbox: TokenRingOutbox;
-  readonly #timing: RingTiming;
+  readonly #context: RingContext;
   readonly #reachability: Reachability;
-  readonly #probe: (node: ProcessId, now: Millis) => void;
   readonly #peers: readonly ProcessId[];
   /** How many other nodes must reply. */
   readonly #repliesNeeded: number;
@@ -42,18 +34,10 @@ export class QuorumChecker {
   #retries = 0;
   #deadline: Millis = Infinity;
 
-  /** @param probe Probes a machine, unless it was probed very recently. */
-  constructor(
-    { self, size }: TokenRingOptions,
-    outbox: TokenRingOutbox,
-    timing: RingTiming,
-    reachability: Reachability,
-    probe: (node: ProcessId, now: Millis) => void,
-  ) {
-    this.#outbox = outbox;
-    this.#timing = timing;
+  constructor(context: RingContext, reachability: Reachability) {
+    const { self, size, timing } = context;
+    this.#context = context;
     this.#reachability = reachability;
-    this.#probe = probe;
     this.#peers = Array.from({ length: size }, (_, node) => node).filter((node) => node !== self);
     this.#repliesNeeded = majoritySize(size) - 1;
     // Each check probes half of the ring.
@@ -110,7 +94,7 @@ export class QuorumChecker {
     const targets = this.#hasQuorum === true && !isLockHeld
       ? latestFirst.slice(0, this.#repliesNeeded)
       : latestFirst;
-    for (const node of targets) this.#probe(node, now);
+    for (const node of targets) this.#reachability.probe(node, now);
     this.#startCheck(now);
   }
 
@@ -130,28 +114,30 @@ export class QuorumChecker {
     else RING_COVERAGE_POINTS.majorityLost.hit();
     this.#hasQuorum = hasQuorum;
     const since = hasQuorum
-      ? now - this.#timing.quorumCheckIntervalMs
+      ? now - this.#context.timing.quorumCheckIntervalMs
       : this.#checkStartedAt ?? now;
-    this.#outbox.quorumChanged(hasQuorum, 1 + this.#reachability.countRepliedSince(since));
+    this.#context.outbox.quorumChanged(hasQuorum, 1 + this.#reachability.countRepliedSince(since));
   }
 
   #startCheck(now: Millis): void {
     if (this.#checkStartedAt !== null) return;
     this.#checkStartedAt = now;
     this.#retries = 0;
-    this.#deadline = now + this.#timing.retryMs;
+    this.#deadline = now + this.#context.timing.retryMs;
     this.#finishCheckIfMajorityReplied(now);
   }
 
   #retry(since: Millis, now: Millis): void {
-    this.#deadline = now + this.#timing.retryMs;
+    this.#deadline = now + this.#context.timing.retryMs;
     if (++this.#retries >= (this.#hasQuorum === null ? MAX_FIRST_CHECK_RETRIES : MAX_RETRIES)) {
       this.#setHasQuorum(false, now);
       // Start a new check, so that replies that are far apart in time don't add up to a majority.
       since = this.#checkStartedAt = now;
       this.#retries = 0;
     }
-    for (const node of this.#peers) if (this.#repliedAt(node) < since) this.#probe(node, now);
+    for (const node of this.#peers) {
+      if (this.#repliedAt(node) < since) this.#reachability.probe(node, now);
+    }
   }
 
   #finishCheckIfMajorityReplied(now: Millis): void {

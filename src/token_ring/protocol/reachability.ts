@@ -7,7 +7,11 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { RoundTrips } from "./round_trips.ts";
+import type { Acceptor } from "./acceptor.ts";
+import { createPreVote, type Propose } from "./messages.ts";
+import type { RingContext } from "./ring_options.ts";
+import { RoundTrips } from "./round_trips.ts";
+import type { TokenLocation } from "./token_location.ts";
 
 /** A machine is unreachable after this many unanswered requests in a row. */
 const MAX_UNANSWERED_REQUESTS = 5;
@@ -28,31 +32,53 @@ interface PeerState {
 }
 
 export class Reachability {
-  readonly #retryMs: Millis;
-  readonly #roundTrips: RoundTrips;
+  readonly #context: RingContext;
+  readonly #location: TokenLocation;
+  readonly #acceptor: Acceptor;
+  readonly roundTrips: RoundTrips;
   readonly #peers: PeerState[];
+  #lastMessageAt: Millis;
 
-  /** @param retryMs How long a machine has to reply before the request is repeated. */
-  constructor(size: number, retryMs: Millis, roundTrips: RoundTrips) {
-    this.#roundTrips = roundTrips;
-    this.#retryMs = retryMs;
-    this.#peers = Array.from(
-      { length: size },
-      () => ({
-        repliedAt: -Infinity,
-        unansweredCount: 0,
-        requestedAt: -Infinity,
-        overdueAt: -Infinity,
-        ackedHeartbeatAt: -Infinity,
-      }),
-    );
+  constructor(context: RingContext, location: TokenLocation, acceptor: Acceptor, now: Millis) {
+    this.#context = context;
+    this.#location = location;
+    this.#acceptor = acceptor;
+    this.roundTrips = new RoundTrips(context.size, context.timing.roundTripMaxMs);
+    this.#lastMessageAt = now;
+    this.#peers = Array.from({ length: context.size }, () => ({
+      repliedAt: -Infinity,
+      unansweredCount: 0,
+      requestedAt: -Infinity,
+      overdueAt: -Infinity,
+      ackedHeartbeatAt: -Infinity,
+    }));
+  }
+
+  /** Probes a machine with a pre-vote, unless it was probed very recently. */
+  probe(node: ProcessId, now: Millis): void {
+    if (now < this.retryAt(node)) return;
+    this.recordRequest(node, now);
+    this.propose(node, createPreVote(this.#context.incarnation, this.#location.latestVersion), now);
+  }
+
+  /** Sends a request for a vote or pre-vote, and times its round trip. */
+  propose(node: ProcessId, message: Propose, now: Millis): void {
+    const { leaseMs, outbox, rules } = this.#context;
+    const silentLeases = Math.floor((now - this.#lastMessageAt) / leaseMs);
+    if (rules.withholdsPreVotes(this.#acceptor.highestEpoch, silentLeases)) return;
+    this.roundTrips.recordProbe(node, now);
+    outbox.send(node, message);
+  }
+
+  recordMessage(now: Millis): void {
+    this.#lastMessageAt = now;
   }
 
   recordRequest(node: ProcessId, now: Millis): void {
     if (now < this.retryAt(node)) return;
     const peer = this.#peers[node]!;
     if (peer.unansweredCount === 0) {
-      peer.overdueAt = now + this.#roundTrips.to(node) + this.#retryMs;
+      peer.overdueAt = now + this.roundTrips.to(node) + this.#context.timing.retryMs;
     }
     peer.unansweredCount++;
     peer.requestedAt = now;
@@ -68,10 +94,11 @@ export class Reachability {
    * Records which heartbeat a machine has acknowledged, and returns whether it is a new one. A
    * retransmitted reply doesn't show that the machine can still receive.
    */
-  recordAckedHeartbeat(node: ProcessId, sentAt: Millis): boolean {
+  recordAckedHeartbeat(node: ProcessId, sentAt: Millis, now: Millis): boolean {
     const peer = this.#peers[node]!;
     if (sentAt <= peer.ackedHeartbeatAt) return false;
     peer.ackedHeartbeatAt = sentAt;
+    this.roundTrips.addSample(node, now - sentAt);
     return true;
   }
 
@@ -92,7 +119,7 @@ export class Reachability {
   /** Returns when the next request may be sent to the machine. */
   retryAt(node: ProcessId): Millis {
     const { unansweredCount, requestedAt } = this.#peers[node]!;
-    return unansweredCount === 0 ? -Infinity : requestedAt + this.#retryMs;
+    return unansweredCount === 0 ? -Infinity : requestedAt + this.#context.timing.retryMs;
   }
 
   /** Returns whether a reply is overdue. */

@@ -4,8 +4,16 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import { SIGTERM_LEASE_FRACTION } from "./guard_deadline.ts";
-import type { ListState, MachineId, RingView, Vote } from "./messages.ts";
+import {
+  type ListState,
+  type MachineId,
+  PRE_VOTE_EPOCH,
+  type RingView,
+  type Vote,
+} from "./messages.ts";
+import type { TokenRingOutbox } from "./outbox.ts";
 
 /** A node's history of machine lists at start-up. */
 export interface ListHistory extends ListState {
@@ -62,6 +70,14 @@ export interface TokenRingOptions {
    * maximum; the simulator lowers it for a part of a run.
    */
   readonly grantsPerEpoch?: () => number;
+}
+
+/** A node's options, and the environment in which all its parts run. */
+export interface RingContext extends TokenRingOptions {
+  readonly outbox: TokenRingOutbox;
+  readonly random: Random;
+  readonly timing: RingTiming;
+  readonly rules: RingRules;
 }
 
 export interface TokenRingStatus {
@@ -187,42 +203,39 @@ export function computeRingTiming(leaseMs: Millis) {
   };
 }
 
-/** The rules that safety and liveness depend on. The simulator plants bugs by replacing them. */
-export interface RingRules {
-  /** Returns how many votes are needed to create a token. */
-  votesNeeded(nodeCount: number): number;
-  /**
-   * Returns whether `epoch` is superseded, given the highest epoch that a node has seen or voted
-   * in.
-   */
-  isSuperseded(epoch: number, highestEpoch: number): boolean;
-  /**
-   * What to do if the next member doesn't acknowledge the token: elect a new owner, or send the
-   * token to the following member.
-   */
-  readonly onHandoverTimeout: "campaign" | "skip";
-  /**
-   * Whether a candidate needs a majority of pre-votes, and can delay a voter's own campaign only
-   * once in each epoch.
-   */
-  readonly hasPreVote: boolean;
-  /** Whether a node without a quorum hands the token over. */
-  readonly hasCheckQuorum: boolean;
-  /** Whether the token is only passed to a member that replies. */
-  readonly checksSuccessor: boolean;
-}
-
 /** Returns the size of a majority. Any two majorities share a machine. */
 export function majoritySize(nodeCount: number): number {
   return Math.floor(nodeCount / 2) + 1;
 }
 
-/** The correct rules. */
-export const RING_RULES: RingRules = {
+export type RingRules = Readonly<typeof RING_RULES>;
+
+/** The rules that safety and liveness depend on. */
+export const RING_RULES = {
+  /** How many votes are needed to create a token. */
   votesNeeded: majoritySize,
-  isSuperseded: (epoch, highestEpoch) => epoch < highestEpoch,
-  onHandoverTimeout: "campaign",
-  hasPreVote: true,
-  hasCheckQuorum: true,
-  checksSuccessor: true,
+  /** Whether `epoch` is superseded, given the highest epoch that a node has seen or voted in. */
+  isSuperseded: (epoch: number, highestEpoch: number): boolean => epoch < highestEpoch,
+  /**
+   * Before the first epoch there is no token to disturb. But a vote binds its voter to the list of
+   * machines, which the user may want to shorten if too few of them are running.
+   */
+  needsPreVotes: (lastEpoch: number, runningCount: number, votesNeeded: number): boolean =>
+    votesNeeded > 1 && (lastEpoch > 0 || runningCount < votesNeeded),
+  /**
+   * A node of an older release that has voted for this node in the first epoch treats each pre-vote
+   * as a new proposal, and postpones its campaign. So while this node receives nothing, it
+   * withholds pre-votes during every second lease period.
+   */
+  withholdsPreVotes: (highestEpoch: number, silentLeases: number): boolean =>
+    highestEpoch <= PRE_VOTE_EPOCH && silentLeases % 2 === 1,
+  /**
+   * Only the first vote in an epoch postpones the voter's own campaign. A candidate that can't
+   * receive the vote retries forever, and would otherwise keep the voter from campaigning.
+   */
+  postponesCampaign: (epoch: number, lastVote: Vote): boolean => epoch > lastVote.epoch,
+  /** An owner without a quorum hands the token over, but a grant lasts until its lease expires. */
+  mustStepDown: (hasQuorum: boolean, isLockHeld: boolean): boolean => !hasQuorum && !isLockHeld,
+  /** The token is only passed to a member that replies. */
+  mayPassTo: (isSuspected: boolean): boolean => !isSuspected,
 };

@@ -9,8 +9,9 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { ListReport, Propose } from "./messages.ts";
-import { broadcast, type TokenRingOutbox } from "./outbox.ts";
-import type { TokenRingOptions } from "./ring_options.ts";
+import { broadcast } from "./outbox.ts";
+import type { QuorumChecker } from "./quorum.ts";
+import type { RingContext } from "./ring_options.ts";
 
 const QUERY_INTERVAL_MS: Millis = 250;
 
@@ -20,17 +21,19 @@ interface DeferredProposal {
 }
 
 export class StartQuorum {
-  readonly #options: TokenRingOptions;
-  readonly #outbox: TokenRingOutbox;
+  readonly #context: RingContext;
+  readonly #quorum: QuorumChecker;
   readonly #unreportedNodes = new Set<ProcessId>();
   #isRequired: boolean;
   #nextQueryAt: Millis;
+  /** When the wait is reported as a lack of quorum; null until a token is requested. */
+  #reportNoQuorumAt: Millis | null = null;
   #deferredProposal: DeferredProposal | null = null;
 
-  constructor(options: TokenRingOptions, outbox: TokenRingOutbox, now: Millis) {
-    const { self, size, startQuorum } = options;
-    this.#options = options;
-    this.#outbox = outbox;
+  constructor(context: RingContext, quorum: QuorumChecker, now: Millis) {
+    const { self, size, startQuorum } = context;
+    this.#context = context;
+    this.#quorum = quorum;
     this.#isRequired = startQuorum === "all";
     this.#nextQueryAt = now;
     for (let node = 0; node < size; node++) if (node !== self) this.#unreportedNodes.add(node);
@@ -56,17 +59,24 @@ export class StartQuorum {
     this.#isRequired = true;
   }
 
-  /** Ends the wait for good, because the ring has been started. */
-  end(): void {
-    this.#unreportedNodes.clear();
+  startRequested(now: Millis): void {
+    this.#reportNoQuorumAt ??= now + this.#context.timing.startWaitMs;
   }
 
-  /** Queries all nodes if that is due, so that the status shows which of them still answer. */
+  /** Ends the wait for good, because the ring has been started. */
+  end(): void {
+    // This runs on every hop, and even clearing an empty set allocates.
+    if (this.#unreportedNodes.size > 0) this.#unreportedNodes.clear();
+  }
+
+  /** While waiting, queries all nodes periodically, so that the status shows which still answer. */
   tick(now: Millis): void {
-    if (now < this.deadline) return;
-    this.#nextQueryAt = now + QUERY_INTERVAL_MS;
-    const { incarnation } = this.#options;
-    broadcast({ type: "query", incarnation, isChanging: false }, this.#options, this.#outbox);
+    if (now >= this.#nextQueryAt) {
+      this.#nextQueryAt = now + QUERY_INTERVAL_MS;
+      const { incarnation } = this.#context;
+      broadcast({ type: "query", incarnation, isChanging: false }, this.#context);
+    }
+    if (now >= (this.#reportNoQuorumAt ?? Infinity)) this.#quorum.suspend(now);
   }
 
   /** Keeps the latest vote request, since its candidate may not repeat it for a third of a lease. */
@@ -79,7 +89,7 @@ export class StartQuorum {
     from: ProcessId,
     { toIncarnation, isEstablished, previous }: ListReport,
   ): DeferredProposal | null {
-    if (!this.isWaiting || toIncarnation !== this.#options.incarnation) return null;
+    if (!this.isWaiting || toIncarnation !== this.#context.incarnation) return null;
     if (previous.length > 0) return null; // One of those lists may still be granting the lock.
     if (isEstablished) this.end();
     else this.#unreportedNodes.delete(from);

@@ -8,7 +8,7 @@
 
 import type { Millis } from "../../base/process.ts";
 import { renumberedVote } from "./acceptor.ts";
-import { computeStateAfterListChange } from "./list_change.ts";
+import { computeStateAfterListChange } from "./list_layer.ts";
 import { type ListState, MAX_EPOCH, MAX_PREVIOUS_LISTS, type Vote } from "./messages.ts";
 import {
   lineAddress,

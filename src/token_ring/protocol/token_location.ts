@@ -1,8 +1,8 @@
 /** Tracks where the token is: here, in transit to the next member, or elsewhere. */
 
-import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { RingMember, Token, TokenVersion } from "./messages.ts";
+import type { TokenPassing } from "./token_passing.ts";
 
 /** The first retransmission timeout of a token. It doubles up to `RESEND_MAX_MS`. */
 export const RESEND_FIRST_MS: Millis = 20;
@@ -38,18 +38,12 @@ export class Handover {
     this.#resendAt = now + this.#backoffMs;
     return true;
   }
-
-  /** Returns whether this token version proves that the token has arrived. */
-  isConfirmedBy(epoch: number, sequence: number): boolean {
-    return epoch > this.token.epoch ||
-      (epoch === this.token.epoch && sequence >= this.token.sequence);
-  }
 }
 
 /** The token is never both here and in transit. */
 export class TokenLocation {
   readonly #self: ProcessId;
-  #here: Token | null = null;
+  readonly #ring: TokenPassing;
   #handover: Handover | null = null;
   /** Never decreases, so an older token is never accepted. */
   #latestVersion: TokenVersion = { epoch: 0, sequence: 0 };
@@ -57,13 +51,9 @@ export class TokenLocation {
   #fence: number | null = null;
   #retiredEpoch = 0;
 
-  constructor(self: ProcessId) {
+  constructor(self: ProcessId, ring: TokenPassing) {
     this.#self = self;
-  }
-
-  /** The token, if it is here. */
-  get here(): Token | null {
-    return this.#here;
+    this.#ring = ring;
   }
 
   /** The token in transit from here, until it is known to have arrived. */
@@ -73,7 +63,7 @@ export class TokenLocation {
 
   /** The epoch of the token this node is responsible for, here or in transit; null if none. */
   get epoch(): number | null {
-    return this.#here?.epoch ?? this.#handover?.token.epoch ?? null;
+    return this.#ring.token?.epoch ?? this.#handover?.token.epoch ?? null;
   }
 
   /** The latest token version seen, here or elsewhere. */
@@ -103,22 +93,15 @@ export class TokenLocation {
 
   /** Records that the token was received or created here. */
   recordArrival(token: Token): void {
-    this.#here = token;
     this.#handover = null;
     this.#latestVersion = { epoch: token.epoch, sequence: token.sequence };
     this.#owner = this.#self;
     this.#fence = null;
   }
 
-  updateToken(token: Token): void {
-    this.#here = token;
-  }
-
   /** Records that the token was sent to the next member. */
   recordHandover(handover: Handover): void {
-    assert(this.#here !== null, "only the node that has the token passes it on");
     const { epoch, sequence } = handover.token;
-    this.#here = null;
     this.#handover = handover;
     this.#latestVersion = { epoch, sequence };
     this.#owner = handover.to.node;
@@ -130,7 +113,7 @@ export class TokenLocation {
    * @returns whether the version proves that the token in transit has arrived.
    */
   observeVersion(version: TokenVersion): boolean {
-    const hasArrived = this.#handover?.isConfirmedBy(version.epoch, version.sequence) ?? false;
+    const hasArrived = this.#handover !== null && !isNewer(this.#handover.token, version);
     if (hasArrived) this.#handover = null;
     if (this.isNew(version)) this.#latestVersion = version;
     return hasArrived;
@@ -153,7 +136,7 @@ export class TokenLocation {
 
   /** Drops the token, whether it is here or in transit. */
   dropToken(): void {
-    this.#here = null;
+    this.#ring.replaceToken(null);
     this.#handover = null;
   }
 

@@ -11,6 +11,7 @@ import {
   type TokenRingOptions,
   type TokenRingStatus,
 } from "../protocol/ring_options.ts";
+import type { Handover } from "../protocol/token_location.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingFactory } from "./ring_simulation_options.ts";
 
@@ -70,7 +71,7 @@ const BUGS: readonly RingBug[] = [
       "if the next member doesn't acknowledge the token, it is sent to the one after that, so " +
       "there are two tokens if only the acknowledgements were lost",
     caughtBy: "one-token",
-    makeRing: withRules({ onHandoverTimeout: "skip" }),
+    makeRing: (...args) => new SkipsSilentMember(...args),
   },
   {
     // correct: a token that is no newer than the last one is acknowledged and dropped.
@@ -197,7 +198,11 @@ const BUGS: readonly RingBug[] = [
       "a candidate gets votes although it can't receive them, and its voters wait for it each " +
       "time it asks again, so a node that can send but not receive blocks the lock",
     caughtBy: "majority",
-    makeRing: withRules({ hasPreVote: false }),
+    makeRing: withRules({
+      needsPreVotes: () => false,
+      withholdsPreVotes: () => false,
+      postponesCampaign: () => true,
+    }),
   },
   {
     // correct: a node that gets no replies from a majority releases the token.
@@ -206,7 +211,7 @@ const BUGS: readonly RingBug[] = [
       "a node keeps the token although no majority answers it, so a node that can send but not " +
       "receive keeps the others from creating a new token",
     caughtBy: "majority",
-    makeRing: withRules({ hasCheckQuorum: false }),
+    makeRing: withRules({ mustStepDown: () => false }),
   },
   {
     // correct: the token goes to the next member that replies.
@@ -215,7 +220,7 @@ const BUGS: readonly RingBug[] = [
       "the token is passed to the next member even if that member doesn't answer, so it is lost " +
       "repeatedly over the same broken link",
     caughtBy: "majority",
-    makeRing: withRules({ checksSuccessor: false }),
+    makeRing: withRules({ mayPassTo: () => true }),
   },
   {
     // correct: a node has a quorum only if a majority replies to it.
@@ -362,6 +367,14 @@ class UnlockForgesToken extends BuggyRing {
     if (owner !== this.options.self && epoch > 0) {
       this.forgeToken({ epoch, sequence: sequence + 1 }, now);
     }
+  }
+}
+
+/** Assumes that a silent member can't have received the token. */
+class SkipsSilentMember extends TokenRing {
+  protected override recoverToken({ token, to }: Handover, now: Millis): void {
+    const members = token.view.members.filter(({ node }) => node !== to.node);
+    this.takeToken({ ...token, view: { number: token.view.number + 1, members } }, now, 0);
   }
 }
 

@@ -11,7 +11,7 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
-import { EPOCHS_SKIPPED_FOR_DEAD } from "../protocol/list_change.ts";
+import { EPOCHS_SKIPPED_FOR_DEAD } from "../protocol/list_layer.ts";
 import { majoritySize } from "../protocol/ring_options.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
 import type { RingWorld } from "./ring_world.ts";

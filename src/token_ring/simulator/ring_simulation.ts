@@ -34,7 +34,7 @@ import type {
   RingHistory,
   TokenArrived,
 } from "../history/ring_history.ts";
-import { EPOCHS_SKIPPED_FOR_DEAD } from "../protocol/list_change.ts";
+import { EPOCHS_SKIPPED_FOR_DEAD } from "../protocol/list_layer.ts";
 import type { RingMessage } from "../protocol/messages.ts";
 import { SMALL_RING_SIZE } from "../protocol/ring_options.ts";
 import type { RingMachine } from "../wire/list_datagrams.ts";

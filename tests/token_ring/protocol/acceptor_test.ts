@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { Acceptor } from "../../../src/token_ring/protocol/acceptor.ts";
+import { ringContext } from "./ring_context.ts";
 
 const LEASE_MS = 1000;
 const NO_VOTE = { epoch: 0, candidate: 0 };
 
 function acceptor(vote = NO_VOTE, isQuarantined = false): Acceptor {
-  return new Acceptor(LEASE_MS, vote, isQuarantined, 0);
+  return new Acceptor(ringContext(LEASE_MS, { vote, isQuarantined }), 0);
 }
 
 Deno.test("a node votes once in an epoch, and repeats that vote when asked again", () => {

@@ -9,6 +9,7 @@ import {
 } from "../../../src/token_ring/protocol/messages.ts";
 import { computeRingTiming } from "../../../src/token_ring/protocol/ring_options.ts";
 import { RoundTrips } from "../../../src/token_ring/protocol/round_trips.ts";
+import { ringContext } from "./ring_context.ts";
 
 const LEASE_MS = 1000;
 const timing = computeRingTiming(LEASE_MS);
@@ -16,16 +17,11 @@ const NOTHING = { epoch: 0, sequence: 0 };
 
 /** Node 0 of five, at its first start unless it has voted. */
 function election(epoch = 0, seed = 1): { election: Election; acceptor: Acceptor } {
-  const acceptor = new Acceptor(LEASE_MS, { epoch, candidate: 0 }, false, 0);
-  const options = {
-    self: 0,
-    votesNeeded: 3,
-    timing,
-    roundTrips: new RoundTrips(5, LEASE_MS),
-    rank: () => 0,
-    hasPreVote: true,
-  };
-  return { election: new Election(options, acceptor, new Random(seed), 0), acceptor };
+  const vote = { epoch, candidate: 0 };
+  const context = ringContext(LEASE_MS, { size: 5, vote, random: new Random(seed) });
+  const acceptor = new Acceptor(context, 0);
+  const roundTrips = new RoundTrips(5, LEASE_MS);
+  return { election: new Election(context, acceptor, roundTrips, () => 0, 0), acceptor };
 }
 
 /** The same, when it has asked the others for their votes in epoch 1. */

@@ -5,8 +5,8 @@ import { Random } from "../../../src/base/random.ts";
 import { Acceptor, renumberedVote } from "../../../src/token_ring/protocol/acceptor.ts";
 import { Election } from "../../../src/token_ring/protocol/election.ts";
 import { GRANTS_PER_EPOCH, isPreVote } from "../../../src/token_ring/protocol/messages.ts";
-import { computeRingTiming } from "../../../src/token_ring/protocol/ring_options.ts";
 import { RoundTrips } from "../../../src/token_ring/protocol/round_trips.ts";
+import { ringContext } from "./ring_context.ts";
 import { assertServed, epochsOf, hold, LEASE_MS, startedRing } from "./started_ring.ts";
 import { HOP_MS, VirtualRing } from "./virtual_ring.ts";
 
@@ -62,12 +62,12 @@ Deno.test("a token that is refused while the lock is held is replaced before the
 });
 
 Deno.test("candidates whose support for a lost holder expires together don't ask together", () => {
-  const timing = computeRingTiming(LEASE_MS);
   const [first, second] = [1, 2].map((self) => {
-    const acceptor = new Acceptor(LEASE_MS, { epoch: 1, candidate: 0 }, false, 0);
-    const roundTrips = new RoundTrips(3, timing.roundTripMaxMs);
-    const options = { self, votesNeeded: 2, timing, roundTrips, rank: () => 0, hasPreVote: true };
-    const election = new Election(options, acceptor, new Random(self), 0);
+    const vote = { epoch: 1, candidate: 0 };
+    const context = ringContext(LEASE_MS, { self, vote, random: new Random(self) });
+    const acceptor = new Acceptor(context, 0);
+    const roundTrips = new RoundTrips(3, context.timing.roundTripMaxMs);
+    const election = new Election(context, acceptor, roundTrips, () => 0, 0);
     acceptor.support(1, false, 0);
     election.tokenSuperseded(1, 100);
     assert.equal(election.advance({ epoch: 1, sequence: 1 }, 1, 100), null);

@@ -1,11 +1,23 @@
 import assert from "node:assert/strict";
 import type { Token } from "../../../src/token_ring/protocol/messages.ts";
 import { Handover, TokenLocation } from "../../../src/token_ring/protocol/token_location.ts";
+import { TokenPassing } from "../../../src/token_ring/protocol/token_passing.ts";
 
 const TO = { node: 1, incarnation: 11, next: null };
 
 function token(epoch: number, sequence: number): Token {
   return { epoch, sequence, grants: 0, view: { number: 1, members: [TO] }, waiting: [] };
+}
+
+/** Node 0, which has the token if one is given. */
+function locate(here?: Token) {
+  const ring = new TokenPassing(0, 100);
+  const location = new TokenLocation(0, ring);
+  if (here !== undefined) {
+    ring.receive(here, 0);
+    location.recordArrival(here);
+  }
+  return { location, ring };
 }
 
 function handover(failureTimeoutMs = 600): Handover {
@@ -48,16 +60,20 @@ Deno.test("the handover times out, and the timeout is a deadline", () => {
 });
 
 Deno.test("the receiver's ack, or any later version of the token, completes the handover", () => {
-  const sent = handover();
-  assert.equal(sent.isConfirmedBy(3, 39), false);
-  assert.equal(sent.isConfirmedBy(3, 40), true);
-  assert.equal(sent.isConfirmedBy(3, 45), true);
-  assert.equal(sent.isConfirmedBy(4, 1), true, "a new epoch");
-  assert.equal(sent.isConfirmedBy(2, 99), false, "an old one says nothing");
+  const confirms = (epoch, sequence) => {
+    const { location } = locate();
+    location.recordHandover(handover());
+    return location.observeVersion({ epoch, sequence });
+  };
+  assert.equal(confirms(3, 39), false);
+  assert.equal(confirms(3, 40), true);
+  assert.equal(confirms(3, 45), true);
+  assert.equal(confirms(4, 1), true, "a new epoch");
+  assert.equal(confirms(2, 99), false, "an old one says nothing");
 });
 
 Deno.test("a token version is new once, and a higher epoch is new whatever its sequence", () => {
-  const location = new TokenLocation(0);
+  const { location } = locate();
   assert.ok(location.isNew(token(1, 1)));
   location.recordArrival(token(1, 7));
   assert.deepEqual([1, 7, 8].map((sequence) => location.isNew(token(1, sequence))), [
@@ -74,11 +90,10 @@ Deno.test("a token version is new once, and a higher epoch is new whatever its s
 
 Deno.test("a passed token is in transit until another node reports it or a later version", () => {
   for (const seen of [token(1, 8), token(1, 9), token(2, 1)]) {
-    const location = new TokenLocation(0);
-    location.recordArrival(token(1, 7));
+    const { location, ring } = locate(token(1, 7));
     assert.deepEqual([location.owner, location.epoch], [0, 1]);
-    location.recordHandover(new Handover(token(1, 8), TO, 600, 0));
-    assert.deepEqual([location.here, location.owner, location.epoch], [null, 1, 1]);
+    location.recordHandover(new Handover(ring.pass(), TO, 600, 0));
+    assert.deepEqual([ring.token, location.owner, location.epoch], [null, 1, 1]);
     assert.equal(location.observeVersion(token(1, 7)), false, "that was seen before it went on");
     assert.notEqual(location.handover, null);
     assert.equal(location.observeVersion(seen), true);
@@ -88,7 +103,7 @@ Deno.test("a passed token is in transit until another node reports it or a later
 });
 
 Deno.test("a version seen elsewhere is remembered, unless it is older", () => {
-  const location = new TokenLocation(0);
+  const { location } = locate();
   location.observeVersion({ epoch: 2, sequence: 5 });
   location.observeVersion({ epoch: 1, sequence: 9 });
   assert.deepEqual(location.latestVersion, { epoch: 2, sequence: 5 });
@@ -99,7 +114,7 @@ Deno.test("a version seen elsewhere is remembered, unless it is older", () => {
 });
 
 Deno.test("retiring an epoch retires the older ones too, but not the next", () => {
-  const location = new TokenLocation(0);
+  const { location } = locate();
   assert.equal(location.isRetired(1), false);
   location.retire(4);
   location.retire(2);
@@ -107,9 +122,8 @@ Deno.test("retiring an epoch retires the older ones too, but not the next", () =
 });
 
 Deno.test("a lost token has no owner, but its version is remembered", () => {
-  const location = new TokenLocation(0);
-  location.recordArrival(token(3, 4));
+  const { location, ring } = locate(token(3, 4));
   location.markLost();
-  assert.deepEqual([location.here, location.epoch, location.owner], [null, null, null]);
+  assert.deepEqual([ring.token, location.epoch, location.owner], [null, null, null]);
   assert.equal(location.isNew(token(3, 4)), false);
 });

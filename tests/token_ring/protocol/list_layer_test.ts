@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
-import {
-  EPOCHS_SKIPPED_FOR_DEAD,
-  ListChange,
-} from "../../../src/token_ring/protocol/list_change.ts";
+import { Acceptor } from "../../../src/token_ring/protocol/acceptor.ts";
+import { EPOCHS_SKIPPED_FOR_DEAD, ListLayer } from "../../../src/token_ring/protocol/list_layer.ts";
 import { MachineListTranslator } from "../../../src/token_ring/protocol/machine_list_translator.ts";
 import type { ListReport, RingMessage } from "../../../src/token_ring/protocol/messages.ts";
 import type { TokenRingOutbox } from "../../../src/token_ring/protocol/outbox.ts";
 import type { ListHistory } from "../../../src/token_ring/protocol/ring_options.ts";
 import { SimulatedStateFolder } from "../../../src/token_ring/simulator/simulated_state_folder.ts";
+import { ringContext } from "./ring_context.ts";
 
 const LEASE_MS = 1000;
 const INCARNATION = 77;
@@ -22,18 +21,15 @@ function node(history: Partial<ListHistory>, isQuarantined = false) {
     send: (_to, message) => void said.push(message),
     storeList: (floor, isComplete) => void said.push([floor, isComplete]),
   };
-  const options = {
-    self: 0,
+  const context = ringContext(LEASE_MS, {
     size: 5,
     incarnation: INCARNATION,
-    next: null,
-    leaseMs: LEASE_MS,
-    idleHoldMs: 100,
-    vote: { epoch: 0, candidate: 0 },
     isQuarantined,
     history: { ids: [0], previous: [], floor: 0, isUsed: false, deadIds: [], ...history },
-  };
-  const change = new ListChange(options, outbox as TokenRingOutbox, 0);
+    outbox: outbox as TokenRingOutbox,
+  });
+  const quorum = { suspend() {} } as never;
+  const change = new ListLayer(context, new Acceptor(context, 0), quorum, 0);
   const report = (from: number, fields: Partial<ListReport> = {}) => {
     const defaults = {
       toIncarnation: INCARNATION,
@@ -97,9 +93,9 @@ Deno.test("a node neither reports nor continues while an earlier process's suppo
 
 Deno.test("dead machines count after a lease, and the ring skips the epochs that they may have had", () => {
   const { change } = node({ previous: [THREE], floor: 4, deadIds: [1, 2] });
-  change.tick(0);
+  change.advanceChange(0);
   assert.notEqual(change.waitReason, null);
-  change.tick(LEASE_MS);
+  change.advanceChange(LEASE_MS);
   assert.deepEqual([change.waitReason, change.epochFloor], [null, 4 + EPOCHS_SKIPPED_FOR_DEAD]);
 });
 
@@ -134,7 +130,7 @@ Deno.test("a ring stops for an older one, until a majority of that has joined it
   change.receiveOtherList(otherRing(9, [1, 2, 9], true), 0);
   report(3, { isEstablished: true });
   assert.deepEqual(change.waitReason, { reason: "other-list", missing: [1, 2, 9] });
-  assert.equal(change.endsWaitOnToken, false);
+  assert.equal(change.admit(3, { type: "renew" } as never), false);
   report(1, { previous: [[1, 2, 9]], floor: 5 });
   assert.notEqual(change.waitReason, null);
   report(2, { previous: [[1, 2, 9]], floor: 7 });
@@ -162,7 +158,7 @@ Deno.test("a node's own pause doesn't count as the other ring's silence", () => 
   const { change } = node({});
   change.markEstablished(0);
   change.receiveOtherList(otherRing(1, [1], true), 0);
-  change.tick(100 * LEASE_MS);
+  change.advanceChange(100 * LEASE_MS);
   assert.notEqual(change.waitReason, null);
 });
 
@@ -173,16 +169,16 @@ Deno.test("a stopped machine counts with its floor, once its last promise has ex
     0,
   );
   assert.notEqual(change.waitReason, null);
-  change.tick(LEASE_MS);
+  change.advanceChange(LEASE_MS);
   assert.deepEqual([change.waitReason, change.epochFloor], [null, 6]);
 });
 
 Deno.test("a machine counts as dead a lease after another has reported from its address", () => {
   const { change, report } = node({ previous: [[0, 8, 9]], replacements: new Map([[8, 1]]) });
   report(1);
-  change.tick(LEASE_MS);
+  change.advanceChange(LEASE_MS);
   assert.notEqual(change.waitReason, null);
-  change.tick(2 * LEASE_MS);
+  change.advanceChange(2 * LEASE_MS);
   assert.deepEqual([change.waitReason, change.epochFloor], [null, EPOCHS_SKIPPED_FOR_DEAD]);
 });
 
@@ -203,9 +199,9 @@ Deno.test("dead and replaced machines count only after the previous list's longe
   const replaced = node({ ...history, deadIds: [] });
   replaced.report(1, { ids: [...history.replacements!.values()] });
   for (const { change } of [dead, replaced]) {
-    change.tick(5 * LEASE_MS - 1);
+    change.advanceChange(5 * LEASE_MS - 1);
     assert.notEqual(change.waitReason, null);
-    change.tick(6 * LEASE_MS);
+    change.advanceChange(6 * LEASE_MS);
     assert.equal(change.waitReason, null);
   }
   state.storeList(0, true);

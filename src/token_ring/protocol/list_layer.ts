@@ -1,5 +1,5 @@
 /**
- * Reconfiguration: changes a ring's machine list without ever having two holders of the lock.
+ * The list layer: changes a ring's machine list without ever having two holders of the lock.
  *
  * Majorities of two different lists needn't share a machine. So, as in Raft's joint consensus
  * (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 4.3), a change needs a majority
@@ -26,6 +26,7 @@
 
 import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Acceptor } from "./acceptor.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import {
   type ListQuery,
@@ -34,16 +35,19 @@ import {
   type MachineId,
   type MachineList,
   MAX_EPOCH,
+  type RingMessage,
   type Vote,
 } from "./messages.ts";
 import { haveSameMachines, type OtherRing, OtherRings, QUERY_INTERVAL_MS } from "./other_rings.ts";
-import { broadcast, type TokenRingOutbox } from "./outbox.ts";
+import { broadcast } from "./outbox.ts";
+import type { QuorumChecker } from "./quorum.ts";
 import {
   type ListHistory,
   majoritySize,
+  type RingContext,
   SMALL_RING_SIZE,
-  type TokenRingOptions,
 } from "./ring_options.ts";
+import { StartQuorum } from "./start_quorum.ts";
 
 /**
  * Machines that are declared dead may have had tokens that no remaining node has seen. The ring
@@ -99,9 +103,11 @@ export function computeStateAfterListChange<List>(
 }
 
 /** One node's side of a list change. */
-export class ListChange {
-  readonly #options: TokenRingOptions;
-  readonly #outbox: TokenRingOutbox;
+export class ListLayer {
+  readonly #context: RingContext;
+  readonly #acceptor: Acceptor;
+  readonly #quorum: QuorumChecker;
+  readonly startQuorum: StartQuorum;
   readonly #history: ListHistory;
   #state: ListState;
   /**
@@ -142,12 +148,17 @@ export class ListChange {
   readonly #otherRings: OtherRings;
   #waitReason: ListWait | null = null;
   #nextQueryAt: Millis;
+  /** When the wait is reported as a loss of quorum; null once its end has been handled. */
+  #reportNoQuorumAt: Millis | null = null;
+  #campaignFloor: number;
 
-  constructor(options: TokenRingOptions, outbox: TokenRingOutbox, now: Millis) {
-    const { history = NO_HISTORY, isQuarantined, leaseMs, vote } = options;
+  constructor(context: RingContext, acceptor: Acceptor, quorum: QuorumChecker, now: Millis) {
+    const { history = NO_HISTORY, isQuarantined, leaseMs, vote } = context;
     const { previous, floor: epochFloor, isUsed } = history;
-    this.#options = options;
-    this.#outbox = outbox;
+    this.#context = context;
+    this.#acceptor = acceptor;
+    this.#quorum = quorum;
+    this.startQuorum = new StartQuorum(context, quorum, now);
     this.#history = history;
     this.#otherRings = new OtherRings(leaseMs);
     this.#state = { previous, floor: epochFloor, isUsed };
@@ -156,6 +167,9 @@ export class ListChange {
     this.#deadLeasesExpireAt = now + this.#previousLeaseMs;
     this.#isEstablished = previous.length === 0 && vote.epoch > 0;
     this.#nextQueryAt = now;
+    this.#campaignFloor = context.otherRingsEpochFloor ?? 0;
+    acceptor.observeEpoch(epochFloor);
+    if (this.#isEstablished) this.startQuorum.end();
     if (previous.length > 0) this.#waitReason = this.#computePreviousListWait(history.ids);
   }
 
@@ -174,15 +188,20 @@ export class ListChange {
     return this.#state.floor;
   }
 
+  /** This node only campaigns for epochs above this, which other rings may have used. */
+  get campaignFloor(): number {
+    return this.#campaignFloor;
+  }
+
   /** Files are only switched to a list that a majority uses, and so never to a list with a typo. */
   get maySwitchStoppedMachines(): boolean {
     return this.#state.previous.length > 0 &&
-      this.#reports.size + 1 >= majoritySize(this.#options.size);
+      this.#reports.size + 1 >= majoritySize(this.#context.size);
   }
 
-  /** When `tick` must be called next, while the node waits. */
+  /** When the next query is due. */
   get deadline(): Millis {
-    return this.#nextQueryAt;
+    return this.#waitReason === null ? this.startQuorum.deadline : this.#nextQueryAt;
   }
 
   /**
@@ -205,63 +224,75 @@ export class ListChange {
   markUsed(): void {
     if (this.#state.isUsed) return;
     this.#state = { ...this.#state, isUsed: true };
-    this.#outbox.storeList(this.#state.floor, false);
+    this.#context.outbox.storeList(this.#state.floor, false);
   }
 
-  /**
-   * Queries a node that has just started, so that the node learns of the change before creating a
-   * token.
-   */
-  receiveHello(from: ProcessId): void {
-    this.#outbox.send(from, this.#query);
+  /** Returns whether the node may handle this message. While it waits, it ignores most of them. */
+  admit(from: ProcessId, { type }: RingMessage): boolean {
+    if (this.#waitReason === null || type === "query" || type === "report") return true;
+    // A node that has just started must learn of the change before it creates a token.
+    if (type === "hello") this.#context.outbox.send(from, this.#query);
+    // A token of the current list ends the wait, but doesn't prove that a previous list is unused.
+    return type === "renew" && this.#state.previous.length === 0 && !this.#isYielding;
   }
 
-  /**
-   * Whether seeing a token of the current list ends the wait. A token doesn't prove that a previous
-   * list is out of use.
-   */
-  get endsWaitOnToken(): boolean {
-    return this.#state.previous.length === 0 && !this.#isYielding;
+  /** Advances the wait for a list change. Returns whether the wait has just ended. */
+  advanceChange(now: Millis): boolean {
+    if (this.#waitReason !== null) {
+      // Delay reporting the loss of quorum, because most changes finish within a lease or two.
+      this.#reportNoQuorumAt ??= now + 2 * this.#context.leaseMs;
+      if (now >= this.#nextQueryAt) this.#sendQueries(now);
+      if (this.#waitReason !== null && now >= this.#reportNoQuorumAt) this.#quorum.suspend(now);
+    }
+    if (this.#waitReason !== null || this.#reportNoQuorumAt === null) return false;
+    this.#reportNoQuorumAt = null;
+    this.#acceptor.observeEpoch(this.#state.floor);
+    return true;
   }
 
-  /**
-   * Broadcasts a query if one is due. Only call this while the node waits. Returns whether the wait
-   * has ended because another ring is gone.
-   */
-  tick(now: Millis): boolean {
-    if (now < this.#nextQueryAt) return false;
+  advanceStartWait(now: Millis): void {
+    if (!this.startQuorum.isWaiting) return;
+    // A completed change with a floor of 0 comes from a list that never had a token either.
+    if (this.#isEstablished && this.#state.floor > 0) return this.startQuorum.end();
+    this.startQuorum.tick(now);
+  }
+
+  #sendQueries(now: Millis): void {
     this.#nextQueryAt = now + QUERY_INTERVAL_MS;
-    broadcast(this.#query, this.#options, this.#outbox);
+    broadcast(this.#query, this.#context);
     const hasExpired = this.#otherRings.expire();
     const wasBlockedByOtherRing = this.#waitReason?.reason === "other-list";
     this.#updateWait(now);
-    if (this.#waitReason === null) return hasExpired && wasBlockedByOtherRing;
-    for (const machine of this.#otherRings.countQuery()) {
-      this.#outbox.sendToOtherRing?.(machine, this.#query);
-    }
-    return false;
+    if (this.#waitReason !== null) {
+      for (const machine of this.#otherRings.countQuery()) {
+        this.#context.outbox.sendToOtherRing?.(machine, this.#query);
+      }
+    } else if (hasExpired && wasBlockedByOtherRing) this.#succeedOtherRing();
   }
 
   /**
-   * Handles another node's request for a report.
-   *
-   * @param awaitsStartQuorum If so, the report must not end the other node's wait for that quorum.
+   * Moves past the epochs of a ring that is gone without reporting them. The bound is fixed, so that
+   * a ring that keeps coming back can't use up the epochs.
    */
-  receiveQuery(
-    from: ProcessId,
-    { incarnation: toIncarnation, isChanging }: ListQuery,
-    now: Millis,
-    awaitsStartQuorum = false,
-  ): void {
+  #succeedOtherRing(): void {
+    this.#campaignFloor = Math.max(this.#campaignFloor, EPOCHS_SKIPPED_FOR_DEAD);
+    const knowsOfToken = this.#acceptor.highestEpoch > 0;
+    if (knowsOfToken) this.#acceptor.observeEpoch(EPOCHS_SKIPPED_FOR_DEAD);
+    this.#context.outbox.otherRingGone?.();
+  }
+
+  /** Handles another node's request for a report. */
+  receiveQuery(from: ProcessId, { incarnation, isChanging }: ListQuery, now: Millis): void {
     if (isChanging && !this.#isEstablished && !this.#isYielding) this.#changingNodes.add(from);
     if (now >= this.#quarantineEndsAt) {
       if (isChanging) this.markUsed();
       const { previous, floor: epochFloor } = this.#state;
       const { ids } = this.#history;
-      const isEstablished = this.#isEstablished && !awaitsStartQuorum;
-      this.#outbox.send(from, {
+      // A node that waits for the start quorum must not end another node's wait for it.
+      const isEstablished = this.#isEstablished && !this.startQuorum.isWaiting;
+      this.#context.outbox.send(from, {
         type: "report",
-        toIncarnation,
+        toIncarnation: incarnation,
         floor: epochFloor,
         isEstablished,
         ids,
@@ -272,8 +303,9 @@ export class ListChange {
   }
 
   receiveReport(from: ProcessId, report: ListReport, now: Millis): void {
+    this.#campaignFloor = Math.max(this.#campaignFloor, report.floor);
     // A reply to an earlier process may come from a node that has changed its list again since.
-    if (report.toIncarnation !== this.#options.incarnation || this.#waitReason === null) return;
+    if (report.toIncarnation !== this.#context.incarnation || this.#waitReason === null) return;
     this.#reports.set(from, report);
     for (const id of report.ids) if (!this.#firstReportAt.has(id)) this.#firstReportAt.set(id, now);
     if (report.previous.length === 0) this.#changingNodes.delete(from);
@@ -334,7 +366,7 @@ export class ListChange {
 
   get #query(): ListQuery {
     const isChanging = this.#state.previous.length > 0;
-    return { type: "query", incarnation: this.#options.incarnation, isChanging };
+    return { type: "query", incarnation: this.#context.incarnation, isChanging };
   }
 
   #updateWait(now: Millis): void {
@@ -348,7 +380,7 @@ export class ListChange {
 
   #updateChangeWait(now: Millis): void {
     // The ring already uses this list, so the change was completed without this node.
-    if (this.#countEstablishedReports() >= majoritySize(this.#options.size)) {
+    if (this.#countEstablishedReports() >= majoritySize(this.#context.size)) {
       RING_COVERAGE_POINTS.changeJoined.hit();
       return this.#completeChange(0, now);
     }
@@ -408,7 +440,7 @@ export class ListChange {
     this.#isEstablished = true;
     this.#isYielding = false;
     this.#waitReason = null;
-    this.#outbox.storeList(epochFloor, true);
+    this.#context.outbox.storeList(epochFloor, true);
   }
 
   #retire(lists: readonly MachineList[], now: Millis): void {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { HeartbeatSchedule } from "../../../src/token_ring/protocol/owner.ts";
+import { HeartbeatSchedule } from "../../../src/token_ring/protocol/heartbeat_schedule.ts";
 import { computeRingTiming } from "../../../src/token_ring/protocol/ring_options.ts";
 
 const TIMES = computeRingTiming(1500);
