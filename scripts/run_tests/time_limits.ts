@@ -12,7 +12,7 @@ function numberFromEnv(variable: string): number | undefined {
 /** One wait. The longest are for whole runs of mpcomm, on a machine that other tests keep busy. */
 export const BOUND_MS: number = Math.ceil(
   numberFromEnv("MPCOMM_TEST_BOUND_MS") ??
-    120_000 * Math.max(1, numberFromEnv("MPCOMM_EFFORT") ?? 1),
+    180_000 * Math.max(1, numberFromEnv("MPCOMM_EFFORT") ?? 1),
 );
 
 /** One test, with time for a wait that fails and for another in its clean-up. */

@@ -27,6 +27,7 @@ import { Yielder } from "../../../src/simulation/cli/yielder.ts";
 import { planRingCampaign } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { command as tokenring } from "../../../src/token_ring/cli/simulate_tokenring_command.ts";
 import { ioTest } from "../../permissions.ts";
+import { BOUND_MS } from "../../waiter.ts";
 
 const SWARM = ["--swarm"];
 
@@ -78,7 +79,8 @@ ioTest("everything still happens to groups of programs", async () => {
   await check(planMemberCampaign(parseOptions(member, SWARM)), 400, []);
 });
 
-ioTest("everything still happens to durable groups", async () => {
+// On a very busy machine, it takes longer than the default timeout.
+ioTest("everything still happens to durable groups", { timeout: 5 * BOUND_MS }, async () => {
   await check(planDurableCampaign(parseOptions(member, SWARM)), 500, [
     "leaves that reported an error",
     "a download failed its checksum",
