@@ -71,8 +71,11 @@ const TEST = [
   "--preload=./scripts/run_tests/default_timeout.ts",
 ];
 
+/** For test files. The examples in comments keep their permissions. */
+const TEST_FILE = [...TEST, "--preload=./scripts/run_tests/drop_permissions.ts"];
+
 /** Tests often wait. With still more jobs, the same work takes more CPU time. */
-const JOBS_PER_CORE = 2;
+const JOBS_PER_CORE = 3;
 
 /** The last line of `deno test`. */
 const SUMMARY = /^(?:ok|FAILED) \| (\d+) passed[^|]*\| (\d+) failed[^|\n]*(?:\| (\d+) ignored)?/gm;
@@ -147,7 +150,7 @@ function runTests(args: readonly string[]): Promise<Result[]> {
 /** A file that runs by itself tries the full number of random cases: see `tests/effort.ts`. */
 function stepOfFile(file: string): Step {
   const env = { MPCOMM_EFFORT: Deno.env.get("MPCOMM_EFFORT") ?? "1" };
-  return { name: file, args: [...TEST, file], env };
+  return { name: file, args: [...TEST_FILE, file], env };
 }
 
 /** The tests that the command line asks for. The folder `work` receives generated modules. */
@@ -165,7 +168,7 @@ async function planTests(args: readonly string[], work: string): Promise<Step[]>
   const batches = await writeBatches(ROOT, filesOfSuite(ROOT, "default"), work);
   return batches.map(({ folder, path, isPure }) => ({
     name: folder,
-    args: [...TEST, path],
+    args: [...TEST_FILE, path],
     isPure,
   }));
 }

@@ -167,6 +167,7 @@ import "./coordinator/host/sqlite/row_checksum_test.ts";
 import "./coordinator/host/sqlite/sqlite_file_test.ts";
 import "./coordinator/host/sqlite/sqlite_message_log_test.ts";
 import "./coordinator/host/sqlite/store_marker_test.ts";
+import "./docs/architecture_md_test.ts";
 import "./docs/chat_md_test.ts";
 import "./docs/commands_test.ts";
 import "./docs/facts_test.ts";

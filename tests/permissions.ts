@@ -10,7 +10,7 @@
  * top level (`with { type: "text" }`), and looks for tools only if `HAS_PERMISSIONS`.
  */
 
-import "../scripts/run_tests/default_timeout.ts";
+import { testWithTimeout } from "../scripts/run_tests/default_timeout.ts";
 import { useTemporaryStateHome } from "./state_home.ts";
 
 const PERMISSIONS = ["read", "write", "net", "env", "run", "sys", "ffi"] as const;
@@ -26,7 +26,7 @@ if (HAS_PERMISSIONS) useTemporaryStateHome();
 export const NO_PERMISSIONS = "it needs deno test -A";
 
 /** `Deno.test` for a test that needs permissions. */
-export const ioTest = (HAS_PERMISSIONS ? Deno.test : Deno.test.ignore) as Deno.DenoTest;
+export const ioTest = (HAS_PERMISSIONS ? testWithTimeout : Deno.test.ignore) as Deno.DenoTest;
 
 /** The value of an environment variable, or undefined if it is unset or may not be read. */
 export function optionalEnv(variable: string): string | undefined {

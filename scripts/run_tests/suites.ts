@@ -8,7 +8,7 @@ import { UsageError } from "../command_line.ts";
 /** The default suite needs only Node.js, and takes a few minutes. The system suite has the rest. */
 export type Suite = "default" | "system";
 
-/** The files of the system suite, as globs below `tests`. */
+/** The files of the system suite, as globs below `tests`. They start in this order, slow ones first. */
 const SYSTEM_TESTS: readonly string[] = [
   // Root, for namespaces, mounts and systemd; and ssh.
   "app/cli/full_disk_test.ts",
@@ -36,6 +36,8 @@ const SYSTEM_TESTS: readonly string[] = [
   "scripts/{ci_run,compile,deno_install,mutate,npm,release,run_tests,self_extracting}_test.ts",
   "scripts/unpack_test.ts",
   "scripts/release/*_test.ts",
+  // The type checker.
+  "docs/architecture_md_test.ts",
   // Python, Go, Prometheus, other shells and man page formatters.
   "app/cli/{alerts,completion,examples_*,man,monitoring}_test.ts",
   "clients/*_test.ts",
@@ -96,14 +98,14 @@ const SYSTEM_TESTS: readonly string[] = [
   "token_ring/host/guard/guarded_command_test.ts",
 ];
 
-/** The files of a suite, sorted. Throws if a glob of the system suite matches nothing. */
+/** The files of a suite, in the order in which they start. Throws if a glob of the system suite matches nothing. */
 export function filesOfSuite(root: string, suite: Suite): string[] {
   const system = new Set(SYSTEM_TESTS.flatMap((glob) => {
     const files = find(root, `tests/${glob}`);
     if (files.length === 0) throw new Error(`no test matches tests/${glob}`);
     return files;
   }));
-  return allTests(root).filter((file) => system.has(file) === (suite === "system"));
+  return suite === "system" ? [...system] : allTests(root).filter((file) => !system.has(file));
 }
 
 /** The test files at or below `paths`, of either suite. Throws if a path has none. */

@@ -13,14 +13,17 @@ const GREEN = {
   "task check": "echo 3 passed, 0 failed",
   "task test": "echo 97 passed, 0 failed",
   "task test:system": "echo 10 passed, 0 failed, 3 skipped",
-  "test": "echo 'ok | 70 passed | 0 failed | 43 ignored (1s)'",
+  "test --filter": "echo 'ok | 1 passed | 0 failed | 112 filtered out (1s)'",
 };
 
 async function runStages(changes: Record<string, string>) {
   using folder = new TemporaryFolder();
   const cases = Object.entries({ ...GREEN, ...changes })
     .map(([stage, script]) => `"${stage}") ${script} ;;`);
-  writeExecutable(`${folder}/npx`, `#!/bin/sh\nshift 2\ncase "$*" in ${cases.join("\n")} esac\n`);
+  writeExecutable(
+    `${folder}/npx`,
+    `#!/bin/sh\nshift 2\ncase "$1 $2" in ${cases.join("\n")} esac\n`,
+  );
   const env = { PATH: `${folder}:${Deno.env.get("PATH")}` };
   return await runCommand(RUN, ["--no-install"], { env });
 }
@@ -35,7 +38,10 @@ ioTest("CI counts each test once, the skipped ones too, and each other stage as 
 });
 
 ioTest("CI fails if plain deno test does, or if a suite fails or prints no totals", async () => {
-  assert.deepEqual(await runCi({ test: "exit 1" }), [false, "111 passed, 1 failed, 3 skipped"]);
+  for (const script of ["exit 1", "echo 'ok | 0 passed | 0 failed | 113 filtered out (1s)'"]) {
+    const result = await runCi({ "test --filter": script });
+    assert.deepEqual(result, [false, "111 passed, 1 failed, 3 skipped"]);
+  }
   for (const script of ["exit 0", "echo 0 passed, 0 failed; exit 1", "echo 0 passed, 1 failed"]) {
     assert.deepEqual(await runCi({ "task test:system": script }), [false, "102 passed, 1 failed"]);
   }
@@ -43,7 +49,7 @@ ioTest("CI fails if plain deno test does, or if a suite fails or prints no total
 
 ioTest("CI's summary has the values of a failed assertion", async () => {
   const { stdout } = await runStages({
-    test: "echo 'error: differ:'; echo; echo '1 !== 0'; exit 1",
+    "test --filter": "echo 'error: differ:'; echo; echo '1 !== 0'; exit 1",
   });
   assert.match(stdout.split("== summary")[1]!, /error: differ:\n1 !== 0\n/);
 });

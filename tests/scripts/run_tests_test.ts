@@ -92,6 +92,17 @@ ioTest("every step runs after a failure, and each test runs and counts once", as
   assert.deepEqual([alone.code, alone.lastLine], [0, "2 passed, 0 failed"]);
 });
 
+ioTest("a test that would fail in plain deno test, for lack of permissions, fails", async () => {
+  using root = project({
+    "tests/a_test.ts": `import { testWithTimeout } from "../scripts/run_tests/default_timeout.ts";
+      Deno.test("is declared wrongly", () => void Deno.statSync("."));
+      testWithTimeout("is declared as ioTest does", () => void Deno.statSync("."));`,
+  });
+  const { code, lastLine, text } = await runTests(root);
+  assert.match(text, /^is declared wrongly => .*\nerror: NotCapable/m);
+  assert.deepEqual([code, lastLine], [1, "1 passed, 1 failed"]);
+});
+
 ioTest("a failed set-up fails the run", async () => {
   using root = project({
     "tests/set_up.ts": 'throw new Error("no build");',
