@@ -20,7 +20,10 @@ ioTest("a test that hangs fails under its name and line, and the next one runs",
     `Deno.test("spins", () => { for (;;); });
     Deno.test("listens", {}, () => Deno.listen({ hostname: "127.0.0.1", port: 0 }).accept());
     Deno.test({ name: "ticks", fn: () => new Promise(() => setInterval(() => {}, 5)) });
-    Deno.test("has its own", { timeout: ${BOUND_MS} }, () => new Promise((r) => setTimeout(r, 99)));`,
+    Deno.test("has its own", { timeout: ${BOUND_MS} }, () => new Promise((r) => setTimeout(r, 99)));
+    // Deno loads its timers on first use, and a timeout in the middle of that breaks them.
+    await new Promise((resolve) => setTimeout(resolve));
+    Deno.listen({ hostname: "127.0.0.1", port: 0 }).close();`,
   );
   const args = ["test", "-A", "--no-config", `--preload=${RUNNER}default_timeout.ts`, file];
   const child = spawn(Deno.execPath(), args, { MPCOMM_TEST_BOUND_MS: "20" });
