@@ -1,6 +1,7 @@
 /**
- * The td rule and its clock. The rule determines which messages a reconnecting member receives, and
- * which messages can be pruned.
+ * The td rule and its clock. A coordinator stores a group's messages in a log, and td is how long it
+ * keeps them for a member that is offline. The rule determines which messages a reconnecting member
+ * receives, and which messages can be pruned.
  *
  * A member that was offline for at most td receives all messages that it hasn't received yet,
  * however old. After a longer absence, it receives only the messages sent within td before its

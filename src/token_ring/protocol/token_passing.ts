@@ -3,10 +3,11 @@
  * One token travels from each node to its successor, and only the node that has it grants the lock.
  *
  * ```text
- * to lock:                  append the request to the queue
+ * to lock:                  append the request to the queue; tell the others that this node waits
  * on receipt of the token:  keep it; the requests in the queue are now due
  * to unlock:                free the lock
  * while the token is here:
+ *   admit  later requests as due, when the lock is free, none is due, and no other node waits
  *   grant  the lock to the first due request, when the lock is free
  *   pass   the token to the successor, when the lock is free and no request is due,
  *          and another node waits, or the token has been idle for a while, or this node leaves
@@ -14,11 +15,11 @@
  *
  * Safety: there is one token, and it stays while the lock is held. Fairness: a request made after
  * the token's arrival becomes due only if no other node waits, so no node can keep the token from
- * the others. The idle time only keeps an unwanted token from spinning; waiting nodes cut it short
- * by announcing themselves.
+ * the others. The idle time only keeps an unwanted token from spinning.
  *
  * After each input, and at `holdUntil`, the caller asks for `nextStep`, and takes it with `grant`
- * or `pass`. The algorithm assumes that nothing fails: `token_ring.ts` adds layers for failures.
+ * or `pass`. The algorithm assumes that nothing fails. `token_ring.ts` sends the messages, creates
+ * the first token, and adds layers for failures.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -115,7 +116,7 @@ export class TokenPassing {
     return this.#holder !== null || this.#dueCount > 0;
   }
 
-  /** Drops all requests, including the holder's. */
+  /** Drops all requests, including the holder's. The lock's user must already have stopped. */
   leave(): void {
     this.#isLeaving = true;
     this.#queue = [];
@@ -125,7 +126,7 @@ export class TokenPassing {
 
   // --- for the layers around the algorithm
 
-  /** Takes the lock from its holder. */
+  /** Takes the lock from a holder whose lease has expired, and which must have stopped by then. */
   revoke(): void {
     this.#holder = null;
   }
