@@ -151,7 +151,7 @@ export class ElectionLayer {
   #observeToken({ epoch, sequence }: TokenVersion, now: Millis): void {
     this.#observeEpoch(epoch, now);
     const hasArrived = this.#transport.location.observeVersion({ epoch, sequence });
-    if (hasArrived) this.#transport.finishLeaving();
+    if (hasArrived) this.#transport.finishIfLeaving();
     this.dropSupersededToken(now);
   }
 
@@ -171,7 +171,7 @@ export class ElectionLayer {
   }
 
   /** Campaigns immediately, for an epoch above this one. */
-  replaceToken(epoch: number, now: Millis): void {
+  regenerateToken(epoch: number, now: Millis): void {
     this.#election.tokenSuperseded(epoch, now);
   }
 
@@ -194,7 +194,7 @@ export class ElectionLayer {
     }
     location.markLost();
     if (this.#ring.queue.length > 0) announcements.tokenDropped();
-    if (isRetired) this.replaceToken(epoch, now);
+    if (isRetired) this.regenerateToken(epoch, now);
   }
 
   // --- the candidate
@@ -250,7 +250,7 @@ export class ElectionLayer {
     if (epoch !== location.epoch || !this.#context.rules.isSuperseded(epoch, highestEpoch)) return;
     // One refusal is enough to retire the token. A new token is created as soon as the lock is no
     // longer in use.
-    this.replaceToken(highestEpoch, now);
+    this.regenerateToken(highestEpoch, now);
     location.retire(epoch);
     this.dropSupersededToken(now);
   }

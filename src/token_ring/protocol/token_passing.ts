@@ -78,7 +78,7 @@ export class TokenPassing {
     return false;
   }
 
-  /** Decides what to do with the token, which must be here. */
+  /** Admits later requests if it may, and decides what to do with the token, which must be here. */
   nextStep(areOthersWaiting: boolean, now: Millis): RingStep {
     // Later requests needn't wait for the token's next visit if no other node wants it.
     if (!this.needsToken && !areOthersWaiting) this.#dueCount = this.#queue.length;

@@ -340,7 +340,7 @@ export class TokenRing {
 
   /** Elects a new token. The silent member may have the old one, so it can't just be skipped. */
   protected recoverToken({ token }: Handover, now: Millis): void {
-    this.#elections.replaceToken(token.epoch, now);
+    this.#elections.regenerateToken(token.epoch, now);
   }
 
   #runOwner(now: Millis): void {

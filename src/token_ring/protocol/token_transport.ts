@@ -178,7 +178,7 @@ export class TokenTransport {
       this.#transmit(handover);
       this.announcements.tokenPassed(waiting.length > 0, isWaiting, now);
     } else if (this.#ring.isLeaving) {
-      this.finishLeaving();
+      this.finishIfLeaving();
     } else {
       RING_COVERAGE_POINTS.noSuccessor.hit();
       return token;
@@ -200,7 +200,7 @@ export class TokenTransport {
     RING_COVERAGE_POINTS.tokenUnanswered.hit();
     this.location.dropToken();
     this.reachability.markUnreachable(handover.to.node);
-    this.finishLeaving();
+    this.finishIfLeaving();
     return this.#hasLeft ? null : handover;
   }
 
@@ -261,7 +261,7 @@ export class TokenTransport {
   /** Learns the view and the owner from a heartbeat. */
   receiveHeartbeat(from: ProcessId, { epoch, view, fence }: Heartbeat): void {
     const isNewView = this.membership.adopt(view, epoch);
-    if (isNewView && !this.membership.isMember && this.#ring.token === null) this.finishLeaving();
+    if (isNewView && !this.membership.isMember && this.#ring.token === null) this.finishIfLeaving();
     this.location.recordOwner(from, fence);
     this.membership.recordOwner(from);
   }
@@ -288,17 +288,17 @@ export class TokenTransport {
     // `hello` would add it again.
     broadcast({ type: "leave", incarnation }, this.#context);
     const isOutsideRing = !this.membership.isMember && this.location.epoch === null;
-    if (isOutsideRing || isSuspended) this.finishLeaving();
+    if (isOutsideRing || isSuspended) this.finishIfLeaving();
   }
 
   leaveIfOverdue(now: Millis): void {
     if (now < this.#leaveDeadline) return;
     RING_COVERAGE_POINTS.leftUnnoticed.hit();
-    this.finishLeaving();
+    this.finishIfLeaving();
   }
 
-  /** Called when no other node depends on this one. Does nothing unless it is leaving. */
-  finishLeaving(): void {
+  /** Called when no other node depends on this one. */
+  finishIfLeaving(): void {
     if (!this.#ring.isLeaving || this.#hasLeft) return;
     this.#hasLeft = true;
     this.location.dropToken();
