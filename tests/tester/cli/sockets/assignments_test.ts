@@ -5,9 +5,10 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { selfCommand } from "../../../../src/os/self_command.ts";
 import { commandLine } from "../../../../src/os/shell_quote.ts";
+import { mpcommWords } from "../../../cli/mpcomm.ts";
 import { assertRefused, runToEnd } from "../../../cli/processes.ts";
+import { concurrentTests } from "../../../concurrent_tests.ts";
 import { effort } from "../../../effort.ts";
 import { canRun, has, testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
@@ -15,9 +16,13 @@ import { PYTHON } from "../python.ts";
 
 const SOLUTIONS = fileURLToPath(new URL("solutions", import.meta.url));
 
-const test = testWith(
-  "user namespaces, Python and openssl",
-  has("user namespaces") && canRun("python3", "--version") && canRun("openssl", "version"),
+const test = concurrentTests(
+  "the assignments",
+  4,
+  testWith(
+    "user namespaces, Python and openssl",
+    has("user namespaces") && canRun("python3", "--version") && canRun("openssl", "version"),
+  ),
 );
 
 /** The arguments of each role's solution. */
@@ -99,33 +104,36 @@ for (const assignment of Object.keys(ROLES)) {
   });
 }
 
-test("mpcomm's own commands pass the scenarios that fit them", async () => {
-  using folder = new TemporaryFolder();
-  const role = (name, ...words) => {
-    const { command, args } = selfCommand(words);
-    return ["--role", `${name}=${commandLine([command, ...args])}`];
-  };
-  const node = (name, ...options) =>
-    role("peer", name, "{name}", "--machines", "{machines}", ...options);
-  const roles = {
-    chat: node("chat"),
-    persistent: [
-      ...role("coordinator", "coordinator", "{config}", "--store", ":memory:"),
-      ...role("participant", "participant", "{config}"),
-    ],
-    tokenring: node("tokenring", "--state", "vote"),
-    gossip: node("gossip", "--neighbors"),
-  };
-  for (const [assignment, args] of Object.entries(roles)) {
+function ownRole(name, ...words) {
+  return ["--role", `${name}=${commandLine([...mpcommWords(), ...words])}`];
+}
+
+function ownNode(command, ...options) {
+  return ownRole("peer", command, "{name}", "--machines", "{machines}", ...options);
+}
+
+const OWN_ROLES = {
+  tokenring: () => ownNode("tokenring", "--state", "vote"),
+  persistent: () => [
+    ...ownRole("coordinator", "coordinator", "{config}", "--store", ":memory:"),
+    ...ownRole("participant", "participant", "{config}"),
+  ],
+  gossip: () => ownNode("gossip", "--neighbors"),
+  chat: () => ownNode("chat"),
+};
+
+for (const [assignment, roles] of Object.entries(OWN_ROLES)) {
+  test(`mpcomm's own commands pass the ${assignment} assignment`, async () => {
+    using folder = new TemporaryFolder();
     // From source, mpcomm starts slowly on a busy machine. But a ring's lock lasts for the timeout.
     const timeout = ["--timeout", assignment === "tokenring" ? "15s" : "60s"];
     const { code, stderr } = await grade(
-      ["--assignment", assignment, ...timeout, ...args],
+      ["--assignment", assignment, ...timeout, ...roles()],
       `${folder}`,
     );
     assert.equal(code, 0, stderr);
-  }
-});
+  });
+}
 
 test("a class list sets roles, and its files have each check and each warning", async () => {
   using folder = new TemporaryFolder();
