@@ -3,6 +3,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { newSecret } from "../../../src/net/secret_file.ts";
 import { ON_TERMINAL } from "../../cli/on_terminal.ts";
 import { RunningProcess, runToEnd } from "../../cli/processes.ts";
+import { concurrentTests } from "../../concurrent_tests.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { has } from "../../requirements.ts";
@@ -111,7 +112,10 @@ ioTest("neither of two members continues when the proxies between them stop", as
   assert.deepEqual(delivered(a), delivered(b));
 });
 
-ioTest(
+// An operator's command waits for each stopped member until its timeout.
+const testWithStopped = concurrentTests("with stopped members", 3);
+
+testWithStopped(
   "a group without its majority resumes once all unreachable members are removed",
   async () => {
     await using members = new Members();
@@ -177,7 +181,7 @@ ioTest(
   },
 );
 
-ioTest("a replacement waits for its predecessor, unless it has --replace", async () => {
+testWithStopped("a replacement waits for its predecessor, unless it has --replace", async () => {
   await using members = new Members();
   await members.startManager(LOCALHOST);
   const [a, b, c] = ["a", "b", "c"].map((name) => members.start(name));
@@ -202,7 +206,7 @@ ioTest("a replacement waits for its predecessor, unless it has --replace", async
   await untilView(a!, "abc");
 });
 
-ioTest("a lost member can be removed at the manager while no member runs", async () => {
+testWithStopped("a lost member can be removed at the manager while no member runs", async () => {
   await using members = new Members();
   await members.startManager(LOCALHOST);
   const a = members.start("a");
