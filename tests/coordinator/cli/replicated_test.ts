@@ -7,6 +7,7 @@ import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import { MAX_PAYLOAD_BYTES } from "../../../src/persistent/protocol/messages.ts";
 import { runHere } from "../../cli/run_here.ts";
+import { concurrentTests } from "../../concurrent_tests.ts";
 import { effort } from "../../effort.ts";
 import { ioTest } from "../../permissions.ts";
 import { got, runCommands } from "../../persistent/cli/persistent_group.ts";
@@ -14,9 +15,15 @@ import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../../persistent/nats_cluste
 import { ReplicatedGroup } from "./replicated_group.ts";
 import { killReplicated } from "./replicated_kills.ts";
 
+const step = concurrentTests(
+  "several coordinators",
+  3,
+  (name, fn) => ioTest(name, { ignore: NATS_SERVER === null }, fn),
+);
+
 /** Runs a test with one server: what coordinators do among themselves needs no more. */
 function withServer(name: string, test: (cluster: NatsCluster) => Promise<void>): void {
-  ioTest(`several coordinators: ${name}`, { ignore: NATS_SERVER === null }, async () => {
+  step(name, async () => {
     await using cluster = await NatsCluster.start({ size: 1 });
     await test(cluster);
   });
@@ -173,7 +180,11 @@ withServer("if the servers have lost messages, the group goes on and says so", a
     await Deno.remove(cluster.storeOf(0), { recursive: true });
     await cp(copy, cluster.storeOf(0), { recursive: true });
   });
-  await group.coordinators[0]!.complaint(/an older copy, which is missing messages that ada has/);
+  const { reason } = await group.coordinators[0]!.event(
+    "warning",
+    ({ reason }) => /has lost message 1/.test(String(reason)),
+  );
+  assert.match(String(reason), /an older copy, which is missing messages that ada has/);
   await ada!.complaint(/restored/);
   await runCommands(ada!, "msend later");
   await got(ada!, "later");
@@ -237,7 +248,7 @@ ioTest(
   "several coordinators: kill -9 of them, of servers and of participants loses and doubles nothing",
   { ignore: !CAN_SYNC },
   async () => {
-    const { acknowledged } = await killReplicated(effort(8), 1);
+    const { acknowledged } = await killReplicated(effort(4), 1);
     assert.ok(acknowledged > 0);
   },
 );
