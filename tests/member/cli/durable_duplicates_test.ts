@@ -5,8 +5,11 @@ import { ioTest } from "../../permissions.ts";
 import { DurableMembers } from "./durable_members.ts";
 import { crash, Members, put, untilDelivered, untilView } from "./member_processes.ts";
 
-/** A member that a loaded machine holds up must not count as stopped. */
-const PATIENT = ["--failure-timeout", "60s"];
+/**
+ * A member that a loaded machine holds up must not count as stopped. But each further duplicate is
+ * refused only when the one before it has been silent for this long.
+ */
+const PATIENT = ["--failure-timeout", "12s"];
 
 ioTest("a copy or an empty directory replaces a voter only once that has stopped", async () => {
   await using group = new DurableMembers("abc");

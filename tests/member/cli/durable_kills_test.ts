@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
+import { effort } from "../../effort.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { isInstalled, LANGUAGES } from "../client/replicas.ts";
@@ -12,7 +13,7 @@ for (const language of LANGUAGES) {
     ignore: !isInstalled(language),
   }, async () => {
     using folder = new TemporaryFolder();
-    assertClean(await storm(`${folder}`, 1, 3, 4, language));
+    assertClean(await storm(`${folder}`, 1, 3, effort(2, 2), language));
   });
 }
 

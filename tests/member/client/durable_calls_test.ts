@@ -34,8 +34,24 @@ async function createFolder(): Promise<ProgramFolder> {
   return folder;
 }
 
-function prepareAll(folder: ProgramFolder): Promise<string[][]> {
-  return Promise.all(LANGUAGES.map((language) => prepare(language, folder)));
+/** The programs, which are built once for all tests. */
+let builds: ProgramFolder | undefined;
+let current: string[][] | undefined;
+let released: string[][] | undefined;
+
+Deno.test.afterAll(() => builds?.[Symbol.asyncDispose]());
+
+async function prepareAll(): Promise<string[][]> {
+  const folder = builds ??= await ProgramFolder.create();
+  return current ??= await Promise.all(LANGUAGES.map((language) => prepare(language, folder)));
+}
+
+async function prepareAllReleased(): Promise<string[][]> {
+  const folder = builds ??= await ProgramFolder.create();
+  return released ??= [
+    await prepareReleased("Python", folder),
+    await prepareReleased("Go", folder),
+  ];
 }
 
 /** Starts a replica with each command. `running` kills them and their members. */
@@ -71,9 +87,8 @@ for (const variant of ["count", "count-file"] as const) {
     NEEDS_ALL,
     async () => {
       await using folder = await createFolder();
-      const [ts, python, go] = await prepareAll(folder);
-      const oldPython = await prepareReleased("Python", folder);
-      const oldGo = await prepareReleased("Go", folder);
+      const [ts, python, go] = await prepareAll();
+      const [oldPython, oldGo] = await prepareAllReleased();
       // In each round, a member's snapshot is read by another client.
       const rounds = [[ts, oldPython, go], [oldGo, ts, python], [python, go, oldPython]];
 
@@ -106,7 +121,7 @@ for (const variant of ["count", "count-file"] as const) {
 ioTest("a read at any replica sees the latest call, and uses no position", NEEDS_ALL, async () => {
   await using folder = await createFolder();
   await using running = new AsyncDisposableStack();
-  const replicas = await startAll(running, folder, await prepareAll(folder), "count");
+  const replicas = await startAll(running, folder, await prepareAll(), "count");
   for (let count = 1; count <= 9; count++) {
     assert.deepEqual(await replicas[count % 3].call("add"), { result: [count, "add", count] });
     for (const outcome of await Promise.all(replicas.map((replica) => replica.read()))) {
@@ -122,7 +137,7 @@ ioTest(
     await using folder = await createFolder();
     await using running = new AsyncDisposableStack();
     // Each language's snapshot has its keys in another order.
-    const replicas = await startAll(running, folder, await prepareAll(folder), "plain");
+    const replicas = await startAll(running, folder, await prepareAll(), "plain");
     await Promise.all(["put z", "put é", "put 1"].map((text) => replicas[0].call(text)));
     assert.deepEqual(await untilCompared(`${folder.path}/members.txt`, 3, 3), [
       "same",
@@ -147,7 +162,7 @@ ioTest(
   NEEDS_ALL,
   async () => {
     await using folder = await createFolder();
-    const commands = await prepareAll(folder);
+    const commands = await prepareAll();
     for (const [round, lastVariant] of (["plain-file-digest", "plain-file"] as const).entries()) {
       await using running = new AsyncDisposableStack();
       const replicas = await startAll(running, folder, commands, "plain-file-digest", lastVariant);
