@@ -18,18 +18,21 @@ const RUNNER = [
   "src/os/deno_version.ts",
 ];
 
-/** A project with the runner, empty system tests, and `files`. */
+/** A project with the runner, `files`, and only `tests/cloud` in its system suite. */
 function project(files: Record<string, string>) {
   const root = new TemporaryFolder();
   for (const name of RUNNER) {
     cpSync(join(ROOT, name), `${root}/${name}`, { recursive: true });
   }
+  const suites = "scripts/run_tests/suites.ts";
   const all = {
+    [suites]: Deno.readTextFileSync(join(ROOT, suites))
+      .replace(/(?<=^const SYSTEM_TESTS\b.* = )\[[^]*?^\]/m, '["cloud/*_test.ts"]'),
     "deno.json": '{ "fmt": { "lineWidth": 100 } }\n',
     "main.ts": "",
     "tests/set_up.ts": "",
     "bench/empty.ts": "",
-    ...Object.fromEntries(filesOfSuite(ROOT, "system").map((file) => [file, ""])),
+    "tests/cloud/empty_test.ts": "",
     ...files,
   };
   for (const [path, text] of Object.entries(all)) {
