@@ -1,4 +1,4 @@
-/** `scripts/compile.ts` with a small program of its own, and the real Deno. */
+/** `scripts/compile.ts` with a small program of its own. */
 
 import assert from "node:assert/strict";
 import { basename, dirname, join } from "node:path";
@@ -7,10 +7,13 @@ import { compile, parseJob } from "../../scripts/compile.ts";
 import { denoCompile } from "../../scripts/deno_compile.ts";
 import { bundleProgram } from "../../scripts/program_bundle.ts";
 import { VERSION } from "../../src/cli/version.ts";
+import { commandLine } from "../../src/os/shell_quote.ts";
 import { denoDir } from "../deno_dir.ts";
+import { writeExecutable } from "../executable_file.ts";
 import { ioTest } from "../permissions.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 import { BOUND_MS } from "../waiter.ts";
+import { unpackBuiltProgram } from "./built_program.ts";
 import { filesBelow } from "./files_below.ts";
 import { type Result, runHere } from "./run_here.ts";
 
@@ -43,11 +46,11 @@ if (verb === "say") {
 `;
 
 /** Runs the script as `deno task compile` does. */
-async function compileTask(args: string[], env = {}) {
+async function compileTask(args: string[], env = {}, denoFlags: string[] = []) {
   const script = fileURLToPath(new URL("scripts/compile.ts", ROOT));
   const config = fileURLToPath(new URL("deno.json", ROOT));
   const flags = ["run", "--quiet", "--no-check", "--no-prompt", "--config", config, "-A"];
-  return await run(Deno.execPath(), [...flags, script, ...args], env);
+  return await run(Deno.execPath(), [...flags, ...denoFlags, script, ...args], env);
 }
 
 async function run(command: string, args: string[], env: Record<string, string> = {}) {
@@ -57,14 +60,20 @@ async function run(command: string, args: string[], env: Record<string, string> 
   return { code, stdout: decoder.decode(output.stdout), stderr: decoder.decode(output.stderr) };
 }
 
-/** A folder with the program in it, removed in the end. */
+/**
+ * A folder with the program in it, removed in the end. Its `runtime` is a script that starts Deno,
+ * and stands in for it: the set-up has already compressed the real 100 MB, for `dist/mpcomm`.
+ */
 async function programFolder() {
   const folder = await Deno.makeTempDir({ prefix: "mpcomm compile " });
   const entry = `${folder}/program.ts`;
   await Deno.writeTextFile(entry, PROGRAM);
+  const runtime = `${folder}/runtime`;
+  writeExecutable(runtime, `#!/bin/sh\nexec ${commandLine([Deno.execPath()])} "$@"\n`);
   return {
     folder,
     entry,
+    runtime,
     [Symbol.asyncDispose]: () => Deno.remove(folder, { recursive: true }),
   };
 }
@@ -79,10 +88,12 @@ ioTest("a self-extracting executable runs, and starts itself again", async (t) =
     // And as on a cluster with small home folders, the package cache is a symbolic link.
     Deno.mkdirSync(`${place.folder}/deno`);
     Deno.symlinkSync(`${await denoDir()}/npm`, `${place.folder}/deno/npm`);
+    const stub = `${place.folder}/stub.js`;
+    Deno.writeTextFileSync(stub, `Deno.execPath = () => ${JSON.stringify(place.runtime)};`);
     const made = await compileTask(["--entry", place.entry, "--out", out], {
       DENO_DIR: `${place.folder}/deno`,
       DENORT_BIN: "/bin/cat",
-    });
+    }, ["--preload", stub]);
     assert.equal(made.stderr, "");
     assert.match(made.stdout, /program: self-extracting, \d+\.\d MB\n$/);
     assert.deepEqual(Array.from(Deno.readDirSync(`${place.folder}/my dist`), (e) => e.name), [
@@ -171,7 +182,7 @@ ioTest("only the system and --kind decide the kind, and Windows gets an .exe", (
 
 ioTest("a start of mpcomm loads neither what only CommonJS needs, nor a segmenter", async () => {
   using folder = new TemporaryFolder();
-  await bundleProgram(join(String(folder), "program"));
+  unpackBuiltProgram(join(String(folder), "program"));
   for await (const path of filesBelow(pathToFileURL(`${folder}/`))) {
     const text = await Deno.readTextFile(join(String(folder), path));
     assert.doesNotMatch(text, /"node:module"|^var \w+ = new Intl\.Segmenter/m, path);
@@ -227,6 +238,10 @@ ioTest("what cannot be made is told in a line that names it", async (t) => {
   await Deno.mkdir(dirname(out));
   await Deno.writeTextFile(out, "the last good build");
   const results: Result[] = [];
+  const { execPath } = Deno;
+  using stack = new DisposableStack();
+  stack.defer(() => Deno.execPath = execPath);
+  Deno.execPath = () => place.runtime;
   for (const [args] of cases) {
     const all = ["--out", out, ...args];
     // The first one as users start it; what is behind that is the same for all.
