@@ -4,10 +4,13 @@
  */
 
 import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import config from "../../deno.json" with { type: "json" };
 import project from "../../package.json" with { type: "json" };
+import { pageAssets } from "../../scripts/page.ts";
+import { PAGES } from "../../scripts/page/build.ts";
 import { renderPlaygroundHtml } from "../../src/playground/cli/playground_html.ts";
 import { startHere } from "../cli/run_here.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
@@ -72,9 +75,13 @@ async function hasRegistry(): Promise<boolean> {
 /** A repository with the sources as they are now, committed or not. */
 async function makeRepository(folder: string): Promise<void> {
   await Deno.mkdir(folder);
-  await run(ROOT, `cp -R ${SOURCES.join(" ")} ${folder}`);
+  // Of the tests, Deno needs only the configuration, because they are a member of its workspace.
+  const paths = SOURCES.map((name) => name === "tests" ? "tests/deno.json" : name);
+  for (const path of paths) cpSync(join(ROOT, path), join(folder, path), { recursive: true });
   await Deno.writeTextFile(join(folder, ".gitignore"), "dist/\n");
   await run(folder, "git init --quiet");
+  await run(folder, "git config core.compression 0");
+  await run(folder, "git config pack.window 0");
   await run(folder, "git add .");
   const author = "-c user.name=test -c user.email=test@example.org";
   await run(folder, `git ${author} commit --quiet --message=sources`);
@@ -124,6 +131,15 @@ ioTest("npm makes, installs and starts the package", {
   await t.step("the command writes the playground", async () => {
     await run(app!, `${command} playground --out page.html`);
     assert.ok(await Deno.readTextFile(join(app!, "page.html")) === await renderPlaygroundHtml());
+  });
+
+  await t.step("its pages are the same as those built in this folder", async () => {
+    const program = join(app!, "node_modules", "mpcomm", "dist", "npm", "program");
+    const read = ({ name }: Deno.DirEntry) => Deno.readTextFileSync(join(program, name));
+    const text = Array.from(Deno.readDirSync(program), read).join("");
+    for (const name of PAGES.keys()) {
+      assert.ok(text.includes(JSON.stringify(await pageAssets(name))), name);
+    }
   });
 
   await t.step("Deno's variables don't affect the command", async () => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
+import { cpSync } from "node:fs";
 import { dirname, relative } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { gunzipSync } from "node:zlib";
@@ -14,6 +15,7 @@ import { denoDir } from "../deno_dir.ts";
 import { effort } from "../effort.ts";
 import { writeExecutable } from "../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
+import { unpackBuiltProgram } from "./built_program.ts";
 import { filesBelow } from "./files_below.ts";
 import { type Result, runHere } from "./run_here.ts";
 import { beginningOf, contentOf, takeApart } from "./self_extracted.ts";
@@ -61,6 +63,16 @@ async function releaseTask(args: readonly string[], env = {}): Promise<Result> {
   const settings = ["--config", fileURLToPath(new URL("deno.json", ROOT)), "--no-check"];
   const flags = ["run", "--quiet", "--no-prompt", ...settings, "-A"];
   return await run(Deno.execPath(), [...flags, script, ...args], { env });
+}
+
+/**
+ * Makes a release of the bundled program `main`. It runs in a process of its own, because all
+ * modules of one `deno test` share an environment.
+ */
+async function releaseBundle(main: string, args: readonly string[], env = {}): Promise<Result> {
+  const script = `import { release } from "${new URL("scripts/release.ts", ROOT)}";
+    Deno.exit(await release(Deno.args, ${JSON.stringify(main)}));`;
+  return await run(Deno.execPath(), ["eval", script, "--", ...args], { env });
 }
 
 function hashOf(bytes: Uint8Array, algorithm = "sha256"): string {
@@ -137,6 +149,11 @@ async function bundleCopy(copy: string, modules: string): Promise<void> {
   for (const name of ["deno.json", "deno.lock", "main.ts", "src", "scripts"]) {
     const { code } = await run("cp", ["-R", fileURLToPath(new URL(name, ROOT)), copy]);
     assert.equal(code, 0);
+  }
+  // `npm_test.ts` checks that the pages are the same when they are built in another folder.
+  // Without the tests' configuration, Deno would rewrite the lock file, and so outdate the cache.
+  for (const path of ["dist/cache", "tests/deno.json"]) {
+    cpSync(new URL(path, ROOT), `${copy}/${path}`, { recursive: true });
   }
   const script = pathToFileURL(`${copy}/scripts/program_bundle.ts`).href;
   await (await import(script)).bundleProgram(modules);
@@ -244,10 +261,7 @@ ioTest("a release has an executable for each platform, and what goes with them",
         DENO_DIR: await denoDir(),
       };
       const args = ["--platform", other!.name, "--out", relative(Deno.cwd(), out)];
-      // In a process of its own, because all modules of one `deno test` share an environment.
-      const script = `import { release } from "${new URL("scripts/release.ts", ROOT)}";
-        Deno.exit(await release(Deno.args, ${JSON.stringify(`${modules}/mpcomm.js`)}));`;
-      const second = await run(Deno.execPath(), ["eval", script, "--", ...args], { env });
+      const second = await releaseBundle(`${modules}/mpcomm.js`, args, env);
       const { package: name, version } = other!.runtime;
       assert.equal(
         second.stderr,
@@ -267,7 +281,8 @@ ioTest("a release has an executable for each platform, and what goes with them",
 ioTest("a release fails if the runtime for Windows is unavailable", async () => {
   await using made = new Made();
   const args = ["--platform", "windows-x86_64", "--out", made.out];
-  const { code, stderr } = await releaseTask(args, { DENORT_BIN: "/no/such/denort" });
+  const main = unpackBuiltProgram(`${made.folder}/program`);
+  const { code, stderr } = await releaseBundle(main, args, { DENORT_BIN: "/no/such/denort" });
   assert.match(stderr, /^release: mpcomm-windows-x86_64\.exe is missing\. deno compile[^\n]*\n$/);
   assert.equal(code, 1);
 });
