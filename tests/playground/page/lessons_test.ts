@@ -190,31 +190,37 @@ const SOLUTIONS: Record<string, Move[]> = {
   ],
 };
 
-for (const [index, { id, title, tasks, conclusion }] of LESSONS.entries()) {
-  browserTest(`the lesson "${title}" shows what it says`, async (browser) => {
-    const visitor = await Visitor.open(browser, id);
-    await visitor.choose("Speed", "10");
-    const panels = [...tasks, conclusion].flatMap(({ panels }) => panels);
-    for (const [i, { text, prediction, moves }] of tasks.entries()) {
-      assert.ok((await visitor.text(".guide p")).includes(text), text);
-      for (const claim of CLAIMS[id][i]) await claim(visitor);
+browserTest("each lesson shows what it says", async (browser, t) => {
+  const visitor = await Visitor.open(browser, LESSONS[0].id);
+  await visitor.fastForward();
+  for (const [index, { id, title, tasks, conclusion }] of LESSONS.entries()) {
+    await t.step(title, async () => {
+      if (index > 0) await visitor.follow(id);
+      await visitor.choose("Speed", "10");
+      const panels = [...tasks, conclusion].flatMap(({ panels }) => panels);
+      for (const [i, { text, prediction, moves }] of tasks.entries()) {
+        assert.ok((await visitor.text(".guide p")).includes(text), text);
+        for (const claim of CLAIMS[id][i]) await claim(visitor);
+        await assertShowsOnly(visitor, panels);
+        if (prediction) await visitor.press(prediction.answer);
+        for (const _ of moves) await followPrompt(visitor);
+        await seesTexts(".guide .right", ...prediction ? ["As you predicted. "] : [])(visitor);
+      }
       await assertShowsOnly(visitor, panels);
-      if (prediction) await visitor.press(prediction.answer);
-      for (const _ of moves) await followPrompt(visitor);
-      await seesTexts(".guide .right", ...prediction ? ["As you predicted. "] : [])(visitor);
-    }
-    await assertShowsOnly(visitor, panels);
-    for (const claim of CLAIMS[id][tasks.length]) await claim(visitor);
-    assert.equal(await visitor.text(".guide strong"), `Lesson ${index + 1}: ${title} ✓`);
-    await visitor.page.getByRole("link", { name: "Next" }).click();
-    await visitor.page.locator(".guide", { hasText: (LESSONS[index + 1] ?? CHALLENGES[0]).title })
-      .waitFor();
-  });
+      for (const claim of CLAIMS[id][tasks.length]) await claim(visitor);
+      assert.equal(await visitor.text(".guide strong"), `Lesson ${index + 1}: ${title} ✓`);
+      await visitor.page.getByRole("link", { name: "Next" }).click();
+      await visitor.page.locator(".guide", { hasText: (LESSONS[index + 1] ?? CHALLENGES[0]).title })
+        .waitFor();
+    });
+  }
+});
 
-  browserTest(
-    `the lesson "${title}" fits a phone, and corrects wrong predictions`,
-    async (browser) => {
-      const visitor = await Visitor.open(browser, id, SMALL_PHONE);
+browserTest("each lesson fits a phone, and corrects wrong predictions", async (browser, t) => {
+  const visitor = await Visitor.open(browser, LESSONS[0].id, SMALL_PHONE);
+  for (const [index, { id, title, tasks, conclusion }] of LESSONS.entries()) {
+    await t.step(title, async () => {
+      if (index > 0) await visitor.follow(id);
       for (const { panels, prediction, moves } of tasks) {
         await assertShowsOnly(visitor, panels);
         if (prediction) {
@@ -227,9 +233,9 @@ for (const [index, { id, title, tasks, conclusion }] of LESSONS.entries()) {
       }
       await assertShowsOnly(visitor, conclusion.panels);
       assert.match(await visitor.text(".guide strong"), /✓/);
-    },
-  );
-}
+    });
+  }
+});
 
 for (const { id, title } of CHALLENGES) {
   browserTest(

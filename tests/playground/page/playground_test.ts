@@ -97,12 +97,17 @@ for (const scene of SCENE_NAMES) {
       assert.deepEqual(browser.requests, []);
     },
   );
+}
 
+for (const screen of [PROJECTOR, { width: 1024, height: 768 }, PHONE]) {
   browserTest(
-    `${title}: the map, the diagram, the controls and a log are on the first screen`,
+    `${screen.width} px wide, each scene's map, diagram, controls and log are on the first screen`,
     async (browser) => {
-      for (const screen of [PROJECTOR, { width: 1024, height: 768 }, PHONE]) {
-        const { page } = await Visitor.open(browser, opening, { ...screen, theme: "dark" });
+      const openings = SCENE_NAMES.map((scene) => formatScenario(openingScenario(scene)));
+      const visitor = await Visitor.open(browser, openings[0], { ...screen, theme: "dark" });
+      const { page } = visitor;
+      for (const opening of openings) {
+        if (opening !== openings[0]) await visitor.follow(opening);
         const machines = await page.locator(".machine").all();
         await assertOnFirstScreen(
           page,
@@ -208,6 +213,7 @@ browserTest(
 
 browserTest("a broken link gets a message in plain text, and a way out", async (browser) => {
   const markup = "<img src=x onerror=alert(1)>";
+  let visitor: Visitor | undefined;
   for (
     const [scenario, message] of [
       [`order?bug=${markup}`, markup],
@@ -217,7 +223,8 @@ browserTest("a broken link gets a message in plain text, and a way out", async (
       [`order?send=${"0@1s,".repeat(100_000)}`, "the limit is 8000"],
     ]
   ) {
-    const visitor = await Visitor.open(browser, scenario);
+    if (visitor === undefined) visitor = await Visitor.open(browser, scenario);
+    else await visitor.follow(scenario);
     const { page } = visitor;
     assert.ok((await visitor.text(".notice")).includes(message), await visitor.text(".notice"));
     assert.equal(await page.locator("img, main:visible").count(), 0);
@@ -272,8 +279,9 @@ browserTest("a paused message points to its receiver", async (browser) => {
 
 browserTest("no machine covers a message's label, on a crowded map either", async (browser) => {
   for (const screen of [PROJECTOR, SMALL_PHONE]) {
+    const visitor = await Visitor.open(browser, "", screen);
     for (const scenario of ["order?order=lamport", "order?order=sequencer&peers=8"]) {
-      const visitor = await Visitor.open(browser, scenario, screen);
+      await visitor.follow(scenario);
       for (let timeMs = 900; timeMs < 1100; timeMs += 25) {
         await visitor.seek(timeMs);
         await visitor.assertLabelsAreClear();
@@ -286,8 +294,9 @@ browserTest("no machine covers a message's label, on a crowded map either", asyn
 browserTest(
   "links from the released page open, and those of a lesson continue it",
   async (browser) => {
+    const visitor = await Visitor.open(browser, "");
     for (const link of [...EXERCISE_NAMES, ...LESSON_LINKS, ...OTHER_LINKS]) {
-      const visitor = await Visitor.open(browser, link);
+      await visitor.follow(link);
       assert.equal(await visitor.text(".notice"), "", link);
       const address = new URL(visitor.page.url()).hash.slice(1);
       if (EXERCISE_NAMES.includes(link)) assert.ok(address.includes(`?lesson=${link}&`), link);

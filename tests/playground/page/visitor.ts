@@ -13,6 +13,8 @@ import {
 /** What a phone's browser leaves for the page. */
 export const SMALL_PHONE = { width: 390, height: 664 };
 
+const LOADED = "main:visible:not([aria-busy=true]), .notice:not(:empty)";
+
 export class Visitor {
   constructor(readonly page: Page) {}
 
@@ -20,8 +22,18 @@ export class Visitor {
   static async open(browser: TestBrowser, scenario: string, options: PageOptions = {}) {
     const address = `${await browser.saveHtml(await renderPlaygroundHtml())}#${scenario}`;
     const page = await browser.open(address, { ...PROJECTOR, reducedMotion: "reduce", ...options });
-    await page.locator("main:visible:not([aria-busy=true]), .notice:not(:empty)").first().waitFor();
+    await page.locator(LOADED).first().waitFor();
     return new Visitor(page);
+  }
+
+  /** Goes to another scenario in the same tab, which is much cheaper than loading the page again. */
+  async follow(scenario: string) {
+    await this.page.evaluate(`new Promise((done) => {
+      addEventListener("hashchange", () => done(), { once: true });
+      history.replaceState(null, "", "#"); // The same fragment again would be no change.
+      location.hash = ${JSON.stringify(scenario)};
+    })`);
+    await this.page.locator(LOADED).first().waitFor();
   }
 
   /** Waits until the page shows the effect of everything that has been done to it. */
@@ -59,6 +71,14 @@ export class Visitor {
     const slider = this.page.getByLabel("Time", { exact: true });
     await (timeMs === "end" ? slider.press("End") : slider.fill(String(timeMs)));
     await this.settle();
+  }
+
+  /** Makes the animation's clock run fast, so that playing draws only ten frames for each second. */
+  async fastForward() {
+    await this.page.evaluate(`{
+      const request = requestAnimationFrame;
+      void (requestAnimationFrame = (callback) => request((now) => callback(now * 6)));
+    }`);
   }
 
   /** Plays until the page pauses by itself. */

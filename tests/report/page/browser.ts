@@ -156,17 +156,20 @@ if (executable !== null) {
 }
 
 /** Defines a test that needs a browser. Without one, it is skipped and its name says so. */
-export function browserTest(name: string, test: (browser: TestBrowser) => Promise<void>): void {
+export function browserTest(
+  name: string,
+  test: (browser: TestBrowser, t: Deno.TestContext) => Promise<void>,
+): void {
   ioTest({
     name: `${name}${skipped}`,
     ignore: executable === null,
     // The connection to the browser outlives a test.
     sanitizeOps: false,
     sanitizeResources: false,
-    async fn() {
+    async fn(t) {
       assert.ok(browser !== null);
       try {
-        await test(browser);
+        await test(browser, t);
       } finally {
         await browser.endTest();
       }
