@@ -56,6 +56,8 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     args: [
       ...TEST,
       "tests/gossip/cli/gossip_namespaces_test.ts",
+      "tests/platforms/arm64_test.ts",
+      "tests/platforms/windows_test.ts",
       "tests/scripts/release_test.ts",
       "tests/scripts/self_extracting_test.ts",
     ],

@@ -1,13 +1,15 @@
 /** Builds the release file for Linux on arm64, and runs it under QEMU. */
 
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
+import { release } from "../../scripts/release.ts";
+import { effort } from "../effort.ts";
 import { writeExecutable } from "../executable_file.ts";
 import { canRun, testWith } from "../requirements.ts";
+import { unpackBuiltProgram } from "../scripts/built_program.ts";
+import { runHere } from "../scripts/run_here.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 import { checkDurableGroup, checkLab, Workspace } from "./smoke.ts";
 
-const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const SYSROOT = "/usr/aarch64-linux-gnu";
 
 /**
@@ -39,7 +41,7 @@ const qemuTest = testWith(
   ),
 );
 
-qemuTest("under QEMU, the arm64 release file runs a lab and a durable group", async () => {
+qemuTest("under QEMU, the arm64 release file runs", async (t) => {
   using folder = new TemporaryFolder();
   writeExecutable(`${folder}/uname`, "#!/bin/sh\necho Linux aarch64\n"); // For the launcher's check.
   await using space = new Workspace([
@@ -49,10 +51,11 @@ qemuTest("under QEMU, the arm64 release file runs a lab and a durable group", as
     `XDG_CACHE_HOME=${folder}/cache`,
     `${folder}/release/mpcomm-linux-arm64`,
   ]);
-  const task = ["task", "release", "--platform", "linux-arm64", "--out", `${folder}/release`];
-  const { code, stdout, stderr } = await space.spawn([Deno.execPath(), ...task], { cwd: ROOT })
-    .end();
+  const args = ["--platform", "linux-arm64", "--out", `${folder}/release`];
+  const program = unpackBuiltProgram(`${folder}/program`);
+  const { code, stdout, stderr } = await runHere("release", () => release(args, program));
   assert.equal(code, 0, stdout + stderr);
-  await checkLab(space);
-  await checkDurableGroup(space);
+  await t.step("a lab", () => checkLab(space));
+  // Each emulated start takes seconds of CPU time, so the campaign `large` runs this.
+  if (effort(1) > 1) await t.step("a durable group", () => checkDurableGroup(space));
 });

@@ -1,13 +1,17 @@
-/** Runs the sources with Deno's Windows build. WINDOWS_DENO names the command that `.ci/wine` makes. */
+/** Runs mpcomm with Deno's Windows build. WINDOWS_DENO names the command that `.ci/wine` makes. */
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { stripVTControlCharacters } from "node:util";
+import { BUNDLE_FLAGS } from "../../src/os/self_command.ts";
 import { commandLine } from "../../src/os/shell_quote.ts";
 import { ProcessTag, type Program } from "../cli/processes.ts";
+import { effort } from "../effort.ts";
 import { isFree } from "../free_ports.ts";
 import { optionalEnv } from "../permissions.ts";
 import { testWith } from "../requirements.ts";
+import { unpackBuiltProgram } from "../scripts/built_program.ts";
+import { TemporaryFolder } from "../temporary_folder.ts";
 import { poll } from "../waiter.ts";
 import * as smoke from "./smoke.ts";
 
@@ -51,9 +55,25 @@ class WineWorkspace extends smoke.Workspace {
   }
 }
 
+let bundle: { folder: TemporaryFolder; main: string } | undefined;
+Deno.test.afterAll(() => {
+  bundle?.folder[Symbol.dispose]();
+  bundle = undefined;
+});
+
+/** The bundle starts several times faster than the sources, which the campaign `large` runs. */
+function mpcommUnderWine(): string[] {
+  if (effort(1) > 1) return [DENO, "run", "-qA", `Z:${ROOT}main.ts`];
+  if (bundle === undefined) {
+    const folder = new TemporaryFolder();
+    bundle = { folder, main: unpackBuiltProgram(`${folder}/program`) };
+  }
+  return [DENO, "run", ...BUNDLE_FLAGS, `Z:${bundle.main}`];
+}
+
 function wineTest(name: string, check: (space: smoke.Workspace) => Promise<void>): void {
   testWith("WINDOWS_DENO, from .ci/wine", DENO !== "")(`under Wine, ${name}`, async () => {
-    await using space = new WineWorkspace([DENO, "run", "-qA", `Z:${ROOT}main.ts`]);
+    await using space = new WineWorkspace(mpcommUnderWine());
     await space.startWine();
     await check(space);
   });
@@ -75,7 +95,7 @@ async function assertEndsWithTable(lab: Program, expectedCode: number): Promise<
 
 wineTest("task lab shows its table in a console, and leaves no process", async (space) => {
   const tag = new ProcessTag();
-  await assertEndsWithTable(startLabInConsole(space, "--messages 5", tag), 0);
+  await assertEndsWithTable(startLabInConsole(space, "--peers 2 --messages 5", tag), 0);
   await tag.settle(0);
 });
 
