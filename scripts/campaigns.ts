@@ -52,9 +52,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     env: { MPCOMM_EFFORT: "30", MPCOMM_SEED: "random" },
   },
   large: {
-    description: "larger networks, all platforms of a release, and more races",
+    description: "larger networks, all platforms of a release, more races and damaged stores",
     args: [
       ...TEST,
+      "tests/app/cli/examples_programs_test.ts",
+      "tests/coordinator/host/repair/file_repair_test.ts",
       "tests/gossip/cli/gossip_namespaces_test.ts",
       "tests/platforms/arm64_test.ts",
       "tests/platforms/windows_test.ts",

@@ -15,6 +15,9 @@ import { optionalEnv } from "./permissions.ts";
 
 const TIMES = Number(optionalEnv("MPCOMM_EFFORT") ?? 0.15);
 
+/** Whether the effort is above CI's, as in the nightly campaigns. */
+export const IS_NIGHTLY: boolean = TIMES > 1;
+
 /**
  * So many cases, given the full number.
  *
@@ -24,7 +27,18 @@ export function effort(full: number, least = 1): number {
   return Math.max(least, Math.round(full * TIMES));
 }
 
-/** `Deno.test` for long simulations of the system suite, which plain `deno test` leaves out. */
+/**
+ * Whether to declare a case of a matrix that is too slow to run whole in CI. Above effort 1, every
+ * case runs. Choose CI's sample so that each value of each dimension occurs.
+ *
+ * @param isInCi Whether the case runs at effort 1.
+ * @param isQuick Whether it also runs below effort 1.
+ */
+export function isSampled(isInCi: boolean, isQuick = isInCi): boolean {
+  return IS_NIGHTLY || (isInCi && (TIMES === 1 || isQuick));
+}
+
+/** `Deno.test` for a slow test without cases to reduce, which is skipped below effort 1. */
 export function longTest(name: string, fn: () => void): void {
   if (TIMES >= 1) Deno.test(name, fn);
   else Deno.test.ignore(`${name} (skipped: it needs MPCOMM_EFFORT=1)`, fn);

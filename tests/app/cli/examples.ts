@@ -9,6 +9,7 @@ import { SECRET_VARIABLE } from "../../../src/cli/secret_option.ts";
 import { newSecret } from "../../../src/net/secret_file.ts";
 import { masked, MEASURED, type Varying } from "../../cli/masked_output.ts";
 import { mpcommWords } from "../../cli/mpcomm.ts";
+import { isSampled } from "../../effort.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../../permissions.ts";
 import { has } from "../../requirements.ts";
@@ -165,8 +166,10 @@ async function runScript(name: string, isClosed: boolean): Promise<Outcome> {
  */
 export function testExamples(share: keyof typeof SHARES): void {
   for (const name of SHARES[share]) {
-    testExample(name, false);
-    if (share !== "simulator" && share !== "tester") testExample(name, true);
+    // These two use the same commands, so CI runs one in each kind of group.
+    if (isSampled(name !== "15_counter")) testExample(name, false);
+    if (share === "simulator" || share === "tester") continue;
+    if (isSampled(name !== "14_store")) testExample(name, true);
   }
 }
 

@@ -1,11 +1,11 @@
 /**
- * The example programs pass under all faults that they are designed for: with one seed each here,
- * and with fifty in `deno task campaigns programs`.
+ * The example programs pass under all faults that they are designed for: a sample with one seed
+ * here, and all with fifty in `deno task campaigns programs`.
  */
 
 import assert from "node:assert/strict";
 import { WORKLOADS } from "../../../src/tester/protocol/messages.ts";
-import { effort } from "../../effort.ts";
+import { effort, isSampled } from "../../effort.ts";
 import { firstSeed } from "../../seeds.ts";
 import { LONG_TIMEOUT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
 
@@ -31,6 +31,9 @@ const RIGHT: Readonly<Record<string, string>> = {
   [`txn-list-append ${ALL}`]: "txn.py",
 };
 
+/** CI leaves these out: another case checks the same order, and uniformity too. */
+const NIGHTLY = ["multicast.py causal", "multicast.py"];
+
 Deno.test("each workload has a right program", () => {
   assert.deepEqual(
     new Set(Object.keys(RIGHT).map((line) => line.split(" ")[0])),
@@ -39,6 +42,7 @@ Deno.test("each workload has a right program", () => {
 });
 
 for (const [options, program] of Object.entries(RIGHT)) {
+  if (!isSampled(!NIGHTLY.includes(program))) continue;
   pythonTest(`${program} is right: ${options}`, async () => {
     const [file, ...args] = program.split(" ");
     const common = `${LINK} ${LONG_TIMEOUT} --settle 60s --time 2s --no-shrink`;

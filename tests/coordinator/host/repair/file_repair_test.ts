@@ -14,7 +14,8 @@ import { isIntact, type LostData } from "../../../../src/coordinator/host/repair
 import { PAGE_BYTES } from "../../../../src/os/sqlite_wal.ts";
 import { SqliteMessageLog } from "../../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
 import { MAX_DELETIONS } from "../../../../src/persistent/protocol/store_history.ts";
-import { ioTest, optionalEnv } from "../../../permissions.ts";
+import { effort, IS_NIGHTLY } from "../../../effort.ts";
+import { ioTest } from "../../../permissions.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { UNWATCHED } from "../copy/stores.ts";
 import {
@@ -31,8 +32,10 @@ import {
   zeroedPages,
 } from "./damaged_stores.ts";
 
-/** Set DAMAGE_ROUNDS for a longer campaign. */
-const ROUNDS = Number(optionalEnv("DAMAGE_ROUNDS") ?? 1);
+const ROUNDS = effort(1);
+
+/** CI tries a third of the damages of a round. */
+const STRIDE = IS_NIGHTLY ? 1 : 3;
 
 function withStore(name: string, test: (path: string, folder: string) => Promise<void>): void {
   ioTest(`repair: ${name}`, async () => {
@@ -128,20 +131,26 @@ async function campaign(path: string, damages: (whole: Uint8Array) => Iterable<D
 
 withStore("each page is zeroed, alone or with the next ones", async (path) => {
   makeStore(path, 120);
-  assert.ok(await campaign(path, (whole) => zeroedPages(whole, 1)) > 25);
+  assert.ok(await campaign(path, (whole) => zeroedPages(whole, 1, STRIDE)) > 25 / STRIDE);
   for (let count = 2; count < 3 + Math.min(ROUNDS - 1, 8); count++) {
-    assert.ok(await campaign(path, (whole) => zeroedPages(whole, count, ROUNDS > 1 ? 1 : 3)) > 8);
+    assert.ok(
+      await campaign(path, (whole) => zeroedPages(whole, count, IS_NIGHTLY ? 1 : 5)) > 12 / STRIDE,
+    );
   }
 });
 
 withStore("the file is cut off anywhere", async (path) => {
   makeStore(path);
-  assert.ok(await campaign(path, (whole) => truncations(whole, Math.ceil(6144 / ROUNDS))) > 15);
+  const step = Math.ceil(6144 * STRIDE / ROUNDS);
+  assert.ok(await campaign(path, (whole) => truncations(whole, step)) > 15 / STRIDE);
 });
 
 withStore("random bytes are changed", async (path) => {
   makeStore(path, 120);
-  assert.ok(await campaign(path, (whole) => randomBytes(whole, new Random(48), 60 * ROUNDS)) > 20);
+  const times = 60 * ROUNDS / STRIDE;
+  assert.ok(
+    await campaign(path, (whole) => randomBytes(whole, new Random(48), times)) > 20 / STRIDE,
+  );
 });
 
 for (const format of [1, 2] as const) {

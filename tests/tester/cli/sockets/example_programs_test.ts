@@ -1,13 +1,14 @@
 /**
  * The grading command of docs/teaching.md tells the right programs of examples/20_sockets from the
- * wrong ones: with one seed each here, and with twenty in `deno task campaigns sockets`.
+ * wrong ones: a sample with one seed here, and all with twenty in
+ * `deno task campaigns sockets`.
  */
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { runToEnd } from "../../../cli/processes.ts";
 import { commandLines, readPage } from "../../../docs/page.ts";
-import { effort } from "../../../effort.ts";
+import { effort, isSampled } from "../../../effort.ts";
 import { canRun, has, testWith } from "../../../requirements.ts";
 import { firstSeed } from "../../../seeds.ts";
 
@@ -42,6 +43,7 @@ for (const [transport, flag] of [["UDP", ""], ["TCP", " --tcp"]]) {
   });
 
   for (const bug of ["NoOrdering", "NoTieBreak", "PastTheHead"]) {
+    if (!isSampled((transport === "TCP") === (bug === "NoTieBreak"))) continue;
     test(`${bug} violates total order over ${transport}`, async () => {
       for await (const { code, trial, stderr } of grade(`bugs.py ${bug}${flag}`)) {
         assert.deepEqual([code, trial.property], [3, "total"], stderr);
