@@ -154,6 +154,7 @@ import "./coordinator/cli/read_only_store_test.ts";
 import "./coordinator/cli/replicated_test.ts";
 import "./coordinator/cli/store_option_test.ts";
 import "./coordinator/cli/watch_status_test.ts";
+import "./coordinator/host/active_coordinator_test.ts";
 import "./coordinator/host/coordinator_host_test.ts";
 import "./coordinator/host/copy/file_copy_test.ts";
 import "./coordinator/host/copy/stream_copy_test.ts";

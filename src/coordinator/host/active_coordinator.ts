@@ -337,8 +337,9 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
       this.#options.onEvent({ type: "restored", id: this.#restoreDetectedBy ?? null, loss });
     }
     this.#storeName = store;
-    this.#restoreDetectedBy = undefined;
+    // A replicated store may still have the input that reveals the restore in its queue.
     const now = this.#options.now();
+    if (loss || deadline > now) this.#restoreDetectedBy = undefined;
     if (deadline <= now) this.wake();
     else this.#timer.set(Math.max(deadline, now + 1), now);
     this.#storeRate.sample(now, this.#storeSummary.lastSeq);
