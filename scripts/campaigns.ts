@@ -37,7 +37,8 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     args: [...RUN, "scripts/simulations.ts", "--runs", "2000"],
   },
   long: {
-    description: "the randomized tests, with fresh seeds and thirty times as many cases",
+    description:
+      "the randomized tests with fresh seeds and thirty times the cases, and whole matrices",
     args: [
       ...TEST,
       "tests/base/**/*_test.ts",
@@ -46,6 +47,10 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
       "tests/*/protocol/**/*_test.ts",
       "tests/*/simulator/**/*_test.ts",
       "tests/*/wire/**/*_test.ts",
+      "tests/playground/worker/*_run_test.ts",
+      "tests/app/cli/campaigns_test.ts",
+      "tests/app/cli/simulate_saved_test.ts",
+      "tests/multicast/cli/simulate_test.ts",
       "tests/persistent/cli/persistent_kills_test.ts",
       "tests/chat/cli/chat_stops_test.ts",
     ],

@@ -26,10 +26,13 @@ import { findCoverageGaps } from "../../../src/simulation/cli/simulation_tally.t
 import { Yielder } from "../../../src/simulation/cli/yielder.ts";
 import { planRingCampaign } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { command as tokenring } from "../../../src/token_ring/cli/simulate_tokenring_command.ts";
+import { IS_NIGHTLY } from "../../effort.ts";
 import { ioTest } from "../../permissions.ts";
-import { BOUND_MS } from "../../waiter.ts";
 
 const SWARM = ["--swarm"];
+
+/** What `check` asserts at this effort. */
+const CHECKED = IS_NIGHTLY ? "coverage and costs" : "costs";
 
 /** Runs a campaign from seed 1, in which no run may violate a property. */
 async function runCampaign<Run extends FinishedRun>(plan: CampaignPlan<Run>, runs: number) {
@@ -44,17 +47,35 @@ async function runCampaign<Run extends FinishedRun>(plan: CampaignPlan<Run>, run
 }
 
 /**
- * Checks the coverage and the costs of a campaign.
+ * Checks the coverage of a campaign, and returns its tally.
  *
  * @param rare What need not happen in so few runs.
  */
+async function checkCoverage<Run extends FinishedRun>(
+  plan: CampaignPlan<Run>,
+  runs: number,
+  rare: readonly string[],
+): Promise<SimulationTally<Run>> {
+  const tally = await runCampaign(plan, runs);
+  assert.deepEqual(findCoverageGaps(plan, tally).filter((what) => !rare.includes(what)), []);
+  return tally;
+}
+
+/** Checks a campaign's costs, and at night also its coverage, which takes hundreds of runs. */
 async function check<Run extends FinishedRun>(
   plan: CampaignPlan<Run>,
   runs: number,
   rare: readonly string[],
 ): Promise<void> {
-  const tally = await runCampaign(plan, runs);
-  assert.deepEqual(findCoverageGaps(plan, tally).filter((what) => !rare.includes(what)), []);
+  const tally = IS_NIGHTLY ? await checkCoverage(plan, runs, rare) : await runCampaign(plan, 5);
+  await checkCosts(plan, tally);
+}
+
+/** Adds the fixed scenarios to a swarm's tally, and compares the costs with the baseline. */
+async function checkCosts<Run extends FinishedRun>(
+  plan: CampaignPlan<Run>,
+  tally: SimulationTally<Run>,
+): Promise<void> {
   const wordless = Object.keys(tally.costs.stats).filter((kind) => !plan.costDescriptions[kind]);
   assert.deepEqual(wordless, [], "costs are named in words");
   const baseline = await loadBaselineCosts(plan) ?? {};
@@ -71,16 +92,17 @@ async function check<Run extends FinishedRun>(
   assert.deepEqual(changed, [], "if this is on purpose: deno run -A scripts/baseline_costs.ts");
 }
 
-ioTest("everything still happens to ordered multicast", async () => {
-  await check(await OrderPlan.from(parseOptions(order, SWARM)), 500, []);
+ioTest("the coverage and costs of ordered multicast are unchanged", async () => {
+  // Its fixed scenarios are a part of its swarm, whose runs are short.
+  const plan = await OrderPlan.from(parseOptions(order, SWARM));
+  await checkCosts(plan, await checkCoverage(plan, 500, []));
 });
 
-ioTest("everything still happens to groups of programs", async () => {
+ioTest(`the ${CHECKED} of groups of programs are unchanged`, async () => {
   await check(planMemberCampaign(parseOptions(member, SWARM)), 400, []);
 });
 
-// On a very busy machine, it takes longer than the default timeout.
-ioTest("everything still happens to durable groups", { timeout: 5 * BOUND_MS }, async () => {
+ioTest(`the ${CHECKED} of durable groups are unchanged`, async () => {
   await check(planDurableCampaign(parseOptions(member, SWARM)), 500, [
     "leaves that reported an error",
     "a download failed its checksum",
@@ -88,7 +110,7 @@ ioTest("everything still happens to durable groups", { timeout: 5 * BOUND_MS }, 
   ]);
 });
 
-ioTest("everything still happens to persistent multicast", async () => {
+ioTest(`the ${CHECKED} of persistent multicast are unchanged`, async () => {
   // No seed draws these: only --slow-link, --drop and --loss cause them.
   const optionalFaults = ["slow links", "transmissions lost"];
   await check(planPersistentCampaign(parseOptions(persistent, SWARM)), 600, optionalFaults);
@@ -99,7 +121,7 @@ ioTest("everything still happens to persistent multicast", async () => {
   assert.deepEqual(gaps.filter((gap) => optionalFaults.includes(gap)), []);
 });
 
-ioTest("everything still happens to token rings", async () => {
+ioTest(`the ${CHECKED} of token rings are unchanged`, async () => {
   await check(planRingCampaign(parseOptions(tokenring, SWARM)), 250, [
     "grants that arrived after their lease",
     "datagrams lost to full buffers",
@@ -118,7 +140,7 @@ ioTest("a slower takeover shows in a fixed scenario's costs", async () => {
   assert.ok(comparisons.find(({ kind }) => kind === "holder-repair")?.change?.isMore);
 });
 
-ioTest("everything still happens to gossip networks", async () => {
+ioTest(`the ${CHECKED} of gossip networks are unchanged`, async () => {
   const options = parseOptions(gossip, SWARM);
   assert.ok("swarm" in options);
   await check(planGossipCampaign(options), 80, [

@@ -5,6 +5,7 @@ import { only, SimulateCommand, testRefusals } from "../../app/cli/simulations.t
 import { assertRefused, RunningProcess } from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { runHere } from "../../cli/run_here.ts";
+import { isSampled } from "../../effort.ts";
 import { ioTest } from "../../permissions.ts";
 
 const ORDER = new SimulateCommand("simulate", "order");
@@ -43,7 +44,10 @@ const SHRUNK = [...ORDER_BUGS.values()].filter(({ name }) =>
 
 for (const bug of SHRUNK) {
   const { name, caughtBy } = bug;
+  // CI shrinks the first bug of each property.
+  const isShrunk = isSampled(bug === SHRUNK.find((other) => other.caughtBy === caughtBy));
   ioTest(`${name} is caught by ${caughtBy}, and its replays fail again`, async () => {
+    if (!isShrunk) return void await ORDER.catches(bug);
     const ending = await ORDER.catches(bug, "--shrink");
     const shrunk = only(ending, "shrunk");
     assert.equal(shrunk.property, caughtBy);

@@ -7,7 +7,7 @@ import {
   makeSick,
   type Sickness,
 } from "../../../../src/member/simulator/durable/sickness.ts";
-import { longTest } from "../../../effort.ts";
+import { isSampled } from "../../../effort.ts";
 import { LoadedScene, median } from "./loaded_scene.ts";
 
 const SICKNESSES: readonly Sickness[] = [
@@ -50,8 +50,10 @@ function assertKeepsPace(size: number, name: string, sickness: Sickness): void {
 for (const [s, sickness] of SICKNESSES.entries()) {
   for (const names of ["abc", "abcde"]) {
     for (const [position, name] of [...names].entries()) {
-      const isSample = names.length === 3 && position === s % 3;
-      (isSample ? Deno.test : longTest)(
+      // CI has each sickness in a group of 3, and each position in a group of 5.
+      const isInCi = position === (names.length === 3 ? s % 3 : s - 1);
+      if (!isSampled(isInCi, names.length === 3 && s === 1)) continue;
+      Deno.test(
         `a group of ${names.length} keeps its pace while ${name} ${describeSickness(sickness)}`,
         () => assertKeepsPace(names.length, name, sickness),
       );

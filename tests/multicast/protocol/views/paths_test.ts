@@ -3,11 +3,12 @@
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../../src/base/process.ts";
 import { Random } from "../../../../src/base/random.ts";
-import { longTest } from "../../../effort.ts";
+import { isSampled, longTest } from "../../../effort.ts";
 import { World } from "./members_world.ts";
 
 for (const size of [3, 5, 9]) {
   for (const sendOnlyId of [0, size - 1]) {
+    if (!isSampled(size < 9 || sendOnlyId === 0)) continue;
     longTest(
       `${size} members: ${sendOnlyId} can send but not receive: the others soon continue`,
       () => {
@@ -45,12 +46,13 @@ for (const [from, to] of [[0, 1], [1, 0], [2, 3]] as const) {
   });
 }
 
-for (const order of ORDERS) {
+for (const [i, order] of ORDERS.entries()) {
   if (order === "none") continue;
   longTest(
     `${order}: of five, two don't monitor each other, and one doesn't hear the other`,
     () => {
-      for (const [from, to] of [[0, 4], [1, 0], [2, 1], [4, 3]] as const) {
+      for (const [j, [from, to]] of [[0, 4], [1, 0], [2, 1], [4, 3]].entries()) {
+        if (!isSampled(j === i % 4)) continue;
         const world = World.create(5, 200, order);
         for (const peer of world.peers) peer.intervalMs = 40;
         world.schedule(500, () => world.filter = (a, b) => a.id !== from || b.id !== to);
