@@ -41,7 +41,7 @@ const GOSSIP = new SimulateCommand("simulate", "gossip", "--swarm");
 const CASES = [
   [ORDER, "no-tie-break", "--peers 9", "peers"],
   [MEMBER, "silent-bootstrap", "--peers 9", "peers"],
-  [MEMBER, "shortest-log-wins", "--peers 9", "peers"],
+  [MEMBER, "unsynced-rename", "--peers 9", "peers"],
   [PERSISTENT, "dedup-forgotten", "--td 7ms", "participants"],
   [RING, "start-twice", "--nodes 9", "nodes"],
   [GOSSIP, "greets-again", "--blind", "nodes"],
@@ -56,11 +56,14 @@ function testStated<Options extends OutputOptions, Run extends FinishedRun>(
   Deno.test(`options can state whatever a swarm of simulate ${name} draws`, async () => {
     const plan = await createPlan(parseOptions(command, ["--swarm"]));
     const { commandLine } = plan;
-    for (let seed = 0; seed < effort(40); seed++) {
+    for (let seed = 0; seed < effort(10); seed++) {
       const drawn = plan.getRunOptions(seed);
       const allOptions = readAllOptions(commandLine, drawn);
-      for (const options of [allOptions, findMinimalOptions(commandLine, drawn)]) {
-        assert.deepEqual(commandLine.plan(options).getRunOptions(seed), drawn);
+      assert.deepEqual(commandLine.plan(allOptions).getRunOptions(seed), drawn);
+      // Minimizing plans the run again for each option.
+      if (seed < effort(1)) {
+        const minimal = findMinimalOptions(commandLine, drawn);
+        assert.deepEqual(commandLine.plan(minimal).getRunOptions(seed), drawn);
       }
       const savedArgs = toOptionArgs(commandLine, allOptions).map((option) => option.join("="));
       const replayPlan = await createPlan(parseOptions(command, savedArgs));

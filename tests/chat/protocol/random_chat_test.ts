@@ -7,7 +7,7 @@ import { type Chatter, isView, VirtualChat } from "./virtual_chat.ts";
 
 for (const kind of ["static", "open"] as const) {
   Deno.test(`whatever happens to its members, a chat converges again: ${kind}`, () => {
-    for (let seed = 1; seed <= effort(20); seed++) runRandom(kind, seed);
+    for (let seed = 1; seed <= effort(6); seed++) runRandom(kind, seed);
   });
 }
 

@@ -208,7 +208,7 @@ Deno.test("repeated pauses of all nodes on a busy machine get no node reported d
     };
     for (const name of network.running) network.after(random.between(0, 2000), () => stumble(name));
     const since = network.now;
-    network.run(Math.min(120, effort(120)) * 1000);
+    network.run(Math.min(120, effort(40, 15)) * 1000);
     assert.deepEqual(network.downs(since), []);
   }
 });

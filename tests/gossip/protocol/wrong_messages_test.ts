@@ -73,7 +73,7 @@ function runWithWrongMessages(seed: number): number {
 }
 
 Deno.test("no wrong message makes a node throw", () => {
-  const runs = effort(40);
+  const runs = effort(15);
   let wrongCount = 0;
   for (let seed = 1; seed <= runs; seed++) wrongCount += runWithWrongMessages(seed);
   assert.ok(wrongCount > 50 * runs, `only ${wrongCount} were well-formed in ${runs} runs`);

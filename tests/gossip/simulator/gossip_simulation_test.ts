@@ -256,26 +256,26 @@ GOSSIP.testBugs(SWARM_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNod
   },
   "no-refutation": {
     witness: /^at the end, node \d+ did not see node \d+|^although there had been no faults since/,
-    from: 4,
+    from: 6,
   },
   "no-rejoin": {
     witness: /^at the end, node \d+ did not see node \d+|^although there had been no faults since/,
-    from: 6,
+    from: 14,
   },
   "gives-up-soon": { witness: /^at the end, node \d+ did not see node \d+/ },
   "goodbye-for-ever": { witness: /^at the end, node \d+ did not see node \d+/, from: 7 },
   "dead-at-once": {
     witness: /^although there had been no faults since .* s, node \d+ reported node \d+ as down/,
-    from: 14,
+    from: 18,
   },
   "waits-for-ever": { witness: /^at the end, node \d+ saw node \d+.*, which was not up$/ },
   "refusal-is-proof": {
     witness: /although others reached it; .* a firewall that rejects/,
-    from: 20,
+    from: 23,
   },
   "believes-reports": { witness: /although others reached it/, from: 79 },
   "forgets-firewall": { witness: /for the second time; .* a firewall that rejects TCP/, from: 292 },
-  "keeps-seed-address": { witness: /^at the end, node \d+ did not see node \d+/, from: 70 },
+  "keeps-seed-address": { witness: /^at the end, node \d+ did not see node \d+/, from: 73 },
   "forgets-seed-move": {
     witness: /^at the end, node \d+ did not see node \d+|^although there had been no faults since/,
     from: 75,
@@ -284,6 +284,7 @@ GOSSIP.testBugs(SWARM_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNod
   "rare-exchanges": { witness: /hadn't started the exchange that was due .* at its interval$/ },
   "takes-shortcuts": {
     witness: /^node \d+ gossiped with node \d+ .* neither had added the other$/,
+    from: 6,
   },
   "resets-ages": { witness: /^node \d+ started at .* and delivered rumor .* as new$/ },
   "names-no-receiver": { witness: /an unrelated node at the address of node \d+ took node/ },

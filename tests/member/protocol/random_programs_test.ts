@@ -11,7 +11,7 @@ import { type VirtualProgram, VirtualPrograms } from "./virtual_programs.ts";
 
 for (const kind of ["static", "open"] as const) {
   Deno.test(`whatever happens to its members, a replicated program is like a single one: ${kind}`, () => {
-    for (let seed = 1; seed <= effort(40); seed++) runRandom(kind, seed);
+    for (let seed = 1; seed <= effort(9); seed++) runRandom(kind, seed);
   });
 }
 

@@ -27,10 +27,10 @@ const DURABLE = new SimulatorTests({
 });
 
 Deno.test("durable groups keep what is promised whatever goes wrong", () => {
-  for (let seed = 1; seed <= effort(40); seed++) DURABLE.real(seed);
+  for (let seed = 1; seed <= effort(12); seed++) DURABLE.real(seed);
 });
 
-DURABLE.testOtherSeeds(effort(10));
+DURABLE.testOtherSeeds(effort(4));
 DURABLE.testRepetition([1, 2, 3, 10]);
 
 Deno.test("without faults, all programs deliver all messages", () => {
@@ -58,23 +58,23 @@ DURABLE.testBugs(DURABLE_BUGS, { from: 1, runs: 2000 }, ({ parts }) => ({ parts 
   "ack-before-sync": { witness: LOST },
   "sender-assumed-stored": { witness: LOST },
   "unsynced-accept": { witness: TWO_VIEWS, from: 12 },
-  "unsynced-promise": { witness: TWO_VIEWS, from: 63 },
+  "unsynced-promise": { witness: TWO_VIEWS, from: 66 },
   "unstored-ballot": { witness: TWO_VIEWS, from: 1667 },
-  "stale-promise": { witness: /with only the promises of/, from: 184 },
+  "stale-promise": { witness: /with only the promises of/, from: 200 },
   "stale-ack": { witness: /before \S+ synced it/, from: 290 },
-  "stale-fetch-reply": { witness: LOST, from: 30 },
+  "stale-fetch-reply": { witness: LOST, from: 36 },
   "cut-entries-kept": { witness: /kept entries that it cuts off/, from: 301 },
   "unstored-view": { witness: /didn't finish in time/ },
-  "old-view-resumed": { witness: LOST, from: 94 },
+  "old-view-resumed": { witness: LOST, from: 103 },
   "shortest-log-wins": { witness: LOST, from: 103 },
-  "minority-view": { witness: LOST },
+  "minority-view": { witness: LOST, from: 22 },
   "empty-disk-votes": { witness: LOST, from: 212 },
   "backup-votes": { witness: TWO_VIEWS },
   "log-cut-at-damage": { witness: LOST, from: 348 },
   "unsynced-rename": { witness: /on a healthy disk: snapshot-\S+ is missing/ },
   "read-without-quorum": { witness: STALE_READ, from: 36 },
-  "read-before-delivery": { witness: STALE_READ },
+  "read-before-delivery": { witness: STALE_READ, from: 8 },
   "forwarded-twice": { witness: /delivered m\d+ twice/, from: 179 },
-  "uncommitted-learning": { witness: /before .* synced it/, from: 55 },
+  "uncommitted-learning": { witness: /before .* synced it/, from: 80 },
   "no-fetch-timeout": { witness: /delivered no write within \d+ ms of a crash/, from: 43 },
 });

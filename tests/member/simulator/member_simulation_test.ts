@@ -46,7 +46,7 @@ for (const discovery of ["file", "manager"] as const) {
 
 MEMBER.testBugs(MEMBER_BUGS, { from: 1, runs: 1000 }, ({ parts }) => ({ parts }), {
   "refusal-is-proof": { witness: /which was still running/, from: 10 },
-  "same-name-is-proof": { witness: /which was still running/, from: 10 },
+  "same-name-is-proof": { witness: /which was still running/, from: 41 },
   "outdated-continues": { witness: /no loss had been reported/, from: 168 },
   "leave-during-transfer": { witness: /took the last copy of the state/ },
   "leave-never-fails": { witness: /no process delivered its message/ },

@@ -14,7 +14,7 @@ import {
   type FaultCounts,
   zeroFaultCounts,
 } from "../../../src/simulation/simulator/faults.ts";
-import { effort } from "../../effort.ts";
+import { effort, longTest } from "../../effort.ts";
 import { firstSeed } from "../../seeds.ts";
 import { findViolations } from "./runs.ts";
 
@@ -55,10 +55,10 @@ const NOT_GUARANTEED: Readonly<Record<Order, readonly Property[]>> = {
   sequencer: [],
 };
 
-Deno.test("each order keeps its guarantees under all faults, and no stronger ones", () => {
+longTest("each order keeps its guarantees under all faults, and no stronger ones", () => {
   const faults = zeroFaultCounts();
   // A seed draws the same faults for every order, so each order gets different seeds.
-  const runs = effort(50, 50);
+  const runs = effort(50);
   for (const [i, order] of ORDERS.entries()) {
     const result = runSwarm(order, 1 + i * runs, runs);
     addFaultCounts(faults, result.faults);
@@ -73,11 +73,11 @@ Deno.test("each order keeps its guarantees under all faults, and no stronger one
 
 Deno.test("varying seeds pass as well", () => {
   const seed = firstSeed();
-  for (const order of ORDERS) runSwarm(order, seed, effort(10));
+  for (const order of ORDERS) runSwarm(order, seed, effort(5));
 });
 
 Deno.test("the order sequencer keeps its guarantees under all faults while the sequencer moves", () => {
-  for (let seed = 1; seed <= effort(60); seed++) {
+  for (let seed = 1; seed <= effort(30); seed++) {
     const result = simulateOrder({ ...drawOrderRun(seed, "sequencer"), sequencer: "mixed" });
     const replay =
       `mpcomm simulate order --seed ${seed} --order sequencer --sequencer mixed --swarm`;

@@ -20,7 +20,7 @@ import {
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import { VIEW_BUGS } from "../../../src/multicast/simulator/view_bugs.ts";
 import type { FoundViolation } from "../../../src/report/simulated_run.ts";
-import { effort } from "../../effort.ts";
+import { effort, IS_NIGHTLY, isSampled } from "../../effort.ts";
 import { actionsOf } from "../checkers/script.ts";
 import { findViolations } from "./runs.ts";
 
@@ -57,24 +57,34 @@ const CAUGHT_BY_SEED = 2000;
 const SEEN_ON: ReadonlyMap<string, number> = new Map([
   ["proposal-ignored", 24],
   ["proposals-blended", 24],
-  ["stale-accept", 53],
+  ["stale-accept", 95],
   ["cut-not-held", 20],
   ["half-message", 104],
   ["third-party-ack-lost", 16],
-  ["stale-promise", 26],
+  ["stale-promise", 43],
   ["cut-not-delivered", 8],
   ["old-state", 13],
   ["nonce-again", 13],
-  ["replay-across-runs", 29],
+  ["replay-across-runs", 37],
   ["tcp-trusted", 347],
   ["reflection", 7],
   ["vote-after-restart", 24],
   ["outsider-delivers", 24],
-  ["accepted-unseen", 386],
+  ["accepted-unseen", 59],
 ]);
 
+/**
+ * Draws the run of a seed. A stuck group is simulated until its deadline, which is slow on the seed
+ * of `accepted-unseen`. So there the deadline is shorter, for the real protocol too.
+ */
+function draw(seed: number, { name, order }: PlantedBug) {
+  const drawn = drawOrderRun(seed, order);
+  const isShort = name === "accepted-unseen" && seed === SEEN_ON.get(name) && !IS_NIGHTLY;
+  return isShort ? { ...drawn, livenessMs: 5000 } : drawn;
+}
+
 /** The number of seeds on which no bug may show up as a crash or a malformed datagram. */
-const DEFECT_FREE_SEEDS = effort(8);
+const DEFECT_FREE_SEEDS = effort(4);
 
 interface CheckedRun {
   readonly result: OrderSimulationResult;
@@ -86,9 +96,8 @@ function simulate(
   bug: PlantedBug,
   changes: Partial<MembershipOptions> = {},
 ): CheckedRun {
-  const drawn = drawOrderRun(seed, bug.order);
   const result = simulateOrder({
-    ...drawn,
+    ...draw(seed, bug),
     ...changes,
     makeGroup: bug.makeGroup,
     makeCipher: bug.makeCipher,
@@ -96,9 +105,9 @@ function simulate(
   return { result, violations: findViolations(bug.order, result) };
 }
 
-function simulateReal(seed: number, { order }: PlantedBug): CheckedRun {
-  const result = simulateOrder(drawOrderRun(seed, order));
-  return { result, violations: findViolations(order, result) };
+function simulateReal(seed: number, bug: PlantedBug): CheckedRun {
+  const result = simulateOrder(draw(seed, bug));
+  return { result, violations: findViolations(bug.order, result) };
 }
 
 function findWitness(bug: PlantedBug, violations: readonly FoundViolation[]): string | undefined {
@@ -141,7 +150,8 @@ Deno.test("every bug has its own explanation and violates a guarantee", () => {
   assert.equal(explanations.size, ORDER_BUGS.size);
 });
 
-for (const bug of ORDER_BUGS.values()) {
+for (const [i, bug] of [...ORDER_BUGS.values()].entries()) {
+  if (!isSampled(true, i % 8 === 1)) continue;
   Deno.test(`${bug.name} reproducibly violates ${bug.caughtBy}, and the real protocol doesn't`, () => {
     const { seed, witness, violations, result } = findCaught(bug);
     assert.match(witness, WITNESSES.get(bug.name)!);

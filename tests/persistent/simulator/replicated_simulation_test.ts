@@ -94,7 +94,7 @@ Deno.test("a power cut loses acknowledged messages unless the servers sync", () 
 const ON_SERVERS = new Map(PERSISTENT_BUGS.entries().filter(([, bug]) => bug.needsServers));
 
 REPLICATED.testBugs(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ makers }), {
-  "append-without-index": { witness: /^message \d+ of . follows message \d+$/ },
+  "append-without-index": { witness: /^message \d+ of . follows message \d+$/, from: 6 },
   "answer-before-stored": { witness: /^. got an acknowledgement for message \d+, which is/ },
   "deposed-leader-refuses": {
     witness: /^coordinator \d answered a request that arrived \d+ ms/,

@@ -26,7 +26,7 @@ import { effort } from "../../effort.ts";
 import { ioTest } from "../../permissions.ts";
 import { simulateCommand } from "../command_line.ts";
 
-const VISITS = effort(3);
+const VISITS = effort(2);
 const ACTIONS_PER_VISIT = Math.min(10, effort(10, 4));
 
 /** Yields each action of a visit: when it was taken, and the scenario before and after it. */

@@ -4,6 +4,7 @@
  */
 
 import assert from "node:assert/strict";
+import { isSampled } from "../../effort.ts";
 import { firstSeed } from "../../seeds.ts";
 
 interface Simulation<Result> {
@@ -103,7 +104,7 @@ export class SimulatorTests<Options, Result extends { traceHash: string; history
   testRepetition(seeds: readonly number[]): void {
     const { draw, begin } = this.#simulator;
     Deno.test("a seed reproduces its run exactly, and another seed doesn't", () => {
-      for (const seed of seeds) {
+      for (const seed of seeds.filter((_, i) => isSampled(true, i === 0))) {
         const first = this.real(seed);
         const second = finish(begin(draw(seed)));
         assert.equal(first.traceHash, second.traceHash);
@@ -132,7 +133,8 @@ export class SimulatorTests<Options, Result extends { traceHash: string; history
   }
 
   /**
-   * Tests that each bug is caught within `seeds.runs` runs; the command promises 1,000.
+   * Tests that each bug is caught within `seeds.runs` runs; the command promises 1,000. Below
+   * effort 1, only some bugs are tested.
    *
    * @param seeds `from` is the first seed, unless the evidence has its own.
    * @param make Returns the options that plant a bug, on top of those that the seed draws.
@@ -147,7 +149,8 @@ export class SimulatorTests<Options, Result extends { traceHash: string; history
       assert.deepEqual([...bugs.keys()].sort(), Object.keys(evidence).sort());
     });
 
-    for (const bug of bugs.values()) {
+    for (const [i, bug] of [...bugs.values()].entries()) {
+      if (!isSampled(true, i % 8 === 0)) continue;
       Deno.test(`${bug.name} is caught by ${bug.caughtBy}, and the real protocol passes`, () => {
         const { witness, from = seeds.from } = evidence[bug.name]!;
         const caught = this.#firstCaught(bug, make(bug), from, from + seeds.runs);

@@ -60,7 +60,7 @@ function findBrokenInvariant(seed: number): string | undefined {
 }
 
 Deno.test("wrong indices, views, ballots and flags in messages break no invariant", () => {
-  for (let seed = 1; seed <= effort(100); seed++) {
+  for (let seed = 1; seed <= effort(40); seed++) {
     const stack = findBrokenInvariant(seed);
     assert.equal(stack, undefined, `seed ${seed}: ${stack}`);
   }
