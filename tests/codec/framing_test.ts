@@ -8,6 +8,7 @@ import {
   splitFrames,
 } from "../../src/codec/framing.ts";
 import { decodeValue } from "../../src/codec/msgpack.ts";
+import { longTest } from "../effort.ts";
 import { hex, joined } from "./hex.ts";
 import { retainedBufferBytes } from "../retained_memory.ts";
 
@@ -239,7 +240,7 @@ function heldAfterPromises(makeReader: () => { push(bytes: Uint8Array): void }):
   return held;
 }
 
-Deno.test("announcing a long message allocates no memory before it arrives", () => {
+longTest("announcing a long message allocates no memory before it arrives", () => {
   /** The bug that this would catch. */
   class TrustingReader {
     #buffer = new Uint8Array(0);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { PassThrough } from "node:stream";
 import { LineEditor } from "../../../src/cli/terminal/line_editor.ts";
 import { Terminal } from "../../../src/cli/terminal/terminal.ts";
+import { longTest } from "../../effort.ts";
 import { FakeStreams } from "../fake_streams.ts";
 import { Screen } from "../screen.ts";
 
@@ -171,14 +172,17 @@ Deno.test("a closed editor leaves nothing on the screen and ignores input", asyn
   assert.deepEqual(desk.happened, []);
 });
 
-Deno.test("a pasted line of 60,000 characters appears immediately, also in the middle of another", async () => {
-  using desk = new Desk();
-  const pasted = "long line ".repeat(6000);
-  // A terminal delivers it in chunks.
-  const parts = pasted.match(/.{1,4000}/g)!;
-  desk.press("ab", LEFT, ...parts, "\r", ...parts, "ż\u{1f600}\r");
-  await desk.reports(`line a${pasted}b`, `line ${pasted}ż\u{1f600}`);
-});
+longTest(
+  "a pasted line of 60,000 characters appears immediately, also in the middle of another",
+  async () => {
+    using desk = new Desk();
+    const pasted = "long line ".repeat(6000);
+    // A terminal delivers it in chunks.
+    const parts = pasted.match(/.{1,4000}/g)!;
+    desk.press("ab", LEFT, ...parts, "\r", ...parts, "ż\u{1f600}\r");
+    await desk.reports(`line a${pasted}b`, `line ${pasted}ż\u{1f600}`);
+  },
+);
 
 Deno.test("an input error closes the editor", async () => {
   using desk = new Desk();

@@ -8,7 +8,7 @@ import {
   type MemberState,
 } from "../../../src/gossip/protocol/messages.ts";
 import { MAX_UPDATES_PER_MESSAGE } from "../../../src/gossip/protocol/update_queue.ts";
-import { effort } from "../../effort.ts";
+import { effort, longTest } from "../../effort.ts";
 import { record } from "../wire/gossip_fixture.ts";
 import { VirtualGossip, type VirtualGossipOptions } from "./virtual_gossip.ts";
 
@@ -87,7 +87,7 @@ Deno.test("two networks merge when a node of the first joins a node of the secon
   assert.ok(slow.length <= times.length / 100, `${slow} ms, in ${times.length} runs`);
 });
 
-Deno.test("networks of any size converge, and detect a killed node", () => {
+longTest("networks of any size converge, and detect a killed node", () => {
   const knobs = {
     probeIntervalMs: 2500,
     probeTimeoutMs: 1000,

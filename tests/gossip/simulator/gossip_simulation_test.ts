@@ -22,7 +22,7 @@ import { GossipSimulation } from "../../../src/gossip/simulator/gossip_simulatio
 import type { GossipSimulationOptions } from "../../../src/gossip/simulator/gossip_simulation_options.ts";
 import { drawGossipRun } from "../../../src/gossip/simulator/gossip_swarm.ts";
 import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
-import { effort } from "../../effort.ts";
+import { effort, longTest } from "../../effort.ts";
 import {
   finish,
   type RegressionRun,
@@ -55,7 +55,7 @@ const SELDOM: readonly (keyof GossipFaultCounts)[] = [
   "shortOutages",
 ];
 
-Deno.test("a dozen networks keep what is promised whatever goes wrong", () => {
+longTest("a dozen networks keep what is promised whatever goes wrong", () => {
   const counts = zeroGossipFaultCounts();
   const runs = effort(14, 14);
   for (let seed = 1; seed <= runs; seed++) addFaultCounts(counts, GOSSIP.real(seed).faults);
@@ -86,7 +86,7 @@ Deno.test("a process is down from its end to the next beginning", () => {
   }
 });
 
-Deno.test("without faults all hear everything in a few hops, and nothing else happens", () => {
+longTest("without faults all hear everything in a few hops, and nothing else happens", () => {
   for (const nodes of [2, 3, 6, 12]) {
     const { faults } = GOSSIP.runClean(plain(1, { nodes }));
     const { said, heard, supplied, told, toReach, unreached, ...others } = faults;
@@ -96,7 +96,7 @@ Deno.test("without faults all hear everything in a few hops, and nothing else ha
   }
 });
 
-Deno.test("each mode delivers rumors to all nodes", () => {
+longTest("each mode delivers rumors to all nodes", () => {
   for (const mode of ["push", "pull", "push-pull"] as const) {
     for (const reaction of ["feedback", "blind"] as const) {
       for (const stop of ["counter", "coin"] as const) {
@@ -133,7 +133,7 @@ Deno.test("large rumors travel intact over connections, and are sent less often 
   assert.ok(faults.overTcp < faults.told, JSON.stringify(faults));
 });
 
-Deno.test("twenty nodes that were in two parts have the same lists 15 s after the healing", () => {
+longTest("twenty nodes that were in two parts have the same lists 15 s after the healing", () => {
   const faults = { ...NO_GOSSIP_FAULTS, lossRate: 0.2, partitions: 1, partitionMaxMs: 60_000 };
   const counts = zeroGossipFaultCounts();
   const runs = effort(1);
@@ -157,7 +157,7 @@ Deno.test("twenty nodes that were in two parts have the same lists 15 s after th
   assert.ok(counts.cut > 400 * runs && counts.supplied > 40 * runs, JSON.stringify(counts));
 });
 
-Deno.test("a third of the nodes crash again and again, and come back with nothing", () => {
+longTest("a third of the nodes crash again and again, and come back with nothing", () => {
   const faults = { ...NO_GOSSIP_FAULTS, outages: 5, downMaxMs: 3000 };
   const { faults: happened } = GOSSIP.runClean(
     plain(1, { nodes: 12, faults, faultPeriodMs: 30_000, meanRumorIntervalMs: 4000 }),
@@ -186,7 +186,7 @@ Deno.test("who has gone for good is seen to be gone, without a false alarm", () 
   assert.equal(happened.falseAlarms, 0);
 });
 
-Deno.test("without anti-entropy a residue is no violation, and it is reported", () => {
+longTest("without anti-entropy a residue is no violation, and it is reported", () => {
   const plainOptions = plain(1, { nodes: 20, k: 1, fanout: 1, antiEntropyMs: null });
   // Rumors are at rest long before the bound for all that chance may bring.
   const options = { ...plainOptions, livenessMs: 15_000 };
@@ -200,31 +200,34 @@ Deno.test("without anti-entropy a residue is no violation, and it is reported", 
   assert.ok(unreached > 0.05 * toReach && unreached < 0.4 * toReach, `${unreached} of ${toReach}`);
 });
 
-Deno.test("suspects-alone is caught by reachable on most seeds, and the real protocol passes", () => {
-  const { makeNode, caughtBy } = GOSSIP_BUGS.get("suspects-alone")!;
-  // Indirect probes and piggybacked updates nearly always hide this bug, so both are starved. One
-  // firewall in three leaves a node a single link.
-  const scenario = {
-    nodes: 5,
-    indirectProbes: 0,
-    maxQueuedUpdates: 1,
-    probeIntervalMs: 200,
-    probeTimeoutMs: 100,
-    suspicionMs: 1000,
-    faultPeriodMs: 100,
-    loadMs: 0,
-    faults: { ...NO_GOSSIP_FAULTS, detectionTests: 0, firewalls: 60 },
-  };
-  const caughtSeeds = [1, 2, 3].filter((seed) => {
-    const options = plain(seed, { ...scenario, makeNode });
-    return checkGossipRun(options, finish(new GossipSimulation(options))).violations.some(
-      ({ property, witness }) =>
-        property === caughtBy && /although others reached it/.test(witness),
-    );
-  });
-  assert.ok(caughtSeeds.length >= 2, `only on the seeds ${caughtSeeds}`);
-  GOSSIP.runClean(plain(caughtSeeds[0], scenario), `seed ${caughtSeeds[0]}`);
-});
+longTest(
+  "suspects-alone is caught by reachable on most seeds, and the real protocol passes",
+  () => {
+    const { makeNode, caughtBy } = GOSSIP_BUGS.get("suspects-alone")!;
+    // Indirect probes and piggybacked updates nearly always hide this bug, so both are starved. One
+    // firewall in three leaves a node a single link.
+    const scenario = {
+      nodes: 5,
+      indirectProbes: 0,
+      maxQueuedUpdates: 1,
+      probeIntervalMs: 200,
+      probeTimeoutMs: 100,
+      suspicionMs: 1000,
+      faultPeriodMs: 100,
+      loadMs: 0,
+      faults: { ...NO_GOSSIP_FAULTS, detectionTests: 0, firewalls: 60 },
+    };
+    const caughtSeeds = [1, 2, 3].filter((seed) => {
+      const options = plain(seed, { ...scenario, makeNode });
+      return checkGossipRun(options, finish(new GossipSimulation(options))).violations.some(
+        ({ property, witness }) =>
+          property === caughtBy && /although others reached it/.test(witness),
+      );
+    });
+    assert.ok(caughtSeeds.length >= 2, `only on the seeds ${caughtSeeds}`);
+    GOSSIP.runClean(plain(caughtSeeds[0], scenario), `seed ${caughtSeeds[0]}`);
+  },
+);
 
 const SWARM_BUGS = new Map([...GOSSIP_BUGS].filter(([name]) => name !== "suspects-alone"));
 

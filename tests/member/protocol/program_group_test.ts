@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { stepUntil } from "../../bounded_loops.ts";
+import { longTest } from "../../effort.ts";
 import { areTogether, begin } from "./scenes.ts";
 import { VirtualPrograms } from "./virtual_programs.ts";
 
@@ -154,21 +155,24 @@ Deno.test("a program's messages are sent although it has exited without a snapsh
   assert.equal(b.list.at(-1), "the last word");
 });
 
-Deno.test("a program that crashes again and again doesn't keep others from getting a large state", () => {
-  const world = new VirtualPrograms({ kind: "open", networkModel: () => [50] });
-  const [a, b] = begin(world, "a", "b");
-  for (let i = 0; i < 60; i++) a.say("x".repeat(100_000));
-  assert.ok(world.runUntil(() => b.list.length === 60));
-  const joiner = world.start("c");
-  for (let i = 0; i < 10; i++) {
-    const restless = world.start("d");
-    world.run(1000);
-    world.kill(restless);
-  }
-  assert.equal(joiner.list.length, 60);
-});
+longTest(
+  "a program that crashes again and again doesn't keep others from getting a large state",
+  () => {
+    const world = new VirtualPrograms({ kind: "open", networkModel: () => [50] });
+    const [a, b] = begin(world, "a", "b");
+    for (let i = 0; i < 60; i++) a.say("x".repeat(100_000));
+    assert.ok(world.runUntil(() => b.list.length === 60));
+    const joiner = world.start("c");
+    for (let i = 0; i < 10; i++) {
+      const restless = world.start("d");
+      world.run(1000);
+      world.kill(restless);
+    }
+    assert.equal(joiner.list.length, 60);
+  },
+);
 
-Deno.test("a joiner on a slow link gets the state, though it takes more than a minute", () => {
+longTest("a joiner on a slow link gets the state, though it takes more than a minute", () => {
   const bytesPerMs = 100;
   let slowPort = 0;
   let freeAt = 0;

@@ -1,6 +1,7 @@
 /** Members that leave and rejoin keep the group's state, or report what is lost. */
 
 import assert from "node:assert/strict";
+import { longTest } from "../../effort.ts";
 import { areTogether, begin, Partition } from "./scenes.ts";
 import { type VirtualProgram, VirtualPrograms } from "./virtual_programs.ts";
 
@@ -23,16 +24,19 @@ function slowTransfer() {
   return { world, a, b: world.start("b") };
 }
 
-Deno.test("a member that leaves during a state transfer stays until the joiner has the state", () => {
-  const { world, a, b } = slowTransfer();
-  assert.ok(world.runUntil(() => a.members.length === 2));
-  a.leave();
-  world.run(10_000);
-  assert.ok(a.group.isHandingOverState);
-  assert.ok(world.runUntil(() => a.group.hasLeft, 180_000));
-  assert.equal(b.list.length, 10);
-  assert.equal(a.group.leaveFailure, null);
-});
+longTest(
+  "a member that leaves during a state transfer stays until the joiner has the state",
+  () => {
+    const { world, a, b } = slowTransfer();
+    assert.ok(world.runUntil(() => a.members.length === 2));
+    a.leave();
+    world.run(10_000);
+    assert.ok(a.group.isHandingOverState);
+    assert.ok(world.runUntil(() => a.group.hasLeft, 180_000));
+    assert.equal(b.list.length, 10);
+    assert.equal(a.group.leaveFailure, null);
+  },
+);
 
 Deno.test("the last member admits a joiner that is already asking before it leaves", () => {
   const { world, a, b } = slowTransfer();

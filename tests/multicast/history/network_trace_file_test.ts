@@ -7,7 +7,7 @@ import {
 import { NetworkRecorder } from "../../../src/multicast/simulator/network_recorder.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
-import { effort } from "../../effort.ts";
+import { effort, longTest } from "../../effort.ts";
 
 const TRACE: NetworkTrace = {
   flights: [
@@ -60,7 +60,7 @@ Deno.test("a trace is written with a line for each fault and flight, omitting de
   );
 });
 
-Deno.test("traces round-trip, with all kinds of faults", () => {
+longTest("traces round-trip, with all kinds of faults", () => {
   assert.deepEqual(readNetworkTrace(write(TRACE), 3), TRACE);
   let length = 0;
   for (let seed = 0; seed < 8 && (seed < effort(8) || length <= 200_000); seed++) {
@@ -145,7 +145,7 @@ Deno.test("an invalid trace is refused in one line", () => {
   assert.throws(() => readNetworkTrace("{", 3), new SyntaxError("Not JSON"));
 });
 
-Deno.test("more links than any simulation cuts are refused", () => {
+longTest("more links than any simulation cuts are refused", () => {
   const clog = (links: number) =>
     `{"kind":"clog","at":1,"links":[${"[0,1],".repeat(links - 1)}[0,1]]}`;
   const text = `{"flights":[],"faults":[${clog(1_000_000)},${clog(1_000_001)}]}`;

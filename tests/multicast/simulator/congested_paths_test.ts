@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { DEFAULT_PATH, type PathOptions } from "../../../src/multicast/simulator/path_options.ts";
+import { longTest } from "../../effort.ts";
 import { simulatePath } from "./runs.ts";
 
 function measure(mbit: number, delayMs: number, options: Partial<PathOptions> = {}) {
@@ -14,7 +15,7 @@ Deno.test("a short, slow path stays busy although acknowledgements queue behind 
   assert.ok(used > 0.85, `used ${used}`);
 });
 
-Deno.test("a short path that drops the first window isn't taken for loopback", () => {
+longTest("a short path that drops the first window isn't taken for loopback", () => {
   // A single run uses anything from 70% to 95%.
   const shares = [1, 2, 3, 4].map((seed) => measure(4, 1, { seed, durationMs: 4000 }).used);
   const used = shares.reduce((sum, share) => sum + share) / shares.length;
@@ -31,7 +32,7 @@ Deno.test("a repair that waits in a long queue isn't sent again", () => {
   assert.ok(repeated < 0.08, `repeated ${repeated}`);
 });
 
-Deno.test("a small window doesn't starve beside TCP", () => {
+longTest("a small window doesn't starve beside TCP", () => {
   const { used } = measure(2, 79, { crossTraffic: "tcp", processes: 3, durationMs: 100_000 });
   assert.ok(used > 1 / 3 && used < 2 / 3, `used ${used}`);
 });

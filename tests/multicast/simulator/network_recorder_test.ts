@@ -31,6 +31,7 @@ import type {
   TransmitOutcome,
 } from "../../../src/simulation/simulator/simulated_network.ts";
 import { withOverrides } from "../../../src/simulation/simulator/with_overrides.ts";
+import { longTest } from "../../effort.ts";
 import { actionsOf } from "../checkers/script.ts";
 import { CALM, comparableResult } from "./runs.ts";
 
@@ -140,7 +141,7 @@ function countFaults({ datagrams, endings, faults }: ObserverLog): Partial<Fault
   };
 }
 
-Deno.test("flights and fault counts match a naive scan of all datagrams", () => {
+longTest("flights and fault counts match a naive scan of all datagrams", () => {
   const fates = new Set<string>();
   let again = 0;
   let doubled = 0;
@@ -164,7 +165,7 @@ Deno.test("flights and fault counts match a naive scan of all datagrams", () => 
   assert.ok(again > 500 && doubled > 500);
 });
 
-Deno.test("a recorder doesn't affect the run", () => {
+longTest("a recorder doesn't affect the run", () => {
   for (const order of ORDERS) {
     for (const seed of SEEDS.slice(0, 5)) {
       const options = drawOrderRun(seed, order);
@@ -222,7 +223,7 @@ function* receipts(result: OrderSimulationResult, flights: readonly Flight[]) {
   }
 }
 
-Deno.test("on FIFO links, a message is received when it and all before it have arrived", () => {
+longTest("on FIFO links, a message is received when it and all before it have arrived", () => {
   let received = 0;
   for (const order of ["fifo", "lamport"] as const) {
     for (const seed of SEEDS) {
@@ -237,7 +238,7 @@ Deno.test("on FIFO links, a message is received when it and all before it have a
   assert.ok(received > 2000);
 });
 
-Deno.test("in every view, a message is received after a flight of it has arrived", () => {
+longTest("in every view, a message is received after a flight of it has arrived", () => {
   let received = 0;
   for (const seed of SEEDS) {
     const drawn = drawRun(seed, "lamport");
@@ -441,7 +442,7 @@ Deno.test("flights beyond the limit are only counted, and earlier ones still get
   assert.equal(link.recorder.trace().left, 2);
 });
 
-Deno.test("faults have spans, during which the affected process does nothing", () => {
+longTest("faults have spans, during which the affected process does nothing", () => {
   let stopped = 0;
   let healed = 0;
   for (const seed of SEEDS) {

@@ -20,7 +20,7 @@ import {
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import { VIEW_BUGS } from "../../../src/multicast/simulator/view_bugs.ts";
 import type { FoundViolation } from "../../../src/report/simulated_run.ts";
-import { effort, IS_NIGHTLY, isSampled } from "../../effort.ts";
+import { effort, IS_NIGHTLY, isSampled, longTest } from "../../effort.ts";
 import { actionsOf } from "../checkers/script.ts";
 import { findViolations } from "./runs.ts";
 
@@ -165,19 +165,22 @@ for (const [i, bug] of [...ORDER_BUGS.values()].entries()) {
   });
 }
 
-Deno.test("with fixed membership, no bug shows up as a malformed datagram or a broken invariant", () => {
-  for (const bug of ORDER_BUGS.values()) {
-    for (let seed = 1; seed <= DEFECT_FREE_SEEDS; seed++) {
-      // A broken invariant would be thrown.
-      const defects = simulate(seed, bug, FIXED_MEMBERSHIP).result.defects;
-      // A bug in the cipher is meant to be reported as a defect.
-      const unexpected = defects.filter((defect) =>
-        bug.makeCipher === undefined || !WITNESSES.get(bug.name)!.test(defect)
-      );
-      assert.deepEqual(unexpected, [], `${bug.name}, seed ${seed}`);
+longTest(
+  "with fixed membership, no bug shows up as a malformed datagram or a broken invariant",
+  () => {
+    for (const bug of ORDER_BUGS.values()) {
+      for (let seed = 1; seed <= DEFECT_FREE_SEEDS; seed++) {
+        // A broken invariant would be thrown.
+        const defects = simulate(seed, bug, FIXED_MEMBERSHIP).result.defects;
+        // A bug in the cipher is meant to be reported as a defect.
+        const unexpected = defects.filter((defect) =>
+          bug.makeCipher === undefined || !WITNESSES.get(bug.name)!.test(defect)
+        );
+        assert.deepEqual(unexpected, [], `${bug.name}, seed ${seed}`);
+      }
     }
-  }
-});
+  },
+);
 
 Deno.test("sort-at-end leaves equal logs behind although the deliveries differ", () => {
   const orderings: SortAtEndOrdering[] = [];

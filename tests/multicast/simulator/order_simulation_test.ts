@@ -11,7 +11,7 @@ import {
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
-import { effort } from "../../effort.ts";
+import { effort, longTest } from "../../effort.ts";
 import { actionsOf } from "../checkers/script.ts";
 import { CALM, comparableResult, findViolations } from "./runs.ts";
 
@@ -163,7 +163,7 @@ Deno.test("a load that outlasts the fault period has time to finish", () => {
   assert.ok(result.virtualMs > 10_000);
 });
 
-Deno.test("datagrams too small for the group's header still carry messages", () => {
+longTest("datagrams too small for the group's header still carry messages", () => {
   const result = simulateOrder({ ...CALM, processes: 30, messages: 1, maxDatagramBytes: 200 });
   assert.deepEqual(findViolations("lamport", result), []);
   assert.deepEqual(result.unfinished, []);
@@ -200,7 +200,7 @@ for (const { title, options } of EXTREME_LOADS) {
   }
 }
 
-Deno.test("over long distances, FEC recovers occasional losses without retransmissions", () => {
+longTest("over long distances, FEC recovers occasional losses without retransmissions", () => {
   const delayMs = 50;
   const messages = 6000;
   const { run } = simulateOrder({
@@ -231,7 +231,7 @@ Deno.test("over long distances, FEC recovers occasional losses without retransmi
   assert.ok(soon.length > 0.98 * later.length, `${soon.length} of ${later.length}`);
 });
 
-Deno.test("jumbo frames save datagrams, and a black hole for them loses no message", () => {
+longTest("jumbo frames save datagrams, and a black hole for them loses no message", () => {
   const simulate = (mtu: Partial<OrderSimulationOptions>) => {
     const options = {
       ...CALM,

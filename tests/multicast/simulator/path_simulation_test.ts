@@ -9,7 +9,7 @@ import { ReceiveBuffer } from "../../../src/multicast/simulator/path_simulation.
 import { measurePath, measureSeconds } from "../../../src/multicast/simulator/path_statistics.ts";
 import { drawPath } from "../../../src/multicast/simulator/path_swarm.ts";
 import { VirtualTime } from "../../../src/simulation/simulator/virtual_time.ts";
-import { effort } from "../../effort.ts";
+import { effort, longTest } from "../../effort.ts";
 import { simulatePath } from "./runs.ts";
 
 /** A path of 10 Mbit/s. */
@@ -20,7 +20,7 @@ const PATH: PathOptions = {
   durationMs: 4000,
 };
 
-Deno.test("a seed always gives the same run", () => {
+longTest("a seed always gives the same run", () => {
   for (const crossTraffic of CROSS_TRAFFIC_KINDS) {
     const run = { ...PATH, crossTraffic, jitterMs: 2 };
     const first = simulatePath(run);
@@ -29,7 +29,7 @@ Deno.test("a seed always gives the same run", () => {
   }
 });
 
-Deno.test("no more gets through than the path carries", () => {
+longTest("no more gets through than the path carries", () => {
   for (const crossTraffic of CROSS_TRAFFIC_KINDS) {
     const { measures: { used, usedByOther }, seconds } = simulatePath({ ...PATH, crossTraffic });
     assert.ok(used > 0.1 && used + usedByOther < 1.01, `${used} and ${usedByOther}`);
@@ -48,7 +48,7 @@ Deno.test("nothing gets through a cut, and the group recovers afterwards", () =>
   }
 });
 
-Deno.test("a group recovers from a cut that lets one process send, but not receive", () => {
+longTest("a group recovers from a cut that lets one process send, but not receive", () => {
   const run = { ...PATH, cutMs: 3000 };
   const { measures, seconds, traceHash } = simulatePath({ ...run, isCutOneWay: true });
   assert.notEqual(traceHash, simulatePath(run).traceHash);

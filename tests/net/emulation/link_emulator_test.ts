@@ -11,6 +11,7 @@ import {
   POLLING_THRESHOLD_MS,
 } from "../../../src/net/emulation/link_emulator.ts";
 import { type LinkSpec, PERFECT_LINK } from "../../../src/net/emulation/link_spec.ts";
+import { longTest } from "../../effort.ts";
 import { VirtualClock } from "../../os/virtual_clock.ts";
 
 interface Transmission {
@@ -325,7 +326,7 @@ Deno.test("a timer that fires late catches up with all that is due, in order of 
   assert.equal(world.clock.timerCalls, 1);
 });
 
-Deno.test("the bytes in flight are bounded, small datagrams included, and sending recovers", () => {
+longTest("the bytes in flight are bounded, small datagrams included, and sending recovers", () => {
   for (const size of [4, 1400]) {
     const room = Math.floor(MAX_IN_FLIGHT_BYTES / (size + OVERHEAD_BYTES));
     const { emulator, clock, transmitted } = new World({ delayMs: 40 });

@@ -18,7 +18,7 @@ import {
 import { drawPersistentRun } from "../../../src/persistent/simulator/persistent_swarm.ts";
 import { noReplicationFaultCounts } from "../../../src/persistent/simulator/replication/replication_options.ts";
 import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
-import { effort } from "../../effort.ts";
+import { effort, longTest } from "../../effort.ts";
 import { finish, SimulatorTests } from "../../simulation/simulator/simulator_tests.ts";
 
 const PERSISTENT = new SimulatorTests({
@@ -29,7 +29,7 @@ const PERSISTENT = new SimulatorTests({
   violations: (_, result) => findPersistentViolations(result),
 });
 
-Deno.test("hundreds of groups keep their guarantees under all faults", () => {
+longTest("hundreds of groups keep their guarantees under all faults", () => {
   const faults = noPersistentFaultCounts();
   let stored = 0;
   let logged = 0;

@@ -20,7 +20,7 @@ import {
 } from "../../../src/persistent/simulator/persistent_simulation_options.ts";
 import { drawReplicatedRun } from "../../../src/persistent/simulator/replication/replication_swarm.ts";
 import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
-import { effort } from "../../effort.ts";
+import { effort, longTest } from "../../effort.ts";
 import { finish, SimulatorTests } from "../../simulation/simulator/simulator_tests.ts";
 
 const REPLICATED = new SimulatorTests({
@@ -61,7 +61,7 @@ const FILE_ONLY_FAULTS = [
   "lost",
 ];
 
-Deno.test("dozens of replicated groups keep their guarantees under all faults", () => {
+longTest("dozens of replicated groups keep their guarantees under all faults", () => {
   const faults = noPersistentFaultCounts();
   const coveragePoints = Object.values(REPLICATION_COVERAGE_POINTS);
   const before = coveragePoints.map(({ hits }) => hits);

@@ -3,6 +3,7 @@ import type { Chip } from "../../../src/playground/model/run_state.ts";
 import { openingScenario, parseScenario, SCENES } from "../../../src/playground/model/scenario.ts";
 import { GossipRun } from "../../../src/playground/worker/gossip_run.ts";
 import { Replay } from "../../../src/playground/worker/replay.ts";
+import { longTest } from "../../effort.ts";
 import { listFlights, testSceneContract } from "./scene_contract.ts";
 
 testSceneContract("gossip", openingScenario("gossip"), GossipRun);
@@ -83,7 +84,7 @@ Deno.test("a rumor's hops are the distances in the chosen shape", () => {
   }
 });
 
-Deno.test("in the infection tree, each node is one hop further than its parent", () => {
+longTest("in the infection tree, each node is one hop further than its parent", () => {
   for (const faults of ["", "loss=30%25", "stop=3@1.9s-3s", "crash=3@1.9s&restart=3@3s"]) {
     for (let seed = 1; seed <= 5; seed++) {
       const { processes, infections } = play(`peers=6&seed=${seed}&send=0@2s&${faults}`).snapshot(

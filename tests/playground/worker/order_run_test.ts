@@ -3,6 +3,7 @@ import { ORDERS } from "../../../src/base/process.ts";
 import { parseScenario, SCENES } from "../../../src/playground/model/scenario.ts";
 import { OrderRun } from "../../../src/playground/worker/order_run.ts";
 import { Replay } from "../../../src/playground/worker/replay.ts";
+import { longTest } from "../../effort.ts";
 import { listFlights, testSceneContract } from "./scene_contract.ts";
 
 for (const order of ORDERS) {
@@ -59,7 +60,7 @@ Deno.test("a paused process multicasts when it resumes, and a restarted one once
   for (const { log } of processes) assert.deepEqual(log.map(({ text }) => text), ["0:1", "3:1"]);
 });
 
-Deno.test("every held message is explained, and is one that was received and not delivered", () => {
+longTest("every held message is explained, and is one that was received and not delivered", () => {
   for (const order of ORDERS) {
     const run = new Replay(
       parseScenario(`order?order=${order}&peers=5&loss=10%&crash=1@2s`),

@@ -8,7 +8,7 @@ import { generateSmallerTests } from "../../../src/tester/cli/smaller_tests.ts";
 import { command } from "../../../src/tester/cli/test_command.ts";
 import { formatFlags, type TestSpec } from "../../../src/tester/cli/test_options.ts";
 import { checkTest, faultPlanOf, withSeed } from "../../../src/tester/cli/test_settings.ts";
-import { effort } from "../../effort.ts";
+import { effort, longTest } from "../../effort.ts";
 
 function parse(options: string) {
   return parseOptions(command, ["g-set", ...options.split(" "), "--", "x"]) as unknown as TestSpec;
@@ -40,7 +40,7 @@ Deno.test("with split, a seed has the faults that release 0.1.0 drew for cut", (
   }
 });
 
-Deno.test("cut differs from split only in the shape of every second cut", () => {
+longTest("cut differs from split only in the shape of every second cut", () => {
   const timesOf = ({ cuts }) => cuts.map(({ fromMs, untilMs }) => [fromMs, untilMs]);
   const everyOther = ({ cuts }) => cuts.filter((_, i) => i % 2 === 0);
   for (const seed of SEEDS) {
@@ -51,7 +51,7 @@ Deno.test("cut differs from split only in the shape of every second cut", () => 
   }
 });
 
-Deno.test("cut draws each shape that the nodes allow, even if a run has only one cut", () => {
+longTest("cut draws each shape that the nodes allow, even if a run has only one cut", () => {
   for (
     const [nodes, shapes] of [
       [2, ["split", "one-way"]],

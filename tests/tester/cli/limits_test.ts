@@ -4,6 +4,7 @@ import { checkLimits } from "../../../src/tester/checkers/limits.ts";
 import { computeStaleTimes, SET_SCHEMAS } from "../../../src/tester/checkers/sets.ts";
 import { measureCosts, summarizeRun } from "../../../src/tester/cli/run_costs.ts";
 import type { TestSpec } from "../../../src/tester/cli/test_options.ts";
+import { longTest } from "../../effort.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { Script } from "../checkers/scripted.ts";
 import { virtualRun } from "../protocol/virtual_run.ts";
@@ -62,7 +63,7 @@ function flood() {
 }
 
 // The expected figures are from chapter 3 of Maelstrom's tutorial.
-Deno.test("flooding a tree of 25 nodes costs what Maelstrom measures", () => {
+longTest("flooding a tree of 25 nodes costs what Maelstrom measures", () => {
   const test = {
     ...EMPTY_FAULT_PLAN,
     workload: "broadcast",

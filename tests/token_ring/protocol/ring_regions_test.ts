@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
 import { computeGuardDeadline } from "../../../src/token_ring/protocol/guard_deadline.ts";
+import { longTest } from "../../effort.ts";
 import { epochsOf, hold, LEASE_MS } from "./started_ring.ts";
 import { VirtualRing } from "./virtual_ring.ts";
 
@@ -59,7 +60,7 @@ Deno.test("a job that follows another survives an outage as soon as it starts", 
   }
 });
 
-Deno.test("a job survives an hour with one node down and 5 % loss", () => {
+longTest("a job survives an hour with one node down and 5 % loss", () => {
   const ring = distantRing(3, 310);
   hold(ring, 0);
   ring.kill(2);

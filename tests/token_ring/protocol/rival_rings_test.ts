@@ -5,6 +5,7 @@ import { Random } from "../../../src/base/random.ts";
 import { TokenRing } from "../../../src/token_ring/protocol/token_ring.ts";
 import { ListExchange } from "../../../src/token_ring/wire/list_exchange.ts";
 import { VirtualProcess, VirtualWorld } from "../../base/virtual_world.ts";
+import { longTest } from "../../effort.ts";
 
 const LEASE_MS = 1000;
 const idOf = (name) => parseInt(name, 36);
@@ -136,17 +137,20 @@ class Machines extends VirtualWorld {
   }
 }
 
-Deno.test("a ring of new machines stops, even if the old nodes restarted before the rings met", () => {
-  const machines = new Machines();
-  machines.boot("abc", "abc");
-  machines.boot("defg", "abcdefg");
-  machines.boot("abc", "abc");
-  assert.deepEqual(machines.granting(), ["abc", "abcdefg"]);
-  machines.connected = "defg";
-  assert.deepEqual(machines.granting(), ["abc"]);
-  machines.boot("ab", "abcdefg", ["abc"]);
-  assert.deepEqual(machines.granting(), ["abcdefg"]);
-});
+longTest(
+  "a ring of new machines stops, even if the old nodes restarted before the rings met",
+  () => {
+    const machines = new Machines();
+    machines.boot("abc", "abc");
+    machines.boot("defg", "abcdefg");
+    machines.boot("abc", "abc");
+    assert.deepEqual(machines.granting(), ["abc", "abcdefg"]);
+    machines.connected = "defg";
+    assert.deepEqual(machines.granting(), ["abc"]);
+    machines.boot("ab", "abcdefg", ["abc"]);
+    assert.deepEqual(machines.granting(), ["abcdefg"]);
+  },
+);
 
 Deno.test("the older ring stops if only it lists a node of the other ring", () => {
   const machines = new Machines();

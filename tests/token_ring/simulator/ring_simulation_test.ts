@@ -18,7 +18,7 @@ import {
 import { RingSimulation } from "../../../src/token_ring/simulator/ring_simulation.ts";
 import type { RingSimulationOptions } from "../../../src/token_ring/simulator/ring_simulation_options.ts";
 import { drawRingRun } from "../../../src/token_ring/simulator/ring_swarm.ts";
-import { effort } from "../../effort.ts";
+import { effort, longTest } from "../../effort.ts";
 import { finish, SimulatorTests } from "../../simulation/simulator/simulator_tests.ts";
 
 const RING = new SimulatorTests({
@@ -32,7 +32,7 @@ const RING = new SimulatorTests({
 /** What doesn't happen in every campaign of this length. */
 const SELDOM: ReadonlySet<keyof RingFaultCounts> = new Set(["late", "overflowed", "swallowed"]);
 
-Deno.test("fifty rings keep what is promised whatever goes wrong", () => {
+longTest("fifty rings keep what is promised whatever goes wrong", () => {
   const counts = zeroRingFaultCounts();
   for (let seed = 1; seed <= 50; seed++) addFaultCounts(counts, RING.real(seed).faults);
   for (const [kind, count] of Object.entries(counts) as [keyof RingFaultCounts, number][]) {
@@ -68,7 +68,7 @@ Deno.test("without faults one token serves all, and nothing else happens", () =>
   }
 });
 
-Deno.test("nodes whose files have different orders are one ring", () => {
+longTest("nodes whose files have different orders are one ring", () => {
   RING.runClean({ ...defaultRingRun(1), nodes: 9, reorderedFileRate: 1 });
 });
 
@@ -172,11 +172,11 @@ Deno.test("a ring of new machines that ignores an older ring is caught", () => {
   assertCaught({ hasQuorum: false }, /didn't yield to the older ring/);
 });
 
-Deno.test("a ring that yields to a stray node for good is caught", () => {
+longTest("a ring that yields to a stray node for good is caught", () => {
   assertCaught({ leaseMs: 3_600_000 }, /still yields to stray node/);
 });
 
-Deno.test("a ring that ignores a stray node's longer lease is caught", () => {
+longTest("a ring that ignores a stray node's longer lease is caught", () => {
   assertCaught({ leaseMs: 0 }, /resumed before the lease of stray node/);
 });
 

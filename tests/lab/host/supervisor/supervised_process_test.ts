@@ -5,6 +5,7 @@ import {
 } from "../../../../src/lab/host/supervisor/supervised_process.ts";
 import { EXIT_PREFIX } from "../../../../src/lab/host/supervisor/supervisor.ts";
 import { RELAY_MARKER } from "../../../../src/net/relay_frames.ts";
+import { longTest } from "../../../effort.ts";
 import { retainedBufferBytes } from "../../../retained_memory.ts";
 
 const PART_BYTES = 2 ** 20;
@@ -27,7 +28,7 @@ function connection(): SupervisedConnection {
   return { spawn: () => session, closeReason: null } as unknown as SupervisedConnection;
 }
 
-Deno.test("output that was read doesn't stay in memory", async () => {
+longTest("output that was read doesn't stay in memory", async () => {
   const child = new SupervisedProcess(
     { getConnection: () => Promise.resolve(connection()) },
     () => "",

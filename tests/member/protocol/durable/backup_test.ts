@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { readSeq } from "../../../../src/member/protocol/durable/log_entry.ts";
 import { stepUntil } from "../../../bounded_loops.ts";
+import { longTest } from "../../../effort.ts";
 import { Scene } from "./scene.ts";
 
-Deno.test("a member keeps a backup's data through later snapshots, until it is closed", () => {
+longTest("a member keeps a backup's data through later snapshots, until it is closed", () => {
   const scene = new Scene({ logBytes: 2000 });
   scene.start("abc");
   const { disk } = scene.server("a");

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { DURABLE_COVERAGE_POINTS } from "../../../../src/member/protocol/durable/coverage.ts";
+import { longTest } from "../../../effort.ts";
 import { Scene } from "./scene.ts";
 
 /** Returns a group of three, in which only a and b have the second of two messages. */
@@ -365,7 +366,7 @@ Deno.test("a leave that slow programs block gives up after a minute", () => {
   assert.match(exit.reason!, /1 message of the program may be lost/);
 });
 
-Deno.test("a member that is the first to end a view doesn't report that it was excluded", () => {
+longTest("a member that is the first to end a view doesn't report that it was excluded", () => {
   const scene = new Scene();
   scene.start("abc");
   // The reports are periodic, so try every phase of their period.

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Heartbeat } from "../../../../src/member/protocol/durable/messages.ts";
+import { longTest } from "../../../effort.ts";
 import { Scene } from "./scene.ts";
 
 function assertWarns({ history }: Scene, pattern: RegExp): void {
@@ -71,7 +72,7 @@ Deno.test("a member at a stopped member's address doesn't think that it was repl
   assert.equal(scene.viewAt("a"), "ab");
 });
 
-Deno.test("a member that loses large datagrams doesn't stop the others", () => {
+longTest("a member that loses large datagrams doesn't stop the others", () => {
   const scene = new Scene();
   scene.start("abc");
   const { network } = scene;

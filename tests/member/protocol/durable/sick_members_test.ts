@@ -7,7 +7,7 @@ import {
   makeSick,
   type Sickness,
 } from "../../../../src/member/simulator/durable/sickness.ts";
-import { isSampled } from "../../../effort.ts";
+import { isSampled, longTest } from "../../../effort.ts";
 import { LoadedScene, median } from "./loaded_scene.ts";
 
 const SICKNESSES: readonly Sickness[] = [
@@ -77,7 +77,7 @@ for (const sickness of SICKNESSES.filter(({ kind }) => kind !== "hung")) {
   });
 }
 
-Deno.test("a group of 5 keeps its pace with two sick members", () => {
+longTest("a group of 5 keeps its pace with two sick members", () => {
   const scene = new LoadedScene(5, "ab");
   const healthyMs = median(scene.measureWrites(3000));
   makeSick(scene, scene.server("a"), { kind: "slow-disk", syncMs: 700 }, 20_000);
@@ -104,7 +104,7 @@ Deno.test("a member whose hung program has filled its log becomes a learner, and
   scene.runUntil(() => scene.isWhole, 15_000);
 });
 
-Deno.test("an idle group takes none of its equally erratic disks for a slow one", () => {
+longTest("an idle group takes none of its equally erratic disks for a slow one", () => {
   const scene = new LoadedScene(5, "a", { faults: { ...NO_DURABLE_FAULTS, syncMaxMs: 30 } });
   makeSick(scene, scene.server("a"), { kind: "distant", delayMs: 200 }, 3000);
   scene.measureWrites(3000);

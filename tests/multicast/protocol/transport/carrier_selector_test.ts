@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { longTest } from "../../../effort.ts";
 import { CarrierWorld, MESSAGE_BYTES } from "./carrier_world.ts";
 
 /** Returns a group whose backlog has been going through TCP for a while. */
@@ -123,7 +124,7 @@ Deno.test("a pause in a backlog on a long path keeps the connections and the win
   assertNothingLost(world);
 });
 
-Deno.test("one slow period doesn't suspend a connection that has been fast, but two do", () => {
+longTest("one slow period doesn't suspend a connection that has been fast, but two do", () => {
   const world = worldOnTcp();
   for (let offsetMs = 0; offsetMs < 500; offsetMs += 100) {
     world.run(1500 + offsetMs);

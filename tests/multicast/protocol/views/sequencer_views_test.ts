@@ -1,6 +1,7 @@
 /** The sequencer's place across view changes. */
 
 import assert from "node:assert/strict";
+import { longTest } from "../../../effort.ts";
 import { World } from "./members_world.ts";
 
 /** Creates a group whose processes stand on a line, 20 ms apart. Joiners continue the line. */
@@ -31,13 +32,13 @@ function watchSequencers(world: World, id: number): string[] {
   return names;
 }
 
-Deno.test("one member's auto moves the sequencer to the middle, while messages flow", () => {
+longTest("one member's auto moves the sequencer to the middle, while messages flow", () => {
   const world = createWorld([undefined, undefined, undefined, undefined, "auto"]);
   assert.deepEqual(watchSequencers(world, 0), ["p0", "p2"]);
   assert.equal(world.peers[0]!.log.length, 5 * 400);
 });
 
-Deno.test("the sequencer keeps its role without interruption when others crash or join", () => {
+longTest("the sequencer keeps its role without interruption when others crash or join", () => {
   const world = createWorld(Array(5).fill("auto"));
   watchSequencers(world, 1);
   world.kill(0);
@@ -46,7 +47,7 @@ Deno.test("the sequencer keeps its role without interruption when others crash o
   assert.deepEqual(world.peers[1]!.members, [2, 1, 3, 4, 5]);
 });
 
-Deno.test("members that prefer each other don't pass the role back and forth", () => {
+longTest("members that prefer each other don't pass the role back and forth", () => {
   const world = createWorld([undefined, "p2", "p1", undefined, undefined]);
   assert.deepEqual(watchSequencers(world, 0), ["p0", "p1"]);
   world.kill(4);
@@ -62,17 +63,20 @@ Deno.test("a named sequencer takes over when it joins", () => {
   assert.deepEqual(watchSequencers(world, 0), ["p0", "p3"]);
 });
 
-Deno.test("if the old or the new sequencer crashes around the appointment, nothing delivered is lost", () => {
-  for (const victim of [0, 2]) {
-    for (let delayMs = 0; delayMs <= 150; delayMs += 25) {
-      const world = createWorld(["p2", "p2", "p2"], 250);
-      const { group } = world.peers[0]!;
-      assert.ok(world.runUntil(() => group.isReady && group.unreportedMembers.length === 0));
-      world.runFor(delayMs);
-      world.kill(victim);
-      assert.equal(watchSequencers(world, 1).at(-1), victim === 0 ? "p2" : "p0");
-      const { log } = world.peers[victim]!;
-      assert.deepEqual(world.peers[1]!.log.slice(0, log.length), log);
+longTest(
+  "if the old or the new sequencer crashes around the appointment, nothing delivered is lost",
+  () => {
+    for (const victim of [0, 2]) {
+      for (let delayMs = 0; delayMs <= 150; delayMs += 25) {
+        const world = createWorld(["p2", "p2", "p2"], 250);
+        const { group } = world.peers[0]!;
+        assert.ok(world.runUntil(() => group.isReady && group.unreportedMembers.length === 0));
+        world.runFor(delayMs);
+        world.kill(victim);
+        assert.equal(watchSequencers(world, 1).at(-1), victim === 0 ? "p2" : "p0");
+        const { log } = world.peers[victim]!;
+        assert.deepEqual(world.peers[1]!.log.slice(0, log.length), log);
+      }
     }
-  }
-});
+  },
+);

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { Random } from "../../../../src/base/random.ts";
-import { effort } from "../../../effort.ts";
+import { effort, longTest } from "../../../effort.ts";
 import { World } from "./members_world.ts";
 
-Deno.test("whichever members die, the survivors continue with all that the dead delivered", () => {
+longTest("whichever members die, the survivors continue with all that the dead delivered", () => {
   for (let seed = 1; seed <= effort(100); seed++) {
     const random = new Random(seed);
     const size = random.between(2, 6);

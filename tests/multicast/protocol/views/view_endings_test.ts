@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Order } from "../../../../src/base/process.ts";
+import { longTest } from "../../../effort.ts";
 import { type MessageFilter, type Peer, World } from "./members_world.ts";
 
 /** Drops frames from one process to the other, but not membership messages. */
@@ -111,15 +112,18 @@ Deno.test("a late request from an earlier incarnation changes nothing", () => {
   assert.equal(first.events.length, length);
 });
 
-Deno.test("two halves that couldn't reach each other continue together, and no member is excluded", () => {
-  const world = World.create(8, 100);
-  for (const peer of world.peers) peer.intervalMs = 100;
-  world.schedule(300, () => world.filter = (from, to) => (from.id < 4) === (to.id < 4));
-  world.runFor(10_000);
-  world.filter = () => true;
-  assert.ok(world.runUntil(() => world.isSettled));
-  assert.ok(world.peers.every(({ self }) => self.incarnation === 0));
-});
+longTest(
+  "two halves that couldn't reach each other continue together, and no member is excluded",
+  () => {
+    const world = World.create(8, 100);
+    for (const peer of world.peers) peer.intervalMs = 100;
+    world.schedule(300, () => world.filter = (from, to) => (from.id < 4) === (to.id < 4));
+    world.runFor(10_000);
+    world.filter = () => true;
+    assert.ok(world.runUntil(() => world.isSettled));
+    assert.ok(world.peers.every(({ self }) => self.incarnation === 0));
+  },
+);
 
 Deno.test("the only member with the state stays until the joiners have it", () => {
   const world = World.create(1, 3);

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../../src/base/process.ts";
+import { longTest } from "../../../effort.ts";
 import { World } from "./members_world.ts";
 import { Scene } from "./scene.ts";
 
@@ -130,7 +131,7 @@ Deno.test("two join during each other's state transfer: both get the state of th
   }
 });
 
-Deno.test("all cores are busy for a minute: nobody is excluded", () => {
+longTest("all cores are busy for a minute: nobody is excluded", () => {
   const world = World.create(5, 500);
   for (const peer of world.peers) peer.intervalMs = 240;
   let random = 1;
@@ -165,7 +166,7 @@ Deno.test("crashed and joined again, fifty times: the fiftieth joins as quickly 
   assert.ok(Math.max(...joins.slice(-10)) <= 1.5 * Math.max(...joins.slice(0, 10)), joins.join());
 });
 
-Deno.test("a slow member restarts repeatedly: the others keep delivering", () => {
+longTest("a slow member restarts repeatedly: the others keep delivering", () => {
   const world = World.create(4, 700);
   for (const peer of world.peers) peer.intervalMs = 80;
   let slow = 3;
@@ -209,18 +210,21 @@ Deno.test("one link of three is cut: a majority continues in a stable view", () 
   assertConsistentLogs(world);
 });
 
-Deno.test("two members that can't reach each other suspect a third: one soon yields to the other", () => {
-  const world = World.create(5, 300);
-  for (const peer of world.peers) peer.intervalMs = 40;
-  world.schedule(200, () => {
-    world.filter = (from, to) => from.id + to.id !== 1 || from.id === to.id;
-    world.peers[2]!.pausedUntil = 10_000;
-  });
-  assert.ok(world.runUntil(() => world.peers[3]!.members.length === 3, 3000));
-  world.filter = () => true;
-  assert.ok(world.runUntil(() => world.isSettled, 60_000));
-  assertConsistentLogs(world);
-});
+longTest(
+  "two members that can't reach each other suspect a third: one soon yields to the other",
+  () => {
+    const world = World.create(5, 300);
+    for (const peer of world.peers) peer.intervalMs = 40;
+    world.schedule(200, () => {
+      world.filter = (from, to) => from.id + to.id !== 1 || from.id === to.id;
+      world.peers[2]!.pausedUntil = 10_000;
+    });
+    assert.ok(world.runUntil(() => world.peers[3]!.members.length === 3, 3000));
+    world.filter = () => true;
+    assert.ok(world.runUntil(() => world.isSettled, 60_000));
+    assertConsistentLogs(world);
+  },
+);
 
 Deno.test("of two members, one blocks when the other is silent, and continues when it is dead", () => {
   const world = World.create(2, 500);
