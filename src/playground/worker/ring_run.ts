@@ -87,7 +87,7 @@ export class RingRun implements SceneRun {
       measures: [
         ["grants of the lock", String(result.faults.grants)],
         ["tokens created", String(result.faults.epochs)],
-        ["hops of the token", String(this.#transmissions.hopCount)],
+        ["hops of the token", String(this.#transmissions.countHops(nowMs))],
       ],
     };
   }

@@ -39,8 +39,9 @@ export class RingTransmissions {
     this.#scenario = scenario;
   }
 
-  get hopCount(): number {
-    return this.#arrivingTokens.size;
+  countHops(nowMs: Millis): number {
+    const tokens = this.shown.filter(({ sendRule }) => sendRule === "pass-token");
+    return tokens.filter(({ arrivesAtMs }) => arrivesAtMs !== null && arrivesAtMs <= nowMs).length;
   }
 
   record(sent: SentRingMessage): void {

@@ -109,3 +109,10 @@ Deno.test("the diagram doesn't claim a property that wasn't checked", () => {
   const properties = run.buildDiagram().ring!.run.properties.map(({ property }) => property);
   assert.ok(properties.includes("exclusion") && !properties.includes("majority"));
 });
+
+Deno.test("a hop of the token counts when it arrives, since a visitor may still drop it", () => {
+  const replay = play("send=0@1s");
+  const { sentAtMs, arrivesAtMs } = listFlights(replay)[0];
+  const hopsAt = (timeMs) => new Map(replay.snapshot(timeMs).measures).get("hops of the token");
+  assert.deepEqual([(sentAtMs + arrivesAtMs!) / 2, arrivesAtMs].map(hopsAt), ["0", "1"]);
+});
