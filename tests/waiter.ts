@@ -122,6 +122,7 @@ export async function poll<T>(
       if (isSomething(found)) return found;
       await (intervalMs === 0 ? setImmediate() : new Promise((end) => setTimeout(end, intervalMs)));
     }
+    return undefined;
   };
   try {
     return await inTime(repeat(), what, boundMs) as T;

@@ -68,7 +68,7 @@ for (const server of [NATS_SERVER, OLD_SERVER]) {
   if (server === null || server !== NATS_SERVER && server.version === NATS_SERVER?.version) {
     continue;
   }
-  Deno.test(`three servers of NATS ${server.version} provide the required guarantees`, async () => {
+  ioTest(`three servers of NATS ${server.version} provide the required guarantees`, async () => {
     await using cluster = await NatsCluster.start({ ...server, syncs: false });
     const place = { servers: cluster.addresses, name: "mpcomm", isTls: false };
     const jetStream = await JetStream.connect(place);
