@@ -8,7 +8,7 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
-/** The tests of these layers only compute. They share one isolate, and need no set-up. */
+/** The tests of these layers only compute. They need no set-up. */
 const PURE_LAYERS = ["checkers", "history", "protocol", "simulator", "wire"];
 
 /** Tests of commands and hosts mostly wait, so the batches with the most of them start first. */
@@ -16,6 +16,9 @@ const WAITING = /^tests\/\w+\/(?:cli|host)\//;
 
 /** Larger batches save little more, and leave cores idle while the last ones finish. */
 const FILES_PER_BATCH = 20;
+
+/** Each batch of them warms up the simulators again, but a single one would finish last. */
+const PURE_BATCHES = 2;
 
 /** A generated module that imports several test files. */
 export interface Batch {
@@ -47,7 +50,7 @@ export async function writeBatches(
 /** Splits each folder's files evenly into groups. */
 function groupFiles(files: readonly string[]): string[][] {
   return [...Map.groupBy(files, folderOf).values()].flatMap((own) => {
-    const count = isPure(own[0]!) ? 1 : Math.ceil(own.length / FILES_PER_BATCH);
+    const count = isPure(own[0]!) ? PURE_BATCHES : Math.ceil(own.length / FILES_PER_BATCH);
     return [...Map.groupBy(own, (_, i) => Math.floor(i * count / own.length)).values()];
   });
 }
