@@ -215,12 +215,13 @@ export class MachineNetwork {
   connect(
     from: Machine,
     to: Machine,
-    receiver: Omit<ConnectionPath, "delayMs" | "isCut">,
+    receiver: Omit<ConnectionPath, "delayMs" | "send" | "sendAck">,
   ): Connection {
     return new SimulatedConnection(this.#time, this.#connectionRandom, this.#connectionFates!, {
       ...receiver,
       delayMs: () => this.roundTripBetween(from, to) / 2,
-      isCut: () => !this.canConnect(from, to),
+      send: (bytes, arrive) => this.#sendPacket(from, to, bytes, arrive),
+      sendAck: (bytes, arrive) => this.#sendPacket(to, from, bytes, arrive),
     });
   }
 
@@ -228,17 +229,21 @@ export class MachineNetwork {
   transmit(source: Socket, to: Machine, port: number, datagram: Datagram): void {
     const from = source.machine;
     const datagramNumber = this.#arrivalOrder.nextNumber();
-    const queuedMs = this.#enqueue(from, to, datagram);
-    if (queuedMs === null) return void this.#counts.overflowed++;
-    if (this.drawLoss(from, to)) return void this.#counts.lost++;
-    const arrive = () => {
+    this.#sendPacket(from, to, datagram instanceof Uint8Array ? datagram.length : 0, () => {
       const sender = from.number % TRACKED_MACHINES;
       const receiver = to.number % TRACKED_MACHINES;
       if (this.#arrivalOrder.recordArrival(datagramNumber, sender, receiver)) {
         this.#counts.reordered++;
       }
       to.ports.get(port)?.(datagram, source);
-    };
+    });
+  }
+
+  /** Sends a packet of UDP or TCP, and calls `arrive` for each copy that arrives. */
+  #sendPacket(from: Machine, to: Machine, bytes: number, arrive: () => void): void {
+    const queuedMs = this.#enqueue(from, to, bytes);
+    if (queuedMs === null) return void this.#counts.overflowed++;
+    if (this.drawLoss(from, to)) return void this.#counts.lost++;
     const { now } = this.#time;
     const extraDelayMs = queuedMs + from.extraDelayMs + to.extraDelayMs;
     this.#links.transmit(
@@ -263,9 +268,9 @@ export class MachineNetwork {
     return (from, to) => firewall(this.#machines[from]!, this.#machines[to]!);
   }
 
-  /** Returns how long a datagram waits for its sender's link; null if it is dropped there. */
-  #enqueue(from: Machine, to: Machine, datagram: Datagram): Millis | null {
-    const isBulk = datagram instanceof Uint8Array && datagram.length > BULK_THRESHOLD_BYTES;
+  /** Returns how long a packet waits for its sender's link; null if it is dropped there. */
+  #enqueue(from: Machine, to: Machine, bytes: number): Millis | null {
+    const isBulk = bytes > BULK_THRESHOLD_BYTES;
     if (!isBulk || this.#isHealed || this.#isBlocked(from, to)) return 0;
     const { nowMs } = this.#time;
     if (from.linkBusyUntil - nowMs > MAX_QUEUE_DELAY_MS) return null;

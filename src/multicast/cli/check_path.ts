@@ -75,6 +75,8 @@ const LIMITS = {
   fairShare: 0.1,
   dropRate: 0.2,
   duplicateRate: 0.25,
+  /** Of the bytes that random loss has spared. */
+  overflowRate: 0.5,
   /** Of the throughput before a cut. */
   resumedShare: 0.1,
 } as const;
@@ -167,6 +169,10 @@ export function checkPath(
       formatShare(MAX_DUPLICATE_RATE)
     }`,
   );
+  if (measurements.lost > lossRate + (1 - lossRate) * LIMITS.overflowRate) {
+    const witness = `the path dropped ${formatShare(measurements.lost)} of the group's bytes`;
+    violations.push({ property: "overflow", witness });
+  }
   if (recoveredMs !== null) {
     const goalMs = Math.max(MAX_RECOVERY_MS, MAX_RECOVERY_ROUND_TRIPS * roundTripMs);
     const recoveryPhrase = describeTiming(recoveredMs, goalMs, "as before the cut");

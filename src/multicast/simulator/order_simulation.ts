@@ -149,6 +149,7 @@ export class OrderSimulation extends Simulation {
       plan: membershipOptions,
       planOutcomes: this.#planOutcomes,
       capacity: linkCapacity(options),
+      standingQueueMs: options.standingQueueMs,
       random: randomStream(options, STREAMS.links),
       counts: this.#counts,
       attacker: {

@@ -14,6 +14,7 @@ import {
   type Faults,
   PARTITION_KNOBS,
   PAYLOAD_KNOB,
+  POLICER_KNOB,
   PROCESS_KNOBS,
   zeroFaultCounts,
 } from "../../simulation/simulator/faults.ts";
@@ -138,6 +139,7 @@ const CAPACITY_KNOBS = {
     MEMORY_SIZE,
     "Size of the queue of a link with a rate; packets that don't fit are lost (default: 64KiB)",
   ),
+  isPoliced: POLICER_KNOB,
   mtuBytes: optional(
     "--mtu",
     MTU,
@@ -246,6 +248,12 @@ export const ORDER_FAULT_KNOBS = {
   regions: REGIONS_KNOB,
   ...DISORDER_KNOBS,
   ...CAPACITY_KNOBS,
+  standingQueueMs: optional(
+    "--standing-queue",
+    DURATION,
+    "Delay of a queue that other traffic builds up in front of process 1; it grows by half a " +
+      "second each second, and stays when the network heals (default: no queue)",
+  ),
   connectionFates: CONNECTIONS_KNOB,
   ...MEMBERSHIP_KNOBS,
   slow: PROCESS_KNOBS.slow,
@@ -297,7 +305,12 @@ export interface OrderSimulationOptions extends
   SettingValues<typeof LOAD_KNOBS>,
   Pick<
     SettingValues<typeof ORDER_FAULT_KNOBS>,
-    "regions" | "connectionFates" | "faultTargets" | "faultPeriodMs" | "livenessMs"
+    | "regions"
+    | "standingQueueMs"
+    | "connectionFates"
+    | "faultTargets"
+    | "faultPeriodMs"
+    | "livenessMs"
   >,
   Partial<GroupLimits>,
   Partial<MembershipOptions>,
@@ -319,14 +332,16 @@ const DEFAULT_QUEUE_BYTES = 64 * 1024;
 
 /** Returns the capacity of a run's links; undefined if it is unlimited. */
 export function linkCapacity(
-  { bytesPerSecond, queueBytes = DEFAULT_QUEUE_BYTES, mtuBytes, mtuFromMs = 0 }: Partial<
-    LinkCapacity
-  >,
+  { bytesPerSecond, queueBytes = DEFAULT_QUEUE_BYTES, isPoliced = false, mtuBytes, mtuFromMs = 0 }:
+    Partial<
+      LinkCapacity
+    >,
 ): LinkCapacity | undefined {
   if (bytesPerSecond === undefined && mtuBytes === undefined) return undefined;
   return {
     bytesPerSecond: bytesPerSecond ?? Infinity,
     queueBytes: bytesPerSecond === undefined ? Infinity : queueBytes,
+    isPoliced,
     mtuBytes: mtuBytes ?? Infinity,
     mtuFromMs,
   };

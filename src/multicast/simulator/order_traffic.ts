@@ -95,8 +95,8 @@ export class OrderTraffic {
     const numbersInFlight: number[] = [];
     return new SimulatedConnection(time, connectionRandom, options.connectionFates!, {
       delayMs: () => options.faults.delayMeanMs + network.extraDelayMs(slot, node.slot, time.now),
-      isCut: () =>
-        node.isSilentCrash || network.isCut(slot, node.slot) || network.isCut(node.slot, slot),
+      send: (bytes, arrive) => this.#sendTcpPacket(sender, node, bytes, arrive),
+      sendAck: (bytes, arrive) => this.#sendTcpPacket(node, sender, bytes, arrive),
       runAtReceiver: (action) => {
         node.gate.run(() => {
           if (!node.hasExited) action();
@@ -124,6 +124,14 @@ export class OrderTraffic {
         onReceived(node.number);
       },
     });
+  }
+
+  #sendTcpPacket(from: SimulatedNode, to: SimulatedNode, bytes: number, arrive: () => void): void {
+    if (from.isSilentCrash || to.isSilentCrash) return;
+    const { network, time, faultFreeTracker } = this.#world;
+    const scheduleArrival = (at: Micros) => time.atMicros(at, arrive);
+    const outcome = network.transmit(from.slot, to.slot, time.now, scheduleArrival, 0, bytes);
+    if (outcome === "lost" || outcome === "cut") faultFreeTracker.recordInstantFault(time.now);
   }
 
   scheduleArrival(at: Micros, packet: Packet): void {

@@ -9,6 +9,7 @@ import {
   type Faults,
   NO_FAULTS,
   PAYLOAD_KNOB,
+  POLICER_KNOB,
   zeroFaultCounts,
 } from "../../simulation/simulator/faults.ts";
 import {
@@ -60,6 +61,7 @@ export const PATH_KNOBS = {
     MEMORY_SIZE,
     "Size of the path's queue; packets that don't fit are lost (default: the bandwidth-delay product)",
   ),
+  isPoliced: POLICER_KNOB,
   mtuBytes: setting(
     "--mtu",
     MTU,
@@ -175,6 +177,8 @@ export interface PathMeasurements {
    */
   readonly busy: number;
   readonly dropped: number;
+  /** The share of the group's bytes that the path dropped. */
+  readonly lost: number;
   /** The share of data that arrived more than once. */
   readonly repeated: number;
   /**

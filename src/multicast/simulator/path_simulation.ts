@@ -7,7 +7,10 @@ import type { PathState } from "../../base/path_state.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import { zeroFaultCounts } from "../../simulation/simulator/faults.ts";
-import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
+import {
+  SimulatedNetwork,
+  type TransmitOutcome,
+} from "../../simulation/simulator/simulated_network.ts";
 import { Simulation } from "../../simulation/simulator/simulation.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import { SEGMENT_BYTES, TcpFlow } from "../../simulation/simulator/tcp_flow.ts";
@@ -51,6 +54,9 @@ export class PathSimulation extends Simulation {
   #estimates: readonly (PathState | null)[] = [];
   /** How much of the first process's stream the second had received by then. */
   #streamBytes = 0;
+  /** The bytes that the first process has sent to the second, and those that the path dropped. */
+  #sentBytes = 0;
+  #lostBytes = 0;
 
   constructor(options: PathOptions) {
     super();
@@ -102,6 +108,7 @@ export class PathSimulation extends Simulation {
       queueDelaysMs: this.#queueDelaysMs,
       busyMs: this.#totalBusyMs,
       droppedShare: this.#receiveBuffer?.droppedShare ?? 0,
+      lostShare: this.#lostBytes / Math.max(1, this.#sentBytes),
       estimates: this.#estimates,
       streamBytes: this.#streamBytes,
     };
@@ -138,7 +145,10 @@ export class PathSimulation extends Simulation {
             };
             const buffer = run === 1 && to === 1 ? this.#receiveBuffer : null;
             const arrive = buffer === null ? read : () => buffer.enqueue(bytes.length, read);
-            this.#send(self, to, packetBytes, arrive);
+            const outcome = this.#send(self, to, packetBytes, arrive);
+            if (run !== 1 || self !== 0 || to !== 1) return;
+            this.#sentBytes += packetBytes;
+            if (outcome === "lost") this.#lostBytes += packetBytes;
           },
         }),
       );
@@ -156,10 +166,10 @@ export class PathSimulation extends Simulation {
     });
   }
 
-  #send(from: ProcessId, to: ProcessId, bytes: number, arrive: () => void): void {
+  #send(from: ProcessId, to: ProcessId, bytes: number, arrive: () => void): TransmitOutcome {
     const now = Math.round(this.time.nowMs * 1000);
     const scheduleArrival = (at: number) => this.time.at(at / 1000, arrive);
-    this.#network.transmit(from, to, now, scheduleArrival, 0, bytes);
+    return this.#network.transmit(from, to, now, scheduleArrival, 0, bytes);
   }
 
   #forEachCutLink(apply: (from: ProcessId, to: ProcessId) => void): void {

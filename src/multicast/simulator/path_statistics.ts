@@ -28,6 +28,8 @@ export interface PathSamples {
    */
   readonly busyMs: Millis;
   readonly droppedShare: number;
+  /** The share of the group's bytes that the path dropped. */
+  readonly lostShare: number;
   /** The bytes of the first process's stream that the second had received before the link cut. */
   readonly streamBytes: number;
   /** The first process's own estimates of its paths, by process. */
@@ -57,6 +59,7 @@ export function measurePath(options: PathOptions, samples: PathSamples): PathMea
     queueMs: { median: quantile(steadyDelaysMs, 0.5), p99: quantile(steadyDelaysMs, 0.99) },
     busy: busyMs / durationMs,
     dropped: droppedShare,
+    lost: samples.lostShare,
     estimate: estimates[1] ?? null,
     isLimitedElsewhere: estimates.slice(2).some((path) => path?.limitedBy !== "sender"),
     repeated: groupFlow.duplicateBytes / Math.max(1, groupFlow.bytes),

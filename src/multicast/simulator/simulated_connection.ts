@@ -1,19 +1,34 @@
 /**
- * A TCP connection that carries a backlog, in place of `TcpCarrier`. It delivers in order, and loses
- * nothing while it is open: a partition or a pause only holds its datagrams back.
+ * A TCP connection that carries a backlog, in place of `TcpCarrier`. Its packets cross the same
+ * links as datagrams do, and `TcpFlow` repeats the lost ones. So it delivers in order, and loses
+ * nothing while it is open.
  *
  * Its fate doesn't heal with the network, since a firewall may block TCP forever.
  */
 
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import { splitFrames } from "../../codec/framing.ts";
+import { HEADER_BYTES, splitFrames } from "../../codec/framing.ts";
 import { optional, someOf } from "../../simulation/simulator/knob.ts";
+import {
+  IP_TCP_HEADER_BYTES,
+  SEGMENT_BYTES,
+  type SendPacket,
+  TcpFlow,
+} from "../../simulation/simulator/tcp_flow.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { ConnectionState } from "../protocol/frame.ts";
 import type { Connection } from "../wire/channel_connections.ts";
 
-const FATES = ["healthy", "refused", "unanswered", "slow", "stalled", "reset"] as const;
+const FATES = [
+  "healthy",
+  "refused",
+  "unanswered",
+  "slow",
+  "stalled",
+  "reset",
+  "black-hole",
+] as const;
 
 export type ConnectionFate = typeof FATES[number];
 
@@ -43,17 +58,31 @@ const MAX_DATAGRAMS_BEFORE_FAULT = 8;
 /** The longest time that a slow connection takes for each datagram. */
 const MAX_SLOW_DATAGRAM_MS: Millis = 300;
 
+/** A black hole drops larger packets. This is IPv6's minimum MTU, which some tunnels have. */
+const BLACK_HOLE_MTU_BYTES = 1280;
+
+/** Roughly the size of the request that opens a connection. */
+const REQUEST_BYTES = 50;
+
+/** The request or a datagram. */
+interface Message {
+  /** The length of the stream up to the message's end. */
+  readonly endBytes: number;
+  readonly arrive: () => void;
+}
+
 /** The path to the receiver, and the receiver itself. */
 export interface ConnectionPath {
-  /** Returns the current one-way delay. */
+  /** Returns the current one-way delay, for the packets that open and reset a connection. */
   delayMs(): Millis;
-  /** Whether a partition blocks either direction, or the receiver's machine is down. */
-  isCut(): boolean;
+  /** Send a packet to the receiver's machine, and back from it. */
+  readonly send: SendPacket;
+  readonly sendAck: SendPacket;
   /** Runs an action in the receiver's process, after any pause. Returns false if it has exited. */
   runAtReceiver(action: () => void): boolean;
   accept(connection: { close(): void }): boolean;
   receive(datagram: Uint8Array): void;
-  /** Observes a datagram that is sent, and when it will arrive at the earliest. */
+  /** Observes a datagram that is sent, and when it is expected to arrive. */
   onSend?(datagram: Uint8Array, arrivesAt: Millis): void;
 }
 
@@ -62,10 +91,18 @@ export class SimulatedConnection implements Connection {
   readonly #path: ConnectionPath;
   readonly #fate: ConnectionFate;
   readonly #datagramMs: Millis;
-  /** The handshake, and then the datagrams. A timer is set for the first, unless it has stalled. */
-  readonly #inFlight: { readonly arrivesAt: Millis; readonly arrive: () => void }[] = [];
+  readonly #flow: TcpFlow;
+  /** The payload size of each segment. */
+  readonly #segmentSizes: number[] = [];
+  #writtenBytes = 0;
+  /** The segments that have arrived after `#nextSegment`, which is missing. */
+  readonly #earlySegments = new Set<number>();
+  #nextSegment = 0;
+  #receivedBytes = 0;
+  readonly #inFlight: Message[] = [];
+  #lastDeliveryAt: Millis = 0;
   #arrivalsBeforeFault = Infinity;
-  #isReset = false;
+  #hasFailed = false;
 
   state: ConnectionState = "opening";
 
@@ -83,23 +120,34 @@ export class SimulatedConnection implements Connection {
     if (fate === "reset" || fate === "stalled") {
       this.#arrivalsBeforeFault = 1 + random.below(MAX_DATAGRAMS_BEFORE_FAULT);
     }
-    this.#transmit(3 * path.delayMs(), () => {
+    this.#flow = new TcpFlow({
+      time,
+      send: (bytes, arrive) => {
+        if (fate !== "black-hole" || bytes <= BLACK_HOLE_MTU_BYTES) path.send(bytes, arrive);
+      },
+      sendAck: path.sendAck,
+      onSegment: (segment) => this.#receiveSegment(segment),
+      sizeOf: (segment) => {
+        const payloadBytes = this.#segmentSizes[segment];
+        return payloadBytes === undefined ? undefined : IP_TCP_HEADER_BYTES + payloadBytes;
+      },
+    });
+    this.#expectMessage(REQUEST_BYTES, () => {
       if (!path.accept({ close: () => this.#reset() })) return this.#reset();
       this.#leaveOpeningAfter(path.delayMs(), "open");
     });
+    time.after(2 * path.delayMs(), () => this.#write(REQUEST_BYTES));
     this.#leaveOpeningAfter(REPLY_TIMEOUT_MS, "closed");
   }
 
   send(frames: Uint8Array): void {
-    if (this.state === "open") splitFrames(frames).forEach(this.#sendDatagram);
+    if (this.state !== "open") return;
+    for (const datagram of splitFrames(frames)) {
+      this.#path.onSend?.(datagram, this.#time.nowMs + this.#path.delayMs());
+      this.#expectMessage(HEADER_BYTES + datagram.length, () => this.#path.receive(datagram));
+    }
+    this.#write(frames.length);
   }
-
-  readonly #sendDatagram = (datagram: Uint8Array): void => {
-    const queuedMs = Math.max(0, (this.#inFlight.at(-1)?.arrivesAt ?? 0) - this.#time.nowMs);
-    const delayMs = Math.max(queuedMs, this.#path.delayMs()) + this.#datagramMs;
-    this.#path.onSend?.(datagram, this.#time.nowMs + delayMs);
-    this.#transmit(delayMs, () => this.#path.receive(datagram));
-  };
 
   /** The kernel still delivers what was sent, so it may arrive after its copy by UDP. */
   close(): void {
@@ -112,27 +160,48 @@ export class SimulatedConnection implements Connection {
     });
   }
 
-  #transmit(delayMs: Millis, arrive: () => void): void {
-    const count = this.#inFlight.push({ arrivesAt: this.#time.nowMs + delayMs, arrive });
-    if (count === 1) this.#time.after(delayMs, () => this.#deliverFirst());
+  #expectMessage(bytes: number, arrive: () => void): void {
+    this.#writtenBytes += bytes;
+    this.#inFlight.push({ endBytes: this.#writtenBytes, arrive });
   }
 
-  #deliverFirst(): void {
-    if (this.#isReset) return;
-    if (this.#path.isCut()) return this.#time.after(TCP_RETRANSMIT_MS, () => this.#deliverFirst());
-    if (this.#arrivalsBeforeFault-- === 0) {
-      if (this.#fate === "refused" || this.#fate === "reset") this.#reset();
-      return;
+  #write(bytes: number): void {
+    const maxPayloadBytes = SEGMENT_BYTES - IP_TCP_HEADER_BYTES;
+    for (let restBytes = bytes; restBytes > 0; restBytes -= maxPayloadBytes) {
+      this.#segmentSizes.push(Math.min(restBytes, maxPayloadBytes));
     }
-    const { arrive } = this.#inFlight.shift()!;
-    const [next] = this.#inFlight;
-    if (next !== undefined) this.#time.at(next.arrivesAt, () => this.#deliverFirst());
+    this.#flow.fillWindow();
+  }
+
+  #receiveSegment(segment: number): void {
+    this.#earlySegments.add(segment);
+    while (this.#earlySegments.delete(this.#nextSegment)) {
+      this.#receivedBytes += this.#segmentSizes[this.#nextSegment++]!;
+    }
+    while (this.#inFlight.length > 0 && this.#inFlight[0]!.endBytes <= this.#receivedBytes) {
+      const message = this.#inFlight.shift()!;
+      this.#lastDeliveryAt = Math.max(this.#lastDeliveryAt, this.#time.nowMs) + this.#datagramMs;
+      this.#time.at(this.#lastDeliveryAt, () => this.#deliver(message));
+    }
+  }
+
+  #deliver({ arrive }: Message): void {
+    if (this.#hasFailed) return;
+    if (this.#arrivalsBeforeFault-- === 0) {
+      return this.#fate === "refused" || this.#fate === "reset" ? this.#reset() : this.#fail();
+    }
     if (!this.#path.runAtReceiver(arrive)) this.#reset();
   }
 
-  /** Drops what is in flight. The sender notices one delay later. */
+  /** Drops what is in flight, and everything later. */
+  #fail(): void {
+    this.#hasFailed = true;
+    this.#flow.abort();
+  }
+
+  /** The sender notices a reset one delay later. */
   #reset(): void {
-    this.#isReset = true;
+    this.#fail();
     this.#time.after(this.#path.delayMs(), () => this.close());
   }
 }

@@ -11,10 +11,12 @@ import {
   type FaultValues,
   MEMORY_SIZE,
   MIB_BYTES,
+  optional,
   PERIOD,
   setting,
   SHARE,
   someOf,
+  SWITCH,
 } from "./knob.ts";
 
 export const PARTITION_MODES = ["symmetric", "one-way", "isolate"] as const;
@@ -211,3 +213,10 @@ export function addFaultCounts<Counts extends Record<keyof Counts, number>>(
   const sums: Record<keyof Counts, number> = total;
   for (const key of Object.keys(total) as (keyof Counts)[]) sums[key] += increments[key];
 }
+
+export const POLICER_KNOB = optional(
+  "--policer",
+  SWITCH,
+  "Whether a link drops what exceeds its bandwidth instead of queueing it; --queue is then the " +
+    "largest burst (default: off)",
+);

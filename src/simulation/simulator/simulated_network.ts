@@ -4,7 +4,12 @@ import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { Attacker, type AttackerOptions } from "./attacker.ts";
-import { type LinkCapacity, LinkQueues } from "./bottleneck.ts";
+import {
+  type LinkCapacity,
+  LinkQueues,
+  QUEUED_PROCESS,
+  STANDING_QUEUE_GROWTH,
+} from "./bottleneck.ts";
 import type { Fault } from "./fault_schedule.ts";
 import type { FaultSpans } from "./fault_spans.ts";
 import { type FaultCounts, type Faults, MAX_REORDER_DELAY_MS } from "./faults.ts";
@@ -26,6 +31,8 @@ export interface SimulatedNetworkOptions {
   readonly links: SimulatedLinks | null;
   /** The capacity of each link; unlimited if omitted. */
   readonly capacity?: LinkCapacity | undefined;
+  /** The queueing delay that other traffic builds up in front of `QUEUED_PROCESS`. It never ends. */
+  readonly standingQueueMs?: Millis | undefined;
   /** The plan whose slow links and drops the network applies. */
   readonly plan?: PlannedEvents;
   readonly planOutcomes?: PlanOutcomes;
@@ -131,13 +138,14 @@ export class SimulatedNetwork {
       counts.swallowed++;
       return "lost";
     }
-    const departure = this.#linkQueues === null
+    const serializedAt = this.#linkQueues === null
       ? now
       : this.#linkQueues.enqueue(from * this.#size + to, now, bytes);
-    if (departure === null) {
+    if (serializedAt === null) {
       counts.overflowed++;
       return "lost";
     }
+    const departure = serializedAt + Math.round(1000 * this.#standingQueueMs(to, now));
     const extraDelay = 1000 * this.#plannedFaults.extraDelayMs(from, to, now);
     // The delay is drawn even for a dropped datagram, so that later datagrams keep their draws.
     const arrival = this.#drawArrivalTime(link, topologyLink, departure) + extraDelay;
@@ -158,11 +166,18 @@ export class SimulatedNetwork {
     return this.#linkQueues?.waitMs(from * this.#size + to, now) ?? 0;
   }
 
-  /** Returns the mean delay that the topology, the plan and clogs now add to a link. */
+  /** Returns the mean delay that the topology, the plan, clogs and other traffic add to a link. */
   extraDelayMs(from: ProcessId, to: ProcessId, now: Micros): Millis {
     const cloggedMs = Math.max(0, (this.#cloggedUntil.get(linkKey(from, to)) ?? 0) - now) / 1000;
     return cloggedMs + (this.#findTopologyLink(from, to)?.delayMs ?? 0) +
-      this.#plannedFaults.extraDelayMs(from, to, now);
+      this.#plannedFaults.extraDelayMs(from, to, now) + this.#standingQueueMs(to, now);
+  }
+
+  #standingQueueMs(to: ProcessId, now: Micros): Millis {
+    const { standingQueueMs = 0 } = this.#options;
+    return to === QUEUED_PROCESS
+      ? Math.min(standingQueueMs, STANDING_QUEUE_GROWTH * now / 1000)
+      : 0;
   }
 
   /** Partitions the network until `untilMs` or until it heals, and counts and records the fault. */

@@ -1,16 +1,16 @@
 /**
- * A model of a bulk TCP connection, as competing traffic. It has CUBIC's window, unlimited SACK,
+ * A model of a TCP connection's data in one direction. It has CUBIC's window, unlimited SACK,
  * time-based loss detection as in RACK (RFC 8985), retransmission timeouts (RFC 6298), and a slow
  * start that ends when the round trip grows, as in Linux. It has no pacing.
  */
 
 import type { Millis } from "../../base/process.ts";
 import { CubicWindow } from "./cubic_window.ts";
-import type { VirtualTime } from "./virtual_time.ts";
+import { DeadlineTimer, type VirtualTime } from "./virtual_time.ts";
 
-/** The sizes of a segment and of an acknowledgement with all headers, for Ethernet and IPv6. */
+/** The size of a full segment, and of the headers within it, for Ethernet and IPv6. */
 export const SEGMENT_BYTES = 1500;
-const ACKNOWLEDGEMENT_BYTES = 72;
+export const IP_TCP_HEADER_BYTES = 72;
 
 /** The minimum retransmission timeout, as in Linux. */
 const MIN_RTO_MS: Millis = 200;
@@ -34,13 +34,28 @@ interface Arrival {
   readonly sentAt: Millis;
 }
 
+export interface TcpFlowOptions {
+  readonly time: VirtualTime;
+  readonly send: SendPacket;
+  readonly sendAck: SendPacket;
+  /** Called when a segment arrives for the first time. Segments are numbered from 0. */
+  readonly onSegment: (segment: number) => void;
+  /**
+   * Returns a segment's size with its headers; undefined if it hasn't been written yet. By default,
+   * there is always a full segment to send.
+   */
+  readonly sizeOf?: (segment: number) => number | undefined;
+}
+
 /** Both ends of a connection. */
 export class TcpFlow {
   readonly #time: VirtualTime;
   readonly #send: SendPacket;
   readonly #sendAck: SendPacket;
-  /** Called when a segment arrives for the first time. */
-  readonly #onSegment: () => void;
+  readonly #onSegment: (segment: number) => void;
+  readonly #sizeOf: (segment: number) => number | undefined;
+  readonly #timer: DeadlineTimer;
+  #isAborted = false;
   readonly #window = new CubicWindow();
 
   // The receiver's state: the segments received.
@@ -74,38 +89,43 @@ export class TcpFlow {
   #timeoutAt: Millis = Infinity;
 
   /** Starts sending immediately. */
-  constructor(
-    { time, send, sendAck, onSegment }: {
-      readonly time: VirtualTime;
-      readonly send: SendPacket;
-      readonly sendAck: SendPacket;
-      readonly onSegment: () => void;
-    },
-  ) {
+  constructor({ time, send, sendAck, onSegment, sizeOf = () => SEGMENT_BYTES }: TcpFlowOptions) {
     this.#time = time;
     this.#send = send;
     this.#sendAck = sendAck;
     this.#onSegment = onSegment;
-    this.#fillWindow();
+    this.#sizeOf = sizeOf;
+    this.#timer = new DeadlineTimer(time, () => this.#onTimer());
+    this.fillWindow();
   }
 
-  #fillWindow(): void {
-    while (this.#inFlight.size < this.#window.segments) {
+  /** Stops all transmissions. */
+  abort(): void {
+    this.#isAborted = true;
+  }
+
+  /** Sends what the window allows. Call this after more segments have been written. */
+  fillWindow(): void {
+    while (!this.#isAborted && this.#inFlight.size < this.#window.segments) {
       const [lostSegment] = this.#lostSegments;
-      const segment = lostSegment ?? this.#nextSegment++;
+      const segment = lostSegment ?? this.#nextSegment;
+      const bytes = this.#sizeOf(segment);
+      if (bytes === undefined) break;
+      if (lostSegment === undefined) this.#nextSegment++;
       this.#lostSegments.delete(segment);
       const sentAt = this.#time.nowMs;
       this.#inFlight.set(segment, sentAt);
-      this.#send(SEGMENT_BYTES, () => this.#receive({ segment, sentAt }));
+      this.#send(bytes, () => this.#receive({ segment, sentAt }));
     }
-    if (this.#timeoutAt === Infinity) this.#restartTimer();
+    if (this.#inFlight.size === 0) this.#timeoutAt = Infinity;
+    else if (this.#timeoutAt === Infinity) this.#restartTimer();
   }
 
   #receive(arrival: Arrival): void {
-    if (!this.#receivedSegments.has(arrival.segment)) this.#onSegment();
+    if (!this.#receivedSegments.has(arrival.segment)) this.#onSegment(arrival.segment);
     this.#receivedSegments.add(arrival.segment);
     const count = this.#arrivals.push(arrival);
-    this.#sendAck(ACKNOWLEDGEMENT_BYTES, () => this.#onAcknowledgement(count));
+    this.#sendAck(IP_TCP_HEADER_BYTES, () => this.#onAcknowledgement(count));
   }
 
   /** Handles an acknowledgement of `count` arrivals. */
@@ -120,7 +140,7 @@ export class TcpFlow {
     }
     this.#restartTimer();
     this.#markLostSegments();
-    this.#fillWindow();
+    this.fillWindow();
   }
 
   #markAcked({ segment, sentAt }: Arrival, now: Millis): void {
@@ -174,14 +194,13 @@ export class TcpFlow {
   }
 
   #restartTimer(): void {
-    const wasSet = this.#timeoutAt !== Infinity;
     this.#timeoutAt = this.#time.nowMs + this.#timeoutMs;
-    if (!wasSet) this.#setTimer();
+    this.#setTimer();
   }
 
   #setTimer(): void {
     // Virtual time is in whole microseconds, and the timer mustn't fire early.
-    this.#time.at(this.#timeoutAt + 0.001, () => this.#onTimer());
+    this.#timer.fireBy(this.#timeoutAt + 0.001);
   }
 
   #onTimer(): void {
@@ -192,6 +211,6 @@ export class TcpFlow {
     this.#inFlight.clear();
     this.#reducedAt = this.#time.nowMs;
     this.#window.onTimeout();
-    this.#fillWindow();
+    this.fillWindow();
   }
 }
