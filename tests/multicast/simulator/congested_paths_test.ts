@@ -36,3 +36,15 @@ longTest("a small window doesn't starve beside TCP", () => {
   const { used } = measure(2, 79, { crossTraffic: "tcp", processes: 3, durationMs: 100_000 });
   assert.ok(used > 1 / 3 && used < 2 / 3, `used ${used}`);
 });
+
+for (const delayMs of [0.1, 1, 5, 40]) {
+  Deno.test(`a policer ${delayMs} ms away drops less than half, and its rate is used`, () => {
+    const { lost, used } = measure(0.8, delayMs, { isPoliced: true, queueBytes: 100_000 });
+    assert.ok(lost < 0.5 && used > 0.7, `lost ${lost}, used ${used}`);
+  });
+}
+
+Deno.test("a round trip below 1 ms doesn't turn congestion control off", () => {
+  const { lost, used } = measure(0.8, 0.1);
+  assert.ok(lost < 0.2 && used > 0.8, `lost ${lost}, used ${used}`);
+});

@@ -8,8 +8,11 @@
  * on TCP, after a while with little traffic:           switch to UDP
  * on a failure, a stall, or random loss far away:      switch to UDP, and suspend TCP
  * when a backlog's rate hasn't grown for two periods:  record it as this carrier's rate;
- *                                                      if the other's is higher, switch to that
+ *                                                      use UDP only if its rate is clearly higher
  * ```
+ *
+ * Only measured rates are compared. UDP gets a trial if the connections don't need their larger
+ * buffers, since a slow connection doesn't tell random loss from a bottleneck.
  *
  * The stream moves at the pace of its slowest path, so one carrier serves all members. A wrong
  * choice costs only time: segments stay queued until they are acknowledged.
@@ -50,19 +53,13 @@ const MIN_STALL_MS: Millis = 1000;
 /** A rate that grows by this factor from one period to the next is still in slow start. */
 const GROWTH_FACTOR = 1.5;
 
-/** The other carrier takes over only if it is faster by this factor. */
+/** UDP takes over only if it is faster by this factor. */
 const SWITCH_FACTOR = 1.25;
 
-/**
- * What UDP is assumed to carry to all members together, in bytes per millisecond: about what it
- * reaches on a long path with a stock receive buffer. A faster connection needs no trial of UDP.
- */
-const ASSUMED_UDP_RATE = 4000;
-
-/** A measured rate of UDP replaces the assumed one for this long. */
+/** A measured rate of UDP is valid for this long. */
 const UDP_RATE_TTL_MS: Millis = 60_000;
 
-/** How long TCP is suspended. The time doubles until TCP has proved to be the faster carrier. */
+/** How long TCP is suspended. The time doubles until TCP has proved to be fast enough. */
 const FIRST_SUSPENSION_MS: Millis = 10_000;
 const MAX_SUSPENSION_MS: Millis = 300_000;
 
@@ -99,6 +96,7 @@ export interface CarrierContext {
     | "isWindowFull"
     | "hasManySegmentsInFlight"
     | "udpWindowBytes"
+    | "smallWindowBytes"
     | "usesTcp"
     | "switchToTcp"
     | "switchToUdp"
@@ -130,7 +128,6 @@ class Interval {
 
 export class CarrierSelector {
   readonly #context: CarrierContext;
-  readonly #assumedUdpRate: number;
   readonly #suspension = new Backoff(FIRST_SUSPENSION_MS, MAX_SUSPENSION_MS);
   #suspendedUntil: Millis = -Infinity;
   /** Whether a backlog has needed the connections, and they haven't been found closed since. */
@@ -162,7 +159,6 @@ export class CarrierSelector {
 
   constructor(context: CarrierContext) {
     this.#context = context;
-    this.#assumedUdpRate = ASSUMED_UDP_RATE / context.receiverCount;
   }
 
   /** When to call `tick` next. On UDP, the acknowledgements of a backlog cause enough calls. */
@@ -247,7 +243,7 @@ export class CarrierSelector {
 
   #endPeriod(now: Millis): void {
     const rate = this.#period.rate(this.#context.stream.stableBytes, now);
-    if (rate >= this.#assumedUdpRate) this.#busyAt = now;
+    if (this.#needsLargeBuffers(rate)) this.#busyAt = now;
     const maxPauseMs = Math.max(SLOW_START_ROUND_TRIPS * this.#roundTripMs, MIN_PERIOD_MS);
     if (now >= this.#busyAt + maxPauseMs) return this.#endBacklog(now);
     this.#isGrowing = rate > GROWTH_FACTOR * this.#previousRate;
@@ -271,14 +267,19 @@ export class CarrierSelector {
     if (!this.#context.stream.usesTcp) {
       this.#measuredUdpRate = rate;
       this.#udpRateExpiresAt = now + UDP_RATE_TTL_MS;
-      if (this.#tcpRate > SWITCH_FACTOR * rate) this.#suspendedUntil = -Infinity;
+      if (SWITCH_FACTOR * this.#tcpRate > rate) this.#suspendedUntil = -Infinity;
       return;
     }
-    const udpRate = now < this.#udpRateExpiresAt ? this.#measuredUdpRate : this.#assumedUdpRate;
-    if (rate > SWITCH_FACTOR * udpRate) this.#suspension.reset();
-    if (SWITCH_FACTOR * rate > udpRate) return;
+    const keepsTcp = now < this.#udpRateExpiresAt
+      ? SWITCH_FACTOR * rate > this.#measuredUdpRate
+      : this.#needsLargeBuffers(rate);
+    if (keepsTcp) return this.#suspension.reset();
     CARRIER_COVERAGE.tcpTooSlow.hit();
     this.#suspendTcp(rate, now);
+  }
+
+  #needsLargeBuffers(rate: number): boolean {
+    return rate * this.#roundMs > this.#context.stream.smallWindowBytes;
   }
 
   #suspendTcp(rate: number, now: Millis): void {

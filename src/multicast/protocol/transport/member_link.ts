@@ -28,7 +28,7 @@ export class MemberLink {
   isReplyOwed = false;
   /** Whether the member has sent segments that haven't been acknowledged to it. */
   isAckPending = false;
-  /** The segments that the member has requested, as pairs of first and last sequence numbers. */
+  /** The segments that the member has requested, as ascending pairs of first and last numbers. */
   requestedRanges: number[] = [];
 
   /** The highest segment that the member has ever requested. */
@@ -113,6 +113,25 @@ export class MemberLink {
     this.#sampledAt = now;
     roundTrip.sample(isUnconfirmed ? Math.min(roundTripMs, MAX_UNCONFIRMED_MS) : roundTripMs);
     if (isUnconfirmed) roundTrip.minMs = roundTripMs; // The minimum never rises, so don't cap it.
+  }
+
+  /**
+   * Adds a range to `requestedRanges`, and merges it with those that it overlaps. Returns how many of
+   * its segments weren't scheduled yet.
+   */
+  scheduleRepair(first: number, last: number): number {
+    const ranges = this.requestedRanges;
+    let start = 0;
+    while (start < ranges.length && ranges[start + 1]! < first) start += 2;
+    let end = start;
+    let mergedCount = 0;
+    for (; end < ranges.length && ranges[end]! <= last; end += 2) {
+      mergedCount += ranges[end + 1]! - ranges[end]! + 1;
+      first = Math.min(first, ranges[end]!);
+      last = Math.max(last, ranges[end + 1]!);
+    }
+    ranges.splice(start, end - start, first, last);
+    return last - first + 1 - mergedCount;
   }
 
   /** Whether a segment has been requested, and still waits for its batch of retransmissions. */

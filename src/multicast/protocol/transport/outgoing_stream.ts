@@ -56,7 +56,7 @@ const MIN_REPAIR_BYTES = 1024;
 const ASSUMED_LOSSY_PATHS = 2;
 
 /** Roughly the size of a datagram between machines. */
-const DATAGRAM_BYTES = 1200;
+export const DATAGRAM_BYTES = 1200;
 
 /**
  * Once this many bytes are in flight, segments are held back to be coalesced into fewer datagrams.
@@ -187,6 +187,11 @@ export class OutgoingStream {
   /** The smallest congestion window. */
   get udpWindowBytes(): number {
     return Math.min(...this.#peerWindows.map(({ bytes }) => bytes));
+  }
+
+  /** A window that UDP can use without overflowing a receive buffer. */
+  get smallWindowBytes(): number {
+    return SMALL_WINDOW_SHARES * this.#bufferShareBytes;
   }
 
   /** The last segment that all members have received. */
@@ -392,6 +397,17 @@ export class OutgoingStream {
     return bytes / this.#pacingRate;
   }
 
+  /** Returns the mean size of these unstable segments, where one that TCP carried counts as empty. */
+  meanSegmentBytes(firstSeq: number, lastSeq: number): number {
+    const bytes = this.#sentBytes.upTo(lastSeq) - this.#sentBytes.upTo(firstSeq - 1);
+    return bytes / (lastSeq - firstSeq + 1);
+  }
+
+  onRetransmitted(q: ProcessId, bytes: number, now: Millis): void {
+    this.#windows[q]!.onRetransmitted(bytes, this.#sentBytes.totalBytes, now);
+    this.#updateLimits();
+  }
+
   /** Records that these segments were lost on the way to q. */
   onLoss(q: ProcessId, firstSeq: number, lastSeq: number, now: Millis): void {
     if (this.isInTcp(firstSeq)) return; // Then q had no room for them.
@@ -401,7 +417,7 @@ export class OutgoingStream {
     const { minRoundTripMs } = window;
     // A receive buffer that overflows drops whole bursts, and only those of a large window.
     const mayBeRandom = bytes < 2 * DATAGRAM_BYTES &&
-      window.bytes <= SMALL_WINDOW_SHARES * this.#bufferShareBytes;
+      window.bytes <= this.smallWindowBytes;
     if (mayBeRandom && minRoundTripMs >= LONG_PATH_MS) {
       this.#suspectedLoss ??= { q, seq: lastSeq, at: now + minRoundTripMs / 2 };
     }

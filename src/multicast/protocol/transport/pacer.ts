@@ -17,6 +17,9 @@ const FULL_DATAGRAM_BYTES = 16_000;
 /** If the timer fires late, the sender may make up for at most this much lost time. */
 const MAX_CATCH_UP_MS: Millis = 6;
 
+/** Retransmissions delay new data by at most this long, even if the rate has dropped since. */
+const MAX_DEBT_MS: Millis = 200;
+
 /** A token bucket, with credit in bytes. */
 export class Pacer {
   readonly #burstBytes: number;
@@ -50,8 +53,9 @@ export class Pacer {
     this.#rate = rate;
     if (rate === Infinity) return Infinity;
     const maxCreditBytes = Math.max(this.hasBacklog ? 0 : this.#burstBytes, MAX_CATCH_UP_MS * rate);
+    const maxDebtBytes = Math.max(FULL_DATAGRAM_BYTES, MAX_DEBT_MS * rate);
     this.#creditBytes = Math.min(
-      this.#creditBytes + (now - this.#refilledAt) * rate,
+      Math.max(this.#creditBytes, -maxDebtBytes) + (now - this.#refilledAt) * rate,
       maxCreditBytes,
     );
     this.#refilledAt = now;

@@ -56,13 +56,13 @@ export class RecentRepairs {
   }
 
   /**
-   * Whether these segments were retransmitted so recently that the member must have sent its
-   * request before they could arrive.
+   * Returns the first segment from `first` on that is not in flight. A segment is in flight if it
+   * was retransmitted so recently that the member must have sent its request before it could arrive.
    *
    * @param queuedSince Retransmissions after this time may still wait in a queue.
    */
-  isInFlight(first: number, last: number, queuedSince: Millis, now: Millis): boolean {
-    if (this.#inFlight.length === 0) return false;
+  firstNotInFlight(first: number, queuedSince: Millis, now: Millis): number {
+    if (this.#inFlight.length === 0) return first;
     this.#inFlight = this.#inFlight.filter(({ sentAt }) =>
       sentAt > queuedSince || this.#roundTrip.isTooEarly(now - sentAt)
     );
@@ -71,7 +71,7 @@ export class RecentRepairs {
     for (const repair of this.#inFlight) {
       if (repair.first <= next && next <= repair.last) next = repair.last + 1;
     }
-    return next > last;
+    return next;
   }
 
   /** Removes and returns the retransmissions whose duplicate is due. */

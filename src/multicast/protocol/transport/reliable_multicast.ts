@@ -39,7 +39,7 @@ import { AckTimer, ImmediateAckPolicy } from "./delayed_acks.ts";
 import { FecSender, LossReporter } from "./fec.ts";
 import { IncomingStream, type SegmentHandler } from "./incoming_stream.ts";
 import { MemberLink } from "./member_link.ts";
-import { OutgoingStream } from "./outgoing_stream.ts";
+import { DATAGRAM_BYTES, OutgoingStream } from "./outgoing_stream.ts";
 import type { RetainedSegments } from "./retained_segments.ts";
 import { type RepairOutbox, Retransmitter } from "./retransmitter.ts";
 import { RttEstimator } from "./rtt_estimator.ts";
@@ -244,6 +244,17 @@ export class ReliableMulticast {
     let slowestMs = 0;
     for (const { roundTrip } of this.#links) {
       if (roundTrip.isMeasured) slowestMs = Math.max(slowestMs, roundTrip.minMs);
+    }
+    return slowestMs;
+  }
+
+  /** Returns the largest of the latest round-trip times. An unmeasured path counts as `unmeasuredMs`. */
+  latestRoundTripMs(unmeasuredMs: Millis): Millis {
+    let slowestMs = 0;
+    for (let q = 0; q < this.#groupSize; q++) {
+      if (q === this.#self) continue;
+      const { isMeasured, latestMs, minMs } = this.#links[q]!.roundTrip;
+      slowestMs = Math.max(slowestMs, isMeasured ? Math.max(latestMs, minMs) : unmeasuredMs);
     }
     return slowestMs;
   }
@@ -581,18 +592,22 @@ export class ReliableMulticast {
   #tickLink(q: ProcessId, link: MemberLink): void {
     this.#retransmitter.tick(q, link, this.#ackMatrix.ackedSeq(q, this.#self), this.#now);
     if (this.#now >= link.incoming.deadline) this.#sendNack(q, link);
-    if (link.isReplyOwed) this.#send(q, this.#emptyFrame());
+    // On an overloaded path, the next repair carries the reply.
+    const isReplyDeferred = link.repairAt < Infinity &&
+      this.#outgoing.windowTo(q).rateLimit.isActive;
+    if (link.isReplyOwed && !isReplyDeferred) this.#send(q, this.#emptyFrame());
     this.#lossReporter?.tick(q, link.roundTrip.minMs, this.#now);
   }
 
   #probe(q: ProcessId): void {
     const link = this.#links[q]!;
+    const pauseMs = DATAGRAM_BYTES / this.#outgoing.windowTo(q).rateLimit.rate;
     if (link.probeAt === Infinity) {
-      link.probeAt = this.#now + link.roundTrip.timeoutMs();
+      link.probeAt = this.#now + link.roundTrip.timeoutMs() + pauseMs;
     } else if (this.#now >= link.probeAt) {
       TRANSPORT_COVERAGE.probed.hit();
       this.#send(q, this.#emptyFrame(FrameFlag.replyRequested));
-      link.probeAt = this.#now + link.roundTrip.timeoutMs(++link.probeCount);
+      link.probeAt = this.#now + link.roundTrip.timeoutMs(++link.probeCount) + pauseMs;
     }
   }
 

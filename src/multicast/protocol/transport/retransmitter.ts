@@ -75,19 +75,22 @@ export class Retransmitter {
     now: Millis,
   ): void {
     const queuedSince = this.#queuedSince(q, link, now);
+    const { rateLimit } = this.#outgoing.windowTo(q);
     for (let i = 0; i + 1 < gaps.length; i += 2) {
       const first = Math.max(gaps[i]!, ackedSeq + 1);
       const last = Math.min(gaps[i + 1]!, this.#outgoing.lastSentSeq);
       if (first > last) continue; // The range has since arrived.
-      if (link.recentRepairs.isInFlight(first, last, queuedSince, now)) continue;
-      if (link.isRepairScheduled(last)) continue;
+      const firstLost = link.recentRepairs.firstNotInFlight(first, queuedSince, now);
+      if (firstLost > last) continue;
+      // At a limited rate, the start of a long range may be lost again before its end is sent.
+      if (link.isRepairScheduled(last) && !rateLimit.isActive) continue;
       if (last > link.highestRequestedSeq) this.#outgoing.onLoss(q, first, last, now);
       link.highestRequestedSeq = Math.max(link.highestRequestedSeq, last);
       this.#outgoing.onAckedOrLost(q, last, now);
-      if (link.requestedRanges.length < this.#maxRequestQueueLength) {
-        link.requestedRanges.push(first, last);
-      }
+      const lostCount = link.scheduleRepair(firstLost, last);
+      rateLimit.onLoss(lostCount * this.#outgoing.meanSegmentBytes(firstLost, last));
     }
+    link.requestedRanges.splice(this.#maxRequestQueueLength);
     link.repairAt = -Infinity;
   }
 
@@ -96,8 +99,9 @@ export class Retransmitter {
    * The member's timers lag behind a growing queue, so it repeats its requests too early.
    */
   #queuedSince(q: ProcessId, link: MemberLink, now: Millis): Millis {
-    const { hasLongQueue, latestRoundTripMs } = this.#outgoing.windowTo(q);
-    if (!hasLongQueue) return Infinity;
+    const { hasLongQueue, latestRoundTripMs, rateLimit } = this.#outgoing.windowTo(q);
+    // Repairs also queue up behind the rate limit, and then cross the repeated requests.
+    if (!hasLongQueue) return rateLimit.isActive ? now - link.roundTrip.timeoutMs() : Infinity;
     // The latest round trip may have measured a pause of the member instead of a queue.
     const maxQueuedMs = Math.min(
       MAX_QUEUED_ROUND_TRIPS * latestRoundTripMs,
@@ -111,6 +115,9 @@ export class Retransmitter {
   tick(q: ProcessId, link: MemberLink, ackedSeq: number, now: Millis): void {
     this.#ackedSeq = ackedSeq;
     this.#now = now;
+    const { retransmitAt } = this.#outgoing.windowTo(q).rateLimit;
+    link.repairAt = Math.max(link.repairAt, retransmitAt);
+    link.resendAt = Math.max(link.resendAt, retransmitAt);
     if (now >= link.repairAt) this.#sendRepairs(q, link);
     if (now >= link.recentRepairs.deadline) this.#sendDuplicateRepairs(q, link);
     if (now >= link.resendAt) this.#resendUnacknowledged(q, link);
@@ -120,7 +127,8 @@ export class Retransmitter {
   #sendRepairs(q: ProcessId, link: MemberLink): void {
     const { requestedRanges } = link;
     const repairedBytesBefore = link.repairedBytes;
-    let budgetBytes = this.#outgoing.repairBatchBytes;
+    const { rate } = this.#outgoing.windowTo(q).rateLimit;
+    let budgetBytes = Math.min(this.#outgoing.repairBatchBytes, rate * MIN_REPAIR_INTERVAL_MS);
     let i = 0;
     for (; i + 1 < requestedRanges.length && budgetBytes > 0; i += 2) {
       const first = Math.max(requestedRanges[i]!, this.#ackedSeq + 1);
@@ -138,10 +146,9 @@ export class Retransmitter {
       break;
     }
     link.requestedRanges = requestedRanges.slice(i);
-    const pauseMs = Math.max(
-      MIN_REPAIR_INTERVAL_MS,
-      this.#outgoing.chargeRepair(link.repairedBytes - repairedBytesBefore),
-    );
+    const bytes = link.repairedBytes - repairedBytesBefore;
+    const pauseMs = Math.max(MIN_REPAIR_INTERVAL_MS, this.#outgoing.chargeRepair(bytes));
+    this.#outgoing.onRetransmitted(q, bytes, this.#now);
     link.repairAt = link.requestedRanges.length > 0 ? this.#now + pauseMs : Infinity;
     if (link.resendAt !== Infinity) {
       link.resendAt = this.#now + link.roundTrip.timeoutMs(link.timeoutCount);
@@ -170,9 +177,18 @@ export class Retransmitter {
       // TCP repeats the segment itself, but the acknowledgement may have been lost.
       this.#outbox.send(q, this.#outbox.emptyFrame(FrameFlag.replyRequested));
     } else {
-      this.#resend(q, link, first, lastSentSeq, MAX_TIMEOUT_RESEND_BYTES, FrameFlag.replyRequested);
+      const bytes = this.#resend(
+        q,
+        link,
+        first,
+        lastSentSeq,
+        MAX_TIMEOUT_RESEND_BYTES,
+        FrameFlag.replyRequested,
+      );
       TRANSPORT_COVERAGE.resentOnTimeout.hit();
+      // Repeated timeouts back off by themselves, and may only mean that the member is paused.
       if (link.timeoutCount > 0) this.#outgoing.windowTo(q).onRepeatedTimeout();
+      else this.#outgoing.onRetransmitted(q, bytes, this.#now);
       link.roundTrip.onTimeout();
     }
     link.resendAt = this.#now + link.roundTrip.timeoutMs(++link.timeoutCount);

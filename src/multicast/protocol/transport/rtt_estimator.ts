@@ -64,6 +64,7 @@ export class RttEstimator {
 
   /** The minimum round-trip time; Infinity before the first sample. */
   minMs: Millis = Infinity;
+  latestMs: Millis = 0;
 
   /** Whether a datagram that arrives this soon after a request is too early to be the reply. */
   isTooEarly(elapsedMs: Millis): boolean {
@@ -81,6 +82,7 @@ export class RttEstimator {
   /** Adds a sample. Never sample a retransmitted segment (Karn's rule). */
   sample(roundTripMs: Millis): void {
     this.#timeoutCount = 0;
+    this.latestMs = roundTripMs;
     this.minMs = Math.min(this.minMs, roundTripMs);
     // An estimate can be far too high, for example after a pause during the handshake, and the
     // average would take too long to adapt.

@@ -305,3 +305,14 @@ Deno.test("the paths say which member limits a backlog in TCP, and count its byt
 Deno.test("a sender that expects a backlog connects during the handshake", () => {
   assert.equal(new CarrierWorld({ expectsBacklog: true }).connections.length, 2);
 });
+
+Deno.test("a slow connection keeps the backlog once UDP has proved to be no faster", () => {
+  const world = new CarrierWorld();
+  world.udpRate = 500;
+  world.tcpRates.fill(500);
+  world.waitingCount = Infinity;
+  world.run(6000);
+  const { udp, tcp } = world.run(20_000);
+  assert.ok(tcp > 50 * udp, `${tcp} bytes by TCP, and ${udp} by UDP`);
+  assertNothingLost(world);
+});

@@ -1,0 +1,105 @@
+/**
+ * Loss-based rate control: slows a sender down until most of what it sends on a path is useful.
+ *
+ * A window can't do that, because each loss releases a retransmission within a round trip. On a
+ * short path without a queue, even one datagram per round trip may be far too much. TCP is slowed
+ * down there by its minimum timeout of 200 ms, which would be a high price for a random loss.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+
+/**
+ * A sample is lossy if a smaller fraction of its bytes was useful.
+ *
+ * Trade-off: a higher value wastes less at a bottleneck, but also yields to less random loss.
+ */
+const LOSSY_FRACTION = 0.55;
+
+/** Outside these fractions, a short sample is conclusive. */
+const FLOODED_FRACTION = 0.25;
+const CLEAN_FRACTION = 0.9;
+
+/** A short sample spans this many bytes and round trips. A full one has more bytes, or more time. */
+const SHORT_SAMPLE_BYTES = 16_000;
+const SAMPLE_ROUND_TRIPS = 3;
+const FULL_SAMPLE_BYTES = 48_000;
+const FULL_SAMPLE_MS: Millis = 300;
+
+/** Timers can't resolve a shorter round trip. */
+const MIN_ROUND_TRIP_MS: Millis = 1;
+
+/**
+ * The rate grows by this fraction per sample. Once no sample has been lossy for a while, each clean
+ * one doubles the fraction, up to 1.
+ */
+const MIN_GROWTH = 0.1;
+const SLOW_GROWTH_MS: Millis = 1000;
+
+/** In bytes per millisecond. Above the maximum, there is no limit. */
+const MIN_RATE = 8;
+const MAX_RATE = 250_000;
+
+export class RateLimit {
+  #sampleStart = { at: 0, sentBytes: 0 };
+  #resentBytes = 0;
+  #lostBytes = 0;
+  #wasLossy = false;
+  #lossyAt: Millis = -Infinity;
+  #growth = MIN_GROWTH;
+
+  /** In bytes per millisecond, including retransmissions. */
+  rate = Infinity;
+  /** When the rate allows the next retransmission. */
+  retransmitAt: Millis = -Infinity;
+
+  get isActive(): boolean {
+    return this.rate < Infinity;
+  }
+
+  /** Records bytes that have to be retransmitted, for the first time or again. */
+  onLoss(bytes: number): void {
+    this.#lostBytes += bytes;
+  }
+
+  onRetransmitted(bytes: number, now: Millis): void {
+    this.#resentBytes += bytes;
+    this.retransmitAt = Math.max(this.retransmitAt, now) + bytes / this.rate;
+  }
+
+  /**
+   * Adjusts the rate if a sample is complete.
+   *
+   * @param sentBytes The stream's total so far, without retransmissions.
+   */
+  update(sentBytes: number, roundTripMs: Millis, now: Millis): void {
+    const newBytes = sentBytes - this.#sampleStart.sentBytes;
+    const totalBytes = newBytes + this.#resentBytes;
+    const elapsedMs = now - this.#sampleStart.at;
+    const minSampleMs = SAMPLE_ROUND_TRIPS * Math.max(roundTripMs, MIN_ROUND_TRIP_MS);
+    if (totalBytes < SHORT_SAMPLE_BYTES || elapsedMs < minSampleMs) return;
+    // In the long run, only new bytes are useful. But they stop while earlier losses are repaired,
+    // and few further losses then show that the repairs arrive.
+    const usefulBytes = Math.max(newBytes, totalBytes - 2 * this.#lostBytes);
+    const fraction = usefulBytes / totalBytes;
+    const isConclusive = fraction < FLOODED_FRACTION || fraction > CLEAN_FRACTION;
+    if (!isConclusive && totalBytes < FULL_SAMPLE_BYTES && elapsedMs < FULL_SAMPLE_MS) return;
+    this.#adjust(fraction, totalBytes / elapsedMs, now);
+    this.#sampleStart = { at: now, sentBytes };
+    this.#resentBytes = this.#lostBytes = 0;
+  }
+
+  #adjust(usefulFraction: number, sendingRate: number, now: Millis): void {
+    const isLossy = usefulFraction < LOSSY_FRACTION;
+    if (isLossy) {
+      // The first lossy sample may span an outage or an idle time, so its rate means nothing.
+      if (this.#wasLossy) this.rate = Math.min(this.rate, sendingRate);
+      this.rate *= Math.max(usefulFraction, FLOODED_FRACTION);
+      this.#lossyAt = now;
+    }
+    this.#wasLossy = isLossy;
+    const speedsUp = usefulFraction > CLEAN_FRACTION && now >= this.#lossyAt + SLOW_GROWTH_MS;
+    this.#growth = speedsUp ? Math.min(2 * this.#growth, 1) : MIN_GROWTH;
+    this.rate = Math.max(MIN_RATE, (1 + this.#growth) * this.rate);
+    if (this.rate > MAX_RATE) this.rate = Infinity;
+  }
+}
