@@ -10,6 +10,7 @@ import { formatAddress } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { WaitReason } from "../../../multicast/protocol/discovery/group_status.ts";
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
+import { MAX_ROUND_TRIP_MS } from "../../../multicast/protocol/views/failure_detector.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import { isClaimant } from "./admission.ts";
 import { Bootstrap, type BootstrapContext } from "./bootstrap.ts";
@@ -133,6 +134,8 @@ export class Membership {
   /** The successor of the stored view, once it is known. */
   #decision: DurableSuccessor | null = null;
   #installedAt: Millis;
+  /** When this process first voted since it was last in a running view; Infinity if it hasn't. */
+  #votingSince: Millis = Infinity;
   /**
    * A member whose file lists nobody else listens before it runs alone with an empty or copied
    * directory. Its group may have outgrown the file.
@@ -313,8 +316,7 @@ export class Membership {
   /** Handles an operator's request, which the operator repeats while the result is `pending`. */
   requestChange(change: RosterChange, now: Millis): ChangeResult {
     const { view } = this.#log.state;
-    const isRunning = this.#context.activity() === "running" || this.#context.learner()?.isRunning;
-    if (view === null || !isRunning) {
+    if (view === null || !this.#isRunning) {
       const { missingNames } = this;
       if (missingNames.length === 0 || this.runningPeers.length > 0) return "pending";
       return { refusal: `the group has no majority: it waits for ${missingNames.join(", ")}` };
@@ -346,11 +348,19 @@ export class Membership {
     if (this.#change !== null && now >= this.#change.until) this.#change = null;
     if (this.#context.activity() !== null && this.#hasViewEnded(now)) this.#context.stopView();
     if (this.#context.learner()?.isStuck) this.#context.stopView();
+    if (this.#isRunning) this.#votingSince = Infinity;
+    else if (log.state.vote.promisedBallot > 0) {
+      this.#votingSince = Math.min(this.#votingSince, now);
+    }
     if (this.#mayVote) this.#tickViewChange(now);
     if (this.#decision !== null) this.#installDecision(this.#decision, now);
     if (this.#context.activity() === null) this.#tickCatchUp(now);
     this.#catchUp.tryProviders(this.peers.reachable, now);
     this.#announce(now);
+  }
+
+  get #isRunning(): boolean {
+    return this.#context.activity() === "running" || this.#context.learner()?.isRunning === true;
   }
 
   get #otherContacts(): Contact[] {
@@ -581,7 +591,10 @@ export class Membership {
     const isSwap = isStarting && plan?.members.some((member) => includes(learnersOf(view), member));
     if (!isSwap && learners.some((learner) => includes(view.members, learner))) return true;
     if (isStarting) {
-      const timeoutMs = INSTALL_TIMEOUT_MS + this.#options.failureTimeoutMs;
+      // A ballot takes longer than a round trip, and each view that times out adds to this time.
+      const votingMs = Math.max(0, this.#installedAt - this.#votingSince);
+      const timeoutMs = INSTALL_TIMEOUT_MS + this.#options.failureTimeoutMs +
+        Math.min(votingMs, MAX_ROUND_TRIP_MS);
       return now - this.#installedAt > timeoutMs + this.peers.longestBlockingMs(view.members);
     }
     if (plan === null) return false; // Some members' heartbeats are from before this view.

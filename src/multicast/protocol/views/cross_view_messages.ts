@@ -99,6 +99,8 @@ export class CrossViewMessages {
    */
   #logicalTime = 0;
   #roundTripMs: Millis = 0;
+  #frozenAt: Millis = -Infinity;
+  #backoffMs: Millis = 0;
   #lastContactAt: Millis = -Infinity;
 
   readonly counts = new MessageCounts();
@@ -207,6 +209,8 @@ export class CrossViewMessages {
       state,
       receivedCounts: this.counts.receivedByPosition(view),
       roundTripMs: this.#roundTripMs,
+      frozenAt: this.#frozenAt,
+      backoffMs: this.#backoffMs,
       lastContactAt: this.#lastContactAt,
     };
   }
@@ -227,6 +231,8 @@ export class CrossViewMessages {
     this.counts.addEndedView(endedView);
     this.#logicalTime = Math.max(this.#logicalTime, endedView.process.time);
     this.#roundTripMs = endedView.roundTripMs || this.#roundTripMs;
+    this.#frozenAt = endedView.frozenAt;
+    this.#backoffMs = endedView.nextBackoffMs;
     this.#lastContactAt = endedView.lastContactAt;
   }
 }

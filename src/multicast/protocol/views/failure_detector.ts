@@ -8,6 +8,9 @@
  *
  * Silence and a refused connection only raise a suspicion, because a firewall or a proxy can cause
  * both. A suspicion lets a majority exclude the member. Only a proof of death reduces the quorum.
+ *
+ * If a live member times out early in a view, the next view would probably end in the same way. So
+ * it starts with longer timeouts, which double until a view lasts (exponential backoff).
  */
 
 import { assert } from "../../../base/assert.ts";
@@ -27,6 +30,12 @@ const HEARTBEATS_PER_TIMEOUT = 10;
 
 /** Extra time for a new member's first heartbeat, since its round-trip time is unknown. */
 export const NEW_MEMBER_GRACE_MS: Millis = 1000;
+
+/** The longest round trip that timeouts allow for: a queue of 5 s in each direction, and a margin. */
+export const MAX_ROUND_TRIP_MS: Millis = 12_000;
+
+/** The early part of a view ends this many timeouts after its handshake. */
+const EARLY_TIMEOUTS = 4;
 
 /** The number of members that monitor each member. */
 const MONITORS_PER_MEMBER = 3;
@@ -75,6 +84,15 @@ export class FailureDetector {
   readonly #peers: readonly PeerState[];
   /** The members that monitor this one. */
   readonly #monitors: readonly ProcessId[];
+  /** The members that send no heartbeats to this one, the next to be measured first. */
+  readonly #unmonitored: ProcessId[];
+  #measureAt: Millis;
+  readonly #initialGraceMs: readonly Millis[];
+  /** Extends the timeouts that would expire before `#earlyUntil`. */
+  readonly #backoffMs: Millis;
+  /** Infinity until all members have installed the view. */
+  #earlyUntil: Millis = Infinity;
+  #hasFalseTimeout = false;
   #heartbeatAt: Millis;
   /** The earliest time at which a heartbeat or a timeout is due. */
   #checkAt: Millis;
@@ -94,6 +112,7 @@ export class FailureDetector {
   /**
    * @param self This member's position in the view.
    * @param initialGraceMs For each member, the extra time allowed for its first heartbeat.
+   * @param backoffMs The previous view's `nextBackoffMs`.
    */
   constructor(
     self: ProcessId,
@@ -101,11 +120,14 @@ export class FailureDetector {
     failureTimeoutMs: Millis,
     send: (to: ProcessId, body: ViewMessageBody) => void,
     now: Millis,
+    backoffMs: Millis = 0,
   ) {
     const size = initialGraceMs.length;
     this.#self = self;
     this.#failureTimeoutMs = failureTimeoutMs;
     this.#send = send;
+    this.#initialGraceMs = initialGraceMs;
+    this.#backoffMs = backoffMs;
     const neighbourOffsets = Array.from(
       { length: Math.min(MONITORS_PER_MEMBER, size - 1) },
       (_, i) => i + 1,
@@ -113,6 +135,11 @@ export class FailureDetector {
     const monitored = neighbourOffsets.map((offset) => (self + size - offset) % size);
     this.#peers = initialGraceMs.map((ms, p) => new PeerState(p, monitored.includes(p), now + ms));
     this.#monitors = neighbourOffsets.map((offset) => (self + offset) % size);
+    this.#unmonitored = Array.from(
+      { length: size - 1 - monitored.length },
+      (_, i) => (self + 1 + i) % size,
+    );
+    this.#measureAt = now + failureTimeoutMs;
     this.#heartbeatAt = this.#checkAt = size > 1 && failureTimeoutMs < Infinity ? now : Infinity;
   }
 
@@ -177,9 +204,32 @@ export class FailureDetector {
     return this.#selectMembers(({ isDead, diedInContact }) => isDead && !diedInContact);
   }
 
+  /** Records that the view's handshake is complete. Only the first call counts. */
+  markReady(now: Millis): void {
+    const earlyMs = EARLY_TIMEOUTS * (this.#failureTimeoutMs + this.#backoffMs);
+    this.#earlyUntil = Math.min(this.#earlyUntil, now + earlyMs);
+  }
+
+  /** Returns the backoff for the next view, given when this one stopped working. */
+  nextBackoffMs(frozenAt: Millis): Millis {
+    if (frozenAt >= this.#earlyUntil) return 0;
+    if (!this.#hasFalseTimeout) return this.#backoffMs;
+    return Math.min(2 * this.#backoffMs + this.#failureTimeoutMs, MAX_ROUND_TRIP_MS);
+  }
+
   /** Records a datagram from p, which counts as a heartbeat. */
   recordHeartbeat(p: ProcessId, now: Millis): void {
+    this.#hasFalseTimeout ||= this.#peers[p]!.isSilent;
     this.#peers[p]!.recordHeartbeat(this.#failureTimeoutMs, now);
+  }
+
+  /**
+   * Records a message that p sent before it installed this view. Behind a long queue, nothing else
+   * arrives for a round trip.
+   */
+  recordMessageBeforeInstall(p: ProcessId, now: Millis): void {
+    const peer = this.#peers[p]!;
+    if (peer.receivedAt === -Infinity) peer.restartTimeout(now + this.#initialGraceMs[p]!);
   }
 
   /**
@@ -253,12 +303,24 @@ export class FailureDetector {
    * Starts pinging the silent members that this member is waiting for but doesn't monitor. `tick`
    * repeats each ping until a reply arrives.
    */
-  ping(neededMembers: readonly ProcessId[], now: Millis): void {
+  ping(neededMembers: readonly ProcessId[], roundTripMs: Millis, now: Millis): void {
     for (const peer of this.#peers) {
       const isNeeded = !peer.isMonitored && !peer.isDead && neededMembers.includes(peer.position);
-      if (isNeeded) peer.ping(PING_AFTER_FRACTION * this.#failureTimeoutMs, now);
+      if (isNeeded) peer.ping(PING_AFTER_FRACTION * this.#failureTimeoutMs, roundTripMs, now);
       else if (!peer.isSilent) peer.isPinged = false;
     }
+  }
+
+  /**
+   * Returns the member whose round-trip time should be measured now, if any. The unmonitored members
+   * take turns, since only a reply shows that they are alive, and a queue may have built up.
+   */
+  takeMemberToMeasure(now: Millis): ProcessId | undefined {
+    if (now < this.#measureAt) return undefined;
+    this.#measureAt = now + this.#failureTimeoutMs;
+    const p = this.#unmonitored.shift();
+    if (p !== undefined) this.#unmonitored.push(p);
+    return p;
   }
 
   /**
@@ -296,7 +358,7 @@ export class FailureDetector {
     }
     for (const peer of this.#peers) {
       if (now >= peer.isolatedUntil) peer.isIsolated = false;
-      if (!this.#canTimeOut(peer) || now < peer.timeoutAt(this.#failureTimeoutMs)) continue;
+      if (!this.#canTimeOut(peer) || now < this.#timeoutAt(peer)) continue;
       peer.isSilent = true;
       this.#isReportSent = false;
     }
@@ -365,11 +427,16 @@ export class FailureDetector {
     return peer.isMonitored || peer.isReplyExpected || peer.isPinged;
   }
 
+  #timeoutAt(peer: PeerState): Millis {
+    const timeoutAt = peer.timeoutAt(this.#failureTimeoutMs);
+    return timeoutAt < this.#earlyUntil ? timeoutAt + this.#backoffMs : timeoutAt;
+  }
+
   #nextCheckAt(): Millis {
     let checkAt = this.#peers.length > 1 ? this.#heartbeatAt : Infinity;
     for (const peer of this.#peers) {
       if (!this.#canTimeOut(peer)) continue;
-      checkAt = Math.min(checkAt, peer.timeoutAt(this.#failureTimeoutMs));
+      checkAt = Math.min(checkAt, this.#timeoutAt(peer));
     }
     return checkAt;
   }
@@ -469,10 +536,14 @@ class PeerState {
   }
 
   /** Starts pinging the member if it has been silent for at least `minSilenceMs`. */
-  ping(minSilenceMs: Millis, now: Millis): void {
+  ping(minSilenceMs: Millis, roundTripMs: Millis, now: Millis): void {
     if (this.isPinged || now - this.#silentSince < minSilenceMs) return;
     this.isPinged = true;
-    this.#silentSince = now; // The timeout starts now, since no heartbeat was expected before.
+    this.restartTimeout(now + roundTripMs); // No heartbeat is expected before the reply.
+  }
+
+  restartTimeout(at: Millis): void {
+    this.#silentSince = Math.max(this.#silentSince, at);
   }
 
   expectReply(earliestReplyAt: Millis, failureTimeoutMs: Millis): void {

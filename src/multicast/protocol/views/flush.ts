@@ -12,6 +12,7 @@ import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { Frame, FrameOutbox } from "../frame.ts";
 import type { GroupProcess } from "../group_process.ts";
 import type { Segment } from "../transport/retained_segments.ts";
+import { MAX_ROUND_TRIP_MS } from "./failure_detector.ts";
 import { Transfer } from "./transfer.ts";
 import { decodeSegmentPart, encodeSegmentParts } from "./transfer_encoding.ts";
 import {
@@ -28,7 +29,7 @@ const MAX_RETRY_MS: Millis = 250;
 
 /**
  * If a source sends nothing for this long, plus a few round trips, it may have failed, so the next
- * source is tried.
+ * source is tried. The time doubles with each pass over the sources, since a queue may have grown.
  */
 const SOURCE_TIMEOUT_MS: Millis = 1000;
 
@@ -58,6 +59,7 @@ export class Flush {
   readonly #outgoingTransfers = new Map<number, Transfer>();
   #request: SegmentRequest | null = null;
   #attemptCount = 0;
+  #sourceTimeoutMs = SOURCE_TIMEOUT_MS;
   /** The sources tried in the current pass over all sources. */
   readonly #triedSources = new Set<ProcessId>();
 
@@ -98,14 +100,17 @@ export class Flush {
     if (this.#holds(cut)) return true;
     const request = this.#request;
     const isPending = request !== null && sources.includes(request.from);
-    const timeoutMs = SOURCE_TIMEOUT_MS + 4 * roundTripMs;
+    const timeoutMs = this.#sourceTimeoutMs + 4 * roundTripMs;
     if (isPending && now < request.lastFrameAt + timeoutMs) return false;
     const otherSources = sources.filter((p) => p !== this.#self);
     if (otherSources.length === 0) return false;
     this.#endRequest();
     // Track the tried sources: their order can change, so an index might pick the same dead one
     // again.
-    if (otherSources.every((p) => this.#triedSources.has(p))) this.#triedSources.clear();
+    if (otherSources.every((p) => this.#triedSources.has(p))) {
+      this.#triedSources.clear();
+      this.#sourceTimeoutMs = Math.min(2 * this.#sourceTimeoutMs, MAX_ROUND_TRIP_MS);
+    }
     const source = otherSources.find((p) => !this.#triedSources.has(p))!;
     this.#triedSources.add(source);
     this.#attemptCount++;

@@ -17,7 +17,7 @@ import {
 import { GroupProcess } from "../group_process.ts";
 import type { SequencerPreference } from "../ordering/sequencer_choice.ts";
 import { CoordinatorTimer } from "./coordinator_timer.ts";
-import { FailureDetector, NEW_MEMBER_GRACE_MS } from "./failure_detector.ts";
+import { FailureDetector, MAX_ROUND_TRIP_MS, NEW_MEMBER_GRACE_MS } from "./failure_detector.ts";
 import { Flush } from "./flush.ts";
 import type { JoinRequests } from "./join_requests.ts";
 import { fitsView, hasStateProvider } from "./message_validity.ts";
@@ -40,12 +40,6 @@ import type { Minority, ViewFactories, ViewOptions } from "./view_options.ts";
 /** The loss of the quorum is reported only after the member has been frozen for this long. */
 const NO_QUORUM_TIMEOUT_MS: Millis = 1000;
 
-/**
- * Caps the round-trip time used in timeouts. A longer sample must have been measured while a
- * process was paused.
- */
-const MAX_ROUND_TRIP_MS: Millis = 1000;
-
 /** A member's state at the start of a view. */
 export interface ViewStart {
   /** The logical clock. */
@@ -57,8 +51,12 @@ export interface ViewStart {
    * multicast them again in this view.
    */
   readonly receivedCounts: readonly number[];
-  /** The longest round-trip time known from the previous view. */
+  /** The round-trip time to assume until this view has measured it. */
   readonly roundTripMs: Millis;
+  /** When this member froze in the previous view. */
+  readonly frozenAt: Millis;
+  /** See `FailureDetector.nextBackoffMs`. */
+  readonly backoffMs: Millis;
   /** When this process was last in contact with its group. */
   readonly lastContactAt: Millis;
 }
@@ -94,6 +92,9 @@ export class ViewProcess implements GroupOutbox {
   readonly #outbox: ViewOutbox;
   readonly #frameOutbox: FrameOutbox;
   readonly #detector: FailureDetector;
+  readonly #initialRoundTripMs: Millis;
+  /** For each member, until when its messages from before this view count as heartbeats. */
+  readonly #installDeadlines: readonly Millis[];
   readonly #viewChange: ViewChange;
   readonly #joinRequests: JoinRequests;
   readonly #leavingMembers = new Set<ProcessId>();
@@ -141,12 +142,13 @@ export class ViewProcess implements GroupOutbox {
     view: View,
     self: ProcessId,
     options: ViewOptions,
-    { time: initialTime, state, receivedCounts, roundTripMs, lastContactAt }: ViewStart,
+    start: ViewStart,
     joinRequests: JoinRequests,
     outbox: ViewOutbox,
     factories: ViewFactories,
     now: Millis,
   ) {
+    const { time: initialTime, state, receivedCounts, roundTripMs, backoffMs } = start;
     assert(
       (state === null) === view.joiners.includes(self),
       "exactly the joiners start a view without the state",
@@ -170,15 +172,24 @@ export class ViewProcess implements GroupOutbox {
     const sendViewMessage = (to: ProcessId, body: ViewMessageBody) =>
       outbox.sendViewMessage(to, body);
     const isNew = (p: ProcessId) => view.number === 1 || state === null || view.joiners.includes(p);
-    const initialGraceMs = view.members.map((_, p) => isNew(p) ? NEW_MEMBER_GRACE_MS : roundTripMs);
+    const initialGraceMs = view.members.map((_, p) =>
+      Math.max(roundTripMs, isNew(p) ? NEW_MEMBER_GRACE_MS : 0)
+    );
+    this.#initialRoundTripMs = roundTripMs;
+    // The view change took longer than a round trip to any member that took part in it.
+    const viewChangeMs = Math.min(now - start.frozenAt, MAX_ROUND_TRIP_MS);
+    this.#installDeadlines = view.members.map((_, p) =>
+      now + (isNew(p) ? MAX_ROUND_TRIP_MS : viewChangeMs)
+    );
     this.#detector = new FailureDetector(
       self,
       initialGraceMs,
       failureTimeoutMs,
       sendViewMessage,
       now,
+      backoffMs,
     );
-    this.#detector.lastContactAt = lastContactAt;
+    this.#detector.lastContactAt = start.lastContactAt;
     this.#coordinatorTimer = new CoordinatorTimer(self, this.#detector);
     this.#viewChange = factories.makeViewChange(view, self, {
       sendViewMessage,
@@ -278,9 +289,13 @@ export class ViewProcess implements GroupOutbox {
     );
   }
 
-  /** The longest measured round-trip time to a member. */
+  /** The longest round-trip time to a member, including queues. */
   get roundTripMs(): Millis {
-    return Math.min(this.process.roundTripMs, MAX_ROUND_TRIP_MS);
+    return Math.min(this.process.latestRoundTripMs(this.#initialRoundTripMs), MAX_ROUND_TRIP_MS);
+  }
+
+  get nextBackoffMs(): Millis {
+    return this.#detector.nextBackoffMs(this.frozenAt);
   }
 
   get unreachable(): ProcessId[] {
@@ -397,6 +412,13 @@ export class ViewProcess implements GroupOutbox {
     }
   }
 
+  /** See `FailureDetector.recordMessageBeforeInstall`. */
+  recordMessageBeforeInstall(from: Member, now: Millis): void {
+    const p = positionOf(from, this.view.members);
+    if (p === -1 || now >= this.#installDeadlines[p]!) return; // It may never learn of the view.
+    this.#detector.recordMessageBeforeInstall(p, now);
+  }
+
   /** Records a valid decision that another process has announced. */
   learnDecision(successor: Successor, from: Member): void {
     this.#viewChange.learn(successor);
@@ -508,10 +530,14 @@ export class ViewProcess implements GroupOutbox {
   /** Runs the failure detector, the view change and the transfers. */
   #tickMembership(now: Millis): void {
     while (this.#newSuspects.length > 0) this.#detector.suspect(this.#newSuspects.shift()!, now);
+    if (this.process.isReady) this.#detector.markReady(now);
     if (this.#detector.tick(now)) {
       this.process.collectGarbage();
-      if (this.frozenAt === Infinity) this.#detector.ping(this.process.neededProcesses, now);
-      else if (now - this.frozenAt >= NO_QUORUM_TIMEOUT_MS && !this.#viewChange.isCoordinating) {
+      if (this.frozenAt === Infinity) {
+        this.#detector.ping(this.process.neededProcesses, this.roundTripMs, now);
+        const p = this.#detector.takeMemberToMeasure(now);
+        if (p !== undefined) this.process.measureRoundTripTo(p, now);
+      } else if (now - this.frozenAt >= NO_QUORUM_TIMEOUT_MS && !this.#viewChange.isCoordinating) {
         // The coordinator may have no quorum, and this member can find that out only by pinging the
         // suspected members itself. If this member has no quorum either, it pings all members, so
         // that it can report which ones are unreachable.
@@ -520,6 +546,7 @@ export class ViewProcess implements GroupOutbox {
           this.#canReachQuorum
             ? otherMembers.filter((p) => this.#detector.isSuspected(p))
             : otherMembers,
+          this.roundTripMs,
           now,
         );
       }

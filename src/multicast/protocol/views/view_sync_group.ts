@@ -371,6 +371,7 @@ export class ViewSyncGroup {
     const viewProcess = this.#viewProcess;
     if (body.type === "join") {
       if (group !== 0 && viewProcess !== null && group !== viewProcess.view.group) return true;
+      viewProcess?.recordMessageBeforeInstall(sender, now);
       const reply = this.#joinRequests.receive(sender, body.heard, viewProcess, now);
       if (reply !== null) this.#send(sender, viewProcess!.view.number, reply);
       return true;
@@ -380,6 +381,7 @@ export class ViewSyncGroup {
       return true;
     }
     if (group !== viewProcess.view.group) return true; // The message concerns a former group.
+    if (viewNumber < viewProcess.view.number) viewProcess.recordMessageBeforeInstall(sender, now);
     if (body.type === "inside") {
       const isExcluded = viewNumber > viewProcess.view.number &&
         positionOf(this.#self, body.members) === -1;
