@@ -108,7 +108,8 @@ export function checkPath(
   const isTcp = crossTraffic === "tcp";
   // Skipped if the receiver is too busy: then the receiver limits the rate, not the path.
   if (lossRate <= MAX_LOSS_RATE && roundShare(busyShare) < MIN_UTILIZATION) {
-    const utilization = roundShare(groupShare + crossTrafficShare);
+    // A policer's burst comes on top of its rate.
+    const utilization = roundShare(Math.min(1, groupShare + crossTrafficShare));
     const usagePhrase = crossTraffic === "nothing" ? "was used" : "was used by both flows together";
     expect(
       "rate",

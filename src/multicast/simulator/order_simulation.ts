@@ -132,7 +132,8 @@ export class OrderSimulation extends Simulation {
     this.#hasFixedMembership = membershipOptions.failureTimeoutMs === null;
     this.#observer = observer;
     // With small protocol limits, the load needs many round trips, so allow time for them.
-    const roundTripsMs = 2 * faults.delayMeanMs * estimateRoundTrips(options);
+    const { standingQueueMs = 0 } = options;
+    const roundTripsMs = (2 * faults.delayMeanMs + standingQueueMs) * estimateRoundTrips(options);
     const loadMs = options.messages * options.intervalMaxMs + roundTripsMs +
       estimateTransferMs(options);
     const lastFaultMs = Math.max(

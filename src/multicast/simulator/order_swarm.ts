@@ -34,8 +34,9 @@
 import type { Millis, Order } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
-import type { LinkCapacity } from "../../simulation/simulator/bottleneck.ts";
+import { type LinkCapacity, STANDING_QUEUE_GROWTH } from "../../simulation/simulator/bottleneck.ts";
 import { type Faults, PARTITION_MODES } from "../../simulation/simulator/faults.ts";
+import { SEGMENT_BYTES } from "../../simulation/simulator/tcp_flow.ts";
 import type { GroupLimits } from "../protocol/limits.ts";
 import { COST_SCENARIOS, SCENARIO_NAMES } from "./cost_scenarios.ts";
 import { FAULT_TARGETS, type FaultTarget } from "./fault_targets.ts";
@@ -52,6 +53,7 @@ const MEMBERSHIP_STREAM = 6;
 const CAPACITY_STREAM = 7;
 const CONTENTION_STREAM = 10;
 const BACKLOG_STREAM = 12;
+const STANDING_QUEUE_STREAM = 13;
 
 /**
  * The share of each kind of trivial run: with a single process, without messages, or with a perfect
@@ -124,6 +126,10 @@ export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions
   if (runWithMembership !== run && contentionRandom.chance(CONTENDED_SHARE)) {
     return withContendedViewChanges(runWithMembership, contentionRandom);
   }
+  const queueRandom = new Random([seed, STANDING_QUEUE_STREAM]);
+  if (runWithMembership !== run && queueRandom.chance(STANDING_QUEUE_SHARE)) {
+    return withStandingQueue(runWithMembership, queueRandom);
+  }
   return {
     ...runWithMembership,
     ...drawCapacity(runWithMembership, new Random([seed, CAPACITY_STREAM])),
@@ -135,11 +141,14 @@ export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions
 function drawBacklog(run: OrderSimulationOptions, random: Random): Partial<OrderSimulationOptions> {
   if (run.sharedBufferBytes === undefined || !random.chance(BACKLOG_SHARE)) return {};
   const messages = Math.max(run.messages, Math.ceil(200 / run.processes ** 2));
+  const connectionFates = drawFates(random);
+  // Only a large packet can run into a black hole.
+  const minPayloadBytes = connectionFates.includes("black-hole") ? SEGMENT_BYTES : 0;
   return {
-    connectionFates: drawFates(random),
+    connectionFates,
     sharedBufferBytes: 32 << random.below(4),
     messages,
-    payloadBytes: Math.min(run.payloadBytes, run.maxDatagramBytes),
+    payloadBytes: Math.min(Math.max(run.payloadBytes, minPayloadBytes), run.maxDatagramBytes),
     intervalMaxMs: random.chance(0.7) ? 0 : spreadIntervalMs(messages, run.faultPeriodMs),
   };
 }
@@ -147,21 +156,37 @@ function drawBacklog(run: OrderSimulationOptions, random: Random): Partial<Order
 /** A link's queue holds at least two full packets. */
 const MIN_QUEUE_BYTES = 3000;
 
+const MAX_QUEUE_MS: Millis = 5000;
+
+/** Among the runs with dynamic membership, the share with a standing queue. */
+const STANDING_QUEUE_SHARE = 0.06;
+
+/** Returns the run with a queue that never drains, and with faults that outlast its growth. */
+function withStandingQueue(run: OrderSimulationOptions, random: Random): OrderSimulationOptions {
+  const standingQueueMs = Math.round(random.between(500, MAX_QUEUE_MS));
+  const faultPeriodMs = Math.max(run.faultPeriodMs, 2 * standingQueueMs / STANDING_QUEUE_GROWTH);
+  return {
+    ...run,
+    standingQueueMs,
+    faultPeriodMs,
+    intervalMaxMs: spreadIntervalMs(run.messages, faultPeriodMs),
+  };
+}
+
 /** Draws a limited rate for some runs, and an MTU, which turns on FEC. */
 function drawCapacity(run: OrderSimulationOptions, random: Random): Partial<LinkCapacity> {
-  // Choose a rate at which the whole load takes up to a few seconds. The queue and the delay must
-  // stay well below the failure timeout, or else processes would keep suspecting each other.
-  const maxQueueMs = (run.failureTimeoutMs ?? 1000) / 5;
-  const minKbitPerSecond = Math.max(200, 8 * MIN_QUEUE_BYTES / maxQueueMs);
+  // Choose a rate at which the whole load takes up to a few seconds. The queue may outlast the
+  // failure timeout.
   const transferKbit = 8 * run.messages * (run.payloadBytes + 200) / 1000;
-  const transferSeconds = random.between(0.1, 3);
-  const kbitPerSecond = Math.ceil(Math.max(minKbitPerSecond, transferKbit / transferSeconds));
-  const queueMs = random.between(10, maxQueueMs);
+  const kbitPerSecond = Math.max(200, Math.ceil(transferKbit / random.between(0.1, 3)));
+  const shortQueueMs = (run.failureTimeoutMs ?? 1000) / 5;
+  const queueMs = random.between(10, random.chance(0.3) ? MAX_QUEUE_MS : shortQueueMs);
   return {
-    ...(random.chance(0.25) && run.faults.delayMeanMs <= maxQueueMs / 2
+    ...(random.chance(0.3)
       ? {
         bytesPerSecond: 125 * kbitPerSecond,
         queueBytes: MIN_QUEUE_BYTES + Math.round(kbitPerSecond / 8 * queueMs),
+        ...(random.chance(0.25) ? { isPoliced: true } : {}),
       }
       : {}),
     ...(random.chance(0.25) ? drawMtu(run, random) : {}),

@@ -6,6 +6,7 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
+import { zeroFaultCounts } from "../../simulation/simulator/faults.ts";
 import {
   type CopyOutcome,
   ReorderDetector,
@@ -41,6 +42,8 @@ export interface TrafficWorld {
 export class OrderTraffic {
   readonly #world: TrafficWorld;
   readonly #reorderDetector: ReorderDetector;
+  /** Keeps the faults of TCP's packets out of the reported counts, which are about datagrams. */
+  readonly #tcpCounts = zeroFaultCounts();
 
   /** The total bytes sent. */
   sentBytes = 0;
@@ -130,7 +133,15 @@ export class OrderTraffic {
     if (from.isSilentCrash || to.isSilentCrash) return;
     const { network, time, faultFreeTracker } = this.#world;
     const scheduleArrival = (at: Micros) => time.atMicros(at, arrive);
-    const outcome = network.transmit(from.slot, to.slot, time.now, scheduleArrival, 0, bytes);
+    const outcome = network.transmit(
+      from.slot,
+      to.slot,
+      time.now,
+      scheduleArrival,
+      0,
+      bytes,
+      this.#tcpCounts,
+    );
     if (outcome === "lost" || outcome === "cut") faultFreeTracker.recordInstantFault(time.now);
   }
 

@@ -16,6 +16,7 @@ import {
 /** The PRNG streams for drawing options; distinct from those that the run uses. */
 const OPTIONS_STREAM = 4;
 const CUT_STREAM = 5;
+const POLICER_STREAM = 6;
 
 /** The maximum traffic of a run, so that simulating it takes only a second or two. */
 const MAX_RUN_BYTES = 150_000_000;
@@ -44,6 +45,10 @@ export function drawPath(seed: number, order: Order): PathOptions {
     cutMs: chance(0.25) ? 10_000 : 0,
     isCutOneWay: new Random([seed, CUT_STREAM]).chance(0.5),
   };
+  const policerRandom = new Random([seed, POLICER_STREAM]);
+  if (crossTraffic === "nothing" && policerRandom.chance(0.25)) {
+    return withPolicer(run, policerRandom);
+  }
   // Sometimes make the receiver the bottleneck: 1.2 to 5 times slower than the path.
   if (crossTraffic === "nothing" && chance(0.2)) {
     const packetMs = run.maxDatagramBytes / bytesPerSecond * 1000;
@@ -53,6 +58,17 @@ export function drawPath(seed: number, order: Order): PathOptions {
     bandwidthDelayBytes(run) * 2 ** random.below(4) * random.between(0.5, 1),
   );
   return chance(0.5) ? run : { ...run, queueBytes: Math.max(20 * run.mtuBytes, queueBytes) };
+}
+
+/** Returns the path with a policer in place of its queue. Half of such paths are on a LAN. */
+function withPolicer(run: PathOptions, random: Random): PathOptions {
+  const burstBytes = Math.round(run.bytesPerSecond * random.between(0.01, 1));
+  return {
+    ...run,
+    ...(random.chance(0.5) ? { delayMs: 0.1, jitterMs: 0 } : {}),
+    isPoliced: true,
+    queueBytes: Math.max(10 * run.mtuBytes, burstBytes),
+  };
 }
 
 function roundToPositive(value: number): number {

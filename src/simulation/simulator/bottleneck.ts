@@ -50,7 +50,8 @@ export class LinkQueues {
     const queuedBytes = waitMicros === 0 ? 0 : waitMicros * bytesPerSecond / 1e6;
     if (queuedBytes > 0 && queuedBytes + bytes > queueBytes) return null;
     const departureAt = this.#busyUntil[link] = now + waitMicros + bytes * 1e6 / bytesPerSecond;
-    return isPoliced ? now : Math.ceil(departureAt);
+    // Behind a policer, the wire itself is fast.
+    return isPoliced ? now + 1 : Math.ceil(departureAt);
   }
 
   /** Returns the current queueing delay. */

@@ -110,6 +110,7 @@ export class SimulatedNetwork {
    *
    * @param targetedLossRate An additional loss probability from a targeted fault.
    * @param bytes The size including all headers, if capacity is limited.
+   * @param counts Where to count the faults, if the packet isn't a datagram.
    */
   transmit(
     from: ProcessId,
@@ -118,9 +119,10 @@ export class SimulatedNetwork {
     arrive: (at: Micros, isDuplicate: boolean) => void,
     targetedLossRate = 0,
     bytes = 0,
+    counts = this.#options.counts,
   ): TransmitOutcome {
     const link = linkKey(from, to);
-    const { faults, counts } = this.#options;
+    const { faults } = this.#options;
     const topologyLink = this.#findTopologyLink(from, to);
     const isDropped = this.#plannedFaults.shouldDrop(from, to, now);
     if (this.#attacker?.intercept(from, to, now / 1000)) counts.forged++;
@@ -148,7 +150,7 @@ export class SimulatedNetwork {
     const departure = serializedAt + Math.round(1000 * this.#standingQueueMs(to, now));
     const extraDelay = 1000 * this.#plannedFaults.extraDelayMs(from, to, now);
     // The delay is drawn even for a dropped datagram, so that later datagrams keep their draws.
-    const arrival = this.#drawArrivalTime(link, topologyLink, departure) + extraDelay;
+    const arrival = this.#drawArrivalTime(link, topologyLink, departure, counts) + extraDelay;
     if (isDropped) {
       counts.lost++;
       return "lost";
@@ -157,7 +159,7 @@ export class SimulatedNetwork {
     arrive(arrival, false);
     if (!this.#drawFault(faults.duplicateRate, topologyLink?.duplicateRate)) return "passed";
     counts.duplicated++;
-    arrive(this.#drawArrivalTime(link, topologyLink, departure) + extraDelay, true);
+    arrive(this.#drawArrivalTime(link, topologyLink, departure, counts) + extraDelay, true);
     return "doubled";
   }
 
@@ -245,10 +247,15 @@ export class SimulatedNetwork {
     return this.#links.get(link) ?? this.#links.getOrInsert(link, links(from, to));
   }
 
-  #drawArrivalTime(link: number, topologyLink: SimulatedLink | undefined, now: Micros): Micros {
+  #drawArrivalTime(
+    link: number,
+    topologyLink: SimulatedLink | undefined,
+    now: Micros,
+    counts: FaultCounts,
+  ): Micros {
     const delayMs = this.#drawDelayMs(topologyLink);
     const cloggedUntil = this.#cloggedUntil.get(link) ?? 0;
-    if (cloggedUntil > now) this.#options.counts.clogged++;
+    if (cloggedUntil > now) counts.clogged++;
     return Math.max(now, cloggedUntil) + Math.max(1, Math.round(delayMs * 1000));
   }
 

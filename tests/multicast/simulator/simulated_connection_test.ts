@@ -15,14 +15,18 @@ import { CALM, findViolations } from "./runs.ts";
 const SENT = Array.from({ length: 20 }, (_, i) => i);
 
 /** Sends `SENT` at 100 ms, over a path whose delay shrinks meanwhile. */
-function sendThrough(fate: ConnectionFate, cutUntilMs = 0) {
+function sendThrough(fate: ConnectionFate, cutUntilMs = 0, datagramBytes = 1) {
   const time = new VirtualTime();
   const received: number[] = [];
   let delayMs = 20;
   let lastArrivalMs = 0;
+  const send = (_bytes, arrive) => {
+    if (time.nowMs < 500 || time.nowMs >= cutUntilMs) time.after(delayMs, arrive);
+  };
   const connection = new SimulatedConnection(time, new Random([1]), [fate], {
     delayMs: () => delayMs,
-    isCut: () => time.nowMs > 100 && time.nowMs < cutUntilMs,
+    send,
+    sendAck: send,
     runAtReceiver: (action) => {
       action();
       return true;
@@ -33,21 +37,23 @@ function sendThrough(fate: ConnectionFate, cutUntilMs = 0) {
       lastArrivalMs = time.nowMs;
     },
   });
-  time.at(100, () => {
+  time.at(500, () => {
     for (const i of SENT) {
-      connection.send(frameBody(Uint8Array.of(i)));
+      connection.send(frameBody(new Uint8Array(datagramBytes).fill(i)));
       delayMs--;
     }
   });
-  while (time.step());
+  while (time.nowMs < 60_000 && time.step());
   return { state: connection.state, received, lastArrivalMs };
 }
 
 Deno.test("an open connection delivers everything in order, even through a partition", () => {
-  assert.deepEqual(sendThrough("healthy"), { state: "open", received: SENT, lastArrivalMs: 120 });
-  for (const { received, lastArrivalMs } of [sendThrough("healthy", 500), sendThrough("slow")]) {
+  const { state, received, lastArrivalMs } = sendThrough("healthy");
+  assert.deepEqual({ state, received }, { state: "open", received: SENT });
+  assert.ok(lastArrivalMs <= 520, `${lastArrivalMs}`);
+  for (const { received, lastArrivalMs } of [sendThrough("healthy", 900), sendThrough("slow")]) {
     assert.deepEqual(received, SENT);
-    assert.ok(lastArrivalMs > 500, `${lastArrivalMs}`);
+    assert.ok(lastArrivalMs > 900, `${lastArrivalMs}`);
   }
 });
 
@@ -59,6 +65,32 @@ Deno.test("a connection that fails delivers a prefix, and only a stalled one sta
   }
 });
 
+Deno.test("a black hole passes small packets, and stalls a connection with a full one", () => {
+  assert.deepEqual(sendThrough("black-hole").received, SENT);
+  assert.deepEqual(sendThrough("healthy", 0, 2000).received, SENT);
+  const { state, received } = sendThrough("black-hole", 0, 2000);
+  assert.deepEqual({ state, received }, { state: "open", received: [] });
+});
+
+Deno.test("a connection is no faster than its link, with a queue or a policer", () => {
+  for (const isPoliced of [false, true]) {
+    const { hits } = CARRIER_COVERAGE.tcpChosen;
+    const result = simulateOrder({
+      ...CALM,
+      processes: 2,
+      messages: 500,
+      payloadBytes: 1000,
+      intervalMaxMs: 0,
+      bytesPerSecond: 200_000,
+      isPoliced,
+      connectionFates: ["healthy"],
+    });
+    assert.deepEqual(findViolations("lamport", result), []);
+    assert.ok(CARRIER_COVERAGE.tcpChosen.hits > hits);
+    assert.ok(result.virtualMs > 2200, `${result.virtualMs} ms`);
+  }
+});
+
 const REACHED_POINTS = {
   healthy: ["tcpChosen"],
   refused: ["tcpFailed"],
@@ -66,6 +98,7 @@ const REACHED_POINTS = {
   slow: ["tcpTooSlow", "rewound"],
   stalled: ["tcpTooSlow", "rewound"],
   reset: ["tcpFailed", "rewound"],
+  "black-hole": ["tcpTooSlow", "rewound"],
 } as const;
 
 for (const fate of Object.keys(REACHED_POINTS) as ConnectionFate[]) {
@@ -76,9 +109,10 @@ for (const fate of Object.keys(REACHED_POINTS) as ConnectionFate[]) {
       const result = simulateOrder({
         ...CALM,
         seed,
-        messages: 100,
+        messages: 300,
         intervalMaxMs: 0,
-        sharedBufferBytes: 256,
+        payloadBytes: 1300,
+        sharedBufferBytes: 16_384,
         failureTimeoutMs: 200,
         faults: { ...NO_FAULTS, delayMinMs: 15, delayMeanMs: 15 },
         connectionFates: [fate],
