@@ -11,9 +11,13 @@
 // The entry point without eval and without the native addon, which a single executable can't carry.
 // @ts-types="msgpackr"
 import { Packr, RESET_BUFFER_MODE } from "msgpackr/index-no-eval";
+import { concatChunks } from "../base/bytes.ts";
 
 /** How deeply arrays and maps may be nested by default. mpcomm's messages need a depth of 4. */
 const MAX_DEPTH = 16;
+
+/** msgpackr (2.1.3) drops one leading byte order mark from a string that is longer than this. */
+const MAX_VERBATIM_STRING_BYTES = 64;
 
 const Kind = { Refused: 0, Scalar: 1, String: 2, Array: 3, Map: 4 } as const;
 
@@ -73,7 +77,7 @@ function encode(value: unknown, maxDepth: number, bufferMode: number): Uint8Arra
   try {
     const { buffer, byteOffset, byteLength } = packr.encode(value, bufferMode);
     const bytes = new Uint8Array(buffer, byteOffset, byteLength);
-    assertSupportedValue(bytes, maxDepth);
+    scanValue(bytes, maxDepth);
     return bytes;
   } catch (error) {
     throw new TypeError(`The value can't be encoded: ${(error as Error).message}`);
@@ -81,18 +85,36 @@ function encode(value: unknown, maxDepth: number, bufferMode: number): Uint8Arra
 }
 
 /**
- * Decodes one value that fills `bytes` exactly. Decoded binaries are views on `bytes`.
+ * Decodes one value that fills `bytes` exactly. Decoded binaries may be views on `bytes`.
  *
  * A map's key `__proto__` is read as `__proto_`, so no message can change a prototype.
  *
  * @throws {SyntaxError} unless the bytes are exactly one value of the supported types.
  */
 export function decodeValue(bytes: Uint8Array, maxDepth = MAX_DEPTH): unknown {
-  assertSupportedValue(bytes, maxDepth);
-  return packr.decode(bytes);
+  const bomStrings = scanValue(bytes, maxDepth);
+  return packr.decode(bomStrings === null ? bytes : doubleBoms(bytes, bomStrings));
 }
 
-function assertSupportedValue(bytes: Uint8Array, maxDepth: number): void {
+/** The offset of a string's header, and the size of its content in bytes. */
+type StringSpan = readonly [offset: number, size: number];
+
+/** Returns a copy in which these strings have an extra byte order mark, for msgpackr to drop. */
+function doubleBoms(bytes: Uint8Array, strings: readonly StringSpan[]): Uint8Array {
+  const chunks: Uint8Array[] = [];
+  let start = 0;
+  for (const [offset, size] of strings) {
+    const head = Uint8Array.of(0xdb, 0, 0, 0, 0, 0xef, 0xbb, 0xbf); // str 32, its size, the mark
+    new DataView(head.buffer).setUint32(1, size + 3);
+    chunks.push(bytes.subarray(start, offset), head);
+    start = offset + 1 + SIZE_FIELD_BYTES[bytes[offset]!]!;
+  }
+  return concatChunks([...chunks, bytes.subarray(start)]);
+}
+
+/** Rejects unsupported values. Returns the strings that would lose a byte order mark, if any. */
+function scanValue(bytes: Uint8Array, maxDepth: number): StringSpan[] | null {
+  let bomStrings: StringSpan[] | null = null;
   const { length } = bytes;
   // The number of values left in the innermost array or map. In a map, keys count too, so the next
   // value is a key when `remaining` is even.
@@ -118,6 +140,9 @@ function assertSupportedValue(bytes: Uint8Array, maxDepth: number): void {
     if (isMap && remaining % 2 === 0 && kind !== Kind.String) {
       throw new SyntaxError(`Byte ${offset}: a map's key must be a string`);
     }
+    if (size > MAX_VERBATIM_STRING_BYTES && kind === Kind.String && hasBom(bytes, end - size)) {
+      (bomStrings ??= []).push([offset, size]);
+    }
     remaining--;
     if (isContainer) {
       const valueCount = kind === Kind.Map ? 2 * size : size;
@@ -139,6 +164,11 @@ function assertSupportedValue(bytes: Uint8Array, maxDepth: number): void {
   if (offset < length) {
     throw new SyntaxError(`Byte ${offset}: unexpected trailing bytes (${length} bytes in total)`);
   }
+  return bomStrings;
+}
+
+function hasBom(bytes: Uint8Array, at: number): boolean {
+  return bytes[at] === 0xef && bytes[at + 1] === 0xbb && bytes[at + 2] === 0xbf;
 }
 
 function truncatedError(length: number): SyntaxError {

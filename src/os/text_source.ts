@@ -6,6 +6,7 @@
  * marks.
  */
 
+import { concatChunks } from "../base/bytes.ts";
 import { peek } from "../history/peek.ts";
 
 type Encoding = "utf-8" | "utf-16le" | "utf-16be";
@@ -113,14 +114,4 @@ async function* gunzipIfNeeded(source: AsyncIterable<Uint8Array>): AsyncGenerato
 
 function startsWith(bytes: Uint8Array, prefix: readonly number[]): boolean {
   return prefix.every((byte, i) => bytes[i] === byte);
-}
-
-function concatChunks(chunks: readonly Uint8Array[]): Uint8Array {
-  const joined = new Uint8Array(chunks.reduce((length, chunk) => length + chunk.length, 0));
-  let offset = 0;
-  for (const chunk of chunks) {
-    joined.set(chunk, offset);
-    offset += chunk.length;
-  }
-  return joined;
 }

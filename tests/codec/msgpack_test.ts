@@ -211,3 +211,15 @@ Deno.test("msgpackr runs without its native addon", async () => {
   const { isNativeAccelerationEnabled } = await import("msgpackr/index-no-eval");
   assert.equal(isNativeAccelerationEnabled, false);
 });
+
+Deno.test("strings and keys of any length keep their leading byte order marks", () => {
+  for (const length of [...new Array(300).keys(), 65_532, 65_533]) {
+    for (const start of ["\ufeff", "\ufeff\ufeff", "\ufefe"]) {
+      const text = start + "x".repeat(length);
+      const binary = new TextEncoder().encode(text);
+      for (const value of [text, { [text]: [text, binary, 7], [text.slice(1)]: text }]) {
+        assert.deepEqual(decodeValue(encodeValue(value).slice()), value);
+      }
+    }
+  }
+});

@@ -44,9 +44,8 @@ export function encodeMulticast(message: string | Uint8Array, id: string): strin
 export function openEnvelope(
   message: Message,
 ): { readonly message: Message; readonly key: RequestKey | null } {
-  // The header is ASCII, so it has the same length in the text and in the bytes. Decoding drops a
-  // byte order mark, so the first byte must be checked as well.
-  const header = message.bytes[0] === 0 ? CALL_HEADER.exec(message.text) : null;
+  // The header is ASCII, so it has the same length in the text and in the bytes.
+  const header = CALL_HEADER.exec(message.text);
   if (header === null) return { message, key: null };
   const text = message.text.slice(header[0].length);
   const bytes = message.bytes.slice(header[0].length);

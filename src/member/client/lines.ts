@@ -47,7 +47,7 @@ export function toMessage(
     sender,
     seq,
     self,
-    text: text ?? new TextDecoder().decode(bytes),
+    text: text ?? new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes),
     bytes,
   };
   return position === undefined ? message : { ...message, position };

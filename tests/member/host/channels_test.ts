@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { encodeFrame, frameBody, splitFrames } from "../../../src/codec/framing.ts";
 import { decodeValue, encodeValue } from "../../../src/codec/msgpack.ts";
+import { openEnvelope } from "../../../src/member/client/envelope.ts";
+import { toMessage } from "../../../src/member/client/lines.ts";
 import type { RequestHandler } from "../../../src/member/host/channel.ts";
 import { JsonChannel } from "../../../src/member/host/json_channel.ts";
 import { MsgpackChannel } from "../../../src/member/host/msgpack_channel.ts";
@@ -15,7 +17,10 @@ class TestRequests implements RequestHandler {
   readonly refused: string[] = [];
   /** What that was meant to be. */
   readonly meant: (string | undefined)[] = [];
-  multicast(): void {}
+  readonly messages: Uint8Array[] = [];
+  multicast(_isText: boolean, content: Uint8Array): void {
+    this.messages.push(content);
+  }
   read(): void {}
   leave(): void {}
   applied(): void {}
@@ -83,6 +88,23 @@ Deno.test("the intent of a malformed line is guessed from its prefix", () => {
   channel.receive(encoder.encode(lines.map((line) => `${line}\n`).join("")));
   assert.deepEqual(requests.meant, ["snapshot", "message", undefined, undefined]);
   assert.match(requests.refused[0]!, /^line 1: .*NaN/);
+});
+
+Deno.test("a long text in msgpack keeps a leading byte order mark, also in a snapshot", () => {
+  const text = `\ufeff${"x".repeat(100)}`;
+  const requests = new TestRequests();
+  const channel = new MsgpackChannel(requests);
+  channel.receive(encodeFrame({ multicast: text }));
+  channel.receive(encodeFrame({ snapshot: { [text]: text } }));
+  assert.deepEqual(requests.messages, [encoder.encode(text)]);
+  assert.deepEqual(JSON.parse(decoder.decode(requests.snapshots[0]!.content)), { [text]: text });
+});
+
+Deno.test("the module keeps a leading byte order mark in the text of a binary message", () => {
+  const channel = new JsonChannel(new TestRequests());
+  channel.deliver("a", 1, false, encoder.encode("\ufeffhello"), false);
+  const { message } = openEnvelope(toMessage(JSON.parse(decoder.decode(channel.takeOutput()))));
+  assert.equal(message.text, "\ufeffhello");
 });
 
 Deno.test("a text keeps a leading byte order mark", () => {
