@@ -2,9 +2,9 @@
 
 import { object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
+import { map, multiple, optional, withDefault } from "@optique/core/modifiers";
 import type { Parser, ParserContext } from "@optique/core/parser";
-import { argument, option } from "@optique/core/primitives";
+import { argument, type ArgumentOptions, option } from "@optique/core/primitives";
 import type { OptionName, Usage, UsageTerm } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
 import { quote } from "./quote.ts";
@@ -68,6 +68,28 @@ export function defaulted<T>(
 /** Declares an optional positional argument. */
 export function maybeArgument<T>(value: ValueParser<"sync", T>, description: string) {
   return optional(argument(value, { description: [text(description)] }));
+}
+
+/**
+ * Declares the remaining positional arguments. Optique's `multiple` takes time quadratic in the
+ * number of its items, so one item holds all words up to the next option, or all words after `--`.
+ */
+export function restArguments<T>(value: ValueParser<"sync", T>, options: ArgumentOptions) {
+  const item = argument<"sync", unknown>(value, options);
+  const parseFirstWord = item.parse.bind(item);
+  item.parse = (context) => {
+    const result = parseFirstWord(context);
+    if (!result.success) return result;
+    const { buffer, optionsTerminated } = result.next;
+    const end = optionsTerminated ? -1 : buffer.findIndex((word) => word.startsWith("-"));
+    const words = end < 0 ? buffer : buffer.slice(0, end);
+    const parsed = [result.next.state!, ...words.map((word) => value.parse(word))];
+    const values = parsed.filter((each) => each.success).map((each) => each.value);
+    const state = parsed.find((each) => !each.success) ?? { success: true as const, value: values };
+    // `consumed` omits the words, since Optique spreads it into a call, which overflows the stack.
+    return { ...result, next: { ...result.next, buffer: buffer.slice(words.length), state } };
+  };
+  return map(multiple(item), (items) => items.flat() as readonly T[]);
 }
 
 /** The output options that every command has. */

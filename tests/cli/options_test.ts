@@ -1,9 +1,19 @@
 import assert from "node:assert/strict";
 import { merge, object } from "@optique/core/constructs";
 import { getDocPage, suggest } from "@optique/core/parser";
-import { defaulted, maybe, outputOptions, renamed, toggle } from "../../src/cli/options.ts";
+import { COMMANDS } from "../../main.ts";
+import {
+  defaulted,
+  maybe,
+  outputOptions,
+  renamed,
+  restArguments,
+  toggle,
+} from "../../src/cli/options.ts";
 import { parseOptions } from "../../src/cli/parse_options.ts";
+import { name } from "../../src/cli/values/keywords.ts";
 import { anyText } from "../../src/cli/values/value_parser.ts";
+import { ioTest } from "../permissions.ts";
 
 const parser = merge(
   object({
@@ -46,4 +56,55 @@ Deno.test("help, completions and suggestions show only the standard name", () =>
   }
   assert.throws(() => parse("--timeot"), /did you mean "--timeout"/);
   assert.throws(() => parse("--patienc"), { message: 'unknown option "--patienc"' });
+});
+
+Deno.test("the remaining arguments may surround options and --, and each one is checked", () => {
+  const command = {
+    usage: [],
+    description: [],
+    examples: {},
+    parser: merge(object({ names: restArguments(name(), {}) }), parser),
+    run: () => Promise.resolve(0),
+  };
+  const namesIn = (line: string) => parseOptions(command, line.split(" ")).names.join(" ");
+  assert.equal(namesIn("--json --"), "");
+  assert.equal(namesIn("a b --label x c -- d e"), "a b c d e");
+  assert.throws(() => namesIn("a -- b --json"), /NAME: .*"--json"/);
+  assert.equal(namesIn("--label -- a b --json"), "a b");
+  assert.throws(() => namesIn("-- a b c? d?"), /NAME: .*"c\?"/);
+});
+
+ioTest("the parser takes no more steps for many words after -- than for a few", async () => {
+  const starts = {
+    "tokenring": ["a", "lock"],
+    "test": ["echo"],
+    "test sockets": [],
+    "judge": [],
+    "member remove": ["--machines", "machines.txt"],
+    "completion": ["bash", "next"],
+  };
+  for (const [commandName, start] of Object.entries(starts)) {
+    const { command } = await COMMANDS[commandName]!.load();
+    const countSteps = (length: number) => {
+      let steps = 0;
+      /** Each step of the parser slices the remaining words. */
+      class Words extends Array<string> {
+        override slice(start?: number, end?: number) {
+          steps++;
+          return super.slice(start, end);
+        }
+      }
+      const parser: typeof command.parser = {
+        ...command.parser,
+        parse: (context) =>
+          command.parser.parse({ ...context, buffer: Words.from(context.buffer) }),
+      };
+      const words = Array.from({ length }, (_, i) => `w${i}`);
+      const options = parseOptions({ ...command, parser }, [...start, "--", ...words]);
+      assert.ok(JSON.stringify(options).includes(JSON.stringify(words).slice(1)), commandName);
+      return steps;
+    };
+    assert.equal(countSteps(100), countSteps(3), commandName);
+    if (commandName === "tokenring") assert.equal(countSteps(150_000), countSteps(3));
+  }
 });

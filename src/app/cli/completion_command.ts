@@ -2,13 +2,12 @@
 
 import { bash, fish, type ShellCompletion, zsh } from "@optique/core/completion";
 import { merge, object, or } from "@optique/core/constructs";
-import { multiple } from "@optique/core/modifiers";
 import { type InferValue, type Parser, suggest, type Suggestion } from "@optique/core/parser";
 import { argument, command as subcommand, option } from "@optique/core/primitives";
 import { text } from "@optique/core/message";
 import type { Command, CommandEntry, CommandTable } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { outputOptions } from "../../cli/options.ts";
+import { outputOptions, restArguments } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
 import { anyText, valueParser } from "../../cli/values/value_parser.ts";
 import { TOPICS } from "./topics.ts";
@@ -43,9 +42,7 @@ const parser = merge(
         errors: { endOfInput: [text("SHELL is missing: bash, zsh or fish")] },
       },
     ),
-    words: multiple(
-      argument(anyText("WORD"), { hidden: true }),
-    ),
+    words: restArguments(anyText("WORD"), { hidden: true }),
   }),
   outputOptions,
 );

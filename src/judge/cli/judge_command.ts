@@ -2,10 +2,10 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
-import { multiple, optional } from "@optique/core/modifiers";
-import { argument, option } from "@optique/core/primitives";
+import { optional } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
 import type { Command } from "../../cli/command.ts";
-import { outputOptions } from "../../cli/options.ts";
+import { outputOptions, restArguments } from "../../cli/options.ts";
 import { parseKeyword, word } from "../../cli/values/keywords.ts";
 import { completePath, file, parsePath } from "../../cli/values/path.ts";
 import { valueParser } from "../../cli/values/value_parser.ts";
@@ -54,11 +54,11 @@ const isolationLevel = valueParser({
 
 const parser = merge(
   object("Arguments", {
-    files: multiple(argument(fileOrStdin, {
+    files: restArguments(fileOrStdin, {
       description: [
         text("A history, optionally gzipped, or a folder with history.edn; - is stdin"),
       ],
-    })),
+    }),
   }),
   object("Options", {
     model: optional(

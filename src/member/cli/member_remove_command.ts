@@ -2,11 +2,9 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
-import { multiple } from "@optique/core/modifiers";
-import { argument } from "@optique/core/primitives";
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { outputOptions, toggle } from "../../cli/options.ts";
+import { outputOptions, restArguments, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { name } from "../../cli/values/keywords.ts";
 import { groupSelectionOptions, timeoutOption } from "./operator_options.ts";
@@ -14,7 +12,7 @@ import type { MemberRemoveOptions } from "./run_member_remove.ts";
 
 const parser = merge(
   object("Arguments", {
-    names: multiple(argument(name(), { description: [text("The members to remove")] })),
+    names: restArguments(name(), { description: [text("The members to remove")] }),
   }),
   groupSelectionOptions,
   object("Options", {

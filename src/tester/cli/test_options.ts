@@ -9,7 +9,6 @@ import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import { multiple } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
-import { argument } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
 import { UsageError } from "../../cli/exit_codes.ts";
@@ -19,6 +18,7 @@ import {
   maybeArgument,
   outputOptions,
   renamed,
+  restArguments,
   toggle,
   valueOption,
 } from "../../cli/options.ts";
@@ -375,9 +375,9 @@ export const runOptions = object("Runs", {
   ),
 });
 
-export const commandArgument = multiple(
-  argument(anyText("COMMAND"), { description: [text("The program and its arguments")] }),
-);
+export const commandArgument = restArguments(anyText("COMMAND"), {
+  description: [text("The program and its arguments")],
+});
 
 /** Options that `test` and `test sockets` describe in the same words. */
 export const SHARED_OPTIONS = {

@@ -2,12 +2,17 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
-import { multiple } from "@optique/core/modifiers";
 import type { NonEmptyString } from "@optique/core/nonempty";
 import type { InferValue } from "@optique/core/parser";
-import { argument } from "@optique/core/primitives";
 import { machinesOption } from "../../cli/node_options.ts";
-import { defaulted, maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
+import {
+  defaulted,
+  maybe,
+  maybeArgument,
+  outputOptions,
+  restArguments,
+  toggle,
+} from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
 import { udpOptions } from "../../cli/udp_option.ts";
@@ -43,11 +48,9 @@ export const parser = merge(
       "start, lock, unlock or status, sent to the node that runs on this machine; lock -- " +
         "COMMAND runs a program under the lock",
     ),
-    otherWords: multiple(
-      argument(anyText("COMMAND"), {
-        description: [text("With lock: the command and its arguments")],
-      }),
-    ),
+    otherWords: restArguments(anyText("COMMAND"), {
+      description: [text("With lock: the command and its arguments")],
+    }),
   }),
   object("Options", {
     machines: machinesOption(),
