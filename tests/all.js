@@ -162,6 +162,7 @@ import "./coordinator/host/delivery_connections_test.ts";
 import "./coordinator/host/incoming_connections_test.ts";
 import "./coordinator/host/repair/file_repair_test.ts";
 import "./coordinator/host/replication/jet_stream_test.ts";
+import "./coordinator/host/replication/nats_connection_test.ts";
 import "./coordinator/host/replication/nats_permissions_test.ts";
 import "./coordinator/host/replication/stream_config_test.ts";
 import "./coordinator/host/sqlite/row_checksum_test.ts";

@@ -11,6 +11,7 @@ import {
   type ConnectionOptions,
   errors,
   type NatsConnection,
+  type NatsConnectionImpl,
 } from "@nats-io/transport-node";
 import { type Address, formatAddress } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
@@ -105,12 +106,21 @@ export class NatsLink {
 
   async #watchStatus(): Promise<void> {
     for await (const { type } of this.connection.status()) {
+      if (type === "staleConnection" || type === "forceReconnect") this.#closeSocket();
       if (type !== "disconnect" && type !== "reconnect") continue;
       this.#isConnected = type === "reconnect";
       this.#statusChangeCount++;
       if (this.#isConnected) void this.#checkServer();
       else if (!this.#isDiagnosing) void this.#diagnoseUntilConnected();
     }
+  }
+
+  /**
+   * Before the library (3.4.0) leaves a server, it waits until all unsent bytes are written, which a
+   * dead server never allows. Closing its internal transport discards them and starts the failover.
+   */
+  #closeSocket(): void {
+    void (this.connection as NatsConnectionImpl).protocol.transport.close();
   }
 
   /**
