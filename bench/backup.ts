@@ -109,7 +109,7 @@ async function measure(kind: string): Promise<string[][]> {
   const folder = await Deno.makeTempDir({ prefix: "backup_" });
   running.defer(() => Deno.remove(folder, { recursive: true }));
   const cluster = kind === "nats"
-    ? running.use(await NatsCluster.start({ size: 1 }, folder))
+    ? running.use(await NatsCluster.start({ size: 1, env: {} }, folder))
     : null;
   const words = cluster?.words() ?? ["--store", `${folder}/messages.db`];
   const { coordinator, port } = await startCoordinator(folder, executable, words);

@@ -41,6 +41,7 @@ monitors=$(three $((base + 4)))
 routes=$(three $((base + 8)) nats://)
 coordinators=$(three $((base + 12)))
 
+export GOMAXPROCS=1 # Avoids a race at the start of NATS 2.10.23 to 2.10.29.
 config=nats.conf
 nats-server -t -c $config >/dev/null 2>&1 || config=/dev/null # Before 2.10, it can't sync.
 for i in 1 2 3; do

@@ -17,6 +17,12 @@ export const OLD_SERVER = await findServer(["/usr/sbin/nats-server"])
 /** Whether the first one knows `sync_interval`. */
 export const CAN_SYNC = NATS_SERVER !== null && !/^2\.\d\./.test(NATS_SERVER.version);
 
+/**
+ * NATS 2.10.23 to 2.10.29 has a race at every start that can leave a server mute in Raft. One thread
+ * avoids it.
+ */
+export const NATS_ENV: Record<string, string> = { GOMAXPROCS: "1" };
+
 /** A restarted server that hasn't caught up after this long is stuck. */
 const CATCH_UP_TIMEOUT_MS = 120_000;
 
@@ -32,6 +38,12 @@ export interface ClusterOptions {
   readonly syncs?: boolean;
   /** Another `nats-server`. */
   readonly command?: string;
+  /**
+   * More environment variables. Benchmarks pass none, so that the servers use all cores.
+   *
+   * @default {NATS_ENV}
+   */
+  readonly env?: Record<string, string>;
   /** More lines of configuration. */
   readonly more?: string;
   /** More settings of JetStream. */
@@ -42,9 +54,13 @@ export interface ClusterOptions {
 export class ServerProcess extends Program {
   readonly pid: number;
 
-  constructor(config: string, command = NATS_SERVER!.command) {
+  constructor(config: string, command = NATS_SERVER!.command, env = NATS_ENV) {
     const child = new Deno.Command(command, {
-      ...{ args: ["-c", config], stdin: "piped", stdout: "piped", stderr: "piped" },
+      args: ["-c", config],
+      env,
+      stdin: "piped",
+      stdout: "piped",
+      stderr: "piped",
     }).spawn();
     super(`nats-server -c ${config}`, child, "SIGKILL");
     this.pid = child.pid;
@@ -118,7 +134,7 @@ export class NatsCluster implements AsyncDisposable {
   /** Starts a server that doesn't run, with what it had stored. Resolves when it takes connections. */
   async startServer(
     i: number,
-    { syncs = CAN_SYNC, more = "", jetStream = "", command }: ClusterOptions = {},
+    { syncs = CAN_SYNC, more = "", jetStream = "", command, env }: ClusterOptions = {},
   ): Promise<void> {
     const routes = this.#routes.map((route) => `"nats://${formatAddress(route)}"`);
     const config = `${this.#folder}/n${i + 1}.conf`;
@@ -135,7 +151,7 @@ export class NatsCluster implements AsyncDisposable {
       more,
     ];
     await Deno.writeTextFile(config, lines.join("\n"));
-    this.servers[i] = new ServerProcess(config, command);
+    this.servers[i] = new ServerProcess(config, command, env);
     await this.servers[i].complaint(/Server is ready/);
   }
 

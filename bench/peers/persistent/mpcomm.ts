@@ -121,7 +121,7 @@ export async function startCoordinator(
 /** Three servers and three coordinators. Clients talk to the one that leads. */
 async function startReplicated(folder: string, executable: string): Promise<Started> {
   const all = new AsyncDisposableStack();
-  const cluster = all.use(await NatsCluster.start({}, folder));
+  const cluster = all.use(await NatsCluster.start({ env: {} }, folder));
   const ports: number[] = [];
   while (ports.length < 3) {
     const { coordinator, port } = await startCoordinator(

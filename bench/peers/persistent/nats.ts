@@ -32,7 +32,7 @@ export function nats(size: number): Contender {
     system: "NATS JetStream",
     ...describeServers(size),
     start: async (folder) => {
-      const cluster = await NatsCluster.start({ size }, folder);
+      const cluster = await NatsCluster.start({ size, env: {} }, folder);
       const { port } = cluster.addresses[0]!;
       await untilDone(() => createStream(port, size));
       return await startService("nats", cluster, port, () => connect(port));

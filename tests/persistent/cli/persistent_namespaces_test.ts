@@ -8,7 +8,7 @@ import { NamedMachines } from "../../cli/named_machines.ts";
 import { type Machine, whyNoNamespaces } from "../../cli/network_namespaces.ts";
 import { Program, type RunningProcess } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
-import { NATS_SERVER } from "../nats_cluster.ts";
+import { NATS_ENV, NATS_SERVER } from "../nats_cluster.ts";
 import { got, runCommands } from "./persistent_group.ts";
 
 const NO_NAMESPACES = await whyNoNamespaces();
@@ -133,6 +133,7 @@ test("a follower relays to a leader whose machine gets a new address", NO_NATS, 
   args.push("--jetstream", "--store_dir", network.folder, "--http_port", "8222");
   const child = new Deno.Command(command!, {
     args,
+    env: NATS_ENV,
     stdin: "piped",
     stdout: "piped",
     stderr: "piped",
