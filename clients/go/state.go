@@ -20,7 +20,7 @@ import (
 //	// Digest returns 1 to 256 characters that are the same exactly for equal states.
 //	// Snapshots and replicas are then compared by that.
 //	Digest() string
-//	// Diverged reports that these members' states came to differ between two positions.
+//	// Diverged reports that these members' snapshots came to differ between two positions.
 //	Diverged(members []string, from, to int64)
 type State interface {
 	// Apply takes in a message. What it returns is for the sender, from Do or Call. It refuses a request by

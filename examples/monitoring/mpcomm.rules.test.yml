@@ -172,6 +172,8 @@ tests:
           - exp_labels: { severity: critical, instance: a, member: c }
             exp_annotations:
               summary: >-
-                The state of c differs from the other replicas, since a position from 12000001 to
-                12000345
+                The snapshot of c differs from the others' since a position from 12000001 to 12000345.
+                Either the states differ, or the snapshots contain a timestamp or a list in arbitrary
+                order, such as list(a_set). Leave out timestamps and sort such lists, or provide a
+                digest of the state.
       - { eval_time: 2m, alertname: MpcommReplicaDiverged, exp_alerts: [] }

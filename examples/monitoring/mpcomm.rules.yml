@@ -90,9 +90,12 @@ groups:
         annotations:
           summary: >-
             {{ $series := printf "{instance=%q,member=%q}" $labels.instance $labels.member -}}
-            The state of {{ $labels.member }} differs from the other replicas, since a position from
+            The snapshot of {{ $labels.member }} differs from the others' since a position from
             {{ range print "mpcomm_member_diverged_from_position" $series | query }}{{ printf "%.0f" .Value }}{{ end }} to
-            {{ range print "mpcomm_member_diverged_to_position" $series | query }}{{ printf "%.0f" .Value }}{{ end }}
+            {{ range print "mpcomm_member_diverged_to_position" $series | query }}{{ printf "%.0f" .Value }}{{ end }}.
+            Either the states differ, or the snapshots contain a timestamp or a list in arbitrary
+            order, such as list(a_set). Leave out timestamps and sort such lists, or provide a
+            digest of the state.
 
       - alert: MpcommStoreFails
         expr: mpcomm_coordinator_store_failing == 1

@@ -168,7 +168,7 @@ export const command: Command<MemberOptions> = {
     "a position, which grows for the life of the group. See docs/durable.md, and mpcomm member " +
     "add, remove, backup, restore, inspect and recover.",
     "The members of such a group compare their programs' snapshots from time to time. " +
-    '{"event":"diverged","members":["c"],"from":P,"to":Q} means that the state of c came to ' +
+    '{"event":"diverged","members":["c"],"from":P,"to":Q} means that the snapshot of c came to ' +
     "differ between those positions; mpcomm member status shows it too.",
     "The exit code is 1 if the member leaves with undelivered messages, or if it holds the only " +
     "copy of the state and leaves before a joiner has received it.",

@@ -31,7 +31,7 @@ export const MEMBER_METRICS: Metrics<ProgramStats> = {
     ({ position }) => position ?? 0,
   ),
   mpcomm_member_diverged: replicaGauge(
-    "With --data: 1 if a member's state differed from the others' at that position",
+    "With --data: 1 if a member's snapshot differed from the others' at that position",
     ({ state }) => Number(state === "diverged"),
   ),
   mpcomm_member_diverged_from_position: replicaGauge(

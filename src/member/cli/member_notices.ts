@@ -7,7 +7,7 @@ import { nameList } from "../../cli/quote.ts";
 import { reportReadiness } from "../../cli/service.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { MemberPhase, ProgramEvent, StateOrigin } from "../host/program_member.ts";
-import { describeDivergence } from "./replica_status.ts";
+import { describeDivergence, DIVERGENCE_CAUSES } from "./replica_status.ts";
 
 const STATUS_BY_PHASE: Readonly<Record<MemberPhase, string>> = {
   "joining": "Joining the group",
@@ -96,8 +96,7 @@ export class MemberNotices {
         return terminal.warn(event.reason);
       case "diverged":
         return terminal.warn(
-          `replicas have diverged: ${describeDivergence(event.members, event.from, event.to)}; ` +
-            'see "Comparing replicas" in docs/durable.md',
+          `${describeDivergence(event.members, event.from, event.to)}. ${DIVERGENCE_CAUSES}`,
         );
       case "error":
         return event.fatal ? terminal.error(event.reason) : terminal.warn(event.reason);

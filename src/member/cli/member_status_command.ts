@@ -24,7 +24,7 @@ export const command: Command<MemberStatusOptions> = {
     "that have yet to catch up. It names the learners, which are voters that are too slow to be " +
     "waited for, and says how far they are behind.",
     "The exit code is 0 if the group is running, 1 if it is blocked or no member responds, and 3 " +
-    "if two groups of this name are running or replicas have diverged.",
+    "if two groups of this name are running or the replicas' snapshots differ.",
   ],
   parser,
   examples: {

@@ -5,6 +5,11 @@ import type { GroupSurvey, StatusReply } from "../host/group_survey.ts";
 
 type Replica = NonNullable<StatusReply["replicas"]>[number];
 
+export const DIVERGENCE_CAUSES =
+  "Either the states differ, or the snapshots contain a timestamp or a list in arbitrary order, " +
+  "such as list(a_set). Leave out timestamps and sort such lists, or provide a digest of the " +
+  'state; see "Comparing replicas" in docs/durable.md';
+
 /**
  * Returns the latest verdict that any member has on each name in the roster. Of two ranges it takes
  * the one that starts later or ends sooner, since a restarted member knows no earlier comparison.
@@ -30,7 +35,7 @@ export function describeReplicas(replicas: readonly Replica[]): string[] {
       case "same":
         return `Replicas equal at position ${position}: ${nameList(names, Infinity)}`;
       case "diverged":
-        return `Replicas have diverged: ${describeDivergence(names, from!, to!)}`;
+        return `Snapshots differ: ${describeDivergence(names, from!, to!)}`;
       case "unchecked":
         return `Replicas unchecked: ${nameList(names, Infinity)} (not compared yet, or no digest)`;
     }
@@ -39,7 +44,7 @@ export function describeReplicas(replicas: readonly Replica[]): string[] {
 
 export function describeDivergence(names: readonly string[], from: number, to: number): string {
   const subject = names.length === 1
-    ? `the state of ${nameList(names)} differs from the others'`
-    : `the states of ${nameList(names, Infinity)} differ`;
+    ? `the snapshot of ${nameList(names)} differs from the others'`
+    : `the snapshots of ${nameList(names, Infinity)} differ`;
   return `${subject} since ${from === to ? `position ${to}` : `a position from ${from} to ${to}`}`;
 }

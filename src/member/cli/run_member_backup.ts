@@ -133,7 +133,9 @@ async function downloadFromGroup(
       const summary = await downloadBackup(member, minPosition, writer, options);
       if (summary !== null) {
         if (hasDiverged(member.name, survey)) {
-          terminal.warn("the backup is of a replica that has diverged; see mpcomm member status");
+          terminal.warn(
+            "the backup is of a replica whose snapshot differs; see mpcomm member status",
+          );
         }
         return { ...summary, from: member.name };
       }

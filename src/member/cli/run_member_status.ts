@@ -19,7 +19,7 @@ import type {
 } from "../host/group_survey.ts";
 import { GroupAdminClient } from "./group_admin_client.ts";
 import type { GroupOptions } from "./operator_options.ts";
-import { describeReplicas, mergeReplicas } from "./replica_status.ts";
+import { describeReplicas, DIVERGENCE_CAUSES, mergeReplicas } from "./replica_status.ts";
 
 export type MemberStatusOptions = GroupOptions & SecretOptions & OutputOptions & {
   readonly timeoutMs: Millis;
@@ -68,11 +68,12 @@ export async function runMemberStatus(
     terminal.result(`Slower than the majority, and so following as learners: ${nameList(slow)}`);
   }
   for (const line of describeReplicas(replicas)) terminal.result(line);
+  const hasDiverged = replicas.some(({ state }) => state === "diverged");
+  if (hasDiverged) terminal.result(DIVERGENCE_CAUSES);
   const sequencers = listSequencers(survey);
   if (sequencers.length > 0) terminal.result(`Sequencer: ${nameList(sequencers)}`);
   for (const line of describeUdpModes(survey)) terminal.result(line);
   if (survey.joiners.length > 0) terminal.result(`Asking to join: ${nameList(survey.joiners)}`);
-  const hasDiverged = replicas.some(({ state }) => state === "diverged");
   return hasDiverged ? EXIT_VIOLATED : EXIT_CODES[survey.health];
 }
 

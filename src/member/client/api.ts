@@ -99,7 +99,7 @@ export type GroupEvent =
     readonly answered?: readonly string[];
     readonly reason: WaitReason;
   }
-  /** The state of `members` came to differ from the others' between two positions. */
+  /** The snapshots of `members` came to differ from the others' between two positions. */
   | {
     readonly type: "diverged";
     readonly members: readonly string[];

@@ -34,11 +34,13 @@ ioTest("a difference is an event, a metric and a line in the status", async () =
   for (const member of members) {
     const event = await member.event("diverged");
     assert.deepEqual(event, { event: "diverged", members: ["c"], from: 1, to: 1 });
-    await member.complaint(/the state of c differs from the others' since position 1/);
+    await member.complaint(/snapshot of c differs from the others' since position 1\..*digest/);
   }
   const { code, stdout } = await operator.run("status", []);
   assert.equal(code, 3);
   assert.match(stdout, /equal at position 1: a and b\n.* c differs .*\nReplicas unchecked: d /);
+  assert.match(stdout, /^Snapshots differ: [^]*timestamp.*list\(a_set\).*digest/m);
+  assert.doesNotMatch(stdout, /diverged/);
   const text = await (await fetch(`http://${metrics}/metrics`)).text();
   assert.match(text, /^mpcomm_member_diverged\{member="b"\} 0\n.*\{member="c"\} 1$/m);
   assert.match(text, /^mpcomm_member_applied_position 1$/m);

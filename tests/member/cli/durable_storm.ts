@@ -180,7 +180,7 @@ class Killer {
   async kill(replica: Replica): Promise<void> {
     replica.signal("both", "SIGKILL");
     const { stderr } = await replica.end();
-    this.alarms.push(...stderr.match(/^(mpcomm: |.*diverged).*/gm) ?? []);
+    this.alarms.push(...stderr.match(/^(mpcomm: |.*snapshots? of .* differ).*/gm) ?? []);
     // The member isn't this process's child, so only its lock shows that it has exited.
     using directory = await Deno.open(`${this.#folder}/${replica.name}`);
     await inTime(directory.lock(true), () => `exit of the member ${replica.name}`);

@@ -152,7 +152,7 @@ ioTest(
         from: 4,
         to: 4,
       });
-      await replica.complaint(/diverged/);
+      await replica.complaint(/snapshots? of .* differ/);
     }
   },
 );
