@@ -23,6 +23,7 @@ const MESSAGE_DESCRIPTIONS: Readonly<Record<RingMessage["type"], string>> = {
   propose: "probe or pre-vote request",
   promise: "vote",
   refuse: "reply to a probe, or refusal",
+  dead: "notice of dead machines",
   query: "machine list query",
   report: "machine list report",
 };

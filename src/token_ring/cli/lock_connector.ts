@@ -6,7 +6,13 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { resolveSocketOptions } from "../../cli/udp_option.ts";
 import { explainBinding, warnIfExposed } from "../../cli/warnings.ts";
 import { RingConnector } from "../host/ring_access.ts";
-import { findNodeIndex, loadMachines, resolveListenAddress, resolveNext } from "./machines_file.ts";
+import {
+  findNodeIndex,
+  listClientArgs,
+  loadMachines,
+  resolveListenAddress,
+  resolveNext,
+} from "./machines_file.ts";
 import type { TokenringOptions } from "./tokenring_options.ts";
 
 export { asUsageError } from "./machines_file.ts";
@@ -31,6 +37,7 @@ export async function createConnector(
     stateFile: state,
     listen: await resolveListenAddress(options, machines[self]!, terminal),
     deadNames: options.dead,
+    clientArgs: listClientArgs(options, machines[self]!),
     socketOptions: resolveSocketOptions(options),
     authenticator,
     onListening: (bound) => {

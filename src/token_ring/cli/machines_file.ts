@@ -1,16 +1,20 @@
 /** Loads the machines file of a token ring, and resolves the options that refer to it. */
 
+import { resolve } from "node:path";
 import { type Address, formatAddress } from "../../base/address.ts";
 import type { Warn } from "../../cli/config_files/config_file.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { findMachine } from "../../cli/local_node.ts";
 import { DEFAULT_MAX_MEMBERS, loadMembers } from "../../cli/members_file.ts";
+import { findSecretFile } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { isIP, resolveAll } from "../../net/resolve.ts";
+import { optionArgs } from "../../os/shell_quote.ts";
 import { STATE_FOLDER_REMEDY, stateFolder } from "../../os/state_folder.ts";
 import { findErrno } from "../../os/transient_error.ts";
 import { MAX_RING_NODES, type RingMachine, toMachineLines } from "../host/ring_machines.ts";
 import { VoteFileError } from "../host/ring_vote_file.ts";
+import type { TokenringOptions } from "./tokenring_options.ts";
 
 /**
  * Reads the machines file.
@@ -110,4 +114,15 @@ export function asUsageError(error: unknown, stateOption: string | undefined): u
   if (!isSystemError && stateFolder() !== null) return inputError(error);
   const message = `${error.message}. ${STATE_FOLDER_REMEDY}`;
   return inputError(error, "Cannot save the node's state", message);
+}
+
+/** Returns the options with which a command reaches this node, from any folder. */
+export function listClientArgs(options: TokenringOptions, { name }: RingMachine): string[] {
+  const secretFile = findSecretFile(options);
+  return optionArgs({
+    "--name": name,
+    "--machines": resolve(options.machines),
+    "--listen": options.listen && formatAddress(options.listen),
+    "--secret-file": secretFile && resolve(secretFile),
+  });
 }

@@ -21,6 +21,7 @@ import { DEFAULT_LEASE_MS } from "../protocol/messages.ts";
 import {
   asUsageError,
   findNodeIndex,
+  listClientArgs,
   loadMachines,
   resolveListenAddress,
   resolveNext,
@@ -124,6 +125,7 @@ async function openNode(
     stateFile: state,
     listen,
     deadNames,
+    clientArgs: listClientArgs(options, machines[position.self]!),
     authenticator,
     socketOptions: resolveSocketOptions(options),
     onEvent: (event: RingHostEvent) => onEvent(event),

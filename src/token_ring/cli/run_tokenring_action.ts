@@ -35,7 +35,7 @@ export async function runTokenringAction(
     authenticator: await createAuthenticator(options, terminal),
   });
   using output = new TokenringOutput(terminal, nodeAddress.node);
-  const checkedAddress = await checkNode(nodeAddress, command, startQuorum);
+  const checkedAddress = await checkNode(nodeAddress, command, startQuorum, options.dead);
   using signals = catchSignals();
   // Closing the connection cancels a lock request.
   const client = await RingClient.connect(checkedAddress);
@@ -53,21 +53,26 @@ export async function runTokenringAction(
     : null;
   tryTimer?.allowTakeover(checkedAddress.leaseMs);
   void signals.untilStopped().then(() => interruption.resolve(signals.exitCode(1)));
-  const completion = client.command(command, {
-    busy(holder, fence) {
-      const summary = `${escapeControls(holder)} has the lock (fence ${fence})`;
-      waitReasonSuffix = `: ${summary}`;
-      if (!options.try) return terminal.progress(`Waiting for the lock${waitReasonSuffix}`);
-      output.reject(command, summary);
-      interruption.resolve(EXIT_BUSY);
+  const completion = client.command(
+    command,
+    {
+      busy(holder, fence) {
+        const summary = `${escapeControls(holder)} has the lock (fence ${fence})`;
+        waitReasonSuffix = `: ${summary}`;
+        if (!options.try) return terminal.progress(`Waiting for the lock${waitReasonSuffix}`);
+        output.reject(command, summary);
+        interruption.resolve(EXIT_BUSY);
+      },
+      quorum(hasQuorum, reachableCount, machineCount, waitReason) {
+        const noQuorumMessage = describeNoQuorum(reachableCount, machineCount, waitReason);
+        waitReasonSuffix = hasQuorum ? "" : `: ${noQuorumMessage}`;
+        if (!hasQuorum) terminal.warn(noQuorumMessage);
+      },
+      warning: (reason) => terminal.warn(reason),
     },
-    quorum(hasQuorum, reachableCount, machineCount, waitReason) {
-      const noQuorumMessage = describeNoQuorum(reachableCount, machineCount, waitReason);
-      waitReasonSuffix = hasQuorum ? "" : `: ${noQuorumMessage}`;
-      if (!hasQuorum) terminal.warn(noQuorumMessage);
-    },
-    warning: (reason) => terminal.warn(reason),
-  }, startQuorum).then(({ isDone, summary, fence }) => {
+    startQuorum,
+    options.dead,
+  ).then(({ isDone, summary, fence }) => {
     terminal.progress("");
     if (!isDone) output.reject(command, summary);
     else if (fence === null) output.ok(command, summary);
@@ -94,6 +99,7 @@ async function checkNode(
   nodeAddress: RingNodeAddress,
   command: RingCommand,
   startQuorum: StartQuorum | undefined,
+  deadNames: readonly string[] | undefined,
 ): Promise<RingNodeAddress> {
   const client = await RingClient.connect(nodeAddress).catch((error) => {
     if (error.cause instanceof RejectedError) throw error;
@@ -105,7 +111,7 @@ async function checkNode(
   try {
     const status = await client.status();
     assertSupportsStartQuorum(status, startQuorum);
-    if (status.takesCommands) return client.nodeAddress;
+    if (status.takesCommands || deadNames !== undefined) return client.nodeAddress;
     throw new Error(
       status.isTemporary
         ? `${nodeAddress.node} is a temporary node, started by 'lock -- COMMAND': start a ` +

@@ -25,7 +25,8 @@ export const command: Command<ParsedTokenringOptions> = {
     "To add, remove or move machines, restart the nodes with the new file, together or one by " +
     "one. A node remembers its previous file, and waits until a majority of those machines runs " +
     "with the new one; fencing numbers keep growing. Machines that are new to the ring must be " +
-    "a minority of the new file, unless they run with --start-quorum all.",
+    "a minority of the new file, unless they run with --start-quorum all. A node that meets " +
+    "a second ring waits for it, even if it falls silent; status shows how to end the wait.",
     "Commands, one per line: start (create the token if it doesn't exist yet; once, at any " +
     "node), lock, unlock, status, help, quit. quit, Ctrl-C, and Ctrl-D in a terminal pass the " +
     "token on and leave the ring. When a script's input on stdin ends, the node keeps running " +
@@ -94,7 +95,7 @@ export const command: Command<ParsedTokenringOptions> = {
     if (action !== undefined && metrics !== undefined) {
       throw new UsageError(`--metrics: can't be used with ${action}, only for a node`);
     }
-    if (action !== undefined && command.length === 0 && options.dead !== undefined) {
+    if ((action ?? "start") !== "start" && command.length === 0 && options.dead !== undefined) {
       throw new UsageError(`--dead: can't be used with ${action}; restart the node with it`);
     }
     if (command.length > 0 && json) {

@@ -109,8 +109,8 @@ export const parser = merge(
       "--dead",
       names(),
       "After the machines file changes: don't wait for these machines, which it no longer lists " +
-        "at the same address. If they are still running, two nodes may hold the lock at the same " +
-        "time",
+        "at the same address. With the action start: don't wait for these machines of another " +
+        "ring. If they are still running, two nodes may hold the lock at the same time",
     ),
     try: toggle(["--try"], "With lock: don't wait if the lock is taken"),
     timeout: maybe(

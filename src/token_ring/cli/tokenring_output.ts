@@ -216,9 +216,8 @@ export function describeStatus(status: RingNodeStatus, state: string | null): st
   const refusalsText = describeRefusals(status.refused);
   const { waitsFor } = status;
   const parts: string[] = [];
-  if (waitsFor !== undefined) parts.push(waitsFor);
-  else if (!isStarted) parts.push("no token is known yet");
-  else {
+  if (waitsFor === undefined && !isStarted) parts.push("no token is known yet");
+  else if (waitsFor === undefined) {
     parts.push(
       epoch === 0 ? "the token hasn't been seen yet" : `token ${value} of epoch ${epoch}`,
       view.length === 0 ? "not in the ring yet" : `in the ring: ${nameList(view)}`,
@@ -233,6 +232,7 @@ export function describeStatus(status: RingNodeStatus, state: string | null): st
   if (status.waiting > 0) parts.push(`waiting here: ${status.waiting}`);
   if (status.malformed > 0) parts.push(`malformed datagrams: ${status.malformed}`);
   if (refusalsText !== null) parts.push(refusalsText);
+  if (waitsFor !== undefined) parts.push(waitsFor); // It may end with a command to copy.
   return `${subject}: ${parts.join("; ")}`;
 }
 

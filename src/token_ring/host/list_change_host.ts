@@ -51,7 +51,11 @@ export class ListChangeHost {
   }
 
   /** Handles the list of another ring. Returns whether the node yields because of it. */
-  onOtherList(sender: RingMachine, { machines, leaseMs }: RingConfig, hasQuorum: boolean): boolean {
+  onOtherList(
+    sender: RingMachine,
+    { machines, leaseMs }: RingConfig,
+    ageMs?: Millis | null,
+  ): boolean {
     const { ring, translator, applyInput } = this.#node;
     const ids = translator.registerRemoteList(
       toMachineLines([sender])[0]!,
@@ -60,7 +64,9 @@ export class ListChangeHost {
     if (ids === null) return false;
     let isYielding = false;
     applyInput((now) => {
-      isYielding = ring.onOtherList({ ...ids, leaseMs, hasQuorum }, now);
+      isYielding = ageMs === null
+        ? ring.onStopNotice(ids.sender, now)
+        : ring.onOtherList({ ...ids, leaseMs, hasQuorum: ageMs !== undefined }, now);
     });
     return isYielding;
   }

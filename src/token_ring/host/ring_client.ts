@@ -121,13 +121,13 @@ export class RingClient implements LockProvider {
     command: RingCommand,
     listener: Pick<LockListener, "busy" | "quorum" | "warning">,
     startQuorum?: StartQuorum,
+    deadNames?: readonly string[],
   ): Promise<
     { readonly isDone: boolean; readonly summary: string; readonly fence: number | null }
   > {
     void this.#connection.send({
-      type: "command",
+      ...(deadNames ? { type: "dead", names: deadNames } : { type: "command", command }),
       ...requestTarget(this.#nodeAddress),
-      command,
       startQuorum,
       takesWarnings: true,
     });

@@ -95,6 +95,10 @@ export class RingControl {
       await connection.send({ type: "status", ...this.#node.status });
     } else if (request.type === "lock") await this.#serveLock(connection, request);
     else if (request.type === "command") await this.#serveCommand(connection, request);
+    else if (request.type === "dead") {
+      if (request.startQuorum === "all") this.#node.requireStartQuorum();
+      await connection.send(this.#node.declareDead(request.names));
+    }
   }
 
   /**
@@ -193,7 +197,7 @@ export class RingControl {
 
   /** Returns why a request is invalid as a connection's first message, or null. */
   #checkFirstRequest(request: RingRequest): string | null {
-    if (request.type !== "lock" && request.type !== "status" && request.type !== "command") {
+    if (request.type === "alive" || request.type === "unlock") {
       return `${request.type} isn't allowed as the first message`;
     }
     return this.#checkTarget(request);

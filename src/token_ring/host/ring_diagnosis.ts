@@ -5,6 +5,7 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { UdpMonitor } from "../../net/udp_monitor.ts";
+import { commandLine } from "../../os/shell_quote.ts";
 import { formatNames, type MachineListTranslator } from "../protocol/machine_list_translator.ts";
 import { majoritySize } from "../protocol/ring_options.ts";
 import type { TokenRing } from "../protocol/token_ring.ts";
@@ -30,6 +31,7 @@ const WAIT_WARNING_DELAY_MS: Millis = 1000;
 
 interface DiagnosisOptions extends RingConfig {
   readonly self: ProcessId;
+  readonly clientArgs?: readonly string[];
 }
 
 /** The parts of the node that the diagnosis reads. */
@@ -105,6 +107,13 @@ export class RingDiagnosis {
 
   get waitDescription(): string | undefined {
     const { listWait, startWait } = this.#ring;
+    if (listWait?.reason === "other-list") {
+      const dead = listWait.missing.map((id) => this.#translator.nameOf(id)).join(",");
+      const args = ["start", ...this.#options.clientArgs ?? [], "--dead", dead];
+      const text = `${this.#translator.describeWait(listWait)}. If they have stopped for good, ` +
+        `and aren't just unreachable, run: mpcomm tokenring ${commandLine(args)}`;
+      return text.slice(0, MAX_REASON_LENGTH);
+    }
     if (listWait !== null) return this.#translator.describeWait(listWait);
     if (startWait.length === 0) return undefined;
     const names = formatNames(nodeNames(this.#options.machines, startWait));

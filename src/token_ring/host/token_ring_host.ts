@@ -10,12 +10,14 @@ import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { UdpMonitor } from "../../net/udp_monitor.ts";
 import { CallbackQueue } from "../../os/callback_queue.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
+import { FIRST_TOKEN_DELAY_MS } from "../protocol/first_token_delay.ts";
 import { formatNames, MachineListTranslator } from "../protocol/machine_list_translator.ts";
 import type {
   ListQuery,
   MachineId,
   RingMessage,
   RingView,
+  Rival,
   Token,
   Vote,
 } from "../protocol/messages.ts";
@@ -23,7 +25,7 @@ import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
 import { ListExchange } from "../wire/list_exchange.ts";
-import type { RingNodeStatus, StartQuorum } from "../wire/ring_control_messages.ts";
+import type { RingNodeStatus, RingReply, StartQuorum } from "../wire/ring_control_messages.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import { DelayedAcks } from "./delayed_acks.ts";
 import { ListChangeHost } from "./list_change_host.ts";
@@ -66,6 +68,8 @@ export interface TokenRingHostOptions {
    * address.
    */
   readonly deadNames?: readonly string[] | undefined;
+  /** The options with which a command in another terminal reaches this node. */
+  readonly clientArgs?: readonly string[];
   /** Whether this node hands its address over to a permanent node on request. */
   readonly isTemporary?: boolean;
   /** Authenticates peers; by default all are admitted. */
@@ -115,9 +119,6 @@ export interface RingStats extends RingNodeStatus, DatagramCounts {
 
 /** How often to check whether the machine has slept. */
 const SLEEP_CHECK_INTERVAL_MS: Millis = 100;
-
-/** A new ring delays its first token for this long if some machines are silent. */
-const FIRST_TOKEN_DELAY_MS: Millis = 1000;
 
 export class TokenRingHost implements TokenRingOutbox, LockProvider {
   readonly #options: TokenRingHostOptions;
@@ -257,8 +258,8 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       ageMs: () => this.#ring.ageMs(performance.now()),
       onOtherList: (sender, list, leaseMs, ageMs) => {
         const config = { machines: list, leaseMs };
-        this.#recordMismatch(sender, config, ageMs !== undefined);
-        return this.#listChanges.onOtherList(sender, config, ageMs !== undefined);
+        if (ageMs !== null) this.#recordMismatch(sender, config, ageMs !== undefined);
+        return this.#listChanges.onOtherList(sender, config, ageMs);
       },
     });
     this.#tokenLink = new RingTokenLink(
@@ -403,6 +404,22 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     this.#applyInput(() => this.#ring.start(this.#now()));
   }
 
+  /** Declares machines of another ring dead, and starts this one. Returns the client's reply. */
+  declareDead(names: readonly string[]): RingReply {
+    const wait = this.#ring.listWait;
+    const awaited = wait?.reason === "other-list" ? wait.missing : [];
+    const ids = awaited.filter((id) => names.includes(this.#translator.nameOf(id)));
+    if (ids.length > 0) this.#applyInput(() => this.#ring.declareDead(ids, this.#now()));
+    else if (wait !== null) {
+      return { type: "error", reason: "--dead names no machine of another ring: see status" };
+    }
+    this.start();
+    const summary = wait === null
+      ? "this node isn't waiting for another ring"
+      : "those machines count as gone once their lease has expired, unless they answer";
+    return { type: "done", story: summary, fence: null };
+  }
+
   /** Makes the ring's first token wait for all machines. Does nothing if there has been a token. */
   requireStartQuorum(): void {
     this.#startQuorum = "all";
@@ -518,6 +535,10 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     this.#persist(() => this.#voteFile.storeList(floor, isComplete));
   }
 
+  storeRivals(rivals: readonly Rival[]): void {
+    this.#persist(() => this.#voteFile.storeRivals(this.#translator.toStoredRivals(rivals)));
+  }
+
   startedWithout(absent: readonly ProcessId[]): void {
     const names = formatNames(nodeNames(this.#options.machines, absent));
     const reason = `the ring's first token was created without ${names}. If an ` +
@@ -529,7 +550,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   }
 
   otherRingGone(): void {
-    const reason = "the other ring has been gone for a lease, so this node no longer waits for it";
+    const reason = "the other ring has ended, so this node no longer waits for it";
     this.#emitLater({ type: "warning", reason });
   }
 
@@ -569,6 +590,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   }
 
   left(): void {
+    this.#listExchange.announceStop();
     this.#leaveFinished.resolve();
   }
 

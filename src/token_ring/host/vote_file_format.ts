@@ -32,6 +32,12 @@ export interface VoteFileOwner extends Omit<StateOwner, "lines"> {
 }
 
 const checkMachineLine = text(1, 512);
+const checkRival = record({
+  sender: checkMachineLine,
+  list: array(checkMachineLine, MAX_NODES),
+  leaseMs: number(0, Number.MAX_SAFE_INTEGER),
+  isYielding: boolean,
+});
 
 export const checkVoteFileContents: Check<VoteFileContents> = record<VoteFileContents>({
   format: oneOf([VOTE_FILE_FORMAT]),
@@ -47,6 +53,7 @@ export const checkVoteFileContents: Check<VoteFileContents> = record<VoteFileCon
     current: array(checkMachineLine, MAX_NODES),
     previous: array(array(checkMachineLine, MAX_NODES), MAX_PREVIOUS_LISTS),
     previousLeaseMs: optional(number(0, MAX_LEASE_MS)),
+    rivals: optional(array(checkRival, MAX_PREVIOUS_LISTS)),
     floor: integer(0, MAX_EPOCH),
     isUsed: boolean,
     own: array(checkMachineLine, MAX_PREVIOUS_LISTS),

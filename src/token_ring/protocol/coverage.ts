@@ -30,6 +30,7 @@ export const RING_COVERAGE_POINTS = {
   supporterRefused: new CoveragePoint("a candidate was refused because of a lease"),
   campaignSuperseded: new CoveragePoint("a candidate abandoned its epoch for a higher one"),
   preVoteRefused: new CoveragePoint("a pre-vote was refused because the token was seen recently"),
+  startedByPreVote: new CoveragePoint("a node in a minority learned of the start from a pre-vote"),
   // Machine lists.
   changeCompleted: new CoveragePoint("a node ended its wait after a change of the list"),
   changeJoined: new CoveragePoint(

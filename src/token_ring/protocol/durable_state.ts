@@ -4,7 +4,7 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import { MAX_PREVIOUS_LISTS, type Vote } from "./messages.ts";
+import { MAX_PREVIOUS_LISTS, type Rival, type Vote } from "./messages.ts";
 import { remainingQuarantineMs, supportExpirySeconds } from "./quarantine.ts";
 import {
   lineName,
@@ -101,12 +101,19 @@ export class DurableState {
 
   /**
    * Records that the current list is in use. If `isComplete` (the list change has completed), also
-   * drops the previous lists.
+   * drops the previous lists and the rivals.
    */
   storeList(floor: number, isComplete: boolean): void {
-    const { lists } = this.#contents;
-    const previous = isComplete ? [] : lists.previous;
-    this.#contents = { ...this.#contents, lists: { ...lists, previous, floor, isUsed: true } };
+    const dropped = isComplete && { previous: [], rivals: undefined };
+    this.#storeLists({ ...this.lists, ...dropped, floor, isUsed: true });
+  }
+
+  storeRivals(rivals: readonly Rival<string>[]): void {
+    this.#storeLists({ ...this.lists, rivals: rivals.slice(-MAX_PREVIOUS_LISTS) });
+  }
+
+  #storeLists(lists: StoredLists): void {
+    this.#contents = { ...this.#contents, lists };
     this.#disk.write(this.#contents);
   }
 

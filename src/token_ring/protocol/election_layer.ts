@@ -300,6 +300,7 @@ export class ElectionLayer {
     const { silentCount, until } = this.#firstTokenDelay;
     const isInMinority = now >= until && 2 * silentCount >= this.#context.size;
     if (isInMinority && !this.isStarted && !this.#lists.startQuorum.isWaiting) {
+      RING_COVERAGE_POINTS.startedByPreVote.hit();
       this.#election.start(now);
     }
     const { location } = this.#transport;

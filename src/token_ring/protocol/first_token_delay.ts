@@ -6,6 +6,9 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { RingContext } from "./ring_options.ts";
 
+/** A new ring delays its first token for this long if some machines are silent. */
+export const FIRST_TOKEN_DELAY_MS: Millis = 1000;
+
 /** Tracks the machines from which this process hasn't received a message yet. */
 export class FirstTokenDelay {
   readonly #silentNodes = new Set<ProcessId>();

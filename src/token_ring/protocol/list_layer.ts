@@ -17,7 +17,8 @@
  * If two rings have formed, a node yields once a machine in its list has a quorum under the other
  * list. The rings' ages don't matter: the other ring may list none of this ring's nodes, and then
  * never hears of its quorum. If each ring lists a node of the other, both may stop. The wait ends
- * when the other list has lost its majority to this one, or its ring is gone (`other_rings.ts`).
+ * when so many machines have switched to this list, or are gone (`other_rings.ts`), that the rest
+ * are no majority of the other list. Neither silence nor a restart ends it.
  *
  * Joint consensus itself would keep the lock available, but nodes with the old file would have to
  * count votes from a list that they don't know. Half of the previous list isn't enough, since the
@@ -38,15 +39,16 @@ import {
   type RingMessage,
   type Vote,
 } from "./messages.ts";
-import { haveSameMachines, type OtherRing, OtherRings, QUERY_INTERVAL_MS } from "./other_rings.ts";
+import {
+  haveSameMachines,
+  type OtherRing,
+  OtherRings,
+  QUERY_INTERVAL_MS,
+  quorumLossNoticeMs,
+} from "./other_rings.ts";
 import { broadcast } from "./outbox.ts";
 import type { QuorumChecker } from "./quorum.ts";
-import {
-  type ListHistory,
-  majoritySize,
-  type RingContext,
-  SMALL_RING_SIZE,
-} from "./ring_options.ts";
+import { type ListHistory, majoritySize, type RingContext } from "./ring_options.ts";
 import { StartQuorum } from "./start_quorum.ts";
 
 /**
@@ -145,7 +147,7 @@ export class ListLayer {
   #isEstablished: boolean;
   /** The nodes that are changing lists. Only tracked until the list is established. */
   readonly #changingNodes = new Set<ProcessId>();
-  readonly #otherRings: OtherRings;
+  readonly #otherRings = new OtherRings();
   #waitReason: ListWait | null = null;
   #nextQueryAt: Millis;
   /** When the wait is reported as a loss of quorum; null once its end has been handled. */
@@ -160,7 +162,6 @@ export class ListLayer {
     this.#quorum = quorum;
     this.startQuorum = new StartQuorum(context, quorum, now);
     this.#history = history;
-    this.#otherRings = new OtherRings(leaseMs);
     this.#state = { previous, floor: epochFloor, isUsed };
     this.#quarantineEndsAt = isQuarantined ? now + leaseMs : now;
     this.#previousLeaseMs = history.previousLeaseMs ?? leaseMs;
@@ -171,6 +172,16 @@ export class ListLayer {
     acceptor.observeEpoch(epochFloor);
     if (this.#isEstablished) this.startQuorum.end();
     if (previous.length > 0) this.#waitReason = this.#computePreviousListWait(history.ids);
+    else this.#restoreRivals(now);
+  }
+
+  #restoreRivals(now: Millis): void {
+    const { rivals = [] } = this.#history;
+    for (const rival of rivals) this.#otherRings.record({ ...rival, hasQuorum: true }, now);
+    this.#waitReason = this.#computeJoinerWait([]);
+    if (this.#waitReason === null) return;
+    this.#isYielding = rivals.some(({ isYielding }) => isYielding);
+    this.#isEstablished = false;
   }
 
   /** Why the node must neither vote nor support a token; null if it may. */
@@ -215,6 +226,7 @@ export class ListLayer {
     this.#isEstablished = true;
     this.#waitReason = null;
     this.markUsed();
+    if (this.#otherRings.rings.length > 0) this.#context.outbox.storeRivals?.([]);
   }
 
   /**
@@ -229,7 +241,7 @@ export class ListLayer {
 
   /** Returns whether the node may handle this message. While it waits, it ignores most of them. */
   admit(from: ProcessId, { type }: RingMessage): boolean {
-    if (this.#waitReason === null || type === "query" || type === "report") return true;
+    if (this.#waitReason === null || ["query", "report", "dead"].includes(type)) return true;
     // A node that has just started must learn of the change before it creates a token.
     if (type === "hello") this.#context.outbox.send(from, this.#query);
     // A token of the current list ends the wait, but doesn't prove that a previous list is unused.
@@ -260,14 +272,11 @@ export class ListLayer {
   #sendQueries(now: Millis): void {
     this.#nextQueryAt = now + QUERY_INTERVAL_MS;
     broadcast(this.#query, this.#context);
-    const hasExpired = this.#otherRings.expire();
-    const wasBlockedByOtherRing = this.#waitReason?.reason === "other-list";
     this.#updateWait(now);
-    if (this.#waitReason !== null) {
-      for (const machine of this.#otherRings.countQuery()) {
-        this.#context.outbox.sendToOtherRing?.(machine, this.#query);
-      }
-    } else if (hasExpired && wasBlockedByOtherRing) this.#succeedOtherRing();
+    if (this.#waitReason === null) return;
+    for (const machine of this.#otherRings.countQuery()) {
+      this.#context.outbox.sendToOtherRing?.(machine, this.#query);
+    }
   }
 
   /**
@@ -275,9 +284,11 @@ export class ListLayer {
    * a ring that keeps coming back can't use up the epochs.
    */
   #succeedOtherRing(): void {
+    this.#otherRings.clear();
     this.#campaignFloor = Math.max(this.#campaignFloor, EPOCHS_SKIPPED_FOR_DEAD);
     const knowsOfToken = this.#acceptor.highestEpoch > 0;
     if (knowsOfToken) this.#acceptor.observeEpoch(EPOCHS_SKIPPED_FOR_DEAD);
+    this.#context.outbox.storeRivals?.([]);
     this.#context.outbox.otherRingGone?.();
   }
 
@@ -309,9 +320,7 @@ export class ListLayer {
     this.#reports.set(from, report);
     for (const id of report.ids) if (!this.#firstReportAt.has(id)) this.#firstReportAt.set(id, now);
     if (report.previous.length === 0) this.#changingNodes.delete(from);
-    // While yielding, keep the other list: its ring may continue without the node that
-    // revealed it.
-    if (!this.#isYielding) this.#retire(this.#otherRings.forget(report.ids), now);
+    this.#retire(this.#otherRings.recordSwitch(report.ids, now), now);
     this.#updateWait(now);
   }
 
@@ -328,27 +337,45 @@ export class ListLayer {
       this.#isYielding = true;
       this.#isEstablished = false;
     }
-    this.#otherRings.record(other);
+    const isNewRival = this.#otherRings.record(other, now);
     this.#updateWait(now);
+    const isYielding = this.#isYielding;
+    if (isNewRival && this.#waitReason !== null) {
+      const rivals = this.#otherRings.rings.filter(({ hasQuorum }) => hasQuorum);
+      this.#context.outbox.storeRivals?.(rivals.map((rival) => ({ ...rival, isYielding })));
+    }
+    return isYielding;
+  }
+
+  /** Handles the stop notice of another ring's node. Returns whether this node is suspended. */
+  receiveStopNotice(sender: MachineId, now: Millis): boolean {
+    // New machines must not replace the ring that they were meant to join: it may be rebooting.
+    if (this.#isEstablished || this.#isYielding) this.#otherRings.recordStopNotice(sender, now);
     return this.#isYielding;
+  }
+
+  /** Takes the operator's word that these machines no longer run in another ring. */
+  declareDead(ids: readonly MachineId[], now: Millis): void {
+    if (this.#waitReason === null) return;
+    this.#otherRings.recordStop(
+      this.#otherRings.lists.flat().filter((id) => ids.includes(id)),
+      now,
+    );
   }
 
   #mustWaitFor(other: OtherRing, now: Millis): boolean {
     if (this.#state.previous.length > 0) return false; // The change has its own wait.
+    if (this.#otherRings.isOvertaken(other, now)) return false;
     if (!this.#isEstablished && !this.#isYielding) return true;
     if (other.hasQuorum) return !this.#isRetired(other, now);
-    if (!this.#isYielding) return false;
-    // A list without a quorum may be a typo, and doesn't prolong the wait. But if the ring that
-    // caused the wait lists nodes of this one, it may only be yielding too. Both would then resume.
-    const presentIds = this.#findTrustedMachines(this.#history.ids);
-    return this.#otherRings.includes(other.list) && other.list.some((id) => presentIds.has(id));
+    // An unknown list without a quorum may be a typo, and doesn't prolong the wait.
+    return this.#isYielding && this.#otherRings.includes(other.list);
   }
 
   /** Returns whether a node's quorum may be one that it has lost without noticing yet. */
-  #isRetired({ list, leaseMs }: OtherRing, now: Millis): boolean {
-    const noticeMs = 2 * leaseMs * Math.max(1, list.length / SMALL_RING_SIZE);
-    return this.#retiredLists.some((retired) =>
-      now < retired.retiredAt + noticeMs && haveSameMachines(retired.list, list)
+  #isRetired(other: OtherRing, now: Millis): boolean {
+    return this.#retiredLists.some(({ list, retiredAt }) =>
+      now < retiredAt + quorumLossNoticeMs(other) && haveSameMachines(list, other.list)
     );
   }
 
@@ -374,8 +401,11 @@ export class ListLayer {
     if (this.#countEstablishedReports() > 0 && !this.#isYielding) {
       return this.#completeChange(0, now);
     }
-    this.#waitReason = this.#computeJoinerWait();
-    if (this.#waitReason === null && this.#isYielding) this.#completeChange(0, now);
+    this.#waitReason = this.#computeJoinerWait(this.#otherRings.findGone(now));
+    if (this.#waitReason !== null) return;
+    const reliesOnGoneMachines = this.#computeJoinerWait([]) !== null;
+    if (reliesOnGoneMachines) this.#succeedOtherRing();
+    if (this.#isYielding) this.#completeChange(0, now);
   }
 
   #updateChangeWait(now: Millis): void {
@@ -470,17 +500,16 @@ export class ListLayer {
    * Returns why a node without stored state must wait, or null. Such a node lets the nodes that
    * have state create the first token.
    */
-  #computeJoinerWait(): ListWait | null {
+  #computeJoinerWait(goneIds: readonly MachineId[]): ListWait | null {
     if (this.#changingNodes.size > 0) {
       return { reason: "other-nodes", nodes: [...this.#changingNodes] };
     }
-    const presentIds = this.#findTrustedMachines(this.#history.ids);
+    const assumedIds = [...this.#history.ids, ...goneIds];
+    const presentIds = this.#findTrustedMachines(assumedIds);
     // The process that reports may have another state file than the one that was in the other ring,
     // and then hasn't waited for that ring's lease.
-    if (this.#isYielding) {
-      for (const sender of this.#otherRings.senders) {
-        presentIds.delete(sender);
-      }
+    for (const { sender, hasQuorum } of this.#otherRings.rings) {
+      if (hasQuorum && !assumedIds.includes(sender)) presentIds.delete(sender);
     }
     for (const list of this.#otherRings.lists) {
       const missing = list.filter((id) => !presentIds.has(id));

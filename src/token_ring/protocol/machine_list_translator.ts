@@ -7,7 +7,7 @@ import { type Address, readAddress } from "../../base/address.ts";
 import { fnv1a } from "../../base/fnv.ts";
 import type { StoppedMachineReport } from "./durable_state.ts";
 import type { ListWait, StoppedMachine } from "./list_layer.ts";
-import type { MachineId, MachineList } from "./messages.ts";
+import type { MachineId, MachineList, Rival } from "./messages.ts";
 import type { ListHistory } from "./ring_options.ts";
 import { lineAddress, lineName, type StoredLists } from "./state_file.ts";
 
@@ -25,6 +25,7 @@ export class MachineListTranslator {
     this.#machines = machines;
     this.#lists = lists;
     for (const list of lists.previous) this.#register(list);
+    for (const { list } of lists.rivals ?? []) this.#register(list);
   }
 
   /**
@@ -52,7 +53,16 @@ export class MachineListTranslator {
       deadIds: deadLines.map(computeMachineId),
       replacements: replacementIds,
       previousLeaseMs: this.#lists.previousLeaseMs,
+      rivals: this.#lists.rivals?.map((rival) => mapMachines(rival, computeMachineId)),
     };
+  }
+
+  toStoredRivals(rivals: readonly Rival[]): Rival<string>[] {
+    return rivals.map((rival) => mapMachines(rival, (id) => this.#linesById.get(id)!));
+  }
+
+  nameOf(id: MachineId): string {
+    return lineName(this.#linesById.get(id)!);
   }
 
   /** Returns a warning about names in `--dead` that have no effect, or null. */
@@ -134,7 +144,7 @@ export class MachineListTranslator {
           `${
             this.#formatIds(wait.missing)
           } could grant the lock: waiting for its nodes to run with ` +
-          "this machines file, or to be gone for a lease";
+          "this machines file";
     }
   }
 
@@ -144,8 +154,15 @@ export class MachineListTranslator {
   }
 
   #formatIds(ids: readonly MachineId[]): string {
-    return formatNames(ids.map((id) => lineName(this.#linesById.get(id)!)));
+    return formatNames(ids.map((id) => this.nameOf(id)));
   }
+}
+
+function mapMachines<From, To>(
+  { sender, list, leaseMs, isYielding }: Rival<From>,
+  convert: (machine: From) => To,
+): Rival<To> {
+  return { sender: convert(sender), list: list.map(convert), leaseMs, isYielding };
 }
 
 /** Returns the ID of the machine in a line: the line's 32-bit FNV-1a hash. */

@@ -198,6 +198,15 @@ export interface ListReport {
   readonly previous: readonly MachineList[];
 }
 
+/** A ring that a node waits for, and that has had a quorum. It is stored across restarts. */
+export interface Rival<Machine = MachineId> {
+  readonly sender: Machine;
+  readonly list: readonly Machine[];
+  readonly leaseMs: Millis;
+  /** Whether the node's own ring had been running. */
+  readonly isYielding: boolean;
+}
+
 /** Every message that nodes exchange. */
 export type RingMessage =
   | TokenMessage
@@ -212,7 +221,9 @@ export type RingMessage =
   | PromiseMessage
   | Refuse
   | ListQuery
-  | ListReport;
+  | ListReport
+  /** The operator has declared these machines of another ring dead. */
+  | { readonly type: "dead"; readonly ids: readonly MachineId[] };
 
 /** The epoch that marks a proposal as a pre-vote. */
 export const PRE_VOTE_EPOCH = 1;

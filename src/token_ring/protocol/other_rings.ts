@@ -1,9 +1,9 @@
 /**
- * The failure detector for the other rings that a node waits for.
+ * What a node knows of the other rings that it waits for.
  *
- * Their nodes answer each of this node's queries with their list. A ring is gone once none of them
- * has answered for a lease: by then its last holder has lost the lock. The detector counts queries
- * instead of measuring silence, so a pause of this node doesn't end the wait.
+ * Their nodes answer each of this node's queries with their list. Silence proves nothing, since a
+ * ring keeps granting the lock behind a partition. A machine is gone only if it, or the operator,
+ * has said that it has stopped, and the leases that it may have supported have expired since.
  *
  * A ring can have a quorum without the machines that this node's file lists. So its other machines
  * are queried too.
@@ -11,15 +11,16 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { MachineId, MachineList } from "./messages.ts";
+import { majoritySize, SMALL_RING_SIZE } from "./ring_options.ts";
 
 export const QUERY_INTERVAL_MS: Millis = 250;
 
-/** Allows for lost answers, and for a lease that was renewed after the last answer. */
-const EXTRA_QUERIES = 4;
+/** A machine that runs after all has this long to say so, in addition to the lease. */
+const STOP_MARGIN_MS: Millis = 1000;
 
 /**
  * A list from the network may name any address, so its machines get only this many queries for each
- * answer. The queries are spread over the wait.
+ * answer. The queries are spread over a lease.
  */
 const MAX_QUERIES_PER_ANSWER = 16;
 
@@ -33,80 +34,106 @@ export interface OtherRing {
 }
 
 interface Answer {
-  readonly list: MachineList;
-  readonly hasHadQuorum: boolean;
-  /** After this many queries without another answer, the sender is gone. */
-  readonly queryLimit: number;
+  /** Its `hasQuorum` stays set if the sender loses the quorum. */
+  readonly ring: OtherRing;
   queryCount: number;
 }
 
 export class OtherRings {
-  readonly #ownLeaseMs: Millis;
   /** The latest answer of each sender. */
   readonly #answers = new Map<MachineId, Answer>();
+  readonly #stoppedAt = new Map<MachineId, Millis>();
+  /** When a sender last had a quorum. */
+  #quorumAt: Millis = -Infinity;
 
-  constructor(ownLeaseMs: Millis) {
-    this.#ownLeaseMs = ownLeaseMs;
+  get rings(): OtherRing[] {
+    return Array.from(this.#answers.values(), ({ ring }) => ring);
   }
 
   get lists(): MachineList[] {
-    return Array.from(this.#answers.values(), ({ list }) => list);
-  }
-
-  get senders(): MachineId[] {
-    return [...this.#answers.keys()];
+    return this.rings.map(({ list }) => list);
   }
 
   includes(list: MachineList): boolean {
     return this.lists.some((other) => haveSameMachines(other, list));
   }
 
-  record({ sender, list, leaseMs, hasQuorum }: OtherRing): void {
-    const last = this.#answers.get(sender);
-    const waitMs = Math.max(leaseMs, this.#ownLeaseMs);
+  /** Records an answer. Returns whether it shows a quorum, or a lease, that wasn't known yet. */
+  record(other: OtherRing, now: Millis): boolean {
+    const last = this.#answers.get(other.sender)?.ring;
     // The sender's previous process may have had a longer lease.
-    const queriesLeft = last === undefined ? 0 : last.queryLimit - last.queryCount;
-    const hadQuorum = last !== undefined && last.hasHadQuorum && haveSameMachines(last.list, list);
-    this.#answers.set(sender, {
-      list,
-      hasHadQuorum: hasQuorum || hadQuorum,
-      queryLimit: Math.max(queriesLeft, Math.ceil(waitMs / QUERY_INTERVAL_MS) + EXTRA_QUERIES),
-      queryCount: 0,
-    });
+    const leaseMs = Math.max(other.leaseMs, last?.leaseMs ?? 0);
+    const ring = last?.hasQuorum && !other.hasQuorum ? last : { ...other, leaseMs };
+    this.#answers.set(other.sender, { ring, queryCount: 0 });
+    this.#stoppedAt.delete(other.sender);
+    if (!other.hasQuorum) return false;
+    this.#quorumAt = now;
+    const stopped = this.#findStoppedBy(now - quorumLossNoticeMs(other));
+    const running = other.list.filter((id) => !stopped.includes(id));
+    // Such a quorum includes a machine that has restarted unnoticed.
+    if (running.length < majoritySize(other.list.length)) this.#stoppedAt.clear();
+    return !last?.hasQuorum || leaseMs > last.leaseMs || !haveSameMachines(last.list, other.list);
   }
 
-  /** Forgets senders that have switched to this node's list. Returns their former lists. */
-  forget(senders: readonly MachineId[]): MachineList[] {
-    const answers = senders.flatMap((sender) => this.#answers.get(sender) ?? []);
-    for (const sender of senders) this.#answers.delete(sender);
-    return answers.map(({ list }) => list);
+  /** Records that machines have left their ring, unless that is known. */
+  recordStop(machines: readonly MachineId[], now: Millis): void {
+    for (const machine of machines) this.#stoppedAt.getOrInsert(machine, now);
+  }
+
+  recordStopNotice(sender: MachineId, now: Millis): void {
+    this.#stoppedAt.set(sender, now);
+  }
+
+  /** Returns whether an answer may have been overtaken by its sender's stop notice. */
+  isOvertaken({ sender }: OtherRing, now: Millis): boolean {
+    return now < (this.#stoppedAt.get(sender) ?? -Infinity) + QUERY_INTERVAL_MS;
+  }
+
+  /** Returns the machines that have stopped, and on which no lease can rest any more. */
+  findGone(now: Millis): MachineId[] {
+    const since = now - Math.max(0, ...this.rings.map(({ leaseMs }) => leaseMs)) - STOP_MARGIN_MS;
+    return this.#quorumAt > since ? [] : this.#findStoppedBy(since);
+  }
+
+  #findStoppedBy(time: Millis): MachineId[] {
+    return [...this.#stoppedAt].filter(([, at]) => at <= time).map(([machine]) => machine);
+  }
+
+  /**
+   * Handles senders that have switched to this node's list. A ring that had a quorum may continue
+   * without them. Any other list may be a typo, and is forgotten and returned.
+   */
+  recordSwitch(senders: readonly MachineId[], now: Millis): MachineList[] {
+    const rings = this.rings.filter(({ sender }) => senders.includes(sender));
+    for (const { sender, hasQuorum } of rings) {
+      if (hasQuorum) this.recordStop([sender], now);
+      else this.#answers.delete(sender);
+    }
+    return rings.filter(({ hasQuorum }) => !hasQuorum).map(({ list }) => list);
   }
 
   clear(): void {
     this.#answers.clear();
-  }
-
-  /** Forgets the senders that are gone. Returns whether there were any. */
-  expire(): boolean {
-    const { size } = this.#answers;
-    for (const [sender, { queryCount, queryLimit }] of this.#answers) {
-      if (queryCount >= queryLimit) this.#answers.delete(sender);
-    }
-    return this.#answers.size < size;
+    this.#stoppedAt.clear();
   }
 
   /** Counts a query to this node's own list. Returns the other rings' machines to query as well. */
   countQuery(): Set<MachineId> {
     const machines = new Set<MachineId>();
     for (const answer of this.#answers.values()) {
-      const stride = Math.ceil(answer.queryLimit / MAX_QUERIES_PER_ANSWER);
-      const isDue = answer.queryCount % stride === 0;
-      answer.queryCount++;
-      if (!isDue || !answer.hasHadQuorum) continue;
-      for (const machine of answer.list) machines.add(machine);
+      const { list, leaseMs, hasQuorum } = answer.ring;
+      const stride = Math.ceil(leaseMs / QUERY_INTERVAL_MS / MAX_QUERIES_PER_ANSWER);
+      const count = answer.queryCount++;
+      if (!hasQuorum || count % stride !== 0 || count >= stride * MAX_QUERIES_PER_ANSWER) continue;
+      for (const machine of list) machines.add(machine);
     }
     return machines;
   }
+}
+
+/** Returns how long a node of the ring may take to notice that it has lost its quorum. */
+export function quorumLossNoticeMs({ list, leaseMs }: OtherRing): Millis {
+  return 2 * leaseMs * Math.max(1, list.length / SMALL_RING_SIZE);
 }
 
 export function haveSameMachines(a: MachineList, b: MachineList): boolean {

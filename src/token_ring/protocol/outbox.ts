@@ -4,7 +4,15 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { ListQuery, MachineId, RingMessage, RingView, Token, Vote } from "./messages.ts";
+import type {
+  ListQuery,
+  MachineId,
+  RingMessage,
+  RingView,
+  Rival,
+  Token,
+  Vote,
+} from "./messages.ts";
 
 /** Identifies a lock request at one node. */
 export type LockRequestId = number;
@@ -28,6 +36,8 @@ export interface TokenRingOutbox {
    * @param isComplete Whether the change is complete, so that the previous lists can be dropped.
    */
   storeList(floor: number, isComplete: boolean): void;
+  /** Stores durably which rings the node waits for, until a change is complete. */
+  storeRivals?(rivals: readonly Rival[]): void;
   /** The ring's first token was created with this node's vote, although these machines were silent. */
   startedWithout?(absent: readonly ProcessId[]): void;
   /** The ring that this node waited for is gone, and the node takes part again. */

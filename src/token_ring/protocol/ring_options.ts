@@ -11,6 +11,7 @@ import {
   type MachineId,
   PRE_VOTE_EPOCH,
   type RingView,
+  type Rival,
   type Vote,
 } from "./messages.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
@@ -28,6 +29,7 @@ export interface ListHistory extends ListState {
    * addresses.
    */
   readonly replacements?: ReadonlyMap<MachineId, MachineId>;
+  readonly rivals?: readonly Rival[] | undefined;
 }
 
 /** `leaseMs` and `idleHoldMs` must be the same on all nodes. */

@@ -206,8 +206,13 @@ function listsAfterChange(file: VoteFileContents, owner: StateOwner): StoredList
 /** Returns `base` with the history of `addition` added. */
 function mergeLists(base: StoredLists, addition: StoredLists): StoredLists {
   const previous = [...base.previous, ...addition.previous];
+  // After a change of the file, a rival's list may be the node's own, or unrelated to it.
+  const rivals = (base.rivals ?? addition.rivals)?.filter(({ list }) =>
+    list.join("\n") !== base.current.join("\n") && list.some((line) => base.current.includes(line))
+  );
   return {
     current: base.current,
+    ...(rivals && { rivals }),
     previous: [...new Map(previous.map((list) => [list.join("\n"), list])).values()],
     floor: Math.max(base.floor, addition.floor),
     isUsed: base.isUsed || addition.isUsed,

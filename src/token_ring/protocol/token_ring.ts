@@ -9,9 +9,9 @@
  *
  * - Getters: `deadline`, `status`, `details`, `isStarted`, `listWait`, `maySwitchStoppedMachines`,
  *   `startWait`, `ageMs`.
- * - Network input: `receive`, `onOtherList`.
+ * - Network input: `receive`, `onOtherList`, `onStopNotice`.
  * - Input from the disk: `addStoppedMachine`.
- * - User commands: `start`, `requireStartQuorum`, `lock`, `unlock`, `leave`.
+ * - User commands: `start`, `requireStartQuorum`, `declareDead`, `lock`, `unlock`, `leave`.
  * - Time: `tick` when the deadline is reached, `slept` after the machine was suspended.
  *
  * Times are in milliseconds on each node's own monotonic clock.
@@ -25,9 +25,17 @@ import { ElectionLayer } from "./election_layer.ts";
 import { LeaseLayer } from "./lease_layer.ts";
 import { ListLayer, type ListWait, type StoppedMachine } from "./list_layer.ts";
 import type { NextHop } from "./membership.ts";
-import type { Heartbeat, Hello, RingMessage, Token, TokenMessage, Want } from "./messages.ts";
+import type {
+  Heartbeat,
+  Hello,
+  MachineId,
+  RingMessage,
+  Token,
+  TokenMessage,
+  Want,
+} from "./messages.ts";
 import type { OtherRing } from "./other_rings.ts";
-import type { LockRequestId, TokenRingOutbox } from "./outbox.ts";
+import { broadcast, type LockRequestId, type TokenRingOutbox } from "./outbox.ts";
 import {
   computeRingTiming,
   RING_RULES,
@@ -155,6 +163,12 @@ export class TokenRing {
     this.#advance(now);
   }
 
+  /** Tells all nodes that these machines no longer run in the other ring. */
+  declareDead(ids: readonly MachineId[], now: Millis): void {
+    this.#lists.declareDead(ids, now);
+    broadcast({ type: "dead", ids }, this.#context);
+  }
+
   /**
    * Requests the lock. The outbox's `granted` is called when the request is granted.
    *
@@ -242,6 +256,9 @@ export class TokenRing {
       case "refuse":
         this.#elections.receiveRefuse(from, message, now);
         break;
+      case "dead":
+        this.#lists.declareDead(message.ids, now);
+        break;
       case "query":
         this.#lists.receiveQuery(from, message, now);
         break;
@@ -263,6 +280,11 @@ export class TokenRing {
     const isYielding = this.#lists.receiveOtherList(other, now);
     this.#advance(now);
     return isYielding;
+  }
+
+  /** Like `onOtherList`, for a node that says that it has stopped. */
+  onStopNotice(sender: MachineId, now: Millis): boolean {
+    return this.#lists.receiveStopNotice(sender, now);
   }
 
   /** Handles a stopped machine of a previous list whose state file was switched to this list. */

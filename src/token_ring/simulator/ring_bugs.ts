@@ -3,6 +3,7 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { GRANTS_PER_EPOCH, type RingMessage, type Token, type Vote } from "../protocol/messages.ts";
+import type { OtherRing } from "../protocol/other_rings.ts";
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
 import {
   MAX_DRIFT,
@@ -282,6 +283,25 @@ const BUGS: readonly RingBug[] = [
     makeRing: (options, ...rest) => new TokenRing({ ...options, startQuorum: "majority" }, ...rest),
   },
   {
+    // correct: only the other ring's nodes, or the operator, can say that it has stopped.
+    name: "silent-ring-is-gone",
+    explanation:
+      "a node stops waiting for another ring after a lease of silence, so both rings grant the " +
+      "lock during a partition",
+    caughtBy: "defect",
+    makeRing: (...args) => new PresumesSilentRingGone(...args),
+  },
+  {
+    // correct: the state file records the rings that a node waits for.
+    name: "other-ring-forgotten",
+    explanation:
+      "a restarted node forgets the ring that it was waiting for, so both rings grant the lock " +
+      "during a partition",
+    caughtBy: "defect",
+    makeRing: (options, ...rest) =>
+      new TokenRing({ ...options, history: { ...options.history!, rivals: [] } }, ...rest),
+  },
+  {
     // correct: the holder renews its lease thirty times in each lease period.
     name: "late-renewal",
     explanation:
@@ -417,6 +437,21 @@ class PresumesRejectingDead extends TokenRing {
       const { epoch, incarnation, sentAt, isLease } = message;
       this.receive(to, { type: "support", epoch, incarnation, sentAt, isLease }, now);
     }
+  }
+}
+
+class PresumesSilentRingGone extends TokenRing {
+  #answeredAt: Millis = Infinity;
+
+  override onOtherList(other: OtherRing, now: Millis): boolean {
+    this.#answeredAt = now;
+    return super.onOtherList(other, now);
+  }
+
+  override tick(now: Millis): void {
+    super.tick(now);
+    const wait = this.listWait;
+    if (wait?.reason === "other-list") this.declareDead(wait.missing, this.#answeredAt);
   }
 }
 

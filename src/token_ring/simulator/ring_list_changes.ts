@@ -18,7 +18,7 @@ import type { RingWorld } from "./ring_world.ts";
 import { RivalRing } from "./rival_ring.ts";
 import { RING_PORT, toRingMachine } from "./simulated_list_exchange.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
-import { StrayNode } from "./stray_node.ts";
+import { STRAY_ENDINGS, StrayNode } from "./stray_node.ts";
 
 /** The longest time from a change of the file to the restart of a node, in leases. */
 const MAX_ROLLOUT_LEASES = 6;
@@ -221,7 +221,7 @@ export class RingListChanges {
     const rivals = this.#nodes.filter(({ self }) => !listedMachines.includes(self));
     const oldNode = this.#nodes.find(({ hasQuorumSince }) => hasQuorumSince < Infinity);
     if (rivals.length < 2 || oldNode === undefined) return;
-    const ring = new RivalRing(this.#world, oldNode, rivals);
+    const ring = new RivalRing(this.#world, oldNode, rivals, this.#random.chance(0.6));
     if (ring.endAt >= faultPeriodMs) return;
     this.#hasStartedRival = true;
     ring.start(this.#findOrAddFile(ring.machines), this.#injector, this.#random.chance(0.5));
@@ -235,10 +235,11 @@ export class RingListChanges {
     const node = members[this.#random.below(members.length)]!;
     const strayLeaseMs = this.#random.chance(0.5) ? STRAY_LEASE_FACTOR * leaseMs : leaseMs;
     const others = members.filter((member) => member !== node);
-    const stray = new StrayNode(this.#world, node, others, strayLeaseMs);
+    const ending = STRAY_ENDINGS[this.#random.below(STRAY_ENDINGS.length)]!;
+    const stray = new StrayNode(this.#world, node, others, strayLeaseMs, ending);
     if (stray.endAt >= faultPeriodMs) return;
     this.#strayNodeEndsAt = stray.endAt;
-    stray.start(this.#findOrAddFile([node.self]), this.#findOrAddFile([]));
+    stray.start(this.#findOrAddFile([node.self]), this.#findOrAddFile([]), this.#injector);
   }
 
   /** Cuts the new machines off for a while, as firewalls do that haven't been opened for them. */

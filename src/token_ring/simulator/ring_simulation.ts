@@ -432,7 +432,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     this.#killedJobs.push({ node, at, wasHolderHealthy: wasHealthy });
   }
 
-  /** Called when a node stops waiting for a silent ring, and skips that ring's epochs. */
+  /** Called when a node stops waiting for a ring that is gone, and skips that ring's epochs. */
   onOtherRingGone(): void {
     this.#epochsSkippedForRival = EPOCHS_SKIPPED_FOR_DEAD;
   }

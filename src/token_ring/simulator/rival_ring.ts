@@ -1,9 +1,11 @@
 /**
- * Simulates a majority of new machines that are started while they can't reach the ring, and
- * checks that their ring stops once it meets the older one, whose node may have restarted.
+ * Simulates a majority of new machines, which may be started while they can't reach the ring.
+ * Checks that they wait once they meet the older ring, whose node may have restarted, and that
+ * they keep waiting when they are then cut off from it and restarted.
  *
- * Until then, nothing is promised about the lock. So the rival ring serves no requests, and its
- * tokens aren't recorded. In the end, the operator stops its nodes and deletes their state files.
+ * Nothing is promised about the lock until the rings meet. So the rival ring serves no requests,
+ * and its tokens aren't recorded. In the end, the operator stops its nodes and deletes their
+ * state files.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -22,10 +24,14 @@ const YIELD_LEASES = 3;
 /** The rival is checked only if a round trip takes less than this part of a lease. */
 const MAX_ROUND_TRIP_LEASES = 0.25;
 
+/** How long the rings are partitioned after they have met, if the run has time for it. */
+const PARTITION_LEASES = 4;
+
 export class RivalRing {
   readonly #world: RingWorld;
   readonly #oldNode: SimulatedRingNode;
   readonly #rivals: readonly SimulatedRingNode[];
+  readonly #startAt: Millis;
   readonly #meetAt: Millis;
   /** When the rival ring must have stopped. */
   readonly endAt: Millis;
@@ -33,13 +39,20 @@ export class RivalRing {
   /**
    * @param oldNode The only machine of the real ring that the rivals' file lists.
    * @param rivals At least two machines that no file has listed yet.
+   * @param startsApart Whether the rivals get the time to create a token.
    */
-  constructor(world: RingWorld, oldNode: SimulatedRingNode, rivals: readonly SimulatedRingNode[]) {
+  constructor(
+    world: RingWorld,
+    oldNode: SimulatedRingNode,
+    rivals: readonly SimulatedRingNode[],
+    startsApart: boolean,
+  ) {
     const { time, options: { leaseMs } } = world;
     this.#world = world;
     this.#oldNode = oldNode;
     this.#rivals = rivals;
-    this.#meetAt = time.nowMs + SEPARATION_LEASES * leaseMs;
+    this.#startAt = time.nowMs;
+    this.#meetAt = time.nowMs + (startsApart ? SEPARATION_LEASES * leaseMs : 0);
     this.endAt = this.#meetAt + YIELD_LEASES * leaseMs;
   }
 
@@ -51,7 +64,7 @@ export class RivalRing {
   start(file: number, injector: RingFaultInjector, restartsOldNode: boolean): void {
     const { time, options } = this.#world;
     const links = this.#rivals.map(({ self }) => ({ from: self, to: this.#oldNode.self }));
-    injector.cutFor(links, SEPARATION_LEASES * options.leaseMs);
+    if (this.#meetAt > time.nowMs) injector.cutFor(links, this.#meetAt - time.nowMs);
     if (restartsOldNode) time.after(options.leaseMs, () => this.#oldNode.crash(0));
     for (const node of this.#rivals) {
       node.rivalFile = file;
@@ -61,7 +74,31 @@ export class RivalRing {
     }
     time.at(this.endAt, () => {
       this.#check();
-      for (const node of this.#rivals) node.erase();
+      this.#partition(injector);
+    });
+  }
+
+  #partition(injector: RingFaultInjector): void {
+    const { time, spans, options: { leaseMs, faultPeriodMs } } = this.#world;
+    const rivals = this.#rivals;
+    const durationMs = Math.min(PARTITION_LEASES * leaseMs, 0.9 * (faultPeriodMs - time.nowMs));
+    const haveMet = rivals.every(({ storedRivals }) => storedRivals.length > 0);
+    const hadRing = rivals.some(({ storedRivals }) => storedRivals[0]?.isYielding);
+    const isRival = (machine: ProcessId | null) => rivals.some(({ self }) => self === machine);
+    const links = rivals.flatMap(({ self }) => injector.linksToAndFrom(self));
+    injector.cutFor(links.filter(({ from, to }) => isRival(from) !== isRival(to)), durationMs);
+    rivals[0]!.crash(0);
+    time.after(durationMs, () => {
+      const mayHaveNotice = spans.all.some(({ kind, process, at }) =>
+        kind === "leave" && !isRival(process) && at >= this.#startAt
+      );
+      const node = rivals.find(({ takesPart }) => takesPart);
+      if (node !== undefined && haveMet && !(hadRing && mayHaveNotice)) {
+        this.#world.reportDefect(
+          `node ${node.self} resumed while it was cut off from node ${this.#oldNode.self}`,
+        );
+      }
+      for (const node of rivals) node.erase();
     });
   }
 

@@ -12,9 +12,10 @@ import type { Random } from "../../base/random.ts";
 import { SimulatedMachine } from "../../simulation/simulator/simulated_machine.ts";
 import type { RingNodeState } from "../history/ring_history.ts";
 import type { DurableState } from "../protocol/durable_state.ts";
+import { FIRST_TOKEN_DELAY_MS } from "../protocol/first_token_delay.ts";
 import { LeaseAdoption } from "../protocol/lease_adoption.ts";
 import { MachineListTranslator } from "../protocol/machine_list_translator.ts";
-import { GRANTS_PER_EPOCH, type RingMessage } from "../protocol/messages.ts";
+import { GRANTS_PER_EPOCH, type RingMessage, type Rival } from "../protocol/messages.ts";
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
 import type { TokenRingDetails } from "../protocol/ring_options.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
@@ -179,6 +180,11 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     return this.process?.node.listWait?.reason === "other-list";
   }
 
+  /** The other rings that the node's state file records. */
+  get storedRivals(): readonly Rival<string>[] {
+    return this.#setup?.state.lists.rivals ?? [];
+  }
+
   /** The machines in this node's file. The process numbers them by their index in this list. */
   get machines(): readonly ProcessId[] {
     return this.world.files[this.#setup?.file ?? 0]!;
@@ -236,6 +242,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         leaseMs,
         idleHoldMs: options.idleHoldMs,
         startQuorum: options.startQuorum,
+        firstTokenDelayMs: FIRST_TOKEN_DELAY_MS,
         vote: state.vote,
         otherRingsEpochFloor: state.otherRingsEpochFloor,
         isQuarantined,
@@ -309,6 +316,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       onOtherList: (sender, list, otherLeaseMs, ageMs) => {
         const hasQuorum = ageMs !== undefined;
         const ids = translator.registerRemoteList(toLines([sender])[0]!, toLines(list));
+        if (ageMs === null) return ids !== null && ring.onStopNotice(ids.sender, clock.now);
         if (ids !== null) {
           return ring.onOtherList({ ...ids, leaseMs: otherLeaseMs, hasQuorum }, clock.now);
         }
@@ -529,6 +537,13 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     this.handleInput((ring, now) => ring.start(now));
   }
 
+  /** Simulates the operator typing the `start --dead` that `status` shows, if it shows one. */
+  declareOtherRingDead(): void {
+    this.handleInput((ring, now) => {
+      if (ring.listWait?.reason === "other-list") ring.declareDead(ring.listWait.missing, now);
+    });
+  }
+
   /** Starts a client process, through which `user` gets the outputs for its request. */
   connect(request: LockRequestId, user: RequestListener): SimulatedLockClient {
     const connection: ClientConnection = {
@@ -589,6 +604,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
           const codec = this.#listExchange!.codecFor(this.machines.indexOf(self));
           world.transmit(self, Number(address.host), codec.encode(query), null);
         }),
+      storeRivals: (rivals) =>
+        step(() => this.#setup!.state.storeRivals(this.#setup!.translator.toStoredRivals(rivals))),
       otherRingGone: () => world.onOtherRingGone(),
       storeVote: (vote) =>
         step(() => {
@@ -623,7 +640,10 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         );
       },
       lost: (request) => step(() => findUser(request)?.onLockLost(request)),
-      left: () => step(() => this.#onLeft()),
+      left: () => {
+        this.#listExchange!.announceStop();
+        step(() => this.#onLeft());
+      },
     };
   }
 

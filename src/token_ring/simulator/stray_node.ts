@@ -1,16 +1,20 @@
 /**
  * Simulates a user who runs a ring of one on a listed machine, with a state folder of their own,
- * and later kills it. The machine then stays down.
+ * and later ends it. The machine then stays down.
  *
- * The nodes that yielded must wait until the stray node's lease has expired (safety), and must then
- * take part again without a restart (liveness).
+ * The nodes that yielded must wait until the stray node or the operator has said that it has
+ * stopped, and its lease has expired (safety). They must then take part again without a restart
+ * (liveness).
  */
 
 import type { Millis } from "../../base/process.ts";
 import { QUERY_INTERVAL_MS } from "../protocol/other_rings.ts";
 import { MAX_DRIFT, safeLeaseMs } from "../protocol/ring_options.ts";
+import { lineName } from "../protocol/state_file.ts";
 import { longestRoundTripMs } from "./ring_bounds.ts";
+import type { RingFaultInjector } from "./ring_fault_injector.ts";
 import type { RingWorld } from "./ring_world.ts";
+import { toRingMachine } from "./simulated_list_exchange.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /** How long the stray node runs, in leases of the real ring. */
@@ -19,13 +23,24 @@ const RUN_LEASES = 2;
 /** Nodes must resume this long after the lease, if their clocks and timers are exact. */
 const RESUME_MARGIN_MS: Millis = 1500;
 
+/**
+ * - `stop`: the stray node leaves, as after Ctrl-C.
+ * - `kill`: it is killed, and the operator declares it dead.
+ * - `partition`: the same, after it has been cut off for longer than its lease.
+ */
+export const STRAY_ENDINGS = ["stop", "kill", "partition"] as const;
+
+type StrayEnding = typeof STRAY_ENDINGS[number];
+
 export class StrayNode {
   readonly #world: RingWorld;
   readonly #node: SimulatedRingNode;
   readonly #members: readonly SimulatedRingNode[];
   readonly #leaseMs: Millis;
   readonly #startAt: Millis;
-  readonly #killAt: Millis;
+  readonly #ending: StrayEnding;
+  readonly #silentAt: Millis;
+  readonly #exitAt: Millis;
   /** When the real ring must have resumed. */
   readonly endAt: Millis;
 
@@ -38,6 +53,7 @@ export class StrayNode {
     node: SimulatedRingNode,
     members: readonly SimulatedRingNode[],
     leaseMs: Millis,
+    ending: StrayEnding,
   ) {
     const { time, options } = world;
     const slowdown = (1 + MAX_DRIFT) * (1 + options.faults.timerDelayMaxMs / QUERY_INTERVAL_MS);
@@ -46,41 +62,60 @@ export class StrayNode {
     this.#members = members;
     this.#leaseMs = leaseMs;
     this.#startAt = time.nowMs;
-    this.#killAt = time.nowMs + RUN_LEASES * options.leaseMs;
-    this.endAt = this.#killAt + longestRoundTripMs(options) +
-      slowdown * (leaseMs + RESUME_MARGIN_MS);
+    const resumeMs = longestRoundTripMs(options) + slowdown * (leaseMs + RESUME_MARGIN_MS);
+    this.#ending = ending;
+    this.#silentAt = time.nowMs + RUN_LEASES * options.leaseMs;
+    this.#exitAt = this.#silentAt + (ending === "partition" ? resumeMs : 0);
+    this.endAt = this.#exitAt + resumeMs;
   }
 
   /** @param emptyFile A file that doesn't list the machine, and so keeps it down. */
-  start(file: number, emptyFile: number): void {
+  start(file: number, emptyFile: number, injector: RingFaultInjector): void {
     const { time, options } = this.#world;
     const node = this.#node;
     node.nextLeaseMs = this.#leaseMs;
     node.startAsRival(file);
-    time.at(this.#killAt, () => {
-      const yielding = this.#members.filter(({ waitsForOtherRing }) => waitsForOtherRing);
-      time.after(safeLeaseMs(this.#leaseMs), () => this.#checkStillYielding(yielding));
+    time.at(this.#silentAt, () => {
+      const yielding = this.#members.filter((member) => this.#mustKeepWaiting(member));
+      time.at(this.#exitAt + safeLeaseMs(this.#leaseMs), () => this.#checkStillYielding(yielding));
+      if (this.#ending !== "partition") return;
+      injector.cutFor(injector.linksToAndFrom(node.self), this.#exitAt - this.#silentAt);
+    });
+    time.at(this.#exitAt, () => {
       node.rivalFile = emptyFile;
+      if (this.#ending === "stop" && this.#isNoticeEnough()) return injector.leave(node.self);
       node.wake();
       node.crash(0);
+      for (const member of this.#members) member.declareOtherRingDead();
     });
     time.at(this.endAt, () => {
       this.#checkResumed();
+      node.wake();
+      node.crash(0);
       node.nextLeaseMs = options.leaseMs;
       node.restoreOwnState();
       this.#world.start(node.self);
     });
   }
 
+  /** A node that has never seen a token may join a node that hasn't noticed the stray one. */
+  #mustKeepWaiting(node: SimulatedRingNode): boolean {
+    const isStrayNode = (line: string) => lineName(line) === toRingMachine(this.#node.self).name;
+    return node.storedRivals.some(({ sender, isYielding }) => isYielding && isStrayNode(sender)) ||
+      (node.waitsForOtherRing && this.#wasUndisturbed(node));
+  }
+
+  /** Nodes that have never had a ring ignore a stop notice. */
+  #isNoticeEnough(): boolean {
+    return this.#members.some(({ storedRivals }) => storedRivals[0]?.isYielding);
+  }
+
   #checkStillYielding(yielding: readonly SimulatedRingNode[]): void {
-    const { spans, options: { faults, dropPlan = [] } } = this.#world;
-    // A stray node that was silent before it was killed can't be told from one that is gone.
-    const wasAnswering = faults.lossRate === 0 && dropPlan.length === 0 &&
-      !spans.all.some(({ process, at, end }) =>
-        process === this.#node.self && at < this.#killAt && (end ?? Infinity) > this.#startAt
-      );
-    const node = yielding.find((node) => node.takesPart && this.#wasUndisturbed(node));
-    if (node === undefined || !wasAnswering) return;
+    const hasLeftEarlier = this.#world.spans.all.some(({ kind, process, at }) =>
+      kind === "leave" && process === this.#node.self && at >= this.#startAt && at < this.#exitAt
+    );
+    const node = yielding.find(({ takesPart }) => takesPart);
+    if (node === undefined || hasLeftEarlier) return;
     this.#world.reportDefect(
       `node ${node.self} resumed before the lease of stray node ${this.#node.self} had expired`,
     );
@@ -90,6 +125,7 @@ export class StrayNode {
     // A paused or late relay makes other nodes wait longer too.
     const { lateDuplicateRate } = this.#world.options.faults;
     if (lateDuplicateRate > 0 || !this.#members.every((node) => this.#wasUndisturbed(node))) return;
+    if (this.#ending === "stop" && this.#mayHaveLostNotice()) return;
     const node = this.#members.find(({ waitsForOtherRing }) => waitsForOtherRing);
     if (node === undefined) return;
     this.#world.reportDefect(
@@ -97,12 +133,22 @@ export class StrayNode {
     );
   }
 
-  /** Returns whether the node has been running on a sound network since the stray node started. */
+  #mayHaveLostNotice(): boolean {
+    const { spans, options: { faults, dropPlan = [] } } = this.#world;
+    return faults.lossRate + dropPlan.length > 0 ||
+      spans.all.some(({ kind, process, at, end }) =>
+        process === this.#node.self && (end ?? Infinity) > this.#startAt &&
+        (at < this.#exitAt || kind === "crash" || kind === "pause")
+      );
+  }
+
+  /** Returns whether no fault but the planned partition has hit the node or the network. */
   #wasUndisturbed({ self }: SimulatedRingNode): boolean {
     const { spans, options } = this.#world;
     return options.faults.reorderRate === 0 &&
-      !spans.all.some(({ process, end }) =>
-        (process === null || process === self) && (end ?? Infinity) > this.#startAt
+      !spans.all.some(({ process, at, end }) =>
+        (process === null ? at !== this.#silentAt : process === self) &&
+        (end ?? Infinity) > this.#startAt
       );
   }
 }

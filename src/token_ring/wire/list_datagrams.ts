@@ -7,7 +7,7 @@ import { type Address, formatAddress, readAddress } from "../../base/address.ts"
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import { type Codec, DATAGRAM_VERSION, table, Tuple } from "../../codec/tuples.ts";
-import { boolean, integer, invalidField, number, text } from "../../codec/validation.ts";
+import { boolean, integer, invalidField, nullable, number, text } from "../../codec/validation.ts";
 import { MAX_NODES } from "../protocol/messages.ts";
 import { MAX_WAIT_MS } from "./ring_datagrams.ts";
 
@@ -43,10 +43,10 @@ export interface RingListPart {
   readonly firstIndex: ProcessId;
   readonly machines: readonly RingMachine[];
   /**
-   * How long ago the sender first had a quorum; only set if it has a quorum now. Older releases
-   * drop a part that has this field.
+   * How long ago the sender first had a quorum; only set if it has a quorum now. Null makes the
+   * part a stop notice. Older releases drop a part with a value that they don't know.
    */
-  readonly ageMs?: Millis;
+  readonly ageMs?: Millis | null;
 }
 
 /** Small enough, even when encrypted, for any path that carries the ring's other datagrams. */
@@ -73,7 +73,7 @@ const partTuple = new Tuple<Omit<RingListPart, "ageMs">>({
   firstIndex: nodeIndex,
   machines: table(machineTuple, MAX_NODES),
 });
-const checkAge = number(0, Number.MAX_SAFE_INTEGER);
+const checkAge = nullable(number(0, Number.MAX_SAFE_INTEGER));
 /** Format version and kind. */
 const HEADER_ELEMENTS = 2;
 

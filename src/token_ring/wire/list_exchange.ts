@@ -32,6 +32,9 @@ const ANNOUNCE_INTERVAL_MS: Millis = 50;
 /** The minimum interval between two relays of another ring's list. */
 const RELAY_INTERVAL_MS: Millis = 200;
 
+/** Nothing acknowledges a stop notice. If all copies are lost, the operator has to step in. */
+const STOP_NOTICE_COPIES = 5;
+
 /** The maximum number of senders remembered for each list. */
 const MAX_SENDERS = 128;
 
@@ -54,8 +57,6 @@ interface ForeignList {
   requestedAt: Millis;
   requests: number;
   relayedAt: Millis;
-  /** The last age that a node of this list announced; null if none has had a quorum. */
-  ageMs: Millis | null;
   /** Datagrams to decode once the list is known. */
   buffered: Uint8Array[];
   /**
@@ -98,13 +99,13 @@ export interface ListExchangeHost {
   readonly ageMs: () => Millis | null;
   /**
    * Called when `sender` uses the list of another ring. `ageMs` is that ring's age, if the sender
-   * included it. Returns whether the node yields to that ring because of this message.
+   * included it, and null if the sender has stopped. Returns whether the node yields to that ring.
    */
   readonly onOtherList: (
     sender: RingMachine,
     list: readonly RingMachine[],
     leaseMs: Millis,
-    ageMs?: Millis,
+    ageMs?: Millis | null,
   ) => boolean;
 }
 
@@ -143,6 +144,15 @@ export class ListExchange {
       this.#receiveWithUnknownList(bytes, { host: from.hostname, port: from.port });
     }
     return null;
+  }
+
+  /** Tells the nodes of other rings that this node has left its own. */
+  announceStop(): void {
+    const parts = Array(STOP_NOTICE_COPIES).fill({ firstIndex: 0, machines: [], ageMs: null });
+    for (const { isOtherRing, senders } of this.#foreignLists.values()) {
+      if (!isOtherRing) continue;
+      for (const { address } of senders.values()) this.#sendParts(parts, false, address);
+    }
   }
 
   // --- unknown lists
@@ -204,7 +214,6 @@ export class ListExchange {
       requestedAt: -Infinity,
       requests: 0,
       relayedAt: -Infinity,
-      ageMs: null,
       buffered: [],
       senders: new Map(),
       isOtherRing: false,
@@ -253,8 +262,8 @@ export class ListExchange {
   }
 
   /**
-   * Passes on another ring's list. If the node yields, also relays it to the other nodes, which may
-   * not reach that ring. They don't relay it again, so it stops spreading when that ring is silent.
+   * Passes on another ring's list. If the node yields, also relays a quorum or a stop notice to the
+   * other nodes, which may not reach that ring. They don't relay it again.
    */
   #receiveFromOtherRing(
     part: RingListPart,
@@ -262,14 +271,12 @@ export class ListExchange {
     foreignList: ForeignList,
   ): void {
     const isYielding = this.#host.onOtherList(list[part.from]!, list, part.leaseMs, part.ageMs);
-    const ageMs = part.ageMs ?? foreignList.ageMs;
-    foreignList.ageMs = ageMs;
-    if (!isYielding || ageMs === null || isRelayed(part)) return;
+    if (!isYielding || part.ageMs === undefined || isRelayed(part)) return;
     const now = this.#host.now();
-    if (now < foreignList.relayedAt + RELAY_INTERVAL_MS) return;
+    if (part.ageMs !== null && now < foreignList.relayedAt + RELAY_INTERVAL_MS) return;
     foreignList.relayedAt = now;
     for (const slice of splitList(list)) {
-      const bytes = encodeListPart({ ...part, ...slice, wantsReply: false, ageMs });
+      const bytes = encodeListPart({ ...part, ...slice, wantsReply: false });
       for (const node of this.#host.machines.keys()) {
         if (node !== this.#host.self) this.#host.sendToNode(bytes, node);
       }

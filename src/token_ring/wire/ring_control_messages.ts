@@ -116,6 +116,8 @@ const REQUESTS = {
    * `alive` message.
    */
   command: { ...targetFields, ...startFields, command: oneOf(RING_COMMANDS) },
+  /** Like the command `start`, and declares machines of another ring dead. */
+  dead: { ...targetFields, ...startFields, names: array(name, MAX_NODES) },
 };
 
 export type RequestTarget = Infer<typeof targetFields>;

@@ -66,6 +66,7 @@ export const RingDatagramKind = {
   refuse: 25,
   query: 27,
   report: 28,
+  dead: 29,
 } as const satisfies Readonly<Record<RingMessage["type"], number>>;
 
 export const MAX_INCARNATION = 0xffff_ffff;
@@ -254,6 +255,7 @@ function messageLayouts(
       ? { ...promiseFields, candidate: node }
       : promiseFields as MessageFields<RingMessage>["promise"],
     refuse: { epoch, highestEpoch: epochOrNone, waitMs: number(0, MAX_WAIT_MS) },
+    dead: { ids: array(machineId, MAX_NODES) },
     query: { incarnation, isChanging: boolean },
     report: {
       toIncarnation: incarnation,
@@ -317,6 +319,7 @@ class Renumbering {
       case "refuse":
       case "query":
       case "report":
+      case "dead":
         return message;
     }
   }

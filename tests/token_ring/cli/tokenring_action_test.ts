@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
+import { shellSplit } from "../../../src/os/shell_quote.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
@@ -40,6 +41,29 @@ ioTest("an action has the same effect as the command at the node's prompt", asyn
   assert.deepEqual(await waiting, [0, "locked"]);
   assert.deepEqual(await runAction(ring, "a", "unlock"), [1, "error you don't have the lock"]);
   await a.event("unlocked");
+});
+
+ioTest("the command that status prints ends a wait that has survived a restart", async () => {
+  await using ring = Ring.of("a", "b", "c");
+  const oldFile = `${ring.folder}/old.txt`;
+  await Deno.writeTextFile(oldFile, `c ${ring.addresses[2]}\n`);
+  const words = (name) => ring.words(name, "--start", "--json");
+  {
+    await using old = startHere(words("c").map((word) => word === ring.file ? oldFile : word));
+    await old.event("quorum");
+    await using a = startHere(words("a"));
+    await a.event("warning", ({ reason }) => /--dead c$/.test(`${reason}`));
+  }
+  await using a = startHere(words("a"));
+  await using b = startHere(words("b"));
+  await a.event("listening");
+  assert.equal((await runAction(ring, "a", "start"))[0], 1);
+  assert.match((await runAction(ring, "a", "start", "--dead", "b"))[1], /names no machine/);
+  const { stdout } = await runHere(ring.words("a", "status"));
+  const command = shellSplit(/run: mpcomm (.*)/.exec(stdout)![1]);
+  assert.equal((await runHere(command)).code, 0);
+  await b.event("token", ({ epoch }) => Number(epoch) > 1000);
+  assert.equal((await runHere(command)).code, 0);
 });
 
 testWith("a Unix-only command")(

@@ -169,12 +169,12 @@ ioTest(
     await machines.run("ab", "abc");
     await machines.fence("a");
     await machines.run("cde", "cde", { startQuorum: "all" });
-    await machines.warns(/^a: another ring .* or to be gone for a lease$/);
+    await machines.warns(/^a: another ring .* --dead c,d,e$/);
     await machines.warns(/^d: [ab] \(.*\) is in another ring/);
     const rivalFence = await machines.fence("d");
     await machines.stop("cde");
     assert.ok(await machines.fence("b") > rivalFence);
-    await machines.warns(/^a: the other ring has been gone for a lease/);
+    await machines.warns(/^a: the other ring has ended/);
     await machines.fence("a");
     const { blockReason, waitsFor, hasQuorum } = machines.nodes.get("a")!.stats;
     assert.deepEqual([blockReason, waitsFor, hasQuorum], [null, undefined, true]);

@@ -154,12 +154,24 @@ Deno.test("a new machine that has joined ignores a late answer from a removed ma
   }
 });
 
-Deno.test("a node's own pause doesn't count as the other ring's silence", () => {
+Deno.test("an answer that its sender's stop notice has overtaken doesn't revoke the notice", () => {
   const { change } = node({});
   change.markEstablished(0);
   change.receiveOtherList(otherRing(1, [1], true), 0);
   change.advanceChange(100 * LEASE_MS);
   assert.notEqual(change.waitReason, null);
+  change.receiveStopNotice(1, 100 * LEASE_MS);
+  change.receiveOtherList(otherRing(1, [1], true), 100 * LEASE_MS + 50);
+  change.advanceChange(103 * LEASE_MS);
+  assert.equal(change.waitReason, null);
+});
+
+Deno.test("a new machine keeps waiting for a ring that only one of its machines has left", () => {
+  const { change, report } = node({});
+  change.receiveOtherList(otherRing(1, [1, 8, 9], true), 0);
+  report(1);
+  change.advanceChange(100 * LEASE_MS);
+  assert.deepEqual(change.waitReason, { reason: "other-list", missing: [8, 9] });
 });
 
 Deno.test("a stopped machine counts with its floor, once its last promise has expired", () => {

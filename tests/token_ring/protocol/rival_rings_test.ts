@@ -16,6 +16,7 @@ const ignore = () => {};
 class Machines extends VirtualWorld {
   readonly #nodes = new Map();
   readonly #votes = new Map();
+  readonly #rivals = new Map();
   readonly #grantingLists = new Set();
   #incarnation = 0;
   /** The lease of each list that has a longer one. */
@@ -33,6 +34,15 @@ class Machines extends VirtualWorld {
 
   kill(names) {
     for (const name of names) this.#nodes.get(name).process.end();
+  }
+
+  /** Ends nodes as Ctrl-C does. */
+  stop(names) {
+    for (const name of names) this.#nodes.get(name).process.do((ring, now) => ring.leave(now));
+  }
+
+  declareDead(names, at) {
+    this.#nodes.get(at).process.do((ring, now) => ring.declareDead([...names].map(idOf), now));
   }
 
   /** Lets the rings settle, and returns the lists that still grant the lock after that. */
@@ -80,6 +90,7 @@ class Machines extends VirtualWorld {
       ageMs: () => process.protocol.ageMs(this.now),
       onOtherList: (sender, machines, leaseMs, ageMs) => {
         const other = { sender: idOf(sender.name), list: [...namesOf(machines)].map(idOf) };
+        if (ageMs === null) return process.protocol.onStopNotice(other.sender, this.now);
         const hasQuorum = ageMs !== undefined;
         return process.protocol.onOtherList({ ...other, leaseMs, hasQuorum }, this.now);
       },
@@ -99,14 +110,18 @@ class Machines extends VirtualWorld {
           process.do((ring, now) => ring.lock(request + 1, now));
         });
       },
-      storeList: ignore,
+      storeRivals: (rivals) => this.#rivals.set(name + list, rivals),
+      storeList: (_floor, isComplete) => isComplete && this.#rivals.delete(name + list),
       tokenArrived: ignore,
       viewChanged: ignore,
       quorumChanged: ignore,
       extended: ignore,
       lost: ignore,
       busy: ignore,
-      left: ignore,
+      left: () => {
+        exchange.announceStop();
+        process.end();
+      },
     };
     const options = {
       self,
@@ -123,6 +138,7 @@ class Machines extends VirtualWorld {
         floor: 0,
         isUsed: false,
         deadIds: [],
+        rivals: this.#rivals.get(name + list),
       },
     };
     const random = new Random([incarnation]);
@@ -223,11 +239,11 @@ function yieldingTo(rival, connected = rival, leaseMs = LEASE_MS) {
   return machines;
 }
 
-Deno.test("a ring resumes with higher fences each time that a rival has been gone for a lease", () => {
+Deno.test("a ring resumes with higher fences each time that a rival has stopped", () => {
   const machines = yieldingTo("c");
   for (let round = 0; round < 3; round++) {
     const lastFence = Math.max(...machines.fences.values());
-    machines.kill("c");
+    machines.stop("c");
     assert.deepEqual(machines.grantingWithin(LEASE_MS), []);
     assert.deepEqual(machines.grantingWithin(3 * LEASE_MS), ["abc"]);
     assert.ok(machines.fences.get("abc") > lastFence);
@@ -239,7 +255,7 @@ Deno.test("a ring resumes with higher fences each time that a rival has been gon
 
 Deno.test("a ring waits for the longer lease of a rival that is gone", () => {
   const machines = yieldingTo("c", "c", 20 * LEASE_MS);
-  machines.kill("c");
+  machines.stop("c");
   assert.deepEqual(machines.grantingWithin(20 * LEASE_MS), []);
   assert.deepEqual(machines.grantingWithin(3 * LEASE_MS), ["abc"]);
 });
@@ -247,22 +263,22 @@ Deno.test("a ring waits for the longer lease of a rival that is gone", () => {
 Deno.test("a ring also waits for that lease if its own node is back on the rival's machine", () => {
   const machines = yieldingTo("c", "c", 20 * LEASE_MS);
   machines.boot("c", "abc");
-  assert.deepEqual(machines.grantingWithin(15 * LEASE_MS), []);
+  assert.deepEqual(machines.grantingWithin(16 * LEASE_MS), []);
   assert.deepEqual(machines.grantingWithin(3 * LEASE_MS), ["abc"]);
   assert.ok(machines.fences.get("abc") > machines.fences.get("c"));
 });
 
 Deno.test("a node that only heard of the rival from another node resumes too", () => {
   const machines = yieldingTo("c", "a");
-  machines.kill("c");
+  machines.stop("c");
   assert.deepEqual(machines.granting(), ["abc"]);
 });
 
 Deno.test("a ring yields while the rival has a quorum without the machine that they share", () => {
   const machines = yieldingTo("cde");
-  machines.kill("c");
+  machines.stop("c");
   assert.deepEqual(machines.grantingWithin(20 * LEASE_MS), ["cde"]);
-  machines.kill("d");
+  machines.stop("d");
   assert.deepEqual(machines.granting(), ["abc"]);
 });
 
@@ -270,19 +286,80 @@ Deno.test("a ring resumes although the rival's last node has joined it and waits
   const machines = yieldingTo("cde");
   machines.boot("c", "abc", ["cde"]);
   assert.deepEqual(machines.granting(), ["cde"]);
-  machines.kill("de");
+  machines.stop("de");
   assert.deepEqual(machines.granting(), ["abc"]);
 });
 
-Deno.test("a new ring that starts beside a rival gets its first token when the rival is gone", () => {
-  const machines = new Machines();
-  machines.connected = "c";
-  machines.boot("c", "c");
+for (const ending of ["partition", "kill", "stop"]) {
+  Deno.test(`after a ${ending} of the old ring, new machines wait for the operator`, () => {
+    const machines = new Machines();
+    machines.connected = "c";
+    machines.boot("c", "c");
+    machines.boot("ab", "abc");
+    if (ending === "partition") machines.connected = "";
+    else machines[ending]("c");
+    assert.ok(!machines.granting().includes("abc"));
+    machines.boot("ab", "abc");
+    assert.ok(!machines.granting().includes("abc"));
+    machines.kill("c");
+    machines.declareDead("c", "a");
+    assert.deepEqual(machines.granting(), ["abc"]);
+    assert.ok(machines.fences.get("abc") > machines.fences.get("c"));
+  });
+}
+
+Deno.test("a ring keeps yielding through a partition and a restart", () => {
+  const machines = yieldingTo("c");
+  machines.connected = "";
+  assert.deepEqual(machines.grantingWithin(30 * LEASE_MS), ["c"]);
   machines.boot("ab", "abc");
   assert.deepEqual(machines.granting(), ["c"]);
-  machines.kill("c");
+  machines.connected = "c";
+  machines.run(LEASE_MS);
+  machines.stop("c");
   assert.deepEqual(machines.granting(), ["abc"]);
-  assert.ok(machines.fences.get("abc") > machines.fences.get("c"));
+  machines.boot("ab", "abc");
+  assert.deepEqual(machines.granting(), ["abc"]);
+});
+
+Deno.test("after a lost stop notice, a ring resumes a lease after the operator's command", () => {
+  const machines = yieldingTo("c", "c", 10 * LEASE_MS);
+  machines.connected = "";
+  machines.stop("c");
+  assert.deepEqual(machines.grantingWithin(30 * LEASE_MS), []);
+  machines.declareDead("c", "b");
+  assert.deepEqual(machines.grantingWithin(10 * LEASE_MS), []);
+  assert.deepEqual(machines.grantingWithin(3 * LEASE_MS), ["abc"]);
+});
+
+Deno.test("an answer revokes a stop notice, and the operator's command", () => {
+  const machines = yieldingTo("c");
+  machines.stop("c");
+  machines.run(100);
+  machines.boot("c", "c");
+  machines.declareDead("c", "a");
+  assert.deepEqual(machines.grantingWithin(LEASE_MS), ["c"]);
+  machines.connected = "";
+  assert.deepEqual(machines.granting(), ["c"]);
+});
+
+Deno.test("the stop notices of a minority don't speak for the rival's silent nodes", () => {
+  const machines = yieldingTo("cde", "c");
+  machines.stop("c");
+  assert.deepEqual(machines.granting(), ["cde"]);
+});
+
+Deno.test("a rival's quorum revokes the stop notices of nodes that restarted unnoticed", () => {
+  const machines = yieldingTo("cde");
+  for (const name of "de") {
+    machines.connected = "c" + name;
+    machines.stop(name);
+    machines.run(LEASE_MS);
+    machines.connected = "c";
+    machines.boot(name, "cde");
+  }
+  machines.connected = "";
+  assert.deepEqual(machines.granting(), ["cde"]);
 });
 
 Deno.test("rings that yield to each other don't take the other's wait for its end", () => {
@@ -293,7 +370,7 @@ Deno.test("rings that yield to each other don't take the other's wait for its en
     machines.connected = connected;
     machines.run(5 * LEASE_MS);
     assert.ok(machines.grantingWithin(30 * LEASE_MS).length < 2);
-    machines.kill("cde");
+    machines.stop("cde");
     assert.deepEqual(machines.granting(), ["abc"]);
   }
 });

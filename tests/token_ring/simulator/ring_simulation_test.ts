@@ -183,6 +183,7 @@ longTest("a ring that ignores a stray node's longer lease is caught", () => {
 const TWO_TOKENS = /^in epoch \d+ token \d+ arrived at node \d/;
 const TWO_HOLDERS = /^node \d got the lock at .* while node \d used it until/;
 const HELD_UP = /although the lock was free|^the token was replaced at/;
+const RESUMED = /^node \d resumed (while it was cut off|before the lease)/;
 const LOWER_FENCE = /^node \d got the lock with fencing number [\d,]+ at .* after node \d got it/;
 
 RING.testBugs(RING_BUGS, { from: 1, runs: 400 }, ({ makeRing }) => ({ makeRing }), {
@@ -216,5 +217,7 @@ RING.testBugs(RING_BUGS, { from: 1, runs: 400 }, ({ makeRing }) => ({ makeRing }
   "new-list-forgets-epochs": { witness: LOWER_FENCE, from: 6 },
   "new-list-forgets-support": { witness: TWO_HOLDERS, from: 6 },
   "start-quorum-ignored": { witness: LOWER_FENCE, from: 8 },
+  "silent-ring-is-gone": { witness: RESUMED, from: 45 },
+  "other-ring-forgotten": { witness: RESUMED, from: 45 },
   "late-renewal": { witness: /^the command at node \d+ was killed at/, from: 27 },
 });

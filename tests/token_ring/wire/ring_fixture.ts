@@ -54,6 +54,7 @@ export const RING_MESSAGES = {
     viewNumber: 4,
   },
   refuse: { type: "refuse", epoch: 3, highestEpoch: 4, waitMs: 812.5 },
+  dead: { type: "dead", ids: [7, 0xffff_ffff] },
   query: { type: "query", incarnation: 11, isChanging: true },
   report: {
     type: "report",
