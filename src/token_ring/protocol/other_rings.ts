@@ -36,6 +36,8 @@ export interface OtherRing {
 interface Answer {
   /** Its `hasQuorum` stays set if the sender loses the quorum. */
   readonly ring: OtherRing;
+  /** When the sender last had a quorum. */
+  readonly quorumAt: Millis;
   queryCount: number;
 }
 
@@ -43,8 +45,6 @@ export class OtherRings {
   /** The latest answer of each sender. */
   readonly #answers = new Map<MachineId, Answer>();
   readonly #stoppedAt = new Map<MachineId, Millis>();
-  /** When a sender last had a quorum. */
-  #quorumAt: Millis = -Infinity;
 
   get rings(): OtherRing[] {
     return Array.from(this.#answers.values(), ({ ring }) => ring);
@@ -60,16 +60,17 @@ export class OtherRings {
 
   /** Records an answer. Returns whether it shows a quorum, or a lease, that wasn't known yet. */
   record(other: OtherRing, now: Millis): boolean {
-    const last = this.#answers.get(other.sender)?.ring;
+    const answer = this.#answers.get(other.sender);
+    const last = answer?.ring;
+    const quorumAt = other.hasQuorum ? now : answer?.quorumAt ?? -Infinity;
     // The sender's previous process may have had a longer lease.
     const leaseMs = Math.max(other.leaseMs, last?.leaseMs ?? 0);
     const ring = last?.hasQuorum && !other.hasQuorum ? last : { ...other, leaseMs };
-    this.#answers.set(other.sender, { ring, queryCount: 0 });
+    this.#answers.set(other.sender, { ring, quorumAt, queryCount: 0 });
     this.#stoppedAt.delete(other.sender);
     if (!other.hasQuorum) return false;
-    this.#quorumAt = now;
-    const stopped = this.#findStoppedBy(now - quorumLossNoticeMs(other));
-    const running = other.list.filter((id) => !stopped.includes(id));
+    const noticedBy = now - quorumLossNoticeMs(other);
+    const running = other.list.filter((id) => (this.#stoppedAt.get(id) ?? Infinity) > noticedBy);
     // Such a quorum includes a machine that has restarted unnoticed.
     if (running.length < majoritySize(other.list.length)) this.#stoppedAt.clear();
     return !last?.hasQuorum || leaseMs > last.leaseMs || !haveSameMachines(last.list, other.list);
@@ -91,12 +92,14 @@ export class OtherRings {
 
   /** Returns the machines that have stopped, and on which no lease can rest any more. */
   findGone(now: Millis): MachineId[] {
-    const since = now - Math.max(0, ...this.rings.map(({ leaseMs }) => leaseMs)) - STOP_MARGIN_MS;
-    return this.#quorumAt > since ? [] : this.#findStoppedBy(since);
-  }
-
-  #findStoppedBy(time: Millis): MachineId[] {
-    return [...this.#stoppedAt].filter(([, at]) => at <= time).map(([machine]) => machine);
+    const isGone = ([machine, stoppedAt]: [MachineId, Millis]) => {
+      const answers = [...this.#answers.values()].filter(({ ring }) => ring.list.includes(machine));
+      return answers.length > 0 &&
+        answers.every(({ ring, quorumAt }) =>
+          now >= Math.max(stoppedAt, quorumAt) + ring.leaseMs + STOP_MARGIN_MS
+        );
+    };
+    return [...this.#stoppedAt].filter(isGone).map(([machine]) => machine);
   }
 
   /**

@@ -166,6 +166,17 @@ Deno.test("an answer that its sender's stop notice has overtaken doesn't revoke 
   assert.equal(change.waitReason, null);
 });
 
+Deno.test("a node waits for each of two other rings as long as that ring's lease", () => {
+  const { change } = node({});
+  change.markEstablished(0);
+  change.receiveOtherList({ ...otherRing(1, [1], true), leaseMs: 10 * LEASE_MS }, 0);
+  change.receiveStopNotice(1, 0);
+  change.receiveOtherList(otherRing(2, [2], true), 9 * LEASE_MS);
+  change.receiveStopNotice(2, 9 * LEASE_MS);
+  change.advanceChange(12 * LEASE_MS);
+  assert.equal(change.waitReason, null);
+});
+
 Deno.test("a new machine keeps waiting for a ring that only one of its machines has left", () => {
   const { change, report } = node({});
   change.receiveOtherList(otherRing(1, [1, 8, 9], true), 0);
