@@ -203,9 +203,13 @@ export class Membership {
     this.requestJoin(members);
   }
 
-  /** Starts over after an exclusion. */
-  rejoin(): void {
-    this.#enter("joining");
+  /**
+   * Starts over after an exclusion. An operator may already have removed the members that excluded
+   * this process, so it may recreate the group, once they have had the time to reply.
+   */
+  rejoin(now: Millis): void {
+    this.#enter("joining").mayCreateAlone = true;
+    this.#bootstrap.restart(now);
     this.restartJoin([]);
   }
 

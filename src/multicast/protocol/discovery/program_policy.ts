@@ -109,7 +109,7 @@ export class ProgramPolicy implements DiscoveryPolicy {
     }
     // The message counts must be fresh: if the group has since lost its majority, this process may
     // have delivered messages that the group no longer has.
-    if (this.#membership.phase === "excluded") this.#membership.rejoin();
+    if (this.#membership.phase === "excluded") this.#membership.rejoin(now);
     this.#checkMergeTimeout(now);
   }
 

@@ -148,13 +148,15 @@ export class JoinRequests {
 
   /**
    * Returns the joiners that have received a reply from all of `members`. A joiner that only some
-   * members can reach would be excluded again immediately.
+   * members can reach would be excluded again immediately. Of several with one name, only the latest
+   * is returned, since it has probably replaced the others.
    */
   admissibleJoiners(members: readonly Member[], now: Millis): Member[] {
-    return this.pendingJoiners(now).filter((member) => {
+    const joiners = this.pendingJoiners(now).filter((member) => {
       const { responderIds } = this.#requests.get(member.id)!;
       return members.every(({ id }) => responderIds.has(id)) &&
         !members.some((other) => isSameMember(other, member));
     });
+    return [...new Map(joiners.map((member) => [member.name, member])).values()];
   }
 }

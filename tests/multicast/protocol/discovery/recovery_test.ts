@@ -43,3 +43,69 @@ Deno.test("a member that can't fetch the end of its view says so, and an operato
   scene.expect(() => c.members.join() === "c");
   assert.equal(c.list.length, 1);
 });
+
+Deno.test("a member that learns of its exclusion after the removal of all others resumes alone", () => {
+  const scene = new Scene("open");
+  const [a, b, c] = scene.formGroup("abc");
+  const d = scene.launch("d");
+  scene.kill(d);
+  scene.list(a, b, c, d);
+  scene.delay([a], [b, c], Infinity);
+  scene.delay([b, c], [a], 10_000);
+  scene.run(6000);
+  for (const program of [b, c]) scene.kill(program);
+  for (const name of ["b", "c"]) scene.remove(name, [a]);
+  scene.expect(() => scene.status(a).state === "joining");
+  scene.run(10_000);
+  assert.ok(scene.status(a).waitingFor.includes("d"));
+  scene.list(a); // As when the manager has proof of the deaths.
+  scene.expect(() => areTogether(a));
+  assert.equal(a.list.length, 1);
+});
+
+Deno.test("an excluded member never resumes alone without an operator", () => {
+  const scene = new Scene("open");
+  const [a, b, c] = scene.formGroup("abc");
+  scene.exclude(a, [b, c]);
+  scene.list(a); // As when the manager has lost its state.
+  scene.run(30_000);
+  assert.deepEqual([scene.status(a).state, scene.status(a).reason], ["joining", "outdated"]);
+});
+
+Deno.test("an excluded member asks its group before it acts on a wrong removal", () => {
+  const scene = new Scene("open");
+  const [a, b, c] = scene.formGroup("abc");
+  const { group } = scene.status(a).view!;
+  const [d, e] = [scene.launch("d"), scene.launch("e")];
+  scene.kill(e);
+  scene.list(a, b, c, d, e);
+  scene.cut([a, d], [b, c]);
+  scene.delay([b, c], [a], 10_000);
+  scene.expect(() => areTogether(b, c));
+  scene.run(10);
+  scene.cut([a], [b, c]);
+  scene.run(6000);
+  for (const name of ["b", "c"]) scene.remove(name, [a]);
+  scene.expect(() => scene.status(a).state === "joining");
+  scene.remove("e", [a]);
+  scene.run(550);
+  assert.equal(scene.status(a).state, "joining");
+  scene.heal();
+  scene.expect(() => areTogether(a, b, c, d));
+  assert.equal(scene.status(a).view!.group, group);
+});
+
+Deno.test("a dead joiner isn't admitted together with its replacement", () => {
+  const scene = new Scene("open");
+  const [a, b] = scene.formGroup("ab");
+  scene.delay([b], [a], 300); // Both request to join during one view change.
+  const dead = scene.launch("c");
+  scene.list(a, b, dead);
+  scene.run(100);
+  scene.kill(dead);
+  const replacement = scene.launch("c", 1000);
+  scene.list(a, b, replacement);
+  scene.expect(() => a.members.length > 2);
+  assert.deepEqual(a.members, ["a", "b", "c"]);
+  scene.expect(() => areTogether(a, b, replacement));
+});
