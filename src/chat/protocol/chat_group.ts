@@ -28,9 +28,11 @@ const MAX_EARLIER_LINES = 30;
 
 const MAX_QUEUED_LINES = 1000;
 
-export interface ChatGroupOptions
-  extends
-    Pick<NamedGroupOptions, "self" | "listId" | "kind" | "fragmentBytes" | "random" | "onTrace"> {
+export interface ChatGroupOptions extends
+  Pick<
+    NamedGroupOptions,
+    "self" | "listId" | "kind" | "fragmentBytes" | "random" | "onTrace" | "isWatched"
+  > {
   readonly codec: ChatCodec;
 }
 

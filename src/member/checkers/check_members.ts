@@ -68,6 +68,7 @@ class IntegrityChecker implements Checker {
  * Checks that a healed group needs no operator while a majority of its latest view is running.
  * After a split, the check applies only if each side has such a majority, because either side may
  * be the one that survives. That includes a side that has died, since members may have yielded to it.
+ * One member of two is enough if the other has crashed on the same machine, whose kernel proves it.
  */
 class SelfRecoveryChecker implements Checker {
   readonly property = "self-recovery";
@@ -89,15 +90,19 @@ class SelfRecoveryChecker implements Checker {
         view.members.includes(number) && !removed?.has(number)
       );
       const hasState = survivors.some((process) => process.view?.group === view.group);
+      const hasProof = view.members.length === 2 && survivors[0]?.view?.number === view.number &&
+        view.members.map((number) => group.processes[number]!).some(({ machine, exitKind }) =>
+          exitKind === "crashed" && machine === survivors[0]!.machine
+        );
       return {
         view,
         survivors,
-        canContinue: hasState && 2 * survivors.length > view.members.length,
+        canContinue: hasState && (2 * survivors.length > view.members.length || hasProof),
       };
     });
     if (sides.length === 0 || sides.some(({ canContinue }) => !canContinue)) return null;
     const { view, survivors } = sides[0]!;
-    return `the healed group was still stuck at ${formatTime(event.at)}, although a majority of ` +
+    return `the healed group was still stuck at ${formatTime(event.at)}, although a quorum of ` +
       `view ${view.number} was running: ${survivors.map(({ label }) => label).join(", ")}`;
   }
 

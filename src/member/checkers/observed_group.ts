@@ -69,6 +69,7 @@ export interface ObservedProcess {
   readonly name: string;
   /** The name and number that identify the process in witnesses, such as `b#4`. */
   readonly label: string;
+  readonly machine: number;
   readonly startedAt: Millis;
   /** The names in the process's members file; null if the process uses a manager. */
   readonly listedNames: readonly string[] | null;
@@ -110,6 +111,7 @@ export class ObservedGroup {
           number: event.process,
           name: event.name,
           label: `${event.name}#${event.process}`,
+          machine: event.machine,
           startedAt: event.at,
           listedNames: event.listed,
           sequence: this.#emptySequence,

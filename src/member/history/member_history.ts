@@ -87,6 +87,7 @@ export type UntimedEvent =
     readonly process: ProcessNumber;
     readonly name: string;
     readonly address: string;
+    readonly machine: number;
     /** The names in the process's members file; null if the process uses a manager. */
     readonly listed: readonly string[] | null;
   }

@@ -5,7 +5,6 @@ import type { Random } from "../../base/random.ts";
 import type { View } from "../../multicast/protocol/views/view.ts";
 import type { PartitionMode } from "../../simulation/simulator/faults.ts";
 import type { Deployment } from "./deployment.ts";
-import { closeConnections } from "./liveness_connections.ts";
 import type { Machine } from "./machine_network.ts";
 import type { MemberFaults } from "./member_options.ts";
 import type { MemberWorld } from "./member_world.ts";
@@ -119,11 +118,9 @@ export class FaultInjector {
     this.#world.counts.rejecting++;
     for (const process of runningProcesses) {
       const isIsolated = isolatedMachines.has(process.machine);
-      closeConnections(
-        this.#world,
-        process,
-        runningProcesses.filter(({ machine }) => isolatedMachines.has(machine) !== isIsolated),
-      );
+      for (const { machine, liveness } of runningProcesses) {
+        if (isolatedMachines.has(machine) !== isIsolated) liveness.closeConnectionsTo(process);
+      }
     }
   }
 
@@ -155,7 +152,9 @@ export class FaultInjector {
     for (const process of this.#pickProcesses(this.#drawProcessCount())) {
       this.#world.counts.proxyFailures++;
       this.#world.note("loses the proxy that forwarded its connections", process);
-      closeConnections(this.#world, process, this.#deployment.runningProcesses);
+      for (const { liveness } of this.#deployment.runningProcesses) {
+        liveness.closeConnectionsTo(process);
+      }
     }
   }
 

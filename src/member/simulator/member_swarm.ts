@@ -19,6 +19,9 @@ const LONG_RUN_STREAM = 16;
 const LONG_RUN_SHARE = 0.04;
 const LONG_FAULT_PERIOD_MS = 150_000;
 
+/** In a few runs, only the kernel's proof of an exit lets the group continue. */
+const PAIR_RUN_SHARE = 0.04;
+
 /**
  * The main kind of fault in a run, with its share of runs. Each run focuses on one kind, because
  * one kind of fault can mask another.
@@ -54,6 +57,8 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
   const bootstrap = random.chance(0.85) ? "always" : random.chance(0.85) ? "first" : "never";
   const run = random.chance(LONG_RUN_SHARE)
     ? drawLongRun(seed, random)
+    : random.chance(PAIR_RUN_SHARE)
+    ? pairRun(seed)
     : withBacklog(drawShortRun(seed));
   return { ...run, bootstrap };
 }
@@ -72,6 +77,17 @@ function drawLongRun(seed: number, random: Random): MemberSimulationOptions {
     stateBytes: hasSlowTransfers ? 800_000 : 0,
     faults: { ...NO_MEMBER_FAULTS, ...faults },
     faultPeriodMs: LONG_FAULT_PERIOD_MS,
+  };
+}
+
+/** Returns a group of two on one machine, with faults just as a member joins. */
+function pairRun(seed: number): MemberSimulationOptions {
+  return {
+    ...defaultMemberRun(seed),
+    members: 2,
+    membersPerMachine: 2,
+    addressing: "name",
+    faults: { ...NO_MEMBER_FAULTS, transferFaults: 8, downMaxMs: 200, partitionMaxMs: 200 },
   };
 }
 

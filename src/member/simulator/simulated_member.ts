@@ -35,7 +35,7 @@ import type { ExitKind, MessageNumber, ProcessNumber } from "../history/member_h
 import { BootstrapGuard, type BootstrapPolicy } from "../protocol/bootstrap_guard.ts";
 import type { ProgramGroup } from "../protocol/program_group.ts";
 import { stateCodec } from "../wire/replica_state.ts";
-import { attestPredecessor, closeConnections } from "./liveness_connections.ts";
+import { SimulatedLiveness } from "./liveness_connections.ts";
 import { type Datagram, isHostName, type Machine, type Socket } from "./machine_network.ts";
 import { memberName, pathHintsOf } from "./member_options.ts";
 import { GroupNetwork } from "../../multicast/wire/group_network.ts";
@@ -105,6 +105,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
   /** The process's member ID in views. */
   readonly id: number;
   readonly program: SimulatedProgram;
+  readonly liveness: SimulatedLiveness;
   /** Null with a members file. */
   readonly registration: SimulatedRegistration | null;
   /** The last view that the process has installed; null until the process has the group's state. */
@@ -146,6 +147,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
       process: this.number,
       name: contact.name,
       address,
+      machine: machine.number,
       listed: listedNames,
     });
     this.#bootstrapGuard = this.#makeBootstrapGuard();
@@ -158,7 +160,8 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
     });
     machine.ports.set(contact.port, (datagram, from) => this.#receive(datagram, from));
     this.registration = world.manager && new SimulatedRegistration(world, world.manager, this);
-    attestPredecessor(world, this);
+    this.liveness = new SimulatedLiveness(world, this);
+    this.#attestPredecessor();
     if (file !== null) this.after(0, () => this.applyList(staticGroupList(file), this.#listedAt));
   }
 
@@ -285,7 +288,9 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
     this.machine.ports.delete(this.contact.port);
     world.record({ event: "ended", process: this.number, how: exitKind, reason });
     if (exitKind !== "crashed") this.registration?.close();
-    if (!isSilent) closeConnections(world, this, world.processes);
+    if (!isSilent) {
+      for (const { liveness } of world.processes) liveness.closeConnectionsTo(this);
+    }
     this.#launchOptions.onExit(this);
   }
 
@@ -341,6 +346,15 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
 
   protected override onTimer(): void {
     this.act(() => {});
+  }
+
+  #attestPredecessor(): void {
+    const { processes } = this.#world;
+    const predecessor = processes.findLast((other) =>
+      other !== this && other.machine === this.machine && other.contact.port === this.contact.port
+    );
+    if (predecessor === undefined || predecessor.hasLostPower) return;
+    for (const { liveness } of processes) liveness.requestAttestation(predecessor, this);
   }
 
   #pollLeave(deadline: LeaveDeadline): void {
@@ -435,6 +449,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
         failureTimeoutMs: options.failureTimeoutMs,
         fragmentBytes: codec.fragmentBytes,
         pathHints: pathHintsOf(options),
+        isWatched: (member) => this.liveness.isWatched(member),
         random: randomStream(options, PROTOCOL_STREAM, this.number),
         codec: stateCodec,
         keepsLog: true,
@@ -523,6 +538,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
       }
       group.tick(now);
       this.recordView();
+      this.liveness.update();
       this.#existence.recordView(group.view);
       this.registration?.reportView(group.view);
       pipe.endTurn(group, now);

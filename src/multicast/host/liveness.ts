@@ -62,6 +62,8 @@ const MAX_BACKOFF_MS: Millis = 1000;
 const PROOF_WAIT_MS: Millis = 100;
 
 export interface LivenessOptions {
+  /** This process's ID, if it is random. The process then confirms it in any group, or in none. */
+  readonly uniqueId?: number;
   /** Called when a watched member has closed its connection, and its port refuses a new one. */
   readonly onSuspect: (member: Member) => void;
   /** Called when a watched member's kernel proves that its process has exited. */
@@ -104,6 +106,8 @@ export class LivenessMonitor {
   readonly #watchers = new Map<TcpConnection, WatchRequest>();
   #self: Omit<WatchRequest, "type"> | null = null;
   #outgoing: readonly LivenessConnection[] = [];
+  /** The connections to prospective members. */
+  #inAdvance: readonly LivenessConnection[] = [];
 
   constructor(options: LivenessOptions) {
     this.#options = options;
@@ -175,14 +179,35 @@ export class LivenessMonitor {
       previousConnections.find((connection) =>
         connection.group === group && isSameMember(connection.member, member)
       ) ??
-        new LivenessConnection(group, member, this.#options)
+        this.#findConfirmed(member) ?? new LivenessConnection(group, member, this.#options)
     );
+    this.#inAdvance = this.#inAdvance.filter((connection) => !this.#outgoing.includes(connection));
+    for (const connection of this.#outgoing) {
+      connection.group = group;
+      connection.detector.startReporting();
+    }
     for (const connection of previousConnections) {
       if (!this.#outgoing.includes(connection)) connection.close();
     }
   }
 
-  /** Stops watching others, and stops identifying as a member. */
+  /** Connects to prospective members. Their exits are reported once `watch` names them. */
+  watchInAdvance(targets: readonly Pick<LivenessConnection, "group" | "member">[]): void {
+    const previousConnections = this.#inAdvance;
+    this.#inAdvance = targets.map(({ group, member }) =>
+      previousConnections.find((connection) => isSameMember(connection.member, member)) ??
+        new LivenessConnection(group, member, this.#options)
+    );
+    for (const connection of previousConnections) {
+      if (!this.#inAdvance.includes(connection)) connection.close();
+    }
+  }
+
+  isWatchedInAdvance(member: Member): boolean {
+    return this.#findConfirmed(member) !== undefined;
+  }
+
+  /** Stops watching the members, and stops identifying as a member. */
   unwatch(): void {
     this.#self = null;
     for (const connection of this.#outgoing) connection.close();
@@ -207,11 +232,19 @@ export class LivenessMonitor {
 
   async close(): Promise<void> {
     this.unwatch();
+    this.watchInAdvance([]);
     await this.#server?.close();
   }
 
+  #findConfirmed(member: Member): LivenessConnection | undefined {
+    return this.#inAdvance.find((connection) =>
+      connection.detector.isConfirmed && isSameMember(connection.member, member)
+    );
+  }
+
   #confirmIdentity(connection: TcpConnection, { group, id }: WatchRequest): void {
-    if (this.#self?.group !== group || this.#self.id !== id) return;
+    const isMember = this.#self?.group === group && this.#self.id === id;
+    if (!isMember && id !== this.#options.uniqueId) return;
     const identity = ownIdentity();
     void connection.send({ type: "here", ...(identity && { identity }) } satisfies HereReply);
   }
@@ -239,7 +272,7 @@ export class LivenessMonitor {
 class LivenessConnection {
   readonly #options: LivenessOptions;
   readonly #closeController = new AbortController();
-  readonly #detector = new ExitDetector<ProcessIdentity>({
+  readonly detector = new ExitDetector<ProcessIdentity>({
     stateOf: processState,
     isSameIdentity,
     onSuspect: () => this.#options.onSuspect(this.member),
@@ -248,7 +281,7 @@ class LivenessConnection {
   /** Cancels polling the kernel; null while not polling. */
   #pollController: AbortController | null = null;
 
-  readonly group: number;
+  group: number;
   readonly member: Member;
 
   constructor(group: number, member: Member, options: LivenessOptions) {
@@ -270,11 +303,11 @@ class LivenessConnection {
       const startedAt = performance.now();
       const outcome = await this.#connect();
       if (signal.aborted) return;
-      if (outcome === "refused") this.#detector.handleRefusal();
+      if (outcome === "refused") this.detector.handleRefusal();
       if (outcome === "closed" || outcome === "broken") {
-        this.#detector.handleDisconnect(outcome);
+        this.detector.handleDisconnect(outcome);
         backoff.reset();
-        if (this.#detector.isLocal) await waitAtMost(PROOF_WAIT_MS, this.#pollForExit());
+        if (this.detector.isLocal) await waitAtMost(PROOF_WAIT_MS, this.#pollForExit());
         if (performance.now() - startedAt > MAX_BACKOFF_MS) continue;
       }
       await pause(backoff.next(), signal);
@@ -286,7 +319,7 @@ class LivenessConnection {
     const { signal } = this.#pollController = new AbortController();
     const backoff = new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS);
     while (!signal.aborted) {
-      if (this.#detector.checkKernel()) return;
+      if (this.detector.checkKernel()) return;
       await pause(backoff.next(), signal);
     }
   }
@@ -322,16 +355,16 @@ class LivenessConnection {
     const close = () => connection.close();
     signal.addEventListener("abort", close);
     try {
-      const { identity } = this.#detector;
+      const { identity } = this.detector;
       const identityField = identity && { identity };
       void connection.send({ type: "watch", group, id, ...identityField } satisfies WatchRequest);
       const reply = decodeWatchReply(await connection.receive());
       if (reply.type === "exited") {
-        this.#detector.handleAttestation();
+        this.detector.handleAttestation();
         return "unknown";
       }
       this.#stopPolling();
-      this.#detector.handleConfirmation(reply.identity);
+      this.detector.handleConfirmation(reply.identity);
       while (await connection.receive() !== undefined);
       return connection.isClosedByPeer ? "closed" : "broken";
     } catch {

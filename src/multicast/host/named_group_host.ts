@@ -87,6 +87,7 @@ export type GroupContext = Pick<
   | "fragmentBytes"
   | "random"
   | "pathHints"
+  | "isWatched"
   | "settingsHash"
   | "isAddressForwarded"
 >;
@@ -152,6 +153,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   #group: Group | null = null;
   /** The latest view. */
   #view: View | null = null;
+  #prospectiveMembers: NamedGroup["prospectiveMembers"] = [];
   readonly #liveness: LivenessMonitor;
   #registration: GroupRegistration | null = null;
   readonly #timer = new WakeUpTimer(() => this.#socket.runTurn());
@@ -206,6 +208,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       signal: this.#closeController.signal,
     });
     this.#liveness = new LivenessMonitor({
+      uniqueId: this.#id,
       onSuspect: (member) => this.act((group) => group.suspect(member)),
       onExit: (member) => this.act((group) => group.markDead(member)),
       emulatesSilence: explainsSilence(options.link),
@@ -307,6 +310,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     group.tick(now);
     if (group.hasLeft) this.#leaveCompletion.resolve();
     this.#handleViewChange(group);
+    this.#watchProspectiveMembers(group);
     this.#options.onTurn?.(group);
     this.#scheduleTurn(group.deadline);
   }
@@ -429,6 +433,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       fragmentBytes: network.fragmentBytes,
       random: new Random([self.id, randomId()]),
       pathHints,
+      isWatched: (member) => this.#liveness.isWatchedInAdvance(member),
     };
     this.#group = makeGroup(context, {
       open: (...channel) => network.open(...channel),
@@ -515,11 +520,20 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     this.#view = view;
     this.#registration?.reportView(view);
     if (view === null) return this.#liveness.unwatch();
-    const members = view.members.map((member) => {
-      const { host, port } = this.#routes.addressOf(member);
-      return { ...member, host, port };
-    });
-    this.#liveness.watch(view.group, self, members);
+    this.#liveness.watch(view.group, self, view.members.map((member) => this.#withRoute(member)));
+  }
+
+  #watchProspectiveMembers({ prospectiveMembers }: NamedGroup): void {
+    if (prospectiveMembers === this.#prospectiveMembers) return;
+    this.#prospectiveMembers = prospectiveMembers;
+    this.#liveness.watchInAdvance(
+      prospectiveMembers.map(({ group, member }) => ({ group, member: this.#withRoute(member) })),
+    );
+  }
+
+  #withRoute(member: Member): Member {
+    const { host, port } = this.#routes.addressOf(member);
+    return { ...member, host, port };
   }
 
   #scheduleTurn(at: Millis): void {

@@ -342,3 +342,15 @@ ioTest("a legacy peer and the user are both warned that they are incompatible", 
     "ben has an older mpcomm, which can't be in the same chat as this one",
   ]);
 });
+
+for (const [survivor, victim] of [["ada", "ben"], ["ben", "ada"]]) {
+  ioTest(`${survivor} continues alone if ${victim} crashes just as their chat forms`, async () => {
+    const group = staticGroup("ada", "ben");
+    await using first = await TestMember.open({ name: survivor, group });
+    await using second = await TestMember.open({ name: victim, group });
+    await first.until(() => first.members.length === 2);
+    await second.host.close();
+    first.host.sendLine("anybody?");
+    await first.until(() => first.transcript.length === 1);
+  });
+}

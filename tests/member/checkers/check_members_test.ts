@@ -33,7 +33,8 @@ class HistoryWriter {
   }
 
   start(name: string, listed: string[] | null = ["a", "b", "c"]): this {
-    return this.add({ event: "started", process: this.#processes++, name, address: "", listed });
+    const process = this.#processes++;
+    return this.add({ event: "started", process, name, address: "", machine: process, listed });
   }
 
   bootstrap(process: number, group: number, members: number[]): this {

@@ -42,6 +42,7 @@ export interface ProgramSettings {
   listId?: number;
   settingsHash?: number;
   isAddressForwarded?: boolean;
+  isWatched?: (member: Member) => boolean;
 }
 
 /** A program and its member. */

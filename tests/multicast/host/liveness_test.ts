@@ -103,6 +103,20 @@ ioTest("a killed process is proven to have exited", async () => {
   await watcher.untilEnded(member);
 });
 
+ioTest("the exit of a prospective member is proven once it is in the view", async () => {
+  const member = memberAt(freePort());
+  const process = new MemberProcess(member);
+  await process.until(0);
+  await using watcher = new Watcher();
+  watcher.liveness.watchInAdvance([{ group: GROUP, member }]);
+  await process.until(2);
+  await process.kill();
+  assert.ok(watcher.liveness.isWatchedInAdvance(member));
+  assert.deepEqual(watcher.ended, []);
+  watcher.watch(member);
+  await watcher.untilEnded(member);
+});
+
 ioTest("a broken connection proves nothing while the port is still open", async () => {
   const member = memberAt(freePort());
   const { untilAsked, close } = await serve(member, async (connection) => {

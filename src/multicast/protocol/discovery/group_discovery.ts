@@ -143,7 +143,7 @@ export class GroupDiscovery {
     // Only a process that has the state confirms an adopted list ID. Otherwise joiners without
     // state would keep confirming a dead group's list ID to each other.
     if (body.type !== "join" || message.view > 0) this.membership.groupNumbers.confirm(now);
-    if (body.type === "join") return this.#receiveJoin(message, isForwarded(from, body.heard), now);
+    if (body.type === "join") return this.#receiveJoin(message, body.heard, now);
     if (body.type === "inside" && !this.#receiveMemberList(message, body.members, now)) return true;
     return this.#group.receive(message, now);
   }
@@ -165,6 +165,10 @@ export class GroupDiscovery {
     this.policy.tick(this.#transferTimeout.hasExpired(now), now);
     if (this.membership.isNonMember) this.#tryBootstrap(now);
     else if (this.isAnnouncer && this.#announceTimer.fireIfDue(now)) this.#announce();
+    // A joiner gets no more replies while it receives the state.
+    if (this.membership.phase !== "admitted") {
+      this.membership.prospective.prune(this.#group.view, now);
+    }
   }
 
   get #group(): ViewSyncGroup {
@@ -209,6 +213,7 @@ export class GroupDiscovery {
     const initialMembers = mayCreate
       ? this.#bootstrap.initialMembers(self, joiners, isFirstJoin, now)
       : null;
+    if (initialMembers?.some(({ id }) => this.membership.prospective.isAwaited(id))) return;
     if (initialMembers !== null) {
       this.#createGroup(
         this.membership.groupNumbers.draw(this.#options.random),
@@ -239,7 +244,7 @@ export class GroupDiscovery {
     if (names.length > 0) this.#context.notifier.emit({ type: "unanswered", names });
   }
 
-  #receiveJoin(message: ViewMessage, isForwarded: boolean, now: Millis): boolean {
+  #receiveJoin(message: ViewMessage, responderIds: readonly number[], now: Millis): boolean {
     const { from, group: requestedGroup } = message;
     const group = this.#group;
     this.#bootstrap.recordLastView(from, message.view);
@@ -252,13 +257,20 @@ export class GroupDiscovery {
     }
     const nameHolder = this.#nameConflicts.findNameHolder(
       from,
-      isForwarded,
+      isForwarded(from, responderIds),
       this.membership.members,
     );
     if (nameHolder !== undefined && !this.policy.tryReleaseName(nameHolder)) {
       return this.#rejectJoin(from, nameHolder, now);
     }
-    group.receive({ ...message, group: isAnyGroup ? 0 : requestedGroup }, now);
+    const { prospective } = this.membership;
+    prospective.record(message, now);
+    // This process's reply counts towards the admission only once it watches the joiner.
+    const heard = responderIds.filter((id) =>
+      id !== group.self.id || !prospective.isAwaited(from.id)
+    );
+    const body = { type: "join", heard } as const;
+    group.receive({ ...message, group: isAnyGroup ? 0 : requestedGroup, body }, now);
     if (isNewJoiner) this.membership.sendJoin(from);
     return true;
   }
@@ -320,6 +332,7 @@ export class GroupDiscovery {
     now: Millis,
   ): boolean {
     if (!this.policy.recordGroup(message, members, now)) return true;
+    this.membership.prospective.record(message, now);
     const { group, view, from } = message;
     const { self } = this.#group;
     const { isAddressForwarded = false } = this.#options;

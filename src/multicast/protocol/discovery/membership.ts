@@ -30,6 +30,7 @@ import {
 import type { Bootstrap } from "./bootstrap.ts";
 import { GroupNumbers } from "./group_numbers.ts";
 import type { NamedGroupOptions, NamedGroupOutbox } from "./named_group_options.ts";
+import { ProspectiveMembers } from "./prospective_members.ts";
 import type { Roster } from "./roster.ts";
 
 type Phase =
@@ -89,6 +90,7 @@ export class Membership {
   #formerGroupNumber = 0;
 
   readonly groupNumbers: GroupNumbers;
+  readonly prospective: ProspectiveMembers;
 
   constructor(
     options: NamedGroupOptions,
@@ -102,6 +104,7 @@ export class Membership {
     this.#rules = rules;
     this.#bootstrap = bootstrap;
     this.groupNumbers = new GroupNumbers(options.listId);
+    this.prospective = new ProspectiveMembers(options.isWatched);
     this.#groupOutbox = {
       ...context.callbacks,
       open: (channelId, members, index) => {
@@ -246,13 +249,17 @@ export class Membership {
 
   /**
    * Sends a message. Replaces group number 0 with the wildcard of the current list ID, and adds the
-   * last view's number to a join request.
+   * last view's number to a join request. That request omits the responders that aren't watched yet.
    */
   send(to: Member, message: ViewMessage): void {
+    const { body } = message;
     this.#context.outbox.sendViewMessage(to, {
       ...message,
       group: message.group || this.groupNumbers.wildcard,
-      view: message.body.type === "join" ? this.#rules.lastViewNumber() : message.view,
+      view: body.type === "join" ? this.#rules.lastViewNumber() : message.view,
+      body: body.type === "join"
+        ? { ...body, heard: body.heard.filter((id) => !this.prospective.isAwaited(id)) }
+        : body,
     });
   }
 

@@ -31,6 +31,7 @@ import type { GroupStatus, RemovalResult } from "./group_status.ts";
 import type { Membership } from "./membership.ts";
 import type { Contact, MemberStatus } from "./named_group_events.ts";
 import type { NamedGroupOptions, NamedGroupOutbox } from "./named_group_options.ts";
+import type { ProspectiveMember } from "./prospective_members.ts";
 import { Roster } from "./roster.ts";
 
 /** How often to check the timeouts of discovery and leaving, while any of them is running. */
@@ -142,6 +143,11 @@ export class NamedGroup {
 
   get members(): readonly Member[] {
     return this.view?.members ?? [];
+  }
+
+  /** The processes outside the view that the host must watch. */
+  get prospectiveMembers(): readonly ProspectiveMember[] {
+    return this.#membership.prospective.list;
   }
 
   /** The current sequencer; null in the other orders, and while the process isn't a member. */

@@ -45,6 +45,8 @@ export interface NamedGroupOptions
    */
   readonly failureTimeoutMs?: Millis;
   readonly pathHints?: PathHints;
+  /** Whether the host could detect a prospective member's exit. By default, nothing waits for that. */
+  readonly isWatched?: (member: Member) => boolean;
   /** A joiner that receives no segment of the state for this long looks for another group. */
   readonly stateTimeoutMs: Millis;
   /** The maximum number of messages that may wait to be multicast. */

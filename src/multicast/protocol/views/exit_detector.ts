@@ -23,6 +23,12 @@ export class ExitDetector<Identity> {
   #localIdentity: Identity | null = null;
   /** Whether the member confirmed its identity and then closed the connection. */
   #hasClosed = false;
+  #isReporting = false;
+  /** The callback that waits for `startReporting`. */
+  #deferredReport: (() => void) | null = null;
+
+  /** Whether the member has replied while it ran, so that its exit can be detected. */
+  isConfirmed = false;
 
   constructor(options: ExitDetectorOptions<Identity>) {
     this.#options = options;
@@ -38,6 +44,13 @@ export class ExitDetector<Identity> {
     return this.#localIdentity !== null;
   }
 
+  /** Called once the process is in the watcher's view. Reports what has happened to it before. */
+  startReporting(): void {
+    if (this.#isReporting) return;
+    this.#isReporting = true;
+    this.#deferredReport?.();
+  }
+
   /** Called when the member replies on a new connection. */
   handleConfirmation(identity: Identity | undefined): void {
     const { stateOf, isSameIdentity } = this.#options;
@@ -47,11 +60,13 @@ export class ExitDetector<Identity> {
       (known !== null && isSameIdentity(identity, known) || stateOf(identity) === "running");
     this.#identity = identity;
     this.#localIdentity = isLocal ? identity : null;
+    this.isConfirmed ||= isLocal || identity === undefined || stateOf(identity) === "unknown";
+    this.#deferredReport = null;
   }
 
   /** Called when another process at the member's address replies that the member has exited. */
   handleAttestation(): void {
-    if (this.#identity !== undefined) this.#options.onExit();
+    if (this.#identity !== undefined) this.#report(this.#options.onExit);
   }
 
   /** Called when a connection ends after the member's confirmation. */
@@ -62,14 +77,19 @@ export class ExitDetector<Identity> {
   handleRefusal(): void {
     if (!this.#hasClosed) return;
     this.#hasClosed = false;
-    this.#options.onSuspect();
+    this.#report(this.#options.onSuspect);
   }
 
   /** Reports the member's exit if the local kernel proves it, and returns whether it does. */
   checkKernel(): boolean {
     const identity = this.#localIdentity;
     const hasExited = identity !== null && this.#options.stateOf(identity) === "exited";
-    if (hasExited) this.#options.onExit();
+    if (hasExited) this.#report(this.#options.onExit);
     return hasExited;
+  }
+
+  #report(callback: () => void): void {
+    if (this.#isReporting) callback();
+    else if (this.#deferredReport !== this.#options.onExit) this.#deferredReport = callback;
   }
 }

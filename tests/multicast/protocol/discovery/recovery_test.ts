@@ -109,3 +109,27 @@ Deno.test("a dead joiner isn't admitted together with its replacement", () => {
   assert.deepEqual(a.members, ["a", "b", "c"]);
   scene.expect(() => areTogether(a, b, replacement));
 });
+
+for (const unwatched of ["a", "b"]) {
+  Deno.test(`b joins a later if ${unwatched} can't be watched`, () => {
+    const scene = new Scene("open");
+    scene.settings = { isWatched: ({ name }) => name !== unwatched };
+    const [a] = scene.formGroup("a");
+    const b = scene.launch("b");
+    scene.list(a, b);
+    assert.ok(!scene.runUntil(() => a.members.length > 1, 400));
+    scene.expect(() => areTogether(a, b), 1000);
+  });
+}
+
+Deno.test("a joiner that dies before it is watched is never admitted", () => {
+  const scene = new Scene("open");
+  scene.settings = { isWatched: ({ name }) => name !== "b" };
+  const [a] = scene.formGroup("a");
+  const b = scene.launch("b");
+  scene.list(a, b);
+  scene.run(100);
+  scene.kill(b);
+  scene.run(6000);
+  assert.deepEqual([a.members, a.group.prospectiveMembers], [["a"], []]);
+});
