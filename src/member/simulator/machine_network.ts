@@ -3,6 +3,7 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import {
+  BLACK_HOLE_MTU_BYTES,
   type ConnectionFate,
   type ConnectionPath,
   SimulatedConnection,
@@ -60,6 +61,8 @@ export class Machine {
   extraDelayMs: Millis = 0;
   /** The rate of each fault that makes this link lose packets. */
   readonly lossRates: number[] = [];
+  /** The paths of this machine on which full-size TCP packets vanish. */
+  readonly blackHoles = new Set<Firewall>();
   /** The receiver at each bound port. */
   readonly ports = new Map<number, (datagram: Datagram, from: Socket) => void>();
 
@@ -211,6 +214,10 @@ export class MachineNetwork {
     return !this.#isBlocked(a, b) && !this.#isBlocked(b, a);
   }
 
+  dropsLargePackets(from: Machine, to: Machine): boolean {
+    return [...from.blackHoles, ...to.blackHoles].some((drops) => drops(from, to));
+  }
+
   /** Opens a connection for a backlog. */
   connect(
     from: Machine,
@@ -220,7 +227,10 @@ export class MachineNetwork {
     return new SimulatedConnection(this.#time, this.#connectionRandom, this.#connectionFates!, {
       ...receiver,
       delayMs: () => this.roundTripBetween(from, to) / 2,
-      send: (bytes, arrive) => this.#sendPacket(from, to, bytes, arrive),
+      send: (bytes, arrive) => {
+        const isDropped = bytes > BLACK_HOLE_MTU_BYTES && this.dropsLargePackets(from, to);
+        if (!isDropped) this.#sendPacket(from, to, bytes, arrive);
+      },
       sendAck: (bytes, arrive) => this.#sendPacket(to, from, bytes, arrive),
     });
   }

@@ -207,6 +207,7 @@ export function decodeDurableMessage(datagram: Uint8Array): DurableMessage {
   return { type, ...TUPLES[type].read(value, FIELDS_OFFSET) } as DurableMessage;
 }
 
+const padding = optional(bytes(2 ** 16));
 const maxBytes = integer(1, Number.MAX_SAFE_INTEGER);
 
 /**
@@ -230,6 +231,7 @@ export const decodeFetchRequest: (value: unknown) => FetchRequest = messages<Fet
     checksum: uint32,
     offset: count,
     maxBytes,
+    padding,
   },
 });
 
@@ -251,5 +253,5 @@ export const decodeFetchReply: (value: unknown) => FetchReply = messages<FetchRe
   mismatch: { index: count },
   snapshot: { snapshot: snapshotInfo },
   "snapshot-part": { bytes: bytes(MAX_FETCH_REPLY_BYTES) },
-  unavailable: {},
+  unavailable: { padding },
 });

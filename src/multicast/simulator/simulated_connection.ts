@@ -59,7 +59,7 @@ const MAX_DATAGRAMS_BEFORE_FAULT = 8;
 const MAX_SLOW_DATAGRAM_MS: Millis = 300;
 
 /** A black hole drops larger packets. This is IPv6's minimum MTU, which some tunnels have. */
-const BLACK_HOLE_MTU_BYTES = 1280;
+export const BLACK_HOLE_MTU_BYTES = 1280;
 
 /** Roughly the size of the request that opens a connection. */
 const REQUEST_BYTES = 50;

@@ -65,3 +65,27 @@ testWith("network namespaces and curl", hasTools)(
     await put(a, "with c");
   },
 );
+
+testWith("network namespaces and curl", hasTools)(
+  "a member that can't catch up through a black hole names the MTU",
+  async () => {
+    using folder = new TemporaryFolder();
+    await using machines = await Machines.create(3);
+    const lines = machines.all.map(({ address }, i) => `${"abc"[i]} ${address}:7001\n`);
+    Deno.writeTextFileSync(`${folder}/machines.txt`, lines.join(""));
+    await using members = new Members(["--machines", `${folder}/machines.txt`]);
+    const start = (i) => members.start("abc"[i], ["--data", `${folder}/${i}`], machines.all[i]);
+    const [a, b, c] = [0, 1, 2].map(start);
+    await Promise.all([a, b, c].map((member) => untilView(member, "abc")));
+    await crash(c);
+    await put(a, "x".repeat(5000));
+    await filter(machines.all[2], "meta length gt 1400 drop;");
+    const restarted = start(2);
+    await poll(
+      () => "a warning",
+      () => /can't catch up .* MTU/.test(JSON.stringify(restarted.events("warning"))),
+    );
+    await filter(machines.all[2], "");
+    await untilView(restarted, "abc");
+  },
+);

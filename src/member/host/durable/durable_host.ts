@@ -38,7 +38,12 @@ import { WakeUpTimer } from "../../../os/wake_up_timer.ts";
 import { DurableGroup } from "../../protocol/durable/durable_group.ts";
 import { MemberAddresses } from "../../protocol/durable/member_addresses.ts";
 import { votersOf } from "../../protocol/durable/roster.ts";
-import type { DurableMessage, FetchReply, FetchRequest } from "../../protocol/durable/messages.ts";
+import {
+  type DurableMessage,
+  type FetchReply,
+  type FetchRequest,
+  isPathProbe,
+} from "../../protocol/durable/messages.ts";
 import type { DurableProgram } from "../../protocol/durable/program_feed.ts";
 import { type DurableStore, StorageError } from "../../protocol/durable/store.ts";
 import { finishDurableTurn, type TurnHost } from "../../protocol/durable/turn.ts";
@@ -80,6 +85,8 @@ export class DurableHost implements DatagramHandler {
   readonly #addresses: MemberAddresses;
   readonly #liveness: LivenessMonitor;
   readonly #fetchClient: FetchClient;
+  /** By the peer's name. */
+  readonly #probeClients = new Map<string, FetchClient>();
   readonly #timer = new WakeUpTimer(() => this.#socket.runTurn());
   readonly #leaveCompletion = Promise.withResolvers<void>();
   #socket!: DatagramSocket;
@@ -282,7 +289,8 @@ export class DurableHost implements DatagramHandler {
         close: (channelId) => network.close(channelId),
         send: (to, message) =>
           this.#sender.send(this.#addresses.addressOf(to), encodeDurableMessage(message)),
-        fetch: (...request) => void this.#fetch(...request),
+        fetch: (to, id, request) =>
+          void (isPathProbe(request) ? this.#probe(to, id, request) : this.#fetch(to, id, request)),
         fetchedBytes: () => this.#fetchClient.fetchedBytes,
       },
       performance.now(),
@@ -319,6 +327,13 @@ export class DurableHost implements DatagramHandler {
       this.#network.malformed++;
       return null;
     }
+  }
+
+  async #probe(peer: Member, requestId: number, request: FetchRequest): Promise<void> {
+    const { authenticator } = this.#options;
+    const client = this.#probeClients.getOrInsert(peer.name, new FetchClient(authenticator));
+    const reply = await client.fetch(this.#addresses.addressOf(peer), request).catch(() => null);
+    this.actOnDisk((group) => group.receiveFetchReply(requestId, reply, performance.now()));
   }
 
   async #fetch(provider: Member, requestId: number, request: FetchRequest): Promise<void> {
@@ -397,6 +412,7 @@ export class DurableHost implements DatagramHandler {
     this.#sender?.close();
     this.#network?.closeConnections();
     this.#fetchClient.close();
+    for (const client of this.#probeClients.values()) client.close();
     await this.#liveness.close();
     await this.#socket.close();
   }

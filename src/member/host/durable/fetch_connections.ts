@@ -12,6 +12,10 @@ import { decodeFetchReply, MAX_FETCH_REPLY_BYTES } from "../../wire/durable_mess
 /** A provider closes a connection after it has been idle for this long. */
 const IDLE_TIMEOUT_MS: Millis = 60_000;
 
+const STALL_REASON =
+  "no answer on an open connection; if the path drops large packets, as a tunnel " +
+  "may, lower the MTU of this machine's interface or route";
+
 /** Whether the first message of a connection is a fetch. */
 export function isFetchRequest(request: unknown): boolean {
   const { type } = Object(request);
@@ -74,7 +78,7 @@ export class FetchClient {
       if (this.#open === open) this.#isBusy = false;
       return reply;
     } catch (error) {
-      if (this.#open !== open) throw new Error("no answer");
+      if (this.#open !== open) throw new Error(open.established ? STALL_REASON : "no answer");
       this.close();
       throw error;
     }

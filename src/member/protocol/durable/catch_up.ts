@@ -7,7 +7,6 @@
  * side loses one request at most.
  */
 
-import { Backoff } from "../../../base/backoff.ts";
 import type { Millis } from "../../../base/process.ts";
 import { sum } from "../../../base/sum.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
@@ -27,6 +26,9 @@ const MIN_FETCH_BYTES = 64 * 1024;
 export const MAX_FETCH_BYTES = 2 * 2 ** 20;
 const TARGET_REPLY_MS: Millis = 500;
 
+/** While the group is stopped, entries are fetched over a failed path in replies of one small packet. */
+const SMALL_FETCH_BYTES = 256;
+
 /** A request with a learner's messages gets the time to upload them at this rate. */
 const UPLOAD_BYTES_PER_MS = 100;
 
@@ -35,13 +37,6 @@ const RETRY_MS: Millis = 250;
 
 /** After this many failures in a row, a download gives way to one from another provider. */
 const MAX_DOWNLOAD_FAILURES = 8;
-
-/** A process can't be a learner after this many requests in a row have failed. */
-const MAX_FAILURES = 4;
-
-/** A process that lacks nothing makes a trial request this often, and with a backoff while they fail. */
-const TRIAL_INTERVAL_MS: Millis = 10_000;
-const MAX_TRIAL_RETRY_MS: Millis = 2000;
 
 /** A process counts as caught up for this long after it has reached the end of a provider's log. */
 const CAUGHT_UP_MS: Millis = 1000;
@@ -52,6 +47,7 @@ export interface CatchUpContext {
   fetch(to: Member, requestId: number, request: FetchRequest): void;
   /** Returns how many bytes of the reply to the latest request have arrived. */
   fetchedBytes(): number;
+  hasPathFailed(provider: Member): boolean;
   /** The view that this process follows as a learner, if any. */
   learner(): LearnerView | null;
   /** Called with a later view, once the log has its history. */
@@ -85,12 +81,6 @@ export class CatchUp {
   #fetchBytes = MIN_FETCH_BYTES;
   #lastFailure: { readonly providerId: number; readonly at: Millis } | null = null;
   #reachedEndAt: Millis = -Infinity;
-  /** The requests since the last reply. A trial counts from its start, since it may never end. */
-  #failureCount = 0;
-  readonly #trialBackoff = new Backoff(RETRY_MS, MAX_TRIAL_RETRY_MS);
-  #trialAt: Millis = -Infinity;
-  #trialId = 0;
-  #trialTurn = 0;
 
   /** When a learner needs the next `tick`. */
   deadline: Millis = Infinity;
@@ -104,10 +94,6 @@ export class CatchUp {
 
   get isDownloading(): boolean {
     return this.#download !== null;
-  }
-
-  get isFailing(): boolean {
-    return this.#failureCount >= MAX_FAILURES;
   }
 
   /** Drops the request in flight, because the log has changed in another way. */
@@ -138,39 +124,21 @@ export class CatchUp {
     }
     const provider = this.#chooseProvider(isFollowing ? learner.providers : ahead, now);
     if (provider === undefined) return;
-    this.#pending = { provider, request: this.#nextRequest(provider), sentAt: now };
+    const isSmall = this.#context.hasPathFailed(provider) &&
+      reachable.every(({ status }) => status.phase !== "running");
+    this.#pending = { provider, request: this.#nextRequest(provider, isSmall), sentAt: now };
     this.#timer.start(now);
     this.#context.fetch(provider, ++this.#requestId, this.#pending.request);
   }
 
-  /** Finds out whether a firewall passes TCP, by asking for a snapshot that nobody has. */
-  tryProviders(reachable: readonly Heartbeat[], now: Millis): void {
-    const { groupId, name } = this.#log.state;
-    if (now < this.#trialAt || this.#pending !== null || groupId === null) return;
-    const providers = reachable.filter(({ status }) => status.pace !== undefined);
-    if (providers.length === 0) return;
-    if (this.#failureCount++ > 0) this.#trialTurn++;
-    const { from } = providers[this.#trialTurn % providers.length]!;
-    this.#trialAt = now + TRIAL_INTERVAL_MS;
-    this.#trialId = ++this.#requestId;
-    const nothing = { index: 0, checksum: 0, offset: 0, maxBytes: 1 };
-    this.#context.fetch(from, this.#trialId, { type: "fetch-snapshot", groupId, name, ...nothing });
-  }
-
   /** Handles a reply; null if the request has failed. */
   receive(requestId: number, reply: FetchReply | null, now: Millis): void {
-    if (requestId === this.#trialId) {
-      if (reply !== null) this.#recordReply(now);
-      else this.#trialAt = now + this.#trialBackoff.next();
-    }
     if (this.#pending === null || requestId !== this.#requestId) return;
     const { provider, request, sentAt } = this.#pending;
     this.#pending = null;
     this.#fetchBytes = reply !== null && this.#timer.transferMs < TARGET_REPLY_MS
       ? Math.min(2 * this.#fetchBytes, MAX_FETCH_BYTES)
       : Math.max(this.#fetchBytes / 2, MIN_FETCH_BYTES);
-    if (reply !== null) this.#recordReply(now);
-    else if (++this.#failureCount === MAX_FAILURES) this.#trialAt = now + RETRY_MS;
     if (reply !== null && this.#apply(provider, request, reply, now)) return;
     this.#context.learner()?.handleFailure(provider);
     const mayResume = reply === null && this.#download !== null &&
@@ -186,12 +154,6 @@ export class CatchUp {
     return sum(forward.entries.map(({ length }) => length)) / UPLOAD_BYTES_PER_MS;
   }
 
-  #recordReply(now: Millis): void {
-    this.#failureCount = 0;
-    this.#trialBackoff.reset();
-    this.#trialAt = now + TRIAL_INTERVAL_MS;
-  }
-
   #isAhead({ status, addressee }: Heartbeat): boolean {
     const log = this.#log;
     if (status.groupId === null) return false;
@@ -204,11 +166,13 @@ export class CatchUp {
   /**
    * Prefers the provider of an unfinished download, since another one has a different snapshot.
    * Otherwise takes a learner's usual one, or else the most advanced one that hasn't just failed.
+   * A provider whose path has failed comes last.
    */
   #chooseProvider(providers: readonly Heartbeat[], now: Millis): Member | undefined {
     const { providerId: failedId = 0, at: failedAt = -Infinity } = this.#lastFailure ?? {};
     const preferredId = this.#context.learner()?.preferredId;
     const scoreOf = ({ from }: Heartbeat) => {
+      if (this.#context.hasPathFailed(from)) return from.id === failedId ? -3 : -2;
       if (from.name === this.#download?.providerName) return 2;
       if (from.id === preferredId) return 1;
       return from.id === failedId ? -1 : 0;
@@ -220,7 +184,7 @@ export class CatchUp {
     return best?.from.id === failedId && now - failedAt < RETRY_MS ? undefined : best?.from;
   }
 
-  #nextRequest(provider: Member): FetchRequest {
+  #nextRequest(provider: Member, isSmall: boolean): FetchRequest {
     const log = this.#log;
     const { groupId, name } = log.state;
     const common = {
@@ -233,6 +197,7 @@ export class CatchUp {
       return { type: "fetch-snapshot", ...common, index, checksum, offset };
     }
     this.#download = null;
+    if (isSmall) common.maxBytes = SMALL_FETCH_BYTES;
     const after = this.#mismatch?.providerId === provider.id
       ? Math.max(this.#mismatch.index, log.finalIndex)
       : log.lastIndex;

@@ -43,7 +43,13 @@ import { LagMonitor } from "./lag_monitor.ts";
 import { LearnerView } from "./learner_view.ts";
 import { LogProvider } from "./log_provider.ts";
 import { type ChangeResult, Membership, type MembershipOptions } from "./membership.ts";
-import type { DurableMessage, FetchReply, FetchRequest, Heartbeat } from "./messages.ts";
+import {
+  type DurableMessage,
+  type FetchReply,
+  type FetchRequest,
+  type Heartbeat,
+  isPathProbe,
+} from "./messages.ts";
 import { PaceMonitor } from "./pace_monitor.ts";
 import { Participation, type ParticipationFactories } from "./participation.ts";
 import {
@@ -101,7 +107,8 @@ export interface DurableOutbox extends Pick<NamedGroupOutbox, "open" | "close"> 
   send(to: Member, message: DurableMessage): void;
   /**
    * Sends a request to `serve` of another process, and passes the reply or the failure to
-   * `receiveFetchReply`. An earlier request may be dropped.
+   * `receiveFetchReply`. An earlier request may be dropped. The probes of each peer have their own
+   * connection, and don't affect other requests or `fetchedBytes`.
    */
   fetch(to: Member, requestId: number, request: FetchRequest): void;
   /** Returns how many bytes of the reply to the latest `fetch` have arrived. */
@@ -483,6 +490,7 @@ export class DurableGroup {
 
   /** Answers another process's `fetch`. */
   serve(request: FetchRequest, now: Millis): FetchReply {
+    if (isPathProbe(request)) return { type: "unavailable", padding: request.padding };
     if (this.hasLeft) return { type: "unavailable" };
     const reply = this.#provider.serve(request, now);
     const isLog = request.type === "fetch-log" && reply.type === "log";

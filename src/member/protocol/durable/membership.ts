@@ -38,6 +38,7 @@ import {
   type Phase,
   type ProcessStatus,
 } from "./messages.ts";
+import { PathProber } from "./path_prober.ts";
 import { LISTEN_MS, MAX_HEARTBEAT_MS, Peers, type PeersContext } from "./peers.ts";
 import {
   applyChange,
@@ -125,6 +126,7 @@ export class Membership {
   readonly #log: DurableLog;
   readonly #bootstrap: Bootstrap;
   readonly #catchUp: CatchUp;
+  readonly #prober: PathProber;
   /** The names in a copied or moved roster that the members file lacks. They have to call first. */
   readonly #uncalledNames: readonly string[];
   /** By name, the last process that was reported to use a copy. */
@@ -164,7 +166,9 @@ export class Membership {
     this.#uncalledNames = roster.map(({ name }) => name)
       .filter((name) => !options.contacts.some((contact) => contact.name === name));
     this.#bootstrap = new Bootstrap(options.contacts, options.listHash, context);
+    this.#prober = new PathProber(context);
     this.#catchUp = new CatchUp({
+      hasPathFailed: (provider) => this.#prober.stateOf(provider) === "failed",
       log: context.log,
       fetch: context.fetch,
       fetchedBytes: context.fetchedBytes,
@@ -309,6 +313,7 @@ export class Membership {
   }
 
   receiveFetchReply(requestId: number, reply: FetchReply | null, now: Millis): void {
+    this.#prober.receive(requestId, reply !== null);
     this.#catchUp.receive(requestId, reply, now);
     this.wake();
   }
@@ -355,7 +360,7 @@ export class Membership {
     if (this.#mayVote) this.#tickViewChange(now);
     if (this.#decision !== null) this.#installDecision(this.#decision, now);
     if (this.#context.activity() === null) this.#tickCatchUp(now);
-    this.#catchUp.tryProviders(this.peers.reachable, now);
+    this.#prober.tick(this.peers.reachable, now);
     this.#announce(now);
   }
 
@@ -419,9 +424,23 @@ export class Membership {
         ...this.#context.reportPace(),
         learnerIds: learnersOf(state.view ?? {}).map(({ id }) => id),
         isLearning: this.#context.learner() !== null,
-        isFetchFailing: this.#catchUp.isFailing,
+        isFetchFailing: this.#isFetchFailing,
       },
     };
+  }
+
+  /**
+   * A learner needs a path to every member, since any of them may be the one that survives. It stays
+   * a learner during the first probe of a new member.
+   */
+  get #isFetchFailing(): boolean {
+    const { view } = this.#log.state;
+    if (view === null) return false;
+    const isLearner = includes(learnersOf(view), this.#self);
+    return this.peers.reachable.some(({ from }) => {
+      const state = includes(view.members, from) ? this.#prober.stateOf(from) : null;
+      return state === "failed" || (state === "unknown" && !isLearner);
+    });
   }
 
   /** This process, followed by those that it can reach. */
@@ -579,7 +598,8 @@ export class Membership {
     };
     const isLearning = ({ id }: Member) => {
       const status = reachable.find(({ from }) => from.id === id)?.status;
-      return status?.pace?.isFetchFailing === false &&
+      // While small fetches keep a learner caught up, it stays until it is made a member.
+      return status?.pace !== undefined && (status.isCaughtUp || !status.pace.isFetchFailing) &&
         (status.view < view.number || status.pace.isLearning);
     };
     if (!view.members.every(isActive) || !learnersOf(view).every(isLearning)) return true;

@@ -58,7 +58,7 @@ export interface PaceReport {
   readonly learnerIds: readonly number[];
   /** Whether it is a learner of its view, and that view hasn't ended for it. */
   readonly isLearning: boolean;
-  /** Whether its requests over TCP keep failing, so that it can't be a learner. */
+  /** Whether it lacks a proven TCP path to some member, so that it can't be a learner. */
   readonly isFetchFailing: boolean;
   /** Whether its program has read too little, and is fed from the disk. */
   readonly isProgramBehind: boolean;
@@ -210,7 +210,15 @@ export type FetchRequest =
     readonly checksum: number;
     readonly offset: number;
     readonly maxBytes: number;
+    /** Makes the request a probe; see `PathProber`. */
+    readonly padding?: Uint8Array | undefined;
   };
+
+export function isPathProbe(
+  request: FetchRequest,
+): request is FetchRequest & { padding: Uint8Array } {
+  return request.type === "fetch-snapshot" && request.padding !== undefined;
+}
 
 export interface LogReply {
   readonly type: "log";
@@ -235,5 +243,5 @@ export type FetchReply =
   /** The entries have been pruned, and this snapshot replaces them. */
   | { readonly type: "snapshot"; readonly snapshot: SnapshotInfo }
   | { readonly type: "snapshot-part"; readonly bytes: Uint8Array }
-  /** The provider no longer has the snapshot, or is catching up itself. */
-  | { readonly type: "unavailable" };
+  /** The provider no longer has the snapshot, or is catching up itself. Also echoes a probe. */
+  | { readonly type: "unavailable"; readonly padding?: Uint8Array | undefined };

@@ -90,7 +90,9 @@ export class PaceMonitor {
     const ids = voters.map(({ from }) => from.id);
     const neededCount = majorityOf(roster) - 1;
     const mayLeaveOneOut = neededCount + 1 < votersOf(roster).length;
-    this.#update(this.#window.findSlow(ids, neededCount, now), ids, now);
+    // A slow process that can't be a learner would be left out of the next view altogether.
+    const slowIds = this.#window.findSlow(ids, neededCount, now).filter((id) => this.#canFetch(id));
+    this.#update(slowIds, ids, now);
     const isWatching = ids.some((id) => this.probationIds.includes(id));
     if (!mayLeaveOneOut || (now >= this.#idleAt && !isWatching)) {
       this.deadline = Infinity;
@@ -105,9 +107,10 @@ export class PaceMonitor {
     for (const id of slowIds) this.#extendProbation(id, now);
     for (const [id, probation] of this.#probations) {
       const isForgotten = this.#context.peers.find(id) === undefined;
+      const mustReturn = this.#window.isLossy(id) || !this.#canFetch(id);
       if (isForgotten || now >= probation.until + MAX_PROBATION_MS) this.#probations.delete(id);
-      // A learner whose link turns lossy must return before it falls behind.
-      else if (now < probation.until && this.#window.isLossy(id)) probation.until = now;
+      // A learner whose link turns lossy, or fails for TCP, must return before it falls behind.
+      else if (now < probation.until && mustReturn) probation.until = now;
       // Only the time in which a process answers counts for it.
       else if (this.probationIds.includes(id) && !reachableIds.includes(id)) {
         probation.until = now + probation.durationMs;
@@ -119,6 +122,10 @@ export class PaceMonitor {
     this.slowIds = slowIds;
     this.probationIds = probationIds;
     this.#context.onChange();
+  }
+
+  #canFetch(id: number): boolean {
+    return !this.#context.peers.find(id)?.status.pace?.isFetchFailing;
   }
 
   #extendProbation(id: number, now: Millis): void {

@@ -64,6 +64,7 @@ export const SICKNESS_KINDS = [
   "pausing",
   "flapping",
   "hung",
+  "black-hole",
 ] as const;
 
 export type SicknessKind = typeof SICKNESS_KINDS[number];

@@ -28,11 +28,12 @@ import type { DurableGroup, DurableOutbox } from "../../protocol/durable/durable
 import { viewAt } from "../../protocol/durable/durable_log.ts";
 import { readContent } from "../../protocol/durable/log_entry.ts";
 import { MemberAddresses } from "../../protocol/durable/member_addresses.ts";
-import type {
-  DurableMessage,
-  FetchRequest,
-  PaxosBody,
-  PaxosMessage,
+import {
+  type DurableMessage,
+  type FetchRequest,
+  isPathProbe,
+  type PaxosBody,
+  type PaxosMessage,
 } from "../../protocol/durable/messages.ts";
 import {
   type DurableView,
@@ -59,6 +60,9 @@ import type { MessageType } from "./message_scheduler.ts";
 import { decodeMessage } from "./program_state.ts";
 import { type SimulatedDisk, SimulatedStore } from "./simulated_disk.ts";
 import { type ProgramHost, SimulatedDurableProgram } from "./simulated_durable_program.ts";
+
+/** A black hole stalls a request or reply above this size. */
+const TUNNEL_MTU_BYTES = 1400;
 
 /** The socket of a paused or syncing process holds this many datagrams. */
 const MAX_BUFFERED_DATAGRAMS = 100;
@@ -631,11 +635,11 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     const isElsewhere = network.lookUp(this.#addresses.addressOf(to).host) !== provider.machine;
     const encodedRequest = encodeValue(request).slice();
     const roundTripMs = () => network.roundTripBetween(this.machine, provider.machine);
-    const kept = this.#connection;
-    const connection = this.#connection =
-      kept?.providerId === to.id && kept.receivedPackets === null
-        ? kept
-        : { providerId: to.id, isForgotten: false, receivedPackets: null };
+    const kept = isPathProbe(request) ? null : this.#connection;
+    const connection = kept?.providerId === to.id && kept.receivedPackets === null
+      ? kept
+      : { providerId: to.id, isForgotten: false, receivedPackets: null };
+    if (!isPathProbe(request)) this.#connection = connection;
     connection.receivedPackets = 0;
     const transfer = (packetCount: number, onPacket: () => void, onEnd: () => void) => {
       if (connection.isForgotten) return;
@@ -648,6 +652,8 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     const isBroken = () =>
       isElsewhere || !provider.isRunning || !network.canConnect(this.machine, provider.machine) ||
       world.drawFault(world.options.faults.fetchFailureRate / 2);
+    const isDropped = ({ length }: Uint8Array, from: DurableProcess, to: DurableProcess) =>
+      length > TUNNEL_MTU_BYTES && network.dropsLargePackets(from.machine, to.machine);
     const fail = () => {
       counts.failedFetches++;
       this.after(
@@ -659,6 +665,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       const reply = group.serve(decodeFetchRequest(decodeValue(encodedRequest)), provider.now);
       if (isBroken()) return fail();
       const encodedReply = encodeValue(reply).slice();
+      if (isDropped(encodedReply, provider, this)) return;
       const holdMs = scheduler.drawHoldTime({ from: to.name, to: this.name, type: "fetch-reply" });
       const packetCount = 1 + (reply.type === "log" ? reply.entries.length : 0);
       const deliver = (own: DurableGroup) => {
@@ -672,6 +679,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       );
     };
     counts.fetches++;
+    if (isDropped(encodedRequest, this, provider)) return;
     const holdMs = scheduler.drawHoldTime({ from: this.name, to: to.name, type: "fetch" });
     world.time.after(
       this.#blockedMs + holdMs + roundTripMs() / 2,

@@ -1,14 +1,15 @@
 /**
  * Checks that a learner doesn't cost a group its majority. One member gets sick under load, which
  * usually demotes it. Then so many others crash that the majority needs it, and writes must resume
- * within 3 s plus four syncs.
+ * within 3 s plus four syncs. In some runs the member is behind an MTU black hole, and so must not
+ * be demoted.
  */
 
 import type { Millis } from "../../../base/process.ts";
 import type { Cluster, Server } from "./cluster.ts";
 import { shuffled } from "./durable_fault_injector.ts";
 import type { DurableWorld } from "./durable_world.ts";
-import { describeSickness, makeSick, type Sickness } from "./sickness.ts";
+import { describeSickness, drawBlackHole, makeSick, type Sickness } from "./sickness.ts";
 
 const MAX_PAUSE_MS: Millis = 3000;
 const MAX_PAUSE_SYNCS = 4;
@@ -29,6 +30,17 @@ const DEMOTION_SYNCS = 10;
 /** A firewall may forget the sick member's connections up to this long before the crash. */
 const MAX_FORGOTTEN_MS: Millis = 1000;
 
+const BLACK_HOLE_SHARE = 0.3;
+
+/** A black hole begins this long before the sickness, so that a probe has met it. */
+const BLACK_HOLE_LEAD_MS: Millis = 10_000;
+
+/** It lasts until the end of the run. */
+const BLACK_HOLE_MS: Millis = 120_000;
+
+/** Together, this many messages fill a packet. */
+const BURST_SIZE = 200;
+
 export class FailoverMonitor {
   readonly #world: DurableWorld;
   readonly #cluster: Cluster;
@@ -46,8 +58,24 @@ export class FailoverMonitor {
     const world = this.#world;
     const { time, processRandom: random } = world;
     const servers = shuffled(this.#cluster.servers, random);
+    if (!random.chance(BLACK_HOLE_SHARE)) return this.#run(servers, this.#drawSickness());
     const [sick, writer] = servers as [Server, Server];
-    const sickness = this.#drawSickness();
+    makeSick(
+      world,
+      sick,
+      drawBlackHole(random, random.chance(0.5) ? writer : undefined),
+      BLACK_HOLE_MS,
+    );
+    time.after(BLACK_HOLE_LEAD_MS, () => this.#run(servers, { kind: "distant", delayMs: 30 }));
+    time.after(BLACK_HOLE_LEAD_MS + MIN_SICK_MS / 2, () => {
+      for (let i = 0; i < BURST_SIZE; i++) writer.process?.program.send();
+    });
+  }
+
+  #run(servers: readonly Server[], sickness: Sickness): void {
+    const world = this.#world;
+    const { time, processRandom: random } = world;
+    const [sick, writer] = servers as [Server, Server];
     const syncMs = sickness.kind === "slow-disk" ? sickness.syncMs : 0;
     const sickMs = random.between(MIN_SICK_MS, MAX_SICK_MS) + DEMOTION_SYNCS * syncMs;
     const limitMs = MAX_PAUSE_MS + MAX_PAUSE_SYNCS * (world.options.faults.syncMaxMs + syncMs);

@@ -2,6 +2,7 @@
 
 import type { Millis } from "../../../base/process.ts";
 import type { Random } from "../../../base/random.ts";
+import type { Firewall } from "../machine_network.ts";
 import type { Server } from "./cluster.ts";
 import type { SicknessKind } from "./durable_options.ts";
 import type { DurableWorld } from "./durable_world.ts";
@@ -12,7 +13,22 @@ export type Sickness =
   | { readonly kind: "distant"; readonly delayMs: Millis }
   | { readonly kind: "lossy"; readonly lossRate: number }
   | Instability
+  | BlackHole
   | { readonly kind: "hung" };
+
+const DIRECTIONS = ["to", "from", "to and from"] as const;
+
+/** A tunnel that silently drops full-size TCP packets. Datagrams are small enough to pass. */
+export interface BlackHole {
+  readonly kind: "black-hole";
+  readonly direction: typeof DIRECTIONS[number];
+  /** By default, the paths to all peers are affected. */
+  readonly peer?: Server | undefined;
+}
+
+export function drawBlackHole(random: Random, peer?: Server): BlackHole {
+  return { kind: "black-hole", direction: DIRECTIONS[random.below(DIRECTIONS.length)]!, peer };
+}
 
 /** Outages of the process or of its link, with a healthy time between them. */
 interface Instability {
@@ -43,6 +59,8 @@ export function drawSickness(
       return { kind, downMs: drawMs(50, 1.5 * failureTimeoutMs), upMs: drawMs(50, 3000) };
     case "hung":
       return { kind };
+    case "black-hole":
+      return drawBlackHole(random);
   }
 }
 
@@ -74,6 +92,14 @@ export function makeSick(
       return repeatOutage(world, server, sickness, time.nowMs + durationMs);
     case "hung":
       return process?.program.hang(durationMs);
+    case "black-hole": {
+      const { direction, peer } = sickness;
+      const drops: Firewall = (from, to) =>
+        direction !== (from === machine ? "from" : "to") &&
+        (peer === undefined || peer.machine === from || peer.machine === to);
+      machine.blackHoles.add(drops);
+      return time.after(durationMs, () => machine.blackHoles.delete(drops));
+    }
   }
 }
 
@@ -110,5 +136,9 @@ export function describeSickness(sickness: Sickness): string {
       return `is cut off for ${sickness.downMs} of every ${sickness.downMs + sickness.upMs} ms`;
     case "hung":
       return "has a hung program";
+    case "black-hole":
+      return `loses large TCP packets ${sickness.direction} ${
+        sickness.peer?.contact.name ?? "all"
+      }`;
   }
 }

@@ -42,6 +42,62 @@ for (const [crashed, writer] of ["ab", "ba"]) {
   });
 }
 
+for (const direction of ["to", "from"] as const) {
+  for (const peerName of [undefined, "a", "b"]) {
+    const hole = `a black hole ${direction} ${peerName ?? "all"}`;
+    const addBlackHole = (scene) => {
+      const peer = peerName && scene.server(peerName);
+      makeSick(scene, scene.server("c"), { kind: "black-hole", direction, peer }, FOR_GOOD_MS);
+    };
+
+    Deno.test(`a distant member with ${hole} is never demoted`, () => {
+      const scene = withSick("c", DISTANT);
+      scene.switchOff("abc");
+      addBlackHole(scene);
+      scene.start("abc");
+      const viewCount = scene.counts.views;
+      scene.measureWrites(4000);
+      assert.deepEqual([learnersOf(scene), scene.counts.views], [[], viewCount]);
+      scene.send("b", 200);
+      scene.run(1000);
+      failOver(scene, "a", "b", 3000);
+    });
+
+    Deno.test(`a learner becomes a member again when ${hole} appears`, () => {
+      const scene = withSick("c", DISTANT);
+      scene.measureWrites(2000);
+      assert.deepEqual(learnersOf(scene), ["c"]);
+      addBlackHole(scene);
+      const viewCount = scene.counts.views;
+      scene.measureWrites(10_000);
+      assert.deepEqual([scene.viewAt("b"), learnersOf(scene)], ["abc", []]);
+      assert.equal(scene.counts.views, viewCount + 1);
+    });
+  }
+}
+
+Deno.test("a member copies small messages through a black hole if the majority needs it", () => {
+  const scene = withSick("c", DISTANT);
+  scene.measureWrites(2000);
+  makeSick(scene, scene.server("c"), { kind: "black-hole", direction: "from" }, FOR_GOOD_MS);
+  scene.send("b", 100);
+  scene.run(5000);
+  failOver(scene, "a", "b", 15_000);
+});
+
+Deno.test("a member behind a black hole outlasts a view change, and is demoted after the repair", () => {
+  const scene = new LoadedScene(5, "c");
+  makeSick(scene, scene.server("c"), { kind: "black-hole", direction: "to and from" }, 20_000);
+  scene.run(10_000);
+  makeSick(scene, scene.server("c"), DISTANT, FOR_GOOD_MS);
+  scene.measureWrites(3000);
+  failOver(scene, "e", "b", 3000);
+  assert.deepEqual([scene.viewAt("b"), learnersOf(scene)], ["abcd", []]);
+  scene.start("e");
+  scene.measureWrites(20_000);
+  assert.deepEqual(learnersOf(scene), ["c"]);
+});
+
 for (const syncMs of [700, 1200, 3200]) {
   for (const [sick, writer] of ["ac", "ca"]) {
     Deno.test(`a failover takes four syncs of the learner ${sick}, at ${syncMs} ms each`, () => {
