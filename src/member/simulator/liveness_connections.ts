@@ -7,7 +7,7 @@
 import type { Millis } from "../../base/process.ts";
 import { ExitDetector } from "../../multicast/protocol/views/exit_detector.ts";
 import { isSameMember, type Member } from "../../multicast/protocol/views/view.ts";
-import type { MemberProcess, MemberWorld } from "./member_world.ts";
+import { type MemberProcess, type MemberWorld, toProcessNumber } from "./member_world.ts";
 
 /** The longest delay between two connection attempts. */
 const MAX_RECONNECT_DELAY_MS: Millis = 1000;
@@ -37,12 +37,12 @@ export class SimulatedLiveness {
 
   /** Opens and closes connections at the end of a turn. */
   update(): void {
-    const { view, members, prospectiveMembers } = this.#watcher.group!;
+    const { self, view, members, prospectiveMembers } = this.#watcher.group!;
     if (view === this.#view && prospectiveMembers === this.#prospectiveMembers) return;
     this.#view = view;
     this.#prospectiveMembers = prospectiveMembers;
     this.#watches = [...members, ...prospectiveMembers.map(({ member }) => member)]
-      .filter(({ id }) => id !== this.#watcher.id)
+      .filter(({ id }) => id !== self.id)
       .map((member) => this.#find(member) ?? this.#open(member));
     for (const member of members) this.#find(member)?.detector.startReporting();
   }
@@ -100,7 +100,7 @@ export class SimulatedLiveness {
         watcher.after(0, () => watcher.act((group) => group.markDead(member)));
       },
     });
-    const watch = { member, process: processes.find(({ id }) => id === member.id)!, detector };
+    const watch = { member, process: processes[toProcessNumber(member)]!, detector };
     this.#connect(watch);
     return watch;
   }

@@ -78,3 +78,8 @@ export interface ManagerProcess {
   connectFrom(from: Machine): Registry<Registrant> | null;
   restart(downMs: Millis, isReset: boolean): void;
 }
+
+/** The low 16 bits of a member's ID hold its process number plus 1. */
+export function toProcessNumber({ id }: { readonly id: number }): ProcessNumber {
+  return id % 2 ** 16 - 1;
+}

@@ -39,7 +39,7 @@ import { SimulatedLiveness } from "./liveness_connections.ts";
 import { type Datagram, isHostName, type Machine, type Socket } from "./machine_network.ts";
 import { memberName, pathHintsOf } from "./member_options.ts";
 import { GroupNetwork } from "../../multicast/wire/group_network.ts";
-import type { MemberProcess, MemberWorld } from "./member_world.ts";
+import { type MemberProcess, type MemberWorld, toProcessNumber } from "./member_world.ts";
 import { SimulatedProgram } from "./simulated_program.ts";
 import { SimulatedRegistration } from "./simulated_registration.ts";
 
@@ -334,7 +334,6 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
     const { view } = this.#group!;
     if (!this.#hasUnrecordedView || view === null) return;
     this.#hasUnrecordedView = false;
-    const toProcessNumber = ({ id }: Member) => id % 2 ** 16 - 1;
     const members = view.members.map(toProcessNumber);
     const joiners = view.joiners.map((position) => members[position]!);
     const { group, number } = view;

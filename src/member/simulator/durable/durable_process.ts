@@ -671,7 +671,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       const deliver = (own: DurableGroup) => {
         connection.receivedPackets = null;
         own.receiveFetchReply(requestId, decodeFetchReply(decodeValue(encodedReply)), this.now);
-        this.reach("catch-up");
+        if (!isPathProbe(request)) this.reach("catch-up");
       };
       world.time.after(
         holdMs + roundTripMs() / 2,

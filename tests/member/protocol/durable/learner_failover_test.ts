@@ -69,7 +69,11 @@ for (const direction of ["to", "from"] as const) {
       assert.deepEqual(learnersOf(scene), ["c"]);
       addBlackHole(scene);
       const viewCount = scene.counts.views;
-      scene.measureWrites(10_000);
+      // Few enough messages that none of them is a large one.
+      for (let i = 0; i < 20; i++) {
+        scene.send("b");
+        scene.run(400);
+      }
       assert.deepEqual([scene.viewAt("b"), learnersOf(scene)], ["abc", []]);
       assert.equal(scene.counts.views, viewCount + 1);
     });
@@ -80,7 +84,7 @@ Deno.test("a member copies small messages through a black hole if the majority n
   const scene = withSick("c", DISTANT);
   scene.measureWrites(2000);
   makeSick(scene, scene.server("c"), { kind: "black-hole", direction: "from" }, FOR_GOOD_MS);
-  scene.send("b", 100);
+  scene.send("b", 50);
   scene.run(5000);
   failOver(scene, "a", "b", 15_000);
 });
