@@ -51,6 +51,7 @@ function connect(log: DurableLog, source: DurableLog) {
     fetchedBytes: () => 0,
     installView: (view) => log.installView(view),
     learner: () => null,
+    hasPathFailed: () => false,
     fetchBytes: 1,
   });
   const { viewNumber: view, lastIndex } = source;
