@@ -19,6 +19,12 @@ const LOSSY_FRACTION = 0.55;
 const FLOODED_FRACTION = 0.25;
 const CLEAN_FRACTION = 0.9;
 
+/** Reported losses get this weight, because a receiver backs off, and reports some of them late. */
+const LOSS_WEIGHT = 1.5;
+
+/** A lossy sample cuts the rate to its useful fraction, but keeps at least this much. */
+const MIN_DECREASE_FACTOR = 0.4;
+
 /** A short sample spans this many bytes and round trips. A full one has more bytes, or more time. */
 const SHORT_SAMPLE_BYTES = 16_000;
 const SAMPLE_ROUND_TRIPS = 3;
@@ -30,9 +36,10 @@ const MIN_ROUND_TRIP_MS: Millis = 1;
 
 /**
  * The rate grows by this fraction per sample. Once no sample has been lossy for a while, each clean
- * one doubles the fraction, up to 1.
+ * one doubles the fraction, up to the maximum.
  */
 const MIN_GROWTH = 0.1;
+const MAX_GROWTH = 0.5;
 const SLOW_GROWTH_MS: Millis = 1000;
 
 /** In bytes per millisecond. Above the maximum, there is no limit. */
@@ -40,7 +47,8 @@ const MIN_RATE = 8;
 const MAX_RATE = 250_000;
 
 export class RateLimit {
-  #sampleStart = { at: 0, sentBytes: 0 };
+  #sampleStart = { at: 0, sentBytes: 0, ackedBytes: 0 };
+  #ackedBytes = 0;
   #resentBytes = 0;
   #lostBytes = 0;
   #wasLossy = false;
@@ -54,6 +62,11 @@ export class RateLimit {
 
   get isActive(): boolean {
     return this.rate < Infinity;
+  }
+
+  /** Records that the first `ackedBytes` of the stream have arrived. */
+  onAcked(ackedBytes: number): void {
+    this.#ackedBytes = ackedBytes;
   }
 
   /** Records bytes that have to be retransmitted, for the first time or again. */
@@ -77,14 +90,18 @@ export class RateLimit {
     const elapsedMs = now - this.#sampleStart.at;
     const minSampleMs = SAMPLE_ROUND_TRIPS * Math.max(roundTripMs, MIN_ROUND_TRIP_MS);
     if (totalBytes < SHORT_SAMPLE_BYTES || elapsedMs < minSampleMs) return;
-    // In the long run, only new bytes are useful. But they stop while earlier losses are repaired,
-    // and few further losses then show that the repairs arrive.
-    const usefulBytes = Math.max(newBytes, totalBytes - 2 * this.#lostBytes);
+    // Each estimate can be too low: new bytes stop while earlier losses are repaired, acknowledgements
+    // stop at a gap, and the reported losses may belong to an earlier sample.
+    const usefulBytes = Math.max(
+      newBytes,
+      this.#ackedBytes - this.#sampleStart.ackedBytes,
+      totalBytes - LOSS_WEIGHT * this.#lostBytes,
+    );
     const fraction = usefulBytes / totalBytes;
     const isConclusive = fraction < FLOODED_FRACTION || fraction > CLEAN_FRACTION;
     if (!isConclusive && totalBytes < FULL_SAMPLE_BYTES && elapsedMs < FULL_SAMPLE_MS) return;
     this.#adjust(fraction, totalBytes / elapsedMs, now);
-    this.#sampleStart = { at: now, sentBytes };
+    this.#sampleStart = { at: now, sentBytes, ackedBytes: this.#ackedBytes };
     this.#resentBytes = this.#lostBytes = 0;
   }
 
@@ -93,12 +110,12 @@ export class RateLimit {
     if (isLossy) {
       // The first lossy sample may span an outage or an idle time, so its rate means nothing.
       if (this.#wasLossy) this.rate = Math.min(this.rate, sendingRate);
-      this.rate *= Math.max(usefulFraction, FLOODED_FRACTION);
+      this.rate *= Math.max(usefulFraction, MIN_DECREASE_FACTOR);
       this.#lossyAt = now;
     }
     this.#wasLossy = isLossy;
     const speedsUp = usefulFraction > CLEAN_FRACTION && now >= this.#lossyAt + SLOW_GROWTH_MS;
-    this.#growth = speedsUp ? Math.min(2 * this.#growth, 1) : MIN_GROWTH;
+    this.#growth = speedsUp ? Math.min(2 * this.#growth, MAX_GROWTH) : MIN_GROWTH;
     this.rate = Math.max(MIN_RATE, (1 + this.#growth) * this.rate);
     if (this.rate > MAX_RATE) this.rate = Infinity;
   }

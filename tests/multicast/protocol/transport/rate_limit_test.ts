@@ -16,6 +16,7 @@ class Sender {
       this.deliveredBytes += carry(bytes);
       this.limit.onRetransmitted(bytes - carry(bytes), ++this.now);
       this.limit.onLoss(bytes - carry(bytes));
+      this.limit.onAcked(this.deliveredBytes);
       this.limit.update(this.deliveredBytes, 0.2, this.now);
     }
     return sentBytes;
