@@ -163,7 +163,9 @@ export class DurableOperator {
         const listed = process.contacts.find(({ name }) => name === server.contact.name);
         if (listed?.host === server.contact.host) return false;
         if (listed === undefined && !cluster.hasMoved(server)) return isFounder;
-        return !cluster.hasDirectAddress(server) || !process.group?.view;
+        // A learner may have copied a view that has already ended.
+        const isStopped = !process.group?.view || process.group.status.state === "cut-off";
+        return !cluster.hasDirectAddress(server) || isStopped;
       };
       if (!cluster.servers.some(needsUpdate)) continue;
       this.#world.note("is restarted with a new machines file", process.number);
