@@ -13,14 +13,14 @@ import type { Millis } from "../../../base/process.ts";
  *
  * Trade-off: a higher value wastes less at a bottleneck, but also yields to less random loss.
  */
-const LOSSY_FRACTION = 0.55;
+const LOSSY_FRACTION = 0.6;
 
 /** Outside these fractions, a short sample is conclusive. */
 const FLOODED_FRACTION = 0.25;
 const CLEAN_FRACTION = 0.9;
 
 /** Reported losses get this weight, because a receiver backs off, and reports some of them late. */
-const LOSS_WEIGHT = 1.5;
+const LOSS_WEIGHT = 1.25;
 
 /** A lossy sample cuts the rate to its useful fraction, but keeps at least this much. */
 const MIN_DECREASE_FACTOR = 0.4;
@@ -31,6 +31,9 @@ const SAMPLE_ROUND_TRIPS = 3;
 const FULL_SAMPLE_BYTES = 48_000;
 const FULL_SAMPLE_MS: Millis = 300;
 
+/** Below this round trip, one flooded sample sets a limit, since a wrong one is soon lifted. */
+const FAST_FLOOD_ROUND_TRIP_MS: Millis = 20;
+
 /** Timers can't resolve a shorter round trip. */
 const MIN_ROUND_TRIP_MS: Millis = 1;
 
@@ -39,12 +42,19 @@ const MIN_ROUND_TRIP_MS: Millis = 1;
  * one doubles the fraction, up to the maximum.
  */
 const MIN_GROWTH = 0.1;
-const MAX_GROWTH = 0.5;
+const MAX_GROWTH = 1;
 const SLOW_GROWTH_MS: Millis = 1000;
 
 /** In bytes per millisecond. Above the maximum, there is no limit. */
 const MIN_RATE = 8;
 const MAX_RATE = 250_000;
+
+/**
+ * A limited sender stays within this many bytes and round trips of the first gap. Otherwise the gaps
+ * would pile up, and the requests for them would flood the way back.
+ */
+const MAX_UNACKED_BYTES = 16_000;
+const MAX_UNACKED_ROUND_TRIPS = 8;
 
 export class RateLimit {
   #sampleStart = { at: 0, sentBytes: 0, ackedBytes: 0 };
@@ -62,6 +72,13 @@ export class RateLimit {
 
   get isActive(): boolean {
     return this.rate < Infinity;
+  }
+
+  /** Returns the room for new segments after `sentBytes` in total. */
+  openBytes(sentBytes: number, roundTripMs: Millis): number {
+    if (!this.isActive) return Infinity;
+    const maxUnackedBytes = MAX_UNACKED_BYTES + MAX_UNACKED_ROUND_TRIPS * roundTripMs * this.rate;
+    return maxUnackedBytes - (sentBytes - this.#ackedBytes);
   }
 
   /** Records that the first `ackedBytes` of the stream have arrived. */
@@ -89,17 +106,21 @@ export class RateLimit {
     const totalBytes = newBytes + this.#resentBytes;
     const elapsedMs = now - this.#sampleStart.at;
     const minSampleMs = SAMPLE_ROUND_TRIPS * Math.max(roundTripMs, MIN_ROUND_TRIP_MS);
-    if (totalBytes < SHORT_SAMPLE_BYTES || elapsedMs < minSampleMs) return;
-    // Each estimate can be too low: new bytes stop while earlier losses are repaired, acknowledgements
-    // stop at a gap, and the reported losses may belong to an earlier sample.
+    const isRecovering = this.#lostBytes === 0 && now >= this.#lossyAt + SLOW_GROWTH_MS;
+    const minSampleBytes = isRecovering ? SHORT_SAMPLE_BYTES / 2 : SHORT_SAMPLE_BYTES;
+    if (totalBytes < minSampleBytes || elapsedMs < minSampleMs) return;
+    // Both estimates can be too low: acknowledgements stop at a gap, and the reported losses may
+    // belong to an earlier sample.
     const usefulBytes = Math.max(
-      newBytes,
       this.#ackedBytes - this.#sampleStart.ackedBytes,
       totalBytes - LOSS_WEIGHT * this.#lostBytes,
     );
     const fraction = usefulBytes / totalBytes;
     const isConclusive = fraction < FLOODED_FRACTION || fraction > CLEAN_FRACTION;
     if (!isConclusive && totalBytes < FULL_SAMPLE_BYTES && elapsedMs < FULL_SAMPLE_MS) return;
+    if (fraction < FLOODED_FRACTION && roundTripMs < FAST_FLOOD_ROUND_TRIP_MS) {
+      this.rate = Math.min(this.rate, totalBytes / minSampleMs);
+    }
     this.#adjust(fraction, totalBytes / elapsedMs, now);
     this.#sampleStart = { at: now, sentBytes, ackedBytes: this.#ackedBytes };
     this.#resentBytes = this.#lostBytes = 0;

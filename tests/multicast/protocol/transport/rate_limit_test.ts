@@ -38,10 +38,10 @@ Deno.test("a random loss of 30% sets no limit", () => {
   assert.equal(new Sender().run(1000, (bytes) => 0.7 * bytes), 5_000_000);
 });
 
-Deno.test("a single burst of retransmissions after an outage sets no limit", () => {
+Deno.test("a single burst of retransmissions after an outage on a long path sets no limit", () => {
   const limit = new RateLimit();
   limit.onLoss(48_000);
   limit.onRetransmitted(48_000, 10_000);
-  limit.update(0, 0.2, 10_000);
+  limit.update(0, 100, 10_000);
   assert.equal(limit.rate, Infinity);
 });
