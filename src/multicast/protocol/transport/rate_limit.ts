@@ -45,6 +45,9 @@ const MIN_GROWTH = 0.1;
 const MAX_GROWTH = 1;
 const SLOW_GROWTH_MS: Millis = 1000;
 
+/** The limit is lifted after this long without a retransmission. */
+const LIMIT_TTL_MS: Millis = 5000;
+
 /** In bytes per millisecond. Above the maximum, there is no limit. */
 const MIN_RATE = 8;
 const MAX_RATE = 250_000;
@@ -102,6 +105,7 @@ export class RateLimit {
    * @param sentBytes The stream's total so far, without retransmissions.
    */
   update(sentBytes: number, roundTripMs: Millis, now: Millis): void {
+    if (now >= this.retransmitAt + LIMIT_TTL_MS) this.rate = Infinity;
     const newBytes = sentBytes - this.#sampleStart.sentBytes;
     const totalBytes = newBytes + this.#resentBytes;
     const elapsedMs = now - this.#sampleStart.at;

@@ -186,9 +186,13 @@ export class Retransmitter {
         FrameFlag.replyRequested,
       );
       TRANSPORT_COVERAGE.resentOnTimeout.hit();
-      // Repeated timeouts back off by themselves, and may only mean that the member is paused.
-      if (link.timeoutCount > 0) this.#outgoing.windowTo(q).onRepeatedTimeout();
-      else this.#outgoing.onRetransmitted(q, bytes, this.#now);
+      const window = this.#outgoing.windowTo(q);
+      if (link.timeoutCount > 0) window.onRepeatedTimeout();
+      // Repeated timeouts alone set no limit, since the member may only be paused.
+      if (link.timeoutCount === 0 || window.rateLimit.isActive) {
+        window.rateLimit.onLoss(bytes);
+        this.#outgoing.onRetransmitted(q, bytes, this.#now);
+      }
       link.roundTrip.onTimeout();
     }
     link.resendAt = this.#now + link.roundTrip.timeoutMs(++link.timeoutCount);

@@ -312,15 +312,17 @@ export class FailureDetector {
   }
 
   /**
-   * Returns the member whose round-trip time should be measured now, if any. The unmonitored members
-   * take turns, since only a reply shows that they are alive, and a queue may have built up.
+   * Returns the members whose round-trip times should be measured now. The unmonitored members take
+   * turns, since only a reply shows that they are alive, and a queue may have built up. After a long
+   * round trip, all are measured until the queue has drained.
    */
-  takeMemberToMeasure(now: Millis): ProcessId | undefined {
-    if (now < this.#measureAt) return undefined;
+  takeMembersToMeasure(roundTripMs: Millis, now: Millis): ProcessId[] {
+    if (now < this.#measureAt) return [];
     this.#measureAt = now + this.#failureTimeoutMs;
-    const p = this.#unmonitored.shift();
-    if (p !== undefined) this.#unmonitored.push(p);
-    return p;
+    if (roundTripMs > this.#failureTimeoutMs) return [...this.#peers.keys()];
+    const next = this.#unmonitored.splice(0, 1);
+    this.#unmonitored.push(...next);
+    return next;
   }
 
   /**

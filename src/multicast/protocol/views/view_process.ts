@@ -535,8 +535,9 @@ export class ViewProcess implements GroupOutbox {
       this.process.collectGarbage();
       if (this.frozenAt === Infinity) {
         this.#detector.ping(this.process.neededProcesses, this.roundTripMs, now);
-        const p = this.#detector.takeMemberToMeasure(now);
-        if (p !== undefined) this.process.measureRoundTripTo(p, now);
+        for (const p of this.#detector.takeMembersToMeasure(this.roundTripMs, now)) {
+          this.process.measureRoundTripTo(p, now);
+        }
       } else if (now - this.frozenAt >= NO_QUORUM_TIMEOUT_MS && !this.#viewChange.isCoordinating) {
         // The coordinator may have no quorum, and this member can find that out only by pinging the
         // suspected members itself. If this member has no quorum either, it pings all members, so

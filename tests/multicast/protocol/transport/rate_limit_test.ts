@@ -45,3 +45,11 @@ Deno.test("a single burst of retransmissions after an outage on a long path sets
   limit.update(0, 100, 10_000);
   assert.equal(limit.rate, Infinity);
 });
+
+Deno.test("a limit expires while the sender is idle", () => {
+  const sender = new Sender();
+  sender.run(1000, (bytes) => Math.min(bytes, 10));
+  assert.ok(sender.limit.isActive);
+  sender.limit.update(sender.deliveredBytes, 0.2, 60_000);
+  assert.ok(!sender.limit.isActive);
+});

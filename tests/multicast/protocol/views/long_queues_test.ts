@@ -83,3 +83,16 @@ Deno.test("on a short path, a member that never learns of the view is excluded i
   scene.killWithProof(d);
   scene.waitUntil(() => a.members.length === 2, 1500);
 });
+
+Deno.test("a queue that has drained no longer slows a view change", () => {
+  const scene = new Scene(4, "lamport");
+  const [a, b, c, d] = scene.peers;
+  Object.assign(a, { remainingCount: 30, intervalMs: 2000 });
+  buildQueue(scene, 2000, () => true);
+  scene.runFor(20_000);
+  scene.delayOf = () => 1;
+  scene.runFor(10_000);
+  scene.kill(c.id);
+  d.group.leave();
+  scene.waitUntil(() => b.members.length === 2, 1500);
+});
