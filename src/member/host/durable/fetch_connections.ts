@@ -96,6 +96,8 @@ export class FetchClient {
     const connection = connectTcp("member", address, {
       authenticator: this.#authenticator,
       signal: controller.signal,
+      // `FetchTimer` gives up sooner, unless it has backed off behind a long queue.
+      timeoutMs: IDLE_TIMEOUT_MS,
       maxFrameBytes: MAX_FETCH_REPLY_BYTES,
     });
     return { addressText: formatAddress(address), connection, controller };
