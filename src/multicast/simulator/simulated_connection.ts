@@ -180,7 +180,8 @@ export class SimulatedConnection implements Connection {
     }
     while (this.#inFlight.length > 0 && this.#inFlight[0]!.endBytes <= this.#receivedBytes) {
       const message = this.#inFlight.shift()!;
-      this.#lastDeliveryAt = Math.max(this.#lastDeliveryAt, this.#time.nowMs) + this.#datagramMs;
+      const slowMs = message.endBytes === REQUEST_BYTES ? 0 : this.#datagramMs;
+      this.#lastDeliveryAt = Math.max(this.#lastDeliveryAt, this.#time.nowMs) + slowMs;
       this.#time.at(this.#lastDeliveryAt, () => this.#deliver(message));
     }
   }
