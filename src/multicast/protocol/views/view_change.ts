@@ -63,6 +63,7 @@ export interface FailureDetectorQueries {
   isDead(p: ProcessId): boolean;
   /** Whether p has crashed, or has timed out. */
   isUnreachable(p: ProcessId): boolean;
+  /** 0 if the detector has heartbeats of its own between all members. */
   readonly heartbeatMs: Millis;
 }
 
@@ -73,6 +74,9 @@ const FIRST_RETRY_MS: Millis = 20;
  * that the coordinator is alive.
  */
 const MAX_RETRY_MS: Millis = 250;
+
+/** The replies are the only heartbeats of the members that the coordinator doesn't monitor. */
+const MAX_RETRY_HEARTBEATS = 4;
 
 /** One member's part in a view change, as both acceptor and coordinator. */
 export class ViewChange {
@@ -101,7 +105,7 @@ export class ViewChange {
    */
   #newValueBallot = 0;
   readonly #acceptors = new Set<ProcessId>();
-  readonly #retryTimer = new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS);
+  readonly #retryTimer: RetryTimer;
 
   /** The decision; null until this member learns it. */
   decision: Successor | null = null;
@@ -118,6 +122,11 @@ export class ViewChange {
     this.#self = self;
     this.#context = context;
     this.#detector = detector;
+    const maxRetryMs = Math.min(
+      MAX_RETRY_MS,
+      MAX_RETRY_HEARTBEATS * detector.heartbeatMs || Infinity,
+    );
+    this.#retryTimer = new RetryTimer(FIRST_RETRY_MS, maxRetryMs);
   }
 
   /** The acceptor's state, which a member with a disk stores before it sends a message. */

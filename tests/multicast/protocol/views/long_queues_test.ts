@@ -96,3 +96,13 @@ Deno.test("a queue that has drained no longer slows a view change", () => {
   d.group.leave();
   scene.waitUntil(() => b.members.length === 2, 1500);
 });
+
+longTest(
+  "a slow ballot doesn't time out the members that answer it, however short the timeout",
+  () => {
+    const scene = new Scene(7, "lamport", { failureTimeoutMs: 60 });
+    buildQueue(scene, 1000, (_, to) => to === 0);
+    scene.kill(6);
+    assert.equal(waitForProgress(scene), 2);
+  },
+);
