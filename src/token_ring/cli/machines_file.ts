@@ -122,6 +122,7 @@ export function listClientArgs(options: TokenringOptions, { name }: RingMachine)
   return optionArgs({
     "--name": name,
     "--machines": resolve(options.machines),
+    "--state": options.state && resolve(options.state),
     "--listen": options.listen && formatAddress(options.listen),
     "--secret-file": secretFile && resolve(secretFile),
   });

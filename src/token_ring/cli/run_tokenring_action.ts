@@ -11,6 +11,7 @@ import { AwakeTimer } from "../host/awake_timer.ts";
 import { assertSupportsStartQuorum, RingClient } from "../host/ring_client.ts";
 import type { RingCommand, StartQuorum } from "../host/ring_lock.ts";
 import { localNodeAddress, type RingNodeAddress } from "../host/ring_machines.ts";
+import { createConnector } from "./lock_connector.ts";
 import { findNodeIndex, loadMachines, resolveListenAddress } from "./machines_file.ts";
 import { EXIT_BUSY, EXIT_TIMEOUT } from "./run_tokenring_lock.ts";
 import type { TokenringOptions } from "./tokenring_options.ts";
@@ -35,6 +36,14 @@ export async function runTokenringAction(
     authenticator: await createAuthenticator(options, terminal),
   });
   using output = new TokenringOutput(terminal, nodeAddress.node);
+  if (options.dead !== undefined) {
+    // The node's warnings would only repeat the advice to run this command.
+    const connector = await createConnector({ ...options, dead: undefined }, terminal, () => {});
+    if (await connector.endStoredWait(options.dead)) {
+      output.ok(command, "this machine no longer waits for another ring");
+      return 0;
+    }
+  }
   const checkedAddress = await checkNode(nodeAddress, command, startQuorum, options.dead);
   using signals = catchSignals();
   // Closing the connection cancels a lock request.

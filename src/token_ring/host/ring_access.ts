@@ -11,6 +11,7 @@ import { identifyServer } from "../../net/identify_server.ts";
 import { pause } from "../../os/pause.ts";
 import { isValidLease, LeaseAdoption } from "../protocol/lease_adoption.ts";
 import { DEFAULT_LEASE_MS } from "../protocol/messages.ts";
+import type { VoteFileContents } from "../protocol/state_file.ts";
 import { assertSupportsStartQuorum, NoReplyError, RingClient } from "./ring_client.ts";
 import type { LockHandle, LockProvider } from "./ring_lock.ts";
 import { identifyRing, isAddressInUse, localNodeAddress } from "./ring_machines.ts";
@@ -27,6 +28,9 @@ const RETRY_DELAY_MS: Millis = 50;
 
 /** How long the other process has to confirm the release of the lock. */
 const UNLOCK_TIMEOUT_MS: Millis = 1000;
+
+/** How long a wait may outlast the lease of a ring whose machines were declared dead. */
+const DEAD_TIMEOUT_MS: Millis = 3000;
 
 /** A connection to a node, or a temporary node. */
 export interface RingAccess extends LockProvider {
@@ -90,6 +94,30 @@ export class RingConnector {
         }
       }
       await pause(RETRY_DELAY_MS * (1 + Math.random()));
+    }
+  }
+
+  /**
+   * Runs a node just to end the wait for other rings that its state file records. Returns false if
+   * there is no such wait, or a node is running.
+   */
+  async endStoredWait(deadNames: readonly string[]): Promise<boolean> {
+    const rivals = (await readStoredSettings(this.#options))?.lists?.rivals ?? [];
+    if (rivals.length === 0) return false;
+    const { RingNode } = await import("./ring_node.ts");
+    const settings = await this.#findSettings();
+    let node;
+    try {
+      await requireFreeAddress(this.#options);
+      node = await RingNode.open({ ...this.#options, ...settings, isTemporary: true });
+      const leaseMs = Math.max(...rivals.map(({ leaseMs }) => leaseMs));
+      await node.outwaitDead(deadNames, leaseMs + DEAD_TIMEOUT_MS);
+      return true;
+    } catch (error) {
+      if (isAddressInUse(error)) return false;
+      throw error;
+    } finally {
+      await node?.leave();
     }
   }
 
@@ -193,7 +221,7 @@ async function requireFreeAddress({ machines, self, listen }: RingConnectorOptio
 /** Returns the settings of the node's last process, or null if they are unknown. */
 async function readStoredSettings(
   { machines, self, listen, stateFile }: RingConnectorOptions,
-): Promise<NodeSettings | null> {
+): Promise<VoteFileContents | null> {
   const { name: node, address } = machines[self]!;
   const { ring, list } = await identifyRing(machines, DEFAULT_LEASE_MS);
   const owner = { ring, list, machines, node, boundAddress: formatAddress(listen ?? address) };

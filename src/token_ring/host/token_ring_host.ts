@@ -9,8 +9,10 @@ import { type DatagramCounts, DatagramSocket } from "../../net/datagram_socket.t
 import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { UdpMonitor } from "../../net/udp_monitor.ts";
 import { CallbackQueue } from "../../os/callback_queue.ts";
+import { pause } from "../../os/pause.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import { FIRST_TOKEN_DELAY_MS } from "../protocol/first_token_delay.ts";
+import { EPOCHS_SKIPPED_FOR_DEAD } from "../protocol/list_layer.ts";
 import { formatNames, MachineListTranslator } from "../protocol/machine_list_translator.ts";
 import type {
   ListQuery,
@@ -21,6 +23,7 @@ import type {
   Token,
   Vote,
 } from "../protocol/messages.ts";
+import { QUERY_INTERVAL_MS } from "../protocol/other_rings.ts";
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
@@ -418,6 +421,22 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       ? "this node isn't waiting for another ring"
       : "those machines count as gone once their lease has expired, unless they answer";
     return { type: "done", story: summary, fence: null };
+  }
+
+  /**
+   * Like `declareDead`, for a node that exits afterwards. Resolves when the wait has ended.
+   *
+   * @throws {Error} if it continues, as when the machines answer.
+   */
+  async outwaitDead(names: readonly string[], timeoutMs: Millis): Promise<void> {
+    const reply = this.declareDead(names);
+    if (reply.type === "error") throw new Error(this.#diagnosis.waitDescription);
+    for (let waitedMs = 0; this.#ring.listWait !== null; waitedMs += QUERY_INTERVAL_MS) {
+      if (waitedMs > timeoutMs || this.#isClosed) throw new Error(this.#diagnosis.waitDescription);
+      await pause(QUERY_INTERVAL_MS);
+    }
+    // A later process creates the token, and must skip the other ring's epochs.
+    this.storeList(Math.max(this.#voteFile.lists.floor, EPOCHS_SKIPPED_FOR_DEAD), false);
   }
 
   /** Makes the ring's first token wait for all machines. Does nothing if there has been a token. */

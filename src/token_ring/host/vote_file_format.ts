@@ -37,6 +37,8 @@ const checkRival = record({
   list: array(checkMachineLine, MAX_NODES),
   leaseMs: number(0, Number.MAX_SAFE_INTEGER),
   isYielding: boolean,
+  hasQuorum: optional(boolean),
+  stopped: optional(array(checkMachineLine, MAX_NODES)),
 });
 
 export const checkVoteFileContents: Check<VoteFileContents> = record<VoteFileContents>({

@@ -148,6 +148,8 @@ export class ListLayer {
   /** The nodes that are changing lists. Only tracked until the list is established. */
   readonly #changingNodes = new Set<ProcessId>();
   readonly #otherRings = new OtherRings();
+  /** The rivals that this process last stored, as JSON. */
+  #storedRivals = "[]";
   #waitReason: ListWait | null = null;
   #nextQueryAt: Millis;
   /** When the wait is reported as a loss of quorum; null once its end has been handled. */
@@ -177,11 +179,25 @@ export class ListLayer {
 
   #restoreRivals(now: Millis): void {
     const { rivals = [] } = this.#history;
-    for (const rival of rivals) this.#otherRings.record({ ...rival, hasQuorum: true }, now);
+    this.#storedRivals = JSON.stringify(rivals);
+    for (const { hasQuorum = true, ...rival } of rivals) {
+      this.#otherRings.record({ ...rival, hasQuorum }, now);
+    }
+    // The stops are backdated, so that no answer to this process counts as overtaken by them.
+    const stoppedIds = rivals.flatMap(({ stopped = [] }) => stopped);
+    this.#otherRings.recordStop(stoppedIds, now - QUERY_INTERVAL_MS);
     this.#waitReason = this.#computeJoinerWait([]);
     if (this.#waitReason === null) return;
     this.#isYielding = rivals.some(({ isYielding }) => isYielding);
     this.#isEstablished = false;
+  }
+
+  #storeRivals(): void {
+    if (this.#isEstablished || this.#state.previous.length > 0) return;
+    const rivals = this.#otherRings.toRivals(this.#isYielding);
+    const json = JSON.stringify(rivals);
+    if (json !== this.#storedRivals) this.#context.outbox.storeRivals?.(rivals);
+    this.#storedRivals = json;
   }
 
   /** Why the node must neither vote nor support a token; null if it may. */
@@ -288,7 +304,7 @@ export class ListLayer {
     this.#campaignFloor = Math.max(this.#campaignFloor, EPOCHS_SKIPPED_FOR_DEAD);
     const knowsOfToken = this.#acceptor.highestEpoch > 0;
     if (knowsOfToken) this.#acceptor.observeEpoch(EPOCHS_SKIPPED_FOR_DEAD);
-    this.#context.outbox.storeRivals?.([]);
+    this.#storeRivals();
     this.#context.outbox.otherRingGone?.();
   }
 
@@ -321,6 +337,7 @@ export class ListLayer {
     for (const id of report.ids) if (!this.#firstReportAt.has(id)) this.#firstReportAt.set(id, now);
     if (report.previous.length === 0) this.#changingNodes.delete(from);
     this.#retire(this.#otherRings.recordSwitch(report.ids, now), now);
+    this.#storeRivals();
     this.#updateWait(now);
   }
 
@@ -331,26 +348,24 @@ export class ListLayer {
   receiveOtherList(other: OtherRing, now: Millis): boolean {
     if (!this.#mustWaitFor(other, now)) return false;
     if (this.#isEstablished) {
+      this.#storedRivals = "[]";
       this.#otherRings.clear();
       this.#changingNodes.clear();
       this.#reports.clear();
       this.#isYielding = true;
       this.#isEstablished = false;
     }
-    const isNewRival = this.#otherRings.record(other, now);
+    this.#otherRings.record(other, now);
     this.#updateWait(now);
-    const isYielding = this.#isYielding;
-    if (isNewRival && this.#waitReason !== null) {
-      const rivals = this.#otherRings.rings.filter(({ hasQuorum }) => hasQuorum);
-      this.#context.outbox.storeRivals?.(rivals.map((rival) => ({ ...rival, isYielding })));
-    }
-    return isYielding;
+    if (this.#waitReason !== null) this.#storeRivals();
+    return this.#isYielding;
   }
 
   /** Handles the stop notice of another ring's node. Returns whether this node is suspended. */
   receiveStopNotice(sender: MachineId, now: Millis): boolean {
     // New machines must not replace the ring that they were meant to join: it may be rebooting.
     if (this.#isEstablished || this.#isYielding) this.#otherRings.recordStopNotice(sender, now);
+    if (this.#isYielding) this.#storeRivals();
     return this.#isYielding;
   }
 
@@ -361,6 +376,7 @@ export class ListLayer {
       this.#otherRings.lists.flat().filter((id) => ids.includes(id)),
       now,
     );
+    this.#storeRivals();
   }
 
   #mustWaitFor(other: OtherRing, now: Millis): boolean {

@@ -159,10 +159,15 @@ export class MachineListTranslator {
 }
 
 function mapMachines<From, To>(
-  { sender, list, leaseMs, isYielding }: Rival<From>,
+  { sender, list, stopped = [], ...rest }: Rival<From>,
   convert: (machine: From) => To,
 ): Rival<To> {
-  return { sender: convert(sender), list: list.map(convert), leaseMs, isYielding };
+  return {
+    ...rest,
+    sender: convert(sender),
+    list: list.map(convert),
+    stopped: stopped.map(convert),
+  };
 }
 
 /** Returns the ID of the machine in a line: the line's 32-bit FNV-1a hash. */

@@ -198,13 +198,17 @@ export interface ListReport {
   readonly previous: readonly MachineList[];
 }
 
-/** A ring that a node waits for, and that has had a quorum. It is stored across restarts. */
+/** A ring that a node waits for. It is stored across restarts. */
 export interface Rival<Machine = MachineId> {
   readonly sender: Machine;
   readonly list: readonly Machine[];
   readonly leaseMs: Millis;
   /** Whether the node's own ring had been running. */
   readonly isYielding: boolean;
+  /** Whether the sender has had a quorum; true by default. */
+  readonly hasQuorum?: boolean | undefined;
+  /** The machines of the list that have said that they stopped, or were declared dead. */
+  readonly stopped?: readonly Machine[] | undefined;
 }
 
 /** Every message that nodes exchange. */

@@ -10,7 +10,7 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import type { MachineId, MachineList } from "./messages.ts";
+import type { MachineId, MachineList, Rival } from "./messages.ts";
 import { majoritySize, SMALL_RING_SIZE } from "./ring_options.ts";
 
 export const QUERY_INTERVAL_MS: Millis = 250;
@@ -20,7 +20,7 @@ const STOP_MARGIN_MS: Millis = 1000;
 
 /**
  * A list from the network may name any address, so its machines get only this many queries for each
- * answer. The queries are spread over a lease.
+ * answer or stop. The queries are spread over a lease.
  */
 const MAX_QUERIES_PER_ANSWER = 16;
 
@@ -58,8 +58,17 @@ export class OtherRings {
     return this.lists.some((other) => haveSameMachines(other, list));
   }
 
-  /** Records an answer. Returns whether it shows a quorum, or a lease, that wasn't known yet. */
-  record(other: OtherRing, now: Millis): boolean {
+  /** Returns what to store. Rings with a quorum come last, since a full file keeps the last ones. */
+  toRivals(isYielding: boolean): Rival[] {
+    const rings = this.rings.sort((a, b) => Number(a.hasQuorum) - Number(b.hasQuorum));
+    return rings.map(({ sender, list, leaseMs, hasQuorum }) => {
+      const stopped = list.filter((id) => this.#stoppedAt.has(id));
+      return { sender, list, leaseMs, hasQuorum, isYielding, stopped };
+    });
+  }
+
+  /** Records an answer. */
+  record(other: OtherRing, now: Millis): void {
     const answer = this.#answers.get(other.sender);
     const last = answer?.ring;
     const quorumAt = other.hasQuorum ? now : answer?.quorumAt ?? -Infinity;
@@ -68,21 +77,24 @@ export class OtherRings {
     const ring = last?.hasQuorum && !other.hasQuorum ? last : { ...other, leaseMs };
     this.#answers.set(other.sender, { ring, quorumAt, queryCount: 0 });
     this.#stoppedAt.delete(other.sender);
-    if (!other.hasQuorum) return false;
+    if (!other.hasQuorum) return;
     const noticedBy = now - quorumLossNoticeMs(other);
     const running = other.list.filter((id) => (this.#stoppedAt.get(id) ?? Infinity) > noticedBy);
     // Such a quorum includes a machine that has restarted unnoticed.
     if (running.length < majoritySize(other.list.length)) this.#stoppedAt.clear();
-    return !last?.hasQuorum || leaseMs > last.leaseMs || !haveSameMachines(last.list, other.list);
   }
 
   /** Records that machines have left their ring, unless that is known. */
   recordStop(machines: readonly MachineId[], now: Millis): void {
-    for (const machine of machines) this.#stoppedAt.getOrInsert(machine, now);
+    for (const id of machines) if (!this.#stoppedAt.has(id)) this.recordStopNotice(id, now);
   }
 
   recordStopNotice(sender: MachineId, now: Millis): void {
     this.#stoppedAt.set(sender, now);
+    // A partition may have used up the queries, and only an answer can revoke the stop.
+    for (const answer of this.#answers.values()) {
+      if (answer.ring.list.includes(sender)) answer.queryCount = 0;
+    }
   }
 
   /** Returns whether an answer may have been overtaken by its sender's stop notice. */

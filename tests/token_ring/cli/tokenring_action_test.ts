@@ -66,6 +66,30 @@ ioTest("the command that status prints ends a wait that has survived a restart",
   assert.equal((await runHere(command)).code, 0);
 });
 
+testWith("a Unix-only command")("the command that a blocked job prints needs no node", async () => {
+  await using ring = Ring.withLease("1s", "a", "b", "c");
+  const oldFile = `${ring.folder}/old.txt`;
+  await Deno.writeTextFile(oldFile, `c ${ring.addresses[2]}\n`);
+  const runJobs = (options, command) =>
+    Promise.all(["a", "b"].map((name) => ring.runLockedHere(name, options, command)));
+  let commands;
+  {
+    const words = ring.words("c", "--start", "--json");
+    await using old = startHere(words.map((word) => word === ring.file ? oldFile : word));
+    await old.event("quorum");
+    const jobs = await runJobs(["--try"], ["true"]);
+    commands = jobs.map(({ stderr }) => shellSplit(/run: mpcomm (.*)/.exec(stderr)![1]));
+    assert.match((await runHere(commands[0])).stderr, /c could grant the lock/);
+  }
+  for (const command of commands) assert.equal((await runHere(command)).code, 0);
+  const jobs = await runJobs(["--timeout", "5s"], [
+    "sh",
+    "-c",
+    "test $MPCOMM_FENCE -gt 1000000000000",
+  ]);
+  assert.ok(jobs.some(({ code }) => code === 0), jobs[0].stderr);
+});
+
 testWith("a Unix-only command")(
   "a client that stops waiting for the lock doesn't get it later",
   async () => {

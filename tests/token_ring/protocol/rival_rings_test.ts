@@ -374,3 +374,83 @@ Deno.test("rings that yield to each other don't take the other's wait for its en
     assert.deepEqual(machines.granting(), ["abc"]);
   }
 });
+
+for (const claim of ["a stop notice", "the operator's command"]) {
+  Deno.test(`after a long partition, a rival is asked again and can revoke ${claim}`, () => {
+    const machines = yieldingTo("cde");
+    machines.stop("c");
+    machines.run(3 * LEASE_MS);
+    machines.connected = "";
+    machines.run(5 * LEASE_MS);
+    machines.connected = "cde";
+    if (claim === "a stop notice") {
+      machines.stop("d");
+      machines.run(LEASE_MS / 2);
+      machines.boot("d", "cde");
+    } else machines.declareDead("de", "a");
+    assert.deepEqual(machines.granting(), ["cde"]);
+  });
+}
+
+Deno.test("restarted new machines remember a ring that had no quorum when they met it", () => {
+  const machines = new Machines();
+  machines.boot("cde", "cde");
+  machines.kill("de");
+  machines.run(5 * LEASE_MS);
+  machines.connected = "cde";
+  machines.boot("ab", "abc");
+  machines.connected = "";
+  machines.boot("de", "cde");
+  machines.boot("ab", "abc");
+  assert.deepEqual(machines.granting(), ["cde"]);
+});
+
+Deno.test("a stored typo is forgotten for good once it is corrected", () => {
+  const machines = new Machines();
+  machines.connected = "c";
+  machines.boot("c", "cxy");
+  machines.boot("a", "abcde");
+  machines.kill("c");
+  machines.boot("ac", "abcde");
+  machines.kill("c");
+  machines.boot("a", "abcde");
+  machines.boot("bd", "abcde");
+  assert.deepEqual(machines.granting(), ["abcde"]);
+});
+
+for (const isRevoked of [false, true]) {
+  Deno.test(`a stop notice${isRevoked ? "'s revocation" : ""} survives a restart`, () => {
+    const machines = yieldingTo("c", "c", 10 * LEASE_MS);
+    machines.stop("c");
+    machines.run(LEASE_MS);
+    if (isRevoked) machines.boot("c", "c");
+    machines.connected = "";
+    machines.boot("ab", "abc");
+    assert.ok(!machines.grantingWithin(4 * LEASE_MS).includes("abc"));
+    assert.deepEqual(machines.granting(), [isRevoked ? "c" : "abc"]);
+  });
+}
+
+Deno.test("a node that was down during a stop notice waits for the operator", () => {
+  const machines = yieldingTo("c");
+  machines.kill("b");
+  machines.stop("c");
+  machines.run(5 * LEASE_MS);
+  machines.boot("b", "abc");
+  assert.deepEqual(machines.granting(), []);
+  machines.declareDead("c", "b");
+  assert.deepEqual(machines.granting(), ["abc"]);
+});
+
+Deno.test("a stop notice to another node doesn't override the rival's own answer", () => {
+  const machines = yieldingTo("cde");
+  machines.kill("b");
+  machines.stop("cde");
+  machines.run(5 * LEASE_MS);
+  machines.connected = "b";
+  machines.boot("c", "cde");
+  machines.boot("b", "abc");
+  machines.connected = "";
+  machines.boot("d", "cde");
+  assert.deepEqual(machines.granting(), ["cde"]);
+});
