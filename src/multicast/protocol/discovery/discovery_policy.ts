@@ -82,6 +82,8 @@ export interface DiscoveryPolicy extends MembershipRules, NameRules {
   readonly isOutranked: boolean;
   /** Whether this process has recently seen a second group, whose messages may conflict. */
   readonly isSplit: boolean;
+  /** Whether this group admits nobody for now, since it would take back members that have yielded. */
+  readonly isAboutToYield?: boolean;
   /** Returns the processes that get the reply to another group's announcement. */
   replyRecipients(announcer: Member, members: readonly Member[]): readonly Member[];
   /** Handles the message that shows a second group, and yields to that group if this side loses. */

@@ -266,9 +266,8 @@ export class GroupDiscovery {
     const { prospective } = this.membership;
     prospective.record(message, now);
     // This process's reply counts towards the admission only once it watches the joiner.
-    const heard = responderIds.filter((id) =>
-      id !== group.self.id || !prospective.isAwaited(from.id)
-    );
+    const mayAdmit = !prospective.isAwaited(from.id) && !this.policy.isAboutToYield;
+    const heard = responderIds.filter((id) => id !== group.self.id || mayAdmit);
     const body = { type: "join", heard } as const;
     group.receive({ ...message, group: isAnyGroup ? 0 : requestedGroup, body }, now);
     if (isNewJoiner) this.membership.sendJoin(from);

@@ -77,6 +77,8 @@ export class ProgramPolicy implements DiscoveryPolicy {
   #lastViewNumber = 0;
   /** Since when the winning group has been replying to this process without admitting it. */
   #mergingSince: Millis = Infinity;
+  /** When this process last saw a larger group with the same name, while in its current one. */
+  #outnumberedAt: Millis = -Infinity;
   #now: Millis;
 
   readonly reportsWaiting = true;
@@ -126,6 +128,7 @@ export class ProgramPolicy implements DiscoveryPolicy {
   #switchGroup(members: readonly Member[], now: Millis): void {
     if (members.length > 0) this.#recordLaterViewMembers(members);
     if (this.isSplit) this.#membership.startMerge();
+    this.#outnumberedAt = -Infinity;
     this.#membership.switchGroup(members, now);
   }
 
@@ -342,6 +345,10 @@ export class ProgramPolicy implements DiscoveryPolicy {
     return this.#rivalGroups.isAnyRunning(this.#now);
   }
 
+  get isAboutToYield(): boolean {
+    return this.#now - this.#outnumberedAt < 2 * ANNOUNCE_INTERVAL_MS;
+  }
+
   replyRecipients(_announcer: Member, members: readonly Member[]): readonly Member[] {
     return members;
   }
@@ -354,6 +361,7 @@ export class ProgramPolicy implements DiscoveryPolicy {
     );
     const hasHistory = this.#context.hasHistory();
     const rank = this.#hasNoQuorum ? "no quorum" : isSmaller(ownView, other) ? "smaller" : "larger";
+    this.#outnumberedAt = rank === "smaller" ? now : -Infinity;
     const delayMs = yieldDelayMs(rank, hasHistory);
     // The group sizes change as members yield. Restart the delay while this side is winning, so
     // that it doesn't yield as soon as the sizes flip.

@@ -102,3 +102,16 @@ Deno.test("the announcements of a deaf former member don't keep two groups from 
   scene.list(a, b, c, deaf, ...losers);
   scene.expect(() => losers.every(({ group }) => group.hasLeft));
 });
+
+Deno.test("the side that is about to yield admits nobody, which would prolong the split", () => {
+  const scene = new Scene("open");
+  const winners = scene.formGroup("abc");
+  const [d] = scene.formGroup("d");
+  scene.list(...winners, d);
+  scene.expect(() => knowsOfSplit(d));
+  const e = scene.launch("e");
+  scene.list(...winners, d, e);
+  scene.delay([e], winners, 100);
+  scene.expect(() => e.members.length > 0);
+  assert.ok(e.members.includes("a"), `${e.members}`);
+});
