@@ -41,6 +41,7 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
   "share": "bandwidth fairness",
   "receiver": "flow control",
   "repeats": "retransmission efficiency",
+  "overflow": "bounded packet loss",
   "recovery": "throughput recovery",
   "status": "path estimate accuracy",
 

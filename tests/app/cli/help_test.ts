@@ -27,7 +27,7 @@ const CAMPAIGN = [
   "--replay FILE",
 ];
 
-const CAPACITY = ["--bandwidth RATE", "--queue BYTES", "--mtu BYTES"];
+const CAPACITY = ["--bandwidth RATE", "--queue BYTES", "--policer SWITCH", "--mtu BYTES"];
 
 const FAULTS = [
   "--crash PROCESS@TIME,...",
@@ -156,6 +156,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--shared-buffer BYTES",
     ...CAPACITY,
     "--mtu-from DURATION",
+    "--standing-queue DURATION",
     "--connections FATE,...",
   ],
   "simulate path": [
