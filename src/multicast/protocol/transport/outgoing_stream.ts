@@ -13,7 +13,7 @@ import { type Frame, MAX_SEQ, SEGMENT_OVERHEAD_BYTES } from "../frame.ts";
 import type { GroupLimits } from "../limits.ts";
 import { CongestionWindow } from "./congestion_control.ts";
 import { DatagramPacker } from "./datagram_packer.ts";
-import { Pacer } from "./pacer.ts";
+import { Pacer, QUANTUM_MS } from "./pacer.ts";
 import { SegmentBuffer } from "./segment_buffer.ts";
 
 const INITIAL_CAPACITY = 64;
@@ -382,8 +382,10 @@ export class OutgoingStream {
    * The size of one batch of retransmissions to a member. Retransmissions are paced too, and delay
    * new segments.
    */
-  get repairBatchBytes(): number {
-    return Math.min(MAX_REPAIR_BYTES, Math.max(this.#pacer.quantumBytes, MIN_REPAIR_BYTES));
+  repairBatchBytes(q: ProcessId): number {
+    const limitedBytes = QUANTUM_MS * this.#windows[q]!.rateLimit.rate;
+    const quantumBytes = Math.min(this.#pacer.quantumBytes, limitedBytes);
+    return Math.min(MAX_REPAIR_BYTES, Math.max(quantumBytes, MIN_REPAIR_BYTES));
   }
 
   /**

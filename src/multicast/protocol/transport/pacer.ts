@@ -9,7 +9,7 @@ import type { Millis } from "../../../base/process.ts";
  * Bytes are sent in quanta of this duration, because timers have no finer resolution, and a quantum
  * is large enough to fill whole datagrams.
  */
-const QUANTUM_MS: Millis = 2;
+export const QUANTUM_MS: Millis = 2;
 
 /** A backlog of this size fills the largest datagram, so it isn't held back for coalescing. */
 const FULL_DATAGRAM_BYTES = 16_000;

@@ -127,8 +127,7 @@ export class Retransmitter {
   #sendRepairs(q: ProcessId, link: MemberLink): void {
     const { requestedRanges } = link;
     const repairedBytesBefore = link.repairedBytes;
-    const { rate } = this.#outgoing.windowTo(q).rateLimit;
-    let budgetBytes = Math.min(this.#outgoing.repairBatchBytes, rate * MIN_REPAIR_INTERVAL_MS);
+    let budgetBytes = this.#outgoing.repairBatchBytes(q);
     let i = 0;
     for (; i + 1 < requestedRanges.length && budgetBytes > 0; i += 2) {
       const first = Math.max(requestedRanges[i]!, this.#ackedSeq + 1);
