@@ -148,7 +148,7 @@ test("a machine with another lease is missed, and the status says why", async ()
   await using ring = Ring.withLease(SHORT_LEASE, "a", "b");
   const a = new Timeline(ring.start("a", "--start", ...METRICS));
   const b = ring.run(ring.wordsWithoutLease("b"));
-  await untilStatus(ring, "a", /b is in another ring: its --lease is 1\.5s, not 5s; no quorum/);
+  await untilStatus(ring, "a", /no quorum.*; b is in another ring: its --lease is 1\.5s, not 5s/);
   await a.reaches({ quorum: 0, reachable: 1 }, ["CutOff", "RingNodeMissed"]);
   await b.stop();
   await untilStatus(ring, "a", /not in the ring yet; no quorum/);

@@ -53,7 +53,8 @@ test(
         /^Starting 3 processes on 3 hosts, in us-east-1 and eu-central-1\.$/m,
       );
       assert.match(ending.stdout, /^total order +\S+ +\* holds$/m);
-      assert.ok(ending.stdout.endsWith(`\nReport: ${report}\n`), ending.stdout);
+      // A hint follows if the processes agreed by chance.
+      assert.ok(ending.stdout.includes(`\nReport: ${report}\n`), ending.stdout);
       assert.doesNotMatch(ending.stdout, /Welcome/);
       assert.equal(ending.code, 0);
 
