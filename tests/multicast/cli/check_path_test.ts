@@ -16,6 +16,7 @@ const GOOD: PathMeasurements = {
   queueMs: { median: 1, p99: 30 },
   busy: 0,
   dropped: 0,
+  lost: 0,
   repeated: 0,
   recoveredMs: null,
   resumedShare: 1,
@@ -41,6 +42,13 @@ function judge(options: Partial<PathOptions>, measures: Partial<PathMeasurements
 
 const LOSSY = (lossRate: number) => ({ faults: { ...DEFAULT_PATH.faults, lossRate } });
 const BESIDE_TCP = { crossTraffic: "tcp", durationMs: 100_000 } as const;
+
+Deno.test("a path may drop at most half of the bytes, besides random loss", () => {
+  assert.deepEqual(judge({}, { lost: 0.51 }), [
+    "overflow: the path dropped 51% of the group's bytes",
+  ]);
+  assert.deepEqual(judge(LOSSY(0.2), { lost: 0.51 }), []);
+});
 
 Deno.test("a good group violates nothing", () => {
   assert.deepEqual(judge({}, {}), []);

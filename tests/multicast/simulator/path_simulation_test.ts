@@ -95,6 +95,7 @@ Deno.test("a flow is measured from when it is steady to the cut", () => {
     queueDelaysMs,
     busyMs: 0,
     droppedShare: 0,
+    lostShare: 0,
     estimates: [],
     streamBytes: 0,
   };
