@@ -120,10 +120,16 @@ export class Recovery {
     joiners: readonly Member[],
   ): Member[] {
     const wereMajority = 2 * deadAfterContactLoss.length > survivors.length + dead.length;
+    if (!wereMajority) return [];
+    const absent = deadAfterContactLoss.filter((member) => !includesProcess(joiners, member));
     const isLossAccepted = deadAfterContactLoss.some(({ id }) => this.#removedIds.has(id));
-    return wereMajority && !isLossAccepted
-      ? deadAfterContactLoss.filter((member) => !includesProcess(joiners, member))
-      : [];
+    if (!isLossAccepted) return absent;
+    // On another machine, the proof came from a successor. Unless that asks to join, it may be
+    // running in the later view.
+    return absent.filter(({ id, name, host }) =>
+      !this.#removedIds.has(id) && !joiners.some((joiner) => joiner.name === name) &&
+      !survivors.some((survivor) => survivor.host === host)
+    );
   }
 }
 

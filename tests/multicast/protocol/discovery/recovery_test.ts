@@ -133,3 +133,20 @@ Deno.test("a joiner that dies before it is watched is never admitted", () => {
   scene.run(6000);
   assert.deepEqual([a.members, a.group.prospectiveMembers], [["a"], []]);
 });
+
+Deno.test("removing one dead member doesn't cover another, whose successor may run a later view", () => {
+  const scene = new Scene("open");
+  const [a, b] = [..."ab"].map((name) => scene.launch(name));
+  const c = scene.add({ name: "c", host: "10.0.0.2", port: 99, id: 3, incarnation: 0 });
+  scene.list(a, b, c);
+  scene.expect(() => areTogether(a, b, c));
+  scene.cut([c], [a, b]);
+  scene.run(5000);
+  for (const program of [a, b]) scene.kill(program);
+  c.group.markDead(a.self);
+  scene.remove("b", [c]);
+  scene.run(5000);
+  assert.deepEqual(scene.status(c).waitingFor, ["a"]);
+  scene.remove("a", [c]);
+  scene.expect(() => c.members.join() === "c");
+});
