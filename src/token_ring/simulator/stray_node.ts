@@ -126,7 +126,10 @@ export class StrayNode {
     const { lateDuplicateRate } = this.#world.options.faults;
     if (lateDuplicateRate > 0 || !this.#members.every((node) => this.#wasUndisturbed(node))) return;
     if (this.#ending === "stop" && this.#mayHaveLostNotice()) return;
-    const node = this.#members.find(({ waitsForOtherRing }) => waitsForOtherRing);
+    // A node that was still waiting for an earlier stray node must outwait that one's lease too.
+    const node = this.#members.find(({ waitsForOtherRing, storedRivals }) =>
+      waitsForOtherRing && storedRivals.every(({ leaseMs }) => leaseMs <= this.#leaseMs)
+    );
     if (node === undefined) return;
     this.#world.reportDefect(
       `node ${node.self} still yields to stray node ${this.#node.self}, which is gone`,
