@@ -109,8 +109,11 @@ export class RateLimit {
     const newBytes = sentBytes - this.#sampleStart.sentBytes;
     const totalBytes = newBytes + this.#resentBytes;
     const elapsedMs = now - this.#sampleStart.at;
-    const minSampleMs = SAMPLE_ROUND_TRIPS * Math.max(roundTripMs, MIN_ROUND_TRIP_MS);
-    const isRecovering = this.#lostBytes === 0 && now >= this.#lossyAt + SLOW_GROWTH_MS;
+    const isRecovering = this.isActive && this.#lostBytes === 0 &&
+      now >= this.#lossyAt + SLOW_GROWTH_MS;
+    // Once the bottleneck seems to be gone, the rate doubles each round trip, as in slow start.
+    const roundTrips = isRecovering && this.#growth > 2 * MIN_GROWTH ? 1 : SAMPLE_ROUND_TRIPS;
+    const minSampleMs = roundTrips * Math.max(roundTripMs, MIN_ROUND_TRIP_MS);
     const minSampleBytes = isRecovering ? SHORT_SAMPLE_BYTES / 2 : SHORT_SAMPLE_BYTES;
     if (totalBytes < minSampleBytes || elapsedMs < minSampleMs) return;
     // Both estimates can be too low: acknowledgements stop at a gap, and the reported losses may
