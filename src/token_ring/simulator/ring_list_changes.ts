@@ -68,6 +68,7 @@ export class RingListChanges {
    */
   #stragglers: ReadonlySet<ProcessId> = new Set();
   #hasStartedRival = false;
+  #longestStrayLeaseMs: Millis = 0;
   #strayNodeEndsAt: Millis = 0;
   #variant: typeof VARIANTS[number] = "none";
   /** The most epochs that the survivors of dead machines may skip. */
@@ -236,9 +237,11 @@ export class RingListChanges {
     const strayLeaseMs = this.#random.chance(0.5) ? STRAY_LEASE_FACTOR * leaseMs : leaseMs;
     const others = members.filter((member) => member !== node);
     const ending = STRAY_ENDINGS[this.#random.below(STRAY_ENDINGS.length)]!;
-    const stray = new StrayNode(this.#world, node, others, strayLeaseMs, ending);
+    const longestLeaseMs = Math.max(this.#longestStrayLeaseMs, strayLeaseMs);
+    const stray = new StrayNode(this.#world, node, others, strayLeaseMs, longestLeaseMs, ending);
     if (stray.endAt >= faultPeriodMs) return;
     this.#strayNodeEndsAt = stray.endAt;
+    this.#longestStrayLeaseMs = longestLeaseMs;
     stray.start(this.#findOrAddFile([node.self]), this.#findOrAddFile([]), this.#injector);
   }
 

@@ -47,12 +47,15 @@ export class StrayNode {
   /**
    * @param members The real ring's other machines.
    * @param leaseMs The stray node's lease, which is at least that of the real ring.
+   * @param longestLeaseMs The longest lease of any stray node so far. A member may still be waiting
+   *   for an earlier one.
    */
   constructor(
     world: RingWorld,
     node: SimulatedRingNode,
     members: readonly SimulatedRingNode[],
     leaseMs: Millis,
+    longestLeaseMs: Millis,
     ending: StrayEnding,
   ) {
     const { time, options } = world;
@@ -62,7 +65,7 @@ export class StrayNode {
     this.#members = members;
     this.#leaseMs = leaseMs;
     this.#startAt = time.nowMs;
-    const resumeMs = longestRoundTripMs(options) + slowdown * (leaseMs + RESUME_MARGIN_MS);
+    const resumeMs = longestRoundTripMs(options) + slowdown * (longestLeaseMs + RESUME_MARGIN_MS);
     this.#ending = ending;
     this.#silentAt = time.nowMs + RUN_LEASES * options.leaseMs;
     this.#exitAt = this.#silentAt + (ending === "partition" ? resumeMs : 0);
@@ -126,10 +129,7 @@ export class StrayNode {
     const { lateDuplicateRate } = this.#world.options.faults;
     if (lateDuplicateRate > 0 || !this.#members.every((node) => this.#wasUndisturbed(node))) return;
     if (this.#ending === "stop" && this.#mayHaveLostNotice()) return;
-    // A node that was still waiting for an earlier stray node must outwait that one's lease too.
-    const node = this.#members.find(({ waitsForOtherRing, storedRivals }) =>
-      waitsForOtherRing && storedRivals.every(({ leaseMs }) => leaseMs <= this.#leaseMs)
-    );
+    const node = this.#members.find(({ waitsForOtherRing }) => waitsForOtherRing);
     if (node === undefined) return;
     this.#world.reportDefect(
       `node ${node.self} still yields to stray node ${this.#node.self}, which is gone`,
