@@ -62,7 +62,7 @@ export class MemberRoutes {
 
   /** Records the source address of a message. */
   recordSource(
-    { from, view: viewNumber, body }: ViewMessage,
+    { group, from, view: viewNumber, body }: ViewMessage,
     address: Address,
     view: View | null,
   ): void {
@@ -70,9 +70,9 @@ export class MemberRoutes {
     const isAnnouncement = body.type === "inside";
     const isReplyFromAdvertised = isAnnouncement && hasSameAddress(address, from) &&
       (this.#unansweredCounts.get(from.id) ?? 0) > MAX_UNANSWERED_JOINS;
-    if (!isJoiner && !isReplyFromAdvertised && !(isAnnouncement && viewNumber === 0)) {
-      return;
-    }
+    const isFromOtherGroup = view !== null && group !== view.group;
+    const mayNeedAnswer = isAnnouncement && (viewNumber === 0 || isFromOtherGroup);
+    if (!isJoiner && !isReplyFromAdvertised && !mayNeedAnswer) return;
     const isAdvertised = isJoiner
       ? hasSameAddress(address, from) && !isForwarded(from, body.heard)
       : isReplyFromAdvertised || (this.#sources.get(from.id)?.isAdvertised ?? false);

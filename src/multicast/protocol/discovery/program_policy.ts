@@ -380,12 +380,18 @@ export class ProgramPolicy implements DiscoveryPolicy {
    * reached only this process, because the other members' host names can resolve to members of the
    * other group. All members must yield together; otherwise the remaining members would lose their
    * quorum, or readmit this process.
+   *
+   * A reply may have been meant for a joiner whose host name has moved here. Its sender then doesn't
+   * know of this group, although it may have to yield first, so it gets an announcement.
    */
-  #relayAnnouncement({ group, from, body }: ViewMessage, now: Millis): void {
+  #relayAnnouncement({ group, view: viewNumber, from, body }: ViewMessage, now: Millis): void {
     const { self, view } = this.#membership.group;
     if (
       this.#membership.members.some(({ id }) => id === from.id) || !this.#relayTimer.fireIfDue(now)
     ) return;
+    if (viewNumber > 0) {
+      this.#membership.sendBody(from, 0, { type: "inside", members: this.announcedMembers });
+    }
     for (const member of this.#membership.members) {
       if (member.id !== self.id) {
         this.#membership.send(member, { group, view: view!.number, from: self, body });

@@ -35,10 +35,12 @@ Deno.test("a joiner behind a host name gets a copy at its source, which doesn't 
 });
 
 Deno.test("a second group behind the same host names is answered at its source", () => {
-  const routes = new MemberRoutes([OLD]);
-  const body = { type: "inside", members: [NEW] } as const;
-  routes.recordSource({ group: 2, view: 0, from: NEW, body }, source("192.0.2.2"), VIEW);
-  assert.equal(routes.extraCopy(INSIDE, NEW, VIEW)?.message, INSIDE);
+  for (const view of [0, 1]) {
+    const routes = new MemberRoutes([OLD]);
+    const body = { type: "inside", members: [NEW] } as const;
+    routes.recordSource({ group: 2, view, from: NEW, body }, source("192.0.2.2"), VIEW);
+    assert.equal(routes.extraCopy(INSIDE, NEW, VIEW)?.message, INSIDE);
+  }
 });
 
 Deno.test("a joiner that sends from the address that it advertises is reached there", () => {

@@ -115,3 +115,21 @@ Deno.test("the side that is about to yield admits nobody, which would prolong th
   scene.expect(() => e.members.length > 0);
   assert.ok(e.members.includes("a"), `${e.members}`);
 });
+
+Deno.test("a working group doesn't yield to replies that a blocked group meant for a joiner", () => {
+  const scene = new Scene("open");
+  const [blocked, ...dead] = scene.formGroup("abc");
+  for (const program of dead) scene.kill(program);
+  // The joiner's address now leads to x, as after a host name has moved.
+  const joiner = scene.launch("j", "x".charCodeAt(0));
+  joiner.isStopped = true;
+  const working = scene.formGroup("xy");
+  scene.run(5000);
+  joiner.isStopped = false;
+  joiner.contacts = [blocked.self];
+  scene.expect(() => knowsOfSplit(working[0]));
+  const hasYielded = (program) => scene.status(program).state === "joining";
+  scene.expect(() => [blocked, ...working].some(hasYielded));
+  assert.ok(!scene.runUntil(() => working.some(hasYielded), 10_000));
+  assert.match(failureOf(blocked), /message 1 of a/);
+});
