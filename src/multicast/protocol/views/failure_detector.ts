@@ -431,7 +431,9 @@ export class FailureDetector {
 
   #timeoutAt(peer: PeerState): Millis {
     const timeoutAt = peer.timeoutAt(this.#failureTimeoutMs);
-    return timeoutAt < this.#earlyUntil ? timeoutAt + this.#backoffMs : timeoutAt;
+    // A member that reports a timeout has already waited for the backoff.
+    const backsOff = timeoutAt < this.#earlyUntil && !peer.isSuspectedByOthers;
+    return backsOff ? timeoutAt + this.#backoffMs : timeoutAt;
   }
 
   #nextCheckAt(): Millis {

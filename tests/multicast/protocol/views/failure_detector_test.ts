@@ -45,3 +45,11 @@ Deno.test(
     assert.ok(!receiver.hasCrashed(2));
   },
 );
+
+Deno.test("a coordinator doesn't wait for the backoff again after another member's timeout", () => {
+  const detector = new FailureDetector(0, [0, 0, 0, 0], 1000, () => {}, 0, 3000);
+  detector.receiveReport(1, [2], [], 0);
+  detector.expectRepliesFromAll(0);
+  for (let now = 0; now <= 1000; now += 10) detector.tick(now);
+  assert.deepEqual(detector.unreachable, [2]);
+});
