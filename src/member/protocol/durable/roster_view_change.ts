@@ -160,7 +160,8 @@ export class RosterViewChange {
     this.#paxos.receive(from, body);
     if (this.#paxos.isCoordinating) return;
     if (body.type === "freeze" || body.type === "propose") {
-      if (this.#peers[from]) this.#coordinatorTimer.deferTo(from, this.#roundTripMs, now);
+      if (!this.#peers[from] || this.#paxos.isStale(body.ballot)) return;
+      this.#coordinatorTimer.deferTo(from, this.#roundTripMs, now);
     } else if (body.type === "outbid" && wasCoordinating) {
       this.#coordinatorTimer.deferToIndirect(coordinatorOf(body.ballot), this.#roundTripMs, now);
     }

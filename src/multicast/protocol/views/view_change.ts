@@ -167,6 +167,11 @@ export class ViewChange {
     return this.isCoordinating ? this.#retryTimer.dueAt : Infinity;
   }
 
+  /** Whether this member has promised a higher ballot. */
+  isStale(ballot: number): boolean {
+    return ballot < this.#promisedBallot;
+  }
+
   /** Starts coordinating, with a ballot that is `rounds` above any that this member has seen. */
   start(rounds = 1): void {
     if (this.decision !== null) return;
@@ -250,7 +255,7 @@ export class ViewChange {
 
   /** If a higher ballot is known, sends it to the coordinator and returns true. */
   #rejectIfStale(from: ProcessId, ballot: number): boolean {
-    if (ballot >= this.#promisedBallot) return false;
+    if (!this.isStale(ballot)) return false;
     this.#context.sendViewMessage(from, { type: "outbid", ballot: this.#promisedBallot });
     return true;
   }
@@ -293,7 +298,7 @@ export class ViewChange {
   #acceptPending(now: Millis): void {
     if (this.#pendingProposal === null || this.decision !== null) return;
     const { from, ballot, successor } = this.#pendingProposal;
-    if (ballot < this.#promisedBallot) this.#pendingProposal = null;
+    if (this.isStale(ballot)) this.#pendingProposal = null;
     else if (this.#context.fetchUpToCut(successor, [from], now)) {
       this.#accept(ballot, successor);
       this.#pendingProposal = null;

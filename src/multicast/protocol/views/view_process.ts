@@ -396,8 +396,8 @@ export class ViewProcess implements GroupOutbox {
         return;
       case "freeze":
       case "propose":
-        // An isolated coordinator never receives the replies.
-        if (!this.#detector.isUnreachable(from)) {
+        // An isolated coordinator never receives the replies, so it may repeat a stale ballot.
+        if (!this.#detector.isUnreachable(from) && !this.#viewChange.isStale(body.ballot)) {
           this.#coordinatorTimer.deferTo(from, this.roundTripMs, now);
         }
     }

@@ -106,3 +106,20 @@ longTest(
     assert.equal(waitForProgress(scene), 2);
   },
 );
+
+Deno.test("a deaf member's stale ballot doesn't make anyone preempt a slow coordinator", () => {
+  const scene = new Scene(5, "lamport");
+  const [a, b, c, d, deaf] = scene.peers;
+  buildQueue(scene, 4000, (_, to) => to === b.id);
+  scene.drop({ to: deaf });
+  const inject = (body) =>
+    c.group.receive({ group: 77, view: 1, from: deaf.self, body }, scene.now);
+  scene.waitUntilSent({ from: c, to: a, type: "frozen" });
+  // The network has reordered the deaf member's reports, so for a moment it seems to have a quorum.
+  inject({ type: "missed", silent: [1], ended: [] });
+  inject({ type: "freeze", ballot: deaf.id });
+  inject({ type: "missed", silent: [0, 1, 2, 3], ended: [] });
+  scene.runFor(10);
+  assert.equal(scene.countSent({ from: c, type: "freeze" }), 0);
+  scene.waitUntil(() => [a, b, c, d].every(({ members }) => members.length === 4), 60_000);
+});
