@@ -272,7 +272,7 @@ export class CarrierSelector {
     }
     const keepsTcp = now < this.#udpRateExpiresAt
       ? SWITCH_FACTOR * rate > this.#measuredUdpRate
-      : this.#needsLargeBuffers(rate);
+      : this.#needsLargeBuffers(SWITCH_FACTOR * rate);
     if (keepsTcp) return this.#suspension.reset();
     CARRIER_COVERAGE.tcpTooSlow.hit();
     this.#suspendTcp(rate, now);
