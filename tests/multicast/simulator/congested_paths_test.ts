@@ -44,6 +44,13 @@ for (const delayMs of [0.1, 1, 5, 40]) {
   });
 }
 
+Deno.test("slow start doesn't go on while a policer drops nearly everything", () => {
+  for (const queueBytes of [3000, 50_000]) {
+    const { lost, used } = measure(0.4, 5, { isPoliced: true, queueBytes, durationMs: 30_000 });
+    assert.ok(lost < 0.5 && used > 0.7, `lost ${lost}, used ${used}`);
+  }
+});
+
 Deno.test("a round trip below 1 ms doesn't turn congestion control off", () => {
   const { lost, used } = measure(0.8, 0.1);
   assert.ok(lost < 0.2 && used > 0.8, `lost ${lost}, used ${used}`);

@@ -423,7 +423,7 @@ export class OutgoingStream {
     if (mayBeRandom && minRoundTripMs >= LONG_PATH_MS) {
       this.#suspectedLoss ??= { q, seq: lastSeq, at: now + minRoundTripMs / 2 };
     }
-    window.onLoss(bytes, DATAGRAM_BYTES);
+    window.onLoss(bytes, endBytes, DATAGRAM_BYTES);
     window.onRepairRequested(bytes, endBytes, this.#sentBytes.totalBytes);
   }
 

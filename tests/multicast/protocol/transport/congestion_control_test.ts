@@ -49,7 +49,9 @@ class Path {
 
   #send(lostRate: number): void {
     this.#sent += 1000;
-    if (lostRate > 0 && this.#sent % (1000 / lostRate) < 1000) this.window.onLoss(1000, 1000);
+    if (lostRate > 0 && this.#sent % (1000 / lostRate) < 1000) {
+      this.window.onLoss(1000, this.#sent, 1000);
+    }
     this.#freeAt = Math.max(this.#freeAt, this.now) + 1000 / this.bytesPerMs;
     this.#inFlight.push({ total: this.#sent, at: this.#freeAt + this.roundTripMs });
   }
@@ -138,7 +140,7 @@ Deno.test("a reduction is undone if the losses were only late arrivals", () => {
   const before = path.window.bytes;
   // The window shrinks at the end of the second round with this much loss.
   for (let ms = 0; ms < 400 && path.window.bytes >= 0.9 * before; ms++) {
-    if (ms % 80 === 0) path.window.onLoss(before / 4, 1000);
+    if (ms % 80 === 0) path.window.onLoss(before / 4, path.window.arrivedBytes, 1000);
     path.run(1);
   }
   const after = path.window.bytes;
@@ -247,7 +249,7 @@ Deno.test("losing most of the first window ends slow start only behind a long qu
     const { window } = new Path(80, 5000);
     window.markLimiting(true);
     window.sample(80 + queueMs, queueMs, 0, 0);
-    window.onLoss(40_000, 1000);
+    window.onLoss(40_000, 40_000, 1000);
     return window.bytes;
   };
   assert.deepEqual([0, 200].map(windowAfterLoss), [BUFFER_SHARE_BYTES, BUFFER_SHARE_BYTES / 2]);
@@ -261,7 +263,7 @@ Deno.test("a sender whose first windows are all lost keeps sending", () => {
     const { bytes } = window;
     sentBytes += bytes;
     window.markLimiting(true);
-    window.onLoss(bytes, 1000);
+    window.onLoss(bytes, bytes, 1000);
     window.onAckedOrLost(sentBytes, sentBytes, now);
     assert.ok(window.rate > 1, `${window.rate} bytes per ms after ${now} ms`);
   }
