@@ -79,7 +79,7 @@ class SelfRecoveryChecker implements Checker {
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
     if (event.event === "removed" && event.isWrong) this.#recordWrongRemoval(event, group);
-    if (event.event === "view") this.#countSides(findActiveViews(group));
+    if (event.event === "view") this.#countSides(group);
     if (event.event !== "operator-needed") return null;
     const activeViews = findActiveViews(group);
     if (activeViews.some((view) => this.#sideCounts.get(view)! > activeViews.length)) return null;
@@ -106,9 +106,11 @@ class SelfRecoveryChecker implements Checker {
       `view ${view.number} was running: ${survivors.map(({ label }) => label).join(", ")}`;
   }
 
-  #countSides(views: readonly ViewInstalled[]): void {
-    for (const view of views) {
-      this.#sideCounts.set(view, Math.max(views.length, this.#sideCounts.get(view) ?? 0));
+  /** A member that has missed its group's last views is a side too, since others can't know that. */
+  #countSides(group: ObservedGroup): void {
+    const sides = new Set(group.runningProcesses.flatMap(({ view }) => view?.group ?? []));
+    for (const view of findActiveViews(group)) {
+      this.#sideCounts.set(view, Math.max(sides.size, this.#sideCounts.get(view) ?? 0));
     }
   }
 

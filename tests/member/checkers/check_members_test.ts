@@ -198,6 +198,15 @@ Deno.test("or if a second group has died, to which members may have yielded", ()
   assert.deepEqual(afterSplit().view(0, 2, [0, 1, 2]).add(stuck).violated, ["self-recovery"]);
 });
 
+Deno.test("or if the other side was a member that had missed its group's last view", () => {
+  const afterLeaving = () => new HistoryWriter().view(0, 2, [0, 1]).end("crashed", 0, 1);
+  const stuck = (history) =>
+    history.start("d", ["d"]).bootstrap(3, 2, [3])
+      .add({ event: "operator-needed", reachable: [3] }).violated;
+  assert.deepEqual(stuck(afterLeaving()), []);
+  assert.deepEqual(stuck(afterLeaving().end("crashed", 2)), ["self-recovery"]);
+});
+
 Deno.test("the group waits for a member that falls behind, but not for a joiner", () => {
   const violated = (backlog: "none" | "joiner" | "member", isBlocking: boolean | null) =>
     new HistoryWriter().add({ event: "reading", process: 0, backlog, isBlocking }).violated;
