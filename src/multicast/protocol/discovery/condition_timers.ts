@@ -12,17 +12,24 @@ const MAX_TIMERS = 1000;
 
 /** One timer per condition, keyed by a process ID. */
 export class ConditionTimers {
-  readonly #timers = new Map<number, { readonly since: Millis; readonly lastObservedAt: Millis }>();
+  readonly #timers = new Map<
+    number,
+    { readonly heldMs: Millis; readonly lastObservedAt: Millis }
+  >();
 
-  /** Records an observation, and returns how long the condition has held. */
-  observe(key: number, now: Millis): Millis {
+  /**
+   * Records an observation, and returns how long the condition has held.
+   *
+   * @param maxStepMs How much of the time since the previous observation counts.
+   */
+  observe(key: number, now: Millis, maxStepMs: Millis = Infinity): Millis {
     if (this.#timers.size > MAX_TIMERS) this.#timers.clear();
     const timer = this.#timers.get(key);
-    const since = timer !== undefined && now - timer.lastObservedAt <= MAX_GAP_MS
-      ? timer.since
-      : now;
-    this.#timers.set(key, { since, lastObservedAt: now });
-    return now - since;
+    const heldMs = timer !== undefined && now - timer.lastObservedAt <= MAX_GAP_MS
+      ? timer.heldMs + Math.min(now - timer.lastObservedAt, maxStepMs)
+      : 0;
+    this.#timers.set(key, { heldMs, lastObservedAt: now });
+    return heldMs;
   }
 
   /** Whether any condition has been observed recently. */

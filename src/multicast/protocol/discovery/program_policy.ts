@@ -367,7 +367,9 @@ export class ProgramPolicy implements DiscoveryPolicy {
     // that it doesn't yield as soon as the sizes flip.
     const { id } = other.members[0]!;
     if (delayMs === Infinity) this.#rivalGroups.reset(id);
-    if (this.#rivalGroups.observe(id, now) < delayMs) return;
+    // The longest delay pauses during an outage, or it would expire together with the other side's.
+    const maxStepMs = rank === "smaller" ? ANNOUNCE_INTERVAL_MS : Infinity;
+    if (this.#rivalGroups.observe(id, now, maxStepMs) < delayMs) return;
     if (!hasHistory) this.#lastViewNumber = 0;
     this.#membership.startMerge();
     this.#membership.groupNumbers.adopt(other.group, now);

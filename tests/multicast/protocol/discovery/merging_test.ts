@@ -133,3 +133,25 @@ Deno.test("a working group doesn't yield to replies that a blocked group meant f
   assert.ok(!scene.runUntil(() => working.some(hasYielded), 10_000));
   assert.match(failureOf(blocked), /message 1 of a/);
 });
+
+for (const [direction, outageMs] of [["two-way", 3600], ["one-way", 2200]] as const) {
+  Deno.test(`a ${direction} outage during the delays doesn't make the working side yield`, () => {
+    // The sides tie in size, so try both orders of the group numbers.
+    for (const groups of [["ab", "x"], ["x", "ab"]]) {
+      const scene = new Scene("open");
+      const programs = groups.flatMap((names) => scene.formGroup(names));
+      const [blocked, dead, working] = programs.toSorted((p, q) => p.name.localeCompare(q.name));
+      scene.kill(dead);
+      scene.run(5000);
+      blocked.contacts = [blocked.self, working.self];
+      scene.expect(() => knowsOfSplit(blocked));
+      scene.run(100);
+      scene.delay([working], [blocked], Infinity);
+      if (direction === "two-way") scene.delay([blocked], [working], Infinity);
+      scene.run(outageMs);
+      scene.heal();
+      assert.ok(!scene.runUntil(() => scene.status(working).state === "joining", 10_000));
+      assert.match(failureOf(blocked), /message 1 of a/);
+    }
+  });
+}
