@@ -34,6 +34,8 @@ const RECENT_JOIN_MS: Millis = 1500;
 export class OneSequenceChecker implements Checker {
   readonly property = "one-sequence";
   #hadUnsafeRemoval = false;
+  /** The removals that each process has accepted since its last view. */
+  readonly #pendingRemovals = new Map<ProcessNumber, (RemovalAccepted & MemberEvent)[]>();
   /** Whether a group has bootstrapped while an undiscoverable group was running. */
   #wasGroupUndiscoverable = false;
   /** The announced bootstraps whose views haven't been installed yet, by process. */
@@ -48,8 +50,11 @@ export class OneSequenceChecker implements Checker {
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
     if (event.event === "removed") {
-      this.#hadUnsafeRemoval ||= event.isWrong || isUninformedRemoval(event, group);
+      this.#hadUnsafeRemoval ||= event.isWrong || isUninformedRemoval(event, group) ||
+        this.#hasRemovedMemberReturned(event.process, group);
+      this.#pendingRemovals.getOrInsert(event.process, []).push(event);
     }
+    if (event.event === "view") this.#pendingRemovals.delete(event.process);
     if (event.event === "manager-reset") this.#managerResetTimes.push(event.at);
     if (event.event === "registered") this.#registrations.push(event);
     if (event.event === "bootstrap") this.#announcedBootstraps.set(event.process, event);
@@ -61,6 +66,19 @@ export class OneSequenceChecker implements Checker {
     const isFirstDelivery = process.sequence.deliveredBy === event.process &&
       process.sequence.children.length === 0;
     return isFirstDelivery ? this.#checkDelivery(process, group, event.at) : null;
+  }
+
+  /**
+   * Returns whether a member that was removed at this process has been started again, and is in a
+   * view elsewhere. The process would now continue on a declaration that is no longer true.
+   */
+  #hasRemovedMemberReturned(process: ProcessNumber, group: ObservedGroup): boolean {
+    return (this.#pendingRemovals.get(process) ?? []).some((removal) =>
+      group.runningProcesses.some(({ name, startedAt, view }) =>
+        name === removal.name && startedAt > removal.at && view !== null &&
+        !view.members.includes(process)
+      )
+    );
   }
 
   /** Checks a process that is the first to deliver its sequence. */

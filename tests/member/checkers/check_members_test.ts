@@ -89,6 +89,18 @@ Deno.test("a removal excuses a split only with members that the survivor's file 
   assert.deepEqual(revived("c"), ["one-sequence"]);
 });
 
+Deno.test("a removal becomes wrong if the member rejoins elsewhere before the next removal", () => {
+  const split = (name) =>
+    new HistoryWriter().view(1, 2, [1, 2]).end("left", 2)
+      .add({ event: "removed", process: 0, name, isWrong: false })
+      .start("c").view(1, 3, [1, 3], [3])
+      .add({ event: "restored", process: 3, sequence: [1] }).view(3, 3, [1, 3], [3])
+      .deliver(2, 1, 3).end("crashed", 1)
+      .add({ event: "removed", process: 0, name: "b", isWrong: false }).deliver(3, 0).violated;
+  assert.deepEqual(split("c"), []);
+  assert.deepEqual(split("d"), ["one-sequence"]);
+});
+
 Deno.test("a split after a wrong removal must end soon after both sides can talk", () => {
   const split = () =>
     new HistoryWriter().add({ event: "removed", process: 0, name: "b", isWrong: true })
