@@ -46,6 +46,8 @@ export class RecoveryMonitor {
   #splitSince: Millis = Infinity;
   #interveneAt: Millis;
   #hasOperatorActed = false;
+  /** The furthest that any state transfer to each process has come. */
+  readonly #stateProgress = new Map<SimulatedMember, number>();
   #convergedAt: Millis | null = null;
   /** The processes that have sent their final message, or have been asked to leave. */
   readonly #handledProcesses = new Set<SimulatedMember>();
@@ -70,7 +72,7 @@ export class RecoveryMonitor {
     return this.#convergedAt === null;
   }
 
-  /** Postpones the operator's intervention, because a process has installed a view or exited. */
+  /** Postpones the operator's intervention after a view, an exit, or a step of a transfer. */
   recordProgress(): void {
     const { time: { nowMs }, options: { recoveryMs } } = this.#world;
     this.#interveneAt = nowMs + recoveryMs;
@@ -84,6 +86,7 @@ export class RecoveryMonitor {
     this.#splitSince = isSplit(reachable) ? Math.min(this.#splitSince, nowMs) : Infinity;
     const isAwaitingSplitDetection = this.#splitSince <= nowMs &&
       nowMs - this.#splitSince < MAX_SPLIT_DETECTION_MS;
+    for (const process of reachable) this.#observeTransfer(process);
     if (!isAwaitingSplitDetection) this.#intervene(reachable);
     const unsettledReason = this.#tryToFinish();
     if (unsettledReason !== null && nowMs - this.#healedAt < livenessMs) {
@@ -94,6 +97,14 @@ export class RecoveryMonitor {
       unsettled: unsettledReason,
       recoveryTimeMs: hasSelfRecovered ? this.#convergedAt! - this.#healedAt : null,
     });
+  }
+
+  /** A transfer that advances isn't stuck, unless it only repeats an earlier attempt. */
+  #observeTransfer(process: SimulatedMember): void {
+    const progress = process.group?.stateProgress ?? 0;
+    if (progress <= (this.#stateProgress.get(process) ?? 0)) return;
+    this.#stateProgress.set(process, progress);
+    this.recordProgress();
   }
 
   /**

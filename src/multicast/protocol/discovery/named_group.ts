@@ -182,6 +182,11 @@ export class NamedGroup {
     return this.#queue.count - this.#replicatedCount;
   }
 
+  /** A counter that grows while the state is arriving. */
+  get stateProgress(): number {
+    return this.#group.stateProgress;
+  }
+
   get stats(): GroupStats {
     const { stats } = this.#membership;
     const { multicastCount, deliveredCount, retransmittedCount } = stats;
