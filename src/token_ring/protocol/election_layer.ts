@@ -151,7 +151,8 @@ export class ElectionLayer {
   #observeToken({ epoch, sequence }: TokenVersion, now: Millis): void {
     this.#observeEpoch(epoch, now);
     const hasArrived = this.#transport.location.observeVersion({ epoch, sequence });
-    if (hasArrived) this.#transport.finishIfLeaving();
+    // A token that was passed before the leave still lists this node, and may come back.
+    if (hasArrived && !this.#transport.membership.isMember) this.#transport.finishIfLeaving();
     this.dropSupersededToken(now);
   }
 

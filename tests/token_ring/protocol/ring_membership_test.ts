@@ -215,3 +215,19 @@ Deno.test("after all but a minority have left, the lock is not granted, and no q
   assert.deepEqual(ring.of("granted"), []);
   assert.equal(ring.ring(0).status.hasQuorum, false);
 });
+
+Deno.test("a node that leaves just after passing the token waits until it is out of the view", () => {
+  const ring = startedRing(3, 60_000);
+  const held = hold(ring, 1);
+  ring.lock(2, 1);
+  ring.run(10);
+  ring.fate = (_from, _to, { type }) => [type === "leave" ? 100 : HOP_MS];
+  ring.unlock(1, held);
+  ring.leave(1);
+  // The token comes round again before the others know of the leave.
+  ring.lock(0, 1);
+  ring.run(20);
+  const request = ring.lock(2, 1);
+  ring.runUntil(() => ring.isGranted(2, request) && ring.of("left", 1).length === 1);
+  assert.equal(epochsOf(ring).length, 1);
+});
