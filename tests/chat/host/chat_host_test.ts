@@ -14,6 +14,7 @@ import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import type { GroupSource, ListedMember } from "../../../src/multicast/host/named_group_host.ts";
 import { encodeViewMessage, isViewDatagram } from "../../../src/multicast/wire/view_messages.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
+import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { inTime, Waiter } from "../../waiter.ts";
 
@@ -61,17 +62,9 @@ class TestMember implements AsyncDisposable {
   }
 }
 
-/** Addresses at which nobody listens at the moment. */
+/** Addresses that are free for UDP, and for the liveness connections' TCP. */
 function freeAddresses(names: readonly string[]): ListedMember[] {
-  const sockets = names.map(() =>
-    Deno.listenDatagram({ transport: "udp", hostname: LOOPBACK, port: 0 })
-  );
-  const members = sockets.map(({ addr }, i) => ({
-    name: names[i]!,
-    address: { host: LOOPBACK, port: (addr as Deno.NetAddr).port },
-  }));
-  for (const socket of sockets) socket.close();
-  return members;
+  return names.map((name) => ({ name, address: { host: LOOPBACK, port: freePort() } }));
 }
 
 function staticGroup(...names: string[]): GroupSource {

@@ -344,8 +344,9 @@ export class GroupDiscovery {
     }
     if (positionOf(self, members) !== -1) {
       // This process is already a member. Later views are installed by a `decided` message, but
-      // there is no such message for the first view.
-      if (view === 1) this.#createGroup(group, members, now);
+      // there is no such message for the first view. The next join request gets the list again.
+      const isWatched = !this.membership.prospective.isAwaited(from.id);
+      if (view === 1 && isWatched) this.#createGroup(group, members, now);
       return false;
     }
     if (this.membership.wasInOtherGroup(group)) this.membership.restartJoin(members);

@@ -150,3 +150,16 @@ Deno.test("removing one dead member doesn't cover another, whose successor may r
   scene.remove("a", [c]);
   scene.expect(() => c.members.join() === "c");
 });
+
+Deno.test("a process enters a first view only once it watches the creator, or has given up", () => {
+  const scene = new Scene("static");
+  scene.settings = { isWatched: ({ name }) => name !== "a" };
+  const [a, b] = ["a", "b"].map((name) => scene.launch(name));
+  scene.list(a, b);
+  scene.delay([a], [b], Infinity);
+  scene.expect(() => a.members.length === 2);
+  scene.heal();
+  scene.run(499); // Long enough for one join request and its reply.
+  assert.deepEqual(b.members, []);
+  scene.expect(() => b.members.length === 2, 2000);
+});
