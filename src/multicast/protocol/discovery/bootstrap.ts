@@ -180,6 +180,18 @@ export class Bootstrap {
     );
   }
 
+  /** Whether the absence of one of these members forbids creating a group. */
+  mustAwaitAny(
+    members: readonly Member[],
+    present: readonly Member[],
+    dead: readonly Member[],
+  ): boolean {
+    return this.#rules.awaitsAllContacts &&
+      this.absentContacts(present, dead).some((contact) =>
+        members.some((member) => this.#isSameProcess(member, contact))
+      );
+  }
+
   /** Whether every process that can be in a group is either present or dead. */
   areAllAccountedFor(present: readonly Member[], dead: readonly Member[] = []): boolean {
     return this.#isListComplete && this.absentContacts(present, dead).length === 0;

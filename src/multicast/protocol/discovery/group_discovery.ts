@@ -135,6 +135,9 @@ export class GroupDiscovery {
   receive(message: ViewMessage, now: Millis): boolean {
     const { group, from, body } = message;
     if (from.id === this.#group.self.id) return true;
+    if (body.type === "inside" && positionOf(this.#group.self, body.members) === -1) {
+      this.#transferTimeout.recordAnnouncement(now);
+    }
     if (!this.membership.groupNumbers.includes(group)) {
       this.policy.receiveFromOtherList(message, now);
       return true;
@@ -162,7 +165,7 @@ export class GroupDiscovery {
   tick(now: Millis): void {
     this.membership.tick(now);
     this.#transferTimeout.observe(this.#group, now);
-    this.policy.tick(this.#transferTimeout.hasExpired(now), now);
+    this.policy.tick(this.#transferTimeout.hasExpired(this.#mustAwaitProvider(now), now), now);
     if (this.membership.isNonMember) this.#tryBootstrap(now);
     else if (this.isAnnouncer && this.#announceTimer.fireIfDue(now)) this.#announce();
     // A joiner gets no more replies while it receives the state.
@@ -173,6 +176,14 @@ export class GroupDiscovery {
 
   get #group(): ViewSyncGroup {
     return this.membership.group;
+  }
+
+  /** Whether this process could create no group, because a lost state provider may be alive. */
+  #mustAwaitProvider(now: Millis): boolean {
+    const { lostStateProviders } = this.#group;
+    if (lostStateProviders.length === 0 || this.#context.isReadyToLeave()) return false;
+    const joiners = this.#group.pendingJoiners(now);
+    return this.#bootstrap.mustAwaitAny(lostStateProviders, joiners, this.#group.minority!.dead);
   }
 
   #onEvent(event: ViewSyncEvent): void {

@@ -288,9 +288,9 @@ export class ProgramPolicy implements DiscoveryPolicy {
     return this.#context.roster.unreachable.length > 0;
   }
 
-  /** Whether this process is in a view without a quorum, and a joiner has been in a later one. */
+  /** Whether this process has the state of a view without a quorum, and a joiner has a later one. */
   #isOutdated(now: Millis): boolean {
-    return !this.#membership.isNonMember && this.#hasNoQuorum &&
+    return this.#membership.group.view !== null && this.#hasNoQuorum &&
       this.#joinersWithLaterView(now).length > 0;
   }
 

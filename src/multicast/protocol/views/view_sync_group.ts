@@ -135,13 +135,14 @@ export class ViewSyncGroup {
   }
 
   /**
-   * Whether this process is waiting for the state, and can't reach any member that had it when the
-   * view was installed.
+   * The members that had the state when the view was installed, if this process is waiting for the
+   * state and can reach none of them. Empty otherwise.
    */
-  get hasLostStateProviders(): boolean {
-    if (this.#viewProcess === null || this.#viewProcess.hasState) return false;
+  get lostStateProviders(): readonly Member[] {
+    if (this.#viewProcess === null || this.#viewProcess.hasState) return [];
     const { view: { members, joiners }, suspectedMembers } = this.#viewProcess;
-    return members.every((member, p) => joiners.includes(p) || suspectedMembers.includes(member));
+    const providers = members.filter((_, p) => !joiners.includes(p));
+    return providers.every((member) => suspectedMembers.includes(member)) ? providers : [];
   }
 
   /** The surviving and the dead members of the view; null while this process isn't a member. */

@@ -11,11 +11,14 @@ export class Scene extends VirtualPrograms {
   /** By `FROM TO`, as ports. Other links take 1 ms. */
   readonly #delays = new Map<string, Millis>();
 
+  /** Selects datagrams to drop, by the receiver's port and their bytes. */
+  drops = (_to: number, _bytes: Uint8Array) => false;
+
   constructor(kind: "static" | "open", order: Order = "lamport") {
     super({ kind, order, hasLivenessConnections: false });
-    this.setNetworkModel((from, to) => {
+    this.setNetworkModel((from, to, _now, bytes) => {
       const delayMs = this.#delays.get(`${from} ${to}`) ?? 1;
-      return delayMs === Infinity ? [] : [delayMs];
+      return delayMs === Infinity || this.drops(to, bytes) ? [] : [delayMs];
     });
   }
 
