@@ -132,9 +132,9 @@ export class RecoveryMonitor {
       process.leave();
       world.time.after(KILL_GRACE_MS, () => process.exit("crashed", "the scheduler kills it"));
     }
-    if (
-      supersededProcesses.length > 0 || nowMs < this.#interveneAt || haveConverged(runningProcesses)
-    ) return;
+    // A replaced process still gets the datagrams for its host name, so recovery starts at its exit.
+    if (supersededProcesses.length > 0) return this.recordProgress();
+    if (nowMs < this.#interveneAt || haveConverged(runningProcesses)) return;
     world.record({ event: "operator-needed", reachable: reachable.map(({ number }) => number) });
     this.#hasOperatorActed = true;
     this.#interveneAt = nowMs + OPERATOR_POLL_MS;
