@@ -24,7 +24,6 @@ export interface GroupExistenceOptions {
 /** A group that has sent this process a list of members without it. */
 interface Sighting {
   readonly group: number;
-  readonly firstMemberId: number | undefined;
   readonly highestView: number;
 }
 
@@ -70,9 +69,8 @@ export class GroupExistence {
       ? body.terms === settingsHash
       : body.type === "inside" && this.#groupNumbers.includes(group);
     if (!isOurGroup || !("members" in body)) return;
-    const firstMemberId = body.members[0]?.id;
     const sighting = this.#sighting;
-    const isSighted = sighting?.group === group && sighting.firstMemberId === firstMemberId;
+    const isSighted = sighting?.group === group;
     const highestView = isSighted ? Math.max(view, sighting.highestView) : view;
     this.#hasExisted ||= sighting !== null && !isSighted;
     const isSoleCreator = view === 1 && body.members.length === 1;
@@ -84,7 +82,7 @@ export class GroupExistence {
     const mayStillRefuse = from.id === this.#creatorId && highestView <= 1;
     if (mayStillRefuse) this.#sighting = null;
     else if (body.members.every(({ id }) => id !== selfId)) {
-      this.#sighting = { group, firstMemberId, highestView };
+      this.#sighting = { group, highestView };
     }
   }
 }

@@ -50,9 +50,17 @@ Deno.test("a new group's second view that overtakes its creation is no sign of a
   assert.equal(existence.hasExisted, true, "the next creation would follow a loss");
 });
 
-Deno.test("a creation follows a loss if another group was heard, even one with the same number", () => {
+Deno.test("a new group is no sign of a loss, even if its creator has already left", () => {
+  const { losses, hear } = startWaiting();
+  hear(3, B);
+  hear(1, A);
+  assert.deepEqual(losses, [false]);
+});
+
+Deno.test("a creation follows a loss if another group was heard", () => {
   const { existence, losses, hear } = startWaiting();
-  hear(4, B);
+  const body = { type: "inside", members: [B] };
+  existence.recordMessage({ group: GROUP + 1, view: 4, from: B, body });
   hear(0, A);
   hear(1, A);
   assert.deepEqual(losses, [true]);
