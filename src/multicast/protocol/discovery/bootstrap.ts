@@ -71,6 +71,9 @@ export class Bootstrap {
   #isListComplete = true;
   /** When the contacts were last set; null until the next `tick`. */
   #contactsSetAt: Millis | null = null;
+  /** Whether the contacts omit this process, and when they last did. */
+  #isUnlisted = false;
+  #unlistedAt: Millis = -Infinity;
   #searchStartedAt: Millis;
   /** Since when all listed processes have been requesting to join; Infinity while any is absent. */
   #allPresentSince: Millis = Infinity;
@@ -107,7 +110,8 @@ export class Bootstrap {
   }
 
   /** Replaces the contacts, and returns whether they have changed. */
-  setContacts(contacts: readonly Contact[], isComplete: boolean): boolean {
+  setContacts(self: Member, contacts: readonly Contact[], isComplete: boolean): boolean {
+    this.#isUnlisted = !this.#isStatic && !hasEntryFor(self, contacts);
     this.#contactsSetAt = null;
     const previousJson = JSON.stringify(this.#contacts);
     this.#isListComplete = isComplete;
@@ -118,6 +122,7 @@ export class Bootstrap {
   /** Call this once per event loop turn. */
   tick(now: Millis): void {
     this.#contactsSetAt ??= now;
+    if (this.#isUnlisted) this.#unlistedAt = now;
   }
 
   /** Restarts the timers when this process has left its group. */
@@ -203,9 +208,8 @@ export class Bootstrap {
    */
   isListed(self: Member, now: Millis): boolean {
     if (this.#isStatic) return true;
-    const isSelf = ({ id, name }: Contact) =>
-      id === undefined ? name === self.name : id === self.id;
-    return now - (this.#contactsSetAt ?? now) < CONTACT_LIST_TTL_MS && this.#contacts.some(isSelf);
+    return now - (this.#contactsSetAt ?? now) < CONTACT_LIST_TTL_MS &&
+      hasEntryFor(self, this.#contacts);
   }
 
   /** Whether one of the joiners was in a view with a higher number than `view`. */
@@ -229,6 +233,8 @@ export class Bootstrap {
     if (this.#isStatic && isFirstJoin) return this.#staticInitialMembers(self, joiners, now);
     if (this.#rules.awaitsAllContacts) {
       if (!this.areAllAccountedFor([self, ...joiners]) || !this.isListed(self, now)) return null;
+      // A joiner may still have a list without this process, and create a group too.
+      if (now - this.#unlistedAt < CONTACT_LIST_TTL_MS) return null;
     }
     const isAlone = isFirstJoin && this.#contacts.every(({ name }) => name === self.name);
     if (!isAlone && now - this.#searchStartedAt < REPLY_TIMEOUT_MS) return null;
@@ -360,4 +366,10 @@ export class Bootstrap {
   #lastView(id: number): number {
     return this.#lastViews.get(id) ?? 0;
   }
+}
+
+function hasEntryFor(member: Member, contacts: readonly Contact[]): boolean {
+  return contacts.some(({ id, name }) =>
+    id === undefined ? name === member.name : id === member.id
+  );
 }

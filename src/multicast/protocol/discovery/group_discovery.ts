@@ -32,6 +32,8 @@ export class GroupDiscovery {
   /** Tracks joiners that use a member's name. This process may be one of them. */
   readonly #nameConflicts: NameConflicts;
   #isNameRefused = false;
+  /** The latest group that is known to have a view without this process; 0 if none is. */
+  #groupWithoutSelf = 0;
 
   readonly membership: Membership;
   readonly policy: DiscoveryPolicy;
@@ -126,7 +128,7 @@ export class GroupDiscovery {
   }
 
   setContacts(contacts: readonly Contact[], isComplete: boolean): void {
-    if (!this.#bootstrap.setContacts(contacts, isComplete)) return;
+    if (!this.#bootstrap.setContacts(this.#group.self, contacts, isComplete)) return;
     if (this.membership.isNonMember) this.membership.requestJoin([]);
     else if (this.isAnnouncer) this.#announce();
   }
@@ -178,12 +180,12 @@ export class GroupDiscovery {
     return this.membership.group;
   }
 
-  /** Whether this process could create no group, because a lost state provider may be alive. */
+  /** Whether this process could create no group, because a suspected member may have the state. */
   #mustAwaitProvider(now: Millis): boolean {
-    const { lostStateProviders } = this.#group;
-    if (lostStateProviders.length === 0 || this.#context.isReadyToLeave()) return false;
+    if (!this.#group.hasLostStateProviders || this.#context.isReadyToLeave()) return false;
+    const { suspectedMembers, minority } = this.#group;
     const joiners = this.#group.pendingJoiners(now);
-    return this.#bootstrap.mustAwaitAny(lostStateProviders, joiners, this.#group.minority!.dead);
+    return this.#bootstrap.mustAwaitAny(suspectedMembers, joiners, minority!.dead);
   }
 
   #onEvent(event: ViewSyncEvent): void {
@@ -357,9 +359,12 @@ export class GroupDiscovery {
       // This process is already a member. Later views are installed by a `decided` message, but
       // there is no such message for the first view. The next join request gets the list again.
       const isWatched = !this.membership.prospective.isAwaited(from.id);
-      if (view === 1 && isWatched) this.#createGroup(group, members, now);
+      const hasViewEnded = group === this.#groupWithoutSelf;
+      if (view === 1 && isWatched && !hasViewEnded) this.#createGroup(group, members, now);
       return false;
     }
+    // A member without a quorum lists only itself, even in the first view.
+    if (view > 1 || members.length > 1) this.#groupWithoutSelf = group;
     if (this.membership.wasInOtherGroup(group)) this.membership.restartJoin(members);
     return true;
   }

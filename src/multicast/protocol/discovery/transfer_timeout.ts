@@ -23,6 +23,7 @@ export class TransferTimeout {
   #stateProgress = 0;
   /** Since when this process has waited for a state that no reachable member has. */
   #orphanedSince: Millis = Infinity;
+  #suspectCount = 0;
   #announcedAt: Millis = -Infinity;
 
   /** @param stateTimeoutMs The longest wait for the next segment of the state. */
@@ -32,12 +33,15 @@ export class TransferTimeout {
 
   /** Records the progress of the group's transfer. Call this on every tick. */
   observe(group: ViewSyncGroup, now: Millis): void {
-    const { isNonMember, view, stateProgress, lostStateProviders } = group;
+    const { isNonMember, view, stateProgress, hasLostStateProviders } = group;
     const isProgressing = isNonMember || view !== null || stateProgress !== this.#stateProgress;
     if (isProgressing) this.#lastProgressAt = now;
     this.#stateProgress = stateProgress;
-    const isOrphaned = lostStateProviders.length > 0;
-    this.#orphanedSince = isOrphaned ? Math.min(this.#orphanedSince, now) : Infinity;
+    this.#orphanedSince = hasLostStateProviders ? Math.min(this.#orphanedSince, now) : Infinity;
+    const suspectCount = hasLostStateProviders ? group.suspectedMembers.length : 0;
+    // A joiner that is reachable again may have the state, and needs time for a view change.
+    if (hasLostStateProviders && suspectCount < this.#suspectCount) this.#orphanedSince = now;
+    this.#suspectCount = suspectCount;
   }
 
   /** Records that a group without this process has announced itself. */

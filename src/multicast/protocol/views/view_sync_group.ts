@@ -135,14 +135,13 @@ export class ViewSyncGroup {
   }
 
   /**
-   * The members that had the state when the view was installed, if this process is waiting for the
-   * state and can reach none of them. Empty otherwise.
+   * Whether this process is waiting for the state, and can't reach any member that had it when the
+   * view was installed.
    */
-  get lostStateProviders(): readonly Member[] {
-    if (this.#viewProcess === null || this.#viewProcess.hasState) return [];
+  get hasLostStateProviders(): boolean {
+    if (this.#viewProcess === null || this.#viewProcess.hasState) return false;
     const { view: { members, joiners }, suspectedMembers } = this.#viewProcess;
-    const providers = members.filter((_, p) => !joiners.includes(p));
-    return providers.every((member) => suspectedMembers.includes(member)) ? providers : [];
+    return members.every((member, p) => joiners.includes(p) || suspectedMembers.includes(member));
   }
 
   /** The surviving and the dead members of the view; null while this process isn't a member. */

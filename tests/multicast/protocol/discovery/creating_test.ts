@@ -82,3 +82,35 @@ for (const [order, warns] of [["sequencer", true], ["lamport", false]] as const)
     assert.equal(c.events.some((event) => event.type === "warning" && event.isMinority), warns);
   });
 }
+
+Deno.test("a process that returns to the list creates no group while others may have the old list", () => {
+  const scene = new Scene("open");
+  const [a, b] = [..."ab"].map((name) => scene.launch(name));
+  // b's requests reach a only because a has taken over the address of a listed process.
+  const predecessor = { ...a.self, id: 99 };
+  a.contacts = b.contacts = [predecessor, b.self];
+  scene.delay([a], [b], Infinity);
+  scene.run(3000);
+  scene.delay([a], [b], 300);
+  a.contacts = [a.self, b.self];
+  b.contacts = [b.self];
+  scene.run(1000);
+  scene.list(a, b);
+  scene.expect(() => areTogether(a, b));
+  assert.equal([a, b].filter(hasBootstrapped).length, 1);
+});
+
+Deno.test("a process doesn't enter a first view that it knows to have ended", () => {
+  const scene = new Scene("static");
+  const [a, b, c] = scene.launchWithFile("abc", "abc");
+  scene.delay([a, b], [c], 20_000);
+  scene.expect(() => a.members.length === 3);
+  scene.delay([c], [a, b], Infinity);
+  scene.expect(() => areTogether(a, b));
+  // The announcements of the second view overtake the first view.
+  scene.delay([a, b], [c], 1);
+  scene.run(25_000);
+  scene.heal();
+  scene.expect(() => areTogether(a, b, c));
+  assert.equal(hasBootstrapped(c), false);
+});

@@ -83,3 +83,21 @@ Deno.test("a joiner without the state can leave during an outage", () => {
   c.leave();
   scene.expect(() => c.group.hasLeft, 1000);
 });
+
+Deno.test("a joiner without the state waits for another joiner, which has the only copy", () => {
+  const scene = new Scene("open");
+  const [a] = scene.formGroup("a");
+  const [b, c] = [..."bc"].map((name) => scene.launch(name));
+  scene.list(a, b, c);
+  scene.drops = (to, bytes) => to === c.self.port && !isViewDatagram(bytes);
+  scene.expect(() => b.members.length === 3);
+  assert.equal(b.group.view.joiners.length, 2);
+  scene.kill(a);
+  scene.list(b, c);
+  scene.cut([b], [c]);
+  scene.run(10_000);
+  scene.drops = () => false;
+  scene.delay([b, c], [b, c], 100);
+  scene.expect(() => areTogether(b, c), 5000);
+  assert.deepEqual(c.list, ["from a"]);
+});
