@@ -137,9 +137,7 @@ export class GroupDiscovery {
   receive(message: ViewMessage, now: Millis): boolean {
     const { group, from, body } = message;
     if (from.id === this.#group.self.id) return true;
-    if (body.type === "inside" && positionOf(this.#group.self, body.members) === -1) {
-      this.#transferTimeout.recordAnnouncement(now);
-    }
+    if (body.type === "inside") this.#checkForOtherGroup(message, now);
     if (!this.membership.groupNumbers.includes(group)) {
       this.policy.receiveFromOtherList(message, now);
       return true;
@@ -180,10 +178,24 @@ export class GroupDiscovery {
     return this.membership.group;
   }
 
+  /** Handles a member list at a joiner that has lost its state providers. */
+  #checkForOtherGroup(message: ViewMessage, now: Millis): void {
+    const { self, admittingView, hasLostStateProviders } = this.#group;
+    if (!hasLostStateProviders) return;
+    const { group, number: view } = admittingView!;
+    if (message.group !== group) this.#transferTimeout.recordAnnouncement(now);
+    else if (message.view === 0) {
+      // After this heartbeat, the process with the earlier view learns of its exclusion.
+      this.membership.send(message.from, { group, view, from: self, body: { type: "alive" } });
+    }
+  }
+
   /** Whether this process could create no group, because a suspected member may have the state. */
   #mustAwaitProvider(now: Millis): boolean {
     if (!this.#group.hasLostStateProviders || this.#context.isReadyToLeave()) return false;
-    const { suspectedMembers, minority } = this.#group;
+    const { admittingView, suspectedMembers, minority } = this.#group;
+    // One of two members continues alone as soon as it learns that the other has started over.
+    if (admittingView!.members.length === 2) return false;
     const joiners = this.#group.pendingJoiners(now);
     return this.#bootstrap.mustAwaitAny(suspectedMembers, joiners, minority!.dead);
   }

@@ -44,7 +44,7 @@ export class TransferTimeout {
     this.#suspectCount = suspectCount;
   }
 
-  /** Records that a group without this process has announced itself. */
+  /** Records that another group has announced itself. */
   recordAnnouncement(now: Millis): void {
     this.#announcedAt = now;
   }

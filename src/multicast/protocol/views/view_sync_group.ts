@@ -102,6 +102,11 @@ export class ViewSyncGroup {
     return this.#viewProcess?.hasState ? this.#viewProcess.view : null;
   }
 
+  /** The view whose state this process is waiting for, or null. */
+  get admittingView(): View | null {
+    return this.#viewProcess?.hasState === false ? this.#viewProcess.view : null;
+  }
+
   /** A counter that grows while the state is arriving. */
   get stateProgress(): number {
     return this.#viewProcess?.stateProgress ?? 0;

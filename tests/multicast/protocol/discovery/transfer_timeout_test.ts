@@ -101,3 +101,35 @@ Deno.test("a joiner without the state waits for another joiner, which has the on
   scene.expect(() => areTogether(b, c), 5000);
   assert.deepEqual(c.list, ["from a"]);
 });
+
+Deno.test("a joiner that has stopped receiving releases a group of one, which needs no vote", () => {
+  const scene = new Scene("open");
+  const [a] = scene.formGroup("a");
+  const b = scene.launch("b");
+  scene.list(a, b);
+  scene.expect(() => scene.status(b).state === "receiving-state");
+  scene.delay([a], [b], Infinity);
+  scene.expect(() => areTogether(a), 7000);
+});
+
+Deno.test("a joiner without the state doesn't follow a member that has missed its own exclusion", () => {
+  const scene = new Scene("open");
+  const [a, b, d] = scene.formGroup("abd");
+  scene.cut([d], [a, b]);
+  scene.expect(() => areTogether(a, b));
+  scene.run(3000);
+  const c = strandJoiner(scene, a, b, d);
+  scene.kill(b);
+  scene.run(10_000);
+  scene.heal();
+  scene.expect(() => areTogether(a, c, d), 5000);
+});
+
+Deno.test("a joiner without the state joins another group that announces itself", () => {
+  const { scene, a, b, c } = begin("open");
+  for (const program of [a, b]) scene.kill(program);
+  const [d] = scene.formGroup("d");
+  scene.run(10_000);
+  scene.list(a, b, c, d);
+  scene.expect(() => areTogether(c, d), 3000);
+});
