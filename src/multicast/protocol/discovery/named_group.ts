@@ -317,7 +317,10 @@ export class NamedGroup {
 
   /** Handles a membership message. Returns false if the message is invalid for this group. */
   receive(message: ViewMessage, now: Millis): boolean {
-    return this.hasLeft || this.#discovery.receive(message, now);
+    if (this.hasLeft) return true;
+    const isValid = this.#discovery.receive(message, now);
+    this.#reportConflictIfLeft(); // An exclusion ends a leave.
+    return isValid;
   }
 
   /** Handles a frame that arrived on the given channel. Returns false if the frame is invalid. */
@@ -343,9 +346,7 @@ export class NamedGroup {
       this.#replicatedCount = Math.max(this.#replicatedCount, this.#queue.settledCount);
     }
     if (this.#gracefulLeave.hasStarted) this.#continueLeave(now);
-    if (this.hasLeft && this.#historyConflict !== null) {
-      this.#application.onEvent({ type: "failed", reason: this.#historyConflict });
-    }
+    this.#reportConflictIfLeft();
     if (now >= this.#pollAt) this.#pollAt = now + POLL_INTERVAL_MS;
   }
 
@@ -469,6 +470,12 @@ export class NamedGroup {
     this.#historyConflict ??= conflict;
     this.#notifier.isMuted = true;
     this.#gracefulLeave.start();
+  }
+
+  #reportConflictIfLeft(): void {
+    if (this.hasLeft && this.#historyConflict !== null) {
+      this.#application.onEvent({ type: "failed", reason: this.#historyConflict });
+    }
   }
 
   #onEvent(event: ViewSyncEvent): void {

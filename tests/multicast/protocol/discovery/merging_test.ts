@@ -155,3 +155,16 @@ for (const [direction, outageMs] of [["two-way", 3600], ["one-way", 2200]] as co
     }
   });
 }
+
+Deno.test("a losing member reports its loss even if an exclusion ends its leave", () => {
+  const scene = new Scene("open");
+  const [a, b] = scene.formGroup("ab");
+  const [c] = scene.formGroup("c");
+  scene.list(a, b, c);
+  scene.expect(() => scene.status(c).state === "leaving");
+  const { group, number } = a.group.view;
+  const body = { type: "inside", members: [a.self, b.self] };
+  c.group.receive({ group, view: number + 1, from: a.self, body }, scene.now);
+  assert.ok(c.group.hasLeft);
+  assert.match(failureOf(c), /message 1 of c/);
+});
