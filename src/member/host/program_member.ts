@@ -359,7 +359,6 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
         return this.#events.emit({ event: "warning", reason: event.reason });
       case "view": // The program gets `view` before `ready`.
         this.#events.reportMembership(event);
-        this.#backpressure.enterView(this.#host!.group);
         return this.#readiness.handleEvent(event, true);
       case "waiting":
       case "blocked":

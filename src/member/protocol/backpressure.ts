@@ -7,7 +7,7 @@ import type { MemberPhase } from "./program_readiness.ts";
 interface ThrottledGroup extends
   Pick<
     ProgramGroup,
-    "isSendingPaused" | "setLagging" | "isLogFull" | "logSizeBytes" | "maxLogBytes"
+    "isSendingPaused" | "setLagging" | "isLogFull"
   > {
   /** See `DurableGroup`. */
   readonly isFedFromDisk?: boolean;
@@ -22,8 +22,6 @@ export interface BackpressureTarget {
 export class Backpressure {
   readonly #backlog: ProgramBacklog;
   #isBlockingGroup = false;
-  /** Whether the next update is multicast even if nothing has changed. */
-  #isAnnouncementDue = false;
 
   constructor(backlog: ProgramBacklog) {
     this.#backlog = backlog;
@@ -32,14 +30,6 @@ export class Backpressure {
   /** Whether this member has asked the group to wait. */
   get isBlockingGroup(): boolean {
     return this.#isBlockingGroup;
-  }
-
-  /**
-   * Must be called with each view. Another member with a full log can leave only once it knows that
-   * this member has the state, and any message from this member proves that.
-   */
-  enterView({ logSizeBytes, maxLogBytes }: Readonly<ThrottledGroup>): void {
-    this.#isAnnouncementDue ||= logSizeBytes >= maxLogBytes;
   }
 
   /** @param hasProgramEnded Whether the program has had its last event, and so owes no snapshot. */
@@ -53,9 +43,8 @@ export class Backpressure {
       target.act((group) => group.isSendingPaused = isHeld);
     }
     const isBlocking = isLagging && !isCatchingUp || target.group.isLogFull && !hasProgramEnded;
-    if (isBlocking === this.#isBlockingGroup && !this.#isAnnouncementDue) return;
+    if (isBlocking === this.#isBlockingGroup) return;
     this.#isBlockingGroup = isBlocking;
-    this.#isAnnouncementDue = false;
     target.act((group) => group.setLagging(isBlocking));
   }
 }

@@ -125,6 +125,8 @@ export class ProgramGroup extends NamedGroup {
   /** The `programSeq` of the latest message passed to `multicast`. */
   #lastMulticastProgramSeq = 0;
   #hasRefusedBootstrap = false;
+  /** Whether this member has joined in the current view, and hasn't said that it has the state. */
+  #isCopyUnconfirmed = false;
 
   /** While this is set, the program's messages stay in the queue. The other members are not affected. */
   isSendingPaused = false;
@@ -322,6 +324,11 @@ export class ProgramGroup extends NamedGroup {
   override tick(now: Millis): void {
     const replica = this.#replica;
     if (replica.hasUnhandledView) this.#onNewView();
+    // A member with a full log pauses the group, and can leave only once it knows of another copy.
+    if (this.#isCopyUnconfirmed && replica.laggingIds.size > 0) {
+      this.#isCopyUnconfirmed = false;
+      this.setLagging(replica.isLagging);
+    }
     if (replica.isStarting && this.status(now).state !== "receiving-state") {
       replica.isStarting = replica.callStamps?.isStarting(now) ?? false;
     }
@@ -354,6 +361,8 @@ export class ProgramGroup extends NamedGroup {
   #onNewView(): void {
     const { laggingIds, isLagging } = this.#replica;
     this.#replica.hasUnhandledView = false;
+    const joiners = this.view?.joiners ?? [];
+    this.#isCopyUnconfirmed = joiners.some((p) => this.members[p]!.id === this.self.id);
     for (const id of laggingIds) {
       if (!this.members.some((member) => member.id === id)) laggingIds.delete(id);
     }

@@ -98,7 +98,6 @@ export class SimulatedPipe implements OutputProgress {
 
   handleEvent(event: NamedGroupEvent, group: Readonly<PipedGroup>): void {
     this.#isJoiner ||= event.type === "outside";
-    if (event.type === "view") this.#backpressure.enterView(group);
     this.readiness.handleEvent(event, group.view !== null);
   }
 

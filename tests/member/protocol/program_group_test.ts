@@ -213,3 +213,13 @@ Deno.test("a joiner counts as another copy of the state only once it has multica
   assert.equal(joiner.list.length, 1);
   assert.ok(joiner.group.hasOtherCopy);
 });
+
+Deno.test("a joiner that only listens shows that it has the state when a member pauses the group", () => {
+  const world = new VirtualPrograms({ kind: "open" });
+  const [a] = begin(world, "a");
+  const listener = world.start("b");
+  assert.ok(world.runUntil(() => areTogether(a, listener)));
+  world.run(1000);
+  a.group.setLagging(true);
+  assert.ok(world.runUntil(() => a.group.hasOtherCopy, 1000));
+});
