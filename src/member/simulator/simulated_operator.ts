@@ -150,7 +150,7 @@ export function replacePredecessor(
   };
   const remove = (target: SimulatedMember) =>
     target.act((group) => {
-      if (group.remove(name, target.now) === "removed") recordRemoval(target);
+      if (group.remove(name, target.now, process.id) === "removed") recordRemoval(target);
     });
   process.after(REPLACE_POLL_INTERVAL_MS, () => {
     replacePredecessor(world, process);

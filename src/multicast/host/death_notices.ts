@@ -49,9 +49,14 @@ export class DeathNotices {
     for (const contact of recipients) this.#send(contact, request);
   }
 
-  /** Asks the recipients to declare the unreachable process with this name dead. */
-  sendRemoval(name: string, recipients: readonly Contact[]): void {
-    const request = { type: "remove", terms: this.#options.settingsHash, name } as const;
+  /** Asks the recipients to declare the predecessor of the process with this name and ID dead. */
+  sendRemoval(name: string, replacement: number, recipients: readonly Contact[]): void {
+    const request = {
+      type: "remove",
+      terms: this.#options.settingsHash,
+      name,
+      replacement,
+    } as const;
     for (const contact of recipients) this.#send(contact, request);
   }
 

@@ -35,7 +35,8 @@ export function handleMemberRequest(
     return { type: "error", reason: "This group runs without --data, and has no roster" };
   }
   if (request.type === "remove") {
-    return { type: "outcome", outcome: group?.remove(request.name, now) ?? "unknown" };
+    const outcome = group?.remove(request.name, now, request.replacement) ?? "unknown";
+    return { type: "outcome", outcome };
   }
   for (const { name, address, id } of request.processes) {
     group?.markContactDead({ name, ...address, id });

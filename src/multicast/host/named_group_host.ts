@@ -471,7 +471,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     while (!signal.aborted) {
       if (isBlockedByPredecessor(name, this.group.status(performance.now()))) {
         this.act((group) => group.remove(name, performance.now()));
-        this.#deathNotices.sendRemoval(name, this.#contacts);
+        this.#deathNotices.sendRemoval(name, this.#id, this.#contacts);
         // If the manager is down, the registration prints a warning, and the next iteration
         // retries.
         await this.#registration?.forget(name).catch(() => {});

@@ -46,8 +46,8 @@ const EXITED_PROCESS = { ...NAMED_ADDRESS, id: optional(count) };
 
 const REQUESTS = {
   status: {},
-  /** Declares the unreachable process of this name dead. */
-  remove: { terms, name },
+  /** Declares the unreachable process of this name dead, unless its ID is `replacement`. */
+  remove: { terms, name, replacement: optional(count) },
   /** Reports that the sender's kernel has confirmed the exit of these processes. */
   exited: { terms, processes: array(record<ExitedProcess>(EXITED_PROCESS), MAX_LIST_LENGTH) },
   /**

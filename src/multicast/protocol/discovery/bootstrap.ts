@@ -41,6 +41,12 @@ const MAX_TRACKED_PROCESSES = 1000;
  */
 const CONTACT_LIST_TTL_MS: Millis = 1500;
 
+/** A longer gap between two turns means that this process was paused. */
+const PAUSE_THRESHOLD_MS: Millis = 1000;
+
+/** By this time after a pause, the join requests that had waited in the socket have expired. */
+const STALE_REQUESTS_MS: Millis = 2000;
+
 const NONE_AWAITED: AwaitedMembers = { names: [] };
 
 /** How cautious a process is about creating a group. */
@@ -74,6 +80,8 @@ export class Bootstrap {
   /** Whether the contacts omit this process, and when they last did. */
   #isUnlisted = false;
   #unlistedAt: Millis = -Infinity;
+  #tickedAt: Millis = Infinity;
+  #resumedAt: Millis = -Infinity;
   #searchStartedAt: Millis;
   /** Since when all listed processes have been requesting to join; Infinity while any is absent. */
   #allPresentSince: Millis = Infinity;
@@ -123,6 +131,8 @@ export class Bootstrap {
   tick(now: Millis): void {
     this.#contactsSetAt ??= now;
     if (this.#isUnlisted) this.#unlistedAt = now;
+    if (now - this.#tickedAt > PAUSE_THRESHOLD_MS) this.#resumedAt = now;
+    this.#tickedAt = now;
   }
 
   /** Restarts the timers when this process has left its group. */
@@ -230,6 +240,8 @@ export class Bootstrap {
     now: Millis,
   ): readonly Member[] | null {
     if (now - this.#lastReplyAt < REPLY_TIMEOUT_MS) return null;
+    // A joiner may have been admitted to a group during the pause.
+    if (joiners.length > 0 && now - this.#resumedAt < STALE_REQUESTS_MS) return null;
     if (this.#isStatic && isFirstJoin) return this.#staticInitialMembers(self, joiners, now);
     if (this.#rules.awaitsAllContacts) {
       if (!this.areAllAccountedFor([self, ...joiners]) || !this.isListed(self, now)) return null;

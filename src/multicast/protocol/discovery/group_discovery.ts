@@ -94,7 +94,7 @@ export class GroupDiscovery {
    * Handles an operator's declaration that the unreachable process with this name is dead. Messages
    * delivered only by that process are lost.
    */
-  remove(name: string, now: Millis): RemovalResult {
+  remove(name: string, now: Millis, replacementId?: number): RemovalResult {
     const { self, suspectedMembers, minority } = this.#group;
     const joiners = this.#group.pendingJoiners(now);
     const present = [
@@ -102,11 +102,17 @@ export class GroupDiscovery {
       ...minority?.survivors ?? this.#bootstrap.respondingMembers(now),
       ...joiners,
     ];
-    const suspectsWithName = suspectedMembers.filter((member) => member.name === name);
+    // The replacement's join requests may not have arrived yet. A members file has no IDs.
+    const isReplacement = ({ id, isSuperseded }: Contact) =>
+      replacementId !== undefined && (id === undefined ? !isSuperseded : id === replacementId);
+    const suspectsWithName = suspectedMembers.filter((member) =>
+      member.name === name && !isReplacement(member)
+    );
     // If a process with this name was replaced, the request refers to the old process.
     const isReplaced = this.contacts.some((other) => other.name === name && other.isSuperseded);
     const contacts = this.#bootstrap.absentContacts(present)
-      .filter((contact) => contact.name === name && (contact.isSuperseded || !isReplaced));
+      .filter((contact) => contact.name === name && (contact.isSuperseded || !isReplaced))
+      .filter((contact) => !isReplacement(contact));
     for (const member of suspectsWithName) this.#group.markDead(member);
     this.#bootstrap.markDead(contacts);
     const wasAwaited = this.policy.recordRemoval(name, suspectsWithName, present);

@@ -242,10 +242,12 @@ export class NamedGroup {
    * Handles an operator's declaration that the unreachable process with this name is dead. Messages
    * delivered only by that process are lost. A newer process with the same name that is requesting
    * to join isn't affected.
+   *
+   * @param replacementId The newer process, if the declaration comes from its `--replace`.
    */
-  remove(name: string, now: Millis): RemovalResult {
+  remove(name: string, now: Millis, replacementId?: number): RemovalResult {
     this.#pollAt = -Infinity;
-    return this.#discovery.remove(name, now);
+    return this.#discovery.remove(name, now, replacementId);
   }
 
   /**

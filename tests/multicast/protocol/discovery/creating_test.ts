@@ -114,3 +114,38 @@ Deno.test("a process doesn't enter a first view that it knows to have ended", ()
   scene.expect(() => areTogether(a, b, c));
   assert.equal(hasBootstrapped(c), false);
 });
+
+Deno.test("a join request that has waited through a pause doesn't show that no group exists", () => {
+  const scene = new Scene("open");
+  const [a, b] = [..."ab"].map((name) => scene.launch(name));
+  const [c] = scene.formGroup("c");
+  a.contacts = [a.self, b.self, c.self];
+  scene.cut([a], [b, c]);
+  scene.run(2000);
+  a.isStopped = true;
+  scene.delay([b], [a], 5000); // The time in a's socket.
+  b.contacts = c.contacts = a.contacts;
+  scene.expect(() => areTogether(b, c));
+  scene.cut([a], [b]);
+  c.leave();
+  scene.run(4800);
+  scene.list(a, b);
+  a.isStopped = false;
+  scene.run(5000);
+  assert.equal(hasBootstrapped(a), false);
+  scene.heal();
+  scene.expect(() => areTogether(a, b));
+});
+
+for (const kind of ["open", "static"] as const) {
+  Deno.test(`a replacement's removal of its predecessor doesn't apply to itself (${kind})`, () => {
+    const scene = new Scene(kind);
+    const [a, b] = scene.launchWithFile("ab", "ab");
+    if (kind === "open") scene.list(a, b);
+    scene.cut([a], [b]);
+    scene.run(100);
+    b.group.remove("a", scene.now, a.self.id);
+    scene.run(5000);
+    assert.equal(hasBootstrapped(b), false);
+  });
+}
