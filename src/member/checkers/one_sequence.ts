@@ -146,7 +146,11 @@ export class OneSequenceChecker implements Checker {
       const isReplaced = group.processes.some((other) =>
         other.name === name && (other.number > number || members.includes(other.number))
       );
-      return isReplaced || !listedNames.includes(name);
+      // The joiners that account for a name aren't in the first view of a recreated group.
+      const hasJoinerWithName = group.runningProcesses.some((other) =>
+        other.name === name && other.view === null
+      );
+      return isReplaced || hasJoinerWithName || !listedNames.includes(name);
     }
     const resetAt = this.#managerResetTimes.findLast((at) => at <= listedAt);
     if (resetAt === undefined || resetAt < startedAt) return false;

@@ -271,3 +271,14 @@ Deno.test("a leave doesn't abandon a joiner that a later view has excluded", () 
   history.view(0, 3, [0]).end("left", 0, 1, 2);
   assert.deepEqual(history.violated, []);
 });
+
+Deno.test("a members file can't lead to a group while joiners have all of its members' names", () => {
+  const startAlone = (...joiners) => {
+    const history = new HistoryWriter().end("crashed", 0, 1, 2);
+    for (const name of ["a", ...joiners, "b"]) history.start(name);
+    const holder = 4 + joiners.length;
+    return history.bootstrap(holder, 2, [holder]).deliver(2, holder).bootstrap(3, 3, [3]).violated;
+  };
+  assert.deepEqual(startAlone("b"), []);
+  assert.deepEqual(startAlone("c"), ["one-sequence"]);
+});
