@@ -156,13 +156,15 @@ async function removeMember(
   // Contact the manager first, because it may still get lease renewals from a process that no
   // member can reach.
   const managerResult = await client.removeAtManager(name);
-  const hasReplacement = survey.responders.some(({ status }) => status.name === name);
+  const replacement = survey.findReplacementId(name);
+  const hasReplacement = replacement !== undefined;
   if (managerResult === "heard" && !hasReplacement) {
     terminal.error(describeStillReachable(name, ["the manager"]));
     return false;
   }
   const results = await Promise.all(survey.responders.map(async ({ address, status }) => {
-    const reply = await client.sendRequest(address, { type: "remove", terms: status.terms, name });
+    const request = { type: "remove", terms: status.terms, name, replacement } as const;
+    const reply = await client.sendRequest(address, request);
     return { by: status.name, outcome: reply.type === "outcome" ? reply.outcome : "failed" };
   }));
   const namesWithOutcome = (expectedOutcome: string) =>

@@ -172,6 +172,11 @@ export class Survey<Status extends SurveyedStatus> {
     return objector === undefined ? null : `${name} is still reachable from ${objector.name}`;
   }
 
+  /** Returns the ID of the running process with this name, which a removal has to spare. */
+  findReplacementId(name: string): number | undefined {
+    return this.responders.find(({ status }) => status.name === name)?.status.id;
+  }
+
   /** Returns the responders whose view contains a member that has this name and didn't respond. */
   findRespondersWithSilentMember(name: string): RespondingProcess<Status>[] {
     const responderIds = new Set(this.responders.map(({ status }) => status.id));

@@ -66,7 +66,7 @@ export function removeAwaitedMembers(
     if (survey.findRemovalObjection(name) !== null) continue;
     for (const process of responsive) {
       process.act((group) => {
-        if (group.remove(name, process.now) !== "removed") return;
+        if (group.remove(name, process.now, survey.findReplacementId(name)) !== "removed") return;
         isAccepted = true;
         world.record({ event: "removed", process: process.number, name, isWrong });
       });
@@ -118,7 +118,7 @@ function surveyGroup(
     const process = responsive.find(({ contact, machine }) =>
       contact.name === name && contact.port === port && machine === network.lookUp(host)
     );
-    if (!process?.group) return { ...target, kind: "unreachable", detail: "no answer" };
+    if (process === undefined) return { ...target, kind: "unreachable", detail: "no answer" };
     return { ...target, kind: "answered", status: statusOf(process) };
   };
   const rounds = Survey.collect(targets, file !== null);
@@ -128,9 +128,13 @@ function surveyGroup(
 }
 
 function statusOf({ name, id, group, now }: SimulatedMember): SurveyedStatus {
-  const { view, ...status } = group!.status(now);
-  const members = group!.members.map((member) => ({ ...member, address: member }));
-  return { ...status, name, id, position: group!.position, view: view && { ...view, members } };
+  if (group === null) {
+    const status = { state: "joining", waitingFor: [], reason: null, joiners: [] } as const;
+    return { ...status, name, id, position: null, view: null };
+  }
+  const { view, ...status } = group.status(now);
+  const members = group.members.map((member) => ({ ...member, address: member }));
+  return { ...status, name, id, position: group.position, view: view && { ...view, members } };
 }
 
 /**

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { connect, createServer, type Socket } from "node:net";
+import { sendMemberRequest } from "../../../src/multicast/host/member_client.ts";
 import { newSecret } from "../../../src/net/secret_file.ts";
 import { ON_TERMINAL } from "../../cli/on_terminal.ts";
 import { RunningProcess, runToEnd } from "../../cli/processes.ts";
@@ -218,6 +219,19 @@ testWithStopped("a lost member can be removed at the manager while no member run
   assert.match(removal.stderr, /may restart with an empty state/);
   assert.equal(removal.stdout, "Removed a at the manager\nNo member is running\n");
   await untilView(members.start("b"), "b");
+});
+
+ioTest("a removal spares the replacement that it names, even if that is unreachable", async () => {
+  using folder = new TemporaryFolder();
+  const ports = { a: freePort(), b: freePort() };
+  await using members = new Members(["--members", writeMembers(folder, ports)]);
+  await members.start("a").event("waiting");
+  const ask = (request) =>
+    sendMemberRequest({ host: LOCALHOST, port: ports.a }, request, { timeoutMs: 60_000 });
+  const { terms } = await ask({ type: "status" });
+  const removal = { type: "remove", terms, name: "b" };
+  assert.equal((await ask({ ...removal, replacement: 7 })).outcome, "unknown");
+  assert.equal((await ask(removal)).outcome, "removed");
 });
 
 ioTest("member remove fails if no process accepts the removal", async () => {
