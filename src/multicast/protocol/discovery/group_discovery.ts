@@ -361,6 +361,7 @@ export class GroupDiscovery {
     members: readonly Member[],
     now: Millis,
   ): boolean {
+    this.membership.forwardDecision(message);
     if (!this.policy.recordGroup(message, members, now)) return true;
     this.membership.prospective.record(message, now);
     const { group, view, from } = message;

@@ -88,6 +88,8 @@ export class Membership {
   #earlierGroupCounts: GroupCounts = EMPTY_GROUP_STATS;
   /** The number of the group that this process was last in; 0 if none. */
   #formerGroupNumber = 0;
+  /** Outlives the group, which an excluded process discards. */
+  #excludingDecision: ViewSyncGroup["excludingDecision"] = null;
 
   readonly groupNumbers: GroupNumbers;
   readonly prospective: ProspectiveMembers;
@@ -233,6 +235,16 @@ export class Membership {
     for (const other of to) this.sendBody(other, number, { type: "inside", members });
   }
 
+  /**
+   * Sends the decision that has excluded this process to a sender that is still in the ended view.
+   * Without this process's vote, the sender may have no quorum from which to learn it.
+   */
+  forwardDecision({ group, view, from }: ViewMessage): void {
+    const decision = this.#excludingDecision;
+    if (decision?.group !== group || decision.view !== view) return;
+    this.send(from, { ...decision, from: this.#group.self });
+  }
+
   sendJoin(to: Member): void {
     const responderIds = this.#options.isAddressForwarded ? [this.#group.self.id] : [];
     this.sendBody(to, 0, { type: "join", heard: responderIds });
@@ -272,7 +284,10 @@ export class Membership {
 
   #onEvent(event: ViewSyncEvent): void {
     if (event.type === "view") this.#phase = { type: "member" };
-    if (event.type === "outside") this.#enter("excluded");
+    if (event.type === "outside") {
+      this.#enter("excluded");
+      this.#excludingDecision = this.#group.excludingDecision;
+    }
     this.#context.callbacks.onEvent(event);
   }
 

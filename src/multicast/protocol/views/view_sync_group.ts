@@ -73,6 +73,8 @@ export class ViewSyncGroup {
   hasLeft = false;
   /** The members of the view that last excluded this process. */
   excludingViewMembers: readonly Member[] = [];
+  /** The last decision that has excluded this process, as a message for that view's members. */
+  excludingDecision: Omit<ViewMessage, "from"> | null = null;
 
   constructor(
     self: Member,
@@ -494,7 +496,11 @@ export class ViewSyncGroup {
     }
     this.#close(viewProcess);
     const departures = listDepartures(view, successor, viewProcess, this.pendingJoiners(now));
-    if (nextPosition === -1) return this.#handleExclusion(successor.members, view.members);
+    if (nextPosition === -1) {
+      const body = { type: "decided", successor } as const;
+      this.excludingDecision = { group: view.group, view: view.number, body };
+      return this.#handleExclusion(successor.members, view.members);
+    }
     const newView = nextView(view, successor);
     const isProvider = nextPosition === 0 && successor.joiners.length > 0;
     const state = isJoiner ? null : this.#messages.captureState(isProvider);

@@ -163,3 +163,20 @@ Deno.test("a process enters a first view only once it watches the creator, or ha
   assert.deepEqual(b.members, []);
   scene.expect(() => b.members.length === 2, 2000);
 });
+
+Deno.test("an excluded member passes the decision on to the only member of the next view", () => {
+  const scene = new Scene("open");
+  const [a, b, c] = scene.formGroup("abc");
+  // a coordinates its own leave and b's exclusion. c accepts, but misses the decision.
+  scene.delay([b], [a, c], Infinity);
+  scene.drops = (to, bytes) => to === c.self.port && hasViewMessageType(bytes, "decided");
+  scene.run(500);
+  a.leave();
+  scene.expect(() => scene.status(b).state === "joining");
+  scene.kill(a);
+  scene.run(3000);
+  assert.equal(c.members.length, 3);
+  scene.drops = () => false;
+  scene.heal();
+  scene.expect(() => areTogether(b, c));
+});
