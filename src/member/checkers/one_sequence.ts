@@ -162,15 +162,17 @@ export class OneSequenceChecker implements Checker {
 
 /**
  * Returns whether the group has continued with a member that the removing process doesn't know,
- * because that member was added to the members file later. If the operator removes all the members
- * that the process does know, an outdated view is revived.
+ * because that member was added to the members file later, or has taken the process's own place in
+ * it. If the operator removes all the members that the process does know, an outdated view is
+ * revived.
  */
 function isUninformedRemoval({ process }: RemovalAccepted, group: ObservedGroup): boolean {
   const remover = group.processes[process]!;
   const { listedNames, view } = remover;
   if (listedNames === null || view === null || !group.isExcluded(remover)) return false;
   return group.runningProcesses.some((other) =>
-    other.view !== null && !listedNames.includes(other.name) && !view.members.includes(other.number)
+    other.view !== null && (!listedNames.includes(other.name) || other.name === remover.name) &&
+    !view.members.includes(other.number)
   );
 }
 

@@ -86,6 +86,7 @@ Deno.test("a removal excuses a split only with members that the survivor's file 
       .deliver(2, 1, 3).end("crashed", 1)
       .add({ event: "removed", process: 0, name: "b", isWrong: false }).deliver(3, 0).violated;
   assert.deepEqual(revived("d"), []);
+  assert.deepEqual(revived("a"), [], "the survivor's own replacement");
   assert.deepEqual(revived("c"), ["one-sequence"]);
 });
 
