@@ -241,7 +241,8 @@ export class Bootstrap {
   ): readonly Member[] | null {
     if (now - this.#lastReplyAt < REPLY_TIMEOUT_MS) return null;
     // A joiner may have been admitted to a group during the pause.
-    if (joiners.length > 0 && now - this.#resumedAt < STALE_REQUESTS_MS) return null;
+    const mayBeStale = joiners.length > 0 && now - this.#resumedAt < STALE_REQUESTS_MS;
+    if (mayBeStale && this.#rules.awaitsAllContacts) return null;
     if (this.#isStatic && isFirstJoin) return this.#staticInitialMembers(self, joiners, now);
     if (this.#rules.awaitsAllContacts) {
       if (!this.areAllAccountedFor([self, ...joiners]) || !this.isListed(self, now)) return null;

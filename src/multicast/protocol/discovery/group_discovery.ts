@@ -200,8 +200,8 @@ export class GroupDiscovery {
   #mustAwaitProvider(now: Millis): boolean {
     if (!this.#group.hasLostStateProviders || this.#context.isReadyToLeave()) return false;
     const { admittingView, suspectedMembers, minority } = this.#group;
-    // One of two members continues alone as soon as it learns that the other has started over.
-    if (admittingView!.members.length === 2) return false;
+    // Joiners that make up half of the view keep the providers from a quorum until they start over.
+    if (2 * minority!.survivors.length >= admittingView!.members.length) return false;
     const joiners = this.#group.pendingJoiners(now);
     return this.#bootstrap.mustAwaitAny(suspectedMembers, joiners, minority!.dead);
   }

@@ -133,3 +133,19 @@ Deno.test("a joiner without the state joins another group that announces itself"
   scene.list(a, b, c, d);
   scene.expect(() => areTogether(c, d), 3000);
 });
+
+for (const deafCount of [1, 2]) {
+  Deno.test(`two joiners release their only provider if ${deafCount} of them can't hear it`, () => {
+    const scene = new Scene("open");
+    const [a] = scene.formGroup("a");
+    const joiners = [..."bc"].map((name) => scene.launch(name));
+    scene.list(a, ...joiners);
+    scene.expect(() => joiners.every((joiner) => scene.status(joiner).state === "receiving-state"));
+    scene.drops = (_to, bytes) => !isViewDatagram(bytes);
+    scene.delay([a], joiners.slice(0, deafCount), Infinity);
+    a.say("later");
+    scene.run(3000);
+    scene.drops = () => false;
+    scene.expect(() => a.list.length === 2, 5000);
+  });
+}
