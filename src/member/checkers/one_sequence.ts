@@ -141,14 +141,14 @@ export class OneSequenceChecker implements Checker {
     { members }: ViewInstalled,
     group: ObservedGroup,
   ): boolean {
-    const { listedNames } = group.processes[process]!;
+    const { name: creatorName, listedNames } = group.processes[process]!;
     if (listedNames !== null) {
       const isReplaced = group.processes.some((other) =>
         other.name === name && (other.number > number || members.includes(other.number))
       );
       // The joiners that account for a name aren't in the first view of a recreated group.
       const hasJoinerWithName = group.runningProcesses.some((other) =>
-        other.name === name && other.view === null
+        other.name === name && other.view === null && other.listedNames?.includes(creatorName)
       );
       return isReplaced || hasJoinerWithName || !listedNames.includes(name);
     }
@@ -162,17 +162,20 @@ export class OneSequenceChecker implements Checker {
 
 /**
  * Returns whether the group has continued with a member that the removing process doesn't know,
- * because that member was added to the members file later, or has taken the process's own place in
- * it. If the operator removes all the members that the process does know, an outdated view is
- * revived.
+ * because that member was added to the members file later, or only with the process's own
+ * replacement. If the operator removes all the members that the process does know, an outdated view
+ * is revived.
  */
 function isUninformedRemoval({ process }: RemovalAccepted, group: ObservedGroup): boolean {
   const remover = group.processes[process]!;
   const { listedNames, view } = remover;
   if (listedNames === null || view === null || !group.isExcluded(remover)) return false;
+  const members = group.runningProcesses.filter((other) =>
+    other.view !== null && !group.isExcluded(other)
+  );
+  if (members.length > 0 && members.every(({ name }) => name === remover.name)) return true;
   return group.runningProcesses.some((other) =>
-    other.view !== null && (!listedNames.includes(other.name) || other.name === remover.name) &&
-    !view.members.includes(other.number)
+    other.view !== null && !listedNames.includes(other.name) && !view.members.includes(other.number)
   );
 }
 

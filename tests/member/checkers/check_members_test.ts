@@ -274,12 +274,18 @@ Deno.test("a leave doesn't abandon a joiner that a later view has excluded", () 
 });
 
 Deno.test("a members file can't lead to a group while joiners have all of its members' names", () => {
-  const startAlone = (...joiners) => {
-    const history = new HistoryWriter().end("crashed", 0, 1, 2);
-    for (const name of ["a", ...joiners, "b"]) history.start(name);
-    const holder = 4 + joiners.length;
-    return history.bootstrap(holder, 2, [holder]).deliver(2, holder).bootstrap(3, 3, [3]).violated;
-  };
+  const startAlone = (...joiner) =>
+    new HistoryWriter().end("crashed", 0, 1, 2).start("a").start(...joiner).start("b")
+      .bootstrap(5, 2, [5]).deliver(2, 5).bootstrap(3, 3, [3]).violated;
   assert.deepEqual(startAlone("b"), []);
+  assert.deepEqual(startAlone("b", ["b", "c"]), ["one-sequence"], "a can't have heard from it");
   assert.deepEqual(startAlone("c"), ["one-sequence"]);
+});
+
+Deno.test("a survivor's replacement excuses no split while a listed member runs with it", () => {
+  const history = new HistoryWriter().view(1, 2, [1, 2]).start("a").view(1, 3, [1, 2, 3], [3])
+    .add({ event: "restored", process: 3, sequence: [1] }).view(3, 3, [1, 2, 3], [3])
+    .deliver(2, 1, 2, 3).end("crashed", 1)
+    .add({ event: "removed", process: 0, name: "b", isWrong: false }).deliver(3, 0);
+  assert.deepEqual(history.violated, ["one-sequence"]);
 });
