@@ -392,6 +392,7 @@ import "./multicast/protocol/discovery/members_files_test.ts";
 import "./multicast/protocol/discovery/merging_test.ts";
 import "./multicast/protocol/discovery/random_messages_test.ts";
 import "./multicast/protocol/discovery/recovery_test.ts";
+import "./multicast/protocol/discovery/transfer_timeout_test.ts";
 import "./multicast/protocol/forged_frames_test.ts";
 import "./multicast/protocol/fragmentation_test.ts";
 import "./multicast/protocol/group_process_test.ts";
