@@ -274,8 +274,8 @@ Deno.test("a leave doesn't abandon a joiner that a later view has excluded", () 
 });
 
 Deno.test("a members file can't lead to a group while joiners have all of its members' names", () => {
-  const startAlone = (...joiner) =>
-    new HistoryWriter().end("crashed", 0, 1, 2).start("a").start(...joiner).start("b")
+  const startAlone = (name, listed?) =>
+    new HistoryWriter().end("crashed", 0, 1, 2).start("a").start(name, listed).start("b")
       .bootstrap(5, 2, [5]).deliver(2, 5).bootstrap(3, 3, [3]).violated;
   assert.deepEqual(startAlone("b"), []);
   assert.deepEqual(startAlone("b", ["b", "c"]), ["one-sequence"], "a can't have heard from it");

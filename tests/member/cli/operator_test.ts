@@ -226,12 +226,14 @@ ioTest("a removal spares the replacement that it names, even if that is unreacha
   const ports = { a: freePort(), b: freePort() };
   await using members = new Members(["--members", writeMembers(folder, ports)]);
   await members.start("a").event("waiting");
-  const ask = (request) =>
-    sendMemberRequest({ host: LOCALHOST, port: ports.a }, request, { timeoutMs: 60_000 });
-  const { terms } = await ask({ type: "status" });
-  const removal = { type: "remove", terms, name: "b" };
-  assert.equal((await ask({ ...removal, replacement: 7 })).outcome, "unknown");
-  assert.equal((await ask(removal)).outcome, "removed");
+  const options = { authenticator: undefined, timeoutMs: 60_000 };
+  const ask = (request) => sendMemberRequest({ host: LOCALHOST, port: ports.a }, request, options);
+  const status = await ask({ type: "status" });
+  assert.ok(status.type === "status");
+  const remove = (replacement?) =>
+    ask({ type: "remove", terms: status.terms, name: "b", replacement });
+  assert.deepEqual(await remove(7), { type: "outcome", outcome: "unknown" });
+  assert.deepEqual(await remove(), { type: "outcome", outcome: "removed" });
 });
 
 ioTest("member remove fails if no process accepts the removal", async () => {

@@ -59,7 +59,7 @@ Deno.test("a new group is no sign of a loss, even if its creator has already lef
 
 Deno.test("a creation follows a loss if another group was heard", () => {
   const { existence, losses, hear } = startWaiting();
-  const body = { type: "inside", members: [B] };
+  const body = { type: "inside", members: [B] } as const;
   existence.recordMessage({ group: GROUP + 1, view: 4, from: B, body });
   hear(0, A);
   hear(1, A);

@@ -162,8 +162,8 @@ Deno.test("a losing member reports its loss even if an exclusion ends its leave"
   const [c] = scene.formGroup("c");
   scene.list(a, b, c);
   scene.expect(() => scene.status(c).state === "leaving");
-  const { group, number } = a.group.view;
-  const body = { type: "inside", members: [a.self, b.self] };
+  const { group, number } = a.group.view!;
+  const body = { type: "inside", members: [a.self, b.self] } as const;
   c.group.receive({ group, view: number + 1, from: a.self, body }, scene.now);
   assert.ok(c.group.hasLeft);
   assert.match(failureOf(c), /message 1 of c/);

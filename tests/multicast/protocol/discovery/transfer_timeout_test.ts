@@ -91,7 +91,7 @@ Deno.test("a joiner without the state waits for another joiner, which has the on
   scene.list(a, b, c);
   scene.drops = (to, bytes) => to === c.self.port && !isViewDatagram(bytes);
   scene.expect(() => b.members.length === 3);
-  assert.equal(b.group.view.joiners.length, 2);
+  assert.equal(b.group.view?.joiners.length, 2);
   scene.kill(a);
   scene.list(b, c);
   scene.cut([b], [c]);
