@@ -243,7 +243,7 @@ export class NamedGroup {
    * delivered only by that process are lost. A newer process with the same name that is requesting
    * to join isn't affected.
    *
-   * @param replacementId The newer process, if the declaration comes from its `--replace`.
+   * @param replacementId The newer process, if the sender of the declaration knows it.
    */
   remove(name: string, now: Millis, replacementId?: number): RemovalResult {
     this.#pollAt = -Infinity;
