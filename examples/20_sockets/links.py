@@ -7,9 +7,12 @@ that peer, even if it starts later.
 
 import asyncio
 import json
+from itertools import islice
 
 RETRY_SECONDS = 0.2
 CONNECT_SECONDS = 1
+# Keeps a datagram of this example's messages below the MTU.
+MESSAGES_PER_DATAGRAM = 40
 
 
 class UdpLinks(asyncio.DatagramProtocol):
@@ -21,9 +24,9 @@ class UdpLinks(asyncio.DatagramProtocol):
         self.receive = receive
         self.next_to_send = [0] * len(addresses)
         self.next_to_receive = [0] * len(addresses)
-        # Both map (peer, sequence number) to a message.
-        self.unacknowledged = {}
-        self.out_of_order = {}
+        # For each peer, both map a sequence number to a message.
+        self.unacknowledged = [{} for _ in addresses]
+        self.out_of_order = [{} for _ in addresses]
 
     async def open(self):
         await asyncio.get_running_loop().create_datagram_endpoint(
@@ -37,30 +40,35 @@ class UdpLinks(asyncio.DatagramProtocol):
     def send(self, peer, message):
         number = self.next_to_send[peer]
         self.next_to_send[peer] += 1
-        self.unacknowledged[peer, number] = message
-        self.transmit(peer, "data", number, message)
+        self.unacknowledged[peer][number] = message
+        self.transmit(peer, "data", [(number, message)])
 
-    def transmit(self, peer, kind, number, message=None):
-        datagram = json.dumps([self.me, kind, number, message]).encode()
+    def transmit(self, peer, kind, items):
+        datagram = json.dumps([self.me, kind, items]).encode()
         self.transport.sendto(datagram, self.addresses[peer])
 
     def retransmit(self):
-        for (peer, number), message in self.unacknowledged.items():
-            self.transmit(peer, "data", number, message)
+        """Sends one datagram per peer. One per message would overflow a slow peer's buffer."""
+        for peer, messages in enumerate(self.unacknowledged):
+            if oldest := list(islice(messages.items(), MESSAGES_PER_DATAGRAM)):
+                self.transmit(peer, "data", oldest)
         asyncio.get_running_loop().call_later(RETRY_SECONDS, self.retransmit)
 
     def datagram_received(self, datagram, _address):
-        peer, kind, number, message = json.loads(datagram)
+        peer, kind, items = json.loads(datagram)
         if kind == "ack":
-            self.unacknowledged.pop((peer, number), None)
+            for number in items:
+                self.unacknowledged[peer].pop(number, None)
             return
-        # Acknowledge a duplicate too: the first acknowledgement may have been lost.
-        self.transmit(peer, "ack", number)
-        if number >= self.next_to_receive[peer]:
-            self.out_of_order[peer, number] = message
-        while (expected := (peer, self.next_to_receive[peer])) in self.out_of_order:
+        # Acknowledge duplicates too: the first acknowledgement may have been lost.
+        self.transmit(peer, "ack", [number for number, _ in items])
+        waiting = self.out_of_order[peer]
+        for number, message in items:
+            if number >= self.next_to_receive[peer]:
+                waiting[number] = message
+        while (expected := self.next_to_receive[peer]) in waiting:
             self.next_to_receive[peer] += 1
-            self.receive(self.out_of_order.pop(expected))
+            self.receive(waiting.pop(expected))
 
 
 class TcpLinks:
