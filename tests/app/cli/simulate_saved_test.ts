@@ -41,7 +41,7 @@ const GOSSIP = new SimulateCommand("simulate", "gossip", "--swarm");
 const CASES = [
   [ORDER, "no-tie-break", "--peers 9", "peers"],
   [MEMBER, "silent-bootstrap", "--peers 9", "peers"],
-  [MEMBER, "unsynced-rename", "--peers 9", "peers"],
+  [MEMBER, "sender-assumed-stored", "--peers 9", "peers"],
   [PERSISTENT, "dedup-forgotten", "--td 7ms", "participants"],
   [RING, "start-twice", "--nodes 9", "nodes"],
   [GOSSIP, "greets-again", "--blind", "nodes"],
