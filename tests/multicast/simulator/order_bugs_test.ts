@@ -58,7 +58,7 @@ const SEEN_ON: ReadonlyMap<string, number> = new Map([
   ["proposal-ignored", 24],
   ["proposals-blended", 24],
   ["stale-accept", 95],
-  ["cut-not-held", 20],
+  ["cut-not-held", 3],
   ["half-message", 104],
   ["third-party-ack-lost", 16],
   ["stale-promise", 43],
@@ -70,7 +70,7 @@ const SEEN_ON: ReadonlyMap<string, number> = new Map([
   ["reflection", 7],
   ["vote-after-restart", 24],
   ["outsider-delivers", 24],
-  ["accepted-unseen", 59],
+  ["accepted-unseen", 366],
 ]);
 
 /**
