@@ -60,6 +60,20 @@ export function isLoopback(host: string): boolean {
   return host.toLowerCase() === "localhost" || host === "::1" || host.startsWith("127.");
 }
 
+/** Matches the ranges of RFC 1918, RFC 6598 (carrier-grade NAT and VPNs) and RFC 4193. */
+const PRIVATE_HOST_PATTERNS = [
+  /^10(?:\.\d+){3}$/,
+  /^172\.(?:1[6-9]|2\d|3[01])(?:\.\d+){2}$/,
+  /^192\.168(?:\.\d+){2}$/,
+  /^100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])(?:\.\d+){2}$/,
+  /^f[cd][\da-f]{2}:/i,
+];
+
+/** Whether the host is an IP literal that only machines in its own network can reach. */
+export function isPrivate(host: string): boolean {
+  return PRIVATE_HOST_PATTERNS.some((pattern) => pattern.test(host));
+}
+
 /**
  * Unwraps an IPv4-mapped IPv6 address (`::ffff:192.0.2.1`), which is how a socket listening on `::`
  * reports IPv4 peers. Other hosts are returned unchanged.

@@ -1,5 +1,11 @@
 import assert from "node:assert/strict";
-import { formatAddress, isUnspecified, readAddress, unmapHost } from "../../src/base/address.ts";
+import {
+  formatAddress,
+  isPrivate,
+  isUnspecified,
+  readAddress,
+  unmapHost,
+} from "../../src/base/address.ts";
 
 Deno.test("an address is written as HOST:PORT, IPv6 in brackets", () => {
   assert.equal(formatAddress({ host: "localhost", port: 5 }), "localhost:5");
@@ -38,4 +44,11 @@ Deno.test("an IPv4 client of an IPv6 socket is shown with its IPv4 address", () 
   assert.equal(unmapHost("::1"), "::1");
   assert.equal(unmapHost("2001:db8::ffff:1"), "2001:db8::ffff:1");
   assert.equal(unmapHost("192.0.2.1"), "192.0.2.1");
+});
+
+Deno.test("private addresses are told from their public neighbors and from names", () => {
+  const hosts = ["10.0.0.1", "172.16.0.1", "172.31.9.5", "192.168.1.2", "100.64.0.1", "fd00::1"];
+  assert.deepEqual(hosts.filter(isPrivate), hosts);
+  const others = ["172.15.0.1", "172.32.0.1", "100.128.0.1", "10.example.org", "2001:db8::1"];
+  assert.deepEqual(others.filter(isPrivate), []);
 });

@@ -20,6 +20,8 @@ export interface Machine {
   readonly address6: string;
   /** A command prefix that runs a command on this machine. */
   readonly prefix: readonly string[];
+  /** A command prefix that runs a command on the machine's switch. */
+  readonly switchPrefix: readonly string[];
 }
 
 /** Machines on one network. */
@@ -49,6 +51,7 @@ export class Machines implements AsyncDisposable {
       address: `198.18.0.${i + 1}`,
       address6: `2001:db8::${i + 1}`,
       prefix: ["ip", "netns", "exec", name],
+      switchPrefix: ["ip", "netns", "exec", names[0]!],
     }));
   }
 
