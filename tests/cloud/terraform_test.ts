@@ -129,6 +129,32 @@ ioTest(
   },
 );
 
+ioTest(`hosts in one region have their own names and rules${skipped}`, {
+  ignore: tool === null,
+}, async () => {
+  await using folder = await withoutCloud();
+  await run(["init", "-input=false"], folder.path);
+  await folder.apply(
+    "-var",
+    'regions=["us-west-2","us-east-1","us-west-2"]',
+    "-var",
+    "node_port=7400",
+  );
+  const inventory = await folder.inventory();
+  assert.deepEqual(inventory.map(({ region }) => region), ["us-west-2", "us-east-1", "us-west-2"]);
+  assert.deepEqual(
+    folder.output("machines").trimEnd().split("\n"),
+    inventory.map((host) => `${host.name} ec2-${addressOf(host)}.example.com:7400`).toSorted(),
+  );
+  // The modules are named after the default regions.
+  const byModule = inventory.map((host, i) => ({ ...host, region: REGIONS[i] }));
+  const opened = folder.opened().filter((rule) => !rule.includes("/7400 "));
+  assert.deepEqual(opened, needed(byModule, 5678, 5680));
+  for (const regions of ['["us-east-1"]', '["us-east-1a","us-east-1b","us-west-2"]']) {
+    await assert.rejects(folder.apply("-var", `regions=${regions}`), /regions is a list of three/);
+  }
+});
+
 ioTest(
   "the page's commands change no file that git keeps, and use options that there are",
   async () => {

@@ -1,25 +1,18 @@
-# A host in each of three regions. The first one also runs the manager and the comparison server.
+# A host for each entry of var.regions. The first one also runs the manager and the comparison server.
 # group/ computes the firewall rules and the inventory, and host/ creates a machine.
 #
-# To add a region, add a provider in versions.tf, and a role, an address and a module here.
+# Providers and modules are named after their default regions, whatever var.regions says, because
+# existing states refer to those names. To add a host, add a region in variables.tf, a provider in
+# versions.tf, and an address, a DNS name and a module here.
 locals {
-  roles = {
-    us-east-1      = ["manager", "compare", "peer"]
-    eu-central-1   = ["peer"]
-    ap-northeast-1 = ["peer"]
-  }
+  # A host is named after its region. The second one in us-east-1 is us-east-1-2.
+  ordinals = [for i, region in var.regions : length([for other in slice(var.regions, 0, i + 1) : other if other == region])]
+  names    = [for i, region in var.regions : local.ordinals[i] == 1 ? region : "${region}-${local.ordinals[i]}"]
+  roles    = { for i, name in local.names : name => i == 0 ? ["manager", "compare", "peer"] : ["peer"] }
   # Security groups can't refer to each other across regions, so the rules use elastic addresses,
   # which are allocated before the instances.
-  addresses = {
-    us-east-1      = module.us_east_1.address
-    eu-central-1   = module.eu_central_1.address
-    ap-northeast-1 = module.ap_northeast_1.address
-  }
-  dns_names = {
-    us-east-1      = module.us_east_1.dns_name
-    eu-central-1   = module.eu_central_1.dns_name
-    ap-northeast-1 = module.ap_northeast_1.dns_name
-  }
+  addresses = zipmap(local.names, [module.us_east_1.address, module.eu_central_1.address, module.ap_northeast_1.address])
+  dns_names = zipmap(local.names, [module.us_east_1.dns_name, module.eu_central_1.dns_name, module.ap_northeast_1.dns_name])
   common = {
     architecture = var.architecture
     public_key   = file(pathexpand(var.ssh_public_key_file))
@@ -30,6 +23,7 @@ locals {
 module "group" {
   source = "./group"
 
+  regions      = zipmap(local.names, var.regions)
   roles        = local.roles
   addresses    = local.addresses
   dns_names    = local.dns_names
@@ -45,8 +39,8 @@ module "us_east_1" {
   providers = { aws = aws.us_east_1 }
 
   common    = local.common
-  rules     = module.group.rules["us-east-1"]
-  user_data = module.group.user_data["us-east-1"]
+  rules     = module.group.rules[local.names[0]]
+  user_data = module.group.user_data[local.names[0]]
 }
 
 module "eu_central_1" {
@@ -54,8 +48,8 @@ module "eu_central_1" {
   providers = { aws = aws.eu_central_1 }
 
   common    = local.common
-  rules     = module.group.rules["eu-central-1"]
-  user_data = module.group.user_data["eu-central-1"]
+  rules     = module.group.rules[local.names[1]]
+  user_data = module.group.user_data[local.names[1]]
 }
 
 module "ap_northeast_1" {
@@ -63,6 +57,6 @@ module "ap_northeast_1" {
   providers = { aws = aws.ap_northeast_1 }
 
   common    = local.common
-  rules     = module.group.rules["ap-northeast-1"]
-  user_data = module.group.user_data["ap-northeast-1"]
+  rules     = module.group.rules[local.names[2]]
+  user_data = module.group.user_data[local.names[2]]
 }

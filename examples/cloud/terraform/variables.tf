@@ -14,6 +14,17 @@ variable "ssh_public_key_file" {
   default     = "~/.ssh/id_ed25519.pub"
 }
 
+variable "regions" {
+  description = "The regions of the three hosts, the manager's first. They may be equal. Destroy the hosts before you change this."
+  type        = list(string)
+  default     = ["us-east-1", "eu-central-1", "ap-northeast-1"]
+
+  validation {
+    condition     = length(var.regions) == 3 && alltrue([for region in var.regions : can(regex("^[a-z]+(-[a-z]+)+-[0-9]+$", region))])
+    error_message = "regions is a list of three AWS regions such as us-east-1, without a zone's letter."
+  }
+}
+
 variable "architecture" {
   description = "x86_64 or arm64: of the instances, and so of the executable that they run."
   type        = string

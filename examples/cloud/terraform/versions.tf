@@ -9,18 +9,18 @@ terraform {
   }
 }
 
-# A provider for each region. Credentials come from the environment or from ~/.aws, as for the AWS CLI.
+# A provider for each host. Credentials come from the environment or from ~/.aws, as for the AWS CLI.
 provider "aws" {
   alias  = "us_east_1"
-  region = "us-east-1"
+  region = var.regions[0]
 }
 
 provider "aws" {
   alias  = "eu_central_1"
-  region = "eu-central-1"
+  region = var.regions[1]
 }
 
 provider "aws" {
   alias  = "ap_northeast_1"
-  region = "ap-northeast-1"
+  region = var.regions[2]
 }

@@ -1,17 +1,22 @@
 # Who may reach whom at which port, and the inventory. Pure: it makes nothing and needs no provider.
 
+variable "regions" {
+  description = "The region of each host, by its name."
+  type        = map(string)
+}
+
 variable "roles" {
-  description = "The roles of each host, by its region."
+  description = "The roles of each host, by its name."
   type        = map(list(string))
 }
 
 variable "addresses" {
-  description = "The public address of each host, by its region."
+  description = "The public address of each host, by its name."
   type        = map(string)
 }
 
 variable "dns_names" {
-  description = "A name of each host, by its region."
+  description = "The DNS name of each host, by its name."
   type        = map(string)
 }
 
@@ -102,7 +107,7 @@ output "inventory" {
   value = join("", [
     for host in concat(local.managers, [for host in local.hosts : host if !contains(local.managers, host)]) :
     "${join(" ", concat(
-      ["${local.user}@${var.addresses[host]}", host, join(",", var.roles[host])],
+      ["${local.user}@${var.addresses[host]}", var.regions[host], join(",", var.roles[host])],
       contains(local.peers, host) && var.peer_port != 5680 ? ["port=${var.peer_port}"] : [],
       contains(local.managers, host) && var.manager_port != 5678 ? ["manager-port=${var.manager_port}"] : [],
     ))}\n"
@@ -110,7 +115,7 @@ output "inventory" {
 }
 
 output "machines" {
-  description = "A line a host: its region, and where its node is reached."
+  description = "A line a host: its name, and where its node is reached."
   value       = local.machines
 }
 

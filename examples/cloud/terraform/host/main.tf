@@ -169,7 +169,7 @@ resource "aws_instance" "host" {
   user_data_base64            = var.user_data == null ? null : base64gzip(var.user_data)
   user_data_replace_on_change = true
 
-  # Some public address, until it has its own: what cloud-init fetches is fetched before that.
+  # A temporary public address for cloud-init. The elastic address replaces it, maybe during a download.
   associate_public_ip_address = true
   depends_on                  = [aws_route_table_association.host]
 
