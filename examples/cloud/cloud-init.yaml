@@ -77,7 +77,9 @@ write_files:
 
       if ! is_right "$executable"; then
         [ -n "$URL" ] || { echo "mpcomm-setup: /etc/mpcomm/setup.env has no URL" >&2 && exit 1; }
-        curl --fail --location --silent --show-error --retry 5 --output "$executable.new" "$URL"
+        # Attaching an elastic address resets or stalls the transfer.
+        curl --fail --location --silent --show-error --retry 5 --retry-all-errors \
+          --connect-timeout 20 --speed-time 20 --output "$executable.new" "$URL"
         if ! is_right "$executable.new"; then
           rm -f "$executable.new"
           echo "mpcomm-setup: what is at $URL does not have the SHA-256 of /etc/mpcomm/setup.env" >&2

@@ -4,9 +4,12 @@
  */
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import CONFIG from "../../examples/cloud/cloud-init.yaml" with { type: "text" };
 import { readUnit, withUnits } from "../../scripts/cloud_init.ts";
 import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../permissions.ts";
+import { TemporaryFolder } from "../temporary_folder.ts";
 import { SystemdMachine, whyNoSystemd } from "./systemd_machine.ts";
 
 const SETUP = "/usr/local/sbin/mpcomm-setup";
@@ -25,7 +28,8 @@ const UNITS = [
 ];
 
 const noCloudInit = await whyNo("cloud-init");
-const noMachine = noCloudInit ?? await whyNo("/usr/sbin/nft") ?? await whyNo("curl") ??
+const noCurl = await whyNo("curl") ?? await whyNo("sh");
+const noMachine = noCloudInit ?? await whyNo("/usr/sbin/nft") ?? noCurl ??
   await whyNoSystemd();
 /** Says in the list of tests why some are skipped. */
 const because = (reason: string | null) => reason === null ? "" : ` (skipped: ${reason})`;
@@ -56,6 +60,32 @@ ioTest("the cloud-config has the units as they are, and is small enough", () => 
   }
   assert.ok(new TextEncoder().encode(CONFIG).length <= MAX_BYTES);
 });
+
+for (const fault of ["breaks", "stalls"]) {
+  ioTest(`the download is repeated if the transfer ${fault}${because(noCurl)}`, {
+    ignore: noCurl !== null,
+  }, async () => {
+    await using folder = new TemporaryFolder();
+    const head = `HTTP/1.1 200 OK\r\nContent-Length: ${PROGRAM.length}\r\n\r\n`;
+    let requestCount = 0;
+    await using server = createServer((socket) =>
+      socket.once("data", () => {
+        if (++requestCount > 1) socket.end(head + PROGRAM);
+        else if (fault === "breaks") socket.end(head + PROGRAM[0]);
+        else socket.write(head + PROGRAM[0]);
+      })
+    );
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const { port } = server.address() as AddressInfo;
+    const [command] = /curl --fail.*?"\$URL"/s.exec(CONFIG)!;
+    const { success, stderr } = await new Deno.Command("sh", {
+      args: ["-c", command.replace(/--speed-time \d+/, "--speed-time 1")],
+      env: { executable: `${folder}/mpcomm`, URL: `http://127.0.0.1:${port}/`, no_proxy: "*" },
+    }).output();
+    assert.ok(success, new TextDecoder().decode(stderr));
+    assert.equal(await Deno.readTextFile(`${folder}/mpcomm.new`), PROGRAM);
+  });
+}
 
 ioTest(`cloud-init makes a machine that serves, behind a firewall${because(noMachine)}`, {
   ignore: noMachine !== null,
