@@ -44,6 +44,7 @@ type OpenParams = Omit<OpenMessage, "type" | "alive">;
 /** A connection attempt, which lasts until the participant has replied to `open`. */
 interface ConnectionAttempt {
   readonly open: OpenParams;
+  readonly session: string;
   readonly isOutbound: boolean;
   /** Cancels the attempt without calling the handler. */
   readonly canceller: AbortController;
@@ -120,7 +121,8 @@ export class DeliveryConnections {
    * CoordinatorOutbox.connect}.
    */
   connect(address: Address, open: OpenParams): void {
-    const attempt = { open, isOutbound: isOutbound(address), canceller: new AbortController() };
+    const canceller = new AbortController();
+    const attempt = { open, session: open.session, isOutbound: isOutbound(address), canceller };
     const previous = this.#attempts.get(open.id);
     if (previous !== undefined && cancelsAttempt(previous, attempt)) previous.canceller.abort();
     this.#attempts.set(open.id, attempt);

@@ -84,8 +84,8 @@ const parser = merge(
     ),
     noListen: toggle(
       ["--no-listen"],
-      "Open no port, and receive messages over an outbound connection to the coordinator; join " +
-        "falls back to that automatically if the coordinator can't reach the port",
+      "Open no port, and receive messages over an outbound connection to the coordinator, as " +
+        "happens automatically if the coordinator can't reach the port",
     ),
     exec: maybe(
       "--exec",
@@ -124,8 +124,7 @@ export const command: Command<ParticipantOptions> = {
     "back, continuing where its log ends. join does whichever is needed. If the coordinator " +
     "can't be reached yet, these commands wait.",
     "The coordinator delivers messages to the participant's port. If it can't reach that port " +
-    "(behind NAT or a firewall), 'join' uses an outbound connection instead; 'register' and " +
-    "'reconnect' only warn.",
+    "(behind NAT or a firewall), the participant says so, and uses an outbound connection instead.",
     "CONFIG has three lines: the ID, the log file, and the coordinator's HOST PORT (or several, " +
     "separated by commas). --id, --log and --coordinator override it.",
     "Commands, one per line: register [PORT], deregister, disconnect, reconnect [PORT], msend " +

@@ -2,15 +2,22 @@
  * How messages reach a participant: at its port, or over an outbound connection.
  *
  * While the participant is online but has no delivery connection, this module polls the
- * coordinator's status to find the cause. It then listens at the machine's new address, falls back
- * to an outbound connection, or warns the user.
+ * coordinator's status to find the cause. It then listens at the machine's new address, has the
+ * coordinator try its public address, falls back to an outbound connection, or warns the user.
  *
  * It announces a new address with `move`, which keeps the session. `reconnect` would apply the td
  * rule to a member that never went offline.
  */
 
 import { addAbortListener } from "node:events";
-import { type Address, formatAddress, isLoopback, isUnspecified } from "../../base/address.ts";
+import {
+  type Address,
+  formatAddress,
+  isLoopback,
+  isPrivate,
+  isUnspecified,
+  wildcardHostFor,
+} from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { advertisedAddress, chooseListenAddress } from "../../net/bind.ts";
@@ -135,6 +142,8 @@ class WatchedOutage extends Outage {
   readonly endController = new AbortController();
   /** Resolves when the outage has ended, or when nothing more can be done about it. */
   readonly diagnosed = Promise.withResolvers<void>();
+  /** Whether the current poll has fallen back, so that the connection may still come. */
+  hasJustFallenBack = false;
   readonly #reportedDiagnoses = new Set<Diagnosis>();
 
   /** Records a diagnosis, and returns true if it is new, so that each warning is shown once. */
@@ -155,7 +164,8 @@ export class DeliveryRoute {
   #outboundConnection: OutboundConnection | null = null;
   /** The requested port, or 0 for any. */
   #requestedPort = 0;
-  #mayFallBack = false;
+  /** Whether the coordinator is to connect to the host that the requests come from. */
+  #usesObservedHost = false;
   #isOpen = false;
   #hasConnected = false;
   #hasReportedFallback = false;
@@ -206,13 +216,10 @@ export class DeliveryRoute {
    * Prepares for a session, and returns the address to give to the coordinator.
    *
    * @param port Overrides the port in the options.
-   * @param mayFallBack Whether to use an outbound connection if the coordinator can't reach the
-   * port.
    * @throws {Error} with a one-line message if there is no way to receive messages.
    */
-  async open(port: number | undefined, mayFallBack: boolean): Promise<Address> {
+  async open(port: number | undefined): Promise<Address> {
     const { options: { listen, advertise, noListen }, requests } = this.#context;
-    this.#mayFallBack = mayFallBack;
     this.#hasConnected = false;
     this.#requestedPort = port ?? listen?.port ?? 0;
     if (noListen) {
@@ -239,8 +246,8 @@ export class DeliveryRoute {
   update(): void {
     if (this.#isOpen && this.#context.participant.state === "online" && !this.isConnected) {
       this.#connectOutbound();
-      const options = { hasConnected: this.#hasConnected, mayFallBack: this.#mayFallBack };
-      if (this.#outage === null) void this.#diagnose(this.#outage = new WatchedOutage(options));
+      if (this.#outage !== null) return;
+      void this.#diagnose(this.#outage = new WatchedOutage(this.#hasConnected));
       return;
     }
     this.#outage?.endController.abort();
@@ -272,7 +279,15 @@ export class DeliveryRoute {
 
   /** The address to which the coordinator should deliver. */
   get #deliveryAddress(): Address {
-    return this.#outboundAddress ?? advertisedAddress(this.#context.options, this.#port.address!);
+    if (this.#outboundAddress !== null) return this.#outboundAddress;
+    const { host, port } = advertisedAddress(this.#context.options, this.#port.address!);
+    return { host: this.#usesObservedHost ? wildcardHostFor(host) : host, port };
+  }
+
+  /** A cloud or a router may forward a port that the user has chosen, but hardly a random one. */
+  get #mayBeForwarded(): boolean {
+    return this.#requestedPort !== 0 && this.#context.options.advertise === undefined &&
+      !this.isOutbound && isPrivate(this.#deliveryAddress.host);
   }
 
   /**
@@ -282,6 +297,7 @@ export class DeliveryRoute {
   async #listen(host: string, isStillNeeded?: () => boolean): Promise<boolean> {
     const address = await this.#port.listen({ host, port: this.#requestedPort }, isStillNeeded);
     if (address === null) return false;
+    this.#usesObservedHost = false;
     void this.#closeOutbound();
     this.#context.options.onEvent({ type: "listening", address });
     return true;
@@ -320,8 +336,10 @@ export class DeliveryRoute {
       await pause(Math.min(outage.pollDelayMs, disconnectedPollMs), signal);
       if (signal.aborted) return;
       outage.startPoll();
+      outage.hasJustFallenBack = false;
       await this.#poll(outage);
-      if (!this.isOutbound || pollNumber > 1) outage.diagnosed.resolve();
+      const mayConnectSoon = outage.hasJustFallenBack || (this.isOutbound && pollNumber === 1);
+      if (!mayConnectSoon) outage.diagnosed.resolve();
     }
   }
 
@@ -339,10 +357,15 @@ export class DeliveryRoute {
     outage.recordStatusReply(registeredAddress);
     const hasNewPort = status.acceptsMove === true && await this.#rebind(status, isWaiting);
     if (!isWaiting()) return;
-    const { acceptsReceive = false } = status;
-    if (outage.decideFallback({ isOutbound: this.isOutbound, hasNewPort, acceptsReceive })) {
-      this.#fallBack(registeredAddress);
-    }
+    const fallback = outage.decideFallback({
+      isOutbound: this.isOutbound,
+      hasNewPort,
+      mayBeForwarded: this.#mayBeForwarded,
+      acceptsReceive: status.acceptsReceive === true,
+    });
+    outage.hasJustFallenBack = fallback !== null;
+    if (fallback === "observed host") this.#usesObservedHost = true;
+    if (fallback === "outbound") this.#fallBack(registeredAddress);
     if (status.acceptsMove) await this.#announceAddress(outage, registeredAddress);
     this.update();
     if (isWaiting() && outage.shouldWarn) {
@@ -355,9 +378,16 @@ export class DeliveryRoute {
     if (this.#hasReportedFallback) return;
     this.#hasReportedFallback = true;
     this.#warn(
-      `the coordinator can't connect to ${formatAddress(registeredAddress)}, probably because of ` +
-        "NAT or a firewall, so messages arrive over an outbound connection instead; nothing is lost",
+      `${this.#describeBlocked(registeredAddress)}, so messages arrive over an outbound ` +
+        "connection instead; nothing is lost",
     );
+  }
+
+  #describeBlocked(registeredAddress: Address): string {
+    const cause = this.#context.options.advertise?.host === registeredAddress.host
+      ? "because of a firewall or because --advertise isn't this machine's current public address"
+      : "probably because of NAT or a firewall";
+    return `the coordinator can't connect to ${formatAddress(registeredAddress)}, ${cause}`;
   }
 
   /**
@@ -388,9 +418,9 @@ export class DeliveryRoute {
     const { stateVersion } = participant;
     const deliveryAddress = this.#deliveryAddress;
     // For an unspecified host, the coordinator uses the request's source address.
-    const address = isUnspecified(deliveryAddress.host) && isOwnHost(registeredAddress.host)
-      ? registeredAddress
-      : deliveryAddress;
+    const isRegistered = isUnspecified(deliveryAddress.host) && !this.#usesObservedHost &&
+      isOwnHost(registeredAddress.host);
+    const address = isRegistered ? registeredAddress : deliveryAddress;
     const request = participant.move(address, registeredAddress, newRequestId());
     const reply = request === null ? null : await requests.sendOnce(request);
     if (reply?.type !== "error") return;
@@ -422,11 +452,11 @@ export class DeliveryRoute {
         : PORT_REQUIRED_ERROR;
       return this.#warn(`the outbound connection is failing, so no messages arrive: ${cause}`);
     }
-    const advice = acceptsReceive ? "disconnect and use join, which needs no open port; or " : "";
     this.#warn(
-      `the coordinator can't connect to ${formatAddress(registeredAddress)}, so no messages ` +
-        `arrive: ${advice}open a TCP port to this machine, and specify it with --listen, or behind ` +
-        "NAT with --advertise too",
+      `${
+        this.#describeBlocked(registeredAddress)
+      }, so no messages arrive: open that TCP port, and ` +
+        `restart with --advertise PUBLIC_ADDRESS:${registeredAddress.port}`,
     );
   }
 

@@ -67,7 +67,7 @@ type StartCommand = Extract<ParticipantCommand, { readonly address: Address }>;
 /** The delivery options of the command that started a session. */
 interface SessionOptions {
   readonly port: number | undefined;
-  readonly mayFallBack: boolean;
+  readonly isJoin: boolean;
 }
 
 /** A running participant. Its commands must not overlap, except for `msend`. */
@@ -190,15 +190,15 @@ export class ParticipantHost {
 
   /**
    * Starts a new membership that receives messages from now on. Refused while messages are pending
-   * for the member. Listens at `port` or the configured address.
+   * for the member. Opens the delivery route like `join`.
    */
   register(port?: number): Promise<CommandOutcome> {
     return this.#startSession("register", port);
   }
 
   /**
-   * Goes online again and receives the missed messages after the outcome's `seq`. Listens at `port`
-   * or the configured address.
+   * Goes online again and receives the missed messages after the outcome's `seq`. Opens the
+   * delivery route like `join`.
    */
   reconnect(port?: number): Promise<CommandOutcome> {
     return this.#startSession("reconnect", port);
@@ -227,7 +227,7 @@ export class ParticipantHost {
    */
   async rejoin(): Promise<boolean> {
     const sessionOptions = this.#sessionOptions;
-    if (!sessionOptions?.mayFallBack || this.state === "online") return false;
+    if (!sessionOptions?.isJoin || this.state === "online") return false;
     return await this.#goOnlineAutomatically(sessionOptions, (start) => this.#join(start));
   }
 
@@ -330,7 +330,7 @@ export class ParticipantHost {
     const reason = await this.#acquireLogLock(isJoin);
     if (reason !== null) return { ok: false, reason };
     const execute = (start: StartCommand) => isJoin ? this.#join(start) : this.#execute(start);
-    return await this.#goOnline(type, { port, mayFallBack: isJoin }, execute);
+    return await this.#goOnline(type, { port, isJoin }, execute);
   }
 
   async #goOnline(
@@ -343,7 +343,7 @@ export class ParticipantHost {
       const { takeOver } = this.#options;
       let address: Address;
       try {
-        address = await this.#route.open(sessionOptions.port, sessionOptions.mayFallBack);
+        address = await this.#route.open(sessionOptions.port);
       } catch (error) {
         return { ok: false, reason: (error as Error).message };
       }
@@ -353,11 +353,9 @@ export class ParticipantHost {
     if (!outcome.ok) return outcome;
     this.#sessionOptions = sessionOptions;
     // Wait for the connection, or a short script would quit before any message could arrive.
-    if (sessionOptions.mayFallBack || this.#route.isOutbound) {
-      await this.#route.waitUntilEstablished(signal);
-      if (this.state !== "online") {
-        return { ok: false, reason: `${this.#options.id} became ${this.state} while connecting` };
-      }
+    await this.#route.waitUntilEstablished(signal);
+    if (this.state !== "online") {
+      return { ok: false, reason: `${this.#options.id} became ${this.state} while connecting` };
     }
     if (this.queued > 0 && !signal.aborted) void this.#queueSender.flush();
     return outcome;

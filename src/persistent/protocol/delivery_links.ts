@@ -3,6 +3,7 @@
  * it closes.
  */
 
+import { formatAddress } from "../../base/address.ts";
 import { assert } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
@@ -206,7 +207,8 @@ export class DeliveryLinks {
       member.retryAt = Infinity;
     } else if (
       member.dialedSession !== record.session ||
-      member.awaitsParticipant !== isOutbound(record.address)
+      member.awaitsParticipant !== isOutbound(record.address) ||
+      (member.link === null && member.dialedAddress !== formatAddress(record.address))
     ) {
       if (member.link !== null) this.#closeLink(member, "invalid"); // The other side now opens the connection.
       member.backoff.reset();
@@ -233,6 +235,7 @@ export class DeliveryLinks {
     const { id, address, session } = member.record;
     member.retryAt = Infinity;
     member.dialedSession = member.connectingSession = session;
+    member.dialedAddress = formatAddress(address);
     member.awaitsParticipant = isOutbound(address);
     const { timeline } = this.#context.recovery;
     member.dialedStore = timeline.store;

@@ -147,7 +147,6 @@ export class MembershipRules {
       case "reconnect":
         return this.#reconnect(request, this.#roster.get(request.id)!, now);
       case "move":
-        // The next connection attempt uses the new address.
         PERSISTENT_COVERAGE_POINTS.moved.hit();
         this.#roster.save(this.#roster.get(request.id)!, { address: request.address });
         return this.#log.lastSeq;

@@ -123,11 +123,11 @@ export interface CoordinatorOutbox {
    * Connects to a participant and sends `open` with these fields. Within a few seconds, the host
    * makes exactly one call: `linkOpened` with the participant's reply, or `linkFailed` after any
    * failure, including a refusal. The coordinator makes no second attempt for a session before that
-   * call.
+   * call, unless the member has moved.
    *
    * For an outbound address, the host waits indefinitely for the participant to connect. If another
-   * attempt follows for the same member and either attempt is outbound, the earlier one is dropped
-   * without a call.
+   * attempt follows for the same member, and either attempt is outbound or both have one session,
+   * the earlier one is dropped without a call.
    *
    * @param after Delivery starts after this sequence number.
    */

@@ -8,10 +8,10 @@ import { type Address, formatAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 
 /**
- * How long the coordinator is given to connect after `join`: enough for a few round trips, even
+ * How long the coordinator is given to connect to a new address: enough for a few round trips, even
  * between continents. Falling back to an outbound connection unnecessarily is harmless.
  */
-const JOIN_GRACE_MS: Millis = 1000;
+const CONNECT_GRACE_MS: Millis = 1000;
 
 /**
  * The delay before the first poll after a lost connection. It is longer than a leader failover
@@ -25,24 +25,26 @@ const COORDINATOR_RETRY_MS: Millis = 2000;
 /** The polling interval, and the minimum time before the user is warned. */
 const POLL_INTERVAL_MS: Millis = 5000;
 
-export interface OutageOptions {
-  /** Whether the session has had a delivery connection. */
-  readonly hasConnected: boolean;
-  /** Whether the participant may use an outbound connection if its port is blocked. */
-  readonly mayFallBack: boolean;
-}
+/**
+ * What replaces an address that the coordinator can't reach: the same port at the host that the
+ * participant's requests come from, or an outbound connection.
+ */
+export type Fallback = "observed host" | "outbound";
 
 /** The route after a poll's status reply. */
 export interface PolledRoute {
   readonly isOutbound: boolean;
   /** Whether this poll has opened a port, which the coordinator doesn't know yet. */
   readonly hasNewPort: boolean;
+  /** Whether a NAT may forward the port, and the NAT's address hasn't been tried. */
+  readonly mayBeForwarded: boolean;
   /** Whether the coordinator accepts outbound connections. */
   readonly acceptsReceive: boolean;
 }
 
 export class Outage {
-  readonly #options: OutageOptions;
+  /** Whether the coordinator has been given its address for this member since the last poll began. */
+  #isAddressNew: boolean;
   #pollCount = 0;
   /**
    * How long the coordinator has been replying to requests without opening a delivery connection.
@@ -52,20 +54,20 @@ export class Outage {
   /** This member's address in the coordinator's latest status. */
   #registeredAddress: string | null = null;
 
-  constructor(options: OutageOptions) {
-    this.#options = options;
+  /** @param hasConnected Whether the session has had a delivery connection. */
+  constructor(hasConnected: boolean) {
+    this.#isAddressNew = !hasConnected;
     // A coordinator that has just granted the session is known to be up. But a restarting
     // coordinator replies to requests before it opens delivery connections. So after a lost
     // connection, the port counts as blocked only after two status replies.
-    this.#blockedMs = options.hasConnected ? null : 0;
+    this.#blockedMs = hasConnected ? null : 0;
   }
 
   /** How long to wait before the next `startPoll`. */
   get pollDelayMs(): Millis {
-    const { hasConnected, mayFallBack } = this.#options;
-    if (this.#pollCount === 0 && hasConnected) return RECONNECT_GRACE_MS;
-    if (this.#pollCount === 0 && mayFallBack) return JOIN_GRACE_MS;
-    const isPortSuspected = this.#pollCount === 1 && this.#blockedMs === 0 && mayFallBack;
+    if (this.#isAddressNew) return CONNECT_GRACE_MS;
+    if (this.#pollCount === 0) return RECONNECT_GRACE_MS;
+    const isPortSuspected = this.#pollCount === 1 && this.#blockedMs === 0;
     return isPortSuspected ? COORDINATOR_RETRY_MS : POLL_INTERVAL_MS;
   }
 
@@ -77,6 +79,7 @@ export class Outage {
   startPoll(): void {
     if (this.#blockedMs !== null) this.#blockedMs += this.pollDelayMs;
     this.#pollCount++;
+    this.#isAddressNew = false;
   }
 
   /** Records a status reply in which this member has `registeredAddress`. */
@@ -88,12 +91,19 @@ export class Outage {
     this.#registeredAddress = address;
   }
 
-  /** Returns whether the host must now replace the port with an outbound connection. */
-  decideFallback({ isOutbound, hasNewPort, acceptsReceive }: PolledRoute): boolean {
-    const shouldFallBack = this.#options.mayFallBack && (this.#blockedMs ?? 0) > 0 &&
-      !hasNewPort && !isOutbound && acceptsReceive;
-    if (hasNewPort || shouldFallBack) this.clearSuspicion();
-    return shouldFallBack;
+  /** Returns the fallback that the host must now switch to, if any. */
+  decideFallback(route: PolledRoute): Fallback | null {
+    if (route.hasNewPort) this.clearSuspicion();
+    // The observed host is a guess, so it is tried only if an outbound connection can follow.
+    if ((this.#blockedMs ?? 0) === 0 || route.isOutbound || !route.acceptsReceive) return null;
+    if (!route.mayBeForwarded) {
+      this.clearSuspicion();
+      return "outbound";
+    }
+    this.#isAddressNew = true;
+    this.#registeredAddress = null;
+    this.#blockedMs = 0;
+    return "observed host";
   }
 
   /** Stops blaming the route, because the poll had no reply or the route has been replaced. */

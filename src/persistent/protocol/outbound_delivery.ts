@@ -122,12 +122,13 @@ function sessionKey({ id, session }: MemberSession): string {
 
 /**
  * Whether a member's next connection attempt cancels its pending one. An outbound attempt has no
- * timeout, and the late failure of a dial would be taken for that of the outbound attempt. Any
- * other dial runs to its end, so that a process that accepts it is told that it has been replaced.
+ * timeout, and the late failure of a dial would be taken for that of an outbound attempt, or of a
+ * later dial in its session. Any other dial runs to its end, so that a process that accepts it is
+ * told that it has been replaced.
  */
 export function cancelsAttempt(
-  previous: { readonly isOutbound: boolean },
-  next: { readonly isOutbound: boolean },
+  previous: { readonly session: string; readonly isOutbound: boolean },
+  next: { readonly session: string; readonly isOutbound: boolean },
 ): boolean {
-  return previous.isOutbound || next.isOutbound;
+  return previous.isOutbound || next.isOutbound || previous.session === next.session;
 }

@@ -43,6 +43,8 @@ export class Member implements Progress {
   connectingSession: string | null = null;
   /** The session of the last connection attempt. */
   dialedSession: string | null = null;
+  /** The address of the last connection attempt, as `HOST:PORT`. */
+  dialedAddress: string | null = null;
   /** The store's name at the last connection attempt. */
   dialedStore: string | null = null;
   /** Whether the last connection attempt is waiting for the participant to open the connection. */

@@ -280,7 +280,6 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const random = randomStream(this.options, STREAM.workload, machineNumber);
     const user = new SimulatedUser(this, random, participant);
     participant.onForcedOffline = () => user.onForcedOffline();
-    participant.onPortBlocked = () => user.onPortBlocked();
     participant.onPlannedCrash = () => this.#crashAndRestart(machineNumber);
     this.#participantsByHost.set(participant.hostName, participant);
     this.#participants.push(participant);

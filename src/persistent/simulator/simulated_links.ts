@@ -104,8 +104,10 @@ export class SimulatedLinks {
     if (previous?.isOpened === false && cancelsAttempt(previous, state)) this.#cancel(previous);
     this.#latestAttempts.set(id, state);
     this.#links.set(link, state);
+    if (previous !== undefined && (state.isOutbound || previous.session === session)) {
+      this.#unreportedDials.delete(previous);
+    }
     if (!state.isOutbound) return this.#sendOpen(state, this.#dial(state, address), openParams);
-    if (previous !== undefined) this.#unreportedDials.delete(previous);
     state.cancelClaim = this.#matcher.claim(state, (offer) => {
       offer.callerEnd = this.#makeCallerEnd(state);
       this.#sendOpen(state, offer.connection, openParams);

@@ -94,8 +94,6 @@ export class SimulatedParticipant implements MachineIdentity {
    * Called when the participant discovers that it is offline although it didn't ask to disconnect.
    */
   onForcedOffline: () => void = () => {};
-  /** Called when the participant warns that the coordinator can't reach its port. */
-  onPortBlocked: () => void = () => {};
 
   constructor(
     world: PersistentWorld,
@@ -363,7 +361,7 @@ export class SimulatedParticipant implements MachineIdentity {
     );
   }
 
-  #makeRoute(incarnation: Incarnation, port: number, mayFallBack: boolean): SimulatedRoute {
+  #makeRoute(incarnation: Incarnation, port: number, isJoin: boolean): SimulatedRoute {
     const { source, core, requests, links } = incarnation;
     const process: RouteProcess = {
       ...source,
@@ -373,11 +371,13 @@ export class SimulatedParticipant implements MachineIdentity {
       newRequestId: () => this.#newRequestId(),
       isConnected: () => links.size > 0,
       serve: (connection, onClosed) => this.#serve(incarnation, connection, onClosed),
+      // The other sessions stand for clients that only have a port. If all fell back, that would
+      // hide a coordinator that fails to connect again.
+      mayFallBack: () => isJoin || this.isBehindNat,
       onFallback: () => this.#markUnreachable(),
-      onPortBlocked: () => this.onPortBlocked(),
       onForcedOffline: () => this.onForcedOffline(),
     };
-    const route = new SimulatedRoute(process, port, mayFallBack);
+    const route = new SimulatedRoute(process, port);
     if (this.isBehindNat && this.#random.chance(0.5)) route.switchToOutbound(); // --no-listen
     return route;
   }

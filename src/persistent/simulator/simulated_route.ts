@@ -33,9 +33,8 @@ export interface RouteProcess extends RequestSource {
   isConnected(): boolean;
   /** Starts receiving on a delivery connection. */
   serve(connection: DeliveryConnection, onClosed: OnLinkClosed): ConnectionEnd<Delivery>;
+  mayFallBack(): boolean;
   onFallback(): void;
-  /** Called when a real host would advise its user to disconnect and use `join`. */
-  onPortBlocked(): void;
   onForcedOffline(): void;
 }
 
@@ -45,14 +44,12 @@ export class SimulatedRoute {
   /** Whether the session has had a delivery connection. */
   hasConnected = false;
   readonly #process: RouteProcess;
-  readonly #mayFallBack: boolean;
   #outage: Outage | null = null;
   /** Null unless the process keeps an outbound connection open. */
   #schedule: OutboundSchedule | null = null;
 
-  constructor(process: RouteProcess, port: number, mayFallBack: boolean) {
+  constructor(process: RouteProcess, port: number) {
     this.#process = process;
-    this.#mayFallBack = mayFallBack;
     this.address = { host: process.machine.hostName, port };
   }
 
@@ -66,7 +63,7 @@ export class SimulatedRoute {
       this.#connectOutbound();
     }
     if (this.#outage !== null) return;
-    this.#outage = new Outage({ hasConnected: this.hasConnected, mayFallBack: this.#mayFallBack });
+    this.#outage = new Outage(this.hasConnected);
     this.#schedulePoll(this.#outage);
   }
 
@@ -123,9 +120,14 @@ export class SimulatedRoute {
     const wasOutbound = isOutbound(this.address);
     const hasNewPort = !wasOutbound && this.address.host !== hostName;
     if (hasNewPort) this.address = { ...this.address, host: hostName };
-    if (outage.decideFallback({ isOutbound: wasOutbound, hasNewPort, acceptsReceive: true })) {
-      this.switchToOutbound();
-    }
+    // No simulated NAT forwards a port.
+    const route = {
+      isOutbound: wasOutbound,
+      hasNewPort,
+      mayBeForwarded: false,
+      acceptsReceive: this.#process.mayFallBack(),
+    };
+    if (outage.decideFallback(route) === "outbound") this.switchToOutbound();
     const request = core.move(this.address, registeredAddress, newRequestId());
     if (request === null) return this.#endPoll(outage);
     requests.sendOnce(request, (reply) => {
@@ -137,10 +139,7 @@ export class SimulatedRoute {
 
   #endPoll(outage: Outage): void {
     this.update();
-    if (this.#outage !== outage) return;
-    this.#schedulePoll(outage);
-    const needsPort = !this.#mayFallBack && !isOutbound(this.address);
-    if (outage.shouldWarn && needsPort) this.#process.onPortBlocked();
+    if (this.#outage === outage) this.#schedulePoll(outage);
   }
 
   #applyStatus(status: MemberStatus, stateVersion: number): void {

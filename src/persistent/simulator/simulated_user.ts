@@ -47,8 +47,6 @@ export class SimulatedUser {
   #isHealed = false;
   /** Whether to use `join` rather than `register`. A refusal toggles it. */
   #prefersJoin = false;
-  /** The command that resumes a membership. Only `join` works behind NAT. */
-  #resumeCommand: "reconnect" | "join" = "reconnect";
   /** Whether another process has used the same ID, and may have left it registered. */
   #hasDuplicate = false;
   /** The planned commands that are due, and wait until the participant is online and idle. */
@@ -92,18 +90,7 @@ export class SimulatedUser {
 
   /** Called when the participant has gone offline without a command. */
   onForcedOffline(): void {
-    // A short member timeout ends each session before the participant can warn of its port.
-    if (this.#participant.isBehindNat) this.#resumeCommand = "join";
     if (!this.#isWaiting) this.#scheduleCommand(this.#random.between(0, RETRY_MAX_MS));
-  }
-
-  /** Follows the advice in the participant's warning: disconnect, and use `join`. */
-  onPortBlocked(): void {
-    // Any other cause ends by itself, and a new session would hide a failure to recover.
-    if (!this.#participant.isBehindNat) return;
-    this.#resumeCommand = "join";
-    this.#plannedCommands.push("disconnect");
-    this.#runCommand();
   }
 
   /** Called when another process starts using the same ID. */
@@ -228,14 +215,14 @@ export class SimulatedUser {
         this.#dueOfflinePeriods = [];
         this.#plannedCommands = this.#plannedCommands.filter((command) => command === "msend");
         if (this.#offlinePeriodCount > 0) return null;
-        if (this.#isHealed || this.#hasPlannedWork) return this.#resumeCommand;
+        if (this.#isHealed || this.#hasPlannedWork) return "reconnect";
         // This stands for `coordinator remove`: a host doesn't deregister with queued messages.
         const mayBeRemoved = deregisterRate > 0 && this.#participant.hasQueuedInDoubt;
         if (mayBeRemoved && this.#random.chance(REMOVAL_PROBABILITY)) return "deregister";
         if (this.#participant.hasQueued) return "join";
         // Tests that this request doesn't deregister the duplicate process.
         if (this.#hasDuplicate && this.#random.chance(0.2)) return "deregister";
-        if (!this.#random.chance(deregisterRate)) return this.#resumeCommand;
+        if (!this.#random.chance(deregisterRate)) return "reconnect";
         return this.#random.chance(0.5) ? "register" : "deregister";
       }
       case "online": {

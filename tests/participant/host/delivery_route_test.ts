@@ -15,7 +15,7 @@ import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TcpProxy } from "../../persistent/host/tcp_proxy.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-import { Waiter } from "../../waiter.ts";
+import { poll, Waiter } from "../../waiter.ts";
 import { FakeCoordinator, ok } from "./fake_coordinator.ts";
 
 function unusedAddress(): Address {
@@ -139,16 +139,22 @@ ioTest("join falls back if the port is blocked later, and loses nothing", async 
   assert.match(ada.warnings.join(), /can't connect/);
 });
 
-ioTest("register doesn't fall back: it names the cause, and suggests join", async () => {
+ioTest("register and reconnect fall back, and lose nothing meanwhile", async () => {
   await using stage = await Stage.start();
+  const ben = await stage.member({ id: "ben" });
+  await ben.host.join();
   const ada = await stage.member({ advertise: unusedAddress() });
-  await ada.host.register(freePort());
-  await ada.reports("warning");
-  assert.match(
-    ada.warnings[0]!,
-    /can't connect to 127.0.0.1:\d+, so no messages arrive: .*use join/,
-  );
-  assert.equal((await ada.host.status()).outbound, false);
+  for (const command of ["register", "reconnect"] as const) {
+    const outcome = ada.host[command](freePort());
+    await poll("session", () => ada.host.state === "online");
+    await ben.echo(`during ${command}`);
+    assert.deepEqual([(await outcome).ok, ada.host.isConnected], [true, true]);
+    await ada.echo(command);
+    await ada.host.disconnect();
+  }
+  assert.deepEqual(ada.texts, ["during register", "register", "during reconnect", "reconnect"]);
+  assert.equal(ada.warnings.length, 1);
+  assert.match(ada.warnings[0]!, /firewall.*--advertise.*outbound/);
 });
 
 ioTest("an outbound member continues after a restart and after a restore", async () => {
@@ -236,7 +242,7 @@ ioTest("a coordinator of an earlier version isn't given an outbound address", as
   const ada = await stage.member({ coordinator: earlier.address, advertise });
   assert.equal((await ada.host.join()).ok, true);
   await ada.reports("warning");
-  assert.match(ada.warnings[0]!, /so no messages arrive: open a TCP port/);
+  assert.match(ada.warnings[0]!, /so no messages arrive: open that TCP port/);
   assert.ok(!earlier.requests.some((one) => "address" in one && isOutbound(one.address)));
 });
 

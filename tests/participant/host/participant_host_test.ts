@@ -10,7 +10,7 @@ import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-import { inTime } from "../../waiter.ts";
+import { inTime, poll } from "../../waiter.ts";
 import { FakeCoordinator, FakeLink, ok } from "./fake_coordinator.ts";
 
 /** A participant, and a coordinator that the test controls. */
@@ -49,9 +49,19 @@ class Stage implements AsyncDisposable {
 
   /** Where the participant asked for its messages, and the session that it began. */
   get session(): { address: Address; session: string } {
-    const asked = this.coordinator.requests.findLast((request) => "address" in request);
+    const asked = this.coordinator.requests.findLast(({ type }) =>
+      type === "register" || type === "reconnect"
+    );
     assert.ok(asked !== undefined && "address" in asked);
     return { address: asked.address, session: asked.request };
+  }
+
+  /** Registers, without waiting for the delivery connection. */
+  async register(): Promise<void> {
+    const outcome = this.host.register();
+    await poll("registration", () => this.host.state === "online");
+    this.host.cancel();
+    await outcome;
   }
 
   /** Opens a delivery connection as a coordinator should. */
@@ -98,7 +108,7 @@ ioTest("the port is open before the coordinator is asked", async () => {
       heard = await link.hear();
     }
     return ok(request);
-  });
+  }, { disconnectedPollMs: 20 });
   assert.deepEqual(await stage.host.register(), { ok: true, seq: 0 });
   const { session } = stage.session;
   const process = ownIdentity() ?? undefined;
@@ -107,7 +117,7 @@ ioTest("the port is open before the coordinator is asked", async () => {
 
 ioTest("acknowledged messages are in the log, and duplicates are dropped", async () => {
   await using stage = await Stage.open();
-  await stage.host.register();
+  await stage.register();
   using link = await stage.opened();
   link.deliver(1, "one", "two");
   await acknowledges(link, 2);
@@ -130,14 +140,14 @@ ioTest("acknowledged messages are in the log, and duplicates are dropped", async
 
 ioTest("an idle participant sends heartbeats", async () => {
   await using stage = await Stage.open();
-  await stage.host.register();
+  await stage.register();
   using link = await stage.opened(5);
   for (let i = 0; i < 2; i++) assert.deepEqual(await link.hear(), { type: "logged", seq: 5 });
 });
 
 ioTest("an open for another ID or session, or a malformed one, is refused", async () => {
   await using stage = await Stage.open();
-  await stage.host.register();
+  await stage.register();
   for (const words of [{ id: "b" }, { session: "old" }]) {
     using link = await stage.link(0, words);
     assert.equal((await link.hear())?.type, "error");
@@ -159,7 +169,7 @@ ioTest("an open for another ID or session, or a malformed one, is refused", asyn
 
 ioTest("another store's sequence numbers restart, and the log records that", async () => {
   await using stage = await Stage.open();
-  await stage.host.register();
+  await stage.register();
   using link = await stage.opened();
   link.deliver(1, "old one", "old two");
   await acknowledges(link, 2);
@@ -174,7 +184,7 @@ ioTest("another store's sequence numbers restart, and the log records that", asy
 
 ioTest("a replaced participant goes offline and closes its port", async () => {
   await using stage = await Stage.open();
-  await stage.host.register();
+  await stage.register();
   const { address } = stage.session;
   using link = await stage.opened();
   link.say({ type: "close", why: "replaced" });
@@ -225,7 +235,7 @@ for (const [said, state] of [[undefined, "unregistered"], ["offline", "offline"]
       await using stage = await Stage.open((request) =>
         request.type === "status" ? status(said) : ok(request)
       );
-      await stage.host.register();
+      await stage.register();
       const { address } = stage.session;
       assert.equal((await stage.host.status()).state, state);
       assert.deepEqual(stage.events.at(-1), { type: "changed", state, why: null });
@@ -241,7 +251,7 @@ testWith("Linux")(
     await using stage = await Stage.open((request) =>
       request.type === "status" ? status("online", stage.session.address.port, host) : ok(request)
     );
-    await stage.host.register();
+    await stage.register();
     assert.equal((await stage.host.status()).state, "online");
     host = "127.0.0.2";
     assert.equal((await stage.host.status()).state, "offline");
@@ -256,7 +266,7 @@ ioTest(
         request.type === "status" ? status("online", stage.session.address.port) : ok(request),
       { listen: { host: "0.0.0.0", port: 0 } },
     );
-    await stage.host.register();
+    await stage.register();
     assert.equal((await stage.host.status()).state, "online");
   },
 );
@@ -270,7 +280,7 @@ ioTest(
     let asked = 0;
     await using stage = await Stage.open((request) => {
       if (request.type !== "status") return ok(request);
-      if (++asked === 2) said = undefined;
+      if (++asked === 3) said = undefined;
       return status(said, stage.session.address.port);
     }, {
       disconnectedPollMs: 20,
@@ -282,10 +292,10 @@ ioTest(
     await stage.host.register();
     const { port } = stage.session.address;
     await inTime(changed.promise, "change of state");
-    assert.deepEqual([stage.host.state, asked], ["unregistered", 2]);
+    assert.deepEqual([stage.host.state, asked], ["unregistered", 3]);
     assert.deepEqual(warnings, [
-      `the coordinator can't connect to 127.0.0.1:${port}, so no messages arrive: open a TCP port to ` +
-      "this machine, and specify it with --listen, or behind NAT with --advertise too",
+      `the coordinator can't connect to 127.0.0.1:${port}, probably because of NAT or a firewall, so no ` +
+      `messages arrive: open that TCP port, and restart with --advertise PUBLIC_ADDRESS:${port}`,
     ]);
   },
 );
@@ -320,12 +330,11 @@ ioTest(
         return ++asked === 1 ? status("offline") : status("online", stage.session.address.port);
       },
       {
-        disconnectedPollMs: 20,
         listen: { host: "127.0.0.1", port: freePort() },
         onEvent: ({ type }) => type === "changed" && back.resolve(stage.host.join()),
       },
     );
-    await stage.host.register();
+    await stage.register();
     await stage.host.status();
     assert.deepEqual(await inTime(back.promise, "reconnection"), { ok: true, seq: 0 });
   },
@@ -337,14 +346,14 @@ ioTest(
     await using stage = await Stage.open((request) =>
       request.type === "status" ? status("online") : ok(request)
     );
-    await stage.host.register();
+    await stage.register();
     assert.equal((await stage.host.status()).state, "offline");
   },
 );
 
 ioTest("a reconnection reports where delivery really resumes", async () => {
   await using stage = await Stage.open((request) => ok(request));
-  await stage.host.register();
+  await stage.register();
   using link = await stage.opened();
   link.deliver(1, "one", "two");
   await acknowledges(link, 2);
@@ -359,7 +368,7 @@ ioTest("a coordinator that promises heartbeats and sends none times out", async 
     if (event.type === "unconnected") gone.resolve(event.reason);
   };
   await using stage = await Stage.open(ok, { heartbeatTimeoutMs: 100, onEvent });
-  await stage.host.register();
+  await stage.register();
   using link = await stage.link(0, { alive: true });
   const opened = await link.hear();
   assert.ok(opened?.type === "opened" && opened.watches);

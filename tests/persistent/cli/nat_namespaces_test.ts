@@ -1,9 +1,10 @@
-/** A laptop behind a real NAT router, and a coordinator outside. */
+/** Participants behind real NAT: a laptop's router, and a cloud's gateway. */
 
 import assert from "node:assert/strict";
 import { NamedMachines } from "../../cli/named_machines.ts";
 import { type Machine, whyNoNamespaces } from "../../cli/network_namespaces.ts";
 import type { RunningProcess } from "../../cli/processes.ts";
+import { moveBehindNat, openOnly, privateAddress } from "../../cloud/vpc.ts";
 import { ioTest } from "../../permissions.ts";
 import { got, runCommands } from "./persistent_group.ts";
 
@@ -51,7 +52,12 @@ async function putBehindNat(network: NamedMachines, verdict: Verdict): Promise<v
   );
 }
 
-async function join(network: NamedMachines, machine: Machine, id: string): Promise<RunningProcess> {
+async function join(
+  network: NamedMachines,
+  machine: Machine,
+  id: string,
+  command = "join",
+): Promise<RunningProcess> {
   const coordinator = `${network.all[0]!.address}:5000`;
   const options = ["--id", id, "--log", `${network.folder}/${id}.log`, "--json"];
   const participant = network.start(
@@ -61,7 +67,7 @@ async function join(network: NamedMachines, machine: Machine, id: string): Promi
     "--coordinator",
     coordinator,
   );
-  await runCommands(participant, "join");
+  await runCommands(participant, command);
   return participant;
 }
 
@@ -99,3 +105,33 @@ for (const verdict of ["drop", "reject with tcp reset"] as const) {
     assert.match(warnings, RegExp(`^the coordinator can't connect to ${LAPTOP}:\\d+, [^\n]*$`));
   });
 }
+
+const name = "a VM receives at its private address, else at its public one, else outbound";
+ioTest(NO_NFT === null ? name : `${name} (skipped: ${NO_NFT})`, {
+  ignore: NO_NFT !== null,
+}, async () => {
+  await using network = await NamedMachines.create(3);
+  const [server, near, far] = network.all;
+  await moveBehindNat(network.all, [server, near]);
+  await openOnly(far, "5680/tcp");
+  const options = ["--listen", "0.0.0.0:5000", "--td", "60", "--store", ":memory:", "--json"];
+  await network.start(server, "coordinator", ...options).event("listening");
+  const [ada, ben, cy] = await Promise.all([
+    join(network, near, "ada", "register 5680"),
+    join(network, far, "ben", "register 5680"),
+    join(network, far, "cy", "register 6001"),
+  ]);
+  await Promise.all([ben, cy].map((member) => runCommands(member, "disconnect")));
+  await runCommands(ada, "msend missed");
+  await Promise.all([runCommands(ben, "reconnect 5680"), runCommands(cy, "reconnect 6001")]);
+  await Promise.all([ada, ben, cy].map((member) => got(member, "missed")));
+
+  const { coordinator } = await runCommands(ada, "status");
+  const { members } = coordinator as { members: { address: string; outbound?: boolean }[] };
+  assert.deepEqual(
+    members.map(({ address, outbound }) => outbound ? "outbound" : address),
+    [`${privateAddress(near)}:5680`, `${far.address}:5680`, "outbound"],
+  );
+  assert.equal(ben.events("listening")[0].address, `${privateAddress(far)}:5680`);
+  assert.deepEqual([ada, ben, cy].map((member) => member.events("warning").length), [0, 0, 1]);
+});

@@ -868,6 +868,16 @@ Deno.test("a member that moves is dialled at its new address, and loses nothing 
   assert.deepEqual(host.texts(host.open("A")), ["old", "new"]);
 });
 
+Deno.test("a move replaces a pending dial at once, but not an open connection", () => {
+  const { host } = withA();
+  host.grant({ type: "register", id: "B", port: 2 });
+  host.takeWords();
+  host.grant({ type: "move", id: "A", port: 8, request: "connected" });
+  host.grant({ type: "move", id: "B", port: 9, request: "pending" });
+  host.grant({ type: "move", id: "B", port: 9, request: "same" });
+  assert.deepEqual(host.takeWords(), ["ok connected", "ok pending", "connect B 9", "ok same"]);
+});
+
 Deno.test("only the process of the current session can move a member, and only an online one", () => {
   const { host } = withA();
   const replaced = host.do({ type: "move", id: "A", port: 9, session: "earlier" });

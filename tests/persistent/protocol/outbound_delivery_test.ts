@@ -7,11 +7,12 @@ import { OutboundSchedule } from "../../../src/persistent/protocol/outbound_deli
 
 Deno.test("only a blocked port that the coordinator knows and can do without is given up", () => {
   const decide = (route) => {
-    const outage = new Outage({ hasConnected: false, mayFallBack: true });
+    const outage = new Outage(false);
     outage.startPoll();
     return outage.decideFallback({
       isOutbound: false,
       hasNewPort: false,
+      mayBeForwarded: false,
       acceptsReceive: true,
       ...route,
     });
@@ -20,6 +21,20 @@ Deno.test("only a blocked port that the coordinator knows and can do without is 
   assert.ok(!decide({ isOutbound: true }));
   assert.ok(!decide({ hasNewPort: true }));
   assert.ok(!decide({ acceptsReceive: false }));
+  assert.ok(!decide({ acceptsReceive: false, mayBeForwarded: true }));
+});
+
+Deno.test("the private and the observed host get a second each before the outbound connection", () => {
+  const outage = new Outage(false);
+  const poll = (host, mayBeForwarded) => {
+    const { pollDelayMs } = outage;
+    outage.startPoll();
+    outage.recordStatusReply({ host, port: 6001 });
+    const route = { isOutbound: false, hasNewPort: false, acceptsReceive: true, mayBeForwarded };
+    return [pollDelayMs, outage.decideFallback(route), outage.shouldWarn];
+  };
+  assert.deepEqual(poll("172.31.0.5", true), [1000, "observed host", false]);
+  assert.deepEqual(poll("203.0.113.2", false), [1000, "outbound", false]);
 });
 
 Deno.test("outbound attempts try every coordinator, and back off until a connection lasts", () => {
