@@ -41,7 +41,7 @@ ioTest(
       locked: [
         "IdentityFile none",
         `root@${address}: Permission denied (publickey,keyboard-interactive): check the user and ` +
-        "the key; one with a passphrase must be in an agent",
+        "the key; for a .pem file or a key with a passphrase, run ssh-add KEY.pem first",
       ],
       changed: [
         `UserKnownHostsFile ${folder}/changed`,

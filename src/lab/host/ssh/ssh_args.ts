@@ -5,7 +5,7 @@
  * ```ts
  * import { remoteCommand } from "./ssh_args.ts";
  *
- * console.assert(remoteCommand("a|b") === `exec sh -c 'eval "$(printf %b "a\\0174b")"'`);
+ * console.assert(remoteCommand("a|b") === `exec sh -c 'echo; eval "$(printf %b "a\\0174b")"'`);
  * ```
  */
 
@@ -62,7 +62,7 @@ const SAFE_CHARACTER_PATTERN = /[A-Za-z0-9 _.,:=+/-]/;
 
 /**
  * Returns a command that makes any login shell run the script in a POSIX shell. The command doesn't
- * read stdin, so the script can.
+ * read stdin, so the script can. It first prints a line break, which ends the login's last line.
  *
  * Shells differ in how they parse quoted text: fish interprets `\'`, and csh interprets `!` and
  * line breaks. So all special characters are encoded as octal escapes for `printf`.
@@ -74,7 +74,7 @@ export function remoteCommand(script: string): string {
       ? character
       : `\\0${byte.toString(8).padStart(3, "0")}`;
   });
-  return `exec sh -c 'eval "$(printf %b "${escaped.join("")}")"'`;
+  return `exec sh -c 'echo; eval "$(printf %b "${escaped.join("")}")"'`;
 }
 
 /**

@@ -48,7 +48,8 @@ const ERROR_EXPLANATIONS: readonly (readonly [RegExp, (...match: string[]) => st
   [
     /^(.*: Permission denied \(.*publickey.*\))\.?$/m,
     (message) =>
-      `${message}: check the user and the key; one with a passphrase must be in an agent`,
+      `${message}: check the user and the key; for a .pem file or a key with a passphrase, ` +
+      "run ssh-add KEY.pem first",
   ],
   [
     /Could not resolve hostname (.*?): (.*)$/m,
