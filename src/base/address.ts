@@ -14,6 +14,10 @@ export interface Address {
   readonly port: number;
 }
 
+/** The ports that the docs and the templates open. A peer uses its port for both UDP and TCP. */
+export const DEFAULT_MANAGER_PORT = 5678;
+export const DEFAULT_PEER_PORT = 5680;
+
 /** What a TCP connection attempt shows about the process at an address. */
 export type PortState = "running" | "paused" | "refused" | "unreachable";
 

@@ -58,7 +58,9 @@ export async function openTcp(
   const isLocal = isUnspecified(address.host) || address.host === Deno.env.get(OWN_HOST_VARIABLE);
   const hostnames = isLocal
     ? [address.host.includes(":") ? "::1" : "127.0.0.1"]
-    : await resolveAll(address.host, { timeoutMs });
+    : [...await resolveAll(address.host, { timeoutMs })];
+  // Without NAT, a server may have bound only the address itself.
+  if (isLocal && isOwnHost(address.host)) hostnames.push(address.host);
   const timeout = new AbortController();
   const timer = setTimeout(
     () => timeout.abort(new DOMException(`no answer within ${timeoutMs} ms`, "TimeoutError")),

@@ -1,6 +1,12 @@
 /** Human-readable TCP errors. */
 
-import { type Address, formatAddress, isLoopback, wildcardHostFor } from "../base/address.ts";
+import {
+  type Address,
+  formatAddress,
+  isLoopback,
+  isPrivate,
+  wildcardHostFor,
+} from "../base/address.ts";
 import { RejectedError } from "./authenticator.ts";
 import { isBound } from "./overlapping_bind.ts";
 import { isOwnHost, OWN_HOST_VARIABLE } from "./own_addresses.ts";
@@ -61,18 +67,22 @@ function connectHint(error: unknown, { host, port }: Address, peerIsServer: bool
     const wildcardAddress = formatAddress({ host: wildcardHostFor(host), port });
     return `: is it running, and open to other machines with --listen ${wildcardAddress}?`;
   }
-  return isUnreachable(error) ? `: is the address right, and TCP port ${port} open there?` : "";
+  if (!isUnreachable(error)) return "";
+  const addressHint = isPrivate(host)
+    ? "From another network or region, use the public address instead of this private one"
+    : "A VM may get a new public address when it restarts";
+  return `: is the address right, and TCP port ${port} open there? ${addressHint}`;
 }
 
 /** Returns a hint if the server may be on this machine, behind a NAT that doesn't loop back; or "". */
 function hairpinHint(error: unknown, { host, port }: Address): string {
   if (!isUnreachable(error) || isOwnHost(host)) return "";
   const hasLocalServer = isBound(host.includes(":") ? "::1" : "127.0.0.1", port);
-  return hasLocalServer ? ` If ${host} is this machine, set ${OWN_HOST_VARIABLE}=${host}` : "";
+  return hasLocalServer ? `. If ${host} is this machine, set ${OWN_HOST_VARIABLE}=${host}` : "";
 }
 
 /** Whether the host itself didn't respond, although a router or a firewall may have. */
-function isUnreachable(error: unknown): boolean {
+export function isUnreachable(error: unknown): boolean {
   const { name, code } = error as Error & { readonly code?: string };
   return name === "TimeoutError" ||
     ["ETIMEDOUT", "EHOSTUNREACH", "ENETUNREACH"].includes(code ?? "");

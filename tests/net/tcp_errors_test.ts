@@ -27,8 +27,13 @@ Deno.test("a connection error includes a hint", () => {
       `No manager at ${where}:5678 (connection refused${advice})`,
     );
   }
-  const advice = ": is the address right, and TCP port 5678 open there?";
+  const advice = ": is the address right, and TCP port 5678 open there? From another network or " +
+    "region, use the public address instead of this private one";
   const silent = new DOMException("no answer within 5 ms", "TimeoutError");
+  assert.match(
+    message(silent, "203.0.113.5", true),
+    /open there\? A VM may get a new public address/,
+  );
   assert.ok(message(silent, "10.0.0.5", true).endsWith(`(no answer within 5 ms${advice})`));
   const lost = Object.assign(new Error("No route to host (os error 113)"), {
     code: "EHOSTUNREACH",

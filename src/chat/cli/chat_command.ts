@@ -8,7 +8,7 @@ import { maybe, outputOptions, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
 import { udpOptions } from "../../cli/udp_option.ts";
-import { connectAddress, listenAddress } from "../../cli/values/address.ts";
+import { listenAddress, managerAddress } from "../../cli/values/address.ts";
 import { generateRate } from "../../cli/values/generate_rate.ts";
 import { linkOption } from "../../cli/values/link.ts";
 import { wholeNumber } from "../../cli/values/numbers.ts";
@@ -23,7 +23,7 @@ const parser = merge(
     machines: machinesOption("--peers"),
     manager: maybe(
       "--manager",
-      connectAddress(),
+      managerAddress(),
       "Find the other members at this group manager, instead of in a file",
     ),
     name: nameOption(),

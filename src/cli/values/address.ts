@@ -12,12 +12,14 @@
  */
 
 import type { ValueParser } from "@optique/core/valueparser";
-import { type Address, formatAddress } from "../../base/address.ts";
+import { type Address, DEFAULT_MANAGER_PORT, formatAddress } from "../../base/address.ts";
 import { quote } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
 
 const MAX_PORT = 65_535;
 const HOST_AND_PORT = /^(\[[^\]]*\]|[^[\]]*):([^:]*)$/;
+/** Matches a host without a port. A number alone is a port without a host. */
+const BARE_HOST = /^(?!\d+$)(?:[\w.-]+|\[[^\]]*\])$/;
 /**
  * Matches an optional scheme and trailing slash, which users copy from a browser or a config file.
  * The capture group is the text between them.
@@ -111,6 +113,17 @@ export function listenAddress(): ValueParser<"sync", Address> {
 /** A value parser for an address to connect to. Port 0 is rejected. */
 export function connectAddress(): ValueParser<"sync", Address> {
   return addressParser(1);
+}
+
+/** A value parser for a manager's address, whose port may be omitted. */
+export function managerAddress(): ValueParser<"sync", Address> {
+  return valueParser({
+    metavar: "HOST[:PORT]",
+    example: "127.0.0.1:5678",
+    parse: (text) =>
+      parseAddress(BARE_HOST.test(text) ? `${text}:${DEFAULT_MANAGER_PORT}` : text, 1),
+    format: formatAddress,
+  });
 }
 
 function addressParser(minPort: number) {

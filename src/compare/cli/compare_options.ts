@@ -9,7 +9,7 @@ import { type Order, ORDERS } from "../../base/process.ts";
 import { maybe, outputOptions, renamed, required } from "../../cli/options.ts";
 import { secretOption } from "../../cli/secret_option.ts";
 import { serviceOptionFields } from "../../cli/service.ts";
-import { connectAddress } from "../../cli/values/address.ts";
+import { managerAddress } from "../../cli/values/address.ts";
 import { keywordList, names } from "../../cli/values/keywords.ts";
 import { wholeNumber } from "../../cli/values/numbers.ts";
 import { orderList, PROPERTY_HINTS } from "../../cli/values/order.ts";
@@ -23,7 +23,7 @@ import { experimentOptions, liveOptions, messageCount } from "./experiment_optio
 const runOptions = object("Start a run", {
   manager: maybe(
     "--manager",
-    connectAddress(),
+    managerAddress(),
     "The group manager where the processes are registered (default: wait for the one at " +
       "127.0.0.1:5678)",
   ),

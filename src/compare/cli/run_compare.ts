@@ -4,6 +4,7 @@
  * experiment.
  */
 
+import { isLoopback } from "../../base/address.ts";
 import { EMPTY_FAULT_PLAN } from "../../base/fault_plan.ts";
 import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import { plural } from "../../base/plural.ts";
@@ -17,7 +18,7 @@ import { sharesConsoleWithLab, waitForEndOfLabInput } from "../../cli/terminal/s
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatSeconds } from "../../cli/values/numbers.ts";
 import { describeMalformed, warnAboutLoopbackMembers } from "../../cli/warnings.ts";
-import { listMembers } from "../../manager/host/manager_client.ts";
+import { listMembers, type Member } from "../../manager/host/manager_client.ts";
 import { checkDigests } from "../../multicast/checkers/check_digests.ts";
 import { checkRun, firstViolatedVerdict, promised } from "../../multicast/checkers/check_run.ts";
 import {
@@ -39,6 +40,7 @@ import { describeRunSize } from "../../report/model/formats.ts";
 import type { RunSummary } from "../../report/run_event.ts";
 import { type ComparedRun, Comparison, type RunProgress } from "../host/comparison.ts";
 import { findOutdated } from "../host/group_run.ts";
+import { isInternal } from "../host/member_connection.ts";
 import { COMPARE_METRICS, type CompareStats } from "./compare_metrics.ts";
 import type { CompareRunOptions } from "./compare_options.ts";
 import {
@@ -121,6 +123,7 @@ class ComparisonServer {
   #experimentCount = 0;
   /** Whether any run has used an order that lets the processes disagree. */
   #hasAllowedDisorder = false;
+  #hasLatestExperimentSucceeded = false;
   /** The number of processes in the latest run. */
   #groupSize = 0;
 
@@ -206,7 +209,7 @@ class ComparisonServer {
   /** Says what to type to see disorder, if the user has only seen the default order prevent it. */
   printDisorderHint(typedAt: "prompt" | "shell"): void {
     if (!this.#options.isDefaultOrder || this.#stop.aborted) return;
-    if (this.#experimentCount === 0 || this.#hasAllowedDisorder) return;
+    if (!this.#hasLatestExperimentSucceeded || this.#hasAllowedDisorder) return;
     const hint = disorderHint(this.#options, this.#groupSize, typedAt);
     if (hint !== null) this.#terminal.print(hint);
   }
@@ -219,6 +222,7 @@ class ComparisonServer {
     { isLast }: { readonly isLast: boolean },
   ): Promise<number> {
     const { messages, orders } = request;
+    this.#hasLatestExperimentSucceeded = false;
     this.#live?.startExperiment({
       orders,
       expectedProcesses: this.#peerWaiter.expectedCount ?? null,
@@ -253,7 +257,7 @@ class ComparisonServer {
       throw error;
     }
     this.#printExperimentSize(comparison.size, messages, seed);
-    await warnAboutLoopbackMembers(comparison.members, this.#options.manager, this.#terminal);
+    await this.#reportAddresses(comparison, members);
     const savedRuns = this.#createSavedRuns(comparison, request, seed, paths);
     const summaries: RunSummary[] = [];
     const explanations: string[] = [];
@@ -302,6 +306,7 @@ class ComparisonServer {
     } finally {
       await comparison.close();
     }
+    this.#hasLatestExperimentSucceeded = exitCode === EXIT_SUCCESS;
     if (messages === 0 || summaries.some((summary) => summary.messages !== 0)) {
       this.#experimentCount++;
     }
@@ -309,6 +314,29 @@ class ComparisonServer {
     if (paths.out !== this.#options.out) this.#terminal.print(`Logs: ${paths.out}`);
     if (exitCode === EXIT_SUCCESS && !this.#stop.aborted) this.#printDelayHint(summaries, delays);
     return exitCode;
+  }
+
+  /** Reports unreachable processes and wrong addresses, once for all runs of an experiment. */
+  async #reportAddresses(
+    { members, unreachable }: Comparison,
+    registered: readonly Member[],
+  ): Promise<void> {
+    for (const [process, { name, udp }] of members.entries()) {
+      const failure = unreachable.get(process);
+      const { host } = registered.find((member) => member.name === name)!.udp;
+      if (failure !== undefined) {
+        this.#terminal.error(`process ${process} (${name}) can't be reached: ${failure}`);
+      } else if (host !== udp.host && !isInternal(host)) {
+        this.#terminal.warn(
+          `${name} doesn't answer at ${host}, so the run uses ${udp.host}, where the manager ` +
+            "sees it. If it has an outdated --advertise, omit that option",
+        );
+      }
+    }
+    const membersToCheck = members.filter(({ udp, publicHost }) =>
+      publicHost === undefined || !isLoopback(udp.host)
+    );
+    await warnAboutLoopbackMembers(membersToCheck, this.#options.manager, this.#terminal);
   }
 
   #printDelayHint(summaries: readonly RunSummary[], delays: ComparedRun["delays"]): void {
@@ -336,7 +364,11 @@ class ComparisonServer {
     const conclusion = interruptionNotice === null
       ? summarizeRuns(summaries)
       : [interruptionNotice];
-    printResults({ summaries, conclusion, explanations }, this.#terminal);
+    if (summaries.every(isEmpty)) {
+      for (const line of [...conclusion, ...explanations]) this.#terminal.print(line);
+    } else {
+      printResults({ summaries, conclusion, explanations }, this.#terminal);
+    }
     this.#live?.publishReport(savedRuns.buildReport(), isLast);
     await savedRuns.finish(this.#terminal);
   }
@@ -407,7 +439,9 @@ class ComparisonServer {
       const title = `${order}, warm-up ${runNumber} of ${warmUpCount}`;
       const { problems } = await this.#run(comparison, order, messages, seed, title);
       if (problems.length === 0 || this.#stop.aborted) continue;
-      for (const problem of problems) this.#terminal.warn(`${title}: ${describeProblem(problem)}`);
+      for (const problem of problems.filter(({ wasUnreachable }) => !wasUnreachable)) {
+        this.#terminal.warn(`${title}: ${describeProblem(problem)}`);
+      }
       return;
     }
   }
@@ -452,6 +486,7 @@ class ComparisonServer {
       order,
       comparison.members.map(({ name }) => name),
       this.#terminal,
+      new Set(comparison.unreachable.keys()),
     );
     const viewer = this.#live?.startRun({
       order,
@@ -522,6 +557,7 @@ class ComparisonServer {
     for (const problem of problems) {
       const { process, name, reason, isCulprit } = problem;
       this.#terminal.event({ event: "problem", order, process, name, reason });
+      if (problem.wasUnreachable) continue; // That was reported before the first run.
       const text = `${order}: ${describeProblem(problem)}`;
       if (isCulprit) this.#terminal.error(text);
       else this.#terminal.warn(text);
@@ -546,17 +582,22 @@ class ComparisonServer {
   }
 }
 
+/** Whether a run ended before anything was multicast. */
+function isEmpty({ messages, messagesPerPeer }: RunSummary): boolean {
+  return messages === 0 && messagesPerPeer > 0;
+}
+
 /** Returns the witnesses of a run's violations, and the reasons why properties can't be checked. */
 function explainRun(
   order: Order,
   { run, digests }: ComparedRun,
-  { messages, messagesPerPeer }: RunSummary,
+  summary: RunSummary,
   checkResult: RunResult,
 ): string[] {
   if ((digests ?? run.journals).size === 0) {
     return [`${order}: nothing can be checked: no process sent its log.`];
   }
-  if (messages === 0 && messagesPerPeer > 0) {
+  if (isEmpty(summary)) {
     return [`${order}: nothing can be checked: the run ended before anything was multicast.`];
   }
   return explainVerdicts(order, checkResult);

@@ -1,6 +1,6 @@
 /** Prints the faults and view changes of a run, as text and as JSON events. */
 
-import { type Address, formatAddress } from "../../base/address.ts";
+import { type Address, formatAddress, isPrivate } from "../../base/address.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -29,9 +29,19 @@ export class RunEventPrinter {
   readonly #order: string;
   readonly #names: string[];
   readonly #terminal: Terminal;
+  readonly #unreachable: ReadonlySet<ProcessId>;
 
-  /** @param names The processes' names, indexed by process number. */
-  constructor(order: string, names: readonly string[], terminal: Terminal) {
+  /**
+   * @param names The processes' names, indexed by process number.
+   * @param unreachable The processes that were reported as unreachable before the run.
+   */
+  constructor(
+    order: string,
+    names: readonly string[],
+    terminal: Terminal,
+    unreachable: ReadonlySet<ProcessId> = new Set(),
+  ) {
+    this.#unreachable = unreachable;
     this.#order = order;
     this.#names = [...names];
     this.#terminal = terminal;
@@ -59,8 +69,7 @@ export class RunEventPrinter {
     this.#terminal.warn(
       `${this.#order}: ${describe(peer)} gets no answer over UDP from ${
         nameList(silentPeers.map(describe))
-      }: ` +
-        "a firewall probably admits only TCP. Open these ports for UDP too",
+      }: ${explainSilence([peer, ...silentPeers])}`,
     );
   }
 
@@ -70,6 +79,7 @@ export class RunEventPrinter {
       case "crash":
         return `${this.#formatProcess(event.process)} is killed`;
       case "gone":
+        if (this.#unreachable.has(event.process)) return null;
         return `${this.#formatProcess(event.process)} ${event.reason}`;
       case "restart":
         return `${this.#formatProcess(event.formerly)} is restarted, as process ${event.process}`;
@@ -132,4 +142,14 @@ export class RunEventPrinter {
     if (processes.length === 1) return this.#formatProcess(processes[0]!);
     return `processes ${nameList(processes.map(String))}`;
   }
+}
+
+/** Names the possible causes of silence between peers that the comparison server reaches. */
+function explainSilence(peers: readonly UdpPeer[]): string {
+  const firewall = "a firewall probably admits only TCP. Open these ports for UDP too";
+  const remedies = peers.filter(({ udp }) => isPrivate(udp.host))
+    .map(({ name, udp }) => `${name} with --advertise PUBLIC_ADDRESS:${udp.port}`);
+  if (remedies.length === 0) return firewall;
+  return "a private address can't be reached from other networks or regions. If that is the " +
+    `cause, restart ${nameList(remedies)}. Otherwise, ${firewall}`;
 }

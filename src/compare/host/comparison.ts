@@ -5,13 +5,18 @@
  * a process that then stays silent is abandoned and reported.
  */
 
-import { MAX_GROUP_SIZE, type Millis } from "../../base/process.ts";
+import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../base/process.ts";
 import type { Member } from "../../manager/wire/manager_messages.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { pause } from "../../os/pause.ts";
 import { collectRun, type ComparedRun } from "./compared_run.ts";
 import { GroupRun } from "./group_run.ts";
-import { connectToMember, type MemberConnection } from "./member_connection.ts";
+import {
+  chooseUdpHosts,
+  connectToMember,
+  type MemberConnection,
+  reconnectToMember,
+} from "./member_connection.ts";
 import { DEFAULT_WAIT_MS } from "./run_deadline.ts";
 import type { RunObserver, RunProgress, RunSpec } from "./run_spec.ts";
 
@@ -66,7 +71,7 @@ export class Comparison {
     for (const { connection } of reachable.slice(maxCount)) connection!.close();
     const rank = ({ member }: MemberConnection) => names.indexOf(member.name);
     chosen.sort((a, b) => rank(a) - rank(b) || COLLATOR.compare(a.member.name, b.member.name));
-    return new Comparison(chosen, authenticator);
+    return new Comparison(await chooseUdpHosts(chosen, signal, authenticator), authenticator);
   }
 
   get size(): number {
@@ -76,6 +81,15 @@ export class Comparison {
   /** The processes, indexed by process number. */
   get members(): readonly Member[] {
     return this.#memberConnections.map(({ member }) => member);
+  }
+
+  /** The connection errors of the processes that were never reached, by process number. */
+  get unreachable(): ReadonlyMap<ProcessId, string> {
+    return new Map(
+      this.#memberConnections.flatMap(({ failure }, process) =>
+        failure === null ? [] : [[process, failure] as const]
+      ),
+    );
   }
 
   /** Runs one order and collects the results. */
@@ -106,7 +120,12 @@ export class Comparison {
       this.#memberConnections = await Promise.all(this.#memberConnections.map(async (current) => {
         const member = members.find(({ name }) => name === current.member.name);
         if (!isDisconnected(current) || member === undefined) return current;
-        const reconnected = await connectToMember(member, signal, this.#authenticator);
+        const reconnected = await reconnectToMember(
+          member,
+          current,
+          signal,
+          this.#authenticator,
+        );
         return reconnected.connection === null ? current : reconnected;
       }));
       const isAwaitingRestart = this.#memberConnections.some((candidate) =>

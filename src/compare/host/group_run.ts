@@ -23,7 +23,7 @@ import {
 } from "../../multicast/wire/control_messages.ts";
 import { pause } from "../../os/pause.ts";
 import { WallClock } from "../../os/wall_clock.ts";
-import { connectToMember, type MemberConnection } from "./member_connection.ts";
+import { type MemberConnection, reconnectToMember } from "./member_connection.ts";
 import { PeerLink } from "./peer_link.ts";
 import { RunDeadline } from "./run_deadline.ts";
 import { type GroupRunEvent, ViewTracker } from "./run_events.ts";
@@ -436,8 +436,9 @@ export class GroupRun {
     // The members may report a process as timed out (`silent`), although this server knows that the
     // process has exited.
     const left = event.left.map(({ process, why }) => {
-      const { isDisconnected, isCrashPlanned } = this.links[process]!;
-      const hasExited = why === "silent" && (isDisconnected || isCrashPlanned);
+      const { isDisconnected, isCrashPlanned, memberConnection } = this.links[process]!;
+      const wasReached = memberConnection.connection !== null;
+      const hasExited = why === "silent" && wasReached && (isDisconnected || isCrashPlanned);
       return { process, why: hasExited ? "ended" as const : why };
     });
     this.#emit({ ...event, left });
@@ -508,8 +509,9 @@ export class GroupRun {
           this.#reportOutdated(slot.link.process);
           continue;
         }
-        const memberConnection = await connectToMember(
+        const memberConnection = await reconnectToMember(
           member,
+          slot.link.memberConnection,
           signal,
           this.#observer.authenticator,
         );

@@ -28,6 +28,8 @@ export interface Problem {
   readonly reason: string;
   /** Whether the process caused the problem, rather than only waiting for others. */
   readonly isCulprit: boolean;
+  /** Whether there was no connection to the process even before the run. */
+  readonly wasUnreachable?: boolean;
 }
 
 /** The options of {@linkcode PeerLink.run}. */
@@ -251,7 +253,10 @@ export class PeerLink {
   findProblem(members: readonly Member[], isExcluded: boolean): Problem | null {
     const { process, memberConnection: { member: { name } } } = this;
     if (this.isCrashPlanned && this.hasFailed) return null;
-    if (this.#failure !== null) return { process, name, reason: this.#failure, isCulprit: true };
+    if (this.#failure !== null) {
+      const wasUnreachable = this.memberConnection.connection === null;
+      return { process, name, reason: this.#failure, isCulprit: true, wasUnreachable };
+    }
     if (this.finalReport === null || this.finalReport.complete) return null;
     if (isExcluded) {
       return {

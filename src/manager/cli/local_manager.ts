@@ -1,9 +1,9 @@
 /** The manager that `peer`, `compare` and `manager list` use without `--manager`. */
 
-import type { Address } from "../../base/address.ts";
+import { type Address, DEFAULT_MANAGER_PORT } from "../../base/address.ts";
 
 /** The address at which `mpcomm manager` without options is reached from the same machine. */
-export const LOCAL_MANAGER: Address = { host: "127.0.0.1", port: 5678 };
+export const LOCAL_MANAGER: Address = { host: "127.0.0.1", port: DEFAULT_MANAGER_PORT };
 
 /** What a command prints while it waits for that manager. */
 export const WAITING_FOR_MANAGER =

@@ -4,7 +4,7 @@ import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
 import { defaulted, outputOptions } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
-import { connectAddress } from "../../cli/values/address.ts";
+import { managerAddress } from "../../cli/values/address.ts";
 import { LOCAL_MANAGER } from "./local_manager.ts";
 import type { ManagerListOptions } from "./run_manager.ts";
 
@@ -12,7 +12,7 @@ const parser = merge(
   object("Options", {
     manager: defaulted(
       "--manager",
-      connectAddress(),
+      managerAddress(),
       LOCAL_MANAGER,
       "The group manager to ask",
     ),

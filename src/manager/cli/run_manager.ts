@@ -149,7 +149,7 @@ export async function runManagerList(
 ): Promise<number> {
   const authenticator = await createAuthenticator(options, terminal);
   const members = await listMembers(options.manager, { authenticator });
-  for (const { name, udp, control, region, ageMs } of members) {
+  for (const { name, udp, control, region, ageMs, publicHost } of members) {
     terminal.event({
       event: "member",
       name,
@@ -157,6 +157,7 @@ export async function runManagerList(
       control: formatAddress(control),
       region,
       ageMs,
+      ...(publicHost && { publicHost }),
     });
   }
   if (members.length === 0) terminal.result("No process is registered");

@@ -26,14 +26,18 @@ const OLD_RELEASE_ERROR = /must be one of (?:start|watch|status)\b/;
 export async function probeAddress(
   address: Address,
   ownId: number,
-  options: { readonly authenticator: Authenticator | undefined; readonly signal: AbortSignal },
+  options: {
+    readonly authenticator: Authenticator | undefined;
+    readonly signal: AbortSignal;
+    readonly timeoutMs?: Millis;
+  },
 ): Promise<Responder> {
   let connection: TcpConnection | undefined;
   try {
     connection = await connectTcp("process", address, {
       ...options,
-      timeoutMs: CONNECT_TIMEOUT_MS,
-      deadlineMs: REPLY_TIMEOUT_MS,
+      timeoutMs: options.timeoutMs ?? CONNECT_TIMEOUT_MS,
+      deadlineMs: options.timeoutMs ?? REPLY_TIMEOUT_MS,
     });
     void connection.send(IDENTIFY_REQUEST);
     const reply = decodeIdentifyReply(await connection.receive());

@@ -14,7 +14,7 @@ import type { ManagerReply, Registrant } from "../wire/manager_messages.ts";
  * the manager sees the process.
  */
 type ObservedAddresses = Partial<
-  Pick<ManagerReply & { type: "registered" }, "reachedAt" | "seenAt">
+  Pick<ManagerReply & { type: "registered" }, "reachedAt" | "seenAt" | "publicHost">
 >;
 
 /**
@@ -64,13 +64,14 @@ export async function findExternalHost(manager: Address, family: 4 | 6): Promise
 export function explainUnreachable(
   { host, port }: Address,
   manager: Address,
-  { reachedAt, seenAt }: ObservedAddresses,
+  { reachedAt, seenAt, publicHost }: ObservedAddresses,
 ): string | null {
   if (isLoopback(host)) {
     if (reachedAt === undefined) return null;
     const managerAddress = formatAddress({ host: reachedAt, port: manager.port });
     return `others are on other machines, which can't reach ${host}: start this with --manager ${managerAddress}`;
   }
+  if (publicHost !== undefined) return null; // The comparison server falls back to that host.
   if (seenAt === undefined || isOwnHost(seenAt) || !isOwnHost(host)) return null;
   return `the manager sees this machine at ${seenAt}, not ${host}: if that is NAT, forward a port, ` +
     `and name it with --advertise ${formatAddress({ host: seenAt, port })}`;

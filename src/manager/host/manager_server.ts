@@ -1,6 +1,6 @@
 /** The group manager: a TCP server around the registry of members. */
 
-import { type Address, isLoopback, isUnspecified } from "../../base/address.ts";
+import { type Address, isLoopback, isPrivate, isUnspecified } from "../../base/address.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { listenTcp, type ServerCounters, TcpServer } from "../../net/tcp_server.ts";
@@ -20,6 +20,7 @@ import {
   type ManagerRequest,
   MAX_GROUP_LIST_LENGTH,
   MAX_MEMBERS,
+  MAX_TOTAL_HOST_LENGTH,
   type Member,
   type Registrant,
 } from "../wire/manager_messages.ts";
@@ -242,7 +243,10 @@ export class ManagerServer {
         return this.#register(request, source, now);
       case "renew": {
         const reply = renewLease(this.#issuer, request, now);
-        return reply.type === "renewed" ? { ...reply, ...this.#externalAddress } : reply;
+        if (reply.type !== "renewed") return reply;
+        // A running VM gets a new public address when an elastic address is attached.
+        if (isPublic(source)) this.#registry.relocate(request.name, source.host);
+        return { ...reply, ...this.#externalAddress };
       }
       case "deregister":
         return releaseLease(this.#issuer, request, now);
@@ -286,7 +290,13 @@ export class ManagerServer {
     const registrant = toRegistrant(request, source);
     const grant = grantLease(this.#issuer, request, registrant, crypto.randomUUID(), now);
     if (grant === "full") return { type: "error", reason: "The group is full" };
-    return { ...grant, ...this.#externalAddress, seenAt: source.host };
+    const { publicHost } = registrant;
+    return {
+      ...grant,
+      ...this.#externalAddress,
+      seenAt: source.host,
+      ...(publicHost && { publicHost }),
+    };
   }
 
   #forget({ name, by, udp, id }: Request<"forget">, now: number): ManagerReply {
@@ -319,7 +329,17 @@ export class ManagerServer {
 }
 
 function toRegistrant(request: Request<"register">, source: RequestSource): Registrant {
-  const { type: _type, view: _view, udp, control, lasting = false, ...fields } = request;
+  const {
+    type: _type,
+    view: _view,
+    publicHost: _,
+    probeId,
+    udp,
+    control,
+    lasting = false,
+    ...fields
+  } = request;
+  const publicHost = findPublicHost(request, source);
   // The loopback address of a remote process doesn't refer to the manager's machine, so treat the
   // address as forwarded.
   const isRemoteLoopback = source.isRemote && isLoopback(udp.host);
@@ -328,8 +348,26 @@ function toRegistrant(request: Request<"register">, source: RequestSource): Regi
     udp: replaceWildcard(udp, source.host),
     control: replaceWildcard(control, source.host),
     lasting,
+    ...(publicHost && probeId !== undefined ? { publicHost, probeId } : {}),
     ...(isRemoteLoopback ? { isAddressForwarded: true } : {}),
   };
+}
+
+/** Returns where a peer may be reached from other networks, unless it has registered that host. */
+function findPublicHost(
+  { udp, control, publicHost: claimedHost }: Request<"register">,
+  source: RequestSource,
+): string | undefined {
+  if (isLoopback(udp.host)) return undefined;
+  // Containers and local VMs have NAT between two private addresses.
+  const innerNatHost = source.isRemote && isPrivate(udp.host) ? source.host : undefined;
+  const host = isPublic(source) ? source.host : claimedHost ?? innerNatHost;
+  if (`${udp.host}${control.host}${host}`.length > MAX_TOTAL_HOST_LENGTH) return undefined;
+  return host === replaceWildcard(udp, source.host).host ? undefined : host;
+}
+
+function isPublic({ host, isRemote }: RequestSource): boolean {
+  return isRemote && !isPrivate(host);
 }
 
 function withoutDetails(member: Member): Member {

@@ -21,7 +21,7 @@
  * must be monotonic.
  */
 
-import type { Address } from "../../base/address.ts";
+import { type Address, isPrivate } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { sumBy } from "../../base/sum.ts";
 import {
@@ -41,6 +41,8 @@ import {
  */
 export interface Registrant extends Omit<RecordedProcess, "isSuperseded"> {
   readonly control: Address;
+  /** Distinguishes processes that have the same private address in different networks. */
+  readonly publicHost?: string | undefined;
 }
 
 /** The processes to forget, and on what authority. */
@@ -114,7 +116,7 @@ export interface RegistryOptions {
  * The registered processes.
  *
  * - Commands: {@linkcode register}, {@linkcode renew}, {@linkcode report}, {@linkcode deregister},
- *   {@linkcode forget}, {@linkcode expire}.
+ *   {@linkcode relocate}, {@linkcode forget}, {@linkcode expire}.
  * - Queries: {@linkcode members}, {@linkcode lost}, {@linkcode listLost}, {@linkcode hasExisted},
  *   {@linkcode stored}, {@linkcode nextExpiryAt}.
  *
@@ -195,6 +197,13 @@ export class Registry<R extends Registrant> {
     entry.expiresAt = now + this.#leaseMs;
     this.#findRecord(name)?.renew(name);
     return { type: "valid", registrant: entry.registrant };
+  }
+
+  /** Updates the public host of a member that has one. */
+  relocate(name: string, publicHost: string): void {
+    const entry = this.#entries.get(name);
+    if (entry?.registrant.publicHost === undefined) return;
+    this.#entries.set(name, { ...entry, registrant: { ...entry.registrant, publicHost } });
   }
 
   /**
@@ -370,7 +379,11 @@ export class Registry<R extends Registrant> {
 }
 
 function isConflicting(a: Registrant, b: Registrant): boolean {
-  return a.name === b.name || isSameAddress(a.udp, b.udp) || isSameAddress(a.control, b.control);
+  if (a.name === b.name) return true;
+  const haveOwnNetworks = a.publicHost !== undefined && b.publicHost !== undefined &&
+    a.publicHost !== b.publicHost;
+  if (haveOwnNetworks && isPrivate(a.udp.host)) return false;
+  return isSameAddress(a.udp, b.udp) || isSameAddress(a.control, b.control);
 }
 
 function matchesRequest(process: RecordedProcess, request: ForgetRequest): boolean {

@@ -35,6 +35,9 @@ export const MAX_MEMBERS = 1000;
  */
 export const MAX_GROUP_LIST_LENGTH = 700;
 
+/** The limit for the three hosts of a member with a `publicHost`, so that a list still fits. */
+export const MAX_TOTAL_HOST_LENGTH = 400;
+
 export const processName: Check<string> = text(1, 64);
 export const regionName: Check<string | null> = nullable(text(1, 64));
 /** A one-line error description. */
@@ -75,6 +78,10 @@ const registrantFields = {
    * omit it, and older managers drop it.
    */
   lasting: optional(boolean),
+  /** The ID with which a peer answers probes. Only such a peer is listed with a `publicHost`. */
+  probeId: id,
+  /** Another host at which its ports may be reached, as behind NAT. */
+  publicHost: host,
   ...detailFields,
 };
 
@@ -186,6 +193,8 @@ const REPLIES = {
     ...externalAddressField,
     /** The host from which the request came, as the manager saw it. */
     seenAt: host,
+    /** The public host with which the process is listed. */
+    publicHost: host,
     /** For a program group member: whether a group of that name has ever had a view. */
     hasExisted: optional(boolean),
   },

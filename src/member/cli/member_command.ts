@@ -10,7 +10,7 @@ import { defaulted, maybe, outputOptions, renamed, required, toggle } from "../.
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
 import { udpOptions } from "../../cli/udp_option.ts";
-import { connectAddress, listenAddress } from "../../cli/values/address.ts";
+import { listenAddress, managerAddress } from "../../cli/values/address.ts";
 import { name, word } from "../../cli/values/keywords.ts";
 import { linkOption } from "../../cli/values/link.ts";
 import { ALGORITHM_HINTS } from "../../cli/values/order.ts";
@@ -26,7 +26,7 @@ const NAMED_PIPE = /^[\\/]{2}[.?][\\/]pipe[\\/]/i;
 const managerGroupOptions = object("A group at a manager", {
   manager: required(
     "--manager",
-    connectAddress(),
+    managerAddress(),
     "The group manager, where members find each other; start one with 'mpcomm manager'",
   ),
   group: required("--group", name(), "The group's name, the same for all its members"),

@@ -4,7 +4,7 @@ import { object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import type { InferValue } from "@optique/core/parser";
 import { defaulted, maybe, renamed, required } from "../../cli/options.ts";
-import { connectAddress } from "../../cli/values/address.ts";
+import { managerAddress } from "../../cli/values/address.ts";
 import { name } from "../../cli/values/keywords.ts";
 import { file } from "../../cli/values/path.ts";
 import { duration } from "../../cli/values/quantities.ts";
@@ -23,7 +23,7 @@ export type GroupFileOptions = InferValue<typeof groupFileOptions>;
 /** Either a manager and a group's name, or a members file. */
 export const groupSelectionOptions = or(
   object("A group at a manager", {
-    manager: required("--manager", connectAddress(), "The group manager"),
+    manager: required("--manager", managerAddress(), "The group manager"),
     group: required("--group", name(), "The group's name"),
   }),
   groupFileOptions,

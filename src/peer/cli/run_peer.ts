@@ -1,6 +1,6 @@
 /** Runs `mpcomm peer`. */
 
-import { type Address, formatAddress } from "../../base/address.ts";
+import { type Address, DEFAULT_PEER_PORT, formatAddress, isLoopback } from "../../base/address.ts";
 import { findOrderTraits } from "../../base/order_traits.ts";
 import { inputError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
@@ -32,6 +32,7 @@ import type { Authenticator } from "../../net/authenticator.ts";
 import { advertisedAddress, chooseListenAddress } from "../../net/bind.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { checkRegion, type Topology } from "../../net/emulation/topology.ts";
+import { OWN_HOST_VARIABLE } from "../../net/own_addresses.ts";
 import { JournalFile } from "../host/journal_file.ts";
 import { type PeerEvent, PeerHost } from "../host/peer_host.ts";
 import { warmUp } from "../host/warm_up.ts";
@@ -75,31 +76,47 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
   const warmUpController = new AbortController();
   const showsDeliveries = terminal.isStdoutTerminal && !terminal.json && !options.trace;
   let deliveryPrinter: DeliveryPrinter | undefined;
-  const peer = await PeerHost.open({
-    ownsThread: true,
-    listen,
-    controlPort: options.controlPort ?? listen.port,
-    topology,
-    region: options.region ?? null,
-    link: options.link ?? null,
-    socketOptions,
-    authenticator,
-    onTrace: options.trace ? createTracePrinter(terminal) : undefined,
-    onDeliver: showsDeliveries ? (delivery) => deliveryPrinter?.print(delivery) : undefined,
-    onEvent: (event) => {
-      warmUpController.abort();
-      if (event.type === "started") deliveryPrinter = new DeliveryPrinter(terminal);
-      if (log !== null) logRunEvent(event, log, terminal);
-      printEvent(event, terminal);
-    },
-  });
+  const openPeer = (port: number) =>
+    PeerHost.open({
+      ownsThread: true,
+      listen: { host: listen.host, port },
+      controlPort: options.controlPort ?? port,
+      topology,
+      region: options.region ?? null,
+      link: options.link ?? null,
+      socketOptions,
+      authenticator,
+      onTrace: options.trace ? createTracePrinter(terminal) : undefined,
+      onDeliver: showsDeliveries ? (delivery) => deliveryPrinter?.print(delivery) : undefined,
+      onEvent: (event) => {
+        warmUpController.abort();
+        if (event.type === "started") deliveryPrinter = new DeliveryPrinter(terminal);
+        if (log !== null) logRunEvent(event, log, terminal);
+        printEvent(event, terminal);
+      },
+    });
+  const prefersDefaultPort = (options.listen ?? options.advertise) === undefined &&
+    !isLoopback(manager.host) && !isLoopback(listen.host);
+  const peer = prefersDefaultPort
+    ? await openPeer(DEFAULT_PEER_PORT).catch(() => openPeer(0))
+    : await openPeer(listen.port);
   try {
     const udp = advertisedAddress(options, peer.udp);
     const control = { host: udp.host, port: peer.control.port };
-    const name = options.name ?? defaultName(peer.udp.port);
+    // Machines from one image have the same host name, so the default port can't tell them apart.
+    const name = options.name ?? defaultName(prefersDefaultPort ? peer.id % 1e6 : peer.udp.port);
+    const publicHost = Deno.env.get(OWN_HOST_VARIABLE);
     const registration = await Registration.open(
       manager,
-      { name, udp, control, region: options.region ?? null, lasting: true },
+      {
+        name,
+        udp,
+        control,
+        region: options.region ?? null,
+        lasting: true,
+        probeId: peer.id,
+        ...(publicHost && { publicHost }),
+      },
       {
         authenticator,
         addressCheck: { ownId: peer.id, isForwarded: !isBoundTo(udp, peer.udp) },
@@ -197,8 +214,8 @@ function createLog(log: JournalFile | null): void {
   }
 }
 
-function defaultName(port: number): string {
-  return `${Deno.hostname().slice(0, 50)}-${port}`;
+function defaultName(suffix: number): string {
+  return `${Deno.hostname().slice(0, 50)}-${suffix}`;
 }
 
 /** Records the start and end of each run in the `--log` file. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { formatAddress } from "../../../src/base/address.ts";
-import { parseAddress } from "../../../src/cli/values/address.ts";
+import { managerAddress, parseAddress } from "../../../src/cli/values/address.ts";
 import { effort } from "../../effort.ts";
 import { refuses } from "./refuses.ts";
 
@@ -87,4 +87,16 @@ Deno.test("the parser throws only SyntaxErrors, whatever the text", () => {
     unit: fc.integer({ min: 0, max: 0x10ffff }).map((code) => String.fromCodePoint(code)),
   });
   fc.assert(fc.property(anything, readsOrRefuses), { numRuns: effort(1000) });
+});
+
+Deno.test("a manager's port may be omitted, but not its host", () => {
+  const read = (text: string) => {
+    const result = managerAddress().parse(text);
+    return result.success ? formatAddress(result.value) : null;
+  };
+  for (const host of ["203.0.113.5", "vm-1.example.org", "[2001:db8::1]"]) {
+    assert.equal(read(host), `${host}:5678`);
+    assert.equal(read(`${host}:6000`), `${host}:6000`);
+  }
+  for (const text of ["", "5678", "vm:", "203.0.113", "ubuntu@vm"]) assert.equal(read(text), null);
 });

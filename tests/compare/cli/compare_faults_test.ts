@@ -32,11 +32,10 @@ ioTest("a registered but dead peer is named, and nothing waits forever", async (
     "none,lamport",
   );
   assert.equal(ending.code, 1);
+  const errors = ending.stderr.match(/.*can't be reached.*/g)!;
+  assert.equal(errors.length, 1);
+  assert.match(errors[0], /^mpcomm compare: process 2 \(p2\) can't be reached: .*refused/);
   for (const order of ["none", "lamport"]) {
-    assert.match(
-      ending.stderr,
-      new RegExp(`^mpcomm compare: ${order}: process 2 \\(p2\\) can't be reached: .*refused`, "m"),
-    );
     assert.match(
       ending.stderr,
       new RegExp(`warning: ${order}: process 0 \\(p0\\) waits for process 2 \\(p2\\)`),

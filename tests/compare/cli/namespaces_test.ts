@@ -55,8 +55,8 @@ ioTest(`manager, peers and comparison server on four machines find each other${s
   await using lost = startPeer(second!, at, "p2", `${second!.address}:0`, "192.0.2.1:0");
   await lost.event("listening");
   const { stderr, code } = await compare(fourth!, at, "--names", "p1,p2");
-  assert.match(stderr, /process 1 \(p2\) can't be reached: .*192\.0\.2\.1:\d+ \(.+\)$/m);
-  assert.equal(code, 1);
+  assert.match(stderr, /p2 doesn't answer at 192\.0\.2\.1, so the run uses 198\.18\.0\.2/);
+  assert.equal(code, 0);
 
   const at6 = `[${first!.address6}]:5678`;
   await using q0 = startPeer(second!, at6, "q0", `[${second!.address6}]:7001`);

@@ -10,7 +10,13 @@
  * See cli/config_files/config_file.ts for the other accepted formats.
  */
 
-import { type Address, formatAddress, isUnspecified } from "../../../base/address.ts";
+import {
+  type Address,
+  DEFAULT_MANAGER_PORT,
+  DEFAULT_PEER_PORT,
+  formatAddress,
+  isUnspecified,
+} from "../../../base/address.ts";
 import { readEntries, type Warn } from "../../../cli/config_files/config_file.ts";
 import { type Entry, FileSchema } from "../../../cli/config_files/file_schema.ts";
 import { inputError } from "../../../cli/exit_codes.ts";
@@ -49,9 +55,6 @@ export interface Inventory {
   readonly peers: readonly InventoryHost[];
 }
 
-/** Used for both UDP and TCP. */
-const DEFAULT_PEER_PORT = 5680;
-const DEFAULT_MANAGER_PORT = 5678;
 const MAX_PEERS = 200;
 const MAX_FILE_BYTES = 2 ** 20;
 
