@@ -16,7 +16,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "cloud/*_test.ts",
   "docs/{newcomer,typed_*}_test.ts",
   "*/cli/*namespaces_test.ts",
-  "lab/**/{deploy,lab_inventory,ssh_host,ssh_args}_test.ts",
+  "lab/**/{deploy,install,lab_inventory,ssh_host,ssh_args}_test.ts",
   "tester/host/sockets/socket_run_host_test.ts",
   "tester/cli/sockets/sockets_command_test.ts",
   "tester/host/sockets/virtual_network_test.ts",

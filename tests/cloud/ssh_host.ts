@@ -155,6 +155,20 @@ export class SshHost implements AsyncDisposable {
     writeExecutable(path, `#!/bin/sh\n${script}\n`);
   }
 
+  /** Adds a user without privileges, who logs in with the same key. Returns the home folder. */
+  async addUser(name: string): Promise<string> {
+    const home = `/var/tmp/${name}`;
+    await this.run(
+      "sh",
+      "-ec",
+      `install -d -o 4321 -g 4321 ${home}
+      echo '${name}:*:4321:4321::${home}:/bin/bash' | cat /etc/passwd - >${OWN}/passwd
+      chmod 644 ${OWN}/passwd ${OWN}/client_key.pub
+      mount --bind ${OWN}/passwd /etc/passwd`,
+    );
+    return home;
+  }
+
   /** Makes its address useless to itself, as public ones are behind most NATs. */
   async hideFromItself(): Promise<void> {
     const rule = async (...words: string[]) =>

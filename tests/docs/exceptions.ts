@@ -57,7 +57,10 @@ export const NOT_RUN: readonly Exception[] = [
     reason: "it takes hosts to log in to: tests/cloud/deploy_test.ts has some",
   },
   { start: "examples/cloud/deploy.sh", reason: "the same" },
+  { start: "mpcomm deploy install", reason: "the same" },
+  { start: "examples/cloud/assignments.sh", reason: "the same" },
   { start: "./deploy.sh", reason: "the same" },
+  { start: "ssh-add ", reason: "the same" },
   { start: "scp ubuntu@203.0.113.10:mpcomm-deploy/", reason: "the same" },
   { start: "mpcomm manager list --manager 203.0.113.10:5678", reason: "the same" },
 ];

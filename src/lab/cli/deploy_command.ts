@@ -20,6 +20,7 @@ export const command: Command<DeployOptions> = {
   examples: {
     "deploy --inventory hosts.txt --order none,lamport":
       "set everything up, run, fetch the results, and clean up",
+    "deploy install --inventory hosts.txt": "prepare the hosts for the five assignments",
     "deploy up --inventory hosts.txt --wait 120s":
       "wait up to two minutes for machines that are starting",
     "deploy run --inventory hosts.txt --order causal":
@@ -31,8 +32,8 @@ export const command: Command<DeployOptions> = {
       "Runs an experiment on the hosts of an inventory, through ssh. A run continues even if " +
       "this machine is switched off. After an interruption, the same command continues where it " +
       "stopped.",
-      "VERB is all (the default: up, run, down), check, up, run, status, logs, fetch, stop or " +
-      "down.",
+      "VERB is all (the default: up, run, down), check, up, run, status, logs, fetch, stop, " +
+      "down or install.",
     ],
     options: [
       "--inventory",

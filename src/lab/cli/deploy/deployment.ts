@@ -22,6 +22,7 @@ import {
   SERVER_ROLES,
 } from "./deployment_hosts.ts";
 import { DeploymentRuns } from "./deployment_runs.ts";
+import { install } from "./install.ts";
 
 /**
  * A deployment: processes on the hosts of an inventory that keep running between invocations of
@@ -96,6 +97,11 @@ export class Deployment {
         return state;
       },
     );
+  }
+
+  async install(): Promise<number> {
+    await this.#hosts.resolveAliases();
+    return await install(this.#hosts.inventory, this.#executables!, this.#labHosts, this.#terminal);
   }
 
   async up(): Promise<number> {

@@ -38,7 +38,9 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
     await makeOutputFolder(results, "--out", terminal);
   }
   const findExecutables = async () => await Executables.find(options.executables);
-  const executables = ["all", "up", "check"].includes(verb) ? await findExecutables() : null;
+  const executables = ["all", "up", "check", "install"].includes(verb)
+    ? await findExecutables()
+    : null;
   using signals = catchSignals({ terminal });
   await using labHosts = new LabHosts(options, terminal, signals.stop);
   signals.stop.addEventListener("abort", () => labHosts.kill());
@@ -54,10 +56,8 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
     return await deployment[verb]();
   } catch (error) {
     if (signals.stop.aborted) {
-      terminal.error(
-        'interrupted: run the same command again to continue ("stop" ends a run, "down" removes ' +
-          "everything)",
-      );
+      const hint = verb === "install" ? "" : ' ("stop" ends a run, "down" removes everything)';
+      terminal.error(`interrupted: run the same command again to continue${hint}`);
       return signals.exitCode(EXIT_FAILURE);
     }
     printFailures(error, terminal);

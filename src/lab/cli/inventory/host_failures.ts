@@ -39,6 +39,18 @@ export async function forEachHost(
   if (lines.length > 0) throw new HostFailures(lines);
 }
 
+/** Runs `work` for each host that isn't in `failures`, and adds those that fail. */
+export async function forEachRemainingHost(
+  hosts: readonly InventoryHost[],
+  failures: Map<InventoryHost, string>,
+  work: (host: InventoryHost) => Promise<void>,
+): Promise<void> {
+  const remainingHosts = hosts.filter((host) => !failures.has(host));
+  for (const [host, reason] of await collectFailures(remainingHosts, work)) {
+    failures.set(host, reason);
+  }
+}
+
 /** Like {@linkcode forEachHost}, but returns the error messages by host instead of throwing. */
 export async function collectFailures(
   hosts: readonly InventoryHost[],

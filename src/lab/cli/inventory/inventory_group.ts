@@ -114,6 +114,6 @@ export function describeExperiment(options: NetworkOptions, { hosts, peers }: In
 }
 
 /** Returns the wildcard listen address for an advertised address. */
-function wildcardAddress({ host, port }: Address): string {
+export function wildcardAddress({ host, port }: Address): string {
   return formatAddress({ host: wildcardHostFor(host), port });
 }

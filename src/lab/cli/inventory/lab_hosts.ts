@@ -17,7 +17,7 @@ import { mayBeBooting } from "../../host/ssh/ssh_errors.ts";
 import { SshHost, type SshOptions } from "../../host/ssh/ssh_host.ts";
 import type { LabOptions } from "../lab_options.ts";
 import type { Executables } from "./executables.ts";
-import { collectFailures, forEachHost, HostFailures } from "./host_failures.ts";
+import { forEachHost, forEachRemainingHost, HostFailures } from "./host_failures.ts";
 import type { InventoryHost } from "./inventory_file.ts";
 
 /** The length of a control socket's name, including the suffix that ssh adds. */
@@ -140,13 +140,10 @@ export class LabHosts implements AsyncDisposable {
     createLauncher: LauncherFactory,
     failures?: Map<InventoryHost, string>,
   ): Promise<void> {
-    const onAllHosts = async (work: (host: InventoryHost) => Promise<void>) => {
-      if (failures === undefined) return await forEachHost(hosts, work);
-      const remainingHosts = hosts.filter((host) => !failures.has(host));
-      for (const [host, reason] of await collectFailures(remainingHosts, work)) {
-        failures.set(host, reason);
-      }
-    };
+    const onAllHosts = (work: (host: InventoryHost) => Promise<void>) =>
+      failures === undefined
+        ? forEachHost(hosts, work)
+        : forEachRemainingHost(hosts, failures, work);
     const reportProgress = createProgressReporter(hosts.length, this.#terminal);
     reportProgress({});
     const killConnections = () => this.#connections.forEach((ssh) => ssh.kill());

@@ -1,0 +1,147 @@
+/** `deploy install`: prepares the hosts for running the five assignments by hand. */
+
+import { DEFAULT_PEER_PORT, formatAddress } from "../../../base/address.ts";
+import { EXIT_FAILURE, EXIT_SUCCESS } from "../../../cli/exit_codes.ts";
+import { SECRET_VARIABLE } from "../../../cli/secret_option.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
+import { OWN_HOST_VARIABLE } from "../../../net/own_addresses.ts";
+import { newSecret } from "../../../net/secret_file.ts";
+import { commandLine, shellQuote } from "../../../os/shell_quote.ts";
+import {
+  ASSIGNMENT_FOLDER,
+  claimFolder,
+  SECRET_FILE,
+  updateFiles,
+} from "../../host/deploy/assignment_folder.ts";
+import { sshLauncher } from "../../host/remote_launcher.ts";
+import type { SshHost } from "../../host/ssh/ssh_host.ts";
+import type { Executables } from "../inventory/executables.ts";
+import { forEachRemainingHost } from "../inventory/host_failures.ts";
+import type { Inventory, InventoryHost } from "../inventory/inventory_file.ts";
+import { wildcardAddress } from "../inventory/inventory_group.ts";
+import type { LabHosts } from "../inventory/lab_hosts.ts";
+
+const TD_SECONDS = 60;
+
+/** A command for the user to run. */
+interface Step {
+  readonly host: InventoryHost;
+  readonly args: readonly string[];
+  /** The lines to type at the command's prompt. */
+  readonly input?: readonly string[];
+}
+
+/** Prepares every host that can be reached, and returns the exit code. */
+export async function install(
+  inventory: Inventory,
+  executables: Executables,
+  labHosts: LabHosts,
+  terminal: Terminal,
+): Promise<number> {
+  const { hosts } = inventory;
+  const failures = new Map<InventoryHost, string>();
+  const createLauncher = ({ peer }: InventoryHost, ssh: SshHost) => {
+    const file = `${ssh.home}/${ASSIGNMENT_FOLDER}/bin/mpcomm`;
+    return sshLauncher(ssh, { file, environment: {} }, peer.host);
+  };
+  await labHosts.prepare(hosts, executables, createLauncher, failures);
+
+  const secrets = new Map<InventoryHost, string | null>();
+  await forEachRemainingHost(hosts, failures, async (host) => {
+    secrets.set(host, await claimFolder(labHosts.getReadyHost(host).ssh));
+  });
+  const secret = chooseSecret(hosts.flatMap((host) => secrets.get(host) ?? []));
+  await forEachRemainingHost(hosts, failures, async (host) => {
+    const { ssh } = labHosts.getReadyHost(host);
+    const folder = `${ssh.home}/${ASSIGNMENT_FOLDER}`;
+    const saved = await updateFiles(ssh, generateFiles(inventory, host, folder, secret));
+    terminal.event({ event: "installed", host: host.host, folder, saved });
+    terminal.print(`${host.host}: ${folder} is ready`);
+    for (const copy of saved) terminal.warn(`${host.host}: your version is saved as ${copy}`);
+  });
+  labHosts.stop.throwIfAborted();
+
+  if (failures.size < hosts.length) printSteps(inventory, terminal);
+  for (const [{ host }, reason] of failures) terminal.error(`${host}: ${reason}`);
+  return failures.size === 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+/** Keeps the secret that most hosts have. They may differ if some missed an installation. */
+function chooseSecret(existing: readonly string[]): string {
+  const count = (secret: string) => existing.filter((other) => other === secret).length;
+  return existing.toSorted((a, b) => count(b) - count(a))[0] ?? newSecret(null);
+}
+
+function generateFiles(
+  { manager: { manager: server }, peers }: Inventory,
+  { name, roles, peer }: InventoryHost,
+  folder: string,
+  secret: string,
+): Record<string, string[]> {
+  return {
+    [SECRET_FILE]: [secret],
+    "machines.txt": peers.map((other) => `${other.name} ${formatAddress(other.peer)}`),
+    "coordinator.conf": roles.has("manager") ? [wildcardAddress(server), `${TD_SECONDS}`] : [],
+    "participant.conf": roles.has("peer") ? [name, `${name}.log`, formatAddress(server)] : [],
+    mpcomm: [
+      "#!/bin/sh",
+      "# Runs mpcomm with the group's secret, and the address at which others reach this host.",
+      `export ${SECRET_VARIABLE}=${shellQuote(`${folder}/${SECRET_FILE}`)}`,
+      `export ${OWN_HOST_VARIABLE}=${shellQuote(peer.host)}`,
+      `exec ${shellQuote(`${folder}/bin/mpcomm`)} "$@"`,
+    ],
+  };
+}
+
+function listSteps({ manager, compare, peers }: Inventory): Record<string, Step[]> {
+  const managerArgs = ["--manager", formatAddress(manager.manager)];
+  return {
+    "Ordered multicast": [
+      { host: manager, args: ["manager", "--listen", wildcardAddress(manager.manager)] },
+      ...peers.map((host) => {
+        const isDefaultPort = host.peer.port === DEFAULT_PEER_PORT;
+        const portArgs = isDefaultPort ? [] : ["--advertise", formatAddress(host.peer)];
+        return { host, args: ["peer", ...managerArgs, "--name", host.name, ...portArgs] };
+      }),
+      {
+        host: compare,
+        args: ["compare", ...managerArgs, "--peers", `${peers.length}`],
+        input: ["20 none,lamport"],
+      },
+    ],
+    Chat: peers.map((host) => ({ host, args: ["chat", host.name], input: ["hello"] })),
+    "Persistent multicast": [
+      { host: manager, args: ["coordinator", "coordinator.conf"] },
+      ...peers.map((host) => ({
+        host,
+        args: ["participant", "participant.conf"],
+        input: [`register ${host.peer.port}`, "msend hello"],
+      })),
+    ],
+    "Token ring": peers.map((host) => ({
+      host,
+      args: ["tokenring", host.name, "--start"],
+      input: ["lock", "unlock"],
+    })),
+    Gossip: peers.map((host, i) => ({
+      host,
+      args: ["gossip", host.name, "--neighbors", ...(i === 0 ? [] : ["--add", peers[i - 1]!.name])],
+      input: ["say hello"],
+    })),
+  };
+}
+
+function printSteps(inventory: Inventory, terminal: Terminal): void {
+  terminal.print("\nRun one assignment at a time, with a terminal for each command.");
+  terminal.print(`In each terminal, log in to the host and type: cd ~/${ASSIGNMENT_FOLDER}`);
+  const hostWidth = Math.max(...inventory.hosts.map(({ host }) => host.length));
+  for (const [assignment, steps] of Object.entries(listSteps(inventory))) {
+    terminal.print(`\n${terminal.bold(assignment)}`);
+    for (const { host: { host }, args, input = [] } of steps) {
+      const command = commandLine(["./mpcomm", ...args]);
+      terminal.event({ event: "step", assignment, host, command, input });
+      const hint = input.length === 0 ? "" : `  # type: ${input.join(", then ")}`;
+      terminal.print(`  ${host.padEnd(hostWidth)}  ${command}${terminal.dim(hint)}`);
+    }
+  }
+}
