@@ -35,7 +35,7 @@ for (const shell of SHELLS) {
       await writer.write(new TextEncoder().encode("input "));
       await writer.close();
       const { stdout, code } = await child.output();
-      assert.deepEqual(new TextDecoder().decode(stdout).split("\0"), [...WORDS, "input end"]);
+      assert.equal(new TextDecoder().decode(stdout), `\n${[...WORDS, "input end"].join("\0")}`);
       assert.equal(code, 0);
     },
   });
@@ -46,7 +46,7 @@ Deno.test("a remote command has no characters that shells interpret differently"
   // csh takes no line breaks and sees history in "!", fish takes \\ and \' in quotes.
   assert.match(
     remoteCommand(all),
-    /^exec sh -c 'eval "\$\(printf %b "([A-Za-z0-9 _.,:=+\/-]|\\0[0-7]{3})*"\)"'$/,
+    /^exec sh -c 'echo; eval "\$\(printf %b "([A-Za-z0-9 _.,:=+\/-]|\\0[0-7]{3})*"\)"'$/,
   );
 });
 
