@@ -1,11 +1,10 @@
 /** Runs a {@linkcode SilenceDetector} for each peer that a protocol is waiting for. */
 
-import { type Address, formatAddress, isLoopback, isUnspecified } from "../base/address.ts";
+import { type Address, formatAddress, isLoopback, isPrivate } from "../base/address.ts";
 import type { Millis } from "../base/process.ts";
 import { SILENCE_TICK_MS, type SilenceCause, SilenceDetector } from "../base/silence_detector.ts";
 import type { DatagramSocket } from "./datagram_socket.ts";
 import type { LinkSpec } from "./emulation/link_spec.ts";
-import { isOwnHost } from "./own_addresses.ts";
 import { checkPort } from "./port_check.ts";
 import { resolveAll } from "./resolve.ts";
 
@@ -65,7 +64,7 @@ export class UdpMonitor<Peer extends AwaitedPeer = AwaitedPeer> {
   /** The warning about the first of them. */
   get warning(): string | undefined {
     const watch = this.#watches.find(({ detector }) => detector.cause !== null);
-    return watch && this.#describe(watch.peer, watch.detector.cause!);
+    return watch && describeSilence(watch.peer, watch.detector.cause!, this.#options.self);
   }
 
   close(): void {
@@ -81,7 +80,7 @@ export class UdpMonitor<Peer extends AwaitedPeer = AwaitedPeer> {
     this.#socket.onTraffic = awaited.size === 0 ? null : this.#onTraffic;
     for (const { peer, detector } of this.#watches) {
       const cause = detector.tick();
-      if (cause !== null) this.#options.onWarning(this.#describe(peer, cause));
+      if (cause !== null) this.#options.onWarning(describeSilence(peer, cause, this.#options.self));
     }
     const due = this.#watches.filter(({ detector }) => detector.checkUrgency >= 0)
       .sort((a, b) => b.detector.checkUrgency - a.detector.checkUrgency);
@@ -120,17 +119,27 @@ export class UdpMonitor<Peer extends AwaitedPeer = AwaitedPeer> {
       else detector.onSent();
     }
   };
+}
 
-  #describe(peer: Peer, cause: SilenceCause): string {
-    const { self } = this.#options;
-    const subject = `no answer over UDP from ${peer.name} at ${formatAddress(peer)}`;
-    const ports = `UDP port ${peer.port} there, and ${formatAddress(self)} here`;
-    const diagnosis = cause === "running"
-      ? `${subject}, although TCP gets through: a firewall probably blocks UDP. Open ${ports}`
-      : `${subject}, nor over TCP: if that address is right and its machine is up, a firewall blocks them. Open ${ports}`;
-    const isUnverified = isUnspecified(this.#socket.address.host) && !isOwnHost(self.host);
-    return isUnverified ? `${diagnosis}, and check that ${self.host} is this machine` : diagnosis;
-  }
+/** Names each possible cause of a peer's silence, with its remedy. */
+export function describeSilence(peer: AwaitedPeer, cause: SilenceCause, self: Address): string {
+  const ownAddress = formatAddress(self);
+  const causes = cause === "running"
+    ? `although TCP gets through: a firewall blocks UDP, ${peer.name} was started with other ` +
+      `addresses, or this process's address ${ownAddress} is ${describeAddressFault(self)}`
+    : "nor over TCP: its machine is down, a firewall blocks both, or that address is " +
+      describeAddressFault(peer);
+  const protocols = cause === "running" ? "UDP" : "TCP and UDP";
+  // Stopping comes first, because a rolling change of all addresses can start a second token ring.
+  return `no answer over UDP from ${peer.name} at ${formatAddress(peer)}, ${causes}. ` +
+    `Open ${protocols} port ${peer.port} there, and ${ownAddress} here. If an address is wrong, ` +
+    "stop all processes that use it, correct it in every machines file or with --advertise " +
+    "(on a cloud, use the public address), and start them again";
+}
+
+/** Says what may be wrong with an address that doesn't answer. */
+export function describeAddressFault({ host }: Address): string {
+  return isPrivate(host) ? "private to one network or out of date" : "out of date";
 }
 
 /** A socket on the wildcard sends from 127.0.0.1, even if it is reached at 127.0.1.1. */

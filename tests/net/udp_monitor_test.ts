@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { DatagramSocket } from "../../src/net/datagram_socket.ts";
 import { TcpServer } from "../../src/net/tcp_server.ts";
-import { UdpMonitor } from "../../src/net/udp_monitor.ts";
+import { describeSilence, UdpMonitor } from "../../src/net/udp_monitor.ts";
 import { testWith } from "../requirements.ts";
 import { inTime } from "../waiter.ts";
 
@@ -30,4 +30,22 @@ testWith("Linux")("a peer at 127.0.1.1 that answers from 127.0.0.1 isn't reporte
   cleanup.adopt(setInterval(exchangeDatagrams, 50), clearInterval);
   assert.match(await inTime(warning.promise, () => "warning"), /from silent at/);
   assert.deepEqual(monitor.silentPeers, [peers[1]]);
+});
+
+Deno.test("silence is blamed on a firewall and on the address that may be wrong", () => {
+  const ada = { name: "ada", host: "172.31.1.5", port: 7001 };
+  const ben = { name: "ben", host: "203.0.113.2", port: 7001 };
+  const cases: [string, RegExp][] = [
+    [describeSilence(ada, "unreachable", ben), /that address is private/],
+    [describeSilence(ben, "unreachable", ada), /that address is out of date/],
+    [describeSilence(ben, "running", ada), /172.31.1.5:7001 is private/],
+    [
+      describeSilence(ada, "running", ben),
+      /ada was started with other .*113.2:7001 is out of date/,
+    ],
+  ];
+  for (const [warning, cause] of cases) {
+    assert.match(warning, cause);
+    assert.match(warning, /firewall.* stop all .* machines file or with --advertise/);
+  }
 });
