@@ -92,7 +92,8 @@ export async function resolveListenAddress(
   if (advertisedLine === listedLine) return listen;
   const mismatch =
     `--advertise: the other nodes look for ${name} at ${formatAddress(listedAddress)}, as ` +
-    `the machines file says, not at ${formatAddress(advertisedAddress)}`;
+    `the machines file says, not at ${formatAddress(advertisedAddress)}. Omit --advertise, and ` +
+    "if the file is wrong, correct it on every machine";
   if (advertisedAddress.port !== listedAddress.port || isIP(listedAddress.host) !== 0) {
     throw new UsageError(mismatch);
   }

@@ -31,6 +31,7 @@ const WAIT_WARNING_DELAY_MS: Millis = 1000;
 
 interface DiagnosisOptions extends RingConfig {
   readonly self: ProcessId;
+  readonly deadNames?: readonly string[] | undefined;
   readonly clientArgs?: readonly string[];
 }
 
@@ -114,7 +115,10 @@ export class RingDiagnosis {
         `and aren't just unreachable, run: mpcomm tokenring ${commandLine(args)}`;
       return text.slice(0, MAX_REASON_LENGTH);
     }
-    if (listWait !== null) return this.#translator.describeWait(listWait);
+    if (listWait !== null) {
+      const text = this.#translator.describeWait(listWait, this.#options.deadNames);
+      return text.slice(0, MAX_REASON_LENGTH);
+    }
     if (startWait.length === 0) return undefined;
     const names = formatNames(nodeNames(this.#options.machines, startWait));
     // A node that has been in the ring without ever voting has no proof that there was a token.

@@ -10,7 +10,7 @@ const MAX_LISTED_DIFFERENCES = 3;
 
 /**
  * Describes how a ring differs from ours, as in "its machines file also lists dan at
- * 10.0.0.4:6001". Returns null if they are the same.
+ * 10.0.0.4:6001", with the remedy if the files differ. Returns null if the rings are the same.
  */
 export function describeDifferences(theirs: RingConfig, ours: RingConfig): string | null {
   const theirAddresses = addressesByName(theirs);
@@ -37,8 +37,11 @@ export function describeDifferences(theirs: RingConfig, ours: RingConfig): strin
   }
   if (differences.length === 0) return null;
   const omittedCount = differences.length - MAX_LISTED_DIFFERENCES;
+  const isLeaseOnly = differences.length === 1 && theirs.leaseMs !== ours.leaseMs;
+  const remedy = isLeaseOnly ? "" : ". Nodes don't reread the file: stop all that started with a " +
+    "wrong one, then start them with the same file as the rest";
   return differences.slice(0, MAX_LISTED_DIFFERENCES).join("; ") +
-    (omittedCount > 0 ? `; and ${omittedCount} more` : "");
+    (omittedCount > 0 ? `; and ${omittedCount} more` : "") + remedy;
 }
 
 /** Extracts the lease from the refusal of a node whose release reports it only in this text. */

@@ -117,18 +117,12 @@ export class MachineListTranslator {
     return isListed ? null : readAddress(address);
   }
 
-  /** Describes the wait in one or two sentences, without a final full stop. */
-  describeWait(wait: ListWait): string {
+  /** Describes the wait and what ends it, without a final full stop. */
+  describeWait(wait: ListWait, deadNames: readonly string[] = []): string {
     switch (wait.reason) {
-      case "previous-list": {
-        const { missing, needed } = wait;
-        const awaitedText = `${needed < missing.length ? `${needed} of ` : ""}${
-          this.#formatIds(missing)
-        }`;
+      case "previous-list":
         return "the machines file has changed, and nodes with the previous one could still grant the " +
-          `lock: waiting for ${awaitedText} to run with the new file. For machines that are permanently ` +
-          "gone, remove them from the file and restart with --dead NAME,...";
-      }
+          `lock: ${this.#describePreviousListWait(wait.missing, wait.needed, deadNames)}`;
       case "other-nodes": {
         const names = wait.nodes.map((node) => this.#machines[node]!.name);
         return "the machines file has changed: waiting for " +
@@ -144,8 +138,36 @@ export class MachineListTranslator {
           `${
             this.#formatIds(wait.missing)
           } could grant the lock: waiting for its nodes to run with ` +
-          "this machines file";
+          `this machines file. That ring has ${formatLines(this.#linesOf(wait.missing))}`;
     }
+  }
+
+  #describePreviousListWait(
+    missing: readonly MachineId[],
+    needed: number,
+    deadNames: readonly string[],
+  ): string {
+    // `--dead` has no effect on a machine that is still listed at the same address.
+    const removed = this.#linesOf(missing).filter((line) => !this.#lists.current.includes(line));
+    const dead = removed.filter((line) => deadNames.includes(lineName(line)));
+    if (dead.length >= needed) return `waiting for the leases of ${formatLines(dead)} to expire`;
+    const share = needed < missing.length ? `${needed} of ` : "";
+    const wait = `waiting for ${share}${this.#formatIds(missing)} to run with the new file`;
+    const checks = "Restart them with it, or check its addresses and the firewall";
+    if (removed.length === 0) {
+      return `${wait}. ${checks}. For machines that are permanently gone, remove them from the ` +
+        "file and restart with --dead NAME,...";
+    }
+    const names = new Set([...deadNames, ...removed.map(lineName)]);
+    return `${wait} and their old state. ${checks}. The previous file has ${
+      formatLines(removed)
+    }. ` +
+      "If those machines were deleted or recreated, or have stopped for good, and aren't just " +
+      `unreachable, restart this node with --dead ${[...names].join(",")}`;
+  }
+
+  #linesOf(ids: readonly MachineId[]): string[] {
+    return ids.map((id) => this.#linesById.get(id)!);
   }
 
   #register(lines: readonly string[]): MachineList {
@@ -173,6 +195,10 @@ function mapMachines<From, To>(
 /** Returns the ID of the machine in a line: the line's 32-bit FNV-1a hash. */
 function computeMachineId(line: string): MachineId {
   return fnv1a(new TextEncoder().encode(line));
+}
+
+function formatLines(lines: readonly string[]): string {
+  return formatNames(lines.map((line) => `${lineName(line)} at ${lineAddress(line)}`));
 }
 
 /** Lists the first few names, and counts the rest. */

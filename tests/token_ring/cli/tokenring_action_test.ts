@@ -79,7 +79,7 @@ testWith("a Unix-only command")("the command that a blocked job prints needs no 
     await old.event("quorum");
     const jobs = await runJobs(["--try"], ["true"]);
     commands = jobs.map(({ stderr }) => shellSplit(/run: mpcomm (.*)/.exec(stderr)![1]));
-    assert.match((await runHere(commands[0])).stderr, /c could grant the lock/);
+    assert.match((await runHere(commands[0])).stderr, /c could grant the lock.* c at 127/);
   }
   for (const command of commands) assert.equal((await runHere(command)).code, 0);
   const jobs = await runJobs(["--timeout", "5s"], [
@@ -177,5 +177,6 @@ ioTest("a node listens where --listen says, and --advertise must agree with the 
     const [code, complaint] = await runAction(ring, "a", ...wrong);
     assert.equal(code, 2);
     assert.ok(complaint.includes(`${wrong[0]}: `), complaint);
+    assert.match(complaint, /Omit --advertise|needs a fixed port/);
   }
 });

@@ -210,7 +210,7 @@ ioTest("two rings don't mix, and a node with another file is reported once", asy
   await using _z = startHere(["tokenring", ...other, "--name", "z", "--json"]);
   const { reason } = await a.event("warning");
   assert.equal(
-    reason,
+    String(reason).split(". ")[0],
     `z (${ring.addresses[1]}) is in another ring: its --lease is 1.5s, not 1m; ` +
       "its machines file also lists z at " +
       `${ring.addresses[1]}; its machines file doesn't list b`,

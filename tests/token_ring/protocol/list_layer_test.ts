@@ -230,3 +230,18 @@ Deno.test("dead and replaced machines count only after the previous list's longe
   state.storeList(0, true);
   assert.equal(open(["a h:1"], LEASE_MS).lists.previousLeaseMs, undefined);
 });
+
+Deno.test("a wait for moved machines gives their old addresses, and the --dead that ends it", () => {
+  const describe = (current: string[], deadNames: string[] = []) => {
+    const previous = [["a h:1", "b h:2", "c h:3"]];
+    const lists = { current, previous, own: ["a h:1"], floor: 1, isUsed: false };
+    const translator = new MachineListTranslator([], { ...lists, earlier: [], bound: "h:1" });
+    const { change } = node(translator.initialHistory(deadNames));
+    return translator.describeWait(change.waitReason!, deadNames);
+  };
+  const moved = ["a h:1", "b h:4", "c h:5"];
+  assert.match(describe(moved), /b at h:2, c at h:3\. .* aren't just unreachable.* --dead b,c$/);
+  assert.match(describe(moved, ["b", "c"]), /leases of b at h:2, c at h:3 to expire$/);
+  assert.match(describe(["a h:1", "b h:2", "c h:5"]), /has c at h:3\. .* --dead c$/);
+  assert.match(describe(["a h:1", "b h:2", "c h:3", "d h:4"]), /remove them from the file/);
+});

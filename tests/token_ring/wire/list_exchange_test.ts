@@ -160,6 +160,7 @@ Deno.test("nodes of different rings both report the difference", async () => {
     const warning = await ada.warned();
     assert.ok(warning.startsWith("ben (10.0.0.2:7001) is in another ring: "), warning);
     assert.ok(warning.includes(toAda), warning);
+    assert.equal(warning.includes("don't reread the file"), leaseMs === 1500, warning);
     assert.ok((await ben.warned()).includes(toBen), ben.warnings[0]);
     assert.deepEqual(ada.otherLists[0], ["ben", machines.length]);
     for (let i = 0; i < 9; i++) ben.send(RING_MESSAGES.hello, ada);
@@ -185,7 +186,7 @@ Deno.test("every node of another list learns of the ring: immediately, late, or 
 Deno.test("a list that has a machine twice is another ring's", () => {
   const ours = { machines: MACHINES, leaseMs: 1500 };
   const theirs = { machines: [...MACHINES, MACHINES[0]!], leaseMs: 1500 };
-  assert.equal(describeDifferences(theirs, ours), "its machines file lists a machine twice");
+  assert.match(describeDifferences(theirs, ours)!, /^its machines file lists a machine twice\./);
   assert.equal(describeDifferences(ours, ours), null);
 });
 
