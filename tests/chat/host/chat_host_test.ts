@@ -301,7 +301,7 @@ ioTest("malformed datagrams are counted and change nothing", async () => {
   );
   await ada.until(() => ada.warnings.length > 0);
   sender.close();
-  assert.deepEqual(ada.warnings, ["ben has a different list of members, or a different manager"]);
+  assert.match(ada.warnings.join("\n"), /^ben has a different list of members.*: restart .*$/);
   assert.equal(ada.host.malformedCount, 3);
   assert.deepEqual(ada.members, []);
 });

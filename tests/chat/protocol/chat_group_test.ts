@@ -431,7 +431,7 @@ Deno.test("a process with another list of members is named", () => {
     const group = list * 2 ** 24;
     a.group.receive({ group, view: 0, from, body: { type: "join", heard: [] } }, 1);
   }
-  assert.deepEqual(a.warnings, ["b has a different list of members, or a different manager"]);
+  assert.match(a.warnings.join("\n"), /^b has a different list of members.*: restart .*$/);
   chat.run(500);
   assert.deepEqual(a.latest("waiting"), ["b"]);
 });

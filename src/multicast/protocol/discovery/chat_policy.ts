@@ -103,7 +103,8 @@ export class ChatPolicy implements DiscoveryPolicy {
     if (body.type === "terms") return; // Only program groups adopt another list.
     if (!this.#bootstrap.contacts.some(({ name }) => name === from.name)) return;
     this.#context.notifier.warn(
-      `${from.name} has a different list of members, or a different manager`,
+      `${from.name} has a different list of members, or a different manager: restart the ` +
+        "members with the same machines file or --manager",
     );
   }
 
