@@ -30,6 +30,7 @@ import type {
   Rumor,
   RumorId,
 } from "../protocol/messages.ts";
+import { AddressChecker } from "./address_checker.ts";
 import { type GossipTraffic, GossipTransport } from "./gossip_transport.ts";
 
 export { MAX_MEMBERS, MAX_RUMOR_BYTES } from "../protocol/messages.ts";
@@ -99,6 +100,7 @@ export class GossipHost implements GossipOutbox {
   readonly #failure = Promise.withResolvers<never>();
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   readonly #udpMonitor: UdpMonitor | undefined;
+  readonly #addressChecker: AddressChecker | undefined;
   #isClosed = false;
 
   /**
@@ -111,7 +113,7 @@ export class GossipHost implements GossipOutbox {
     const transport = await GossipTransport.open(
       options.listen ?? options.address,
       {
-        receive: (message) => host?.receive(message),
+        receive: (message, source) => host?.receive(message, source),
         accepted: (address) => host?.accepted(address),
         refused: (address) => host?.refused(address),
         endTurn: () => host?.endTurn(),
@@ -149,6 +151,7 @@ export class GossipHost implements GossipOutbox {
       performance.now(),
     );
     if (onWarning === undefined || explainsSilence(link)) return;
+    this.#addressChecker = new AddressChecker(onWarning);
     this.#udpMonitor = transport.monitorUdp({
       self,
       listAwaited: () => this.#listAwaited(),
@@ -234,8 +237,9 @@ export class GossipHost implements GossipOutbox {
 
   // --- from the transport
 
-  receive(message: GossipMessage): void {
+  receive(message: GossipMessage, source?: Address): void {
     if (this.#isClosed) return;
+    if (source !== undefined) this.#addressChecker?.observe(message.from, source);
     this.#node.receive(message, performance.now());
     this.#pendingCallbacks.runAll();
   }
@@ -330,6 +334,7 @@ export class GossipHost implements GossipOutbox {
     this.#isClosed = true;
     this.#timer.stop();
     this.#udpMonitor?.close();
+    this.#addressChecker?.close();
   }
 }
 

@@ -45,7 +45,8 @@ const FIRST_MESSAGE_TIMEOUT_MS: Millis = 2000;
 const BIND_ATTEMPTS = 5;
 
 export interface GossipHandler extends PortCheckHandler {
-  receive(message: GossipMessage): void;
+  /** `source` is where a datagram came from. A message over TCP has none. */
+  receive(message: GossipMessage, source?: Address): void;
   /** Called after all pending input has been passed to the handler. */
   endTurn(): void;
   /** Returns whether `endTurn` has any work. A turn is one batch of input from the event loop. */
@@ -112,7 +113,7 @@ export class GossipTransport {
     const socket = await DatagramSocket.open(
       address,
       {
-        receive: (bytes) => transport?.receiveDatagram(bytes),
+        receive: (bytes, from) => transport?.receiveDatagram(bytes, from),
         endTurn: () => handler.endTurn(),
         needsTurn: () => false, // `#receive` schedules the turns.
       },
@@ -223,10 +224,10 @@ export class GossipTransport {
     await Promise.all([this.#socket.close(), this.#server.close()]);
   }
 
-  receiveDatagram(bytes: Uint8Array): void {
+  receiveDatagram(bytes: Uint8Array, { hostname: host, port }: Deno.NetAddr): void {
     const message = decodeGossip(bytes);
     if (message === null) this.#malformedCount++;
-    else this.#receive(message);
+    else this.#receive(message, { host, port });
   }
 
   async serve(connection: TcpConnection): Promise<void> {
@@ -241,9 +242,9 @@ export class GossipTransport {
     }
   }
 
-  #receive(message: GossipMessage): void {
+  #receive(message: GossipMessage, source?: Address): void {
     this.#connections.observeIncarnation(message.from.address, message.from.incarnation);
-    this.#handler.receive(message);
+    this.#handler.receive(message, source);
     // A scheduled turn comes after the output of a new rumor. If the socket ended the turn with its
     // batch, the rumor would be forwarded first, and printed only after the nodes that this wakes.
     if (this.#handler.needsTurn()) this.scheduleTurn();

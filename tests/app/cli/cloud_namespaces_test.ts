@@ -112,6 +112,13 @@ for (const command of NODE_COMMANDS) {
   });
 }
 
+cloudTest("gossip names a node whose --advertise is stale", async (cloud) => {
+  await addRule(cloud, 2, "input", "drop");
+  const ada = startNode(cloud, "gossip", 0);
+  startNode(cloud, `gossip --add ada --advertise ${PUBLIC[2]}:7001`, 1);
+  await ada.complaint(/ben sends from 198.18.9.2, but advertises 198.18.9.3:7001.* restart ben/);
+});
+
 cloudTest("a node that is a quorum by itself needs --listen behind NAT", async (cloud) => {
   const { folder } = cloud;
   await Deno.writeTextFile(`${folder}/one`, `ada ${PUBLIC[0]}:7001\n`);

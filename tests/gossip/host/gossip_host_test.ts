@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { AddressChecker } from "../../../src/gossip/host/address_checker.ts";
 import {
   formatRumorId,
   type GossipEvent,
@@ -10,7 +11,7 @@ import {
 import { encodeGossip } from "../../../src/gossip/wire/gossip_messages.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { poll, Waiter } from "../../waiter.ts";
+import { inTime, poll, Waiter } from "../../waiter.ts";
 import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
 
 /** The options that a test may override. */
@@ -270,4 +271,18 @@ ioTest("two nodes can't have one address", async () => {
   await assert.rejects(Node.open("b", { address: a.address }), {
     message: `Port ${a.address.port} on 127.0.0.1 is already in use`,
   });
+});
+
+Deno.test("a node that sends from another address is reported only if its own doesn't answer", async () => {
+  const warning = Promise.withResolvers<string>();
+  const checkedHosts: string[] = [];
+  const checker = new AddressChecker(warning.resolve, ({ host }) => {
+    checkedHosts.push(host);
+    return Promise.resolve(host === "10.0.0.1" ? "running" : "unreachable");
+  });
+  for (const host of ["203.0.113.1", "vm.example", "10.0.0.1", "10.0.0.2", "10.0.0.2"]) {
+    checker.observe({ name: "ada", address: `${host}:7001` }, { host: "203.0.113.1", port: 9 });
+  }
+  assert.match(await inTime(warning.promise, () => "warning"), /10.0.0.2:7001.* private/);
+  assert.deepEqual(checkedHosts, ["10.0.0.1", "10.0.0.2", "10.0.0.2"]);
 });
