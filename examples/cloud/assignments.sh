@@ -22,7 +22,8 @@ if [ -z "$manager" ] || [ $# -lt 2 ]; then
 fi
 first=$1 second=$2 count=$#
 
-# Each host gets a temporary folder, so your own logs, store and ring state stay as they are.
+# Each host gets a temporary folder, with the files as install wrote them. Your own logs, store
+# and ring state stay as they are.
 work=$(mktemp -d /tmp/mpcomm.XXXXXX)
 folder=mpcomm-assignments/${work##*/}
 
@@ -43,7 +44,7 @@ await() {
     on "$1" "kill -0 \$(cat $2.pid) 2>/dev/null || echo It has exited.; cat $2.out" >"$work/output"
     [ "$(grep -c "$3" "$work/output")" -lt "${4:-1}" ] || return 0
     if grep -q '^It has exited' "$work/output" || [ "$(date +%s)" -ge $deadline ]; then
-      fail "$2 on $1 didn't print '$3':$(echo; tail "$work/output")"
+      fail "$2 on $1 didn't print '$3':$(echo; cat "$work/output")"
     fi
     sleep 0.3
   done
@@ -61,7 +62,7 @@ passed() {
   for host in $hosts; do stop $host || fail "the connection to $host broke"; done
 }
 clean_up() {
-  trap '' HUP INT TERM
+  trap '' HUP INT PIPE TERM
   set +e
   for host in $prepared; do
     stop $host
@@ -74,25 +75,28 @@ prepared=''
 trap clean_up EXIT
 trap 'exit 129' HUP
 trap 'exit 130' INT
+trap 'exit 141' PIPE
 trap 'exit 143' TERM
 
 for host in $hosts; do
+  connect -n -- $host true >/dev/null || fail "can't log in to $host: check its address, and run ssh-add KEY.pem"
   prepared="$prepared $host"
-  connect -- $host "mkdir $folder && cd $folder && cp ../*.conf ../machines.txt . && cat >variables" \
+  connect -- $host "mkdir $folder && cd $folder && cp ../.generated/* . && cat >variables" \
     >/dev/null <<'END' || fail "$host isn't ready: run mpcomm deploy install"
 export XDG_STATE_HOME="$PWD"
 if [ -e participant.conf ]; then
   name=$(sed -n 1p participant.conf) server=$(sed -n 3p participant.conf)
   address=$(awk -v name="$name" '$1 == name { print $2 }' machines.txt) port=${address##*:}
   previous=$(awk -v name="$name" '$1 == name { print last } { last = $1 }' machines.txt)
+  port_options=$([ $port = 5680 ] || echo --listen 0.0.0.0:$port --advertise "$address")
 fi
 END
 done
 
-# Ordered multicast. The manager uses the coordinator's port.
+# Ordered multicast. The manager uses the coordinator's port, and compare runs beside a peer.
 start $manager manager '--listen "$(sed 1q coordinator.conf)"'
 await $manager manager 'Group manager at'
-for host in $peers; do start $host peer '--manager "$server" --name $name --advertise "$address"'; done
+for host in $peers; do start $host peer '--manager "$server" --name $name $port_options'; done
 for host in $peers; do await $host peer 'waits for a comparison server'; done
 start $second compare '--manager "$server" --messages 20 --order lamport'
 await $second compare "delivered the same $((20 * count)) messages in the same order"

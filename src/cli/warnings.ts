@@ -4,6 +4,7 @@ import {
   type Address,
   formatAddress,
   isLoopback,
+  isPrivate,
   isUnspecified,
   wildcardHostFor,
 } from "../base/address.ts";
@@ -124,7 +125,7 @@ export async function warnAboutLoopbackMembers(
     } ` +
       `registered: use --manager ${
         formatAddress({ host: suggestedHost, port: manager.port })
-      } there`,
+      } there${isPrivate(suggestedHost) ? ", or on a cloud VM the manager's public address" : ""}`,
   );
 }
 

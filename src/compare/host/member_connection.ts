@@ -6,18 +6,19 @@
  * machines share a router. So the process must first answer a probe with the ID that it registered.
  */
 
-import { formatAddress, isLoopback, isPrivate } from "../../base/address.ts";
+import { DEFAULT_PEER_PORT, formatAddress, isLoopback, isPrivate } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
-import { probeAddress } from "../../manager/host/address_probe.ts";
+import { probeAddress, type ProbeOptions } from "../../manager/host/address_probe.ts";
+import type { Responder } from "../../manager/protocol/address_conflict.ts";
 import type { Member } from "../../manager/wire/manager_messages.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { connectTcp, connectToAny } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { isUnreachable } from "../../net/tcp_errors.ts";
 
-/** How long only the registered host is tried. A probe takes up to four round trips. */
-const FALLBACK_DELAY_MS: Millis = 1500;
-const PROBE_TIMEOUT_MS: Millis = 5000;
+/** The wait for a host that may well drop all packets. A probe takes up to four round trips. */
+const SHORT_WAIT_MS: Millis = 1500;
+const TIMEOUT_MS: Millis = 5000;
 
 const ADDRESS_FIELDS = ["udp", "control"] as const;
 
@@ -37,13 +38,23 @@ export async function connectToMember(
 ): Promise<MemberConnection> {
   const { publicHost, control } = member;
   if (publicHost === undefined) return await connect(member, signal, authenticator);
-  const probe = async (host: string, signal: AbortSignal) => {
-    if (await answersAt(host, member, signal, authenticator)) return { host, close() {} };
+  let isAnotherAtRegisteredHost = false;
+  const tryHost = async (host: string, signal: AbortSignal) => {
+    const responder = await probe(host, member, { signal, authenticator, timeoutMs: TIMEOUT_MS });
+    if (responder === "self") return { host, close() {} };
+    isAnotherAtRegisteredHost ||= responder === "other" && host === control.host;
     throw new Error(`${member.name} doesn't answer at ${host}`);
   };
-  const answer = await connectToAny([control.host, publicHost], probe, signal, FALLBACK_DELAY_MS)
+  const answer = await connectToAny([control.host, publicHost], tryHost, signal, SHORT_WAIT_MS)
     .catch(() => null);
-  if (answer === null) return { member, connection: null, failure: describeFailure(member) };
+  if (answer === null) {
+    // A paused process answers no probe, but its kernel accepts connections.
+    const options = { signal, authenticator, timeoutMs: SHORT_WAIT_MS };
+    const connection = isAnotherAtRegisteredHost
+      ? null
+      : await connectTcp("process", control, options).catch(() => null);
+    return { member, connection, failure: connection === null ? describeFailure(member) : null };
+  }
   const fields = answer.host === publicHost ? ADDRESS_FIELDS : [];
   return await connect(withPublicHost(member, fields), signal, authenticator);
 }
@@ -73,9 +84,10 @@ export async function chooseUdpHosts(
   authenticator?: Authenticator,
 ): Promise<readonly MemberConnection[]> {
   const members = connections.flatMap(({ member, connection }) => connection ? [member] : []);
-  const hosts = members.map(({ udp }) => udp.host);
-  const spansNetworks = members.some(({ udp, publicHost }) => udp.host === publicHost) ||
-    hosts.some(isLoopback) && !hosts.every(isLoopback);
+  const isOnOneMachine = members.every(({ udp }) => isLoopback(udp.host));
+  const spansNetworks = members.some(({ udp, publicHost }) =>
+    udp.host === publicHost || (publicHost !== undefined && isLoopback(udp.host) && !isOnOneMachine)
+  );
   const needsPublicHost = async (member: Member) => {
     const { udp, publicHost } = member;
     if (publicHost === undefined || !isInternal(udp.host)) return false;
@@ -84,7 +96,8 @@ export async function chooseUdpHosts(
     if (spansNetworks) return true;
     // A network may route between its private and public addresses, so this case needs evidence.
     return members.some((other) => !neighbors.includes(other) && !isInternal(other.udp.host)) &&
-      await answersAt(publicHost, member, signal, authenticator);
+      await probe(publicHost, member, { signal, authenticator, timeoutMs: SHORT_WAIT_MS }) ===
+        "self";
   };
   return await Promise.all(connections.map(async (current) => {
     if (current.connection === null || !await needsPublicHost(current.member)) return current;
@@ -103,20 +116,18 @@ function withPublicHost(member: Member, fields: readonly ("udp" | "control")[]):
   return result;
 }
 
-async function answersAt(
-  host: string,
-  { control: { port }, probeId }: Member,
-  signal: AbortSignal,
-  authenticator?: Authenticator,
-): Promise<boolean> {
-  const options = { signal, authenticator, timeoutMs: PROBE_TIMEOUT_MS };
-  return await probeAddress({ host, port }, probeId!, options) === "self";
+function probe(host: string, member: Member, options: ProbeOptions): Promise<Responder> {
+  return probeAddress({ host, port: member.control.port }, member.probeId!, options);
 }
 
 function describeFailure({ udp, control, publicHost }: Member): string {
+  const portRemedy = udp.port === DEFAULT_PEER_PORT
+    ? ""
+    : `. If it should have port ${DEFAULT_PEER_PORT}, stop the process that has taken that port, ` +
+      "and restart the peer";
   return `it answers neither at ${formatAddress(control)} nor at its public address ` +
     `${publicHost}. If it is still running, open TCP port ${control.port} and UDP port ` +
-    `${udp.port} in its firewall or security group, or forward them on its router`;
+    `${udp.port} in its firewall or security group, or forward them on its router${portRemedy}`;
 }
 
 async function connect(

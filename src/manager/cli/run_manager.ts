@@ -162,14 +162,16 @@ export async function runManagerList(
   }
   if (members.length === 0) terminal.result("No process is registered");
   else {
+    const hasNat = members.some(({ publicHost }) => publicHost !== undefined);
     terminal.result(formatTable(
-      ["name", "address", "control", "region", "registered"],
-      members.map(({ name, udp, control, region, ageMs }) => [
+      ["name", "address", "control", "region", "registered", ...(hasNat ? ["public address"] : [])],
+      members.map(({ name, udp, control, region, ageMs, publicHost }) => [
         name,
         formatAddress(udp),
         formatAddress(control),
         region ?? "-",
         `${Math.round(ageMs / 1000)} s ago`,
+        ...(hasNat ? [publicHost ?? "-"] : []),
       ]),
       { styleHeader: (text) => terminal.bold(text) },
     ));

@@ -22,15 +22,18 @@ const REPLY_TIMEOUT_MS: Millis = 2000;
 /** Matches the errors with which peers and members of older releases reject an unknown request. */
 const OLD_RELEASE_ERROR = /must be one of (?:start|watch|status)\b/;
 
+export interface ProbeOptions {
+  readonly authenticator: Authenticator | undefined;
+  readonly signal: AbortSignal;
+  /** Replaces the timeouts for the connection and for the reply. */
+  readonly timeoutMs?: Millis;
+}
+
 /** Returns who answers at a TCP address. Never throws. */
 export async function probeAddress(
   address: Address,
   ownId: number,
-  options: {
-    readonly authenticator: Authenticator | undefined;
-    readonly signal: AbortSignal;
-    readonly timeoutMs?: Millis;
-  },
+  options: ProbeOptions,
 ): Promise<Responder> {
   let connection: TcpConnection | undefined;
   try {

@@ -3,7 +3,13 @@
  * machines can't reach that address.
  */
 
-import { type Address, formatAddress, isLoopback, isUnspecified } from "../../base/address.ts";
+import {
+  type Address,
+  formatAddress,
+  isLoopback,
+  isPrivate,
+  isUnspecified,
+} from "../../base/address.ts";
 import { externalHosts, isOwnHost } from "../../net/own_addresses.ts";
 import { resolveHost } from "../../net/resolve.ts";
 import { openTcp } from "../../net/tcp_client.ts";
@@ -69,7 +75,11 @@ export function explainUnreachable(
   if (isLoopback(host)) {
     if (reachedAt === undefined) return null;
     const managerAddress = formatAddress({ host: reachedAt, port: manager.port });
-    return `others are on other machines, which can't reach ${host}: start this with --manager ${managerAddress}`;
+    const cloudHint = isPrivate(reachedAt)
+      ? ", or on a cloud VM with the manager's public address"
+      : "";
+    return `others are on other machines, which can't reach ${host}: start this with ` +
+      `--manager ${managerAddress}${cloudHint}`;
   }
   if (publicHost !== undefined) return null; // The comparison server falls back to that host.
   if (seenAt === undefined || isOwnHost(seenAt) || !isOwnHost(host)) return null;

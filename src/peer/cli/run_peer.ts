@@ -143,6 +143,11 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
       if (options.manager === undefined) {
         terminal.print("Next, in other terminals: more peers, then 'mpcomm compare'");
       }
+      if (prefersDefaultPort && peer.udp.port !== DEFAULT_PEER_PORT) {
+        terminal.notice(
+          `Another process has port ${DEFAULT_PEER_PORT}, so this peer uses random ports`,
+        );
+      }
       explainBinding(options, peer.udp, terminal);
       warnIfExposed(peer.udp.host, authenticator, terminal);
       if (options.listen !== undefined) warnIfUnreachable(udp.host, manager, terminal);

@@ -93,6 +93,16 @@ cloudTest("peers and compare behind one router keep their private addresses", as
   await openOnly(cloud.all[2]);
   await Promise.all([startPeer(cloud, 2), startPeer(cloud, 2)]);
   assert.equal((await assertRuns(cloud, 2, MANAGER)).stderr, "");
+  await startPeer(cloud, 2, `--manager ${MANAGER} --listen 127.0.0.1:7005`);
+  const { stdout } = await start(cloud, 2, `compare --manager ${MANAGER} --messages 5`).end();
+  assert.match(stdout, /all 3 processes delivered the same 15 messages/);
+});
+
+cloudTest("a taken default port is named as a cause", async (cloud) => {
+  await startPeer(cloud, 2);
+  await (await startPeer(cloud, 2)).complaint(/Another process has port 5680/);
+  const compare = start(cloud, 0, "compare --messages 5 --peers 2");
+  await compare.complaint(/can't be reached: .* stop the process that has taken that port/);
 });
 
 cloudTest("a running peer is found after its VM has got another public address", async (cloud) => {

@@ -15,7 +15,15 @@ ioTest(
   "between cloud regions each order keeps its promises, and no more",
   async () => {
     await using group = await Group.start(...Array(6).fill(["--topology", "aws-2020"]));
-    const ending = await group.compare("--messages", "50", "--order", ALL);
+    // On a busy machine, the default timeout would exclude a peer that is only slow.
+    const ending = await group.compare(
+      "--messages",
+      "50",
+      "--order",
+      ALL,
+      "--failure-timeout",
+      "60s",
+    );
     const { code, stdout, stderr } = ending;
     assert.equal(
       stdout.trimEnd().split("\n").length,

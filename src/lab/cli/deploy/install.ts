@@ -100,7 +100,9 @@ function listSteps({ manager, compare, peers }: Inventory): Record<string, Step[
       { host: manager, args: ["manager", "--listen", wildcardAddress(manager.manager)] },
       ...peers.map((host) => {
         const isDefaultPort = host.peer.port === DEFAULT_PEER_PORT;
-        const portArgs = isDefaultPort ? [] : ["--advertise", formatAddress(host.peer)];
+        const portArgs = isDefaultPort
+          ? []
+          : ["--listen", wildcardAddress(host.peer), "--advertise", formatAddress(host.peer)];
         return { host, args: ["peer", ...managerArgs, "--name", host.name, ...portArgs] };
       }),
       {

@@ -27,7 +27,7 @@ const UPDATE_FUNCTION = `update() {
       echo "mpcomm-saved $1.saved-$n"
     fi
   fi
-  [ -n "$2" ] || { rm -f "$1"; return; }
+  [ -n "$2" ] || { rm -f "$1" ".generated/$1"; return; }
   printf '%s\\n' "$2" >.generated/new
   mv -f .generated/new "$1"
   # Without a copy, a secret is always saved before it is replaced.
