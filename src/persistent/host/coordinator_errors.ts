@@ -49,7 +49,10 @@ export class AttemptErrors {
       const error = this.#errors.get(address);
       return error === undefined ? [] : [`${formatAddress(address)} (${summarizeError(error)})`];
     });
-    return new Error(`No coordinator answers at ${attemptSummaries.join(", ")}`);
+    const hint = errors.some(({ cause }) => (cause as Error | undefined)?.name === "TimeoutError")
+      ? " (a firewall may block the port, or an address is outdated or private to another network)"
+      : "";
+    return new Error(`No coordinator answers at ${attemptSummaries.join(", ")}${hint}`);
   }
 
   add(address: Address, error: Error): void {

@@ -133,8 +133,11 @@ export class MembershipRules {
     const count = this.pendingCount(member, now);
     if (count === 0) return null;
     const countPhrase = count === 1 ? "1 message is" : `${count} messages are`;
-    const reason =
-      `${countPhrase} waiting for ${member.id}: reconnect or join to get them, or deregister first`;
+    // A participant with a new log refuses `reconnect` and `deregister`.
+    const remedy = request.position?.isMember
+      ? "reconnect or join to get them, or deregister first"
+      : "type `join` to get them";
+    const reason = `${countPhrase} waiting for ${member.id}: ${remedy}`;
     return { reason, standing: "offline" };
   }
 

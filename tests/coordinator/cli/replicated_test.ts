@@ -223,6 +223,17 @@ withServer("a follower doesn't pass requests on to itself", async (cluster) => {
   assert.equal((await asking).code, 1);
 });
 
+withServer("a follower that can't reach the leader suggests --advertise", async (cluster) => {
+  await using group = new ReplicatedGroup(cluster.words(), 3);
+  const stale = ["--advertise", formatAddress(group.addresses[2]!)];
+  await (await group.startCoordinator(0, [...cluster.words(), ...stale])).event("role");
+  await (await group.startCoordinator(1)).event("role");
+  using connection = await connectTcp("coordinator", group.addresses[1]!);
+  await connection.send({ type: "status" });
+  const { reason } = await connection.receive() as { reason: string };
+  assert.match(reason, /^No leading coordinator at .* restart it with --advertise/);
+});
+
 withServer("--fresh empties a store, but not under another coordinator", async (cluster) => {
   const store = cluster.words();
   await using group = new ReplicatedGroup(store, 2);

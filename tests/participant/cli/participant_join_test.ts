@@ -56,6 +56,19 @@ ioTest("register is refused while messages are waiting, with their number", asyn
   assert.deepEqual(group.texts("noa"), []);
 });
 
+ioTest("a member that has lost its log is told a command that gets its messages", async () => {
+  await using group = await PersistentGroup.start();
+  const [mia, noa] = await group.startAll("mia", "noa");
+  await runCommands(noa!, "quit");
+  await noa!.end();
+  await Deno.remove(`${group.folder}/noa.log`);
+  await runCommands(mia!, "msend waiting");
+  const recreated = group.start("noa");
+  const [, command] = /type `(.+)`/.exec(String((await ask(recreated, "register")).reason))!;
+  await runCommands(recreated, command);
+  await recreated.event("message", ({ text }) => text === "waiting");
+});
+
 ioTest("without a coordinator, join waits, warns once, and can be stopped", async () => {
   using folder = new TemporaryFolder();
   const address = `127.0.0.1:${freePort()}`;

@@ -3,6 +3,8 @@ import { type Address, formatAddress } from "../../../src/base/address.ts";
 import { externalHosts } from "../../../src/net/own_addresses.ts";
 import { RequestStream } from "../../../src/participant/host/request_stream.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
+import { AttemptErrors } from "../../../src/persistent/host/coordinator_errors.ts";
+import { CoordinatorSelector } from "../../../src/persistent/protocol/failover.ts";
 import type { Request } from "../../../src/persistent/protocol/messages.ts";
 import { freePort } from "../../free_ports.ts";
 import {
@@ -232,6 +234,13 @@ ioTest("a stream resends its unanswered requests to the next coordinator", async
   await Promise.all(["1", "2", "3", "4"].map((name) => stream.send(msend(name))));
   assert.deepEqual(requestsOf(other), ["3", "4"]);
   await stream.close();
+});
+
+Deno.test("a timeout with several coordinators names the firewall and the address", () => {
+  const addresses = [{ host: "172.31.1.5", port: 1 }, { host: "172.31.2.5", port: 1 }];
+  const errors = new AttemptErrors(CoordinatorSelector.of(addresses));
+  errors.add(addresses[0], new Error("", { cause: new DOMException("no answer", "TimeoutError") }));
+  assert.match(errors.error.message, /firewall.*outdated or private/);
 });
 
 ioTest("if no coordinator answers, each is named with its reason", async () => {

@@ -290,7 +290,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
           break;
         case "close":
           return this.#leader !== null && relayFailure !== null
-            ? relayFailure
+            ? `${relayFailure}. If the leader has another address, restart it with --advertise ADDRESS:PORT`
             : `${NO_LEADER_TEXTS.noLeader}: ${this.#storeFailure ?? "one is taking over"}`;
       }
     }
