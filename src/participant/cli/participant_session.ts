@@ -97,6 +97,8 @@ export class ParticipantSession {
   #isWaitingForCoordinator = false;
   /** Whether to join again if the coordinator marks the member offline. */
   #shouldRejoin = false;
+  /** The port that the user gave for the session, if any. It may be the only open one. */
+  #portText = "";
   #hasQuit = false;
   /** Whether the input has ended. The session then continues only while messages may arrive. */
   #hasInputEnded = false;
@@ -175,7 +177,10 @@ export class ParticipantSession {
     const outcome = await this.#host[command](port).finally(() =>
       this.#isWaitingForCoordinator = false
     );
-    if (outcome.ok) this.#shouldRejoin = command === "join";
+    if (outcome.ok) {
+      this.#shouldRejoin = command === "join";
+      this.#portText = argumentText;
+    }
     const describeSuccess = (seq: number) => {
       const nextStep = command === "register"
         ? "type `msend MESSAGE` to multicast"
@@ -269,7 +274,7 @@ export class ParticipantSession {
    */
   async #goOnlineAgain(): Promise<void> {
     if (this.#host.state === "online") return;
-    if (this.#shouldRejoin) await this.goOnline("join", "");
+    if (this.#shouldRejoin) await this.goOnline("join", this.#portText);
     else await this.#resume();
   }
 

@@ -205,6 +205,17 @@ Deno.test("a member rejoins if the coordinator marks it offline, but not if it i
   assert.equal(await change("replaced"), 2);
 });
 
+Deno.test("a member rejoins at the port that it was given", async () => {
+  const ports: unknown[] = [];
+  const { session } = makeSession({
+    join: (port) => Promise.resolve({ ok: true, seq: ports.push(port) }),
+  });
+  await session.executeLine("join 5680");
+  session.handleEvent({ type: "changed", state: "unregistered", why: null });
+  await session.executeLine("");
+  assert.deepEqual(ports, [5680, 5680]);
+});
+
 Deno.test("quit ends a command that waits for the coordinator", async () => {
   const waiting = Promise.withResolvers<{ ok: false; reason: string }>();
   const { session, streams } = makeSession({
