@@ -169,7 +169,10 @@ export function printReachability(
   } else if (isUnspecified(host)) {
     const addresses = externalAddresses({ host, port });
     if (addresses.length === 0) return;
-    terminal.notice(`Others on its network reach it at ${addresses.join(" or ")}`);
+    const cloudHint = externalHosts().every(isPrivate)
+      ? "; on a cloud VM, give everyone its public address"
+      : "";
+    terminal.notice(`Others on its network reach it at ${addresses.join(" or ")}${cloudHint}`);
   }
 }
 

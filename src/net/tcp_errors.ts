@@ -68,10 +68,13 @@ function connectHint(error: unknown, { host, port }: Address, peerIsServer: bool
     return `: is it running, and open to other machines with --listen ${wildcardAddress}?`;
   }
   if (!isUnreachable(error)) return "";
+  const remedy = peerIsServer
+    ? ". If the address is wrong, start this again with the right one"
+    : "";
   const addressHint = isPrivate(host)
     ? "From another network or region, use the public address instead of this private one"
     : "A VM may get a new public address when it restarts";
-  return `: is the address right, and TCP port ${port} open there? ${addressHint}`;
+  return `: is the address right, and TCP port ${port} open there? ${addressHint}${remedy}`;
 }
 
 /** Returns a hint if the server may be on this machine, behind a NAT that doesn't loop back; or "". */

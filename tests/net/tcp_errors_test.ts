@@ -34,7 +34,11 @@ Deno.test("a connection error includes a hint", () => {
     message(silent, "203.0.113.5", true),
     /open there\? A VM may get a new public address/,
   );
-  assert.ok(message(silent, "10.0.0.5", true).endsWith(`(no answer within 5 ms${advice})`));
+  assert.ok(
+    message(silent, "10.0.0.5", true).endsWith(
+      `(no answer within 5 ms${advice}. If the address is wrong, start this again with the right one)`,
+    ),
+  );
   const lost = Object.assign(new Error("No route to host (os error 113)"), {
     code: "EHOSTUNREACH",
   });
