@@ -125,11 +125,12 @@ function listSteps({ manager, compare, peers }: Inventory): Record<string, Step[
       args: ["tokenring", host.name, "--start"],
       input: ["lock", "unlock"],
     })),
-    Gossip: peers.map((host, i) => ({
-      host,
-      args: ["gossip", host.name, "--neighbors", ...(i === 0 ? [] : ["--add", peers[i - 1]!.name])],
-      input: ["say hello"],
-    })),
+    Gossip: peers.map((host, i) => {
+      // The nodes form a line. One without --add would ask for its neighbors.
+      const neighbor = peers[i - 1] ?? peers[1];
+      const neighborArgs = neighbor === undefined ? [] : ["--neighbors", "--add", neighbor.name];
+      return { host, args: ["gossip", host.name, ...neighborArgs], input: ["say hello"] };
+    }),
   };
 }
 
