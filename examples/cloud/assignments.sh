@@ -83,7 +83,7 @@ for host in $hosts; do
   prepared="$prepared $host"
   connect -- $host "mkdir $folder && cd $folder && cp ../.generated/* . && cat >variables" \
     >/dev/null <<'END' || fail "$host isn't ready: run mpcomm deploy install"
-export XDG_STATE_HOME="$PWD"
+export XDG_STATE_HOME="$PWD/state"
 if [ -e participant.conf ]; then
   name=$(sed -n 1p participant.conf) server=$(sed -n 3p participant.conf)
   address=$(awk -v name="$name" '$1 == name { print $2 }' machines.txt) port=${address##*:}
