@@ -54,7 +54,9 @@ export class AddressChecker {
       `${name} sends from ${sourceHost}, but advertises ${
         formatAddress(advertised)
       }, which doesn't ` +
-        `answer, so it may miss rumors. If that address is ${describeAddressFault(advertised)}, ` +
+        `answer over TCP, so it may miss rumors. If that address is ${
+          describeAddressFault(advertised)
+        }, ` +
         `correct it in ${name}'s machines file or --advertise, and restart ${name}. Otherwise open ` +
         `TCP and UDP port ${advertised.port} there`,
     );

@@ -182,10 +182,11 @@ export class ParticipantSession {
       this.#portText = argumentText;
     }
     const describeSuccess = (seq: number) => {
+      const natNote = this.#host.isPortForwarded ? " behind this machine's public address" : "";
       const nextStep = command === "register"
         ? "type `msend MESSAGE` to multicast"
         : `receiving from message ${seq + 1} on`;
-      return `${command}ed, ${this.#routeDescription}; ${nextStep}`;
+      return `${command}ed, ${this.#routeDescription}${natNote}; ${nextStep}`;
     };
     this.#respond(command, outcome, describeSuccess);
     if (outcome.ok && this.#host.queued > 0 && !this.#hasQuit) await this.#host.sendQueued();

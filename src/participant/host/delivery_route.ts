@@ -203,6 +203,11 @@ export class DeliveryRoute {
     return this.#outboundAddress !== null;
   }
 
+  /** Whether the coordinator connects to the port through this machine's public address. */
+  get isForwarded(): boolean {
+    return this.#usesObservedHost && !this.isOutbound;
+  }
+
   get isOpen(): boolean {
     return this.#isOpen;
   }
@@ -247,7 +252,8 @@ export class DeliveryRoute {
     if (this.#isOpen && this.#context.participant.state === "online" && !this.isConnected) {
       this.#connectOutbound();
       if (this.#outage !== null) return;
-      void this.#diagnose(this.#outage = new WatchedOutage(this.#hasConnected));
+      this.#outage = new WatchedOutage(this.#hasConnected, this.#requestedPort !== 0);
+      void this.#diagnose(this.#outage);
       return;
     }
     this.#outage?.endController.abort();

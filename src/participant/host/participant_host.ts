@@ -188,6 +188,11 @@ export class ParticipantHost {
     return this.#startSession("join", port);
   }
 
+  /** Whether the coordinator connects to the port through this machine's public address. */
+  get isPortForwarded(): boolean {
+    return this.#route.isForwarded;
+  }
+
   /**
    * Starts a new membership that receives messages from now on. Refused while messages are pending
    * for the member. Opens the delivery route like `join`.

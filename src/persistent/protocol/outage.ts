@@ -9,9 +9,12 @@ import type { Millis } from "../../base/process.ts";
 
 /**
  * How long the coordinator is given to connect to a new address: enough for a few round trips, even
- * between continents. Falling back to an outbound connection unnecessarily is harmless.
+ * between continents. Falling back to an outbound connection unnecessarily loses no message.
  */
 const CONNECT_GRACE_MS: Millis = 1000;
+
+/** A port that the user has chosen also survives a lost SYN, which TCP repeats after a second. */
+const CHOSEN_PORT_GRACE_MS: Millis = 1600;
 
 /**
  * The delay before the first poll after a lost connection. It is longer than a leader failover
@@ -53,9 +56,11 @@ export class Outage {
   #blockedMs: Millis | null;
   /** This member's address in the coordinator's latest status. */
   #registeredAddress: string | null = null;
+  readonly #connectGraceMs: Millis;
 
   /** @param hasConnected Whether the session has had a delivery connection. */
-  constructor(hasConnected: boolean) {
+  constructor(hasConnected: boolean, isPortChosen = false) {
+    this.#connectGraceMs = isPortChosen ? CHOSEN_PORT_GRACE_MS : CONNECT_GRACE_MS;
     this.#isAddressNew = !hasConnected;
     // A coordinator that has just granted the session is known to be up. But a restarting
     // coordinator replies to requests before it opens delivery connections. So after a lost
@@ -65,7 +70,7 @@ export class Outage {
 
   /** How long to wait before the next `startPoll`. */
   get pollDelayMs(): Millis {
-    if (this.#isAddressNew) return CONNECT_GRACE_MS;
+    if (this.#isAddressNew) return this.#connectGraceMs;
     if (this.#pollCount === 0) return RECONNECT_GRACE_MS;
     const isPortSuspected = this.#pollCount === 1 && this.#blockedMs === 0;
     return isPortSuspected ? COORDINATOR_RETRY_MS : POLL_INTERVAL_MS;

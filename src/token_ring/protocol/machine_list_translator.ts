@@ -163,7 +163,7 @@ export class MachineListTranslator {
       formatLines(removed)
     }. ` +
       "If those machines were deleted or recreated, or have stopped for good, and aren't just " +
-      `unreachable, restart this node with --dead ${[...names].join(",")}`;
+      `unreachable, restart this node, this time only, with --dead ${[...names].join(",")}`;
   }
 
   #linesOf(ids: readonly MachineId[]): string[] {

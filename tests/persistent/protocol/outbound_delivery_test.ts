@@ -24,8 +24,8 @@ Deno.test("only a blocked port that the coordinator knows and can do without is 
   assert.ok(!decide({ acceptsReceive: false, mayBeForwarded: true }));
 });
 
-Deno.test("the private and the observed host get a second each before the outbound connection", () => {
-  const outage = new Outage(false);
+Deno.test("the private and the observed host each get time for a repeated SYN", () => {
+  const outage = new Outage(false, true);
   const poll = (host, mayBeForwarded) => {
     const { pollDelayMs } = outage;
     outage.startPoll();
@@ -33,8 +33,8 @@ Deno.test("the private and the observed host get a second each before the outbou
     const route = { isOutbound: false, hasNewPort: false, acceptsReceive: true, mayBeForwarded };
     return [pollDelayMs, outage.decideFallback(route), outage.shouldWarn];
   };
-  assert.deepEqual(poll("172.31.0.5", true), [1000, "observed host", false]);
-  assert.deepEqual(poll("203.0.113.2", false), [1000, "outbound", false]);
+  assert.deepEqual(poll("172.31.0.5", true), [1600, "observed host", false]);
+  assert.deepEqual(poll("203.0.113.2", false), [1600, "outbound", false]);
 });
 
 Deno.test("outbound attempts try every coordinator, and back off until a connection lasts", () => {
