@@ -20,7 +20,8 @@ const parser = merge(
     manager: maybe(
       "--manager",
       managerAddress(),
-      "The group manager to register with (default: wait for the one at 127.0.0.1:5678)",
+      "The group manager to register with, at port 5678 unless you give one " +
+        "(default: wait for the one at 127.0.0.1:5678)",
     ),
     listen: maybe(
       "--listen",

@@ -84,7 +84,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--group NAME",
     "--link LINK",
     "--listen HOST:PORT",
-    "--manager HOST:PORT",
+    "--manager HOST[:PORT]",
     "--machines FILE",
     "--name NAME",
     "--order ORDER",
@@ -92,14 +92,19 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--replace",
     "--socket FILE",
   ],
-  "member status": ["--manager HOST:PORT", "--group NAME", "--machines FILE", "--timeout DURATION"],
+  "member status": [
+    "--manager HOST[:PORT]",
+    "--group NAME",
+    "--machines FILE",
+    "--timeout DURATION",
+  ],
   "member add": ["--group NAME", "--machines FILE", "--timeout DURATION"],
   "member backup": ["--group NAME", "--machines FILE", "--fresh", "--timeout DURATION"],
   "member restore": ["--data DIR", "--fresh"],
   "member inspect": ["DIR", "--position P"],
   "member recover": ["DIR", "--yes"],
   "member remove": [
-    "--manager HOST:PORT",
+    "--manager HOST[:PORT]",
     "--group NAME",
     "--machines FILE",
     "--timeout DURATION",
@@ -489,6 +494,7 @@ const RENAMED: Readonly<Record<string, string>> = {
   "--stop RULE": "--stop-rule RULE",
   "--twins N": "--duplicate-ids N",
   "--wishes PERCENT": "--successor-requests PERCENT",
+  "--manager HOST:PORT": "--manager HOST[:PORT]",
 };
 
 /** All that the help of a command must list. Who adds an option or a command puts it on record too. */

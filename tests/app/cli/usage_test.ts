@@ -55,8 +55,8 @@ const WRONG: Readonly<Record<string, string>> = {
   "lab --loss=1% --link=loss=2%": "mpcomm lab: --loss: --link already sets a loss",
   "lab --out --json": 'mpcomm lab: --out: "--json" looks like an option: write ./--json for a file',
 
-  "peer --manager": "mpcomm peer: --manager requires HOST:PORT",
-  "peer --manager localhost": 'mpcomm peer: --manager: "localhost" has no port: expected HOST:PORT',
+  "peer --manager": "mpcomm peer: --manager requires HOST[:PORT]",
+  "peer --listen localhost": 'mpcomm peer: --listen: "localhost" has no port: expected HOST:PORT',
   "peer --manager localhost:0":
     'mpcomm peer: --manager: "localhost:0" has no port from 1 to 65535 after the host',
   "peer --manager ::1:5678":
