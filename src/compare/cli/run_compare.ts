@@ -364,7 +364,7 @@ class ComparisonServer {
     const conclusion = interruptionNotice === null
       ? summarizeRuns(summaries)
       : [interruptionNotice];
-    if (summaries.every(isEmpty)) {
+    if (interruptionNotice === null && summaries.every(isEmpty)) {
       for (const line of [...conclusion, ...explanations]) this.#terminal.print(line);
     } else {
       printResults({ summaries, conclusion, explanations }, this.#terminal);
