@@ -25,6 +25,7 @@ export type SessionHost = Pick<
   ParticipantHost,
   | "state"
   | "queued"
+  | "isPortForwarded"
   | "sendQueued"
   | "join"
   | "register"
