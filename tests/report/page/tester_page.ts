@@ -112,3 +112,19 @@ browserTest(
     await assertAccessible(await browser.open(await browser.saveHtml(html), PHONE));
   },
 );
+
+browserTest("lanes with long names show their numbers", async (browser) => {
+  const lanes = ["participant0", "participant1", "participant2"];
+  const page = await browser.openReport(
+    { ...report, testRun: { ...report.testRun, lanes } },
+    PHONE,
+  );
+  const areVisible = await page.evaluate(
+    `[...document.querySelectorAll(".tester-names b")].map((name) => {
+    const range = new Range();
+    range.selectNode(name.lastChild);
+    return /\\d$/.test(range) && range.getBoundingClientRect().right <= name.getBoundingClientRect().right;
+  })`,
+  );
+  assert.deepEqual(areVisible, [true, true, true]);
+});

@@ -14,6 +14,9 @@ const LANES_PX = 360;
 const MIN_LANE_PX = 26;
 const MAX_LANE_PX = 72;
 
+/** Where the window has room, lanes are as wide as their names, which take this much a letter. */
+const LETTER_PX = 8;
+
 /** The vertical distance within which a long message's line crosses over to the receiver's lane. */
 const BEND_PX = 3 * ROW_PX;
 
@@ -35,9 +38,11 @@ export class LaneDrawing {
   constructor(report: TestRunReport) {
     const laneCount = report.lanes.length;
     this.#report = report;
+    const namePx = LETTER_PX * Math.max(...report.lanes.map(({ length }) => length));
+    const wantedPx = Math.max(namePx, Math.min(LANES_PX / laneCount, MAX_LANE_PX));
     this.#lanePx = Math.max(
       MIN_LANE_PX,
-      Math.min(Math.floor(Math.min(LANES_PX, innerWidth / 3) / laneCount), MAX_LANE_PX),
+      Math.floor(Math.min(wantedPx, innerWidth / 3 / laneCount)),
     );
     this.width = laneCount * this.#lanePx;
   }
@@ -47,7 +52,7 @@ export class LaneDrawing {
     return h(
       "span",
       { class: "tester-names" },
-      ...this.#report.lanes.map((name) => h("b", { title: name }, name)),
+      ...this.#report.lanes.map(createLaneName),
     );
   }
 
@@ -165,6 +170,12 @@ export class LaneDrawing {
       }),
     ];
   }
+}
+
+/** A long name is shortened before its number or suffix, which tells a role's copies apart. */
+function createLaneName(name: string): HTMLElement {
+  const suffixAt = name.search(/(?:\d{0,3}|[-_.]\w|[A-Z])$/);
+  return h("b", { title: name }, h("span", {}, name.slice(0, suffixAt)), name.slice(suffixAt));
 }
 
 function path(d: string, style: Readonly<Record<string, string | number>>): SVGElement {
