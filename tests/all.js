@@ -708,6 +708,7 @@ import "./tester/host/sockets/capture_file_test.ts";
 import "./tester/host/sockets/network_support_test.ts";
 import "./tester/host/sockets/socket_run_host_test.ts";
 import "./tester/host/sockets/virtual_network_test.ts";
+import "./tester/host/transcript_test.ts";
 import "./tester/protocol/network_test.ts";
 import "./tester/protocol/partial_cuts_test.ts";
 import "./tester/protocol/services_test.ts";

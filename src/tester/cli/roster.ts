@@ -38,6 +38,8 @@ export interface Submission {
   readonly name: string;
   /** The column of the results table: the workload and its options from the roster. */
   readonly column: string;
+  /** If the line replaces the class's scenario with its own, the column without that option. */
+  readonly classColumn: string | null;
   /** The command's working folder. */
   readonly folder: string;
   readonly test: TestSpec;
@@ -141,7 +143,24 @@ export async function parseRoster(
   for (const [name, line] of firstLineByName) {
     warn(`${path}:${line}: ${quote(name)} has no program for ${workload}, and isn't graded`);
   }
-  return [...submissions.values()];
+  return mergeAdaptedScenarios([...submissions.values()]);
+}
+
+/**
+ * A student's own scenario is an adaptation of the class's, and shares its column. It is a further
+ * test only if some student has several lines for that column.
+ */
+function mergeAdaptedScenarios(submissions: readonly Submission[]): Submission[] {
+  const cells = Map.groupBy(
+    submissions,
+    (each) => `${each.name}\n${each.classColumn ?? each.column}`,
+  );
+  const conflicting = [...cells.values()].filter(({ length }) => length > 1).flat();
+  const furtherTests = new Set(conflicting.map(({ column }) => column));
+  return submissions.map((submission) => {
+    const { column, classColumn } = submission;
+    return { ...submission, column: furtherTests.has(column) ? column : classColumn ?? column };
+  });
 }
 
 /**
@@ -210,7 +229,10 @@ function parseSubmissions(
       // Like a command, these two say how to run the program, and not what it must do.
       const claims = { ...lineOptions, roles: [], oneHost: false };
       const column = commandLine([workload, ...formatFlags(claims)]);
-      return { name, column, folder, test, line: entry.line };
+      const classColumn = hasScenario(commonFlags) && lineOptions.scenario !== undefined
+        ? commandLine([workload, ...formatFlags({ ...claims, scenario: undefined })])
+        : null;
+      return { name, column, classColumn, folder, test, line: entry.line };
     },
   );
 }

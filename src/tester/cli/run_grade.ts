@@ -25,7 +25,13 @@ import { isTransient } from "../../os/transient_error.ts";
 import { checkOutputFile, makeOutputFolder } from "../../report/cli/write_report.ts";
 import { formatTable } from "../../text/table.ts";
 import type { Verdict } from "../checkers/check_run.ts";
-import { type ClassResults, countVerdicts, type TestResult } from "../report/class_results.ts";
+import { findErrorLine } from "../host/transcript.ts";
+import {
+  type ClassResults,
+  countVerdicts,
+  describeUnchecked,
+  type TestResult,
+} from "../report/class_results.ts";
 import { findInParallel } from "./checked_run.ts";
 import type { ClassFiles } from "./class_files.ts";
 import { loadRoster, type Submission } from "./roster.ts";
@@ -38,7 +44,13 @@ import {
   type TestFlags,
   type TestOptions,
 } from "./test_options.ts";
-import { describeViolation, type NamedCheck, printWarning, styleVerdict } from "./test_output.ts";
+import {
+  describeViolation,
+  type NamedCheck,
+  printWarning,
+  styleVerdict,
+  withFullStop,
+} from "./test_output.ts";
 import { STUDENT_VARIABLE } from "./test_report.ts";
 import { inapplicableFlags, loadTestTopology } from "./test_settings.ts";
 
@@ -72,6 +84,8 @@ interface Grade {
   readonly warnings: readonly string[];
   /** Only a test with a scenario has them. */
   readonly checks?: readonly NamedCheck[] | undefined;
+  /** Only a test of socket programs has them. */
+  readonly unchecked?: readonly string[] | undefined;
 }
 
 const CHECK_VERDICTS = { holds: "right", violated: "wrong", inconclusive: "inconclusive" } as const;
@@ -350,6 +364,7 @@ async function gradeSubmission(
     out: eventLines("out").length > 0 ? outPath : null,
     warnings: eventLines("warning").map((line) => JSON.parse(line).text),
     checks: event.checks,
+    unchecked: JSON.parse(eventLines("trial")[0] ?? "{}").unchecked,
   };
 }
 
@@ -361,26 +376,31 @@ function collectResults(
     columns: [...new Set(submissions.map(({ column }) => column))],
     students: [...Map.groupBy(submissions, ({ name }) => name)].map(([name, ownSubmissions]) => ({
       name,
-      results: new Map(ownSubmissions.map((each) => [each.column, toResult(grades.get(each))])),
+      results: new Map(
+        ownSubmissions.map((each) => [each.column, toResult(each, grades.get(each))]),
+      ),
     })),
   };
 }
 
-function toResult(grade: Grade | undefined): TestResult {
+function toResult({ column, classColumn }: Submission, grade: Grade | undefined): TestResult {
   if (grade === undefined) {
     return { verdict: "not graded", reason: null, page: null, checks: new Map(), warnings: [] };
   }
-  const { verdict, report, checks = [], warnings } = grade;
+  const { verdict, report, checks = [], unchecked = [], warnings } = grade;
   return {
     verdict,
     reason: verdict === "right" ? null : describeReason(grade),
     page: report && basename(report),
     checks: new Map(checks.map(({ name, outcome }) => [name, CHECK_VERDICTS[outcome]])),
     warnings,
+    unchecked,
+    isAdapted: column === classColumn,
   };
 }
 
-function describeReason({ verdict, property, sentence, stderr, checks = [] }: Grade): string {
+function describeReason(grade: Grade): string {
+  const { verdict, property, sentence, advice, stderr, checks = [] } = grade;
   const otherFailures = checks
     .filter((check) => check.details.length > 0 && check.sentence !== sentence)
     .map((check) => ` Also, "${check.name}" failed: ${check.sentence}.`);
@@ -388,9 +408,10 @@ function describeReason({ verdict, property, sentence, stderr, checks = [] }: Gr
     ? `${describeViolation(property)}: `
     : "";
   const stderrNote = STDERR_PROPERTIES.has(property) && stderr.length > 0
-    ? ` Last line of its stderr: ${stderr.at(-1)}`
+    ? ` From its stderr: ${(findErrorLine(stderr) ?? stderr.at(-1)!).trim()}`
     : "";
-  return escapeControls(`${prefix}${sentence}.${otherFailures.join("")}${stderrNote}`);
+  const hint = advice === null ? "" : ` ${withFullStop(advice)}`;
+  return escapeControls(`${prefix}${sentence}.${otherFailures.join("")}${hint}${stderrNote}`);
 }
 
 /** Formats the table, followed by the reason for each verdict other than "right". */
@@ -413,5 +434,6 @@ function formatResults({ columns, students }: ClassResults, terminal: Terminal):
       reason === null ? [] : `${escapeControls(`${name}, ${column}`)}: ${reason}`
     )
   );
-  return [table, reasons.join("\n")].filter(Boolean).join("\n\n");
+  const unchecked = describeUnchecked({ columns, students }).map(escapeControls);
+  return [table, reasons.join("\n"), unchecked.join("\n")].filter(Boolean).join("\n\n");
 }

@@ -7,8 +7,11 @@ import { Buffer } from "node:buffer";
 import { truncate } from "../../base/json_text.ts";
 import type { Millis } from "../../base/process.ts";
 import type { StderrLine, TranscriptData } from "../history/run_history.ts";
+import { findErrorLine, shortenStackTraces } from "../protocol/crash_output.ts";
 import type { Flight } from "../protocol/run_record.ts";
 import { LineSplitter } from "../wire/node_lines.ts";
+
+export { findErrorLine };
 
 /** Receives entries as they occur. Times are on the host's clock. */
 export interface TranscriptListener {
@@ -60,8 +63,8 @@ export class Transcript {
   readonly #flights: Flight[] = [];
   readonly #stderrLines: StderrLine[] = [];
   readonly #stderrByNode = new Map<number, StderrBuffer>();
-  /** The first exception of any node, with the output that followed it. */
-  #exception: { readonly node: number; text: string } | null = null;
+  /** Each node's first exception with the output that followed it, the earliest first. */
+  readonly #exceptions = new Map<number, string>();
   #characterCount = 0;
   #isComplete = true;
 
@@ -108,14 +111,17 @@ export class Transcript {
    * node printed. Returns null if there is nothing to show.
    */
   stderrExcerpt(failedNode: number | null): StderrExcerpt | null {
-    const exception = this.#exception;
-    if (failedNode === null) {
-      const lines = nonEmptyLines(exception?.text ?? "").slice(0, MAX_EXCERPT_LINES);
-      return exception && { node: exception.node, isException: true, lines };
-    }
-    const lines = nonEmptyLines(new TextDecoder().decode(this.#stderrByNode.get(failedNode)?.tail));
-    if (lines.length === 0) return null;
-    return { node: failedNode, isException: false, lines: lines.slice(-MAX_EXCERPT_LINES) };
+    const node = failedNode ?? this.#exceptions.keys().next().value;
+    if (node === undefined) return null;
+    const exception = excerptLines(this.#exceptions.get(node) ?? "").slice(0, MAX_EXCERPT_LINES);
+    if (failedNode === null) return { node, isException: true, lines: exception };
+    const tail = excerptLines(new TextDecoder().decode(this.#stderrByNode.get(node)?.tail));
+    if (tail.length === 0) return null;
+    // A stack trace may be longer than the tail, whose first line is then a part of a frame.
+    const errorAt = tail.lastIndexOf(findErrorLine(tail) ?? "");
+    if (errorAt <= 0 && exception.length > 0) return { node, isException: false, lines: exception };
+    const start = Math.max(0, Math.min(errorAt, tail.length - MAX_EXCERPT_LINES));
+    return { node, isException: false, lines: tail.slice(start, start + MAX_EXCERPT_LINES) };
   }
 
   /** Returns everything that was kept, with times relative to `origin` on the host's clock. */
@@ -130,17 +136,16 @@ export class Transcript {
   }
 
   #scanForException(node: number, bytes: Buffer): void {
-    if (this.#exception === null) {
+    const text = this.#exceptions.get(node) ?? "";
+    if (text === "") {
       const start = Math.min(
         ...EXCEPTION_MARKERS.map((marker) => bytes.indexOf(marker)).filter((at) => at >= 0),
       );
       if (start === Infinity) return;
-      this.#exception = { node, text: "" };
       bytes = bytes.subarray(bytes.lastIndexOf(0x0a, start) + 1);
     }
-    const { text } = this.#exception;
-    if (this.#exception.node !== node || text.length >= TAIL_BYTES) return;
-    this.#exception.text += bytes.toString("utf8", 0, TAIL_BYTES);
+    if (text.length >= TAIL_BYTES) return;
+    this.#exceptions.set(node, text + bytes.toString("utf8", 0, TAIL_BYTES));
   }
 
   #addFlight(flight: Flight): void {
@@ -154,8 +159,9 @@ export class Transcript {
   }
 }
 
-function nonEmptyLines(text: string): string[] {
-  return text.split("\n").map((line) => line.trimEnd()).filter(Boolean);
+function excerptLines(text: string): string[] {
+  const lines = text.split("\n").map((line) => line.trimEnd()).filter(Boolean);
+  return lines.length > MAX_EXCERPT_LINES ? shortenStackTraces(lines) : lines;
 }
 
 /** Returns the last `TAIL_BYTES` of the concatenation of two arrays. */

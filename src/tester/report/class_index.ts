@@ -7,6 +7,7 @@ import type { ReportData } from "../../report/report_data.ts";
 import {
   type ClassResults,
   countVerdicts,
+  describeUnchecked,
   listCheckColumns,
   type StudentResults,
   type TestResult,
@@ -39,7 +40,9 @@ export function renderClassIndex(index: ClassIndex, reportStyle: string): string
     "<main>",
     `<section>${renderSummary(index)}`,
     '<div class="scroll" tabindex="0" role="group" aria-label="Verdicts">',
-    `${renderTable(index)}</div></section>`,
+    `${renderTable(index)}</div>`,
+    ...describeUnchecked(index).map((text) => `<p class="prose">${escapeHtml(text)}</p>`),
+    "</section>",
     ...reasons.length === 0 ? [] : ["<section><h2>Reasons</h2>", ...reasons, "</section>"],
     "<section><h2>Reproduce this</h2>",
     `<div class="command"><pre><code>${escapeHtml(command ?? "")}</code></pre></div>`,

@@ -12,6 +12,10 @@ export interface TestResult {
   /** The verdict of each of its scenario's checks, by name. */
   readonly checks: ReadonlyMap<string, Verdict>;
   readonly warnings: readonly string[];
+  /** The rules that the test doesn't check. */
+  readonly unchecked?: readonly string[];
+  /** Whether the student's own scenario took the place of the class's. */
+  readonly isAdapted?: boolean;
 }
 
 export interface StudentResults {
@@ -32,20 +36,31 @@ export interface CheckColumn {
   readonly cells: readonly (Verdict | null)[];
 }
 
-/** A check is named after its test too, if some student has checks in several tests. */
+/**
+ * A check is named after its test too, if some student has checks in several tests. An adapted
+ * scenario adds no column, unless no other has checks.
+ */
 export function listCheckColumns({ students }: ClassResults): CheckColumn[] {
   const isAmbiguous = students.some(({ results }) =>
     [...results.values()].filter(({ checks }) => checks.size > 0).length > 1
   );
-  const rows = students.map(({ results }) =>
-    new Map(
-      [...results].flatMap(([column, { checks }]) =>
-        [...checks].map(([name, verdict]) => [isAmbiguous ? `${column}: ${name}` : name, verdict])
-      ),
-    )
-  );
-  const titles = new Set(rows.flatMap((row) => [...row.keys()]));
+  const titleChecks = ([column, { checks }]: [string, TestResult]): [string, Verdict][] =>
+    [...checks].map(([name, verdict]) => [isAmbiguous ? `${column}: ${name}` : name, verdict]);
+  const rows = students.map(({ results }) => new Map([...results].flatMap(titleChecks)));
+  const tests = students.flatMap(({ results }) => [...results]);
+  const classChecks = tests.filter(([, { isAdapted }]) => !isAdapted).flatMap(titleChecks);
+  const titles = new Map(classChecks.length > 0 ? classChecks : tests.flatMap(titleChecks)).keys();
   return [...titles].map((title) => ({ title, cells: rows.map((row) => row.get(title) ?? null) }));
+}
+
+/** Returns a sentence for each test whose passes leave some rules unchecked. */
+export function describeUnchecked({ columns, students }: ClassResults): string[] {
+  return columns.flatMap((column) => {
+    const rules = students.flatMap(({ results }) => results.get(column) ?? [])
+      .flatMap(({ verdict, unchecked = [] }) => verdict === "right" ? unchecked : []);
+    const scope = columns.length > 1 ? ` in ${column}` : "";
+    return rules.length === 0 ? [] : `Not checked${scope}: ${[...new Set(rules)].join("; ")}.`;
+  });
 }
 
 export function countVerdicts({ results }: StudentResults, wanted: TestResult["verdict"]): number {

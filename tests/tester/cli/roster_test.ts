@@ -269,3 +269,16 @@ Deno.test("a note that mentions an option stays a note", async () => {
     assert.deepEqual(tests, [["ada", "sockets", "--assignment", "chat"]], text);
   }
 });
+
+ioTest("a student's own scenario has the class's column, unless it is a further test", async () => {
+  const options = parseOptions(command, ["sockets", "--assignment", "chat", "--grade", "f"]);
+  const columnsOf = async (text) =>
+    (await parseRoster(text, "f", "sockets", options)).map(({ column }) => column);
+  const roster = "ada a\nben b --scenario s.json\n";
+  assert.deepEqual(await columnsOf(roster), ["sockets", "sockets"]);
+  assert.deepEqual(await columnsOf(`${roster}ada a --scenario s.json\n`), [
+    "sockets",
+    "sockets --scenario s.json",
+    "sockets --scenario s.json",
+  ]);
+});

@@ -14,9 +14,12 @@ import type { LoggedRun } from "./host_logs.ts";
 import { explainCauses, joinHints } from "./socket_advice.ts";
 
 const MAX_SHOWN_LINES = 12;
+const MAX_SHOWN_STEPS = 40;
 
 const TIMEOUT_ADVICE = "If the program is just slow, increase --timeout";
 const PATTERN_ADVICE = "If some lines are debug output, select the others with --pattern";
+const PORT_ADVICE = "Does the program close its listening socket? In Python and C, a thread that " +
+  "is blocked in accept keeps the port open, unless shutdown comes before close";
 
 export function checkScript(run: LoggedRun): Finding[] {
   const findings = run.script.steps.flatMap((step, index) =>
@@ -50,25 +53,33 @@ function judgeStep(run: LoggedRun, step: CheckStep, index: number): Finding {
     const reason = describeMismatch(run, step, obstacle);
     return inconclusiveFinding(property, `"${step.name}" can't be checked, because ${reason}`);
   }
-  const { host } = programs[mismatch.program]!;
-  const mayBeDebugOutput = run.hosts[host]!.log?.lineTimes && run.claims.pattern === undefined;
-  const hint = ["missing", "stalled"].includes(mismatch.kind)
-    ? TIMEOUT_ADVICE
-    : mayBeDebugOutput && PATTERN_ADVICE;
   const finding = createFinding(property, {
     sentence: describeMismatch(run, step, mismatch),
-    advice: joinHints([explainCauses(run), hint || null]),
+    advice: joinHints([explainCauses(run), chooseHint(run, mismatch)]),
     requests: [],
-    nodes: [host],
+    nodes: [programs[mismatch.program]!.host],
     at: outcome.at,
   });
   const logLines = mismatch.text.split(/[\r\n]+/).filter((line) => line.trim() !== "");
   const details = [
-    ...section("Typed", listTypedLines(run, outcome, mismatch)),
+    ...section("Typed", listSteps(run, outcome, mismatch), MAX_SHOWN_STEPS),
     `${property.description}.`,
-    ...section(`${nameText(run, step, mismatch.program)} had`, narrowDown(logLines, mismatch)),
   ];
+  if (step.closedPort === null) {
+    const heading = `${nameSubject(run, step, mismatch.program)} had`;
+    details.push(...section(heading, narrowDown(logLines, mismatch), MAX_SHOWN_LINES));
+  }
   return { ...finding, details };
+}
+
+function chooseHint(
+  { hosts, script, claims }: LoggedRun,
+  { kind, program }: Mismatch,
+): string | null {
+  if (kind === "open") return PORT_ADVICE;
+  if (kind === "missing" || kind === "stalled") return TIMEOUT_ADVICE;
+  const isPrinted = hosts[script.programs[program]!.host]!.log?.lineTimes;
+  return isPrinted && claims.pattern === undefined ? PATTERN_ADVICE : null;
 }
 
 /** Whether earlier checks have failed on the same missing words, or on the same stalled log. */
@@ -78,15 +89,18 @@ function isKnown({ kind, program, words }: Mismatch, earlier: readonly Mismatch[
   return kind === "missing" && words.every((word) => alike.some((m) => m.words.includes(word)));
 }
 
-function nameText({ script }: LoggedRun, { source }: CheckStep, program: number): string {
-  return `${script.programs[program]!.label}'s ${source}`;
+function nameSubject({ script }: LoggedRun, step: CheckStep, program: number): string {
+  const subject = step.closedPort === null ? step.source : `port ${step.closedPort}`;
+  return `${script.programs[program]!.label}'s ${subject}`;
 }
 
 function listWords(words: readonly string[]): string {
   return words.map(quoteEntry).join(", ");
 }
 
-function describeExpectation({ has, once, inOrder, sameOrder, lacks, grows }: CheckStep): string {
+function describeExpectation(step: CheckStep): string {
+  const { has, once, inOrder, sameOrder, lacks, grows, closedPort } = step;
+  if (closedPort !== null) return `nothing listening on port ${closedPort}`;
   if (grows !== null) return grows ? "more output" : "no more output";
   return [
     has.length > 0 && listWords(has),
@@ -105,22 +119,32 @@ function describeMismatch(run: LoggedRun, step: CheckStep, mismatch: Mismatch): 
     repeated: `has ${listWords(words)} more than once`,
     forbidden: `has ${listWords(words)}`,
     order: `has ${order}`,
-    sameOrder: `has ${order}, unlike ${nameText(run, step, step.programs[0]!)}`,
+    sameOrder: `has ${order}, unlike ${nameSubject(run, step, step.programs[0]!)}`,
     stalled: "didn't grow",
     growing: "kept growing",
+    open: "stayed open",
   };
-  return `${nameText(run, step, program)} ${predicates[kind]}`;
+  return `${nameSubject(run, step, program)} ${predicates[kind]}`;
 }
 
 /** Starts after the last check before a mismatched word was typed, or else before this check. */
-function listTypedLines(run: LoggedRun, outcome: CheckOutcome, mismatch: Mismatch): string[] {
-  const { outcomes, programs } = run.script;
+function listSteps(run: LoggedRun, outcome: CheckOutcome, mismatch: Mismatch): string[] {
+  const { outcomes, programs, steps } = run.script;
   const typed = run.script.typed.filter(({ step }) => step < outcome.step);
   const origin = typed.find(({ text }) => mentions(text, mismatch)) ?? typed.at(-1);
   const start = outcomes.findLast(({ step }) => step < (origin?.step ?? 0))?.step ?? -1;
-  return typed.filter(({ step }) => step > start).map(({ program, text, wasRead }) =>
-    `at ${programs[program]!.label}: ${text}${wasRead ? "" : " (not read)"}`
-  );
+  const typedByStep = Map.groupBy(typed, ({ step }) => step);
+  return steps.flatMap((step, index) => {
+    if (index <= start || index >= outcome.step) return [];
+    if (step.kind === "wait") {
+      return step.durationMs > 0 ? `(wait ${step.durationMs / 1000} s)` : [];
+    }
+    if (step.kind === "stop") return step.programs.map((id) => `(stop ${programs[id]!.label})`);
+    return (typedByStep.get(index) ?? []).map(({ program, text, wasRead }, i) =>
+      `at ${programs[program]!.label}: ${text}${i === 0 ? "" : " (at the same moment)"}` +
+      (wasRead ? "" : " (not read)")
+    );
+  });
 }
 
 /** Of a long log, keeps the lines with the mismatched words. */
@@ -133,8 +157,8 @@ function mentions(text: string, { words }: Mismatch): boolean {
   return words.some((word) => text.includes(word));
 }
 
-function section(heading: string, lines: readonly string[]): string[] {
+function section(heading: string, lines: readonly string[], maxLines: number): string[] {
   if (lines.length === 0) return [`${heading}: nothing.`];
-  const shown = lines.length > MAX_SHOWN_LINES ? ["...", ...lines.slice(-MAX_SHOWN_LINES)] : lines;
+  const shown = lines.length > maxLines ? ["...", ...lines.slice(-maxLines)] : lines;
   return [`${heading}:`, ...shown.map((line) => `  ${displayEntry(line)}`)];
 }

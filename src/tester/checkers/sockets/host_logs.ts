@@ -43,6 +43,8 @@ export interface SocketClaims {
   readonly relays: readonly number[];
   /** Of random faults, only one has to begin. */
   readonly hasRandomFaults: boolean;
+  /** The rules that the scenario says it doesn't check. */
+  readonly unchecked: readonly string[];
 }
 
 /** A run whose logs have been read. */

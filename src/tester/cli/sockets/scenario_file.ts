@@ -112,7 +112,8 @@ export function parseScenario(
   fileName: string,
   commands: readonly RoleCommand[] = [],
 ): ParsedScenario {
-  const file = JsonValue.parse(text, fileName).object(["roles"], ["script", "options"]);
+  const file = JsonValue.parse(text, fileName)
+    .object(["roles"], ["script", "options", "unchecked"]);
   const allFields = file.roles.array().map((role) => role.object(["name"], OPTIONAL_KEYS));
   const roleNames = allFields.map(({ name }) => parseName(name));
   const stray = commands.find(({ name }) => !roleNames.includes(name));
@@ -140,6 +141,7 @@ export function parseScenario(
   return {
     ...scenario,
     script: file.script === undefined ? [] : parseScript(file.script, roles),
+    unchecked: file.unchecked?.array().map(parseLine) ?? [],
     options: file.options === undefined ? {} : parseDefaults(file.options),
     fixedAddresses: [...addresses.values()],
   };

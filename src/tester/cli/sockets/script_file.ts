@@ -29,7 +29,7 @@ export function parseScript(list: JsonValue, roles: readonly Role[]): Step[] {
   const values = list.array();
   if (values.length > MAX_STEPS) throw list.error(`a script may have ${plural(MAX_STEPS, "step")}`);
   const parser = new StepParser(listCopies(roles));
-  return values.map((value) => parser.parse(value));
+  return values.flatMap((value) => parser.parse(value));
 }
 
 export function parseLine(value: JsonValue): string {
@@ -48,41 +48,49 @@ class StepParser {
     this.#copies = copies;
   }
 
-  parse(value: JsonValue): Step {
+  parse(value: JsonValue): Step | Step[] {
     const keys = value.members();
     if (keys.has("check")) return this.#parseCheck(value);
     if (keys.has("type")) return this.#parseType(value);
-    if (keys.has("wait")) return parseWait(value);
+    if (keys.has("wait")) return parseWait(value.object(["wait"]).wait);
     if (!keys.has("stop")) throw value.error(`a step needs "type", "wait", "stop" or "check"`);
     const programs = this.#parsePrograms(value.object(["stop"]).stop);
     for (const program of programs) this.#stopped.add(program);
     return { kind: "stop", programs };
   }
 
-  #parseType(value: JsonValue): Step {
-    const { host, type } = value.object(["host", "type"]);
+  #parseType(value: JsonValue): Step | Step[] {
+    const { host, type, interval } = value.object(["host", "type"], ["interval"]);
     const texts = (type.type === "Array" ? type.array() : [type]).map(parseLine);
     if (texts.length === 0) throw type.expected("a line");
-    const lines = this.#parsePrograms(host).flatMap((program) => {
+    const programs = this.#parsePrograms(host);
+    for (const program of programs) {
       const { role, name } = this.#copies[program]!;
       if (this.#stopped.has(program)) throw host.error(`${name} has been stopped`);
       for (const [placeholder, key] of texts.join("\n").matchAll(PLACEHOLDER)) {
         if (BUILT_IN_KEYS.includes(key!) || role.placeholders.has(key!)) continue;
         throw type.error(`role ${role.name} has no placeholder ${placeholder}`);
       }
-      return texts.map((text) => ({ program, text }));
+    }
+    const typeAtOnce = (batch: readonly string[]): Step => ({
+      kind: "type",
+      lines: programs.flatMap((program) => batch.map((text) => ({ program, text }))),
+      awaitsQuiet: interval === undefined,
     });
-    return { kind: "type", lines };
+    if (interval === undefined) return typeAtOnce(texts);
+    const wait = parseWait(interval);
+    return texts.flatMap((text) => [typeAtOnce([text]), wait]);
   }
 
   #parseCheck(value: JsonValue): CheckStep {
-    const fields = value.object(["check", "host"], ["of", "grows", ...WORD_KEYS]);
+    const fields = value.object(["check", "host"], ["of", "grows", "closedPort", ...WORD_KEYS]);
     const check: CheckStep = {
       kind: "check",
       name: parseCheckName(fields.check),
       programs: this.#parsePrograms(fields.host),
       source: parseSource(fields.of),
       grows: fields.grows?.boolean() ?? null,
+      closedPort: fields.closedPort?.integer(1, 65_535) ?? null,
       has: this.#parseWords(fields.has, 1),
       once: this.#parseWords(fields.once, 1),
       inOrder: this.#parseWords(fields.inOrder, 2),
@@ -95,10 +103,12 @@ class StepParser {
   }
 
   #describeProblem(check: CheckStep): string | null {
-    const { programs, source, grows, sameOrder, lacks } = check;
-    if (WORD_KEYS.some((key) => check[key].length > 0) === (grows !== null)) {
-      return `a check needs either "grows", or words in ${WORD_KEYS.join(", ")}`;
+    const { programs, source, grows, closedPort, sameOrder, lacks } = check;
+    const hasWords = WORD_KEYS.some((key) => check[key].length > 0);
+    if ([hasWords, grows !== null, closedPort !== null].filter(Boolean).length !== 1) {
+      return `a check needs either "grows", "closedPort", or words in ${WORD_KEYS.join(", ")}`;
     }
+    if (closedPort !== null) return null;
     if (sameOrder.length > 0 && programs.length < 2) return "sameOrder needs two hosts or more";
     const required = WORD_KEYS.flatMap((key) => key === "lacks" ? [] : check[key]);
     const contradiction = lacks.find((word) => required.includes(word));
@@ -149,8 +159,7 @@ class StepParser {
   }
 }
 
-function parseWait(value: JsonValue): Step {
-  const { wait } = value.object(["wait"]);
+function parseWait(wait: JsonValue): Step {
   if (wait.type !== "String") throw wait.expected('a duration such as "2s"');
   const text = wait.string();
   return { kind: "wait", durationMs: withErrorLocation(wait.location, () => parseDuration(text)) };

@@ -99,6 +99,7 @@ function socketClaims(test: SeededTest, settings: SocketRunSettings): SocketClai
     stallMs,
     relays,
     hasRandomFaults: hasRandomFaults(test),
+    unchecked: settings.scenario.unchecked,
   };
 }
 
@@ -213,12 +214,13 @@ function describeStats(run: LoggedRun, stats: TestRunStats): string[] {
     ...describeLateness(stats),
     ...describeFaults(run),
   ];
-  if (!claims.comparesLogs) return runSentences;
+  const unchecked = escapeControls(`Not checked: ${listUnchecked(run).join("; ")}.`);
+  if (!claims.comparesLogs) return [...runSentences, unchecked];
   return [
     ...runSentences,
     `Log entries: ${formatEntryCounts(logs)}${example}.`,
     ...claims.pattern === undefined ? [] : [`${describeSelection(logs)}.`],
-    `Not checked: ${listUnchecked(run).join("; ")}.`,
+    unchecked,
   ];
 }
 
@@ -235,13 +237,16 @@ function formatEntryCounts(logs: LoggedRun["logs"]): string {
   return logs.map(({ name, entries }) => `${formatInteger(entries.length)} at ${name}`).join(", ");
 }
 
-function listUnchecked({ hosts, claims }: LoggedRun): string[] {
-  const { pattern, deliveries, uniform } = claims;
-  if (!claims.comparesLogs) return ["whatever the script has no check for"];
+function listUnchecked({ hosts, claims }: LoggedRun): readonly string[] {
+  const { pattern, deliveries, uniform, unchecked } = claims;
+  if (!claims.comparesLogs) {
+    return unchecked.length > 0 ? unchecked : ["whatever the script has no check for"];
+  }
   const crashed = hosts.filter(({ end, log }) => end === "crashed" && log !== null).map((
     { name },
   ) => name);
   return [
+    ...unchecked,
     "validity and causal order (logs don't show multicasts)",
     !pattern?.hasMessageIds && "FIFO order (needs sender and seq in --pattern)",
     claims.isEndless && "messages that all logs lack",

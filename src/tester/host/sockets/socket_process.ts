@@ -65,6 +65,8 @@ const COUNTED_BYTES_PER_MS = 4096;
 
 /** How much of the end of stdout is kept to explain an error. */
 const STDOUT_TAIL_BYTES = 200;
+/** How much of the end of stderr is searched for an error of the set-up. */
+const STDERR_TAIL_BYTES = 32 * 1024;
 
 export class SocketProcess {
   readonly #instance: Instance;
@@ -81,6 +83,7 @@ export class SocketProcess {
   #state: "launching" | "running" | "ended" = "launching";
   #launchErrors = "";
   #stdoutTail: Buffer = Buffer.of();
+  #stderrTail: Buffer = Buffer.of();
   #packetCount = 0;
   #isReady = false;
   #outputBytes = 0;
@@ -121,6 +124,14 @@ export class SocketProcess {
   /** The end of stdout, which may be a prompt without a line break. */
   get stdoutTail(): string {
     return this.#stdoutTail.toString().trim();
+  }
+
+  get stderrTail(): string {
+    return this.#stderrTail.toString();
+  }
+
+  isPortOpen(port: number): boolean {
+    return this.#state === "running" && isPortBound(this.#process.child.pid!, port);
   }
 
   type(line: string): void {
@@ -216,6 +227,8 @@ export class SocketProcess {
     this.#output?.append(bytes, this.#context.now());
     if (stream === "stdout") {
       this.#stdoutTail = Buffer.concat([this.#stdoutTail, bytes]).subarray(-STDOUT_TAIL_BYTES);
+    } else {
+      this.#stderrTail = Buffer.concat([this.#stderrTail, bytes]).subarray(-STDERR_TAIL_BYTES);
     }
     if (this.#log instanceof StreamLog && this.#instance.log?.kind === stream) {
       this.#log.append(bytes, this.#context.now());
@@ -239,7 +252,7 @@ export class SocketProcess {
     if (this.#isReady || ready.kind !== "port") return;
     this.#isReady = ready.port === "any"
       ? this.#process.pids.some(hasBoundPort)
-      : isPortBound(this.#process.child.pid!, ready.port);
+      : this.isPortOpen(ready.port);
     if (this.#isReady) this.#listener.onReady();
   }
 

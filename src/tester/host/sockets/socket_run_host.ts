@@ -1,7 +1,7 @@
 /** Executes a run of socket programs with real processes, on a virtual network. */
 
 import type { Buffer } from "node:buffer";
-import { readdirSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { resolve } from "node:path";
 import { indicesWhere } from "../../../base/indices.ts";
 import { sumBy } from "../../../base/sum.ts";
@@ -80,14 +80,15 @@ export async function executeSocketRun(
 /** Checks that the commands exist, except for paths that a build step may create. */
 async function checkCommands(instances: readonly Instance[], folder: string): Promise<void> {
   let followsBuildStep = false;
-  for (const { label, command: [program], environment, ready } of instances) {
+  for (const { label, command: [program], environment, ready, isAssigned } of instances) {
     const isPath = program.includes("/");
     try {
       if (!isPath) await findCommand(program, environment["PATH"]);
       else if (!followsBuildStep) await findCommand(resolve(folder, program));
     } catch (error) {
-      // Grading blames a student for a missing program, but not for what this machine lacks.
-      if (isPath && !program.startsWith("/") || !(error instanceof CommandError)) throw error;
+      // Grading blames a student for a missing program, but not for --role or for this machine.
+      const isStudentsFile = isPath && !program.startsWith("/") && !isAssigned;
+      if (isStudentsFile || !(error instanceof CommandError)) throw error;
       throw new CommandError(`${label}: ${error.message}`, error.exitCode);
     }
     followsBuildStep ||= ready.kind === "exit";
@@ -119,7 +120,7 @@ class SocketRunHost {
   #lastOutputAt: Millis | null = null;
 
   constructor(settings: SocketRunSettings, hooks: SocketRunHooks, resources: RunResources) {
-    const { instances, script, network } = resources;
+    const { instances, script, network, folders } = resources;
     this.#settings = settings;
     this.#hooks = hooks;
     this.#resources = resources;
@@ -128,6 +129,9 @@ class SocketRunHost {
       control: (id, action) => this.#processes[id]!.control(action),
       startClock: () => network.startClock(settings.plan.cuts).catch(this.#finished.reject),
       stdoutTail: (id) => this.#processes[id]!.stdoutTail,
+      stderrTail: (id) => this.#processes[id]!.stderrTail,
+      hasFile: (id, path) => existsSync(resolve(folders.paths[instances[id]!.host]!, path)),
+      isPortOpen: (id, port) => this.#processes[id]!.isPortOpen(port),
       type: (id, line) => this.#processes[id]!.type(line),
       hasUnreadInput: (id) => this.#processes[id]!.hasUnreadInput(),
       read: (id, source) => this.#processes[id]!.readText(source),
@@ -256,6 +260,7 @@ class SocketRunHost {
   }
 
   #result(network: NetworkRecord): Omit<SocketRunResult, "notes"> {
+    this.#run.handleEndOfOutput();
     if (this.#settings.comparesLogs) this.#checkLogNames();
     // Reading a log may reveal an error, so this comes first.
     const hosts = this.#settings.scenario.hosts.map(({ name, address }, host): HostRecord => ({

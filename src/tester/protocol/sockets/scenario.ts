@@ -66,6 +66,8 @@ export interface Scenario {
   /** Those with logs come first. Faults and links refer to a host by its position here. */
   readonly hosts: readonly Host[];
   readonly script: readonly Step[];
+  /** The rules of the task that no check covers. */
+  readonly unchecked: readonly string[];
   /** The absolute path of the scenario file's folder, if there is a file. */
   readonly folder?: string;
 }
@@ -79,6 +81,8 @@ export interface Instance extends ProgramSpec {
   readonly host: number;
   /** Whether it belongs to the test, rather than to the programs under test. */
   readonly isHelper: boolean;
+  /** Whether `--role` has set its command. */
+  readonly isAssigned: boolean;
 }
 
 /** The port in the `{machines}` file. Hosts that share an address get the following ports. */
@@ -108,7 +112,7 @@ export function createScenario(
     isRelay: roles.some((role) => role.relays && role.hosts.includes(name)),
     folderOwner: owners.get(name)!,
   }));
-  return { roles, hosts, script: [] };
+  return { roles, hosts, script: [], unchecked: [] };
 }
 
 /** Gives all hosts one address, so that they share `localhost`. They keep their folders. */
@@ -193,6 +197,7 @@ export function instantiate(
       role: roles.indexOf(role),
       host: hosts.findIndex((host) => host.name === name),
       isHelper: isHelper(role, programFiles),
+      isAssigned: role.isAssigned,
     };
   });
   const script = scenario.script.map((step): Step => {

@@ -6,12 +6,20 @@
 
 import type { Millis } from "../../../base/process.ts";
 
-/** A `type` step types all its lines at the same moment. A `stop` lasts for the rest of the run. */
+/** A `stop` lasts for the rest of the run. */
 export type Step =
-  | { readonly kind: "type"; readonly lines: readonly ProgramText[] }
+  | TypeStep
   | { readonly kind: "wait"; readonly durationMs: Millis }
   | { readonly kind: "stop"; readonly programs: readonly number[] }
   | CheckStep;
+
+/** Types all its lines at the same moment. */
+export interface TypeStep {
+  readonly kind: "type";
+  readonly lines: readonly ProgramText[];
+  /** If false, the next step begins once the lines are read, while their messages are in flight. */
+  readonly awaitsQuiet: boolean;
+}
 
 /** A program's log, or all that it has printed on stdout and stderr. */
 export type TextSource = "log" | "output";
@@ -25,8 +33,10 @@ export interface CheckStep {
   readonly name: string;
   readonly programs: readonly number[];
   readonly source: TextSource;
-  /** Whether each text must grow, or all must stop growing. Null if the step has words instead. */
+  /** Whether each text must grow, or all must stop growing. Null for another condition. */
   readonly grows: boolean | null;
+  /** The port that must be closed on each program's host. Null for another condition. */
+  readonly closedPort: number | null;
   readonly has: readonly string[];
   readonly once: readonly string[];
   readonly inOrder: readonly string[];
@@ -39,7 +49,7 @@ export interface ProgramText {
   readonly text: string;
 }
 
-/** How a program's text fails a check. */
+/** How a program fails a check. */
 export interface Mismatch extends ProgramText {
   readonly kind:
     | "repeated"
@@ -48,7 +58,8 @@ export interface Mismatch extends ProgramText {
     | "sameOrder"
     | "missing"
     | "stalled"
-    | "growing";
+    | "growing"
+    | "open";
   /** The words concerned. For an order, they are two, in the order of this text. */
   readonly words: readonly string[];
 }

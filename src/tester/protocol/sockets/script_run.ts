@@ -8,6 +8,7 @@
 
 import { briefJson } from "../../../base/json_text.ts";
 import type { Millis } from "../../../base/process.ts";
+import { hasException } from "../crash_output.ts";
 import type { Diagnostic } from "../replies.ts";
 import {
   type CheckOutcome,
@@ -18,6 +19,7 @@ import {
   type Step,
   type TextSource,
   type TypedLine,
+  type TypeStep,
 } from "./script.ts";
 
 export interface ScriptRules {
@@ -39,6 +41,9 @@ export interface ScriptedPrograms {
   hasIndirectLog(program: number): boolean;
   hasUnreadInput(program: number): boolean;
   read(program: number, source: TextSource): string;
+  stderrTail(program: number): string;
+  /** Whether its host has a UDP socket or a TCP listener on the port. */
+  isPortOpen(program: number, port: number): boolean;
   /** A number that changes whenever a host sends or receives a packet. */
   countPackets(): number;
   /** Whether some program is running on a processor, or waiting for one. */
@@ -104,7 +109,7 @@ export class ScriptRun {
     for (const [index, step] of steps.entries()) {
       switch (step.kind) {
         case "type":
-          yield* this.#type(step.lines, index);
+          yield* this.#type(step, index);
           break;
         case "wait":
           yield* this.#until(() => false, this.#now + step.durationMs);
@@ -120,7 +125,7 @@ export class ScriptRun {
     }
   }
 
-  *#type(lines: readonly ProgramText[], step: number): Waiting {
+  *#type({ lines, awaitsQuiet }: TypeStep, step: number): Waiting {
     const { timeoutMs, readyTimeoutMs } = this.#rules;
     const hasRead = (program: number): boolean => !this.#programs.hasUnreadInput(program);
     const programs = lines.map(({ program }) => program);
@@ -141,35 +146,65 @@ export class ScriptRun {
       });
     }
     this.#expectedSince = this.#now;
+    if (!awaitsQuiet) return;
     const hasReacted = (): boolean => this.#lastPacketAt > typedAt || !programs.some(hasRead);
     yield* this.#until(hasReacted, this.#now + MAX_REACTION_MS);
     yield* this.#settle();
   }
 
   *#check(check: CheckStep, step: number): Waiting {
-    const mismatches = check.grows === null
-      ? yield* this.#awaitWords(check)
-      : check.grows
-      ? yield* this.#awaitGrowth(check)
-      : yield* this.#awaitPause(check);
-    if (this.#mayReadWrongLogs(check, mismatches)) {
-      this.#programs.reject(check.programs[0]!, {
-        sentence: `had an empty log at the first check, ${briefJson(check.name)}`,
-        advice: `Does it flush each message to the role's "log", and does any --pattern fit? ` +
-          "Programs that use localhost need --one-host",
-      });
+    const earlierStderr = new Map(check.programs.map((id) => [id, this.#programs.stderrTail(id)]));
+    const mismatches = yield* this.#awaitCondition(check);
+    const diagnostic = this.#diagnoseEmptyLogs(check, mismatches, earlierStderr);
+    if (diagnostic !== null) {
+      this.#programs.reject(check.programs[0]!, diagnostic);
       return yield; // The run is over, so this is never resumed.
     }
     this.outcomes.push({ step, at: this.#now, mismatches });
     if (mismatches.length === 0) this.#expectedSince = this.#now;
   }
 
-  /** Whether the first check found only empty logs, for which the scenario may be to blame. */
-  #mayReadWrongLogs({ source, programs }: CheckStep, mismatches: readonly Mismatch[]): boolean {
-    const emptyLogs = mismatches.filter(({ program, text }) =>
-      text === "" && this.#programs.hasIndirectLog(program)
-    );
-    return this.outcomes.length === 0 && source === "log" && emptyLogs.length === programs.length;
+  /** Returns a diagnostic if a check found only empty logs, and the scenario may be to blame. */
+  #diagnoseEmptyLogs(
+    { name, source, programs, closedPort }: CheckStep,
+    mismatches: readonly Mismatch[],
+    earlierStderr: ReadonlyMap<number, string>,
+  ): Diagnostic | null {
+    const emptyLogs = mismatches.filter(({ text }) => text === "");
+    if (source !== "log" || closedPort !== null || emptyLogs.length < programs.length) return null;
+    const isOnStderr = emptyLogs.every(({ program, kind, words }) => {
+      const stderr = this.#programs.stderrTail(program);
+      if (hasException(stderr)) return false; // It may quote the words.
+      if (kind === "stalled") return stderr !== earlierStderr.get(program);
+      return words.every((word) => stderr.includes(word));
+    });
+    if (isOnStderr) {
+      return {
+        sentence: `had an empty log at the check ${briefJson(name)}, but wrote the expected ` +
+          "output to stderr",
+        advice: `If that is its log, set the role's "log" to "stderr" in the scenario`,
+      };
+    }
+    const areIndirect = programs.every((program) => this.#programs.hasIndirectLog(program));
+    if (this.outcomes.length > 0 || !areIndirect) return null;
+    return {
+      sentence: `had an empty log at the first check, ${briefJson(name)}`,
+      advice: `Does it flush each message to the role's "log", and does any --pattern fit? ` +
+        "Programs that use localhost need --one-host",
+    };
+  }
+
+  #awaitCondition(check: CheckStep): Waiting<Mismatch[]> {
+    if (check.closedPort !== null) return this.#awaitClosedPort(check.programs, check.closedPort);
+    if (check.grows === null) return this.#awaitWords(check);
+    return check.grows ? this.#awaitGrowth(check) : this.#awaitPause(check);
+  }
+
+  *#awaitClosedPort(programs: readonly number[], port: number): Waiting<Mismatch[]> {
+    const isOpen = (program: number): boolean => this.#programs.isPortOpen(program, port);
+    yield* this.#until(() => !programs.some(isOpen), this.#expectedSince + this.#rules.timeoutMs);
+    return programs.filter(isOpen)
+      .map((program) => ({ program, text: "", kind: "open", words: [] }));
   }
 
   *#awaitWords(check: CheckStep): Waiting<Mismatch[]> {

@@ -19,6 +19,7 @@ import type {
 } from "../../../base/fault_plan.ts";
 import { briefJson } from "../../../base/json_text.ts";
 import type { Millis } from "../../../base/process.ts";
+import { findArgumentsNotFound } from "../crash_output.ts";
 import { type NodeAction, PauseCounts } from "../node_lifecycle.ts";
 import type { Diagnostic } from "../replies.ts";
 import type { NodeError } from "../run_record.ts";
@@ -56,6 +57,8 @@ export interface SocketRunOutbox
   /** Starts the clock of the network's partitions. */
   startClock(): void;
   stdoutTail(program: number): string;
+  /** A relative path starts at the program's working folder. */
+  hasFile(program: number, path: string): boolean;
 }
 
 interface Program extends Instance {
@@ -93,6 +96,7 @@ export class SocketRun {
   #activeCuts = 0;
   #ending: Ending | null = null;
   #nodeError: NodeError | null = null;
+  #failedProgram: Program | null = null;
 
   constructor(
     instances: readonly Instance[],
@@ -223,6 +227,7 @@ export class SocketRun {
     // A changed prompt would be on stdout.
     const tail = isHelper || kind === "setUp" ? this.#outbox.stdoutTail(id) : "";
     const output = tail && `; its stdout ends with ${JSON.stringify(tail)}`;
+    this.#failedProgram ??= this.#programs[id]!;
     this.#nodeError ??= {
       kind: isHelper ? "setUp" : kind,
       node: host,
@@ -230,6 +235,21 @@ export class SocketRun {
       advice: diagnostic.advice,
     };
     this.#ending = "error";
+  }
+
+  /** Once all of stderr has been read, it may show that a program failed because of `--role`. */
+  handleEndOfOutput(): void {
+    if (this.#nodeError?.kind !== "end" || !this.#failedProgram!.isAssigned) return;
+    const { id, label, host, command } = this.#failedProgram!;
+    const file = findArgumentsNotFound(command.slice(1), this.#outbox.stderrTail(id))
+      .find((path) => !this.#outbox.hasFile(id, path));
+    if (file === undefined) return;
+    this.#nodeError = {
+      kind: "setUp",
+      node: host,
+      sentence: `${label} couldn't find ${JSON.stringify(file)}, which its --role names`,
+      advice: "Check the name and the folder, and that the program has been compiled",
+    };
   }
 
   /** Runs the work that is due. */

@@ -302,7 +302,15 @@ Deno.test("an error of the set-up makes no program wrong, unless its logs are in
 
 /** Each check is a name, its conditions, and its mismatches. It was reached if it has those. */
 function scripted(...checks) {
-  const conditions = { has: [], once: [], inOrder: [], sameOrder: [], lacks: [], grows: null };
+  const conditions = {
+    has: [],
+    once: [],
+    inOrder: [],
+    sameOrder: [],
+    lacks: [],
+    grows: null,
+    closedPort: null,
+  };
   const steps = checks.map(([name, fields]) => (
     { kind: "check", name, programs: [0], source: "log", ...conditions, ...fields }
   ));
@@ -365,4 +373,21 @@ Deno.test("a run with an unread line doesn't pass", () => {
   const scene = scripted(["all", { has: ["a"] }, []]);
   scene.script.typed[0].wasRead = false;
   expect("a | a", scene, /^inconclusive protocol: n0 didn't read the typed line "send a"/);
+});
+
+Deno.test("a failed check shows the waits and stops between the typed lines", () => {
+  const scene = scripted(["released", { closedPort: 7 }, [["open"]]]);
+  const { steps, typed, outcomes } = scene.script;
+  steps.splice(1, 0, { kind: "wait", durationMs: 9000 }, { kind: "stop", programs: [0] });
+  typed.push({ ...typed[0], text: "leave" });
+  outcomes[0].step = 3;
+  const [, check] = expect("x | x", scene, /^wrong check:released: n0's port 7 stayed open/);
+  assert.deepEqual(check.details, [
+    "Typed:",
+    "  at n0: send a",
+    "  at n0: leave (at the same moment)",
+    "  (wait 9 s)",
+    "  (stop n0)",
+    "Expected at n0: nothing listening on port 7.",
+  ]);
 });

@@ -246,3 +246,37 @@ socketTest("options that contradict each other are refused", async (cwd) => {
     assertRefused(await test(cwd, args), 2, message);
   }
 });
+
+socketTest("a class's results explain crashes and set-ups, in the class's columns", async (cwd) => {
+  const write = (name, text) => Deno.writeTextFileSync(`${cwd}/${name}`, text);
+  const scenario = (check, word) =>
+    JSON.stringify({
+      unchecked: ["<fairness>"],
+      roles: [{ name: "p", copies: 2, command: "sh -c 'echo apple; exec sleep 600'" }],
+      script: [{ check, host: "p", has: [word] }],
+    });
+  write("class.json", scenario("common", "apple"));
+  write("own.json", scenario("own", "kiwi"));
+  write("crash.py", String.raw`exit("java.lang.Error: cause\n\tat Hub.main(Hub.java:12)")`);
+  write(
+    "class.txt",
+    [
+      "ada .",
+      "ben . --scenario own.json",
+      `cem . --role 'p=${PYTHON[0]} crash.py'`,
+      `dan . --role 'p=${PYTHON[0]} missing.py'`,
+      "eva . --role p=./missing",
+    ].join("\n"),
+  );
+  await test(cwd, "--scenario class.json --timeout 15s --grade class.txt --report pages");
+  const rows = Deno.readTextFileSync(`${cwd}/pages/grades.csv`).trim().replaceAll('"', "").split(
+    "\r\n",
+  );
+  assert.match(rows[0], /^name,right,tests,sockets,common(,warnings)?$/);
+  const verdicts = rows.slice(1).map((row) => row.split(",")[3]);
+  assert.deepEqual(verdicts, ["right", "wrong", "wrong", "inconclusive", "inconclusive"]);
+  assert.match(
+    Deno.readTextFileSync(`${cwd}/pages/index.html`),
+    /Not checked: &#60;fairness.*ben.*--one-host.*cem.*Error: cause.*dan.*missing\.py/s,
+  );
+});

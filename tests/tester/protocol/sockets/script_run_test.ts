@@ -144,3 +144,38 @@ Deno.test("words are found in any text, and each condition names its own", () =>
   assert.deepEqual(mismatches({ sameOrder: ["a", "b"] }, "ba", "ba", "ab"), ["sameOrder 2 a,b"]);
   assert.deepEqual(mismatches({ sameOrder: ["a", "b"] }, "> a\nb\na", "> b\nb\na"), []);
 });
+
+Deno.test("lines with an interval are typed while packets are in flight", () => {
+  const { until, programs, typed } = scene([
+    { host: "p0", type: ["a", "b"], interval: "200ms" },
+    { host: "p1", type: "c" },
+  ]);
+  until(Infinity, (now) => now > 550 && programs.packets++);
+  assert.deepEqual(typed(), ["550 type 0 a", "750 type 0 b", "950 type 1 c"]);
+});
+
+Deno.test("a port has until the timeout to close, whatever the log has", () => {
+  const outcomeOf = (closesAt) => {
+    const script = [{ check: "x", host: "p0", closedPort: 7 }];
+    const { until, programs, outcomes } = scene(script, {}, { log: { file: "log" } });
+    until(Infinity, (now) => programs.ports = new Set(now < closesAt ? [7, 8] : [8]));
+    return outcomes()[0];
+  };
+  assert.equal(outcomeOf(1000), "1000");
+  assert.equal(outcomeOf(Infinity), "2050 open 0");
+});
+
+Deno.test("the expected output on stderr is an error of the set-up, if the logs are empty", () => {
+  const errorOf = (condition, log, stderrAt) => {
+    const { until, programs, run } = scene([{ check: "x", host: "p", ...condition }]);
+    programs.logs.fill(log);
+    until(Infinity, (now) => programs.stderr.fill(stderrAt(now)));
+    return run.nodeError?.kind;
+  };
+  assert.equal(errorOf({ has: ["a", "b"] }, "", () => "a b"), "setUp");
+  assert.equal(errorOf({ has: ["a", "b"] }, "a", () => "a b"), undefined);
+  assert.equal(errorOf({ has: ["a", "b"] }, "", () => "a"), undefined);
+  assert.equal(errorOf({ has: ["a"] }, "", () => "KeyError: 'a'"), undefined);
+  assert.equal(errorOf({ grows: true }, "", (now) => `token ${now}`), "setUp");
+  assert.equal(errorOf({ grows: true }, "", () => "started"), undefined);
+});

@@ -147,3 +147,21 @@ Deno.test("a changed prompt and a slow build are errors of the set-up", () => {
     assert.equal(run.nodeError!.kind, "setUp");
   }
 });
+
+Deno.test("a missing file is an error of the set-up only if --role names it", () => {
+  const kindOf = (text, stderr, isAssigned = true) => {
+    const commands = isAssigned ? [{ name: "p", text, command: text.split(" ") }] : [];
+    const { run, programs } = virtualRun({ roles: [{ name: "p", command: text }] }, {}, commands);
+    run.handleError(0, "end", { sentence: "exited", advice: "Look" }, 0);
+    programs.stderr[0] = stderr;
+    run.handleEndOfOutput();
+    return run.nodeError!.kind;
+  };
+  const python = "python3: can't open file '/x/ben.py': [Errno 2] No such file or directory";
+  assert.equal(kindOf("python3 ben.py", python), "setUp");
+  assert.equal(kindOf("java a.Ben", "Error: Could not find or load main class a.Ben"), "setUp");
+  assert.equal(kindOf("node ./b/c.js", "Error: Cannot find module '/x/b/c.js'"), "setUp");
+  assert.equal(kindOf("python3 ben.py", python, false), "end");
+  assert.equal(kindOf("python3 ada.py ben x 2", python), "end");
+  assert.equal(kindOf("python3 ada.py", "ada.py: words.txt: No such file or directory"), "end");
+});

@@ -12,14 +12,16 @@ const PROGRAM_FILES = ["ada.py", "bin", ".git"];
  * One exchange takes 100 ms. The script sees what a test puts into `programs`, whose `onLine` gets
  * each typed line.
  */
-export function virtualRun(file, rules = {}) {
-  const scenario = parseScenario(JSON.stringify(file), "f");
+export function virtualRun(file, rules = {}, roleCommands?) {
+  const scenario = parseScenario(JSON.stringify(file), "f", roleCommands);
   const paths = { machines: "m", shared: "s" };
   const { instances, script } = instantiate(scenario, paths, PROGRAM_FILES);
   const actions: string[] = [];
   const spawning: number[] = [];
   const programs = {
     logs: instances.map(() => ""),
+    stderr: instances.map(() => ""),
+    ports: new Set<number>(),
     deaf: new Set<number>(),
     packets: 0,
     isRunnable: false,
@@ -42,6 +44,9 @@ export function virtualRun(file, rules = {}) {
     control: (id, action) => actions.push(`${now} ${action} ${id}`),
     startClock: () => actions.push(`${now} clock`),
     stdoutTail: () => "",
+    stderrTail: (id) => programs.stderr[id],
+    hasFile: (_, path) => PROGRAM_FILES.includes(path),
+    isPortOpen: (_, port) => programs.ports.has(port),
     type(id, line) {
       actions.push(`${now} type ${id} ${line}`);
       programs.onLine(id, line);
