@@ -1,6 +1,6 @@
 /**
- * The built-in scenarios pass the programs in `solutions`, and each check catches a bug: once here,
- * and twenty times in `deno task campaigns assignments`.
+ * The built-in scenarios grade the variants of the programs in `solutions`: a sample once here, and
+ * all twenty times in `deno task campaigns assignments`.
  */
 
 import assert from "node:assert/strict";
@@ -9,16 +9,20 @@ import { commandLine } from "../../../../src/os/shell_quote.ts";
 import { mpcommWords } from "../../../cli/mpcomm.ts";
 import { assertRefused, runToEnd } from "../../../cli/processes.ts";
 import { concurrentTests } from "../../../concurrent_tests.ts";
-import { effort } from "../../../effort.ts";
+import { effort, IS_NIGHTLY, isSampled } from "../../../effort.ts";
 import { canRun, has, testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { PYTHON } from "../python.ts";
+import { VARIANTS } from "./variants.ts";
 
 const SOLUTIONS = fileURLToPath(new URL("solutions", import.meta.url));
 
+/** Runs mostly wait, so several of one variant run at a time. */
+const BATCH_SIZE = 10;
+
 const test = concurrentTests(
   "the assignments",
-  4,
+  IS_NIGHTLY ? 2 : 10,
   testWith(
     "user namespaces, Python and openssl",
     has("user namespaces") && canRun("python3", "--version") && canRun("openssl", "version"),
@@ -34,42 +38,32 @@ const ROLES = {
   gossip: { peer: "{name} {machines}" },
 };
 
-/** Bugs, and all the checks that they fail. Independent bugs share a run, because runs are slow. */
-const BUGS = {
-  multicast: {
-    "own-first": ["total order"],
-    "duplicates": ["integrity", "delivery count"],
-    "loses-one": ["agreement", "delivery count"],
-  },
-  chat: {
-    "no-acks": ["delivery everywhere"],
-    "no-ordering twice": ["one order", "no duplicates"],
-  },
-  persistent: {
-    "skips-sender": ["online delivery"],
-    "no-backlog keeps-port": ["nothing missed within td", "port released"],
-    "ignores-td keeps-backlog reverses keeps-members": [
-      "nothing older than td",
-      "no duplicates",
-      "log order",
-      "nothing while deregistered",
-    ],
-  },
-  tokenring: {
-    "one-round": ["circulation after start"],
-    "ignores-lock": ["no token elsewhere during lock"],
-    "drops-token": ["circulation after unlock"],
-  },
-  gossip: {
-    "one-hop one-word": ["reaches the other end", "spreads up to a stopped node"],
-    "tells-everybody": ["doesn't pass a stopped node"],
-  },
+/** The columns of grades.csv. Spreadsheets rely on their names and their order. */
+const CHECKS = {
+  multicast: ["integrity", "agreement", "total order", "delivery count"],
+  chat: ["delivery everywhere", "one order", "no duplicates"],
+  persistent: [
+    "online delivery",
+    "nothing missed within td",
+    "nothing older than td",
+    "no duplicates",
+    "log order",
+    "nothing while deregistered",
+    "port released",
+    "simultaneous messages",
+  ],
+  tokenring: [
+    "circulation after start",
+    "no token elsewhere during lock",
+    "circulation after unlock",
+  ],
+  gossip: ["reaches the other end", "spreads up to a stopped node", "doesn't pass a stopped node"],
 };
 
-function solutionRoles(assignment, bugs = "") {
+function solutionRoles(assignment, traits = "") {
   return Object.entries(ROLES[assignment]).flatMap(([role, args]) => [
     "--role",
-    `${role}=${PYTHON.join(" ")} ${assignment}.py ${args} ${bugs}`,
+    `${role}=${PYTHON.join(" ")} ${assignment}.py ${args} ${traits}`,
   ]);
 }
 
@@ -80,29 +74,52 @@ async function grade(args: string[], cwd = SOLUTIONS) {
   return { ...ending, verdict };
 }
 
-for (const assignment of Object.keys(ROLES)) {
-  test(`the ${assignment} assignment passes a solution, and each check catches a bug`, async () => {
-    // Only a script waits for the timeout when a program is wrong.
-    const timeout = assignment === "multicast" ? ["--timeout", "60s"] : [];
-    const gradeBugs = (bugs) =>
-      grade(["--assignment", assignment, ...timeout, ...solutionRoles(assignment, bugs)]);
-    for (let i = 0; i < effort(1); i++) {
-      const [right, ...wrong] = await Promise.all(
-        ["", ...Object.keys(BUGS[assignment])].map(gradeBugs),
-      );
-      assert.equal(right.code, 0, right.stderr);
-      const expected = Object.values<string[]>(BUGS[assignment]);
-      assert.deepEqual(
-        new Set(right.verdict.checks.map(({ name }) => name)),
-        new Set(expected.flat()),
-      );
-      for (const [index, { code, verdict, stderr }] of wrong.entries()) {
-        const failed = verdict.checks.filter(({ outcome }) => outcome === "violated");
-        assert.deepEqual([code, failed.map(({ name }) => name)], [3, expected[index]], stderr);
-      }
-    }
-  });
+async function gradeVariant(assignment, traits) {
+  const { fails, unchecked, inconclusive } = VARIANTS[assignment][traits];
+  // Only a script waits for the timeout when a program is wrong.
+  const timeout = assignment === "multicast" ? ["--timeout", "60s"] : [];
+  const { code, verdict, events, stderr } = await grade(
+    ["--assignment", assignment, ...timeout, ...solutionRoles(assignment, traits)],
+  );
+  const trial = events.find(({ event }) => event === "trial");
+  if (unchecked) {
+    assert.match(`${trial?.unchecked}`, unchecked, stderr);
+    if (code === 3) return; // The bug may show by chance.
+  }
+  assert.equal(code, fails ? 3 : inconclusive ? 1 : 0, stderr);
+  if (inconclusive) return assert.match(verdict.sentence, inconclusive);
+  const checks = verdict.checks.filter(({ outcome }) => outcome === (fails ? "violated" : "holds"));
+  assert.deepEqual(checks.map(({ name }) => name), fails ?? CHECKS[assignment], stderr);
 }
+
+for (const assignment of Object.keys(VARIANTS)) {
+  for (const traits of Object.keys(VARIANTS[assignment])) {
+    const { fails, isInCi = false } = VARIANTS[assignment][traits];
+    if (!isSampled(isInCi)) continue;
+    test(`${assignment}: ${traits || "the plain solution"}`, async () => {
+      const errors: Error[] = [];
+      const runs = effort(1);
+      const run = () => gradeVariant(assignment, traits).catch((error) => errors.push(error));
+      for (let left = runs; left > 0; left -= BATCH_SIZE) {
+        await Promise.all(Array.from({ length: Math.min(left, BATCH_SIZE) }, run));
+      }
+      const summary = `${errors.length} of ${runs} runs of "${traits}" differ: ${errors[0]}`;
+      // One run in twenty may miss a race, but none may fail a right solution.
+      assert.ok(errors.length <= (fails ? runs / 20 : 0), summary);
+    });
+  }
+}
+
+test("each trait exists, and some variant in CI fails each check", async () => {
+  for (const [assignment, variants] of Object.entries(VARIANTS)) {
+    const source = await Deno.readTextFile(`${SOLUTIONS}/${assignment}.py`);
+    const traits = Object.keys(variants).join(" ").match(/\S+/g)!;
+    assert.deepEqual(traits.filter((trait) => !source.includes(`"${trait}"`)), []);
+    const failed = Object.values(variants)
+      .flatMap(({ fails = [], isInCi }) => isInCi ? fails : []);
+    assert.deepEqual(new Set(failed), new Set(CHECKS[assignment]));
+  }
+});
 
 function ownRole(name, ...words) {
   return ["--role", `${name}=${commandLine([...mpcommWords(), ...words])}`];
@@ -126,7 +143,7 @@ for (const [assignment, roles] of Object.entries(OWN_ROLES)) {
   test(`mpcomm's own commands pass the ${assignment} assignment`, async () => {
     using folder = new TemporaryFolder();
     // From source, mpcomm starts slowly on a busy machine. But a ring's lock lasts for the timeout.
-    const timeout = ["--timeout", assignment === "tokenring" ? "15s" : "60s"];
+    const timeout = assignment === "tokenring" ? [] : ["--timeout", "60s"];
     const { code, stderr } = await grade(
       ["--assignment", assignment, ...timeout, ...roles()],
       `${folder}`,
@@ -156,4 +173,5 @@ test("a class list sets roles, and its files have each check and each warning", 
   assert.match(ben, /^ben,0,1,wrong,right,right,wrong,/);
   const index = Deno.readTextFileSync(`${folder}/pages/index.html`);
   assert.match(index, /no duplicates<\/th>.*Warning: .* without delay/s);
+  assert.match(index, /Not checked: that the timestamps/);
 });

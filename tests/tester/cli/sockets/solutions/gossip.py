@@ -1,24 +1,45 @@
-"""Gossip between neighbors: `gossip.py NAME MACHINES [BUG]`."""
+"""Gossip between neighbors: `gossip.py NAME MACHINES [TRAIT...]`."""
 
+import random
 import socket
 import sys
 import threading
+import time
 
-me, machines, *bugs = sys.argv[1:]
+me, machines, *traits = sys.argv[1:]
 with open(machines) as lines:
     entries = [line.replace(":", " ").split() for line in lines]
 peers = {name: (host, int(port)) for name, host, port in entries}
 sock = socket.socket(type=socket.SOCK_DGRAM)
 sock.bind(("", peers[me][1]))
-neighbors = set(peers) if "tells-everybody" in bugs else set()
+neighbors = set(peers) if "tells-everybody" in traits else set()
 known = set()
 
 
-def spread(word):
+def send(name, kind, word):
+    sock.sendto(f"{kind} {me} {word}".encode(), peers[name])
+
+
+def push(word):
+    send(random.choice(list(neighbors)), "word", word)
+
+
+def spread(word, source=None):
     known.add(word)
     print(word)
-    for name in list(neighbors):
-        sock.sendto(f"word {word}".encode(), peers[name])
+    if {"stops-by-chance", "random-walk", "pushes-once"} & set(traits):
+        push(word)
+    elif "rounds" not in traits:
+        for name in neighbors - {source}:
+            send(name, "word", word)
+
+
+def push_in_rounds():
+    while "rounds" in traits:
+        time.sleep(1)
+        for name in random.sample(list(neighbors), min(1, len(neighbors))):
+            for word in list(known):
+                send(name, "word", word)
 
 
 def read_commands():
@@ -26,17 +47,26 @@ def read_commands():
         command, argument = line.split()
         if command == "add":
             neighbors.add(argument)
-            sock.sendto(f"link {me}".encode(), peers[argument])
-        elif not (known and "one-word" in bugs):
+            send(argument, "link", "-")
+        elif not (known and "one-word" in traits):
             spread(argument)
 
 
 threading.Thread(target=read_commands, daemon=True).start()
+threading.Thread(target=push_in_rounds, daemon=True).start()
 while True:
-    kind, argument = sock.recv(999).decode().split()
+    kind, source, word = sock.recv(999).decode().split()
     if kind == "link":
-        neighbors.add(argument)
-    elif "one-hop" in bugs:
-        print(argument)
-    elif argument not in known:
-        spread(argument)
+        if "one-way" not in traits:
+            neighbors.add(source)
+    elif kind == "word":
+        if "stops-by-chance" in traits:
+            send(source, "old" if word in known else "new", word)
+        if "one-hop" in traits:
+            print(word)
+        elif word not in known or "never-stops" in traits:
+            spread(word, source)
+        elif "random-walk" in traits and random.random() >= 1 / 5:
+            push(word)
+    elif kind == "new" or random.random() >= 1 / 5:
+        push(word)

@@ -1,4 +1,4 @@
-"""Ordered multicast, with the original assignment's roles: `multicast.py ROLE [BUG]`.
+"""Ordered multicast, with the original assignment's roles: `multicast.py ROLE [TRAIT...]`.
 
 The first peer is the sequencer.
 """
@@ -6,12 +6,14 @@ The first peer is the sequencer.
 import json
 import socket
 import sys
+import time
 from urllib.request import urlopen
 
 import constMP
 
-role, *bugs = sys.argv[1:]
+role, *traits = sys.argv[1:]
 MANAGER = (constMP.GROUPMNGR_ADDR, 5680)
+SERVER = (constMP.SERVER_ADDR, 5678)
 PEER_PORT = 6789
 sock = socket.socket(type=socket.SOCK_DGRAM)
 
@@ -40,23 +42,34 @@ def manage():
         sock.sendto(json.dumps(peers).encode(), client)
 
 
-def start_peers():
+def serve():
+    server = socket.create_server(("", SERVER[1]))
+    if "broken-server" in traits:
+        raise ValueError("no peer is started")
     peers = call_manager(None)
     send(["start", int(input()), peers], peers)
+    for _ in peers:
+        stream = server.accept()[0].makefile()
+        json.loads(stream.read(1448 if "one-recv" in traits else -1))
 
 
 def run_peer():
     sock.bind(("", PEER_PORT))
+    if "registers-late" in traits:
+        time.sleep(4)
     address = urlopen("https://api.ipify.org").read().decode()
     call_manager(address)
-    print("Waiting for signal")
+    print("Bereit" if "own-prompt" in traits else "Waiting for signal")
     early = []
     while (message := receive())[0] != "start":
         early.append(message)
     _, count, peers = message
     texts = [f"message {number} of {address}" for number in range(count)]
     for text in texts:
-        send(["new", text], peers[:1])
+        if "no-ordering" in traits:
+            send(["ordered", text], peers)
+        else:
+            send(["new", text], peers[:1])
     log = []
     while len(log) < count * constMP.N:
         kind, text = early.pop(0) if early else receive()
@@ -64,14 +77,18 @@ def run_peer():
             send(["ordered", text], peers)
         else:
             log.append(text)
-    if "own-first" in bugs:
+    if "own-first" in traits:
         log.sort(key=lambda text: text not in texts)
-    if address == peers[1] and "duplicates" in bugs:
+    if address == peers[1] and "duplicates" in traits:
         log.append(log[0])
-    if address == peers[1] and "loses-one" in bugs:
+    if address == peers[1] and "loses-one" in traits:
         log.pop()
+    if "sorts-at-the-end" in traits:
+        log.sort()
+    with socket.create_connection(SERVER) as connection:
+        connection.sendall(json.dumps(log).encode())
     with open("logfile0.log", "w") as file:
         file.write("\n".join(log))
 
 
-{"manager": manage, "peer": run_peer, "server": start_peers}[role]()
+{"manager": manage, "peer": run_peer, "server": serve}[role]()
