@@ -91,7 +91,7 @@ export const VARIANTS: Record<string, Record<string, Variant>> = {
     "own-first": { fails: ["total order"], isInCi: true },
     "duplicates": { fails: ["integrity", "delivery count"], isInCi: true },
     "loses-one": { fails: ["agreement", "delivery count"], isInCi: true },
-    "broken-server": { fails: [] },
+    "broken-server": { fails: ["delivery count"] },
     "no-ordering sorts-at-the-end": { unchecked: /how the order is reached/ },
   },
 };
