@@ -75,6 +75,7 @@ export const VARIES: Varying = [
   [/(?<=^Grading \d tests, )\d+/, "#"],
   [/(?<=^cem, sockets: total order was violated: ).*/, "..."],
   [/(?<=^ben, .* was violated: )n\d showed .*(?=, unless one is counted twice)/, "..."],
+  [/(?<=^ben, .* The network duplicated )[1-9][\d,]* messages?/, "some"],
   // Requests to a replica that was killed, and to one that was cut off on a busy machine.
   [/\d+ without an answer, \d+ failed/, "some without an answer"],
 ];
