@@ -17,7 +17,12 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { runScript } from "./command_line.ts";
 import { writeBatches } from "./run_tests/batches.ts";
-import { filesOfPaths, filesOfSuite, filesWithExamples } from "./run_tests/suites.ts";
+import {
+  EXCLUSIVE_TESTS,
+  filesOfPaths,
+  filesOfSuite,
+  filesWithExamples,
+} from "./run_tests/suites.ts";
 import { SILENCE_TIMEOUT_MS } from "./run_tests/time_limits.ts";
 import { outputUntilSilent } from "./run_tests/watchdog.ts";
 import { inWorkFolder } from "./work_folder.ts";
@@ -139,11 +144,15 @@ function total(results: readonly Result[], count: "passed" | "failed" | "skipped
  */
 function runTests(args: readonly string[]): Promise<Result[]> {
   return inWorkFolder(tmpdir(), "mpcomm-tests-", async (work) => {
-    const tests = await planTests(args, work);
+    const planned = await planTests(args, work);
+    const exclusive = planned.filter(({ name }) => EXCLUSIVE_TESTS.includes(name));
+    const tests = planned.filter((step) => !exclusive.includes(step));
     const pure = runSteps(tests.filter(({ isPure }) => isPure));
     const setUp = await runSteps([SET_UP]);
     const others = await runSteps(tests.filter(({ isPure }) => !isPure));
-    return [...setUp.filter(({ failed }) => failed > 0), ...await pure, ...others];
+    const results = [...setUp.filter(({ failed }) => failed > 0), ...await pure, ...others];
+    for (const step of exclusive) results.push(...await runSteps([step]));
+    return results;
   });
 }
 

@@ -98,6 +98,12 @@ const SYSTEM_TESTS: readonly string[] = [
   "token_ring/host/guard/guarded_command_test.ts",
 ];
 
+/**
+ * Files that run alone, after all others. Under QEMU, one `lab` takes a minute of CPU time, so it
+ * would exceed the limit of a wait if it shared the cores.
+ */
+export const EXCLUSIVE_TESTS: readonly string[] = ["tests/platforms/arm64_test.ts"];
+
 /** The files of a suite, in the order in which they start. Throws if a glob of the system suite matches nothing. */
 export function filesOfSuite(root: string, suite: Suite): string[] {
   const system = new Set(SYSTEM_TESTS.flatMap((glob) => {

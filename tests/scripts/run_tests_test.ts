@@ -3,7 +3,7 @@ import { cpSync, globSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { CAMPAIGNS } from "../../scripts/campaigns.ts";
-import { filesOfPaths, filesOfSuite } from "../../scripts/run_tests/suites.ts";
+import { EXCLUSIVE_TESTS, filesOfPaths, filesOfSuite } from "../../scripts/run_tests/suites.ts";
 import { ioTest } from "../permissions.ts";
 import { testWith } from "../requirements.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
@@ -104,6 +104,17 @@ ioTest("a test that would fail in plain deno test, for lack of permissions, fail
   const { code, lastLine, text } = await runTests(root);
   assert.match(text, /^is declared wrongly => .*\nerror: NotCapable/m);
   assert.deepEqual([code, lastLine], [1, "1 passed, 1 failed"]);
+});
+
+ioTest("an exclusive file exists, and starts when all others have ended", async () => {
+  assert.deepEqual(filesOfPaths(ROOT, EXCLUSIVE_TESTS), EXCLUSIVE_TESTS);
+  using root = project({
+    [EXCLUSIVE_TESTS[0]]: 'Deno.statSync("ended"); Deno.test("passes", () => {});',
+    "tests/z_test.ts": `await new Promise((resolve) => setTimeout(resolve, 1000));
+      Deno.writeTextFileSync("ended", "");`,
+  });
+  const { code, lastLine, text } = await runTests(root, "tests");
+  assert.deepEqual([code, lastLine], [0, "1 passed, 0 failed"], text);
 });
 
 ioTest("a failed set-up fails the run", async () => {
