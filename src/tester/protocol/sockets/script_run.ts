@@ -39,6 +39,7 @@ export interface ScriptedPrograms {
   reject(program: number, diagnostic: Diagnostic): void;
   /** Whether its log is a file, or is selected by a pattern. Either may be the wrong one. */
   hasIndirectLog(program: number): boolean;
+  logsToStderr(program: number): boolean;
   hasUnreadInput(program: number): boolean;
   read(program: number, source: TextSource): string;
   stderrTail(program: number): string;
@@ -67,6 +68,9 @@ const QUIET_MS = 500;
  */
 const MAX_SETTLING_MS = 1200;
 const MAX_SETTLING_DELAYS = 8;
+
+const STDERR_ADVICE = `If that is its log, set the role's "log" to "stderr" in the scenario`;
+const LOCALHOST_ADVICE = "Programs that use localhost need --one-host";
 
 export class ScriptRun {
   readonly typed: TypedLine[] = [];
@@ -166,23 +170,25 @@ export class ScriptRun {
 
   /** Returns a diagnostic if a check found only empty logs, and the scenario may be to blame. */
   #diagnoseEmptyLogs(
-    { name, source, programs, closedPort }: CheckStep,
+    { name, source, programs, grows, closedPort }: CheckStep,
     mismatches: readonly Mismatch[],
     earlierStderr: ReadonlyMap<number, string>,
   ): Diagnostic | null {
     const emptyLogs = mismatches.filter(({ text }) => text === "");
     if (source !== "log" || closedPort !== null || emptyLogs.length < programs.length) return null;
     const isOnStderr = emptyLogs.every(({ program, kind, words }) => {
+      if (this.#programs.logsToStderr(program)) return false; // The pattern left the lines out.
       const stderr = this.#programs.stderrTail(program);
       if (hasException(stderr)) return false; // It may quote the words.
       if (kind === "stalled") return stderr !== earlierStderr.get(program);
       return words.every((word) => stderr.includes(word));
     });
     if (isOnStderr) {
+      // Stderr may also grow because of errors, such as refused connections.
+      const activity = grows ? "kept writing" : "wrote the expected output";
       return {
-        sentence: `had an empty log at the check ${briefJson(name)}, but wrote the expected ` +
-          "output to stderr",
-        advice: `If that is its log, set the role's "log" to "stderr" in the scenario`,
+        sentence: `had an empty log at the check ${briefJson(name)}, but ${activity} to stderr`,
+        advice: grows ? `${STDERR_ADVICE}. ${LOCALHOST_ADVICE}` : STDERR_ADVICE,
       };
     }
     const areIndirect = programs.every((program) => this.#programs.hasIndirectLog(program));
@@ -190,7 +196,7 @@ export class ScriptRun {
     return {
       sentence: `had an empty log at the first check, ${briefJson(name)}`,
       advice: `Does it flush each message to the role's "log", and does any --pattern fit? ` +
-        "Programs that use localhost need --one-host",
+        LOCALHOST_ADVICE,
     };
   }
 

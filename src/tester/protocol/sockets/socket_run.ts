@@ -50,7 +50,7 @@ export interface EntryCount {
 
 /** The effects of a run. They must not call back into it. */
 export interface SocketRunOutbox
-  extends Omit<ScriptedPrograms, "stop" | "reject" | "hasIndirectLog"> {
+  extends Omit<ScriptedPrograms, "stop" | "reject" | "hasIndirectLog" | "logsToStderr"> {
   /** Spawns a process that waits for the action `start`, so that all copies start together. */
   spawn(program: number): void;
   control(program: number, action: NodeAction): void;
@@ -123,6 +123,7 @@ export class SocketRun {
         outbox.control(id, "stop");
       },
       hasIndirectLog: (id) => rules.hasPattern || instances[id]!.log?.kind === "file",
+      logsToStderr: (id) => instances[id]!.log?.kind === "stderr",
       reject: (id, diagnostic) => this.handleError(id, "setUp", diagnostic, this.#now),
     });
     this.#schedule.push(0, () => this.#spawnRole(0));

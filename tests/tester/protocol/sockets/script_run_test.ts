@@ -179,3 +179,19 @@ Deno.test("the expected output on stderr is an error of the set-up, if the logs 
   assert.equal(errorOf({ grows: true }, "", (now) => `token ${now}`), "setUp");
   assert.equal(errorOf({ grows: true }, "", () => "started"), undefined);
 });
+
+Deno.test("a growing stderr may have errors, so it isn't called the expected output", () => {
+  const { until, programs, run } = scene([{ check: "x", host: "p", grows: true }]);
+  until(Infinity, (now) => programs.stderr.fill(`${now}: connection refused`));
+  assert.match(run.nodeError!.sentence, /kept writing to stderr/);
+  assert.match(run.nodeError!.advice, /--one-host/);
+});
+
+Deno.test("a word that the pattern leaves out of a log on stderr is missing", () => {
+  const script = [{ check: "x", host: "p0", has: ["a"] }, { check: "y", host: "p1", has: ["b"] }];
+  const { until, programs, outcomes } = scene(script, { hasPattern: true }, { log: "stderr" });
+  programs.logs = ["deliver a", ""];
+  programs.stderr = ["deliver a", "queued b"];
+  assert.equal(until(), "script 2050");
+  assert.deepEqual(outcomes(), ["550", "2050 missing 1"]);
+});
