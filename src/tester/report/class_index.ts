@@ -99,9 +99,11 @@ function renderTable(index: ClassResults): string {
 
 function renderCell(result: TestResult | undefined): string {
   if (result === undefined) return '<td class="muted">-</td>';
-  const { verdict, page, warnings } = result;
+  const { verdict, page, warnings, isAdapted } = result;
   const style = verdict === "not graded" ? "muted" : verdict;
-  const mark = warnings.length === 0 ? "" : ` (${plural(warnings.length, "warning")})`;
+  const notes = isAdapted ? ["own scenario"] : [];
+  if (warnings.length > 0) notes.push(plural(warnings.length, "warning"));
+  const mark = notes.length === 0 ? "" : ` (${notes.join(", ")})`;
   return `<td class="${style}">${renderLink(verdict, page)}${mark}</td>`;
 }
 

@@ -275,8 +275,10 @@ socketTest("a class's results explain crashes and set-ups, in the class's column
   assert.match(rows[0], /^name,right,tests,sockets,common(,warnings)?$/);
   const verdicts = rows.slice(1).map((row) => row.split(",")[3]);
   assert.deepEqual(verdicts, ["right", "wrong", "wrong", "inconclusive", "inconclusive"]);
+  const index = Deno.readTextFileSync(`${cwd}/pages/index.html`);
   assert.match(
-    Deno.readTextFileSync(`${cwd}/pages/index.html`),
+    index,
     /Not checked: &#60;fairness.*ben.*--one-host.*cem.*Error: cause.*dan.*missing\.py/s,
   );
+  assert.deepEqual(index.match(/\w+(?=<\/bdi>.*own scenario)/g), ["ben"]);
 });
