@@ -1,5 +1,6 @@
 """Gossip between neighbors: `gossip.py NAME MACHINES [TRAIT...]`."""
 
+import queue
 import random
 import socket
 import sys
@@ -14,6 +15,8 @@ sock = socket.socket(type=socket.SOCK_DGRAM)
 sock.bind(("", peers[me][1]))
 neighbors = set(peers) if "tells-everybody" in traits else set()
 known = set()
+backlog = queue.Queue()
+replies = queue.Queue()
 
 
 def send(name, kind, word):
@@ -29,6 +32,8 @@ def spread(word, source=None):
     print(word)
     if {"stops-by-chance", "random-walk", "pushes-once"} & set(traits):
         push(word)
+    elif "one-at-a-time" in traits:
+        backlog.put(word)
     elif "rounds" not in traits:
         for name in neighbors - {source}:
             send(name, "word", word)
@@ -42,11 +47,21 @@ def push_in_rounds():
                 send(name, "word", word)
 
 
+def push_backlog():
+    while word := backlog.get():
+        push(word)
+        time.sleep(1)
+        while replies.get() == "new" or random.random() >= 1 / 5:
+            push(word)
+            time.sleep(1)
+
+
 def read_commands():
     for line in sys.stdin:
         command, argument = line.split()
         if command == "add":
-            neighbors.add(argument)
+            if "only-tells" not in traits:
+                neighbors.add(argument)
             send(argument, "link", "-")
         elif not (known and "one-word" in traits):
             spread(argument)
@@ -54,13 +69,14 @@ def read_commands():
 
 threading.Thread(target=read_commands, daemon=True).start()
 threading.Thread(target=push_in_rounds, daemon=True).start()
+threading.Thread(target=push_backlog, daemon=True).start()
 while True:
     kind, source, word = sock.recv(999).decode().split()
     if kind == "link":
         if "one-way" not in traits:
             neighbors.add(source)
     elif kind == "word":
-        if "stops-by-chance" in traits:
+        if "stops-by-chance" in traits or "one-at-a-time" in traits:
             send(source, "old" if word in known else "new", word)
         if "one-hop" in traits:
             print(word)
@@ -68,5 +84,7 @@ while True:
             spread(word, source)
         elif "random-walk" in traits and random.random() >= 1 / 5:
             push(word)
+    elif "one-at-a-time" in traits:
+        replies.put(kind)
     elif kind == "new" or random.random() >= 1 / 5:
         push(word)

@@ -6,6 +6,7 @@ The first peer is the sequencer.
 import json
 import socket
 import sys
+import threading
 import time
 from urllib.request import urlopen
 
@@ -32,6 +33,13 @@ def call_manager(address):
     return receive()
 
 
+def poll_manager():
+    own_sock = socket.socket(type=socket.SOCK_DGRAM)
+    while True:
+        own_sock.sendto(b"null", MANAGER)
+        time.sleep(0.5)
+
+
 def manage():
     sock.bind(("", MANAGER[1]))
     peers = []
@@ -56,10 +64,15 @@ def serve():
 def run_peer():
     sock.bind(("", PEER_PORT))
     if "registers-late" in traits:
-        time.sleep(4)
+        time.sleep(12)
+    if "calls-twice" in traits:
+        call_manager(None)
     address = urlopen("https://api.ipify.org").read().decode()
-    call_manager(address)
+    if "never-registers" not in traits:
+        call_manager(address)
     print("Bereit" if "own-prompt" in traits else "Waiting for signal")
+    if "polls" in traits:
+        threading.Thread(target=poll_manager, daemon=True).start()
     early = []
     while (message := receive())[0] != "start":
         early.append(message)
