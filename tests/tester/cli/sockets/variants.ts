@@ -54,7 +54,7 @@ export const VARIANTS: Record<string, Record<string, Variant>> = {
     "timer": { fails: ["one order"] },
     "timer wall-clock": { fails: ["one order"] },
     "no-ordering twice": { fails: ["one order", "no duplicates"], isInCi: true },
-    "past-the-head": { unchecked: /unequal delays/ },
+    "past-the-head": { unchecked: /head of the queue/ },
     "long-timer": { unchecked: /a timer of over/ },
     "wall-clock": { unchecked: /Lamport clocks/ },
     "stderr": { inconclusive: /to stderr/ },
