@@ -14,7 +14,7 @@ import { resolve } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { readOptions, runScript } from "../scripts/command_line.ts";
-import { loadSystemSodium } from "../src/codec/encryption/aead_implementations.ts";
+import { loadSystemOpenssl } from "../src/codec/encryption/aead_implementations.ts";
 import {
   type Build,
   buildCommit,
@@ -151,7 +151,7 @@ function describeConditions({ hasOffloads }: Options): string {
   return [
     `The emulated networks have an MTU of 1500, ${hasOffloads ? "with" : "without"} offloads.`,
     `Socket buffers are limited to ${STOCK_BUFFER_BYTES / 1024} KiB.`,
-    `The system's libsodium is ${loadSystemSodium() === null ? "missing" : "installed"}.`,
+    `The system's OpenSSL is ${loadSystemOpenssl() === null ? "missing" : "installed"}.`,
   ].join(" ");
 }
 

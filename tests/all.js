@@ -476,6 +476,7 @@ import "./net/emulation/link_emulator_test.ts";
 import "./net/emulation/link_model_test.ts";
 import "./net/emulation/link_spec_test.ts";
 import "./net/emulation/topology_test.ts";
+import "./net/encrypted_stream_test.ts";
 import "./net/metrics_server_test.ts";
 import "./net/overlapping_bind_test.ts";
 import "./net/own_addresses_test.ts";
