@@ -3,6 +3,7 @@
  * connections, but their failure says nothing about a member.
  */
 
+import { setImmediate } from "node:timers/promises";
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { splitFrames } from "../../codec/framing.ts";
@@ -18,6 +19,12 @@ import { BACKLOG_REPLY, type WatchRequest } from "../wire/liveness_messages.ts";
 
 /** A member of an earlier release may never reply. */
 const REPLY_TIMEOUT_MS: Millis = 5000;
+
+/**
+ * Deno completes a read without leaving the turn while data is waiting, up to about 8 MB. A busy
+ * process would acknowledge nothing for so long, so the receiver ends the turn after this much.
+ */
+const MAX_BYTES_PER_TURN = 512 * 1024;
 
 export interface TcpCarrierOptions {
   /** The socket whose turns and counts the connections share. */
@@ -53,6 +60,7 @@ export class TcpCarrier {
     using _ = socket.shareEventLoop();
     connection.mayEndInFrame = true; // The sender discards its queue when it closes.
     void connection.send(BACKLOG_REPLY);
+    let bytesSinceYield = 0;
     for (;;) {
       const frames = await connection.receiveFrames();
       if (frames === undefined) return;
@@ -64,6 +72,10 @@ export class TcpCarrier {
         return reportError(error);
       }
       socket.scheduleTurn();
+      bytesSinceYield += frames.length;
+      if (bytesSinceYield < MAX_BYTES_PER_TURN) continue;
+      bytesSinceYield = 0;
+      await setImmediate();
     }
   }
 }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { setImmediate } from "node:timers";
 import { formatAddress } from "../../../src/base/address.ts";
 import { frameBody } from "../../../src/codec/framing.ts";
 import { LivenessMonitor } from "../../../src/multicast/host/liveness.ts";
@@ -157,6 +158,26 @@ for (const [kind, secret] of [["an open", null], ["a closed", SECRET]] as const)
     assert.ok(sender.sentBytes > 2 * 500 * 1000, "the traffic is counted");
   });
 }
+
+Deno.test("a receiver takes turns while megabytes are waiting in a connection", async () => {
+  const frames = frameBody(new Uint8Array(64_000));
+  let waitingReads = 128;
+  let bytesInTurn = 0;
+  let mostBytesInTurn = 0;
+  const carrier = new TcpCarrier({
+    socket: {
+      scheduleTurn: () => setImmediate(() => bytesInTurn = 0),
+      shareEventLoop: () => ({ [Symbol.dispose]() {} }),
+    },
+    receive: (bytes) => mostBytesInTurn = Math.max(mostBytesInTurn, bytesInTurn += bytes.length),
+  });
+  const connection = {
+    send() {},
+    receiveFrames: () => Promise.resolve(waitingReads-- > 0 ? frames : undefined),
+  };
+  await carrier.accept({ backlog: { from: 0 } }, connection, { acceptConnection: () => true });
+  assert.ok(mostBytesInTurn > 0 && mostBytesInTurn < 1e6, `${mostBytesInTurn} bytes in one turn`);
+});
 
 ioTest("a sender with another secret, or with none, is refused", async () => {
   await using hosts = await startHosts([SECRET, new Uint8Array(32).fill(8), null]);

@@ -7,15 +7,18 @@
  * on UDP, when the window is full for a round trip:    connect, then switch to TCP
  * on TCP, after a while with little traffic:           switch to UDP
  * on a failure, a stall, or random loss far away:      switch to UDP, and suspend TCP
+ * if UDP stalls too, once the stream moves again:      end the suspension
  * when a backlog's rate hasn't grown for two periods:  record it as this carrier's rate;
  *                                                      use UDP only if its rate is clearly higher
  * ```
  *
  * Only measured rates are compared. UDP gets a trial if the connections don't need their larger
- * buffers, since a slow connection doesn't tell random loss from a bottleneck.
+ * buffers, since a slow connection doesn't tell random loss from a bottleneck. While a member is
+ * silent on UDP too, it is busy or paused, and its connection counts as neither stalled nor slow.
  *
  * The stream moves at the pace of its slowest path, so one carrier serves all members. A wrong
- * choice costs only time: segments stay queued until they are acknowledged.
+ * choice costs only time: segments stay queued until they are acknowledged. But in a total order,
+ * all later messages of the group wait while UDP repeats the megabytes that were in the connections.
  *
  * TCP controls congestion itself. Its window here only keeps the backlog out of the connections,
  * where it would add latency and take memory.
@@ -49,6 +52,9 @@ const SLOW_START_ROUND_TRIPS = 16;
 
 /** A connection has stalled if nothing is acknowledged for this long, and for a period. */
 const MIN_STALL_MS: Millis = 1000;
+
+/** A member that runs is heard once a round, because it answers a hello. */
+const SILENT_ROUNDS = 2;
 
 /** A rate that grows by this factor from one period to the next is still in slow start. */
 const GROWTH_FACTOR = 1.5;
@@ -104,6 +110,8 @@ export interface CarrierContext {
   readonly receiverCount: number;
   /** Returns the longest of the minimum round trips. */
   roundTripMs(): Millis;
+  /** Returns when a frame last came from any of the members that hold back the stream. */
+  slowestHeardAt(): Millis;
   /** Called after each round on TCP. */
   onTcpRound(factor: LimitingFactor): void;
   /** Called after each switch to UDP. */
@@ -130,6 +138,8 @@ export class CarrierSelector {
   readonly #context: CarrierContext;
   readonly #suspension = new Backoff(FIRST_SUSPENSION_MS, MAX_SUSPENSION_MS);
   #suspendedUntil: Millis = -Infinity;
+  /** Whether a stall has suspended TCP, and nothing has been acknowledged since. */
+  #isSuspendedForStall = false;
   /** Whether a backlog has needed the connections, and they haven't been found closed since. */
   #hasConnected = false;
 
@@ -224,12 +234,18 @@ export class CarrierSelector {
     const { stream } = this.#context;
     const wasWindowFull = this.#wasFullInRound;
     const rate = this.#round.rate(stream.stableBytes, now);
+    const hasPaused = stream.usesTcp && this.#hasAnyProcessPaused(now);
     this.#startRound(now);
     const periodMs = Math.max(ROUNDS_PER_PERIOD * this.#roundMs, MIN_PERIOD_MS);
-    if (rate > 0 || !stream.hasUnstable) this.#progressAt = now;
+    if (rate > 0 || !stream.hasUnstable) this.#recordProgress(periodMs, now);
     if (stream.usesTcp) {
+      if (hasPaused) {
+        this.#progressAt = now;
+        this.#wasFullInPeriod = false;
+      }
       if (now >= this.#progressAt + Math.max(periodMs, MIN_STALL_MS)) {
         CARRIER_COVERAGE.tcpTooSlow.hit();
+        this.#isSuspendedForStall = true;
         return this.#suspendTcp(0, now);
       }
       const decay = wasWindowFull ? WINDOW_DECAY : 1;
@@ -239,6 +255,20 @@ export class CarrierSelector {
     if (!wasWindowFull && !stream.usesTcp) return this.#endBacklog(now);
     this.#wasFullInPeriod &&= wasWindowFull;
     if (now >= this.#period.startedAt + periodMs) this.#endPeriod(now);
+  }
+
+  /** Whether this process has overslept the round's end, or the slowest members are silent. */
+  #hasAnyProcessPaused(now: Millis): boolean {
+    const ranAt = Math.min(this.#round.startedAt, this.#context.slowestHeardAt());
+    return now > ranAt + SILENT_ROUNDS * this.#roundMs;
+  }
+
+  #recordProgress(periodMs: Millis, now: Millis): void {
+    // If UDP has stalled too, the connections weren't at fault: a receiver was full, for example.
+    const hasUdpStalled = !this.#context.stream.usesTcp && now > this.#progressAt + periodMs;
+    if (hasUdpStalled && this.#isSuspendedForStall) this.#suspendedUntil = -Infinity;
+    this.#isSuspendedForStall = false;
+    this.#progressAt = now;
   }
 
   #endPeriod(now: Millis): void {

@@ -24,6 +24,8 @@ export class MemberLink {
   /** The stream of segments from the member. */
   readonly incoming: IncomingStream;
 
+  /** When the member's latest data frame or echo of a hello arrived. */
+  heardAt: Millis = -Infinity;
   /** Whether the member has requested an acknowledgement. */
   isReplyOwed = false;
   /** Whether the member has sent segments that haven't been acknowledged to it. */

@@ -135,6 +135,7 @@ export class ReliableMulticast {
       stream: this.#outgoing,
       receiverCount: groupSize - 1,
       roundTripMs: () => this.roundTripMs,
+      slowestHeardAt: () => this.#slowestHeardAt(),
       onTcpRound: (factor) => this.#endTcpRound(factor),
       onRewind: () => this.#restartTimers(),
     });
@@ -195,6 +196,7 @@ export class ReliableMulticast {
    */
   sampleRoundTrip(q: ProcessId, roundTripMs: Millis, oneWayMs: Millis, now: Millis): void {
     this.#links[q]!.sample(roundTripMs, now);
+    this.#links[q]!.heardAt = now;
     this.#outgoing.addSample(q, roundTripMs, oneWayMs, now);
     // The window may have opened, or the path may need another measurement.
     if (this.#outgoing.hasUnsent || this.#links[q]!.needsRemeasuring) this.#needsTick = true;
@@ -322,6 +324,7 @@ export class ReliableMulticast {
     this.#handler = handler;
     this.#now = now;
     const link = this.#links[q]!;
+    link.heardAt = now;
     const previousAckedSeq = this.#ackMatrix.ackedSeq(q, this.#self);
     if (this.#ackMatrix.merge(q, frame.acks, frame.lastSentSeq, frame.clock)) link.stopProbing();
     if (this.#ackMatrix.ackedSeq(q, this.#self) > previousAckedSeq) this.#handleAck(q);
@@ -486,6 +489,13 @@ export class ReliableMulticast {
       link.cancelRepairs();
       this.#restartTimersOf(q, link);
     }
+  }
+
+  #slowestHeardAt(): Millis {
+    const { stableSeq } = this.#outgoing;
+    const isSlowest = (q: ProcessId): boolean =>
+      this.#ackMatrix.ackedSeq(q, this.#self) <= stableSeq;
+    return Math.max(...this.#links.map(({ heardAt }, q) => isSlowest(q) ? heardAt : -Infinity));
   }
 
   /** Attributes a round's limiting factor to the members whose acknowledgements lag. */

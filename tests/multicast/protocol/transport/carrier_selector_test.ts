@@ -202,6 +202,44 @@ Deno.test("a connection that stalls with the last messages gives way too", () =>
   assertNothingLost(world);
 });
 
+for (const pauseMs of [1300, 4000]) {
+  Deno.test(`a receiver's pause of ${pauseMs} ms is neither a stall nor a slow connection`, () => {
+    const world = worldOnTcp({ roundTripMs: 180 });
+    world.pause(2, pauseMs);
+    world.run(1000);
+    assertOnTcp(world);
+    assert.equal(world.connections.length, 2);
+    assertNothingLost(world);
+  });
+}
+
+Deno.test("the sender's own pause doesn't count towards a stall", () => {
+  const world = worldOnTcp({ roundTripMs: 180 });
+  const receiver = world.processes[2]!;
+  const { hasRoom } = receiver;
+  receiver.hasRoom = () => false;
+  world.run(500);
+  world.pause(0, 700, { readsFirst: true });
+  receiver.hasRoom = hasRoom;
+  world.run(1000);
+  assertOnTcp(world);
+  assert.equal(world.connections.length, 2);
+  assertNothingLost(world);
+});
+
+Deno.test("TCP resumes once a receiver that was full for seconds has room again", () => {
+  const world = worldOnTcp({ roundTripMs: 180 });
+  world.run(1000);
+  const receiver = world.processes[2]!;
+  const { hasRoom } = receiver;
+  receiver.hasRoom = () => false;
+  world.run(3000);
+  receiver.hasRoom = hasRoom;
+  world.run(1500);
+  assertOnTcp(world);
+  assertNothingLost(world);
+});
+
 Deno.test("a time in which nothing was waiting for an acknowledgement is no stall", () => {
   const world = worldOnTcp({ roundTripMs: 180 });
   for (let idleMs = 600; idleMs < 1000; idleMs += 100) {

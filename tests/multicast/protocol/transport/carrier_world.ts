@@ -32,6 +32,8 @@ export class CarrierWorld {
   readonly connections: { state: ConnectionState }[] = [];
   readonly #networks: GroupNetwork[] = [];
   readonly #oneWayMs: number;
+  /** For each process that is paused, what has arrived meanwhile. */
+  readonly #unread = new Map<number, Uint8Array[]>();
   readonly #udpPipes = Array.from({ length: SIZE }, () => new Pipe());
 
   /** In bytes per millisecond, to each member. A connection with the rate 0 is stalled. */
@@ -91,11 +93,22 @@ export class CarrierWorld {
       let isDue = false;
       time.after(1, () => isDue = true);
       while (!isDue) time.step();
-      for (const process of this.processes) {
+      for (const [p, process] of this.processes.entries()) {
+        if (this.#unread.has(p)) continue;
         finishTurn(process, time.nowMs, () => process === this.sender && this.#multicastWaiting());
       }
     }
     return { udp: this.udpBytes - udpBytes, tcp: this.tcpBytes - tcpBytes };
+  }
+
+  /** Runs while a process gets no CPU time. Its kernel keeps what arrives. */
+  pause(p: number, ms: number, { readsFirst = false } = {}): void {
+    const unread: Uint8Array[] = [];
+    this.#unread.set(p, unread);
+    this.run(ms);
+    this.#unread.delete(p);
+    if (!readsFirst) this.run(1);
+    for (const bytes of unread) this.#receive(p, bytes);
   }
 
   #multicastWaiting(): boolean {
@@ -146,6 +159,7 @@ export class CarrierWorld {
   }
 
   #receive(to: number, bytes: Uint8Array): void {
+    if (this.#unread.has(to)) return void this.#unread.get(to)!.push(bytes);
     this.#networks[to]!.receive(bytes, {
       receive: () => false,
       receiveFrame: (_run, frame, now) => this.processes[to]!.receive(frame, now),
