@@ -1,4 +1,4 @@
-/** Runs the scene of modified records as on a system without OpenSSL. A worker has its own modules. */
+/** Modifies records as on a system without OpenSSL. A worker has its own modules. */
 
 import { seal } from "../../src/codec/encryption/aead.ts";
 import { loadWasmSodium } from "../../src/codec/encryption/aead_implementations.ts";

@@ -1,4 +1,4 @@
-/** Both ends of an encrypted connection in memory, and a scene in which its records are modified. */
+/** Both ends of an encrypted connection in memory, and a scenario in which its records are modified. */
 
 import assert from "node:assert/strict";
 import { MAX_RECORD_PLAINTEXT_BYTES } from "../../src/codec/encryption/record_seal.ts";

@@ -53,7 +53,7 @@ const SLOW_START_ROUND_TRIPS = 16;
 /** A connection has stalled if nothing is acknowledged for this long, and for a period. */
 const MIN_STALL_MS: Millis = 1000;
 
-/** A member that runs is heard once a round, because it answers a hello. */
+/** A process counts as paused after this many rounds of silence. It answers a hello each round. */
 const SILENT_ROUNDS = 2;
 
 /** A rate that grows by this factor from one period to the next is still in slow start. */
@@ -110,7 +110,7 @@ export interface CarrierContext {
   readonly receiverCount: number;
   /** Returns the longest of the minimum round trips. */
   roundTripMs(): Millis;
-  /** Returns when a frame last came from any of the members that hold back the stream. */
+  /** Returns the latest time at which any of the members that hold back the stream was heard. */
   slowestHeardAt(): Millis;
   /** Called after each round on TCP. */
   onTcpRound(factor: LimitingFactor): void;
@@ -120,12 +120,17 @@ export interface CarrierContext {
 
 /** Measures the stream's rate from a starting point. */
 class Interval {
-  readonly startedAt: Millis;
+  startedAt: Millis;
   readonly startBytes: number;
 
   constructor(stableBytes: number, now: Millis) {
     this.startedAt = now;
     this.startBytes = stableBytes;
+  }
+
+  /** Leaves this much time out of the measurement. */
+  skip(ms: Millis): void {
+    this.startedAt += ms;
   }
 
   /** Returns bytes per millisecond. */
@@ -184,6 +189,7 @@ export class CarrierSelector {
   /** Saves a trial of TCP, which would take two seconds to show that it is slower. */
   onRandomLoss(now: Millis): void {
     this.#tcpRate = 0;
+    this.#isSuspendedForStall = false;
     this.#suspendedUntil = Math.max(this.#suspendedUntil, now + FIRST_SUSPENSION_MS);
     this.#switchToUdp(now);
   }
@@ -234,15 +240,14 @@ export class CarrierSelector {
     const { stream } = this.#context;
     const wasWindowFull = this.#wasFullInRound;
     const rate = this.#round.rate(stream.stableBytes, now);
-    const hasPaused = stream.usesTcp && this.#hasAnyProcessPaused(now);
+    if (stream.usesTcp) this.#skipRoundIfPaused(now);
     this.#startRound(now);
     const periodMs = Math.max(ROUNDS_PER_PERIOD * this.#roundMs, MIN_PERIOD_MS);
-    if (rate > 0 || !stream.hasUnstable) this.#recordProgress(periodMs, now);
+    if (rate > 0 || !stream.hasUnstable) {
+      if (this.#isSuspendedForStall) this.#reviewStall(now - this.#progressAt > periodMs);
+      this.#progressAt = now;
+    }
     if (stream.usesTcp) {
-      if (hasPaused) {
-        this.#progressAt = now;
-        this.#wasFullInPeriod = false;
-      }
       if (now >= this.#progressAt + Math.max(periodMs, MIN_STALL_MS)) {
         CARRIER_COVERAGE.tcpTooSlow.hit();
         this.#isSuspendedForStall = true;
@@ -257,18 +262,21 @@ export class CarrierSelector {
     if (now >= this.#period.startedAt + periodMs) this.#endPeriod(now);
   }
 
-  /** Whether this process has overslept the round's end, or the slowest members are silent. */
-  #hasAnyProcessPaused(now: Millis): boolean {
-    const ranAt = Math.min(this.#round.startedAt, this.#context.slowestHeardAt());
-    return now > ranAt + SILENT_ROUNDS * this.#roundMs;
+  /** A round doesn't count if the slowest members are silent, or this process is a round late. */
+  #skipRoundIfPaused(now: Millis): void {
+    const elapsedMs = now - this.#round.startedAt;
+    const silentMs = now - this.#context.slowestHeardAt();
+    if (Math.max(elapsedMs, silentMs) <= SILENT_ROUNDS * this.#roundMs) return;
+    this.#progressAt += elapsedMs;
+    this.#period.skip(elapsedMs);
   }
 
-  #recordProgress(periodMs: Millis, now: Millis): void {
-    // If UDP has stalled too, the connections weren't at fault: a receiver was full, for example.
-    const hasUdpStalled = !this.#context.stream.usesTcp && now > this.#progressAt + periodMs;
-    if (hasUdpStalled && this.#isSuspendedForStall) this.#suspendedUntil = -Infinity;
+  /** If UDP has stalled too, the connections weren't at fault: a receiver was full, for example. */
+  #reviewStall(hasUdpStalled: boolean): void {
     this.#isSuspendedForStall = false;
-    this.#progressAt = now;
+    if (!hasUdpStalled) return;
+    this.#suspendedUntil = -Infinity;
+    this.#suspension.reset();
   }
 
   #endPeriod(now: Millis): void {

@@ -227,6 +227,20 @@ Deno.test("the sender's own pause doesn't count towards a stall", () => {
   assertNothingLost(world);
 });
 
+for (const [kind, tcpRate] of [["stalled", 0], ["slow", 50]] as const) {
+  for (const [who, process] of [["the sender", 0], ["its receiver", 2]] as const) {
+    Deno.test(`a ${kind} connection gives way although ${who} pauses every second`, () => {
+      const world = worldOnTcp();
+      world.tcpRates[2] = tcpRate;
+      for (let second = 0; second < 3; second++) {
+        world.run(700);
+        world.pause(process, 300);
+      }
+      assertOnUdp(world);
+    });
+  }
+}
+
 Deno.test("TCP resumes once a receiver that was full for seconds has room again", () => {
   const world = worldOnTcp({ roundTripMs: 180 });
   world.run(1000);
