@@ -189,6 +189,18 @@ ioTest("a start of mpcomm loads neither what only CommonJS needs, nor a segmente
   }
 });
 
+ioTest("the executable measures the width of ASCII without the segmenter", async () => {
+  using folder = new TemporaryFolder();
+  unpackBuiltProgram(join(String(folder), "program"));
+  const functions = [];
+  for await (const path of filesBelow(pathToFileURL(`${folder}/`))) {
+    const text = await Deno.readTextFile(join(String(folder), path));
+    functions.push(...text.match(/^function getDisplayWidth\d*\([^]*?^\}/gm) ?? []);
+  }
+  assert.notEqual(functions.length, 0);
+  for (const source of functions) assert.match(source, /return stripped\.length;/);
+});
+
 ioTest("without a runtime archive, deno compile's reason is told in a line", async () => {
   await using place = await programFolder();
   const program = `${place.folder}/bundle.js`;
