@@ -55,8 +55,9 @@ of each run go to stderr.
   --no-offloads       emulate networks without TSO, USO and GRO, for all systems
 
 Rows: ${NAMES.slice(0, 4).join(", ")},
-${NAMES.slice(4, 10).join(", ")},
-${NAMES.slice(10).join(", ")}
+${NAMES.slice(4, 8).join(", ")},
+${NAMES.slice(8, 15).join(", ")},
+${NAMES.slice(15).join(", ")}
 
 Exit code 1 if a run failed or a system isn't installed. A missed target doesn't change it.`;
 

@@ -31,6 +31,8 @@ export interface Result {
   readonly p99Us: number;
   /** The most memory that a member has had; only known for mpcomm's peers on machines. */
   readonly peakMiB?: number;
+  /** The datagrams of all members together; also only known for those peers. */
+  readonly datagramsPerMessage?: number;
 }
 
 /** A figure that every system has. */

@@ -1,8 +1,8 @@
 /**
  * What `scorecard.ts` measures. An experiment is one run of one system, in fresh processes and
  * without a warm-up run; some then go on to measure the same processes warm. It fails unless the
- * order and completeness of the deliveries are verified. The store's puts are the exception: they
- * follow a warm-up, and only their answers are checked.
+ * order and completeness of the deliveries are verified. The store's puts and the single messages
+ * through `member` are the exceptions: they follow a warm-up, and only their answers are checked.
  *
  * As a program, it runs one experiment in namespaces of its own, and prints its figures as JSON:
  * `deno run -A bench/scorecard/experiments.ts NAME EXECUTABLE [--no-offloads]`
@@ -31,8 +31,14 @@ import { enterNamespaces, FOLDER, Machines } from "../peers/machines/machines.ts
 import type { Measurement, Result } from "../peers/measurement.ts";
 import { MEASUREMENTS } from "../peers/measurements.ts";
 import { measureLab } from "../peers/mpcomm.ts";
-import { corosync, floodMembers, jgroups, mpcomm } from "../peers/ordered/contenders.ts";
+import { corosync, jgroups, mpcomm } from "../peers/ordered/contenders.ts";
 import { type Contender, runOnce, WARM_UP_RUNS } from "../peers/ordered/course.ts";
+import {
+  floodMembers,
+  type MemberSetup,
+  TIMED_PAYLOAD_BYTES,
+  timeMembers,
+} from "../peers/ordered/members.ts";
 import { complain, write } from "../peers/output.ts";
 import { Generator, HTTP, VALUE_BYTES } from "../peers/store/load.ts";
 
@@ -72,6 +78,9 @@ export interface Experiment {
 /** A warm run is the one after {@linkcode WARM_UP_RUNS} others, of which the first is cold. */
 type Runs = "cold" | "cold and warm";
 
+/** A closed group encrypts and authenticates its messages. */
+type Group = "open" | "closed";
+
 /** Long enough for slow start not to dominate, with round trips of up to 180 ms. */
 const REGIONS_SECONDS = 8;
 
@@ -80,6 +89,12 @@ const BRIDGE_LARGE = { ...MEASUREMENTS.large, messages: 35_000 };
 const BRIDGE_SMALL = { ...MEASUREMENTS.small, messages: 120_000 };
 const LOOPBACK_LARGE = { ...MEASUREMENTS.large, messages: 60_000 };
 const LOOPBACK_SIX = { ...MEASUREMENTS.six, messages: 30_000 };
+
+/** As small as the messages that are timed through `member`. */
+const ONE_SHORT = { ...MEASUREMENTS.one, payloadBytes: TIMED_PAYLOAD_BYTES };
+
+/** The deliveries at all members together, in a group of any size: one at a time, and at full load. */
+const SIZE_DELIVERIES = { single: 9000, load: 270_000 };
 
 /** Without it, knet starts with small packets, and needs a while to discover the MTU. */
 const LOOPBACK_MTU = "  knet_mtu: 65535";
@@ -105,7 +120,10 @@ const REPEATED = {
   "regions-1000-loss1": mpcommOverRegions(1000, { lossRate: 0.01 }),
   "regions-1000-loss5": mpcommOverRegions(1000, { lossRate: 0.05 }),
   "bridge-1000": mpcommOnBridge(BRIDGE_LARGE, "open", "cold and warm"),
+  "regions-1000-closed": mpcommOverRegions(1000, { group: "closed" }),
+  "bridge-1000-closed": mpcommOnBridge(BRIDGE_LARGE, "closed"),
   "latency": mpcommOnBridge(MEASUREMENTS.one, "open", "cold and warm"),
+  "latency-closed": mpcommOnBridge(MEASUREMENTS.one, "closed"),
   "crash": { system: "mpcomm", title: "mpcomm", measure: pauseAfterKill },
   "durable": { system: "mpcomm", title: "mpcomm", measure: durablePuts },
 } as const satisfies Readonly<Record<string, Experiment>>;
@@ -120,22 +138,16 @@ export const EXPERIMENTS = {
   "regions-1000-loss1-release": ofRelease(REPEATED["regions-1000-loss1"]),
   "regions-1000-loss5-release": ofRelease(REPEATED["regions-1000-loss5"]),
   "bridge-1000-release": ofRelease(REPEATED["bridge-1000"]),
+  "regions-1000-closed-release": ofRelease(REPEATED["regions-1000-closed"]),
+  "bridge-1000-closed-release": ofRelease(REPEATED["bridge-1000-closed"]),
   "latency-release": ofRelease(REPEATED.latency),
+  "latency-closed-release": ofRelease(REPEATED["latency-closed"]),
   "crash-release": ofRelease(REPEATED.crash),
   "durable-release": ofRelease(REPEATED.durable),
   "regions-1000": mpcommOverRegions(1000),
   "regions-1000-portable": mpcommOverRegions(1000, { udp: "portable" }),
-  "regions-1000-closed": mpcommOverRegions(1000, { group: "closed" }),
-  "regions-1000-member": {
-    system: "mpcomm",
-    title: "mpcomm member",
-    measure: (setup) =>
-      overRegions(setup, 1000, async (machines, load) => {
-        const flood = { ...load, messages: ENDLESS };
-        const launch = launcherOf(setup.executable);
-        return { perSecond: await floodMembers(machines, FOLDER, flood, launch) };
-      }),
-  },
+  "regions-1000-member": membersOverRegions("open"),
+  "regions-1000-member-closed": membersOverRegions("closed"),
   "regions-tcp": {
     system: "tcp",
     title: "plain TCP",
@@ -146,16 +158,8 @@ export const EXPERIMENTS = {
         return { perSecond, smallPerSecond: perSecond * load.payloadBytes / 64 };
       }),
   },
-  "regions-corosync": {
-    system: "corosync",
-    title: "corosync, largest windows",
-    isSlow: true,
-    measure: (setup) =>
-      overRegions(setup, 1000, async (machines, load) => {
-        const group = await startCorosync(machines, FOLDER, load, { totem: LARGEST_WINDOWS });
-        return { perSecond: await slowest(group) };
-      }),
-  },
+  "regions-corosync": corosyncOverRegions("open"),
+  "regions-corosync-closed": corosyncOverRegions("closed"),
   "regions-jgroups": {
     system: "jgroups",
     title: "JGroups, bundles of 64 kB",
@@ -175,7 +179,8 @@ export const EXPERIMENTS = {
       await using machines = await Machines.startOnBridge(BRIDGE_LARGE.members);
       if (!hasOffloads) await machines.disableOffloads();
       const flood = { ...BRIDGE_LARGE, seconds: REGIONS_SECONDS };
-      return { perSecond: await floodMembers(machines, FOLDER, flood, launcherOf(executable)) };
+      const setup = await memberSetup(executable, "open");
+      return { perSecond: await floodMembers(machines, flood, setup) };
     },
   },
   "bridge-1000-jgroups": {
@@ -193,8 +198,25 @@ export const EXPERIMENTS = {
   "loopback-64": mpcommOnLoopback(LOOPBACK_SIX),
   "loopback-64-corosync": corosyncOnLoopback(LOOPBACK_SIX, "default"),
   "loopback-64-corosync-windows": corosyncOnLoopback(LOOPBACK_SIX, "largest"),
-  "latency-closed": mpcommOnBridge(MEASUREMENTS.one, "closed"),
   "latency-corosync": corosyncOnBridge(MEASUREMENTS.one),
+  "latency-member-closed": {
+    system: "mpcomm",
+    title: "mpcomm member, closed",
+    async measure({ executable, hasOffloads }) {
+      const { members, messages } = ONE_SHORT;
+      await using machines = await Machines.startOnBridge(members);
+      if (!hasOffloads) await machines.disableOffloads();
+      const setup = await memberSetup(executable, "closed");
+      const { p50, p99 } = await timeMembers(machines, members, messages, setup);
+      return { warmP50Us: p50, warmP99Us: p99 };
+    },
+  },
+  "latency-corosync-closed": {
+    system: "corosync",
+    title: "corosync, closed",
+    measure: async (setup) =>
+      onBridge(setup, corosync({ keyFile: await writeCorosyncKey() }), ONE_SHORT, "cold and warm"),
+  },
   "latency-jgroups": {
     system: "jgroups",
     title: "JGroups, no bundling",
@@ -204,6 +226,9 @@ export const EXPERIMENTS = {
   },
   "loss": mpcommOnBridge(MEASUREMENTS.lossy, "open"),
   "loss-corosync": corosyncOnBridge(MEASUREMENTS.lossy),
+  "size-3": groupOfSize(3),
+  "size-10": groupOfSize(10),
+  "size-30": groupOfSize(30),
   "last-delivery": lastDelivery("--order", "lamport"),
   "last-delivery-sequencer": lastDelivery("--order", "sequencer", "--sequencer", "auto"),
 } as const satisfies Readonly<Record<string, Experiment>>;
@@ -217,7 +242,7 @@ function ofRelease(experiment: Experiment): Experiment {
 
 /** Departures from an open group with default options, on wires without loss. */
 interface RegionsVariant {
-  readonly group?: "open" | "closed";
+  readonly group?: Group;
   readonly udp?: "auto" | "portable";
   readonly lossRate?: number;
 }
@@ -234,11 +259,73 @@ function mpcommOverRegions(
         const summary = await runMpcomm(machines, load, {
           launch: launcherOf(setup.executable),
           optionsOf: () => ["--udp", udp],
-          commonOptions: group === "closed" ? ["--secret-file", await writeSecret()] : [],
+          commonOptions: await secretOptions(group),
         });
         return { perSecond: summary.deliveredPerSecond ?? NaN };
       }, lossRate),
   };
+}
+
+function membersOverRegions(group: Group): Experiment {
+  return {
+    system: "mpcomm",
+    title: `mpcomm member, ${group}`,
+    measure: (setup) =>
+      overRegions(setup, 1000, async (machines, load) => {
+        const flood = { ...load, messages: ENDLESS };
+        const members = await memberSetup(setup.executable, group);
+        return { perSecond: await floodMembers(machines, flood, members) };
+      }),
+  };
+}
+
+function corosyncOverRegions(group: Group): Experiment {
+  return {
+    system: "corosync",
+    title: `corosync, largest windows, ${group}`,
+    isSlow: true,
+    measure: (setup) =>
+      overRegions(setup, 1000, async (machines, load) => {
+        const key = group === "closed" ? { keyFile: await writeCorosyncKey() } : {};
+        const cluster = { totem: LARGEST_WINDOWS, ...key };
+        return { perSecond: await slowest(await startCorosync(machines, FOLDER, load, cluster)) };
+      }),
+  };
+}
+
+/** A closed group on a bridge. One member multicasts one message at a time, and then all flood. */
+function groupOfSize(members: number): Experiment {
+  return {
+    system: "mpcomm",
+    title: "mpcomm peer, closed",
+    async measure({ executable, hasOffloads }) {
+      await using machines = await Machines.startOnBridge(members + 1);
+      if (!hasOffloads) await machines.disableOffloads();
+      const setup = { launch: launcherOf(executable), secretFile: await writeSecret() };
+      const run = await mpcomm("lamport", setup).start(machines, FOLDER, members);
+      const single = { ...MEASUREMENTS.one, members, messages: SIZE_DELIVERIES.single / members };
+      const messages = SIZE_DELIVERIES.load / members ** 2;
+      const load = { ...MEASUREMENTS.large, members, senders: members, messages };
+      const figures = await runOnce(machines, run, single);
+      const { perSecond } = await runOnce(machines, run, load);
+      return { ...figures, perSecond };
+    },
+  };
+}
+
+async function memberSetup(executable: string, group: Group): Promise<MemberSetup> {
+  return { launch: launcherOf(executable), options: await secretOptions(group) };
+}
+
+async function secretOptions(group: Group): Promise<string[]> {
+  return group === "closed" ? ["--secret-file", await writeSecret()] : [];
+}
+
+/** Returns the path of a new key, with which corosync uses AES-256 and SHA-256. */
+async function writeCorosyncKey(): Promise<string> {
+  const keyFile = `${FOLDER}/authkey`;
+  await Deno.writeFile(keyFile, crypto.getRandomValues(new Uint8Array(256)), { mode: 0o600 });
+  return keyFile;
 }
 
 /** Returns the path of a new secret. */
@@ -250,7 +337,7 @@ async function writeSecret(): Promise<string> {
 
 function mpcommOnBridge(
   measurement: Measurement,
-  group: "open" | "closed",
+  group: Group,
   runs: Runs = "cold",
 ): Experiment {
   return {

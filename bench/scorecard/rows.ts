@@ -35,7 +35,7 @@ function rate(name: string, what: string, experiment: ExperimentName): Subject {
 }
 
 function regions(
-  variant: "portable" | "member" | "closed" | "loss1" | "loss5",
+  variant: "portable" | "member" | "closed" | "member-closed" | "loss1" | "loss5",
   what: string,
 ): Subject {
   const name = `regions-1000-${variant}` as const;
@@ -75,6 +75,17 @@ function row(subject: Subject, target: Target | null, ...references: Reference[]
   return { ...subject, references, target };
 }
 
+function sizeRows(members: 3 | 10 | 30): Row[] {
+  const experiment = `size-${members}` as const;
+  const single = latency("size", `${members} members, one message at a time`, experiment, "p50");
+  const cost = { ...single, what: "the same: datagrams per message" };
+  return [
+    row(single, null),
+    row({ ...cost, figure: "datagramsPerMessage" }, null),
+    row(rate("size", `${members} members, all send 1000 B: messages/s`, experiment), null),
+  ];
+}
+
 const REGIONS_LARGE = rate(
   "regions-1000",
   "three hosts, `aws-2020`, 1000 B: messages/s",
@@ -89,17 +100,20 @@ const BRIDGE_MEMORY: Subject = {
   figure: "peakMiB",
   better: "lower",
 };
+const REGIONS_CLOSED = regions("closed", "closed group");
+const CLOSED_BRIDGE = rate("closed", "closed group, 1000 B: messages/s", "bridge-1000-closed");
+const CLOSED_MEMORY: Subject = { ...BRIDGE_MEMORY, name: "closed", ours: "bridge-1000-closed" };
 const LOOPBACK_LARGE = rate("loopback-1000", "loopback, 3 × 1000 B: messages/s", "loopback-1000");
 const LOOPBACK_SMALL = rate("loopback-64", "loopback, 6 × 64 B: messages/s", "loopback-64");
 const P50 = latency("latency", "one message at a time", "latency", "p50");
 const P99 = latency("latency", "one message at a time", "latency", "p99");
 const LOSS = "one message at a time from each, 1 % loss";
-const CLOSED_P50 = latency(
-  "closed",
-  "closed group, one message at a time",
-  "latency-closed",
-  "p50",
-);
+const CLOSED_SINGLE = "closed group, one message at a time";
+const CLOSED_P50 = latency("closed", CLOSED_SINGLE, "latency-closed", "p50");
+const CLOSED_P99 = latency("closed", CLOSED_SINGLE, "latency-closed", "p99");
+const MEMBER_SINGLE = `${CLOSED_SINGLE} through \`member\``;
+const MEMBER_P50 = latency("member-latency", MEMBER_SINGLE, "latency-member-closed", "p50");
+const MEMBER_P99 = latency("member-latency", MEMBER_SINGLE, "latency-member-closed", "p99");
 const CLOSED_RATE = rate("closed", "closed group, 64 B: messages/s", "bridge-64-closed");
 const MEMBER = rate("member", "`member` on a bridge, 1000 B: messages/s", "bridge-1000-member");
 const LAST_LAMPORT = lastDelivery("`lamport`", "last-delivery");
@@ -125,14 +139,20 @@ export const ROWS: readonly Row[] = [
   row(REGIONS_LARGE, null, { experiment: "regions-jgroups" }),
   row(regions("portable", "`--udp portable`"), ["over", 0.8], { experiment: "regions-1000" }),
   row(regions("member", "through `member`"), ["over", 1.5], { experiment: "regions-corosync" }),
-  row(regions("closed", "closed group"), null, { experiment: "regions-1000" }),
+  row(REGIONS_CLOSED, ["over", 0.75], { experiment: "regions-1000" }),
+  row(REGIONS_CLOSED, ["over", 2.5], { experiment: "regions-corosync-closed" }),
+  row(REGIONS_CLOSED, NO_LOWER, { experiment: "regions-1000-closed-release" }),
+  row(regions("member-closed", "closed group through `member`"), ["over", 1.5], {
+    experiment: "regions-corosync-closed",
+  }),
   row(regions("loss1", "1 % loss"), NO_LOWER, { experiment: "regions-1000-loss1-release" }),
   row(regions("loss5", "5 % loss"), NO_LOWER, { experiment: "regions-1000-loss5-release" }),
-  row(REGIONS_SMALL, ["over", 2], { experiment: "regions-64-release" }),
+  row(REGIONS_SMALL, NO_LOWER, { experiment: "regions-64-release" }),
   row(REGIONS_SMALL, null, { experiment: "regions-tcp", figure: "smallPerSecond" }),
-  row(BRIDGE, ["over", 1.5], { experiment: "bridge-1000-release" }),
+  row(BRIDGE, NO_LOWER, { experiment: "bridge-1000-release" }),
   row(BRIDGE_P50, ["under", 25_000]),
   row(BRIDGE_MEMORY, ["under", 160]),
+  row(BRIDGE_MEMORY, NO_HIGHER, { experiment: "bridge-1000-release" }),
   row(BRIDGE, null, { experiment: "bridge-1000-jgroups" }),
   row(warm(BRIDGE, "warmPerSecond"), null, { experiment: "bridge-1000-jgroups" }),
   row(MEMBER, null, { experiment: "bridge-1000" }),
@@ -163,7 +183,16 @@ export const ROWS: readonly Row[] = [
   row(PUTS, NO_LOWER, { experiment: "durable-release" }),
   row(PUT_P50, NO_HIGHER, { experiment: "durable-release" }),
   row(CLOSED_P50, null, { experiment: "latency" }),
+  row(CLOSED_P50, NO_HIGHER, { experiment: "latency-closed-release" }),
+  row(CLOSED_P99, NO_HIGHER, { experiment: "latency-closed-release" }),
   row(CLOSED_RATE, null, { experiment: "bridge-64" }),
+  row(CLOSED_BRIDGE, NO_LOWER, { experiment: "bridge-1000-closed-release" }),
+  row(CLOSED_MEMORY, NO_HIGHER, { experiment: "bridge-1000-closed-release" }),
+  row(warm(MEMBER_P50, "warmP50Us"), null, { experiment: "latency-corosync-closed" }),
+  row(warm(MEMBER_P99, "warmP99Us"), null, { experiment: "latency-corosync-closed" }),
+  ...sizeRows(3),
+  ...sizeRows(10),
+  ...sizeRows(30),
   row(LAST_LAMPORT, null),
   row(LAST_SEQUENCER, null),
 ];

@@ -84,6 +84,14 @@ export class Cluster implements AsyncDisposable {
     throw new Error("etcd has elected no leader");
   }
 
+  /** Resolves when this member is the leader. */
+  async moveLeader(member: number): Promise<void> {
+    const etcdctl = `etcdctl --endpoints ${this.servers[await this.leader()]}`;
+    const id = `$(${etcdctl} member list | grep ', m${member},' | cut -d, -f1)`;
+    await this.#hosts[0]!.spawn("sh", ["-c", `${etcdctl} move-leader ${id}`]).output();
+    if (await this.leader() !== member) throw new Error("etcd didn't move its leader");
+  }
+
   async end(): Promise<void> {
     await Promise.all(this.#processes.map(end));
   }

@@ -1,13 +1,10 @@
 /** The systems whose ordered multicast is compared. */
 
-import { fileURLToPath } from "node:url";
 import { selfCommand } from "../../../src/os/self_command.ts";
 import type { RunSummary } from "../../../src/report/run_event.ts";
 import type { Launcher } from "../launcher.ts";
 import { type Cluster, reportOf, startDaemons } from "../machines/corosync.ts";
-import type { Load } from "../machines/group.ts";
 import { PACKET_BUNDLE_BYTES, startMembers } from "../machines/jgroups.ts";
-import { addressOf, type Machines } from "../machines/machines.ts";
 import { startPeers } from "../machines/mpcomm.ts";
 import { combine, type MemberResult, peakKiB } from "../measurement.ts";
 import { loadOptions, resultOf } from "../mpcomm.ts";
@@ -89,43 +86,9 @@ export function mpcomm(
         if (code !== 0) throw new Error(`compare exited with code ${code}`);
         const peaks = await Promise.all(peers.map(({ process }) => peakKiB(process.pid)));
         const peakMiB = Math.max(...peaks.map((kib) => kib ?? NaN)) / 1024;
-        return { ...resultOf(summary, measurement), peakMiB };
+        const datagramsPerMessage = (summary.datagrams ?? NaN) / summary.messages!;
+        return { ...resultOf(summary, measurement), peakMiB, datagramsPerMessage };
       };
     },
   };
-}
-
-/** What each program of {@linkcode floodMembers} multicasts, until either limit is reached. */
-interface Flood extends Pick<Load, "members" | "payloadBytes" | "seconds"> {
-  readonly messages: number;
-}
-
-/**
- * `mpcomm member` on each machine, each with a Python program that multicasts as fast as it can, in
- * msgpack. Returns the rate at the slowest program.
- *
- * @throws {Error} unless all programs read all messages, in the same order.
- */
-export async function floodMembers(
-  machines: Machines,
-  folder: string,
-  { members, messages, seconds, payloadBytes }: Flood,
-  launch: Launcher,
-): Promise<number> {
-  const program = fileURLToPath(new URL("../programs/flood.py", import.meta.url));
-  const nodes = Array.from({ length: members }, (_, i) => i + 1);
-  const file = `${folder}/machines.txt`;
-  await Deno.writeTextFile(file, nodes.map((n) => `m${n} ${addressOf(n)}:7000\n`).join(""));
-  const options = ["--machines", file, "--from-now-on", "--format", "msgpack"];
-  const programs = nodes.map((node) => {
-    const { command, args } = launch(["member", "--name", `m${node}`, ...options]);
-    const sizes = [node, members, messages, seconds, payloadBytes].map(String);
-    return machines.spawn(node, "python3", [program, ...sizes, command, ...args]);
-  });
-  const reports = await Promise.all(programs.map(reportOf<MemberResult & { sent: number }>));
-  const total = reports.reduce((sum, { sent }) => sum + sent, 0);
-  if (reports.some(({ order, delivered }) => order !== reports[0]!.order || delivered !== total)) {
-    throw new Error("the members delivered differently");
-  }
-  return Math.min(...reports.map(({ perSecond }) => perSecond));
 }

@@ -97,13 +97,18 @@ async function untilView({ stdout }: Deno.ChildProcess, size: number): Promise<v
   void Array.fromAsync(lines);
 }
 
-/** etcd, whose sick member has this role when the fault begins. */
-export function etcd(role: "follower" | "leader"): System {
+/**
+ * etcd, whose sick member has this role when the fault begins.
+ *
+ * @param firstLeader By default, the member that wins the election.
+ */
+export function etcd(role: "follower" | "leader", firstLeader?: number): System {
   return {
     protocol: GRPC,
     groupsAtOnce: 7,
     async start(hosts, folder) {
       const cluster = await Cluster.start(folder, hosts);
+      if (firstLeader !== undefined) await cluster.moveLeader(firstLeader);
       return {
         servers: cluster.servers,
         async victim() {
