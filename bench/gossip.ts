@@ -13,6 +13,10 @@
  *
  * serf's timing can only be set by a profile: `lan`, the default, has fanout 3 every 200 ms, and
  * `local`, the fastest, every 100 ms. `--plain` measures mpcomm only with those two settings.
+ *
+ * mpcomm trades traffic for speed: its nodes forward immediately, send feedback, follow each rumor
+ * with two anti-entropy exchanges, and probe twice as often as serf's. The benchmark adds 28 header
+ * bytes per idle message, which is too few for those that use TCP.
  */
 
 import { parseArgs } from "node:util";

@@ -4,6 +4,8 @@
  *
  * `deno run -A bench/histories.ts [OPERATIONS] [MODEL,...] [EXECUTABLE]`, by default a million
  * operations of every model. It needs GNU time.
+ *
+ * Transactions, or explaining a lock's violation, take several times as long as other histories.
  */
 
 import { fileURLToPath } from "node:url";

@@ -1,6 +1,7 @@
 /**
  * How large and how fast the playground is, in Chromium without a GPU. Each run opens a new page.
- * Exits with 1 if a median misses its target.
+ * Exits with 1 if a median misses its target. An action simulates the past again, so it takes longer
+ * the later it comes.
  *
  * `deno run -A bench/playground.ts [RUNS]`
  */
