@@ -44,7 +44,7 @@ Deno.test("an idle connection holds no large buffer", async () => {
     await readAll(reader, 60_000);
     void reader.read(new Uint8Array(65_536));
     await setImmediate();
-    assert.ok(wire.readBuffer.byteLength <= 4096);
+    assert.ok(wire.readBuffer!.byteLength <= 4096);
   }
   assert.ok(pairs[0].wire.writeBuffers[0] === pairs[1].wire.writeBuffers[0]);
 });

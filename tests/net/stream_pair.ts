@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { MAX_RECORD_PLAINTEXT_BYTES } from "../../src/codec/encryption/record_seal.ts";
+import type { ByteStream } from "../../src/net/authenticator.ts";
 import { createGroupCipher } from "../../src/net/encrypted_stream.ts";
 
 /** One direction of a connection. */
@@ -44,17 +45,19 @@ export class Wire {
 export async function connectPair() {
   const cipher = createGroupCipher(new Uint8Array(32).fill(7));
   const [wire, back] = [new Wire(), new Wire()];
-  const endOf = (incoming: Wire, outgoing: Wire) => ({
-    read: (target: Uint8Array) => incoming.read(target),
-    write: (bytes: Uint8Array) => outgoing.write(bytes),
-  });
-  const pair = { wire, tamperedCount: 0, writer: null, reader: null };
-  [pair.writer, pair.reader] = await Promise.all([
+  const endOf = (incoming: Wire, outgoing: Wire) =>
+    ({
+      read: (target: Uint8Array) => incoming.read(target),
+      write: (bytes: Uint8Array) => outgoing.write(bytes),
+    }) as ByteStream;
+  let tamperedCount = 0;
+  const [writer, reader] = await Promise.all([
     cipher.connect(endOf(back, wire), () => assert.fail("the reply was modified")),
-    cipher.accept(endOf(wire, back), () => pair.tamperedCount++),
+    cipher.accept(endOf(wire, back), () => tamperedCount++),
   ]);
+  assert.ok(reader !== null && typeof reader !== "string", "the handshake failed");
   wire.writeBuffers = [];
-  return pair;
+  return { wire, writer, reader, tamperedCount: () => tamperedCount };
 }
 
 /** Each record's plaintext is its number, counted from 1, over and over. */
@@ -85,9 +88,9 @@ async function assertRejected(plaintext, record: number, offset: number, targetB
   const target = new Uint8Array(targetBytes);
   let readBytes = 0;
   await assert.rejects(async () => {
-    while (readBytes < plaintext.length) readBytes += await pair.reader.read(target);
+    while (readBytes < plaintext.length) readBytes += (await pair.reader.read(target))!;
   }, /tampered/);
-  assert.equal(pair.tamperedCount, 1);
+  assert.equal(pair.tamperedCount(), 1);
   assert.ok(readBytes <= record * MAX_RECORD_PLAINTEXT_BYTES);
   assert.ok(target.every((byte) => byte <= record), "the buffer has bytes of the modified record");
   await assert.rejects(() => pair.reader.read(target), /tampered/);

@@ -192,7 +192,7 @@ ioTest("a start of mpcomm loads neither what only CommonJS needs, nor a segmente
 ioTest("the executable measures the width of ASCII without the segmenter", async () => {
   using folder = new TemporaryFolder();
   unpackBuiltProgram(join(String(folder), "program"));
-  const functions = [];
+  const functions: string[] = [];
   for await (const path of filesBelow(pathToFileURL(`${folder}/`))) {
     const text = await Deno.readTextFile(join(String(folder), path));
     functions.push(...text.match(/^function getDisplayWidth\d*\([^]*?^\}/gm) ?? []);

@@ -11,6 +11,7 @@ import { GroupNetwork } from "../../../src/multicast/wire/group_network.ts";
 import { encodeViewMessage } from "../../../src/multicast/wire/view_messages.ts";
 import { Authenticator } from "../../../src/net/authenticator.ts";
 import { createGroupCipher } from "../../../src/net/encrypted_stream.ts";
+import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { freePort, freePorts } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
@@ -168,14 +169,19 @@ Deno.test("a receiver takes turns while megabytes are waiting in a connection", 
     socket: {
       scheduleTurn: () => setImmediate(() => bytesInTurn = 0),
       shareEventLoop: () => ({ [Symbol.dispose]() {} }),
+      countSent() {},
     },
+    authenticator: undefined,
+    addressOf: (member) => member,
     receive: (bytes) => mostBytesInTurn = Math.max(mostBytesInTurn, bytesInTurn += bytes.length),
   });
   const connection = {
     send() {},
     receiveFrames: () => Promise.resolve(waitingReads-- > 0 ? frames : undefined),
-  };
-  await carrier.accept({ backlog: { from: 0 } }, connection, { acceptConnection: () => true });
+  } as unknown as TcpConnection;
+  const network = { acceptConnection: () => true } as unknown as GroupNetwork;
+  const request = { type: "watch", group: RUN, id: 1, backlog: { from: 0 } } as const;
+  await carrier.accept(request, connection, network);
   assert.ok(mostBytesInTurn > 0 && mostBytesInTurn < 1e6, `${mostBytesInTurn} bytes in one turn`);
 });
 
