@@ -34,6 +34,14 @@ const RIGHT: Readonly<Record<string, string>> = {
 /** CI leaves these out: another case checks the same order, and uniformity too. */
 const NIGHTLY = ["multicast.py causal", "multicast.py"];
 
+/**
+ * A run is inconclusive unless each type of request succeeds. The nodes of `lin_kv.py` compete for
+ * every request, so in a short run on a busy machine, all writes may fail.
+ */
+function durationOf(program: string): string {
+  return program === "lin_kv.py" ? "8s" : "2s";
+}
+
 Deno.test("each workload has a right program", () => {
   assert.deepEqual(
     new Set(Object.keys(RIGHT).map((line) => line.split(" ")[0])),
@@ -45,7 +53,7 @@ for (const [options, program] of Object.entries(RIGHT)) {
   if (!isSampled(!NIGHTLY.includes(program))) continue;
   pythonTest(`${program} is right: ${options}`, async () => {
     const [file, ...args] = program.split(" ");
-    const common = `${LINK} ${LONG_TIMEOUT} --settle 60s --time 2s --no-shrink`;
+    const common = `${LINK} ${LONG_TIMEOUT} --settle 60s --time ${durationOf(program)} --no-shrink`;
     // Run ten at a time, to stay within the tests' time limit for a process.
     for (let done = 0; done < effort(1); done += 10) {
       const runs = Math.min(10, effort(1) - done);
