@@ -7,7 +7,7 @@ import type { Scene } from "../../model/scene.ts";
 import { h, resetCanvas } from "../elements.ts";
 import { isEventShown, type RenderFrame } from "./frame.ts";
 import { listenToGestures } from "./gestures.ts";
-import { eventsAt } from "./hit_test.ts";
+import { eventsAt } from "./hit_testing.ts";
 import { computeVisibleLines, type PaintedLines } from "./message_lines.ts";
 import { paintAxis, paintLanes } from "./paint_axis.ts";
 import { paintCurrentStep } from "./paint_current_step.ts";
