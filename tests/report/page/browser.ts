@@ -143,17 +143,11 @@ export class TestBrowser implements AsyncDisposable {
 
 const executable = HAS_PERMISSIONS ? await findChromium() : null;
 const skipped = executable === null ? " (skipped: there is no Chromium)" : "";
+
+/** Launched by the first test that needs it. A `beforeAll` would also run for all other tests. */
 let browser: TestBrowser | null = null;
 
-if (executable !== null) {
-  Deno.test.beforeAll(async () => {
-    browser = await TestBrowser.launch(executable);
-  });
-  Deno.test.afterAll(async () => {
-    await browser?.[Symbol.asyncDispose]();
-    browser = null;
-  });
-}
+Deno.test.afterAll(() => browser?.[Symbol.asyncDispose]());
 
 /** Defines a test that needs a browser. Without one, it is skipped and its name says so. */
 export function browserTest(
@@ -167,7 +161,7 @@ export function browserTest(
     sanitizeOps: false,
     sanitizeResources: false,
     async fn(t) {
-      assert.ok(browser !== null);
+      browser ??= await TestBrowser.launch(executable!);
       try {
         await test(browser, t);
       } finally {
