@@ -14,6 +14,7 @@ import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import type { CoordinatorCore } from "../../persistent/protocol/coordinator.ts";
 import type { CoordinatorOutbox } from "../../persistent/protocol/message_log.ts";
 import {
+  isFinalAcknowledgement,
   type LinkCloseReason,
   type MemberId,
   type Message,
@@ -221,6 +222,7 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
   onGranted(request: Request): void {
     // A `move` request is reported later, when the member has reconnected.
     if (request.type === "msend" || request.type === "move") return;
+    if (isFinalAcknowledgement(request)) return; // The disconnection has been reported.
     this.#options.onEvent({ type: request.type, id: request.id });
   }
 

@@ -238,10 +238,11 @@ export class ParticipantHost {
 
   /** Goes offline but remains a member. Closes the port. */
   disconnect(timeoutMs?: Millis): Promise<CommandOutcome> {
-    return this.#runExclusively(
-      "disconnect",
-      () => this.#execute({ type: "disconnect" }, timeoutMs),
-    );
+    return this.#runExclusively("disconnect", async () => {
+      const outcome = await this.#execute({ type: "disconnect" }, timeoutMs);
+      if (outcome.ok) await this.#sendFinalAcknowledgement();
+      return outcome;
+    });
   }
 
   /** Ends the membership and closes the port. Refused if queued messages would be lost. */
@@ -378,6 +379,16 @@ export class ParticipantHost {
     );
     if (ok) this.#options.onEvent({ type: "changed", state: "online", why: null });
     return ok;
+  }
+
+  /**
+   * Tries only once and ignores the reply. Without this acknowledgement, the coordinator merely
+   * counts some logged messages as backlog until the next session.
+   */
+  async #sendFinalAcknowledgement(): Promise<void> {
+    if (this.state !== "offline") return; // The membership has ended in the meantime.
+    const request = this.#participant.finalAcknowledgement(newRequestId());
+    if (request !== null) await this.#requests.sendOnce(request);
   }
 
   async #enqueue(payload: Uint8Array): Promise<MsendOutcome> {

@@ -7,6 +7,7 @@ import { inheritQueuedReply } from "./deduplication.ts";
 import type { MemberLiveness } from "./member_liveness.ts";
 import type { MessageLog } from "./message_log.ts";
 import {
+  isFinalAcknowledgement,
   MAX_MEMBERS,
   type MemberStatus,
   type ReconnectRequest,
@@ -104,6 +105,13 @@ export class MembershipRules {
       PERSISTENT_COVERAGE_POINTS.replacedProcessRefused.hit();
       return { reason: `Another process has taken over ${id}`, standing: "replaced" };
     }
+    if (isFinalAcknowledgement(request)) {
+      if (request.session === undefined || record.state === "online") {
+        return { reason: "A final acknowledgement must name a session that has ended" };
+      }
+      if (this.#recovery.agreesWith(request.position)) return null;
+      return { reason: `The log of ${id} doesn't match the store` };
+    }
     const isLeaving = type === "disconnect" || type === "deregister";
     if (isLeaving && request.session === undefined && this.#liveness.isAlive(member, now)) {
       PERSISTENT_COVERAGE_POINTS.sessionlessRefused.hit();
@@ -155,7 +163,11 @@ export class MembershipRules {
         return this.#log.lastSeq;
       case "disconnect": {
         const member = this.#roster.get(request.id)!;
-        this.#roster.save(member, { state: "offline", offlineSince: now });
+        if (isFinalAcknowledgement(request)) {
+          this.#roster.save(member, { cursor: Math.max(member.cursor, request.position.logged) });
+        } else {
+          this.#roster.save(member, { state: "offline", offlineSince: now });
+        }
         return this.#log.lastSeq;
       }
       case "deregister":

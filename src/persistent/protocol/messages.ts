@@ -118,13 +118,23 @@ export interface MoveRequest extends RequestBase {
   readonly address: Address;
 }
 
+/** Goes offline but remains a member. */
+export interface DisconnectRequest extends RequestInSession {
+  readonly type: "disconnect";
+  /**
+   * Makes the request the final acknowledgement of a session that has ended: the log is on disk up
+   * to here. This isn't a request type of its own, because an older coordinator would report that
+   * as malformed.
+   */
+  readonly position?: LogPosition | undefined;
+}
+
 /** A request from a participant to the coordinator. */
 export type Request =
   | RegisterRequest
   | ReconnectRequest
   | MoveRequest
-  /** Goes offline but remains a member. */
-  | ({ readonly type: "disconnect" } & RequestInSession)
+  | DisconnectRequest
   /** Ends the membership. */
   | ({ readonly type: "deregister" } & RequestInSession)
   | MsendRequest;
@@ -206,6 +216,12 @@ export type LinkCloseReason = "replaced" | "left" | "silent" | "invalid";
 
 export function startsSession(request: Request): request is RegisterRequest | ReconnectRequest {
   return request.type === "register" || request.type === "reconnect";
+}
+
+export function isFinalAcknowledgement(
+  request: Request,
+): request is DisconnectRequest & { readonly position: LogPosition } {
+  return request.type === "disconnect" && request.position !== undefined;
 }
 
 export function isMemberId(text: string): boolean {

@@ -12,7 +12,7 @@
  * - Status: `stateVersion` before the request; `statusFrom`, `applyStatus` and `move` after the
  *   reply.
  * - Delivery connections: `open`, `deliver`, `linkClosed`.
- * - Log and clock: `markSynced`, `takeAcknowledgement`.
+ * - Log and clock: `markSynced`, `takeAcknowledgement`, `finalAcknowledgement`.
  */
 
 import { type Address, isUnspecified } from "../../base/address.ts";
@@ -29,6 +29,7 @@ import {
   type Offer,
 } from "./log_state.ts";
 import {
+  type DisconnectRequest,
   isOutcomeUnknown,
   type LinkCloseReason,
   type MemberId,
@@ -435,6 +436,22 @@ export class Participant {
     this.#acknowledgedUpTo = this.#syncedUpTo;
     this.#acknowledgeAt = now + this.#heartbeatMs;
     return { link: this.#link, seq: this.#syncedUpTo };
+  }
+
+  /**
+   * Returns the request that acknowledges the whole log after a `disconnect`. Returns null if the
+   * log is empty, or isn't on disk.
+   *
+   * The delivery connection can't do this. Messages arrive on it until the coordinator executes the
+   * `disconnect`, and from then on the coordinator ignores its acknowledgements.
+   *
+   * @param request The ID for the new request.
+   */
+  finalAcknowledgement(request: string): DisconnectRequest | null {
+    assert(this.#state === "offline", "the final acknowledgement follows the end of the session");
+    const position = logEndPosition(this.#logState);
+    if (!position?.logged || this.#syncedUpTo < position.logged) return null;
+    return { type: "disconnect", request, id: this.#id, ...this.#sessionField(), position };
   }
 
   /**

@@ -99,16 +99,25 @@ export class Recovery {
    * store.
    */
   checkLastMessage(seq: number, at: Millis | undefined, now: Millis): boolean {
-    const storedMessage = at === undefined ? undefined : this.#messageAt(seq);
-    if (seq <= this.#log.lastSeq && (storedMessage === undefined || storedMessage.at === at)) {
-      return false;
-    }
+    if (this.#matchesMessage(seq, at)) return false;
     // The restore most likely happened at the last restart before that message.
     const after = this.#epochs.findLast((epoch) => epoch.after < seq)?.after ?? 0;
     // Once a restore has been recorded, the store has a new name, so no log can hold an earlier
     // state of the store under the current name.
     if (!this.#restoresInRun) this.#recordRestore({ after, upTo: seq }, now);
     return true;
+  }
+
+  /** Whether a log has only this store's messages. Unlike `checkLog`, it records nothing. */
+  agreesWith(position: LogPosition): boolean {
+    return compareLogWithStore(position, this.timeline).type === "same" &&
+      this.#matchesMessage(position.logged, position.at);
+  }
+
+  /** Whether the store has had a message `seq`, and doesn't have it with another send time. */
+  #matchesMessage(seq: number, at: Millis | undefined): boolean {
+    const storedMessage = at === undefined ? undefined : this.#messageAt(seq);
+    return seq <= this.#log.lastSeq && (storedMessage === undefined || storedMessage.at === at);
   }
 
   #recordRestore(loss: Loss & Pick<Restore, "membersAfter">, now: Millis): void {

@@ -100,7 +100,7 @@ export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = 
   },
   reconnect: { request, id: memberId, address, takeOver: flag, position, inDoubt, token, since },
   move: { request, id: memberId, session, address, token, since },
-  disconnect: { request, id: memberId, session: optional(session), token, since },
+  disconnect: { request, id: memberId, session: optional(session), position, token, since },
   deregister: { request, id: memberId, session: optional(session), token, since },
   msend: {
     request,

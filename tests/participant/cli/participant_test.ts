@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
+import { formatAddress } from "../../../src/base/address.ts";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import { EXEC_HINT } from "../../../src/participant/cli/participant_args.ts";
 import { ask } from "../../cli/nodes.ts";
-import { assertRefused, type Program, runToEnd } from "../../cli/processes.ts";
+import { assertRefused, type Program, RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
+import { TcpProxy } from "../../persistent/host/tcp_proxy.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
@@ -265,6 +267,31 @@ testWith("POSIX signals")(
     assert.equal((await memberOf(group, "a"))?.state, "offline");
   },
 );
+
+for (const way of ["disconnect", "quit", "SIGTERM"]) {
+  const test = way === "SIGTERM" ? testWith("POSIX signals") : ioTest;
+  test(`after ${way}, a logged message isn't in the backlog`, async () => {
+    await using group = await PersistentGroup.start();
+    const port = freePort();
+    using proxy = await TcpProxy.start({ host: "127.0.0.1", port });
+    const route = ["--listen", `127.0.0.1:${port}`, "--advertise", formatAddress(proxy.address)];
+    const args = [...route, "--exec", "join"];
+    const a = way === "SIGTERM" ? group.startProcess("a", ...args) : group.start("a", ...args);
+    await a.event("ok");
+    await group.caughtUp("a");
+    // This has the same effect as a `disconnect` that overtakes the acknowledgement.
+    proxy.dropReplies();
+    await runCommands(a, "msend hi");
+    await got(a, "hi");
+    assert.equal((await memberOf(group, "a"))?.backlog, 1);
+    if (a instanceof RunningProcess) {
+      a.kill("SIGTERM");
+      await a.end();
+    } else await runCommands(a, way);
+    const { state, backlog } = (await memberOf(group, "a"))!;
+    assert.deepEqual({ state, backlog }, { state: "offline", backlog: 0 });
+  });
+}
 
 ioTest("without --json, stdout has messages and responses, and stderr has errors", async () => {
   await using group = await PersistentGroup.start();

@@ -11,7 +11,7 @@ import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { inTime, poll } from "../../waiter.ts";
-import { FakeCoordinator, FakeLink, ok } from "./fake_coordinator.ts";
+import { FakeCoordinator, FakeLink, ok, SILENCE } from "./fake_coordinator.ts";
 
 /** A participant, and a coordinator that the test controls. */
 class Stage implements AsyncDisposable {
@@ -378,4 +378,24 @@ ioTest("a coordinator that promises heartbeats and sends none times out", async 
   using old = await stage.link();
   const reply = await old.hear();
   assert.ok(reply?.type === "opened" && reply.watches === undefined);
+});
+
+ioTest("a message that arrives during a disconnect is acknowledged, without a retry", async () => {
+  const isGranted = Promise.withResolvers<void>();
+  await using stage = await Stage.open(async (request) => {
+    if (request.type !== "disconnect") return ok(request);
+    if ("position" in request) return SILENCE;
+    await isGranted.promise;
+    return ok(request);
+  });
+  const disconnects = () => stage.coordinator.requests.filter((one) => one.type === "disconnect");
+  await stage.register();
+  using link = await stage.opened();
+  const outcome = stage.host.disconnect();
+  await poll("the disconnect", () => disconnects().length === 1);
+  link.deliver(1, "late");
+  await acknowledges(link, 1);
+  isGranted.resolve();
+  assert.equal((await inTime(outcome, "the end of the disconnect")).ok, true);
+  assert.deepEqual(disconnects().map(({ position }) => position?.logged), [undefined, 1]);
 });

@@ -9,6 +9,7 @@ export class TcpProxy implements Disposable {
   target: Address | null;
   readonly #server: Server = createServer((socket) => this.#pass(socket));
   readonly #sockets = new Set<Socket>();
+  readonly #targetSockets = new Set<Socket>();
 
   static async start(target: Address | null): Promise<TcpProxy> {
     const proxy = new TcpProxy(target);
@@ -29,6 +30,11 @@ export class TcpProxy implements Disposable {
     for (const socket of this.#sockets) socket.unpipe();
   }
 
+  /** Silently drops what the target sends on the open connections. */
+  dropReplies(): void {
+    for (const socket of this.#targetSockets) socket.unpipe().resume();
+  }
+
   /** Closes all connections, and refuses new ones. */
   [Symbol.dispose](): void {
     if (this.#server.listening) this.#server.close();
@@ -39,6 +45,7 @@ export class TcpProxy implements Disposable {
     this.#keep(socket);
     if (this.target === null) return;
     const other = this.#keep(connect(this.target.port, this.target.host));
+    this.#targetSockets.add(other);
     socket.pipe(other).pipe(socket);
   }
 

@@ -14,7 +14,7 @@ import type {
   Reply,
   Request,
 } from "../../../src/persistent/protocol/messages.ts";
-import type { Timeline } from "../../../src/persistent/protocol/store_history.ts";
+import type { LogPosition, Timeline } from "../../../src/persistent/protocol/store_history.ts";
 import { LivelockDetector } from "../../bounded_loops.ts";
 
 /** A request without what the host fills in. */
@@ -27,6 +27,8 @@ export type Ask = {
   readonly address?: Address;
   readonly takeOver?: boolean;
   readonly text?: string;
+  /** Only for `disconnect`. */
+  readonly position?: LogPosition;
   /** By default the member's own one; null for none. */
   readonly session?: string | null;
 };
@@ -87,6 +89,7 @@ export class CoordinatorHost implements CoordinatorOutbox {
       port = 1,
       takeOver = false,
       text = "",
+      position,
       request,
       session = this.#session(id),
       address = { host: "h", port },
@@ -102,7 +105,7 @@ export class CoordinatorHost implements CoordinatorOutbox {
       ? { type, request: name, id, session: session!, address }
       : type === "msend"
       ? { type, ...head, payload }
-      : { type, ...head };
+      : { type, ...head, ...(position === undefined ? {} : { position }) };
     this.coordinator.request(connection, asked, this.now);
     return connection;
   }

@@ -886,3 +886,49 @@ Deno.test("only the process of the current session can move a member, and only a
   assert.match(reasonOf(host.do({ type: "move", id: "A", port: 9 })), /A is offline/);
   assert.equal(host.coordinator.members(host.now)[0]!.address.port, 1);
 });
+
+// --- the final acknowledgement
+
+/** A has been sent two messages, and has acknowledged neither. Its log ends with the first. */
+function withUnacknowledged() {
+  const { host, link } = withA();
+  host.send("A", "logged");
+  host.send("A", "in flight");
+  const { at } = host.delivered.get(link)![0];
+  const { store, history: { epochs } } = host.log;
+  const request = { type: "disconnect", id: "A" } as const;
+  const position = { store, epochs, logged: 1, at, isMember: true };
+  const member = () => host.coordinator.members(host.now)[0];
+  return { host, request, position, member };
+}
+
+Deno.test("a final acknowledgement is stored, and doesn't restart td", () => {
+  const { host, request, position, member } = withUnacknowledged();
+  host.grant(request);
+  host.wait(500);
+  assert.equal(member().backlog, 2);
+  host.grant({ ...request, position });
+  assert.equal(member().backlog, 1);
+  host.grant({ ...request, position: { ...position, logged: 0, at: undefined } });
+  host.restart();
+  assert.deepEqual([member().backlog, member().offlineMs], [1, 500]);
+});
+
+Deno.test("a final acknowledgement needs an ended session, and a log of this store", () => {
+  const { host, request, position, member } = withUnacknowledged();
+  assert.match(reasonOf(host.do({ ...request, position })), /a session that has ended/);
+  host.grant(request);
+  assert.match(reasonOf(host.do({ ...request, position, session: null })), /must name a session/);
+  assert.match(reasonOf(host.do({ ...request, position, session: "old" })), /taken over/);
+  const differences = [
+    { store: "another" },
+    { logged: 3 },
+    { at: position.at + 1 },
+    { epochs: [{ id: "lost in a restore", after: 0 }] },
+  ];
+  for (const difference of differences) {
+    const reply = host.do({ ...request, position: { ...position, ...difference } });
+    assert.match(reasonOf(reply), /doesn't match the store/, JSON.stringify(difference));
+  }
+  assert.equal(member().backlog, 2);
+});

@@ -50,6 +50,7 @@ export const requests: CoordinatorRequest[] = [
   { type: "msend", request: "r", id: "ada", session: "s", payload: new Uint8Array(0) },
   { type: "status" },
   { type: "reconnect", request: "r", id: "ada", address, takeOver: true, position, token: "" },
+  { type: "disconnect", request: "r", id: "ada", session: "s", position },
 ];
 
 export const replies: CoordinatorReply[] = [
