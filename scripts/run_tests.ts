@@ -1,22 +1,24 @@
 /**
- * Runs a test suite: `deno task test [PATH...]`, or `deno task test:system [PATH...]`.
- * `deno task check` runs the static checks instead.
+ * Runs a test suite: `deno task test`, or `deno task test:system`. `deno task check` runs the
+ * static checks instead. `--help` lists the options.
  *
  * `deno test` runs and reports the tests. This script adds what it can't do: it picks the
  * suite's files, lets them share isolates, and runs them in parallel processes. Every step runs,
  * even after a failure. No test is retried. The last line is `N passed, N failed`, followed by
- * `, N skipped` if any were, and the exit code is 1 if any failed.
+ * `, N skipped` if any were, and the exit code is 1 if any failed or there was no test.
  *
  * `deno test --parallel` uses threads instead. A child that one thread spawns holds the sockets and
  * files of all others until it calls exec, so a test may find a closed port still in use.
  */
 
 import { tmpdir } from "node:os";
-import { relative, resolve } from "node:path";
+import { join, relative, resolve } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
-import { runScript } from "./command_line.ts";
+import { runScript, UsageError } from "./command_line.ts";
 import { writeBatches } from "./run_tests/batches.ts";
+import { profileOptions, reportCoverage } from "./run_tests/coverage.ts";
+import { HELP, readTestOptions, type TestOptions } from "./run_tests/options.ts";
 import {
   EXCLUSIVE_TESTS,
   filesOfPaths,
@@ -28,6 +30,7 @@ import { outputUntilSilent } from "./run_tests/watchdog.ts";
 import { inWorkFolder } from "./work_folder.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
+const SOURCES = new URL("../src/", import.meta.url);
 
 /** One run of `deno`. */
 interface Step {
@@ -129,6 +132,7 @@ async function runSteps(steps: readonly Step[]): Promise<Result[]> {
 }
 
 function printProgress(name: string, results: readonly Result[]): void {
+  if (countTests(results) === 0) return;
   const verdict = total(results, "failed") === 0 ? "ok" : "FAILED";
   const skipped = results.flatMap(({ output }) => output.match(SKIPPED) ?? []);
   process.stdout.write(`${verdict}  ${name}\n${skipped.join("")}`);
@@ -138,22 +142,59 @@ function total(results: readonly Result[], count: "passed" | "failed" | "skipped
   return results.reduce((sum, result) => sum + result[count], 0);
 }
 
+function countTests(results: readonly Result[]): number {
+  return total(results, "passed") + total(results, "failed") + total(results, "skipped");
+}
+
+/** Runs the tests that the command line asks for, prints the outcome, and returns the exit code. */
+async function runTests(options: TestOptions, work: string): Promise<number> {
+  const { denoOptions, coverageFolder } = options;
+  await checkDenoOptions(denoOptions);
+  const profiles = join(work, "profiles");
+  const added = [...denoOptions, ...coverageFolder === undefined ? [] : profileOptions(profiles)];
+  const steps = await planTests(options, work);
+  const results = await runAfterSetUp(
+    steps.map((step) => ({ ...step, args: [...step.args, ...added] })),
+  );
+  if (countTests(results) === 0) throw new Error(describeNoTests(options));
+  printFailures(results);
+  try {
+    if (coverageFolder !== undefined) {
+      process.stdout.write(await reportCoverage(profiles, SOURCES, coverageFolder));
+    }
+  } finally {
+    printTotals(results);
+  }
+  return exitCodeOf(results);
+}
+
+/** Reports a wrong option once, instead of as a failure of every step. */
+async function checkDenoOptions(options: readonly string[]): Promise<void> {
+  if (options.length === 0) return;
+  const { failed, output } = await runStep({ name: "", args: [...TEST, ...options, "--help"] });
+  if (failed > 0) throw new UsageError(output.split("\n")[0]!.replace(/^error: /, ""));
+}
+
+function describeNoTests({ task, paths, filter }: TestOptions): string {
+  const place = paths.length > 0 ? paths.join(", ") : `the ${task} suite`;
+  return filter === undefined
+    ? `no test ran in ${place}`
+    : `no test in ${place} matches "${filter}"`;
+}
+
 /**
  * Runs the tests after their set-up. That isn't a test, so it counts only if it fails; the tests
  * that don't need it can still pass.
  */
-function runTests(args: readonly string[]): Promise<Result[]> {
-  return inWorkFolder(tmpdir(), "mpcomm-tests-", async (work) => {
-    const planned = await planTests(args, work);
-    const exclusive = planned.filter(({ name }) => EXCLUSIVE_TESTS.includes(name));
-    const tests = planned.filter((step) => !exclusive.includes(step));
-    const pure = runSteps(tests.filter(({ isPure }) => isPure));
-    const setUp = await runSteps([SET_UP]);
-    const others = await runSteps(tests.filter(({ isPure }) => !isPure));
-    const results = [...setUp.filter(({ failed }) => failed > 0), ...await pure, ...others];
-    for (const step of exclusive) results.push(...await runSteps([step]));
-    return results;
-  });
+async function runAfterSetUp(planned: readonly Step[]): Promise<Result[]> {
+  const exclusive = planned.filter(({ name }) => EXCLUSIVE_TESTS.includes(name));
+  const tests = planned.filter((step) => !exclusive.includes(step));
+  const pure = runSteps(tests.filter(({ isPure }) => isPure));
+  const setUp = await runSteps([SET_UP]);
+  const others = await runSteps(tests.filter(({ isPure }) => !isPure));
+  const results = [...setUp.filter(({ failed }) => failed > 0), ...await pure, ...others];
+  for (const step of exclusive) results.push(...await runSteps([step]));
+  return results;
 }
 
 /** A file that runs by itself tries the full number of random cases: see `tests/effort.ts`. */
@@ -163,11 +204,10 @@ function stepOfFile(file: string): Step {
 }
 
 /** The tests that the command line asks for. The folder `work` receives generated modules. */
-async function planTests(args: readonly string[], work: string): Promise<Step[]> {
-  const isSystem = args[0] === "--system";
-  const paths = args.slice(isSystem ? 1 : 0).map((path) => relative(ROOT, resolve(path)));
+async function planTests(options: TestOptions, work: string): Promise<Step[]> {
+  const paths = options.paths.map((path) => relative(ROOT, resolve(path)));
   if (paths.length > 0) return [...new Set(filesOfPaths(ROOT, paths))].map(stepOfFile);
-  if (isSystem) {
+  if (options.task === "system") {
     const args = [...TEST, "--doc", ...filesWithExamples(ROOT)];
     return [
       { name: "examples in comments", args },
@@ -182,20 +222,38 @@ async function planTests(args: readonly string[], work: string): Promise<Step[]>
   }));
 }
 
-async function main(args: readonly string[]): Promise<number> {
-  const results = args.length === 1 && args[0] === "--check"
-    ? await runSteps(STATIC_CHECKS)
-    : await runTests(args);
+function printFailures(results: readonly Result[]): void {
   for (const { name, failed, output, signal } of results) {
     const cause = signal === null ? "" : ` (killed by ${signal})`;
     if (failed > 0) process.stdout.write(`\nFAILED: ${name}${cause}\n${output}`);
   }
+}
+
+function printTotals(results: readonly Result[]): void {
   const failed = total(results, "failed");
   const skipped = total(results, "skipped");
   const counts = [`${total(results, "passed")} passed`, `${failed} failed`];
   if (skipped > 0) counts.push(`${skipped} skipped`);
   process.stdout.write(`${counts.join(", ")}\n`);
-  return failed === 0 ? 0 : 1;
+}
+
+function exitCodeOf(results: readonly Result[]): number {
+  return total(results, "failed") === 0 ? 0 : 1;
+}
+
+async function main(args: readonly string[]): Promise<number> {
+  const options = readTestOptions(args);
+  if (options.task === "help") {
+    process.stdout.write(HELP);
+    return 0;
+  }
+  if (options.task !== "check") {
+    return await inWorkFolder(tmpdir(), "mpcomm-tests-", (work) => runTests(options, work));
+  }
+  const results = await runSteps(STATIC_CHECKS);
+  printFailures(results);
+  printTotals(results);
+  return exitCodeOf(results);
 }
 
 if (import.meta.main) process.exitCode = await runScript("test", () => main(Deno.args));

@@ -5,7 +5,7 @@ import { ioTest } from "./permissions.ts";
 import { filesBelow } from "./scripts/files_below.ts";
 
 const ROOT = new URL("../", import.meta.url);
-const SKIPPED = new Set([".git", "dist", "node_modules"]);
+const SKIPPED = new Set([".git", "coverage", "dist", "node_modules"]);
 
 /** Hosts that packages come from; in pieces, so that this file isn't found itself. */
 const HOSTS = [["registry", "npmjs", "org"], ["jsr", "io"], ["dl", "deno", "land"]]

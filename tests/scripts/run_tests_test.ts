@@ -3,6 +3,7 @@ import { cpSync, globSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { CAMPAIGNS } from "../../scripts/campaigns.ts";
+import { HELP } from "../../scripts/run_tests/options.ts";
 import { EXCLUSIVE_TESTS, filesOfPaths, filesOfSuite } from "../../scripts/run_tests/suites.ts";
 import { ioTest } from "../permissions.ts";
 import { testWith } from "../requirements.ts";
@@ -152,6 +153,64 @@ ioTest("the system suite runs its own files and the examples in comments", async
   const { code, lastLine, text } = await runTests(root, "--system");
   assert.match(text, /a wrong example/);
   assert.deepEqual([code, lastLine], [1, "1 passed, 1 failed"]);
+});
+
+ioTest("--filter picks tests by name, and fails if it matches none", async () => {
+  using root = project({
+    "tests/a_test.ts": `Deno.test("an apple", () => {});
+      Deno.test("a pear", () => { throw new Error(); });`,
+    "tests/chat/cli/a_test.ts": 'Deno.test("a plum", () => {});',
+    "tests/cloud/a_test.ts": 'Deno.test("a fig", () => {});',
+  });
+  for (const args of [["--filter", "an apple"], ["tests", "--filter=/^a f/"]]) {
+    const { code, lastLine, text } = await runTests(root, ...args);
+    assert.deepEqual([code, lastLine], [0, "1 passed, 0 failed"], text);
+    assert.doesNotMatch(text, /tests\/chat/);
+  }
+  const { code, text } = await runTests(root, "--filter", "fig");
+  assert.equal(text, 'ok  set-up\ntest: no test in the default suite matches "fig"\n');
+  assert.equal(code, 1);
+});
+
+ioTest("--coverage merges what all processes of this run have covered", async () => {
+  const calling = (name) =>
+    `import { ${name} } from "../src/a.ts"; Deno.test("calls ${name}", () => ${name}());`;
+  using root = project({
+    "src/a.ts": ["a", "b", "c"].map((name) => `export function ${name}() {}\n`).join(""),
+    "tests/a_test.ts": calling("a"),
+    "tests/b_test.ts": calling("b"),
+  });
+  const covered = (folder) =>
+    Deno.readTextFileSync(`${root}/${folder}/lcov.info`).match(/(?<=^FNDA:1,)\w+/gm);
+
+  const { code, lastLine, text } = await runTests(root, "--coverage", "tests");
+  assert.deepEqual([code, lastLine], [0, "2 passed, 0 failed"], text);
+  assert.deepEqual(text.match(/\w+\.ts(?= +\|)/g), ["a.ts"]);
+  assert.deepEqual(covered("coverage"), ["a", "b"]);
+  assert.match(Deno.readTextFileSync(`${root}/coverage/html/index.html`), /a\.ts/);
+
+  await runTests(root, "--coverage=coverage", "--filter", "calls b");
+  assert.deepEqual(covered("coverage"), ["b"]);
+});
+
+ioTest("other options go to deno test, and a wrong one is reported once", async () => {
+  using root = project({
+    "tests/a_test.ts": 'for (const name of "ab") Deno.test(name, () => { throw new Error(); });',
+  });
+  assert.equal((await runTests(root, "--fail-fast")).lastLine, "0 passed, 1 failed");
+  for (const args of [["--filtre"], ["--filter"], ["--reporter=tap"], ["--check", "--filter=a"]]) {
+    const { code, text } = await runTests(root, ...args);
+    assert.match(text, /^test: .*\n$/);
+    assert.equal(code, 2, text);
+  }
+});
+
+ioTest("--help lists the options, and runs nothing", async () => {
+  using root = project({});
+  for (const args of [["--help"], ["--system", "-h"], ["--check", "--help"]]) {
+    const { code, text } = await runTests(root, ...args);
+    assert.deepEqual([code, text], [0, HELP]);
+  }
 });
 
 ioTest("the files of every campaign exist", () => {
