@@ -11,7 +11,12 @@ import {
 import type { Millis } from "../base/process.ts";
 import type { Authenticator, Refusal, Refusals } from "../net/authenticator.ts";
 import { type AddressSettings, advertisedAddress } from "../net/bind.ts";
-import { externalHosts, isOwnHost } from "../net/own_addresses.ts";
+import {
+  externalHosts,
+  isOwnHost,
+  listInterfaces,
+  type NetworkInterface,
+} from "../net/own_addresses.ts";
 import { isIP, resolveHost } from "../net/resolve.ts";
 import type { GroupMember } from "./members_file.ts";
 import { nameList } from "./quote.ts";
@@ -150,6 +155,7 @@ export function printReachability(
   listenAddress: Address,
   terminal: Terminal,
   settings: AddressSettings = {},
+  interfaces: readonly NetworkInterface[] = listInterfaces(),
 ): void {
   explainBinding(settings, listenAddress, terminal);
   const { advertise } = settings;
@@ -167,9 +173,9 @@ export function printReachability(
       `Only this machine can reach it; for others, start it with --listen ${wildcardAddress}`,
     );
   } else if (isUnspecified(host)) {
-    const addresses = externalAddresses({ host, port });
+    const addresses = externalAddresses({ host, port }, interfaces);
     if (addresses.length === 0) return;
-    const cloudHint = externalHosts().every(isPrivate)
+    const cloudHint = externalHosts(0, interfaces).every(isPrivate)
       ? "; on a cloud VM, give everyone its public address"
       : "";
     terminal.notice(`Others on its network reach it at ${addresses.join(" or ")}${cloudHint}`);
@@ -194,9 +200,11 @@ export function printViewerHint(
   path: string,
   terminal: Terminal,
   sshConnection = Deno.env.get("SSH_CONNECTION"),
+  interfaces: readonly NetworkInterface[] = listInterfaces(),
 ): void {
   if (isUnspecified(host)) {
-    const urls = externalAddresses({ host, port }).map((address) => `http://${address}${path}`);
+    const urls = externalAddresses({ host, port }, interfaces)
+      .map((address) => `http://${address}${path}`);
     if (urls.length > 0) terminal.notice(`On other machines of its network: ${urls.join(" or ")}`);
     return;
   }
@@ -209,8 +217,14 @@ export function printViewerHint(
 }
 
 /** Returns the external addresses of a server that listens on all addresses. */
-function externalAddresses({ host, port }: Address): readonly string[] {
-  const hosts = [...externalHosts(4), ...(host.includes(":") ? externalHosts(6) : [])];
+function externalAddresses(
+  { host, port }: Address,
+  interfaces: readonly NetworkInterface[],
+): readonly string[] {
+  const hosts = [
+    ...externalHosts(4, interfaces),
+    ...(host.includes(":") ? externalHosts(6, interfaces) : []),
+  ];
   return hosts.map((host) => formatAddress({ host, port }));
 }
 

@@ -9,6 +9,7 @@ import {
   warnIfBoundToLoopback,
   warnIfUnreachable,
 } from "../../src/cli/warnings.ts";
+import type { NetworkInterface } from "../../src/net/own_addresses.ts";
 import { ioTest } from "../permissions.ts";
 import { inTime } from "../waiter.ts";
 import { FakeStreams } from "./fake_streams.ts";
@@ -90,10 +91,20 @@ ioTest("a comparison server names members that other machines can't reach", asyn
   assert.ok(!own.includes(OWN_NAME), "elsewhere, it leads elsewhere");
 });
 
+/** The interfaces of a machine that has these addresses besides loopback. */
+function interfacesWith(...addresses: string[]): NetworkInterface[] {
+  return ["127.0.0.1", ...addresses].map((address, i) => ({
+    name: `eth${i}`,
+    family: address.includes(":") ? "IPv6" : "IPv4",
+    address,
+  }));
+}
+
 Deno.test("a server prints how others can reach it, except with --json", () => {
-  const said = (host: string, json = false) => {
+  const said = (host: string, json = false, interfaces = interfacesWith("192.0.2.7")) => {
     const streams = new FakeStreams();
-    printReachability({ host, port: 5678 }, new Terminal({ command: "m", streams, json }));
+    const terminal = new Terminal({ command: "m", streams, json });
+    printReachability({ host, port: 5678 }, terminal, {}, interfaces);
     assert.equal(streams.out, "");
     return streams.err;
   };
@@ -102,13 +113,23 @@ Deno.test("a server prints how others can reach it, except with --json", () => {
   assert.equal(said("::1"), `${only} [::]:5678\n`);
   assert.equal(said("127.0.0.1", true), "");
   assert.equal(said("192.0.2.7"), "");
-  assert.match(said("0.0.0.0"), /^(?:Others on its network reach it at \d\S+:5678.*\n)?$/);
+  const others = "Others on its network reach it at";
+  assert.equal(said("0.0.0.0"), `${others} 192.0.2.7:5678\n`);
+  const dualStack = interfacesWith("192.0.2.7", "2001:db8::7");
+  assert.equal(said("0.0.0.0", false, dualStack), `${others} 192.0.2.7:5678\n`);
+  assert.equal(said("::", false, dualStack), `${others} 192.0.2.7:5678 or [2001:db8::7]:5678\n`);
+  assert.equal(
+    said("0.0.0.0", false, interfacesWith("10.0.0.7")),
+    `${others} 10.0.0.7:5678; on a cloud VM, give everyone its public address\n`,
+  );
+  assert.equal(said("0.0.0.0", false, interfacesWith()), "");
 });
 
 Deno.test("an ssh user gets a hint on how to open a page that only this machine can reach", () => {
-  const said = (host: string, ssh?: string) => {
+  const said = (host: string, ssh: string, interfaces = interfacesWith("192.0.2.1")) => {
     const streams = new FakeStreams();
-    printViewerHint({ host, port: 8080 }, "/", new Terminal({ command: "m", streams }), ssh);
+    const terminal = new Terminal({ command: "m", streams });
+    printViewerHint({ host, port: 8080 }, "/", terminal, ssh, interfaces);
     assert.equal(streams.out, "");
     return streams.err;
   };
@@ -119,10 +140,8 @@ Deno.test("an ssh user gets a hint on how to open a page that only this machine 
   );
   assert.equal(said("127.0.0.1", ""), "");
   assert.equal(said("192.0.2.1", ssh), "");
-  assert.match(
-    said("0.0.0.0", ssh),
-    /^(?:On other machines of its network: http:\S+:8080\/.*\n)?$/,
-  );
+  assert.equal(said("0.0.0.0", ssh), "On other machines of its network: http://192.0.2.1:8080/\n");
+  assert.equal(said("0.0.0.0", ssh, interfacesWith()), "");
 });
 
 /** Members on this machine. */
