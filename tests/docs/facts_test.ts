@@ -9,7 +9,7 @@ import { latencyLowerBound } from "../../src/multicast/report/latency_report.ts"
 import { AWS_2020 } from "../../src/net/emulation/topologies.ts";
 import type { Topology } from "../../src/net/emulation/topology.ts";
 import { ioTest } from "../permissions.ts";
-import { readPage } from "./page.ts";
+import { numbersBeside, readPage } from "./page.ts";
 
 async function textOf(path: string): Promise<string> {
   return await Deno.readTextFile(new URL(`../../${path}`, import.meta.url));
@@ -42,7 +42,10 @@ ioTest("the files in docs/install.md are those of a release, by what uname says"
 
 ioTest("docs/install.md says which Deno a release has", async () => {
   const page = await textOf("docs/install.md");
-  for (const { name, runtime } of PLATFORMS) assert.ok(page.includes(runtime.version), name);
+  const [, version, platform, elsewhere] = /([\d.]+) on (\w+ \w+), ([\d.]+) elsewhere/.exec(page)!;
+  for (const { system, runtime } of PLATFORMS) {
+    assert.equal(system === platform ? version : elsewhere, runtime.version, system);
+  }
 });
 
 ioTest("docs/chat.md lists what can be typed into a chat", async () => {
@@ -94,8 +97,10 @@ ioTest("latencies on the pages lie just above what their links allow", async () 
     three.regions.map((b) => a === b ? null : three.link(a, b).delayMs)
   );
   const floor = latencyLowerBound(delays, [0])!;
-  assert.equal(floor, 80, "answer 9");
+  const answers = await textOf("docs/lesson/answers.md");
+  assert.equal(numbersBeside(answers, /must wait for Warsaw/).at(-1), floor, "answer 9");
   assert.ok(lamport! >= floor && lamport! < floor * 1.1, `${lamport} ms above ${floor} ms`);
   const paris = [1, 0, 2].map((a) => [1, 0, 2].map((b) => delays[a]![b]!));
-  assert.equal(latencyLowerBound(paris, [0]), 60, "answer 11");
+  const answer = numbersBeside(answers, /must also hear from Warsaw/).at(-1);
+  assert.equal(answer, latencyLowerBound(paris, [0]), "answer 11");
 });

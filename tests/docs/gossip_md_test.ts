@@ -11,7 +11,9 @@ import {
   DEFAULT_KEEP_RUMORS,
 } from "../../src/gossip/protocol/gossip_options.ts";
 import { ReceiptTracker } from "../../src/gossip/protocol/receipts.ts";
-import { numbersIn } from "./page.ts";
+import { MAX_KEPT_RUNS } from "../../src/gossip/protocol/rumor_store.ts";
+import { MAX_RUNS } from "../../src/gossip/protocol/seen_rumors.ts";
+import { numbersBeside } from "./page.ts";
 
 /** What stands first in the rows of a section's tables. */
 function rowsOf(markdown: string, section: string): string[] {
@@ -54,13 +56,21 @@ Deno.test("docs/reference/json.md: the measures of gossip are those of the progr
 });
 
 Deno.test("gossip's pages: the limits are those of the program", () => {
-  assert.equal(DEFAULT_KEEP_BYTES, 64 * 2 ** 20);
-  assert.equal(MAX_RUMOR_BYTES, 2 ** 20);
-  assert.equal(DEFAULT_MEMBERSHIP.suspicionMs, 5000);
   const tracker = new ReceiptTracker();
   for (let seq = 1; seq <= 200; seq++) tracker.track(seq, [], 0);
-  const numbers = numbersIn(page + operatorsPage);
-  for (const limit of [DEFAULT_KEEP_RUMORS, MAX_MEMBERS, tracker.spreadStats.length]) {
-    assert.ok(numbers.includes(limit), `${limit}`);
-  }
+  assert.deepEqual(numbersBeside(page, /List the nodes/), [MAX_MEMBERS]);
+  assert.deepEqual(numbersBeside(page, /`say TEXT`/), [MAX_RUMOR_BYTES]);
+  assert.deepEqual(numbersBeside(page, /measures .* rumors/), [tracker.spreadStats.length]);
+  assert.deepEqual(
+    numbersBeside(operatorsPage, /stores at most/),
+    [DEFAULT_KEEP_RUMORS, MAX_KEPT_RUNS, DEFAULT_KEEP_BYTES],
+  );
+  assert.deepEqual(numbersBeside(operatorsPage, /remembers which rumors/), [MAX_RUNS]);
+});
+
+Deno.test("docs/networks.md: the time to detect a silent node is that of the program", () => {
+  // One interval passes until the first probe on average, and another until the suspicion.
+  const { probeIntervalMs, suspicionMs } = DEFAULT_MEMBERSHIP;
+  const expectedMs = 2 * probeIntervalMs + suspicionMs;
+  assert.deepEqual(numbersBeside(operatorsPage, /\| it is powered off/), [expectedMs]);
 });

@@ -11,7 +11,7 @@ import {
   MAX_NODE_NAME_LENGTH,
 } from "../../src/gossip/wire/gossip_messages.ts";
 import { GOSSIP_MESSAGES } from "./gossip_examples.ts";
-import { numbersIn } from "./page.ts";
+import { numbersBeside } from "./page.ts";
 import { exampleBytes, limit } from "./wire_md.ts";
 
 for (const [name, message] of Object.entries(GOSSIP_MESSAGES)) {
@@ -34,5 +34,5 @@ Deno.test("docs/wire/gossip.md: the limits of a gossip network are those of the 
   assert.equal(limit("rumor"), MAX_RUMOR_BYTES);
   assert.equal(limit("rumors or entries in a message"), MAX_GOSSIP_ENTRIES);
   assert.equal(limit("message of a gossip network"), MAX_GOSSIP_BYTES);
-  assert.ok(numbersIn(page).includes(MAX_UDP_BYTES));
+  assert.deepEqual(numbersBeside(page, /goes by UDP/), [MAX_UDP_BYTES]);
 });

@@ -97,10 +97,41 @@ export function anchorsOf(markdown: string): string[] {
   return [...headings, ...ids];
 }
 
-/** The integers in a text, with or without thousands separators. */
-export function numbersIn(markdown: string): number[] {
-  const written = markdown.match(/\b\d+(?:,\d{3})*\b/g) ?? [];
-  return written.map((digits) => Number(digits.replaceAll(",", "")));
+/** Sizes in bytes, and durations in milliseconds. */
+const UNITS: Readonly<Record<string, number>> = {
+  KiB: 2 ** 10,
+  MiB: 2 ** 20,
+  GiB: 2 ** 30,
+  s: 1000,
+  second: 1000,
+  minute: 60_000,
+  hour: 3_600_000,
+};
+
+const NUMBER_WORDS = "zero one two three four five six seven eight nine ten".split(" ");
+
+/** Digits with an optional unit, or a number word with a unit. */
+const QUANTITY = new RegExp(
+  String.raw`\b(\d+(?:,\d{3})*(?:\.\d+)?|${NUMBER_WORDS.join("|")})` +
+    String.raw`(?: ?(${Object.keys(UNITS).join("|")})s?\b|(?<=\d))`,
+  "g",
+);
+
+/**
+ * The numbers in the sentences and table rows that match `keyword`, outside blocks of code. Sizes
+ * are converted to bytes, and durations to milliseconds.
+ */
+export function numbersBeside(markdown: string, keyword: RegExp): number[] {
+  return markdown.replace(/^( *)```.*?^\1```/gms, "")
+    .split(/\n(?=\n|\||- )|(?<=[.?!])\s(?![^\n]*\|$)/m)
+    .map((statement) => statement.replace(/\s+/g, " "))
+    .filter((statement) => keyword.test(statement))
+    .flatMap((statement) => [...statement.matchAll(QUANTITY)])
+    .map(([, written, unit]) => {
+      const digits = written!.replaceAll(",", "");
+      const number = NUMBER_WORDS.includes(digits) ? NUMBER_WORDS.indexOf(digits) : Number(digits);
+      return unit === undefined ? number : number * UNITS[unit]!;
+    });
 }
 
 /** What blocks are called that hold nothing to be typed. */

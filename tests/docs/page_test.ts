@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readPage } from "./page.ts";
+import { numbersBeside, readPage } from "./page.ts";
 
 const PAGE = `# A page
 
@@ -94,4 +94,22 @@ Deno.test("a block that doesn't say what it holds is refused", () => {
     assert.throws(() => readPage(page), /^SyntaxError: line 3: what does "```/, language);
   }
   assert.deepEqual(readPage("<!-- example: hello -->\n\n```\n97 01\n```\n"), []);
+});
+
+Deno.test("a fact is looked for in the sentence or row that has its key word", () => {
+  const page = [
+    "A chat has 1000 lines. A node stores 100,000 rumors in 64",
+    "MiB, for one day or six seconds. It has 3 states.",
+    "",
+    "| 75 | The lock is taken. Try again in 1.5s. |",
+    "| 76 | The lock is lost after 20 ms.         |",
+    "",
+    "```text",
+    "A node stores 7 rumors.",
+    "```",
+  ].join("\n");
+  assert.deepEqual(numbersBeside(page, /stores/), [100_000, 64 * 2 ** 20, 6000]);
+  assert.deepEqual(numbersBeside(page, /taken/), [75, 1500]);
+  assert.deepEqual(numbersBeside(page, /lost/), [76, 20]);
+  assert.deepEqual(numbersBeside(page, /ring/), []);
 });

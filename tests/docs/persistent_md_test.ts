@@ -5,13 +5,18 @@ import wirePage from "../../docs/wire/persistent.md" with { type: "text" };
 import { updatePage } from "../../scripts/state_diagram.ts";
 import { PARTICIPANT_COMMANDS } from "../../src/participant/cli/participant_session.ts";
 import { formatMarkerLine, parseMarkerLine } from "../../src/participant/host/log_markers.ts";
-import { MAX_PAYLOAD_BYTES } from "../../src/persistent/protocol/messages.ts";
+import {
+  MAX_ID_LENGTH,
+  MAX_MEMBERS,
+  MAX_PAYLOAD_BYTES,
+} from "../../src/persistent/protocol/messages.ts";
 import {
   PARTICIPANT_STATES,
   STATE_AFTER_OK,
 } from "../../src/persistent/protocol/participant_states.ts";
 import { formatMessageLine } from "../participant/host/message_line.ts";
-import { numbersIn } from "./page.ts";
+import { numbersBeside } from "./page.ts";
+import { limit } from "./wire_md.ts";
 
 Deno.test("docs/wire/persistent.md: the picture of the states is that of the program", () => {
   const hint = "run: deno run --allow-read --allow-write scripts/state_diagram.ts";
@@ -55,5 +60,11 @@ Deno.test("docs/persistent.md: the commands and the longest message are those of
   const written = [...page.matchAll(/^\| `(\w+(?: \[\w+\])?)` +\|/gm)].map(([, text]) => text);
   const all = PARTICIPANT_COMMANDS.usages;
   assert.deepEqual(written.slice(0, all.length), all);
-  assert.ok(numbersIn(page).includes(MAX_PAYLOAD_BYTES));
+  assert.deepEqual(numbersBeside(page, /\| `msend \[MESSAGE\]`/), [MAX_PAYLOAD_BYTES]);
+});
+
+Deno.test("docs/wire/persistent.md: the limits are those of the program", () => {
+  assert.equal(limit("members of a coordinator"), MAX_MEMBERS);
+  assert.equal(limit("message of a participant"), MAX_PAYLOAD_BYTES);
+  assert.equal(limit("name of a participant"), MAX_ID_LENGTH);
 });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import page from "../../docs/wire/token-ring.md" with { type: "text" };
+import { formatAddress } from "../../src/base/address.ts";
 import { encodeFrame } from "../../src/codec/framing.ts";
 import { decodeValue } from "../../src/codec/msgpack.ts";
 import { identifyRing } from "../../src/token_ring/host/ring_machines.ts";
@@ -9,7 +10,7 @@ import {
   RingDatagramCodec,
   RingDatagramKind,
 } from "../../src/token_ring/wire/ring_datagrams.ts";
-import { numbersIn } from "./page.ts";
+import { numbersBeside } from "./page.ts";
 import { exampleBytes, limit } from "./wire_md.ts";
 import {
   RING_CONTROL,
@@ -41,7 +42,12 @@ for (const [name, message] of Object.entries(RING_CONTROL)) {
 Deno.test("docs/wire/token-ring.md: the group of the examples is that of their machines", async () => {
   const { group } = await identifyRing(RING_MACHINES, RING_LEASE_MS);
   assert.equal(group, RING_GROUP);
-  assert.ok(numbersIn(page).includes(RING_GROUP));
+  const [sentence] = /^In a ring of [^]*?\. /m.exec(page)!;
+  assert.deepEqual(
+    sentence.match(/(?<=`)\w+ [\d.:]+(?=`)/g),
+    RING_MACHINES.map(({ name, address }) => `${name} ${formatAddress(address)}`),
+  );
+  assert.deepEqual(numbersBeside(sentence, /`group`/).slice(-2), [RING_LEASE_MS, RING_GROUP]);
 });
 
 Deno.test("docs/wire/token-ring.md: the kinds of a ring's datagrams are those of the program", () => {

@@ -6,7 +6,8 @@ import { EXIT_BUSY, EXIT_LOST, EXIT_TIMEOUT } from "../../src/token_ring/cli/run
 import { TOKENRING_COMMANDS } from "../../src/token_ring/cli/tokenring_session.ts";
 import { RING_STATES } from "../../src/token_ring/cli/tokenring_states.ts";
 import { MAX_RING_NODES } from "../../src/token_ring/host/ring_machines.ts";
-import { numbersIn } from "./page.ts";
+import { DEFAULT_LEASE_MS } from "../../src/token_ring/protocol/messages.ts";
+import { numbersBeside } from "./page.ts";
 
 Deno.test("docs/tokenring.md: the picture of the states is that of the program", () => {
   const hint = "run: deno run --allow-read --allow-write scripts/ring_diagram.ts";
@@ -23,8 +24,9 @@ Deno.test("docs/tokenring.md: every state can be reached and left", () => {
 Deno.test("the ring's pages: commands, exit codes and limits are those of the program", () => {
   const written = [...page.matchAll(/^\| `(\w+)` +\| [a-z]/gm)].map(([, word]) => word);
   assert.deepEqual(written, TOKENRING_COMMANDS.usages);
-  for (const code of [EXIT_BUSY, EXIT_TIMEOUT, EXIT_LOST]) {
-    assert.ok(numbersIn(lockPage).includes(code), `exit code ${code}`);
-  }
-  assert.ok(numbersIn(page).includes(MAX_RING_NODES));
+  assert.deepEqual(numbersBeside(lockPage, /\|.* lock taken/), [EXIT_BUSY]);
+  assert.deepEqual(numbersBeside(lockPage, /\|.* lock was lost/), [EXIT_LOST]);
+  assert.deepEqual(numbersBeside(lockPage, /\|.* `--timeout` expired/), [EXIT_TIMEOUT]);
+  assert.deepEqual(numbersBeside(page, /List the nodes/), [MAX_RING_NODES]);
+  assert.equal(numbersBeside(lockPage, /`--lease \S+` \(default\)/)[0], DEFAULT_LEASE_MS);
 });

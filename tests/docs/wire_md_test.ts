@@ -4,6 +4,7 @@ import { encodeFrame, MAX_FRAME_BYTES } from "../../src/codec/framing.ts";
 import { decodeValue } from "../../src/codec/msgpack.ts";
 import { MAX_DATAGRAM_BYTES } from "../../src/codec/tuples.ts";
 import { MAX_MEMBERS } from "../../src/manager/wire/manager_messages.ts";
+import { MAX_ROSTER_SIZE } from "../../src/member/protocol/durable/roster.ts";
 import {
   Frame,
   MAX_FRAGMENTS,
@@ -44,7 +45,7 @@ import {
 } from "../multicast/wire/datagram_fixture.ts";
 import { CHAT_EXAMPLES } from "./chat_examples.ts";
 import { GOSSIP_EXAMPLES } from "./gossip_examples.ts";
-import { numbersIn } from "./page.ts";
+import { numbersBeside } from "./page.ts";
 import { PERSISTENT_FRAMES } from "./persistent_examples.ts";
 import { PROGRAM_EXAMPLES } from "./program_examples.ts";
 import { exampleBytes, exampleLine, examples, limit, PAGES } from "./wire_md.ts";
@@ -135,11 +136,13 @@ for (const [name, message] of Object.entries(TCP_FRAMES)) {
 
 Deno.test("docs/wire: the example of a payload follows from the text", () => {
   const line = exampleLine("text");
-  assert.equal(line.length, 73, "the page says mod 73");
-  const head = "3:17 ";
-  const expected = head + line.repeat(3).slice((7 * 3 + 17) % 73).slice(0, 40 - head.length);
+  const [factor, modulus] = numbersBeside(PAGES, /p \+ seq\) mod/);
+  const [seq, process, size] = numbersBeside(PAGES, /This is message \d+ of process/);
+  assert.equal(line.length, modulus);
+  const start = (factor * process + seq) % modulus;
+  const expected = `${process}:${seq} ${line.repeat(3).slice(start)}`.slice(0, size);
   assert.equal(exampleLine("payload"), expected);
-  assert.equal(new TextDecoder().decode(new Payloads(40).create(3, 17)), expected);
+  assert.equal(new TextDecoder().decode(new Payloads(size).create(process, seq)), expected);
 });
 
 Deno.test("docs/wire: no example goes unchecked", () => {
@@ -166,6 +169,7 @@ Deno.test("docs/wire: the limits are those of the program", () => {
     ["positions in a segment", MAX_POSITIONS_PER_SEGMENT],
     ["processes in a run", MAX_GROUP_SIZE],
     ["host of a member, in characters", MAX_MEMBER_HOST_LENGTH],
+    ["members of a durable group", MAX_ROSTER_SIZE],
     ["members of a group manager", MAX_MEMBERS],
     ["messages of a process in a run", MAX_MESSAGES_PER_PROCESS],
     ["pause between two multicasts", MAX_INTERVAL_MS],
@@ -176,5 +180,6 @@ Deno.test("docs/wire: the limits are those of the program", () => {
 });
 
 Deno.test("docs/wire: the run of the examples is the number that the page names", () => {
-  assert.ok(numbersIn(PAGES).includes(RUN));
+  assert.deepEqual(numbersBeside(PAGES, /examples, `run` is/), [RUN]);
+  assert.deepEqual(numbersBeside(PAGES, /examples, the group has the number/), [RUN]);
 });
