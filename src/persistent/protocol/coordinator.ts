@@ -43,8 +43,9 @@ import { isOutbound } from "./outbound_address.ts";
 import { type PushOptions, PushScheduler } from "./push_scheduler.ts";
 import { Recovery } from "./recovery.ts";
 import { type Member, Roster } from "./roster.ts";
+import { latestTime, SteadyClock } from "./steady_clock.ts";
 import type { LogPosition, StoreHistory } from "./store_history.ts";
-import { cursorAfterReconnect, latestTime, prunableUpTo, SteadyClock } from "./td_rule.ts";
+import { cursorAfterReconnect, prunableUpTo } from "./td_rule.ts";
 
 /** A delivery connection is closed and reopened after this many missed heartbeats. */
 const LINK_TIMEOUT_HEARTBEATS = 10;

@@ -4,7 +4,7 @@ import type { Millis } from "../../base/process.ts";
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import { MISSED_HEARTBEATS } from "./limits.ts";
 import type { Member, Roster } from "./roster.ts";
-import type { SteadyClock } from "./td_rule.ts";
+import type { SteadyClock } from "./steady_clock.ts";
 
 /**
  * The coordinator reads the clock at least once per heartbeat interval. A gap of more than this

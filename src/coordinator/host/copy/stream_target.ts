@@ -28,7 +28,7 @@ import {
   UNKNOWN_STATE,
 } from "../../../persistent/protocol/replication/entries.ts";
 import { call, FullFailure } from "../../../persistent/protocol/replication/tasks.ts";
-import { latestTime } from "../../../persistent/protocol/td_rule.ts";
+import { latestTime } from "../../../persistent/protocol/steady_clock.ts";
 import { encodeAnswers, encodeMessages } from "../../../persistent/wire/stored_data.ts";
 import { drawInitialAnswerNumber } from "../answer_numbers.ts";
 import type { JetStream } from "../replication/jet_stream.ts";
