@@ -82,7 +82,7 @@ export class LeaseLayer {
   }
 
   /** Grants the lock if that is the ring's next step, and sends heartbeats as they are due. */
-  advance(step: RingStep, now: Millis): void {
+  grantAndRenew(step: RingStep, now: Millis): void {
     const { needsToken } = this.#ring;
     if (step === "grant" && this.#grantIfPossible(now) === "epoch exhausted") return;
     const { holder } = this.#ring;

@@ -19,7 +19,7 @@
  *
  * After each input, and at `holdUntil`, the caller asks for `nextStep`, and takes it with `grant`
  * or `pass`. The algorithm assumes that nothing fails. `token_ring.ts` sends the messages, creates
- * the first token, and adds layers for failures.
+ * the first token, and adds layers for failures. There, `LeaseLayer.grantAndRenew` calls `grant`.
  */
 
 import { assert } from "../../base/assert.ts";

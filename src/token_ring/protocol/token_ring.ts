@@ -326,18 +326,24 @@ export class TokenRing {
 
   // --- the token
 
-  /** Does whatever is due. Runs after each input. */
+  /** Does whatever is due. Runs after each input. Each step acts on what the earlier ones left. */
   #advance(now: Millis): void {
     if (this.#transport.hasLeft) return;
+    // What has expired comes first, because it expires during a list change too.
     this.#elections.forgetSilentOwner(now);
     this.#leases.revokeIfExpired(now);
+    // While another list may grant the lock, this node takes no part in the ring. A wait that ends
+    // here lets the steps below run at once.
     if (this.#lists.advanceChange(now)) this.#elections.resume(now);
     if (this.listWait !== null) return;
     this.#lists.advanceStartWait(now);
+    // Probes and support are due whether or not the token is here.
     this.#transport.quorum.tick(this.#transport.location.fence !== null, now);
     this.#leases.retransmitSupport(now);
+    // A superseded token must be dropped before the owner's step, which could grant the lock.
     this.#elections.dropSupersededToken(now);
     if (this.#ring.token !== null) this.#runOwner(now);
+    // The campaign follows the steps that can lose the token, so that it can start without delay.
     const failedHandover = this.#transport.retransmit(now);
     if (failedHandover !== null) this.recoverToken(failedHandover, now);
     const newToken = this.#elections.campaign(now);
@@ -346,8 +352,10 @@ export class TokenRing {
       this.#leases.makeHeartbeatDue(now);
       this.#runOwner(now);
     }
+    // Only now is it known whether the node lacks the token, and so must ask for it.
     this.#transport.announce(this.isStarted, this.#elections.isFirstTokenDelayed(now), now);
     this.#elections.reportAbsentNodes(now);
+    // Leaving comes last, so that the node has had its chance to pass the token on.
     this.#transport.leaveIfOverdue(now);
   }
 
@@ -384,10 +392,10 @@ export class TokenRing {
     if (step === "pass" && this.#ring.isLeaving) {
       // A leaving node only sends heartbeats while it can't get rid of the token.
       const hop = this.#transport.chooseNextHop(now);
-      if (hop === null) this.#leases.advance(step, now);
+      if (hop === null) this.#leases.grantAndRenew(step, now);
       return hop;
     }
-    this.#leases.advance(step, now);
+    this.#leases.grantAndRenew(step, now);
     return step === "pass" ? this.#transport.chooseNextHop(now) : null;
   }
 }

@@ -30,7 +30,7 @@ function nodeWithLease() {
   const acceptor = new Acceptor(context, 0);
   const transport = new TokenTransport(context, ring, acceptor, 0);
   const leases = new LeaseLayer(context, ring, acceptor, transport);
-  const advance = (now) => leases.advance(ring.nextStep(false, now), now);
+  const advance = (now) => leases.grantAndRenew(ring.nextStep(false, now), now);
   const support = (sentAt) => {
     const reply = { epoch: TOKEN.epoch, incarnation: 1, sentAt, isLease: true };
     for (const node of [1, 2]) {
