@@ -8,3 +8,9 @@ export function concatChunks(chunks: readonly Uint8Array[]): Uint8Array {
   }
   return joined;
 }
+
+/** Reads a big-endian integer without a `DataView`, which costs more to create than this read. */
+export function readUint32(bytes: Uint8Array, offset: number): number {
+  return (bytes[offset]! << 24 | bytes[offset + 1]! << 16 | bytes[offset + 2]! << 8 |
+    bytes[offset + 3]!) >>> 0;
+}

@@ -6,6 +6,8 @@
  * failure, the caller drops the message or falls back to the msgpackr library.
  */
 
+import { readUint32 } from "../base/bytes.ts";
+
 const FLOAT_SCRATCH_VIEW = new DataView(new ArrayBuffer(8));
 
 /** A reusable cursor; see {@linkcode MsgpackReader.reset}. */
@@ -178,9 +180,4 @@ export class MsgpackReader {
     this.fail();
     return null;
   }
-}
-
-function readUint32(bytes: Uint8Array, at: number): number {
-  return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>>
-    0;
 }

@@ -10,8 +10,8 @@
  * observed value are then one value, since only an overwrite can make them readable again.
  */
 
+import { findFirstTrue } from "../../base/binary_search.ts";
 import type { Operation } from "../history/operation.ts";
-import { findFirstTrue } from "./binary_search.ts";
 import type { Budget } from "./search.ts";
 import {
   ANY,

@@ -7,8 +7,8 @@
  * operations.
  */
 
+import { findFirstTrue } from "../../base/binary_search.ts";
 import type { Operation } from "../history/operation.ts";
-import { findFirstTrue } from "./binary_search.ts";
 import type { Conflict } from "./conflict.ts";
 import {
   describeEarlierOperation,

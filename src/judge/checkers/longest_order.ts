@@ -1,7 +1,7 @@
 /** Finds the first response that makes a subhistory non-linearizable, and the order before it. */
 
+import { findFirstTrue } from "../../base/binary_search.ts";
 import { isAnswered, isWrite, type Operation } from "../history/operation.ts";
-import { findFirstTrue } from "./binary_search.ts";
 import { withoutResult } from "./conflict.ts";
 import type { Budget } from "./search.ts";
 import { linearize, type Subhistory } from "./subhistory.ts";

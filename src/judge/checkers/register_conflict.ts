@@ -10,8 +10,8 @@
  * explain. Not all violations are of this kind. O(n log n) for n operations.
  */
 
+import { findFirstTrue } from "../../base/binary_search.ts";
 import type { Operation } from "../history/operation.ts";
-import { findFirstTrue } from "./binary_search.ts";
 import type { Conflict } from "./conflict.ts";
 import {
   describeEarlierOperation,

@@ -31,8 +31,8 @@
  * and counters, and is no faster on those histories.
  */
 
+import { findFirstTrue } from "../../base/binary_search.ts";
 import type { Operation } from "../history/operation.ts";
-import { findFirstTrue } from "./binary_search.ts";
 import { narrowIntervals } from "./narrow_intervals.ts";
 import {
   ADD,

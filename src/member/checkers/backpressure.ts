@@ -3,13 +3,9 @@
  * joiner, which holds back its own messages instead.
  */
 
+import { formatSeconds } from "../../base/format_seconds.ts";
 import type { DurableEvent } from "../history/durable_history.ts";
-import {
-  formatTime,
-  type MemberEvent,
-  type MessageNumber,
-  type ProcessNumber,
-} from "../history/member_history.ts";
+import type { MemberEvent, MessageNumber, ProcessNumber } from "../history/member_history.ts";
 import type { Checker } from "./observed_group.ts";
 
 export class BackpressureChecker implements Checker {
@@ -22,7 +18,7 @@ export class BackpressureChecker implements Checker {
     group: { readonly processes: readonly { readonly label: string }[] },
   ): string | null {
     const describe = (process: ProcessNumber, fault: string) =>
-      `at ${formatTime(event.at)}, ${group.processes[process]!.label} ${fault}`;
+      `at ${formatSeconds(event.at)}, ${group.processes[process]!.label} ${fault}`;
     if (event.event === "sent") this.#heldMessages.get(event.process)?.add(event.message);
     if (event.event === "leaving") this.#heldMessages.delete(event.process);
     if (event.event === "delivered") {

@@ -3,13 +3,9 @@
  * first if the process could know of an earlier run, and not as a loss if there was none.
  */
 
+import { formatSeconds } from "../../base/format_seconds.ts";
 import type { Millis } from "../../base/process.ts";
-import {
-  formatTime,
-  type MemberEvent,
-  type ProcessNumber,
-  type ViewInstalled,
-} from "../history/member_history.ts";
+import type { MemberEvent, ProcessNumber, ViewInstalled } from "../history/member_history.ts";
 import type { Checker, ObservedGroup } from "./observed_group.ts";
 
 export class BootstrapChecker implements Checker {
@@ -26,7 +22,8 @@ export class BootstrapChecker implements Checker {
     if (event.event === "view") this.#recordView(event, group);
     if (event.event !== "bootstrap-decided" && event.event !== "ready") return null;
     const fault = event.event === "ready" ? this.#checkOrigin(event) : this.#checkDecision(event);
-    return fault && `at ${formatTime(event.at)}, ${group.processes[event.process]!.label} ${fault}`;
+    return fault &&
+      `at ${formatSeconds(event.at)}, ${group.processes[event.process]!.label} ${fault}`;
   }
 
   /** A group admits a joiner only after the joiner has heard from its members. */

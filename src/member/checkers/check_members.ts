@@ -1,12 +1,12 @@
 /** Checks the history of a member group against all of the group's guarantees. */
 
-import {
-  formatTime,
-  type MemberEvent,
-  type MemberHistory,
-  type ProcessNumber,
-  type RemovalAccepted,
-  type ViewInstalled,
+import { formatSeconds } from "../../base/format_seconds.ts";
+import type {
+  MemberEvent,
+  MemberHistory,
+  ProcessNumber,
+  RemovalAccepted,
+  ViewInstalled,
 } from "../history/member_history.ts";
 import { BackpressureChecker } from "./backpressure.ts";
 import { BootstrapChecker } from "./bootstrap.ts";
@@ -102,7 +102,7 @@ class SelfRecoveryChecker implements Checker {
     });
     if (sides.length === 0 || sides.some(({ canContinue }) => !canContinue)) return null;
     const { view, survivors } = sides[0]!;
-    return `the healed group was still stuck at ${formatTime(event.at)}, although a quorum of ` +
+    return `the healed group was still stuck at ${formatSeconds(event.at)}, although a quorum of ` +
       `view ${view.number} was running: ${survivors.map(({ label }) => label).join(", ")}`;
   }
 

@@ -3,12 +3,12 @@
  * delivered, and no joiner was still waiting for the member's copy of the state.
  */
 
-import {
-  formatTime,
-  type MemberEvent,
-  type MessageNumber,
-  type ProcessExited,
-  type ProcessNumber,
+import { formatSeconds } from "../../base/format_seconds.ts";
+import type {
+  MemberEvent,
+  MessageNumber,
+  ProcessExited,
+  ProcessNumber,
 } from "../history/member_history.ts";
 import type { Checker, ObservedGroup, ObservedProcess } from "./observed_group.ts";
 
@@ -59,7 +59,8 @@ export class CleanLeaveChecker implements Checker {
     if (members.some((m) => m.view?.group === view.group && m.view.number > view.number)) return;
     const joiner = members.find(({ exitKind, isLeaving }) => exitKind === null && !isLeaving);
     if (joiner === undefined) return;
-    const witness = `at ${formatTime(at)}, ${label} left without an error and took the last copy ` +
+    const witness =
+      `at ${formatSeconds(at)}, ${label} left without an error and took the last copy ` +
       `of the state with it, while ${joiner.label} was receiving it`;
     this.#abandonedJoiners.set(joiner.number, { group: view.group, witness });
   }

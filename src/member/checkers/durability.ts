@@ -7,13 +7,9 @@
  * accepted removal, a failed leave, and a warning that a minority is continuing.
  */
 
+import { formatSeconds } from "../../base/format_seconds.ts";
 import type { Millis } from "../../base/process.ts";
-import {
-  formatTime,
-  type MemberEvent,
-  type MessageNumber,
-  type ProcessNumber,
-} from "../history/member_history.ts";
+import type { MemberEvent, MessageNumber, ProcessNumber } from "../history/member_history.ts";
 import type { Checker, ObservedGroup, Sequence } from "./observed_group.ts";
 
 /** A loss of messages, and the kind of report that would make it acceptable. */
@@ -114,7 +110,7 @@ export class DurabilityChecker implements Checker {
       this.#deliveredSequences.set(event.process, sequence);
     } else if (event.event === "view") {
       const witness =
-        `at ${formatTime(event.at)}, ${label} continued without an error with a state that is ` +
+        `at ${formatSeconds(event.at)}, ${label} continued without an error with a state that is ` +
         `missing m${previousSequence.message}, which it had delivered at position ${previousSequence.length}`;
       this.#pendingLosses.push({
         process: event.process,
@@ -143,7 +139,7 @@ export class DurabilityChecker implements Checker {
     const laterProcess = group.processes[newBranch.deliveredBy]!;
     return `${earlierProcess.label} had delivered m${lostBranch.message} at position ${lostBranch.length}; at ` +
       `${
-        formatTime(at)
+        formatSeconds(at)
       }, ${laterProcess.label} delivered m${newBranch.message} there, and no loss had been ` +
       "reported";
   }

@@ -1,12 +1,12 @@
 /** Formats the history of a durable group as a readable timeline. */
 
+import { formatSeconds } from "../../base/format_seconds.ts";
 import {
   describeStoredView,
   type DurableEvent,
   type DurableHistory,
   listDurableLabels,
 } from "../history/durable_history.ts";
-import { formatTime } from "../history/member_history.ts";
 import { describeExit, describePipeEvent, type TimelineEntry } from "./timeline.ts";
 
 export function buildDurableTimeline(history: DurableHistory): TimelineEntry[] {
@@ -16,7 +16,7 @@ export function buildDurableTimeline(history: DurableHistory): TimelineEntry[] {
     const subject = "process" in event && event.process !== null ? `${labels[event.process]} ` : "";
     return {
       at: event.at,
-      time: formatTime(event.at),
+      time: formatSeconds(event.at),
       text: subject + describeEvent(event, labels),
     };
   });

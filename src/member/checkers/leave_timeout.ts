@@ -1,8 +1,9 @@
 /** Checks that a leave times out after a minute, and never during a state transfer. */
 
+import { formatSeconds } from "../../base/format_seconds.ts";
 import type { Millis } from "../../base/process.ts";
 import type { DurableEvent } from "../history/durable_history.ts";
-import { formatTime, type MemberEvent, type ProcessNumber } from "../history/member_history.ts";
+import type { MemberEvent, ProcessNumber } from "../history/member_history.ts";
 import type { Checker } from "./observed_group.ts";
 
 const PROMISED_TIMEOUT_MS: Millis = 60_000;
@@ -22,9 +23,9 @@ export class LeaveTimeoutChecker implements Checker {
     const since = this.#waitingSince.getOrInsert(process, clock);
     const isOverdue = clock >= since + PROMISED_TIMEOUT_MS;
     if (hasTimedOut === isOverdue) return null;
-    const subject = `at ${formatTime(at)}, ${group.processes[process]!.label}`;
+    const subject = `at ${formatSeconds(at)}, ${group.processes[process]!.label}`;
     if (isHandingOverState) return `${subject} gave up its leave during a state transfer`;
     const action = hasTimedOut ? "gave up its leave" : "was still leaving";
-    return `${subject} ${action} after waiting for ${formatTime(clock - since)}`;
+    return `${subject} ${action} after waiting for ${formatSeconds(clock - since)}`;
   }
 }

@@ -7,9 +7,10 @@
  * as it was at its request, or a longer one. That includes all that any earlier read has seen.
  */
 
+import { formatSeconds } from "../../base/format_seconds.ts";
 import type { Millis } from "../../base/process.ts";
 import type { DurableEvent } from "../history/durable_history.ts";
-import { formatTime, type ProcessNumber } from "../history/member_history.ts";
+import type { ProcessNumber } from "../history/member_history.ts";
 
 interface Read {
   readonly requestedAt: Millis;
@@ -50,7 +51,7 @@ export class LinearizabilityChecker {
       case "readable": {
         const fault = answerReads(this.#readerOf(event), event.count);
         if (fault === null) return null;
-        return `at ${formatTime(event.at)}, ${group.processes[event.process]!.label} ${fault}`;
+        return `at ${formatSeconds(event.at)}, ${group.processes[event.process]!.label} ${fault}`;
       }
       default:
         return null; // The other events change no program's state.
@@ -74,5 +75,5 @@ function answerReads(reader: Reader, count: number): string | null {
   reader.answeredCount = count;
   if (reader.length >= read.minLength) return null;
   return `answered read ${count} from ${reader.length} messages, but ${read.minLength} had been ` +
-    `delivered when it was requested at ${formatTime(read.requestedAt)}`;
+    `delivered when it was requested at ${formatSeconds(read.requestedAt)}`;
 }

@@ -12,10 +12,10 @@
  * encounters another sequence.
  */
 
+import { formatSeconds } from "../../base/format_seconds.ts";
 import type { Millis } from "../../base/process.ts";
 import {
   type BootstrapAnnounced,
-  formatTime,
   MAX_SPLIT_DETECTION_MS,
   type MemberEvent,
   type ProcessNumber,
@@ -93,7 +93,7 @@ export class OneSequenceChecker implements Checker {
       const otherMessages = other.sequence.messages;
       const divergenceIndex = messages.findIndex((message, i) => message !== otherMessages[i]);
       if (divergenceIndex === 0 && this.#wasGroupUndiscoverable) continue;
-      return `at ${formatTime(at)}, ${label} had delivered m${
+      return `at ${formatSeconds(at)}, ${label} had delivered m${
         messages[divergenceIndex]
       } at position ` +
         `${divergenceIndex + 1}, where ${other.label}, which was still running, had delivered ` +
@@ -125,7 +125,9 @@ export class OneSequenceChecker implements Checker {
       other.sequence.length > 0 && !group.isExcluded(other)
     );
     if (stateHolder === undefined) return null;
-    return `at ${formatTime(view.at)}, ${group.processes[view.process]!.label} started the group ` +
+    return `at ${formatSeconds(view.at)}, ${
+      group.processes[view.process]!.label
+    } started the group ` +
       `with empty state, while ${stateHolder.label} was running and had delivered ` +
       `${stateHolder.sequence.length} messages`;
   }
@@ -197,8 +199,8 @@ export class SplitDetectionChecker implements Checker {
     this.#splitSince = pair === null ? Infinity : Math.min(this.#splitSince, event.at);
     if (pair === null || event.at - this.#splitSince < MAX_SPLIT_DETECTION_MS) return null;
     return `${pair[0].label} and ${pair[1].label} had delivered diverging sequences and could ` +
-      `communicate from ${formatTime(this.#splitSince)} on, but neither had stopped by ` +
-      formatTime(event.at);
+      `communicate from ${formatSeconds(this.#splitSince)} on, but neither had stopped by ` +
+      formatSeconds(event.at);
   }
 }
 

@@ -1,8 +1,8 @@
 /** Formats a history as a readable timeline. */
 
+import { formatSeconds } from "../../base/format_seconds.ts";
 import type { Millis } from "../../base/process.ts";
 import {
-  formatTime,
   listProcessLabels,
   type MemberEvent,
   type MemberHistory,
@@ -37,7 +37,7 @@ export function buildTimeline(history: MemberHistory): TimelineEntry[] {
     const subject = "process" in event && event.process !== null ? `${labels[event.process]} ` : "";
     return {
       at: event.at,
-      time: formatTime(event.at),
+      time: formatSeconds(event.at),
       text: subject + describeEvent(event, labels),
     };
   });

@@ -157,7 +157,3 @@ export function listProcessLabels(history: MemberHistory): string[] {
     event.event === "started" ? [`${event.name}#${event.process}`] : []
   );
 }
-
-export function formatTime(at: Millis): string {
-  return `${(at / 1000).toFixed(3)} s`;
-}

@@ -7,6 +7,7 @@
  * fault-free periods and the bound.
  */
 
+import { formatSeconds } from "../../base/format_seconds.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { DELIVER, type JournalColumns, MULTICAST } from "../../history/journal.ts";
 import type { Run } from "../../history/run.ts";
@@ -99,9 +100,11 @@ function describeLateDelivery(
   { maxDeliveryMs }: LatencyBounds,
 ): string {
   return `process ${process} delivered ${message} ${
-    formatSeconds(elapsedMs)
+    formatSeconds(elapsedMs, 1)
   } after its multicast, ` +
-    `although there had been no fault for more than ${formatSeconds(maxDeliveryMs)}, the bound ` +
+    `although there had been no fault for more than ${
+      formatSeconds(maxDeliveryMs, 1)
+    }, the bound ` +
     "for this network";
 }
 
@@ -115,9 +118,9 @@ function findLateStart(
     const firstMulticastAt = times[1];
     if (firstMulticastAt === undefined || firstMulticastAt <= dueAt) continue;
     return `process ${process} didn't multicast before ${
-      formatSeconds(firstMulticastAt)
+      formatSeconds(firstMulticastAt, 1)
     }, although ` +
-      `there had been no fault for more than ${formatSeconds(maxStartMs)}, the bound for this ` +
+      `there had been no fault for more than ${formatSeconds(maxStartMs, 1)}, the bound for this ` +
       "network";
   }
   return null;
@@ -134,12 +137,8 @@ function findLateFinish(
   const startedAt = Math.max(since, ...multicastTimesByProcess.map((times) => times.at(-1) ?? 0));
   if (until - startedAt <= maxFinishMs) return null;
   return `the last process finished ${
-    formatSeconds(until - startedAt)
+    formatSeconds(until - startedAt, 1)
   } after the last multicast, ` +
     "although there was no fault in that time, and the bound for this network is " +
-    `${formatSeconds(maxFinishMs)}`;
-}
-
-function formatSeconds(ms: Millis): string {
-  return `${(ms / 1000).toFixed(1)} s`;
+    `${formatSeconds(maxFinishMs, 1)}`;
 }

@@ -79,7 +79,7 @@ export function percentiles(values: Float64Array): Percentiles | null {
 }
 
 /** Returns the nearest-rank quantile of sorted values. */
-export function nearestRankQuantile(sorted: Float64Array, quantile: number): number {
+export function nearestRankQuantile(sorted: ArrayLike<number>, quantile: number): number {
   return sorted[Math.max(0, Math.ceil(quantile * sorted.length) - 1)]!;
 }
 

@@ -17,6 +17,7 @@
  * duplicates.
  */
 
+import { findFirstTrue } from "../../base/binary_search.ts";
 import type { ProcessId } from "../../base/process.ts";
 import { DELIVER, type JournalColumns, MULTICAST } from "../../history/journal.ts";
 import { MessageNumbering } from "../../history/message_numbering.ts";
@@ -306,14 +307,7 @@ export class MessageIndex {
 
 /** Counts the sorted numbers that are below `limit`, by binary search. */
 function countBelow(numbers: Int32Array, limit: number): number {
-  let low = 0;
-  let high = numbers.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (numbers[middle]! < limit) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return findFirstTrue(numbers.length, (i) => numbers[i]! >= limit);
 }
 
 interface ProcessJournal {

@@ -11,6 +11,7 @@
  * ```
  */
 
+import { readUint32 } from "../../base/bytes.ts";
 import type { ProcessId } from "../../base/process.ts";
 import { POSITION_BYTES } from "./frame.ts";
 
@@ -36,10 +37,4 @@ export function processAt(payload: Uint8Array, i: number): ProcessId {
 /** The sequence number of position `i`. */
 export function seqAt(payload: Uint8Array, i: number): number {
   return readUint32(payload, i * POSITION_BYTES + 4);
-}
-
-function readUint32(bytes: Uint8Array, offset: number): number {
-  // Creating a DataView would cost more than the rest of a position's handling.
-  return (bytes[offset]! << 24 | bytes[offset + 1]! << 16 | bytes[offset + 2]! << 8 |
-    bytes[offset + 3]!) >>> 0;
 }

@@ -6,6 +6,7 @@
 import type { Millis } from "../../base/process.ts";
 import { DELIVER, type Journal, MULTICAST } from "../../history/journal.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
+import { nearestRankQuantile } from "../history/latencies.ts";
 import { findScenario, type ScenarioName } from "./cost_scenarios.ts";
 import type { OrderSimulationOptions } from "./order_simulation_options.ts";
 
@@ -53,8 +54,8 @@ export function computeOrderCosts(
   if (delays.length === 0) return {};
   const messageCount = journals.length * options.messages;
   const costs: Readonly<Record<keyof typeof COST_KINDS, number>> = {
-    tail: quantile(delays, 0.9),
-    worst: quantile(delays, 1),
+    tail: nearestRankQuantile(delays, 0.9),
+    worst: nearestRankQuantile(delays, 1),
     end: endTimeMs - lastMulticastMs,
     datagrams: datagrams / messageCount,
     bytes: bytes / messageCount,
@@ -81,9 +82,4 @@ function collectDelays(journals: readonly Journal[]) {
   }
   const lastMulticastMs = Math.max(0, ...multicastAt.map((times) => times.at(-1) ?? 0));
   return { delays: new Float64Array(delays).sort(), lastMulticastMs };
-}
-
-/** Returns the nearest-rank quantile. */
-function quantile(sortedValues: Float64Array, fraction: number): number {
-  return sortedValues[Math.max(0, Math.ceil(fraction * sortedValues.length) - 1)]!;
 }

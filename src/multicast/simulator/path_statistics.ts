@@ -4,6 +4,7 @@ import type { PathState } from "../../base/path_state.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { FaultCounts } from "../../simulation/simulator/faults.ts";
+import { nearestRankQuantile } from "../history/latencies.ts";
 import { computeGoodput, type FlowMeter } from "./flow_meter.ts";
 import type { PathCounts, PathMeasurements, PathOptions, PathSecond } from "./path_options.ts";
 
@@ -96,9 +97,9 @@ function sortedSamplesBetween(delaysMs: readonly Millis[], from: Millis, to: Mil
   return delaysMs.slice(from / SAMPLE_INTERVAL_MS, to / SAMPLE_INTERVAL_MS).sort((a, b) => a - b);
 }
 
-/** Returns the nearest-rank quantile. */
+/** Returns the nearest-rank quantile, or 0 without samples. */
 function quantile(sorted: readonly number[], share: number): number {
-  return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0;
+  return sorted.length === 0 ? 0 : nearestRankQuantile(sorted, share);
 }
 
 /**

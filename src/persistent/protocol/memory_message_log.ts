@@ -3,6 +3,7 @@
  * in a crash, and can be made to fail.
  */
 
+import { findFirstTrue } from "../../base/binary_search.ts";
 import type { Millis } from "../../base/process.ts";
 import type { MemberRecord, MessageLog, ReplyRange } from "./message_log.ts";
 import type { MemberId, Message } from "./messages.ts";
@@ -91,14 +92,8 @@ export class MemoryMessageLog implements MessageLog {
   }
 
   firstSince(at: Millis): number {
-    let low = 0;
-    let high = this.#messages.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (this.#messages[middle]!.at >= at) high = middle;
-      else low = middle + 1;
-    }
-    return this.#firstSeq + low;
+    const messages = this.#messages;
+    return this.#firstSeq + findFirstTrue(messages.length, (i) => messages[i]!.at >= at);
   }
 
   members(): Iterable<MemberRecord> {

@@ -4,10 +4,11 @@
  */
 
 import { blocks } from "../../base/fault_plan.ts";
+import { formatSeconds } from "../../base/format_seconds.ts";
 import { plural } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
 import { crashedNodes, type RunRecord } from "../history/run_history.ts";
-import { formatAt, formatSeconds } from "./finding.ts";
+import { formatAt } from "./finding.ts";
 
 /** A message sent this long before a partition may still be in flight when the partition starts. */
 const IN_FLIGHT_MS = 200;

@@ -3,6 +3,7 @@
  * request, since it would never give a wrong reply.
  */
 
+import { formatSeconds } from "../../base/format_seconds.ts";
 import { briefJson } from "../../base/json_text.ts";
 import { formatInteger, plural } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
@@ -13,13 +14,7 @@ import {
   type Rules,
   type RunRecord,
 } from "../history/run_history.ts";
-import {
-  createFinding,
-  formatAt,
-  formatSeconds,
-  inconclusiveFinding,
-  type Property,
-} from "./finding.ts";
+import { createFinding, formatAt, inconclusiveFinding, type Property } from "./finding.ts";
 
 /**
  * The error codes for a request that the program doesn't understand: not supported, and malformed.

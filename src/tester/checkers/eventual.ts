@@ -3,6 +3,7 @@
  * state.
  */
 
+import { formatSeconds } from "../../base/format_seconds.ts";
 import { canonicalJson } from "../../base/json_text.ts";
 import {
   allNodes,
@@ -11,7 +12,7 @@ import {
   type Rules,
   type RunRecord,
 } from "../history/run_history.ts";
-import { formatSeconds, type Violation } from "./finding.ts";
+import type { Violation } from "./finding.ts";
 
 /**
  * Returns a predicate for whether a write must be visible eventually. Writes acknowledged by a node

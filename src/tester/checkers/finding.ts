@@ -1,5 +1,6 @@
 /** Builds a checker's finding for one property, and formats the phrases that all checkers share. */
 
+import { formatSeconds } from "../../base/format_seconds.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Finding, Request, Witness } from "../history/run_history.ts";
 
@@ -63,11 +64,6 @@ function observedAt({ requestedAt, answeredAt }: Request): Millis {
 /** Formats a time: "at 1.203 s". */
 export function formatAt(ms: Millis): string {
   return `at ${formatSeconds(ms)}`;
-}
-
-/** Formats a duration: "1.203 s". */
-export function formatSeconds(ms: Millis, digits = 3): string {
-  return `${(ms / 1000).toFixed(digits)} s`;
 }
 
 export function requestsOfType(requests: readonly Request[], type: string): Request[] {

@@ -3,6 +3,8 @@
  * gaps, and a poll may be arbitrarily short and stale, but it must not skip messages.
  */
 
+import { findFirstTrue } from "../../base/binary_search.ts";
+import { formatSeconds } from "../../base/format_seconds.ts";
 import { briefJson, canonicalJson } from "../../base/json_text.ts";
 import type { Finding, Request, Rules, RunRecord } from "../history/run_history.ts";
 import { explainDuplicate, explainMissing } from "./advice.ts";
@@ -11,7 +13,6 @@ import {
   createFinding,
   firstViolation,
   formatAt,
-  formatSeconds,
   requestsOfType,
   successfulRequests,
   type Violation,
@@ -85,13 +86,8 @@ function* logRange(
   start: number,
   end: number,
 ): Generator<Observation> {
-  let low = 0;
-  for (let high = log.length; low < high;) {
-    const middle = (low + high) >> 1;
-    if (log[middle]!.offset < start) low = middle + 1;
-    else high = middle;
-  }
-  for (; low < log.length && log[low]!.offset < end; low++) yield log[low]!;
+  const first = findFirstTrue(log.length, (i) => log[i]!.offset >= start);
+  for (let i = first; i < log.length && log[i]!.offset < end; i++) yield log[i]!;
 }
 
 function polledEntries({ answer }: Request): [key: string, entries: readonly Entry[]][] {

@@ -3,7 +3,7 @@
  * session), and real time. At some levels they also show the order of a register's versions.
  */
 
-import { findFirstTrue } from "../binary_search.ts";
+import { findFirstTrue } from "../../../base/binary_search.ts";
 import type { Dependencies, VersionOrder } from "./dependencies.ts";
 import { type IndexedHistory, type Key, NOBODY, type Version } from "./indexed_history.ts";
 import { externalReadsOf } from "./register_versions.ts";

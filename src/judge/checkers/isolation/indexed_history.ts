@@ -3,9 +3,9 @@
  * transaction is identified by its position in the order of start times.
  */
 
+import { findFirstTrue } from "../../../base/binary_search.ts";
 import { briefJson, canonicalJson } from "../../../base/json_text.ts";
 import type { MicroOp, Transaction } from "../../history/transaction.ts";
-import { findFirstTrue } from "../binary_search.ts";
 import type { StricterRule } from "./stricter_rules.ts";
 
 /** Stands for a transaction where there is none. */

@@ -3,6 +3,7 @@
  * with a definite outcome, reads, and binary search. Any entry may have been deleted or damaged.
  */
 
+import { findFirstTrue } from "../../../base/binary_search.ts";
 import type { Millis } from "../../../base/process.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
 import type { Message } from "../messages.ts";
@@ -308,14 +309,7 @@ export class EntryStream {
 
   /** Returns the number of leading positions that satisfy a predicate. */
   #countWhile(predicate: (position: StreamPosition) => boolean): number {
-    let low = 0;
-    let high = this.#positions.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (predicate(this.#positions[middle]!)) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return findFirstTrue(this.#positions.length, (i) => !predicate(this.#positions[i]!));
   }
 
   *#waitToRetry(failure: StreamFailure, startedAt: Millis): Task<void> {

@@ -7,6 +7,7 @@
  */
 
 import { type FaultPlan, startMs } from "../../../base/fault_plan.ts";
+import { formatSeconds } from "../../../base/format_seconds.ts";
 import { formatInteger, plural } from "../../../base/plural.ts";
 import { sum } from "../../../base/sum.ts";
 import { quoteEntry } from "../../../history/entry_text.ts";
@@ -19,7 +20,6 @@ import { type CheckResult, isPermanentViolation, isUnmet } from "../check_run.ts
 import {
   createFinding,
   formatAt,
-  formatSeconds,
   inconclusiveFinding,
   type Property,
   type Violation,

@@ -1,5 +1,6 @@
 /** Checks a run of socket programs, and prepares what the terminal and the report say about it. */
 
+import { formatSeconds } from "../../../base/format_seconds.ts";
 import { indicesWhere } from "../../../base/indices.ts";
 import { formatInteger, plural } from "../../../base/plural.ts";
 import { isScriptCheck } from "../../../base/property_title.ts";
@@ -7,7 +8,6 @@ import { sum } from "../../../base/sum.ts";
 import { escapeControls, nameList } from "../../../cli/quote.ts";
 import { describeSelection } from "../../../multicast/checkers/check_entries.ts";
 import type { Property, Witness } from "../../../multicast/checkers/verdict.ts";
-import { formatSeconds } from "../../checkers/finding.ts";
 import type { CheckedDeliveries } from "../../checkers/multicast.ts";
 import { checkSocketRun } from "../../checkers/sockets/check_sockets.ts";
 import {

@@ -1,5 +1,6 @@
 /** Draws the lanes of a test run's diagram for a range of rows: events, messages and faults. */
 
+import { findFirstTrue } from "../../../base/binary_search.ts";
 import type { FaultSpan } from "../../../history/network_trace.ts";
 import { processColor } from "../../../report/model/formats.ts";
 import { h, svgElement } from "../../../report/page/elements.ts";
@@ -184,12 +185,5 @@ function path(d: string, style: Readonly<Record<string, string | number>>): SVGE
 
 /** Finds the row of an event by binary search. */
 function findRow(rows: readonly number[], index: number): number {
-  let low = 0;
-  let high = rows.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (rows[middle]! < index) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return findFirstTrue(rows.length, (row) => rows[row]! >= index);
 }

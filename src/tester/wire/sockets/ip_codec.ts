@@ -1,5 +1,6 @@
 /** The headers of IPv4 (RFC 791), ICMP (RFC 792), UDP (RFC 768) and TCP (RFC 9293). */
 
+import { readUint32 } from "../../../base/bytes.ts";
 import type { IpPacket, IpProtocol } from "../../protocol/sockets/ip_packet.ts";
 
 const Protocol = { icmp: 1, igmp: 2, tcp: 6, udp: 17 } as const;
@@ -171,8 +172,4 @@ function checksum(bytes: Uint8Array, initialSum = 0): number {
 /** Pads an odd last byte with zero. */
 function readUint16(bytes: Uint8Array, offset: number): number {
   return bytes[offset]! << 8 | (bytes[offset + 1] ?? 0);
-}
-
-function readUint32(bytes: Uint8Array, offset: number): number {
-  return readUint16(bytes, offset) * 0x10000 + readUint16(bytes, offset + 2);
 }
