@@ -23,9 +23,10 @@ export interface DurationRange {
 }
 
 const NUMBER_PATTERN = /^(?:\d+(?:\.\d+)?|\.\d+)$/;
-const DURATION_PATTERN = /^(\d+(?:\.\d+)?|\.\d+)(us|ms|s|m)$/;
+const DURATION_PATTERN = /^(\d+(?:\.\d+)?|\.\d+)(us|ms|s|m|h)$/;
 const PERCENTAGE_PATTERN = /^(\d+(?:\.\d+)?|\.\d+)%$/;
 const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
 
 /**
  * The longest accepted duration: 2^31 - 1 ms, nearly 25 days. With a longer delay, a JavaScript
@@ -34,7 +35,7 @@ const MINUTE_MS = 60_000;
 export const MAX_DURATION_MS: Millis = 2 ** 31 - 1;
 
 /**
- * Parses a decimal number with the unit `us`, `ms`, `s` or `m`.
+ * Parses a decimal number with the unit `us`, `ms`, `s`, `m` or `h`.
  *
  * @returns Milliseconds, from 0 to {@linkcode MAX_DURATION_MS}.
  * @throws {SyntaxError} quoting the text, if it is anything else.
@@ -123,8 +124,10 @@ function toMillis(digits: string, unit: string): Millis {
       return Number(digits);
     case "s":
       return Number(`${digits}e3`);
-    default:
+    case "m":
       return Number(digits) * MINUTE_MS;
+    default:
+      return Number(digits) * HOUR_MS;
   }
 }
 
@@ -137,7 +140,7 @@ function invalidDurationError(text: string): SyntaxError {
     return new SyntaxError(`${quote(text)} is negative: a duration is 0 or more`);
   }
   return new SyntaxError(
-    `${quote(text)} is not a duration: write a number and a unit (us, ms, s, m), such as 250ms`,
+    `${quote(text)} is not a duration: write a number and a unit (us, ms, s, m, h), such as 250ms`,
   );
 }
 

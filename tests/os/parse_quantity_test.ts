@@ -25,6 +25,8 @@ Deno.test("a duration is read in each unit, with decimals", () => {
     ["1.5s", 1500],
     ["2m", 120_000],
     ["0.25m", 15_000],
+    ["2h", 7_200_000],
+    ["1.5h", 5_400_000],
     ["70us", 0.07],
     ["1.1us", 0.0011],
     ["007ms", 7],
@@ -56,9 +58,9 @@ Deno.test("what is not a duration is refused with the reason, on one line", () =
     "5,5ms",
     "5.ms",
   ];
-  strange.push("5MS", "5h", "5ms5", "+5ms", "0x5ms", "1_000ms", "--5ms", "٥ms", ".ms", "\n");
+  strange.push("5MS", "5d", "5ms5", "+5ms", "0x5ms", "1_000ms", "--5ms", "٥ms", ".ms", "\n");
   for (const text of strange) {
-    const hint = "write a number and a unit (us, ms, s, m), such as 250ms";
+    const hint = "write a number and a unit (us, ms, s, m, h), such as 250ms";
     refuses(parseDuration, text, `${JSON.stringify(text)} is not a duration: ${hint}`);
   }
 });

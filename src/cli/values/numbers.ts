@@ -117,7 +117,7 @@ export function runCount(): ValueParser<"sync", number> {
 export function parseSeconds(text: string): Millis {
   const seconds = /^\d+(\.\d{1,3})?$/.test(text) ? Number(text) : NaN;
   if (seconds <= MAX_SECONDS) return Math.round(seconds * 1000);
-  if (/^[\d.]+(?:ms|s|m)$/.test(text)) return Math.round(parseDuration(text));
+  if (/^[\d.]+(?:ms|s|m|h)$/.test(text)) return Math.round(parseDuration(text));
   throw new SyntaxError(`expected seconds such as 60 or 0.5, or 2m, got ${quote(text)}`);
 }
 

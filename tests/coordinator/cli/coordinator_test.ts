@@ -147,7 +147,7 @@ ioTest("unusable arguments are refused with a one-line error", () =>
     const cases: [args: string[], line: RegExp][] = [
       [[], /--listen is missing \(or a config file\)/],
       [["--listen", "127.0.0.1:0"], /--td is missing \(or a config file\)/],
-      [["--listen", "127.0.0.1:0", "--td", "2h"], /--td: expected seconds such as 60 or 0\.5/],
+      [["--listen", "127.0.0.1:0", "--td", "2d"], /--td: expected seconds such as 60 or 0\.5/],
       [["--listen", "127.0.0.1:0", "--td", "-1"], /--td/],
       [[`${dir}/none.conf`], /none\.conf: no such file/],
       [
