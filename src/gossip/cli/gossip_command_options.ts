@@ -34,7 +34,7 @@ export const parser = merge(
       "Start by adding these nodes (default: ask in a terminal, otherwise none)",
     ),
     neighbors: toggle(
-      ["--neighbors"],
+      renamed("--neighbors", "--neighbours"),
       "Gossip only with the nodes that this one has added, and those that have added it",
     ),
     listen: maybe(

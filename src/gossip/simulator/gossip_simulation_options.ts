@@ -171,7 +171,7 @@ export const GOSSIP_NETWORK_KNOBS = {
   nodes: setting(["--peers", "--nodes"], count(2, 200), 6, "Number of nodes"),
   regions: REGIONS_KNOB,
   shape: setting(
-    "--neighbors",
+    ["--neighbors", "--neighbours"],
     oneOf({ metavar: "SHAPE", noun: "shape", keywords: ["all", ...GRAPH_SHAPES] }),
     "all",
     "Which nodes gossip with each other: all, or only the neighbors in a line, ring, binary tree " +

@@ -106,7 +106,7 @@ function translateOption(name: string, value: string): TypedOption[] {
   if (name === "--nodes" && !/^\d+$/.test(value)) {
     return value.split(",").map((node) => ({ name: "--node", value: node.trim() }));
   }
-  if (name === "--topology" && shape !== undefined) return [{ name: "--neighbours", value: shape }];
+  if (name === "--topology" && shape !== undefined) return [{ name: "--neighbors", value: shape }];
   if (name === "--availability" && number <= 1) return [{ name, value: formatPercentage(number) }];
   if (name === "--rate" && number >= 0.001) return [{ name, value: number.toFixed(3) }];
   return [{ name, value }];

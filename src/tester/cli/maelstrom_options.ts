@@ -54,7 +54,7 @@ export const maelstromOptions = object("Maelstrom's form", {
         description: [text(
           "The workload (default: lin-kv). This option or --bin selects Maelstrom's rules and " +
             "defaults: 5 nodes with a client each, and 5 requests a second for 60s. Then --topology " +
-            "also means --neighbours, --nodes takes names, and --availability takes 0.9",
+            "also means --neighbors, --nodes takes names, and --availability takes 0.9",
         )],
       },
     ),

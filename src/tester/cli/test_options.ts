@@ -124,8 +124,8 @@ export const OPTION_PARSERS = {
   rate: ["--rate", requestRateParser()],
   timeMs: ["--time", loadDurationParser()],
   neighbours: [
-    "--neighbours",
-    word({ metavar: "SHAPE", noun: "shape of neighbours", keywords: NEIGHBOURHOODS }),
+    "--neighbors",
+    word({ metavar: "SHAPE", noun: "shape of neighbors", keywords: NEIGHBOURHOODS }),
   ],
   keyCount: ["--key-count", wholeNumber("N", { min: 1, max: 10_000 })],
   maxTransactionSteps: ["--max-txn-length", wholeNumber("N", { min: 1, max: 1000 })],
@@ -219,9 +219,10 @@ export const loadOptions = object("Requests", {
     "How long clients send requests; also --time-limit (default: 5s, or until the last planned " +
       "fault; for echo, 300ms). With sockets, the time limit is this (default: 20s) plus --settle",
   ),
-  neighbours: declareOption(
-    OPTION_PARSERS.neighbours,
-    `With broadcast, the neighbours suggested to nodes: ${NEIGHBOURHOODS.join(", ")} (default: ` +
+  neighbours: maybe(
+    renamed(OPTION_PARSERS.neighbours[0], "--neighbours"),
+    OPTION_PARSERS.neighbours[1],
+    `With broadcast, the neighbors suggested to nodes: ${NEIGHBOURHOODS.join(", ")} (default: ` +
       "grid)",
   ),
   keyCount: declareOption(
@@ -446,7 +447,6 @@ export const FOREIGN_OPTIONS: Readonly<Record<string, string>> = {
   "--consistency-models": "write --isolation",
   "--test-count": "write --runs",
   "--loss": "write --link loss=1%",
-  "--neighbors": "write --neighbours",
   "--shrink": "with --runs, the run that fails is shrunk by default",
 };
 

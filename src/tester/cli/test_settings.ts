@@ -153,7 +153,7 @@ export function checkTest(test: TestSpec): void {
   if (workload === "sockets") checkSocketOptions(test);
   if (NEIGHBOURHOODS.some((shape) => shape === test.topology)) {
     reject(
-      `--topology: expects regions; for the neighbours of nodes use --neighbours ${test.topology}`,
+      `--topology: expects regions; for the neighbors of nodes use --neighbors ${test.topology}`,
     );
   }
   if (clients < nodes) {

@@ -400,7 +400,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   "test": [
     ...FAULTS.filter((option) => !option.startsWith("--failure-timeout")),
     ...["COMMAND", "--peers N", "--clients N", "--rate RATE", "--time DURATION"],
-    ...["--neighbours SHAPE", "--order ORDER,...", "--uniform", "--isolation LEVEL"],
+    ...["--neighbors SHAPE", "--order ORDER,...", "--uniform", "--isolation LEVEL"],
     ...["--availability PERCENT", "--timeout DURATION", "--settle DURATION", "--topology TOPOLOGY"],
     ...[
       "--link LINK",

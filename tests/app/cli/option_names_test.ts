@@ -67,6 +67,8 @@ const SHARED_OPTIONS: readonly (readonly [lines: string[], commands: string[]])[
   [["--td 2h"], ["coordinator"]],
   [["--time 30", "--time 30s"], ["test", "simulate path"]],
   [["--generate 2/s", "--generate 30s", "--generate off"], ["chat", "gossip"]],
+  [["--neighbors", "--neighbours"], ["gossip"]],
+  [["--neighbors line", "--neighbours line"], ["test", "simulate gossip"]],
   [["--rate 2/s", "--rate 30/min"], ["test"]],
   [["--failure-timeout off", "--failure-timeout none"], ["simulate order"]],
   [["--anti-entropy off", "--anti-entropy none"], ["gossip", "simulate gossip"]],

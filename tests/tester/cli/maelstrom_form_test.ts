@@ -94,7 +94,7 @@ Deno.test("without -w and --bin, mpcomm's defaults and meanings stay", async () 
     [settings.nodes, settings.clients, settings.timeMs, settings.rules],
     [1, 2, 300, "mpcomm"],
   );
-  await assert.rejects(read("broadcast --topology line -- node"), /use --neighbours line/);
+  await assert.rejects(read("broadcast --topology line -- node"), /use --neighbors line/);
   await assert.rejects(read("echo --availability 0.9 -- node"), /--availability/);
 });
 
