@@ -31,7 +31,7 @@ export class LiveFeed {
   readonly #messages: (Uint8Array<ArrayBuffer> | null)[] = [];
   readonly #readers = new Set<Reader>();
   readonly #firstReader = Promise.withResolvers<void>();
-  /** Resolves when a message is published, a reader joins or leaves, or the feed ends. */
+  /** Resolves when a message is published, a reader leaves, or the feed ends. */
   #changed = Promise.withResolvers<void>();
   #hasEnded = false;
 
@@ -46,11 +46,6 @@ export class LiveFeed {
   /** Resolves when the first reader connects; it may have left since. */
   get firstReader(): Promise<void> {
     return this.#firstReader.promise;
-  }
-
-  /** Resolves when the reader count satisfies `predicate`. */
-  async untilReaders(predicate: (count: number) => boolean): Promise<void> {
-    while (!predicate(this.readerCount)) await this.#changed.promise;
   }
 
   /** Appends a JSON-serializable message, and returns its ID. */
@@ -85,7 +80,6 @@ export class LiveFeed {
     };
     this.#readers.add(reader);
     this.#firstReader.resolve();
-    this.#wakeWaiters();
     return new ReadableStream({
       pull: (controller) => this.#pull(reader, controller),
       cancel: () => this.#removeReader(reader),

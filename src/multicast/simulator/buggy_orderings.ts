@@ -103,13 +103,12 @@ export function withTruncatedClocks(context: OrderingContext): OrderingContext {
 }
 
 interface LogEntry {
-  readonly time: number;
   readonly sender: ProcessId;
   readonly kind: number;
   readonly payload: Uint8Array;
 }
 
-/** Delivers in arrival order, and sorts only the final log. */
+/** Delivers in arrival order, as a program does that sorts only its final log by timestamp. */
 export class SortAtEndOrdering implements Ordering {
   readonly #context: OrderingContext;
   readonly #clock = new LamportClock();
@@ -128,16 +127,10 @@ export class SortAtEndOrdering implements Ordering {
     return this.#clock.time;
   }
 
-  /** The final log, sorted by ⟨time, process⟩. */
-  get sortedLog(): LogEntry[] {
-    return this.#log.toSorted((a, b) => a.time - b.time || a.sender - b.sender);
-  }
-
   multicast(kind: number, payload: Uint8Array): void {
     const { self, transport } = this.#context;
-    const time = this.#clock.tick();
-    transport.multicast(time, kind, payload);
-    this.#log.push({ time, sender: self, kind, payload });
+    transport.multicast(this.#clock.tick(), kind, payload);
+    this.#log.push({ sender: self, kind, payload });
   }
 
   hasRoom(): boolean {
@@ -146,7 +139,7 @@ export class SortAtEndOrdering implements Ordering {
 
   accept(sender: ProcessId, _seq: number, time: number, kind: number, payload: Uint8Array): void {
     this.#clock.merge(time);
-    this.#log.push({ time, sender, kind, payload });
+    this.#log.push({ sender, kind, payload });
   }
 
   advance(): void {

@@ -3,7 +3,7 @@ import { setImmediate } from "node:timers";
 import { LiveFeed, type LiveFeedOptions } from "../../../src/compare/host/live_feed.ts";
 import { LiveServer } from "../../../src/compare/host/live_server.ts";
 import { ioTest } from "../../permissions.ts";
-import { inTime } from "../../waiter.ts";
+import { inTime, poll } from "../../waiter.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
@@ -75,7 +75,7 @@ async function ask(port: number, lines: readonly string[]): Promise<string> {
 
 /** Waits until so many look on. */
 async function untilReaders(feed: LiveServer["feed"], count: number): Promise<void> {
-  await feed.untilReaders((readers) => readers === count);
+  await poll(`${count} readers`, () => feed.readerCount === count);
 }
 
 /** Timers whose time comes when the test says so. */

@@ -183,10 +183,27 @@ longTest(
 );
 
 Deno.test("sort-at-end leaves equal logs behind although the deliveries differ", () => {
-  const orderings: SortAtEndOrdering[] = [];
+  class LoggingOrdering extends SortAtEndOrdering {
+    readonly log: { time: number; sender: number; payload: Uint8Array }[] = [];
+
+    constructor(readonly context) {
+      super(context);
+    }
+
+    override multicast(kind, payload) {
+      super.multicast(kind, payload);
+      this.log.push({ time: this.time, sender: this.context.self, payload });
+    }
+
+    override accept(sender, seq, time, kind, payload) {
+      super.accept(sender, seq, time, kind, payload);
+      this.log.push({ time, sender, payload });
+    }
+  }
+  const orderings: LoggingOrdering[] = [];
   const makeGroup = withGroupFactories({
     makeOrdering: (_, context) => {
-      const ordering = new SortAtEndOrdering(context);
+      const ordering = new LoggingOrdering(context);
       orderings.push(ordering);
       return ordering;
     },
@@ -196,7 +213,9 @@ Deno.test("sort-at-end leaves equal logs behind although the deliveries differ",
     orderings.length = 0;
     const { violations, result } = simulate(seed, bug);
     if (findWitness(bug, violations) === undefined || result.run.incomplete.size > 0) continue;
-    const [first, ...others] = orderings.map(({ sortedLog }) => sortedLog);
+    const [first, ...others] = orderings.map(({ log }) =>
+      log.toSorted((a, b) => a.time - b.time || a.sender - b.sender)
+    );
     assert.ok(first!.length > 0 && others.length > 0);
     for (const other of others) assert.deepEqual(other, first);
     return;

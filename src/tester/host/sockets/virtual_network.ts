@@ -96,6 +96,7 @@ export class VirtualNetwork implements AsyncDisposable {
     this.failed = new Promise((resolve) => this.#record.catch(resolve));
   }
 
+  /** For tests that pause or kill the switch, and the benchmark that measures its memory. */
   get switchPid(): number {
     return this.#opened!.pid;
   }
