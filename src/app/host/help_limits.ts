@@ -14,7 +14,7 @@ export {
   MAX_MEMBERS as MAX_GOSSIP_NODES,
   MAX_RUMOR_BYTES,
 } from "../../gossip/protocol/messages.ts";
-export { HEARTBEAT_TIMEOUT_MS } from "../../persistent/protocol/limits.ts";
+export { COORDINATOR_LIMITS, HEARTBEAT_TIMEOUT_MS } from "../../persistent/protocol/limits.ts";
 export {
   MAX_MEMBERS as MAX_PARTICIPANTS,
   MAX_PAYLOAD_BYTES,

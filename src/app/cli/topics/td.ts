@@ -3,6 +3,7 @@
 import { examples, heading, items, paragraph } from "../../../cli/topics/topic.ts";
 import { formatDuration } from "../../../os/parse_quantity.ts";
 import {
+  COORDINATOR_LIMITS,
   HEARTBEAT_TIMEOUT_MS,
   MAX_PARTICIPANTS,
   MAX_PAYLOAD_BYTES,
@@ -43,6 +44,13 @@ export const blocks = [
       "a crash",
       "From its last heartbeat. An online participant sends one every second; after " +
       `${formatDuration(HEARTBEAT_TIMEOUT_MS)} of silence, another process may take its place.`,
+    ],
+    [
+      "unreachable",
+      "A member that stops answering may still be running, so its session lasts for " +
+      `${COORDINATOR_LIMITS.offlineTimeoutMs / 60_000} minutes, or for td if that is longer. If ` +
+      "the same process answers again within that time, it misses nothing. Otherwise the member " +
+      "counts as crashed.",
     ],
     [
       "coordinator down",
