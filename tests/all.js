@@ -111,6 +111,7 @@ import "./docs/concepts_md_test.ts";
 import "./docs/facts_test.ts";
 import "./docs/gossip_md_test.ts";
 import "./docs/gossip_wire_md_test.ts";
+import "./docs/index_test.ts";
 import "./docs/naive_client_test.ts";
 import "./docs/page_test.ts";
 import "./docs/persistent_md_test.ts";
