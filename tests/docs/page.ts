@@ -2,9 +2,10 @@
  * A page of the documentation, as somebody reads it who types what it says.
  *
  * - A block ` ```console ` is a transcript. A command stands behind `$ `, and below it what its
- *   terminal shows (see transcript.ts); `...` stands for any lines, and numbers may differ. A command
- *   that ends by itself must print exactly that. For any other, each line is awaited before the next
- *   one is typed. ` ```console ben ` continues the transcript of the running command that names ben.
+ *   terminal shows (see transcript.ts); `...` stands for any lines. Only the numbers that
+ *   transcript.ts lists may differ. A command that ends by itself must print exactly that. For any
+ *   other, each line is awaited before the next one is typed.
+ *   ` ```console ben ` continues the transcript of the running command that names ben.
  * - A block ` ```sh ` holds command lines. `\` at the end of a line goes on with the
  *   next one. An exit code that isn't 0 stands behind its line: `# exit code 3`. All other remarks
  *   are for people.

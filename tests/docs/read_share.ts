@@ -11,7 +11,7 @@ import { NOT_RUN } from "./exceptions.ts";
 import { commandLines } from "./page.ts";
 import { Reader } from "./reader.ts";
 import { type Place, Session } from "./session.ts";
-import { sectionsOf } from "./typed_pages.ts";
+import { readPages, sectionsOf } from "./typed_pages.ts";
 
 /** Words of which the shell makes nothing else, but for single quotes. */
 const PLAIN = /^mpcomm(?: (?:'[^']*'|[\w./:=,%@-]+))+$/;
@@ -30,7 +30,7 @@ LOCAL_LAUNCHER.spawn = spawnHere;
 const [share, placeAsJson] = Deno.args as [string, string];
 const given: Place = JSON.parse(placeAsJson);
 
-const pages = await sectionsOf(share);
+const pages = sectionsOf(share, await readPages());
 
 // The first lab of this process compiles what all do. On a busy machine that takes so long that
 // messages are given up which nobody sends again, and the pages show labs without a loss.

@@ -6,7 +6,7 @@ import { masked, MEASURED, SPEED, type Varying } from "../cli/masked_output.ts";
 import type { Exception } from "./exceptions.ts";
 import type { CommandLine, Section, Step } from "./page.ts";
 import { type Place, type Session, ShellSession } from "./session.ts";
-import { NUMBERS, readTranscript, type TranscriptLine } from "./transcript.ts";
+import { readTranscript, type TranscriptLine, varyingIn } from "./transcript.ts";
 
 /** What goes on until it is stopped. */
 const SERVING = [
@@ -92,7 +92,7 @@ export class Reader implements AsyncDisposable {
     await this.#type(of, isInteractive ? transcript : []);
     if (isInteractive) return;
     for (const { command, output } of this.#printed) {
-      assertShape(output, text, `line ${line}`, isSeeded(command) ? SPEED : NUMBERS);
+      assertShape(output, text, `line ${line}`, isSeeded(command) ? SPEED : varyingIn(command));
     }
   }
 

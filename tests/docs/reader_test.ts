@@ -8,6 +8,7 @@ import { testWith } from "../requirements.ts";
 import { makeFolder } from "./desk.ts";
 import { readPage } from "./page.ts";
 import { assertShape, isSeeded, Reader } from "./reader.ts";
+import { countLines } from "./transcript.ts";
 
 const ignore = Deno.build.os === "windows";
 
@@ -19,7 +20,7 @@ const PROGRAM = `#!/bin/sh
 case $* in
   manager) echo ready && exec sleep 600 ;;
   "manager list") echo "No process is registered" ;;
-  chat*) echo "$2 joined at 12:00" && while read -r line; do
+  chat*) echo "$2 joined at 12:00:00" && while read -r line; do
     [ "$line" != /quit ] && echo "$2: $line" || exit 0; done ;;
   gossip*) [ -t 0 ] && echo "How many nodes to add?" || echo "No question"; exec sleep 600 ;;
   participant*) echo registered && sleep 0.5 && echo gone > state ;;
@@ -90,7 +91,7 @@ testWith("a pseudo-terminal")("a gossip node without --add runs on a terminal", 
 const TRANSCRIPTS = [
   "```console",
   "$ mpcomm chat ada",
-  "ada joined at 9:41",
+  "ada joined at 09:41:07",
   "$ mpcomm chat ben \\",
   "    --with ada",
   "...",
@@ -103,8 +104,8 @@ const TRANSCRIPTS = [
   "ada> /quit",
   "```",
   "```console",
-  "$ printf 'took 12 ms\\n\\ndone\\n'",
-  "took 1.5 s",
+  "$ printf '2 seen 12 ms ago\\n\\ndone\\n'",
+  "2 seen 1.5 s ago",
   "",
   "done",
   "```",
@@ -119,7 +120,8 @@ testWith("a POSIX shell")("transcripts are typed into their terminals, and compa
       ["console ada", "console cem", /no running command names cem/],
       ["console ada", "console", /whose terminal/],
       ["\n\ndone", "", /done/],
-      ["took 1.5 s", "lasted 1.5 s", /lasted/],
+      ["seen 1.5 s", "heard 1.5 s", /heard/],
+      ["2 seen 1.5 s", "3 seen 1.5 s", /3 seen/],
     ] as const
   ) {
     await assert.rejects(() => follow(TRANSCRIPTS.replace(from, to)), complaint);
@@ -147,6 +149,49 @@ Deno.test("of what was measured the numbers may differ, and what held by luck ma
   }
   assert.throws(() => assertShape(page, page.replace("fifo holds", "fifo violated"), ""));
   assert.throws(() => assertShape(page.replace("60", "59"), page, "", SPEED));
+});
+
+Deno.test("a transcript's times, rates, ports, seeds and epochs may differ", () => {
+  for (
+    const [shown, printed, command] of [
+      ["rounds out of order 40 0", "rounds out of order    39    0"],
+      ["19:25:41 cem: hello", "cem> \r\x1b[5C\r\x1b[J09:42:21 cem: hello\r"],
+      ["1 2027-01-01T19:26:51.010Z ada: hi", "1 2028-02-03T04:05:06.789Z ada: hi"],
+      ["latency p50 38.1 ms 88.2 ms", "latency p50 0.5 ms 1.2 s"],
+      ["per second: 0.8 stored, 0.8 delivered", "per second: 0.3 stored, 0.0 delivered"],
+      ["ben 127.0.0.1:36605 no 1 0 0.7 s ago", "ben 127.0.0.1:46357 no 1 0 11.8 s ago"],
+      ["1 node, seed 175899.", "1 node, seed 7."],
+      ["Token 3 (epoch 1)", "Token 1 (epoch 2)"],
+      ["You have the lock (fence 1000000002)", "You have the lock (fence 2000000001)"],
+      ["cem: hello (hops 1)", "cem: hello (hops 2)"],
+      ["running in view 2 with a", "running in view 3 with a", "mpcomm member status --machines m"],
+      ["Messages per peer (0 to quit):", "Messages per peer (0 to quit): 20"],
+    ]
+  ) {
+    assert.equal(countLines(printed, shown, command), 1, shown);
+  }
+});
+
+Deno.test("a transcript's other numbers must be the same, in whole lines", () => {
+  for (
+    const [shown, printed, command] of [
+      ["rounds out of order 40 40", "rounds out of order 40 0"],
+      ["rounds out of order 0 0", "rounds out of order 40 0"],
+      ["rounds 40 4", "rounds 40 40"],
+      ["1 ada: hello", "11 ada: hello"],
+      ["delivered per second 0", "delivered per second 14,480"],
+      ["ada 127.0.0.1:40321 no 0 0 0.2 s ago", "ada 127.0.0.1:40321 no 1 0 0.2 s ago"],
+      ["Coordinator at 127.0.0.1:5100, td 6 s", "Coordinator at 127.0.0.1:5100, td 60 s"],
+      ["listening at 127.0.0.1:6001", "listening at 127.0.0.1:6002"],
+      ["You have the lock (fence 1)", "You have the lock (fence 1000000001)"],
+      ["running in view 1 with a", "running in view 3 with a", "mpcomm member status --machines m"],
+      ['{"event":"view","number":3}', '{"event":"view","number":2}', "mpcomm member --group g"],
+      ["cem: hello (hops 0)", "cem: hello (hops 1)"],
+      ["ada: hello (hops 1)", "ada: hello (hops 2)", "mpcomm gossip cem --neighbors"],
+    ]
+  ) {
+    assert.equal(countLines(printed, shown, command), 0, shown);
+  }
 });
 
 /** Pages with errors that must be detected. */

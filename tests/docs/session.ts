@@ -23,6 +23,12 @@ export interface Place {
 export class Session extends Program {
   /** The lines of output that transcripts have shown so far. */
   #shown = "";
+  readonly #command: string;
+
+  constructor(...args: ConstructorParameters<typeof Program>) {
+    super(...args);
+    this.#command = args[0];
+  }
 
   /** Types a transcript's input, each line once all output above it has been printed. */
   async follow(transcript: readonly TranscriptLine[]): Promise<void> {
@@ -37,8 +43,8 @@ export class Session extends Program {
 
   async #awaitLine(line: string): Promise<void> {
     this.#shown += `${line}\n`;
-    const times = countLines(this.#shown, line);
-    const isPrinted = (output: string) => countLines(output, line) >= times;
+    const times = countLines(this.#shown, line, this.#command);
+    const isPrinted = (output: string) => countLines(output, line, this.#command) >= times;
     await this.prints((output) => isPrinted(output) || this.hasEnded).catch((cause) => {
       throw new Error(`not printed: ${line}`, { cause });
     });

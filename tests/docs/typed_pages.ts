@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { whyNoNamespaces } from "../cli/network_namespaces.ts";
 import { denoDir } from "../deno_dir.ts";
-import { ioTest } from "../permissions.ts";
+import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 import { canRun, has } from "../requirements.ts";
 import { filesBelow } from "../scripts/files_below.ts";
 import { makeDesk } from "./desk.ts";
@@ -38,8 +38,11 @@ export const SHARES: Readonly<Record<string, RegExp>> = {
     /^docs\/(?:backup|durable|failures|gossip|judge|lock|persistent|playground|programs|simulate|tokenring)\.md#/,
 };
 
-/** Reads all pages of the project; the keys are their paths. */
-export async function readPages(): Promise<ReadonlyMap<string, readonly Section[]>> {
+/** The sections of pages, by their paths. */
+type Pages = ReadonlyMap<string, readonly Section[]>;
+
+/** Reads all pages of the project. */
+export async function readPages(): Promise<Pages> {
   const pages = new Map<string, Section[]>();
   for await (const path of filesBelow(ROOT, SKIPPED)) {
     if (!PAGES.test(path)) continue;
@@ -59,9 +62,9 @@ export function isTyped(path: string, section: Section): boolean {
 }
 
 /** The sections of a share, page by page. The variable PAGES, a pattern, narrows the pages. */
-export async function sectionsOf(share: string): Promise<ReadonlyMap<string, readonly Section[]>> {
+export function sectionsOf(share: string, pages: Pages): Pages {
   const found = new Map<string, readonly Section[]>();
-  for (const [path, sections] of await readPages()) {
+  for (const [path, sections] of pages) {
     if (!new RegExp(Deno.env.get("PAGES") ?? "").test(path)) continue;
     const here = sections.filter((section) =>
       isTyped(path, section) && SHARES[share]!.test(`${path}#${section.heading}`)
@@ -71,13 +74,25 @@ export async function sectionsOf(share: string): Promise<ReadonlyMap<string, rea
   return found;
 }
 
-/** Makes a test of a share, which is skipped unless the `tools` that its pages run are installed. */
+/** The shares that have sections on the pages that PAGES matches. */
+async function selectedShares(): Promise<string[]> {
+  const pages = await readPages();
+  return Object.keys(SHARES).filter((share) => sectionsOf(share, pages).size > 0);
+}
+
+/**
+ * Makes a test of a share. It is skipped unless the `tools` that its pages run are installed, and if
+ * PAGES matches only pages of other shares. It fails if PAGES matches no page that has commands.
+ */
 export async function typeShare(share: string, tools: readonly string[] = []): Promise<void> {
   const hasTools = tools.every((tool) => canRun(tool, "--version"));
+  const shares = HAS_PERMISSIONS ? await selectedShares() : [];
+  const isLeftOut = shares.length > 0 && !shares.includes(share);
   ioTest({
     name: `what the pages say can be typed as it stands: ${share}`,
-    ignore: await whyNoNamespaces() !== null || !has("a pseudo-terminal") || !hasTools,
+    ignore: isLeftOut || await whyNoNamespaces() !== null || !has("a pseudo-terminal") || !hasTools,
     async fn() {
+      assert.ok(shares.length > 0, "PAGES matches no page that has commands to type");
       await using owned = new AsyncDisposableStack();
       const place = await makeDesk(owned);
       const [command, ...args] = [...place.prefix, Deno.execPath(), "run", "--allow-all", READ];
