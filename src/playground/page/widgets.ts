@@ -1,6 +1,5 @@
 /** The small parts that the page's panels share. */
 
-import type { Millis } from "../../base/process.ts";
 import { processColor } from "../../report/model/formats.ts";
 import { h } from "../../report/page/elements.ts";
 import type { Point } from "../model/label_placement.ts";
@@ -60,10 +59,6 @@ export function arrowheadPath(tip: Point, direction: number, sidePx: number): st
     `${tip.x - sidePx * Math.cos(angle)} ${tip.y - sidePx * Math.sin(angle)}`;
   const corners = [direction - ARROWHEAD_ANGLE, direction + ARROWHEAD_ANGLE].map(cornerAt);
   return `M${tip.x} ${tip.y}L${corners.join(" ")}z`;
-}
-
-export function formatSeconds(ms: Millis): string {
-  return `${(ms / 1000).toFixed(3)} s`;
 }
 
 export function prefersReducedMotion(): boolean {

@@ -7,6 +7,7 @@
  * message lines always slant to the right.
  */
 
+import { findFirstTrue } from "../../base/binary_search.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 
 export type AxisKind = "order" | "time";
@@ -117,14 +118,7 @@ function createTimeInterpolator(
   };
 }
 
-/** Returns the first index in a sorted list whose value is greater than `value`. */
+/** Returns the first index in a sorted list whose value is greater than `value`; 0 for NaN. */
 export function upperBound(values: ArrayLike<number>, value: number): number {
-  let low = 0;
-  let high = values.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (values[middle]! <= value) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return findFirstTrue(values.length, (i) => !(values[i]! <= value));
 }

@@ -5,6 +5,7 @@
  * counts as arriving when it is multicast.
  */
 
+import { findFirstTrue } from "../../base/binary_search.ts";
 import { DELIVER } from "../event_columns.ts";
 import type { Axis } from "./axis.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
@@ -136,12 +137,5 @@ export function findEndOfWait(
 }
 
 function insertSorted(numbers: number[], value: number): void {
-  let low = 0;
-  let high = numbers.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (numbers[middle]! < value) low = middle + 1;
-    else high = middle;
-  }
-  numbers.splice(low, 0, value);
+  numbers.splice(findFirstTrue(numbers.length, (i) => numbers[i]! >= value), 0, value);
 }
