@@ -1,6 +1,6 @@
 /**
- * Mutation testing for the simulators: changes one condition of a protocol at a time, in a temporary
- * copy of the sources, and reports whether a campaign notices. See `deno task mutate --help`.
+ * Mutation testing: changes one condition of a protocol at a time, in a temporary copy of the
+ * sources, and reports whether a test or a campaign notices. See `deno task mutate --help`.
  */
 
 import { cp } from "node:fs/promises";
@@ -9,29 +9,31 @@ import { basename, join, relative, resolve, sep } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { readOptions, runScript, UsageError, waitMillis } from "./command_line.ts";
-import { type Failure, firstFailure } from "./mutate/first_failure.ts";
+import { type Failure, firstFailedTest, firstFailure } from "./mutate/first_failure.ts";
 import { findMutants, type Mutant } from "./mutate/mutants.ts";
 import { KINDS } from "./mutate/mutants_plugin.ts";
 import { inWorkFolder } from "./work_folder.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
-/** What `main.ts` needs to run. */
-const COPIED = ["main.ts", "deno.json", "deno.lock", "src", "tests/deno.json"];
+/** What `main.ts` and the tests of protocols need to run. */
+const COPIED = ["main.ts", "deno.json", "deno.lock", "src", "tests"];
 
 const HELP =
-  `Usage: deno task mutate --file FILE... [OPTIONS] simulate PROTOCOL --seed N --runs N ...
+  `Usage: deno task mutate --file FILE... [OPTIONS] [simulate PROTOCOL --seed N --runs N ...]
 
 Negates or deletes each condition of the files in turn, in a temporary copy, and runs the
-campaign until its first violation, crash or hang.
+tests and then the campaign until the first failure, violation, crash or hang.
 
   --file FILE         A file below src; can be repeated
+  --test FILE         A test file below tests; can be repeated
   --list              Print the mutants, and run nothing
   --only NUMBERS      Only these mutants, such as 3,17,20-25
   --kinds KINDS       Only these of ${KINDS.join(",")} (default: all but statement,
                       which deletes an assignment or a call; with --only, all)
-  --no-baseline       Don't check first that the campaign passes without a mutation
-  --wait-seconds N    The time after which a run counts as hanging (default: 60)
+  --no-baseline       Don't check first that everything passes without a mutation
+  --wait-seconds N    The time after which a run, or the tests together, count as hanging
+                      (default: 60)
 `;
 
 /** Tests the mutants that `args` select of the project in `root`, and returns the exit code. */
@@ -40,6 +42,7 @@ export async function mutate(args: readonly string[], root: string = ROOT): Prom
   const campaign = args.slice(split);
   const options = readOptions(args.slice(0, split), {
     "file": { type: "string", multiple: true, default: [] },
+    "test": { type: "string", multiple: true, default: [] },
     "list": { type: "boolean" },
     "only": { type: "string" },
     "kinds": { type: "string" },
@@ -51,10 +54,13 @@ export async function mutate(args: readonly string[], root: string = ROOT): Prom
     process.stdout.write(HELP);
     return 0;
   }
-  const files = options.file.map((file) => sourceFile(root, file));
+  const files = options.file.map((file) => pathBelow("src", "--file", root, file));
+  const tests = options.test.map((file) => pathBelow("tests", "--test", root, file));
   const hangMs = waitMillis(options["wait-seconds"]);
   if (files.length === 0) throw new UsageError("--file is missing");
-  if (campaign.length === 0 && !options.list) throw new UsageError("simulate ... is missing");
+  if (campaign.length === 0 && tests.length === 0 && !options.list) {
+    throw new UsageError("--test or simulate ... is missing");
+  }
 
   return await inWorkFolder(tmpdir(), "mpcomm-mutate-", async (copy) => {
     for (const path of COPIED) await cp(join(root, path), join(copy, path), { recursive: true });
@@ -63,7 +69,10 @@ export async function mutate(args: readonly string[], root: string = ROOT): Prom
       for (const mutant of mutants) print(describe(mutant));
       return 0;
     }
-    const run = () => firstFailure(copy, campaign, hangMs);
+    const run = async () => {
+      const failure = tests.length > 0 ? await firstFailedTest(copy, tests, hangMs) : null;
+      return failure ?? (campaign.length > 0 ? await firstFailure(copy, campaign, hangMs) : null);
+    };
     const baseline = options["no-baseline"] ? null : await run();
     if (baseline !== null) throw new Error(`it fails without a mutation: ${outcome(baseline)}`);
     printSummary(await testEach(copy, mutants, run));
@@ -71,11 +80,11 @@ export async function mutate(args: readonly string[], root: string = ROOT): Prom
   });
 }
 
-/** `file` relative to `root`. It must be below `src`, so that only the copy is ever written. */
-function sourceFile(root: string, file: string): string {
+/** `file` relative to `root`. It must be below `folder`, so that only the copy is ever used. */
+function pathBelow(folder: string, option: string, root: string, file: string): string {
   const path = relative(root, resolve(root, file));
-  if (!path.startsWith(`src${sep}`)) throw new UsageError(`--file: ${file} isn't below src`);
-  return path;
+  if (path.startsWith(`${folder}${sep}`)) return path;
+  throw new UsageError(`${option}: ${file} isn't below ${folder}`);
 }
 
 function select(all: readonly Mutant[], only?: string, kinds?: string): Mutant[] {
@@ -135,7 +144,9 @@ function describe({ number, file, line, kind, code }: Mutant): string {
 function outcome(failure: Failure | null): string {
   if (failure === null) return "survived";
   const { kind, run, detail } = failure;
-  return `${kind} in run ${run}${detail === "" ? "" : `: ${detail}`}`;
+  return `${kind} in ${run === null ? "the tests" : `run ${run}`}${
+    detail === "" ? "" : `: ${detail}`
+  }`;
 }
 
 function print(line: string): void {

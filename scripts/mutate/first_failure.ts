@@ -1,22 +1,51 @@
-/** Runs a campaign until it fails for the first time. */
+/** Runs tests or a campaign until the first failure. */
 
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import { EXIT_USAGE } from "../../src/cli/exit_codes.ts";
-import { reason } from "../command.ts";
+import { reason, runCommand } from "../command.ts";
 import { UsageError } from "../command_line.ts";
 
-/** How a campaign failed. */
+/** How the tests or a campaign failed. */
 export interface Failure {
-  readonly kind: "violation" | "crash" | "hang";
-  /** The run in which it did, counting from 1. */
-  readonly run: number;
-  /** The violated property, or the error message. */
+  readonly kind: "failure" | "violation" | "crash" | "hang";
+  /** The campaign's run, counting from 1; null for the tests. */
+  readonly run: number | null;
+  /** The failed test, the violated property, or the error message. */
   readonly detail: string;
 }
 
 /** A mutant that allocates without end must not exhaust the machine's memory. */
 const HEAP_MB = 1024;
+
+const DENO_FLAGS = ["-qA", "--no-check", `--v8-flags=--max-old-space-size=${HEAP_MB}`];
+
+/**
+ * Runs the test `files` of the folder `copy`; null if all tests pass.
+ *
+ * @param hangMs The time after which the tests count as hanging.
+ * @throws {UsageError} if a file is missing.
+ */
+export async function firstFailedTest(
+  copy: string,
+  files: readonly string[],
+  hangMs: number,
+): Promise<Failure | null> {
+  const missing = files.find((file) => !existsSync(join(copy, file)));
+  if (missing !== undefined) throw new UsageError(`--test: there is no file ${missing}`);
+  const args = ["test", ...DENO_FLAGS, "--fail-fast", ...files];
+  const { success, timedOut, stdout, stderr } = await runCommand(Deno.execPath(), args, {
+    cwd: copy,
+    limitMs: hangMs,
+  });
+  if (success) return null;
+  if (timedOut) return { kind: "hang", run: null, detail: "" };
+  const name = /^(.+) \.\.\. FAILED/m.exec(stdout)?.[1];
+  if (name === undefined) return { kind: "crash", run: null, detail: reason(stdout + stderr) };
+  return { kind: "failure", run: null, detail: name };
+}
 
 /**
  * Runs `main.ts` of the folder `copy` with `words`, on one thread; null if all runs pass.
@@ -29,9 +58,8 @@ export async function firstFailure(
   words: readonly string[],
   hangMs: number,
 ): Promise<Failure | null> {
-  const deno = ["run", "-qA", "--no-check", `--v8-flags=--max-old-space-size=${HEAP_MB}`];
   const child = new Deno.Command(Deno.execPath(), {
-    args: [...deno, "main.ts", ...words, "--each", "--json", "--jobs", "1"],
+    args: ["run", ...DENO_FLAGS, "main.ts", ...words, "--each", "--json", "--jobs", "1"],
     cwd: copy,
     env: { NO_COLOR: "1" },
     stdin: "null",

@@ -28,12 +28,20 @@ for (const [n, expected] of [[1, 1], [2, 2], [3, 1]]) {
 }
 `;
 
+/** Finds the mutant that the campaign misses. */
+const TEST = `import { step } from "../src/protocol.ts";
+Deno.test("a full log is left alone", () => {
+  if (step(3, Object.assign([], { includes: () => false })) !== 3) throw new Error("counted");
+});
+`;
+
 async function mutateProject(...args: readonly string[]): Promise<Result> {
   using root = new TemporaryFolder();
   for (const folder of ["src", "tests"]) await Deno.mkdir(`${root}/${folder}`);
   const files = {
     "main.ts": MAIN,
     "src/protocol.ts": PROTOCOL,
+    "tests/step_test.ts": TEST,
     "deno.json": "{}",
     "deno.lock": '{"version":"5"}',
     "tests/deno.json": "{}",
@@ -66,6 +74,14 @@ ioTest("violations, crashes and survivors are told apart", async () => {
   assert.match(stdout, /Found 3 of 4 mutants.*Crashed \(--only 6\).*Survived \(--only 5\)/s);
 });
 
+ioTest("tests and a campaign find mutants together", async () => {
+  const tests = ["--only", "3,5", "--test", "tests/step_test.ts"];
+  assert.match((await mutateProject(...tests)).stdout, /Found 1 of 2 .*Survived \(--only 3\)/s);
+  const { stdout } = await mutateProject(...tests, "simulate");
+  assert.match(stdout, /^3 .* violation in run 2: steps$/m);
+  assert.match(stdout, /^5 .* failure in the tests: a full log is left alone$/m);
+});
+
 ioTest("a campaign that fails without a mutation is refused", async () => {
   const { code, stderr } = await mutateProject("--wait-seconds", "0.1", "simulate", "--hang");
   assert.equal(code, 1);
@@ -77,6 +93,10 @@ ioTest("a wrong command line doesn't count as a found mutant", async () => {
     const [args, message] of [
       [["--no-baseline", "simulate", "--unknown"], "no such option"],
       [["--only", "9", "simulate"], "--only: 9 isn't among the mutants 1-8"],
+      [
+        ["--no-baseline", "--test", "tests/no_test.ts"],
+        "--test: there is no file tests/no_test.ts",
+      ],
       [["--file", "main.ts", "simulate"], "--file: main.ts isn't below src"],
     ] as const
   ) {
