@@ -73,7 +73,7 @@ export class ActiveView {
   /** The view must be on disk. */
   constructor(view: DurableView, context: ActiveViewContext) {
     const { self, log, fragmentBytes, pathHints, frames, onAppend } = context;
-    assert(log.viewNumber === view.number, "a view is stored before it is used");
+    assert(log.viewNumber === view.number, "write-ahead: a view is stored before it is used");
     this.view = view;
     this.#context = context;
     this.#self = view.members.findIndex(({ id }) => id === self.id);
@@ -94,6 +94,7 @@ export class ActiveView {
             if (sender === this.#self) this.#onMarkerOrdered?.();
             return;
           }
+          assert(log.state.vote.promisedBallot === 0, "freeze: nothing is ordered after a promise");
           this.#sentBytes[sender]! += payload.length;
           const entry = allocator.copy(payload);
           log.append(entry, view.number);
@@ -145,7 +146,11 @@ export class ActiveView {
   /** Acknowledges the whole log, which must be synced. */
   acknowledge(now: Millis): void {
     const { lastIndex, state: { vote } } = this.#context.log;
-    assert(vote.promisedBallot === 0, "a member acknowledges nothing after it has promised");
+    assert(vote.promisedBallot === 0, "freeze: nothing is acknowledged after a promise");
+    assert(
+      lastIndex >= this.storedIndex,
+      "commit: a running view's log keeps what it acknowledged",
+    );
     this.#storedIndices[this.#self] = lastIndex;
     for (let p = 0; p < this.#storedIndices.length; p++) {
       // A member that installs the view later would have missed the first acknowledgement.

@@ -230,7 +230,8 @@ export class CatchUp {
     const log = this.#log;
     const { entries, viewStarts, view, lastIndex } = reply;
     if (view.number < Math.max(log.viewNumber, log.lastView)) return false;
-    if (view.baseIndex < log.baseIndex) return false;
+    const isLater = view.number > log.viewNumber;
+    if (view.baseIndex < Math.max(log.baseIndex, isLater ? log.committedIndex : 0)) return false;
     let index = after;
     for (const entry of entries) {
       const entryView = viewAt(viewStarts, ++index);
@@ -243,7 +244,7 @@ export class CatchUp {
       log.append(entry, entryView);
     }
     if (index >= lastIndex) this.#reachedEndAt = now;
-    if (view.number > log.viewNumber && index >= view.baseIndex) {
+    if (isLater && index >= view.baseIndex) {
       if (log.viewAt(index + 1) < view.number) log.truncate(index);
       this.#context.installView(view, now);
     } else if (index < log.lastIndex) this.#mismatch = { providerId: provider.id, index };

@@ -630,7 +630,7 @@ export class DurableGroup {
 
   /** Acknowledges what `sync` has stored, and delivers what that has committed. */
   commit(now: Millis): void {
-    assert(!this.#log.needsSync, "only synced entries are acknowledged");
+    assert(!this.#log.needsSync, "write-ahead: only synced entries are acknowledged");
     if (this.#part.active?.hasUnacknowledged) this.#part.active.acknowledge(now);
     this.#deliver();
   }

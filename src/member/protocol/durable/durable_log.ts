@@ -102,14 +102,17 @@ export class DurableLog {
   update(changes: Partial<MemberState>): void {
     const { groupId, view } = this.#state;
     this.#state = { ...this.#state, ...changes };
-    assert(view === null || this.#state.groupId === groupId, "a disk with a view keeps its group");
+    assert(
+      view === null || this.#state.groupId === groupId,
+      "disk identity: a disk with a view keeps its group",
+    );
     this.store.saveState(this.#state);
     this.#needsSync = true;
   }
 
   append(entry: Uint8Array, view: number): void {
     if (view !== this.lastView) {
-      assert(view > this.lastView, "the views of entries never decrease");
+      assert(view > this.lastView, "log matching: the views of entries never decrease");
       this.update({ viewStarts: [...this.#state.viewStarts, { view, index: this.lastIndex + 1 }] });
     }
     this.store.append(entry);
@@ -121,7 +124,7 @@ export class DurableLog {
   /** Removes the entries after `index`, which a view change has left out of the history. */
   truncate(index: number): void {
     if (index >= this.lastIndex) return;
-    assert(index >= this.finalIndex, "final entries must not be truncated");
+    assert(index >= this.finalIndex, "completeness: final entries must not be truncated");
     DURABLE_COVERAGE_POINTS.truncated.hit();
     this.store.truncate(index);
     this.update({ viewStarts: this.#state.viewStarts.filter((start) => start.index <= index) });
@@ -129,7 +132,7 @@ export class DurableLog {
   }
 
   commit(index: number): void {
-    assert(index <= this.lastIndex, "a committed entry is in the log");
+    assert(index <= this.lastIndex, "commit: a committed entry is in the log");
     this.#committedIndex = Math.max(this.#committedIndex, index);
   }
 
@@ -142,9 +145,12 @@ export class DurableLog {
 
   /** Stores a view in one transaction with its history, which must be in the log. */
   installView(view: DurableView): void {
-    assert(view.baseIndex <= this.lastIndex, "a view needs its history");
-    assert(view.number > this.viewNumber, "the numbers of stored views increase");
-    assert(view.baseIndex >= this.baseIndex, "a view's history includes that of earlier views");
+    assert(view.baseIndex <= this.lastIndex, "completeness: a view needs its history");
+    assert(view.number > this.viewNumber, "one successor: the numbers of stored views increase");
+    assert(
+      view.baseIndex >= Math.max(this.baseIndex, this.#committedIndex),
+      "completeness: a view's history has all that earlier views have committed",
+    );
     const { diskId, hasBeenVoter, progress } = this.#state;
     const isVoter = (id: string) => view.roster.some((entry) => entry.diskId === id);
     this.update({
@@ -166,7 +172,10 @@ export class DurableLog {
     this.store.publishSnapshot(snapshot, source);
     this.store.syncFolder();
     if (index > this.lastIndex || this.viewAt(index) !== view) {
-      assert(index > this.finalIndex, "a snapshot that replaces the log covers its final entries");
+      assert(
+        index > this.finalIndex,
+        "completeness: a snapshot that replaces the log covers its final entries",
+      );
       DURABLE_COVERAGE_POINTS.logReplaced.hit();
       this.store.reset(index);
       this.update({ viewStarts: [{ view, index }] });
@@ -181,7 +190,7 @@ export class DurableLog {
    * another call would remove more.
    */
   prune(index: number): boolean {
-    assert(index <= this.snapshotIndex, "only a snapshot replaces entries");
+    assert(index <= this.snapshotIndex, "completeness: only a snapshot replaces entries");
     const { store } = this;
     const firstBefore = store.firstIndex;
     const hasMore = store.prune(index);

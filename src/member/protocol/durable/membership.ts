@@ -4,9 +4,12 @@
  *
  * A restart is an ordinary end of a view. The new process has its predecessor's log and votes, but
  * isn't a member of the stored view, and never sends or acknowledges anything in it.
+ *
+ * The assertions of this folder name the invariants of docs/durable-safety.md.
  */
 
 import { formatAddress } from "../../../base/address.ts";
+import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { WaitReason } from "../../../multicast/protocol/discovery/group_status.ts";
 import type { Contact } from "../../../multicast/protocol/discovery/named_group_events.ts";
@@ -368,6 +371,10 @@ export class Membership {
     return this.#context.activity() === "running" || this.#context.learner()?.isRunning === true;
   }
 
+  get #isOutsideView(): boolean {
+    return this.#context.activity() === null && this.#context.learner() === null;
+  }
+
   get #otherContacts(): Contact[] {
     return this.#options.contacts.filter(({ name }) => name !== this.#self.name);
   }
@@ -542,6 +549,7 @@ export class Membership {
         "member votes again once it has caught up with a majority of the others",
     );
     DURABLE_COVERAGE_POINTS.rollbackExposed.hit();
+    assert(this.#isOutsideView, "disk identity: a disk keeps its ID while it takes part in a view");
     const diskId = this.#options.randomId();
     this.#log.update({ diskId, vote: NO_VOTE, hasBeenVoter: false, isUnconfirmedCopy: false });
     this.#log.sync();
@@ -669,7 +677,9 @@ export class Membership {
           LACKS_COMMITS,
       );
     }
+    assert(this.#isOutsideView, "freeze: a view has ended before its log is cut");
     log.truncate(view.baseIndex);
+    assert(log.lastIndex === view.baseIndex, "log matching: a new view starts at its cut");
     this.#installView(view, now);
   }
 
@@ -682,6 +692,7 @@ export class Membership {
     }
     const changes = describeVoterChanges(this.#log.state.view ?? view, view);
     if (this.#context.learner() !== null) this.#context.stopView(); // It may have copied this view.
+    assert(this.#isOutsideView, "freeze: a view has ended before the next one is stored");
     this.#log.installView(view);
     for (const change of changes) this.#context.reportChange(change);
     this.#installedAt = now;
@@ -698,6 +709,9 @@ export class Membership {
         `make sure that the machines file lists ${name} before this member restarts`,
       );
     }
+    const { needsSync, state } = this.#log;
+    assert(state.view === view && !needsSync, "write-ahead: a view is synced before it starts");
+    assert(!state.isUnconfirmedCopy, "disk identity: no unconfirmed copy takes part in a view");
     this.#context.startView(view, now);
   }
 
@@ -715,6 +729,13 @@ export class Membership {
 
   #sendPaxos(to: Member, view: number, body: PaxosBody): void {
     const { isUnconfirmedCopy } = this.#log.state;
+    if (body.type !== "decided") {
+      assert(this.#isOutsideView, "freeze: a view has ended at a voter before it votes");
+      assert(
+        view === this.#log.viewNumber,
+        "one successor: a vote is for the stored view's change",
+      );
+    }
     this.#context.send(to, { type: "paxos", fromId: this.#self.id, view, isUnconfirmedCopy, body });
   }
 

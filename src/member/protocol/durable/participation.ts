@@ -65,7 +65,7 @@ export class Participation {
 
   /** The view must be on disk, and list this process. */
   start(view: DurableView): void {
-    assert(this.current === null, "a view ends before the next one starts");
+    assert(this.current === null, "freeze: a view ends before the next one starts");
     const context = this.#context;
     const { self, log, session, factories, pathHints, send } = context;
     const { number, members } = view;
@@ -119,7 +119,8 @@ export class Participation {
     if (message.type === "stored") return active.receive(message, now);
     const reader = this.view!.members.find(({ id }) => id === message.fromId);
     if (reader === undefined) return;
-    const { self: { id: fromId }, send } = this.#context;
+    const { self: { id: fromId }, log, send } = this.#context;
+    assert(log.state.vote.promisedBallot === 0, "freeze: no read is answered after a promise");
     send(reader, { ...message, type: "read-index-reply", fromId, index: active.storedIndex });
   }
 

@@ -189,7 +189,7 @@ export class ProgramFeed {
    * it `isPaced` and the program has no room.
    */
   deliverUpTo(index: number, isPaced: boolean): boolean {
-    assert(index <= this.#log.committedIndex, "only committed entries are delivered");
+    assert(index <= this.#log.committedIndex, "commit: only committed entries are delivered");
     const { snapshot } = this.#log.state;
     if (snapshot !== null && this.deliveredIndex < snapshot.index) {
       if (snapshot.index > index || (isPaced && !this.#program.hasRoom)) return false;

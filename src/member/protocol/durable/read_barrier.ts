@@ -12,6 +12,7 @@
  * And each member has stored all that this view and the earlier ones had committed by then.
  */
 
+import { assert } from "../../../base/assert.ts";
 import { Backoff } from "../../../base/backoff.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
@@ -169,6 +170,10 @@ export class ReadBarrier {
   }
 
   #confirm({ count, index }: ReadIndex): void {
+    assert(
+      count > this.#confirmedCount && count <= this.#askedCount,
+      "read index: a read is confirmed once per view, and only after it was asked about",
+    );
     this.#confirmedCount = count;
     // A later read's index is valid for the earlier reads too.
     while (this.#awaitingDelivery.length > 0 && this.awaitedIndex >= index) {

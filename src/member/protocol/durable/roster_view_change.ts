@@ -29,6 +29,7 @@ import type { PaxosBody, PaxosMessage } from "./messages.ts";
 import {
   type DurableSuccessor,
   type DurableView,
+  isMajority,
   isRosterQuorum,
   type Roster,
   type RosterEntry,
@@ -109,6 +110,7 @@ export class RosterViewChange {
     this.#view = view;
     this.#voters = votersOf(view.roster);
     this.#self = this.#voters.findIndex(({ diskId }) => diskId === log.state.diskId);
+    assert(this.#self !== -1, "disk identity: only a disk in the roster votes");
     this.#context = context;
     const isUnreachable = (p: ProcessId) => p !== this.#self && this.#peers[p] === undefined;
     // A voter that the view has left out may be slow. Each ballot costs it a sync, so it goes last.
@@ -198,9 +200,12 @@ export class RosterViewChange {
     const stored = log.state.vote;
     assert(
       log.viewNumber === this.#view.number && !log.isCopying,
-      "a vote refers to the log of the view that it ends",
+      "log matching: a vote refers to the log of the view that it ends",
     );
-    assert(vote.promisedBallot >= stored.promisedBallot, "a stored promise is never taken back");
+    assert(
+      vote.promisedBallot >= stored.promisedBallot,
+      "one successor: a stored promise is never taken back",
+    );
     const isStored = vote.promisedBallot === stored.promisedBallot &&
       vote.accepted?.ballot === stored.accepted?.ballot;
     if (!isStored) log.update({ vote });
@@ -225,6 +230,10 @@ export class RosterViewChange {
   }
 
   #planProposal(promises: ReadonlyMap<ProcessId, FrozenPromise>): DurableSuccessor | null {
+    assert(
+      isMajority(promises.size, this.#view.roster),
+      "completeness: the cut is chosen from the promises of a majority",
+    );
     if (this.#plan === null) return null;
     const cut = this.chooseCut([...promises.values()].map(({ held }) => held[0]!));
     return { ...this.#plan, cut: [cut], joiners: [], left: [], time: 0 };

@@ -1,5 +1,6 @@
 /** Chooses the members and the roster of a durable group's next view. */
 
+import { assert } from "../../../base/assert.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import type { ProcessStatus } from "./messages.ts";
 import {
@@ -40,6 +41,20 @@ export function isInStep({ status }: Candidate, view: DurableView): boolean {
  * @param processes This process first, then all that it can reach.
  */
 export function planView(view: DurableView, processes: readonly Candidate[]): ViewPlan | null {
+  const plan = choosePlan(view, processes);
+  if (plan === null) return null;
+  assert(isMajority(plan.members.length, plan.roster), "majority: a view has most voters");
+  assert(countChanges(view.roster, plan.roster) <= 1, "majority: a view changes one name at most");
+  return plan;
+}
+
+/** Returns the number of names whose entries differ. An unchanged entry is the same object. */
+function countChanges(before: Roster, after: Roster): number {
+  const changed = new Set(before).symmetricDifference(new Set(after));
+  return new Set(changed.values().map(({ name }) => name)).size;
+}
+
+function choosePlan(view: DurableView, processes: readonly Candidate[]): ViewPlan | null {
   const candidates = processes.filter((process) => isInStep(process, view));
   if (!canDecide(candidates, view.roster)) return null;
   for (const { status: { change } } of candidates) {

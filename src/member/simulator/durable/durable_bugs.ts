@@ -153,7 +153,8 @@ class ResumingMembership extends Membership {
   constructor(options: MembershipOptions, context: MembershipContext, now: Millis) {
     const { view } = context.log.state;
     const pending = { view: view?.members.some(({ id }) => id === context.self.id) ? view : null };
-    const activity = () => pending.view === null ? context.activity() : "starting";
+    const isWaiting = () => pending.view !== null && context.log.state.vote.promisedBallot === 0;
+    const activity = () => isWaiting() ? "starting" : context.activity();
     super(options, { ...context, activity }, now);
     this.#context = context;
     this.#pending = pending;
