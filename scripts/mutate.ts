@@ -26,7 +26,7 @@ Negates or deletes each condition of the files in turn, in a temporary copy, and
 tests and then the campaign until the first failure, violation, crash or hang.
 
   --file FILE         A file below src; can be repeated
-  --test FILE         A test file below tests; can be repeated
+  --test PATH         A file or folder below tests; can be repeated
   --list              Print the mutants, and run nothing
   --only NUMBERS      Only these mutants, such as 3,17,20-25
   --kinds KINDS       Only these of ${KINDS.join(",")} (default: all but statement,

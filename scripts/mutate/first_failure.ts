@@ -23,7 +23,7 @@ const HEAP_MB = 1024;
 const DENO_FLAGS = ["-qA", "--no-check", `--v8-flags=--max-old-space-size=${HEAP_MB}`];
 
 /**
- * Runs the test `files` of the folder `copy`; null if all tests pass.
+ * Runs the tests in these `files` or folders of the folder `copy`; null if all tests pass.
  *
  * @param hangMs The time after which the tests count as hanging.
  * @throws {UsageError} if a file is missing.
@@ -34,7 +34,7 @@ export async function firstFailedTest(
   hangMs: number,
 ): Promise<Failure | null> {
   const missing = files.find((file) => !existsSync(join(copy, file)));
-  if (missing !== undefined) throw new UsageError(`--test: there is no file ${missing}`);
+  if (missing !== undefined) throw new UsageError(`--test: ${missing} doesn't exist`);
   const args = ["test", ...DENO_FLAGS, "--fail-fast", ...files];
   const { success, timedOut, stdout, stderr } = await runCommand(Deno.execPath(), args, {
     cwd: copy,

@@ -95,7 +95,7 @@ ioTest("a wrong command line doesn't count as a found mutant", async () => {
       [["--only", "9", "simulate"], "--only: 9 isn't among the mutants 1-8"],
       [
         ["--no-baseline", "--test", "tests/no_test.ts"],
-        "--test: there is no file tests/no_test.ts",
+        "--test: tests/no_test.ts doesn't exist",
       ],
       [["--file", "main.ts", "simulate"], "--file: main.ts isn't below src"],
     ] as const
