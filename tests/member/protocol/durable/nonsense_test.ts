@@ -1,4 +1,4 @@
-/** Messages that are well formed but untrue may stop a group, but never trip an assertion. */
+/** Input that is well formed but untrue may stop a group, but never trips an assertion. */
 
 import assert from "node:assert/strict";
 import { BrokenInvariant } from "../../../../src/base/assert.ts";
@@ -11,7 +11,10 @@ import { effort } from "../../../effort.ts";
 /** The simulator finds its processes by these fields. */
 const KEPT_FIELDS = ["id", "port"];
 
-/** Returns a copy in which this share of the numbers and flags is changed. */
+/** The lists that may lose or repeat an element. The decoder refuses that in a cut. */
+const LISTS = ["members", "learners", "roster", "viewStarts", "hears", "entries"];
+
+/** Returns a copy in which this share of the numbers, flags and lists is changed. */
 function distort(value, rate: number, random: Random) {
   if (typeof value === "boolean") return value !== random.chance(rate);
   if (typeof value === "number" && value < 2 ** 31 && random.chance(rate)) {
@@ -19,9 +22,19 @@ function distort(value, rate: number, random: Random) {
   }
   if (Array.isArray(value)) return value.map((each) => distort(each, rate, random));
   if (value?.constructor !== Object) return value;
-  const fields = Object.entries(value)
-    .map(([key, field]) => [key, KEPT_FIELDS.includes(key) ? field : distort(field, rate, random)]);
-  return Object.fromEntries(fields);
+  return Object.fromEntries(
+    Object.entries(value).map(([key, field]) => {
+      if (KEPT_FIELDS.includes(key)) return [key, field];
+      const isResized = LISTS.includes(key) && Array.isArray(field) && random.chance(rate);
+      return [key, distort(isResized ? resize(field, random) : field, rate, random)];
+    }),
+  );
+}
+
+function resize(list, random: Random) {
+  if (list.length === 0) return list;
+  const index = random.below(list.length);
+  return random.chance(0.5) ? list.toSpliced(index, 1) : [...list, list[index]];
 }
 
 function findBrokenInvariant(seed: number): string | undefined {
@@ -52,14 +65,19 @@ function findBrokenInvariant(seed: number): string | undefined {
     override tick = (now) => watch(() => super.tick(now));
     override commit = (now) => watch(() => super.commit(now));
   }
-  new DurableSimulation({
-    ...drawDurableRun(seed),
-    parts: { makeGroup: (...args) => new MisinformedGroup(...args) },
-  }).advance(5000);
+  const makeGroup = (options, program, outbox, now) => {
+    const { store } = options;
+    if (store.state !== null && seed % 2 === 0) {
+      // A real store checks the description of its snapshot against the file.
+      store.saveState({ ...distort(store.state, 0.05, random), snapshot: store.state.snapshot });
+    }
+    return watch(() => new MisinformedGroup(options, program, outbox, now));
+  };
+  new DurableSimulation({ ...drawDurableRun(seed), parts: { makeGroup } }).advance(5000);
   return stack;
 }
 
-Deno.test("wrong indices, views, ballots and flags in messages break no invariant", () => {
+Deno.test("wrong numbers, flags and lists in messages or on a disk break no invariant", () => {
   for (let seed = 1; seed <= effort(40); seed++) {
     const stack = findBrokenInvariant(seed);
     assert.equal(stack, undefined, `seed ${seed}: ${stack}`);

@@ -1,0 +1,285 @@
+/** Which disks may vote. See docs/durable-safety.md for the invariants. */
+
+import assert from "node:assert/strict";
+import { startingState } from "../../../../../src/member/protocol/durable/identity.ts";
+import {
+  ballotOf,
+  GROUP_ID,
+  logOf,
+  processOf,
+  rosterOf,
+  ScriptedMember,
+  successorOf,
+  viewOf,
+} from "./scripted_member.ts";
+
+const RUNNING = { phase: "running" };
+const COPY = { isUnconfirmedCopy: true };
+
+function isPromising(b: ScriptedMember): boolean {
+  b.paxos("a", { type: "freeze", ballot: ballotOf(2 ** 30, 0) });
+  return b.last("frozen") !== undefined;
+}
+
+Deno.test("disk identity: a copy stays unconfirmed through restarts, and an empty copy gets a new ID", () => {
+  const { state } = logOf([1], viewOf(1, 0));
+  const start = (changes, isCopy: boolean) => {
+    const store = { state: { ...state, ...changes }, isCopy };
+    const { diskId, isUnconfirmedCopy } = startingState(store as never, "b", "new");
+    return [diskId, isUnconfirmedCopy];
+  };
+  assert.deepEqual(start({}, false), ["disk-b", false]);
+  assert.deepEqual(start({}, true), ["disk-b", true]);
+  assert.deepEqual(start(COPY, false), ["disk-b", true]);
+  assert.deepEqual(start({ groupId: null }, false), ["disk-b", false]);
+  assert.deepEqual(start({ groupId: null }, true), ["new", false]);
+});
+
+Deno.test("disk identity: a copy is confirmed only by a view that includes its process", () => {
+  for (const members of ["ac", "abc"]) {
+    const b = new ScriptedMember({ state: COPY });
+    b.hear("ac", RUNNING);
+    b.paxos("a", { type: "decided", successor: successorOf(members, 2) });
+    assert.equal(b.disk.synced.state!.isUnconfirmedCopy, members === "ac");
+  }
+});
+
+Deno.test("disk identity: a disk that the roster doesn't list doesn't vote", () => {
+  for (const diskId of ["disk-b", "disk-new"]) {
+    const b = new ScriptedMember({ state: { diskId, hasBeenVoter: false } });
+    b.hear("ac", RUNNING);
+    assert.equal(isPromising(b), diskId === "disk-b");
+  }
+});
+
+Deno.test("disk identity: a disk remembers that it has been a voter", () => {
+  const log = logOf([], viewOf(1, 0, "ac"));
+  const history = [viewOf(2, 0, "ac"), viewOf(3, 0, "abc"), viewOf(4, 0, "ac")].map((view) => {
+    log.installView(view);
+    return log.state.hasBeenVoter;
+  });
+  assert.deepEqual(history, [false, true, true]);
+});
+
+Deno.test("disk identity: a disk that holds less than others have seen gives up its vote", () => {
+  const seen = [["disk-b", 1, 2, false], ["disk-b", 1, 3, true], ["disk-b", 2, 2, true], [
+    "old",
+    2,
+    3,
+    false,
+  ]];
+  for (const [diskId, view, index, isRolledBack] of seen) {
+    const b = new ScriptedMember({ state: { vote: { promisedBallot: 256, accepted: null } } });
+    b.hear("a", {}, { addressee: { diskId, view, index } });
+    assert.equal(b.disk.synced.state!.diskId !== "disk-b", isRolledBack);
+    assert.equal(isPromising(b), !isRolledBack);
+  }
+});
+
+Deno.test("disk identity: an outdated copy keeps its ID only while the group has stopped", () => {
+  for (const phase of ["stopped", "running"]) {
+    const b = new ScriptedMember({ state: COPY });
+    b.hear("ac", { phase }, { addressee: { diskId: "disk-b", view: 1, index: 3 } });
+    assert.equal(b.log.state.diskId === "disk-b", phase === "stopped");
+    assert.equal(isPromising(b), phase === "stopped");
+  }
+});
+
+Deno.test("disk identity: a member stops if another process has used its disk's ID", () => {
+  const b = ScriptedMember.running();
+  b.hear("a", RUNNING, { addressee: { diskId: "disk-b", view: 2, index: 3 } });
+  assert.match(b.failure!, /another process/);
+});
+
+Deno.test("disk identity: a member stores what the others have acknowledged, to expose rollbacks", () => {
+  const b = ScriptedMember.running("ab");
+  b.order(2);
+  b.stored("a", 3);
+  b.lose("a");
+  assert.deepEqual(b.disk.synced.state!.progress, [{ diskId: "disk-a", view: 2, index: 3 }]);
+  b.hear("c");
+  b.paxos("c", { type: "decided", successor: successorOf("ac", 3) });
+  b.restart();
+  assert.deepEqual([..."ac"].map((name) => b.announced.get(name).addressee), [
+    { diskId: "disk-a", view: 2, index: 3 },
+    { diskId: "disk-c", view: -1, index: 0 },
+  ]);
+});
+
+Deno.test("disk identity: a voter stops once a running view has replaced its disk", () => {
+  const replaced = { addressee: { diskId: "disk-new", view: -1, index: 0 } };
+  const cases = [
+    [RUNNING, {}, true],
+    [{}, {}, false],
+    [{ ...RUNNING, view: 0 }, {}, false],
+    [RUNNING, { hasBeenVoter: false }, false],
+  ];
+  for (const [status, state, hasStopped] of cases) {
+    const b = new ScriptedMember({ state });
+    b.hear("a", status, replaced);
+    assert.equal(b.failure !== null, hasStopped);
+  }
+});
+
+Deno.test("disk identity: nothing is taken from another group, or from a forked history", () => {
+  const strangers = [
+    [{ groupId: "other" }, {}],
+    [{ groupId: null }, {}],
+    [{}, { settingsHash: 1 }],
+    [{}, { toName: "c" }],
+    [{}, { lineage: [9] }],
+    [{ view: 3 }, { lineage: [5, 9] }],
+    [{ view: 1 }, { lineage: [9] }],
+  ];
+  for (const [status, changes] of [...strangers, [{ view: 3 }, { lineage: [5, 8] }]]) {
+    const b = new ScriptedMember({ view: viewOf(2, 0, "abc", { lineage: [8, 7] }) });
+    b.hear("a", { lastIndex: 3, ...status }, changes);
+    const isStranger = strangers.some(([each]) => each === status);
+    assert.equal(b.fetch === null, isStranger);
+    b.paxos("a", { type: "decided", successor: successorOf("ac", 2) });
+    assert.equal(b.log.viewNumber, isStranger ? 2 : 3);
+  }
+});
+
+Deno.test("disk identity: a process is forgotten once its history turns out to differ", () => {
+  const b = new ScriptedMember({ view: viewOf(1, 0, "abc", { lineage: [8] }) });
+  b.hear("a", RUNNING);
+  b.hear("a", RUNNING, { lineage: [9] });
+  assert.ok(!isPromising(b));
+});
+
+Deno.test("disk identity: a process at another address doesn't speak for a voter that is heard", () => {
+  const b = ScriptedMember.running();
+  const from = { ...processOf("a"), id: 5, host: "elsewhere" };
+  const addressee = { diskId: "disk-b", view: 9, index: 9 };
+  b.hear("g", { diskId: "disk-a" }, { from, addressee });
+  b.paxos("a", { type: "freeze", ballot: ballotOf(50, 0) }, { fromId: 5 });
+  b.paxos("a", { type: "decided", successor: successorOf("ac", 2) }, { fromId: 5 });
+  assert.deepEqual([b.group.view?.number, b.failure], [2, null]);
+});
+
+Deno.test("disk identity: copies vote only if nobody in the machines file may know a later roster", () => {
+  const cases = [
+    ["abc", "", true],
+    ["abcd", "", false],
+    ["abcd", "d", true],
+    ["abcd", "later d", false],
+  ] as const;
+  for (const [listed, heard, mayVote] of cases) {
+    const b = new ScriptedMember({ state: COPY, listed });
+    b.hear("a", COPY);
+    if (heard !== "") b.hear("d", { view: heard === "d" ? 1 : 2 });
+    assert.equal(isPromising(b), mayVote);
+  }
+  for (const isUnconfirmedCopy of [false, true]) {
+    const b = new ScriptedMember({ state: COPY, listed: "abcd" });
+    b.hear("ac", { isUnconfirmedCopy });
+    assert.equal(isPromising(b), !isUnconfirmedCopy);
+  }
+  const original = new ScriptedMember({ listed: "abcd" });
+  original.hear("a", COPY);
+  assert.ok(isPromising(original));
+});
+
+Deno.test("disk identity: a copy that knows nobody else listens before it runs alone", () => {
+  const b = new ScriptedMember({ view: viewOf(1, 0, "b"), state: COPY });
+  b.run(300);
+  assert.equal(b.log.viewNumber, 1);
+  b.run(1000);
+  assert.equal(b.log.viewNumber, 2);
+});
+
+const EMPTY = { groupId: null, view: -1, lastIndex: 0, hasBeenVoter: false };
+
+function emptyMember(name: string, listed = "abc"): ScriptedMember {
+  const state = { groupId: null, hasBeenVoter: false };
+  return new ScriptedMember({ name, listed, entries: [], view: null as never, state });
+}
+
+Deno.test("majority: only the first member starts a group, once all are empty and agree", () => {
+  const agreed = { ...EMPTY, phase: "bootstrapping" };
+  const cases = [
+    ["a", agreed, {}, true],
+    ["b", agreed, {}, false],
+    ["a", null, {}, false],
+    ["a", { ...EMPTY, phase: "empty" }, {}, false],
+    ["a", { ...agreed, groupId: GROUP_ID }, {}, false],
+    ["a", agreed, { listHash: 1 }, false],
+  ] as const;
+  for (const [name, c, changes, isStarted] of cases) {
+    const member = emptyMember(name);
+    member.hear("ab".replace(name, ""), agreed, { addressee: null });
+    if (c !== null) member.hear("c", c, { addressee: null, ...changes });
+    assert.deepEqual(member.log.state.view?.roster, isStarted ? rosterOf("abc") : undefined);
+  }
+});
+
+Deno.test("majority: a member that refuses to start a group neither creates one nor agrees", () => {
+  for (const name of "ab") {
+    for (const mayBootstrap of [false, true]) {
+      const member = emptyMember(name);
+      member.mayBootstrap = mayBootstrap;
+      member.hear("abc".replace(name, ""), { ...EMPTY, phase: "bootstrapping" }, {
+        addressee: null,
+      });
+      const { phase } = member.announced.get("c").status;
+      assert.equal(phase, !mayBootstrap ? "empty" : name === "a" ? "stopped" : "bootstrapping");
+    }
+  }
+});
+
+Deno.test("log matching: a member with entries of a later view tells the others not to count on it", () => {
+  const b = new ScriptedMember({ entries: [1, 2] });
+  assert.equal(b.announced.get("a").status.phase, "copying");
+});
+
+Deno.test("majority: an empty disk starts no group if a member that it doesn't list calls it", () => {
+  for (const isCalled of [false, true]) {
+    const b = emptyMember("b", "b");
+    b.run(300);
+    if (isCalled) b.hear("a", { view: 1, hears: [] });
+    b.run(1000);
+    assert.equal(b.log.state.groupId === null, isCalled);
+  }
+});
+
+Deno.test("disk identity: an empty disk joins only a group that runs, or whose founder it is", () => {
+  const old = { addressee: { diskId: "old", view: -1, index: 0 } };
+  const cases = [
+    [RUNNING, old, true],
+    [{}, {}, true],
+    [{}, old, false],
+    [RUNNING, { addressee: null }, false],
+    [{ ...RUNNING, hears: [] }, old, false],
+  ] as const;
+  for (const [status, changes, hasJoined] of cases) {
+    const b = emptyMember("b");
+    b.hear("a", { view: 1, ...status }, changes);
+    assert.equal(b.disk.synced.state!.groupId === GROUP_ID, hasJoined);
+    assert.equal(b.fetch !== null, hasJoined);
+  }
+});
+
+Deno.test("disk identity: a disk leaves its group only if it has nothing, and nobody has a view", () => {
+  const cases = [
+    [{ entries: [], view: null }, "ac", -1, true],
+    [{ entries: [], view: null }, "a", -1, false],
+    [{ entries: [], view: null }, "ac", 0, false],
+    [{ entries: [1], view: null }, "ac", -1, false],
+    [{ entries: [] }, "ac", -1, false],
+  ] as const;
+  for (const [options, heard, view, hasLeft] of cases) {
+    const b = new ScriptedMember({ listed: "abc", ...options } as never);
+    b.hear(heard, { ...EMPTY, view, phase: "empty" }, { addressee: null });
+    assert.equal(b.log.state.groupId === null, hasLeft);
+  }
+});
+
+Deno.test("disk identity: an empty disk or a copy calls only those in its machines file", () => {
+  const empty = emptyMember("b", "bc");
+  empty.hear("a", { view: 1 }, { addressee: null });
+  const copy = new ScriptedMember({ state: COPY, listed: "bc" });
+  const original = new ScriptedMember({ listed: "bc" });
+  const called = [empty, copy, original].map(({ announced }) => [...announced.keys()].sort());
+  assert.deepEqual(called, [["c"], ["c"], ["a", "c"]]);
+});

@@ -1,0 +1,331 @@
+/**
+ * One real member of a durable group, to which a test speaks for all the others. Each message that
+ * the member sends is checked against what its disk has synced at that moment.
+ */
+
+import assert from "node:assert/strict";
+import { fnv1a } from "../../../../../src/base/fnv.ts";
+import { Random } from "../../../../../src/base/random.ts";
+import {
+  DEFAULT_DURABLE_FACTORIES,
+  DurableGroup,
+} from "../../../../../src/member/protocol/durable/durable_group.ts";
+import { DurableLog } from "../../../../../src/member/protocol/durable/durable_log.ts";
+import { startingState } from "../../../../../src/member/protocol/durable/identity.ts";
+import { encodeHeader } from "../../../../../src/member/protocol/durable/log_entry.ts";
+import { LogProvider } from "../../../../../src/member/protocol/durable/log_provider.ts";
+import { finishDurableTurn } from "../../../../../src/member/protocol/durable/turn.ts";
+import { zeroDurableCounts } from "../../../../../src/member/simulator/durable/durable_options.ts";
+import {
+  SimulatedDisk,
+  SimulatedStore,
+} from "../../../../../src/member/simulator/durable/simulated_disk.ts";
+
+// deno-lint-ignore no-explicit-any -- A test reads the fields of whichever message it expects.
+export type Message = any;
+
+export const GROUP_ID = "1".repeat(32);
+const NAMES = [..."abcdefg"];
+const IGNORED = { onSyncStart() {}, onSynced() {}, onSnapshotStep() {} };
+
+/** Members have one-letter names, and a string such as "ab" stands for several. */
+export function processOf(name: string) {
+  return { id: name.charCodeAt(0), incarnation: 2, name, host: name, port: 7000 };
+}
+
+export function rosterOf(names: string) {
+  return [...names].map((name) => ({ name, host: name, port: 7000, diskId: `disk-${name}` }));
+}
+
+export function namesOf(processes): string {
+  return processes.map(({ name }) => name).join("");
+}
+
+/** A ballot of the voter at this position in the roster. */
+export function ballotOf(round: number, position: number): number {
+  return 256 * round + position;
+}
+
+export function successorOf(members: string, cut: number, voters = "abc") {
+  const roster = rosterOf(voters);
+  return {
+    members: [...members].map(processOf),
+    roster,
+    cut: [cut],
+    joiners: [],
+    left: [],
+    time: 0,
+  };
+}
+
+/** A view whose members were earlier processes, unless `changes` name others. */
+export function viewOf(number: number, baseIndex: number, voters = "abc", changes = {}) {
+  const members = [...voters].map((name) => ({ ...processOf(name), id: 1, incarnation: 1 }));
+  const roster = rosterOf(voters);
+  return { number, baseIndex, roster, members, recoveries: [], lineage: [], ...changes };
+}
+
+export const PACE = {
+  slowIds: [],
+  probationIds: [],
+  learnerIds: [],
+  isLearning: false,
+  isFetchFailing: false,
+  isProgramBehind: false,
+  isLogFull: false,
+};
+
+/** The status of a voter that has stopped in view 1, and hears everybody. */
+export function statusOf(name: string, changes = {}) {
+  return {
+    diskId: `disk-${name}`,
+    groupId: GROUP_ID,
+    phase: "stopped" as const,
+    view: 1,
+    lastIndex: 0,
+    hasBeenVoter: true,
+    isUnconfirmedCopy: false,
+    isCaughtUp: true,
+    isLagging: false,
+    hears: NAMES.map((each) => processOf(each).id),
+    change: null,
+    pace: PACE,
+    ...changes,
+  };
+}
+
+/** An entry whose content is the number of its view. */
+export function entryOf(view: number): Uint8Array {
+  return Uint8Array.of(...encodeHeader(processOf("g")), view);
+}
+
+/** Returns a synced log with an entry of each of these views. */
+export function logOf(entries: number[], view, changes = {}, disk = newDisk()): DurableLog {
+  const store = new SimulatedStore(disk, IGNORED);
+  const log = new DurableLog(store, { ...startingState(store, "b", "disk-b"), groupId: GROUP_ID });
+  for (const each of entries) log.append(entryOf(each), each);
+  if (view !== null) log.installView(view);
+  log.update(changes);
+  log.sync();
+  return log;
+}
+
+export function entriesOf({ store }: DurableLog): number[] {
+  if (store.lastIndex < store.firstIndex) return [];
+  return store.read(store.firstIndex, Infinity).map((entry) => entry.at(-1)!);
+}
+
+/** Installs a snapshot as if the program had given it. */
+export function takeSnapshot(log: DurableLog, index: number, view = log.viewAt(index)) {
+  const file = Uint8Array.of(index, view);
+  const snapshot = { index, view, senders: [], sizeBytes: 2, checksum: fnv1a(file) };
+  (log.store as SimulatedStore).prepareSnapshot(file);
+  log.installSnapshot({ ...snapshot, format: "bytes" }, "program");
+}
+
+export function newDisk(): SimulatedDisk {
+  return new SimulatedDisk(new Random(1), zeroDurableCounts());
+}
+
+export class ScriptedMember {
+  readonly disk = newDisk();
+  readonly name: string;
+  readonly #listed: string;
+  readonly #heartbeats = new Map();
+  #serial = 0;
+  #now = 0;
+
+  group!: DurableGroup;
+  log!: DurableLog;
+  /** All datagrams but heartbeats, with the addressee's name as `to`. */
+  sent: Message[] = [];
+  readonly frames: Message[] = [];
+  /** The latest heartbeat, by the addressee's name. */
+  readonly announced = new Map();
+  /** The latest request to copy the log; null once it is answered. */
+  fetch: Message = null;
+  /** The positions that the program has been given, and how many of its reads it may answer. */
+  delivered: number[] = [];
+  readableCount = 0;
+  failure: string | null = null;
+  mayBootstrap = true;
+
+  /** By default, b restarts in view 1 of a, b and c, with two entries that it may have acknowledged. */
+  constructor({ name = "b", entries = [1, 1], view = viewOf(1, 0), state = {}, listed = "" } = {}) {
+    this.name = name;
+    this.#listed = listed || namesOf(view.roster);
+    logOf(entries, view, { name, diskId: `disk-${name}`, hasBeenVoter: true, ...state }, this.disk);
+    this.restart();
+  }
+
+  /** Returns a member of the running view 2, which starts after two entries. */
+  static running(members = "abc", voters = "abc"): ScriptedMember {
+    const member = ScriptedMember.starting(members, voters);
+    for (const name of members.replace("b", "")) member.stored(name, 2);
+    assert.deepEqual(member.delivered, [1, 2]);
+    member.sent = [];
+    return member;
+  }
+
+  /** The same, before the others have acknowledged the view. */
+  static starting(members = "abc", voters = "abc"): ScriptedMember {
+    const member = new ScriptedMember({ view: viewOf(1, 0, voters) });
+    member.hear(members.replace("b", ""), { phase: "running" });
+    member.paxos("a", { type: "decided", successor: successorOf(members, 2, voters) });
+    member.hear(members.replace("b", ""), { phase: "running" });
+    return member;
+  }
+
+  /** Starts a new process with only what the disk has synced. It has heard nobody. */
+  restart(): void {
+    this.disk.cached = this.disk.synced;
+    this.#heartbeats.clear();
+    this.sent = [];
+    this.delivered = [];
+    const options = {
+      self: processOf(this.name),
+      store: new SimulatedStore(this.disk, IGNORED),
+      contacts: rosterOf(this.#listed),
+      settingsHash: 0,
+      listHash: 0,
+      failureTimeoutMs: 1000,
+      randomId: () => "2".repeat(32),
+      fragmentBytes: () => 1000,
+      fetchBytes: 1,
+    };
+    const program = {
+      hasRoom: true,
+      deliver: (...delivery) => this.delivered.push(delivery.at(-1)),
+      restoreStored: (_snapshot, _own, position) => this.delivered.push(position),
+      requestSnapshot() {},
+      onReadable: (count) => this.readableCount = count,
+      onEvent: (event) => {
+        if (event.type === "failed") this.failure = event.reason;
+        if (event.type === "bootstrap" && !this.mayBootstrap) this.group.refuseBootstrap();
+      },
+    };
+    const outbox = {
+      open: (channelId) => {
+        const multicast = (frame) => this.frames.push({ channelId, frame: structuredClone(frame) });
+        return { send: (_, frame) => multicast(frame), multicast };
+      },
+      close() {},
+      send: (to, message) => this.#recordSent(to.name, message),
+      fetch: (to, id, request) => request.padding || (this.fetch = { to: to.name, id, request }),
+      fetchedBytes: () => 0,
+    };
+    this.group = new DurableGroup(options, program, outbox, this.#now, {
+      ...DEFAULT_DURABLE_FACTORIES,
+      makeLog: (...args) => this.log = new DurableLog(...args),
+    });
+    this.turn();
+  }
+
+  turn(): void {
+    const now = () => this.#now;
+    const host = { now, flush() {}, serveProgram() {}, receiveReplies: () => false };
+    for (let i = 0; i < 2; i++) Array.from(finishDurableTurn(this.group, host));
+  }
+
+  /** Lets time pass, in which the others repeat their heartbeats. */
+  run(durationMs: number): void {
+    for (const end = this.#now + durationMs; this.#now < end;) {
+      this.#now += 100;
+      for (const heartbeat of this.#heartbeats.values()) this.#receiveHeartbeat(heartbeat);
+      this.turn();
+    }
+  }
+
+  receive(message): void {
+    this.group.receive(message, this.#now);
+    this.turn();
+  }
+
+  /** Unless `status` says otherwise, the others have stopped with this member's view and log. */
+  hear(names: string, status = {}, changes = {}): void {
+    const { viewNumber: view, lastIndex } = this.log;
+    for (const name of names) {
+      const heartbeat = {
+        type: "heartbeat",
+        from: processOf(name),
+        toName: this.name,
+        settingsHash: 0,
+        listHash: 0,
+        lineage: [],
+        status: statusOf(name, { view, lastIndex, ...status }),
+        addressee: { diskId: `disk-${this.name}`, view: -1, index: 0 },
+        ...changes,
+      };
+      this.#heartbeats.set(name, heartbeat);
+      this.#receiveHeartbeat(heartbeat);
+    }
+    this.turn();
+  }
+
+  /** Ends the heartbeats of these processes, as a crash does. */
+  lose(names: string): void {
+    for (const name of names) {
+      this.#heartbeats.delete(name);
+      this.group.suspect(processOf(name), this.#now);
+    }
+    this.turn();
+  }
+
+  paxos(from: string, body, changes = {}): void {
+    const { id: fromId } = processOf(from);
+    const view = this.log.viewNumber;
+    this.receive({ type: "paxos", fromId, view, isUnconfirmedCopy: false, body, ...changes });
+  }
+
+  stored(from: string, index: number, view = this.log.viewNumber): void {
+    const { id: fromId } = processOf(from);
+    this.receive({ type: "stored", fromId, view, index, wantsReply: false, compareAt: 0 });
+  }
+
+  /** Appends entries, as the view's total order does. */
+  order(count = 1): void {
+    const view = this.log.viewNumber;
+    for (let i = 0; i < count; i++) this.log.append(entryOf(view), view);
+    this.turn();
+  }
+
+  /** Answers this many requests from another member's log. */
+  serve(source: DurableLog, count = 1, changes = {}): void {
+    for (let i = 0; i < count; i++) {
+      const { id, request } = this.fetch;
+      this.fetch = null;
+      const reply = { ...new LogProvider(source).serve(request, 0), ...changes };
+      this.group.receiveFetchReply(id, reply, this.#now);
+      this.turn();
+    }
+  }
+
+  /** Returns the latest datagram of this type since `sent` was emptied; of Paxos, the body. */
+  last(type: string) {
+    return this.sent.findLast((message) => message.type === type);
+  }
+
+  #receiveHeartbeat(heartbeat): void {
+    this.group.receive({ ...heartbeat, serial: ++this.#serial }, this.#now);
+  }
+
+  #recordSent(to: string, message): void {
+    const sent = { to, ...message, ...message.body };
+    if (sent.type === "heartbeat") this.announced.set(to, sent);
+    else this.sent.push(sent);
+    const { state, firstIndex, entries } = this.disk.synced;
+    const { diskId, groupId, view, vote: { promisedBallot, accepted } } = state!;
+    const lastIndex = firstIndex + entries.length - 1;
+    const isSynced = {
+      heartbeat: () =>
+        sent.status.diskId === diskId && [groupId, null].includes(sent.status.groupId),
+      stored: () => view!.number === sent.view && lastIndex >= sent.index,
+      freeze: () => promisedBallot === sent.ballot,
+      frozen: () => promisedBallot === sent.ballot && lastIndex >= sent.held[0],
+      propose: () => accepted?.ballot === sent.ballot && lastIndex >= sent.successor.cut[0],
+      accept: () => accepted?.ballot === sent.ballot && lastIndex >= accepted!.successor.cut[0],
+      decided: () => view!.number > sent.view,
+    }[sent.type];
+    assert.ok(isSynced?.() ?? true, `${sent.type} was sent before its sync`);
+  }
+}
