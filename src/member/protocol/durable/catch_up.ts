@@ -235,9 +235,7 @@ export class CatchUp {
     let index = after;
     for (const entry of entries) {
       const entryView = viewAt(viewStarts, ++index);
-      const isPresent = index <= log.finalIndex ||
-        (index <= log.lastIndex && log.viewAt(index) === entryView);
-      if (isPresent) continue;
+      if (index <= log.lastIndex && log.viewAt(index) === entryView) continue;
       if (entryView < log.viewAt(index - 1) || entryView > view.number) return false;
       // Only a conflict proves that an entry was cut. Until then, a vote may depend on it.
       log.truncate(index - 1);

@@ -137,9 +137,8 @@ export function isApplied(change: RosterChange, roster: Roster): boolean {
   return roster.some(({ name }) => name === change.name) === (change.type === "add");
 }
 
-/** Returns the roster after the change. An added member starts as a non-voter. */
+/** Returns the roster after the change. An added member must be new, and starts as a non-voter. */
 export function applyChange(change: RosterChange, roster: Roster): Roster {
-  if (isApplied(change, roster)) return roster;
   if (change.type === "remove") return roster.filter(({ name }) => name !== change.name);
   return [...roster, { name: change.name, host: change.host, port: change.port, diskId: null }];
 }
