@@ -48,6 +48,7 @@ export const NOT_RUN: readonly Exception[] = [
   { start: "npx -y deno@2.9.6 task release", reason: "tests/scripts/release_test.ts makes it" },
   { start: "deno install -g", reason: "tests/scripts/deno_install_test.ts types it" },
   { start: "deno task bench:against", reason: "it is a benchmark, and takes minutes" },
+  { start: "deno task mutate", reason: "it takes minutes; mutate_test.ts tests the script" },
   {
     start: "mpcomm lab --inventory",
     reason: "it takes hosts to log in to: tests/cloud/lab_inventory_test.ts has some",
