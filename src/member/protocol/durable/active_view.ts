@@ -147,10 +147,6 @@ export class ActiveView {
   acknowledge(now: Millis): void {
     const { lastIndex, state: { vote } } = this.#context.log;
     assert(vote.promisedBallot === 0, "freeze: nothing is acknowledged after a promise");
-    assert(
-      lastIndex >= this.storedIndex,
-      "commit: a running view's log keeps what it acknowledged",
-    );
     this.#storedIndices[this.#self] = lastIndex;
     for (let p = 0; p < this.#storedIndices.length; p++) {
       // A member that installs the view later would have missed the first acknowledgement.
@@ -178,6 +174,7 @@ export class ActiveView {
 
   #updateCommit(now: Millis): void {
     const { log } = this.#context;
+    assert(log.lastIndex >= this.storedIndex, "commit: a member keeps what it has acknowledged");
     const committed = this.findCommitted(this.#storedIndices);
     const hasProgressed = committed > log.committedIndex;
     this.isRunning = committed !== NOT_INSTALLED;

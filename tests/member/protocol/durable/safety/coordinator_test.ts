@@ -151,6 +151,17 @@ Deno.test("one successor: a coordinator replaces its own proposal only in a new 
   assert.ok(second.ballot > first.ballot);
 });
 
+Deno.test("one successor: a coordinator's own proposal yields to a later acceptance", () => {
+  const a = coordinator();
+  promise(a, "bc");
+  const accepted = { ballot: ballotOf(50, 2), successor: successorOf("bc", 2) };
+  a.paxos("b", { type: "outbid", ballot: accepted.ballot });
+  awaitBallot(a);
+  promise(a, "b", { accepted });
+  promise(a, "c");
+  assert.deepEqual(a.last("propose").successor, accepted.successor);
+});
+
 Deno.test("one successor: a ballot's proposal doesn't change when a better view becomes possible", () => {
   const a = coordinator("abc", "b");
   promise(a, "b");

@@ -60,6 +60,19 @@ Deno.test("read index: a read waits for an entry that another member may have de
   assert.deepEqual([b.delivered, b.readableCount], [[1, 2, 3], 2]);
 });
 
+Deno.test("read index: a read waits until the program has been given the committed entries", () => {
+  const b = ScriptedMember.starting("ab");
+  b.program.hasRoom = false;
+  b.stored("a", 2);
+  read(b);
+  answer(b, "a", 1);
+  b.order();
+  assert.deepEqual([b.log.committedIndex, b.delivered, b.readableCount], [2, [], 0]);
+  b.program.hasRoom = true;
+  b.turn();
+  assert.deepEqual([b.delivered, b.readableCount], [[1, 2], 1]);
+});
+
 Deno.test("read index: each of several waiting reads has its own index", () => {
   const b = ScriptedMember.running("ab");
   for (const count of [1, 2]) {

@@ -137,6 +137,7 @@ export class ScriptedMember {
 
   group!: DurableGroup;
   log!: DurableLog;
+  program!: { hasRoom: boolean };
   /** All datagrams but heartbeats, with the addressee's name as `to`. */
   sent: Message[] = [];
   readonly frames: Message[] = [];
@@ -193,7 +194,7 @@ export class ScriptedMember {
       fragmentBytes: () => 1000,
       fetchBytes: 1,
     };
-    const program = {
+    const program = this.program = {
       hasRoom: true,
       deliver: (...delivery) => this.delivered.push(delivery.at(-1)),
       restoreStored: (_snapshot, _own, position) => this.delivered.push(position),

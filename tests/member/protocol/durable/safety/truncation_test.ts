@@ -98,9 +98,11 @@ function connect(log: DurableLog, source: DurableLog, fetchBytes = 1) {
 }
 
 Deno.test("log matching: catching up drops the entries that a view has cut off", () => {
-  const log = logOf([1, 1, 1], viewOf(1, 0));
-  connect(log, logOf([1, 1], viewOf(2, 2))).exchange(2);
-  assert.deepEqual([log.viewNumber, entriesOf(log)], [2, [1, 1]]);
+  for (const view of [1, 2]) {
+    const log = logOf([1, view, view], viewOf(1, 0));
+    connect(log, logOf([1, view], viewOf(3, 2))).exchange(2);
+    assert.deepEqual([log.viewNumber, entriesOf(log)], [3, [1, view]]);
+  }
 });
 
 Deno.test("log matching: catching up replaces entries of a view that the provider has none of", () => {
