@@ -83,7 +83,11 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
     session.addInitialPeers(selfAndPeers.peers);
     const { generate: perSecond = 0 } = options;
     if (perSecond > 0) generator.start(perSecond);
-    await prompt.open({ output, feed: (line) => session.feed(line) });
+    await prompt.open({
+      output,
+      // As after `quit`, ignore the remaining lines: a node that is leaving could lose a new rumor.
+      feed: (line) => signals.stop.aborted ? undefined : session.feed(line),
+    });
     await Promise.race([signals.untilStopped(), session.quit, node.failed]);
     generator.stop();
     await node.leave();

@@ -162,6 +162,15 @@ testWith("POSIX signals")("Ctrl-C is a graceful leave", async () => {
   await network.meet([again, ...others]);
 });
 
+ioTest("a node accepts no rumor that it is too late to spread after a signal", async () => {
+  await using network = Gossips.of("a", "b");
+  const [a, b] = await network.startAll();
+  // The node reads the lines and gets the signal in the same turn of the event loop.
+  const [, { stderr }] = await Promise.all([a.type("say late\n".repeat(10)), a.stop()]);
+  assert.equal(a.events("summary")[0].unheard, 0, stderr);
+  await b.count("rumor", a.events("ok").length);
+});
+
 ioTest("the end of a script's input doesn't stop the node", async () => {
   await using network = Gossips.of("a", "b");
   const a = network.startProcess("a");
