@@ -104,6 +104,10 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
       "a store with --data on each client, with 200 kills of some or all of its replicas",
     args: [...RUN, "tests/member/cli/durable_storm.ts"],
   },
+  upgrade: {
+    description: "each protocol from the last release to this tree, one process at a time",
+    args: [...RUN, "tests/upgrade/upgrade_campaign.ts"],
+  },
   programs: {
     description: "each correct program of examples/16_test under faults, with 50 fresh seeds",
     args: [...TEST, "tests/tester/cli/right_programs_test.ts"],

@@ -596,6 +596,7 @@ import "./token_ring/wire/list_datagrams_test.ts";
 import "./token_ring/wire/list_exchange_test.ts";
 import "./token_ring/wire/ring_control_messages_test.ts";
 import "./token_ring/wire/ring_datagrams_test.ts";
+import "./upgrade/upgrade_test.ts";
 import "./waiter_test.ts";
 
 // The system suite is only type-checked. `deno task test:system` runs it.

@@ -28,6 +28,7 @@ jobs:
           - gossip
           - store
           - durable
+          - upgrade
           - programs
           - sockets
           - assignments
@@ -41,6 +42,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          # The campaign "upgrade" builds the last release from the history; 0 fetches all of it.
+          fetch-depth: ${{ matrix.name == 'upgrade' && '0' || '1' }}
       - name: Run the campaign as root
         run: |
           chown -R root:root .

@@ -24,14 +24,24 @@ export interface Build {
   readonly executable: string;
 }
 
-/** Returns the short ID of the commit that a git revision names. */
+/**
+ * Returns the short ID of the commit that a git revision names.
+ *
+ * @throws {UsageError} if there is no such commit. The message says how to fetch the history.
+ */
 export async function resolveCommit(workspace: Workspace, revision: string): Promise<string> {
   const args = ["rev-parse", "--verify", "--short=8", "--end-of-options", `${revision}^{commit}`];
   try {
     return (await workspace.run("git", ["-C", ROOT, ...args], TIMEOUT)).trim();
   } catch (error) {
+    if (error instanceof Deno.errors.NotFound) {
+      throw new UsageError(`building ${revision} needs git, which isn't installed`);
+    }
     if (!(error instanceof CommandError)) throw error;
-    throw new UsageError(`${revision} is not a commit of this repository (${error.message})`);
+    throw new UsageError(
+      `${revision} is not a commit of this repository (${error.message}). In a shallow clone, ` +
+        `run "git fetch --unshallow". Instead of a copy without history, use "git clone".`,
+    );
   }
 }
 
@@ -47,6 +57,7 @@ export async function buildCommit(workspace: Workspace, commit: string): Promise
   if ((await missing([], [executable])).length === 0) {
     return await unpack(workspace, commit, executable);
   }
+  await resolveCommit(workspace, commit);
   const source = join(workspace.folder, commit);
   const archive = `${source}.tar`;
   await Deno.mkdir(source);

@@ -13,11 +13,11 @@ import { Ring } from "./rings.ts";
 const NAMES = ["a", "b", "c", "d", "e"];
 
 /** The exit codes for a lost lock and for a killed process. */
-const EXIT_LOST = 76;
+export const EXIT_LOST = 76;
 const KILLED = 137;
 
 /** flock's exit code if its lock is taken. */
-const VIOLATED = 99;
+export const VIOLATED = 99;
 
 /**
  * How long a command holds the lock, normally and at most, in seconds. The maximum is longer than a
@@ -139,7 +139,12 @@ function sectionSeconds(random: Random): number {
 }
 
 /** Starts a command under both locks. */
-function startSection(ring: Ring, name: string, seconds?: number, id?: string): RunningProcess {
+export function startSection(
+  ring: Ring,
+  name: string,
+  seconds?: number,
+  id?: string,
+): RunningProcess {
   return ring.lock(name, [], section(ring, seconds, id));
 }
 
@@ -150,15 +155,15 @@ function section({ folder }: Ring, seconds = SECTION_SECONDS, id = ""): string[]
   return ["sh", "-c", `echo "$MPCOMM_FENCE ${id}" >>"${folder}/fences"; exec ${oracle}`];
 }
 
-function linesOf({ folder }: Ring): string[] {
+export function linesOf({ folder }: Ring): string[] {
   return Deno.readTextFileSync(`${folder}/fences`).trim().split("\n");
 }
 
-function fencesOf(ring: Ring): number[] {
+export function fencesOf(ring: Ring): number[] {
   return linesOf(ring).map((line) => parseInt(line));
 }
 
-function assertIncreasing(fences: readonly number[]): void {
+export function assertIncreasing(fences: readonly number[]): void {
   for (const [i, fence] of fences.entries()) {
     assert.ok(i === 0 || fence > fences[i - 1]!, `${fences[i - 1]} and then ${fence}`);
   }

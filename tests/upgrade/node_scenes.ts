@@ -1,0 +1,54 @@
+/** Upgrades a chat and a gossip network, whose nodes store nothing. */
+
+import { Chats, inViewOf, linesOf } from "../chat/cli/chats.ts";
+import { Gossips, heardBy, upOf } from "../gossip/cli/gossips.ts";
+import { poll } from "../waiter.ts";
+import { assertExactlyOnce, assertTotalOrder, findMissing } from "./delivery_checks.ts";
+import { MessageLoad } from "./message_load.ts";
+import { rollingUpgrade, startAll, type Upgrade } from "./rolling_upgrade.ts";
+
+const NAMES = ["a", "b", "c"];
+
+export async function upgradeChat(upgrade: Upgrade): Promise<void> {
+  await using chats = Chats.of(...NAMES);
+  using load = new MessageLoad(NAMES, (name) => {
+    const process = chats.startProcess(name);
+    return {
+      process,
+      ready: () => inViewOf(process, ...NAMES),
+      request: (text) => text,
+      delivered: () => linesOf(process).map(({ text }) => text),
+    };
+  });
+  await startAll(load.services);
+  await rollingUpgrade(upgrade, load.services, () => load.makeProgress());
+  await load.finish();
+  assertTotalOrder(load.histories);
+}
+
+export async function upgradeGossip(upgrade: Upgrade): Promise<void> {
+  await using gossips = Gossips.of(...NAMES);
+  using load = new MessageLoad(NAMES, (name) => {
+    const others = NAMES.filter((other) => other !== name);
+    const process = gossips.startProcess(name, "--add", others.join());
+    return {
+      process,
+      ready: () => process.prints(() => upOf(process).size === others.length),
+      request: (text) => `say ${text}`,
+      delivered: () => heardBy(process),
+      // A node of 424cdf70 may accept rumors after SIGTERM, and report them as unheard.
+      acknowledged: () =>
+        process.events("ok").length - Number(process.events("summary")[0]?.unheard ?? 0),
+    };
+  });
+  await startAll(load.services);
+  await rollingUpgrade(upgrade, load.services, () => load.makeProgress());
+  await load.finish();
+  // Anti-entropy may still be supplying earlier rumors.
+  await poll(
+    () => `convergence: ${findMissing(load.histories)}`,
+    () => findMissing(load.histories) === null,
+    100,
+  );
+  assertExactlyOnce(load.histories);
+}
