@@ -149,6 +149,17 @@ Deno.test("the lesson's rumor branches at two nodes, and needs anti-entropy for 
   assert.equal(infections!.length - pushes.length, 1);
 });
 
+Deno.test("the gossip lesson names each infection by a push, at the stop that follows it", () => {
+  let previousCount = 0;
+  for (const { text, snapshot } of listScreens("rumor")) {
+    const pushes = (snapshot.infections ?? []).filter(({ isRepair }) => !isRepair);
+    const added = pushes.slice(previousCount).map(({ from, to }) => `${from}>${to}`);
+    const named = Array.from(text.matchAll(/p(\d) \w+ p(\d)/g), ([, from, to]) => `${from}>${to}`);
+    assert.deepEqual(new Set(named), new Set(added), text);
+    previousCount = pushes.length;
+  }
+});
+
 Deno.test("when the lesson asks what a member will get, the last td holds the answer", () => {
   const screens = listScreens("td");
   const listShaded = ({ timeline, timeMs }) =>

@@ -24,8 +24,8 @@ export const GOSSIP_LESSON: Lesson = {
       moves: [{ playUntilMs: 2600 }],
     },
     {
-      text: "The rumor branches: p0 and p3 pushed again, and have each infected two nodes. In " +
-        "this round, the number of infected nodes doubled, from three to six.",
+      text: "The rumor branches. In this round, p0 infected p6, p3 infected p5, and p6 infected " +
+        "p1. So the number of infected nodes doubled, from three to six.",
       panels: ["map"],
       prediction: yesOrNo("Must the pushes reach every node?", "No"),
       moves: [{ playUntilMs: 2950 }],
