@@ -6,7 +6,8 @@ import { exerciseScenario } from "../../../src/playground/model/guidance.ts";
 import { overlap } from "../../../src/playground/model/label_placement.ts";
 import { LessonTutor } from "../../../src/playground/model/lesson_tutor.ts";
 import { LESSONS } from "../../../src/playground/model/lessons.ts";
-import { SCENES } from "../../../src/playground/model/scenario.ts";
+import { choosePseudocode } from "../../../src/playground/model/pseudocode.ts";
+import { parseScenario, SCENES } from "../../../src/playground/model/scenario.ts";
 import { placeShapes } from "../../../src/playground/model/space_time.ts";
 import { placeLabels } from "../../../src/playground/model/space_time_labels.ts";
 import { GossipRun } from "../../../src/playground/worker/gossip_run.ts";
@@ -14,6 +15,7 @@ import { OrderRun } from "../../../src/playground/worker/order_run.ts";
 import { PersistentRun } from "../../../src/playground/worker/persistent_run.ts";
 import { Replay } from "../../../src/playground/worker/replay.ts";
 import { RingRun } from "../../../src/playground/worker/ring_run.ts";
+import { ioTest } from "../../permissions.ts";
 
 const RUNS = { order: OrderRun, tokenring: RingRun, gossip: GossipRun, persistent: PersistentRun };
 
@@ -168,4 +170,16 @@ Deno.test("when the lesson asks what a member will get, the last td holds the an
       .filter(({ at }) => at >= timeMs - SCENES.persistent.tdMs!)
       .map(({ mark }) => mark.text);
   assert.deepEqual([screens[1], screens[3]].map(listShaded), [["#1"], ["#3"]]);
+});
+
+ioTest("the pseudocode has the td rule and the rumor's stopping rule of the concepts", async () => {
+  const page = await Deno.readTextFile(new URL("../../../docs/concepts.md", import.meta.url));
+  const concepts = page.replaceAll(/\s+/g, " ");
+  const listLines = (scene: string, wantedRule: string) =>
+    choosePseudocode(parseScenario(scene), 0).lines
+      .filter(([rule]) => rule === wantedRule)
+      .map(([, text]) => text.trim());
+  const tdRule = listLines("persistent", "reconnect").join(" ");
+  const stoppingRule = listLines("gossip", "receive-known").at(-1)!;
+  assert.deepEqual([tdRule, stoppingRule].filter((rule) => !concepts.includes(rule)), []);
 });

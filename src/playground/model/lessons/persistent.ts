@@ -10,8 +10,8 @@ export const PERSISTENT_LESSON: Lesson = {
   tasks: [
     {
       text: "p0 and p1 have registered with a coordinator, which stores each message and sends " +
-        "it to both. A member that was offline gets the messages of the last td, here one " +
-        "second. The diagram shades that time.",
+        "it to both. A member that returns within td, here one second, gets all that it " +
+        "missed. The diagram shades the last td.",
       panels: ["map", "logs"],
       moves: [
         { machine: 1, action: "Disconnect" },
@@ -21,15 +21,14 @@ export const PERSISTENT_LESSON: Lesson = {
       ],
     },
     {
-      text: "p1 is offline, and has missed p0's message #1. The coordinator stored #1 within " +
-        "the last td.",
+      text: "p1 has been offline for less than td, and has missed p0's message #1.",
       panels: ["map", "inside"],
       card: 1,
       prediction: yesOrNo("Will it get #1 if it reconnects now?", "Yes"),
       moves: [{ machine: 1, action: "Reconnect" }, { playUntilMs: 2300 }],
     },
     {
-      text: "p1 got #1, which was less than td old. Now keep p1 offline for longer than td, " +
+      text: "p1 returned within td, so it got #1. Now keep p1 offline for longer than td, " +
         "while p0 multicasts twice.",
       panels: ["map", "logs"],
       moves: [
