@@ -61,6 +61,8 @@ export interface ProcessState {
     | null;
   /** What waits at the process, head first. */
   readonly queue: readonly Chip[];
+  /** Replaces the scene's title of the queue. */
+  readonly queueTitle?: string;
   /** What the process is doing or waiting for, without a full stop. */
   readonly note: string | null;
   readonly log: readonly Chip[];

@@ -115,8 +115,8 @@ export function processesPanel(player: Player, guide: Guide): HTMLElement {
   player.onFrame(({ scenario, snapshots }) => {
     const { queueTitle } = SCENES[scenario.scene];
     const items = snapshots[0]!.processes.map(({ log: _, countdown, ...state }) => ({
-      ...state,
       queueTitle,
+      ...state,
       // The note would give the answer away.
       note: guide.isAskingForPrediction ? null : state.note,
       countdown: countdown &&

@@ -28,6 +28,7 @@ export function describeProcesses(
     facts: [["td", `${history.tdMs} ms`], ["last message", String(store.lastSeq)]],
     countdown: null,
     queue: listKept(simulation, coordinator, 0),
+    queueTitle: "Kept in the store",
     note: members === null ? "its store is on disk" : "prunes the messages that no member needs",
     log: stored,
   }];

@@ -49,6 +49,11 @@ const seesShaded = (...flags: boolean[]): Move => async ({ page }) => {
   const places = boxes.map((box) => box!.x).sort((a, b) => a - b);
   assert.deepEqual(places.map((x) => td.x < x && x < td.x + td.width), flags);
 };
+/** Asserts which cards mention a store. */
+const seesStores = (...flags: boolean[]): Move => async ({ page }) => {
+  const queues = await page.locator(".cards .queue").allInnerTexts();
+  assert.deepEqual(queues.map((text) => /store/i.test(text)), flags);
+};
 
 const IN_ORDER = "deposit 100 add 10 %";
 const SWAPPED = "add 10 % deposit 100";
@@ -148,7 +153,7 @@ const CLAIMS: Record<string, Move[][]> = {
     [seesTree("push", "p0>p3 p3>p2 p0>p6 p6>p1 p3>p5"), seesTree("repair", "p6>p4")],
   ],
   td: [
-    [sees(2, /td: 1000 ms/)],
+    [sees(2, /td: 1000 ms/), seesStores(false, false, true)],
     [seesLogs("#1 p0", "", "#1 p0"), seesShaded(true)],
     [seesEverywhere("#1 p0")],
     [sees(1, /td: 0\.00 s/), seesShaded(false, false, true)],

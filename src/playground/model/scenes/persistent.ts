@@ -9,7 +9,7 @@ export const PERSISTENT_SCENE: Scene = {
     "returns within td gets them all, and a later one gets only those of the last td. " +
     "Disconnect a member, and watch its countdown.",
   sendLabel: "Multicast",
-  queueTitle: "Kept in the store",
+  queueTitle: "Backlog",
   logTitle: "Message logs",
   logLegend: "#5 p0 is message 5, sent by p0. ✗ marks a message that the member missed or logged " +
     "twice, and – one from before it registered.",
