@@ -36,6 +36,8 @@ export interface Transmission {
   readonly isRepair?: boolean;
   /** What the space-time diagram writes on its arrow, if there is room. */
   readonly arrowLabel?: string;
+  /** Whether the space-time diagram draws it only once the run has had a fault. */
+  readonly isHiddenUntilFault?: boolean;
 }
 
 /** A transmission that is under way. */
@@ -162,6 +164,8 @@ export interface Outage extends IntervalFault {
 /** A labelled period on a machine's lane. */
 export interface Span extends IntervalFault {
   readonly text: string;
+  /** Whether the space-time diagram draws it only once the run has had a fault. */
+  readonly isHiddenUntilFault?: boolean;
 }
 
 /** The sending of heartbeats to all who monitor a process. */

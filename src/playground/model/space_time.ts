@@ -38,8 +38,18 @@ export interface Geometry {
   readonly heartbeats: readonly Point[];
 }
 
-export function placeShapes(scenario: Scenario, timeline: Timeline, scale: Scale): Geometry {
-  const { transmissions, steps, outages, timers, heartbeats } = timeline;
+/** @param isAfterFault Whether the run has had a fault by the time on the page. */
+export function placeShapes(
+  scenario: Scenario,
+  timeline: Timeline,
+  scale: Scale,
+  isAfterFault: boolean,
+): Geometry {
+  const { steps, outages, heartbeats } = timeline;
+  const isShown = ({ isHiddenUntilFault }: Transmission | Span) =>
+    isAfterFault || !isHiddenUntilFault;
+  const transmissions = timeline.transmissions.filter(isShown);
+  const timers = timeline.timers.filter(isShown);
   const ruleSteps = steps.filter((step) => "rule" in step);
   const marks = ruleSteps.flatMap(({ at, machine, mark }) => {
     if (mark === undefined || scenario.hasWorkload && mark.kind === "detail") return [];

@@ -4,6 +4,7 @@
  */
 
 import { h, sectionElement, svgElement } from "../../report/page/elements.ts";
+import { hasHadFault } from "../model/faults.ts";
 import type { TimeRange } from "../model/guidance.ts";
 import type { Point, Size } from "../model/label_placement.ts";
 import type { Timeline } from "../model/run_state.ts";
@@ -64,6 +65,7 @@ interface Drawing {
   readonly timeline: Timeline;
   readonly scale: Scale;
   readonly range: TimeRange | null;
+  readonly isAfterFault: boolean;
   readonly shapes: readonly Shape[];
   /** Where each symbol first appears. */
   readonly symbolStarts: ReadonlyMap<SymbolName, number>;
@@ -133,7 +135,14 @@ export class LiveDiagram {
     const { fromMs, untilMs } = range ?? defaultRange(scenario, widthPx);
     const pxPerMs = widthPx / (untilMs - fromMs);
     const scale = { pxPerMs, laneHeightPx: this.#size.height / countMachines(scenario) };
-    const { shapes, symbolStarts, lastX } = this.#prepare(scenario, timeline, scale, range);
+    const isAfterFault = hasHadFault(scenario, timeMs);
+    const { shapes, symbolStarts, lastX } = this.#prepare(
+      scenario,
+      timeline,
+      scale,
+      range,
+      isAfterFault,
+    );
     const nowX = Math.min(timeMs, timeline.durationMs) * pxPerMs;
     const firstX = Math.min(nowX, Math.max(fromMs * pxPerMs, Math.min(nowX, lastX) - widthPx));
     const leftX = Math.round(firstX - MAX_LABEL_OVERHANG_PX);
@@ -159,13 +168,19 @@ export class LiveDiagram {
     );
   }
 
-  #prepare(scenario: Scenario, timeline: Timeline, scale: Scale, range: TimeRange | null): Drawing {
+  #prepare(
+    scenario: Scenario,
+    timeline: Timeline,
+    scale: Scale,
+    range: TimeRange | null,
+    isAfterFault: boolean,
+  ): Drawing {
     const previous = this.#drawing;
-    const isCurrent = previous?.timeline === timeline &&
+    const isCurrent = previous?.timeline === timeline && previous.isAfterFault === isAfterFault &&
       JSON.stringify([previous.scale, previous.range]) === JSON.stringify([scale, range]);
     if (isCurrent) return previous;
     const { pxPerMs, laneHeightPx } = scale;
-    const geometry = placeShapes(scenario, timeline, scale);
+    const geometry = placeShapes(scenario, timeline, scale, isAfterFault);
     // Outside lessons the diagram scrolls, so it has no edges.
     const labels = placeLabels(geometry, laneHeightPx, {
       minX: (range?.fromMs ?? 0) * pxPerMs - MAX_LABEL_OVERHANG_PX,
@@ -193,7 +208,7 @@ export class LiveDiagram {
       ...geometry.bars.map(({ fromX }) => fromX),
     ];
     const lastX = eventXs.length === 0 ? Infinity : Math.max(...eventXs);
-    return this.#drawing = { timeline, scale, range, shapes, symbolStarts, lastX };
+    return this.#drawing = { timeline, scale, range, isAfterFault, shapes, symbolStarts, lastX };
   }
 
   #show(shapes: readonly Shape[], nowX: number): void {

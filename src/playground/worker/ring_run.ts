@@ -123,16 +123,21 @@ export class RingRun implements SceneRun {
   }
 
   describeFailureHandling(): Partial<FailureHandling> {
-    return { timers: this.#promises };
+    return { timers: this.#promises, transmissions: this.#transmissions.earlyLeaseMessages };
   }
 
   #recordPromise({ from, message, sentAtMs }: SentRingMessage): void {
     if (message.type !== "support" || !message.isLease) return;
-    if (!hasHadFault(this.#scenario, sentAtMs)) return;
     const { details, clock } = this.simulation.nodes[from]!;
     const untilMs = clock.toVirtualTime(details!.supportsUntil);
     if (untilMs <= sentAtMs) return; // A planted bug may make no promise.
-    this.#promises.push({ process: from, fromMs: sentAtMs, untilMs, text: "promise" });
+    this.#promises.push({
+      process: from,
+      fromMs: sentAtMs,
+      untilMs,
+      text: "promise",
+      isHiddenUntilFault: true,
+    });
   }
 
   buildDiagram(): DiagramData {

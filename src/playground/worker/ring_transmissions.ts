@@ -4,6 +4,7 @@ import type { Millis } from "../../base/process.ts";
 import { isPreVote, type RingMessage, type Token } from "../../token_ring/protocol/messages.ts";
 import type { SentRingMessage } from "../../token_ring/simulator/ring_simulation.ts";
 import { hasHadFault } from "../model/faults.ts";
+import type { Transmission } from "../model/run_state.ts";
 import type { Scenario } from "../model/scenario.ts";
 import type { RuleTransmission } from "./control_steps.ts";
 
@@ -30,11 +31,15 @@ const MESSAGE_DESCRIPTIONS: Readonly<Record<RingMessage["type"], string>> = {
 
 export class RingTransmissions {
   readonly shown: RuleTransmission[] = [];
+  /** The lease messages before the first fault. They explain the promises that follow it. */
+  readonly earlyLeaseMessages: Transmission[] = [];
   readonly #scenario: Scenario;
   /** The tokens of which one copy arrives. Further copies would look like further tokens. */
   readonly #arrivingTokens = new Set<Token>();
   /** When a lease message was last labelled, by link. */
   readonly #leaseLabelTimes = new Map<string, Millis>();
+  /** The promises so far, by their link and the time of their request. */
+  readonly #promises = new Set<string>();
 
   constructor(scenario: Scenario) {
     this.#scenario = scenario;
@@ -47,24 +52,31 @@ export class RingTransmissions {
 
   record(sent: SentRingMessage): void {
     const { from, to, message, sentAtMs, arrivesAtMs } = sent;
-    const label = this.#label(sent);
-    if (label !== null) this.shown.push({ from, to, sentAtMs, arrivesAtMs, ...label });
+    const transmission = { from, to, sentAtMs, arrivesAtMs, ...this.#label(sent) };
+    if (transmission.sendRule === "pass-token" || hasHadFault(this.#scenario, sentAtMs)) {
+      this.shown.push(transmission);
+    } else if ("isLease" in message && message.isLease) {
+      this.earlyLeaseMessages.push({ ...transmission, isHiddenUntilFault: true });
+    }
     if (message.type === "token" && arrivesAtMs !== null) this.#arrivingTokens.add(message.token);
   }
 
   /** Only the token has a colour, so that it stands out. */
-  #label(sent: SentRingMessage): Label | null {
-    const { from, message, sentAtMs } = sent;
-    const showsFaultHandling = hasHadFault(this.#scenario, sentAtMs);
+  #label(sent: SentRingMessage): Label {
+    const { from, to, message, sentAtMs } = sent;
     if (message.type === "token" && !this.#arrivingTokens.has(message.token)) {
+      const showsFaultHandling = hasHadFault(this.#scenario, sentAtMs);
       const text = showsFaultHandling ? `token, epoch ${message.token.epoch}` : "token";
       return { description: "token", chip: { text, process: from }, sendRule: "pass-token" };
     }
-    if (!showsFaultHandling) return null;
     if (message.type === "renew" && message.isLease) {
       return this.#labelLease(sent, "lease request", "lease?");
     }
     if (message.type === "support" && message.isLease) {
+      // A node repeats its last promise when the holder falls silent. That isn't a new promise.
+      const promise = `${from} ${to} ${message.sentAt}`;
+      if (this.#promises.has(promise)) return { description: "retransmitted promise", chip: null };
+      this.#promises.add(promise);
       return this.#labelLease(sent, "promise", "promise");
     }
     if (message.type === "propose" && !isPreVote(message)) {

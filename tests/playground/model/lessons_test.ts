@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { computeBalance } from "../../../src/playground/model/account.ts";
+import { hasHadFault } from "../../../src/playground/model/faults.ts";
 import { exerciseScenario } from "../../../src/playground/model/guidance.ts";
 import { overlap } from "../../../src/playground/model/label_placement.ts";
 import { LessonTutor } from "../../../src/playground/model/lesson_tutor.ts";
@@ -68,7 +69,8 @@ function draw(text: string, scenario, timeMs: number, { range, focus }) {
     maxX: range.untilMs * pxPerMs + rightPx,
     height: laneHeightPx * processes.length,
   };
-  const geometry = placeShapes(scenario, timeline, { pxPerMs, laneHeightPx });
+  const isAfterFault = hasHadFault(scenario, timeMs);
+  const geometry = placeShapes(scenario, timeline, { pxPerMs, laneHeightPx }, isAfterFault);
   const labels = placeLabels(geometry, laneHeightPx, bounds)
     .filter(({ anchor }) => bounds.minX <= anchor.x && anchor.x <= timeMs * pxPerMs);
   const { facts = [], queue = [], countdown = null } = processes[focus.card] ?? {};
@@ -130,6 +132,18 @@ for (const id of ["crash", "partition"]) {
     assert.deepEqual(transfers.map(({ from, to }) => [from, to]), [[0, 2]]);
   });
 }
+
+Deno.test("the ring's lesson draws promises before the grant, and none to the crashed holder", () => {
+  const { steps, timers, transmissions, outages } = listScreens("ring").at(-1)!.timeline;
+  const grantAt = steps.find((step) => "rule" in step && step.rule === "grant")!.at;
+  const promisers = timers.filter(({ fromMs }) => fromMs < grantAt).map(({ process }) => process);
+  assert.deepEqual(new Set(promisers), new Set([0, 1]));
+  const promises = transmissions.filter(({ description, to }) =>
+    description === "promise" && to === 2
+  );
+  assert.ok(promises.some(({ arrivesAtMs }) => arrivesAtMs === grantAt));
+  assert.deepEqual(promises.filter(({ sentAtMs }) => sentAtMs >= outages[0].fromMs), []);
+});
 
 Deno.test("the sequencer's lesson cites its own cost and that of Lamport's order", () => {
   const { text, snapshot } = listScreens("sequencer").find(({ text }) => /\d ms/.test(text))!;

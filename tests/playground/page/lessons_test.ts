@@ -140,7 +140,10 @@ const CLAIMS: Record<string, Move[][]> = {
     [seesTexts(".flights .chip", "token"), seesNoLease],
     [seesTexts(".machine em", "token", "", ""), seesNoLease],
     [seesTexts(".machine em", "", "", "lock"), seesNoLease],
-    [seesIn("#code h2", /with leases/)],
+    [
+      seesIn("#code h2", /with leases/),
+      seesTexts("#space-time .label-timer", "promise", "promise"),
+    ],
     [sees(0, /promise: 0\.\d+ s/), sees(2, /still using the lock/)],
     [seesTexts(".machine em", "token", "", "crashed"), seesTexts(".label-arrow", "vote?", "vote")],
     [sees(0, /epoch: 2.*using the lock/s), seesLogs("epoch 2, grant 1", "", "epoch 1, grant 1")],
@@ -382,6 +385,18 @@ browserTest("after going back in time, Continue returns to the next move", async
   await visitor.press("Continue");
   assert.equal(await visitor.text(".clock"), "0.600 s");
   assert.equal(visitor.page.url(), address);
+});
+
+browserTest("the leases from before a fault are hidden again before it", async (browser) => {
+  const visitor = await Visitor.open(
+    browser,
+    "tokenring?seed=15&workload=off&send=2@1400ms&crash=2@2s",
+  );
+  const leases = visitor.page.locator("#space-time :is(.timer, .control)");
+  await visitor.seek(2000);
+  assert.ok(await leases.count() > 0);
+  await visitor.seek(1999);
+  assert.equal(await leases.count(), 0);
 });
 
 browserTest("a finished lesson's run can be explored with all panels", async (browser) => {
