@@ -30,7 +30,7 @@ export interface Transmission {
   readonly description: string;
   /** Null for routine traffic, which is drawn as an arrowhead. */
   readonly chip: Chip | null;
-  /** A view change takes dozens of messages, so the space-time diagram shows only its result. */
+  /** A view change takes dozens of messages, so the space-time diagram shows only its vote. */
   readonly isViewChange?: boolean;
   /** Whether it makes up for a loss: a retransmission, or a copy by anti-entropy. It is dashed. */
   readonly isRepair?: boolean;
@@ -188,7 +188,7 @@ export interface Timeline extends FailureHandling {
   readonly durationMs: Millis;
   /** In time order. */
   readonly steps: readonly (RunStep | RuleStep)[];
-  /** Without routine traffic and view changes. */
+  /** Without routine traffic. Of a view change, it has only the vote. */
   readonly transmissions: readonly Transmission[];
   readonly outages: readonly Outage[];
   /** The command line that simulates the same run. */

@@ -1,6 +1,7 @@
-/** Finds the causes of a view in a run's datagrams: heartbeats, timeouts and state transfers. */
+/** Finds a view's causes in the datagrams: heartbeats, timeouts, votes and state transfers. */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
+import type { ViewMessageBody } from "../../multicast/protocol/views/view_messages.ts";
 import type { SimulatedNode } from "../../multicast/simulator/simulated_node.ts";
 import {
   decodeViewMessage,
@@ -12,6 +13,44 @@ import type { Heartbeat, RuleStep, Span, Transmission } from "../model/run_state
 import { processName } from "./process_names.ts";
 
 export const STATE_TRANSFER = "state transfer";
+
+type Label = Pick<Transmission, "description" | "chip" | "arrowLabel">;
+
+/** The second phase of a view change, in which a majority votes for the next view. */
+const VOTE_LABELS: Readonly<Partial<Record<ViewMessageBody["type"], Label>>> = {
+  propose: {
+    description: "vote request",
+    chip: { text: "vote?", process: null },
+    arrowLabel: "vote?",
+  },
+  accept: { description: "vote", chip: { text: "vote", process: null }, arrowLabel: "vote" },
+  decided: { description: "decision", chip: { text: "decided", process: null } },
+};
+
+/** Picks the few messages of a view change that show how the next view was agreed. */
+export class VoteRecorder {
+  readonly transmissions: Transmission[] = [];
+  /** By view and process. Other members only pass a decision on. */
+  readonly #proposers = new Set<string>();
+  /** Whether a copy of each message arrives. Only its first copy and that one are recorded. */
+  readonly #isArriving = new Map<string, boolean>();
+
+  record({ from, to, bytes }: SentDatagram, transmission: Transmission): void {
+    if (!transmission.isViewChange) return;
+    const { view, body } = decodeViewMessage(bytes);
+    const label = VOTE_LABELS[body.type];
+    if (label === undefined) return;
+    const sender = `${view} ${from}`;
+    if (body.type === "propose") this.#proposers.add(sender);
+    if (body.type === "decided" && !this.#proposers.has(sender)) return;
+    const message = `${sender} ${to} ${body.type} ${"ballot" in body ? body.ballot : ""}`;
+    const arrives = transmission.arrivesAtMs !== null;
+    const isFirstArrival = arrives && !this.#isArriving.get(message);
+    if (this.#isArriving.has(message) && !isFirstArrival) return;
+    this.#isArriving.set(message, arrives);
+    this.transmissions.push({ ...transmission, ...label, isViewChange: false });
+  }
+}
 
 export class FailureRecorder {
   readonly heartbeats: Heartbeat[] = [];

@@ -189,12 +189,15 @@ export class OrderRun implements SceneRun {
 
   describeFailureHandling(): FailureHandling {
     const { crashPlan, cutPlan, pausePlan } = this.#scenario;
-    const { failures: { heartbeats, timeouts }, transmissions } = this.#recorder;
+    const { failures: { heartbeats, timeouts }, votes, transmissions } = this.#recorder;
     const hasFailures = [crashPlan, cutPlan, pausePlan].some((faults) => faults.length > 0);
     return {
       heartbeats: hasFailures ? heartbeats : [],
       timers: timeouts,
-      transmissions: listStateTransfers(this.simulation.nodes, transmissions),
+      transmissions: [
+        ...votes.transmissions,
+        ...listStateTransfers(this.simulation.nodes, transmissions),
+      ],
     };
   }
 

@@ -21,7 +21,7 @@ import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
 import type { SentDatagram } from "../../simulation/simulator/simulated_network.ts";
 import { SCENES } from "../model/scenario.ts";
 import type { RuleTransmission } from "./control_steps.ts";
-import { FailureRecorder, STATE_TRANSFER } from "./order_failures.ts";
+import { FailureRecorder, STATE_TRANSFER, VoteRecorder } from "./order_failures.ts";
 import type { MessageLabels } from "./order_labels.ts";
 import { type Assignment, PositionCounter } from "./order_positions.ts";
 
@@ -65,6 +65,7 @@ export class TransmissionRecorder implements GroupObserver {
     background: 0,
   };
   readonly failures = new FailureRecorder();
+  readonly votes = new VoteRecorder();
   readonly faults: TracedFault[] = [];
   readonly decoder: PieceDecoder;
   /** When each message was first sent, which tells retransmissions apart. */
@@ -121,13 +122,15 @@ export class TransmissionRecorder implements GroupObserver {
     }
     const { shown, purpose, messages = [] } = this.#lastDatagram.label;
     const sender = this.#nodeOf(from);
-    this.transmissions.push({
+    const transmission = {
       from: sender.slot,
       to: this.#nodeOf(to).slot,
       sentAtMs: now,
       arrivesAtMs: arrivesAt,
       ...shown,
-    });
+    };
+    this.transmissions.push(transmission);
+    this.votes.record(datagram, transmission);
     this.datagramCounts[purpose]++;
     const members = this.#views.get(from)?.members ?? [];
     this.failures.record(datagram, sender, members.map(({ process }) => process), now);

@@ -131,6 +131,19 @@ for (const id of ["crash", "partition"]) {
     const transfers = transmissions.filter(({ description }) => description === "state transfer");
     assert.deepEqual(transfers.map(({ from, to }) => [from, to]), [[0, 2]]);
   });
+
+  Deno.test(`${id}: one drawn round trip and its decision lead from the suspicion to the view`, () => {
+    const { steps, transmissions } = listScreens(id).at(-1)!.timeline;
+    const findTime = (rule: string, machine: number) =>
+      steps.find((step) => "rule" in step && step.rule === rule && step.machine === machine)!.at;
+    const viewTimes = [findTime("install-view", 0), findTime("install-view", 1)];
+    const votes = transmissions.filter(({ to, sentAtMs, arrivesAtMs, chip }) =>
+      chip!.process === null && to !== 2 && sentAtMs >= findTime("suspect", 0) &&
+      (arrivesAtMs ?? Infinity) <= viewTimes[1]
+    );
+    assert.deepEqual(votes.map(({ from, to }) => [from, to]), [[0, 1], [1, 0], [0, 1]]);
+    assert.deepEqual(votes.slice(1).map(({ arrivesAtMs }) => arrivesAtMs), viewTimes);
+  });
 }
 
 Deno.test("the ring's lesson draws promises before the grant, and none to the crashed holder", () => {

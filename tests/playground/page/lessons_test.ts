@@ -125,7 +125,7 @@ const CLAIMS: Record<string, Move[][]> = {
   partition: [
     [],
     [seesTexts("#space-time .label-cut", "cut")],
-    [sees(0, /view 2: p0 p1\n/)],
+    [sees(0, /view 2: p0 p1\n/), seesTexts(".label-arrow", "vote?", "vote")],
     [sees(2, /can't reach a majority/), seesBalances(1100, 1100, 1000)],
     [seesEverywhere(IN_ORDER)],
   ],

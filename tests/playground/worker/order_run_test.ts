@@ -132,7 +132,9 @@ Deno.test("a message that overtakes another is held, causes a request, and is re
 Deno.test("a vector clock counts what the sender had delivered from each member of its view", () => {
   const { transmissions } = replay("order=causal&send=0@1s,0@1.1s,2@1.5s,2@5s&crash=1@2s")
     .timeline();
-  const labels = transmissions.filter(({ isRepair }) => !isRepair).map(({ chip }) => chip!.text);
+  const labels = transmissions
+    .filter(({ isRepair, chip }) => !isRepair && chip!.process !== null)
+    .map(({ chip }) => chip!.text);
   assert.deepEqual([...new Set(labels)], [
     "0:1 [1,0,0]",
     "0:2 [2,0,0]",

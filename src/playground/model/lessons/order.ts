@@ -378,7 +378,7 @@ export const ORDER_LESSONS: readonly Lesson[] = [
       },
       {
         text: "Each side suspects the other, because silence doesn't tell a partition from a " +
-          "crash. Only a majority of the members may install a new view, so p0 and p1 " +
+          "crash. But a new view needs the votes of a majority. p0 got p1's vote, so these two " +
           "continue in view 2.",
         panels: ["inside"],
         card: 0,
