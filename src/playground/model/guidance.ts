@@ -25,6 +25,8 @@ export interface Focus {
   readonly panels: readonly Panel[];
   /** The machine whose card matters in the panel `inside`. */
   readonly card?: number;
+  /** A variable to highlight on that card. Only lines of pseudocode that use it are marked. */
+  readonly variable?: string;
 }
 
 export interface TimeRange {

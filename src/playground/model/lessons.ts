@@ -22,6 +22,10 @@ export function hasAccount(scenario: Scenario): boolean {
   return Object.values(findMessageTexts(scenario)).some(isOperation);
 }
 
+export function hidesDuplicates({ lesson }: Scenario): boolean {
+  return LESSONS.find(({ id }) => id === lesson)?.hidesDuplicates ?? false;
+}
+
 /** Returns the texts that a scenario's lesson gives its messages, by their ID. */
 export function findMessageTexts({ lesson }: Scenario): Readonly<Record<string, string>> {
   return LESSONS.find(({ id }) => id === lesson)?.messages ?? {};

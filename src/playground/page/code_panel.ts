@@ -3,10 +3,11 @@
 import { h, sectionElement } from "../../report/page/elements.ts";
 import { choosePseudocode } from "../model/pseudocode.ts";
 import { listLatestSteps, type Rule, type Timeline } from "../model/run_state.ts";
+import type { Guide } from "./guide.ts";
 import type { Frame, Player } from "./player.ts";
 import { setText, syncChildren } from "./widgets.ts";
 
-export function codePanel(player: Player): HTMLElement {
+export function codePanel(player: Player, guide: Guide): HTMLElement {
   const list = h("ol");
   const remark = h("p", { class: "legend muted" });
   const section = sectionElement("code", "", list, remark);
@@ -21,9 +22,13 @@ export function codePanel(player: Player): HTMLElement {
       remark,
       bugExplanation === null ? difference : `This run departs from the code: ${bugExplanation}.`,
     );
+    const variable = guide.layout?.focus.variable ?? "";
     syncChildren(
       list,
-      lines.map(([rule, text]) => ({ text, names: [...actors.get(rule) ?? []].join(" ") })),
+      lines.map(([rule, text]) => ({
+        text,
+        names: text.includes(variable) ? [...actors.get(rule) ?? []].join(" ") : "",
+      })),
       ({ text, names }) =>
         h("li", { "aria-current": names !== "" && "step" }, h("code", {}, text), h("b", {}, names)),
     );

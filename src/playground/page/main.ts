@@ -73,7 +73,7 @@ const panels: Readonly<Record<Panel, HTMLElement>> = {
   map: new NetworkMap(player, guide).element,
   logs: logsPanel(player),
   inside: processesPanel(player, guide),
-  code: codePanel(player),
+  code: codePanel(player, guide),
   cost: costPanel(player, guide),
 };
 

@@ -106,17 +106,19 @@ export function costPanel(player: Player, guide: Guide): HTMLElement {
   return sectionElement("cost", "Cost", values);
 }
 
-function renderValue([name, value]: readonly [string, string]): HTMLElement {
-  return h("span", {}, `${name}: `, h("b", {}, value));
+function renderValue([name, value]: readonly [string, string], isMarked = false): HTMLElement {
+  return h(isMarked ? "mark" : "span", {}, `${name}: `, h("b", {}, value));
 }
 
 export function processesPanel(player: Player, guide: Guide): HTMLElement {
   const cards = h("div", { class: "cards" });
   player.onFrame(({ scenario, snapshots }) => {
     const { queueTitle } = SCENES[scenario.scene];
-    const items = snapshots[0]!.processes.map(({ log: _, countdown, ...state }) => ({
+    const { card: focusedCard, variable } = guide.layout?.focus ?? {};
+    const items = snapshots[0]!.processes.map(({ log: _, countdown, ...state }, machine) => ({
       queueTitle,
       ...state,
+      markedFact: machine === focusedCard ? variable : undefined,
       // The note would give the answer away.
       note: guide.isAskingForPrediction ? null : state.note,
       countdown: countdown &&
@@ -124,16 +126,19 @@ export function processesPanel(player: Player, guide: Guide): HTMLElement {
     }));
     syncChildren(cards, items, renderCard);
     for (const [machine, card] of [...cards.children].entries()) {
-      card.classList.toggle("unfocused", machine !== (guide.layout?.focus.card ?? machine));
+      card.classList.toggle("unfocused", machine !== (focusedCard ?? machine));
     }
   });
   return sectionElement("inside", "Inside each process", cards);
 }
 
 function renderCard(
-  state: Omit<ProcessState, "log"> & { readonly queueTitle: string },
+  state: Omit<ProcessState, "log"> & {
+    readonly queueTitle: string;
+    readonly markedFact: string | undefined;
+  },
 ): HTMLElement {
-  const { name, process, status, facts, countdown, queue, queueTitle, note } = state;
+  const { name, process, status, facts, countdown, queue, queueTitle, markedFact, note } = state;
   const omittedCount = queue.length - MAX_QUEUE_CHIPS;
   return h(
     "article",
@@ -142,7 +147,7 @@ function renderCard(
       "div",
       { class: "values" },
       h("h3", {}, status === "running" ? name : `${name} (${status})`),
-      ...facts.map(renderValue),
+      ...facts.map((fact) => renderValue(fact, fact[0] === markedFact)),
     ),
     h(
       "p",

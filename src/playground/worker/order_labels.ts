@@ -4,7 +4,7 @@ import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { ProcessId } from "../../base/process.ts";
 import { DELIVER, type Journal, MULTICAST } from "../../history/journal.ts";
 import { withTimestamp } from "../../multicast/cli/order_sentences.ts";
-import { findMessageTexts } from "../model/lessons.ts";
+import { findMessageTexts, hidesDuplicates } from "../model/lessons.ts";
 import type { Scenario } from "../model/scenario.ts";
 
 /** In a larger group with a workload, acknowledgements and vectors would hide the messages. */
@@ -13,12 +13,14 @@ const MAX_PROCESSES_WITH_DETAILS = 4;
 export class MessageLabels {
   /** Whether there is room for more than the messages' names and timestamps. */
   readonly showsDetails: boolean;
+  readonly hidesDuplicates: boolean;
   readonly #scenario: Scenario;
   readonly #texts: Readonly<Record<string, string>>;
   readonly #journalOf: (process: ProcessId) => Journal;
 
   constructor(scenario: Scenario, journalOf: (process: ProcessId) => Journal) {
     this.showsDetails = scenario.peers <= MAX_PROCESSES_WITH_DETAILS || !scenario.hasWorkload;
+    this.hidesDuplicates = hidesDuplicates(scenario);
     this.#scenario = scenario;
     this.#texts = findMessageTexts(scenario);
     this.#journalOf = journalOf;

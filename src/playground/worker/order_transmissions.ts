@@ -120,7 +120,10 @@ export class TransmissionRecorder implements GroupObserver {
         : this.#labelFrame(from, bytes, now);
       this.#lastDatagram = { bytes, label };
     }
-    const { shown, purpose, messages = [] } = this.#lastDatagram.label;
+    const { shown, purpose, messages = [] } = this.#hideDuplicate(
+      this.#lastDatagram.label,
+      datagram,
+    );
     const sender = this.#nodeOf(from);
     const transmission = {
       from: sender.slot,
@@ -138,6 +141,16 @@ export class TransmissionRecorder implements GroupObserver {
     for (const message of messages) {
       this.#arrivalTimes.getOrInsert(`${to} ${message}`, []).push(arrivesAt);
     }
+  }
+
+  /** A retransmission that makes up for a loss or a delay is never hidden. */
+  #hideDuplicate(label: Label, { to, arrivesAt }: SentDatagram): Label {
+    const { shown, purpose, messages } = label;
+    if (!this.#labels.hidesDuplicates || messages === undefined) return label;
+    const isDuplicate = messages.every((message) =>
+      this.listArrivals(message, to).some((at) => at <= (arrivesAt ?? Infinity))
+    );
+    return isDuplicate ? unlabelled(shown.description, purpose) : label;
   }
 
   #labelFrame(from: ProcessId, bytes: Uint8Array, now: Millis): Label {

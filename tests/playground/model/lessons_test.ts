@@ -146,6 +146,28 @@ for (const id of ["crash", "partition"]) {
   });
 }
 
+Deno.test("the lesson on waiting hides its retransmissions, and no delivery needs one", () => {
+  for (const { timeline: { steps, transmissions } } of listScreens("waiting")) {
+    assert.deepEqual(transmissions.filter(({ isRepair }) => isRepair), []);
+    const ruleSteps = steps.filter((step) => "rule" in step);
+    assert.deepEqual(ruleSteps.filter(({ rule }) => rule === "discard"), []);
+    for (const { at, machine, text } of ruleSteps.filter(({ rule }) => rule === "deliver")) {
+      const hasCause = transmissions.some(({ from, to, sentAtMs, arrivesAtMs }) =>
+        to === machine && arrivesAtMs === at || from === machine && sentAtMs === at
+      );
+      assert.ok(hasCause, text);
+    }
+  }
+});
+
+Deno.test("the lesson on waiting shows the retransmission of a message that the visitor drops", () => {
+  const scenario = exerciseScenario(LESSONS.find(({ id }) => id === "waiting")!);
+  const dropPlan = [{ from: 0, to: 2, atMs: scenario.sendPlan[0].atMs }];
+  const { transmissions } = new Replay({ ...scenario, dropPlan }, OrderRun).timeline();
+  const repairs = transmissions.filter(({ isRepair }) => isRepair);
+  assert.deepEqual(repairs.map(({ from, to }) => [from, to]), [[0, 2]]);
+});
+
 Deno.test("the ring's lesson draws promises before the grant, and none to the crashed holder", () => {
   const { steps, timers, transmissions, outages } = listScreens("ring").at(-1)!.timeline;
   const grantAt = steps.find((step) => "rule" in step && step.rule === "grant")!.at;

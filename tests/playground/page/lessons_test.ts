@@ -49,6 +49,16 @@ const seesShaded = (...flags: boolean[]): Move => async ({ page }) => {
   const places = boxes.map((box) => box!.x).sort((a, b) => a - b);
   assert.deepEqual(places.map((x) => td.x < x && x < td.x + td.width), flags);
 };
+/** Asserts that one card and the pseudocode highlight a variable, and nothing else. */
+const seesHighlighted = (machine: number, variable: string): Move => async ({ page }) => {
+  assert.equal(await page.locator(".cards mark").count(), 1);
+  const card = page.locator(".cards article").nth(machine);
+  const lines = await page.locator("#code [aria-current]").allInnerTexts();
+  assert.ok(lines.length > 0);
+  const texts = [await card.locator("mark").innerText(), ...lines];
+  assert.deepEqual(texts.filter((text) => !text.includes(variable)), []);
+  await assertAccessible(page);
+};
 /** Asserts which cards mention a store. */
 const seesStores = (...flags: boolean[]): Move => async ({ page }) => {
   const queues = await page.locator(".cards .queue").allInnerTexts();
@@ -102,10 +112,14 @@ const CLAIMS: Record<string, Move[][]> = {
   ],
   waiting: [
     [],
-    [sees(2, /queue:\s+add 10 % t=1\s*$/), seesLine(/^on ACK.*p2$/s), seesInFlight("resent")],
+    [sees(2, /queue:\s+add 10 % t=1\s*$/), seesLine(/^on ACK.*p2$/s)],
     [sees(2, /waiting for p0 to reach time 1$/), seesInFlight("deposit 100 t=1")],
     [sees(2, /clock: 1\s+heard: p0=0 p1=3/), seesEverywhere("")],
-    [sees(2, /p0=1 p1=3.*waiting for an ack from p0$/s), seesLogs("", "", "deposit 100")],
+    [
+      sees(2, /p0=1 p1=3.*waiting for an ack from p0$/s),
+      seesLogs("", "", "deposit 100"),
+      seesHighlighted(2, "heard"),
+    ],
     [sees(2, /waiting for an ack from p0$/)],
     [seesEverywhere(IN_ORDER)],
     [seesLogs("deposit 100", "", "add 10 %"), seesIn("#code p", /departs from the code/)],

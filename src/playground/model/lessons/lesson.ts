@@ -29,6 +29,8 @@ export interface Task extends Explanation {
 export interface Lesson extends Exercise {
   /** In ordered multicast: what the messages say, by their ID. */
   readonly messages?: Readonly<Record<string, string>>;
+  /** In ordered multicast: whether to hide retransmissions that arrive as duplicates. */
+  readonly hidesDuplicates?: boolean;
   readonly tasks: readonly Task[];
   readonly conclusion: Explanation;
 }

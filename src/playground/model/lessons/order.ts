@@ -239,6 +239,7 @@ export const ORDER_LESSONS: readonly Lesson[] = [
     title: "Hearing from everyone",
     setting: "order?order=lamport&send=0@590ms&slow-link=0/2@570ms-8s",
     messages: { "0:1": DEPOSIT, "2:1": INTEREST },
+    hidesDuplicates: true,
     tasks: [
       {
         text: "When is it safe to deliver the first message in the hold-back queue, its head? A " +
@@ -257,8 +258,7 @@ export const ORDER_LESSONS: readonly Lesson[] = [
       },
       {
         text: "You can see that the deposit, which wins the tie at t=1, is on its way. p2 can't: " +
-          "a slow link looks just like a process with nothing to say. Both senders have " +
-          "resent their messages.",
+          "a slow link looks just like a process with nothing to say.",
         panels: ["map", "inside"],
         card: 2,
         moves: [{ playUntilMs: 950 }],
@@ -277,6 +277,7 @@ export const ORDER_LESSONS: readonly Lesson[] = [
           "only grow, and FIFO order leaves no gaps. So p2 delivered the deposit.",
         panels: ["logs", "inside"],
         card: 2,
+        variable: "heard",
         moves: [{ playUntilMs: 1120 }],
       },
       {
