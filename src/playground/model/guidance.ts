@@ -62,6 +62,8 @@ export interface Guidance {
    * button plays until `limitMs`, or opens the next exercise if this one is finished.
    */
   readonly button?: { readonly label?: string; readonly change: Partial<Scenario> };
+  /** Returns to the previous explanation, if there is one. The page must load the result. */
+  readonly goBack?: () => { readonly scenario: Scenario; readonly timeMs: Millis };
   /** Which task this is, such as `2/4`. */
   readonly position?: string;
   readonly isFinished?: boolean;

@@ -23,6 +23,8 @@ interface Checkpoint extends State {
   readonly asks: Prediction | undefined;
   /** The prediction whose outcome the text explains. */
   readonly explains: Prediction | undefined;
+  /** The checkpoint at which the previous text first appears. */
+  readonly previous: Checkpoint | undefined;
 }
 
 export class LessonTutor implements Tutor {
@@ -54,11 +56,22 @@ export class LessonTutor implements Tutor {
     this.#current = checkpoints.findLast((checkpoint) => checkpoint.timeMs <= timeMs) ?? first;
     if (timeMs >= first.timeMs) return this.#guideAt(this.#current);
     // The visitor has gone back to before the latest move, and can only play up to it.
-    return { ...first.description, limitMs: first.timeMs };
+    return { ...this.#describe(first), limitMs: first.timeMs };
   }
 
-  #guideAt({ description, nextMove, timeMs, asks, explains }: Checkpoint): Guidance {
-    const guidance = { ...description, ...nextMove };
+  #describe({ description, previous }: Checkpoint): Guidance {
+    if (previous === undefined) return description;
+    const goBack = () => {
+      // A scenario that counts as new would pause at its first checkpoint instead.
+      this.#previousScenarioText = formatScenario(previous.scenario);
+      return previous;
+    };
+    return { ...description, goBack };
+  }
+
+  #guideAt(checkpoint: Checkpoint): Guidance {
+    const { nextMove, timeMs, asks, explains } = checkpoint;
+    const guidance = { ...this.#describe(checkpoint), ...nextMove };
     // There is no guess if a link has led into the middle of the lesson.
     const explained = explains !== undefined && this.#guesses.has(explains)
       ? { ...guidance, wasPredicted: this.#guesses.get(explains) === explains.answer }
@@ -89,6 +102,7 @@ function listCheckpoints(lesson: Lesson): Checkpoint[] {
   const scenario = exerciseScenario(lesson);
   const checkpoints: Checkpoint[] = [];
   let state: State = { scenario, timeMs: SCENES[scenario.scene].startMs };
+  let previous: Checkpoint | undefined;
   for (const [i, task] of tasks.entries()) {
     const { text, prediction, moves } = task;
     const position = `${i + 1}/${tasks.length}`;
@@ -101,9 +115,11 @@ function listCheckpoints(lesson: Lesson): Checkpoint[] {
         nextMove: { limitMs, ...askFor(state, move) },
         asks: move === moves[0] ? prediction : undefined,
         explains: tasks[i - 1]?.prediction,
+        previous,
       });
       state = applyMove(state, move);
     }
+    previous = checkpoints.at(-moves.length);
   }
   const layout = layOut(lesson, scenario, tasks.length);
   checkpoints.push({
@@ -112,6 +128,7 @@ function listCheckpoints(lesson: Lesson): Checkpoint[] {
     nextMove: { isFinished: true },
     asks: undefined,
     explains: tasks.at(-1)?.prediction,
+    previous,
   });
   return checkpoints;
 }

@@ -17,6 +17,7 @@ export class Guide {
   readonly #player: Player;
   readonly #title = h("strong", { "aria-live": "polite" });
   readonly #text = h("p", { "aria-live": "polite", tabindex: -1 });
+  readonly #previousButton = button("Previous", () => this.#goBack());
   readonly #startOverButton = button("Start over", () => this.#startOver());
   /** It is never replaced, so that it keeps the keyboard focus from step to step. */
   readonly #continueButton = button("Continue", () => this.#continue());
@@ -27,12 +28,22 @@ export class Guide {
 
   constructor(player: Player) {
     this.#player = player;
+    this.#previousButton.className = "link previous";
+    this.#previousButton.title = "Go back to the previous explanation";
     this.#startOverButton.className = "link";
     this.#continueButton.className = "primary continue";
     this.element = h(
       "div",
       { class: "guide" },
-      h("div", { class: "title" }, this.#title, " ", this.#startOverButton),
+      h(
+        "div",
+        { class: "title" },
+        this.#title,
+        " ",
+        this.#previousButton,
+        " ",
+        this.#startOverButton,
+      ),
       this.#text,
       this.#continueButton,
     );
@@ -62,6 +73,7 @@ export class Guide {
     this.#guidance = null;
     this.#shownKey = "";
     this.element.classList.toggle("lesson", exercise !== null);
+    this.#previousButton.hidden = true;
     this.#startOverButton.hidden = exercise === null;
     if (exercise !== null) return;
     const { id } = COURSE.find((lesson) => exerciseScenario(lesson).scene === scene)!;
@@ -82,7 +94,9 @@ export class Guide {
   #keepFocus(update: () => void): void {
     const hadFocus = this.element.contains(document.activeElement);
     update();
-    if (hadFocus) this.focus();
+    const isGoingBack = document.activeElement === this.#previousButton &&
+      !this.#previousButton.hidden;
+    if (hadFocus && !isGoingBack) this.focus();
   }
 
   #update({ scenario, timeMs, snapshots, isPlaying }: Frame): void {
@@ -106,6 +120,7 @@ export class Guide {
     const { text, wasPredicted, position, limitMs, isFinished } = guidance;
     const progress = isFinished ? " ✓" : position === undefined ? "" : ` (${position})`;
     setText(this.#title, exercise.title + progress);
+    this.#previousButton.hidden = guidance.goBack === undefined;
     this.#text.replaceChildren(
       wasPredicted === undefined ? "" : renderFeedback(wasPredicted),
       `${text} `,
@@ -151,6 +166,12 @@ export class Guide {
       location.hash = findNext(this.#attempt!.exercise)?.id ?? "order";
     } else if (player.isPlaying || prefersReducedMotion()) player.pauseAt(limitMs);
     else if (player.timeMs < limitMs) player.play();
+  }
+
+  #goBack(): void {
+    const { scenario, timeMs } = this.#guidance!.goBack!();
+    const { comparedOrder } = this.#player.scenario;
+    this.#player.load({ ...scenario, comparedOrder }, timeMs);
   }
 
   #startOver(): void {

@@ -36,10 +36,13 @@ const CITATION = new RegExp(
   "gi",
 );
 
+function findLesson(id: string) {
+  return LESSONS.find((lesson) => lesson.id === id)!;
+}
+
 /** Follows a lesson, and returns the state in which each of its texts first appears. */
-function listScreens(id: string) {
-  const lesson = LESSONS.find((each) => each.id === id)!;
-  const tutor = new LessonTutor(lesson);
+function listScreens(id: string, tutor = new LessonTutor(findLesson(id))) {
+  const lesson = findLesson(id);
   let scenario = exerciseScenario(lesson);
   let timeMs = SCENES[scenario.scene].startMs;
   const screens: ReturnType<typeof draw>[] = [];
@@ -83,7 +86,7 @@ function draw(text: string, scenario, timeMs: number, { range, focus }) {
     labels.map(({ text }) => text),
     focus.panels.map((panel) => panels[panel]),
   ]);
-  return { text, timeMs, timeline, snapshot, labels, bounds, shown };
+  return { text, scenario, timeMs, timeline, snapshot, labels, bounds, shown };
 }
 
 for (const { id, title } of LESSONS) {
@@ -101,6 +104,23 @@ for (const { id, title } of LESSONS) {
     }
   });
 }
+
+Deno.test("going back from a lesson's end visits each text in the state in which it appeared", () => {
+  for (const lesson of LESSONS) {
+    const tutor = new LessonTutor(lesson);
+    const [last, ...earlier] = listScreens(lesson.id, tutor).toReversed();
+    let guidance = tutor.guide(last.scenario, last.timeMs);
+    for (const screen of earlier) {
+      const { scenario, timeMs } = guidance.goBack!();
+      guidance = tutor.guide(scenario, timeMs);
+      assert.deepEqual(
+        [guidance.text, scenario, guidance.pauseAtMs ?? timeMs],
+        [screen.text, screen.scenario, screen.timeMs],
+      );
+    }
+    assert.equal(guidance.goBack, undefined);
+  }
+});
 
 Deno.test("a task that asks for a click on a process shows the map", () => {
   const tasks = LESSONS.flatMap(({ tasks }) => tasks)
@@ -161,7 +181,7 @@ Deno.test("the lesson on waiting hides its retransmissions, and no delivery need
 });
 
 Deno.test("the lesson on waiting shows the retransmission of a message that the visitor drops", () => {
-  const scenario = exerciseScenario(LESSONS.find(({ id }) => id === "waiting")!);
+  const scenario = exerciseScenario(findLesson("waiting"));
   const dropPlan = [{ from: 0, to: 2, atMs: scenario.sendPlan[0].atMs }];
   const { transmissions } = new Replay({ ...scenario, dropPlan }, OrderRun).timeline();
   const repairs = transmissions.filter(({ isRepair }) => isRepair);

@@ -401,6 +401,35 @@ browserTest("after going back in time, Continue returns to the next move", async
   assert.equal(visitor.page.url(), address);
 });
 
+browserTest(
+  "Previous returns to each earlier explanation, and keeps the focus",
+  async (browser) => {
+    const visitor = await Visitor.open(browser, "fifo");
+    const { page } = visitor;
+    const previous = page.getByRole("button", { name: "Previous" });
+    const readScreen =
+      async () => [await visitor.text(".guide p"), await visitor.text(".clock"), page.url()];
+    const screens: string[][] = [];
+    for (const { moves } of LESSONS.find(({ id }) => id === "fifo")!.tasks.slice(0, 3)) {
+      screens.push(await readScreen());
+      for (const _ of moves) await visitor.press("Continue");
+    }
+    await assertAccessible(page);
+    await previous.focus();
+    for (const screen of screens.toReversed()) {
+      assert.ok(await visitor.hasFocus(".previous"));
+      await page.keyboard.press("Enter");
+      await visitor.settle();
+      assert.deepEqual(await readScreen(), screen);
+    }
+    assert.ok(await previous.isHidden());
+    assert.ok(await visitor.hasFocus(".continue"));
+    await visitor.press("Continue");
+    await visitor.press("Continue");
+    assert.deepEqual(await readScreen(), screens[1]);
+  },
+);
+
 browserTest("the leases from before a fault are hidden again before it", async (browser) => {
   const visitor = await Visitor.open(
     browser,
