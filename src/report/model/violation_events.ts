@@ -42,7 +42,7 @@ export function findVerdictEvent(index: EventIndex, verdict: ReportedVerdict): n
  * Returns the events of a violation. A missing delivery is represented by the message's last event
  * at that process, or else by its multicast.
  */
-function findEventsOfVerdict(
+export function findEventsOfVerdict(
   index: EventIndex,
   { property, violatingDeliveries }: ReportedVerdict,
 ): number[] {

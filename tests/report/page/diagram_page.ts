@@ -195,7 +195,7 @@ browserTest(
     const page = await browser.openReport(report);
     const present = page.locator(".steps [aria-current=step]");
     const before = await pixels(page);
-    for (let i = 0; i < 7; i++) await page.getByRole("button", { name: "Next ▶" }).click();
+    for (let i = 0; i < 6; i++) await page.getByRole("button", { name: "Next ▶" }).click();
     assert.match(await present.innerText(), /✗ \w+ order does not hold \(not promised\): /);
     assert.notEqual(await pixels(page), before);
 

@@ -15,7 +15,7 @@ import type { LinkedView } from "../group_history.ts";
 import type { LaneLayout } from "../lane_layout.ts";
 import type { Scene } from "../scene.ts";
 import { describeInstallation, describeView } from "../view_change_text.ts";
-import { findVerdictEvent } from "../violation_events.ts";
+import { findEventsOfVerdict, findVerdictEvent } from "../violation_events.ts";
 import { buildFaultSteps, describeViolationStep } from "./fault_steps.ts";
 import { sortByTime, type Step } from "./step.ts";
 
@@ -25,6 +25,8 @@ export interface OrderStep extends Step {
   readonly events: readonly number[];
   /** The message copy, if the step is about a copy rather than an event; otherwise null. */
   readonly flight: FlightLine | null;
+  /** The verdict, if the step reports a violation. */
+  readonly verdict?: ReportedVerdict;
 }
 
 /** Returns the position of a step on an axis. */
@@ -115,13 +117,13 @@ function insertViewSteps(
   return merged;
 }
 
-/** Returns a step for each event, followed by steps for the violations at that event. */
+/** Returns a step for each event, followed by steps for the violations that it completes. */
 function buildEventSteps(scene: Scene): OrderStep[] {
   const { index, shownEvents, report } = scene;
   const { at, process } = index.columns;
   const violationsByEvent = Map.groupBy(
     report.verdicts.filter(({ outcome }) => outcome === "violated"),
-    (verdict) => findVerdictEvent(index, verdict),
+    (verdict) => findLastWitnessEvent(scene, verdict),
   );
   // Clocks may disagree or be missing, but the event order is known, so times are made monotonic.
   let latestAt = 0;
@@ -131,6 +133,7 @@ function buildEventSteps(scene: Scene): OrderStep[] {
     const violations = (violationsByEvent.get(event) ?? []).map((verdict): OrderStep => ({
       ...commonFields,
       events: [event],
+      verdict,
       ...describeVerdict(verdict),
     }));
     const arrival = index.arrivalOf[event]!;
@@ -148,6 +151,12 @@ function buildEventSteps(scene: Scene): OrderStep[] {
     };
     return [step, ...violations];
   });
+}
+
+/** Returns the last of a violation's events that the diagram shows, or {@linkcode NONE}. */
+function findLastWitnessEvent({ index, shownEvents }: Scene, verdict: ReportedVerdict): number {
+  const events = findEventsOfVerdict(index, verdict);
+  return Math.max(NONE, ...events.filter((event) => shownEvents.includes(event)));
 }
 
 /** Whether an event is a delivery right after the arrival of its message. */

@@ -235,7 +235,7 @@ export class SpaceTimeDiagram {
     this.#stepper?.show(
       buildOrderSteps(run),
       initialViolation !== null
-        ? ({ events }) => events.includes(initialViolation.event)
+        ? ({ verdict }) => verdict === initialViolation.verdict
         : showsViewChanges
         ? ({ kind, flight, events }) => kind === "fault" && flight === null && events.length === 0
         : undefined,

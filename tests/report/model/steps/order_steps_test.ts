@@ -95,3 +95,22 @@ Deno.test("copies between hidden processes, and of hidden messages, are no steps
   assert.equal(copies(all, [0, 1]), 0);
   assert.equal(copies(others, [0, 1, 2]), 0);
 });
+
+Deno.test("a violation's step follows the last event of its witness", () => {
+  const violatingDeliveries = [
+    { process: 0, position: 0, message: "0:1" },
+    { process: 2, position: 1, message: "1:1" },
+    { process: 1, position: 0, message: "0:1" },
+  ];
+  const report = { ...scene.report, verdicts: [{ ...total, violatingDeliveries }] };
+  const steps = buildOrderSteps({
+    scene: createScene(report, EVENTS),
+    isShown: new Uint8Array(scene.index.messages).fill(1),
+    layout: { shownProcesses: [0, 1, 2] },
+  });
+  const position = steps.findIndex(({ kind }) => kind === "violation");
+  const lastEvent = scene.index.deliveryAt(2, 1);
+  assert.deepEqual([steps[position - 1].events, steps[position].events], [[lastEvent], [
+    lastEvent,
+  ]]);
+});
