@@ -39,7 +39,7 @@ export interface Layout {
   /** The panels that any of the lesson's texts talks about. */
   readonly panels: readonly Panel[];
   readonly focus: Focus;
-  /** The part of the run that the lesson covers, up to its next stop. */
+  /** The part of the run that the lesson covers, up to its next stop, unless a text zooms in. */
   readonly range: TimeRange;
 }
 

@@ -144,7 +144,7 @@ function layOut(lesson: Lesson, { scene, sendPlan }: Scenario, index: number): L
   return {
     panels: [...new Set(explanations.flatMap(({ panels }) => panels))],
     focus: explanations[index]!,
-    range: {
+    range: explanations[index]!.zoom ?? {
       // The diagram has room for a whole shaded td.
       fromMs: Math.min(firstMs, previousStop - tdMs, ...sendPlan.map(startMs)),
       untilMs: Math.max(nextStop, ...stopsSoFar),

@@ -1,7 +1,7 @@
 /** A lesson is a script: tasks, each with a text about the screen and the moves that follow. */
 
 import type { Millis, Order } from "../../../base/process.ts";
-import type { Exercise, Focus } from "../guidance.ts";
+import type { Exercise, Focus, TimeRange } from "../guidance.ts";
 
 /** Another order or a bug starts the run again, so that the visitor can watch the difference. */
 export type Move =
@@ -19,6 +19,8 @@ export interface Prediction {
 
 export interface Explanation extends Focus {
   readonly text: string;
+  /** The part of the run to enlarge in the space-time diagram, if the text is about a short one. */
+  readonly zoom?: TimeRange;
 }
 
 export interface Task extends Explanation {

@@ -383,6 +383,7 @@ export const ORDER_LESSONS: readonly Lesson[] = [
           "continue in view 2.",
         panels: ["inside"],
         card: 0,
+        zoom: { fromMs: 1600, untilMs: 2200 },
         moves: [{ playUntilMs: 3300 }],
       },
       {
