@@ -38,9 +38,11 @@ function renderNoscript(
     simulation !== null
   );
   const violations = simulations.flatMap(({ run }) => describeViolations(run));
+  const table = runs.length === 0 ? "" : formatRuns(runs.map(({ summary }) => summary), NO_STYLES);
   const texts = [
     title,
-    ...summary,
+    // The notes below the table include some of the summary's warnings.
+    ...summary.filter((sentence) => !table.includes(sentence)),
     ...violations,
     ...(listedRun?.violations ?? []).map(({ property, sentence }) =>
       `${propertyTitle(property)} was violated: ${sentence}.`
@@ -48,7 +50,6 @@ function renderNoscript(
     ...(listedRun?.events ?? []).map(([time, text]) => `${time}: ${text}.`),
     "The diagrams need JavaScript, which is disabled.",
   ];
-  const table = runs.length === 0 ? "" : formatRuns(runs.map(({ summary }) => summary), NO_STYLES);
   const paragraphs = texts.map((text) => `<p>${escapeHtml(text)}</p>`).join("");
   return table === "" ? paragraphs : `${paragraphs}<pre>${escapeHtml(table)}</pre>`;
 }

@@ -9,6 +9,8 @@ import assert from "node:assert/strict";
 import type { Locator, Page } from "playwright-core";
 import type { RunPath } from "../../../src/base/path_state.ts";
 import { propertyTitle } from "../../../src/base/property_title.ts";
+import { buildMulticastReport } from "../../../src/multicast/cli/multicast_report.ts";
+import { describeOverload } from "../../../src/report/overload_text.ts";
 import { unpackMatrix } from "../../../src/report/packed_log.ts";
 import { MatrixGeometry } from "../../../src/report/page/matrix/matrix_geometry.ts";
 import type { ReportData, ReportedVerdict } from "../../../src/report/report_data.ts";
@@ -376,6 +378,25 @@ browserTest("long names leave room for the plot of pairs on a phone", async (bro
   assert.ok(one.includes(long), "the full name is available as a tooltip");
   assert.ok((await boxes(names)).every(({ left }) => left >= 0));
 });
+
+browserTest(
+  "an overload is explained once, and mentioned above the latency charts",
+  async (browser) => {
+    const summary = {
+      ...lamport!.summary,
+      overload: { busyRate: 0.98, latenessMs: 310, delayMs: 0 },
+    };
+    const overloaded = buildMulticastReport([none!, { ...lamport!, summary }], report.provenance);
+    const page = await browser.openReport(overloaded);
+    const [warning] = describeOverload([summary]);
+    const countWarnings = (text: string) => text.split(warning).length - 1;
+    assert.equal(countWarnings(await page.locator("main").innerText()), 1);
+    assert.match(await page.locator("#latency .caution").innerText(), /lamport/);
+    const withoutScripts = (await page.locator("noscript").textContent())!;
+    assert.equal(countWarnings(withoutScripts.replaceAll("&#39;", "'")), 1);
+    await assertAccessible(page);
+  },
+);
 
 browserTest("both themes, and a phone", async (browser) => {
   const background = (page: Page) =>

@@ -2,7 +2,7 @@
 
 import * as Plot from "@observablehq/plot";
 import { formatAverage, processLabels } from "../../model/formats.ts";
-import { describeOverload } from "../../overload_text.ts";
+import { describeOverloadBriefly } from "../../overload_text.ts";
 import { formatPathCells, PATH_COLUMNS } from "../../path_text.ts";
 import type { RunSummary } from "../../run_event.ts";
 import { type Chart, collapsibleTable, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
@@ -66,8 +66,8 @@ export function latencySection({ report }: PageContext): HTMLElement | null {
   return sectionElement(
     "latency",
     "Latency and cost",
-    ...describeOverload(report.runs.map(({ summary }) => summary))
-      .map((text) => h("p", { class: "caution" }, text)),
+    ...describeOverloadBriefly(report.runs.map(({ summary }) => summary))
+      .map((text) => h("p", { class: "caution" }, `${text} The verdict says why.`)),
     h("div", { class: "figures" }, ...charts),
   );
 }
