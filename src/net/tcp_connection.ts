@@ -425,7 +425,12 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     this.#closeReason ??= reason;
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#conn.close();
+    try {
+      this.#conn.close();
+    } catch (error) {
+      // A server may have closed the socket at the moment when its handshake completed.
+      if (!(error instanceof Deno.errors.BadResource)) throw error;
+    }
   }
 }
 

@@ -70,6 +70,29 @@ ioTest(
   },
 );
 
+ioTest("a server closes cleanly just as a handshake completes", async () => {
+  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const closed = Promise.withResolvers<void>();
+  async function accept() {
+    const conn = await listener.accept();
+    const read = conn.read.bind(conn);
+    let readCount = 0;
+    conn.read = async (buffer) => {
+      const length = await read(buffer);
+      // The first read has the greeting, and the second one the record that ends the handshake.
+      if (++readCount === 2) closed.resolve(server.close());
+      return length;
+    };
+    return conn;
+  }
+  const server = new TcpServer(
+    { addr: listener.addr, accept, close: () => listener.close() },
+    echo,
+    { authenticator: newAuthenticator(7).authenticator },
+  );
+  await Promise.all([ask(server, newAuthenticator(7).authenticator, "hello"), closed.promise]);
+});
+
 ioTest("the accepting side may send first", async () => {
   const greet = async (connection: TcpConnection) => void await connection.send("welcome");
   const server = await TcpServer.listen(LOOPBACK, greet, {

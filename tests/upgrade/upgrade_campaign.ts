@@ -24,7 +24,7 @@ import { install, type Upgrade } from "./rolling_upgrade.ts";
 /** A scene starts its processes with the old executable, and throws if the upgrade fails. */
 type Scene = (upgrade: Upgrade) => Promise<void>;
 
-export const SCENES: Readonly<Record<string, Scene>> = {
+const SCENES: Readonly<Record<string, Scene>> = {
   "members": upgradeMembers,
   "members with a manager and a secret": withSecret(upgradeManagedMembers),
   "durable members with a secret": withSecret(upgradeDurableMembers),
