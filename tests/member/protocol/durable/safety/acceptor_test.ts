@@ -1,7 +1,14 @@
 /** A voter answers the ballots of others. See docs/durable-safety.md for the invariants. */
 
 import assert from "node:assert/strict";
-import { ballotOf, logOf, ScriptedMember, successorOf, viewOf } from "./scripted_member.ts";
+import {
+  ballotOf,
+  logOf,
+  ScriptedMember,
+  successorOf,
+  takeSnapshot,
+  viewOf,
+} from "./scripted_member.ts";
 
 const [LOW, MIDDLE, HIGH] = [ballotOf(50, 0), ballotOf(60, 2), ballotOf(70, 0)];
 
@@ -106,6 +113,15 @@ Deno.test("completeness: a voter accepts no cut below what it knows to be commit
     b.stored("c", 3);
     b.paxos("a", { type: "propose", ballot: LOW, successor: successorOf("ab", cut) });
     assert.equal(b.last("accept") !== undefined, cut === 3);
+  }
+});
+
+Deno.test("completeness: a restarted voter accepts no cut below its snapshot or its view's history", () => {
+  const withSnapshot = voter();
+  takeSnapshot(withSnapshot.log, 2);
+  for (const b of [withSnapshot, voter({ view: viewOf(2, 2) })]) {
+    b.paxos("a", { type: "propose", ballot: LOW, successor: successorOf("ab", 1) });
+    assert.equal(b.last("accept"), undefined);
   }
 });
 

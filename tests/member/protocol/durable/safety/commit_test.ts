@@ -80,7 +80,7 @@ Deno.test("freeze: a restarted member neither continues its view nor delivers it
   b.hear("ac", { phase: "running" });
   b.stored("a", 3);
   b.stored("c", 3);
-  assert.deepEqual([b.sent, b.delivered], [[], []]);
+  assert.deepEqual([b.sent, b.delivered, b.group.self.incarnation], [[], [], 3]);
 });
 
 Deno.test("majority: a process that the view leaves out takes no part in it", () => {

@@ -73,6 +73,13 @@ Deno.test("read index: a read waits until the program has been given the committ
   assert.deepEqual([b.delivered, b.readableCount], [[1, 2], 1]);
 });
 
+Deno.test("read index: a read doesn't wait for an entry that some member hasn't stored", () => {
+  const b = ScriptedMember.running();
+  read(b);
+  answer(b, "a", 1, 3);
+  assert.equal(b.readableCount, 1);
+});
+
 Deno.test("read index: each of several waiting reads has its own index", () => {
   const b = ScriptedMember.running("ab");
   for (const count of [1, 2]) {

@@ -14,6 +14,7 @@ import { DurableLog } from "../../../../../src/member/protocol/durable/durable_l
 import { startingState } from "../../../../../src/member/protocol/durable/identity.ts";
 import { encodeHeader } from "../../../../../src/member/protocol/durable/log_entry.ts";
 import { LogProvider } from "../../../../../src/member/protocol/durable/log_provider.ts";
+import type { DurableProgram } from "../../../../../src/member/protocol/durable/program_feed.ts";
 import { finishDurableTurn } from "../../../../../src/member/protocol/durable/turn.ts";
 import { zeroDurableCounts } from "../../../../../src/member/simulator/durable/durable_options.ts";
 import {
@@ -137,7 +138,7 @@ export class ScriptedMember {
 
   group!: DurableGroup;
   log!: DurableLog;
-  program!: { hasRoom: boolean };
+  program!: { -readonly [Key in keyof DurableProgram]: DurableProgram[Key] };
   /** All datagrams but heartbeats, with the addressee's name as `to`. */
   sent: Message[] = [];
   readonly frames: Message[] = [];

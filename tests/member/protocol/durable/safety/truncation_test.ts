@@ -24,11 +24,17 @@ function decide(b: ScriptedMember, members: string, cut: number): void {
 }
 
 Deno.test("log matching: a decision removes the entries after its cut, with their view", () => {
-  const b = ScriptedMember.running();
-  b.order(2);
-  decide(b, "ac", 2);
-  b.restart();
-  assert.deepEqual([b.log.viewNumber, entriesOf(b.log), b.log.lastView], [3, [1, 1], 1]);
+  for (const [cut, entries] of [[2, [1, 1]], [3, [1, 1, 2]]] as const) {
+    const b = ScriptedMember.running();
+    b.order(2);
+    decide(b, "ac", cut);
+    b.restart();
+    assert.deepEqual([b.log.viewNumber, entriesOf(b.log), b.log.lastView], [
+      3,
+      entries,
+      entries.at(-1),
+    ]);
+  }
 });
 
 Deno.test("completeness: a decision is installed only once the log reaches its cut", () => {
@@ -223,7 +229,13 @@ Deno.test("commit: a provider reports its committed entries, not its whole log",
 });
 
 Deno.test("completeness: a snapshot keeps the log after it, unless that log is from another view", () => {
-  for (const [index, view, entries] of [[2, 1, [1, 1, 1]], [2, 2, []], [4, 1, []]] as const) {
+  for (
+    const [index, view, entries] of [[2, 1, [1, 1, 1]], [3, 1, [1, 1, 1]], [2, 2, []], [
+      4,
+      1,
+      [],
+    ]] as const
+  ) {
     const disk = newDisk();
     const log = logOf([1, 1, 1], viewOf(1, 0), {}, disk);
     takeSnapshot(log, index, view);
@@ -263,6 +275,8 @@ Deno.test("log matching: pruning keeps the view of the entry before the first", 
 Deno.test("completeness: entries are pruned only up to the snapshot before the latest", () => {
   const log = logOf([1, 1, 1, 1], viewOf(1, 0));
   const provider = new LogProvider(log);
+  const request = { groupId: GROUP_ID, name: "a", after: 4, afterView: 1, maxBytes: 1 };
+  provider.serve({ type: "fetch-log", ...request }, 0);
   for (const index of [1, 3]) {
     takeSnapshot(log, index);
     provider.collectGarbage([], Infinity, 0);
@@ -281,26 +295,29 @@ Deno.test("completeness: a snapshot replaces pruned entries once it is whole and
   assert.deepEqual([log.snapshotIndex, log.viewNumber, entriesOf(log)], [3, 2, [2]]);
 });
 
-Deno.test("completeness: a snapshot doesn't replace final entries that it contradicts", () => {
-  for (const isFinalAtStart of [true, false]) {
-    const log = logOf([1, 1, 1, 1], viewOf(1, 0));
+Deno.test("completeness: a snapshot doesn't replace entries that became final during its download", () => {
+  for (const isCommitted of [true, false]) {
+    const log = logOf([1, 1, 1], viewOf(1, 0));
     const { request } = connect(log, prunedLog(), 2);
-    if (isFinalAtStart) log.commit(4);
     request()();
-    log.commit(4);
-    request()();
-    assert.deepEqual([log.snapshotIndex, entriesOf(log)], [0, [1, 1, 1, 1]]);
+    const deliverFile = request();
+    if (isCommitted) log.commit(3);
+    else log.installView(viewOf(2, 3));
+    deliverFile();
+    assert.deepEqual([log.snapshotIndex, entriesOf(log)], [0, [1, 1, 1]]);
   }
 });
 
-Deno.test("completeness: an offered snapshot doesn't replace a later one", () => {
-  const log = logOf([1, 2, 2, 2], viewOf(1, 0));
-  takeSnapshot(log, 4);
-  const source = prunedLog();
-  const { request, exchange } = connect(log, source, 2);
-  request({ type: "snapshot", snapshot: source.state.snapshot })();
-  exchange(1);
-  assert.equal(log.snapshotIndex, 4);
+Deno.test("completeness: an offered snapshot doesn't replace the same or a later one", () => {
+  for (const index of [3, 4]) {
+    const log = logOf([1, 2, 2, 2], viewOf(1, 0));
+    takeSnapshot(log, index);
+    const source = prunedLog();
+    const { request, exchange } = connect(log, source, 2);
+    request({ type: "snapshot", snapshot: source.state.snapshot })();
+    exchange(1);
+    assert.equal(log.snapshotIndex, index);
+  }
 });
 
 Deno.test("freeze: a download doesn't replace the log of a member whose view has started", () => {
