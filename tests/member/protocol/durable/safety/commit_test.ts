@@ -39,7 +39,7 @@ Deno.test("commit: an entry waits for every member of the view, not only for a m
   }
 });
 
-Deno.test("commit: an entry waits for this member's own sync, whoever claims to have made it", () => {
+Deno.test("commit: an entry waits for this member's own sync, even if a message claims it", () => {
   const b = ScriptedMember.running();
   b.log.append(entryOf(2), 2);
   for (const name of "abc") {

@@ -122,7 +122,7 @@ Deno.test("disk identity: a voter stops once a running view has replaced its dis
 });
 
 Deno.test("disk identity: nothing is taken from another group, or from a forked history", () => {
-  const strangers = [
+  const outsiders = [
     [{ groupId: "other" }, {}],
     [{ groupId: null }, {}],
     [{}, { settingsHash: 1 }],
@@ -131,13 +131,13 @@ Deno.test("disk identity: nothing is taken from another group, or from a forked 
     [{ view: 3 }, { lineage: [5, 9] }],
     [{ view: 1 }, { lineage: [9] }],
   ];
-  for (const [status, changes] of [...strangers, [{ view: 3 }, { lineage: [5, 8] }]]) {
+  for (const [status, changes] of [...outsiders, [{ view: 3 }, { lineage: [5, 8] }]]) {
     const b = new ScriptedMember({ view: viewOf(2, 0, "abc", { lineage: [8, 7] }) });
     b.hear("a", { lastIndex: 3, ...status }, changes);
-    const isStranger = strangers.some(([each]) => each === status);
-    assert.equal(b.fetch === null, isStranger);
+    const isOutsider = outsiders.some(([each]) => each === status);
+    assert.equal(b.fetch === null, isOutsider);
     b.paxos("a", { type: "decided", successor: successorOf("ac", 2) });
-    assert.equal(b.log.viewNumber, isStranger ? 2 : 3);
+    assert.equal(b.log.viewNumber, isOutsider ? 2 : 3);
   }
 });
 

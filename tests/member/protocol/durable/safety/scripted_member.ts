@@ -197,7 +197,7 @@ export class ScriptedMember {
     };
     const program = this.program = {
       hasRoom: true,
-      deliver: (...delivery) => this.delivered.push(delivery.at(-1)),
+      deliver: (...delivery) => this.delivered.push(delivery[5]),
       restoreStored: (_snapshot, _own, position) => this.delivered.push(position),
       requestSnapshot() {},
       onReadable: (count) => this.readableCount = count,
