@@ -47,6 +47,11 @@ ioTest("CI fails if plain deno test does, or if a suite fails or prints no total
   }
 });
 
+ioTest("CI waits for the simulators, and fails if they do", async () => {
+  const result = await runCi({ "task sim": "sleep 0.2; exit 3" });
+  assert.deepEqual(result, [false, "111 passed, 1 failed, 3 skipped"]);
+});
+
 ioTest("CI's summary has the values of a failed assertion", async () => {
   const { stdout } = await runStages({
     "test --filter": "echo 'error: differ:'; echo; echo '1 !== 0'; exit 1",
