@@ -7,7 +7,7 @@ import type {
   ReconciledEvent,
 } from "../history/persistent_history.ts";
 import type { MemberRecord } from "../protocol/message_log.ts";
-import { type MemberId, type Message, type Request, startsSession } from "../protocol/messages.ts";
+import { isFinalAcknowledgement, type MemberId, type Message, type Request, startsSession } from "../protocol/messages.ts";
 import { decodePayload } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 
@@ -21,15 +21,15 @@ interface Grant {
 }
 
 /**
- * Returns the event for a granted request. Returns null for a `move` request, which doesn't affect
- * the messages that a member must receive.
+ * Returns the event for a granted request. Returns null for a `move` request or a final
+ * acknowledgement, which don't affect the messages that a member must receive.
  */
 export function grantedEvent(
   world: PersistentWorld,
   request: Request,
   { message, lastSeq, at }: Grant,
 ): PersistentEvent | null {
-  if (request.type === "move") return null;
+  if (request.type === "move" || isFinalAcknowledgement(request)) return null;
   const member = world.memberNumber(request.id);
   const { request: requestId } = request;
   if (request.type === "msend") {

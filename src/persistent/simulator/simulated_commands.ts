@@ -48,6 +48,7 @@ export class SimulatedCommands {
   /** Runs a command that the participant's state allows. */
   run(command: ParticipantCommand, onOutcome: (outcome: OutcomeKind) => void): void {
     const finish: OnOutcome = (outcome) => onOutcome(classify(outcome));
+    if (command.type === "disconnect") return this.#disconnect(finish);
     if (command.type !== "join") return this.#execute(command, finish);
     const { time } = this.#process.world;
     const sequence = new JoinSequence(time.nowMs);
@@ -86,6 +87,16 @@ export class SimulatedCommands {
       }
     };
     resume();
+  }
+
+  /** Unlike a real host, this doesn't await the final acknowledgement, so it races the next command. */
+  #disconnect(onOutcome: OnOutcome): void {
+    const { core, requests, newRequestId } = this.#process;
+    this.#execute({ type: "disconnect" }, (outcome) => {
+      const request = outcome.ok ? core.finalAcknowledgement(newRequestId()) : null;
+      if (request !== null) requests.sendOnce(request, () => {});
+      onOutcome(outcome);
+    });
   }
 
   /** Changes the queue on disk. The process may crash before or after the change. */

@@ -117,7 +117,10 @@ PERSISTENT.testBugs(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ makers
   "new-address-untold": { witness: /^. is online and never got message \d+$/, from: 21 },
   "silent-connection-kept": { witness: /^. is online and never got message \d+$/, from: 21 },
   "no-fencing": { witness: / of . took effect after a later request$/ },
-  "tokens-repeat-after-restart": { witness: / of . took effect after a later request$/, from: 858 },
+  "tokens-repeat-after-restart": {
+    witness: / of . took effect after a later request$/,
+    from: 1062,
+  },
   "no-epochs": {
     witness: /^the log of . doesn't record that a restore lost its message \d+$/,
     from: 42,
