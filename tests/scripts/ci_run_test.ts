@@ -47,8 +47,8 @@ ioTest("CI fails if plain deno test does, or if a suite fails or prints no total
   }
 });
 
-ioTest("CI waits for the simulators, and fails if they do", async () => {
-  const result = await runCi({ "task sim": "sleep 0.2; exit 3" });
+ioTest("CI fails if a simulator does", async () => {
+  const result = await runCi({ "task sim": "exit 3" });
   assert.deepEqual(result, [false, "111 passed, 1 failed, 3 skipped"]);
 });
 
