@@ -7,7 +7,13 @@ import type {
   ReconciledEvent,
 } from "../history/persistent_history.ts";
 import type { MemberRecord } from "../protocol/message_log.ts";
-import { isFinalAcknowledgement, type MemberId, type Message, type Request, startsSession } from "../protocol/messages.ts";
+import {
+  isFinalAcknowledgement,
+  type MemberId,
+  type Message,
+  type Request,
+  startsSession,
+} from "../protocol/messages.ts";
 import { decodePayload } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 
