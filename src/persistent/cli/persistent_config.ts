@@ -233,7 +233,7 @@ export async function isSharedConfig(text: string, path: string): Promise<boolea
 /** @throws {SyntaxError} if the host already has another port. */
 function withPort(host: string, port: string | undefined): string {
   if (port === undefined) return host;
-  const hostPort = /(?:^[^:]*:|\]:|,[^:]*:|\s)(\d+)$/.exec(host)?.[1];
+  const hostPort = /(?:^[^:]*:|\]:|,[^:,]*:|\s)(\d+)$/.exec(host)?.[1];
   // Among bare values, the line after an address may be a second coordinator's address.
   if (hostPort === undefined || !/^\d+$/.test(port)) return `${host} ${port}`;
   if (hostPort === port) return host;

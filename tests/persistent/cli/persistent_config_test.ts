@@ -127,6 +127,13 @@ Deno.test("a maximum-length file is refused quickly, whatever separates its word
   await assert.rejects(parseParticipantConfig(text, "f"), SyntaxError);
 });
 
+Deno.test("a host that is followed by very many commas is read quickly", async () => {
+  // A pattern that looked for a port behind each comma would take hours.
+  const text = `id=ada\nlog=ada.log\nhost="10.0.0.7${",".repeat(2 ** 20)}"\nport=5000`;
+  const { coordinator } = await parseParticipantConfig(text, "f");
+  assert.deepEqual(coordinator, [{ host: "10.0.0.7", port: 5000 }]);
+});
+
 Deno.test("a value that may have lost its end to a comment gets a warning", async () => {
   const cases: Readonly<Record<string, RegExp>> = {
     "id=ada\nlog=team #3.log\ncoordinator=h:1": /^f:2: "#3.log" is treated as a comment/,
