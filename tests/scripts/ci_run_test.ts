@@ -1,4 +1,4 @@
-/** The last line of `.ci/run`, with a fake npx in place of its stages. */
+/** The stages and the last line of `.ci/run`, with a fake npx. */
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
@@ -16,7 +16,7 @@ const GREEN = {
   "test --filter": "echo 'ok | 1 passed | 0 failed | 112 filtered out (1s)'",
 };
 
-async function runStages(changes: Record<string, string>) {
+async function runStages(changes: Record<string, string>, ...args: string[]) {
   using folder = new TemporaryFolder();
   const cases = Object.entries({ ...GREEN, ...changes })
     .map(([stage, script]) => `"${stage}") ${script} ;;`);
@@ -25,7 +25,7 @@ async function runStages(changes: Record<string, string>) {
     `#!/bin/sh\nshift 2\ncase "$1 $2" in ${cases.join("\n")} esac\n`,
   );
   const env = { PATH: `${folder}:${Deno.env.get("PATH")}` };
-  return await runCommand(RUN, ["--no-install"], { env });
+  return await runCommand(RUN, ["--no-install", ...args], { env });
 }
 
 async function runCi(changes: Record<string, string>) {
@@ -50,6 +50,21 @@ ioTest("CI fails if plain deno test does, or if a suite fails or prints no total
 ioTest("CI fails if a simulator does", async () => {
   const result = await runCi({ "task sim": "exit 3" });
   assert.deepEqual(result, [false, "111 passed, 1 failed, 3 skipped"]);
+});
+
+ioTest("CI fails if a simulator does with the seeds that fill the remaining time", async () => {
+  const result = await runCi({ "task sim": '[ "$4" = 1 ] || exit 3' });
+  assert.deepEqual(result, [false, "111 passed, 1 failed, 3 skipped"]);
+});
+
+ioTest("CI runs the first seeds even after its deadline, and more only before it", async () => {
+  const firstSeeds = async (...args) => {
+    const { stdout } = await runStages({ "task sim": 'echo "from seed $4"' }, ...args);
+    return stdout.match(/^from seed .*/gm);
+  };
+  assert.deepEqual(await firstSeeds(), ["from seed 1", "from seed 101"]);
+  const pastDeadline = String(Math.floor(Date.now() / 1000) - 1);
+  assert.deepEqual(await firstSeeds(pastDeadline), ["from seed 1"]);
 });
 
 ioTest("CI's summary has the values of a failed assertion", async () => {
