@@ -44,13 +44,14 @@ export function checkAvailability(
       : DESCRIPTIONS[rules],
   };
   const nodeFaults = injectedFaults(record).filter(({ process }) => process !== null);
-  const eligible = record.requests.filter(({ isFinal, node, requestedAt, answeredAt }) =>
-    !isFinal &&
-    !nodeFaults.some(({ process, at, end }) =>
-      process === node && at <= Math.min(answeredAt, requestedAt + timeoutMs) &&
-      requestedAt <= (end ?? Infinity)
-    )
-  );
+  const isHitByFault = ({ node, requestedAt, answeredAt, crashedAt }: Request) => {
+    const waitedUntil = Math.min(answeredAt, requestedAt + timeoutMs);
+    if (crashedAt !== undefined && crashedAt <= waitedUntil) return true;
+    return nodeFaults.some(({ process, at, end }) =>
+      process === node && at <= waitedUntil && requestedAt <= (end ?? Infinity)
+    );
+  };
+  const eligible = record.requests.filter((request) => !request.isFinal && !isHitByFault(request));
   const unsuccessful = eligible.filter((request) => !hasSucceededWithin(request, timeoutMs));
   if (eligible.length - unsuccessful.length < availability * eligible.length - 1e-9) {
     const sentence =

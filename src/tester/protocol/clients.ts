@@ -136,6 +136,12 @@ export class Clients {
     for (const backlog of this.#backlogs) this.skipped += backlog.splice(0).length;
   }
 
+  /** Abandons the requests to a node that has been killed, and records when. */
+  handleCrash(node: number, now: Millis): void {
+    for (const request of this.#outstanding()) if (request.node === node) request.crashedAt = now;
+    this.abandon(node);
+  }
+
   /** Cancels the operations of a node's clients, and stops expecting replies to their requests. */
   abandon(node: number): void {
     this.#backlogs[node] = [];

@@ -117,11 +117,11 @@ export class NodeLifecycle {
   }
 
   crash(node: number): void {
-    const { router, clients, control, hostNow } = this.#context;
+    const { router, clients, control, now, hostNow } = this.#context;
     this.#pauses.clear(node);
     this.#awaitedTypes.delete(node);
     router.setAlive(node, false, hostNow());
-    clients.abandon(node);
+    clients.handleCrash(node, now());
     control(node, "kill");
   }
 

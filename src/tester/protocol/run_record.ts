@@ -31,6 +31,11 @@ export interface Request {
   /** Infinity if and only if there is no reply. */
   answeredAt: Millis;
   /**
+   * When the node was killed, if the reply was still expected. On a busy machine, that may be later
+   * than both the planned crash and the planned restart.
+   */
+  crashedAt?: Millis;
+  /**
    * What is wrong with a reply that the client ignored, as it does only under Maelstrom's rules. The
    * sentence omits its subject, the node.
    */

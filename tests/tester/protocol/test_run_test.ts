@@ -269,6 +269,24 @@ Deno.test("requests that a crash has hit don't count against availability", () =
   assert.equal(verdict, "right");
 });
 
+Deno.test("requests that a late crash has hit don't count against availability", () => {
+  const plan = { crashes: [{ process: 0, atMs: 500 }], restarts: [{ process: 0, atMs: 540 }] };
+  const stall = { fromMs: 400, untilMs: 700 };
+  const { verdict, record } = virtualRun(echo, { nodes: 1, plan, stall, availability: 1 });
+  assert.ok(
+    record.requests.some(({ answer, requestedAt }) => answer === null && requestedAt > 540),
+  );
+  assert.equal(verdict, "right");
+});
+
+Deno.test("a crash doesn't excuse a request that has already timed out", () => {
+  let count = 0;
+  const skipping = onEcho(({ body, reply }) => count++ > 0 && reply({ echo: body.echo }));
+  const plan = { crashes: [{ process: 0, atMs: 500 }], restarts: [{ process: 0, atMs: 540 }] };
+  const { reason } = virtualRun(skipping, { nodes: 1, plan, timeoutMs: 200, availability: 1 });
+  assert.match(reason!.sentence!, /^1 of \d+ requests .* at 0\.000 s, and never answered$/);
+});
+
 Deno.test("a restarted node receives its neighbours only after it has answered init", () => {
   const plan = { crashes: [{ process: 1, atMs: 500 }], restarts: [{ process: 1, atMs: 700 }] };
   const { flights, loadStartedAt } = virtualRun(gossip, { workload: "broadcast", plan });

@@ -27,9 +27,12 @@ export interface Turn {
  */
 export type VirtualProgram = () => (turn: Turn) => unknown;
 
-/** Executes a test run to its end, and checks it. Each step takes a microsecond. */
+/**
+ * Executes a test run to its end, and checks it. Each step takes a microsecond. During
+ * `options.stall`, nothing runs, as on a busy machine.
+ */
 export function virtualRun(program: VirtualProgram, options: Any = {}) {
-  const { nodes = 3, seed = 1, link = {}, workload = "echo", plan = {} } = options;
+  const { nodes = 3, seed = 1, link = {}, workload = "echo", plan = {}, stall } = options;
   const spec = { ...PERFECT_LINK, ...link };
   const claims = {
     workload,
@@ -93,6 +96,9 @@ export function virtualRun(program: VirtualProgram, options: Any = {}) {
     const node = inboxes.findIndex((inbox, node) => inbox.length > 0 && !stopped.has(node));
     now = Math.max(now + 0.001, node < 0 ? testRun.deadline : 0);
     if (now === Infinity) throw new Error("The test run has nothing to wait for");
+    if (stall && testRun.loadStartedAt !== null && now >= testRun.loadStartedAt + stall.fromMs) {
+      now = Math.max(now, testRun.loadStartedAt + stall.untilMs);
+    }
     if (node >= 0) handle(node, inboxes[node]!.shift()!);
     testRun.tick(now);
   }
