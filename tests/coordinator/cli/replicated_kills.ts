@@ -76,7 +76,7 @@ export async function killReplicated(
       kind: "participant",
       name: id,
       process: () => participants.get(id)!,
-      restart: () => participants.set(id, join(id)).get(id)!.complaint(/ has .* in /),
+      restart: () => load.during(participants.set(id, join(id)).get(id)!.complaint(/ has .* in /)),
     })),
   ];
   await using load = new Load(group, IDS, random);

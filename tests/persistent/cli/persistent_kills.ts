@@ -10,7 +10,7 @@ import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import { Random } from "../../../src/base/random.ts";
-import { pause } from "../../../src/os/pause.ts";
+import { pause, waitAtMost } from "../../../src/os/pause.ts";
 import { RequestStream } from "../../../src/participant/host/request_stream.ts";
 import type { RunningProcess } from "../../cli/processes.ts";
 import { PersistentGroup } from "./persistent_group.ts";
@@ -30,6 +30,9 @@ const ACKNOWLEDGEMENTS_MAX = 1500;
 const STOP_MAX_MS = 300;
 const LONG_STOP_MS = 11_000;
 const LONG_STOPS = 0.02;
+
+/** If a restart takes longer than this, each sender sends only one message in this time. */
+const SLOW_RESTART_MS = 1000;
 
 /** A prefix that drops a participant's millions of `message` events, which would stay in memory. */
 const WITHOUT_MESSAGES = [
@@ -95,7 +98,7 @@ export async function disturbUnderLoad(
       await participants.get(who)!.end();
       participants.set(who, join(who));
       // The next one may be killed while this one catches up, and this one too.
-      if (random.below(2) === 0) await participants.get(who)!.event("connected");
+      if (random.below(2) === 0) await load.during(participants.get(who)!.event("connected"));
     }
   }
   await load.finish();
@@ -116,6 +119,8 @@ export class Load implements AsyncDisposable {
   #wake: () => void = () => {};
   #answeredAt = performance.now();
   #longestPauseMs = 0;
+  /** The restart that has slowed the load down, if any. */
+  #slowRestart: Promise<unknown> | null = null;
   // By message number. A campaign can send more than the 2^24 entries that a Map holds.
   readonly #paddings: number[] = [];
   readonly #seqs: (number | null)[] = [];
@@ -149,6 +154,21 @@ export class Load implements AsyncDisposable {
     await Promise.race([new Promise<void>((resolve) => this.#wake = resolve), this.#sending]);
   }
 
+  /**
+   * Waits for the restart of a participant, which first reads its whole log. The load slows down if
+   * that takes long. Otherwise, each restart would lengthen the logs by a share of their size, and
+   * they would grow exponentially.
+   */
+  async during(restart: Promise<unknown>): Promise<void> {
+    const timer = setTimeout(() => this.#slowRestart = restart.catch(() => {}), SLOW_RESTART_MS);
+    try {
+      await restart;
+    } finally {
+      clearTimeout(timer);
+      this.#slowRestart = null;
+    }
+  }
+
   /** Sends nothing more. Resolves when all is acknowledged. */
   async finish(): Promise<void> {
     this.#isFinished = true;
@@ -163,6 +183,12 @@ export class Load implements AsyncDisposable {
 
   #textOf(number: number): string {
     return `${number} ${"x".repeat(this.#paddings[number]!)}`;
+  }
+
+  /** Pauses a sender. That isn't a pause of the group, so it doesn't count as one. */
+  async #slowDown(restart: Promise<unknown>): Promise<void> {
+    await waitAtMost(SLOW_RESTART_MS, restart);
+    this.#answeredAt = performance.now();
   }
 
   /** One message after the other. */
@@ -183,6 +209,7 @@ export class Load implements AsyncDisposable {
       this.#longestPauseMs = Math.max(this.#longestPauseMs, performance.now() - this.#answeredAt);
       this.#answeredAt = performance.now();
       if (this.acknowledged >= this.#enough) this.#wake();
+      if (this.#slowRestart !== null) await this.#slowDown(this.#slowRestart);
     }
   }
 }
