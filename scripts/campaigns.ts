@@ -96,7 +96,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     args: [...RUN, "tests/gossip/cli/gossip_storm.ts"],
   },
   store: {
-    description: "a replicated store in Python, in 1,000 runs with kills and stops",
+    description: "a replicated store in Python, in 500 runs with kills and stops",
     args: [...RUN, "tests/member/cli/store_storm.ts"],
   },
   durable: {

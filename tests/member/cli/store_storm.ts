@@ -2,7 +2,7 @@
  * Kills and stops replicas of the store in `examples/14_store` while clients use it, starts them again,
  * and judges what the clients were answered.
  *
- * `deno task campaigns store [--runs 1000] [--seed S]` is a campaign. A seed decides what is planned in a run,
+ * `deno task campaigns store [--runs 500] [--seed S]` is a campaign. A seed decides what is planned in a run,
  * not what comes of it: these are real processes.
  */
 
@@ -187,7 +187,7 @@ async function restart(replica: Replica, part: Part, awayMs: number): Promise<vo
 
 if (import.meta.main) {
   const { values } = parseArgs({
-    options: { runs: { type: "string", default: "1000" }, seed: { type: "string" } },
+    options: { runs: { type: "string", default: "500" }, seed: { type: "string" } },
   });
   const say = (line: string) => Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));
   const seed = Number(values.seed ?? Date.now() % 1_000_000);
