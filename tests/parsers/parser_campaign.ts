@@ -18,8 +18,11 @@ import { type CampaignOptions, CURRENT, type WorkerEvent } from "./parser_worker
 
 /** What the whole may take. */
 const LIMITS = {
-  /** Inputs a second. Far fewer come from a parser that tries too much, or from a slow one among many. */
-  inputsPerSecond: 20_000,
+  /**
+   * Inputs a second. Far fewer come from a parser that tries too much, or from a slow one among many.
+   * This is half of what a busy 2 GHz Xeon reaches.
+   */
+  inputsPerSecond: 7000,
   /** The memory of the process, of which the program and its compiled code take most. */
   memoryBytes: 512 * 2 ** 20,
   /** An input that takes this long is taken for one that never ends. */
