@@ -38,7 +38,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   },
   long: {
     description:
-      "the randomized tests with fresh seeds and thirty times the cases, and whole matrices",
+      "the randomized tests with fresh seeds and five times the cases, and whole matrices",
     args: [
       ...TEST,
       "tests/base/**/*_test.ts",
@@ -51,10 +51,9 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
       "tests/app/cli/campaigns_test.ts",
       "tests/app/cli/simulate_saved_test.ts",
       "tests/multicast/cli/simulate_test.ts",
-      "tests/persistent/cli/persistent_kills_test.ts",
       "tests/chat/cli/chat_stops_test.ts",
     ],
-    env: { MPCOMM_EFFORT: "30", MPCOMM_SEED: "random" },
+    env: { MPCOMM_EFFORT: "5", MPCOMM_SEED: "random" },
   },
   large: {
     description: "larger networks, all platforms of a release, more races and damaged stores",

@@ -1,6 +1,6 @@
 /**
  * How many cases a randomized test tries: `MPCOMM_EFFORT` times its full number. The default is a
- * quick sample. CI runs the full number, and `deno task campaigns long` thirty times that.
+ * quick sample. CI runs the full number, and `deno task campaigns long` five times that.
  *
  * ```ts
  * import { effort } from "./effort.ts";

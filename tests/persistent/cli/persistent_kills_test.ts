@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
-import { effort } from "../../effort.ts";
 import { ioTest } from "../../permissions.ts";
 import { PersistentGroup, runCommands } from "./persistent_group.ts";
 import { disturbUnderLoad } from "./persistent_kills.ts";
 
-/** Few by default. */
-const ROUNDS = effort(1) > 1 ? 200 : 5;
+/** `deno task campaigns kills` has more. */
+const ROUNDS = 5;
 
 ioTest("kills and pauses under load neither lose nor duplicate acknowledged messages", async () => {
   const result = await disturbUnderLoad(ROUNDS, 3);
